@@ -10,6 +10,7 @@ slotlab_library(slotlab_sim
     behaviour/inert.cc
     behaviour/journal.cc
     behaviour/observation.cc
+    behaviour/step_budgets.cc
     behaviour/successor_builder.cc
     behaviour/system_space.cc
     behaviour/system_tables.cc
@@ -33,6 +34,7 @@ slotlab_library(slotlab_sim
     export/text_forms.cc
     export/annotated_run.cc
     export/viewers.cc
+    liveness/blocked_runs.cc
     liveness/fair_components.cc
     liveness/liveness.cc
     liveness/state_graph.cc

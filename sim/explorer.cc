@@ -356,6 +356,11 @@ class Exploration {
     property.states = settled.states;
     property.verdict = settled.counterexample ? Verdict::violated : Verdict::holds;
     if (settled.vacuous) property.explanation = "but what should lead to it is never reached";
+    if (!settled.counterexample && graph.blocking_bounds.contains(p)) {
+      property.verdict = Verdict::inconclusive;
+      property.explanation = fmt::format("no counterexample, but some runs need more than {}",
+                                         graph.blocking_bounds.at(p));
+    }
     if (!settled.counterexample) return;
     property.depth = settled.depth;
     property.run = rebuild_lasso(space_, graph, *settled.counterexample);

@@ -25,6 +25,29 @@ std::vector<std::vector<std::uint32_t>> SystemSpace::initial() const {
 
 const System& SystemSpace::system() const { return tables_->system; }
 
+// An environment can be interned without being reached, but only reached ones have menus.
+bool SystemSpace::was_injected(std::size_t rule) const {
+  const auto injected = [&](Id env) {
+    return tables_->environments[env].environment.spent[rule] > 0;
+  };
+  const auto in_menus = [&](const ActorTable& table) {
+    return std::ranges::any_of(table.menus, injected, &Menu::env);
+  };
+  const auto in_faults = [&](const std::vector<FaultItem>& faults) {
+    return std::ranges::any_of(faults, injected, &FaultItem::env);
+  };
+  return std::ranges::any_of(tables_->fault_menus, in_faults) ||
+         std::ranges::any_of(tables_->actors, in_menus);
+}
+
+std::uint32_t SystemSpace::max_phase(ActorId actor) const {
+  std::uint32_t phase = 0;
+  for (const Menu& menu : tables_->actors[index(actor)].menus) {
+    phase = std::max(phase, tables_->behaviour->state(actor, menu.state).phase);
+  }
+  return phase;
+}
+
 std::vector<std::uint32_t> SystemSpace::state_of(const World& world) const {
   SystemTables& t = *tables_;
   const std::lock_guard lock(t.mutex);

@@ -40,6 +40,9 @@ class SystemSpace : public Space {
   std::vector<Fact> beliefs(std::span<const std::uint32_t> state) const override;
   std::vector<Bound> bounds() const override;
   std::vector<std::string> fairness_classes() const override;
+  bool has_step_budgets() const override;
+  std::string find_blocking_bound(std::span<const std::uint32_t> state,
+                                  std::size_t property) const override;
   bool confirm(std::uint64_t states, bool all) override;
   std::vector<Figure> figures() const override;
   std::uint64_t memory_bytes() const override;
@@ -48,6 +51,10 @@ class SystemSpace : public Space {
   bool knows(std::span<const std::uint32_t> state) const override;
 
   const System& system() const;
+  // Coverage of the states expanded so far: whether SystemSpec::faults[rule] was injected in any,
+  // and the greatest Actor::phase() of an actor.
+  bool was_injected(std::size_t rule) const;
+  std::uint32_t max_phase(ActorId actor) const;
   // Shows the state to `look`, as properties see it; what it sees is valid while it looks.
   void show(std::span<const std::uint32_t> state,
             const std::function<void(const SystemView&)>& look) const;

@@ -175,6 +175,10 @@ Outcome until_doomed(Outcome outcome) {
 }
 
 Question question_of(const EventGraph& graph, std::size_t property, Modality modality) {
+  // A violation that lasts only because a bound is exhausted is not permanent.
+  if (modality == Modality::always && graph.blocking_bounds.contains(property)) {
+    return Question::at_any_moment;
+  }
   const Allowed all = allow_all(graph);
   if (outcome_of(graph, property, Question::for_good, all).any_bad) return Question::for_good;
   return modality == Modality::always ? Question::at_any_moment : Question::staying;

@@ -241,10 +241,13 @@ std::optional<Run> violating_part(const Space& space, const Run& run, std::size_
       const bool lacks =
           std::any_of(states.begin() + static_cast<std::ptrdiff_t>(from), states.end(),
                       [&](const State& state) { return !holds(space, state, property); });
-      return lacks ? std::optional(run) : std::nullopt;
+      if (!lacks || !space.find_blocking_bound(states.back(), property).empty())
+        return std::nullopt;
+      return run;
     }
     case Modality::leads_to:
-      if (!ends_for_ever(space, states, run) || !avoids(space, states, property)) {
+      if (!ends_for_ever(space, states, run) || !avoids(space, states, property) ||
+          !space.find_blocking_bound(states.back(), property).empty()) {
         return std::nullopt;
       }
       return run;

@@ -5,6 +5,7 @@
 #include <boost/unordered/unordered_flat_map.hpp>
 
 #include "sim/base/assert.h"
+#include "sim/liveness/blocked_runs.h"
 #include "sim/search/packed_states.h"
 
 namespace slotlab::sim {
@@ -193,7 +194,9 @@ std::string why_given_up(const Spent& spent) {
 std::string build_state_graph(const Space& space, const Budget& budget, StateGraph& graph,
                               const GraphCheckpoints& checkpoints) {
   try {
-    return Builder(space, budget, graph, checkpoints).build();
+    std::string reason = Builder(space, budget, graph, checkpoints).build();
+    if (reason.empty()) exclude_blocked_runs(space, budget, graph);
+    return reason;
   } catch (const Spent& spent) {
     return why_given_up(spent);
   }

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <span>
 #include <string>
 #include <vector>
@@ -25,6 +26,8 @@ struct StateGraph {
   std::vector<PropertyBits> bits;         // by state
   std::uint32_t initial_count = 0;        // states 0 to initial_count - 1 are initial
   std::uint32_t class_count = 0;          // fairness classes that occur are below this
+  // By property: the exhausted bound that keeps some run from satisfying it (blocked_runs.h).
+  std::map<std::size_t, std::string> blocking_bounds;
 
   std::uint32_t state_count() const { return static_cast<std::uint32_t>(bits.size()); }
   std::span<const std::uint32_t> targets(std::uint32_t state) const {

@@ -102,6 +102,14 @@ class Space {
 
   virtual std::vector<Bound> bounds() const = 0;  // as far as hit until now
   virtual std::vector<std::string> fairness_classes() const { return {}; }
+  // Whether a bound can disable a step that a fair run would have to take.
+  virtual bool has_step_budgets() const { return false; }
+  // Returns the name of the exhausted bound without which a run from `state` would reach the
+  // property's goal (Q for leads_to, otherwise P), or an empty string. Thread-safe.
+  virtual std::string find_blocking_bound(std::span<const std::uint32_t> /*state*/,
+                                          std::size_t /*property*/) const {
+    return {};
+  }
 
   // Assume, search, confirm: a space may leave out what does not matter by what it has seen so far.
   // Was that right? A search asks between two levels, while nobody expands, with the number of

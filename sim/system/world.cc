@@ -23,6 +23,14 @@ World::World(std::shared_ptr<const System> system)
   enabled_steps_.resize(actors_.size());
 }
 
+World::World(std::shared_ptr<const System> system, Environment environment,
+             std::vector<std::vector<MessagePtr>> links)
+    : World(std::move(system)) {
+  SIM_ASSERT(links.size() == links_.size());
+  environment_ = std::move(environment);
+  links_ = std::move(links);
+}
+
 World::World(const World& other)
     : system_(other.system_),
       environment_(other.environment_),

@@ -19,6 +19,10 @@ enum class Telling : std::uint8_t { nothing, sentence, notes, beliefs };
 class World : public SystemView {
  public:
   explicit World(std::shared_ptr<const System> system);
+  // Starts the system's actors in `environment`, with the messages of `links` (one queue per
+  // LinkId, oldest first) in flight.
+  World(std::shared_ptr<const System> system, Environment environment,
+        std::vector<std::vector<MessagePtr>> links);
   World(const World&);  // a copy goes its own way from here
   World& operator=(const World&);
 

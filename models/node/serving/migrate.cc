@@ -241,7 +241,6 @@ void offer_giving_up(const NodeState& state, const NodeSettings& settings, Enabl
   out.push_back(
       outcome(state, StepKind::migrate_gives_up, sim::Guard::reachable, timeout_of(state)));
   out.back().budget = settings.slow_target_budget;
-  out.back().fair = false;
 }
 
 void offer_break(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {

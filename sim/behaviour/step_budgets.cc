@@ -1,0 +1,101 @@
+// Decides whether a state is stuck only because a step budget is exhausted. A real system retries
+// without limit, so the run is continued with the budgets lifted and without further faults. If it
+// recovers, the state is no liveness counterexample (docs/abstractions.md, "Exhausted budgets").
+#include <algorithm>
+#include <optional>
+#include <shared_mutex>
+
+#include "sim/behaviour/system_tables.h"
+#include "sim/random/random.h"
+
+namespace slotlab::sim {
+namespace {
+
+constexpr int kRetriesMax = 32;  // budgeted steps in one continuation
+constexpr int kContinuationEventsMax = 50'000;
+
+const EnabledStep& find_step(const World& world, Action action) {
+  const auto& steps = world.enabled_steps(ActorId{static_cast<std::uint8_t>(action.a())});
+  return *std::ranges::find(steps, action.b(), &EnabledStep::code);
+}
+
+// Returns the index of an exhausted budget that alone disables a fair step.
+std::optional<std::size_t> find_blocking_budget(const SystemTables& tables,
+                                                std::span<const std::uint32_t> state) {
+  const Environment& environment = tables.environments[state[0]].environment;
+  for (std::size_t i = 0; i < tables.actors.size(); ++i) {
+    const ActorId actor{static_cast<std::uint8_t>(i)};
+    const Id local = state[tables.state_component(actor)];
+    for (EnabledStep step : tables.behaviour->state(actor, local).steps) {
+      if (!step.fair || step.budget >= environment.steps_spent.size() ||
+          tables.system.grants(environment, actor, step)) {
+        continue;
+      }
+      const std::size_t budget = std::exchange(step.budget, kNoBudget);
+      if (tables.system.grants(environment, actor, step)) return budget;
+    }
+  }
+  return std::nullopt;
+}
+
+// Returns a world in `state` in which every step budget has kRetriesMax uses left.
+World refill_budgets(const SystemTables& tables, std::span<const std::uint32_t> state) {
+  const StateView view = tables.view(state);
+  SystemSpec spec = tables.system.spec();
+  for (StepBudget& budget : spec.step_budgets) budget.at_most = kRetriesMax;
+  for (std::size_t i = 0; i < spec.actors.size(); ++i) {
+    spec.actors[i] = view.actor(ActorId{static_cast<std::uint8_t>(i)}).clone();
+  }
+  Environment environment = view.environment();
+  std::ranges::fill(environment.steps_spent, 0);
+  std::vector<std::vector<MessagePtr>> links(tables.links.size());
+  for (LinkId link = 0; link < links.size(); ++link) {
+    for (const Id item : tables.links[link].contents[state[tables.link_component(link)]].items) {
+      const Id message = tables.behaviour->input(tables.receivers[link], item).message;
+      links[link].push_back(tables.behaviour->message(message));
+    }
+  }
+  return {std::make_shared<const System>(std::move(spec)), std::move(environment),
+          std::move(links)};
+}
+
+// Runs a benign schedule: pending messages first, otherwise a random fair step. Returns true if
+// `goal` stayed false while all retries were used, or until the event limit.
+bool never_reaches(World& world, const Predicate& goal) {
+  Random random(1);
+  for (int events = 0, retries = 0; events < kContinuationEventsMax && retries < kRetriesMax;
+       ++events) {
+    std::vector<Action> actions = world.possible();
+    const bool pending = !actions.empty() && actions.front().kind() == ActionKind::deliver;
+    std::erase_if(actions, [&](Action action) {
+      if (pending) return action.kind() != ActionKind::deliver;
+      return action.kind() == ActionKind::step ? !find_step(world, action).fair
+                                               : is_fault(action.kind());
+    });
+    if (actions.empty()) break;
+    const Action next = actions[static_cast<std::size_t>(random.below(actions.size()))];
+    if (next.kind() == ActionKind::step && find_step(world, next).budget != kNoBudget) ++retries;
+    world.take(next, Telling::nothing);
+    if (goal(world)) return false;
+  }
+  return true;
+}
+
+}  // namespace
+
+bool SystemSpace::has_step_budgets() const { return !system().spec().step_budgets.empty(); }
+
+std::string SystemSpace::find_blocking_bound(std::span<const std::uint32_t> state,
+                                             std::size_t property) const {
+  const std::shared_lock lock(tables_->mutex);
+  const auto budget = find_blocking_budget(*tables_, state);
+  if (!budget) return {};
+  const Property& checked = tables_->properties[property];
+  World world = refill_budgets(*tables_, state);
+  if (never_reaches(world, checked.modality == Modality::leads_to ? checked.then : checked.holds)) {
+    return {};
+  }
+  return system().bounds()[system().spec().faults.size() + *budget].name;
+}
+
+}  // namespace slotlab::sim

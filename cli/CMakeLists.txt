@@ -31,6 +31,7 @@ set(anywhere
   page/game.cc
   page/page_data.cc
   page/page_graph.cc
+  print/assumptions.cc
   print/colour.cc
   print/deed.cc
   print/end_states.cc
@@ -135,12 +136,15 @@ slotlab_library(slotlab_cli BESIDE_THE_SEARCH
     slotlab_textbook slotlab_sim
     CLI11::CLI11 nlohmann_json::nlohmann_json fmt::fmt)
 
+# Only this file depends on MPI, so builds with and without it share all other cached objects.
+set_source_files_properties(together.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 if(SLOTLAB_MPI)
   set(MPI_CXX_SKIP_MPICXX ON)
   find_package(MPI REQUIRED COMPONENTS CXX)
-  set_source_files_properties(together.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON
-                              COMPILE_DEFINITIONS SLOTLAB_MPI)
-  target_link_libraries(slotlab_cli PRIVATE MPI::MPI_CXX)
+  list(TRANSFORM MPI_CXX_INCLUDE_DIRS PREPEND -isystem OUTPUT_VARIABLE mpi_includes)
+  set_source_files_properties(together.cc PROPERTIES COMPILE_OPTIONS "${mpi_includes}"
+                              COMPILE_DEFINITIONS "SLOTLAB_MPI;${MPI_CXX_COMPILE_DEFINITIONS}")
+  target_link_libraries(slotlab_cli PRIVATE ${MPI_CXX_LIBRARIES})
 endif()
 
 add_executable(slotlab main.cc)

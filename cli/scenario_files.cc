@@ -17,6 +17,11 @@ bool is_scenario_file(const std::filesystem::path& path) {
   return path.extension() == ".yaml" || path.extension() == ".yml";
 }
 
+bool is_builtin_large(const std::filesystem::path& file) {
+  return file.parent_path().filename() == "large" &&
+         scenario::shipped_file("scenarios/large/" + file.filename().string()) != nullptr;
+}
+
 }  // namespace
 
 bool is_folder(const std::string& path) {
@@ -26,7 +31,8 @@ bool is_folder(const std::string& path) {
 }
 
 std::vector<std::string> scenario_files(const std::string& verb,
-                                        const std::vector<std::string>& paths) {
+                                        const std::vector<std::string>& paths,
+                                        std::vector<std::string>* omitted) {
   std::vector<std::string> files;
   for (const std::string& path : paths) {
     std::error_code error;
@@ -39,21 +45,15 @@ std::vector<std::string> scenario_files(const std::string& verb,
       files.push_back(path);
       continue;
     }
-    if (!on_disk) {
-      const bool large = path.find("large") != std::string::npos;
-      for (const std::string& name : scenario::shipped_folder(path)) {
-        if (large || !name.starts_with("scenarios/large/")) files.push_back(name);
-      }
-      continue;
-    }
     std::vector<std::string> found;
-    std::filesystem::recursive_directory_iterator it(path, error);
-    for (; !error && it != std::filesystem::recursive_directory_iterator(); it.increment(error)) {
-      // What takes hours is run when it is named, not with everything else.
-      if (it->path().filename() == "large" && it->is_directory(error)) {
-        it.disable_recursion_pending();
+    if (on_disk) {
+      using Iterator = std::filesystem::recursive_directory_iterator;
+      Iterator it(path, std::filesystem::directory_options::follow_directory_symlink, error);
+      for (; !error && it != Iterator(); it.increment(error)) {
+        if (is_scenario_file(it->path())) found.push_back(it->path().lexically_normal().string());
       }
-      if (is_scenario_file(it->path())) found.push_back(it->path().lexically_normal().string());
+    } else {
+      found = scenario::shipped_folder(path);
     }
     if (error) throw InputError(fmt::format("{}: '{}': {}", verb, path, error.message()));
     if (found.empty()) {
@@ -61,7 +61,14 @@ std::vector<std::string> scenario_files(const std::string& verb,
           fmt::format("{}: no scenario (*.yaml) in '{}', expected at least one", verb, path));
     }
     std::sort(found.begin(), found.end());
-    files.insert(files.end(), found.begin(), found.end());
+    const bool named = std::ranges::all_of(found, is_builtin_large);
+    for (const std::string& file : found) {
+      if (named || !is_builtin_large(file)) {
+        files.push_back(file);
+      } else if (omitted != nullptr) {
+        omitted->push_back(file);
+      }
+    }
   }
   return files;
 }

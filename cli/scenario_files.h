@@ -8,9 +8,12 @@ namespace slotlab::cli {
 
 // A folder on the disk, or one of the scenarios that came with the program.
 bool is_folder(const std::string& path);
-// Files as named, folders in depth and in order. `verb` is named in errors.
-// ERRORS: throws InputError for a path that does not exist, and for a folder without scenarios.
+// Returns the named files and the contents of directories, recursively and sorted. The built-in
+// scenarios/large, which takes hours, is included only when named; otherwise its files are appended
+// to `omitted`. `verb` is the command to name in errors.
+// ERRORS: throws InputError for a path that does not exist or a directory without scenarios.
 std::vector<std::string> scenario_files(const std::string& verb,
-                                        const std::vector<std::string>& paths);
+                                        const std::vector<std::string>& paths,
+                                        std::vector<std::string>* omitted = nullptr);
 
 }  // namespace slotlab::cli

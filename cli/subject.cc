@@ -96,6 +96,8 @@ Subject subject_of(const scenario::Scenario& scenario, const std::optional<std::
     subject.expected.push_back(expected_verdict(expectation));
   }
   subject.settings = built.settings;
+  subject.assumptions = scenario::assumptions(scenario, built.dialect);
+  subject.operators = scenario.operators;
   subject.search = search.value_or(SearchKind::exact);
   subject.settings.emplace_back("search", word(subject.search));
   const auto make_space = [system = built.system, properties = built.properties](bool drop_inert) {

@@ -11,6 +11,7 @@
 
 #include "cli/search_kind.h"
 #include "models/properties/registry.h"
+#include "models/scenario/assumptions.h"
 #include "sim/explorer.h"
 #include "sim/system/system.h"
 
@@ -34,11 +35,13 @@ struct Subject {
   std::vector<sim::Verdict> expected;  // by property; meaningful if expects_something
   // What was assumed, in the order of printing: {"heartbeats", "merged"}.
   std::vector<std::pair<std::string, std::string>> settings;
-  std::string scenario_text;  // the file as read; empty for textbook models
+  std::vector<scenario::Assumption> assumptions;  // empty for textbook models
+  std::vector<scenario::OperatorSpec> operators;  // in the order of cast->operators
+  std::string scenario_text;                      // the file as read; empty for textbook models
   // The same question without nodes that it does not concern; null: every node is searched.
   std::unique_ptr<Subject> focus;
   std::vector<std::string> left_out;  // those nodes
-  std::string left_out_text;          // "D to T, like C"
+  std::string left_out_text;          // "D to T (represented by C)"
 };
 
 // Gives a scenario a focus, if not all of its nodes matter.

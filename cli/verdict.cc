@@ -16,6 +16,7 @@
 #include "cli/whole_run.h"
 #include "sim/base/input_error.h"
 #include "sim/behaviour/concretize.h"
+#include "sim/behaviour/system_space.h"
 #include "sim/quick/quick_search.h"
 
 namespace slotlab::cli {
@@ -119,7 +120,67 @@ std::optional<Judgement> confirmed(const Subject& subject, Judgement judgement) 
   return judgement;
 }
 
+// TCP does not drop messages. A counterexample in which a full link does is possibly spurious.
+void reject_overflowing_runs(const Subject& subject, sim::ExploreResult& result) {
+  if (!subject.system) return;
+  for (sim::PropertyResult& property : result.properties) {
+    if (!property.run || property.verdict != sim::Verdict::violated) continue;
+    sim::World world(subject.system);
+    // A cycle may keep sending to a node that never reads; that loses nothing.
+    const std::size_t stem = std::min(property.run->cycle_start, property.run->actions.size());
+    for (const sim::Action action : std::span(property.run->actions).first(stem)) {
+      world.take(action, sim::Telling::nothing);
+    }
+    if (!world.capacity_hit()) continue;
+    property.verdict = sim::Verdict::inconclusive;
+    property.explanation = "the counterexample overflows a link; raise 'messages in flight'";
+    property.run.reset();
+    property.depth.reset();
+  }
+}
+
+// Returns the restrictions that only the search reveals.
+std::vector<scenario::Assumption> find_restrictions(const Subject& subject,
+                                                    const sim::ExploreResult& result) {
+  std::vector<scenario::Assumption> list;
+  const auto* space = dynamic_cast<const sim::SystemSpace*>(subject.space.get());
+  if (!subject.system || space == nullptr) return list;
+  // System::bounds() lists the link capacity last.
+  if (subject.system->link_count() > 0 && !result.bounds.empty() && result.bounds.back().hit) {
+    list.push_back({"link-capacity", "at most " + result.bounds.back().name});
+  }
+  if (subject.search == SearchKind::quick) {
+    list.push_back({"unknown-coverage", "every step and fault is reachable (not checked)"});
+    return list;
+  }
+  std::vector<std::string> blocked;
+  for (std::size_t i = 0; result.complete && i < subject.operators.size(); ++i) {
+    const auto& steps = subject.operators[i].steps;
+    const std::uint32_t completed = space->max_phase(subject.cast->operators[i]);
+    if (completed < steps.size()) blocked.push_back("step " + steps[completed].label.value);
+  }
+  if (!blocked.empty()) {
+    list.push_back({"unreached-steps", fmt::format("NO RUN completes {}; later steps are unchecked",
+                                                   fmt::join(blocked, " or "))});
+  }
+  return list;
+}
+
 }  // namespace
+
+void require_fault_coverage(const Subject& subject, sim::ExploreResult& result) {
+  const auto* space = dynamic_cast<const sim::SystemSpace*>(subject.space.get());
+  if (!subject.system || space == nullptr || !result.complete) return;
+  const std::vector<sim::FaultRule>& faults = subject.system->spec().faults;
+  for (std::size_t rule = 0; rule < faults.size(); ++rule) {
+    if (space->was_injected(rule)) continue;
+    for (sim::PropertyResult& property : result.properties) {
+      if (property.verdict != sim::Verdict::holds || property.run) continue;
+      property.verdict = sim::Verdict::inconclusive;
+      property.explanation = fmt::format("no run reaches the fault '{}'", faults[rule].name);
+    }
+  }
+}
 
 Judgement judge(Subject& subject, const SearchOptions& options,
                 std::function<void(const sim::Progress&)> progress) {
@@ -127,6 +188,7 @@ Judgement judge(Subject& subject, const SearchOptions& options,
     auto found = confirmed(subject, judge(*subject.focus, options, progress));
     if (found) {
       subject.settings = subject.focus->settings;
+      found->assumptions.push_back({"pruned-nodes", "pruned: " + subject.left_out_text});
       return std::move(*found);
     }
     subject.focus = nullptr;
@@ -154,7 +216,12 @@ Judgement judge(Subject& subject, const SearchOptions& options,
   } else {
     judgement.result = sim::explore(*subject.space, explore);
     sim::concretize(*subject.space, *subject.full_space(), judgement.result);
+    require_fault_coverage(subject, judgement.result);
   }
+  reject_overflowing_runs(subject, judgement.result);
+  judgement.assumptions = subject.assumptions;
+  std::ranges::move(find_restrictions(subject, judgement.result),
+                    std::back_inserter(judgement.assumptions));
   add_own_bounds(options, usual_max, judgement.result);
   judgement.initial_states = subject.space->initial().size();
   const auto& properties = judgement.result.properties;

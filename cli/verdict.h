@@ -29,6 +29,8 @@ struct Judgement {
   ExitStatus status = ExitStatus::inconclusive;
   std::vector<bool> surprising;                    // by property: it came out, but not as expected
   std::vector<std::optional<Timeline>> timelines;  // by property: the run of its result, told
+  // The subject's assumptions, followed by the restrictions that arose during the search.
+  std::vector<scenario::Assumption> assumptions;
   std::size_t initial_states = 1;
   std::optional<std::size_t> asked;  // the property whose run the user wants to see
 };
@@ -41,6 +43,10 @@ std::optional<std::size_t> first_violated(const Judgement& judgement);
 
 // What the program's rules are known by: a digest of the engine's and the models' sources.
 extern const char* const kRulesDigest;
+
+// Makes verdicts inconclusive that `result` does not support: success although one of the
+// scenario's faults was never injected. REQUIRES: `result` is from a search of subject.space.
+void require_fault_coverage(const Subject& subject, sim::ExploreResult& result);
 
 // Searches and judges. `progress` may be empty.
 Judgement judge(Subject& subject, const SearchOptions& options,

@@ -141,10 +141,20 @@ ExplanationReport explain_subject(const Subject& subject, const sim::Trace* trac
   how.progress = [&line](const sim::Progress& progress) { line.show(progress); };
   ExplanationReport explained;
   explained.search = sim::explore(*subject.space, how);
+  require_fault_coverage(subject, explained.search);
   explained.property = choose_property(subject, property, explained.search);
   if (!explained.search.complete) {
     explained.gave_up = fmt::format("the search was ended by {}", explained.search.stopped_by);
-  } else if (explained.property) {
+    return explained;
+  }
+  for (std::size_t p = 0; p < explained.search.properties.size(); ++p) {
+    const sim::PropertyResult& result = explained.search.properties[p];
+    if (result.verdict == sim::Verdict::inconclusive && explained.property.value_or(p) == p) {
+      explained.gave_up = fmt::format("'{}' is inconclusive: {}", result.name, result.explanation);
+      return explained;
+    }
+  }
+  if (explained.property) {
     line.show_text("reading the explanation off the graph");
     explain_graph(subject, trace, search.budget, explained);
   }

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 
+#include "cli/print/assumptions.h"
 #include "cli/print/event_clause.h"
 #include "cli/print/quantities.h"
 #include "cli/print/wrapped.h"
@@ -257,16 +258,20 @@ std::string because_text(const Subject& subject, const ExplanationReport& explai
 std::string explanation_text(const Subject& subject, const ExplanationReport& explained) {
   std::string text = head(subject);
   if (!explained.gave_up.empty()) {
-    return text + fmt::format("\nno explanation: {}; --max-states and --memory raise the bounds\n",
-                              explained.gave_up);
+    return text + fmt::format("\nno explanation: {}{}\n", explained.gave_up,
+                              explained.search.complete
+                                  ? ""
+                                  : "; --max-states and --memory raise the bounds");
   }
   if (!explained.property || !explained.why) {
-    return text + fmt::format("\nnothing to explain: {} in {}\n",
-                              explained.property
-                                  ? fmt::format("'{}' is not violated",
-                                                subject.space->property_name(*explained.property))
-                                  : std::string("nothing is violated"),
-                              counted(explained.search.states, "state"));
+    return text +
+           fmt::format("\nnothing to explain: {} in {}\n",
+                       explained.property
+                           ? fmt::format("'{}' is not violated",
+                                         subject.space->property_name(*explained.property))
+                           : std::string("nothing is violated"),
+                       counted(explained.search.states, "state")) +
+           format_assumptions(subject.assumptions);
   }
   const Teller tell{explained};
   const sim::Explanation& why = *explained.why;
@@ -286,7 +291,8 @@ std::string explanation_text(const Subject& subject, const ExplanationReport& ex
   if (const std::string when = exactly_text(explained); !when.empty()) {
     text += paragraph("it is so", when);
   }
-  return text + paragraph("checked", searched_text(explained));
+  return text + paragraph("checked", searched_text(explained)) +
+         format_assumptions(subject.assumptions);
 }
 
 Json explanation_json(const Subject& subject, const ExplanationReport& explained) {
@@ -294,6 +300,7 @@ Json explanation_json(const Subject& subject, const ExplanationReport& explained
   json["property"] =
       explained.property ? Json(subject.space->property_name(*explained.property)) : Json();
   json["gave_up"] = explained.gave_up.empty() ? Json() : Json(explained.gave_up);
+  json["assumptions"] = assumptions_to_json(subject.assumptions);
   json["states"] = explained.search.states;
   json["transitions"] = explained.search.transitions;
   if (!explained.why) {

@@ -3,6 +3,8 @@
 
 #include <cmath>
 
+#include "cli/print/assumptions.h"
+
 namespace slotlab::cli {
 namespace {
 
@@ -60,6 +62,7 @@ Json check_json(const Subject& subject, const Judgement& judgement) {
   for (std::size_t i = 0; i < result.properties.size(); ++i) {
     json["properties"].push_back(property_json(subject, judgement, i));
   }
+  json["assumptions"] = assumptions_to_json(judgement.assumptions);
   json["states"] = result.states;
   json["transitions"] = result.transitions;
   json["states_generated"] = result.transitions + judgement.initial_states;

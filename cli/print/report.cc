@@ -6,6 +6,7 @@
 
 #include <algorithm>
 
+#include "cli/print/assumptions.h"
 #include "cli/print/quantities.h"
 #include "cli/print/wrapped.h"
 
@@ -127,18 +128,13 @@ std::string cost_text(const sim::ExploreResult& result) {
                      bytes_text(result.peak_memory_bytes));
 }
 
-// A version that is checked as another has a line of its own.
 std::string settings_text(const Subject& subject) {
   std::vector<std::string> parts;
-  std::string version;
   for (const auto& [name, value] : subject.settings) {
-    if (name == "version") {
-      version = wrapped(fmt::format("{:<{}}", name, kIndent), value);
-    } else {
-      parts.push_back(value.empty() ? name : name + " " + value);
-    }
+    if (name == "version") continue;  // printed with the assumptions
+    parts.push_back(value.empty() ? name : name + " " + value);
   }
-  return version + (parts.empty() ? "" : labelled("settings", parts));
+  return parts.empty() ? "" : labelled("settings", parts);
 }
 
 }  // namespace
@@ -171,7 +167,8 @@ std::string verdicts_text(const Subject& subject, const Judgement& judgement) {
                         meaning(property, decided_by(judgement, property.name)),
                         expected.empty() ? "" : " (" + expected + ")");
   }
-  return text;
+  return judgement.assumptions.empty() ? text
+                                       : text + "\n" + format_assumptions(judgement.assumptions);
 }
 
 std::string violation_text(const Judgement& judgement) {
@@ -191,9 +188,6 @@ std::string report_text(const Subject& subject, const Judgement& judgement,
   std::string text = subject.title + "\n\n" + verdicts_text(subject, judgement) + "\n";
   for (const std::string& part : {parts.because, violation_text(judgement)}) {
     if (!part.empty()) text += part + "\n";
-  }
-  if (!subject.left_out.empty()) {
-    text += labelled("left out", {subject.left_out_text, "--all-nodes searches them too"});
   }
   text += parts.verbose ? searched_text(result) + exact_text(judgement) + bounds_text(result) +
                               settings_text(subject) + cost_text(result)

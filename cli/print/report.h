@@ -18,7 +18,7 @@ struct ReportParts {
 
 std::string report_text(const Subject& subject, const Judgement& judgement,
                         const ReportParts& parts);
-// One line per property, nothing else.
+// One line per property, followed by the assumptions.
 std::string verdicts_text(const Subject& subject, const Judgement& judgement);
 // "the shortest run to ...", and its events; empty if no violation has a run.
 std::string violation_text(const Judgement& judgement);

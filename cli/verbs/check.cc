@@ -7,6 +7,7 @@
 
 #include "cli/explain/explanation_report.h"
 #include "cli/interrupt.h"
+#include "cli/print/assumptions.h"
 #include "cli/print/colour.h"
 #include "cli/print/json_report.h"
 #include "cli/print/output.h"
@@ -19,6 +20,7 @@
 #include "cli/trace_run.h"
 #include "cli/verbs/options.h"
 #include "cli/verbs/verb.h"
+#include "sim/base/assert.h"
 #include "sim/base/input_error.h"
 #include "sim/base/text.h"
 
@@ -79,7 +81,10 @@ std::string surprise(const Subject& subject, const Judgement& judgement) {
         "'{}' {}; expected {}", properties[i].name, shown(properties[i].verdict),
         shown(subject.expects_something ? subject.expected[i] : sim::Verdict::holds));
   }
-  return "the search was ended by " + judgement.result.stopped_by;
+  const auto open =
+      std::ranges::find(properties, sim::Verdict::inconclusive, &sim::PropertyResult::verdict);
+  SIM_ASSERT(open != properties.end());
+  return fmt::format("'{}' is inconclusive: {}", open->name, open->explanation);
 }
 
 // The command that explains it, where that was not done.
@@ -150,7 +155,7 @@ struct Case {
   std::uint32_t line = 0;  // of the file, that the error or the violation is about; 0: all of it
   Json json;               // the check object, or null
   std::string summary;     // what is not as expected, in one sentence
-  std::string page;        // and with its run
+  std::string page;        // assumptions; also verdicts and counterexample if it failed
   sim::ExploreResult result;
 };
 
@@ -178,6 +183,7 @@ Case run_case(const std::string& file, const std::optional<std::string>& dialect
   done.status = judgement.status;
   done.result = judgement.result;
   done.json = check_json(subject, judgement);
+  done.page = format_assumptions(judgement.assumptions);
   if (judgement.status != ExitStatus::as_expected) {
     const auto report = explained(subject, judgement, search.budget);
     const std::string verdicts = verdicts_text(subject, judgement);
@@ -187,6 +193,15 @@ Case run_case(const std::string& file, const std::optional<std::string>& dialect
         verdicts + (report ? because_text(subject, *report) : "") + violation_text(judgement);
   }
   return done;
+}
+
+Case make_interrupted_case(const std::string& file, const std::optional<std::string>& dialect) {
+  Case result;
+  result.file = file;
+  result.dialect = dialect.value_or("");
+  result.status = ExitStatus::inconclusive;
+  result.summary = "not checked: interrupted";
+  return result;
 }
 
 const char* word(ExitStatus status) {
@@ -251,7 +266,7 @@ std::string totals(const std::vector<Case>& cases) {
   return text + "\n";
 }
 
-Json json_of(const std::vector<Case>& cases) {
+Json json_of(const std::vector<Case>& cases, const std::vector<std::string>& omitted) {
   Json json;
   json["format"] = "slotlab-suite/1";
   json["as_expected"] = overall(cases) == ExitStatus::as_expected;
@@ -259,6 +274,7 @@ Json json_of(const std::vector<Case>& cases) {
                     {"not_as_expected", count(cases, ExitStatus::violated)},
                     {"inconclusive", count(cases, ExitStatus::inconclusive)},
                     {"bad_input", count(cases, ExitStatus::bad_input)}};
+  json["not_checked"] = omitted;
   json["cases"] = Json::array();
   for (const Case& done : cases) {
     json["cases"].push_back({{"file", done.file},
@@ -296,7 +312,8 @@ ExitStatus check_all(const CheckOptions& options) {
   }
   if (options.junit) require_writable("--junit", *options.junit);
   if (options.sarif) require_writable("--sarif", *options.sarif);
-  const std::vector<std::string> files = scenario_files("check", options.paths);
+  std::vector<std::string> omitted;
+  const std::vector<std::string> files = scenario_files("check", options.paths, &omitted);
   std::size_t columns = 0;
   for (const std::string& file : files) columns = std::max(columns, file.size());
 
@@ -310,8 +327,11 @@ ExitStatus check_all(const CheckOptions& options) {
   for (const std::string& file : files) {
     try {
       for (const std::optional<std::string>& dialect : dialects(file, options)) {
-        if (interrupt.flag()) break;
-        finish(run_case(file, dialect, options));
+        if (interrupt.flag()) {
+          cases.push_back(make_interrupted_case(file, dialect));
+        } else {
+          finish(run_case(file, dialect, options));
+        }
       }
     } catch (const InputError& error) {
       Case broken;
@@ -324,8 +344,10 @@ ExitStatus check_all(const CheckOptions& options) {
   }
   if (options.junit) write_file("--junit", *options.junit, junit_xml(tested(cases)));
   if (options.sarif) write_file("--sarif", *options.sarif, json_text(sarif_json(tested(cases))));
-  write_out(options.json ? json_text(json_of(cases)) : totals(cases));
-  if (interrupt.flag()) return ExitStatus::inconclusive;
+  for (const std::string& file : omitted) {
+    if (!options.json) write_out(fmt::format("NOT CHECKED      {} (name it to check it)\n", file));
+  }
+  write_out(options.json ? json_text(json_of(cases, omitted)) : totals(cases));
   return overall(cases);
 }
 
@@ -343,7 +365,7 @@ void declare(CLI::App& verb, CheckOptions& options) {
   add_trace(verb, options.trace);
   add_property(verb, "--show", options.show,
                "whose run to show and save (default: the first property that is violated)");
-  auto* quiet = verb.add_flag("--quiet", options.quiet, "print the verdicts only, no progress");
+  auto* quiet = verb.add_flag("--quiet", options.quiet, "print only verdicts and assumptions");
   verb.add_flag("--verbose", options.verbose, "with bounds, settings and cost of the search")
       ->excludes(quiet);
   add_json(verb, options.json);
@@ -352,8 +374,7 @@ void declare(CLI::App& verb, CheckOptions& options) {
   verb.add_option("--sarif", options.sarif, "write what is not as expected to FILE as SARIF")
       ->type_name("FILE");
   add_search_kind(verb, options.search);
-  verb.add_flag("--all-nodes", options.all_nodes,
-                "leave out no node, though the question may not concern it");
+  verb.add_flag("--all-nodes", options.all_nodes, "do not prune bystander masters");
   add_threads(verb, options.search.threads);
   add_limits(verb, options.search);
   add_checkpoints(verb, options.search);

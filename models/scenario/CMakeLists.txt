@@ -12,6 +12,7 @@ set_source_files_properties(${CMAKE_CURRENT_BINARY_DIR}/shipped_files.cc
                             PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 slotlab_library(slotlab_scenario BESIDE_THE_SEARCH
   SOURCES
+    assumptions.cc
     dumps.cc
     focus.cc
     import.cc

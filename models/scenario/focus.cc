@@ -42,7 +42,6 @@ bool tells_of_owner(const CommandSpec& command) {
 // All by which one bystander can differ from another.
 struct Kind {
   ViewSpec view;
-  std::vector<ViewSpec> replica_views;
   struct Told {
     std::size_t op = 0, after = 0;  // which operator; how many steps to involved nodes came before
     StepSpec step;
@@ -79,7 +78,6 @@ class Focusing {
     }
     sort_bystanders();
     if (!choose()) return std::nullopt;
-    leave_out_replicas();
     if (left_out_.empty()) return std::nullopt;
     return Focus{.scenario = without(), .left_out = in_order(left_out_), .told = told()};
   }
@@ -117,7 +115,6 @@ class Focusing {
   void involve(const std::string& name) {
     const NodeSpec* node = all_.node(name);
     if (node == nullptr) return;  // nobody, or no node
-    named_.insert(name);
     involved_.insert(master_of(*node));
   }
 
@@ -125,7 +122,8 @@ class Focusing {
     std::map<Epoch, std::string> seen;
     for (const NodeSpec& node : all_.nodes) {
       const bool is_master = !node.replica_of;
-      if (!node.keys.empty() || (is_master && (!node.slots.empty() || !node.home))) {
+      // A replica has its own view and sends its own UPDATEs, so its shard is never pruned.
+      if (!is_master || !node.keys.empty() || !node.slots.empty() || !node.home) {
         involve(node.name.value);
       }
       if (!is_master) continue;
@@ -153,10 +151,6 @@ class Focusing {
     // Who is behind may take an epoch that somebody has.
     for (const auto& [name, epoch] : epochs_) {
       if (view.current_epoch && epoch > *view.current_epoch) involve(name);
-    }
-    const NodeSpec& whose = *all_.node(view.node.value);
-    if (whose.replica_of && beliefs_of(whose.name.value) != beliefs_of(whose.replica_of->value)) {
-      named_.insert(whose.name.value);
     }
   }
 
@@ -208,11 +202,6 @@ class Focusing {
   Kind kind_of(const std::string& name) const {
     Kind kind;
     kind.view = beliefs_of(name);
-    for (const NodeSpec& node : all_.nodes) {
-      if (node.replica_of && node.replica_of->value == name) {
-        kind.replica_views.push_back(beliefs_of(node.name.value));
-      }
-    }
     for (std::size_t i = 0; i < all_.operators.size(); ++i) {
       std::size_t before = 0;
       for (StepSpec step : all_.operators[i].steps) {
@@ -295,27 +284,7 @@ class Focusing {
       left_out_.insert(kinds_[i].second.begin() + static_cast<std::ptrdiff_t>(sizes[i]),
                        kinds_[i].second.end());
     }
-    for (const NodeSpec& node : all_.nodes) {
-      if (node.replica_of && left_out_.contains(node.replica_of->value)) {
-        left_out_.insert(node.name.value);
-      }
-    }
     return true;
-  }
-
-  // Replicas that can never take over, and that nobody asks, only believe what they hear.
-  void leave_out_replicas() {
-    const bool keys_die =
-        uses_keys(all_) && std::ranges::any_of(all_.faults, [](const auto& fault) {
-          return fault.kind == sim::FaultKind::crash && !fault.mends;
-        });
-    if (votes() || keys_die || !all_.clients.sessions.empty()) return;
-    for (const NodeSpec& node : all_.nodes) {
-      if (!node.replica_of || named_.contains(node.name.value)) continue;
-      const bool obeys_first = plan_.dialect.has(protocol::Rule::setslot_replicated_first) &&
-                               involved_.contains(node.replica_of->value);
-      if (!obeys_first) left_out_.insert(node.name.value);
-    }
   }
 
   std::vector<std::string> in_order(const std::set<std::string>& names) const {
@@ -411,20 +380,10 @@ class Focusing {
       const Names& names = kinds_[i].second;
       const auto middle = names.begin() + static_cast<std::ptrdiff_t>(kept_[i]);
       if (middle == names.end()) continue;
-      parts.push_back(
-          fmt::format("{}, like {}", list({middle, names.end()}), list({names.begin(), middle})));
+      parts.push_back(fmt::format("{} (represented by {})", list({middle, names.end()}),
+                                  list({names.begin(), middle})));
     }
-    std::size_t replicas = 0, all = 0;
-    for (const NodeSpec& node : all_.nodes) {
-      if (!node.replica_of) continue;
-      ++all;
-      if (is_left_out(node.name.value)) ++replicas;
-    }
-    if (replicas > 0) {
-      parts.push_back(replicas == all ? "all replicas"
-                                      : fmt::format("{} of {} replicas", replicas, all));
-    }
-    return fmt::format("{}", fmt::join(parts, "; "));
+    return fmt::format("{}", fmt::join(parts, ", "));
   }
 
   using Names = std::vector<std::string>;
@@ -432,7 +391,6 @@ class Focusing {
   const Plan& plan_;
   std::map<std::string, Epoch> epochs_;  // of masters
   Epoch greatest_ = 0;
-  std::set<std::string> named_;     // nodes; replicas among them stay
   std::set<std::string> involved_;  // masters
   std::vector<std::pair<Kind, Names>> kinds_;
   std::vector<std::size_t> kept_;  // of each kind

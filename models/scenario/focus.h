@@ -16,7 +16,7 @@ namespace slotlab::scenario {
 struct Focus {
   Scenario scenario;                  // the same question without them
   std::vector<std::string> left_out;  // in the order of the file
-  std::string told;                   // "D to T, like C; their replicas"
+  std::string told;                   // "D to T (represented by C)"
 };
 
 // None: every node matters. ERRORS: throws InputError if there is no such dialect.

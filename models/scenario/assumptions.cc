@@ -1,0 +1,118 @@
+// Derives the assumptions from the scenario alone. The conditions over-approximate: a missing
+// server rule is listed whenever the scenario might reach it.
+#include "models/scenario/assumptions.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+#include "models/scenario/build_parts.h"
+#include "models/scenario/fault_terms.h"
+
+namespace slotlab::scenario {
+namespace {
+
+constexpr std::size_t kListedMax = 5;  // longer lists are summarized
+
+bool can_have_replicas(const Scenario& scenario) {
+  return sends(scenario, {"CLUSTER", "REPLICATE"}) ||
+         std::ranges::any_of(scenario.nodes, [](const auto& node) { return !!node.replica_of; });
+}
+
+// "initial epochs A < B = C".
+std::string format_epoch_order(const Scenario& scenario) {
+  std::vector<std::pair<protocol::Epoch, std::string>> masters;
+  for (const NodeSpec& node : scenario.nodes) {
+    if (node.replica_of) continue;
+    masters.emplace_back(node.epoch ? node.epoch->value : masters.size() + 1, node.name.value);
+  }
+  if (masters.size() < 2 || masters.size() > kListedMax) return "fixed initial epochs";
+  std::ranges::sort(masters);
+  std::string text = "initial epochs " + masters.front().second;
+  for (std::size_t i = 1; i < masters.size(); ++i) {
+    text += (masters[i - 1].first == masters[i].first ? " = " : " < ") + masters[i].second;
+  }
+  return text;
+}
+
+std::string format_suppressed(const std::vector<SilenceSpec>& suppressed) {
+  std::vector<std::string> senders;
+  for (const SilenceSpec& each : suppressed) {
+    if (senders.size() == kListedMax) {
+      senders.back() = fmt::format("{} more", suppressed.size() - kListedMax + 1);
+      break;
+    }
+    senders.push_back(each.from.value + (each.to ? "->" + each.to->value : ""));
+  }
+  return fmt::format("heartbeats suppressed ({})", fmt::join(senders, ", "));
+}
+
+// docs/limits.md describes each of these.
+std::vector<std::string> find_missing_rules(const Plan& plan, const node::NodeSettings& settings) {
+  const Scenario& scenario = *plan.scenario;
+  std::vector<std::string> rules;
+  if (can_have_replicas(scenario)) {
+    const bool predicts_elections = std::ranges::any_of(scenario.checks, [](const auto& check) {
+      return check.name().find("replaceable") != std::string::npos;
+    });
+    if (settings.failure_detection || predicts_elections) {
+      rules.emplace_back("replica validity factor");
+    }
+    const bool node_faults = std::ranges::any_of(
+        scenario.faults, [](const auto& fault) { return !terms_of(fault.kind).of_operators(); });
+    if (node_faults || settings.failure_detection || sends(scenario, {"CLUSTER", "FAILOVER"}) ||
+        sends(scenario, {"CLUSTER", "REPLICATE"})) {
+      rules.emplace_back("partial resync");
+    }
+  }
+  if (settings.migrations != node::Migrations::none) {
+    rules.emplace_back("atomic migration timeouts between connected nodes");
+  }
+  const bool runs_fix = std::ranges::any_of(scenario.operators, [](const auto& op) {
+    return op.tool && op.tool->kind == oper::ToolKind::fix;
+  });
+  if (runs_fix && (plan.dialect.descends_from(protocol::Release::redis_8) ||
+                   plan.dialect.descends_from(protocol::Release::valkey_8_0))) {
+    rules.emplace_back("this version's --cluster fix");
+  }
+  return rules;
+}
+
+}  // namespace
+
+std::vector<Assumption> assumptions(const Scenario& scenario, const std::string& dialect) {
+  const Plan plan =
+      make_plan(scenario, dialect.empty() ? scenario.dialects.front().value : dialect, nullptr);
+  const node::NodeSettings settings = make_node_settings(plan);
+  std::vector<Assumption> list;
+  if (!plan.checked_as.empty()) list.push_back({"approximate-version", plan.checked_as});
+  if (!plan.checked_as.starts_with(plan.dialect.name)) {
+    list.push_back({"version", plan.dialect.name});
+  }
+  if (!settings.failure_detection) {
+    list.push_back({"no-failure-detection", "failure detection off (no automatic failover)"});
+  }
+  if (!scenario.network.silent.empty()) {
+    list.push_back({"suppressed-heartbeats", format_suppressed(scenario.network.silent)});
+  }
+  list.push_back({"initial-order", format_epoch_order(scenario) + ", fixed node ids"});
+  const unsigned heartbeats = scenario.network.heartbeats_in_flight;
+  list.push_back({"links", fmt::format("{} heartbeat{} in flight per link{}", heartbeats,
+                                       heartbeats == 1 ? "" : "s",
+                                       settings.streams == 1 ? ", no reordering" : "")});
+  if (settings.writers && settings.can_crash && settings.persist_keys) {
+    list.push_back({"durable-keys", "keys survive a restart"});
+  }
+  if (settings.data_links && scenario.servers.slow_targets_max == 0 &&
+      settings.migrations == node::Migrations::none) {
+    list.push_back({"no-slow-migrate", "no slow MIGRATE target"});
+  }
+  if (!settings.blacklist_ttl) list.push_back({"permanent-forget", "FORGET never expires"});
+  if (const auto rules = find_missing_rules(plan, settings); !rules.empty()) {
+    list.push_back({"missing-rules", fmt::format("not modelled: {}", fmt::join(rules, ", "))});
+  }
+  return list;
+}
+
+}  // namespace slotlab::scenario

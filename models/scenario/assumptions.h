@@ -1,0 +1,22 @@
+// Lists the behaviour of real clusters that the model of a scenario excludes. A verdict is valid
+// only under these assumptions, so every report prints them.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "models/scenario/scenario.h"
+
+namespace slotlab::scenario {
+
+struct Assumption {
+  std::string name;  // stable identifier for JSON, such as "no-failure-detection"
+  std::string text;  // short clause without final punctuation
+};
+
+// Returns the assumptions that apply to `scenario`, the server version first. An empty `dialect`
+// selects the scenario's first. Fault budgets are not included; see sim::System::bounds().
+// ERRORS: throws InputError if the dialect is unknown.
+std::vector<Assumption> assumptions(const Scenario& scenario, const std::string& dialect);
+
+}  // namespace slotlab::scenario

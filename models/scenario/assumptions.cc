@@ -20,6 +20,13 @@ bool can_have_replicas(const Scenario& scenario) {
          std::ranges::any_of(scenario.nodes, [](const auto& node) { return !!node.replica_of; });
 }
 
+bool sends_migrate(const Scenario& scenario) {
+  const auto moves_keys = [](const OperatorSpec& op) {
+    return op.tool || std::ranges::any_of(op.steps, [](const auto& step) { return !!step.move; });
+  };
+  return sends(scenario, {"MIGRATE"}) || std::ranges::any_of(scenario.operators, moves_keys);
+}
+
 // "initial epochs A < B = C".
 std::string format_epoch_order(const Scenario& scenario) {
   std::vector<std::pair<protocol::Epoch, std::string>> masters;
@@ -67,7 +74,7 @@ std::vector<std::string> find_missing_rules(const Plan& plan, const node::NodeSe
     }
   }
   if (settings.migrations != node::Migrations::none) {
-    rules.emplace_back("atomic migration timeouts between connected nodes");
+    rules.emplace_back("atomic migration timeout on a live link");
   }
   const bool runs_fix = std::ranges::any_of(scenario.operators, [](const auto& op) {
     return op.tool && op.tool->kind == oper::ToolKind::fix;
@@ -104,9 +111,8 @@ std::vector<Assumption> assumptions(const Scenario& scenario, const std::string&
   if (settings.writers && settings.can_crash && settings.persist_keys) {
     list.push_back({"durable-keys", "keys survive a restart"});
   }
-  if (settings.data_links && scenario.servers.slow_targets_max == 0 &&
-      settings.migrations == node::Migrations::none) {
-    list.push_back({"no-slow-migrate", "no slow MIGRATE target"});
+  if (settings.data_links && sends_migrate(scenario) && scenario.servers.slow_targets_max == 0) {
+    list.push_back({"no-migrate-timeout", "no MIGRATE timeout on a live link"});
   }
   if (!settings.blacklist_ttl) list.push_back({"permanent-forget", "FORGET never expires"});
   if (const auto rules = find_missing_rules(plan, settings); !rules.empty()) {

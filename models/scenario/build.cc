@@ -302,9 +302,7 @@ std::vector<sim::StepBudget> make_budgets(const Scenario& scenario, node::NodeSe
     budgets = {{.name = "suspicion of a live peer", .at_most = servers.suspicions_max},
                {.name = "election", .at_most = servers.elections_max}};
   }
-  // Two nodes that MIGRATE to each other block until a timeout. A budget, even of 0, lets the
-  // liveness check attribute that deadlock to the bound.
-  if (servers.slow_targets_max > 0 || (settings.data_links && scenario.operators.size() > 1)) {
+  if (servers.slow_targets_max > 0) {
     settings.slow_target_budget = static_cast<std::uint8_t>(budgets.size());
     budgets.push_back({.name = "MIGRATE to a slow target", .at_most = servers.slow_targets_max});
   }

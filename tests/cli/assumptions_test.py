@@ -105,9 +105,9 @@ class ExhaustedBounds(Case):
         path = ROOT / "scenarios/reports/destination-dies-and-no-election-succeeds.yaml"
         self.assertEqual(check(path, "--dialect", "valkey-8.0")["verdict"], "violated")
 
-    def test_a_deadlock_that_a_migrate_timeout_resolves_is_no_counterexample(self):
+    def test_a_permitted_migrate_timeout_resolves_a_deadlock(self):
         path = DATA / "mutual-migrate.yaml"
-        self.assert_inconclusive(path, "more than 0 MIGRATE to a slow target")
+        self.assertIn("no MIGRATE timeout", unwrapped("check", path))
         path = self.write(path.read_text() + "servers: {slow targets: 2}\n")
         self.assertEqual(check(path)["verdict"], "holds")
 

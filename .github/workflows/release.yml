@@ -9,7 +9,7 @@ jobs:
     runs-on: ubuntu-latest
     container: debian:12
     steps:
-      - run: apt-get update && apt-get install -y git ca-certificates
+      - run: apt-get update && apt-get install -y git ca-certificates binaryen
       - uses: actions/checkout@v4
       - name: The tag is the version that the program says
         run: grep -F "project(slotlab VERSION ${GITHUB_REF_NAME#v} " CMakeLists.txt

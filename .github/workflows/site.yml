@@ -10,7 +10,7 @@ jobs:
     runs-on: ubuntu-latest
     container: debian:12
     steps:
-      - run: apt-get update && apt-get install -y git ca-certificates
+      - run: apt-get update && apt-get install -y git ca-certificates binaryen
       - uses: actions/checkout@v4
       - run: ./dev wasm
       - run: ./dev site --repository "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY"

@@ -1,9 +1,11 @@
-# The page of `slotlab show` in Debian's chromium; skipped where there is none (./dev browser).
+# The generated pages in Chromium. ./dev browser installs it and builds the WebAssembly module and
+# the site, without which these tests fail.
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 add_test(NAME browser_test
   COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/page_test.py $<TARGET_FILE:slotlab>)
-set_tests_properties(browser_test PROPERTIES LABELS "slow;browser" SKIP_RETURN_CODE 77)
-# That of `slotlab play`; skipped as well where ./dev wasm has not been run.
 add_test(NAME play_test
   COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/play_test.py $<TARGET_FILE:slotlab>)
-set_tests_properties(play_test PROPERTIES LABELS "slow;browser" SKIP_RETURN_CODE 77)
+add_test(NAME site_test
+  COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/site_test.py
+          ${PROJECT_SOURCE_DIR}/build/site)
+set_tests_properties(browser_test play_test site_test PROPERTIES LABELS "slow;browser")

@@ -55,12 +55,7 @@ class BrowserCase(unittest.TestCase):
         self.browser.click(f"document.getElementById('{name}')")
 
 
-def skip(why):
-    print(f"skipped: {why}")
-    sys.exit(77)
-
-
 def main():
     if chromium.PATH is None:
-        skip("there is no chromium; ./dev browser installs it")
+        sys.exit("Chromium is missing; ./dev browser installs it")
     unittest.main(argv=sys.argv[:1])

@@ -12,7 +12,7 @@ import pathlib
 import sys
 import time
 
-from browser_case import RIGHT, WRONG, BrowserCase, main, skip, slotlab
+from browser_case import RIGHT, WRONG, BrowserCase, main, slotlab
 
 PICTURES = pathlib.Path(sys.argv[2]).resolve() if len(sys.argv) > 2 else None
 
@@ -177,6 +177,4 @@ class Play(BrowserCase):
 
 
 if __name__ == "__main__":
-    if slotlab("play", WRONG).returncode == 2:
-        skip("there is no engine for browsers; ./dev wasm builds it")
     main()

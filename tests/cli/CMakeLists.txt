@@ -3,6 +3,9 @@ find_package(Python3 REQUIRED COMPONENTS Interpreter)
 add_test(NAME program_test
   COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/program_test.py
           $<TARGET_FILE:slotlab>)
+add_test(NAME assumptions_test
+  COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/assumptions_test.py
+          $<TARGET_FILE:slotlab>)
 add_test(NAME verbs_test
   COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/verbs_test.py
           $<TARGET_FILE:slotlab>)
@@ -17,9 +20,12 @@ add_test(NAME serve_test
           $<TARGET_FILE:slotlab>)
 add_test(NAME trial_test
   COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/trial_test.py $<TARGET_FILE:slotlab>)
+# ./dev clients installs the libraries. Debian's redis-py needs Debian's interpreter.
 add_test(NAME client_pages_test
-  COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/client_pages_test.py
+  COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/client_pages_test.py
           $<TARGET_FILE:slotlab>)
+set_tests_properties(client_pages_test PROPERTIES LABELS "slow;clients"
+  ENVIRONMENT NODE_PATH=${PROJECT_SOURCE_DIR}/build/clients/node_modules)
 add_test(NAME mutations_test
   COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/mutations.py $<TARGET_FILE:slotlab>
           --check)
@@ -42,6 +48,7 @@ if(SLOTLAB_MPI)
   add_test(NAME ranks_test
     COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/ranks_test.py
             $<TARGET_FILE:slotlab>)
+  set_tests_properties(ranks_test PROPERTIES LABELS mpi)
 endif()
 # Every scenario against what it expects; the program leaves out scenarios/large, which takes hours.
 # With all nodes: focus_test shows that bystanders can be left out.
@@ -70,15 +77,14 @@ add_subdirectory(live)
 
 # Real servers and virtual nodes, told the same drawn commands; 90 s, mostly waiting.
 # Alone, since servers that are not given the processor suspect each other without cause.
-find_program(REDIS_SERVER redis-server)
-if(REDIS_SERVER)
-  add_test(NAME differential_test
-    COMMAND slotlab conform --live ${REDIS_SERVER} --random 8 --seed 1 --jobs 8)
-  set_tests_properties(differential_test PROPERTIES RUN_SERIAL ON)
-endif()
+add_test(NAME differential_test
+  COMMAND slotlab conform --live redis-server --random 8 --seed 1 --jobs 8)
+set_tests_properties(differential_test PROPERTIES RUN_SERIAL ON LABELS "slow;live")
 
-# The same bytes from two build types: meaningful in every build but the release one itself.
-add_test(NAME same_bytes_test
-  COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/same_bytes_test.py
-          $<TARGET_FILE:slotlab> ${PROJECT_SOURCE_DIR}/build/release/slotlab)
-set_tests_properties(same_bytes_test PROPERTIES LABELS sanitize SKIP_RETURN_CODE 77)
+# Compares this build's output with that of the release build, which must exist.
+if(NOT CMAKE_BUILD_TYPE STREQUAL Release)
+  add_test(NAME same_bytes_test
+    COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/same_bytes_test.py
+            $<TARGET_FILE:slotlab> ${PROJECT_SOURCE_DIR}/build/release/slotlab)
+  set_tests_properties(same_bytes_test PROPERTIES LABELS "slow;sanitize")
+endif()

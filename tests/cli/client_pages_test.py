@@ -1,14 +1,8 @@
 #!/usr/bin/env python3
-"""The examples of docs/clients run as they stand there, with the libraries that are installed.
+"""Runs the examples of docs/clients unchanged. ./dev clients installs their libraries."""
 
-A page whose library is missing is skipped by name. Python looks for libraries as it always does;
-Node looks where NODE_PATH says.
-"""
-
-import importlib.util
 import os
 import re
-import shutil
 import subprocess
 import sys
 import unittest
@@ -30,33 +24,20 @@ class Examples(unittest.TestCase):
                               capture_output=True, timeout=120, check=False)
         self.assertEqual(done.returncode, 0, done.stderr)
 
-    def run_node(self, page, library):
-        node = shutil.which("node")
-        found = node and subprocess.run([node, "-e", f"require('{library}')"], check=False,
-                                        capture_output=True).returncode == 0
-        if not found:
-            self.skipTest(f"Node finds no {library}")
-        self.run_example(page, "js", node, "-e")
-
     def test_redis_py(self):
-        if importlib.util.find_spec("redis") is None:
-            self.skipTest("Python finds no redis")
         self.run_example("redis-py.md", "python", sys.executable, "-c")
 
     def test_ioredis(self):
-        self.run_node("ioredis.md", "ioredis")
+        self.run_example("ioredis.md", "js", "node", "-e")
 
     def test_node_redis(self):
-        self.run_node("node-redis.md", "redis")
+        self.run_example("node-redis.md", "js", "node", "-e")
 
     def test_valkey_glide(self):
-        self.run_node("valkey-glide.md", "@valkey/valkey-glide")
+        self.run_example("valkey-glide.md", "js", "node", "-e")
 
     def test_the_helper_for_node_needs_nothing(self):
         """The same five lines without any library: only what the helper itself does."""
-        node = shutil.which("node")
-        if not node:
-            self.skipTest("there is no node")
         code = f"""
             const {{ serve }} = require('{PAGES / "slotlab-serve.cjs"}');
             (async () => {{
@@ -66,8 +47,8 @@ class Examples(unittest.TestCase):
               process.exit(await cluster.close());
             }})();"""
         environment = os.environ | {"SLOTLAB": program.PROGRAM}
-        done = subprocess.run([node, "-e", code], cwd=ROOT, env=environment, text=True, timeout=60,
-                              capture_output=True, check=False)
+        done = subprocess.run(["node", "-e", code], cwd=ROOT, env=environment, text=True,
+                              timeout=60, capture_output=True, check=False)
         self.assertEqual((done.returncode, done.stdout), (0, "4 there is no 'fly'; try help\n"),
                          done.stderr)
 

@@ -4,9 +4,9 @@ print the same JSON (what is measured aside) and write the same traces.
 
 usage: same_bytes_test.py PROGRAM RELEASE_PROGRAM [SCENARIOS [THREADS]]
 With SCENARIOS, so many of the tree instead of four, at 1 to THREADS threads.
-Exits with 77, which CTest takes as skipped, where there is no release build beside this one.
 """
 
+import filecmp
 import pathlib
 import random
 import subprocess
@@ -37,9 +37,8 @@ def trace_of(executable, folder, verb, *arguments):
 
 def main():
     this, release = (str(pathlib.Path(p).resolve()) for p in sys.argv[1:3])
-    if not pathlib.Path(release).exists():
-        print(f"no release build at {release}")
-        return 77
+    if filecmp.cmp(this, release, shallow=False):
+        sys.exit("the two programs are identical, so the comparison could not fail")
     scenarios, threads_max = SCENARIOS, 2
     if len(sys.argv) > 3:
         tree = sorted(p for p in ROOT.glob("scenarios/**/*.yaml") if p.parent.name != "large")
@@ -63,6 +62,9 @@ def main():
                             masked_json(output_of(release, *arguments)))
             expect_same(f"check {scenario} --trace", trace_of(this, folder, "check", scenario),
                         trace_of(release, folder, "check", scenario))
+            arguments = ("find", scenario, "--json", "--seeds", "40", "--threads", "2")
+            expect_same(f"find {scenario}", masked_json(output_of(this, *arguments)),
+                        masked_json(output_of(release, *arguments)))
             arguments = ("show", scenario, "--seed", "7")
             expect_same(f"show {scenario}", trace_of(this, folder, *arguments),
                         trace_of(release, folder, *arguments))

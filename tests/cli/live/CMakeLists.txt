@@ -10,7 +10,7 @@ slotlab_test(conform_units_test
 slotlab_test(conform_transcripts_test
   SOURCES transcripts_test.cc
   LINKS slotlab_live)
-# Starts real servers, which a busy machine can make suspect each other without cause: ./dev slow.
+# Starts real servers, which a busy machine can make suspect each other without cause: ./dev live.
 slotlab_test(conform_live_test
   SOURCES live_test.cc
   LINKS slotlab_live

@@ -1,0 +1,25 @@
+# Runs .ci/run on every push and pull request.
+name: ci
+on:
+  push:
+    branches: [main]
+  pull_request:
+permissions: {contents: read}
+
+jobs:
+  ci:
+    runs-on: ubuntu-latest
+    timeout-minutes: 90
+    container:
+      image: mambaorg/micromamba:debian12
+      # `slotlab test` and the sanitizers use system calls that the default profile denies.
+      options: --user root --init --shm-size 1g --security-opt seccomp=unconfined
+    steps:
+      - run: apt-get update && apt-get install -y git ca-certificates
+      - uses: actions/checkout@v4
+      - uses: actions/cache@v4
+        with:
+          path: ~/.cache/ccache
+          key: ci-${{ github.sha }}
+          restore-keys: ci-
+      - run: .ci/run

@@ -1,0 +1,25 @@
+# Runs the checks that are too slow for every push.
+name: nightly
+on:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+permissions: {contents: read}
+
+jobs:
+  nightly:
+    runs-on: ubuntu-latest
+    timeout-minutes: 360
+    container:
+      image: mambaorg/micromamba:debian12
+      # `slotlab test` and the sanitizers use system calls that the default profile denies.
+      options: --user root --init --shm-size 1g --security-opt seccomp=unconfined
+    steps:
+      - run: apt-get update && apt-get install -y git ca-certificates
+      - uses: actions/checkout@v4
+      - uses: actions/cache@v4
+        with:
+          path: ~/.cache/ccache
+          key: nightly-${{ github.sha }}
+          restore-keys: nightly-
+      - run: ./dev nightly

@@ -1,0 +1,41 @@
+#!/usr/bin/env python3
+"""Runs CTest and fails unless every selected test, and every case inside it, ran and passed.
+
+CTest alone exits 0 for skipped tests and does not see cases skipped by GoogleTest or unittest.
+usage: run_ctest.py BUILD_DIRECTORY [CTEST OPTION...]
+"""
+
+import pathlib
+import re
+import subprocess
+import sys
+import tempfile
+import xml.etree.ElementTree
+
+SKIPPED_CASES = re.compile(
+    r"^\[  SKIPPED \].*|^ *YOU HAVE \d+ DISABLED.*|^\[  PASSED  \] 0 tests"  # GoogleTest
+    r"|^OK \(.*skipped=\d+.*|^Ran 0 tests", re.MULTILINE)  # unittest
+
+
+def main(directory, *options):
+    with tempfile.TemporaryDirectory() as temporary:
+        report = pathlib.Path(temporary) / "report.xml"
+        # The runners print their totals last, so long output is truncated at its head.
+        done = subprocess.run(
+            ["ctest", "--test-dir", directory, "--output-on-failure", "--no-tests=error",
+             "--test-output-truncation", "head", "--test-output-size-passed", "65536",
+             "--output-junit", report, *options], check=False)
+        if done.returncode != 0:
+            return 1
+        tests = list(xml.etree.ElementTree.parse(report).iter("testcase"))
+    status = 0
+    for test in tests:
+        skipped = SKIPPED_CASES.search(test.findtext("system-out", ""))
+        if skipped or test.get("status") != "run":
+            print(f"error: {test.get('name')} was skipped{': ' + skipped[0] if skipped else ''}")
+            status = 1
+    return status
+
+
+if __name__ == "__main__":
+    sys.exit(main(*sys.argv[1:]))

@@ -15,9 +15,10 @@ namespace {
 
 constexpr std::size_t kListedMax = 5;  // longer lists are summarized
 
-bool can_have_replicas(const Scenario& scenario) {
-  return sends(scenario, {"CLUSTER", "REPLICATE"}) ||
-         std::ranges::any_of(scenario.nodes, [](const auto& node) { return !!node.replica_of; });
+bool has_check(const Scenario& scenario, std::string_view part_of_name) {
+  return std::ranges::any_of(scenario.checks, [&](const CheckSpec& check) {
+    return check.name().find(part_of_name) != std::string::npos;
+  });
 }
 
 bool sends_migrate(const Scenario& scenario) {
@@ -59,11 +60,8 @@ std::string format_suppressed(const std::vector<SilenceSpec>& suppressed) {
 std::vector<std::string> find_missing_rules(const Plan& plan, const node::NodeSettings& settings) {
   const Scenario& scenario = *plan.scenario;
   std::vector<std::string> rules;
-  if (can_have_replicas(scenario)) {
-    const bool predicts_elections = std::ranges::any_of(scenario.checks, [](const auto& check) {
-      return check.name().find("replaceable") != std::string::npos;
-    });
-    if (settings.failure_detection || predicts_elections) {
+  if (uses_replication(scenario)) {
+    if (settings.failure_detection || has_check(scenario, "replaceable")) {
       rules.emplace_back("replica validity factor");
     }
     const bool node_faults = std::ranges::any_of(
@@ -113,6 +111,12 @@ std::vector<Assumption> assumptions(const Scenario& scenario, const std::string&
   }
   if (settings.data_links && sends_migrate(scenario) && scenario.servers.slow_targets_max == 0) {
     list.push_back({"no-migrate-timeout", "no MIGRATE timeout on a live link"});
+  }
+  if (has_check(scenario, "keys-") && sends_data_commands(scenario)) {
+    list.push_back({"untracked-keys", "operator writes are not tracked"});
+  } else if (has_check(scenario, "keys-kept") && !has_check(scenario, "keys-safe") &&
+             !scenario.clients.sessions.empty()) {
+    list.push_back({"untracked-keys", "keys-kept ignores client writes"});
   }
   if (!settings.blacklist_ttl) list.push_back({"permanent-forget", "FORGET never expires"});
   if (const auto rules = find_missing_rules(plan, settings); !rules.empty()) {

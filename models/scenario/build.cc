@@ -44,10 +44,7 @@ std::vector<sim::LinkSpec> make_links(const Scenario& scenario, bool is_live, bo
   std::vector<std::uint8_t> streams = {protocol::kOutbound};
   if (network.streams == 2) streams.push_back(protocol::kReplies);
   // What a master sends its replicas, and their acknowledgements; any node may become a master.
-  const bool replicas =
-      std::any_of(scenario.nodes.begin(), scenario.nodes.end(),
-                  [](const NodeSpec& node) { return node.replica_of.has_value(); });
-  if (replicas || is_live) streams.push_back(protocol::kReplication);
+  if (uses_replication(scenario) || is_live) streams.push_back(protocol::kReplication);
   const bool data = uses_keys(scenario) || is_live;
   if (data) streams.insert(streams.end(), {protocol::kData, protocol::kDataReplies});
   if (migrations) streams.push_back(protocol::kMigration);

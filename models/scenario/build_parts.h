@@ -39,8 +39,12 @@ std::vector<sim::FaultRule> make_faults(const Plan& plan);
 node::NodeSettings make_node_settings(const Plan& plan);
 std::vector<node::NodeState> make_node_states(const Plan& plan, const node::NodeSettings& settings);
 Settings describe_settings(const Plan& plan, const node::NodeSettings& settings);
-// Some node holds keys, or some command writes one.
+// Whether an operator sends a command that might create or change a key.
+bool sends_data_commands(const Scenario& scenario);
+// Whether a node holds keys initially, or an operator or client might write one.
 bool uses_keys(const Scenario& scenario);
+// Whether the cluster has replicas initially, or might gain one whose data matters.
+bool uses_replication(const Scenario& scenario);
 // A command of some operator has these as its first words, in capitals.
 bool sends(const Scenario& scenario, const std::vector<std::string>& words);
 

@@ -256,10 +256,31 @@ bool sends(const Scenario& scenario, const std::vector<std::string>& words) {
                      });
 }
 
+bool sends_data_commands(const Scenario& scenario) {
+  const auto may_write = [](const StepSpec& step) {
+    if (!step.send) return false;
+    const std::string name = upper(step.send->words.front().text);
+    return name != "CLUSTER" && name != "MIGRATE" && name != "PING" && name != "INFO" &&
+           name != "ROLE";
+  };
+  return std::ranges::any_of(scenario.operators, [&](const OperatorSpec& op) {
+    return std::ranges::any_of(op.steps, may_write);
+  });
+}
+
 bool uses_keys(const Scenario& scenario) {
-  const bool held = std::any_of(scenario.nodes.begin(), scenario.nodes.end(),
-                                [](const NodeSpec& node) { return !node.keys.empty(); });
-  return held || sends(scenario, {"SET"});
+  return !scenario.clients.sessions.empty() || sends_data_commands(scenario) ||
+         std::ranges::any_of(scenario.nodes, [](const auto& node) { return !node.keys.empty(); });
+}
+
+bool uses_replication(const Scenario& scenario) {
+  const auto is_replica = [](const NodeSpec& node) { return node.replica_of.has_value(); };
+  // A master that loses its last slot becomes a replica. That matters if it can be promoted.
+  const bool promotes =
+      scenario.servers.failure_detection || sends(scenario, {"CLUSTER", "FAILOVER"});
+  return std::ranges::any_of(scenario.nodes, is_replica) ||
+         sends(scenario, {"CLUSTER", "REPLICATE"}) ||
+         (promotes && !std::ranges::all_of(scenario.nodes, &NodeSpec::home));
 }
 
 std::vector<std::pair<std::string, Slot>> home_slots(const Scenario& scenario) {
@@ -319,7 +340,7 @@ node::NodeSettings make_node_settings(const Plan& plan) {
   settings.slots = plan.slots;
   settings.heartbeats =
       scenario.network.merged_heartbeats ? node::Heartbeats::merged : node::Heartbeats::ping_pong;
-  settings.writers = uses_keys(scenario) || !scenario.clients.sessions.empty();
+  settings.writers = uses_keys(scenario);
   settings.newcomers = sends(scenario, {"CLUSTER", "MEET"}) ||
                        std::ranges::any_of(scenario.views, [](const ViewSpec& view) {
                          return !view.unknown.empty();

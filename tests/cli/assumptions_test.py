@@ -70,6 +70,42 @@ class Assumptions(Case):
             result = check(DATA / f"focus-drops-{name}.yaml", "--max-states", 300000)
             self.assertEqual(result["verdict"], "violated", name)
 
+    def test_keys_that_are_created_during_the_run_are_migrated(self):
+        text = TWO_MASTERS.replace("[7,", "[12182,") + """check: {sometimes: [two-copies]}
+expect: {two-copies: reached}
+operator:
+  steps:
+    - {step: 0, to: A, send: PING}
+    - {step: 1, to: B, send: CLUSTER SETSLOT 12182 IMPORTING A}
+    - {step: 2, move keys: 12182, from: A, to: B}
+"""
+        by_client = text + "clients: {sessions: {c: {program: [SET foo 1]}}}\n"
+        by_operator = text.replace("PING", "MSET foo 1").replace("two-copies", "procedure-done")
+        for variant in (by_client, by_operator):
+            self.assertTrue(check(self.write(variant))["as_expected"], variant)
+        for variant in (by_client, by_operator):
+            path = self.write(variant.replace("check: {", "check: {always: [keys-kept], ")
+                              .replace("expect: {", "expect: {keys-kept: holds, "))
+            self.assertIn("untracked-keys", check(path)["assumptions"])
+
+    def test_a_replica_that_is_added_during_the_run_receives_the_keys(self):
+        path = self.write("""title: t
+teaches: t
+cluster:
+  A: {slots: [12182, home], keys: {12182: [foo]}}
+  B: {slots: []}
+operator:
+  fair: on
+  retries: any number
+  steps:
+    - {step: 1, to: B, send: CLUSTER REPLICATE A}
+    - {step: 2, to: A, send: "SET {foo}new 1"}
+    - {step: 3, to: B, send: CLUSTER GETKEYSINSLOT 12182 9, until: contains new}
+check: {eventually always: [procedure-ends]}
+expect: {procedure-ends: holds}
+""")
+        self.assertTrue(check(path)["as_expected"])
+
 
 class ExhaustedBounds(Case):
     def election(self, check_section, name, elections=1):

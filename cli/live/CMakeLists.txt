@@ -18,6 +18,7 @@ slotlab_library(slotlab_live BESIDE_THE_SEARCH
     resp.cc
     serve/control.cc
     serve/front.cc
+    serve/node_json.cc
     serve/served.cc
     serve/session.cc
     server.cc

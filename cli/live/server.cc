@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <netinet/in.h>
 #include <sys/prctl.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -16,10 +17,10 @@
 #include <fstream>
 #include <iterator>
 #include <mutex>
-#include <regex>
 
 #include <fmt/format.h>
 
+#include "cli/live/resp.h"
 #include "cli/live/sleeps.h"
 #include "sim/base/input_error.h"
 #include "sim/base/text.h"
@@ -36,7 +37,7 @@ constexpr const char* kOwnConnection = "(slotlab)";
   const int nothing = open("/dev/null", O_RDWR);
   dup2(nothing, STDIN_FILENO);
   dup2(output < 0 ? nothing : output, STDOUT_FILENO);
-  dup2(nothing, STDERR_FILENO);
+  dup2(STDOUT_FILENO, STDERR_FILENO);
   if (sleeps != nullptr) sleeps->share();
   close_range(STDERR_FILENO + 1, ~0U, 0);  // sockets that listen here would go on listening there
   execvp(words[0], words);
@@ -53,6 +54,13 @@ pid_t spawn(std::vector<std::string> words, int output, const Sleeps* sleeps) {
   if (pid == 0) become(pointers.data(), output, sleeps);
   if (pid < 0) throw InputError(fmt::format("{}: {}", words[0], std::strerror(errno)));
   return pid;
+}
+
+void allow_many_files() {
+  rlimit limit{};
+  getrlimit(RLIMIT_NOFILE, &limit);
+  limit.rlim_cur = limit.rlim_max;
+  setrlimit(RLIMIT_NOFILE, &limit);
 }
 
 std::optional<std::uint64_t> busy_ticks(pid_t process) {
@@ -76,10 +84,11 @@ std::string output_of(const std::vector<std::string>& words) {
   close(ends[1]);
   std::string text;
   char chunk[4096];
-  for (ssize_t n = 0; (n = read(ends[0], chunk, sizeof chunk)) > 0;) {
+  for (ssize_t n = 0; text.size() < 65536 && (n = read(ends[0], chunk, sizeof chunk)) > 0;) {
     text.append(chunk, static_cast<std::size_t>(n));
   }
   close(ends[0]);
+  ::kill(-pid, SIGKILL);  // it may still be writing
   waitpid(pid, nullptr, 0);
   return text;
 }
@@ -102,17 +111,25 @@ bool is_free(int port) {
 
 ServerVersion version_of(const std::string& binary) {
   const std::string text = output_of({binary, "--version"});
-  std::smatch part;
-  const std::regex pattern(R"((\w+) server v=(\d+)\.(\d+)\.(\d+))", std::regex::icase);
-  if (!std::regex_search(text, part, pattern)) {
-    throw InputError(fmt::format("{}: does not say that it is a server ('{}')", binary,
-                                 text.substr(0, std::min<std::size_t>(60, text.find('\n')))));
+  // "Redis server v=7.0.15 sha=..."; the patch number may have a suffix such as "-rc1".
+  const auto words = split_words(text);
+  for (std::size_t i = 2; i < words.size(); ++i) {
+    if (!same_word(words[i - 1], "server") || !words[i].starts_with("v=")) continue;
+    const auto parts =
+        split(words[i].substr(0, words[i].find_first_not_of("0123456789.", 2)).substr(2), '.');
+    if (parts.size() < 3) continue;
+    const auto major = read_digits<int>(parts[0]), minor = read_digits<int>(parts[1]),
+               patch = read_digits<int>(parts[2]);
+    if (!major || !minor || !patch) continue;
+    const std::string name = lower(words[i - 2]);
+    return {.text = fmt::format("{} {}.{}.{}", quoted(Words{name}), *major, *minor, *patch),
+            .valkey = name == "valkey",
+            .major = *major,
+            .minor = *minor};
   }
-  const std::string name = lower(part[1].str());
-  return {.text = fmt::format("{} {}.{}.{}", name, part[2].str(), part[3].str(), part[4].str()),
-          .valkey = name == "valkey",
-          .major = std::stoi(part[2]),
-          .minor = std::stoi(part[3])};
+  throw InputError(
+      fmt::format("{}: does not say that it is a server ({})", binary,
+                  quoted(Words{text.substr(0, std::min<std::size_t>(60, text.find('\n')))})));
 }
 
 std::vector<std::uint16_t> free_ports(std::size_t count) {

@@ -20,10 +20,13 @@ namespace slotlab::live {
 class Sleeps;  // sleeps.h
 
 // Starts a program as the leader of a process group of its own, without input, and gone with this
-// one. `output`: the file that takes what it prints; -1: nobody does. One that cannot be run ends
+// one. `output`: receives its stdout and stderr; -1 discards them. One that cannot be run ends
 // with status 127. `sleeps`: is told of its sleeps, if there is one.
 // ERRORS: throws InputError if there can be no further process.
 pid_t spawn(std::vector<std::string> words, int output, const Sleeps* sleeps = nullptr);
+
+// Raises this process's limit on open files to the hard limit.
+void allow_many_files();
 
 // The processor time that a process has had, in ticks; none: it needs none now, or there is no such
 // process.

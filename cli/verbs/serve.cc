@@ -70,7 +70,15 @@ ExitStatus serve(const ServeOptions& typed) {
   write_out(greeting(front, options));
   front.run();
   if (typed.trace) save_trace(serve::session_trace(front.served(), text), *typed.trace);
-  return ExitStatus::as_expected;
+  std::string problems;
+  for (const serve::UnfiredFault& fault : front.served().unfired_faults()) {
+    problems += fmt::format("slotlab: fault never fired: {}\n", fault.text);
+  }
+  if (front.served().session_truncated()) {
+    problems += "slotlab: the trace is incomplete: recording stopped at 48 MiB\n";
+  }
+  write_err(problems);
+  return problems.empty() ? ExitStatus::as_expected : ExitStatus::inconclusive;
 }
 
 void declare(CLI::App& verb, ServeOptions& options) {
@@ -100,7 +108,7 @@ void add_serve(Program& program) {
                .group = kLook,
                .question = "let real clients and tools talk to the nodes",
                .examples = "  slotlab serve scenarios/serve/six-nodes.yaml\n"
-                           "  slotlab serve scenarios/serve/half-moved.yaml --hold --port 7000"},
+                           "  slotlab serve scenarios/serve/three-nodes.yaml --hold --port 7000"},
               declare, serve);
 }
 

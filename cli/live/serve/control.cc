@@ -7,7 +7,7 @@
 #include <map>
 #include <stdexcept>
 
-#include "models/node/ownership/slot_table.h"
+#include "cli/live/serve/node_json.h"
 #include "models/operator/operator.h"
 #include "sim/base/text.h"
 #include "sim/time/time_text.h"
@@ -70,7 +70,13 @@ struct Request {
   std::uint64_t number = 0;
 };
 
-struct Verb;
+struct Verb {
+  std::string_view name;
+  std::string_view usage;  // after the name
+  std::string_view does;
+  Json (*run)(Request&);
+};
+
 const Verb& verb_of(const Words& words);  // ERRORS: throws Refusal
 Json carry_out(Served& served, Wire& wire, std::uint64_t request, const Words& words);
 
@@ -87,25 +93,12 @@ std::size_t node(Request& in) {
   throw Refusal(fmt::format("expected one of {}, found '{}'", fmt::join(names, ", "), word));
 }
 
-std::string_view text(sim::Status status) {
-  switch (status) {
-    case sim::Status::up:
-      return "up";
-    case sim::Status::paused:
-      return "paused";
-    case sim::Status::down:
-    case sim::Status::gone:
-      break;
-  }
-  return "down";
-}
-
 std::size_t node_that_is(Request& in, std::initializer_list<sim::Status> allowed) {
   const std::size_t which = node(in);
   const sim::Status status = in.served.status(which);
   if (std::ranges::find(allowed, status) == allowed.end()) {
     throw Refusal(
-        fmt::format("{} is {}", in.served.scenario().nodes[which].name.value, text(status)));
+        fmt::format("{} is {}", in.served.scenario().nodes[which].name.value, status_text(status)));
   }
   return which;
 }
@@ -281,11 +274,36 @@ Json next(Request& in) {
   return done();
 }
 
+// Validates the leading NODE and TIME arguments of a control command that will run later. Other
+// errors surface when it runs, in Served::unfired_faults().
+void validate_deferred(const Request& outer, const Words& words) {
+  const Verb& verb = verb_of(words);
+  for (const std::string_view name : {"at", "reset", "log", "state", "help"}) {
+    if (verb.name == name) throw Refusal(fmt::format("'{}' cannot be scheduled", name));
+  }
+  Request in{.served = outer.served, .wire = outer.wire, .rest = Rest(words)};
+  for (const std::string_view parameter : split_words(verb.usage)) {
+    if (parameter == "NODE") {
+      node(in);
+    } else if (parameter == "TIME") {
+      in.rest.time();
+    } else {
+      return;
+    }
+  }
+  in.rest.end();
+}
+
 // "at 5 crash B": when the fifth command comes. The program dies before that is executed, or after.
 Json at(Request& in) {
   Moment moment{.command = in.rest.number("the number of a command")};
   moment.midway = in.rest.take("midway");
   const Words words = in.rest.all();
+  moment.text = fmt::format("at {} {}{}", moment.command, moment.midway ? "midway " : "",
+                            live::quoted(words));
+  if (moment.command <= in.served.command_count()) {
+    throw Refusal(fmt::format("command {} has already been received", moment.command));
+  }
   using What = Plan::What;
   static const std::map<Words, What> kFates = {{{"close"}, What::refuse},
                                                {{"lose"}, What::lose_reply},
@@ -293,12 +311,18 @@ Json at(Request& in) {
                                                {{"kill"}, What::refuse}};
   if (const auto fate = kFates.find(words); fate != kFates.end()) moment.fate = fate->second;
   if (words == Words{"kill"} || words == Words{"kill", "after"}) {
-    moment.happens = [&wire = in.wire] { wire.kill_program(); };
-  } else if (!moment.fate) {
-    verb_of(words);
-    moment.happens = [&served = in.served, &wire = in.wire, words] {
-      carry_out(served, wire, 0, words);
+    moment.happens = [&wire = in.wire] {
+      return wire.kill_program() ? "" : "no program is running";
     };
+  } else if (!moment.fate) {
+    validate_deferred(in, words);
+    moment.happens = [&served = in.served, &wire = in.wire, words] {
+      const Json reply = carry_out(served, wire, 0, words);
+      return reply.contains("error") ? reply["error"].get<std::string>() : "";
+    };
+  }
+  if (moment.midway && !moment.happens) {
+    throw Refusal(fmt::format("'{}' cannot be combined with 'midway'", words[0]));
   }
   in.served.at(std::move(moment));
   return done();
@@ -339,48 +363,10 @@ Json log(Request& in) {
   return {{"ok", true}, {"log", std::move(entries)}};
 }
 
-Json open_slots(const node::Node& node, const protocol::SlotMap& marks) {
-  Json out = Json::object();
-  for (std::size_t slot = 0; slot < marks.size(); ++slot) {
-    if (marks[slot] == protocol::kNoNode) continue;
-    const auto range = node.settings().slots.range(static_cast<protocol::SlotClass>(slot));
-    out[std::to_string(range.first)] = node.settings().directory[marks[slot]].name;
-  }
-  return out;
-}
-
-// What the node believes, as its own commands would tell it.
-Json state_of(const Served& served, std::size_t which) {
-  const node::Node& node = served.node(which);
-  const node::Durable& config = node.state().config;
-  const protocol::Directory& directory = node.settings().directory;
-  const node::NodeRecord& mine = config.nodes.at(config.me);
-  std::size_t keys = 0;
-  for (const node::Keys& each : node.state().keys) keys += each.size();
-  Json owners = Json::object();
-  for (const auto& [id, record] : config.nodes) {
-    const protocol::SlotSet slots = node.state().config.owner.slots_of(id);
-    if (!slots.empty()) {
-      owners[directory[id].name] = protocol::slots_text(node.settings().slots, slots);
-    }
-  }
-  return {{"address", fmt::format("{}:{}", directory[config.me].ip, directory[config.me].port)},
-          {"id", directory[config.me].id},
-          {"is", text(served.status(which))},
-          {"role", mine.replica ? "replica" : "master"},
-          {"master", mine.master == protocol::kNoNode ? Json() : Json(directory[mine.master].name)},
-          {"epoch", mine.config_epoch},
-          {"cluster", node.state().memory.state_ok ? "ok" : "fail"},
-          {"owners", std::move(owners)},
-          {"migrating", open_slots(node, config.migrating_to)},
-          {"importing", open_slots(node, config.importing_from)},
-          {"keys", keys}};
-}
-
 Json state(Request& in) {
   Json nodes = Json::object(), operators = Json::object();
   for (std::size_t i = 0; i < in.served.node_count(); ++i) {
-    nodes[in.served.scenario().nodes[i].name.value] = state_of(in.served, i);
+    nodes[in.served.scenario().nodes[i].name.value] = node_json(in.served, i);
   }
   for (const sim::ActorId id : in.served.cluster().operators()) {
     operators[in.served.cluster().world().system().name(id)] = state_of(operator_at(in.served, id));
@@ -398,13 +384,6 @@ Json reset(Request& in) {
 }
 
 Json help(Request&) { return {{"ok", true}, {"help", control_help()}}; }
-
-struct Verb {
-  std::string_view name;
-  std::string_view usage;  // after the name
-  std::string_view does;
-  Json (*run)(Request&);
-};
 
 constexpr Verb kVerbs[] = {
     {"step", "[N | until LABEL] [of OPERATOR]", "the operator's next step, or several", step},

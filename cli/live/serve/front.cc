@@ -1,7 +1,6 @@
 #include "cli/live/serve/front.h"
 
 #include <fmt/format.h>
-#include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
@@ -22,6 +21,7 @@
 
 #include "cli/live/real_time.h"
 #include "cli/live/serve/control.h"
+#include "cli/live/serve/program_output.h"
 #include "cli/live/server.h"
 #include "cli/live/sleeps.h"
 #include "sim/base/input_error.h"
@@ -63,13 +63,6 @@ struct Port {
   Door door = Door::open;
 };
 
-void allow_many_files() {
-  rlimit limit{};
-  getrlimit(RLIMIT_NOFILE, &limit);
-  limit.rlim_cur = limit.rlim_max;
-  setrlimit(RLIMIT_NOFILE, &limit);
-}
-
 std::string json_line(const Json& json) {
   return json.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n";
 }
@@ -79,7 +72,7 @@ std::string json_line(const Json& json) {
 class Front::Impl final : public Wire {
  public:
   Impl(ServedOptions served, FrontOptions options) : options_(std::move(options)) {
-    allow_many_files();
+    live::allow_many_files();
     const std::size_t nodes = served.scenario.nodes.size();
     for (std::size_t i = 0; i < nodes; ++i) {
       const auto wanted = static_cast<std::uint16_t>(options_.first_port + i);
@@ -106,7 +99,8 @@ class Front::Impl final : public Wire {
 
   ProgramEnd run_program(const Words& words, live::Milliseconds limit) {
     live::Sleeps sleeps;
-    program_ = live::spawn(words, -1, &sleeps);
+    ProgramOutput pipe(io_);
+    program_ = live::spawn(words, pipe.descriptor(), &sleeps);
     killed_ = false;
     bool ended = false;
     asio::posix::stream_descriptor end(io_, static_cast<int>(syscall(SYS_pidfd_open, program_, 0)));
@@ -127,18 +121,20 @@ class Front::Impl final : public Wire {
     int status = 0;
     waitpid(program_, &status, 0);
     program_ = 0;
+    const std::string output = pipe.finish();
     end.close();
     sleeping.close();
     alarm.cancel();
     io_.restart();
     while (io_.poll() > 0) {  // what it sent last, and the ends of its connections
     }
-    if (!ended) return {.how = ProgramEnd::How::not_ended};
-    if (killed_) return {.how = ProgramEnd::How::killed};
-    if (WEXITSTATUS(status) == 127) {
+    if (!ended) return {.how = ProgramEnd::How::not_ended, .output = output};
+    if (killed_) return {.how = ProgramEnd::How::killed, .output = output};
+    if (WEXITSTATUS(status) == 127 && output.empty()) {
       throw InputError(fmt::format("{}: cannot be started", words.front()));
     }
-    return {.status = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status)};
+    return {.status = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status),
+            .output = output};
   }
 
   Json tell(const Words& words) {
@@ -186,10 +182,11 @@ class Front::Impl final : public Wire {
     port.acceptor.cancel();
     ::shutdown(port.acceptor.native_handle(), SHUT_RD);
   }
-  void kill_program() override {
-    if (program_ <= 0) return;
+  bool kill_program() override {
+    if (program_ <= 0) return false;
     killed_ = true;
     ::kill(-program_, SIGKILL);
+    return true;
   }
   void answer(std::uint64_t request, const Json& answer) override {
     if (request == kOwn) {
@@ -213,6 +210,7 @@ class Front::Impl final : public Wire {
     alarm.expires_after(asio::chrono::milliseconds(std::min(left, kStep)));
     alarm.async_wait([this, &alarm, left, before](Error error) {
       if (error) return;
+      if (options_.interrupt != nullptr && *options_.interrupt) return io_.stop();
       const auto ticks = live::busy_ticks(program_);
       count_down(alarm, ticks && ticks == before ? left : left - kStep, ticks);
     });
@@ -445,7 +443,7 @@ class Front::Impl final : public Wire {
       for (ssize_t size; (size = ::read(STDIN_FILENO, chunk_.data(), chunk_.size())) > 0;) {
         typed_.append(chunk_.data(), static_cast<std::size_t>(size));
       }
-      obey(kInput, typed_);
+      obey(kInput, typed_ += '\n');
     });
   }
 
@@ -453,6 +451,7 @@ class Front::Impl final : public Wire {
     input_.async_wait(asio::posix::stream_descriptor::wait_read, [this](Error error) {
       if (error) return;
       const ssize_t size = ::read(STDIN_FILENO, chunk_.data(), chunk_.size());
+      if (size <= 0) happen([&] { obey(kInput, typed_ += '\n'); });  // an unterminated last line
       if (size <= 0) return io_.stop();
       happen([&] {
         typed_.append(chunk_.data(), static_cast<std::size_t>(size));

@@ -3,6 +3,7 @@
 // corresponds to its real one, and all replies to one read go out in one write.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -20,13 +21,15 @@ struct FrontOptions {
   bool reads_input = true;         // controls come from standard input as well
   bool held = false;               // from the start
   std::function<void(const std::string&)> say = {};  // for the lines of standard output
+  const std::atomic<bool>* interrupt = nullptr;      // ends run_program() like a timeout
 };
 
 // How a program ended that was run with the cluster.
 struct ProgramEnd {
   enum class How : std::uint8_t { by_itself, killed, not_ended };  // the last: it took too long
   How how = How::by_itself;
-  int status = 0;  // by_itself
+  int status = 0;           // by_itself
+  std::string output = {};  // the end of its stdout and stderr; untrusted
   bool operator==(const ProgramEnd&) const = default;
 };
 

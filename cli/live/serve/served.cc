@@ -103,9 +103,12 @@ const node::Node& Served::node(std::size_t node) const {
 
 sim::Status Served::status(std::size_t node) const { return cluster_->status(name(node)); }
 
+bool Served::session_truncated() const { return session_bytes_ > kSessionMax; }
+
 void Served::note(std::string sentence) {
-  if (!options_.record || session_bytes_ > kSessionMax) return;
+  if (!options_.record) return;
   session_bytes_ += sentence.size() + 32;
+  if (session_truncated()) return;
   session_.push_back({.at = now(), .sentence = std::move(sentence)});
 }
 
@@ -182,6 +185,7 @@ std::optional<Plan> Served::take_plan(std::size_t node, const std::string& comma
   });
   if (at == plans_.end()) return std::nullopt;
   --at->times;
+  at->fired = true;
   Plan plan = *at;
   if (at->times == 0) plans_.erase(at);
   return plan;
@@ -226,12 +230,31 @@ void Served::pass(const Client& client, const Words& words) {
   advance(wait_);
 }
 
+std::vector<UnfiredFault> Served::unfired_faults() const {
+  std::vector<UnfiredFault> out;
+  for (const Moment& moment : moments_) {
+    if (moment.result == "") continue;
+    const bool reached = moment.command <= heard_;
+    const std::string reason = moment.result.value_or(
+        fmt::format("command {} {}", moment.command, reached ? "copied no key" : "was never sent"));
+    out.push_back({moment.text + ": " + reason, reached});
+  }
+  for (const Plan& plan : plans_) {
+    if (plan.fired || plan.what == Plan::What::keep) continue;
+    out.push_back({fmt::format("next {} {}: no such command was sent", name(plan.node),
+                               live::quoted(Words{plan.command}))});
+  }
+  return out;
+}
+
 // False: the command has gone.
 bool Served::happens(ConnectionId id, Client& client) {
   const std::uint64_t number = client.logged;
-  for (const Moment& moment : std::vector<Moment>(moments_)) {
+  for (Moment& moment : moments_) {
     if (moment.command != number || moment.midway) continue;
-    if (moment.happens) moment.happens();
+    moment.result = moment.happens          ? moment.happens()
+                    : clients_.contains(id) ? ""
+                                            : "the connection was already closed";
     // The node's death has closed it; what else happens then still does, such as its restart.
     if (!moment.fate || !clients_.contains(id)) continue;
     if (moment.fate == Plan::What::refuse) {
@@ -272,9 +295,10 @@ std::size_t Served::key_count() const {
 // What needs time for its answer, such as MIGRATE, is given it.
 void Served::let_finish(ConnectionId id, std::uint64_t number) {
   const sim::Instant limit = now() + kAnswerMax;
-  std::vector<Moment> midway;
-  std::ranges::copy_if(moments_, std::back_inserter(midway),
-                       [&](const Moment& each) { return each.midway && each.command == number; });
+  std::vector<Moment*> midway;
+  for (Moment& each : moments_) {
+    if (each.midway && each.command == number) midway.push_back(&each);
+  }
   const std::size_t keys = midway.empty() ? 0 : key_count();
   const auto is_midway = [&] { return !midway.empty() && key_count() > keys; };
   const auto waits = [&] {
@@ -285,7 +309,7 @@ void Served::let_finish(ConnectionId id, std::uint64_t number) {
     cluster_->let_pass(limit - now(),
                        [&](const sim::World&) { return cluster_->has_told() || is_midway(); });
     if (is_midway()) {
-      for (const Moment& moment : std::exchange(midway, {})) moment.happens();
+      for (Moment* moment : std::exchange(midway, {})) moment->result = moment->happens();
     } else if (!cluster_->has_told()) {
       return;
     }

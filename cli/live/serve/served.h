@@ -59,6 +59,7 @@ struct Plan {
   sim::Duration delay = {};
   std::size_t count = 0;
   std::uint64_t request = 0;  // keep: of the controls, which is answered when all have come
+  bool fired = false;         // applied to at least one command
 };
 
 // A command as the log shows it. Long words and long commands are cut short.
@@ -74,10 +75,18 @@ struct Logged {
 
 // What happens when the nth command of all comes, before it is carried out.
 struct Moment {
-  std::uint64_t command = 0;            // from 1
-  std::function<void()> happens = {};   // may be empty
-  std::optional<Plan::What> fate = {};  // of the command: refuse, lose_reply or silence
+  std::uint64_t command = 0;                  // from 1
+  std::string text = {};                      // as entered: "at 5 crash B"
+  std::function<std::string()> happens = {};  // optional; returns an error, or "" on success
+  std::optional<Plan::What> fate = {};        // of the command: refuse, lose_reply or silence
   bool midway = false;  // not before, but as soon as a key lies at two nodes; needs hold()
+  std::optional<std::string> result = {};  // none: not triggered; empty: fired; else the error
+};
+
+// A scheduled fault that has not been injected.
+struct UnfiredFault {
+  std::string text;      // the fault and the reason: "at 9 crash A: command 9 was never sent"
+  bool reached = false;  // its command arrived, but the fault was impossible in that state
 };
 
 class Served {
@@ -112,6 +121,7 @@ class Served {
   void heal(std::size_t a, std::size_t b);
   bool is_spent(sim::FaultKind kind) const;  // there can be no more until reset()
   void plan(Plan plan) { plans_.push_back(std::move(plan)); }
+  // REQUIRES: `moment.happens` calls neither at() nor reset().
   void at(Moment moment) { moments_.push_back(std::move(moment)); }
   void release();  // the commands that were kept, in the order in which they came
   // From the next reset() on.
@@ -126,12 +136,16 @@ class Served {
   live::Cluster& cluster() { return *cluster_; }
   const live::Cluster& cluster() const { return *cluster_; }
   const std::deque<Logged>& log() const { return log_; }
+  // Commands received since the last reset. log() keeps only the last 10,000.
+  std::uint64_t command_count() const { return heard_; }
+  std::vector<UnfiredFault> unfired_faults() const;  // since the last reset
   const ServedOptions& options() const { return options_; }
   const scenario::Scenario& scenario() const { return options_.scenario; }
 
   // What happened so far as a trace, without its scenario. See session.h.
   void note(std::string sentence);
   const std::vector<sim::TraceEvent>& session() const { return session_; }
+  bool session_truncated() const;  // at 48 MiB
 
  private:
   struct Client {

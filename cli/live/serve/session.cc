@@ -4,7 +4,6 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <regex>
 
 #include "cli/live/serve/control.h"
 #include "models/scenario/load.h"
@@ -58,35 +57,36 @@ class Replay {
 
   // What came from outside is said again; all else follows.
   void have(const sim::TraceEvent& event) {
-    static const std::regex connects(R"(client (\d+) connects to (\S+))");
-    static const std::regex leaves(R"(client (\d+) leaves)");
-    static const std::regex says(R"(client (\d+) -> \S+: ([^]*))");
-    static const std::regex controls(R"(control: ([^]*))");
-    const std::string& sentence = event.sentence;
-    std::smatch part;
-    if (std::regex_match(sentence, part, connects)) {
-      const std::vector<std::string> names = served_.scenario().node_names();
-      const auto node = std::ranges::find(names, part[2].str());
-      if (node == names.end()) return;
-      at(event).connect(id(part), static_cast<std::size_t>(node - names.begin()));
-    } else if (std::regex_match(sentence, part, leaves)) {
-      at(event).disconnect(id(part));
-    } else if (std::regex_match(sentence, part, says)) {
-      auto words = live::split_quoted(part[2].str());
-      if (words && !words->empty() && at(event).ready(id(part))) {
-        served_.hear(id(part), std::move(*words));
-      }
-    } else if (std::regex_match(sentence, part, controls)) {
+    std::string_view rest = event.sentence;
+    const auto consume = [&](std::string_view prefix) {
+      if (!rest.starts_with(prefix)) return false;
+      rest.remove_prefix(prefix.size());
+      return true;
+    };
+    if (consume("control: ")) {
       at(event);
-      control_.hear(0, part[1].str());
+      return control_.hear(0, rest);
+    }
+    if (!consume("client ")) return;
+    const std::string_view digits = rest.substr(0, rest.find(' '));
+    const auto id = read_digits<ConnectionId>(digits);
+    if (!id) return;
+    rest.remove_prefix(digits.size());
+    if (consume(" connects to ")) {
+      const std::vector<std::string> names = served_.scenario().node_names();
+      const auto node = std::ranges::find(names, rest);
+      if (node == names.end()) return;
+      at(event).connect(*id, static_cast<std::size_t>(node - names.begin()));
+    } else if (rest == " leaves") {
+      at(event).disconnect(*id);
+    } else if (consume(" -> ") && rest.find(": ") != std::string_view::npos) {
+      auto words = live::split_quoted(rest.substr(rest.find(": ") + 2));
+      if (words && !words->empty() && at(event).ready(*id)) served_.hear(*id, std::move(*words));
     }
   }
   const std::vector<sim::TraceEvent>& session() const { return served_.session(); }
 
  private:
-  static ConnectionId id(const std::smatch& part) {
-    return read_digits<ConnectionId>(part[1].str()).value_or(0);
-  }
   Served& at(const sim::TraceEvent& event) {
     served_.pass_until(event.at.value_or(served_.now()));
     return served_;

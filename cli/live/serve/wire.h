@@ -30,8 +30,8 @@ class Wire {
   // It may send its next command.
   virtual void ready(ConnectionId which) = 0;
   virtual void set_door(std::size_t node, Door door) = 0;
-  // The program that was started with the cluster dies, if there is one.
-  virtual void kill_program() {}
+  // Kills the program under test. Returns false if none is running.
+  virtual bool kill_program() { return false; }
   // What became of a request to the controls.
   virtual void answer(std::uint64_t request, const Json& answer) = 0;
 };

@@ -115,6 +115,7 @@ slotlab_library(slotlab_cli BESIDE_THE_SEARCH
     table/tools.cc
     trial/campaign.cc
     trial/causes.cc
+    trial/end_state.cc
     trial/recorded.cc
     trial/trial_report.cc
     trial/trials.cc

@@ -35,9 +35,9 @@ std::string junit_xml(const std::vector<TestedCase>& cases) {
   std::string text = fmt::format(
       "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n"
       "<testsuites>\n  <testsuite name=\"slotlab\" tests=\"{}\" failures=\"{}\" errors=\"{}\" "
-      "skipped=\"{}\">\n",
-      cases.size(), count(ExitStatus::violated), count(ExitStatus::bad_input),
-      count(ExitStatus::inconclusive));
+      "skipped=\"0\">\n",
+      cases.size(), count(ExitStatus::violated),
+      count(ExitStatus::bad_input) + count(ExitStatus::inconclusive));
   for (const TestedCase& one : cases) {
     text += fmt::format("    <testcase classname=\"{}\" name=\"{}\"", sim::xml_escaped(one.file),
                         sim::xml_escaped(name_of(one)));
@@ -45,9 +45,8 @@ std::string junit_xml(const std::vector<TestedCase>& cases) {
       text += "/>\n";
       continue;
     }
-    const char* element = one.status == ExitStatus::bad_input      ? "error"
-                          : one.status == ExitStatus::inconclusive ? "skipped"
-                                                                   : "failure";
+    // Inconclusive is an error: CI systems show a skipped case as a pass.
+    const char* element = one.status == ExitStatus::violated ? "failure" : "error";
     text += fmt::format(">\n      <{0} message=\"{1}\">{2}</{0}>\n    </testcase>\n", element,
                         sim::xml_escaped(one.summary), sim::xml_escaped(one.text));
   }

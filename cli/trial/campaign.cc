@@ -29,8 +29,6 @@ void share(sim::Ranks& ranks, std::vector<std::vector<Trial>>& runs) {
 Campaign::Campaign(TrialOptions options, unsigned threads)
     : options_(std::move(options)), pool_(threads) {
   idle_.push_back(std::make_unique<Trials>(options_, learned_));
-  plain_ = idle_.front()->run({});
-  plain_.outcome.because = causes(plain_, plain_);
 }
 
 std::unique_ptr<Trials> Campaign::take() {
@@ -61,6 +59,7 @@ std::vector<Trial> Campaign::run_each(const std::vector<std::vector<TrialFault>>
   pool_.run(all.size(), [&](std::size_t i) {
     if (ranks != nullptr && i % ranks->size() != ranks->rank()) return;
     if (!Interrupt::flag()) trials[i].push_back(run(all[i]));
+    if (Interrupt::flag()) trials[i].clear();  // the signal may have ended this run
   });
   if (ranks != nullptr) share(*ranks, trials);
   std::vector<Trial> out;
@@ -72,9 +71,13 @@ std::vector<Trial> Campaign::run_each(const std::vector<std::vector<TrialFault>>
 std::vector<std::vector<TrialFault>> Campaign::with_one_more(const Trial& trial) {
   std::vector<std::vector<TrialFault>> out;
   const std::uint64_t last = trial.faults.empty() ? 0 : trial.faults.back().command;
-  for (std::uint64_t n = std::max<std::uint64_t>(last, 1); n <= trial.first_start; ++n) {
+  for (std::uint64_t n = std::max<std::uint64_t>(last, 1); n <= trial.first_commands().size();
+       ++n) {
     std::vector<TrialFault> next = idle_.front()->faults_at(n, trial.commands[n - 1]);
-    if (n == last) next.erase(next.begin(), std::ranges::find(next, trial.faults.back()) + 1);
+    if (n == last) {
+      const auto same = std::ranges::find(next, trial.faults.back());
+      if (same != next.end()) next.erase(next.begin(), same + 1);
+    }
     for (TrialFault& fault : next) {
       out.push_back(trial.faults);
       out.back().push_back(std::move(fault));
@@ -83,20 +86,34 @@ std::vector<std::vector<TrialFault>> Campaign::with_one_more(const Trial& trial)
   return out;
 }
 
-std::vector<Trial> Campaign::run_all() {
+CampaignResult Campaign::run_all() {
   const Interrupt interrupt;
-  std::vector<Trial> done = {plain_};
-  for (std::size_t begin = 0; done.back().faults.size() < options_.faults;) {
+  plain_ = idle_.front()->run({});
+  plain_.outcome.because = causes(plain_, plain_);
+  if (Interrupt::flag()) throw sim::Spent{"interrupt"};
+  CampaignResult result{.runs = {plain_},
+                        .unexpanded = idle_.front()->unexpanded(),
+                        .assumptions = idle_.front()->assumptions()};
+  if (!plain_.outcome.failed.empty() || !plain_.outcome.ended || plain_.commands.empty())
+    return result;
+  std::vector<Trial>& done = result.runs;
+  if (!options_.requested.empty()) {
+    result.baseline = plain_;
+    done = {run(options_.requested)};
+    if (Interrupt::flag()) throw sim::Spent{"interrupt"};
+    return result;
+  }
+  for (std::size_t begin = 0, faults = 0; faults < options_.faults && result.missing == 0;
+       ++faults) {
     std::vector<std::vector<TrialFault>> next;
     for (std::size_t i = begin; i < done.size(); ++i) {
       std::ranges::move(with_one_more(done[i]), std::back_inserter(next));
     }
     begin = done.size();
-    if (next.empty()) break;
     std::ranges::move(run_each(next), std::back_inserter(done));
-    if (begin == done.size()) break;
+    result.missing = begin + next.size() - done.size();
   }
-  return done;
+  return result;
 }
 
 }  // namespace slotlab::cli

@@ -10,17 +10,26 @@
 
 namespace slotlab::cli {
 
+struct CampaignResult {
+  // Never empty. Either the requested run alone, or the fault-free run and then the generated ones.
+  std::vector<Trial> runs;
+  std::optional<Trial> baseline = {};     // the fault-free run, if `runs` holds the requested one
+  std::size_t missing = 0;                // runs that were planned but interrupted
+  std::set<std::string> unexpanded = {};  // see Trials::unexpanded()
+  std::vector<scenario::Assumption> assumptions = {};
+};
+
 class Campaign {
  public:
-  // Has the run without faults. ERRORS: throws InputError.
+  // ERRORS: throws InputError.
   Campaign(TrialOptions options, unsigned threads);
 
-  const Trial& plain() const { return plain_; }
-  Trial run(const std::vector<TrialFault>& faults);
-  // As many faults as the options say. Less if interrupted.
-  std::vector<Trial> run_all();
+  // Injects no fault if the fault-free run failed, timed out or overflowed the command log.
+  // ERRORS: throws InputError; sim::Spent if the fault-free or the requested run is interrupted.
+  CampaignResult run_all();
 
  private:
+  Trial run(const std::vector<TrialFault>& faults);
   std::unique_ptr<Trials> take();
   std::vector<std::vector<TrialFault>> with_one_more(const Trial& trial);
   std::vector<Trial> run_each(const std::vector<std::vector<TrialFault>>& all);

@@ -31,7 +31,7 @@ const TrialCommand* end_of(const Wrong& wrong, const Trial& trial, const Trial& 
   };
   const Wrong* found = nullptr;
   for (const Wrong& each : plain.mended) {
-    if (each.property != wrong.property) continue;
+    if (each.property != wrong.property || each.until == 0) continue;
     if (beginning(each, plain) == beginning(wrong, trial)) {
       found = &each;
       break;
@@ -84,6 +84,7 @@ const TrialCommand* refused(const Trial& trial, const Trial& plain) {
 
 std::vector<std::string> causes(const Trial& trial, const Trial& plain) {
   std::vector<std::string> out;
+  if (trial.commands.empty()) return out;
   const auto add = [&](std::string sentence) {
     if (std::ranges::find(out, sentence) == out.end()) out.push_back(std::move(sentence));
   };

@@ -8,17 +8,17 @@
 #include "cli/exit_status.h"
 #include "cli/print/json_report.h"
 #include "cli/print/test_reports.h"
-#include "cli/trial/trials.h"
+#include "cli/trial/campaign.h"
 
 namespace slotlab::cli {
 
-// With `again`, what is left open is a fault of the program as well.
-ExitStatus status_of(const Outcome& outcome, bool again);
+// The verdict that all report formats share. A violation takes precedence over inconclusive.
+ExitStatus status_of(const TrialOptions& options, const CampaignResult& result);
 
-// REQUIRES: the first trial is the one without faults, if there are several.
-std::string trials_text(const TrialOptions& options, const std::vector<Trial>& trials);
-Json trials_json(const TrialOptions& options, const std::vector<Trial>& trials);
-// For build servers and code scanners.
-std::vector<TestedCase> tested(const TrialOptions& options, const std::vector<Trial>& trials);
+std::string trials_text(const TrialOptions& options, const CampaignResult& result);
+Json trials_json(const TrialOptions& options, const CampaignResult& result);
+// Returns one case per run, except passing runs with an inapplicable fault, and one for an
+// interrupt.
+std::vector<TestedCase> tested(const TrialOptions& options, const CampaignResult& result);
 
 }  // namespace slotlab::cli

@@ -4,8 +4,13 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <cctype>
 
+#include "cli/interrupt.h"
+#include "cli/print/quantities.h"
+#include "cli/trial/end_state.h"
 #include "models/node/persistence/nodes_text.h"
+#include "models/properties/goal.h"
 #include "models/protocol/key_slot.h"
 #include "models/scenario/build.h"
 #include "models/scenario/import.h"
@@ -19,8 +24,6 @@ namespace slotlab::cli {
 namespace {
 
 using sim::Modality;
-
-constexpr std::uint64_t kSearchMax = 50'000;  // of one search from where the program ended
 
 constexpr std::string_view kAlways[] = {"owned", "one-owner", "keys-kept"};
 constexpr std::string_view kAtLast[] = {"agreed", "closed", "no-stray-key"};
@@ -45,6 +48,33 @@ std::vector<protocol::SlotRange> ranges(const std::set<protocol::Slot>& slots) {
   std::vector<protocol::SlotRange> out;
   for (const protocol::Slot slot : slots) out.push_back({slot, slot});
   return out;
+}
+
+// Replaces every byte other than printable ASCII and newline by \xNN.
+std::string escape(std::string_view text) {
+  std::string out;
+  for (const char byte : text) {
+    if (byte == '\n' || (byte >= ' ' && byte <= '~')) {
+      out += byte;
+    } else {
+      out += fmt::format("\\x{:02x}", static_cast<unsigned char>(byte));
+    }
+  }
+  return out;
+}
+
+void add_inconclusive(std::string reason, Outcome& outcome) {
+  if (std::ranges::count(outcome.inconclusive, reason) == 0)
+    outcome.inconclusive.push_back(std::move(reason));
+}
+
+// Checks that the fault-free run used the cluster and succeeded.
+void check_exit(const serve::ProgramEnd& end, Trial& trial) {
+  if (!trial.outcome.ended) return;
+  if (trial.first_start == 0) trial.outcome.failed.emplace_back("the program sent no command");
+  if (end.status != 0) {
+    trial.outcome.failed.push_back(fmt::format("the program exited with status {}", end.status));
+  }
 }
 
 }  // namespace
@@ -103,10 +133,16 @@ void Trials::Judge::lose(const std::string& property, const std::string& text) {
 
 void Trials::Judge::judge(const live::Cluster& cluster, Trial& trial) const {
   for (const auto& [text, wrong] : lost_) trial.outcome.lost.push_back(wrong);
+  for (const UnservedSlot& slot : find_unserved_slots(cluster)) {
+    if (slot.failed_over) trial.outcome.lost.push_back({.property = "served", .text = slot.text});
+  }
+  const properties::CastPtr members = cluster_members(cluster);
   for (const Watched& each : watched_) {
-    if (each.always || each.property.holds(cluster.world())) continue;
+    if (each.always) continue;
+    const sim::Property property = properties::make(each.property.name, Modality::always, members);
+    if (property.holds(cluster.world())) continue;
     trial.outcome.open.push_back(each.wrong.value_or(Wrong{.property = each.property.name}));
-    trial.outcome.open.back().text = each.property.explain(cluster.world());
+    trial.outcome.open.back().text = property.explain(cluster.world());
   }
   trial.mended = mended_;
 }
@@ -121,7 +157,9 @@ Trials::Trials(TrialOptions options, std::shared_ptr<Learned> learned)
                              : 0);
   };
   judge_.begin(false);
-  front_.emplace(std::move(served), serve::FrontOptions{.reads_input = false, .held = true});
+  front_.emplace(
+      std::move(served),
+      serve::FrontOptions{.reads_input = false, .held = true, .interrupt = &Interrupt::flag()});
   words_ = options_.program;
   std::vector<std::string> seeds;
   for (std::size_t i = 0; i < front_->served().node_count(); ++i) {
@@ -140,6 +178,54 @@ Trials::Trials(TrialOptions options, std::shared_ptr<Learned> learned)
     if (!folder_) folder_.emplace();
     replace_all(word, "{folder}", folder_->path().string());
   }
+  check_placeholders();
+  // Report bad input before the program starts. Each run resets the schedule.
+  if (options_.goal) parse_goal();
+  schedule(options_.requested);
+}
+
+// An unknown attribute of a node is an error. Any other name in braces may be a hash tag, so it is
+// only listed in the report.
+void Trials::check_placeholders() {
+  const auto in_name = [](unsigned char c) {
+    return std::isalnum(c) != 0 || c == '.' || c == '_' || c == '-';
+  };
+  for (const std::string& word : words_) {
+    for (auto at = word.begin(); (at = std::find(at, word.end(), '{')) != word.end();) {
+      const auto end = std::find_if_not(++at, word.end(), in_name);
+      if (end == at || end == word.end() || *end != '}') continue;
+      const std::string name(at, end), node = name.substr(0, name.find('.'));
+      if (front_->served().scenario().node(node) != nullptr) {
+        throw InputError(
+            fmt::format("test: unknown placeholder '{{{0}}}', expected {{{1}}}, {{{1}.id}}, "
+                        "{{seeds}} or {{folder}}",
+                        name, node));
+      }
+      unexpanded_.insert("{" + name + "}");
+    }
+  }
+}
+
+std::vector<scenario::Assumption> Trials::assumptions() const {
+  // live::Cluster always has failure detection, all heartbeats and a timed network.
+  scenario::Scenario scenario = front_->served().scenario();
+  scenario.servers.failure_detection = true;
+  scenario.network.silent.clear();
+  scenario::FaultSpec& crash = scenario.faults.emplace_back();
+  crash.kind = sim::FaultKind::crash;
+  crash.any = true;
+  auto list = scenario::assumptions(scenario, front_->served().options().dialect);
+  std::erase_if(list, [](const auto& each) {
+    return each.name == "links" || each.name == "no-migrate-timeout" ||
+           each.name == "permanent-forget";
+  });
+  list.push_back({"one-schedule", "one message schedule while the program runs"});
+  return list;
+}
+
+sim::Predicate Trials::parse_goal() const {
+  return properties::parse_goal(*options_.goal, front_->served().cluster().cast(),
+                                front_->served().scenario().node_names());
 }
 
 // Ids and addresses as the scenario calls them, so that no port decides what is printed.
@@ -156,8 +242,10 @@ std::string Trials::named(std::string text) const {
 }
 
 void Trials::tell(const std::string& line) {
-  const serve::Json answer = front_->tell(*live::split_quoted(line));
-  if (answer.contains("error")) throw InputError(answer["error"].get<std::string>());
+  const auto words = live::split_quoted(line);
+  if (!words) throw InputError(fmt::format("--{}: unbalanced quotes", escape(line)));
+  const serve::Json answer = front_->tell(*words);
+  if (answer.contains("error")) throw InputError("--" + escape(answer["error"].get<std::string>()));
 }
 
 std::vector<TrialFault> Trials::faults_at(std::uint64_t number, const TrialCommand& command) const {
@@ -178,6 +266,7 @@ std::vector<TrialFault> Trials::faults_at(std::uint64_t number, const TrialComma
   const auto words = split_words(command.text);
   if (same_word(words[0], "MIGRATE") && words.size() > 1) {
     for (const std::string& node : {command.node, std::string(words[1])}) {
+      if (front_->served().scenario().node(node) == nullptr) continue;  // an unknown target
       out.push_back({number,
                      node + " restarts half-way through it",
                      {"midway crash " + node, "midway restart " + node}});
@@ -189,21 +278,54 @@ std::vector<TrialFault> Trials::faults_at(std::uint64_t number, const TrialComma
   return out;
 }
 
-std::string Trials::start_program(Outcome& outcome) {
+serve::ProgramEnd Trials::start_program(Outcome& outcome) {
   judge_.program_runs(true);
   const serve::ProgramEnd end =
       front_->run_program(words_, static_cast<live::Milliseconds>(options_.limit_seconds * 1000));
   judge_.program_runs(false);
+  if (!outcome.end.empty()) outcome.end += ", then ";
   switch (end.how) {
     case serve::ProgramEnd::How::by_itself:
-      return fmt::format("status {}", end.status);
+      outcome.end += fmt::format("status {}", end.status);
+      break;
     case serve::ProgramEnd::How::killed:
-      return "killed";
+      outcome.end += "killed";
+      break;
     case serve::ProgramEnd::How::not_ended:
+      outcome.end += "not ended";
+      outcome.ended = false;
       break;
   }
-  outcome.ended = false;
-  return "not ended";
+  return end;
+}
+
+void Trials::settle(Outcome& outcome) {
+  if (front_->tell({"settle"}).contains("error")) {
+    add_inconclusive("the cluster did not become quiescent", outcome);
+  }
+}
+
+bool Trials::log_overflowed() const {
+  return front_->served().command_count() > front_->served().log().size();
+}
+
+// Checks that the first start of the fault-free run completed its task.
+void Trials::check_end_state(const std::string& initial_topology, Outcome& outcome) const {
+  const live::Cluster& cluster = front_->served().cluster();
+  Trial now;
+  judge_.judge(cluster, now);
+  if (!now.outcome.open.empty())
+    outcome.failed.emplace_back("the program left a slot open or inconsistent");
+  for (const UnservedSlot& slot : find_unserved_slots(cluster)) outcome.failed.push_back(slot.text);
+  if (options_.goal) {
+    if (!parse_goal()(cluster.world()))
+      outcome.failed.push_back("the goal is not met: " + *options_.goal);
+  } else if (outcome.failed.empty() && encode_topology(cluster) == initial_topology) {
+    add_inconclusive(
+        "the program changed no slot, role or membership; if that is intended, state the expected "
+        "result with --goal",
+        outcome);
+  }
 }
 
 // Slots that the program named and that were not told apart. True: there are some.
@@ -222,31 +344,38 @@ bool Trials::learn_slots() {
 
 // Every order of what the nodes have yet to tell each other, from where the program ended. Only if
 // all of them are there to say what they believe.
-void Trials::search_on() {
+void Trials::search_on(Outcome& outcome) {
   std::vector<scenario::NodesDump> dumps;
   std::string key;
   for (std::size_t i = 0; i < front_->served().node_count(); ++i) {
-    if (front_->served().status(i) != sim::Status::up) return;
+    if (front_->served().status(i) != sim::Status::up) {
+      outcome.search_skipped = true;
+      return;
+    }
     const node::Node& node = front_->served().node(i);
     dumps.push_back({front_->served().scenario().nodes[i].name.value,
                      node::nodes_conf_text(node.state().config, node.settings())});
     key += named(dumps.back().text);
   }
-  {
-    const std::lock_guard lock(learned_->mutex);
-    const auto known = learned_->searched.find(key);
-    if (known != learned_->searched.end()) {
-      for (const std::string& each : known->second) judge_.lose("owned", each);
-      return;
-    }
+  std::unique_lock lock(learned_->mutex);
+  if (!learned_->searched.contains(key)) {
+    lock.unlock();
+    sim::PropertyResult result = search_from(dumps);
+    lock.lock();
+    learned_->searched.emplace(key, std::move(result));
   }
-  const std::vector<std::string> found = losses_ahead(dumps);
-  for (const std::string& each : found) judge_.lose("owned", each);
-  const std::lock_guard lock(learned_->mutex);
-  learned_->searched[key] = found;
+  const sim::PropertyResult& result = learned_->searched.at(key);
+  if (result.verdict == sim::Verdict::violated) {
+    judge_.lose("owned", result.explanation);
+  } else if (result.verdict != sim::Verdict::holds) {
+    add_inconclusive(fmt::format("the search of gossip interleavings after the program's exit "
+                                 "stopped at {} (--max-states)",
+                                 counted(options_.states_max, "state")),
+                     outcome);
+  }
 }
 
-std::vector<std::string> Trials::losses_ahead(const std::vector<scenario::NodesDump>& dumps) const {
+sim::PropertyResult Trials::search_from(const std::vector<scenario::NodesDump>& dumps) const {
   scenario::Scenario scenario =
       scenario::import_dumps(
           dumps, {.dialect = front_->served().options().dialect, .slots = ranges(*slots_)})
@@ -257,12 +386,11 @@ std::vector<std::string> Trials::losses_ahead(const std::vector<scenario::NodesD
   const scenario::Built built = scenario::build(scenario);
   sim::SystemSpace space(built.system, built.properties, {.drop_inert = true});
   sim::ExploreOptions options;
-  options.states_max = kSearchMax;
-  std::vector<std::string> found;
-  for (const sim::PropertyResult& result : sim::explore(space, options).properties) {
-    if (result.verdict == sim::Verdict::violated) found.push_back(named(result.explanation));
-  }
-  return found;
+  options.states_max = options_.states_max;
+  options.budget.interrupt = &Interrupt::flag();
+  sim::PropertyResult result = sim::explore(space, options).properties.front();
+  result.explanation = named(result.explanation);
+  return result;
 }
 
 std::vector<TrialCommand> Trials::commands() const {
@@ -270,7 +398,7 @@ std::vector<TrialCommand> Trials::commands() const {
   for (const serve::Logged& command : front_->served().log()) {
     out.push_back({.node = front_->served().scenario().nodes[command.node].name.value,
                    .text = named(live::quoted(command.words)),
-                   .reply = named(command.reply)});
+                   .reply = escape(named(command.reply))});
   }
   return out;
 }
@@ -283,31 +411,57 @@ Trial Trials::run_once(const std::vector<TrialFault>& faults) {
   front_->served().hold(true);  // at once: no real time passes for the cluster
   tell("pace 1ms");
   if (folder_) folder_->clear();
+  schedule(faults);
+  Outcome& outcome = trial.outcome;
+  const std::string topology = encode_topology(front_->served().cluster());
+  const serve::ProgramEnd end = start_program(outcome);
+  trial.first_start = front_->served().command_count();
+  if (faults.empty()) {
+    outcome.output = escape(named(end.output));
+    check_exit(end, trial);
+  }
+  if (slots_) {  // otherwise this run only finds the slots that the program uses
+    search_on(outcome);
+    settle(outcome);
+    if (faults.empty() && outcome.ended) check_end_state(topology, outcome);
+    if (options_.again && outcome.failed.empty()) {
+      for (const std::string& node : front_->served().scenario().node_names()) {
+        front_->tell({"restart", node});  // running nodes refuse
+      }
+      settle(outcome);
+      start_program(outcome);
+      search_on(outcome);
+      settle(outcome);
+    }
+    judge_.judge(front_->served().cluster(), trial);
+  }
+  for (const serve::UnfiredFault& fault : front_->served().unfired_faults()) {
+    if (fault.reached && options_.requested.empty()) {
+      outcome.inapplicable.push_back(fault.text);
+    } else {
+      add_inconclusive("fault never fired: " + escape(fault.text), outcome);
+    }
+  }
+  if (log_overflowed()) {
+    add_inconclusive(fmt::format("a run of more than {} cannot be checked",
+                                 counted(front_->served().log().size(), "command")),
+                     outcome);
+  } else {
+    trial.commands = commands();
+  }
+  return trial;
+}
+
+void Trials::schedule(const std::vector<TrialFault>& faults) {
   for (const TrialFault& fault : faults) {
     for (const std::string& line : fault.lines) tell(line);
   }
-  trial.outcome.end = start_program(trial.outcome);
-  trial.first_start = front_->served().log().size();
-  if (!slots_) return trial;  // it was to tell which slots matter
-  search_on();
-  front_->tell({"settle"});
-  if (options_.again) {
-    for (const std::string& node : front_->served().scenario().node_names()) {
-      front_->tell({"restart", node});  // refused by those that are there
-    }
-    front_->tell({"settle"});
-    trial.outcome.end += ", then " + start_program(trial.outcome);
-    front_->tell({"settle"});
-  }
-  trial.commands = commands();
-  judge_.judge(front_->served().cluster(), trial);
-  return trial;
 }
 
 Trial Trials::run(const std::vector<TrialFault>& faults) {
   slots_ = learned_->slots;
   Trial trial = run_once(faults);
-  while (learn_slots()) trial = run_once(faults);
+  while (!Interrupt::flag() && !log_overflowed() && learn_slots()) trial = run_once(faults);
   if (!learned_->slots) learned_->slots = slots_;  // the first run of all, when there is no other
   return trial;
 }

@@ -37,25 +37,19 @@ ExitStatus test(const TestOptions& options) {
   if (options.record) require_writable("--record", *options.record);
   if (options.junit) require_writable("--junit", *options.junit);
   if (options.sarif) require_writable("--sarif", *options.sarif);
-  std::vector<TrialFault> faults;
-  for (const std::string& typed : options.at) faults.push_back(typed_fault(typed));
-  Campaign campaign(options.trial, options.threads);
-  const std::vector<Trial> done =
-      faults.empty() ? campaign.run_all() : std::vector<Trial>{campaign.run(faults)};
-  if (options.record) {
-    write_file("--record", *options.record, recorded_scenario(options.trial, done.front()));
-  }
-  const std::vector<TestedCase> cases = tested(options.trial, done);
+  TrialOptions trial = options.trial;
+  for (const std::string& typed : options.at) trial.requested.push_back(typed_fault(typed));
+  const CampaignResult result = Campaign(trial, options.threads).run_all();
+  const std::vector<TestedCase> cases = tested(trial, result);
   if (options.junit) write_file("--junit", *options.junit, junit_xml(cases));
   if (options.sarif) write_file("--sarif", *options.sarif, json_text(sarif_json(cases)));
-  write_out(options.json ? json_text(trials_json(options.trial, done))
-                         : trials_text(options.trial, done));
-  ExitStatus worst = ExitStatus::as_expected;
-  for (const TestedCase& each : cases) {
-    if (each.status == ExitStatus::violated) return each.status;
-    if (each.status != ExitStatus::as_expected) worst = each.status;
+  write_out(options.json ? json_text(trials_json(trial, result)) : trials_text(trial, result));
+  if (options.record && result.runs.front().commands.empty()) {
+    write_err("slotlab: --record: no commands were logged, so no scenario was written\n");
+  } else if (options.record) {
+    write_file("--record", *options.record, recorded_scenario(trial, result.runs.front()));
   }
-  return worst;
+  return status_of(trial, result);
 }
 
 void declare(CLI::App& verb, TestOptions& options) {
@@ -68,6 +62,13 @@ void declare(CLI::App& verb, TestOptions& options) {
   verb.add_option("--faults", options.trial.faults, "in one run, 0 to 2 (default: 1)")
       ->type_name("N")
       ->transform(count_from(0, 2));
+  verb.add_option("--goal", options.trial.goal,
+                  "required state after the fault-free run: 'B.owner(0) = B'")
+      ->type_name("GOAL");
+  verb.add_option("--max-states", options.trial.states_max,
+                  "limit of each search of gossip interleavings (default: 50000)")
+      ->type_name("N")
+      ->transform(count_from(1));
   verb.add_flag("--again", options.trial.again,
                 "start the program once more after each run: it has to finish what was left open");
   verb.add_option("--at", options.at, "only one run, with this: '5 crash B' (may be repeated)")
@@ -95,13 +96,15 @@ void declare(CLI::App& verb, TestOptions& options) {
 }  // namespace
 
 void add_test(Program& program) {
-  program.add({.name = "test",
-               .group = kAsk,
-               .question = "does my program lose slots when something goes wrong?",
-               .examples = "  slotlab test cluster.yaml -- redis-cli --cluster reshard {A} \\\n"
-                           "    --cluster-from {A.id} --cluster-to {B.id} --cluster-slots 1 "
-                           "--cluster-yes"},
-              declare, test);
+  program.add(
+      {.name = "test",
+       .group = kAsk,
+       .question = "does my program lose slots when something goes wrong?",
+       .examples = "  slotlab test scenarios/serve/three-nodes.yaml --goal 'B.owner(0) = B' -- \\\n"
+                   "    redis-cli --cluster reshard {A} \\\n"
+                   "    --cluster-from {A.id} --cluster-to {B.id} --cluster-slots 1 "
+                   "--cluster-yes"},
+      declare, test);
 }
 
 }  // namespace slotlab::cli

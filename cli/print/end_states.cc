@@ -22,6 +22,7 @@ EndStates end_states(const sim::SystemSpace& space, const properties::Cast& cast
   };
   collect(sim::allow_faults(graph, {}), ends.without_faults);
   collect(sim::allow_all(graph), ends.with_faults);
+  ends.complete = true;
   return ends;
 }
 

@@ -13,6 +13,7 @@ namespace slotlab::cli {
 struct EndStates {
   std::set<std::string> without_faults;
   std::set<std::string> with_faults;  // any number of them, none included
+  bool complete = false;              // false: the budget was exhausted
 };
 
 // REQUIRES: `space` has been explored to the end. Empty if the budget ended.

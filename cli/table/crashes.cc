@@ -7,6 +7,7 @@
 #include <filesystem>
 
 #include "cli/interrupt.h"
+#include "cli/print/assumptions.h"
 #include "cli/print/json_report.h"
 #include "cli/print/output.h"
 #include "cli/print/progress.h"
@@ -58,6 +59,10 @@ CrashSubject load(const TableOptions& options) {
   }
   file.clients = {};
   file.faults.clear();
+  subject.runs_fix = (subject.repair != "none" && subject.repair != "manual") ||
+                     std::ranges::any_of(file.operators, [](const auto& op) {
+                       return op.tool && op.tool->kind == oper::ToolKind::fix;
+                     });
   for (std::size_t i = 0; i < file.operators.size(); ++i) {
     if (file.operators[i].tool) write_steps_out(file, judged.dialect, i);
   }
@@ -166,22 +171,68 @@ std::string moments_text(const CrashSubject& subject, const DeathRows& death) {
 
 // Is it safe to kill who works through the steps, and what then?
 std::string may_be_killed(const CrashSubject& subject, const DeathRows& death) {
-  std::vector<std::string> losing, open;
+  std::vector<std::string> losing, open, repair_losing;
   for (const auto& [point, ends] : death.rows) {
     const auto loses = [](const CrashEnd& end) { return !lost(end.picture).empty(); };
     const auto mended = [](const CrashEnd& end) {
       return std::ranges::all_of(end.repaired, [](const auto& r) { return r.broken.empty(); });
     };
     if (std::ranges::any_of(ends, loses)) losing.push_back(point_text(subject, point));
-    if (!std::ranges::all_of(ends, mended)) open.push_back(point_text(subject, point));
+    const auto repair_loses = [&](const CrashEnd& end) {
+      return !loses(end) && std::ranges::any_of(end.repaired, [](const auto& r) {
+        return !lost(r.picture).empty();
+      });
+    };
+    if (std::ranges::any_of(ends, repair_loses)) {
+      repair_losing.push_back(point_text(subject, point));
+    } else if (!std::ranges::all_of(ends, mended)) {
+      open.push_back(point_text(subject, point));
+    }
   }
-  const std::string safe = losing.empty() ? "at any moment without loss"
-                                          : fmt::format("not {}", fmt::join(losing, ", "));
-  if (subject.repair == "none") return safe;
-  return safe + (open.empty() ? fmt::format("; {} mends what is left, if no client writes then",
-                                            subject.repair)
-                              : fmt::format("; but {} does not mend what is left {}",
-                                            subject.repair, fmt::join(open, ", ")));
+  std::string text = losing.empty() ? "the abort itself loses nothing"
+                                    : fmt::format("not {}", fmt::join(losing, ", "));
+  if (subject.repair == "none") return text;
+  if (!repair_losing.empty())
+    text += fmt::format("; {} can LOSE DATA after an abort {}", subject.repair,
+                        fmt::join(repair_losing, ", "));
+  if (!open.empty())
+    text += fmt::format("; {} does not repair an abort {}", subject.repair, fmt::join(open, ", "));
+  if (repair_losing.empty() && open.empty())
+    text += fmt::format("; {} repairs the states below, with these keys and no clients",
+                        subject.repair);
+  return text;
+}
+
+std::vector<std::string> list_warnings(const CrashSubject& subject,
+                                       const std::vector<DeathRows>& all) {
+  std::vector<std::string> warnings;
+  if (subject.runs_fix) {
+    warnings.emplace_back(
+        "--cluster fix can delete keys, even on an idle cluster, if the destination holds more of "
+        "the slot's keys than the source (seen on Redis 8 and Valkey 9). Finish the migration "
+        "instead.");
+  }
+  std::size_t reached = 0;
+  for (const DeathRows& death : all) {
+    if (!death.complete) return warnings;
+    if (!death.rows.empty()) reached = std::max(reached, death.rows.rbegin()->first.step + 1);
+  }
+  if (reached < subject.steps().size()) {
+    warnings.push_back(
+        fmt::format("the procedure never reaches step {}, so no crash was checked from there on",
+                    subject.steps()[reached].label.value));
+  }
+  return warnings;
+}
+
+std::vector<scenario::Assumption> list_assumptions(const CrashSubject& subject) {
+  scenario::Scenario scenario = subject.scenario;
+  scenario::FaultSpec& crash = scenario.faults.emplace_back();
+  crash.kind = sim::FaultKind::crash;
+  crash.any = true;
+  auto list = scenario::assumptions(scenario, subject.dialect);
+  list.push_back({"single-crash", "one crash, no clients"});
+  return list;
 }
 
 std::string text_of(const CrashSubject& subject, const std::vector<DeathRows>& all,
@@ -195,6 +246,8 @@ std::string text_of(const CrashSubject& subject, const std::vector<DeathRows>& a
     if (death.death.role != "operator" || !death.complete) continue;
     text += wrapped("kill it?  ", may_be_killed(subject, death));
   }
+  for (const std::string& warning : list_warnings(subject, all))
+    text += wrapped("warning   ", warning);
   for (const DeathRows& death : all) {
     text += fmt::format("\n{}\n", death_text(death.death));
     if (!death.complete) {
@@ -215,7 +268,7 @@ std::string text_of(const CrashSubject& subject, const std::vector<DeathRows>& a
       text += row_text(ends);
     }
   }
-  return text;
+  return text + "\n" + format_assumptions(list_assumptions(subject));
 }
 
 Json state_json(const properties::Picture& picture, const std::vector<std::string>& broken) {
@@ -290,6 +343,8 @@ Json json_of(const CrashSubject& subject, const std::vector<DeathRows>& all) {
   json["dialect"] = subject.dialect;
   json["repair"] = subject.repair;
   json["complete"] = std::all_of(all.begin(), all.end(), [](const auto& d) { return d.complete; });
+  json["warnings"] = list_warnings(subject, all);
+  json["assumptions"] = assumptions_to_json(list_assumptions(subject));
   json["rows"] = Json::array();
   for (const DeathRows& death : all) {
     for (const auto& [point, ends] : death.rows) {

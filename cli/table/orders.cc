@@ -9,6 +9,7 @@
 #include <set>
 
 #include "cli/interrupt.h"
+#include "cli/print/assumptions.h"
 #include "cli/print/colour.h"
 #include "cli/print/end_states.h"
 #include "cli/print/json_report.h"
@@ -40,6 +41,7 @@ struct Ordered {
   std::set<std::string> ends, ends_with_faults;
   std::uint64_t states = 0;
   bool complete = false;
+  std::set<std::string> unfired = {};  // faults that no run of this order reaches
 };
 
 enum class Safety : std::uint8_t { safe, unsafe, unknown };
@@ -48,6 +50,7 @@ struct Procedure {
   scenario::Scenario scenario;
   std::size_t which = 0;                                  // of the operators
   std::vector<std::pair<std::size_t, std::size_t>> keep;  // the first before the second
+  std::vector<scenario::Assumption> assumptions = {};
 
   const std::vector<scenario::StepSpec>& steps() const { return scenario.operators[which].steps; }
   const std::string& label(std::size_t step) const { return steps()[step].label.value; }
@@ -101,6 +104,14 @@ Procedure load_procedure(const TableOptions& options) {
     throw InputError(options.file, operators.empty() ? Position{1, 1} : operators.front().name.at,
                      "there is no operator with two steps or more, which could be put in order");
   }
+  if (std::ranges::all_of(procedure.scenario.checks, [](const auto& check) {
+        return check.modality == sim::Modality::sometimes;
+      })) {
+    throw InputError(options.file, {1, 1},
+                     "no property decides whether an order is safe, expected an 'always', "
+                     "'eventually always' or 'leads to' check");
+  }
+  procedure.assumptions = scenario::assumptions(procedure.scenario, options.dialect.value_or(""));
   for (const std::string& keep : options.keep) add_keep(keep, procedure);
   return procedure;
 }
@@ -147,10 +158,27 @@ Ordered check_order(const Procedure& procedure, const Order& order, const TableO
   ordered.states = result.states;
   ordered.complete = result.complete;
   if (!result.complete) return ordered;
+  const std::vector<sim::FaultRule>& faults = built.system->spec().faults;
+  for (std::size_t rule = 0; rule < faults.size(); ++rule) {
+    if (!space.was_injected(rule)) ordered.unfired.insert(faults[rule].name);
+  }
   const EndStates ends = end_states(space, *built.cast, how.budget);
+  ordered.complete = ends.complete;
   ordered.ends = ends.without_faults;
   ordered.ends_with_faults = ends.with_faults;
   return ordered;
+}
+
+// Reordering can close a fault's window, which the report states for that order. If no order
+// reaches a fault, nothing is known about it, and no order can be called safe.
+void require_reachable_faults(std::vector<Ordered>& all) {
+  const auto never_fires = [&](const std::string& fault) {
+    return std::ranges::all_of(all,
+                               [&](const Ordered& one) { return one.unfired.contains(fault); });
+  };
+  if (all.empty() || std::ranges::none_of(all.front().unfired, never_fires)) return;
+  for (Ordered& one : all)
+    std::ranges::replace(one.verdicts, sim::Verdict::holds, sim::Verdict::inconclusive);
 }
 
 Safety safety(const Procedure& procedure, const Ordered& ordered) {
@@ -252,7 +280,16 @@ std::string pairs_text(const Procedure& procedure,
   return fmt::format("{}", fmt::join(parts, ", "));
 }
 
-std::string conclusion(const Procedure& procedure, const std::vector<Ordered>& all) {
+bool is_complete(const Procedure& procedure, const std::vector<Ordered>& all, std::size_t orders) {
+  return all.size() == orders && std::ranges::all_of(all, [&](const Ordered& one) {
+           return one.complete && safety(procedure, one) != Safety::unknown;
+         });
+}
+
+std::string conclusion(const Procedure& procedure, const std::vector<Ordered>& all,
+                       std::size_t orders) {
+  if (!is_complete(procedure, all, orders))
+    return "inconclusive: not every order was fully checked";
   const auto decides = deciding(procedure, all);
   if (!decides.empty()) return "safe exactly with " + pairs_text(procedure, decides);
   const auto needs = needed(procedure, all);
@@ -267,6 +304,9 @@ std::string text_of(const Procedure& procedure, const std::vector<Ordered>& all,
   for (const Ordered& one : all) {
     std::string name = fmt::format("{} {}\n", coloured_word(safety(procedure, one)),
                                    verdicts_text(procedure, one));
+    for (const std::string& fault : one.unfired) {
+      name += fmt::format("    without   {} (never injected)\n", fault);
+    }
     for (const std::string& end : one.ends) name += fmt::format("    ends      {}\n", end);
     for (const std::string& end : one.ends_with_faults) {
       if (!one.ends.contains(end)) name += fmt::format("    or        {} (with faults)\n", end);
@@ -289,8 +329,8 @@ std::string text_of(const Procedure& procedure, const std::vector<Ordered>& all,
     }
     text += "\n";
   }
-  const std::string end = conclusion(procedure, all);
-  return end.empty() ? text : text + end + "\n";
+  const std::string end = conclusion(procedure, all, orders);
+  return text + (end.empty() ? "" : end + "\n") + format_assumptions(procedure.assumptions);
 }
 
 Json json_of(const Procedure& procedure, const std::vector<Ordered>& all, std::size_t orders) {
@@ -299,8 +339,9 @@ Json json_of(const Procedure& procedure, const std::vector<Ordered>& all, std::s
   json["subject"] = procedure.scenario.file;
   json["title"] = procedure.scenario.title;
   json["orders_possible"] = orders;
-  json["complete"] = all.size() == orders;
-  json["conclusion"] = conclusion(procedure, all);
+  json["complete"] = is_complete(procedure, all, orders);
+  json["assumptions"] = assumptions_to_json(procedure.assumptions);
+  json["conclusion"] = conclusion(procedure, all, orders);
   json["orders"] = Json::array();
   for (const Ordered& one : all) {
     Json steps = Json::array();
@@ -312,6 +353,7 @@ Json json_of(const Procedure& procedure, const std::vector<Ordered>& all, std::s
     json["orders"].push_back({{"steps", steps},
                               {"safety", word(safety(procedure, one))},
                               {"verdicts", verdicts},
+                              {"unfired_faults", one.unfired},
                               {"ends", one.ends},
                               {"ends_with_faults", one.ends_with_faults},
                               {"states", one.states}});
@@ -348,12 +390,11 @@ ExitStatus orders_table(const TableOptions& options) {
       line.show_text(fmt::format("{} of {}", counted(all.size(), "order"), wanted.size()));
     }
   }
+  require_reachable_faults(all);
   write_out(options.json ? json_text(json_of(procedure, all, wanted.size()))
                          : text_of(procedure, all, wanted.size()));
-  const bool open = std::any_of(all.begin(), all.end(), [&](const Ordered& one) {
-    return safety(procedure, one) == Safety::unknown;
-  });
-  return open || all.size() < wanted.size() ? ExitStatus::inconclusive : ExitStatus::as_expected;
+  return is_complete(procedure, all, wanted.size()) ? ExitStatus::as_expected
+                                                    : ExitStatus::inconclusive;
 }
 
 }  // namespace slotlab::cli

@@ -9,6 +9,7 @@
 #include <set>
 #include <utility>
 
+#include "models/operator/operator.h"
 #include "models/scenario/build.h"
 
 namespace slotlab::cli {
@@ -37,6 +38,20 @@ std::string role_of(const CrashSubject& subject, const scenario::NodeSpec& node)
   return "bystander";
 }
 
+// A real slot needs many MIGRATE batches, so an aborted tool leaves keys at both ends. The few keys
+// of a scenario reach those states only with a batch size of one.
+void migrate_single_keys(sim::ActorId id, scenario::Built& built) {
+  sim::SystemSpec spec = built.system->spec();
+  auto& actor = spec.actors[index(id)];
+  auto procedure =
+      std::make_shared<oper::Procedure>(dynamic_cast<const oper::Operator&>(*actor).procedure());
+  for (oper::Step& step : procedure->steps) {
+    if (step.move) step.move->batch = 1;
+  }
+  actor = std::make_shared<const oper::Operator>(std::move(procedure));
+  built.system = std::make_shared<const sim::System>(std::move(spec));
+}
+
 scenario::Built build_with(const CrashSubject& subject, const Death& death) {
   scenario::Scenario with = subject.scenario;
   scenario::FaultSpec fault;
@@ -44,7 +59,10 @@ scenario::Built build_with(const CrashSubject& subject, const Death& death) {
   fault.actors.push_back({.value = death.process, .at = {}});
   fault.mends = death.comes_back;
   with.faults.push_back(std::move(fault));
-  return scenario::build(with, {.dialect = subject.dialect});
+  scenario::Built built = scenario::build(with, {.dialect = subject.dialect});
+  if (death.role == "operator")
+    migrate_single_keys(built.cast->operators[subject.procedure], built);
+  return built;
 }
 
 // Where in the procedure each state is that no fault has touched.

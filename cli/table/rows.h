@@ -19,6 +19,7 @@ struct CrashSubject {
   std::string dialect;
   std::size_t procedure = 0;  // which operator's; it has steps
   std::string repair;         // one of kRepairs
+  bool runs_fix = false;      // the procedure or the repair uses `--cluster fix`
 
   const std::vector<scenario::StepSpec>& steps() const {
     return scenario.operators[procedure].steps;

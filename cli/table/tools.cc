@@ -17,9 +17,9 @@ const std::vector<std::string> kKnownTools = {"reshard", "fix", "rebalance"};
 namespace {
 
 constexpr const char* kClusters[] = {
-    // reshard
+    // reshard: with three keys, either end can hold the majority, which decides what fix does
     "cluster:\n"
-    "  A: {slots: [7, home], keys: {7: 2}}\n"
+    "  A: {slots: [7, home], keys: {7: 3}}\n"
     "  B: {slots: [home]}\n"
     "  C: {slots: [home]}\n"
     "operator: {slot: 7, from: A, to: B, ",

@@ -269,12 +269,12 @@ class Verbs(unittest.TestCase):
         page = self.json("table", "reshard", "--process", "operator")
         self.assertEqual([row["step"] for row in page["rows"] if row["when"] == "before"],
                          ["1", "2", "3", "4", "5", "6"])
-        self.assertFalse(any(row["lost_after_repair"] for row in page["rows"]))
+        self.assertFalse(any(row["lost"] for row in page["rows"]))
         # Redis 3.0 told the source first: killed then, nobody has the slot.
         old = self.json("table", "reshard", "--process", "operator", "--dialect", "redis-3.0")
         self.assertEqual([row["step"] for row in old["rows"] if row["lost"]], ["5"])
         fix = run("table", "fix", "--process", "operator").stdout
-        self.assertIn("fix does not mend what is left before 8, before 9", fix)
+        self.assertIn("fix does not repair an abort before 8, before 9", fix)
         self.refused("'redis-1' is none", "table", "reshard", "--dialect", "redis-1")
 
     def test_crash_table_tells_repairs_apart(self):

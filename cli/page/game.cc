@@ -4,8 +4,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <regex>
 
+#include "cli/print/assumptions.h"
 #include "cli/save_trace.h"
 #include "cli/show/chosen_run.h"
 #include "models/protocol/dialect.h"
@@ -51,9 +51,18 @@ std::string with_all_faults(const std::string& text, const std::string& name) {
 
 // Where two rules of a scenario allow the same, its runs say by which it happened; the game has
 // one.
-std::string without_rules(const std::string& text) {
-  static const std::regex rule(" \\(fault [0-9]+\\)");
-  return std::regex_replace(text, rule, "");
+std::string without_rules(std::string text) {
+  constexpr std::string_view kPrefix = " (fault ";
+  for (std::size_t at = 0; (at = text.find(kPrefix, at)) != std::string::npos;) {
+    const std::size_t digits = at + kPrefix.size();
+    const std::size_t end = text.find_first_not_of("0123456789", digits);
+    if (end != std::string::npos && end > digits && text[end] == ')') {
+      text.erase(at, end + 1 - at);
+    } else {
+      at = digits;
+    }
+  }
+  return text;
 }
 
 // All that can happen to a system from where one run of it has come to.
@@ -178,7 +187,10 @@ Json Game::find(const std::vector<std::size_t>& run) {
   const Json told = {{"sentences", sim::sentences_of(found.trace)},
                      {"explanation", explanation_json(found.explanation)},
                      {"about", found.about},
-                     {"origin", found.origin}};
+                     {"origin", found.origin},
+                     {"holds", found.verdict == sim::Verdict::holds},
+                     {"violated", found.verdict == sim::Verdict::violated},
+                     {"assumptions", assumptions_to_json(written_.assumptions)}};
   return Json::parse(without_rules(told.dump()));
 }
 

@@ -32,7 +32,8 @@ std::string HelpPage::make_option(const CLI::Option* option, bool positional) co
   std::string name = make_option_name(option, positional);
   if (!positional && option->get_type_size() != 0) {
     const std::string type = option->get_type_name();
-    name += " " + type.substr(0, type.find(':'));
+    // CLI11 appends the set of allowed values to the type name.
+    name += " " + type.substr(0, type.find(":{"));
   }
   std::string text = option->get_description();
   const std::vector<std::string> words = words_of(*option);

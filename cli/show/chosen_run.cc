@@ -89,19 +89,32 @@ ChosenRun telling_run(const Subject& subject, const std::optional<std::string>& 
         searched_run(subject, run_explained(explained), about,
                      fmt::format("a run with the fewest faults in which '{}' is violated", about));
     chosen.explanation = page_explanation(subject, explained, chosen.trace);
+    chosen.verdict = sim::Verdict::violated;
     return chosen;
   }
   const auto& found = explained.search.properties;
-  for (std::size_t i = found.size(); explained.gave_up.empty() && i-- > 0;) {
-    if (found[i].modality != sim::Modality::sometimes || !found[i].run) continue;
-    return searched_run(
-        subject, *found[i].run, found[i].name,
-        fmt::format("nothing is violated; a shortest run in which '{}' is reached", found[i].name));
+  // A counterexample is valid even if the search was truncated afterwards.
+  if (explained.property && found[*explained.property].verdict == sim::Verdict::violated) {
+    const sim::PropertyResult& result = found[*explained.property];
+    ChosenRun chosen = searched_run(subject, result.run.value(), result.name,
+                                    fmt::format("a counterexample for '{}'", result.name));
+    chosen.verdict = sim::Verdict::violated;
+    return chosen;
   }
-  ChosenRun chosen = timed_run(subject, 1, 200);
-  chosen.origin = fmt::format(
-      "{}; {}", explained.gave_up.empty() ? std::string("nothing is violated") : explained.gave_up,
-      chosen.origin);
+  const bool complete = explained.gave_up.empty();
+  const auto witness = std::find_if(found.rbegin(), found.rend(), [](const auto& each) {
+    return each.modality == sim::Modality::sometimes && each.run;
+  });
+  ChosenRun chosen =
+      complete && witness != found.rend()
+          ? searched_run(subject, *witness->run, witness->name,
+                         fmt::format("a shortest run in which '{}' is reached", witness->name))
+          : timed_run(subject, 1, 200);
+  const std::string result = !complete  ? "inconclusive: " + explained.gave_up
+                             : property ? fmt::format("'{}' is not violated", *property)
+                                        : "no checked property is violated";
+  chosen.origin = result + "; " + chosen.origin;
+  chosen.verdict = complete ? sim::Verdict::holds : sim::Verdict::inconclusive;
   return chosen;
 }
 

@@ -19,6 +19,7 @@ struct ChosenRun {
   std::string origin;  // "a run in virtual time, seed 32"
   std::optional<PageExplanation> explanation;
   std::string about;  // the property that is violated or reached; empty: none was looked for
+  std::optional<sim::Verdict> verdict = {};  // none: no search, and no liveness violation
 };
 
 // With the fewest faults that violate `property`, or anything; if all runs cannot be searched, or

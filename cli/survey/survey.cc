@@ -21,7 +21,7 @@ constexpr std::uint64_t kRunsOfKnown = 128;      // of a file that shows a known
 
 struct Looked {
   std::vector<Harm> harms;  // each cause once, the smallest run of it
-  std::uint64_t runs = 0, events = 0;
+  std::uint64_t runs = 0, events = 0, faults = 0;
   Situation situation;
   bool complete = false;  // what was cut short says nothing
 };
@@ -44,6 +44,7 @@ void look_into(const Subject& subject, std::uint64_t runs, const SurveyOptions& 
     const Hunt hunt = cli::hunt(subject, seeds, options.budget, silent);
     looked.runs += hunt.seeds;
     looked.events += hunt.events;
+    for (const Hunt::FaultCount& count : hunt.faults) looked.faults += count.fired;
     seeds.first_seed += hunt.seeds;
     seeds.seeds -= hunt.seeds;
     if (!hunt.found) return;
@@ -127,6 +128,7 @@ class Collector {
     ++survey.situations;
     survey.runs += looked.runs;
     survey.events += looked.events;
+    survey.faults += looked.faults;
     if (!looked.harms.empty()) ++survey.harmful;
     for (Harm& harm : looked.harms) {
       SurveyedCause& cause = causes_[harm.reasons];

@@ -37,6 +37,7 @@ struct Survey {
   std::uint64_t situations = 0;  // searched
   std::uint64_t harmful = 0;     // of these
   std::uint64_t runs = 0, events = 0;
+  std::uint64_t faults = 0;           // that fired, in all runs
   std::string stopped_by;             // "situations", or as sim::Budget::spent()
   std::vector<SurveyedCause> causes;  // those that need no fault first, then by situations
 };

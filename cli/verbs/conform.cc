@@ -78,7 +78,9 @@ ExitStatus conform(const ConformOptions& typed) {
         save(typed, outcome);
         if (typed.json) return;
         line->show_text(fmt::format("{}: {}", counted(run, "transcript"), outcome.file));
-        if (outcome.verdict != conform::Verdict::passed) write_out(conform::outcome_text(outcome));
+        if (outcome.verdict != conform::Verdict::passed || outcome.takes > 1) {
+          write_out(conform::outcome_text(outcome));
+        }
       });
   line.reset();
   write_out(typed.json ? json_text(conform::report_json(report)) : conform::totals_text(report));

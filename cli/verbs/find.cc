@@ -8,6 +8,7 @@
 #include "cli/find/seeds.h"
 #include "cli/find/smaller.h"
 #include "cli/interrupt.h"
+#include "cli/print/assumptions.h"
 #include "cli/print/colour.h"
 #include "cli/print/json_report.h"
 #include "cli/print/output.h"
@@ -18,6 +19,7 @@
 #include "cli/trace_run.h"
 #include "cli/verbs/options.h"
 #include "cli/verbs/verb.h"
+#include "cli/verdict.h"
 #include "sim/base/input_error.h"
 #include "sim/behaviour/concretize.h"
 
@@ -42,6 +44,11 @@ struct Found {
   std::optional<Smaller> smaller;
   std::optional<std::size_t> property;  // violated by the run; none: there is no run
   Timeline timeline;
+  bool shrink_stopped = false;  // by the budget or an interrupt
+
+  bool unreachable() const {
+    return search && search->properties.front().verdict == sim::Verdict::holds;
+  }
 };
 
 void take(const Subject& subject, const sim::Run& run, std::size_t property, Found& found) {
@@ -56,6 +63,7 @@ void find_by_search(const Subject& subject, const FindOptions& options, Progress
   how.ranks = together();
   how.progress = [&](const sim::Progress& progress) { line.show(progress); };
   found.search = sim::explore(*subject.space, how);
+  require_fault_coverage(subject, *found.search);
   const std::optional<sim::Run>& run = found.search->properties.front().run;
   if (run) take(subject, concretize(*subject.space, *subject.full_space(), *run), 0, found);
 }
@@ -63,6 +71,7 @@ void find_by_search(const Subject& subject, const FindOptions& options, Progress
 void make_found_smaller(const Subject& subject, const sim::Run& run, std::size_t property,
                         const sim::Budget& budget, ProgressLine& line, Found& found) {
   found.smaller = make_smaller(subject, run, property, budget, line);
+  found.shrink_stopped = !found.smaller->smallest && budget.spent() != nullptr;
   take(subject, found.smaller->run, property, found);
 }
 
@@ -119,6 +128,10 @@ std::string nothing_text(const Found& found) {
     return fmt::format("{} in {}, where the search was ended by {}\n", yellow("NOT FOUND"), size,
                        ended);
   }
+  if (!found.unreachable()) {
+    return fmt::format("{} in {}, but {}\n", yellow("NOT FOUND"), size,
+                       found.search->properties.front().explanation);
+  }
   std::vector<std::string> bounds;
   for (const sim::Bound& bound : found.search->bounds) {
     bounds.push_back(bound.name + (bound.hit ? "*" : ""));
@@ -132,7 +145,7 @@ std::string text_of(const Subject& subject, const FindOptions& options, const Fo
                                  subject.dialect.empty() ? "" : ", " + subject.dialect,
                                  sought(subject, options, found));
   if (!found.property) {
-    text += nothing_text(found);
+    text += nothing_text(found) + format_assumptions(subject.assumptions);
   } else {
     const std::size_t events = found.timeline.events.size();
     text += fmt::format("{} {}{}\n", options.goal ? green("FOUND") : red("FOUND"),
@@ -142,11 +155,12 @@ std::string text_of(const Subject& subject, const FindOptions& options, const Fo
   }
   text += "\n";
   if (found.smaller) {
-    text += fmt::format("given     {}\nnow       {}\n{:10}{}\n", cost_text(found.smaller->before),
-                        cost_text(found.smaller->after), "",
-                        found.smaller->smallest
-                            ? "no such run has fewer faults, or as few and fewer events"
-                            : "the smallest that leaving out and moving events leads to");
+    text += fmt::format(
+        "given     {}\nnow       {}\n{:10}{}\n", cost_text(found.smaller->before),
+        cost_text(found.smaller->after), "",
+        found.smaller->smallest ? "no such run has fewer faults, or as few and fewer events"
+        : found.shrink_stopped  ? "shrinking stopped early; a smaller run may exist"
+                                : "the smallest that leaving out and moving events leads to");
   }
   if (found.hunt) text += hunt_text(subject, *found.hunt);
   if (found.hunt && found.hunt->found) {
@@ -161,7 +175,7 @@ std::string text_of(const Subject& subject, const FindOptions& options, const Fo
 
 const char* answer(const Found& found) {
   if (found.property) return "found";
-  return found.search && found.search->complete ? "there is none" : "not found";
+  return found.unreachable() ? "there is none" : "not found";
 }
 
 Json cost_json(const sim::RunCost& cost) {
@@ -204,6 +218,7 @@ Json json_of(const Subject& subject, const FindOptions& options, const Found& fo
                          ? Json(subject.space->property_name(*found.property))
                          : Json();
   json["answer"] = answer(found);
+  json["assumptions"] = assumptions_to_json(subject.assumptions);
   json["search"] = found.search ? search_json(*found.search) : Json();
   json["seeds"] = found.hunt ? hunt_json(subject, options, *found.hunt) : Json();
   json["before"] = found.smaller ? cost_json(found.smaller->before) : Json();
@@ -245,8 +260,8 @@ ExitStatus finish(const Subject& subject, const FindOptions& options, const Foun
   write_out(options.json ? json_text(json_of(subject, options, found))
                          : text_of(subject, options, found));
   // A goal is a question, which has been answered; a violation is one.
-  const bool answered = found.property || (found.search && found.search->complete);
-  if (!answered) return ExitStatus::inconclusive;
+  const bool answered = found.property || found.unreachable();
+  if (!answered || (given && found.shrink_stopped)) return ExitStatus::inconclusive;
   return found.hunt && !options.goal ? ExitStatus::violated : ExitStatus::as_expected;
 }
 

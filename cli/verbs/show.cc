@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "cli/live/serve/session.h"
+#include "cli/print/assumptions.h"
 #include "cli/print/itf.h"
 #include "cli/print/json_report.h"
 #include "cli/print/output.h"
@@ -16,6 +17,7 @@
 #include "cli/verbs/verb.h"
 #include "sim/base/input_error.h"
 #include "sim/drive/replay.h"
+#include "sim/explain/shrink.h"
 #include "sim/export/annotated_run.h"
 #include "sim/time/time_text.h"
 
@@ -98,22 +100,33 @@ std::string timed_text(const Timeline& timeline) {
   return text;
 }
 
+bool is_violated(const ChosenRun& run, const Replayed& replayed) {
+  return run.verdict == sim::Verdict::violated || any_violated(replayed.verdicts);
+}
+
+// The origin of the run, with the assumptions if it reports that there is no violation.
+std::string describe_origin(const Subject& subject, const ChosenRun& run) {
+  return run.origin + "\n" +
+         (run.verdict == sim::Verdict::holds ? format_assumptions(subject.assumptions) : "");
+}
+
 std::string text_of(const Subject& subject, const ChosenRun& run, const Replayed& replayed) {
   const Timeline& timeline = replayed.timeline;
   const bool timed = !timeline.events.empty() && timeline.events.front().at;
-  return fmt::format("{}{}\n{}\n\n{}\n{}", subject.title,
-                     subject.dialect.empty() ? "" : ", " + subject.dialect, run.origin,
-                     timed ? timed_text(timeline) : timeline_text(timeline),
-                     run_verdicts_text(replayed.verdicts));
+  return fmt::format(
+      "{}{}\n{}\n{}\n{}", subject.title, subject.dialect.empty() ? "" : ", " + subject.dialect,
+      describe_origin(subject, run), timed ? timed_text(timeline) : timeline_text(timeline),
+      run_verdicts_text(replayed.verdicts));
 }
 
 Json json_of(const Subject& subject, const ChosenRun& run, const Replayed& replayed) {
   Json json = json_about(subject, "slotlab-show/2");
   json["origin"] = run.origin;
+  json["assumptions"] = assumptions_to_json(subject.assumptions);
   json["driver"] = run.trace.driver;
   json["seed"] = run.trace.seed ? Json(*run.trace.seed) : Json();
   json["fingerprint"] = sim::to_hex(run.trace.fingerprint());
-  json["verdict"] = any_violated(replayed.verdicts) ? "violated" : "inconclusive";
+  json["verdict"] = is_violated(run, replayed) ? "violated" : "inconclusive";
   json["properties"] = run_verdicts_json(replayed.verdicts);
   json["cycle_start"] = run.trace.cycle_start ? Json(*run.trace.cycle_start) : Json();
   json["events"] = timeline_json(replayed.timeline);
@@ -123,10 +136,11 @@ Json json_of(const Subject& subject, const ChosenRun& run, const Replayed& repla
 std::string drawn(const Subject& subject, const ChosenRun& run, const std::string& as) {
   if (as == "page") {
     const std::unique_ptr<sim::Space> full = subject.full_space();
-    return page_text(page_data(subject, run_of(*full, run.trace, subject.name).actions,
-                               {.explanation = run.explanation,
-                                .origin = run.origin,
-                                .about = run.about.empty() ? run.trace.property : run.about}));
+    return page_text(page_data(
+        subject, run_of(*full, run.trace, subject.name).actions,
+        {.explanation = run.explanation,
+         .origin = run.verdict == sim::Verdict::holds ? describe_origin(subject, run) : run.origin,
+         .about = run.about.empty() ? run.trace.property : run.about}));
   }
   const sim::AnnotatedRun told = sim::annotated_run(subject.system, run.trace);
   if (as == "itf") return json_text(itf_of(run.trace, told));
@@ -150,6 +164,16 @@ ChosenRun saved_run(const Subject& subject, const sim::Trace& trace, const ShowO
   // One that somebody saved from `slotlab step` was chosen, not found.
   if (trace.driver != "replay") run.origin += fmt::format(", found by the {} driver", trace.driver);
   if (trace.seed) run.origin += fmt::format(", seed {}", *trace.seed);
+  // Liveness counterexamples need the fairness check, which RunVerdicts does not have.
+  const std::unique_ptr<sim::Space> full = subject.full_space();
+  const sim::Run path = run_of(*full, trace, options.file);
+  for (std::size_t i = 0; i < full->property_count(); ++i) {
+    const sim::Modality modality = full->property_modality(i);
+    if (modality == sim::Modality::always || modality == sim::Modality::sometimes) continue;
+    if (!sim::violating_part(*full, path, i)) continue;
+    run.origin += fmt::format("; a counterexample for '{}'", full->property_name(i));
+    run.verdict = sim::Verdict::violated;
+  }
   if (options.as == "page") {
     run.explanation =
         explanation_of(subject, trace, options.file, options.property, options.search);
@@ -208,14 +232,16 @@ ExitStatus show(const ShowOptions& options) {
     if (each.violated && run.trace.property.empty()) run.trace.property = each.name;
   }
   if (options.trace) save_trace(run.trace, *options.trace);
+  const ExitStatus status = run.verdict == sim::Verdict::inconclusive ? ExitStatus::inconclusive
+                                                                      : ExitStatus::as_expected;
   if (options.as != "text") {
     write_result(options.out, drawn(subject, run, options.as));
-    if (options.out) write_out(fmt::format("{}: {}\n", *options.out, run.origin));
-    return ExitStatus::as_expected;
+    if (options.out) write_out(fmt::format("{}: {}", *options.out, describe_origin(subject, run)));
+    return status;
   }
   write_result(options.out, options.json ? json_text(json_of(subject, run, replayed))
                                          : text_of(subject, run, replayed));
-  return any_violated(replayed.verdicts) ? ExitStatus::violated : ExitStatus::as_expected;
+  return is_violated(run, replayed) ? ExitStatus::violated : status;
 }
 
 void declare(CLI::App& verb, ShowOptions& options) {

@@ -5,6 +5,7 @@
 #include <fmt/ranges.h>
 #include <unistd.h>
 
+#include <cstdio>
 #include <iostream>
 
 #include "cli/print/output.h"
@@ -120,7 +121,9 @@ ExitStatus step(const StepOptions& options) {
   }
   if (::isatty(STDIN_FILENO) != 0) return read_terminal(talk);
   return read_script(talk, "standard input: line", [](std::string& line) {
-    return static_cast<bool>(std::getline(std::cin, line));
+    if (std::getline(std::cin, line)) return true;
+    if (std::ferror(stdin) != 0) throw InputError("step: cannot read standard input");
+    return false;
   });
 }
 
@@ -140,7 +143,7 @@ void add_step(Program& program) {
                .group = kLook,
                .question = "let me choose each event, and see what nodes believe",
                .examples = "  slotlab step scenarios/manual/wrong-order.yaml\n"
-                           "  slotlab step run.trace --do 'goto 3; beliefs'"},
+                           "  slotlab step run.trace --do 'goto 3; believe'"},
               declare, step);
 }
 

@@ -10,6 +10,7 @@
 #include <ranges>
 
 #include "cli/interrupt.h"
+#include "cli/print/assumptions.h"
 #include "cli/print/colour.h"
 #include "cli/print/json_report.h"
 #include "cli/print/output.h"
@@ -93,6 +94,19 @@ std::string cause_text(const SurveyVerbOptions& options, const SurveyedCause& ca
   return text + "\n";
 }
 
+// The assumptions that all generated scenarios share; their epochs and nodes vary.
+std::vector<scenario::Assumption> list_assumptions(const SurveyOptions& options) {
+  const Situation sample{.procedures = {{.from = "A", .to = "B"}}, .fault = {}};
+  auto list = scenario_subject("survey", scenario_text(sample, options.dialect), std::nullopt,
+                               SearchKind::exact)
+                  .assumptions;
+  std::erase_if(list, [](const auto& each) { return each.name == "initial-order"; });
+  list.push_back(
+      {"sampled", fmt::format("sampled runs (not exhaustive) of at most {} and one fault",
+                              counted(options.steps, "random event"))});
+  return list;
+}
+
 std::string text_of(const SurveyVerbOptions& options, const Survey& survey) {
   std::string text = fmt::format("Ordinary procedures that meet, {}\n\n", options.survey.dialect);
   std::string known;
@@ -106,15 +120,17 @@ std::string text_of(const SurveyVerbOptions& options, const Survey& survey) {
     }
   }
   if (number == 0) {
-    text +=
-        fmt::format("{}{}\n\n", green("NOTHING FOUND"), known.empty() ? "" : " but what is known");
+    text += fmt::format("{}no {}violation in {}, in which {} fired\n\n",
+                        survey.stopped_by == "situations" ? "" : yellow("INCONCLUSIVE") + ": ",
+                        known.empty() ? "" : "new ", counted(survey.runs, "run"),
+                        counted(survey.faults, "fault"));
   }
   text += known;
   text += fmt::format("searched  {}, {} of them harmful; {}, {}{}\n",
                       counted(survey.situations, "situation"), grouped(survey.harmful),
                       counted(survey.runs, "run"), counted(survey.events, "event"),
                       survey.stopped_by == "situations" ? "" : "; ended by " + survey.stopped_by);
-  return text;
+  return text + format_assumptions(list_assumptions(options.survey));
 }
 
 Json json_of(const SurveyVerbOptions& options, const Survey& survey) {
@@ -123,6 +139,8 @@ Json json_of(const SurveyVerbOptions& options, const Survey& survey) {
             {"harmful", survey.harmful},    {"runs", survey.runs},
             {"events", survey.events},      {"stopped_by", survey.stopped_by},
             {"causes", Json::array()}};
+  json["faults_fired"] = survey.faults;
+  json["assumptions"] = assumptions_to_json(list_assumptions(options.survey));
   for (const SurveyedCause& cause : survey.causes) {
     json["causes"].push_back(
         {{"known", cause.known.empty() ? Json() : Json(cause.known)},

@@ -61,7 +61,8 @@ class Site:
     def program(self, *words):
         done = subprocess.run([self.options.program, *words], cwd=ROOT, text=True,
                               capture_output=True, check=False)
-        if done.returncode > 1:
+        # After a truncated search `show` still writes its page, which says "inconclusive".
+        if done.returncode not in ((0, 3) if words[0] == "show" else (0, 1)):
             raise SystemExit(f"slotlab {' '.join(words)}: {done.stderr}")
         return done.stdout
 
@@ -140,7 +141,7 @@ class Site:
 
     def document(self, name, up):
         text = (ROOT / name).read_text(encoding="utf-8")
-        # Who reads this has downloaded the program.
+        # The site assumes that the program is on the PATH.
         text = text.replace("$ build/release/slotlab", "$ slotlab")
         text = TO_DO.sub(lambda match: self.to_do(match, up), text)
         if left := re.search(r"^<!-- (?:see|do|guess)\b.*", text, re.MULTILINE):

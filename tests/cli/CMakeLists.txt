@@ -18,6 +18,12 @@ add_test(NAME step_test
 add_test(NAME serve_test
   COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/serve_test.py
           $<TARGET_FILE:slotlab>)
+add_test(NAME exit_status_test
+  COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/exit_status_test.py
+          $<TARGET_FILE:slotlab>)
+add_test(NAME help_test
+  COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/help_test.py $<TARGET_FILE:slotlab>)
+set_tests_properties(exit_status_test PROPERTIES LABELS sanitize)
 add_test(NAME trial_test
   COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/trial_test.py $<TARGET_FILE:slotlab>)
 # ./dev clients installs the libraries. Debian's redis-py needs Debian's interpreter.

@@ -61,6 +61,8 @@ EVERYWHERE = [
     (r"\b(?:sleep|usleep|nanosleep|sleep_for|sleep_until)\s*\(", "sleeping", "virtual time",
      ("cli/live/real_time",)),
     (r"\bsetlocale\b|\bstd::locale\b", "a locale", "plain ASCII handling", ()),
+    (r"<regex>|\bstd::regex\b", "std::regex, which overflows the stack on long input,",
+     "sim/base/text", ("tests/",)),
 ]
 CHECKER = ("sim/search/", "sim/liveness/", "sim/behaviour/", "sim/quick/")
 ENGINE_AND_MODELS = [

@@ -58,9 +58,10 @@ Recording expected_from(const Transcript& transcript, const std::string& dialect
   return run_steps(transcript, cluster);
 }
 
-std::size_t compared_in(const Transcript& transcript) {
-  std::size_t count = transcript.cluster.nodes.size();
-  for (const Step& step : transcript.steps) {
+std::size_t compared_in(const Transcript& transcript, const Recording& recording) {
+  std::size_t count = recording.final_views.size();
+  for (std::size_t i = 0; i < recording.steps.size(); ++i) {
+    const Step& step = transcript.steps[i];
     if (const auto* look = std::get_if<LookStep>(&step.what)) count += look->nodes.size();
     if (std::holds_alternative<CommandStep>(step.what)) ++count;
   }
@@ -125,19 +126,22 @@ Outcome conform_one(const Transcript& transcript, const ConformOptions& options)
                   .differences = {},
                   .unknown_commands = {},
                   .recorded = {}};
-  outcome.compared = compared_in(transcript);
   for (outcome.takes = 1;; ++outcome.takes) {
     const bool last = !options.live || outcome.takes >= options.takes;
     try {
       const Recording expected = expected_from(transcript, dialect.name, options);
       VirtualTarget cluster(transcript, dialect.name, options.seed);
-      outcome.differences = differences(transcript, expected, run_steps(transcript, cluster));
+      const Recording got = run_steps(transcript, cluster);
+      outcome.differences = differences(transcript, expected, got);
+      outcome.compared = std::min(compared_in(transcript, expected), compared_in(transcript, got));
+      outcome.stuck = expected.stuck;
       if (options.live) outcome.recorded = recorded_text(transcript, server, expected);
       if (outcome.differences.empty() || last) break;
     } catch (const ServersStalled&) {
       if (last) throw;
     }
   }
+  if (outcome.stuck) outcome.verdict = Verdict::not_run;
   if (!outcome.differences.empty()) outcome.verdict = Verdict::differs;
   outcome.unknown_commands = unknown_commands(outcome.differences);
   if (!outcome.unknown_commands.empty()) outcome.verdict = Verdict::not_run;

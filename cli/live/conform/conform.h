@@ -42,7 +42,7 @@ struct ConformOptions {
 enum class Verdict : std::uint8_t {
   passed,
   differs,
-  not_run,  // it uses commands that virtual nodes do not know
+  not_run,  // it uses commands that the model lacks, or a wait timed out on both sides
 };
 
 struct Outcome {
@@ -54,6 +54,7 @@ struct Outcome {
   std::vector<Difference> differences;        // if it differs
   std::vector<std::string> unknown_commands;  // if it was not run, ascending
   std::string recorded;                       // live: the transcript with the servers' answers
+  std::optional<std::string> stuck = {};      // the wait that timed out on the real servers
 };
 
 struct ConformReport {

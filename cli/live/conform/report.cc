@@ -58,6 +58,10 @@ std::string outcome_text(const Outcome& outcome) {
     case Verdict::passed:
       return head + takes + "\n";
     case Verdict::not_run:
+      if (outcome.unknown_commands.empty()) {
+        return fmt::format("{}: the rest was not compared after a wait timed out: {}\n", head,
+                           outcome.stuck.value_or(""));
+      }
       return fmt::format("{}: uses {}\n", head, fmt::join(outcome.unknown_commands, ", "));
     case Verdict::differs:
       break;
@@ -75,7 +79,7 @@ std::string totals_text(const ConformReport& report) {
                   report.outcomes.size() == 1 ? "" : "s", report.count(Verdict::passed),
                   report.count(Verdict::differs), report.count(Verdict::differs) == 1 ? "s" : "");
   if (const std::size_t not_run = report.count(Verdict::not_run)) {
-    text += fmt::format(", {} not run (commands that virtual nodes do not know)", not_run);
+    text += fmt::format(", {} not run to the end", not_run);
   }
   return text + fmt::format("; {} replies and views compared{}\n", compared,
                             report.interrupted ? "; interrupted, the rest was not run" : "");
@@ -105,6 +109,7 @@ Json report_json(const ConformReport& report) {
                 {"verdict", verdict_name(outcome.verdict)}};
     one["compared"] = outcome.compared;
     one["takes"] = outcome.takes;
+    if (outcome.stuck) one["stuck"] = *outcome.stuck;
     if (!outcome.unknown_commands.empty()) one["unknown_commands"] = outcome.unknown_commands;
     if (!outcome.differences.empty()) {
       for (const Difference& difference : outcome.differences) {

@@ -51,18 +51,19 @@ async function find() {
     const found = await mine.ask({ do: "find", ...about.game,
                                    run: past.map(({ number }) => number) });
     if (finder !== mine) return;
-    if (!found.explanation) {
-      tell(found.origin.startsWith("nothing")
-               ? `${past.length > 0 ? "From here nothing" : "Nothing"} goes wrong, in whatever ` +
-                 "order, with the faults that the scenario allows."
-               : "There is too much to search here. Try it by hand, or with the program.");
+    if (found.holds) {
+      tell(`${past.length > 0 ? "From here nothing" : "Nothing"} goes wrong with the checked ` +
+           "properties and the faults that the scenario allows. Assumptions: " +
+           `${Object.values(found.assumptions).join("; ")}.`);
+    } else if (!found.violated) {
+      tell(`The result is ${found.origin.split(";")[0]}. Run slotlab check for details.`);
     } else {
       const sentences = past.map(({ sentence }) => sentence).concat(found.sentences);
       const { run, ...news } = await engine.ask({ do: "follow", sentences });
       source.add(news);
       const { explanation } = found;
-      if (explanation.no_return) explanation.no_return += past.length;
-      else if (past.length > 0) explanation.no_return = null;  // somewhere in the past
+      if (explanation?.no_return) explanation.no_return += past.length;
+      else if (explanation && past.length > 0) explanation.no_return = null;  // in the past
       Object.assign(about, { run, explanation, about: found.about });
       chooseSlot();
       await showRun(past.length);

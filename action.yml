@@ -1,9 +1,12 @@
 # Checks a folder of scenarios in a workflow of your own:
 #
-#     - uses: OWNER/slotlab@v0.1.0
-#       with: {path: scenarios}
+#     container: debian:12
+#     steps:
+#       - uses: actions/checkout@v4
+#       - uses: OWNER/slotlab@main
+#         with: {path: scenarios}
 #
-# It downloads the program of that release, which takes seconds; nothing is built.
+# There is no release yet, so the action builds Slotlab from source, which needs Debian 12.
 name: Slotlab
 description: Checks what can happen to a Redis Cluster's slots against what scenarios expect
 inputs:
@@ -18,15 +21,8 @@ runs:
   steps:
     - shell: bash
       env:
-        REPOSITORY: ${{ github.action_repository }}  # empty unless it is handed on here
         SCENARIOS: ${{ inputs.path }}
         OPTIONS: ${{ inputs.options }}
       run: |
-        # The release that belongs to this file, however it was named: by a tag, branch or commit.
-        version=$(sed -n 's/^project(slotlab VERSION \([0-9.]*\).*/\1/p' \
-                  "$GITHUB_ACTION_PATH/CMakeLists.txt")
-        program=$RUNNER_TEMP/slotlab
-        curl -fsSL --retry 3 -o "$program" \
-          "$GITHUB_SERVER_URL/$REPOSITORY/releases/download/v$version/slotlab"
-        chmod +x "$program"
-        "$program" check $SCENARIOS $OPTIONS  # both are lists of words
+        "$GITHUB_ACTION_PATH/dev" build  # installs the dependencies and builds the program
+        "$GITHUB_ACTION_PATH/build/release/slotlab" check $SCENARIOS $OPTIONS  # both are lists

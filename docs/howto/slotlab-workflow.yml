@@ -6,12 +6,13 @@ on: [push, pull_request]
 jobs:
   scenarios:
     runs-on: ubuntu-latest
+    container: debian:12       # the action builds Slotlab from source
     permissions:
       contents: read
       security-events: write   # for the code scanner's view; leave it out with its step
     steps:
       - uses: actions/checkout@v4
-      - uses: OWNER/slotlab@v0.1.0
+      - uses: OWNER/slotlab@main
         with:
           path: scenarios
           options: --time 60s --memory 4G --junit slotlab.xml --sarif slotlab.sarif

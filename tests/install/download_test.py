@@ -21,7 +21,7 @@ DOWNLOAD = pathlib.Path(sys.argv[1]).resolve()
 
 def call(*words, status=0, **options):
     done = subprocess.run([str(w) for w in words], text=True, stdout=subprocess.PIPE,
-                          stderr=subprocess.STDOUT, check=False, timeout=600, **options)
+                          stderr=subprocess.STDOUT, check=False, timeout=3600, **options)
     assert done.returncode == status, f"{words}\n{done.stdout}"
     return done.stdout
 
@@ -65,19 +65,14 @@ class Download(unittest.TestCase):
         self.assertTrue((self.folder / "root/usr/share/doc/slotlab/copyright").is_file())
 
     def test_the_action_checks_a_folder(self):
-        """Its script runs as on GitHub; a folder stands for the server with the releases."""
+        """Runs the action's script as GitHub does; it builds this checkout."""
         text = (ROOT / "action.yml").read_text(encoding="utf-8")
         script = re.sub(r"^ {8}", "", text.split("      run: |\n")[1], flags=re.MULTILINE)
-        version = call(DOWNLOAD / "slotlab", "--version").split()[1]
-        release = self.folder / "some/slotlab/releases/download" / f"v{version}"
-        release.mkdir(parents=True)
-        shutil.copy(DOWNLOAD / "slotlab", release)
         mine = self.folder / "mine"
         mine.mkdir()
         wrong = (ROOT / "scenarios/manual/wrong-order.yaml").read_text(encoding="utf-8")
         (mine / "a.yaml").write_text(wrong, encoding="utf-8")
-        environment = {**os.environ, "GITHUB_ACTION_PATH": str(ROOT), "REPOSITORY": "some/slotlab",
-                       "GITHUB_SERVER_URL": self.folder.as_uri(), "RUNNER_TEMP": str(self.folder),
+        environment = {**os.environ, "GITHUB_ACTION_PATH": str(ROOT),
                        "SCENARIOS": "mine", "OPTIONS": "--time 60s --memory 4G"}
 
         def run(status):

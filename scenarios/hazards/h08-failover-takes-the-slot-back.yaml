@@ -1,8 +1,8 @@
 # Hazard H8. The destination owns the slot, and then the source's replica, which has not heard of
 # it, is made master by force. It takes all that it believes its master owned, with an epoch that it
 # chose as the destination chose its own: two owners, and neither claim beats the other until one of
-# them, whichever has the smaller id, moves on and wins. The old source's heartbeats are left out of
-# the search, as if it had died: they add nothing to this story, and much to its size.
+# them, whichever has the smaller id, moves on and wins. The old source's heartbeats are
+# suppressed, and `owned` depends on that: without `silent`, redis-7.0 violates it after 8 events.
 title: A replica that has not heard takes the slot back
 teaches: Why a forced failover of the source can undo a finished migration.
 dialect: [redis-3.0, redis-7.0, redis-7.2, valkey-8.0]

@@ -93,8 +93,10 @@ ChosenRun telling_run(const Subject& subject, const std::optional<std::string>& 
     return chosen;
   }
   const auto& found = explained.search.properties;
-  // A counterexample is valid even if the search was truncated afterwards.
-  if (explained.property && found[*explained.property].verdict == sim::Verdict::violated) {
+  // A violation without an explanation. Only a complete search has confirmed its reduction; the
+  // counterexample of a truncated one may be spurious.
+  if (explained.search.complete && explained.property &&
+      found[*explained.property].verdict == sim::Verdict::violated) {
     const sim::PropertyResult& result = found[*explained.property];
     ChosenRun chosen = searched_run(subject, result.run.value(), result.name,
                                     fmt::format("a counterexample for '{}'", result.name));

@@ -217,7 +217,7 @@ class OtherCommands(Case):
     def test_show_after_a_truncated_search(self):
         self.expect(3, "inconclusive", "show", RIGHT, "--max-states", 10)
         self.expect(3, "inconclusive", "show", RIGHT, "--max-states", 10, "--as", "page")
-        self.expect(1, "VIOLATED", "show", WRONG, "--max-states", 1000)
+        self.expect(3, "inconclusive", "show", "atomic/one-command", "--max-states", 300)
 
     def test_show_speaks_only_of_the_requested_property(self):
         self.expect(1, "'agreed' is not violated", "show",

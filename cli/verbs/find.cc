@@ -64,8 +64,9 @@ void find_by_search(const Subject& subject, const FindOptions& options, Progress
   how.progress = [&](const sim::Progress& progress) { line.show(progress); };
   found.search = sim::explore(*subject.space, how);
   require_fault_coverage(subject, *found.search);
+  concretize(*subject.space, *subject.full_space(), *found.search);
   const std::optional<sim::Run>& run = found.search->properties.front().run;
-  if (run) take(subject, concretize(*subject.space, *subject.full_space(), *run), 0, found);
+  if (run) take(subject, *run, 0, found);
 }
 
 void make_found_smaller(const Subject& subject, const sim::Run& run, std::size_t property,

@@ -22,17 +22,19 @@ class Expander {
 
   // Takes event `i` of the reduced run, after as many harmless deliveries as it needs. One that
   // changes nothing is left out where there is no room for what it sends.
-  void take(const Space& space, const Run& run, const std::vector<State>& states, std::size_t i) {
+  // Returns false if the event is impossible in the full system.
+  bool take(const Space& space, const Run& run, const std::vector<State>& states, std::size_t i) {
     const Action action = run.actions[i];
     const std::string sentence = space.describe(states[i], action).text();
     while (!possible(action, sentence)) {
       const bool delivery = action.kind() == ActionKind::deliver;
       const auto way = harmless([&](Action other) { return !delivery || other == action; });
-      if (!way && states[i] == states[i + 1]) return;
-      SIM_ASSERT(way.has_value(), "a reduced run has no counterpart in the system: " + sentence);
+      if (!way && states[i] == states[i + 1]) return true;
+      if (!way) return false;
       step(*way);
     }
     step(action);
+    return true;
   }
 
   // Delivers what changes nothing and what the reduced run, in state `reduced` of its space, has
@@ -99,28 +101,42 @@ class Expander {
   Successors all_;
 };
 
-}  // namespace
-
-Run concretize(const Space& reduced, const Space& full, const Run& run) {
+std::optional<Run> try_concretize(const Space& reduced, const Space& full, const Run& run) {
   const std::vector<State> states = states_along(reduced, run);
   Expander expander(full, run.initial);
   const std::size_t cycle = std::min(run.cycle_start, run.actions.size());
-  for (std::size_t i = 0; i < cycle; ++i) expander.take(reduced, run, states, i);
+  for (std::size_t i = 0; i < cycle; ++i) {
+    if (!expander.take(reduced, run, states, i)) return std::nullopt;
+  }
   if (run.cycle_start == SIZE_MAX) return expander.finish();
   expander.drain(reduced, states[cycle]);
   // What is sent to a node that stays busy is never heard. Once it fills its link, nothing changes.
   while (expander.begin_cycle()) {
     for (std::size_t i = cycle; i < run.actions.size(); ++i) {
-      expander.take(reduced, run, states, i);
+      if (!expander.take(reduced, run, states, i)) return std::nullopt;
       expander.drain(reduced, states[i + 1]);  // at once: later it may change something
     }
   }
   return expander.finish();
 }
 
+}  // namespace
+
+Run concretize(const Space& reduced, const Space& full, const Run& run) {
+  std::optional<Run> concrete = try_concretize(reduced, full, run);
+  SIM_ASSERT(concrete.has_value(), "a reduced run has no counterpart in the system");
+  return std::move(*concrete);
+}
+
 void concretize(const Space& reduced, const Space& full, ExploreResult& result) {
   for (PropertyResult& property : result.properties) {
-    if (property.run) property.run = concretize(reduced, full, *property.run);
+    if (!property.run) continue;
+    property.run = result.complete ? concretize(reduced, full, *property.run)
+                                   : try_concretize(reduced, full, *property.run);
+    if (property.run) continue;
+    property.verdict = Verdict::inconclusive;
+    property.depth.reset();
+    property.explanation = "the truncated search found only a spurious run";
   }
 }
 

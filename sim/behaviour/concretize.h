@@ -13,7 +13,8 @@ namespace slotlab::sim {
 // place at the head of a link. REQUIRES: `run` is a path of `reduced`; both spaces are of one
 // system.
 Run concretize(const Space& reduced, const Space& full, const Run& run);
-// The same with all runs that a search of `reduced` has reported.
+// The same with all runs that a search of `reduced` has reported. A truncated search has not
+// confirmed its reduction, so its runs can be spurious; their properties become inconclusive.
 void concretize(const Space& reduced, const Space& full, ExploreResult& result);
 
 }  // namespace slotlab::sim

@@ -163,6 +163,10 @@ expect: {agreed: holds}
             path = self.write(text.replace("[7,", "[7, 8,").replace("CAPACITY", capacity))
             self.assertEqual(check(path)["verdict"], verdict)
 
+    def test_a_truncated_search_reports_no_spurious_run(self):
+        done = run("check", "scenarios/atomic/one-command.yaml", "--max-states", 300)
+        self.assertEqual(done.returncode, 3, done.stdout + done.stderr)
+
     def test_unreached_steps_and_faults_are_reported(self):
         text = TWO_MASTERS + OWNED + """operator:
   steps:

@@ -22,7 +22,8 @@ SMALL = "textbook:two-phase-commit/3"
 LONG = "textbook:two-phase-commit/10"
 
 CHECK_KEYS = [
-    "format", "subject", "title", "dialect", "verdict", "as_expected", "properties", "states",
+    "format", "subject", "title", "dialect", "verdict", "as_expected", "properties",
+              "assumptions", "states",
     "transitions", "states_generated", "depth", "levels", "rounds", "complete", "stopped_by",
     "states_waiting", "states_left_estimate", "bounds_hit", "bounds", "left_out", "settings",
     "figures",
@@ -145,10 +146,12 @@ class CheckJson(Folder):
         self.assertEqual(len(owned["trace"]), owned["depth"])
         self.assertIn("CLUSTER SETSLOT", found["trace"][-1])
 
-    def test_quiet_prints_the_verdicts_alone(self):
+    def test_quiet_prints_the_verdicts_and_assumptions(self):
         done = run("check", WRONG, "--quiet")
         count = len(json.loads(run("check", WRONG, "--json").stdout)["properties"])
-        self.assertEqual(done.stdout.count("\n"), count)
+        verdicts, assumptions = done.stdout.split("\n\n")
+        self.assertEqual(len(verdicts.splitlines()), count)
+        self.assertTrue(assumptions.startswith("assumes "))
 
     def test_show_chooses_whose_run_is_printed_and_saved(self):
         for name, words in [("crashed", "in which 'crashed' is reached"),

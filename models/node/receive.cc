@@ -2,8 +2,6 @@
 // here: links belong to the environment, and addresses to the Directory.
 #include "models/node/receive.h"
 
-#include <algorithm>
-
 #include "models/node/failover/detection.h"
 #include "models/node/failover/election.h"
 #include "models/node/failover/manual.h"
@@ -54,8 +52,9 @@ bool is_answer(Context& context, const Packet& packet, std::uint8_t stream) {
 void apply_header(const Arrived& in) {
   Context& context = in.context;
   const Header& header = in.header();
-  Epoch& current_epoch = context.config().current_epoch;
-  current_epoch = std::max(current_epoch, header.current_epoch);
+  if (header.current_epoch > context.config().current_epoch) {
+    context.config().current_epoch = header.current_epoch;
+  }
   NodeRecord& record = in.record();
   const bool may_raise =
       header.master_of == kNoNode || context.rule(Rule::replica_header_raises_epoch);
@@ -170,8 +169,9 @@ void learn_successor(const Arrived& in, NodeId successor) {
 bool demote_sender(const Arrived& in) {
   Context& context = in.context;
   const NodeId master = in.header().master_of;
-  const bool stays_in_shard =
-      context.rule(Rule::same_shard_keeps_slots) && same_shard(context, master, in.sender);
+  const bool stays_in_shard = context.rule(Rule::same_shard_keeps_slots) &&
+                              context.find(master) != nullptr &&
+                              same_shard(context, master, in.sender);
   if (!stays_in_shard) {
     del_node_slots(context, in.sender);
     context.effects.note("a demoted master lost its slots");
@@ -220,7 +220,9 @@ void apply_slots(const Arrived& in, bool was_replica) {
   if (!replica && (dirty || promoted)) {
     update_slots_config_with(context, in.sender, in.header().config_epoch, in.header().slots);
   }
-  if (dirty && (!replica || context.rule(Rule::update_to_replicas))) update_stale_sender(in);
+  if (replica ? dirty && context.rule(Rule::update_to_replicas) : dirty || promoted) {
+    update_stale_sender(in);
+  }
 }
 
 void apply_collision(const Arrived& in) {
@@ -229,7 +231,9 @@ void apply_collision(const Arrived& in) {
 }
 
 void apply_shard(const Arrived& in) {
-  if (in.packet.shard != kNoNode) in.record().shard = in.packet.shard;
+  if (in.context.rule(Rule::shard_ids) && in.packet.shard != kNoNode) {
+    in.record().shard = in.packet.shard;
+  }
 }
 
 void greet(const Arrived& in) {

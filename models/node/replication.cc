@@ -161,7 +161,7 @@ void on_sync_request(Context& context, Sender from, const protocol::SyncRequest&
 
 void on_sync_data(Context& context, Sender, const protocol::SyncData& data) {
   const NodeRecord& mine = context.my_record();
-  if (mine.master != data.master) {
+  if (!mine.replica || mine.master != data.master) {
     context.effects.note("copy ignored: no longer its replica");
     return;
   }
@@ -232,16 +232,18 @@ void propagate_job(Context& context, const Job& job) {
 }
 
 std::uint64_t propagate_setslot(Context& context, const std::vector<std::string>& words) {
-  Replicated command;
-  command.kind = Replicated::Kind::setslot;
-  command.words = words;
-  propagate(context, std::move(command));
+  if (!context.memory().attached.empty()) {
+    Replicated command;
+    command.kind = Replicated::Kind::setslot;
+    command.words = words;
+    propagate(context, std::move(command));
+  }
   return context.memory().offset;
 }
 
 bool wants_copy(const NodeState& state) {
   const NodeRecord& mine = state.config.nodes.at(state.config.me);
-  return mine.master != kNoNode && state.memory.replicating_from != mine.master;
+  return mine.replica && mine.master != kNoNode && state.memory.replicating_from != mine.master;
 }
 
 std::size_t online_replicas(const NodeState& state) {

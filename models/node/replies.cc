@@ -35,7 +35,8 @@ Reply unknown_node(std::string_view id) { return err(fmt::format("Unknown node {
 NodeId known_node(const NodeState& state, const NodeSettings& settings, std::string_view id) {
   const NodeId node = settings.directory.by_id(id);
   const auto at = state.config.nodes.find(node);
-  return at == state.config.nodes.end() || at->second.handshake ? kNoNode : node;
+  if (node == kNoNode || at == state.config.nodes.end() || at->second.handshake) return kNoNode;
+  return node;
 }
 
 bool has_any_keys(const NodeState& state) {

@@ -18,6 +18,7 @@
 #include "models/node/replies.h"
 #include "models/node/serving/keyspace.h"
 #include "models/node/step_codes.h"
+#include "sim/base/assert.h"
 
 namespace slotlab::node {
 
@@ -110,7 +111,7 @@ Reply forget(Context& context, const Words& words) {
   const NodeId node = known_node(context.state, context.settings, words[2]);
   if (node == kNoNode) {
     const NodeId id = context.settings.directory.by_id(words[2]);
-    const bool forgotten = context.memory().blacklist.count(id) != 0;
+    const bool forgotten = id != kNoNode && context.memory().blacklist.count(id) != 0;
     if (context.rule(Rule::forget_gossiped) && forgotten) {
       context.effects.note("FORGET: forgotten already");
       return Reply::ok();
@@ -118,7 +119,9 @@ Reply forget(Context& context, const Words& words) {
     return unknown_node(words[2]);
   }
   if (node == context.me()) return err("I tried hard but I can't forget myself...");
-  if (context.my_record().master == node) return err("Can't forget my master!");
+  if (context.my_record().replica && context.my_record().master == node) {
+    return err("Can't forget my master!");
+  }
   forget_node(context, node);
   context.effects.rearm(make_step(StepKind::membership_expires, node));
   return Reply::ok();
@@ -136,7 +139,7 @@ Reply replicate(Context& context, const Words& words) {
   if (!me.replica && (owns_slots(context.state, context.me()) || has_any_keys(context.state))) {
     return err("To set a master the node must be empty and without assigned slots.");
   }
-  if (context.rule(Rule::replicate_broadcasts) && me.master == node) {
+  if (context.rule(Rule::replicate_broadcasts) && me.replica && me.master == node) {
     context.effects.note("REPLICATE: it is my master already");
     return Reply::ok();
   }
@@ -151,7 +154,9 @@ Reply reset(Context& context, const Words& words) {
   if (!context.my_record().replica && has_any_keys(context.state)) {
     return err("CLUSTER RESET can't be called with master nodes containing keys");
   }
-  const NodeId next = context.settings.directory.after_reset[index(context.me())];
+  const auto& after = context.settings.directory.after_reset;
+  SIM_ASSERT(index(context.me()) < after.size());
+  const NodeId next = after[index(context.me())];
   if (hard && next == kNoNode) {
     return err("this scenario has no further identity for a hard reset of this node");
   }

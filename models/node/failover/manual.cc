@@ -73,7 +73,7 @@ void manual_failover_times_out(Context& context) {
   reset_manual_failover(context);
   context.effects.note("manual failover timed out");
   const NodeRecord& me = context.my_record();
-  if (context.settings.replica_tells_its_end() && me.master != kNoNode) {
+  if (context.settings.replica_tells_its_end() && me.replica && me.master != kNoNode) {
     send_heartbeat_at_once(context, me.master, protocol::kOutbound);
   }
 }

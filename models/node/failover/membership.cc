@@ -6,6 +6,7 @@
 #include "models/node/failover/peer_memory.h"
 #include "models/node/heartbeat.h"
 #include "models/node/ownership/slot_table.h"
+#include "sim/base/assert.h"
 
 namespace slotlab::node {
 
@@ -40,7 +41,9 @@ NodeId identity_at(const NodeState& state, const NodeSettings& settings, std::st
                    std::uint16_t port) {
   NodeId node = settings.directory.by_address(ip, port);
   while (node != kNoNode && state.config.nodes.count(node) != 0) {
-    const NodeId next = settings.directory.after_reset[index(node)];
+    const auto& after = settings.directory.after_reset;
+    SIM_ASSERT(index(node) < after.size());
+    const NodeId next = after[index(node)];
     if (next == kNoNode) break;
     node = next;
   }

@@ -404,7 +404,7 @@ void begin_import(Context& context, Job& job) {
       owner == context.me()) {
     return cancel(context, job, "slots configuration updated");
   }
-  job.retried = job.phase == JobPhase::broken;
+  job.retried = job.retried || job.phase == JobPhase::broken;
   job.source = owner;
   job.attempt = static_cast<std::uint8_t>(job.attempt % kAttempts + 1);
   job.phase = JobPhase::asks;

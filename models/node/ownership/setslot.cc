@@ -81,8 +81,9 @@ std::optional<Reply> parse_timeout(const std::vector<std::string>& words, Reques
 std::optional<std::string> guard(Context& context, const Request& request) {
   const NodeId owner = context.config().owner[request.slot];
   const protocol::Slot number = context.settings.slots.range(request.slot).first;
+  const bool executed_by_replicas = context.rule(Rule::setslot_replicated_first);
   if (request.action == Action::migrating && owner != context.me() &&
-      !context.my_record().replica) {
+      !(executed_by_replicas && context.my_record().replica)) {
     return fmt::format("I'm not the owner of hash slot {}", number);
   }
   if (request.action == Action::importing && owner == context.me()) {
@@ -168,14 +169,17 @@ Checked check(Context& context, const std::vector<std::string>& words) {
     request.node = context.settings.directory.by_id(words[4]);
     if (const auto text = guard_target(context, request)) return refuse(*text);
   }
-  if (auto error = parse_timeout(words, request)) return {.error = std::move(error)};
+  if (context.rule(Rule::setslot_takes_timeout)) {
+    if (auto error = parse_timeout(words, request)) return {.error = std::move(error)};
+  }
   return {.request = request};
 }
 
 void close_import(Context& context, const Request& request) {
   SlotMap::Place importing_from = context.config().importing_from[request.slot];
   const bool mine = request.node == context.me();
-  const bool my_masters = request.node == context.my_record().master;
+  const bool my_masters =
+      context.rule(Rule::setslot_replicated_first) && request.node == context.my_record().master;
   if (importing_from == kNoNode || (!mine && !my_masters)) return;
   importing_from = kNoNode;
   if (!mine) return;
@@ -186,12 +190,14 @@ void close_import(Context& context, const Request& request) {
 void assign(Context& context, const Request& request) {
   SlotMap::Place migrating_to = context.config().migrating_to[request.slot];
   if (!has_keys(context.state, request.slot)) migrating_to = kNoNode;
-  const NodeId holder = top_master(context.state, context.me());
+  const bool for_shard = context.rule(Rule::setslot_replicated_first);
+  const NodeId holder = for_shard ? top_master(context.state, context.me()) : context.me();
   const bool was_held = context.config().owner[request.slot] == holder;
   del_slot(context, request.slot);
   add_slot(context, request.node, request.slot);
   if (context.rule(Rule::last_slot_demotes_source) && context.settings.allow_replica_migration &&
-      was_held && !owns_slots(context.state, holder)) {
+      was_held && request.node != holder && request.node != context.me() &&
+      !owns_slots(context.state, holder)) {
     context.effects.note("gave the last slot away");
     set_my_master(context, {.master = request.node});
     context.todo.fsync = true;

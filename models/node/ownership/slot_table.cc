@@ -15,10 +15,13 @@ using protocol::Rule;
 
 SlotClass slot_class(std::size_t i) { return static_cast<SlotClass>(i); }
 
+// A replica of a replica does not count. SOURCE: Redis 7.0.15, clusterMastersHaveSlaves.
 bool any_master_has_replicas(const NodeState& state) {
   const auto& nodes = state.config.nodes;
-  return std::any_of(nodes.begin(), nodes.end(),
-                     [&](const auto& entry) { return nodes.contains(entry.second.master); });
+  return std::any_of(nodes.begin(), nodes.end(), [&](const auto& entry) {
+    const auto master = nodes.find(entry.second.master);
+    return master != nodes.end() && !master->second.replica;
+  });
 }
 
 // MIGRATE_TO. Kept only where replicas may migrate at all, so that it splits no states elsewhere.
@@ -46,7 +49,8 @@ void forget_reports_of(Context& context, NodeId node) {
 
 bool unclaimed(const Context& context, SlotClass slot) {
   const NodeState& state = context.state;
-  return state.config.owner[slot] == kNoNode || state.memory.not_claiming.has(slot);
+  return state.config.owner[slot] == kNoNode ||
+         (context.rule(Rule::not_claiming_remembered) && state.memory.not_claiming.has(slot));
 }
 
 bool owns_slots(const NodeState& state, NodeId node) { return state.config.owner.has(node); }

@@ -146,7 +146,7 @@ void consider_unclaimed(Update& update, SlotClass slot) {
 // either.
 void consider_slotless_successor(Update& update) {
   Context& context = update.context;
-  if (!context.rule(Rule::slotless_master_failover)) return;
+  if (!context.rule(Rule::slotless_master_failover) || update.new_master != kNoNode) return;
   const NodeRecord& mine = context.my_record();
   const NodeRecord* master = context.find(mine.master);
   const Epoch shard_epoch =

@@ -12,9 +12,7 @@ using protocol::SlotRange;
 
 enum class Form : std::uint8_t { reply, file };
 
-bool has_shard_ids(const NodeSettings& settings) {
-  return settings.dialect.has(Rule::shard_ids);
-}
+bool has_shard_ids(const NodeSettings& settings) { return settings.dialect.has(Rule::shard_ids); }
 
 std::string address(const NodeSettings& settings, NodeId node, const NodeRecord& record,
                     Form form) {
@@ -46,11 +44,13 @@ std::string flags(const NodeRecord& record, bool myself) {
   add(record.handshake, "handshake");
   add(record.no_addr, "noaddr");
   add(record.no_failover, "nofailover");
-  return text;
+  return text.empty() ? "noflags" : text;
 }
 
 Epoch shown_epoch(const Durable& config, const NodeSettings& settings, const NodeRecord& record) {
-  if (!settings.dialect.has(Rule::replica_epoch_is_masters)) return record.config_epoch;
+  if (!record.replica || !settings.dialect.has(Rule::replica_epoch_is_masters)) {
+    return record.config_epoch;
+  }
   const auto master = config.nodes.find(record.master);
   return master == config.nodes.end() ? record.config_epoch : master->second.config_epoch;
 }
@@ -63,6 +63,7 @@ std::string slots(const Durable& config, const NodeSettings& settings, NodeId no
     if (!run) return;
     text += run->first == run->last ? fmt::format(" {}", run->first)
                                     : fmt::format(" {}-{}", run->first, run->last);
+    run.reset();
   };
   for (std::size_t c = 0; c < config.owner.size(); ++c) {
     if (config.owner[c] != node) continue;
@@ -87,8 +88,8 @@ std::string open_slots(const Durable& config, const NodeSettings& settings) {
     if (other == kNoNode) continue;
     const SlotRange range = settings.slots.range(static_cast<SlotClass>(c));
     for (unsigned slot = range.first; slot <= range.last; ++slot) {
-      text += fmt::format(" [{}{}{}]", slot, migrating ? "->-" : "-<-",
-                          settings.directory[other].id);
+      text +=
+          fmt::format(" [{}{}{}]", slot, migrating ? "->-" : "-<-", settings.directory[other].id);
     }
   }
   return text;

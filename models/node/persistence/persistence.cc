@@ -22,7 +22,7 @@ Epoch greatest_config_epoch(const Durable& config) {
 // A replica's own epoch is not in the file (7.0 and later write its master's), nor read back.
 void forget_replica_epochs(Durable& config) {
   for (auto& [id, record] : config.nodes) {
-    if (config.nodes.contains(record.master)) record.config_epoch = 0;
+    if (record.replica && config.nodes.contains(record.master)) record.config_epoch = 0;
   }
 }
 

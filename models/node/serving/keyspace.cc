@@ -188,8 +188,9 @@ void delete_keys_in_slot(Context& context, SlotClass slot) {
       remove_key_from(context, slot, name);
       continue;
     }
-    const Stored stored = *remove_key_silently(context, slot, name);
-    if (keeps_unlogged(context)) context.state.unlogged[name] = {.slot = slot, .stored = stored};
+    const std::optional<Stored> stored = remove_key_silently(context, slot, name);
+    SIM_ASSERT(stored.has_value());
+    if (keeps_unlogged(context)) context.state.unlogged[name] = {.slot = slot, .stored = *stored};
   }
 }
 

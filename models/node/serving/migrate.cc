@@ -123,11 +123,12 @@ void close_connection(Context& context) {
 
 // The deletions become known to replicas and file in one go, when the command ends.
 Reply end_with(Context& context, Reply reply) {
-  const Migration& migration = *context.memory().migration;
+  Migration& migration = *context.memory().migration;
   for (const auto& [key, stored] : migration.gone) {
     context.state.unlogged.erase(key);
     propagate_delete(context, migration.slot, key);
   }
+  migration.gone.clear();
   return reply;
 }
 
@@ -328,6 +329,9 @@ Reply migrate(Context& context, const Words& words) {
   if (!options.auth.empty()) migration.greeting.push_back(options.auth);
   if (*db != 0) migration.greeting.push_back({"SELECT", std::to_string(*db)});
   context.memory().migration = std::move(migration);
+  if (goes_to_myself(context.state, context.settings)) {
+    context.memory().migration->phase = Phase::reading;  // connected, but blocked and cannot reply
+  }
   context.reply_later = true;
   return Reply::nil();
 }

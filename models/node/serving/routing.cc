@@ -86,6 +86,7 @@ std::optional<Reply> pass(const Context& context, const RoutedRequest& request,
 
 // D5 to D7.
 std::optional<Reply> refuse_when_down(const Context& context, const RoutedRequest& request) {
+  if (context.rule(Rule::cluster_down_checked_first)) return std::nullopt;  // made earlier
   if (context.state.memory.state_ok) return std::nullopt;
   if (request.pubsubshard) return std::nullopt;  // cluster-allow-pubsubshard-when-down yes
   if (!context.settings.reads_when_down) return cluster_down("The cluster is down");
@@ -97,7 +98,7 @@ std::optional<Reply> refuse_when_down(const Context& context, const RoutedReques
 bool replica_serves(const Context& context, const RoutedRequest& request,
                     const Connection& connection, NodeId owner) {
   const NodeRecord& mine = context.state.config.nodes.at(context.me());
-  if (mine.master != owner) return false;
+  if (!mine.replica || mine.master != owner) return false;
   if (request.write || request.writes_inside) return false;
   if (context.rule(Rule::replica_reads_by_flag) && !request.readonly_flag) return false;
   return connection.readonly || request.pubsubshard;

@@ -87,7 +87,7 @@ Reply scan(Context& context, const Words& words) {
 
 const protocol::Identity* master_of(const Context& context) {
   const NodeRecord& mine = context.state.config.nodes.at(context.me());
-  if (mine.master == kNoNode) return nullptr;
+  if (!mine.replica || mine.master == kNoNode) return nullptr;
   return &context.settings.directory[mine.master];
 }
 

@@ -1,5 +1,5 @@
 // Rules of the failover room where they end: who does not count, what is left as it was, and what a
-// clock changes. Found by bending each rule (docs/mutants.md).
+// clock changes.
 #include <gtest/gtest.h>
 
 #include "models/node/failover/cluster_state.h"

@@ -1,5 +1,5 @@
 // What a change of an owner or a role does besides: who may receive replicas, which marks and
-// reports go, and what is to be done before sleep. Found by bending each rule (docs/mutants.md).
+// reports go, and what is to be done before sleep.
 #include <gtest/gtest.h>
 
 #include "models/node/ownership/slot_table.h"
@@ -39,6 +39,16 @@ TEST(MigrateTarget, IsWhoGetsAFirstSlotWhileThereAreReplicas) {
   quiet.config().nodes[D] = {};
   gives(quiet, D, kEight);
   EXPECT_TRUE(quiet.state.memory.peers.empty());
+}
+
+// clusterMastersHaveSlaves skips the replicas of a node that is itself a replica.
+TEST(MigrateTarget, IgnoresReplicasOfReplicas) {
+  Bench a(A);
+  for (auto& [id, record] : a.config().nodes) record.master = kNoNode;
+  a.record(B1).master = A1;
+  a.config().nodes[D] = {};
+  gives(a, D, kEight);
+  EXPECT_FALSE(a.remembers(D).migrate_target);
 }
 
 TEST(MigrateTarget, IsAReplicaThatBecomesMaster) {

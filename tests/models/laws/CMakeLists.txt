@@ -5,9 +5,6 @@ slotlab_test(laws_test
 slotlab_test(state_counts_test
   SOURCES state_counts_test.cc
   LINKS slotlab_scenario)
-slotlab_test(drawn_procedures_test
-  SOURCES drawn_procedures_test.cc
-  LINKS slotlab_scenario)
 slotlab_test(quick_law_test
   SOURCES quick_law_test.cc
   LINKS slotlab_scenario

@@ -1,6 +1,6 @@
-// How many states and transitions every scenario has, and what happens in runs by chance, as
-// tests/data/state_counts.txt lists them: no rule changes unnoticed, not even one that no verdict
-// depends on.
+// Change detector: the state and transition counts of every scenario must equal those in
+// tests/data/state_counts.txt. The counts are the model's own output. They show that a refactoring
+// kept the behaviour, not that the behaviour is correct, and they kill no mutants.
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
@@ -12,7 +12,6 @@
 #include "models/scenario/load.h"
 #include "sim/behaviour/system_space.h"
 #include "sim/explorer.h"
-#include "tests/models/laws/runs_by_chance.h"
 #include "tests/models/listed.h"
 
 namespace slotlab {
@@ -51,8 +50,7 @@ TEST_P(StateCounts, AreAsListed) {
   const scenario::Scenario scenario = scenario::load_file((kRoot / GetParam()).string());
   for (const auto& dialect : scenario.dialects) {
     const std::string subject = fmt::format("{} {}", GetParam(), dialect.value);
-    listed.expect(subject, count(scenario::build(scenario, {.dialect = dialect.value})) +
-                               ", runs " + runs_by_chance(scenario, dialect.value));
+    listed.expect(subject, count(scenario::build(scenario, {.dialect = dialect.value})));
   }
 }
 

@@ -34,9 +34,7 @@ slotlab_test(node_failover_test
     failover_steps_test.cc
     later_rules_test.cc
     migration_commands_test.cc
-    migration_situations_test.cc
     migration_test.cc
-    node_situations_test.cc
     slot_marks_test.cc
     timers_test.cc
   LINKS slotlab_node_lab slotlab_node

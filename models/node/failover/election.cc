@@ -23,6 +23,7 @@ using protocol::Rule;
 
 // Masters that have failed as well, and whose replicas go first.
 std::uint8_t failed_master_rank(const NodeState& state, const NodeSettings& settings) {
+  if (!settings.dialect.has(Rule::shard_ids)) return 0;  // the order is by shard id
   const auto& nodes = state.config.nodes;
   const NodeId my_shard = nodes.at(state.config.me).shard;
   std::uint8_t rank = 0;

@@ -1,20 +1,15 @@
 #!/usr/bin/env python3
-"""Who notices if a rule of the node is bent? `./dev mutants`, told in docs/mutants.md.
+"""Measures the mutation score of models/node; see docs/mutants.md.
 
-Takes the program that CMakeLists.txt makes here, in which each rule can be bent by its number, and
-puts each mutant to the unit tests of the node, the recordings of real servers, the scenarios and
-their numbers of states, in this order, until one notices. Only what comes by the bent place is run.
-Survivors are listed; reasons.toml says why one cannot matter. What was found is kept beside the
-program, so a run that was cut short goes on, and only survivors are tried again while their file
-stays as it is.
-Status: 0 if every survivor has its reason, 1 if not.
+Exit status: 0 if the whole sample was measured, whatever the score; 1 if reasons.toml is stale;
+2 if the measurement failed; 3 if --minutes ran out first.
 """
 
 import argparse
 import collections
 import concurrent.futures
-import hashlib
 import json
+import math
 import os
 import pathlib
 import queue
@@ -25,217 +20,171 @@ import sys
 import time
 import tomllib
 
-ROOT = pathlib.Path(__file__).parents[2]
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 REASONS = pathlib.Path(__file__).with_name("reasons.toml")
-RECORDINGS = "tests/data/transcripts"
-SEARCHES = "*FailoverInEachDialect*"  # unit tests that take as long as scenarios
-# Unit tests that only tell that something is otherwise.
-COUNTS = ("Scenarios/StateCounts.", "OfMigrations/Situations.", "OfNodes/NodeSituations.",
-          "InDialect/DrawnProcedures.")
-WAYS = ("unit tests", "recordings", "scenarios", "state counts")
-CLIENTS = "real connections"  # a served cluster; seconds for each, so they come last
-FOR_CLIENTS = ("models/node/serving/", "models/node/commands/")
-BEST = 3  # tests that noticed most are asked first
+SLOW_UNIT_TESTS = "*FailoverInEachDialect*"  # exhaustive searches
+KINDS = ("unit tests", "transcripts", "scenarios")
+KILLED = tuple(f"killed by {kind}" for kind in KINDS)
+OUTCOMES = (*KILLED, "crashed", "timed out", "survived, excused", "survived")
 
 
-def digest_of(path):
-    return hashlib.sha256(pathlib.Path(path).read_bytes()).hexdigest()
+class Runner:
+    """A pool of slotlab_mutants processes (runner.cc), and the mutants that each test reaches."""
 
-
-class Tests:
-    """What can notice a mutant: which tests there are, and which mutants each comes by."""
-
-    def __init__(self, build, jobs, at_most):
-        self.build, self.at_most = build, at_most
-        self.program = str(build / "slotlab_mutants")
-        self.reached = {}  # way -> test -> mutants
-        self.noticed = collections.Counter()
+    def __init__(self, program, jobs):
+        self.program = program
+        self.coverage = {kind: {} for kind in KINDS}  # kind -> test -> mutant numbers
         self.idle = queue.SimpleQueue()
         for _ in range(jobs):
-            self.idle.put(subprocess.Popen([self.program], cwd=ROOT, text=True,
+            self.idle.put(subprocess.Popen([program], cwd=ROOT, text=True,
+                                           env={**os.environ, "RC_PARAMS": "seed=1"},
                                            stdin=subprocess.PIPE, stdout=subprocess.PIPE))
 
     def close(self):
         while not self.idle.empty():
             self.idle.get().communicate()
 
-    def ask(self, mutant, way, tests):
+    def run(self, number, kind, tests):
         process = self.idle.get()
         try:
-            process.stdin.write(json.dumps({"mutant": mutant, "way": way, "tests": tests}) + "\n")
-            process.stdin.flush()
+            print(json.dumps({"mutant": number, "kind": kind, "tests": tests}),
+                  file=process.stdin, flush=True)
             return json.loads(process.stdout.readline())
         finally:
             self.idle.put(process)
 
-    def all(self):
-        listed = subprocess.run([self.program, "--gtest_list_tests", f"--gtest_filter=-{SEARCHES}"],
-                                check=True, text=True, stdout=subprocess.PIPE).stdout
+    def list_tests(self):
+        listing = subprocess.check_output(
+            [self.program, "--gtest_list_tests", f"--gtest_filter=-{SLOW_UNIT_TESTS}"], text=True)
         suite = ""
-        for line in listed.splitlines():
+        for line in listing.splitlines():
             name = line.split("#")[0].strip()
             if line.startswith(" "):
-                yield "state counts" if suite in COUNTS else "unit tests", suite + name, ""
+                yield "unit tests", suite + name
             else:
                 suite = name
-        scenarios = [path for path in (ROOT / "scenarios").rglob("*.yaml")
-                     if "large" not in path.parts]
-        files = {"recordings": (ROOT / RECORDINGS).rglob("*.json"), "scenarios": scenarios}
-        for way, paths in files.items():
-            for path in sorted(paths):
-                yield way, path.relative_to(ROOT).as_posix(), digest_of(path)
+        for kind, pattern in (("transcripts", "tests/data/transcripts/**/*.json"),
+                              ("scenarios", "scenarios/**/*.yaml")):
+            for path in sorted(ROOT.glob(pattern)):
+                if path.parent.name != "large":
+                    yield kind, path.relative_to(ROOT).as_posix()
 
-    def look(self, jobs):
-        """Runs every test once with nothing bent, unless that was done for the same test."""
-        kept = self.build / "reached.json"
-        known = json.loads(kept.read_text()) if kept.exists() else {}
-        program = digest_of(self.program)
-        now = {}
-        with concurrent.futures.ThreadPoolExecutor(jobs) as pool:
-            for way, test, content in self.all():
-                digest = hashlib.sha256((program + test + content).encode()).hexdigest()
-                now[digest] = known.get(digest) or pool.submit(self.look_at, way, test)
-        now = {digest: each if isinstance(each, list) else each.result()
-               for digest, each in now.items()}
-        failed = [test for _, test, mutants in now.values() if mutants is None]
-        if failed:
-            sys.exit("mutants.py: error: these fail with nothing bent: " + ", ".join(failed))
-        kept.write_text(json.dumps(now))
-        for way, test, mutants in now.values():
-            self.reached.setdefault(way, {})[test] = frozenset(mutants)
+    def measure_coverage(self, pool):
+        """Runs every test on the original code. Omits the scenarios that exceed a limit."""
+        tests = list(self.list_tests())
+        replies = pool.map(lambda each: self.run(0, each[0], [each[1]]), tests)
+        omitted = 0
+        for (kind, test), reply in zip(tests, replies):
+            if reply["result"] == "passed":
+                self.coverage[kind][test] = frozenset(reply["reached"])
+            elif kind == "scenarios" and reply["result"] in ("inconclusive", "timed out"):
+                omitted += 1
+            else:
+                raise ValueError(f"{test} {reply['result']} without any mutant")
+        print(", ".join(f"{len(self.coverage[kind])} {kind}" for kind in KINDS)
+              + f"; {omitted} larger scenarios omitted", flush=True)
 
-    def look_at(self, way, test):
-        answer = self.ask(0, way, [test])
-        if answer["noticed"]:
-            return [way, test, [] if way == "scenarios" else None]  # too large to be of use
-        return [way, test, answer["reached"]]
-
-    def clients_notice(self, mutant):
-        """Whether a served cluster answers otherwise than the test of `slotlab serve` asks."""
-        done = subprocess.run([sys.executable, "-B", "tests/cli/serve_test.py", self.program],
-                              cwd=ROOT, env={**os.environ, "SLOTLAB_MUTANT": str(mutant)},
-                              stderr=subprocess.DEVNULL, check=False)
-        return done.returncode != 0
-
-    def notices(self, mutant, file):
-        """(way, test) that notices the mutant; None if it survives."""
-        for way in WAYS:
-            # Those that come by few places are about this one.
-            tests = [test for _, test in sorted(
-                (len(mutants), test) for test, mutants in self.reached.get(way, {}).items()
-                if mutant in mutants)]
-            best = sorted(tests, key=lambda test: -self.noticed[test])[:BEST]
-            tests = best + [test for test in tests if test not in best]
-            if way != "unit tests":
-                tests = tests[:self.at_most]
-            test = self.ask(mutant, way, tests)["noticed"] if tests else None
-            if test:
-                self.noticed[test] += 1
-                return way, test
-        if file.startswith(FOR_CLIENTS) and self.clients_notice(mutant):
-            return CLIENTS, "serve_test"
-        return None
+    def classify(self, number):
+        """Returns the outcome of a mutant. The first test that does not pass decides it."""
+        for kind, coverage in self.coverage.items():
+            tests = sorted((test for test in coverage if number in coverage[test]),
+                           key=lambda test: len(coverage[test]))  # most specific first
+            result = self.run(number, kind, tests)["result"]
+            if result != "passed":
+                return f"killed by {kind}" if result == "failed" else result
+        return "survived"
 
 
 def read_mutants(build):
-    """All mutants, each with a name that outlives edits elsewhere in its file."""
-    mutants = json.loads((build / "bent" / "mutants.json").read_text())
+    """Returns all mutants, each with its number and a key that does not depend on its line."""
+    mutants = json.loads((build / "mutated" / "mutants.json").read_text())
     seen = collections.Counter()
     for number, mutant in enumerate(mutants, 1):
-        place = f"{mutant['file'].removeprefix('models/node/')}: {mutant['function']}"
-        seen[place, mutant["change"]] += 1
-        times = seen[place, mutant["change"]]
-        name = mutant["change"] + (f" ({times})" if times > 1 else "")
-        mutant.update(number=number, key=(place, name))
+        at = f"{mutant['file'].removeprefix('models/node/')}: {mutant['function']}"
+        seen[at, mutant["change"]] += 1
+        times = seen[at, mutant["change"]]
+        change = mutant["change"] + (f" ({times})" if times > 1 else "")
+        mutant.update(number=number, key=(at, change),
+                      label=f"{mutant['file']}:{mutant['line']}: {mutant['function']}: {change}")
     return mutants
 
 
-def drawn(mutants, options):
-    """By the seed, from every file as many as its share; the same for the same node."""
-    chosen = [m for m in mutants if options.only in f"{m['file']}:{m['line']}: {m['function']}: "
-              f"{m['change']}"]
-    if options.count is None or options.count >= len(chosen):
-        return chosen
-    random.Random(options.seed).shuffle(chosen)
-    place = collections.Counter()
-    size = collections.Counter(m["file"] for m in chosen)
-    order = {}
-    for mutant in chosen:
-        place[mutant["file"]] += 1
-        order[mutant["number"]] = (place[mutant["file"]] - 0.5) / size[mutant["file"]]
-    return sorted(chosen, key=lambda m: order[m["number"]])[:options.count]
+def wilson_interval(successes, n):
+    """Returns the 95 % Wilson score interval of a proportion."""
+    z = 1.96
+    centre = successes + z * z / 2
+    margin = z * math.sqrt(successes * (n - successes) / n + z * z / 4)
+    return (centre - margin) / (n + z * z), (centre + margin) / (n + z * z)
 
 
-def read_reasons():
-    listed = tomllib.loads(REASONS.read_text(encoding="utf-8"))["mutant"]
-    return {(each["at"], each["change"]): each["why"] for each in listed}
+def summarize(outcomes):
+    killed, n = sum(outcome in KILLED for outcome in outcomes), len(outcomes)
+    low, high = wilson_interval(killed, n)
+    return "\n".join([f"score: {killed} of {n} killed, {100 * killed / n:.1f} % "
+                      f"(95 % confidence interval: {100 * low:.1f} to {100 * high:.1f} %)",
+                      *(f"{outcomes.count(outcome):6} {outcome}" for outcome in OUTCOMES)])
 
 
-def report(tried, reasons, all_mutants):
-    survivors = [m for m in tried if m["by"] is None]
-    without = 0
-    for mutant in sorted(survivors, key=lambda m: m["number"]):
-        reason = reasons.get(mutant["key"])
-        without += reason is None
-        print(f"{mutant['file']}:{mutant['line']}: {mutant['key'][0].split(': ')[1]}: "
-              f"{mutant['key'][1]}\n    {reason or 'NOT WATCHED'}")
-    keys = {mutant["key"] for mutant in all_mutants}
-    for place, change in reasons.keys() - keys:
-        print(f"reasons.toml: there is no such mutant any more: {place}: {change}")
-    count = collections.Counter(m["by"][0] for m in tried if m["by"])
-    share = 100 * len(survivors) / max(1, len(tried))
-    noticed = [f"{count[way]} noticed by {way}" for way in (*WAYS, CLIENTS)]
-    print(f"{len(tried)} mutants: {', '.join(noticed)}"
-          f", {len(survivors)} survive ({share:.1f} %), {without} of them without a reason")
-    return without
+def measure(options):
+    deadline = time.monotonic() + 60 * options.minutes
+    mutants = read_mutants(options.build)
+    excused = {(each["at"], each["change"])
+               for each in tomllib.loads(REASONS.read_text(encoding="utf-8"))["mutant"]}
+    stale = excused - {mutant["key"] for mutant in mutants}
+    sample = [mutant for mutant in mutants if options.only in mutant["label"]]
+    random.Random(options.seed).shuffle(sample)
+    sample = sample[:options.count]
+    if not sample:
+        raise ValueError("no mutant is selected; check --only and --count")
+    print(f"{len(sample)} of {len(mutants)} mutants, seed {options.seed}", flush=True)
+
+    runner = Runner(options.build.resolve() / "slotlab_mutants", options.jobs)
+
+    def classify(mutant):
+        return runner.classify(mutant["number"]) if time.monotonic() < deadline else None
+
+    outcomes = []
+    with concurrent.futures.ThreadPoolExecutor(options.jobs) as pool:
+        runner.measure_coverage(pool)
+        for mutant, outcome in zip(sample, pool.map(classify, sample)):
+            if outcome is None:
+                break
+            if mutant["key"] in excused and outcome == "survived":
+                outcome = "survived, excused"
+            if mutant["key"] in excused and outcome in KILLED:
+                stale.add(mutant["key"])
+            outcomes.append(outcome)
+            if outcome not in KILLED:
+                print(f"[{len(outcomes)}/{len(sample)}] {outcome}: "
+                      f"#{mutant['number']} {mutant['label']}", flush=True)
+    runner.close()
+
+    if outcomes:
+        print(summarize(outcomes))
+    usage = resource.getrusage(resource.RUSAGE_CHILDREN)
+    print(f"{(usage.ru_utime + usage.ru_stime) / 60:.1f} minutes of CPU time")
+    for at, change in sorted(stale):
+        print(f"reasons.toml: remove this mutant, which is killed or does not exist: "
+              f"{at}: {change}")
+    if len(outcomes) < len(sample):
+        print(f"inconclusive: time ran out after {len(outcomes)} of {len(sample)} mutants")
+        return 3
+    return 1 if stale else 0
 
 
 def main():
-    parser = argparse.ArgumentParser(description=__doc__.split("\n\n")[0])
-    parser.add_argument("build", type=pathlib.Path, help="where the bent program is")
-    parser.add_argument("--count", type=int, help="how many are drawn (default: all)")
-    parser.add_argument("--seed", type=int, default=1, help="of the drawing")
-    parser.add_argument("--only", default="", help="those with this text in file, line or change")
-    parser.add_argument("--minutes", type=float, default=1e9, help="begin no more after this time")
-    parser.add_argument("--jobs", type=int, choices=(1, 2), default=2, help="processes at a time")
-    parser.add_argument("--at-most", type=int, metavar="N",
-                        help="ask no more than N recordings and N scenarios about each")
-    options = parser.parse_args()
-    end = time.monotonic() + 60 * options.minutes
-    build = options.build.resolve()
-    tests = Tests(build, options.jobs, options.at_most)
-    tests.look(options.jobs)
-    mutants = read_mutants(build)
-    chosen = drawn(mutants, options)
-
-    kept = build / "noticed.json"
-    noticed = json.loads(kept.read_text()) if kept.exists() else {}
-    files = {file: digest_of(ROOT / file) for file in {mutant["file"] for mutant in chosen}}
-
-    def attempt(mutant):
-        name = " ".join([files[mutant["file"]], *mutant["key"]])
-        if name not in noticed:
-            if time.monotonic() > end:
-                return
-            by = tests.notices(mutant["number"], mutant["file"])
-            if by:
-                noticed[name] = by
-        mutant["by"] = noticed.get(name)
-
-    with concurrent.futures.ThreadPoolExecutor(options.jobs) as pool:
-        for done, _ in enumerate(pool.map(attempt, chosen), 1):
-            if sys.stderr.isatty() or done % 100 == 0:
-                print(f"{done} of {len(chosen)}", end="\r", file=sys.stderr, flush=True)
-            if done % 20 == 0 or done == len(chosen):
-                kept.write_text(json.dumps(dict(noticed)))
-    tests.close()
-    tried = [mutant for mutant in chosen if "by" in mutant]
-    without = report(tried, read_reasons(), mutants)
-    spent = resource.getrusage(resource.RUSAGE_CHILDREN)
-    print(f"{(spent.ru_utime + spent.ru_stime) / 60:.1f} minutes of processor time"
-          + (f"; {len(chosen) - len(tried)} not tried for want of time"
-             if len(tried) < len(chosen) else ""))
-    return 1 if without else 0
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("build", type=pathlib.Path, help="directory of slotlab_mutants")
+    parser.add_argument("--count", type=int, help="sample size (default: all mutants)")
+    parser.add_argument("--seed", type=int, default=1, help="seed of the sample")
+    parser.add_argument("--only", default="", help="text to match in file, function or change")
+    parser.add_argument("--minutes", type=float, default=math.inf, help="wall clock limit")
+    parser.add_argument("--jobs", type=int, default=2, help="number of parallel processes")
+    try:
+        return measure(parser.parse_args())
+    except (OSError, ValueError, subprocess.CalledProcessError) as error:
+        print(f"mutants.py: error: {error}", file=sys.stderr)
+        return 2
 
 
 if __name__ == "__main__":

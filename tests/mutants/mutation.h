@@ -1,0 +1,56 @@
+// Run-time support for the sources that mutate.py writes. SLOTLAB_MUTANT selects one mutant by its
+// number; 0 is the original code. Each run also records which mutants it reaches.
+#pragma once
+
+#include <array>
+#include <atomic>
+#include <cstdlib>
+#include <functional>
+
+namespace slotlab::mutation {
+
+inline constexpr int kMutantsMax = 8192;
+
+struct Run {
+  int chosen = from_environment();
+  std::array<std::atomic<bool>, kMutantsMax> reached{};
+
+  static int from_environment() {
+    const char* text = std::getenv("SLOTLAB_MUTANT");
+    return text == nullptr ? 0 : std::atoi(text);
+  }
+};
+inline Run run;
+
+// Returns whether mutant `n` is selected. Writes its flag only once, to avoid contention.
+inline bool active(int n) {
+  std::atomic<bool>& reached = run.reached[static_cast<std::size_t>(n)];
+  if (!reached.load(std::memory_order_relaxed)) reached.store(true, std::memory_order_relaxed);
+  return run.chosen == n;
+}
+
+// a < b, which becomes a <= b, and the like.
+template <class Original, class Mutated, class A, class B>
+bool compare(int n, const A& a, const B& b) {
+  return active(n) ? Mutated{}(a, b) : Original{}(a, b);
+}
+// a == 0, which becomes a <= 1; a != 0 and a > 0, which become a > 1.
+template <class A>
+bool none(int n, const A& a) {
+  return active(n) ? a <= A{1} : a == A{0};
+}
+template <class A>
+bool some(int n, const A& a) {
+  return active(n) ? a > A{1} : a != A{0};
+}
+template <class A>
+bool more(int n, const A& a) {
+  return active(n) ? a > A{1} : a > A{0};
+}
+// An optional or pointer that is declared in a condition, which becomes empty.
+template <class T>
+T value(int n, T original) {
+  return active(n) ? T{} : original;
+}
+
+}  // namespace slotlab::mutation

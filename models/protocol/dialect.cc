@@ -19,7 +19,6 @@ constexpr RuleSet set_of(std::initializer_list<Rule> rules) {
 struct ReleaseRow {
   Release release;
   std::string_view name;
-  std::string_view version;  // whose recordings it is held to
   std::optional<Release> parent;
   RuleSet begins;  // rules that its parent does not have
   RuleSet ends;    // rules of its parent that it does not have
@@ -29,7 +28,6 @@ struct ReleaseRow {
 constexpr std::array<ReleaseRow, 6> kReleases = {{
     {Release::redis_3_0,
      "redis-3.0",
-     "3.0.7",
      std::nullopt,
      set_of({Rule::importing_slot_pinned, Rule::bump_on_import, Rule::epoch_collision_resolved,
              Rule::update_to_stale_sender, Rule::update_to_replicas,
@@ -37,7 +35,7 @@ constexpr std::array<ReleaseRow, 6> kReleases = {{
              Rule::votes_survive_reparenting, Rule::votes_spaced, Rule::cluster_down_checked_first,
              Rule::replica_reads_by_flag, Rule::todo_read_live}),
      {}},
-    {Release::redis_7_0, "redis-7.0", "7.0.15", Release::redis_3_0,
+    {Release::redis_7_0, "redis-7.0", Release::redis_3_0,
      set_of({Rule::not_claiming_remembered,
              Rule::update_masks_not_claiming,
              Rule::broadcast_after_import,
@@ -61,13 +59,12 @@ constexpr std::array<ReleaseRow, 6> kReleases = {{
      set_of({Rule::cluster_down_checked_first, Rule::replica_reads_by_flag, Rule::todo_read_live})},
     {Release::redis_7_2,
      "redis-7.2",
-     "7.2.6",
      Release::redis_7_0,
      set_of({Rule::delslot_clears_not_claiming, Rule::dirty_deletion_propagated,
              Rule::forget_gossiped, Rule::config_file_atomic, Rule::lone_master_fails_alone,
              Rule::first_eval_counts_zero_masters, Rule::shard_ids}),
      {}},
-    {Release::valkey_8_0, "valkey-8.0", "8.0.1", Release::redis_7_2,
+    {Release::valkey_8_0, "valkey-8.0", Release::redis_7_2,
      set_of({Rule::addslot_clears_not_claiming, Rule::bus_clears_migrating,
              Rule::marks_follow_failover, Rule::auto_finalise_import,
              Rule::setslot_replicated_first, Rule::same_shard_keeps_slots,
@@ -80,12 +77,12 @@ constexpr std::array<ReleaseRow, 6> kReleases = {{
              Rule::demote_only_if_all_claimed, Rule::follow_grand_master,
              Rule::foreign_keys_mark_importing, Rule::replica_header_raises_epoch,
              Rule::votes_survive_reparenting})},
-    {Release::redis_8, "redis-8", "8.6.2", Release::redis_7_2,
+    {Release::redis_8, "redis-8", Release::redis_7_2,
      set_of({Rule::addslot_clears_not_claiming, Rule::same_shard_keeps_slots,
              Rule::failover_moves_slots, Rule::epoch_change_broadcast, Rule::crossslot_first,
              Rule::unowned_keys_hidden}),
      set_of({Rule::foreign_keys_mark_importing})},
-    {Release::valkey_9, "valkey-9", "9.1.0", Release::valkey_8_0,
+    {Release::valkey_9, "valkey-9", Release::valkey_8_0,
      set_of({Rule::failover_moves_slots, Rule::old_role_dropped, Rule::epoch_change_broadcast,
              Rule::denied_vote_updates, Rule::no_vote_after_restart, Rule::failed_masters_ranked,
              Rule::short_election_delay, Rule::best_replica_at_once, Rule::promotion_checks_keys,
@@ -121,37 +118,93 @@ constexpr bool releases_are_right() {
 static_assert(releases_are_right(),
               "a release begins only what its parent lacks, and ends only what that has");
 
-// A version that people run and that is no release here: which it is nearest to, and the rules that
-// it has otherwise.
+using Version = std::array<std::uint32_t, 3>;  // major, minor, patch
+
+// A range of server versions with the same rules. It ends where the product's next row begins.
 struct VersionRow {
-  std::string_view name;
-  Release nearest;
-  RuleSet differs;
+  std::string_view name;  // of the dialect
+  Version first;
+  std::string_view modelled;  // the version that the model represents and reports
+  Release base;
+  RuleSet flipped = {};          // relative to `base`
+  std::string_view caveat = {};  // a known limit of the model of `modelled`
 };
 
-// SOURCE: src/cluster.c of Redis 6.0; for the others, who changed a rule and when.
-constexpr RuleSet kChangedIn7 = set_of(
-    {Rule::not_claiming_remembered, Rule::update_masks_not_claiming, Rule::broadcast_after_import,
-     Rule::setslot_checks_replica_target, Rule::last_slot_demotes_source, Rule::follow_grand_master,
-     Rule::ask_with_missing_keys_tryagain, Rule::manual_failover_at_once,
-     Rule::subcommands_in_table, Rule::slots_read_first});
+constexpr RuleSet plus(RuleSet set, std::initializer_list<Rule> rules) {
+  for (const Rule rule : rules) set[static_cast<std::size_t>(rule)] = true;
+  return set;
+}
+
+// SOURCE: src/cluster.c at the Redis tags from 6.0.0 to 7.2.6.
+constexpr RuleSet kAddedAfter7_0_12 =
+    set_of({Rule::not_claiming_remembered, Rule::update_masks_not_claiming});
+constexpr RuleSet kAddedAfter7_0_2 =
+    plus(kAddedAfter7_0_12, {Rule::ask_with_missing_keys_tryagain});
+constexpr RuleSet kAddedAfter6_2 =
+    plus(kAddedAfter7_0_2,
+         {Rule::setslot_checks_replica_target, Rule::last_slot_demotes_source,
+          Rule::follow_grand_master, Rule::subcommands_in_table, Rule::slots_read_first});
+constexpr RuleSet kAddedAfter6_0 =
+    plus(kAddedAfter6_2, {Rule::broadcast_after_import, Rule::manual_failover_at_once});
+// SOURCE: transcripts of Redis 7.2.11 and 7.4.7.
+constexpr RuleSet kFailoverInShard =
+    set_of({Rule::same_shard_keeps_slots, Rule::failover_moves_slots});
+
+constexpr std::string_view kUntested = "not conformance-tested";
+
+// In ascending order within each product.
 constexpr VersionRow kVersions[] = {
-    {"redis-6.0", Release::redis_7_0, kChangedIn7},
-    {"redis-6.2", Release::redis_7_0, kChangedIn7},
-    {"redis-7.4", Release::redis_7_2,
-     set_of({Rule::same_shard_keeps_slots, Rule::failover_moves_slots})},
-    {"redis-8.0", Release::redis_7_2,
-     set_of({Rule::same_shard_keeps_slots, Rule::failover_moves_slots})},
-    {"redis-8.2", Release::redis_7_2,
-     set_of({Rule::same_shard_keeps_slots, Rule::failover_moves_slots,
-             Rule::addslot_clears_not_claiming})},
-    {"redis-8.4", Release::redis_8, set_of({Rule::epoch_change_broadcast})},
-    {"valkey-7.2", Release::redis_7_2, {}},
-    {"valkey-8.1", Release::valkey_8_0,
+    {"redis-3.0", {3, 0, 0}, "3.0.7", Release::redis_3_0},
+    {"redis-6.0", {6, 0, 0}, "6.0.20", Release::redis_7_0, kAddedAfter6_0, kUntested},
+    {"redis-6.2",
+     {6, 2, 0},
+     "6.2.6",
+     Release::redis_7_0,
+     kAddedAfter6_2,
+     "without its stall after a manual failover"},
+    {"redis-7.0.2", {7, 0, 0}, "7.0.2", Release::redis_7_0, kAddedAfter7_0_2, kUntested},
+    {"redis-7.0.12", {7, 0, 3}, "7.0.12", Release::redis_7_0, kAddedAfter7_0_12, kUntested},
+    {"redis-7.0", {7, 0, 13}, "7.0.15", Release::redis_7_0},
+    {"redis-7.2.3",
+     {7, 2, 0},
+     "7.2.3",
+     Release::redis_7_2,
+     set_of({Rule::delslot_clears_not_claiming}),
+     kUntested},
+    {"redis-7.2", {7, 2, 4}, "7.2.6", Release::redis_7_2},
+    // It is not known which release after 7.2.6 brought these rules. They can lose a slot, so the
+    // releases in between are assumed to have them.
+    {"redis-7.2.11", {7, 2, 7}, "7.2.11", Release::redis_7_2, kFailoverInShard},
+    {"redis-7.4", {7, 4, 0}, "7.4.7", Release::redis_7_2, kFailoverInShard},
+    {"redis-8.0", {8, 0, 0}, "8.0.0", Release::redis_7_2, kFailoverInShard, kUntested},
+    {"redis-8.2",
+     {8, 2, 0},
+     "8.2.0",
+     Release::redis_7_2,
+     plus(kFailoverInShard, {Rule::addslot_clears_not_claiming}),
+     kUntested},
+    {"redis-8.4",
+     {8, 4, 0},
+     "8.4.0",
+     Release::redis_8,
+     set_of({Rule::epoch_change_broadcast}),
+     kUntested},
+    {"redis-8", {8, 6, 0}, "8.6.2", Release::redis_8},
+    {"valkey-7.2", {7, 2, 0}, "7.2.6", Release::redis_7_2, {}, kUntested},
+    {"valkey-8.0", {8, 0, 0}, "8.0.1", Release::valkey_8_0},
+    {"valkey-8.1",
+     {8, 1, 0},
+     "8.1.0",
+     Release::valkey_8_0,
      set_of({Rule::old_role_dropped, Rule::epoch_change_broadcast, Rule::denied_vote_updates,
-             Rule::failed_masters_ranked, Rule::stranger_meets, Rule::votes_spaced})},
-    {"valkey-9.0", Release::valkey_9,
+             Rule::failed_masters_ranked, Rule::stranger_meets, Rule::votes_spaced}),
+     kUntested},
+    {"valkey-9.0",
+     {9, 0, 0},
+     "9.0.3",
+     Release::valkey_9,
      set_of({Rule::no_vote_after_restart, Rule::best_replica_at_once, Rule::setslot_not_to_self})},
+    {"valkey-9", {9, 1, 0}, "9.1.0", Release::valkey_9},
 };
 
 // A text that differs between releases, as it reads since one of them. Braces stand for arguments.
@@ -200,12 +253,6 @@ constexpr TextRow kTextRows[] = {
     {Text::end_of_info, Release::redis_7_0, "total_cluster_links_buffer_limit_exceeded:0\r\n"},
     {Text::server, Release::redis_3_0, "redis"},
     {Text::server, Release::valkey_8_0, "valkey"},
-    {Text::server_version, Release::redis_3_0, "3.0.7"},
-    {Text::server_version, Release::redis_7_0, "7.0.15"},
-    {Text::server_version, Release::redis_7_2, "7.2.6"},
-    {Text::server_version, Release::redis_8, "8.6.2"},
-    {Text::server_version, Release::valkey_8_0, "8.0.1"},
-    {Text::server_version, Release::valkey_9, "9.1.0"},
     {Text::versions, Release::redis_3_0, "redis_version:{0}\r\n"},
     {Text::versions, Release::valkey_8_0,
      "redis_version:7.2.4\r\nserver_name:valkey\r\nvalkey_version:{0}\r\n"},
@@ -238,43 +285,37 @@ std::optional<Dialect> switched(Dialect base, std::string_view switches) {
   return base;
 }
 
-// What a name means before any switches.
-struct Meaning {
-  const ReleaseRow* release = nullptr;  // null: nothing
-  RuleSet differs{};                    // of the version from the release
-  std::string_view version;             // as typed
+// A dialect name, split: "redis-7.4.2+some-rule" is "redis-", "7.4.2" and "+some-rule".
+struct ParsedName {
+  std::string_view product, number, switches;
+  const VersionRow* row = nullptr;  // null if the version is unknown
 };
 
-// "redis-7.0.15" is as good as "redis-7.0": what is not listed is read without its last number.
-Meaning meaning_of(std::string_view name) {
-  const std::size_t signs = name.find_first_of("+-", name.find('-') + 1);
-  const std::string_view typed = name.substr(0, signs);
-  for (std::string_view version = typed; !version.empty();) {
-    for (const VersionRow& each : kVersions) {
-      if (each.name == version) return {&row(each.nearest), each.differs, typed};
-    }
-    for (const ReleaseRow& each : kReleases) {
-      if (each.name == version) return {&each, {}, typed};
-    }
-    const std::size_t dot = version.rfind('.');
-    if (dot == std::string_view::npos || !read_digits<std::uint32_t>(version.substr(dot + 1))) {
-      break;
-    }
-    version = version.substr(0, dot);
+// Accepts the name of a row; a minor version of a row that is named after a major one ("8.8"); and
+// any full version, as a server reports it, that is not older than the product's first row.
+ParsedName parse_name(std::string_view name) {
+  const std::size_t number_at = name.find('-') + 1;  // 0 without a dash
+  const std::string_view base = name.substr(0, name.find_first_of("+-", number_at));
+  ParsedName parsed{name.substr(0, number_at), base.substr(number_at), name.substr(base.size())};
+  for (const VersionRow& each : kVersions) {
+    if (each.name == base) parsed.row = &each;
   }
-  return {};
-}
+  if (parsed.row != nullptr) return parsed;
 
-// ", with a-rule, b-rule": those of `rules` that the release has, or has not.
-std::string named_rules(const ReleaseRow& release, const RuleSet& rules, bool has) {
-  const RuleSet own = rules_of(release);
-  std::string text;
-  for (std::size_t i = 0; i < kRules; ++i) {
-    if (!rules[i] || own[i] != has) continue;
-    text += text.empty() ? (has ? ", without " : ", with ") : ", ";
-    text += rule_name(static_cast<Rule>(i));
+  const auto parts = split(parsed.number, '.');
+  Version version{};
+  if (number_at == 0 || parts.size() < 2 || parts.size() > version.size()) return {};
+  for (std::size_t i = 0; i < parts.size(); ++i) {
+    const auto part = read_digits<std::uint32_t>(parts[i]);
+    if (!part) return {};
+    version[i] = *part;
   }
-  return text;
+  bool known = parts.size() == version.size();
+  for (const VersionRow& each : kVersions) {
+    if (each.name.starts_with(parsed.product) && each.first <= version) parsed.row = &each;
+    known = known || each.name == base.substr(0, base.find('.'));
+  }
+  return known ? parsed : ParsedName{};
 }
 
 }  // namespace
@@ -294,6 +335,14 @@ bool Dialect::descends_from(Release ancestor) const {
 }
 
 std::string_view Dialect::text(Text wanted) const {
+  if (wanted == Text::server_version) {
+    const VersionRow* version = parse_name(name).row;
+    SIM_ASSERT(version != nullptr, name);
+    return version->modelled;
+  }
+  if (wanted == Text::unknown_subcommand && name.starts_with("redis-6.")) {
+    return "Unknown subcommand or wrong number of arguments for '{0}'. Try {1} HELP.";
+  }
   for (std::optional<Release> at = release; at; at = row(*at).parent) {
     for (const TextRow& each : kTextRows) {
       if (each.text == wanted && each.since == *at) return each.words;
@@ -303,11 +352,11 @@ std::string_view Dialect::text(Text wanted) const {
 }
 
 std::optional<Dialect> dialect_named(std::string_view name) {
-  const Meaning meaning = meaning_of(name);
-  if (meaning.release == nullptr) return std::nullopt;
-  const ReleaseRow& release = *meaning.release;
-  return switched({std::string(release.name), release.release, rules_of(release)},
-                  name.substr(meaning.version.size()));
+  const ParsedName parsed = parse_name(name);
+  if (parsed.row == nullptr) return std::nullopt;
+  RuleSet rules = rules_of(row(parsed.row->base));
+  for (std::size_t i = 0; i < kRules; ++i) rules[i] = rules[i] != parsed.row->flipped[i];
+  return switched({std::string(parsed.row->name), parsed.row->base, rules}, parsed.switches);
 }
 
 bool same_dialect(std::string_view a, std::string_view b) {
@@ -317,16 +366,20 @@ bool same_dialect(std::string_view a, std::string_view b) {
 }
 
 std::string checked_as(std::string_view name) {
-  const Meaning meaning = meaning_of(name);
-  if (meaning.release == nullptr) return {};
-  const ReleaseRow& release = *meaning.release;
-  const std::string_view product = release.name.substr(0, release.name.find('-') + 1);
-  const std::string own = std::string(product) + std::string(release.version);
-  if (release.name == meaning.version || own.starts_with(meaning.version)) return {};
-  const std::string differs =
-      named_rules(release, meaning.differs, true) + named_rules(release, meaning.differs, false);
-  return std::string(meaning.version) + " is checked as " + std::string(release.name) + " (" + own +
-         "); it differs: " + (differs.empty() ? "in nothing known here" : differs.substr(2));
+  const ParsedName parsed = parse_name(name);
+  if (parsed.row == nullptr) return {};
+  const std::string number(parsed.number), modelled(parsed.row->modelled);
+  const std::string given = std::string(parsed.product) + number;
+  std::string caveat(parsed.row->caveat);
+  // "redis-7.2" also covers later patch releases, which have a row of their own.
+  const VersionRow* next = parsed.row + 1;
+  if (next != std::end(kVersions) && next->name.starts_with(given + ".")) {
+    caveat = std::string(next->name) + " behaves differently";
+  }
+  if (caveat.empty() && (modelled + ".").starts_with(number + ".")) return {};
+  if (number == modelled) return given + " " + caveat;
+  return given + " modelled as " + (parsed.product == "redis-" ? "Redis " : "Valkey ") + modelled +
+         (caveat.empty() ? "" : " (" + caveat + ")");
 }
 
 std::vector<std::string> dialect_names() {
@@ -339,7 +392,9 @@ std::vector<std::string> dialect_names() {
 
 std::vector<std::string> version_names() {
   std::vector<std::string> names = dialect_names();
-  for (const VersionRow& each : kVersions) names.emplace_back(each.name);
+  for (const VersionRow& each : kVersions) {
+    if (each.name != row(each.base).name) names.emplace_back(each.name);
+  }
   return names;
 }
 

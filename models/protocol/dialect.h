@@ -141,12 +141,12 @@ struct Dialect {
 
 // "redis-7.0" and the others, and each with rules switched that it has otherwise:
 // "redis-7.0-bump-on-import", "redis-7.0+auto-finalise-import-importing-slot-pinned". None if
-// unknown, or if a rule is already as the name says. A version between them ("redis-6.2") means the
-// nearest one.
+// unknown, or if a rule is already as the name says. A server version ("redis-6.2", "redis-7.2.11")
+// gets all rule differences that are known for it.
 std::optional<Dialect> dialect_named(std::string_view name);
 bool same_dialect(std::string_view a, std::string_view b);  // two names for one
-// What is to be said to whoever named a version that only has a nearest dialect, and how it differs
-// from that; otherwise empty.
+// Returns a short clause if the model only approximates the named version, such as
+// "redis-8.8 modelled as Redis 8.6.2"; otherwise an empty string.
 std::string checked_as(std::string_view name);
 std::vector<std::string> dialect_names();  // baseline first
 std::vector<std::string> version_names();  // these, and then the versions between

@@ -87,11 +87,17 @@ std::vector<std::string> Scenario::node_names() const {
 }
 
 Expectation Scenario::expected(const std::string& check, const std::string& dialect) const {
+  // A listed name does not take the expectations of another spelling of the same dialect.
+  const bool listed =
+      std::ranges::any_of(dialects, [&](const auto& each) { return each.value == dialect; });
+  const auto matches = [&](const std::string& name) {
+    return listed ? name == dialect : protocol::same_dialect(name, dialect);
+  };
   const ExpectSpec* best = nullptr;
   for (const ExpectSpec& expect : expects) {
     if (expect.check.value != check) continue;
     const bool general = expect.dialect.empty();
-    if (general ? best == nullptr : protocol::same_dialect(expect.dialect, dialect)) best = &expect;
+    if (general ? best == nullptr : matches(expect.dialect)) best = &expect;
   }
   SIM_ASSERT(best != nullptr, check);
   return best->expectation;

@@ -21,7 +21,8 @@ operator:
     - {step: 5, to: A, send: CLUSTER SETSLOT 7 NODE B}
     - {step: over, to: A1, send: CLUSTER FAILOVER TAKEOVER}
 
-network: {silent: [A, B, C, A1]}
+# A sends heartbeats to C, because before Redis 8.6 a master does not broadcast its demotion.
+network: {silent: [B, C, A1, [A, B], [A, A1]]}
 
 check:
   always: [owned]

@@ -409,7 +409,7 @@ void check_faults(const Transcript& transcript, const Value& steps) {
 }  // namespace
 
 std::string dialect_of_server(std::string_view server) {
-  std::string name(server.substr(0, server.rfind('.')));
+  std::string name(server);
   std::replace(name.begin(), name.end(), ' ', '-');
   return name;
 }

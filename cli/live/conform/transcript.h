@@ -127,8 +127,8 @@ Transcript parse_transcript(std::string_view text, const std::string& file);
 // ERRORS: as well if the file cannot be read.
 Transcript load_transcript(const std::string& path);
 
-// The dialect of a server, by its name and the first two parts of its version: "redis 7.0.15" is
-// redis-7.0. The text may name none that exists.
+// Returns the dialect name of a server, with its patch release: "redis 7.2.11" is "redis-7.2.11".
+// The result may be unknown to protocol::dialect_named().
 std::string dialect_of_server(std::string_view server);
 
 }  // namespace slotlab::conform

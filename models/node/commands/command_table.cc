@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "models/node/rooms.h"
+#include "models/protocol/missing_commands.h"
 
 namespace slotlab::node {
 namespace {
@@ -26,6 +27,7 @@ const std::vector<const CommandRow*>& rows_by_name() {
 
 // `name` in lower case.
 const CommandRow* row_named(const Context& context, std::string_view name) {
+  if (protocol::lacks_command(context.settings.dialect, name)) return nullptr;
   for (const CommandRow* row :
        std::ranges::equal_range(rows_by_name(), name, {}, &CommandRow::name)) {
     if (context.settings.dialect.descends_from(row->since)) return row;

@@ -5,6 +5,7 @@
 
 #include "models/node/commands/command_table.h"
 #include "models/node/rooms.h"
+#include "models/protocol/missing_commands.h"
 
 namespace slotlab::node {
 namespace {
@@ -61,7 +62,8 @@ Reply key_specs(const CommandRow& row) {
 }
 
 bool is_served(const Context& context, const CommandRow& row) {
-  return !row.has('?') && context.settings.dialect.descends_from(row.since);
+  return !row.has('?') && context.settings.dialect.descends_from(row.since) &&
+         !protocol::lacks_command(context.settings.dialect, row.name);
 }
 
 // With the subcommands of the command, in the same form.

@@ -167,9 +167,9 @@ TEST(TranscriptParser, PartsThoseWhoAreAlone) {
 }
 
 TEST(TranscriptParser, NamesTheDialectOfAServer) {
-  EXPECT_EQ(dialect_of_server("redis 7.0.15"), "redis-7.0");
-  EXPECT_EQ(dialect_of_server("redis 3.0.7"), "redis-3.0");
-  EXPECT_EQ(dialect_of_server("valkey 8.0.1"), "valkey-8.0");
+  EXPECT_EQ(dialect_of_server("redis 7.0.15"), "redis-7.0.15");
+  EXPECT_EQ(dialect_of_server("redis 3.0.7"), "redis-3.0.7");
+  EXPECT_EQ(dialect_of_server("valkey 8.0.1"), "valkey-8.0.1");
 }
 
 TEST(TranscriptParser, RefusesAFileThatCannotBeRead) {

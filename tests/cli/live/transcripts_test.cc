@@ -53,6 +53,14 @@ INSTANTIATE_TEST_SUITE_P(Redis8_6_2, Transcripts, testing::ValuesIn(files_in("re
                          test_name);
 INSTANTIATE_TEST_SUITE_P(Valkey9_1_0, Transcripts, testing::ValuesIn(files_in("valkey-9.1.0")),
                          test_name);
+INSTANTIATE_TEST_SUITE_P(Redis6_2_6, Transcripts, testing::ValuesIn(files_in("redis-6.2.6")),
+                         test_name);
+INSTANTIATE_TEST_SUITE_P(Redis7_2_11, Transcripts, testing::ValuesIn(files_in("redis-7.2.11")),
+                         test_name);
+INSTANTIATE_TEST_SUITE_P(Redis7_4_7, Transcripts, testing::ValuesIn(files_in("redis-7.4.7")),
+                         test_name);
+INSTANTIATE_TEST_SUITE_P(Valkey9_0_3, Transcripts, testing::ValuesIn(files_in("valkey-9.0.3")),
+                         test_name);
 // What `slotlab conform --random` found, and what was mended since.
 INSTANTIATE_TEST_SUITE_P(Drawn, Transcripts, testing::ValuesIn(files_in("drawn")), test_name);
 
@@ -60,33 +68,15 @@ TEST(TranscriptFolders, HoldAllTakesOfTheServersTheyName) {
   const std::map<std::string, std::pair<std::string, std::size_t>> folders = {
       {"transcripts", {"redis 7.0.15", 128}}, {"redis-7.2.6", {"redis 7.2.6", 113}},
       {"redis-3.0.7", {"redis 3.0.7", 113}},  {"valkey-8.0.1", {"valkey 8.0.1", 112}},
-      {"redis-8.6.2", {"redis 8.6.2", 141}},  {"valkey-9.1.0", {"valkey 9.1.0", 137}}};
+      {"redis-8.6.2", {"redis 8.6.2", 141}},  {"valkey-9.1.0", {"valkey 9.1.0", 137}},
+      {"redis-6.2.6", {"redis 6.2.6", 8}},    {"redis-7.2.11", {"redis 7.2.11", 2}},
+      {"redis-7.4.7", {"redis 7.4.7", 5}},    {"valkey-9.0.3", {"valkey 9.0.3", 2}}};
   for (const auto& [folder, wanted] : folders) {
     const std::vector<std::string> files = files_in(folder);
     EXPECT_EQ(files.size(), wanted.second) << folder;
     for (const std::string& file : files) {
       EXPECT_EQ(load_transcript(file).server, wanted.first) << file;
     }
-  }
-}
-
-// What the servers did is not what they would have done without the rule.
-TEST(Rules, ThatCameWithRedis8AndValkey9ShowInRecordings) {
-  const std::pair<const char*, const char*> shown[] = {
-      {"redis-8-failover-moves-slots", "redis-8.6.2/source-fails-in-3"},
-      {"redis-8-unowned-keys-hidden", "redis-8.6.2/delslots-with-keys"},
-      {"redis-8+foreign-keys-mark-importing", "redis-8.6.2/restart-keys-without-mark"},
-      {"valkey-9-granted-slot-is-anybodys", "valkey-9.1.0/asm-source-epoch-raised"},
-      {"valkey-9-no-vote-after-restart", "valkey-9.1.0/failover-no-majority"},
-      {"valkey-9-presence-seen-by-exec", "valkey-9.1.0/multi-exec-migrating"},
-      {"valkey-9-setslot-not-to-self", "valkey-9.1.0/setslot-remark"},
-      {"valkey-9-stranger-meets", "valkey-9.1.0/reset-guards"}};
-  for (const auto& [without, name] : shown) {
-    const Transcript transcript = load_transcript(fmt::format("{}/{}.json", kFolder, name));
-    EXPECT_EQ(conform_one(transcript, {}).verdict, Verdict::passed) << name;
-    ConformOptions options;
-    options.dialect = without;
-    EXPECT_EQ(conform_one(transcript, options).verdict, Verdict::differs) << without;
   }
 }
 

@@ -62,36 +62,54 @@ TEST(Dialects, KnowWhatTheyWereMadeFrom) {
   EXPECT_FALSE(redis.descends_from(Release::valkey_8_0));
 }
 
-TEST(Dialects, AreFoundByTheVersionsThatPeopleRun) {
-  const std::pair<const char*, const char*> nearest[] = {
-      {"redis-6.2", "redis-7.0"},  {"redis-7.0.12", "redis-7.0"},
-      {"redis-7.4", "redis-7.2"},  {"redis-8.0", "redis-7.2"},
-      {"redis-8.4.1", "redis-8"},  {"redis-8.6.2", "redis-8"},
-      {"valkey-7.2", "redis-7.2"}, {"valkey-8.1", "valkey-8.0"},
-      {"valkey-9.0", "valkey-9"},  {"redis-6.2-bump-on-import", "redis-7.0-bump-on-import"}};
-  for (const auto& [version, dialect] : nearest) {
+TEST(Dialects, AreFoundByServerVersion) {
+  const std::pair<const char*, const char*> cases[] = {
+      {"redis-5.0.14", "redis-3.0"},
+      {"redis-6.2.14", "redis-6.2"},
+      {"redis-7.0.1", "redis-7.0.2"},
+      {"redis-7.0.11", "redis-7.0.12"},
+      {"redis-7.0.13", "redis-7.0"},
+      {"redis-7.2.1", "redis-7.2.3"},
+      {"redis-7.2.6", "redis-7.2"},
+      {"redis-7.2.7", "redis-7.2.11"},
+      {"redis-7.2.12", "redis-7.2.11"},
+      {"redis-7.4.0", "redis-7.4"},
+      {"redis-8.4.1", "redis-8.4"},
+      {"redis-8.10", "redis-8"},
+      {"valkey-9.0.3", "valkey-9.0"},
+      {"valkey-10.0.0", "valkey-9"},
+      {"redis-6.2.6-bump-on-import", "redis-6.2-bump-on-import"}};
+  for (const auto& [version, dialect] : cases) {
     ASSERT_TRUE(dialect_named(version).has_value()) << version;
     EXPECT_EQ(dialect_named(version)->name, dialect);
     EXPECT_TRUE(same_dialect(version, dialect));
   }
-  for (const char* none :
-       {"redis-2.8", "redis", "redis-", "valkey-6.2", "redis-7", "redis-6.2.x"}) {
+  EXPECT_FALSE(same_dialect("redis-7.2", "redis-7.2.11"));
+  for (const char* none : {"", "7.4.7", "redis-2.8.0", "redis", "redis-", "valkey-6.2", "redis-7",
+                           "redis-6.2.x", "redis-7.4.", "redis-7.4.7.1", "other-7.4.7"}) {
     EXPECT_FALSE(dialect_named(none).has_value()) << none;
   }
 }
 
-TEST(Dialects, SayHowAVersionDiffersFromTheNearest) {
-  for (const char* exact : {"redis-7.0", "redis-7.0.15", "redis-8.6", "valkey-9.1.0-shard-ids"}) {
+TEST(Dialects, ReportAVersionThatSelectsThem) {
+  for (const std::string& name : version_names()) {
+    const std::string version(dialect_named(name).value().text(Text::server_version));
+    EXPECT_EQ(dialect_named(name.substr(0, name.find('-') + 1) + version).value().name, name);
+  }
+}
+
+TEST(Dialects, ReportApproximatedVersions) {
+  for (const char* exact : {"redis-7.0", "redis-7.0.15", "redis-7.2.6", "redis-7.2.11", "redis-7.4",
+                            "redis-8.6", "valkey-9.1.0-shard-ids"}) {
     EXPECT_EQ(checked_as(exact), "") << exact;
   }
-  EXPECT_EQ(checked_as("redis-8.4"),
-            "redis-8.4 is checked as redis-8 (redis-8.6.2); it differs: without "
-            "epoch-change-broadcast");
-  EXPECT_EQ(checked_as("valkey-7.2"),
-            "valkey-7.2 is checked as redis-7.2 (redis-7.2.6); it differs: in nothing known here");
-  EXPECT_EQ(checked_as("redis-7.4+bump-on-import"),
-            "redis-7.4 is checked as redis-7.2 (redis-7.2.6); it differs: with "
-            "same-shard-keeps-slots, failover-moves-slots");
+  EXPECT_EQ(checked_as("redis-8.8-bump-on-import"), "redis-8.8 modelled as Redis 8.6.2");
+  EXPECT_EQ(checked_as("valkey-9.0.1"), "valkey-9.0.1 modelled as Valkey 9.0.3");
+  EXPECT_EQ(checked_as("redis-7.2"),
+            "redis-7.2 modelled as Redis 7.2.6 (redis-7.2.11 behaves differently)");
+  for (const char* approximated : {"redis-6.2.6", "redis-7.0.1", "redis-7.2.8", "valkey-8.1"}) {
+    EXPECT_NE(checked_as(approximated), "") << approximated;
+  }
 }
 
 TEST(Dialects, SayEveryText) {

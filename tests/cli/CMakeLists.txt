@@ -32,9 +32,12 @@ add_test(NAME client_pages_test
           $<TARGET_FILE:slotlab>)
 set_tests_properties(client_pages_test PROPERTIES LABELS "slow;clients"
   ENVIRONMENT NODE_PATH=${PROJECT_SOURCE_DIR}/build/clients/node_modules)
-add_test(NAME mutations_test
-  COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/mutations.py $<TARGET_FILE:slotlab>
-          --check)
+add_test(NAME versions_test
+  COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/versions_test.py
+          $<TARGET_FILE:slotlab>)
+add_test(NAME version_rules_test
+  COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/version_rules_test.py
+          $<TARGET_FILE:slotlab>)
 # The table of docs/redirections.md: 150 searches, half a minute.
 add_test(NAME redirections_test
   COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/redirections.py

@@ -22,14 +22,12 @@ SMALL = "textbook:two-phase-commit/3"
 LONG = "textbook:two-phase-commit/10"
 
 CHECK_KEYS = [
-    "format", "subject", "title", "dialect", "verdict", "as_expected", "properties",
-              "assumptions", "states",
-    "transitions", "states_generated", "depth", "levels", "rounds", "complete", "stopped_by",
-    "states_waiting", "states_left_estimate", "bounds_hit", "bounds", "left_out", "settings",
-    "figures",
-    "collision_probability", "trace", "seconds", "cpu_seconds", "peak_memory_bytes",
-    "spilled_bytes", "visited_bytes", "states_bytes", "tables_bytes", "sent_bytes",
-]
+    "format", "subject", "title", "dialect", "verdict", "as_expected", "properties", "assumptions",
+    "states", "transitions", "states_generated", "depth", "levels", "rounds", "complete",
+    "stopped_by", "states_waiting", "states_left_estimate", "bounds_hit", "bounds", "left_out",
+    "settings", "figures", "collision_probability", "trace", "seconds", "cpu_seconds",
+    "peak_memory_bytes", "spilled_bytes", "visited_bytes", "states_bytes", "tables_bytes",
+    "sent_bytes",]
 PROPERTY_KEYS = ["name", "modality", "verdict", "expected", "states", "depth", "explanation",
                  "trace", "cycle_start"]
 

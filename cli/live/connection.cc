@@ -24,6 +24,11 @@ namespace {
 
 // Commands that are sent before the first answer is read; both must fit into the sockets' buffers.
 constexpr std::size_t kTogether = 500;
+// Limits for the replies of one call.
+constexpr std::size_t kBytesMax = 64u << 20;
+constexpr std::size_t kLineBytesMax = 64u << 10;
+constexpr std::size_t kValuesMax = 500'000;
+constexpr int kDepthMax = 16;
 
 void set_timeout(int socket, Milliseconds timeout) {
   timeval value{};
@@ -44,7 +49,8 @@ std::int64_t number_of(const std::string& digits) {
 }  // namespace
 
 Connection::Connection(const std::string& host, std::uint16_t port, Milliseconds timeout,
-                       const std::optional<TlsFiles>& tls) {
+                       const std::optional<TlsFiles>& tls)
+    : timeout_(timeout) {
   addrinfo wanted{};
   wanted.ai_socktype = SOCK_STREAM;
   addrinfo* found = nullptr;
@@ -84,26 +90,32 @@ void Connection::send(const std::string& bytes) {
 }
 
 void Connection::fill() {
+  if (buffer_.size() > kBytesMax) throw ConnectionError("the reply is too large");
+  if (real_now() > deadline_) throw ConnectionError("timed out waiting for a reply");
   std::array<char, 65536> chunk;
   const ssize_t n = tls_ ? tls_->receive(chunk.data(), chunk.size())
                          : recv(socket_, chunk.data(), chunk.size(), 0);
   if (n == 0) throw ConnectionError("the server closed the connection");
+  if (n < 0 && errno == EAGAIN) throw ConnectionError("timed out waiting for a reply");
   if (n < 0) throw ConnectionError(fmt::format("waiting for a reply: {}", std::strerror(errno)));
   buffer_.append(chunk.data(), static_cast<std::size_t>(n));
 }
 
 std::string Connection::line() {
-  std::size_t end = buffer_.find("\r\n");
+  std::size_t end = buffer_.find("\r\n", parsed_);
   while (end == std::string::npos) {
+    if (buffer_.size() - parsed_ > kLineBytesMax) throw ConnectionError("the reply is too large");
     fill();
-    end = buffer_.find("\r\n");
+    end = buffer_.find("\r\n", parsed_);
   }
-  std::string line = buffer_.substr(0, end);
-  buffer_.erase(0, end + 2);
+  std::string line = buffer_.substr(parsed_, end - parsed_);
+  parsed_ = end + 2;
   return line;
 }
 
-Reply Connection::reply() {
+Reply Connection::reply(int depth) {
+  if (depth > kDepthMax) throw ConnectionError("the reply is nested too deeply");
+  if (++values_ > kValuesMax) throw ConnectionError("the reply is too large");
   const std::string head = line();
   if (head.empty()) throw ConnectionError("an empty reply");
   std::string rest = head.substr(1);
@@ -117,16 +129,17 @@ Reply Connection::reply() {
     case '$': {
       if (number_of(rest) < 0) return Reply::nil();
       const auto size = static_cast<std::size_t>(number_of(rest));
-      while (buffer_.size() < size + 2) fill();
-      std::string value = buffer_.substr(0, size);
-      buffer_.erase(0, size + 2);
+      if (size > kBytesMax) throw ConnectionError("the reply is too large");
+      while (buffer_.size() < parsed_ + size + 2) fill();
+      std::string value = buffer_.substr(parsed_, size);
+      parsed_ += size + 2;
       return Reply::bulk(std::move(value));
     }
     case '*': {
       const std::int64_t size = number_of(rest);
       if (size < 0) return Reply::nil();
       std::vector<Reply> items;
-      for (std::int64_t i = 0; i < size; ++i) items.push_back(reply());
+      for (std::int64_t i = 0; i < size; ++i) items.push_back(reply(depth + 1));
       return Reply::array(std::move(items));
     }
     default:
@@ -139,12 +152,15 @@ Reply Connection::call(const std::vector<std::string>& words) { return call_all(
 std::vector<Reply> Connection::call_all(const std::vector<std::vector<std::string>>& commands) {
   std::vector<Reply> replies;
   std::string bytes;
+  buffer_.erase(0, parsed_);
+  parsed_ = values_ = 0;
   for (std::size_t i = 0; i < commands.size(); ++i) {
     append_request(bytes, commands[i]);
     if ((i + 1) % kTogether != 0 && i + 1 < commands.size()) continue;
     send(bytes);
     bytes.clear();
-    while (replies.size() <= i) replies.push_back(reply());
+    deadline_ = real_now() + timeout_;
+    while (replies.size() <= i) replies.push_back(reply(0));
   }
   return replies;
 }

@@ -164,14 +164,17 @@ class Import {
     return master;
   }
 
-  // What the first text with an address for the node says; empty: none does.
+  // The address in the first peer's view that has one, else the node's own, which can be outdated
+  // after an address change. Empty if there is none.
   std::string address_of(const std::string& id) const {
+    std::string address;
     for (const Dump& dump : dumps_) {
       const NodeLine* line = dump.line(id);
       if (line == nullptr || line->ip.empty() || line->port == 0) continue;
-      return fmt::format("{}:{}", line->ip, line->port);
+      address = fmt::format("{}:{}", line->ip, line->port);
+      if (!line->myself) break;
     }
-    return {};
+    return address;
   }
 
   // Masters are A, B, C in the order of their ids, replicas A1, A2, B1.

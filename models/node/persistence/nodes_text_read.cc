@@ -19,10 +19,20 @@ bool is_node_id(std::string_view text) {
          });
 }
 
+// An IPv4 or IPv6 address, a host name, or empty. Hosts end up in commands that people copy, so
+// shell syntax and a leading '-' are rejected.
+bool is_host(std::string_view text) {
+  return text.size() <= 255 && !text.starts_with('-') &&
+         lower(text).find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789.:-_%") == text.npos;
+}
+
 // "ip:port[@bus_port][,hostname[,name=value]...]"
 Expectation read_address(std::string_view text, NodeLine& out) {
   const auto parts = split(text, ',');
+  std::optional<std::uint16_t> tls_port;
   for (std::size_t i = 2; i < parts.size(); ++i) {
+    if (parts[i].starts_with("tls-port="))
+      tls_port = read_number<std::uint16_t>(parts[i].substr(9));
     if (parts[i].starts_with("shard-id=")) out.shard_id = parts[i].substr(9);
   }
   std::string_view host = parts[0];
@@ -38,7 +48,8 @@ Expectation read_address(std::string_view text, NodeLine& out) {
   const auto port = read_number<std::uint16_t>(host.substr(colon + 1));
   if (!port) return "a port after ':'";
   out.ip = host.substr(0, colon);
-  out.port = *port;
+  if (!is_host(out.ip)) return "an IP address or a host name";
+  out.port = *port != 0 ? *port : tls_port.value_or(0);
   const bool implied = *port != 0 && *port <= 55535;
   out.bus_port = bus_port ? *bus_port : static_cast<std::uint16_t>(implied ? *port + 10000 : 0);
   return {};

@@ -173,13 +173,17 @@ Reply role(Context& context, const Words&) {
 Reply config_get(Context& context, const Words& words) {
   const NodeSettings& settings = context.settings;
   const auto yes_or_no = [](bool on) { return std::string(on ? "yes" : "no"); };
-  const std::pair<std::string_view, std::string> values[] = {
+  std::vector<std::pair<std::string_view, std::string>> values = {
       {"appendonly", yes_or_no(settings.persist_keys)},
       {"cluster-enabled", "yes"},
       {"cluster-node-timeout", std::to_string(settings.node_timeout.us / 1000)},
       {"cluster-require-full-coverage", yes_or_no(settings.full_coverage)},
       {"save", ""},
   };
+  // valkey-cli 9.1.0 aborts a reshard without it (getDatabases in src/valkey-cli.c).
+  if (settings.dialect.descends_from(protocol::Release::valkey_9)) {
+    values.emplace_back("cluster-databases", "1");
+  }
   std::vector<Reply> found;
   for (const auto& [name, value] : values) {
     const bool asked =

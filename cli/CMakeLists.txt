@@ -87,12 +87,14 @@ slotlab_library(slotlab_cli BESIDE_THE_SEARCH
     ${anywhere}
     diagnose/diagnosis.cc
     diagnose/fate.cc
+    diagnose/health.cc
     diagnose/interview.cc
     diagnose/jobs.cc
     diagnose/password.cc
     diagnose/pasted.cc
+    diagnose/plan.cc
+    diagnose/printable.cc
     diagnose/remedy.cc
-    diagnose/shell.cc
     diagnose/source.cc
     diagnose/told.cc
     diagnose/trial.cc

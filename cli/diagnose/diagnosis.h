@@ -1,56 +1,58 @@
-// From what is known of a cluster to what is wrong with it, what mends it, and what would harm. All
-// that is recommended was tried in the model first (trial.h).
+// Turns evidence into findings, repair plans and unsafe actions. Every plan has been model-checked
+// (trial.h); a plan that depends on a fact that was not read is withheld.
 #pragma once
 
 #include <map>
-#include <optional>
 #include <string>
-#include <utility>
 #include <vector>
 
-#include "cli/diagnose/fate.h"
-#include "cli/diagnose/jobs.h"
-#include "cli/diagnose/remedy.h"
+#include "cli/diagnose/health.h"
+#include "cli/diagnose/plan.h"
 #include "cli/diagnose/trial.h"
 #include "cli/print/progress.h"
 
 namespace slotlab::cli {
 
-struct Evidence {
-  std::vector<scenario::NodesDump> texts = {};
-  std::string dialect = {};
-  std::vector<protocol::SlotRange> suspected = {};  // slots with keys where they do not belong
-  std::map<std::string, std::string> silent = {};   // nodes that were asked in vain, and why
-  std::vector<std::string> refusing = {};           // addresses of nodes that serve no client
-  std::vector<Job> jobs = {};                       // what servers said of moves of their own
-  std::set<std::string> told_jobs = {};             // addresses of those that were asked for them
+struct UnsafeAction {
+  std::string name;
+  RepairPlan plan;  // no steps for `--cluster fix`
+  Tryout trial;
 };
 
+// Nodes are identified by address.
 struct Finding {
-  std::vector<protocol::Slot> slots = {};  // ascending; empty: it is about a node
-  std::string wrong = {};                  // "half moved from 10.0.0.1:7001 to 10.0.0.2:7001"
-  std::map<std::string, std::uint64_t> keys = {};  // how many, by node
-  std::vector<std::string> ask_keys = {};          // nodes of which that is not known
-  std::string wait_for = {};                       // a node without which nothing can be done
-  bool heals = false;                              // by itself
-  bool by_servers = false;                         // they move it themselves; `acts` call it off
-  std::vector<Act> acts = {};                      // what mends it; empty: nothing was found
-  Tryout trial = {};                               // of waiting, or of `acts`
-  std::vector<std::pair<Temptation, Tryout>> harm = {};  // what else might be typed
+  std::vector<protocol::Slot> slots = {};  // ascending; empty for a finding about nodes
+  std::string wrong = {};                  // "half migrated from 10.0.0.1:7001 to 10.0.0.2:7001"
+  std::map<std::string, std::uint64_t> keys = {};  // key counts by node
+  std::vector<std::string> ask_keys = {};          // nodes whose key count is unknown
+  std::string data_loss = {};
+  std::string start_first = {};  // a node that appears to be down
+  bool heals = false;            // expected to resolve without a command
+  bool by_servers = false;       // an atomic slot migration; the plan cancels it
+  RepairPlan plan = {};
+  std::string no_plan = {};    // why there is no plan
+  std::string next_step = {};  // not model-checked; set if there is no plan
+  Tryout trial = {};           // the check of the plan, or of waiting
+  std::vector<UnsafeAction> harm = {};
 };
 
 struct Diagnosis {
+  enum class Status : std::uint8_t { ok, problem, inconclusive };
+
   scenario::Imported cluster;
+  Health health;
   std::vector<Finding> findings;
-  std::vector<std::string> refusing;   // addresses of nodes that serve no client
-  std::vector<std::string> not_heard;  // masters without a text of their own
-  std::vector<std::string> ask_jobs;   // masters that may move slots themselves; not known
-  std::string jobs_question;           // the command that tells
-  bool mended_by_hand() const;         // some finding does not heal by itself
+  std::vector<std::string> ask_jobs;     // masters whose atomic slot migrations are unknown
+  std::vector<std::string> assumptions;  // of the model checks; sentences without a full stop
+
+  // `ok` only if there is no finding and nothing is unknown.
+  Status status() const;
 };
 
-// The cluster as the texts have it. ERRORS: throws InputError for a text that is none.
-scenario::Imported cluster_of(const Evidence& evidence);
-Diagnosis diagnose(const Evidence& evidence, const KeysByNode& keys, ProgressLine& line);
+// Imports the members' views; no nodes if health.texts is empty.
+scenario::Imported cluster_of(const Evidence& evidence, const Health& health);
+// `keys` uses the node names of cluster_of().
+Diagnosis diagnose(const Evidence& evidence, const Health& health, KeysByNode keys,
+                   ProgressLine& line);
 
 }  // namespace slotlab::cli

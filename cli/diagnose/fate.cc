@@ -9,8 +9,6 @@
 namespace slotlab::cli {
 namespace {
 
-constexpr std::size_t kRangesShown = 6;
-
 using Owners = std::vector<const std::string*>;  // by slot; null: nobody
 
 void set(Owners& owners, const protocol::SlotRange& range, const std::string* owner) {
@@ -83,8 +81,14 @@ bool Fate::is_well() const {
          std::ranges::all_of(holds, [&](const std::string& node) { return node == owner; });
 }
 
-std::map<Fate, Slots> fates_of(const scenario::Imported& cluster, const KeysByNode& keys,
-                               const std::set<std::string>& down) {
+bool Fate::released_early() const {
+  return std::ranges::any_of(importing, [&](const auto& each) {
+    const auto source = says.find(each.second);
+    return source != says.end() && source->second == each.first;
+  });
+}
+
+std::map<Fate, Slots> fates_of(const scenario::Imported& cluster, const KeysByNode& keys) {
   const Eyes eyes = eyes_of(cluster.scenario);
   std::map<Fate, Slots> fates;
   for (const protocol::SlotRange& range : cluster.told_apart) {
@@ -94,7 +98,7 @@ std::map<Fate, Slots> fates_of(const scenario::Imported& cluster, const KeysByNo
       for (const auto& [node, owners] : eyes.owners) {
         const std::string* owner = owners[slot];
         if (owner != nullptr && *owner == node) fate.claims.insert(node);
-        if (cluster.heard.contains(node) && !down.contains(node)) {
+        if (cluster.heard.contains(node)) {
           fate.says[node] = owner == nullptr ? "" : *owner;
         }
       }
@@ -111,13 +115,41 @@ std::map<Fate, Slots> fates_of(const scenario::Imported& cluster, const KeysByNo
   return fates;
 }
 
-std::string slots_text(const std::vector<protocol::Slot>& slots) {
+std::string describe(const Fate& fate) {
+  const std::string owner = fmt::format("{}", fmt::join(fate.claims, " and "));
+  if (fate.claims.size() > 1) return "claimed by " + owner;
+  const auto target = fate.migrating.find(owner);
+  const bool half = target != fate.migrating.end() && fate.importing.contains(target->second);
+  std::string text = half ? fmt::format("half migrated from {} to {}", owner, target->second)
+                     : !owner.empty() ? "owned by " + owner
+                     : fate.released_early()
+                         ? "no owner: the source released it before the target took it"
+                         : "no owner";
+  for (const auto& [node, to] : fate.migrating) {
+    if (!half || node != owner) text += fmt::format("; {} is MIGRATING to {}", node, to);
+  }
+  for (const auto& [node, from] : fate.importing) {
+    if (!half || node != target->second)
+      text += fmt::format("; {} is IMPORTING from {}", node, from);
+  }
+  if (owner.empty()) return text;
+  for (const std::string& node : fate.holds) {
+    if (node != owner && (!half || node != target->second)) text += "; orphaned keys on " + node;
+  }
+  for (const auto& [node, seen] : fate.says) {
+    if (seen == owner) continue;
+    text += fmt::format("; {} lists {} as owner", node, seen.empty() ? "no node" : seen);
+  }
+  return text;
+}
+
+std::string slots_text(const std::vector<protocol::Slot>& slots, std::size_t ranges_max) {
   std::vector<std::string> parts;
   std::size_t more = 0;
   for (std::size_t i = 0; i < slots.size();) {
     std::size_t end = i + 1;
     while (end < slots.size() && slots[end] == slots[end - 1] + 1) ++end;
-    if (parts.size() == kRangesShown) {
+    if (parts.size() == ranges_max) {
       more += end - i;
     } else {
       parts.push_back(end - i == 1 ? fmt::format("{}", slots[i])

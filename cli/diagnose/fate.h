@@ -37,6 +37,8 @@ struct Fate {
 
   bool marked() const { return !migrating.empty() || !importing.empty(); }
   bool is_well() const;
+  // The source lists an importing node as the owner. SETSLOT NODE allows that only without keys.
+  bool released_early() const;
 };
 
 struct Slots {
@@ -44,12 +46,13 @@ struct Slots {
   std::map<std::string, std::uint64_t> keys;  // how many, by node
 };
 
-// Slots that are not well, by fate. `down`: nodes that cannot be asked; what they claim counts,
-// what they say of others does not.
-std::map<Fate, Slots> fates_of(const scenario::Imported& cluster, const KeysByNode& keys,
-                               const std::set<std::string>& down);
+// Groups the unhealthy slots by status.
+std::map<Fate, Slots> fates_of(const scenario::Imported& cluster, const KeysByNode& keys);
 
-// "38", "100-103, 200": at most a few ranges, then how many more.
-std::string slots_text(const std::vector<protocol::Slot>& slots);
+// "half migrated from A to B". REQUIRES: !fate.is_well().
+std::string describe(const Fate& fate);
+
+// "38", "100-103, 200": at most `ranges_max` ranges, then the number of remaining slots.
+std::string slots_text(const std::vector<protocol::Slot>& slots, std::size_t ranges_max = 6);
 
 }  // namespace slotlab::cli

@@ -1,11 +1,13 @@
-// See interview.h.
+// Queries each node and checks the type of every reply.
 #include "cli/diagnose/interview.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <memory>
 
-#include "cli/diagnose/jobs.h"
+#include "cli/diagnose/printable.h"
+#include "cli/live/connection.h"
 #include "models/node/persistence/nodes_text.h"
 #include "models/protocol/dialect.h"
 #include "sim/base/input_error.h"
@@ -14,10 +16,16 @@
 namespace slotlab::cli {
 namespace {
 
+using live::Connection;
+using live::ConnectionError;
 using protocol::Reply;
+using protocol::Slot;
+using Args = std::vector<std::string>;
 
-constexpr live::Milliseconds kPatience = 5000;
-constexpr std::uint64_t kNamesMax = 10000;  // of the keys of one slot
+constexpr live::Milliseconds kTimeoutMs = 5000;
+constexpr std::uint64_t kNamesMax = 10000;  // key names read per slot and node
+constexpr std::size_t kErrorBytesMax = 240;
+constexpr std::int64_t kKeysMax = std::int64_t{1} << 40;  // per count, so that sums cannot overflow
 
 // The value of "name:value" in what INFO says; empty if there is none.
 std::string value_of(const std::string& info, const std::string& name) {
@@ -32,25 +40,8 @@ std::string value_of(const std::string& info, const std::string& name) {
 std::pair<std::string, int> release_of(const std::string& name) {
   const auto dash = name.find('-');
   const auto parts = split(std::string_view(name).substr(dash + 1), '.');
-  const int minor = parts.size() > 1 ? read_digits<int>(parts[1]).value_or(0) : 0;
-  return {name.substr(0, dash), read_digits<int>(parts[0]).value_or(0) * 100 + minor};
-}
-
-// The newest dialect that is not newer than the server; else the oldest of its family.
-std::string nearest_dialect(const std::string& server) {
-  const auto [family, wanted] = release_of(server);
-  std::string best, oldest;
-  for (const std::string& name : protocol::dialect_names()) {
-    const auto [its, number] = release_of(name);
-    if (its != family) continue;
-    if (oldest.empty() || number < release_of(oldest).second) oldest = name;
-    if (number <= wanted && (best.empty() || number > release_of(best).second)) best = name;
-  }
-  return best.empty() ? oldest : best;
-}
-
-std::vector<std::string> about_slot(const char* question, int slot) {
-  return {"CLUSTER", question, std::to_string(slot)};
+  const int minor = parts.size() > 1 ? read_digits<std::uint16_t>(parts[1]).value_or(0) : 0;
+  return {name.substr(0, dash), read_digits<std::uint16_t>(parts[0]).value_or(0) * 100 + minor};
 }
 
 // All that a reply is made of, one text after the other.
@@ -62,140 +53,301 @@ void add_texts(const Reply& reply, std::vector<std::string>& texts) {
   }
 }
 
-}  // namespace
-
-Interview::Interview(const std::string& address, Login login) : login_(std::move(login)) {
-  known_.push_back(address);
-  for (std::size_t i = 0; i < known_.size(); ++i) {
-    const std::string next = known_[i];
-    try {
-      ask(next);
-    } catch (const live::ConnectionError& error) {
-      if (i == 0) {
-        throw InputError(fmt::format("--from {}: {}; name any other node of the cluster", address,
-                                     error.what()));
-      }
-      silent_[next] = error.what();
-    }
-  }
+// ERRORS: throws ConnectionError unless the reply has this type.
+void require_type(const Reply& reply, Reply::Type type, const std::string& command) {
+  if (reply.type == type) return;
+  throw ConnectionError(command + ": " + (reply.is_error() ? reply.text : "unexpected reply"));
 }
 
-void Interview::ask(const std::string& address) {
-  const auto colon = address.rfind(':');
-  const auto port = colon == std::string::npos
-                        ? std::nullopt
-                        : read_number<std::uint16_t>(std::string_view(address).substr(colon + 1));
-  if (!port) throw InputError(fmt::format("--from: expected HOST:PORT, found '{}'", address));
-  auto connection =
-      std::make_unique<live::Connection>(address.substr(0, colon), *port, kPatience, login_.tls);
-  if (!login_.password.empty()) {
-    std::vector<std::string> words = {"AUTH"};
-    if (!login_.user.empty()) words.push_back(login_.user);
-    words.push_back(login_.password);
-    const Reply reply = connection->call(words);
-    if (reply.type == Reply::Type::error) throw InputError(address + ": " + reply.text);
-  }
-  Reply text = connection->call({"CLUSTER", "NODES"});
-  if (text.type == Reply::Type::error) {
-    const bool locked = text.text.starts_with("NOAUTH");
-    throw InputError(fmt::format("{}: {}{}", address, text.text,
-                                 locked ? "; set REDISCLI_AUTH, or use --askpass" : ""));
-  }
-  const node::NodesText read = node::parse_nodes_text(text.text, address);
-  const std::string info = connection->call({"CLUSTER", "INFO"}).text;
-  if (value_of(info, "cluster_state") == "fail") refusing_.push_back(address);
-  if (nodes_.empty()) ask_version(*connection);
-  for (const node::NodeLine& line : read.nodes) {
-    if (line.myself) {
-      // Who has never met anybody does not know his own address.
-      const auto own = text.text.find(line.id + " :");
-      if (own != std::string::npos) {
-        text.text.insert(own + line.id.size() + 1, address.substr(0, colon));
-      }
-      if (nodes_.contains(line.id)) return;  // known by two addresses
-      Node& node = nodes_[line.id];
-      node.connection = std::move(connection);
-      node.replica = line.replica;
-      node.owns.resize(protocol::kSlots);
-      for (const protocol::SlotRange& range : line.slots) {
-        std::fill(node.owns.begin() + range.first, node.owns.begin() + range.last + 1, true);
-      }
-    } else if (!line.ip.empty() && line.port != 0 && !line.handshake) {
-      const std::string other = fmt::format("{}:{}", line.ip, line.port);
-      if (std::ranges::find(known_, other) == known_.end()) known_.push_back(other);
-    }
-  }
-  texts_.push_back({address, fmt::format("{}vars currentEpoch {} lastVoteEpoch 0\n", text.text,
-                                         value_of(info, "cluster_current_epoch"))});
+Reply query(Connection& connection, const Args& args, Reply::Type type) {
+  Reply reply = connection.call(args);
+  require_type(reply, type, joined(args));
+  return reply;
 }
 
-void Interview::ask_version(live::Connection& connection) {
-  const std::string info = connection.call({"INFO", "server"}).text;
-  const std::string valkey = value_of(info, "valkey_version");
-  dialect_ = nearest_dialect(valkey.empty() ? "redis-" + value_of(info, "redis_version")
-                                            : "valkey-" + valkey);
-  const Reply timeout = connection.call({"CONFIG", "GET", "cluster-node-timeout"});
-  if (timeout.items.size() != 2) return;  // forbidden to this user
-  node_timeout_ms_ = read_digits<std::uint64_t>(timeout.items[1].text).value_or(node_timeout_ms_);
-}
-
-std::vector<protocol::SlotRange> Interview::stray_slots() {
-  std::vector<protocol::SlotRange> strays;
-  for (auto& [id, node] : nodes_) {
-    if (node.replica) continue;
-    std::vector<std::vector<std::string>> questions;
-    std::vector<protocol::Slot> slots;
-    for (std::size_t slot = 0; slot < protocol::kSlots; ++slot) {
-      if (node.owns[slot]) continue;
-      questions.push_back(about_slot("COUNTKEYSINSLOT", static_cast<int>(slot)));
-      slots.push_back(static_cast<protocol::Slot>(slot));
-    }
-    const std::vector<Reply> counts = node.connection->call_all(questions);
-    for (std::size_t i = 0; i < counts.size(); ++i) {
-      if (counts[i].number > 0) strays.push_back({slots[i], slots[i]});
-    }
-  }
-  return strays;
-}
-
-std::vector<std::string> Interview::jobs() {
-  std::vector<std::string> texts;
-  const auto question = question_for_jobs(dialect_);
-  for (auto& [id, node] : nodes_) {
-    if (!question.empty() && !node.replica) add_texts(node.connection->call(question), texts);
-  }
-  return texts;
-}
-
-KeysByNode Interview::keys(const scenario::Imported& cluster) {
-  std::vector<protocol::Slot> slots;
-  for (const protocol::SlotRange& range : cluster.told_apart) {
-    for (int slot = range.first; slot <= range.last; ++slot) {
-      slots.push_back(static_cast<protocol::Slot>(slot));
-    }
-  }
-  KeysByNode keys;
-  for (const scenario::NodeSpec& spec : cluster.scenario.nodes) {
-    const auto node = nodes_.find(spec.id->value);
-    if (node == nodes_.end() || node->second.replica) continue;
-    live::Connection& connection = *node->second.connection;
-    std::vector<std::vector<std::string>> questions;
-    for (const protocol::Slot slot : slots) {
-      questions.push_back(about_slot("COUNTKEYSINSLOT", slot));
-    }
-    const std::vector<Reply> counts = connection.call_all(questions);
-    KeysOfNode& of_node = keys[spec.name.value];
-    of_node.all = true;
-    for (std::size_t i = 0; i < slots.size(); ++i) {
-      if (counts[i].number <= 0) continue;
-      HeldKeys& held = of_node.slots[slots[i]];
-      held.count = static_cast<std::uint64_t>(counts[i].number);
-      auto names = about_slot("GETKEYSINSLOT", slots[i]);
-      names.push_back(std::to_string(std::min(held.count, kNamesMax)));
-      for (const Reply& name : connection.call(names).items) held.names.push_back(name.text);
-    }
+// Key counts by database, from the reply to INFO keyspace: "db0:keys=5,expires=0".
+std::map<std::uint32_t, std::int64_t> parse_keyspace(const Reply& reply) {
+  require_type(reply, Reply::Type::bulk, "INFO keyspace");
+  const ConnectionError malformed("INFO keyspace: unexpected reply");
+  if (!reply.text.starts_with("# Keyspace")) throw malformed;
+  std::map<std::uint32_t, std::int64_t> keys;
+  for (const std::string_view line : split_words(reply.text)) {
+    if (!line.starts_with("db")) continue;
+    const auto colon = line.find(":keys=");
+    if (colon == line.npos) throw malformed;
+    const auto database = read_digits<std::uint32_t>(line.substr(2, colon - 2));
+    const auto count = read_digits<std::int64_t>(split(line.substr(colon + 6), ',').front());
+    if (!database || !count || *count < 0 || *count > kKeysMax) throw malformed;
+    keys[*database] = *count;
   }
   return keys;
+}
+
+struct KeyCounts {
+  std::vector<std::int64_t> by_slot;
+  std::int64_t uncounted = 0;  // INFO keyspace minus the sum of by_slot
+  bool operator==(const KeyCounts&) const = default;
+};
+
+// `replies`: COUNTKEYSINSLOT for each slot, then INFO keyspace.
+KeyCounts parse_counts(const std::vector<Reply>& replies, std::uint32_t database) {
+  const std::string command = "CLUSTER COUNTKEYSINSLOT";
+  KeyCounts counts;
+  counts.uncounted = parse_keyspace(replies.back())[database];
+  for (std::size_t slot = 0; slot < protocol::kSlots; ++slot) {
+    require_type(replies[slot], Reply::Type::integer, command);
+    const std::int64_t count = replies[slot].number;
+    if (count < 0 || count > kKeysMax) throw ConnectionError(command + ": count out of range");
+    counts.by_slot.push_back(count);
+    counts.uncounted -= count;
+  }
+  return counts;
+}
+
+// Counts the keys of the selected database. Redis 8.6.2 and 8.8.0 reply 0 for a slot that the node
+// neither owns nor imports (`hides_keys`), so such keys show only in the total. Under client writes
+// the total is comparable only if it is read in the same transaction.
+KeyCounts count_keys(Connection& connection, std::uint32_t database, bool hides_keys) {
+  std::vector<Args> commands;
+  for (std::size_t slot = 0; slot < protocol::kSlots; ++slot) {
+    commands.push_back({"CLUSTER", "COUNTKEYSINSLOT", std::to_string(slot)});
+  }
+  commands.push_back({"INFO", "keyspace"});
+  KeyCounts counts = parse_counts(connection.call_all(commands), database);
+  const auto count_again = [&] { return parse_counts(connection.call_all(commands), database); };
+  // Concurrent writes can make up for hidden keys once, but then the counts change.
+  if (counts.uncounted == 0 && (!hides_keys || count_again() == counts)) return counts;
+  Reply transaction = connection.call({"MULTI"});
+  if (!transaction.is_error()) {
+    connection.call_all(commands);
+    transaction = connection.call({"EXEC"});
+    if (transaction.items.size() == commands.size()) {
+      return parse_counts(transaction.items, database);
+    }
+  }
+  if (count_again() == counts) return counts;
+  if (hides_keys) {
+    throw ConnectionError("key counts are changing and MULTI/EXEC failed: " + transaction.text);
+  }
+  counts.uncounted = 0;  // every slot was counted, and writes explain the difference
+  return counts;
+}
+
+class ClusterProbe {
+ public:
+  explicit ClusterProbe(const Login& login) : login_(login) {}
+
+  Evidence run(const std::string& address, ProbeScope scope) {
+    out_.live = true;
+    if (const auto error = attempt([&] { read_view(address, ""); })) {
+      const bool locked = error->find("NOAUTH") != std::string::npos;
+      throw InputError(fmt::format("--from {}: {}; {}", address, *error,
+                                   locked ? "set REDISCLI_AUTH, or use --askpass"
+                                          : "check the options or try another node"));
+    }
+    read_other_views();
+    for_each_node(&ClusterProbe::read_status);
+    if (scope == ProbeScope::topology_and_data) {
+      for_each_node(&ClusterProbe::read_key_counts);
+      for_each_node(&ClusterProbe::read_key_names);
+      for_each_node(&ClusterProbe::read_jobs);
+    }
+    for (Node& node : nodes_) out_.texts.push_back(std::move(node.view));
+    return std::move(out_);
+  }
+
+ private:
+  struct Node {
+    std::unique_ptr<Connection> connection;
+    node::NodeLine self;
+    scenario::NodesDump view;
+    std::string dialect = {};
+  };
+
+  // Returns the error that ended `queries`, if any, safe for printing.
+  template <class Queries>
+  std::optional<std::string> attempt(const Queries& queries) const {
+    try {
+      queries();
+      return std::nullopt;
+    } catch (const ConnectionError& error) {
+      return printable(std::string_view(error.what()).substr(0, kErrorBytesMax));
+    } catch (const InputError& error) {
+      return "CLUSTER NODES: " + printable(error.message().substr(0, kErrorBytesMax));
+    }
+  }
+
+  void for_each_node(void (ClusterProbe::*read)(Node&)) {
+    for (Node& node : nodes_) {
+      if (out_.failures.contains(node.self.id)) continue;
+      const auto error = attempt([&] { (this->*read)(node); });
+      if (error) out_.failures[node.self.id] = *error;
+    }
+  }
+
+  void read_other_views() {
+    while (!pending_.empty()) {
+      // Nodes with a broken link go last: by then another view may have flagged them.
+      const auto next = std::ranges::max_element(pending_, {}, &node::NodeLine::connected);
+      const node::NodeLine line = *next;
+      pending_.erase(next);
+      if (flagged_.contains(line.id) && !login_.password.empty()) {
+        out_.failures[line.id] = "not queried: the password is not sent to a failing node";
+        continue;
+      }
+      if (listed_.size() > scenario::kNodesMax) {
+        throw InputError(fmt::format("--from: the cluster lists more than {} nodes, the maximum",
+                                     scenario::kNodesMax));
+      }
+      const auto error =
+          attempt([&] { read_view(fmt::format("{}:{}", line.ip, line.port), line.id); });
+      if (error) out_.failures[line.id] = *error;
+    }
+  }
+
+  void authenticate(Connection& connection) const {
+    if (login_.password.empty()) return;
+    Args args = {"AUTH", login_.password};
+    if (!login_.user.empty()) args.insert(args.begin() + 1, login_.user);
+    Reply reply = connection.call(args);
+    // "unknown command" errors quote the arguments.
+    reply.text = reply.text.substr(0, reply.text.find_first_of("'`\""));
+    require_type(reply, Reply::Type::status, "AUTH");
+  }
+
+  // `expected_id` is empty for the first node.
+  void read_view(const std::string& address, const std::string& expected_id) {
+    const auto colon = address.rfind(':');
+    const auto port = read_number<std::uint16_t>(std::string_view(address).substr(colon + 1));
+    if (colon == std::string::npos || !port) throw ConnectionError("expected HOST:PORT");
+    std::string host = address.substr(0, colon);
+    if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
+    auto connection = std::make_unique<Connection>(host, *port, kTimeoutMs, login_.tls);
+    authenticate(*connection);
+    std::string text = query(*connection, {"CLUSTER", "NODES"}, Reply::Type::bulk).text;
+    const std::vector<node::NodeLine> lines = node::parse_nodes_text(text, address).nodes;
+    const auto self = std::ranges::find_if(lines, &node::NodeLine::myself);
+    if (self == lines.end()) throw ConnectionError("CLUSTER NODES: no line is flagged myself");
+    if (!expected_id.empty() && self->id != expected_id) {
+      throw ConnectionError(fmt::format("another node ({}) replies at this address", self->id));
+    }
+    // A node that has never met another does not know its own address.
+    const auto own = text.find(self->id + " :");
+    if (self->ip.empty() && own != text.npos) text.insert(own + self->id.size() + 1, host);
+    listed_.insert(self->id);
+    for (const node::NodeLine& line : lines) {
+      if (line.fail || line.pfail) flagged_.insert(line.id);
+      if (line.ip.empty() || line.port == 0 || line.handshake || line.no_addr) continue;
+      if (listed_.insert(line.id).second) pending_.push_back(line);
+    }
+    nodes_.push_back({std::move(connection), *self, {address, std::move(text)}});
+  }
+
+  void read_status(Node& node) {
+    const std::string state = query(*node.connection, {"CLUSTER", "INFO"}, Reply::Type::bulk).text;
+    const auto epoch = read_number<std::uint32_t>(value_of(state, "cluster_current_epoch"));
+    const std::string health = value_of(state, "cluster_state");
+    if (health == "fail") out_.refusing.insert(node.self.id);
+    if (!epoch || (health != "ok" && health != "fail")) {
+      throw ConnectionError("CLUSTER INFO: unexpected reply");
+    }
+    node.view.text += fmt::format("\nvars currentEpoch {} lastVoteEpoch 0\n", *epoch);
+
+    const std::string info = query(*node.connection, {"INFO"}, Reply::Type::bulk).text;
+    const std::set<std::string> versions = versions_in(info);
+    if (versions.size() != 1) throw ConnectionError("INFO: no server version in the reply");
+    out_.versions.insert(*versions.begin());
+    node.dialect = nearest_dialect(*versions.begin());
+    if (out_.dialect.empty() && !node.self.replica) out_.dialect = node.dialect;
+    if (value_of(info, "master_link_status") == "down") out_.unlinked.insert(node.self.id);
+    if (value_of(info, "loading") == "1") throw ConnectionError("it is loading its data set");
+  }
+
+  void read_key_counts(Node& node) {
+    if (node.self.replica) return;
+    Connection& connection = *node.connection;
+    const bool hides_keys =
+        protocol::dialect_named(node.dialect)->has(protocol::Rule::unowned_keys_hidden);
+    KeysOfNode keys{.all = true};
+    for (const auto& [database, total] : parse_keyspace(connection.call({"INFO", "keyspace"}))) {
+      if (database != 0) {
+        out_.other_databases.insert(node.self.id);
+        query(connection, {"SELECT", std::to_string(database)}, Reply::Type::status);
+      }
+      const KeyCounts counts = count_keys(connection, database, hides_keys);
+      if (counts.uncounted != 0) out_.uncounted[node.self.id] += counts.uncounted;
+      for (Slot slot = 0; slot < protocol::kSlots; ++slot) {
+        const auto count = static_cast<std::uint64_t>(counts.by_slot[slot]);
+        if (count > 0) keys.slots[slot].count += count;
+      }
+    }
+    for (const auto& held : keys.slots) {
+      const Slot slot = held.first;
+      ++holders_[slot];
+      const bool owns = std::ranges::any_of(node.self.slots, [&](const protocol::SlotRange& range) {
+        return range.first <= slot && slot <= range.last;
+      });
+      if (!owns) out_.suspected.push_back({slot, slot});
+    }
+    out_.keys[node.self.id] = std::move(keys);
+  }
+
+  // Names are needed only to find keys that exist on two masters.
+  void read_key_names(Node& node) {
+    if (node.self.replica || out_.other_databases.contains(node.self.id)) return;
+    for (auto& [slot, held] : out_.keys.at(node.self.id).slots) {
+      if (holders_[slot] < 2 || held.count > kNamesMax) continue;
+      Reply names =
+          query(*node.connection,
+                {"CLUSTER", "GETKEYSINSLOT", std::to_string(slot), std::to_string(held.count + 1)},
+                Reply::Type::array);
+      for (Reply& name : names.items) held.names.push_back(std::move(name.text));
+    }
+  }
+
+  void read_jobs(Node& node) {
+    const Args command = question_for_jobs(node.dialect);
+    if (command.empty() || node.self.replica) return;
+    const Reply reply = query(*node.connection, command, Reply::Type::array);
+    std::vector<std::string> texts;
+    add_texts(reply, texts);
+    const std::vector<Job> jobs = jobs_in(texts);
+    out_.jobs.insert(out_.jobs.end(), jobs.begin(), jobs.end());
+    if (jobs.size() != reply.items.size()) {
+      throw ConnectionError(joined(command) + ": unexpected reply");
+    }
+  }
+
+  const Login& login_;
+  std::vector<Node> nodes_;                 // those that returned their view
+  std::vector<node::NodeLine> pending_;     // listed, not queried yet
+  std::set<std::string> listed_, flagged_;  // node ids
+  std::map<Slot, int> holders_;             // number of masters with keys in the slot
+  Evidence out_;
+};
+
+}  // namespace
+
+Evidence probe_cluster(const std::string& address, const Login& login, ProbeScope scope) {
+  Evidence evidence = ClusterProbe(login).run(address, scope);
+  if (!login.password.empty()) {
+    evidence.migrate_auth =
+        login.user.empty() ? Args{"AUTH", "<password>"} : Args{"AUTH2", "<user>", "<password>"};
+  }
+  return evidence;
+}
+
+std::string nearest_dialect(const std::string& version) {
+  if (protocol::dialect_named(version)) return version;
+  const auto [family, wanted] = release_of(version);
+  std::string best, oldest;
+  for (const std::string& name : protocol::dialect_names()) {
+    const auto [its, number] = release_of(name);
+    if (its != family) continue;
+    if (oldest.empty() || number < release_of(oldest).second) oldest = name;
+    if (number <= wanted && (best.empty() || number > release_of(best).second)) best = name;
+  }
+  return best.empty() ? oldest : best;
 }
 
 }  // namespace slotlab::cli

@@ -1,15 +1,11 @@
-// Asks every node of a running cluster what it believes and which keys it holds. Commands that only
-// read; nothing is ever changed.
+// Reads the state of a running cluster. Sends read-only commands.
 #pragma once
 
-#include <map>
-#include <memory>
+#include <optional>
 #include <string>
-#include <vector>
 
-#include "cli/diagnose/fate.h"
-#include "cli/live/connection.h"
-#include "models/scenario/import.h"
+#include "cli/diagnose/evidence.h"
+#include "cli/live/tls.h"
 
 namespace slotlab::cli {
 
@@ -19,45 +15,17 @@ struct Login {
   std::optional<live::TlsFiles> tls = {};
 };
 
-class Interview {
- public:
-  // Asks the node at HOST:PORT, then everybody that anybody knows.
-  // ERRORS: throws InputError if the first node does not answer, or wants another password.
-  Interview(const std::string& address, Login login);
+// Topology is CLUSTER NODES, CLUSTER INFO and INFO. Data is key counts and atomic slot migrations.
+enum class ProbeScope : std::uint8_t { topology, topology_and_data };
 
-  const std::vector<scenario::NodesDump>& texts() const { return texts_; }
-  const std::map<std::string, std::string>& silent() const { return silent_; }  // address: why
-  // Whose cluster_state is fail.
-  const std::vector<std::string>& refusing() const { return refusing_; }
-  const std::string& dialect() const { return dialect_; }  // nearest to what the servers are
-  std::uint64_t node_timeout_ms() const { return node_timeout_ms_; }
+// Queries the node at HOST:PORT, then every node that a queried node lists. A connection error, an
+// error reply or a malformed reply is recorded in Evidence::failures and ends the queries to that
+// node. The password is not sent to a node that a queried node flags fail or fail?.
+// ERRORS: throws InputError if the first node does not return its CLUSTER NODES.
+Evidence probe_cluster(const std::string& address, const Login& login, ProbeScope scope);
 
-  bool has_password() const { return !login_.password.empty(); }
-
-  // Slots of which some master holds keys that are not its own.
-  std::vector<protocol::SlotRange> stray_slots();
-  // What the masters say of slots that they move themselves, for jobs_in().
-  std::vector<std::string> jobs();
-  // The keys of these slots at all masters, which `cluster` names.
-  KeysByNode keys(const scenario::Imported& cluster);
-
- private:
-  struct Node {
-    std::unique_ptr<live::Connection> connection;
-    std::vector<bool> owns;  // by slot
-    bool replica = false;
-  };
-  void ask(const std::string& address);
-  void ask_version(live::Connection& connection);
-
-  Login login_;
-  std::map<std::string, Node> nodes_;  // by id
-  std::vector<std::string> known_;     // addresses, in the order in which they were heard of
-  std::vector<scenario::NodesDump> texts_;
-  std::map<std::string, std::string> silent_;
-  std::vector<std::string> refusing_;
-  std::string dialect_;
-  std::uint64_t node_timeout_ms_ = 15000;
-};
+// Returns `version` ("redis-7.0.15") if the model accepts it as a dialect, else the newest dialect
+// of that product that is not newer, else the oldest.
+std::string nearest_dialect(const std::string& version);
 
 }  // namespace slotlab::cli

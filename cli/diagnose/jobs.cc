@@ -7,6 +7,7 @@
 #include <optional>
 #include <string_view>
 
+#include "models/protocol/dialect.h"
 #include "sim/base/text.h"
 
 namespace slotlab::cli {
@@ -62,35 +63,37 @@ bool is_over(const Job& job) {
 std::string how(const Job& job) {
   if (job.state == "failed") {
     const std::string why = job.why.empty() ? "" : ": " + job.why;
-    return job.imports ? "fails, and begins anew each second" + why
-                       : "was given up, and SETSLOT is refused for these slots until it is "
+    return job.imports ? "fails and restarts every second" + why
+                       : "has failed, and SETSLOT is refused for these slots until it is "
                          "cancelled" +
                              why;
   }
   constexpr std::array<std::pair<std::string_view, std::string_view>, 10> kStates = {{
       {"none", "waits for the destination to delete old keys, or for the end of a CLIENT PAUSE"},
-      {"connecting", "is at connecting: does the source get through to the destination, and back?"},
+      {"connecting", "is connecting: check that the source and the target reach each other"},
       {"waiting-to-snapshot", "waits for the end of a BGSAVE or BGREWRITEAOF at the source"},
       {"wait-bgsave-start", "waits for the end of a BGSAVE or BGREWRITEAOF at the source"},
       {"waiting-to-pause",
-       "does not catch up with what clients write: let them write less, or "
+       "cannot catch up with client writes: reduce them, or "
        "raise slot-migration-max-failover-repl-bytes at the source"},
-      {"failover-paused", "is being handed over"},
-      {"failover-granted", "is being handed over"},
-      {"handoff", "is being handed over"},
-      {"stream-eof", "is being handed over"},
-      {"takeover", "is being handed over"},
+      {"failover-paused", "is in its handover phase"},
+      {"failover-granted", "is in its handover phase"},
+      {"handoff", "is in its handover phase"},
+      {"stream-eof", "is in its handover phase"},
+      {"takeover", "is in its handover phase"},
   }};
   const auto at = std::ranges::find(kStates, std::string_view(job.state),
                                     [](const auto& each) { return each.first; });
-  return at == kStates.end() ? "is at " + job.state : std::string(at->second);
+  return at == kStates.end() ? "is in state " + job.state : std::string(at->second);
 }
 
 }  // namespace
 
 std::vector<std::string> question_for_jobs(const std::string& dialect) {
-  if (dialect == "valkey-9") return {"CLUSTER", "GETSLOTMIGRATIONS"};
-  if (dialect == "redis-8") return {"CLUSTER", "MIGRATION", "STATUS", "ALL"};
+  const protocol::Dialect rules = protocol::dialect_named(dialect).value();
+  if (rules.descends_from(protocol::Release::valkey_9)) return {"CLUSTER", "GETSLOTMIGRATIONS"};
+  if (rules.descends_from(protocol::Release::redis_8))
+    return {"CLUSTER", "MIGRATION", "STATUS", "ALL"};
   return {};
 }
 
@@ -123,10 +126,10 @@ std::vector<Move> moves_under_way(const std::vector<Job>& jobs) {
       // The end that is in command knows best.
       const bool better = !move || job->imports == job->by_target;
       const std::string told = how(*job);
-      const bool hands_over = told.ends_with("handed over") || (move && move->hands_over);
+      const bool hands_over = told.ends_with("handover phase") || (move && move->hands_over);
       if (better) move = Move{.job = *job, .how = told};
       move->hands_over = hands_over;
-      if (hands_over) move->how = "is being handed over";
+      if (hands_over) move->how = "is in its handover phase";
     }
     if (move) moves.push_back(*std::move(move));
   }

@@ -28,7 +28,7 @@ std::vector<Job> jobs_in(const std::vector<std::string>& texts);
 // A migration that is not over.
 struct Move {
   Job job = {};             // as the end lists it that is in command, if it does
-  std::string how = {};     // "is at replicating"
+  std::string how = {};     // "is in state replicating"
   bool hands_over = false;  // it is too late to call it off, and soon over
 };
 std::vector<Move> moves_under_way(const std::vector<Job>& jobs);

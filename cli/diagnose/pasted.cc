@@ -1,8 +1,10 @@
 // See pasted.h.
 #include "cli/diagnose/pasted.h"
 
+#include <algorithm>
 #include <deque>
 #include <string_view>
+#include <utility>
 
 #include "models/protocol/key_slot.h"
 #include "sim/base/text.h"
@@ -77,13 +79,34 @@ std::string_view without_quotes(std::string_view text) {
   return quoted ? text.substr(1, text.size() - 2) : text;
 }
 
+bool consists_of(std::string_view text, std::string_view characters) {
+  return !text.empty() && text.find_first_not_of(characters) == text.npos;
+}
+
+bool is_field_name(std::string_view text) {
+  return consists_of(text, "abcdefghijklmnopqrstuvwxyz0123456789_-.|");
+}
+
+// A prompt, a heading, a separator or redis-cli's password warning. REQUIRES: a word.
+bool is_decoration(const Words& words) {
+  const std::string_view first = words.front(), last = words.back();
+  return (words.size() < 8 && consists_of(first, "#=-*")) || first.starts_with("```") ||
+         first.ends_with('$') ||
+         (words.size() == 1 && (last.ends_with('#') || last.ends_with('>'))) ||
+         (words.size() <= 3 && last.ends_with(':')) ||
+         (words.size() > 3 && first == "Warning:" && words[3] == "password");
+}
+
 class Reader {
  public:
-  Reader(const std::string& file, Pasted& out) : file_(file), out_(out) {}
+  Reader(const scenario::NodesDump& pasted, Pasted& out) : file_(pasted.file), out_(out) {
+    for (const auto& dump : scenario::dumps_in(pasted.file, pasted.text)) views_ += dump.text;
+  }
 
   void read(std::string_view line) {
     ++line_;
     if (line.ends_with('\r')) line.remove_suffix(1);
+    read_cluster_state(line);
     if (is_question(line)) return;
     asking_ = false;
     constexpr std::string_view kEpoch = "cluster_current_epoch:";
@@ -93,6 +116,7 @@ class Reader {
     }
     std::uint64_t number = 0;
     const std::string_view text = without_number(line, number);
+    if (questions_.empty()) classify(line, without_quotes(text));
     out_.texts.emplace_back(without_quotes(text));
     while (!questions_.empty() && !answers(number, text)) end_question();
   }
@@ -108,6 +132,60 @@ class Reader {
     bool plain_names = true;      // none is escaped
   };
 
+  std::string location(std::size_t line) const { return file_ + ":" + std::to_string(line); }
+
+  void doubt(std::size_t line, const char* reason) {
+    if (!doubted_) out_.doubts.push_back(location(line) + ": " + reason);
+    doubted_ = true;
+  }
+
+  // Matches anywhere in the line, so also in logs and quotations.
+  void read_cluster_state(std::string_view line) {
+    std::string text(line);
+    std::erase_if(text, [](char c) { return c == ' ' || c == '"'; });
+    if (text.find("cluster_state:fail") != text.npos || text.find("CLUSTERDOWN") != text.npos) {
+      out_.refusing.insert(location(line_));
+    }
+  }
+
+  // An all-clear requires that every line is understood: any other may be an error message.
+  void classify(std::string_view line, std::string_view value) {
+    const Words words = split_words(line);
+    const bool job_value = std::exchange(job_field_, false);
+    if (words.empty() || job_value) return;
+    const auto colon = words[0].find(':');
+    if (words[0] == "vars") {
+      doubt(line_, "nodes.conf does not show whether the node is running");
+    } else if (words[0].size() == 40 && consists_of(words[0], "0123456789abcdef")) {
+      return;  // a node's line, or the reply to CLUSTER MYID
+    } else if (colon != line.npos && colon + 1 < words[0].size() &&
+               is_field_name(words[0].substr(0, colon)) &&
+               (words.size() == 1 || words[0].starts_with("os:") ||
+                words[0].starts_with("monotonic_clock:"))) {
+      read_info_field(words[0].substr(0, colon), words[0].substr(colon + 1));
+    } else if (in_jobs_ && (is_field_name(value) || value.starts_with("(empty"))) {
+      job_field_ = is_field_name(value);
+    } else if (!doubted_ && !is_decoration(words)) {
+      // The rest of a wrapped node line is part of the views, which are in the file's order.
+      views_read_ = views_.find(" " + std::string(line), views_read_);
+      if (views_read_ == views_.npos)
+        doubt(line_, "this line is not understood and may be an error");
+    }
+  }
+
+  void read_info_field(std::string_view name, std::string_view value) {
+    constexpr std::pair<std::string_view, std::string_view> kHealthy[] = {
+        {"cluster_state", "ok"},       {"cluster_slots_assigned", "16384"},
+        {"cluster_slots_ok", "16384"}, {"cluster_slots_pfail", "0"},
+        {"cluster_slots_fail", "0"},   {"loading", "0"}};
+    for (const auto& [field, healthy] : kHealthy) {
+      if (name == field && value != healthy) doubt(line_, "this value indicates an unhealthy node");
+    }
+    if (name.starts_with("db") && name != "db0" && value.starts_with("keys=")) {
+      out_.other_databases = true;
+    }
+  }
+
   bool is_question(std::string_view line) {
     const Words words = split_words(line);
     std::size_t at = 0;
@@ -117,9 +195,10 @@ class Reader {
     asking_ = true;
     const std::string_view what = words[at + 1];
     const std::string address = address_in(words, at);
+    in_jobs_ = same_word(what, "GETSLOTMIGRATIONS") || same_word(what, "MIGRATION");
     if (same_word(what, "INFO")) {
       infos_.push_back(address);
-    } else if (same_word(what, "GETSLOTMIGRATIONS") || same_word(what, "MIGRATION")) {
+    } else if (in_jobs_) {
       out_.told_jobs.insert(address);
     } else if (same_word(what, "COUNTKEYSINSLOT") || same_word(what, "GETKEYSINSLOT")) {
       ask_for_keys(words, at, address);
@@ -188,11 +267,17 @@ class Reader {
     const bool whole = !tells.names.empty() && tells.names.size() < asked.names_max;
     if (whole) tells.count = tells.names.size();
     tells.all_named = asked.plain_names && whole;
+    if (!tells.count) doubt(tells.line, "this command has no complete reply");
     if (tells.count) out_.keys.push_back(std::move(tells));
   }
 
   const std::string& file_;
   Pasted& out_;
+  std::string views_;  // the file's CLUSTER NODES lines
+  std::size_t views_read_ = 0;
+  bool doubted_ = false;
+  bool in_jobs_ = false;    // the last command lists atomic slot migrations
+  bool job_field_ = false;  // the last line was a field name in its reply
   std::size_t line_ = 0;
   bool asking_ = false;  // the last line was a question
   std::deque<Question> questions_;
@@ -201,8 +286,24 @@ class Reader {
 
 }  // namespace
 
+std::set<std::string> versions_in(std::string_view info) {
+  // Valkey also reports a fixed redis_version, for old clients.
+  for (const std::string product : {"valkey", "redis"}) {
+    const std::string field = product + "_version:";
+    std::set<std::string> versions;
+    for (const std::string_view word : split_words(info)) {
+      if (!word.starts_with(field)) continue;
+      const std::string_view rest = word.substr(field.size(), 16);
+      const std::string_view number = rest.substr(0, rest.find_first_not_of("0123456789."));
+      if (!number.empty()) versions.insert(product + "-" + std::string(number));
+    }
+    if (!versions.empty()) return versions;
+  }
+  return {};
+}
+
 void read_pasted(const scenario::NodesDump& pasted, Pasted& out) {
-  Reader reader(pasted.file, out);
+  Reader reader(pasted, out);
   for (const std::string_view line : split(pasted.text, '\n')) reader.read(line);
   reader.end();
 }

@@ -34,8 +34,13 @@ struct Pasted {
   std::map<std::string, std::string> epochs;  // cluster_current_epoch, by address
   std::set<std::string> told_jobs;            // addresses that were asked for migrations
   std::vector<std::string> texts;             // all else, without what terminals put around it
-  bool any() const { return !keys.empty() || !epochs.empty() || !told_jobs.empty(); }
+  std::set<std::string> refusing;             // FILE:LINE of cluster_state:fail and CLUSTERDOWN
+  bool other_databases = false;               // INFO keyspace lists a database other than 0
+  std::vector<std::string> doubts;  // per file, the first line that rules out an all-clear, and why
 };
+
+// The server versions in INFO output, such as "redis-7.0.15" or "valkey-9.1.0".
+std::set<std::string> versions_in(std::string_view info);
 
 // Adds what `pasted` holds, a file with its text.
 void read_pasted(const scenario::NodesDump& pasted, Pasted& out);

@@ -57,19 +57,33 @@ std::string next_owner(const Fate& fate, const Epochs& masters) {
 
 // Makes `owner` the owner, step by step: he is ready to take keys, all others send him theirs, he
 // takes the slot, whoever had it lets go, and no mark is left.
-std::vector<Act> bring(const Fate& fate, const std::string& owner, bool bump, bool tell_all) {
+std::vector<Act> bring(Fate fate, const Epochs& masters, const std::string& owner, bool bump,
+                       bool tell_all) {
   std::vector<Act> acts;
   const auto set = [&](const std::string& node, const std::string& what) {
     acts.push_back({.to = node, .words = "CLUSTER SETSLOT % " + what});
   };
+  // An importing node that has no keys and receives no redirections is closed first: on Valkey it
+  // could otherwise take the slot when the source releases it.
+  std::erase_if(fate.importing, [&](const auto& open) {
+    const std::string& node = open.first;
+    const auto redirects = [&](const auto& each) { return each.second == node; };
+    const bool idle =
+        node != owner && !may_hold(fate, node) && std::ranges::none_of(fate.migrating, redirects);
+    if (idle) set(node, "STABLE");
+    return idle;
+  });
   const bool claims = fate.claims.contains(owner);
   const auto says = fate.says.find(owner);
   const bool says_nobody = says == fate.says.end() || says->second.empty();
   std::set<std::string> others = fate.claims;
   others.insert(fate.holds.begin(), fate.holds.end());
   others.erase(owner);
-  // Who takes in a slot that is nobody's in his eyes is sent no keys, and never hears whose it is.
-  if (!claims && says_nobody && !fate.claims.empty()) set(owner, "NODE " + *fate.claims.begin());
+  // An importing node that knows no live owner cannot receive keys and ignores gossip about the
+  // slot, so set the current owner first.
+  if (!claims && (says_nobody || !masters.contains(says->second)) && !fate.claims.empty()) {
+    set(owner, "NODE " + *fate.claims.begin());
+  }
   if (!claims && !others.empty() && !fate.importing.contains(owner)) {
     set(owner, "IMPORTING " + *others.begin());
   }
@@ -114,6 +128,7 @@ std::vector<Act> bring(const Fate& fate, const std::string& owner, bool bump, bo
 }  // namespace
 
 std::vector<std::vector<Act>> remedies_of(const Fate& fate, const Epochs& masters) {
+  if (masters.empty()) return {};
   // Where two have a key, its owner's copy is the newer one. It replaces the other only if the slot
   // goes to whoever has that.
   std::vector<std::string> owners = {next_owner(fate, masters)};
@@ -126,7 +141,7 @@ std::vector<std::vector<Act>> remedies_of(const Fate& fate, const Epochs& master
   for (const std::string& owner : owners) {
     for (const auto& [bump, tell_all] : {std::pair(false, false), std::pair(false, true),
                                          std::pair(true, false), std::pair(true, true)}) {
-      std::vector<Act> acts = bring(fate, owner, bump, tell_all);
+      std::vector<Act> acts = bring(fate, masters, owner, bump, tell_all);
       if (!acts.empty() && std::ranges::find(all, acts) == all.end()) {
         all.push_back(std::move(acts));
       }
@@ -146,16 +161,15 @@ std::vector<Temptation> temptations_of(const Fate& fate) {
     stable.push_back({.to = node, .words = "CLUSTER SETSLOT % STABLE"});
   }
   if (!stable.empty())
-    all.push_back({.name = "CLUSTER SETSLOT % STABLE at every mark", .acts = stable});
+    all.push_back({.name = "SETSLOT STABLE wherever the slot is open", .acts = stable});
   for (const auto& [node, from] : fate.importing) {
     if (fate.claims.contains(node)) continue;
     if (fate.claims.empty()) {
-      all.push_back({.name = "CLUSTER SETSLOT % NODE " + from + " at " + from,
+      all.push_back({.name = "SETSLOT NODE on " + from + " to take the slot back",
                      .acts = {{.to = from, .words = "CLUSTER SETSLOT % NODE " + from}}});
     } else {
-      all.push_back(
-          {.name = "CLUSTER SETSLOT % NODE " + node + " at " + node + " while keys are elsewhere",
-           .acts = {{.to = node, .words = "CLUSTER SETSLOT % NODE " + node}}});
+      all.push_back({.name = "SETSLOT NODE on " + node + " before all keys are migrated",
+                     .acts = {{.to = node, .words = "CLUSTER SETSLOT % NODE " + node}}});
     }
   }
   if (fate.marked()) all.push_back({.name = "redis-cli --cluster fix", .acts = {}, .fix = true});
@@ -167,7 +181,7 @@ Recall recall_of(const std::string& source, const std::string& target, bool by_t
     const Act cancel{.to = source, .words = "CLUSTER CANCELSLOTMIGRATIONS"};
     return {.begin = {.to = source, .words = "CLUSTER MIGRATESLOTS SLOTSRANGE % % NODE " + target},
             .acts = {cancel},
-            .unwise = {.name = cancel.words + " while it is being handed over", .acts = {cancel}}};
+            .unwise = {.name = cancel.words + " during the handover", .acts = {cancel}}};
   }
   // The destination takes a cancel at the source for a lost connection, and begins anew. Until the
   // source is told as well, it refuses SETSLOT.
@@ -176,7 +190,7 @@ Recall recall_of(const std::string& source, const std::string& target, bool by_t
   };
   return {.begin = {.to = target, .words = "CLUSTER MIGRATION IMPORT % %"},
           .acts = {cancel(target), cancel(source)},
-          .unwise = {.name = cancel(source).words + " at " + source + " first",
+          .unwise = {.name = cancel(source).words + " on " + source + " first",
                      .acts = {cancel(source)}}};
 }
 

@@ -28,7 +28,7 @@ using Epochs = std::map<std::string, protocol::Epoch>;
 std::vector<std::vector<Act>> remedies_of(const Fate& fate, const Epochs& masters);
 
 struct Temptation {
-  std::string name;  // "SETSLOT % STABLE at both ends"
+  std::string name;  // "SETSLOT STABLE wherever the slot is open"
   std::vector<Act> acts;
   bool fix = false;  // instead: redis-cli --cluster fix, while clients are at work
 };

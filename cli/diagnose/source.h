@@ -25,12 +25,9 @@ void add_source(CLI::App& verb, ClusterSource& source, const std::string& files,
 // ERRORS: throws InputError unless there are either files or an address, and for a dialect that is
 // none.
 void require_source(const ClusterSource& source);
-// What the files hold, each with its name. ERRORS: throws InputError for one that cannot be read.
-std::vector<scenario::NodesDump> read_files(const ClusterSource& source);
-// The CLUSTER NODES texts in them.
-std::vector<scenario::NodesDump> texts_in(const std::vector<scenario::NodesDump>& files);
-// Asks the cluster. The password comes from the environment, or the terminal.
-// REQUIRES: there is an address. ERRORS: as Interview.
-Interview ask_cluster(const ClusterSource& source);
+// Reads the files, or queries the cluster with the password from the environment or the terminal.
+// ERRORS: throws InputError for an unreadable or empty file, for input that has neither CLUSTER
+// NODES output nor a failed cluster state, and as probe_cluster().
+Evidence collect_evidence(const ClusterSource& source, ProbeScope scope);
 
 }  // namespace slotlab::cli

@@ -1,4 +1,4 @@
-// See told.h.
+// The report: the result first, then the findings, the evidence and the assumptions.
 #include "cli/diagnose/told.h"
 
 #include <fmt/format.h>
@@ -9,261 +9,252 @@
 #include "cli/print/colour.h"
 #include "cli/print/quantities.h"
 #include "cli/print/wrapped.h"
+#include "sim/base/text.h"
 
 namespace slotlab::cli {
 namespace {
 
-constexpr std::size_t kIndent = 10;
+using Status = Diagnosis::Status;
 
 std::string labelled(const char* label, const std::string& text) {
-  return wrapped(fmt::format("{:<{}}", label, kIndent), text);
+  return text.empty() ? "" : wrapped(fmt::format("{:<13}", label), text);
 }
 
-// What a command does, or can do if the order of events is an unlucky one.
-std::string harm_of(const std::string& broken, bool certain) {
-  const auto says = [&](const char* always, const char* sometimes) {
-    return std::string(certain ? always : sometimes);
-  };
-  if (broken == "owned") {
-    return says("leaves it without an owner", "can leave it without an owner");
-  }
-  if (broken == "keys-kept") return says("deletes keys", "can delete keys");
-  if (broken == "keys-safe") return "can lose what clients write meanwhile";
-  if (broken.ends_with("no-stray-key")) {
-    return says("leaves keys where no client finds them", "can leave keys where no client looks");
-  }
-  if (broken.ends_with("agreed")) {
-    return says("leaves nodes at odds about its owner", "can leave nodes at odds about its owner");
-  }
-  if (broken.ends_with("closed")) return says("leaves a mark", "can leave a mark");
-  if (broken.ends_with("linearizable")) {
-    return "clients can be told that keys do not exist, and write them anew";
-  }
-  return "can go on for ever";
-}
-
-std::string keys_text(const Finding& finding, const scenario::Imported& cluster,
-                      const ToldOptions& options) {
-  const Addresses addresses(cluster);
-  std::vector<std::string> parts;
-  std::uint64_t all = 0;
-  for (const auto& [node, count] : finding.keys) {
-    parts.push_back(fmt::format("{} at {}", grouped(count), addresses.of(node)));
-    all += count;
-  }
+std::string labelled_list(const char* label, const std::vector<std::string>& items) {
   std::string text;
-  if (!parts.empty()) text = labelled("keys", fmt::format("{}", fmt::join(parts, ", ")));
-  if (finding.ask_keys.empty()) {
-    if (all == 0) return labelled("keys", "none");
-    const bool safe = finding.heals || !finding.acts.empty();
-    if (!finding.wait_for.empty()) return text + labelled("lost", "nothing, if that node starts");
-    return safe ? text + labelled("lost", "nothing, if it is mended as below") : text;
-  }
-  return text +
-         labelled("lost",
-                  "not known from these texts. These tell how many keys there are; add what they "
-                  "answer to the texts, commands and all:") +
-         questions(finding.ask_keys, "CLUSTER COUNTKEYSINSLOT %", finding.slots, cluster, options);
+  for (const std::string& item : items) text += labelled(text.empty() ? label : "", item + ".");
+  return text;
 }
 
-std::string tried_text(const Finding& finding) {
-  return fmt::format(
-      "in all orders of events, with {}, any one answer lost, and you stopping anywhere ({}). If "
-      "you "
-      "stop, ask again.",
-      finding.wait_for.empty() ? "any one node restarting" : "that node gone for good",
-      counted(finding.trial.states, "state"));
-}
-
-// Of slots that are on their way without an operator.
-std::string by_servers_text(const Finding& finding, const scenario::Imported& cluster,
-                            const ToldOptions& options) {
-  if (finding.heals) {
-    return labelled("wait",
-                    "10 s, as it is set by default: until then writes may have to wait. "
-                    "Then ask again.");
-  }
-  std::string text = labelled("wait", "if it may just be slow: ask again, and compare.");
-  if (finding.acts.empty()) return text;
-  text += labelled("or type", "this, to call it off; then it can begin anew:");
-  for (const std::string& line : shell_lines(cluster, finding.acts, {}, options)) {
-    text += "  " + line + "\n";
-  }
-  return text + labelled("tried", tried_text(finding));
-}
-
-// Why there is nothing to type.
-std::string nothing_text(const Diagnosis& diagnosis, const Finding& finding) {
-  if (!finding.trial.complete) {
-    return "nothing yet: the search for a repair was cut short. Mend the rest, and ask again.";
-  }
-  std::string text = fmt::format("nothing yet: each repair that was tried {}.",
-                                 harm_of(finding.trial.broken, false));
-  for (const Finding& other : diagnosis.findings) {
-    if (other.wait_for.empty()) continue;
-    return text + fmt::format(" Begin with {}, then ask again.",
-                              diagnosis.cluster.addresses.at(other.wait_for));
-  }
-  return text + " Mend the rest first, if there is more, and ask again.";
-}
-
-// What to do about slots or nodes that somebody has to mend, or that need but time.
-std::string mending_text(const Diagnosis& diagnosis, const Finding& finding,
-                         const ToldOptions& options) {
-  const scenario::Imported& cluster = diagnosis.cluster;
-  if (finding.heals) {
-    return labelled("heals", fmt::format("by itself, as soon as all nodes have heard of each "
-                                         "other. Ask again in {} s.",
-                                         options.node_timeout_ms / 1000 + 1));
-  }
-  std::string text;
-  if (!finding.wait_for.empty()) {
-    text += labelled("first", fmt::format("start {} again, and ask again: what it holds is there "
-                                          "as far as it was written to disk.",
-                                          Addresses(cluster).of(finding.wait_for)));
-  }
-  if (!finding.acts.empty()) {
-    text += labelled(finding.wait_for.empty() ? "type" : "or type",
-                     finding.wait_for.empty()
-                         ? "all of it; it stops at an error. Then ask again:"
-                         : "if it is gone for good, then ask again; writes that had not reached "
-                           "its replica are lost:");
-    for (const std::string& line : shell_lines(cluster, finding.acts, finding.slots, options)) {
-      text += "  " + line + "\n";
+Timeline addressed(const scenario::Imported& cluster, Timeline run) {
+  const auto replace = [&](auto&... texts) { ((texts = with_addresses(cluster, texts)), ...); };
+  for (TimelineEvent& event : run.events) {
+    replace(event.sentence.from, event.sentence.to, event.sentence.what);
+    for (auto* facts : {&event.gained, &event.lost}) {
+      for (sim::Fact& fact : *facts) replace(fact.who, fact.text);
     }
-    text += labelled("tried", tried_text(finding));
-  } else if (finding.wait_for.empty()) {
-    text += labelled("type", nothing_text(diagnosis, finding));
+    for (std::string& note : event.notes) replace(note);
+    for (TimelineEvent::Reply& reply : event.replies) replace(reply.who, reply.what);
+  }
+  return run;
+}
+
+std::string command_text(const PlanStep& step) {
+  std::vector<std::string> args = step.command;
+  std::ranges::replace(args, std::string(), std::string("\"\""));
+  return fmt::format("On {}: {}", step.node, joined(args));
+}
+
+// One line per node.
+std::string conditions_text(const std::vector<Precondition>& conditions) {
+  std::map<std::string, std::vector<std::string>> by_node;
+  for (const Precondition& each : conditions) by_node[each.node].push_back(each.text);
+  std::string text;
+  for (const auto& [node, facts] : by_node) {
+    text += fmt::format("{}{} {}", text.empty() ? "" : "\n", node, fmt::join(facts, ", "));
   }
   return text;
 }
 
-std::string told(const Diagnosis& diagnosis, const Finding& finding, const ToldOptions& options) {
-  const scenario::Imported& cluster = diagnosis.cluster;
-  const Addresses addresses(cluster);
-  const std::string wrong = red(addresses.in(finding.wrong));
-  const Shell shell(
-      cluster, finding.slots.size() == 1 ? fmt::format("{}", finding.slots[0]) : "...", options);
-  std::string text;
-  if (finding.slots.empty()) {
-    text = wrapped("", wrong);
-  } else {
-    text = wrapped("", fmt::format("{} {}: {}", finding.slots.size() == 1 ? "slot" : "slots",
-                                   slots_text(finding.slots), wrong));
-    if (!finding.by_servers) text += keys_text(finding, cluster, options);
+std::string plan_text(const Finding& finding) {
+  std::string how = "run these commands in order, then run slotlab diagnose again.";
+  if (finding.by_servers) {
+    how = "only if the migration makes no progress, cancel all migrations of these nodes: " + how;
+  } else if (finding.slots.size() > 1) {
+    how +=
+        " Finish all steps for one <slot> before the next: " + slots_text(finding.slots, SIZE_MAX);
   }
-  text += finding.by_servers ? by_servers_text(finding, cluster, options)
-                             : mending_text(diagnosis, finding, options);
-  for (const auto& [temptation, trial] : finding.harm) {
-    text += labelled("do not", fmt::format("{}: {}", shell.spoken(temptation.name),
-                                           harm_of(trial.broken, trial.certain)));
-    if (options.why && trial.run) text += timeline_text(addresses.in(*trial.run));
+  std::string text =
+      labelled("Repair:", how) + labelled("Valid if:", conditions_text(finding.plan.preconditions));
+  int number = 0;
+  for (const PlanStep& step : finding.plan.steps) {
+    text += fmt::format("{:>3}. {}\n", ++number, command_text(step));
+    text += wrapped("     Requires: ", conditions_text(step.preconditions));
+    if (!step.keys_from.empty()) {
+      text += fmt::format("     <keys>:   the reply to {} on that node; repeat until it is empty\n",
+                          joined(step.keys_from));
+    }
+    text += fmt::format("     Reply:    {}\n", fmt::join(step.expect, " or "));
+  }
+  return text + labelled("On error:", kErrorPolicy) +
+         labelled("Verified:",
+                  fmt::format("model-checked without replicas and failover: all interleavings with "
+                              "one node restart, one lost reply and a stop at any step ({}).",
+                              counted(finding.trial.states, "state")));
+}
+
+std::string keys_text(const Evidence& evidence, const Finding& finding) {
+  std::vector<std::string> parts;
+  for (const auto& [node, count] : finding.keys) {
+    parts.push_back(fmt::format("{} on {}", grouped(count), node));
+  }
+  if (!finding.ask_keys.empty()) {
+    parts.push_back(fmt::format("unknown on {} (CLUSTER COUNTKEYSINSLOT)",
+                                fmt::join(finding.ask_keys, " and ")));
+  }
+  if (parts.empty()) return evidence.live ? "none found" : "none in the input";
+  return fmt::format("{}", fmt::join(parts, ", "));
+}
+
+std::string finding_text(const Evidence& evidence, const Diagnosis& diagnosis,
+                         const Finding& finding, bool why) {
+  const std::string slots = finding.slots.empty()
+                                ? ""
+                                : fmt::format("Slot{} {}: ", finding.slots.size() > 1 ? "s" : "",
+                                              slots_text(finding.slots));
+  std::string text = wrapped("", slots + finding.wrong);
+  if (!slots.empty() && !finding.by_servers)
+    text += labelled("Keys:", keys_text(evidence, finding));
+  text += labelled("Data loss:", finding.data_loss);
+  if (!finding.plan.steps.empty()) text += plan_text(finding);
+  text += labelled(
+      "Repair:", finding.heals ? "none needed if the nodes can reach each other" : finding.no_plan);
+  text += labelled("Next step:", finding.next_step);
+  for (const UnsafeAction& action : finding.harm) {
+    text += labelled("Unsafe:", action.name + ": " + describe_violation(action.trial));
+    if (why && action.trial.run) {
+      text += timeline_text(addressed(diagnosis.cluster, *action.trial.run));
+    }
   }
   return text;
+}
+
+std::string result_text(const Evidence& evidence, const Diagnosis& diagnosis) {
+  if (diagnosis.status() == Status::ok) {
+    return green("OK") + (evidence.live
+                              ? ": every slot has one reachable owner, no slot is open, and no "
+                                "master has orphaned keys."
+                              : ": in these views every slot has one healthy owner and no slot is "
+                                "open. Keys were not checked.");
+  }
+  if (diagnosis.status() == Status::inconclusive) {
+    return yellow("INCONCLUSIVE") + (diagnosis.findings.empty()
+                                         ? ": the evidence is incomplete."
+                                         : ": the cluster has not converged yet.");
+  }
+  if (diagnosis.health.refusing.empty()) {
+    return red("PROBLEM") + ": " + counted(diagnosis.findings.size(), "finding") + ".";
+  }
+  return fmt::format("{}: the cluster is down (cluster_state:fail) according to {}.",
+                     red("PROBLEM"), fmt::join(diagnosis.health.refusing, ", "));
+}
+
+// Limits of the kind of input, as opposed to queries that failed.
+std::vector<std::string> not_checked(const Evidence& evidence) {
+  std::vector<std::string> items = {"keys deleted earlier", "data on replicas"};
+  if (evidence.live) return items;
+  items.emplace_back("orphaned keys and reachability (use --from)");
+  if (question_for_jobs(evidence.dialect).empty() && evidence.dialect_guessed) {
+    items.emplace_back("atomic slot migrations (use --dialect redis-8 or valkey-9)");
+  }
+  return items;
+}
+
+Json conditions_json(const std::vector<Precondition>& conditions) {
+  Json list = Json::array();
+  for (const Precondition& each : conditions) {
+    list.push_back(
+        {{"node", each.node}, {"check", each.check}, {"value", each.value}, {"text", each.text}});
+  }
+  return list;
+}
+
+void add_steps(const RepairPlan& plan, Json& json) {
+  json["commands"] = Json::array();
+  json["steps"] = Json::array();
+  for (const PlanStep& step : plan.steps) {
+    json["commands"].push_back(command_text(step));
+    json["steps"].push_back({{"node", step.node},
+                             {"command", step.command},
+                             {"keys_from", step.keys_from},
+                             {"preconditions", conditions_json(step.preconditions)},
+                             {"expect", step.expect}});
+  }
+}
+
+Json finding_json(const Diagnosis& diagnosis, const Finding& finding, bool why) {
+  Json json = {{"slots", finding.slots},
+               {"wrong", finding.wrong},
+               {"keys", finding.keys},
+               {"keys_unknown_at", finding.ask_keys},
+               {"data_loss", finding.data_loss},
+               {"heals", finding.heals},
+               {"by_servers", finding.by_servers},
+               {"start_first", finding.start_first},
+               {"no_plan", finding.no_plan},
+               {"next_step", finding.next_step},
+               {"preconditions", conditions_json(finding.plan.preconditions)}};
+  add_steps(finding.plan, json);
+  json["states"] = finding.trial.states;
+  json["scenario"] = why && finding.trial.well() ? Json(finding.trial.scenario) : Json();
+  json["harm"] = Json::array();
+  for (const UnsafeAction& action : finding.harm) {
+    const Tryout& trial = action.trial;
+    Json harm = {
+        {"command", action.name},
+        {"does", describe_violation(trial)},
+        {"certain", trial.certain},
+        {"trace", trial.run ? timeline_json(addressed(diagnosis.cluster, *trial.run)) : Json()},
+        {"replay", why ? Json(trial.trace) : Json()}};
+    add_steps(action.plan, harm);
+    json["harm"].push_back(std::move(harm));
+  }
+  return json;
 }
 
 }  // namespace
 
-std::string told(const Diagnosis& diagnosis, const ToldOptions& options) {
-  std::string text;
-  if (!diagnosis.refusing.empty()) {
+std::string diagnosis_text(const Evidence& evidence, const Diagnosis& diagnosis, bool why) {
+  std::string text = wrapped("", result_text(evidence, diagnosis));
+  const auto plans = std::ranges::count_if(
+      diagnosis.findings, [](const Finding& finding) { return !finding.plan.steps.empty(); });
+  if (plans > 0) {
     text +=
-        wrapped("", fmt::format("{} now by {}: cluster_state is fail.", red("No client is served"),
-                                fmt::join(diagnosis.refusing, ", "))) +
-        "\n";
+        "Check that no reshard, rebalance or fix is running: an active migration looks the same.\n"
+        "Check preconditions with CLUSTER NODES, CLUSTER COUNTKEYSINSLOT and INFO keyspace.\n";
   }
-  if (!diagnosis.not_heard.empty()) {
-    text +=
-        "Some masters gave no text, and are taken to agree with the others. Better ask them:\n" +
-        questions(diagnosis.not_heard, "CLUSTER NODES", {}, diagnosis.cluster, options) + "\n";
-  }
-  if (!diagnosis.ask_jobs.empty()) {
-    text +=
-        "These texts do not show slots that the servers move themselves. These do; add what they\n"
-        "answer to the texts, commands and all:\n" +
-        questions(diagnosis.ask_jobs, diagnosis.jobs_question, {}, diagnosis.cluster, options) +
-        "\n";
-  }
-  if (diagnosis.mended_by_hand()) {
-    text +=
-        "First make sure that no reshard, rebalance or fix is still at work: what it does looks "
-        "like\nthis, and mends itself.";
-    if (options.password) text += " In this shell, export REDISCLI_AUTH.";
-    text += "\n\n";
-  }
+  if (plans > 1)
+    text += "Each plan was checked from the current state: run one, then diagnose again.\n";
   for (const Finding& finding : diagnosis.findings) {
-    text += told(diagnosis, finding, options) + "\n";
+    text += "\n" + finding_text(evidence, diagnosis, finding, why);
   }
-  if (diagnosis.mended_by_hand()) {
-    text +=
-        "Go on with a reshard when this says that nothing is wrong, and all nodes show the same\n"
-        "cluster_current_epoch in CLUSTER INFO.\n\n";
+  text += "\n" + labelled_list("Unknown:", diagnosis.health.unknown);
+  if (diagnosis.findings.empty() && diagnosis.status() != Status::ok) {
+    text += labelled("Next step:",
+                     evidence.live
+                         ? "Resolve any error above, then run slotlab diagnose again."
+                         : "Collect current CLUSTER NODES and CLUSTER INFO output from every node, "
+                           "or run slotlab diagnose --from HOST:PORT.");
   }
-  if (!diagnosis.findings.empty()) {
-    text.pop_back();  // the empty line after the last
-  } else if (!diagnosis.not_heard.empty()) {
-    text += "In what the others say nothing is wrong. That is not yet an all-clear.\n";
-  } else {
-    text += green("Nothing is wrong") + " with any slot, as far as these nodes tell.\n";
-    if (options.any_version) {
-      text +=
-          "If they are Valkey 9 or Redis 8, which move slots themselves, say so: --dialect "
-          "valkey-9\n"
-          "or redis-8. Then you are told how to ask for that.\n";
-    }
-  }
-  return text;
+  std::string read = "the views of " + counted(evidence.texts.size(), "node");
+  if (!evidence.versions.empty()) read += fmt::format(" ({})", fmt::join(evidence.versions, ", "));
+  if (evidence.live) read += ", the key counts of " + counted(evidence.keys.size(), "master");
+  return text + labelled_list("Warning:", diagnosis.health.warnings) +
+         labelled("Read:", read + ".") +
+         labelled("Not checked:", fmt::format("{}.", fmt::join(not_checked(evidence), ", "))) +
+         labelled_list("Assumptions:", diagnosis.assumptions);
 }
 
-Json diagnosis_json(const Diagnosis& diagnosis, const ToldOptions& options) {
-  const scenario::Imported& cluster = diagnosis.cluster;
-  const Addresses addresses(cluster);
-  const auto all = [&](const std::vector<std::string>& nodes) {
-    Json list = Json::array();
-    for (const std::string& node : nodes) list.push_back(addresses.of(node));
-    return list;
-  };
-  Json json;
-  json["format"] = "slotlab-diagnosis/1";
-  json["findings"] = Json::array();
+Json diagnosis_json(const Evidence& evidence, const Diagnosis& diagnosis, bool why) {
+  const Status status = diagnosis.status();
+  Json findings = Json::array();
   for (const Finding& finding : diagnosis.findings) {
-    Json harm = Json::array(), keys = Json::object(), commands = Json::array();
-    const std::vector<protocol::Slot> slots =
-        finding.by_servers ? std::vector<protocol::Slot>() : finding.slots;
-    const std::string slot =
-        finding.slots.size() == 1 ? fmt::format("{}", finding.slots[0]) : "...";
-    for (const auto& [temptation, trial] : finding.harm) {
-      const std::vector<std::string> typed =
-          temptation.fix ? std::vector<std::string>{"redis-cli --cluster fix " +
-                                                    addresses.of(*cluster.heard.begin())}
-                         : shell_lines(cluster, temptation.acts, slots, options);
-      harm.push_back({{"command", Shell(cluster, slot, options).spoken(temptation.name)},
-                      {"does", harm_of(trial.broken, trial.certain)},
-                      {"certain", trial.certain},
-                      {"commands", typed},
-                      {"trace", trial.run ? timeline_json(addresses.in(*trial.run)) : Json()},
-                      {"replay", options.why ? Json(trial.trace) : Json()}});
-    }
-    for (const auto& [node, count] : finding.keys) keys[addresses.of(node)] = count;
-    if (!finding.acts.empty()) {
-      commands = shell_lines(cluster, finding.acts, slots, options);
-    }
-    json["findings"].push_back(
-        {{"slots", finding.slots},
-         {"wrong", addresses.in(finding.wrong)},
-         {"keys", keys},
-         {"keys_unknown_at", all(finding.ask_keys)},
-         {"heals", finding.heals},
-         {"by_servers", finding.by_servers},
-         {"start_first", finding.wait_for.empty() ? "" : addresses.of(finding.wait_for)},
-         {"commands", commands},
-         {"states", finding.trial.states},
-         {"harm", harm}});
+    findings.push_back(finding_json(diagnosis, finding, why));
   }
-  json["refusing_clients"] = diagnosis.refusing;
-  json["not_heard"] = all(diagnosis.not_heard);
-  json["migrations_unknown_at"] = all(diagnosis.ask_jobs);
-  return json;
+  return {{"format", "slotlab-diagnosis/2"},
+          {"status", status == Status::ok        ? "ok"
+                     : status == Status::problem ? "problem"
+                                                 : "inconclusive"},
+          {"findings", findings},
+          {"on_error", kErrorPolicy},
+          {"refusing_clients", diagnosis.health.refusing},
+          {"not_heard", diagnosis.health.missing},
+          {"migrations_unknown_at", diagnosis.ask_jobs},
+          {"unknown", diagnosis.health.unknown},
+          {"warnings", diagnosis.health.warnings},
+          {"versions", evidence.versions},
+          {"not_checked", not_checked(evidence)},
+          {"assumptions", diagnosis.assumptions}};
 }
 
 }  // namespace slotlab::cli

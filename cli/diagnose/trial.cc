@@ -10,6 +10,7 @@
 #include "cli/save_trace.h"
 #include "models/protocol/key_slot.h"
 #include "models/scenario/write.h"
+#include "sim/base/input_error.h"
 #include "sim/base/text.h"
 
 namespace slotlab::cli {
@@ -32,21 +33,28 @@ std::string key_in(Slot slot, int number) {
   }
 }
 
-// Replicas only repeat what their masters do, and a key that they alone still have is lost to
-// clients. Those that a command names stay. What names one is as good as what names its master:
-// after a failover servers only ask whether there is a mark, and an owner that follows another was
-// replaced.
-void leave_out_replicas(const std::vector<Act>& acts, Scenario& cluster) {
-  std::map<std::string, std::string> gone;  // and whom they follow
+// Omits replicas and retired masters; the report states both. A reference to a replica becomes one
+// to its master, and a reference to a retired master one to the slot's owner: an importing node
+// only tests whether the state is set, not which node it names.
+void keep_live_masters(const Patient& patient, Scenario& cluster) {
+  std::map<std::string, std::string> gone;  // and the substitute
+  protocol::Epoch greatest = cluster.current_epoch ? cluster.current_epoch->value : 0;
   for (const scenario::NodeSpec& node : cluster.nodes) {
-    const bool named =
-        std::ranges::any_of(acts, [&](const Act& act) { return act.to == node.name.value; });
-    if (node.replica_of && !named) gone[node.name.value] = node.replica_of->value;
+    if (node.replica_of) gone[node.name.value] = node.replica_of->value;
+    if (node.epoch) greatest = std::max(greatest, node.epoch->value);
+  }
+  for (const std::string& name : patient.retired) {
+    gone[name] = patient.fate.claims.empty() ? "" : *patient.fate.claims.begin();
+    cluster.current_epoch = {{.value = greatest, .at = {}}};
   }
   const auto is_gone = [&](const std::string& name) { return gone.contains(name); };
   std::erase_if(cluster.nodes, [&](const auto& node) { return is_gone(node.name.value); });
   std::erase_if(cluster.views, [&](const auto& view) { return is_gone(view.node.value); });
   for (scenario::ViewSpec& view : cluster.views) {
+    // A node serves a slot with a failed owner no more than an unassigned one.
+    for (auto& owner : view.owners) {
+      if (patient.retired.contains(owner.node)) owner.node.clear();
+    }
     for (auto* marks : {&view.owners, &view.migrating, &view.importing}) {
       for (auto& mark : *marks) {
         if (is_gone(mark.node)) mark.node = gone[mark.node];
@@ -62,9 +70,9 @@ void leave_out_replicas(const std::vector<Act>& acts, Scenario& cluster) {
 }
 
 // The cluster as far as it is about one slot.
-Scenario about(const Patient& patient, const std::vector<Act>& acts) {
+Scenario about(const Patient& patient) {
   Scenario out = patient.cluster;
-  leave_out_replicas(acts, out);
+  keep_live_masters(patient, out);
   const Slot slot = patient.slot;
   const protocol::SlotRange alone{slot, slot};
   for (scenario::NodeSpec& node : out.nodes) {
@@ -111,20 +119,20 @@ std::string typed(const std::string& words, Slot slot) {
   return out;
 }
 
+// Implements kErrorPolicy. `may_stop` covers a false precondition.
 std::string operator_text(const std::vector<Act>& acts, Slot slot, bool may_stop) {
-  std::string text =
-      fmt::format("\noperator:\n  fair: on\n  may stop: {}\n  steps:\n", may_stop ? "on" : "off");
+  std::string text = fmt::format(
+      "\noperator:\n  fair: on\n  may stop: {}\n  on error: stop\n  on no answer: stop\n  steps:\n",
+      may_stop ? "on" : "off");
   for (std::size_t i = 0; i < acts.size(); ++i) {
     const Act& act = acts[i];
     text += fmt::format("    - {{step: {}, to: \"{}\", ", i + 1,
                         act.move_to.empty() ? act.to : act.move_to);
     if (act.move_to.empty()) {
-      // What a master may refuse who has become a replica meanwhile is not needed any more.
-      text += fmt::format("send: \"{}\", on error: continue}}\n", typed(act.words, slot));
+      text += fmt::format("send: \"{}\"}}\n", typed(act.words, slot));
     } else {
-      text += fmt::format(
-          "move keys: {}, from: \"{}\", replace: {}, on error: retry, retries: any number}}\n",
-          slot, act.to, act.replace ? "on" : "off");
+      text += fmt::format("move keys: {}, from: \"{}\", replace: {}}}\n", slot, act.to,
+                          act.replace ? "on" : "off");
     }
   }
   return text;
@@ -139,12 +147,12 @@ std::size_t rank_of(const std::string& property) {
   return static_cast<std::size_t>(at - kWorst.begin());
 }
 
-struct Asked {
+struct CheckList {
   std::string always, eventually, sometimes, leads_to;  // comma-separated
 };
 
 // Checks with what is hoped of each.
-std::string check_text(const Asked& asked) {
+std::string check_text(const CheckList& asked) {
   std::string checks = "\ncheck:\n", expects = "\nexpect:\n";
   const auto add = [&](const char* modality, const std::string& names, const char* hoped) {
     if (names.empty()) return;
@@ -166,19 +174,25 @@ std::string check_text(const Asked& asked) {
   return checks + expects;
 }
 
-Tryout search(const Patient& patient, const std::vector<Act>& acts, const std::string& rest,
-              const Asked& asked, const char* title) {
-  Scenario cluster = about(patient, acts);
+Tryout search(const Patient& patient, const std::string& rest, const CheckList& asked,
+              const char* title) {
+  Scenario cluster = about(patient);
   cluster.title = fmt::format("Slot {}: {}", patient.slot, title);
-  cluster.teaches = "Whether that ends well.";
+  cluster.teaches = "Generated by slotlab diagnose.";
   cluster.checks.clear();
   cluster.expects.clear();
   Tryout trial;
   trial.scenario = scenario::to_yaml(cluster);
   trial.scenario =
       trial.scenario.substr(0, trial.scenario.find("\ncheck:")) + rest + check_text(asked);
-  Subject subject = scenario_subject("diagnose", trial.scenario, patient.dialect, {});
-  focus(subject);
+  Subject subject;
+  try {
+    subject = scenario_subject("diagnose", trial.scenario, patient.dialect, {});
+    focus(subject);
+  } catch (const InputError& error) {
+    trial.error = error.message();
+    return trial;
+  }
   SearchOptions options;
   options.max_states = kStatesMax;
   const Judgement judgement = judge(subject, options, {});
@@ -187,6 +201,7 @@ Tryout search(const Patient& patient, const std::vector<Act>& acts, const std::s
   std::size_t worst = SIZE_MAX;
   for (std::size_t i = 0; i < judgement.result.properties.size(); ++i) {
     const sim::PropertyResult& property = judgement.result.properties[i];
+    if (property.verdict == sim::Verdict::inconclusive) trial.complete = false;
     if (property.verdict != sim::Verdict::violated) continue;
     const std::size_t rank = rank_of(property.name);
     if (rank >= worst) continue;
@@ -233,16 +248,16 @@ constexpr const char* kEndsWell =
 }  // namespace
 
 Tryout try_waiting(const Patient& patient) {
-  return search(patient, {}, "",
+  return search(patient, "",
                 {.always = kept(patient.fate),
                  .eventually = "agreed, closed, no-stray-key",
                  .sometimes = "",
                  .leads_to = ""},
-                "nobody does anything");
+                "no intervention");
 }
 
 Tryout try_remedy(const Patient& patient, const std::vector<Act>& acts) {
-  return search(patient, acts, operator_text(acts, patient.slot, true) + kFaults,
+  return search(patient, operator_text(acts, patient.slot, true) + kFaults,
                 {.always = kept(patient.fate),
                  .eventually = "procedure-ends",
                  .sometimes = "procedure-done",
@@ -250,30 +265,17 @@ Tryout try_remedy(const Patient& patient, const std::vector<Act>& acts) {
                 "a repair");
 }
 
-Tryout try_without(const Patient& patient, const std::string& dead, const std::vector<Act>& acts) {
-  return search(patient, acts,
-                operator_text(acts, patient.slot, true) +
-                    fmt::format("\nnetwork: {{silent: [{0}]}}\nfaults:\n  - {{crash: {0}, restart: "
-                                "never}}\n  - {{lose reply: operator}}\n",
-                                dead),
-                {.always = "",
-                 .eventually = "procedure-ends",
-                 .sometimes = "procedure-done",
-                 .leads_to = "{procedure-done: agreed}"},
-                "a node is gone for good");
-}
-
 Tryout try_recall(const Patient& patient, const Recall& recall) {
   std::vector<Act> acts = {recall.begin};
   acts.insert(acts.end(), recall.acts.begin(), recall.acts.end());
   // A source that gave up before it heard that the slot was taken keeps the keys, hidden, until it
   // starts anew; so it is not asked for stray ones.
-  return search(patient, acts, operator_text(acts, patient.slot, true) + kFaults,
+  return search(patient, operator_text(acts, patient.slot, true) + kFaults,
                 {.always = kept(patient.fate),
                  .eventually = "procedure-ends",
                  .sometimes = "procedure-done",
                  .leads_to = "{procedure-done: agreed}"},
-                "a migration is called off");
+                "a migration is cancelled");
 }
 
 Tryout try_unwise_recall(const Patient& patient, const Recall& recall) {
@@ -282,34 +284,50 @@ Tryout try_unwise_recall(const Patient& patient, const Recall& recall) {
   const std::string client = fmt::format(
       "\nclients:\n  sessions:\n    client: {{program: [\"SET {0} new\", \"GET {0}\"]}}\n",
       key_in(patient.slot, 1));
-  return search(patient, acts, operator_text(acts, patient.slot, false) + client,
+  return search(patient, operator_text(acts, patient.slot, false) + client,
                 {.always = "keys-safe", .eventually = "", .sometimes = "", .leads_to = ""},
-                "what had better not be typed");
+                "an unsafe action");
 }
 
 Tryout try_temptation(const Patient& patient, const Temptation& temptation) {
   if (temptation.fix) {
     std::string clients = "\nclients:\n  sessions:\n";
     int number = 0;
-    for (const scenario::NodeSpec& node : about(patient, {}).nodes) {
+    for (const scenario::NodeSpec& node : about(patient).nodes) {
       if (node.keys.empty()) continue;
       clients += fmt::format("    c{}: {{program: [\"GET {}\"]}}\n", ++number,
                              node.keys[0].names[0].value);
     }
-    if (number == 0) return {};
-    const Asked asked{.always = "linearizable", .eventually = "", .sometimes = "", .leads_to = ""};
+    Tryout harmless;
+    harmless.complete = true;
+    if (number == 0) return harmless;
+    const CheckList asked{
+        .always = "linearizable", .eventually = "", .sometimes = "", .leads_to = ""};
     // What clients suffer already is no fault of the tool.
-    if (!search(patient, {}, clients, asked, "clients at work").broken.empty()) return {};
+    if (!search(patient, clients, asked, "clients at work").broken.empty()) return harmless;
     const std::string fix =
         fmt::format("\noperator: {{tool: fix 7.0, slot: {}, fair: on}}\n", patient.slot);
-    return search(patient, {}, fix + clients, asked, temptation.name.c_str());
+    return search(patient, fix + clients, asked, temptation.name.c_str());
   }
   Tryout trial = search(
-      patient, temptation.acts, operator_text(temptation.acts, patient.slot, false),
+      patient, operator_text(temptation.acts, patient.slot, false),
       {.always = kept(patient.fate), .eventually = "", .sometimes = "", .leads_to = kEndsWell},
-      "what had better not be typed");
+      "an unsafe action");
   trial.certain = is_certain(patient, trial);
   return trial;
+}
+
+std::string describe_violation(const Tryout& trial) {
+  const std::string& property = trial.broken;
+  const std::string leaves = trial.certain ? "leaves " : "can leave ";
+  if (property == "owned") return leaves + "the slot without an owner";
+  if (property == "keys-kept") return trial.certain ? "deletes keys" : "can delete keys";
+  if (property == "keys-safe") return "can lose acknowledged writes";
+  if (property.ends_with("no-stray-key")) return leaves + "orphaned keys";
+  if (property.ends_with("agreed")) return leaves + "nodes disagreeing about the owner";
+  if (property.ends_with("closed")) return leaves + "the slot open";
+  if (property.ends_with("linearizable")) return "can hide existing keys from clients";
+  return "may not complete";
 }
 
 }  // namespace slotlab::cli

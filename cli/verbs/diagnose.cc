@@ -1,17 +1,15 @@
-// `slotlab diagnose`: what is wrong with a cluster, and what to type. From CLUSTER NODES texts as
-// people have them, or by asking the nodes. It never changes a cluster.
+// `slotlab diagnose`: reports the problems of a cluster and prints repair plans. Read-only.
 #include <fmt/format.h>
 
 #include <algorithm>
 
-#include "cli/diagnose/pasted.h"
+#include "cli/diagnose/printable.h"
 #include "cli/diagnose/source.h"
 #include "cli/diagnose/told.h"
 #include "cli/interrupt.h"
 #include "cli/print/output.h"
 #include "cli/verbs/options.h"
 #include "cli/verbs/verb.h"
-#include "models/node/persistence/nodes_text.h"
 #include "sim/base/input_error.h"
 #include "sim/base/text.h"
 
@@ -26,9 +24,14 @@ struct DiagnoseOptions {
   bool json = false;
 };
 
+// A failed node may be listed with the same address; the node that returned a view is preferred.
 auto node_at(const std::string& address, const scenario::Imported& cluster) {
-  return std::ranges::find(cluster.addresses, address,
-                           [](const auto& known) { return known.second; });
+  auto found = cluster.addresses.end();
+  for (auto at = cluster.addresses.begin(); at != cluster.addresses.end(); ++at) {
+    if (at->second != address) continue;
+    if (found == cluster.addresses.end() || cluster.heard.contains(at->first)) found = at;
+  }
+  return found;
 }
 
 // "10.0.0.1:7001=4" says it of all slots that are in question.
@@ -42,11 +45,11 @@ KeysByNode counted_keys(const std::vector<std::string>& typed, const scenario::I
                            : read_number<std::uint64_t>(std::string_view(each).substr(equals + 1));
     if (!count || node == cluster.addresses.end()) {
       throw InputError(fmt::format(
-          "--keys: expected ADDRESS=N with the address of a node in the texts, found '{}'", each));
+          "--keys: expected ADDRESS=N with the address of a listed node, found '{}'", each));
     }
     KeysOfNode& of_node = keys[node->first];
     of_node.all = true;
-    for (const auto& [fate, slots] : fates_of(cluster, {}, {})) {
+    for (const auto& [fate, slots] : fates_of(cluster, {})) {
       if (*count == 0) break;
       for (const protocol::Slot slot : slots.slots) of_node.slots[slot] = {.count = *count};
     }
@@ -60,8 +63,8 @@ void add_keys(const Pasted& pasted, const scenario::Imported& cluster, KeysByNod
     const auto node = node_at(each.address, cluster);
     if (node == cluster.addresses.end()) {
       throw InputError(each.file, {.line = static_cast<std::uint32_t>(each.line), .column = 1},
-                       fmt::format("{} was asked, which no CLUSTER NODES text names; name the node "
-                                   "with -h and -p, or say --keys ADDRESS=N",
+                       fmt::format("no CLUSTER NODES output lists {}; specify the node "
+                                   "with -h and -p, or use --keys ADDRESS=N",
                                    each.address));
     }
     HeldKeys& held = keys[node->first].slots[each.slot];
@@ -70,105 +73,55 @@ void add_keys(const Pasted& pasted, const scenario::Imported& cluster, KeysByNod
   }
 }
 
-// CLUSTER INFO tells the current epoch, which CLUSTER NODES does not: as in nodes.conf.
-void add_epoch(const std::map<std::string, std::string>& epochs, scenario::NodesDump& dump) {
-  if (epochs.empty()) return;
-  const node::NodesText text = node::parse_nodes_text(dump.text, dump.file);
-  for (const node::NodeLine& line : text.nodes) {
-    const auto at = epochs.find(fmt::format("{}:{}", line.ip, line.port));
-    if (!line.myself || at == epochs.end() || text.current_epoch) continue;
-    if (!read_digits<std::uint64_t>(at->second)) continue;
-    dump.text += fmt::format("vars currentEpoch {} lastVoteEpoch 0\n", at->second);
+// Key counts of the masters, by the model's node names.
+KeysByNode collect_keys(const DiagnoseOptions& options, const Evidence& evidence,
+                        const scenario::Imported& cluster) {
+  if (cluster.scenario.nodes.empty()) return {};
+  KeysByNode keys = counted_keys(options.keys, cluster);
+  add_keys(evidence.pasted, cluster, keys);
+  for (const scenario::NodeSpec& node : cluster.scenario.nodes) {
+    const auto counted = evidence.keys.find(node.id->value);
+    if (counted != evidence.keys.end()) keys[node.name.value] = counted->second;
+    if (node.replica_of) keys.erase(node.name.value);
   }
+  return keys;
 }
 
-// With what else people have pasted.
-Evidence evidence_of(const ClusterSource& source, Pasted& pasted) {
-  const std::vector<scenario::NodesDump> files = read_files(source);
-  for (const scenario::NodesDump& file : files) read_pasted(file, pasted);
-  Evidence evidence{.texts = texts_in(files), .jobs = jobs_in(pasted.texts)};
-  const auto has_text = [](const auto& dump) { return !dump.text.empty(); };
-  if (std::ranges::any_of(evidence.texts, has_text) && pasted.any()) {
-    std::erase_if(evidence.texts, [&](const auto& dump) { return !has_text(dump); });
-  }
-  const bool by_target = !evidence.jobs.empty() && evidence.jobs.front().by_target;
-  evidence.dialect = source.dialect.value_or(evidence.jobs.empty() ? "redis-7.0"
-                                             : by_target           ? "redis-8"
-                                                                   : "valkey-9");
-  evidence.told_jobs = pasted.told_jobs;
-  for (const TellsOfKeys& each : pasted.keys) {
-    if (each.count > 0) evidence.suspected.push_back({each.slot, each.slot});
-  }
-  for (scenario::NodesDump& dump : evidence.texts) add_epoch(pasted.epochs, dump);
-  return evidence;
-}
-
-// For redis-cli.
-std::string tls_words(const ClusterSource& source) {
-  if (!source.tls) return {};
-  std::string words = " --tls";
-  const live::TlsFiles& files = source.tls_files;
-  for (const auto& [flag, file] :
-       {std::pair(" --cacert ", files.authorities), std::pair(" --cert ", files.certificate),
-        std::pair(" --key ", files.key)}) {
-    if (!file.empty()) words += flag + shell_word(file);
-  }
-  return words;
-}
-
-ExitStatus diagnose_cluster(const DiagnoseOptions& options) {
+ExitStatus diagnose_cluster(const DiagnoseOptions& options) try {
   require_source(options.source);
   if (options.scenario) require_writable("--scenario", *options.scenario);
   const Interrupt interrupt;
-  ToldOptions how;
-  how.user = options.source.user.value_or("");
-  how.why = options.why;
-  Evidence evidence;
-  KeysByNode keys;
-  if (options.source.from) {
-    Interview interview = ask_cluster(options.source);
-    how.password = interview.has_password();
-    how.tls = tls_words(options.source);
-    evidence.texts = interview.texts();
-    evidence.silent = interview.silent();
-    evidence.refusing = interview.refusing();
-    evidence.suspected = interview.stray_slots();
-    evidence.dialect = options.source.dialect.value_or(interview.dialect());
-    evidence.jobs = jobs_in(interview.jobs());
-    for (const scenario::NodesDump& text : evidence.texts) evidence.told_jobs.insert(text.file);
-    how.node_timeout_ms = interview.node_timeout_ms();
-    keys = interview.keys(cluster_of(evidence));
-  } else {
-    Pasted pasted;
-    evidence = evidence_of(options.source, pasted);
-    const scenario::Imported cluster = cluster_of(evidence);
-    keys = counted_keys(options.keys, cluster);
-    add_keys(pasted, cluster, keys);
-    how.any_version = !options.source.dialect && evidence.jobs.empty();
-  }
+  const Evidence evidence = collect_evidence(options.source, ProbeScope::topology_and_data);
+  const Health health = check_health(evidence);
+  KeysByNode keys = collect_keys(options, evidence, cluster_of(evidence, health));
   if (options.scenario) {
+    if (evidence.texts.empty())
+      throw InputError("--scenario: the input has no CLUSTER NODES output");
     const scenario::ImportChoices choices{.dialect = evidence.dialect, .slots = evidence.suspected};
     write_file("--scenario", *options.scenario,
                scenario::imported_text(scenario::import_dumps(evidence.texts, choices)));
   }
   std::optional<ProgressLine> line(true);
-  const Diagnosis diagnosis = diagnose(evidence, keys, *line);
+  Diagnosis diagnosis = diagnose(evidence, health, std::move(keys), *line);
   line.reset();
-  write_out(options.json ? json_text(diagnosis_json(diagnosis, how)) : told(diagnosis, how));
-  if (interrupt.flag()) return ExitStatus::inconclusive;
-  if (diagnosis.mended_by_hand()) return ExitStatus::violated;
-  return diagnosis.not_heard.empty() ? ExitStatus::as_expected : ExitStatus::inconclusive;
+  if (interrupt.flag()) diagnosis.health.unknown.emplace_back("the diagnosis was interrupted");
+  write_out(options.json ? json_text(diagnosis_json(evidence, diagnosis, options.why))
+                         : diagnosis_text(evidence, diagnosis, options.why));
+  if (diagnosis.status() == Diagnosis::Status::ok) return ExitStatus::as_expected;
+  return diagnosis.status() == Diagnosis::Status::problem ? ExitStatus::violated
+                                                          : ExitStatus::inconclusive;
+} catch (const InputError& error) {
+  throw InputError(printable(error.what()));
 }
 
 void declare(CLI::App& verb, DiagnoseOptions& options) {
   add_source(verb, options.source, "NODES",
-             "files with CLUSTER NODES texts, each with one or several; - for standard input");
-  verb.add_option("--keys", options.keys,
-                  "how many keys of the slots in question a node has, where only texts are given")
-      ->type_name("ADDRESS=N");
-  verb.add_flag("--why", options.why, "show how each command that is warned of does harm");
-  verb.add_option("--scenario", options.scenario,
-                  "write the cluster to FILE, for questions of yours")
+             "files with the CLUSTER NODES output of every master; - for standard input");
+  verb.add_option("--keys", options.keys, "key count of each affected slot on a node (with files)")
+      ->type_name("ADDRESS=N")
+      ->excludes("--from");
+  verb.add_flag("--why", options.why, "show a counterexample for each unsafe action");
+  verb.add_option("--scenario", options.scenario, "write the cluster state as a scenario file")
       ->type_name("FILE");
   add_json(verb, options.json);
 }
@@ -178,7 +131,7 @@ void declare(CLI::App& verb, DiagnoseOptions& options) {
 void add_diagnose(Program& program) {
   program.add({.name = "diagnose",
                .group = kAsk,
-               .question = "what is wrong with my cluster, and what do I type?",
+               .question = "find slot problems in a cluster and print a repair plan",
                .examples = "  slotlab diagnose --from 10.0.0.1:6379\n"
                            "  slotlab diagnose nodes-*.txt --keys 10.0.0.1:6379=4"},
               declare, diagnose_cluster);

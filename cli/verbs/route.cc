@@ -6,6 +6,9 @@
 #include <algorithm>
 #include <map>
 
+#include "cli/diagnose/health.h"
+#include "cli/diagnose/plan.h"
+#include "cli/diagnose/printable.h"
 #include "cli/diagnose/source.h"
 #include "cli/print/json_report.h"
 #include "cli/print/output.h"
@@ -14,6 +17,7 @@
 #include "models/protocol/key_slot.h"
 #include "models/scenario/build.h"
 #include "models/scenario/load.h"
+#include "sim/base/input_error.h"
 #include "sim/system/world.h"
 
 namespace slotlab::cli {
@@ -31,6 +35,8 @@ struct Cluster {
   scenario::Scenario scenario;
   std::string dialect;
   std::map<std::string, std::string> addresses;  // by node; empty: nodes go by their names
+  std::vector<std::string> refusing = {};  // addresses of nodes that report cluster_state:fail
+  std::vector<std::string> unknown = {};   // reasons why real nodes may not reply as the model does
   const std::string& shown(const std::string& node) const {
     const auto known = addresses.find(node);
     return known == addresses.end() ? node : known->second;
@@ -41,7 +47,7 @@ struct Cluster {
 struct Question {
   std::vector<std::string> keys;
   std::vector<protocol::SlotRange> slots;
-  std::string text() const { return fmt::format("{}", fmt::join(keys, " ")); }
+  std::string text() const { return printable(fmt::format("{}", fmt::join(keys, " "))); }
 };
 
 // How many of the keys every node is taken to have: nobody can tell from outside.
@@ -58,31 +64,56 @@ bool is_scenario(const std::string& file) {
   return file.ends_with(".yaml") || file.ends_with(".yml");
 }
 
+// Whether redirections lead to every key: one agreed owner, and a migration open at both ends.
+bool redirects_end(Fate fate) {
+  if (fate.claims.size() != 1) return false;
+  const auto open = fate.migrating.find(*fate.claims.begin());
+  if (open != fate.migrating.end() && fate.importing.erase(open->second) > 0) {
+    fate.migrating.erase(open);
+  }
+  return fate.is_well();
+}
+
 Cluster cluster_of(const ClusterSource& source, const std::vector<Question>& questions) {
   require_source(source);
   if (!source.files.empty() && is_scenario(source.files.front())) {
+    if (source.files.size() > 1) throw InputError("--nodes: a scenario must be the only file");
     Cluster cluster;
     cluster.scenario = scenario::load_file(source.files.front());
     cluster.dialect = source.dialect.value_or(cluster.scenario.dialects.front().value);
     return cluster;
   }
-  std::vector<scenario::NodesDump> texts;
-  std::string dialect = source.dialect.value_or("redis-7.0");
-  if (source.from) {
-    const Interview interview = ask_cluster(source);
-    texts = interview.texts();
-    if (!source.dialect) dialect = interview.dialect();
-  } else {
-    texts = texts_in(read_files(source));
-  }
-  scenario::ImportChoices choices{.dialect = dialect};
+  const Evidence evidence = collect_evidence(source, ProbeScope::topology);
+  if (evidence.texts.empty()) throw InputError("--nodes: the input has no CLUSTER NODES output");
+  const Health health = check_health(evidence);
+  scenario::ImportChoices choices{.dialect = evidence.dialect};
   for (const Question& question : questions) {
     choices.slots.insert(choices.slots.end(), question.slots.begin(), question.slots.end());
   }
-  scenario::Imported imported = scenario::import_dumps(texts, choices);
-  return {.scenario = std::move(imported.scenario),
-          .dialect = dialect,
-          .addresses = std::move(imported.addresses)};
+  const scenario::Imported imported = scenario::import_dumps(evidence.texts, choices);
+  Cluster cluster{.scenario = imported.scenario,
+                  .dialect = evidence.dialect,
+                  .addresses = imported.addresses,
+                  .refusing = health.refusing,
+                  .unknown = health.doubts};
+  std::vector<std::string>& unknown = cluster.unknown;
+  unknown.insert(unknown.end(), health.unknown.begin(), health.unknown.end());
+  for (const NodeProblem& problem : health.problems) unknown.push_back(problem.description);
+  for (const std::string& node : health.refusing) {
+    unknown.push_back("the cluster is down according to " + node);
+  }
+  // The model omits unassigned slots, and only a live node reports their effect.
+  if (!health.covered && !evidence.live) {
+    unknown.emplace_back("some slots are unassigned, which by default takes the cluster down");
+  }
+  for (const auto& [fate, slots] : fates_of(imported, {})) {
+    for (const protocol::SlotRange& range : choices.slots) {
+      if (redirects_end(fate) || !std::ranges::binary_search(slots.slots, range.first)) continue;
+      unknown.push_back(
+          fmt::format("slot {}: {}", range.first, with_addresses(imported, describe(fate))));
+    }
+  }
+  return cluster;
 }
 
 // One who asks every node every question, whatever he is told.
@@ -166,7 +197,11 @@ std::vector<std::vector<Answer>> ask(const Cluster& cluster,
   const std::size_t nodes = cluster.scenario.nodes.size();
   for (std::size_t i = 0; i < none.size(); ++i) {
     const std::string& node = cluster.scenario.nodes[i % nodes].name.value;
-    answers[i / nodes].push_back({cluster.shown(node), none[i], first[i], all[i]});
+    Answer answer{cluster.shown(node), none[i], first[i], all[i]};
+    if (std::ranges::count(cluster.refusing, answer.node) > 0) {
+      answer.none = answer.first = answer.all = "CLUSTERDOWN The cluster is down";
+    }
+    answers[i / nodes].push_back(std::move(answer));
   }
   return answers;
 }
@@ -246,7 +281,7 @@ Json routes_json(const std::vector<Question>& questions,
   return json;
 }
 
-ExitStatus route(const RouteOptions& options) {
+ExitStatus route(const RouteOptions& options) try {
   std::vector<Question> questions;
   for (const std::string& key : options.keys) {
     if (questions.empty() || !options.together) questions.emplace_back();
@@ -258,13 +293,22 @@ ExitStatus route(const RouteOptions& options) {
   }
   const Cluster cluster = cluster_of(options.source, questions);
   const std::vector<std::vector<Answer>> answers = ask(cluster, questions);
-  write_out(options.json         ? json_text(routes_json(questions, answers))
-            : options.by.empty() ? routes_text(questions, answers)
+  if (options.json) {
+    Json json = routes_json(questions, answers);
+    json["unknown"] = cluster.unknown;
+    write_out(json_text(json));
+  } else {
+    write_out(options.by.empty() ? routes_text(questions, answers)
                                  : groups_text(options, questions, answers));
+    for (const std::string& reason : cluster.unknown) write_out("Unconfirmed: " + reason + "\n");
+  }
   const bool served = std::ranges::all_of(answers, [](const std::vector<Answer>& each) {
     return std::ranges::any_of(each, &Answer::serves);
   });
-  return served ? ExitStatus::as_expected : ExitStatus::violated;
+  if (!served) return ExitStatus::violated;
+  return cluster.unknown.empty() ? ExitStatus::as_expected : ExitStatus::inconclusive;
+} catch (const InputError& error) {
+  throw InputError(printable(error.what()));
 }
 
 void declare(CLI::App& verb, RouteOptions& options) {

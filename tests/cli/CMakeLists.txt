@@ -12,6 +12,10 @@ add_test(NAME verbs_test
 add_test(NAME diagnose_test
   COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/diagnose_test.py
           $<TARGET_FILE:slotlab>)
+add_test(NAME diagnose_evidence_test
+  COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/diagnose_evidence_test.py
+          $<TARGET_FILE:slotlab>)
+set_tests_properties(diagnose_evidence_test PROPERTIES LABELS sanitize)
 add_test(NAME step_test
   COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/step_test.py $<TARGET_FILE:slotlab>)
 # Sockets on loopback; half a minute of real time, most of it waiting.

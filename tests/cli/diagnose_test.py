@@ -4,6 +4,7 @@
 import contextlib
 import json
 import pathlib
+import re
 import socket
 import subprocess
 import unittest
@@ -92,7 +93,7 @@ class Diagnose(Folder):
         finding, = self.diagnosed(plain)["findings"]
         self.assertEqual(finding["slots"], [38])
         self.assertEqual(finding["keys_unknown_at"], ["127.0.0.1:7400", "127.0.0.1:7401"])
-        self.assertIn("half moved", finding["wrong"])
+        self.assertIn("half migrated", finding["wrong"])
         self.assertTrue(finding["commands"])
 
     def test_the_destination_is_told_what_it_was_not(self):
@@ -100,8 +101,26 @@ class Diagnose(Folder):
             program.ROOT / "tests/data/dumps/source-told-first.txt")["findings"]
         self.assertEqual(finding["slots"], [40])
         self.assertEqual(finding["commands"], [
-            "redis-cli -h 127.0.0.1 -p 7401 CLUSTER SETSLOT 40 NODE "
+            "On 127.0.0.1:7401: CLUSTER SETSLOT 40 NODE "
             "e44c6ded61e4fbc0039006fa731644a749b98e36"])
+
+    def test_the_printed_plan_is_the_checked_plan(self):
+        text = " ".join(run("diagnose", HALF_MOVED).stdout.split())
+        self.assertNotRegex(text, r"set -e|xargs|\$\(")
+        report = self.diagnosed(HALF_MOVED, "--why")
+        finding, = report["findings"]
+        for number, (command, step) in enumerate(zip(finding["commands"], finding["steps"]), 1):
+            printed = text.split(f" {number}. {command} Requires: ")[1]
+            conditions, reply = printed.split("Reply: ")[:2]
+            self.assertTrue(reply.startswith(" or ".join(step["expect"])))
+            for condition in step["preconditions"]:
+                self.assertIn(condition["text"], conditions)
+        self.assertEqual(finding["scenario"].count("{step:"), len(finding["steps"]))
+        self.assertEqual(re.findall(r"on (error|no answer): (\w+)", finding["scenario"]),
+                         [("error", "stop"), ("no answer", "stop")])
+        for statement in ("On error: stop", "without replicas and failover", "version unknown",
+                          "keys in db0 only", "delete keys even on an idle Redis 8 or Valkey 9"):
+            self.assertIn(statement, text)
 
     ANSWERS = """\
 me@host:~$ redis-cli -h 127.0.0.1 -p 7400 CLUSTER COUNTKEYSINSLOT 38
@@ -165,10 +184,10 @@ me@host:~$ redis-cli -h 127.0.0.1 -p 7400 CLUSTER COUNTKEYSINSLOT 38
             for findings in (asked, self.diagnosed(pasted)["findings"]):
                 finding, = findings
                 self.assertEqual((finding["slots"], finding["by_servers"]), ([3300], True))
-                self.assertEqual([line.split(" ", 5)[5] for line in finding["commands"]], cancel)
+                self.assertEqual([line.split(" ", 2)[2] for line in finding["commands"]], cancel)
             pasted.write_text(texts, encoding="utf-8")
             silent = json.loads(run("diagnose", pasted, "--dialect", dialect, "--json").stdout)
-            self.assertEqual(silent["findings"], [])
+            self.assertEqual((silent["findings"], silent["status"]), ([], "inconclusive"))
             self.assertEqual(silent["migrations_unknown_at"], [nodes[name] for name in "ABC"])
 
     def test_bad_texts_are_refused(self):

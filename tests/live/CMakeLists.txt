@@ -1,23 +1,52 @@
-# What docs/findings.md says of real servers, shown on the one that is installed. It is a matter of
-# chance: each script tries until it happens, within a bound, and its control must show nothing.
-# Alone, since servers that are not given the processor suspect each other without cause.
+# Tests against real servers, registered once for each binary in SLOTLAB_SERVERS. They run alone:
+# servers that are starved of CPU time flag each other as failing.
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
-find_program(REDIS_SERVER redis-server)
-find_program(REDIS_CLI redis-cli)
-if(REDIS_SERVER AND REDIS_CLI)
-  foreach(finding two_reshards_at_once fix_under_traffic)
-    add_test(NAME live_${finding}
-      COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/findings/${finding}.py
-              --server ${REDIS_SERVER} --tool ${REDIS_CLI})
-    set_tests_properties(live_${finding} PROPERTIES LABELS "slow;live" RUN_SERIAL ON)
-  endforeach()
-  # What `slotlab diagnose` recommends is typed.
-  add_test(NAME live_diagnose
-    COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/diagnose_test.py
-            $<TARGET_FILE:slotlab> --server ${REDIS_SERVER} --tool ${REDIS_CLI})
-  # What `slotlab test` says of the tool is done to it.
-  add_test(NAME live_reshard
-    COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/reshard_test.py
-            $<TARGET_FILE:slotlab> --server ${REDIS_SERVER} --tool ${REDIS_CLI})
-  set_tests_properties(live_diagnose live_reshard PROPERTIES LABELS "slow;live" RUN_SERIAL ON)
+set(SLOTLAB_SERVERS "" CACHE STRING
+  "Absolute paths of redis-server or valkey-server binaries (default: the one on PATH)")
+set(servers ${SLOTLAB_SERVERS})
+if(NOT servers)
+  find_program(REDIS_SERVER NAMES redis-server valkey-server)
+  if(NOT REDIS_SERVER)
+    message(WARNING "No live tests: install redis-server or set SLOTLAB_SERVERS")
+    return()
+  endif()
+  set(servers ${REDIS_SERVER})
 endif()
+
+# Registers SCRIPT, with any further arguments, for the current `server`.
+function(live_test name labels script)
+  add_test(NAME live_${name}_${release}
+    COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/${script} ${ARGN}
+            --server ${server} --tool ${tool})
+  set_tests_properties(live_${name}_${release} PROPERTIES LABELS "slow;${labels}" RUN_SERIAL ON)
+endfunction()
+
+foreach(server IN LISTS servers)
+  string(REGEX REPLACE "-server$" "-cli" tool ${server})
+  execute_process(COMMAND ${server} --version OUTPUT_VARIABLE banner)
+  string(TOLOWER "${banner}" banner)
+  if(NOT EXISTS ${tool} OR NOT banner MATCHES "^(redis|valkey) server v=([0-9.]+)")
+    message(FATAL_ERROR "SLOTLAB_SERVERS: ${server} must be a server with its cli beside it")
+  endif()
+  set(product ${CMAKE_MATCH_1})
+  set(version ${CMAKE_MATCH_2})
+  set(release ${product}-${version})
+
+  live_test(diagnose live diagnose_test.py $<TARGET_FILE:slotlab>)
+  live_test(reshard live reshard_test.py $<TARGET_FILE:slotlab>)
+  if(product STREQUAL "redis")  # Valkey assigns such a slot by itself
+    live_test(diagnose_unowned live diagnose_test.py $<TARGET_FILE:slotlab> unsafe_unowned)
+  endif()
+  if(product STREQUAL "valkey" AND version VERSION_GREATER_EQUAL 9)
+    live_test(diagnose_databases live diagnose_test.py $<TARGET_FILE:slotlab> other_databases)
+  endif()
+  if(version VERSION_GREATER_EQUAL 9
+     OR (product STREQUAL "redis" AND version VERSION_GREATER_EQUAL 8.4))
+    live_test(diagnose_atomic live diagnose_test.py $<TARGET_FILE:slotlab> atomic_migration)
+  endif()
+
+  # The findings of docs/findings.md. Each script repeats until the loss occurs, within a bound, and
+  # its control must lose nothing. A finding that depends on a narrow race runs nightly.
+  live_test(fix_under_traffic live findings/fix_under_traffic.py)
+  live_test(two_reshards_at_once "live;nightly" findings/two_reshards_at_once.py)
+endforeach()

@@ -9,9 +9,11 @@ usage: reshard_test.py SLOTLAB [--server redis-server] [--tool redis-cli]
 
 import argparse
 import contextlib
+import functools
 import itertools
 import json
 import pathlib
+import re
 import shutil
 import socket
 import subprocess
@@ -123,12 +125,14 @@ class Cluster(servers.Cluster):
 
     def __init__(self, options):
         super().__init__(options, 3)
-        self.doors, self.addresses = Doors(), []
+        self.doors, self.addresses = Doors(), {}  # the proxy's address, by server port
 
     def settings(self, port):
         door = self.doors.open(port)
-        self.addresses.append(f"127.0.0.1:{door}")
-        return ["--cluster-announce-port", str(door), "--enable-debug-command", "local"]
+        self.addresses[port] = f"127.0.0.1:{door}"
+        debug = ["--enable-debug-command", "local"]
+        return ["--cluster-announce-port", str(door),
+                *([] if self.options.dialect.startswith("redis-6") else debug)]
 
     def run_with(self, fault, *words):
         """Runs the tool; true if the fault has happened."""
@@ -147,11 +151,14 @@ class Cluster(servers.Cluster):
             assert reply == "OK", reply
 
     def all_settle(self):
-        """Until they have told each other all, those that have started again as well."""
+        """Waits until all nodes, restarted ones too, have exchanged heartbeats."""
         for node in self.nodes:
             node.streams = threading.local()  # other connections
-        self.settle(5)
-        time.sleep(2)
+        for _ in range(2):  # a heartbeat may cause an UPDATE or a new epoch
+            start = time.time() * 1000
+            assert servers.until(lambda: all(
+                int(line[5]) > start for node in self.nodes
+                for line in node.table().values() if line[0] != node.id), 60)
 
     def violated(self):
         """The names of what is not as it should be, once the nodes have told each other all."""
@@ -160,7 +167,9 @@ class Cluster(servers.Cluster):
         owners = {next((id for id, line in node.table().items()
                         if any(word.split("-")[0] == "0" for word in line[8:])), None)
                   for node in self.nodes}
-        keys = [node("CLUSTER", "COUNTKEYSINSLOT", 0) for node in self.nodes]
+        # Redis 8 hides orphaned keys from COUNTKEYSINSLOT. All keys are in slot 0.
+        keys = [sum(map(int, re.findall(r":keys=(\d+)", node("INFO", "keyspace"))))
+                for node in self.nodes]
         found = set()
         if any(word[0] == "[" for line in own for word in line[8:]):
             found.add("closed")
@@ -183,8 +192,8 @@ def tool_words(address, source, target):
 def expected(options, scenario, begins, what, *words):
     """What is violated in the end, by `slotlab test`."""
     def runs(*more):
-        done = subprocess.run([options.slotlab, "test", file.name, "--json", *more, "--",
-                               options.tool, "--cluster", *words],
+        done = subprocess.run([options.slotlab, "test", file.name, "--json", *more, "--dialect",
+                               options.dialect, "--", options.tool, "--cluster", *words],
                               stdout=subprocess.PIPE, text=True, check=False)
         return json.loads(done.stdout)
     with tempfile.NamedTemporaryFile("w", suffix=".yaml") as file:
@@ -200,7 +209,7 @@ def expected(options, scenario, begins, what, *words):
 
 
 def compare(options, begins, what, tool):
-    """True if real servers are left as told."""
+    """Asserts that real servers end in the state that `slotlab test` predicts."""
     words = ["fix", "{A}"] if tool == "fix" else tool_words("{A}", "{A.id}", "{B.id}")
     virtual = expected(options, OPEN if tool == "fix" else SCENARIO, begins, what, *words)
     with Cluster(options) as cluster:
@@ -209,15 +218,15 @@ def compare(options, begins, what, tool):
             assert a("SET", key, "here") == "OK"
         if tool == "fix":
             cluster.open_half()
-            assert cluster.run_with((begins, what), "fix", cluster.addresses[0])
+            assert cluster.run_with((begins, what), "fix", cluster.addresses[a.port])
             cluster.all_settle()
-            cluster.run_with(None, "fix", cluster.addresses[0])
+            cluster.run_with(None, "fix", cluster.addresses[a.port])
         else:
-            assert cluster.run_with((begins, what), *tool_words(cluster.addresses[0], a.id, b.id))
+            assert cluster.run_with((begins, what),
+                                    *tool_words(cluster.addresses[a.port], a.id, b.id))
         real = cluster.violated()
-    print(f"{tool}, {begins}, {what}: virtual nodes {sorted(virtual)}, real servers "
-          f"{sorted(real)}: {'as told' if real == virtual else 'DIFFERENT'}", flush=True)
-    return real == virtual
+    assert real == virtual, f"model: {sorted(virtual)}, real servers: {sorted(real)}"
+    return f"violated in both: {sorted(real)}"
 
 
 def main():
@@ -226,15 +235,17 @@ def main():
     parser.add_argument("slotlab")
     parser.add_argument("--server", default="redis-server")
     parser.add_argument("--tool", default="redis-cli")
-    parser.add_argument("--first", type=int, default=0, help="leave out so many")
     options = parser.parse_args()
     options.server = shutil.which(options.server)  # it starts again by its whole name
+    banner = subprocess.check_output([options.server, "--version"], text=True).lower()
+    options.dialect = "-".join(re.match(r"(\w+) server v=([\d.]+)", banner).groups())
     tried = [(*line, "reshard") for line in LINES]
     # B has forgotten the slot, and its key still lies there; the next fix sees nothing.
     tried.append(("CLUSTER SETSLOT 0 node", "kill after", "fix"))
     # B finds a key of a slot that nobody has, takes the slot, and deletes the key for A's claim.
     tried.append(("CLUSTER SETSLOT 0 node", "restart B", "fix"))
-    return 0 if all([compare(options, *each) for each in tried[options.first:]]) else 1
+    return servers.run_cases({", ".join(each): functools.partial(compare, options, *each)
+                              for each in tried})
 
 
 if __name__ == "__main__":

@@ -10,6 +10,7 @@ import binascii
 import concurrent.futures
 import contextlib
 import os
+import pathlib
 import random
 import re
 import signal
@@ -19,6 +20,7 @@ import sys
 import tempfile
 import threading
 import time
+import traceback
 
 SLOTS = 16384
 
@@ -50,7 +52,8 @@ class Node:
     Errors are returned as text that begins with '-'.
     """
 
-    def __init__(self, port):
+    def __init__(self, port, tls=None, password=None):
+        self.tls, self.password = tls, password  # an ssl.SSLContext
         self.port, self.address, self.streams = port, f"127.0.0.1:{port}", threading.local()
         self.id = self("CLUSTER", "MYID")
         self.process = int(re.search(r"process_id:(\d+)", self("INFO", "server")).group(1))
@@ -59,7 +62,11 @@ class Node:
         if not hasattr(self.streams, "own"):
             connection = socket.create_connection(("127.0.0.1", self.port), timeout=120)
             connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+            if self.tls:
+                connection = self.tls.wrap_socket(connection)
             self.streams.own = connection.makefile("rwb")
+            if self.password:
+                assert self("AUTH", self.password) == "OK"
         words = [str(word).encode() for word in words]
         self.streams.own.write(b"*%d\r\n" % len(words))
         self.streams.own.write(b"".join(b"$%d\r\n%s\r\n" % (len(word), word) for word in words))
@@ -162,24 +169,26 @@ class Cluster:
         self.ending.close()
 
     def start(self, stack):
-        """Starts a server at a free port. The bus needs the port 10,000 above as well."""
-        while True:
-            port = random.randrange(10000, 22000)  # all below those that Linux gives away itself
-            with contextlib.suppress(OSError), socket.socket() as one, socket.socket() as other:
-                one.bind(("127.0.0.1", port))
-                other.bind(("127.0.0.1", port + 10000))
-                break
-        folder = stack.enter_context(tempfile.TemporaryDirectory())
-        process = subprocess.Popen(
-            [self.options.server, "--port", str(port), "--bind", "127.0.0.1", "--dir", folder,
-             "--cluster-enabled", "yes", "--save", "", "--logfile", "log", *self.settings(port)])
-        stack.callback(process.wait)
-        stack.callback(process.kill)
-        while process.poll() is None:
-            with contextlib.suppress(ConnectionRefusedError):
-                return Node(port)
-            time.sleep(0.05)
-        raise SystemExit(f"{self.options.server} ended at once with status {process.returncode}")
+        """Starts a server on a random port; retries if that port or its bus port is taken."""
+        for _ in range(10):
+            port = random.randrange(10000, 22000)  # the bus port stays below the ephemeral range
+            log = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory()), "log")
+            log.touch()
+            process = subprocess.Popen(
+                [self.options.server, "--port", str(port), "--bind", "127.0.0.1", "--dir",
+                 log.parent, "--cluster-enabled", "yes", "--save", "", "--logfile", log,
+                 *self.settings(port)])
+            stack.callback(process.wait)
+            stack.callback(process.kill)
+            while process.poll() is None:
+                if "ready to accept connections" in log.read_text().lower():
+                    return self.connect(port)
+                time.sleep(0.05)
+        raise SystemExit(f"{self.options.server} does not start:\n{log.read_text()}")
+
+    def connect(self, port):
+        """The client for a started server."""
+        return Node(port)
 
     def settings(self, _port):
         """More settings of the server at a port, for those who need them."""
@@ -249,6 +258,20 @@ class Cluster:
         states = {node.info("cluster_state") for node in self.nodes}
         return lost + unowned > 0, (f"keys lost: {lost} of {len(keys)}, slots without an owner: "
                                     f"{unowned}, cluster_state: {' or '.join(sorted(states))}")
+
+
+def run_cases(cases):
+    """Runs {name: function}, several at a time as they mostly wait. Returns the exit status."""
+    def run(name):
+        try:
+            print(f"ok      {name}: {cases[name]() or ''}", flush=True)
+            return True
+        except (Exception, SystemExit):
+            print(f"FAILED  {name}\n{traceback.format_exc()}", flush=True)
+            return False
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit("terminated"))  # ends the servers
+    with concurrent.futures.ThreadPoolExecutor(6) as threads:
+        return 0 if all(list(threads.map(run, cases))) else 1
 
 
 def show(text, rounds, trial):

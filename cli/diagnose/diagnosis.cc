@@ -255,6 +255,10 @@ class Doctor {
         withhold(finding, "plans for replicas are not checked", kWait);
       } else if (!withhold_if_blocked(finding)) {
         find_plan(patient({.claims = {name}}, *slot), {acts}, finding);
+        if (finding.trial.broken.ends_with("agreed")) {  // a restart can undo a handshake
+          finding.next_step =
+              "Send CLUSTER MEET with its address to these nodes, then run slotlab diagnose again.";
+        }
       }
       out_.findings.push_back(std::move(finding));
     }

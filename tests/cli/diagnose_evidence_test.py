@@ -128,6 +128,12 @@ class Text(unittest.TestCase):
         self.assertEqual(len(commands(done)), 3)
         self.assertIn("stay down: 10.0.0.5:6379", done.stdout)
 
+    def test_a_forgotten_master_is_met_at_its_bus_port(self):
+        lines = changed(B, "@16379", "@7000")
+        text = views((A, B), lines) + views([C], {id: lines[id] for id in (A, C, R)})
+        self.assertEqual(commands(run("diagnose", "-", "--json", input=text)),
+                         ["On 10.0.0.3:6379: CLUSTER MEET 10.0.0.2 6379 7000"])
+
     def test_addresses_are_validated(self):
         for host in ("$(id>pwned)", "`id`", "a;b", "a'b", "-x", "a\x9b2J"):
             with self.subTest(host):

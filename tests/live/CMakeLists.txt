@@ -47,6 +47,6 @@ foreach(server IN LISTS servers)
 
   # The findings of docs/findings.md. Each script repeats until the loss occurs, within a bound, and
   # its control must lose nothing. A finding that depends on a narrow race runs nightly.
-  live_test(fix_under_traffic live findings/fix_under_traffic.py)
+  live_test(fix_under_traffic live findings/fix_under_traffic.py --rounds 10)
   live_test(two_reshards_at_once "live;nightly" findings/two_reshards_at_once.py)
 endforeach()

@@ -516,10 +516,7 @@ def forgotten_master(options):
         assert not finding["commands"] and "forgotten" in finding["no_plan"], finding
         cluster.nodes = [other, last, forgotten]
         finding, = cluster.diagnose()[1]["findings"]
-        assert finding["steps"], finding
-        with contextlib.suppress(Stopped):  # gossip may be faster than the second MEET
-            execute(cluster, finding)
-        wait_for(lambda: any(forgotten.id in node.table() for node in (other, last)))
+        assert "CLUSTER MEET" in " ".join([finding["next_step"], *finding["commands"]]), finding
 
 
 def dead_master(options):

@@ -515,8 +515,8 @@ def forgotten_master(options):
         finding, = cluster.diagnose()[1]["findings"]
         assert not finding["commands"] and "forgotten" in finding["no_plan"], finding
         cluster.nodes = [other, last, forgotten]
-        finding, = cluster.diagnose()[1]["findings"]
-        assert "CLUSTER MEET" in " ".join([finding["next_step"], *finding["commands"]]), finding
+        # FORGET closes the bus links; there is no advice until they are open again.
+        wait_for(lambda: "CLUSTER MEET" in json.dumps(cluster.diagnose()[1]["findings"]))
 
 
 def dead_master(options):

@@ -93,7 +93,6 @@ slotlab_library(slotlab_cli BESIDE_THE_SEARCH
     diagnose/password.cc
     diagnose/pasted.cc
     diagnose/plan.cc
-    diagnose/printable.cc
     diagnose/remedy.cc
     diagnose/source.cc
     diagnose/told.cc
@@ -102,6 +101,7 @@ slotlab_library(slotlab_cli BESIDE_THE_SEARCH
     find/smaller.cc
     interrupt.cc
     page/page_text.cc
+    print/printable.cc
     show/state_graph.cc
     step/session.cc
     step/talk.cc

@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <memory>
 
-#include "cli/diagnose/printable.h"
+#include "cli/print/printable.h"
 #include "cli/live/connection.h"
 #include "models/node/persistence/nodes_text.h"
 #include "models/protocol/dialect.h"

@@ -7,7 +7,7 @@
 #include <iterator>
 
 #include "cli/diagnose/password.h"
-#include "cli/diagnose/printable.h"
+#include "cli/print/printable.h"
 #include "cli/verbs/options.h"
 #include "models/node/persistence/nodes_text.h"
 #include "models/protocol/dialect.h"

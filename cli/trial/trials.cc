@@ -51,7 +51,7 @@ std::vector<protocol::SlotRange> ranges(const std::set<protocol::Slot>& slots) {
 }
 
 // Replaces every byte other than printable ASCII and newline by \xNN.
-std::string escape(std::string_view text) {
+std::string printable(std::string_view text) {
   std::string out;
   for (const char byte : text) {
     if (byte == '\n' || (byte >= ' ' && byte <= '~')) {
@@ -243,9 +243,9 @@ std::string Trials::named(std::string text) const {
 
 void Trials::tell(const std::string& line) {
   const auto words = live::split_quoted(line);
-  if (!words) throw InputError(fmt::format("--{}: unbalanced quotes", escape(line)));
+  if (!words) throw InputError(fmt::format("--{}: unbalanced quotes", printable(line)));
   const serve::Json answer = front_->tell(*words);
-  if (answer.contains("error")) throw InputError("--" + escape(answer["error"].get<std::string>()));
+  if (answer.contains("error")) throw InputError("--" + printable(answer["error"].get<std::string>()));
 }
 
 std::vector<TrialFault> Trials::faults_at(std::uint64_t number, const TrialCommand& command) const {
@@ -398,7 +398,7 @@ std::vector<TrialCommand> Trials::commands() const {
   for (const serve::Logged& command : front_->served().log()) {
     out.push_back({.node = front_->served().scenario().nodes[command.node].name.value,
                    .text = named(live::quoted(command.words)),
-                   .reply = escape(named(command.reply))});
+                   .reply = printable(named(command.reply))});
   }
   return out;
 }
@@ -417,7 +417,7 @@ Trial Trials::run_once(const std::vector<TrialFault>& faults) {
   const serve::ProgramEnd end = start_program(outcome);
   trial.first_start = front_->served().command_count();
   if (faults.empty()) {
-    outcome.output = escape(named(end.output));
+    outcome.output = printable(named(end.output));
     check_exit(end, trial);
   }
   if (slots_) {  // otherwise this run only finds the slots that the program uses
@@ -439,7 +439,7 @@ Trial Trials::run_once(const std::vector<TrialFault>& faults) {
     if (fault.reached && options_.requested.empty()) {
       outcome.inapplicable.push_back(fault.text);
     } else {
-      add_inconclusive("fault never fired: " + escape(fault.text), outcome);
+      add_inconclusive("fault never fired: " + printable(fault.text), outcome);
     }
   }
   if (log_overflowed()) {

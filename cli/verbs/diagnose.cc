@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "cli/diagnose/printable.h"
+#include "cli/print/printable.h"
 #include "cli/diagnose/source.h"
 #include "cli/diagnose/told.h"
 #include "cli/interrupt.h"

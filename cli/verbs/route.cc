@@ -8,7 +8,7 @@
 
 #include "cli/diagnose/health.h"
 #include "cli/diagnose/plan.h"
-#include "cli/diagnose/printable.h"
+#include "cli/print/printable.h"
 #include "cli/diagnose/source.h"
 #include "cli/print/json_report.h"
 #include "cli/print/output.h"

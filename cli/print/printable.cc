@@ -1,5 +1,5 @@
 // Escapes control characters.
-#include "cli/diagnose/printable.h"
+#include "cli/print/printable.h"
 
 #include <fmt/format.h>
 
@@ -34,6 +34,14 @@ std::string printable(std::string_view text) {
     }
   }
   return out;
+}
+
+std::string printable_lines(std::string_view text) {
+  std::string out;
+  for (std::size_t end; (end = text.find('\n')) != text.npos; text.remove_prefix(end + 1)) {
+    out += printable(text.substr(0, end)) + '\n';
+  }
+  return out + printable(text);
 }
 
 }  // namespace slotlab::cli

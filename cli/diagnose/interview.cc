@@ -6,8 +6,8 @@
 #include <algorithm>
 #include <memory>
 
-#include "cli/print/printable.h"
 #include "cli/live/connection.h"
+#include "cli/print/printable.h"
 #include "models/node/persistence/nodes_text.h"
 #include "models/protocol/dialect.h"
 #include "sim/base/input_error.h"

@@ -245,7 +245,8 @@ void Trials::tell(const std::string& line) {
   const auto words = live::split_quoted(line);
   if (!words) throw InputError(fmt::format("--{}: unbalanced quotes", printable(line)));
   const serve::Json answer = front_->tell(*words);
-  if (answer.contains("error")) throw InputError("--" + printable(answer["error"].get<std::string>()));
+  if (answer.contains("error"))
+    throw InputError("--" + printable(answer["error"].get<std::string>()));
 }
 
 std::vector<TrialFault> Trials::faults_at(std::uint64_t number, const TrialCommand& command) const {

@@ -3,11 +3,11 @@
 
 #include <algorithm>
 
-#include "cli/print/printable.h"
 #include "cli/diagnose/source.h"
 #include "cli/diagnose/told.h"
 #include "cli/interrupt.h"
 #include "cli/print/output.h"
+#include "cli/print/printable.h"
 #include "cli/verbs/options.h"
 #include "cli/verbs/verb.h"
 #include "sim/base/input_error.h"

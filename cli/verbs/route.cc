@@ -8,10 +8,10 @@
 
 #include "cli/diagnose/health.h"
 #include "cli/diagnose/plan.h"
-#include "cli/print/printable.h"
 #include "cli/diagnose/source.h"
 #include "cli/print/json_report.h"
 #include "cli/print/output.h"
+#include "cli/print/printable.h"
 #include "cli/verbs/options.h"
 #include "cli/verbs/verb.h"
 #include "models/protocol/key_slot.h"

@@ -54,8 +54,7 @@ void Clients::receive(sim::ActorId from, std::uint8_t, const sim::Message& messa
   const auto* answer = dynamic_cast<const protocol::ReplyMessage*>(&message);
   const auto is_it = [&](const Request& request) {
     if (spec_->nodes[request.node].actor != from) return false;
-    return answer == nullptr ||
-           connection_of(request.session, request.node) == answer->connection;
+    return answer == nullptr || connection_of(request.session, request.node) == answer->connection;
   };
   if (answer == nullptr) {  // the node closed all its connections
     for (auto at = std::find_if(state_.unanswered.begin(), state_.unanswered.end(), is_it);
@@ -122,8 +121,7 @@ void Clients::on_part_answer(const Request& request, const Reply& reply, sim::Ef
   on_error(request, *todo, reply.text, effects);
 }
 
-void Clients::on_command_answer(const Request& request, const Reply& reply,
-                                sim::Effects& effects) {
+void Clients::on_command_answer(const Request& request, const Reply& reply, sim::Effects& effects) {
   Todo* todo = find_todo(request.session, request.command);
   if (todo == nullptr) return;
   if (reply.is_error()) {
@@ -276,9 +274,9 @@ void Clients::judge_one(std::size_t session, const std::string& key, OpId id, co
                         const std::string& told) {
   Register& reg = state_.registers.at(key);
   if (reg.broken() || reg.answered(id, seen) || !state_.first_break.empty()) return;
-  state_.first_break = fmt::format("{} of {} told {} {}, though it holds {}", told, key,
-                                   spec_->sessions[session].name, held_text(seen),
-                                   held_text(reg.last_acceptable()));
+  state_.first_break =
+      fmt::format("{} of {} told {} {}, though it holds {}", told, key,
+                  spec_->sessions[session].name, held_text(seen), held_text(reg.last_acceptable()));
 }
 
 // CLUSTER SLOTS: ranges with their nodes, the master first.

@@ -75,11 +75,11 @@ struct NodeAddress {
 
 struct ClientsSpec {
   std::vector<NodeAddress> nodes;
-  std::vector<SessionSpec> sessions;           // 1..16
-  std::vector<std::string> keys_at_start;      // that exist, with the value of kFirstValue
-  bool shared_connection = false;              // all sessions speak over one connection per node
-  std::uint8_t redirects_max = 2;              // what bounded-redirects allows one command
-  std::uint8_t moved_max = 255;                // and one session in all; 255: any number
+  std::vector<SessionSpec> sessions;       // 1..16
+  std::vector<std::string> keys_at_start;  // that exist, with the value of kFirstValue
+  bool shared_connection = false;          // all sessions speak over one connection per node
+  std::uint8_t redirects_max = 2;          // what bounded-redirects allows one command
+  std::uint8_t moved_max = 255;            // and one session in all; 255: any number
 };
 using ClientsSpecPtr = std::shared_ptr<const ClientsSpec>;
 

@@ -75,23 +75,23 @@ struct Migration {
   std::string address;                  // as typed, for the trace
   sim::ActorId target = sim::kNoActor;  // kNoActor: nobody lives at that address
   protocol::SlotClass slot = 0;
-  std::vector<std::string> keys;        // not yet answered, in order; may repeat
-  std::vector<Words> greeting;          // AUTH and SELECT, sent before the keys
-  std::uint8_t greeted = 0;             // how many of these are answered
-  bool keyed = false;                   // in the form with KEYS
+  std::vector<std::string> keys;  // not yet answered, in order; may repeat
+  std::vector<Words> greeting;    // AUTH and SELECT, sent before the keys
+  std::uint8_t greeted = 0;       // how many of these are answered
+  bool keyed = false;             // in the form with KEYS
   bool copy = false;
   bool replace = false;
-  bool retried = false;                 // the connection broke once, and all was sent again
-  bool line_read = false;               // an answer about a key was read
+  bool retried = false;    // the connection broke once, and all was sent again
+  bool line_read = false;  // an answer about a key was read
   bool greeting_failed = false;
   std::uint64_t timeout_ms = 0;
-  std::string error;                    // the first that the target answered
-  std::map<std::string, Stored> gone;   // acknowledged and deleted, but not yet in the replication
-                                        // stream or the file
+  std::string error;                   // the first that the target answered
+  std::map<std::string, Stored> gone;  // acknowledged and deleted, but not yet in the replication
+                                       // stream or the file
   // A transaction that it is part of.
   bool in_exec = false;
-  std::vector<Words> rest;              // to be run afterwards
-  std::vector<Reply> replies;           // of what was run before
+  std::vector<Words> rest;     // to be run afterwards
+  std::vector<Reply> replies;  // of what was run before
   auto members() const {
     return std::tie(caller, phase, address, target, slot, keys, greeting, greeted, keyed, copy,
                     replace, retried, line_read, greeting_failed, timeout_ms, error, gone, in_exec,

@@ -22,10 +22,10 @@ struct InitialNode {
 // operator's half-done work. Everything that is not named is as in the cluster.
 struct InitialView {
   std::optional<Epoch> current_epoch, last_vote_epoch;
-  std::map<NodeId, Epoch> config_epochs;     // of other nodes
-  std::map<SlotClass, NodeId> owners;        // kNoNode: nobody's
+  std::map<NodeId, Epoch> config_epochs;  // of other nodes
+  std::map<SlotClass, NodeId> owners;     // kNoNode: nobody's
   std::map<SlotClass, NodeId> migrating_to, importing_from;
-  std::map<NodeId, NodeId> masters_of;       // others' roles; kNoNode: a master
+  std::map<NodeId, NodeId> masters_of;  // others' roles; kNoNode: a master
   std::set<NodeId> suspected, failed, unknown;
 };
 

@@ -24,14 +24,20 @@ bool stands_alone(Test test) { return test == Test::failed || test == Test::succ
 bool meets(const Answered& answered, const Condition& condition) {
   const bool heard = answered.how != Answered::How::not_at_all;
   switch (condition.test) {
-    case Test::is: return heard && answered.text == condition.text;
-    case Test::is_not: return heard && answered.text != condition.text;
+    case Test::is:
+      return heard && answered.text == condition.text;
+    case Test::is_not:
+      return heard && answered.text != condition.text;
     case Test::contains:
       return heard && answered.text.find(condition.text) != std::string::npos;
-    case Test::lacks: return heard && answered.text.find(condition.text) == std::string::npos;
-    case Test::begins_with: return heard && answered.text.starts_with(condition.text);
-    case Test::failed: return answered.how != Answered::How::well;
-    case Test::succeeded: return answered.how == Answered::How::well;
+    case Test::lacks:
+      return heard && answered.text.find(condition.text) == std::string::npos;
+    case Test::begins_with:
+      return heard && answered.text.starts_with(condition.text);
+    case Test::failed:
+      return answered.how != Answered::How::well;
+    case Test::succeeded:
+      return answered.how == Answered::How::well;
   }
   return false;
 }

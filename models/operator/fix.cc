@@ -177,8 +177,7 @@ ToolPlan plan_fix(const Tool& tool, const std::vector<Seen>& seen) {
   }
   const auto any = [&](auto is) { return std::any_of(seen.begin(), seen.end(), is); };
   const bool open = any([](const Seen& each) {
-    return each.answered &&
-           (each.migrating_to != kNobody || each.importing_from != kNobody);
+    return each.answered && (each.migrating_to != kNobody || each.importing_from != kNobody);
   });
   const bool owned = any([](const Seen& each) { return each.owns; });
   if (!open && owned) {

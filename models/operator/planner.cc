@@ -67,8 +67,8 @@ void Planner::move_slot(std::size_t from, std::size_t to, bool fixing) {
   }
   std::vector<std::string> ignores = {"ERR Please use SETSLOT only with masters."};
   if (tool_.flavour == Flavour::valkey_cli_8_0) {
-    ignores.insert(ignores.end(), {"ERR Please use SETSLOT only with primaries.", "UNBLOCKED",
-                                   "NOREPLICAS"});
+    ignores.insert(ignores.end(),
+                   {"ERR Please use SETSLOT only with primaries.", "UNBLOCKED", "NOREPLICAS"});
   }
   setslot(to, "NODE", to);
   setslot(from, "NODE", to, fixing ? OnError::carry_on : OnError::stop, ignores);

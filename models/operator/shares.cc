@@ -74,9 +74,8 @@ std::vector<Share> shares_of(const Tool& tool, const std::vector<Seen>& seen) {
 
 std::vector<SlotMove> reshard_moves(std::vector<Share> sources, std::uint8_t to,
                                     std::uint32_t count) {
-  std::stable_sort(sources.begin(), sources.end(), [](const Share& a, const Share& b) {
-    return a.slots.size() > b.slots.size();
-  });
+  std::stable_sort(sources.begin(), sources.end(),
+                   [](const Share& a, const Share& b) { return a.slots.size() > b.slots.size(); });
   const std::int64_t all = slots_in(sources);
   std::vector<SlotMove> moves;
   for (std::size_t i = 0; i < sources.size() && all > 0; ++i) {
@@ -140,8 +139,8 @@ ToolPlan plan_shares(const Tool& tool, const std::vector<Seen>& seen) {
     return planner.take();
   } else {
     std::erase_if(shares, [&](const Share& each) {
-      return each.node == tool.to || std::find(tool.sources.begin(), tool.sources.end(),
-                                               each.node) == tool.sources.end();
+      return each.node == tool.to ||
+             std::find(tool.sources.begin(), tool.sources.end(), each.node) == tool.sources.end();
     });
     moves = reshard_moves(std::move(shares), tool.to, tool.count);
   }

@@ -37,11 +37,11 @@ struct Tool {
   ToolKind kind = ToolKind::fix;
   Flavour flavour = Flavour::redis_cli_7_0;
   protocol::Slot slot = 0;
-  std::uint8_t from = 0, to = 0;  // by number of the node; reshard and controller
-  bool replace = false;           // --cluster-replace
+  std::uint8_t from = 0, to = 0;     // by number of the node; reshard and controller
+  bool replace = false;              // --cluster-replace
   bool unreachable_masters = false;  // fix: --cluster-fix-with-unreachable-masters
   bool several_owners = false;       // fix: --cluster-search-multiple-owners
-  std::vector<ToolNode> nodes;    // in the order of the tool's list
+  std::vector<ToolNode> nodes;       // in the order of the tool's list
   // Of tools that choose the slots themselves.
   std::uint16_t count = 0;             // reshard: how many; 0: it is the one slot
   std::vector<std::uint8_t> sources;   // reshard of a number: from whom, by number of the node
@@ -63,8 +63,8 @@ struct Seen {
   std::uint8_t migrating_to = kNobody;
   std::uint8_t importing_from = kNobody;
   std::optional<std::uint16_t> keys;  // none: COUNTKEYSINSLOT was not answered, or not asked
-  bool listed = false;  // the first node that answered lists it as a master
-  bool open = false;    // some slot is marked
+  bool listed = false;                // the first node that answered lists it as a master
+  bool open = false;                  // some slot is marked
   std::vector<protocol::Slot> slots;  // its own, ascending; only for tools that choose slots
   auto members() const {
     return std::tie(answered, master, owns, migrating_to, importing_from, keys, listed, open,

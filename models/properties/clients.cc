@@ -28,8 +28,7 @@ const client::Clients* clients_of(const Cast& cast, const sim::SystemView& view)
   return clients;
 }
 
-Held held_at(const sim::SystemView& view, sim::ActorId id, SlotClass slot,
-             const std::string& key) {
+Held held_at(const sim::SystemView& view, sim::ActorId id, SlotClass slot, const std::string& key) {
   const auto& keys = node_state(view, id).keys[slot];
   const auto at = keys.find(key);
   return at == keys.end() ? std::nullopt : Held(at->second);
@@ -77,8 +76,7 @@ Held served_by(const Cast& cast, const sim::SystemView& view, sim::ActorId owner
   const sim::ActorId target = cast.directory[to].actor;
   const Durable* there = lasting(view, target);
   if (there == nullptr) return std::nullopt;
-  const bool lets_in =
-      claims(*there, want.slot) || there->importing_from[want.slot] != kNoNode;
+  const bool lets_in = claims(*there, want.slot) || there->importing_from[want.slot] != kNoNode;
   return lets_in ? held_at(view, target, want.slot, want.key) : std::nullopt;
 }
 
@@ -115,8 +113,8 @@ std::string where_it_lies(const Cast& cast, const sim::SystemView& view, const E
     const Held held = held_at(view, id, want.slot, want.key);
     if (!held) continue;
     const char* gone = status(view, id) == sim::Status::gone ? ", which is gone" : "";
-    out += fmt::format("{}{} at {}{}", out.empty() ? "" : ", ", *held, view.system().name(id),
-                       gone);
+    out +=
+        fmt::format("{}{} at {}{}", out.empty() ? "" : ", ", *held, view.system().name(id), gone);
   }
   return out.empty() ? "nowhere" : out;
 }
@@ -138,9 +136,9 @@ std::string explain_keys_safe(const Cast& cast, const sim::SystemView& view) {
 
 bool linearizable(const Cast& cast, const sim::SystemView& view) {
   const client::Clients* clients = clients_of(cast, view);
-  return clients == nullptr || std::none_of(clients->state().registers.begin(),
-                                            clients->state().registers.end(),
-                                            [](const auto& each) { return each.second.broken(); });
+  return clients == nullptr ||
+         std::none_of(clients->state().registers.begin(), clients->state().registers.end(),
+                      [](const auto& each) { return each.second.broken(); });
 }
 
 std::string explain_linearizable(const Cast& cast, const sim::SystemView& view) {
@@ -192,12 +190,11 @@ bool client_error(const Cast& cast, const sim::SystemView& view) {
 
 bool two_copies(const Cast& cast, const sim::SystemView& view) {
   for (const Expected& want : expected(cast, view)) {
-    const auto copies =
-        std::count_if(cast.nodes.begin(), cast.nodes.end(), [&](sim::ActorId id) {
-          const Durable* config = lasting(view, id);
-          return config != nullptr && is_master(*config) &&
-                 held_at(view, id, want.slot, want.key).has_value();
-        });
+    const auto copies = std::count_if(cast.nodes.begin(), cast.nodes.end(), [&](sim::ActorId id) {
+      const Durable* config = lasting(view, id);
+      return config != nullptr && is_master(*config) &&
+             held_at(view, id, want.slot, want.key).has_value();
+    });
     if (copies > 1) return true;
   }
   return false;

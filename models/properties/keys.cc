@@ -35,8 +35,7 @@ std::string stray_key(const Cast& cast, const sim::SystemView& view) {
 bool lies_somewhere(const Cast& cast, const sim::SystemView& view, SlotClass slot,
                     const std::string& key) {
   return std::any_of(cast.nodes.begin(), cast.nodes.end(), [&](sim::ActorId id) {
-    return status(view, id) != sim::Status::gone &&
-           node_state(view, id).keys[slot].contains(key);
+    return status(view, id) != sim::Status::gone && node_state(view, id).keys[slot].contains(key);
   });
 }
 

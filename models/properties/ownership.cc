@@ -104,8 +104,7 @@ std::string mark_text(const Cast& cast, const OpenSlot& open, const char* is_mar
 
 // The first mark that `offends`, given the marked node's configuration and whom the mark names.
 template <class Offends>
-std::optional<OpenSlot> first_mark(const Cast& cast, const sim::SystemView& view,
-                                   Offends offends) {
+std::optional<OpenSlot> first_mark(const Cast& cast, const sim::SystemView& view, Offends offends) {
   for (sim::ActorId id : cast.nodes) {
     const Durable* config = lasting(view, id);
     if (config == nullptr) continue;

@@ -101,9 +101,8 @@ bool collision(const Cast& cast, const sim::SystemView& view) { return !unique_e
 bool marked_failed(const Cast& cast, const sim::SystemView& view) {
   return any_node(cast, view, [&](sim::ActorId id, const node::NodeState& state) {
     const auto& nodes = state.config.nodes;
-    return alive(view, id) && std::any_of(nodes.begin(), nodes.end(), [](const auto& known) {
-             return known.second.fail;
-           });
+    return alive(view, id) && std::any_of(nodes.begin(), nodes.end(),
+                                          [](const auto& known) { return known.second.fail; });
   });
 }
 

@@ -19,7 +19,7 @@ class InternalError : public std::logic_error {
 }  // namespace slotlab::sim
 
 // Asserts `belief`; an optional second argument (a std::string) is printed with it.
-#define SIM_ASSERT(belief, ...)                                                             \
-  (static_cast<bool>(belief) ? static_cast<void>(0)                                         \
-                             : ::slotlab::sim::fail_assert(__FILE__, __LINE__, #belief      \
-                                                           __VA_OPT__(, ) __VA_ARGS__))
+#define SIM_ASSERT(belief, ...) \
+  (static_cast<bool>(belief)    \
+       ? static_cast<void>(0)   \
+       : ::slotlab::sim::fail_assert(__FILE__, __LINE__, #belief __VA_OPT__(, ) __VA_ARGS__))

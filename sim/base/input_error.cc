@@ -96,9 +96,8 @@ std::string did_you_mean(std::string_view typed, const std::vector<std::string>&
   std::string found;
   for (const std::string& word : words) {
     // Whoever has typed the beginning of a word has left out the rest, which is one slip.
-    const std::size_t distance = !wanted.empty() && plain(word).starts_with(wanted)
-                                     ? 1
-                                     : edit_distance(wanted, plain(word));
+    const std::size_t distance =
+        !wanted.empty() && plain(word).starts_with(wanted) ? 1 : edit_distance(wanted, plain(word));
     const bool different = distance < std::max(wanted.size(), word.size());
     if (different && (distance < best || (distance == best && found.empty()))) {
       best = distance;

@@ -13,9 +13,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-std::string because(const char* what) {
-  return std::string(what) + ": " + std::strerror(errno);
-}
+std::string because(const char* what) { return std::string(what) + ": " + std::strerror(errno); }
 
 // What a chain of symbolic links at `path` ends at; the path itself if there is none.
 fs::path behind_links(const std::string& path) {

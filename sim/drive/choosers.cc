@@ -30,7 +30,8 @@ std::size_t group_of(Action action) {
 // The thread of PCT that an action belongs to.
 std::uint64_t thread_key(Action action) {
   switch (action.kind()) {
-    case ActionKind::deliver: return action.bits;
+    case ActionKind::deliver:
+      return action.bits;
     case ActionKind::step:
     case ActionKind::lose_reply:
     case ActionKind::fault:

@@ -15,16 +15,16 @@
 namespace slotlab::sim {
 
 struct PlannedFault {
-  std::size_t rule = 0;    // in SystemSpec::faults
-  std::uint64_t due = 0;   // after so many events, or as soon afterwards as it is possible
+  std::size_t rule = 0;   // in SystemSpec::faults
+  std::uint64_t due = 0;  // after so many events, or as soon afterwards as it is possible
   bool fired = false;
   bool operator==(const PlannedFault&) const = default;
 };
 
 struct HuntOptions {
   std::uint64_t seed = 1;
-  std::uint64_t events_max = 300;  // 1 or more
-  Choice choice = Choice::uniform; // uniform or pct; parameters of pct are drawn
+  std::uint64_t events_max = 300;   // 1 or more
+  Choice choice = Choice::uniform;  // uniform or pct; parameters of pct are drawn
   // Ends the run; asked after each event.
   Until violated = {};
   // Ends the run before its time, which then says nothing; asked before each event.
@@ -37,9 +37,9 @@ struct HuntOptions {
 struct HuntRun {
   std::vector<Action> actions;
   std::vector<PlannedFault> plan;
-  bool violated = false;           // `violated` ended it
-  bool cancelled = false;          // `cancelled` ended it
-  bool settled = false;            // a state came again, or nothing was left to do
+  bool violated = false;               // `violated` ended it
+  bool cancelled = false;              // `cancelled` ended it
+  bool settled = false;                // a state came again, or nothing was left to do
   std::size_t cycle_start = SIZE_MAX;  // settled: the actions from here on lead back to where they
                                        // began; SIZE_MAX: there are none
 };

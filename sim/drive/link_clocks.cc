@@ -25,8 +25,8 @@ void LinkClocks::sync(LinkId id, Instant now) {
   if (clock.arrivals.empty() || agenda_.holds(clock.due)) return;
   if (!world_.is_possible(Action::make(ActionKind::deliver, id))) return;
   // The one before it has just arrived if it took longer: now is the earliest that FIFO allows.
-  clock.due = schedule(agenda_, later(now, clock.arrivals.front()),
-                       {.what = Due::What::delivery, .a = id});
+  clock.due =
+      schedule(agenda_, later(now, clock.arrivals.front()), {.what = Due::What::delivery, .a = id});
 }
 
 void LinkClocks::sync_all(Instant now) {

@@ -9,9 +9,12 @@ namespace {
 
 std::unique_ptr<Chooser> make_chooser(const RandomOptions& options) {
   switch (options.choice) {
-    case Choice::by_kind: return std::make_unique<KindChooser>(options.seed, options.weights);
-    case Choice::uniform: return std::make_unique<UniformChooser>(options.seed);
-    case Choice::pct: return std::make_unique<PctChooser>(options.seed, options.pct);
+    case Choice::by_kind:
+      return std::make_unique<KindChooser>(options.seed, options.weights);
+    case Choice::uniform:
+      return std::make_unique<UniformChooser>(options.seed);
+    case Choice::pct:
+      return std::make_unique<PctChooser>(options.seed, options.pct);
   }
   SIM_ASSERT(false, std::string("a choice that is none"));
 }

@@ -15,10 +15,10 @@ enum class Choice : std::uint8_t { by_kind, uniform, pct };
 
 struct RandomOptions {
   std::uint64_t seed = 1;
-  std::uint64_t steps_max = 1000;   // events at most
+  std::uint64_t steps_max = 1000;  // events at most
   Choice choice = Choice::by_kind;
-  KindWeights weights = {};         // by_kind only
-  PctOptions pct = {};              // pct only
+  KindWeights weights = {};  // by_kind only
+  PctOptions pct = {};       // pct only
   RecordOptions record = {};
 };
 

@@ -13,7 +13,7 @@
 namespace slotlab::sim {
 
 struct ReplayError {
-  std::size_t step = 0;               // 0-based index of the sentence that was not possible
+  std::size_t step = 0;  // 0-based index of the sentence that was not possible
   std::string sentence;
   std::vector<std::string> possible;  // what was, in the fixed order, 10 at most
   std::size_t possible_count = 0;     // how many were

@@ -41,7 +41,7 @@ struct TimedOptions {
   std::uint64_t seed = 1;
   Duration latency_min = microseconds(200);  // of a message, drawn uniformly from min to max
   Duration latency_max = milliseconds(2);
-  Duration horizon = seconds(60);            // what is due later does not happen
+  Duration horizon = seconds(60);  // what is due later does not happen
   std::uint64_t events_max = 10'000'000;
   // Each fault rule is used 0 to at_most times, a number drawn at the start. A use is due a drawn
   // while after its window opened (for a rule without window: after the start, or after the use
@@ -49,11 +49,11 @@ struct TimedOptions {
   // that windows of a millisecond and of seconds are both met. A lost reply befalls the next call
   // of the chosen caller.
   bool draw_faults = false;
-  Duration fault_span = seconds(10);         // 1 us or more
-  bool mend = true;                          // restart, heal and resume happen by themselves
-  Duration mend_min = milliseconds(100);     // how long after they became possible
+  Duration fault_span = seconds(10);      // 1 us or more
+  bool mend = true;                       // restart, heal and resume happen by themselves
+  Duration mend_min = milliseconds(100);  // how long after they became possible
   Duration mend_max = seconds(10);
-  std::vector<PlannedEvent> plan = {};       // in any order
+  std::vector<PlannedEvent> plan = {};  // in any order
   // Ends the run once nothing has changed for this long: no actor's state, nobody's being up or cut
   // off. The countdown starts anew with each change and when the last of the fair timers that were
   // armed at the change has had its turn, and lasts latency_max at least; while a planned event, a

@@ -48,9 +48,7 @@ class ParentLog {
     }
     return segments_[place / kSegment]->parent[place % kSegment];
   }
-  std::uint64_t bytes() const {
-    return (segments_.size() - places_.size()) * sizeof(Segment);
-  }
+  std::uint64_t bytes() const { return (segments_.size() - places_.size()) * sizeof(Segment); }
   // Moves all whole segments before `end` to `file`, which must outlive the log. What lies there is
   // read one state at a time.
   void spill(SpillFile& file, std::uint64_t end) {

@@ -125,12 +125,14 @@ class Parser {
       const std::string_view name = key.substr(kSettingPrefix.size());
       if (!is_setting_name(name)) {
         fail(column_of(name), fmt::format("`{}` is no name of a setting; expected lower-case "
-                                          "letters, digits and hyphens", name));
+                                          "letters, digits and hyphens",
+                                          name));
       }
       trace_.settings.emplace_back(std::string(name), unescaped(value));
     } else {
       fail(1, fmt::format("unknown key `{}`; expected scenario, scenario-hash, driver, seed, "
-                          "property, clock, setting NAME or fingerprint", key));
+                          "property, clock, setting NAME or fingerprint",
+                          key));
     }
   }
 

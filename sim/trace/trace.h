@@ -22,10 +22,10 @@ struct TraceEvent {
 };
 
 struct Trace {
-  std::string scenario_path;         // as it was given to the program; may be empty
-  std::string driver;                // "timed", "random", "pct", "exhaustive", "replay"
-  std::optional<std::uint64_t> seed; // of the drivers that have one
-  std::string property;              // the name of the property violated; empty: none
+  std::string scenario_path;          // as it was given to the program; may be empty
+  std::string driver;                 // "timed", "random", "pct", "exhaustive", "replay"
+  std::optional<std::uint64_t> seed;  // of the drivers that have one
+  std::string property;               // the name of the property violated; empty: none
   // Whatever else it takes to have this run again, in this order: {"latency-max", "2ms"}. A name is
   // lower-case letters, digits and hyphens, starts with a letter and occurs once; a value may be
   // any text.
@@ -33,7 +33,7 @@ struct Trace {
   std::vector<TraceEvent> events;
   // A lasso: the events from this one on (0-based) repeat for ever. Less than events.size().
   std::optional<std::size_t> cycle_start;
-  std::string scenario_text;         // the whole scenario file; UTF-8
+  std::string scenario_text;  // the whole scenario file; UTF-8
   bool operator==(const Trace&) const = default;
 
   std::uint64_t scenario_hash() const;  // xxhash64 of scenario_text

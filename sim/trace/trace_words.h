@@ -24,8 +24,8 @@ inline constexpr std::string_view kFingerprintKey = "fingerprint";
 inline constexpr bool is_setting_name(std::string_view name) {
   if (name.empty() || name[0] < 'a' || name[0] > 'z') return false;
   for (const char letter : name) {
-    const bool allowed = (letter >= 'a' && letter <= 'z') || (letter >= '0' && letter <= '9') ||
-                         letter == '-';
+    const bool allowed =
+        (letter >= 'a' && letter <= 'z') || (letter >= '0' && letter <= '9') || letter == '-';
     if (!allowed) return false;
   }
   return true;

@@ -99,8 +99,7 @@ TEST(TimelineText, ALassoSaysWhereItBegins) {
   Timeline timeline;
   timeline.events = {event("one"), event("two", {sim::plain("a: 1")})};
   timeline.cycle_start = 1;
-  EXPECT_EQ(timeline_text(timeline),
-            "  1  one\n     from here on, for ever:\n  2  two   a: 1\n");
+  EXPECT_EQ(timeline_text(timeline), "  1  one\n     from here on, for ever:\n  2  two   a: 1\n");
   timeline.events.back().gained.clear();
   EXPECT_EQ(timeline_text(timeline),
             "  1  one\n     and so it stays: nothing that can follow changes anything\n");

@@ -72,8 +72,7 @@ Verdicts searched(const std::string& text, SearchKind kind) {
 Verdicts found_by_chance(const std::string& text, std::size_t properties) {
   const Subject subject = scenario_subject("drawn.yaml", text, std::nullopt, SearchKind::exact);
   ProgressLine line(false);
-  const Hunt found =
-      hunt(subject, {.seeds = 20, .steps = 100, .property = {}}, {}, line);
+  const Hunt found = hunt(subject, {.seeds = 20, .steps = 100, .property = {}}, {}, line);
   Verdicts verdicts(properties, sim::Verdict::inconclusive);
   if (found.found) verdicts[found.found->property] = sim::Verdict::violated;
   return verdicts;

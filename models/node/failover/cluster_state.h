@@ -8,9 +8,9 @@ namespace slotlab::node {
 
 // What an evaluation finds, before the delays that keep a master in FAIL.
 struct ClusterVerdict {
-  bool covered = true;         // no slot lacks a working owner, or full coverage is not asked for
-  bool majority = true;        // most masters with slots can be reached
-  std::uint8_t size = 0;       // masters that own slots, failing ones included
+  bool covered = true;    // no slot lacks a working owner, or full coverage is not asked for
+  bool majority = true;   // most masters with slots can be reached
+  std::uint8_t size = 0;  // masters that own slots, failing ones included
   bool ok() const { return covered && majority; }
 };
 

@@ -36,13 +36,13 @@ struct OpenSlot {
 struct NodeLine {
   std::size_t line = 0;  // from 1
   std::string id;
-  std::string ip;                       // empty: no address
+  std::string ip;  // empty: no address
   std::uint16_t port = 0;
   std::uint16_t bus_port = 0;
-  std::string shard_id;                 // 7.2 and later, in nodes.conf
+  std::string shard_id;  // 7.2 and later, in nodes.conf
   bool myself = false, master = false, replica = false, pfail = false, fail = false;
   bool handshake = false, no_addr = false, no_failover = false;
-  std::string master_id;                // empty: none
+  std::string master_id;  // empty: none
   std::uint64_t epoch = 0;
   bool connected = false;
   std::vector<protocol::SlotRange> slots;  // in the order of the text

@@ -17,10 +17,9 @@ using protocol::key_slot;
 using protocol::Slot;
 using Groups = std::vector<Keys>;
 
-const Keys kKeys = {"a",   "b",   "foo",       "bar",  "hello",
-                    "ab",  "abc", "123456789", "{a}x", "b"};
-const Groups kBySlot = {{"hello"}, {"b", "b"},      {"bar"}, {"abc"},
-                        {"foo"},   {"123456789"},   {"ab"},  {"a", "{a}x"}};
+const Keys kKeys = {"a", "b", "foo", "bar", "hello", "ab", "abc", "123456789", "{a}x", "b"};
+const Groups kBySlot = {{"hello"}, {"b", "b"},    {"bar"}, {"abc"},
+                        {"foo"},   {"123456789"}, {"ab"},  {"a", "{a}x"}};
 
 std::string owner_of(Slot slot) { return slot <= 5460 ? "A" : slot <= 10922 ? "B" : "C"; }
 
@@ -44,9 +43,7 @@ TEST(Split, WithACompleteMap) {
 
 TEST(Split, WithoutAMapOrClosedAsBySlot) { EXPECT_EQ(split_by_node(kKeys, {}), kBySlot); }
 
-TEST(Split, OneMappedSlotIsItsOwnGroup) {
-  EXPECT_EQ(split_by_node(kKeys, {{3300, "A"}}), kBySlot);
-}
+TEST(Split, OneMappedSlotIsItsOwnGroup) { EXPECT_EQ(split_by_node(kKeys, {{3300, "A"}}), kBySlot); }
 
 TEST(Split, SomeSlotsUnmapped) {
   SlotMap map = complete();
@@ -54,13 +51,10 @@ TEST(Split, SomeSlotsUnmapped) {
     const bool gone = at->first == 866 || at->first == 12182 || at->first > 13000;
     at = gone ? map.erase(at) : std::next(at);
   }
-  EXPECT_EQ(split_by_node(kKeys, map), (Groups{{"hello"},
-                                               {"b", "bar", "b"},
-                                               {"abc"},
-                                               {"foo"},
-                                               {"123456789"},
-                                               {"ab"},
-                                               {"a", "{a}x"}}));
+  EXPECT_EQ(
+      split_by_node(kKeys, map),
+      (Groups{
+          {"hello"}, {"b", "bar", "b"}, {"abc"}, {"foo"}, {"123456789"}, {"ab"}, {"a", "{a}x"}}));
 }
 
 TEST(Split, AfterOneMoved) {

@@ -80,10 +80,9 @@ TEST(Fix, ATieGoesToTheFirstOfTheList) {
 }
 
 TEST(Fix, TheOldToolKeepsTheDirection) {
-  EXPECT_EQ(
-      texts(plan_of(tool_of(ToolKind::fix, Flavour::redis_trib_3_0), open_slot(2, 1))),
-      (Texts{"B IMPORTING A", "A MIGRATING B", "A MIGRATE to B", "A NODE B", "B NODE B",
-             "C NODE B"}));
+  EXPECT_EQ(texts(plan_of(tool_of(ToolKind::fix, Flavour::redis_trib_3_0), open_slot(2, 1))),
+            (Texts{"B IMPORTING A", "A MIGRATING B", "A MIGRATE to B", "A NODE B", "B NODE B",
+                   "C NODE B"}));
 }
 
 TEST(Fix, ClosesAMarkAtTheOwner) {
@@ -300,8 +299,8 @@ TEST(Rebalance, MovesSlotAfterSlotAndRefusesOpenOnes) {
     sent.push_back(step.target_name + " " + (step.move ? "move" : step.typed.substr(16)));
   }
   EXPECT_EQ(sent, (Texts{"B 1 IMPORTING A", "A 1 MIGRATING B", "A move", "B 1 NODE B", "A 1 NODE B",
-                         "C 1 NODE B", "C 2 IMPORTING A", "A 2 MIGRATING C", "A move",
-                         "C 2 NODE C", "A 2 NODE C", "B 2 NODE C"}));
+                         "C 1 NODE B", "C 2 IMPORTING A", "A 2 MIGRATING C", "A move", "C 2 NODE C",
+                         "A 2 NODE C", "B 2 NODE C"}));
   EXPECT_EQ(plan.steps[2].move->slot, 1);
   EXPECT_EQ(plan.steps[8].move->slot, 2);
   tool.use_empty = false;

@@ -32,9 +32,9 @@ TEST(Hunt, WhoeverCancelsEndsTheRunBeforeItsNextEvent) {
 }
 
 TEST(Hunt, AViolationCountsThoughTheTimeIsOverAsWell) {
-  const HuntRun run = hunt_once(ring_world(), {.seed = 1,
-                                               .violated = [](const World&) { return true; },
-                                               .cancelled = [] { return true; }});
+  const HuntRun run = hunt_once(
+      ring_world(),
+      {.seed = 1, .violated = [](const World&) { return true; }, .cancelled = [] { return true; }});
   EXPECT_TRUE(run.violated);
   EXPECT_FALSE(run.cancelled);
 }

@@ -3,8 +3,8 @@
 
 #include <gtest/gtest.h>
 
-#include <array>
 #include <rapidcheck/gtest.h>
+#include <array>
 #include <set>
 #include <vector>
 
@@ -107,8 +107,8 @@ TEST(Random, ImpossibleRangesAreAsserts) {
   EXPECT_THROW(random.chance(4, 3), InternalError);
 }
 
-RC_GTEST_PROP(Random, DrawsStayWithinTheirRange, (std::uint64_t seed, std::uint64_t a,
-                                                  std::uint64_t b)) {
+RC_GTEST_PROP(Random, DrawsStayWithinTheirRange,
+              (std::uint64_t seed, std::uint64_t a, std::uint64_t b)) {
   Random random(seed);
   const std::uint64_t low = std::min(a, b), high = std::max(a, b);
   const std::uint64_t drawn = random.between(low, high);

@@ -5,10 +5,10 @@
 
 #include <gtest/gtest.h>
 
+#include <rapidcheck/gtest.h>
 #include <cstdio>
 #include <fstream>
 #include <ostream>
-#include <rapidcheck/gtest.h>
 #include <sstream>
 #include <stdexcept>
 #include <string>
@@ -60,15 +60,19 @@ TEST(PrintTrace, HasHeadersThenEventsThenTheScenario) {
   EXPECT_EQ(print_trace(small_trace()),
             "slotlab-trace 1\n"
             "scenario: scenarios/wrong-order.yaml\n"
-            "scenario-hash: " + to_hex(xxhash64("title: The manual's wrong order\n")) + "\n"
-            "driver: exhaustive\n"
-            "property: owned\n"
-            "fingerprint: " + to_hex(small_trace().fingerprint()) + "\n"
-            "\n"
-            "  1  operator -> B: CLUSTER SETSLOT 7 IMPORTING A\n"
-            "  2  A -> C: PING currentEpoch 4 configEpoch 3 slots {7}\n"
-            "--- scenario\n"
-            "title: The manual's wrong order\n");
+            "scenario-hash: " +
+                to_hex(xxhash64("title: The manual's wrong order\n")) +
+                "\n"
+                "driver: exhaustive\n"
+                "property: owned\n"
+                "fingerprint: " +
+                to_hex(small_trace().fingerprint()) +
+                "\n"
+                "\n"
+                "  1  operator -> B: CLUSTER SETSLOT 7 IMPORTING A\n"
+                "  2  A -> C: PING currentEpoch 4 configEpoch 3 slots {7}\n"
+                "--- scenario\n"
+                "title: The manual's wrong order\n");
 }
 
 TEST(PrintTrace, TimedTraceHasItsSeedSettingsAndTimes) {
@@ -78,10 +82,14 @@ TEST(PrintTrace, TimedTraceHasItsSeedSettingsAndTimes) {
                       "property: owned\n"
                       "clock: virtual\n"
                       "setting latency-min: 200us\n"
-                      "setting latency-max: 2ms\n"), std::string::npos) << text;
+                      "setting latency-max: 2ms\n"),
+            std::string::npos)
+      << text;
   EXPECT_NE(text.find("\n"
                       "  1    +1.204ms  operator -> B: CLUSTER SETSLOT 7 IMPORTING A\n"
-                      "  2  +120.400ms  A -> C: PING"), std::string::npos) << text;
+                      "  2  +120.400ms  A -> C: PING"),
+            std::string::npos)
+      << text;
 }
 
 TEST(PrintTrace, LassoHasItsMark) {
@@ -131,8 +139,8 @@ Trace draw_trace() {
   trace.driver = *any_line();
   trace.property = *any_line();
   if (*rc::gen::arbitrary<bool>()) trace.seed = *rc::gen::arbitrary<std::uint64_t>();
-  for (const auto& [name, value] : *rc::gen::container<std::map<std::string, std::string>>(
-           any_setting_name(), any_line())) {
+  for (const auto& [name, value] :
+       *rc::gen::container<std::map<std::string, std::string>>(any_setting_name(), any_line())) {
     trace.settings.emplace_back(name, value);
   }
   const bool timed = *rc::gen::arbitrary<bool>();
@@ -195,7 +203,10 @@ TEST(ParseTrace, SealsMayBeLeftOutOfATraceWrittenByHand) {
 TEST(ParseTrace, ErrorsNameThePlaceAndWhatWasExpected) {
   const std::pair<std::string, std::string> cases[] = {
       {"", "t:1:1: expected `slotlab-trace 1`; this is not a trace"},
-      {std::string("\x7f" "ELF\0\1", 6), "t:1:1: expected `slotlab-trace 1`; this is not a trace"},
+      {std::string("\x7f"
+                   "ELF\0\1",
+                   6),
+       "t:1:1: expected `slotlab-trace 1`; this is not a trace"},
       {"slotlab-trace 2\n", "t:1:15: version `2`; expected version 1"},
       {"slotlab-trace 1", "t:2:1: the file ends; expected a header or an empty line"},
       {"slotlab-trace 1\nseed 4\n", "t:2:1: expected a header, `key: value`"},
@@ -247,11 +258,13 @@ TEST(ParseTrace, EditedEventsOrScenarioAreRefusedByTheirSeals) {
   std::string events = print_trace(small_trace());
   events.replace(events.find("IMPORTING A"), 11, "IMPORTING C");
   EXPECT_NE(error_of(events).find("t:6:14: the events below were changed: expected "),
-            std::string::npos) << error_of(events);
+            std::string::npos)
+      << error_of(events);
   std::string scenario = print_trace(small_trace());
   scenario += "# one more line\n";
   EXPECT_NE(error_of(scenario).find("t:3:16: the scenario below was changed: expected "),
-            std::string::npos) << error_of(scenario);
+            std::string::npos)
+      << error_of(scenario);
 }
 
 TEST(ParseTrace, FileBeyondTheLimitIsRefused) {

@@ -13,4 +13,5 @@ struct rusage {
 #ifdef __cplusplus
 extern "C"
 #endif
-    int getrusage(int who, struct rusage* usage);
+    int
+    getrusage(int who, struct rusage* usage);

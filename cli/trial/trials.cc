@@ -7,6 +7,7 @@
 #include <cctype>
 
 #include "cli/interrupt.h"
+#include "cli/print/printable.h"
 #include "cli/print/quantities.h"
 #include "cli/trial/end_state.h"
 #include "models/node/persistence/nodes_text.h"
@@ -47,19 +48,6 @@ void replace_all(std::string& text, const std::string& from, const std::string& 
 std::vector<protocol::SlotRange> ranges(const std::set<protocol::Slot>& slots) {
   std::vector<protocol::SlotRange> out;
   for (const protocol::Slot slot : slots) out.push_back({slot, slot});
-  return out;
-}
-
-// Replaces every byte other than printable ASCII and newline by \xNN.
-std::string printable(std::string_view text) {
-  std::string out;
-  for (const char byte : text) {
-    if (byte == '\n' || (byte >= ' ' && byte <= '~')) {
-      out += byte;
-    } else {
-      out += fmt::format("\\x{:02x}", static_cast<unsigned char>(byte));
-    }
-  }
   return out;
 }
 
@@ -418,7 +406,7 @@ Trial Trials::run_once(const std::vector<TrialFault>& faults) {
   const serve::ProgramEnd end = start_program(outcome);
   trial.first_start = front_->served().command_count();
   if (faults.empty()) {
-    outcome.output = printable(named(end.output));
+    outcome.output = printable_lines(named(end.output));
     check_exit(end, trial);
   }
   if (slots_) {  // otherwise this run only finds the slots that the program uses

@@ -69,7 +69,7 @@ add_test(NAME scenarios_test COMMAND slotlab check --all-nodes ${PROJECT_SOURCE_
 # Scenarios that were hard on the program itself: faults in windows of somebody else's work, steps
 # that take much to compute.
 add_test(NAME hard_scenarios_test COMMAND slotlab check ${PROJECT_SOURCE_DIR}/tests/data/hard)
-set_tests_properties(program_test serve_test step_test hard_scenarios_test
+set_tests_properties(program_test serve_test step_test hard_scenarios_test assumptions_test
   PROPERTIES LABELS sanitize)
 
 slotlab_test(cli_units_test

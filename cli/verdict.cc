@@ -139,6 +139,16 @@ void reject_overflowing_runs(const Subject& subject, sim::ExploreResult& result)
   }
 }
 
+// Returns "no run completes step 2", or an empty string. REQUIRES: `space` was fully explored.
+std::string find_unreached_step(const Subject& subject, const sim::SystemSpace& space) {
+  for (std::size_t i = 0; i < subject.operators.size(); ++i) {
+    const auto& steps = subject.operators[i].steps;
+    const std::uint32_t completed = space.max_phase(subject.cast->operators[i]);
+    if (completed < steps.size()) return "no run completes step " + steps[completed].label.value;
+  }
+  return {};
+}
+
 // Returns the restrictions that only the search reveals.
 std::vector<scenario::Assumption> find_restrictions(const Subject& subject,
                                                     const sim::ExploreResult& result) {
@@ -153,32 +163,30 @@ std::vector<scenario::Assumption> find_restrictions(const Subject& subject,
     list.push_back({"unknown-coverage", "every step and fault is reachable (not checked)"});
     return list;
   }
-  std::vector<std::string> blocked;
-  for (std::size_t i = 0; result.complete && i < subject.operators.size(); ++i) {
-    const auto& steps = subject.operators[i].steps;
-    const std::uint32_t completed = space->max_phase(subject.cast->operators[i]);
-    if (completed < steps.size()) blocked.push_back("step " + steps[completed].label.value);
-  }
-  if (!blocked.empty()) {
-    list.push_back({"unreached-steps", fmt::format("NO RUN completes {}; later steps are unchecked",
-                                                   fmt::join(blocked, " or "))});
-  }
+  const std::string unreached = result.complete ? find_unreached_step(subject, *space) : "";
+  if (!unreached.empty()) list.push_back({"unreached-steps", unreached});
   return list;
 }
 
 }  // namespace
 
-void require_fault_coverage(const Subject& subject, sim::ExploreResult& result) {
+void require_coverage(const Subject& subject, sim::ExploreResult& result) {
   const auto* space = dynamic_cast<const sim::SystemSpace*>(subject.space.get());
   if (!subject.system || space == nullptr || !result.complete) return;
+  const bool reports_progress = std::ranges::any_of(result.properties, [](const auto& property) {
+    return property.name == "procedure-done" || property.name == "command-refused";
+  });
+  std::string gap = reports_progress ? "" : find_unreached_step(subject, *space);
   const std::vector<sim::FaultRule>& faults = subject.system->spec().faults;
   for (std::size_t rule = 0; rule < faults.size(); ++rule) {
-    if (space->was_injected(rule)) continue;
-    for (sim::PropertyResult& property : result.properties) {
-      if (property.verdict != sim::Verdict::holds || property.run) continue;
-      property.verdict = sim::Verdict::inconclusive;
-      property.explanation = fmt::format("no run reaches the fault '{}'", faults[rule].name);
+    if (!space->was_injected(rule)) {
+      gap = fmt::format("no run reaches the fault '{}'", faults[rule].name);
     }
+  }
+  for (sim::PropertyResult& property : result.properties) {
+    if (gap.empty() || property.verdict != sim::Verdict::holds || property.run) continue;
+    property.verdict = sim::Verdict::inconclusive;
+    property.explanation = gap;
   }
 }
 
@@ -216,7 +224,7 @@ Judgement judge(Subject& subject, const SearchOptions& options,
   } else {
     judgement.result = sim::explore(*subject.space, explore);
     sim::concretize(*subject.space, *subject.full_space(), judgement.result);
-    require_fault_coverage(subject, judgement.result);
+    require_coverage(subject, judgement.result);
   }
   reject_overflowing_runs(subject, judgement.result);
   judgement.assumptions = subject.assumptions;

@@ -44,9 +44,10 @@ std::optional<std::size_t> first_violated(const Judgement& judgement);
 // What the program's rules are known by: a digest of the engine's and the models' sources.
 extern const char* const kRulesDigest;
 
-// Makes verdicts inconclusive that `result` does not support: success although one of the
-// scenario's faults was never injected. REQUIRES: `result` is from a search of subject.space.
-void require_fault_coverage(const Subject& subject, sim::ExploreResult& result);
+// Changes "holds" to inconclusive if no run reaches one of the scenario's faults, or completes one
+// of its steps. The latter is accepted if a property reports it (procedure-done, command-refused).
+// REQUIRES: `result` is from a search of subject.space.
+void require_coverage(const Subject& subject, sim::ExploreResult& result);
 
 // Searches and judges. `progress` may be empty.
 Judgement judge(Subject& subject, const SearchOptions& options,

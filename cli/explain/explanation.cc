@@ -141,7 +141,7 @@ ExplanationReport explain_subject(const Subject& subject, const sim::Trace* trac
   how.progress = [&line](const sim::Progress& progress) { line.show(progress); };
   ExplanationReport explained;
   explained.search = sim::explore(*subject.space, how);
-  require_fault_coverage(subject, explained.search);
+  require_coverage(subject, explained.search);
   explained.property = choose_property(subject, property, explained.search);
   if (!explained.search.complete) {
     explained.gave_up = fmt::format("the search was ended by {}", explained.search.stopped_by);

@@ -63,7 +63,7 @@ void find_by_search(const Subject& subject, const FindOptions& options, Progress
   how.ranks = together();
   how.progress = [&](const sim::Progress& progress) { line.show(progress); };
   found.search = sim::explore(*subject.space, how);
-  require_fault_coverage(subject, *found.search);
+  require_coverage(subject, *found.search);
   concretize(*subject.space, *subject.full_space(), *found.search);
   const std::optional<sim::Run>& run = found.search->properties.front().run;
   if (run) take(subject, *run, 0, found);

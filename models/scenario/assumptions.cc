@@ -101,13 +101,13 @@ std::vector<Assumption> assumptions(const Scenario& scenario, const std::string&
   if (!scenario.network.silent.empty()) {
     list.push_back({"suppressed-heartbeats", format_suppressed(scenario.network.silent)});
   }
-  list.push_back({"initial-order", format_epoch_order(scenario) + ", fixed node ids"});
+  list.push_back({"initial-order", format_epoch_order(scenario) + ", fixed ids"});
   const unsigned heartbeats = scenario.network.heartbeats_in_flight;
-  list.push_back({"links", fmt::format("{} heartbeat{} in flight per link{}", heartbeats,
-                                       heartbeats == 1 ? "" : "s",
-                                       settings.streams == 1 ? ", no reordering" : "")});
+  list.push_back(
+      {"links", fmt::format("{}{} heartbeat{} per link", settings.streams == 1 ? "FIFO, " : "",
+                            heartbeats, heartbeats == 1 ? "" : "s")});
   if (settings.writers && settings.can_crash && settings.persist_keys) {
-    list.push_back({"durable-keys", "keys survive a restart"});
+    list.push_back({"durable-keys", "durable keys"});
   }
   if (settings.data_links && sends_migrate(scenario) && scenario.servers.slow_targets_max == 0) {
     list.push_back({"no-migrate-timeout", "no MIGRATE timeout on a live link"});
@@ -117,6 +117,13 @@ std::vector<Assumption> assumptions(const Scenario& scenario, const std::string&
   } else if (has_check(scenario, "keys-kept") && !has_check(scenario, "keys-safe") &&
              !scenario.clients.sessions.empty()) {
     list.push_back({"untracked-keys", "keys-kept ignores client writes"});
+  }
+  if (has_check(scenario, "key") && !uses_keys(scenario))
+    list.push_back({"no-keys", "no keys exist"});
+  const bool checks_clients = has_check(scenario, "linearizable") ||
+                              has_check(scenario, "redirects") || has_check(scenario, "client");
+  if (checks_clients && scenario.clients.sessions.empty()) {
+    list.push_back({"no-clients", "no clients exist"});
   }
   if (!settings.blacklist_ttl) list.push_back({"permanent-forget", "FORGET never expires"});
   if (const auto rules = find_missing_rules(plan, settings); !rules.empty()) {

@@ -59,6 +59,11 @@ class Assumptions(Case):
                 self.assertNotIn(text, plain)
         self.assertNotIn("no-failure-detection", check(ELECTION, "--max-states", 1)["assumptions"])
 
+    def test_properties_that_have_nothing_to_check_are_flagged(self):
+        for name, assumption in (("keys-kept", "no-keys"), ("linearizable", "no-clients")):
+            path = self.write(TWO_MASTERS + OWNED.replace("owned", name))
+            self.assertIn(assumption, check(path)["assumptions"])
+
     def test_only_masters_without_replicas_are_pruned(self):
         cluster = TWO_MASTERS + "  C: {slots: [home]}\n"
         self.assertIn("pruned: B", unwrapped("check", "--quiet", self.write(cluster + OWNED)))
@@ -173,7 +178,7 @@ expect: {agreed: holds}
     - {step: 1, to: B, send: CLUSTER SETSLOT 7 MIGRATING A}  # rejected: B is not the owner
     - {step: 2, to: A, send: CLUSTER SETSLOT 7 NODE B}
 """
-        self.assertIn("NO RUN completes step 1", unwrapped("check", self.write(text)))
+        self.assert_inconclusive(self.write(text), "no run completes step 1")
         for fault in ("crash: A", "lose reply: operator"):
             self.assert_inconclusive(self.write(f"{text}faults: [{{{fault}, after step: 1}}]\n"),
                                      "no run reaches the fault")

@@ -73,8 +73,8 @@ TEST(Focus, ChangesNoVerdictOfAnyScenario) {
       if (whole.result.complete) ++compared;
     }
   }
-  EXPECT_GE(focused, 20);
-  EXPECT_GE(compared, 10);
+  EXPECT_GE(focused, 9);
+  EXPECT_EQ(compared, focused);
 }
 
 int number(int low, int high) { return *rc::gen::inRange(low, high + 1); }

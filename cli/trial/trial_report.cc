@@ -204,6 +204,13 @@ std::string totals_text(std::span<const Trial> runs) {
 
 std::vector<std::string> not_checked(const TrialOptions& options, const CampaignResult& result) {
   std::vector<std::string> out = {"values of keys", "concurrent client writes"};
+  const auto migrates = [](const TrialCommand& command) {
+    return upper(command.text).starts_with("MIGRATE ");
+  };
+  if (std::ranges::none_of((result.baseline ? *result.baseline : result.runs.front()).commands,
+                           migrates)) {
+    out.emplace_back("key transfer by MIGRATE (none was sent)");
+  }
   if (!options.goal) out.emplace_back("the intended result (--goal)");
   if (result.runs.back().faults.empty()) {
     out.emplace_back("any fault");
@@ -268,11 +275,11 @@ std::string trials_text(const TrialOptions& options, const CampaignResult& resul
   for (std::size_t i = 1; i < trials.size(); ++i) {
     groups[kind_of(trials[i].outcome)].push_back(&trials[i]);
   }
+  if (trials.size() > 1) text += totals_text(std::span(trials).subspan(1));
   for (const auto& [kind, group] : groups) {
     if (is_well(kind)) continue;
     text += "\n" + head(kind) + group_text(options, group);
   }
-  if (trials.size() > 1) text += totals_text(std::span(trials).subspan(1));
   return text + "\n" + wrapped_list("not checked ", not_checked(options, result)) +
          format_assumptions(result.assumptions);
 }

@@ -25,8 +25,6 @@
 namespace slotlab::cli {
 namespace {
 
-constexpr std::size_t kEndsShownMax = 12;  // ends of one row that the page shows
-
 // A scenario file, or the name of a tool.
 Subject subject_of(const TableOptions& options) {
   const bool named = std::ranges::find(kKnownTools, options.file) != kKnownTools.end();
@@ -105,12 +103,7 @@ std::string end_text(const CrashEnd& end) {
   std::string out =
       wrapped("    at rest   ", fmt::format("{}. {}", state_text(end.picture, end.broken),
                                             fmt::join(end.operators, "; or ")));
-  std::size_t shown = 0;
   for (const Repaired& repaired : end.repaired) {
-    if (shown++ == kEndsShownMax) {
-      out += fmt::format("              and {} more\n", end.repaired.size() - kEndsShownMax);
-      break;
-    }
     const bool same = repaired.picture == end.picture && repaired.broken == end.broken;
     std::string after =
         same ? std::string("as it was") : state_text(repaired.picture, repaired.broken);
@@ -122,12 +115,7 @@ std::string end_text(const CrashEnd& end) {
 
 std::string row_text(const std::vector<CrashEnd>& ends) {
   std::string out;
-  for (std::size_t i = 0; i < ends.size() && i < kEndsShownMax; ++i) {
-    out += end_text(ends[i]);
-  }
-  if (ends.size() > kEndsShownMax) {
-    out += fmt::format("    and {} other ends\n", ends.size() - kEndsShownMax);
-  }
+  for (const CrashEnd& end : ends) out += end_text(end);
   return out;
 }
 
@@ -230,6 +218,7 @@ std::vector<scenario::Assumption> list_assumptions(const CrashSubject& subject) 
   scenario::FaultSpec& crash = scenario.faults.emplace_back();
   crash.kind = sim::FaultKind::crash;
   crash.any = true;
+  if (subject.runs_fix) scenario.operators.emplace_back().tool.emplace().kind = oper::ToolKind::fix;
   auto list = scenario::assumptions(scenario, subject.dialect);
   list.push_back({"single-crash", "one crash, no clients"});
   return list;

@@ -187,6 +187,11 @@ class Table(Case):
     def test_unreached_steps(self):
         self.expect(0, "never reaches step 2", "table", self.write("s.yaml", REFUSED))
 
+    def test_the_table_hides_neither_outcomes_nor_the_approximated_fix(self):
+        text = self.expect(0, "this version's --cluster fix", "table", "reshard", "--dialect",
+                           "redis-8")
+        self.assertNotIn("other ends", text)
+
     def test_truncated_orders(self):
         text = self.expect(3, "", "table", WRONG, "--orders", "--keep", "1<2<3<4<6", "--max-states",
                            100, "--json")

@@ -1,9 +1,9 @@
 # The manual's procedure on a whole small cluster: three masters with a replica each, any one
 # process may crash and come back, any one link may be cut and heal, the operator may walk away,
 # and two heartbeats may be under way on each of the two connections between two nodes. This
-# search takes minutes, and only with --search quick: it is not run with the others.
+# search is inconclusive within the default limits and runs only when the file is named.
 title: Three masters, three replicas, a crash and a cut
-teaches: The right order stands one crash and one cut together, replicas included.
+teaches: Without failover, the right order is expected to survive a restart and a partition.
 dialect: [redis-7.0, redis-3.0, redis-7.2, valkey-8.0]
 
 cluster:

@@ -4,7 +4,7 @@
 # crash can come between any two of these, so a key may lie at both ends for a while, but never at
 # neither. The last two properties show that the search saw the crash and the finished migration.
 title: The manual's order, with keys
-teaches: No crash at any point of MIGRATE loses a key, if nodes keep their keys over a restart.
+teaches: With durable keys and without failover, no restart during MIGRATE loses a key.
 dialect: redis-7.0
 
 cluster:

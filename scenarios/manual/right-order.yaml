@@ -3,7 +3,7 @@
 # slot without an owner, and in the end all nodes agree on one. The last two properties show
 # that the search saw a crash, and that it saw the migration done.
 title: The manual's order
-teaches: In the right order no crash and no walking away can cost the slot its owner.
+teaches: Without failover, neither a restart nor an aborted procedure leaves the slot ownerless.
 dialect: redis-7.0
 
 cluster:

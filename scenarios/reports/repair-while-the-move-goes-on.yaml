@@ -2,8 +2,8 @@
 # looks at one node after the other and plans from that. Here a move goes on while it looks: it
 # reads that S owns the slot and has its key, then that D has the key, and gives the slot back to
 # S with a new epoch. D hears of it and deletes what was the only copy by then. The slot itself
-# can lose its owner as well. half-finished-import-then-repair.yaml shows that fix is harmless
-# once the move has ended.
+# can lose its owner as well. half-finished-import-then-repair.yaml loses nothing, but has only
+# one key. With keys at both ends, fix can delete keys on an idle cluster (docs/findings.md).
 title: A repair while the move goes on
 teaches: fix must not run beside a procedure that is still being carried out.
 dialect: [redis-7.0, redis-7.2, valkey-8.0]

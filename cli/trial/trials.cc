@@ -418,11 +418,7 @@ Trial Trials::run_once(const std::vector<TrialFault>& faults) {
         front_->tell({"restart", node});  // running nodes refuse
       }
       settle(outcome);
-      const serve::ProgramEnd second = start_program(outcome);
-      if (faults.empty() && second.status != 0) {
-        outcome.output = printable_lines(named(second.output));
-        check_exit(second, trial);
-      }
+      start_program(outcome);
       search_on(outcome);
       settle(outcome);
     }

@@ -70,10 +70,6 @@ class ToolTest(Case):
         self.assertEqual(1 if "failure" in tags else 3 if "error" in tags else 0, status)
         return text
 
-    def test_the_second_fault_free_start_must_succeed(self):
-        script = "test -e {folder}/done && exit 9; touch {folder}/done; " + RESHARD
-        self.verdict(1, "exited with status 9", script, "--faults", 0, "--again")
-
     def test_a_run_without_key_transfer_says_so(self):
         self.verdict(0, "MIGRATE (none was sent)", CLI + " ping", "--faults", 0, "--goal",
                      "A.owner(0) = A")

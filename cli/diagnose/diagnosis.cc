@@ -6,6 +6,7 @@
 
 #include <algorithm>
 
+#include "cli/diagnose/hazards.h"
 #include "cli/print/printable.h"
 #include "cli/print/quantities.h"
 #include "models/node/persistence/nodes_text.h"
@@ -80,8 +81,8 @@ class Doctor {
 
   RepairPlan plan(const Fate& fate, const Finding& finding, const std::vector<Act>& acts) const {
     const bool databases = supports_databases() || evidence_.versions.size() != 1;
-    return make_plan({out_.cluster, out_.health.texts, evidence_.migrate_auth, databases}, fate,
-                     finding.slots, acts);
+    return make_plan({out_.cluster, out_.health.texts, evidence_, databases}, fate, finding.slots,
+                     acts);
   }
 
   std::optional<Slot> first_slot(const std::string& name) const {
@@ -119,16 +120,11 @@ class Doctor {
     check_membership(disputed);
     check_epochs();
     for (const auto& [fate, slots] : fates) check_slots(fate, slots);
+    for (const auto& [node, count] : leaving_) check_demotion(evidence_, out_, node, count, fates);
     if (fates.empty()) return;
     out_.health.warnings.emplace_back(
         "do not run redis-cli --cluster fix on an open slot. It can delete keys even on an idle "
         "Redis 8 or Valkey 9, and it can lose concurrent writes on any version");
-  }
-
-  static bool withhold(Finding& finding, const std::string& reason, std::string next_step) {
-    finding.no_plan = "withheld: " + reason;
-    finding.next_step = std::move(next_step);
-    return true;
   }
 
   bool withhold_if_blocked(Finding& finding) const {
@@ -139,8 +135,6 @@ class Doctor {
 
   // Whether a plan for these slots would depend on keys that were not counted or are not modelled.
   bool withhold_for_keys(const Fate& fate, Finding& finding) const {
-    constexpr const char* kUseFrom =
-        "Run slotlab diagnose --from HOST:PORT, which counts the keys.";
     if (evidence_.pasted.other_databases || !evidence_.other_databases.empty()) {
       return withhold(finding, "the cluster has keys outside database 0; plans cover only that one",
                       "Migrate the slot's keys in every database (SELECT) before changing its "
@@ -211,7 +205,11 @@ class Doctor {
       const Tryout trial = searched_ > kStatesInAll ? Tryout{} : account(try_remedy(patient, acts));
       if (&acts == &candidates.front() || trial.broken.empty()) finding.trial = trial;
       if (!trial.well()) continue;
-      finding.plan = plan(patient.fate, finding, acts);
+      if (withhold_for_migrate(evidence_, out_, patient.fate, acts, finding)) {
+        finding.trial = {};
+      } else {
+        finding.plan = plan(patient.fate, finding, acts);
+      }
       return;
     }
     explain_no_plan(finding);
@@ -226,8 +224,14 @@ class Doctor {
 
   void add_unsafe(const Fate& fate, const Temptation& action, Tryout trial, Finding& finding) {
     if (trial.broken.empty() && !trial.complete) unsafe_truncated_ = true;
-    if (trial.broken.empty() || trial.broken.ends_with("closed")) return;
-    finding.harm.push_back({with_addresses(out_.cluster, action.name),
+    const bool violated = !trial.broken.empty() && !trial.broken.ends_with("closed");
+    std::string effect = violated ? describe_violation(trial) : "";
+    const auto deletes = [&](Slot slot) { return fix_can_delete(keys_, fate, slot); };
+    if (action.fix && std::ranges::any_of(finding.slots, deletes)) {
+      effect = "can delete keys (docs/findings.md)" + (violated ? " and " + effect : "");
+    }
+    if (effect.empty()) return;
+    finding.harm.push_back({with_addresses(out_.cluster, action.name), std::move(effect),
                             plan(fate, finding, action.acts), std::move(trial)});
   }
 
@@ -311,6 +315,7 @@ class Doctor {
       }
     }
     atomic_targets_.insert(target);
+    leaving_[source] += finding.slots.size();
     finding.wrong = fmt::format("atomic slot migration from {} to {} {}", address(source),
                                 address(target), printable(move.how));
     const Recall recall = recall_of(source, target, move.job.by_target);
@@ -379,6 +384,14 @@ class Doctor {
       if (fate.twice || (!fate.may_hold.empty() && fate.may_hold.size() + fate.holds.size() > 1)) {
         finding.data_loss += ", but REPLACE overwrites the target's copy of a duplicate key";
       }
+      if (!finding.heals && may_have_stale_keys(fate)) {
+        finding.data_loss += "; keys that clients have deleted reappear if an orphaned copy exists";
+      }
+    }
+    // Gossip can take a disputed slot from an owner without any plan.
+    const bool disputed = finding.plan.steps.empty() && fate.claims.size() > 1;
+    for (const std::string& node : disputed ? fate.claims : finding.plan.former_owners) {
+      leaving_[node] += finding.slots.size();
     }
     for (const Temptation& action : temptations_of(fate)) {
       if (!out_.health.problems.empty()) break;  // the model assumes that the masters run
@@ -416,6 +429,7 @@ class Doctor {
   Epochs masters_;                            // without retired_
   std::set<std::string> retired_;             // failed masters without slots
   std::set<std::string> atomic_targets_;
+  std::map<std::string, std::size_t> leaving_;               // by node: slots that it can lose
   std::map<std::string, std::set<std::string>> unknown_to_;  // node -> nodes that do not list it
   std::uint64_t searched_ = 0;                               // states of all searches
   bool unsafe_truncated_ = false;

@@ -15,7 +15,8 @@ namespace slotlab::cli {
 
 struct UnsafeAction {
   std::string name;
-  RepairPlan plan;  // no steps for `--cluster fix`
+  std::string effect;  // predicate: "can delete keys"
+  RepairPlan plan;     // no steps for `--cluster fix`
   Tryout trial;
 };
 
@@ -31,7 +32,7 @@ struct Finding {
   bool by_servers = false;       // an atomic slot migration; the plan cancels it
   RepairPlan plan = {};
   std::string no_plan = {};    // why there is no plan
-  std::string next_step = {};  // not model-checked; set if there is no plan
+  std::string next_step = {};  // not model-checked; always set if there is no plan
   Tryout trial = {};           // the check of the plan, or of waiting
   std::vector<UnsafeAction> harm = {};
 };

@@ -13,6 +13,12 @@
 
 namespace slotlab::cli {
 
+// From INFO memory, in bytes.
+struct MemoryUse {
+  std::uint64_t used = 0;
+  std::uint64_t evicts_above = 0;  // maxmemory; 0 without a limit or with noeviction
+};
+
 // All strings but `texts`, `jobs` and key names have passed through printable().
 struct Evidence {
   bool live = false;                            // read from the nodes, not from files
@@ -29,6 +35,7 @@ struct Evidence {
   std::map<std::string, std::string> failures = {};    // the query that failed, and why
   std::map<std::string, KeysOfNode> keys = {};         // masters; summed over all databases
   std::map<std::string, std::int64_t> uncounted = {};  // INFO keyspace minus the slot counts; not 0
+  std::map<std::string, MemoryUse> memory = {};        // nodes that report it
   std::set<std::string> other_databases = {};          // masters with keys outside database 0
   std::set<std::string> unlinked = {};                 // replicas with master_link_status:down
   std::vector<std::string> migrate_auth = {};          // MIGRATE arguments: AUTH <password>

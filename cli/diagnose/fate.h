@@ -36,6 +36,9 @@ struct Fate {
   auto operator<=>(const Fate&) const = default;
 
   bool marked() const { return !migrating.empty() || !importing.empty(); }
+  bool may_have_keys(const std::string& node) const {
+    return holds.contains(node) || may_hold.contains(node);
+  }
   bool is_well() const;
   // The source lists an importing node as the owner. SETSLOT NODE allows that only without keys.
   bool released_early() const;

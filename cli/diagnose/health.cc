@@ -167,7 +167,12 @@ class HealthCheck {
                                                      : "replica of " + address(own.master_id);
       out_.warnings.push_back(fmt::format("{} ({}) {}", name, role, flagged));
       if (!member.self && (flags.contains("fail") || flags.contains("noaddr"))) {
-        out_.warnings.back() += ". Restart, replace or remove it";
+        out_.warnings.back() += own.replica
+                                    ? ". Restart, replace or remove it"
+                                    : ". Its keys were not checked: if it was importing a slot, it "
+                                      "may hold the only copy of some keys. Back up its data files "
+                                      "before you restart, replace or remove it";
+        if (!own.replica) out_.unchecked.push_back(name);
         out_.retired.insert(id);
         return;
       }
@@ -180,6 +185,9 @@ class HealthCheck {
       unread_.insert(name);
     }
     if (own.replica) return check_replica(own);
+    if (owned == 0 && evidence_.pasted.with_keys.contains(name)) {
+      out_.doubts.push_back(fmt::format("master {} owns no slot, but INFO lists keys", name));
+    }
     if (peer_addresses.size() > 1 || name.find(':') == name.npos) {
       out_.blockers.push_back(fmt::format("the views give no single address for {}", name));
     }
@@ -258,13 +266,16 @@ class HealthCheck {
     bool any = false;
     for (const View& view : views_) {
       std::map<std::string, SlotSet> owners;
-      SlotSet assigned;
+      SlotSet assigned, served;
       for (const NodeLine& line : view.lines) {
         if (line.slots.empty()) continue;
         const SlotSet& slots = owners[line.id] = slots_of(line);
         if ((assigned & slots).any()) out_.agreed = false;
         assigned |= slots;
+        if (!line.fail) served |= slots;
+        if (line.myself) out_.slots[view.id].owned = slots.count();
       }
+      out_.slots[view.id].unserved = (~served).count();
       if (&view == &views_.front()) first = owners;
       out_.agreed = out_.agreed && owners == first;
       out_.covered = out_.covered && assigned.all();

@@ -260,6 +260,10 @@ class ClusterProbe {
     node.dialect = nearest_dialect(*versions.begin());
     if (out_.dialect.empty() && !node.self.replica) out_.dialect = node.dialect;
     if (value_of(info, "master_link_status") == "down") out_.unlinked.insert(node.self.id);
+    const auto used = read_digits<std::uint64_t>(value_of(info, "used_memory"));
+    const auto limit = read_digits<std::uint64_t>(value_of(info, "maxmemory"));
+    const bool evicts = value_of(info, "maxmemory_policy") != "noeviction";
+    if (used && limit) out_.memory[node.self.id] = {*used, evicts ? *limit : 0};
     if (value_of(info, "loading") == "1") throw ConnectionError("it is loading its data set");
   }
 

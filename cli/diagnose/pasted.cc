@@ -3,9 +3,11 @@
 
 #include <algorithm>
 #include <deque>
+#include <map>
 #include <string_view>
 #include <utility>
 
+#include "cli/diagnose/jobs.h"
 #include "models/protocol/key_slot.h"
 #include "sim/base/text.h"
 
@@ -16,6 +18,7 @@ using Words = std::vector<std::string_view>;
 using protocol::Slot;
 
 constexpr std::size_t kQuestionsMax = 200'000;  // without an answer yet
+constexpr const char* kNoReply = "this command has no complete reply";
 
 // Whom a command was sent to: `redis-cli -h HOST -p PORT ...`, or the prompt "HOST:PORT>".
 std::string address_in(const Words& words, std::size_t end) {
@@ -97,6 +100,32 @@ bool is_decoration(const Words& words) {
          (words.size() > 3 && first == "Warning:" && words[3] == "password");
 }
 
+// Whether words[at] starts a command: it is first, or follows a prompt or a client's name. An error
+// message that only mentions a command has neither, or has a label such as "Error:".
+bool starts_command(const Words& words, std::size_t at) {
+  bool found = at == 0;
+  for (std::size_t i = 0; i < at; ++i) {
+    const std::string_view word = words[i];
+    if (!found && word.ends_with(':')) return false;
+    found = found || word.find("-cli") != word.npos || word.ends_with('$') ||
+            (i + 1 == at && word.ends_with('>'));
+  }
+  return found;
+}
+
+// The number of replies to migration queries in `texts`; 0 if a migration is truncated. Consecutive
+// lists cannot be distinguished and count as one. A blank line is no evidence of an empty list.
+std::size_t count_job_replies(const std::vector<std::string>& texts) {
+  std::size_t empty = 0, started = 0, ended = 0;
+  for (const std::string& text : texts) {
+    if (text.starts_with("(empty")) ++empty;
+    if (text == "name" || text == "id") ++started;
+    if (text == "message" || text == "write_pause_ms") ++ended;
+  }
+  if (started != ended || started != jobs_in(texts).size()) return 0;
+  return empty + std::min<std::size_t>(started, 1);
+}
+
 class Reader {
  public:
   Reader(const scenario::NodesDump& pasted, Pasted& out) : file_(pasted.file), out_(out) {
@@ -118,11 +147,30 @@ class Reader {
     const std::string_view text = without_number(line, number);
     if (questions_.empty()) classify(line, without_quotes(text));
     out_.texts.emplace_back(without_quotes(text));
+    const Words words = split_words(line);
+    if (words.empty() || words[0] == "#" || number > 0 || !is_decoration(words))
+      replies_.push_back(out_.texts.back());
     while (!questions_.empty() && !answers(number, text)) end_question();
   }
 
+  // Ends a group of consecutive commands and their replies.
   void end() {
     while (!questions_.empty()) end_question();
+    for (const auto& [marker, lines] : awaited_) {
+      std::size_t found = 0;
+      for (const std::string& text : replies_) found += text.find(marker) != text.npos ? 1u : 0u;
+      if (found < lines.size()) doubt(lines[found], kNoReply);
+    }
+    if (count_job_replies(replies_) < job_queries_.size()) {
+      doubt(job_queries_.begin()->first, "this command has no complete reply (use --no-raw)");
+    } else {
+      for (const auto& [line, address] : job_queries_) out_.told_jobs.insert(address);
+    }
+    awaited_.clear();
+    job_queries_.clear();
+    replies_.clear();
+    infos_.clear();
+    info_addresses_.clear();
   }
 
  private:
@@ -181,35 +229,52 @@ class Reader {
     for (const auto& [field, healthy] : kHealthy) {
       if (name == field && value != healthy) doubt(line_, "this value indicates an unhealthy node");
     }
-    if (name.starts_with("db") && name != "db0" && value.starts_with("keys=")) {
-      out_.other_databases = true;
+    if (name.starts_with("db") && value.starts_with("keys=")) {
+      out_.with_keys.merge(info_addresses_);
+      if (name != "db0") out_.other_databases = true;
     }
   }
 
   bool is_question(std::string_view line) {
     const Words words = split_words(line);
     std::size_t at = 0;
-    while (at < words.size() && !same_word(words[at], "CLUSTER")) ++at;
-    if (at + 1 >= words.size()) return false;
-    if (!asking_) end();  // what was asked before the last answers is not answered any more
+    while (at < words.size() && !same_word(words[at], "CLUSTER") && !same_word(words[at], "INFO"))
+      ++at;
+    if (at == words.size() || !starts_command(words, at)) return false;
+    const auto is = [&](const char* name) {
+      return at + 1 < words.size() && same_word(words[at + 1], name);
+    };
+    const bool info = same_word(words[at], "INFO");
+    const bool jobs = is("GETSLOTMIGRATIONS") || is("MIGRATION");
+    const bool keys = is("COUNTKEYSINSLOT") || is("GETKEYSINSLOT");
+    if (!info && !jobs && !keys && !is("INFO") && !is("NODES")) return false;
+    // Only shell syntax may follow: "CLUSTER NODES failed" is no command.
+    if (!jobs && !keys && at + 2 < words.size() &&
+        words[at + 2].find_first_of("|>#;&") == line.npos) {
+      return false;
+    }
+    if (!asking_) end();
     asking_ = true;
-    const std::string_view what = words[at + 1];
     const std::string address = address_in(words, at);
-    in_jobs_ = same_word(what, "GETSLOTMIGRATIONS") || same_word(what, "MIGRATION");
-    if (same_word(what, "INFO")) {
-      infos_.push_back(address);
-    } else if (in_jobs_) {
-      out_.told_jobs.insert(address);
-    } else if (same_word(what, "COUNTKEYSINSLOT") || same_word(what, "GETKEYSINSLOT")) {
+    in_jobs_ = jobs;
+    if (info) {
+      info_addresses_.insert(address);
+      awaited_[is("KEYSPACE") ? "# Keyspace" : ":"].push_back(line_);
+    } else if (jobs) {
+      job_queries_[line_] = address;
+    } else if (keys) {
       ask_for_keys(words, at, address);
+    } else if (is("INFO")) {
+      infos_.push_back(address);
+      awaited_["cluster_state:"].push_back(line_);
     } else {
-      return same_word(what, "NODES");
+      awaited_["myself"].push_back(line_);
     }
     return true;
   }
 
   void ask_for_keys(const Words& words, std::size_t at, const std::string& address) {
-    if (at + 2 >= words.size()) return;
+    if (at + 2 >= words.size()) return doubt(line_, kNoReply);
     const std::string_view typed = words[at + 2].substr(0, words[at + 2].find_first_of(";)\""));
     std::vector<Slot> slots;
     if (const auto slot = protocol::read_slot(typed)) slots.push_back(*slot);
@@ -217,8 +282,8 @@ class Reader {
     const bool names = same_word(words[at + 1], "GETKEYSINSLOT");
     const auto most =
         names && at + 3 < words.size() ? read_digits<std::uint64_t>(words[at + 3]) : std::nullopt;
-    if (names && !most) return;
-    if (questions_.size() + slots.size() > kQuestionsMax) return;
+    if (slots.empty() || (names && !most)) return doubt(line_, kNoReply);
+    if (questions_.size() + slots.size() > kQuestionsMax) return doubt(line_, kNoReply);
     for (const Slot slot : slots) {
       questions_.push_back(
           {.tells = {.file = file_, .line = line_, .address = address, .slot = slot},
@@ -267,7 +332,7 @@ class Reader {
     const bool whole = !tells.names.empty() && tells.names.size() < asked.names_max;
     if (whole) tells.count = tells.names.size();
     tells.all_named = asked.plain_names && whole;
-    if (!tells.count) doubt(tells.line, "this command has no complete reply");
+    if (!tells.count) doubt(tells.line, kNoReply);
     if (tells.count) out_.keys.push_back(std::move(tells));
   }
 
@@ -280,6 +345,11 @@ class Reader {
   bool job_field_ = false;  // the last line was a field name in its reply
   std::size_t line_ = 0;
   bool asking_ = false;  // the last line was a question
+  // The lines of the current commands, by a text that each of their replies contains.
+  std::map<std::string_view, std::vector<std::size_t>> awaited_;
+  std::map<std::size_t, std::string> job_queries_;  // addresses by line
+  std::vector<std::string> replies_;      // the lines since these commands, without prompts
+  std::set<std::string> info_addresses_;  // of the current INFO commands
   std::deque<Question> questions_;
   std::deque<std::string> infos_;  // who was asked for CLUSTER INFO
 };

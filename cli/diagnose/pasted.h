@@ -32,9 +32,10 @@ struct TellsOfKeys {
 struct Pasted {
   std::vector<TellsOfKeys> keys;              // what was answered
   std::map<std::string, std::string> epochs;  // cluster_current_epoch, by address
-  std::set<std::string> told_jobs;            // addresses that were asked for migrations
+  std::set<std::string> told_jobs;            // addresses whose list of migrations is complete
   std::vector<std::string> texts;             // all else, without what terminals put around it
   std::set<std::string> refusing;             // FILE:LINE of cluster_state:fail and CLUSTERDOWN
+  std::set<std::string> with_keys;            // addresses whose INFO keyspace may list keys
   bool other_databases = false;               // INFO keyspace lists a database other than 0
   std::vector<std::string> doubts;  // per file, the first line that rules out an all-clear, and why
 };

@@ -18,7 +18,8 @@ class PlanBuilder {
       : context_(context), state_(fate), slot_(std::move(slot)) {}
 
   RepairPlan build(const std::vector<Act>& acts) {
-    std::set<std::string> involved = state_.claims;
+    const std::set<std::string> owners = state_.claims;
+    std::set<std::string> involved = owners;
     bool changes_slot = false;
     for (const Act& act : acts) {
       involved.insert(act.to);
@@ -41,6 +42,10 @@ class PlanBuilder {
         require(node, "only-db0", "", "has keys in db0 only");
       }
     }
+    for (const Act& act : acts) {
+      if (act.move_to.empty() || context_.evidence.memory.contains(id(act.move_to))) continue;
+      require(act.move_to, "no-eviction", "", "has maxmemory 0 or policy noeviction");
+    }
     plan.preconditions = std::exchange(required_, {});
     for (const std::string& node : involved) {
       if (changes_slot) require_initial_state(node);
@@ -48,6 +53,9 @@ class PlanBuilder {
     for (const Act& act : acts) {
       plan.steps.push_back(act.move_to.empty() ? send(act) : migrate(act));
       plan.steps.back().preconditions = std::exchange(required_, {});
+    }
+    for (const std::string& owner : owners) {
+      if (released_.contains(owner)) plan.former_owners.insert(owner);
     }
     return plan;
   }
@@ -122,7 +130,8 @@ class PlanBuilder {
     append_address(act.move_to, args);
     args.insert(args.end(), {"", "0", "60000"});
     if (act.replace) args.emplace_back("REPLACE");
-    args.insert(args.end(), context_.migrate_auth.begin(), context_.migrate_auth.end());
+    const std::vector<std::string>& auth = context_.evidence.migrate_auth;
+    args.insert(args.end(), auth.begin(), auth.end());
     args.insert(args.end(), {"KEYS", "<keys>"});
     return {.node = address(act.to),
             .command = std::move(args),
@@ -169,6 +178,7 @@ class PlanBuilder {
       require_owner(node, node);
     } else if (action == "NODE") {
       require_owner(peer, peer);
+      released_.insert(node);
       if (drained_.contains(node)) require_empty(node);
     } else {  // STABLE
       for (const std::string& owner : state_.claims) {
@@ -182,6 +192,7 @@ class PlanBuilder {
   Fate state_;
   std::string slot_;
   std::set<std::string> drained_;       // nodes whose keys earlier steps have migrated
+  std::set<std::string> released_;      // nodes that have assigned the slot to another
   std::vector<Precondition> required_;  // for the step that is being built
 };
 

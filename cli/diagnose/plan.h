@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "cli/diagnose/evidence.h"
 #include "cli/diagnose/remedy.h"
 
 namespace slotlab::cli {
@@ -32,12 +33,13 @@ struct PlanStep {
 struct RepairPlan {
   std::vector<Precondition> preconditions = {};  // checked once, before the first command
   std::vector<PlanStep> steps = {};              // with <slot>: all of them for one slot at a time
+  std::set<std::string> former_owners = {};      // model names of the nodes that lose the slots
 };
 
 struct PlanContext {
   const scenario::Imported& cluster;
   const std::vector<scenario::NodesDump>& texts;
-  const std::vector<std::string>& migrate_auth;
+  const Evidence& evidence;
   bool may_have_databases = false;  // the servers may support databases other than 0
 };
 

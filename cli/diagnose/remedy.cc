@@ -6,10 +6,6 @@
 namespace slotlab::cli {
 namespace {
 
-bool may_hold(const Fate& fate, const std::string& node) {
-  return fate.holds.contains(node) || fate.may_hold.contains(node);
-}
-
 // The one of `nodes` with the greatest epoch.
 std::string greatest(const std::set<std::string>& nodes, const Epochs& masters) {
   return *std::ranges::max_element(nodes, {}, [&](const std::string& node) {
@@ -41,7 +37,7 @@ std::string next_owner(const Fate& fate, const Epochs& masters) {
     // A third one may have taken the slot meanwhile; a source that is a replica now was replaced.
     const bool overtaken =
         !fate.claims.empty() && !fate.claims.contains(from) && masters.contains(from);
-    if (std::ranges::any_of(fate.migrating, gives) || (may_hold(fate, node) && !overtaken)) {
+    if (std::ranges::any_of(fate.migrating, gives) || (fate.may_have_keys(node) && !overtaken)) {
       return node;
     }
   }
@@ -68,8 +64,8 @@ std::vector<Act> bring(Fate fate, const Epochs& masters, const std::string& owne
   std::erase_if(fate.importing, [&](const auto& open) {
     const std::string& node = open.first;
     const auto redirects = [&](const auto& each) { return each.second == node; };
-    const bool idle =
-        node != owner && !may_hold(fate, node) && std::ranges::none_of(fate.migrating, redirects);
+    const bool idle = node != owner && !fate.may_have_keys(node) &&
+                      std::ranges::none_of(fate.migrating, redirects);
     if (idle) set(node, "STABLE");
     return idle;
   });

@@ -111,7 +111,7 @@ std::string finding_text(const Evidence& evidence, const Diagnosis& diagnosis,
       "Repair:", finding.heals ? "none needed if the nodes can reach each other" : finding.no_plan);
   text += labelled("Next step:", finding.next_step);
   for (const UnsafeAction& action : finding.harm) {
-    text += labelled("Unsafe:", action.name + ": " + describe_violation(action.trial));
+    text += labelled("Unsafe:", action.name + ": " + action.effect);
     if (why && action.trial.run) {
       text += timeline_text(addressed(diagnosis.cluster, *action.trial.run));
     }
@@ -121,6 +121,12 @@ std::string finding_text(const Evidence& evidence, const Diagnosis& diagnosis,
 
 std::string result_text(const Evidence& evidence, const Diagnosis& diagnosis) {
   if (diagnosis.status() == Status::ok) {
+    if (evidence.live && !diagnosis.health.unchecked.empty()) {
+      return fmt::format(
+          "{}: every slot has one reachable owner, and no reachable master has an open slot or "
+          "orphaned keys. Not checked: failed master {}.",
+          green("OK"), fmt::join(diagnosis.health.unchecked, ", "));
+    }
     return green("OK") + (evidence.live
                               ? ": every slot has one reachable owner, no slot is open, and no "
                                 "master has orphaned keys."
@@ -140,8 +146,9 @@ std::string result_text(const Evidence& evidence, const Diagnosis& diagnosis) {
 }
 
 // Limits of the kind of input, as opposed to queries that failed.
-std::vector<std::string> not_checked(const Evidence& evidence) {
+std::vector<std::string> not_checked(const Evidence& evidence, const Health& health) {
   std::vector<std::string> items = {"keys deleted earlier", "data on replicas"};
+  for (const std::string& node : health.unchecked) items.push_back("keys on failed master " + node);
   if (evidence.live) return items;
   items.emplace_back("orphaned keys and reachability (use --from)");
   if (question_for_jobs(evidence.dialect).empty() && evidence.dialect_guessed) {
@@ -192,7 +199,7 @@ Json finding_json(const Diagnosis& diagnosis, const Finding& finding, bool why) 
     const Tryout& trial = action.trial;
     Json harm = {
         {"command", action.name},
-        {"does", describe_violation(trial)},
+        {"does", action.effect},
         {"certain", trial.certain},
         {"trace", trial.run ? timeline_json(addressed(diagnosis.cluster, *trial.run)) : Json()},
         {"replay", why ? Json(trial.trace) : Json()}};
@@ -211,7 +218,7 @@ std::string diagnosis_text(const Evidence& evidence, const Diagnosis& diagnosis,
   if (plans > 0) {
     text +=
         "Check that no reshard, rebalance or fix is running: an active migration looks the same.\n"
-        "Check preconditions with CLUSTER NODES, CLUSTER COUNTKEYSINSLOT and INFO keyspace.\n";
+        "Check preconditions with CLUSTER NODES, CLUSTER COUNTKEYSINSLOT and INFO.\n";
   }
   if (plans > 1)
     text += "Each plan was checked from the current state: run one, then diagnose again.\n";
@@ -231,7 +238,8 @@ std::string diagnosis_text(const Evidence& evidence, const Diagnosis& diagnosis,
   if (evidence.live) read += ", the key counts of " + counted(evidence.keys.size(), "master");
   return text + labelled_list("Warning:", diagnosis.health.warnings) +
          labelled("Read:", read + ".") +
-         labelled("Not checked:", fmt::format("{}.", fmt::join(not_checked(evidence), ", "))) +
+         labelled("Not checked:",
+                  fmt::format("{}.", fmt::join(not_checked(evidence, diagnosis.health), ", "))) +
          labelled_list("Assumptions:", diagnosis.assumptions);
 }
 
@@ -253,7 +261,7 @@ Json diagnosis_json(const Evidence& evidence, const Diagnosis& diagnosis, bool w
           {"unknown", diagnosis.health.unknown},
           {"warnings", diagnosis.health.warnings},
           {"versions", evidence.versions},
-          {"not_checked", not_checked(evidence)},
+          {"not_checked", not_checked(evidence, diagnosis.health)},
           {"assumptions", diagnosis.assumptions}};
 }
 

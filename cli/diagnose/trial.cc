@@ -245,6 +245,21 @@ constexpr const char* kFaults =
 constexpr const char* kEndsWell =
     "{procedure-done: agreed}, {procedure-done: closed}, {procedure-done: no-stray-key}";
 
+Tryout check_plan(const Patient& patient, const std::vector<Act>& acts, const char* outcome,
+                  const char* title) {
+  // A restart changes the slot's state, and can enable a step that otherwise always fails.
+  const Tryout faultless = search(
+      patient, operator_text(acts, patient.slot, false),
+      {.always = "", .eventually = "", .sometimes = "procedure-done", .leads_to = ""}, title);
+  if (!faultless.well()) return faultless;
+  return search(patient, operator_text(acts, patient.slot, true) + kFaults,
+                {.always = kept(patient.fate),
+                 .eventually = "procedure-ends",
+                 .sometimes = "procedure-done",
+                 .leads_to = outcome},
+                title);
+}
+
 }  // namespace
 
 Tryout try_waiting(const Patient& patient) {
@@ -257,12 +272,7 @@ Tryout try_waiting(const Patient& patient) {
 }
 
 Tryout try_remedy(const Patient& patient, const std::vector<Act>& acts) {
-  return search(patient, operator_text(acts, patient.slot, true) + kFaults,
-                {.always = kept(patient.fate),
-                 .eventually = "procedure-ends",
-                 .sometimes = "procedure-done",
-                 .leads_to = kEndsWell},
-                "a repair");
+  return check_plan(patient, acts, kEndsWell, "a repair");
 }
 
 Tryout try_recall(const Patient& patient, const Recall& recall) {
@@ -270,12 +280,7 @@ Tryout try_recall(const Patient& patient, const Recall& recall) {
   acts.insert(acts.end(), recall.acts.begin(), recall.acts.end());
   // A source that gave up before it heard that the slot was taken keeps the keys, hidden, until it
   // starts anew; so it is not asked for stray ones.
-  return search(patient, operator_text(acts, patient.slot, true) + kFaults,
-                {.always = kept(patient.fate),
-                 .eventually = "procedure-ends",
-                 .sometimes = "procedure-done",
-                 .leads_to = "{procedure-done: agreed}"},
-                "a migration is cancelled");
+  return check_plan(patient, acts, "{procedure-done: agreed}", "a migration is cancelled");
 }
 
 Tryout try_unwise_recall(const Patient& patient, const Recall& recall) {

@@ -41,6 +41,7 @@ struct Tryout {
 // Nobody does anything: does it heal?
 Tryout try_waiting(const Patient& patient);
 // With one restart of any node, one lost answer, and an operator who stops after any command.
+// The plan must also be able to complete without a fault.
 Tryout try_remedy(const Patient& patient, const std::vector<Act>& acts);
 // The servers move the slot themselves, and are told to stop at any moment. As try_remedy().
 Tryout try_recall(const Patient& patient, const Recall& recall);

@@ -100,6 +100,66 @@ class Text(unittest.TestCase):
                 self.check(text, status, expected)
                 self.assertIn(run("route", "b", "--nodes", "-", input=text).returncode, (1, 3))
 
+    def test_a_command_needs_a_reply(self):
+        for command in ("cluster info", "cluster nodes", "info", "cluster countkeysinslot $s"):
+            with self.subTest(command):
+                line = f"$ redis-cli {command}\n"
+                self.check(views() + line + "me@host:~$\n", 3, "-:16: this command has no complete")
+                self.check(line + "\n" + views(), 3, "-:1: this command has no complete")
+        self.check(views() + "$ redis-cli info keyspace\n# Keyspace\n", 0, "OK")
+
+    def test_keys_on_a_master_without_slots(self):
+        text = views(LINES, changed(R, f"slave {A}", "master -"))
+        info = "$ redis-cli -h 10.0.0.{} info keyspace\n# Keyspace\ndb0:keys=5\n"
+        self.check(text + info.format(4), 3, "10.0.0.4:6379 owns no slot")
+        self.check(text + info.format(1), 0, "OK")
+
+    def test_a_list_of_migrations_must_be_complete(self):
+        job = (f"name {X} operation EXPORT slot_ranges 1-5 target_node {B} source_node {A} "
+               "state cancelled message  ").replace(" ", "\n")
+        part = job[:job.index("state")]
+        for reply, status in [("(empty array)\n", 0), (job, 0), ("", 3), ("timeout\n", 3),
+                              (part, 3), (job + part, 3)]:
+            with self.subTest(reply):
+                text = "".join(f"10.0.0.{i}:6379> cluster getslotmigrations\n{each}"
+                               for i, each in enumerate([reply, job * 2, job], 1))
+                self.check(views() + text, status, "no complete reply" if status else "OK",
+                           "--dialect", "valkey-9")
+
+    def test_an_error_that_names_a_command_is_no_command(self):
+        for line in ("ConnectionError: CLUSTER INFO failed", "No reachable cluster nodes",
+                     "CLUSTER NODES timed out", "Error: cannot run redis-cli cluster nodes"):
+            with self.subTest(line):
+                self.check(views((A, B)) + line + "\n" + view(C), 3, "-:11: this line is not")
+
+    def test_no_migrate_while_the_cluster_is_down(self):
+        self.check(views(open_slots=HALF) + "cluster_state:fail\n", 1, "MIGRATE fails")
+        self.check(views(lines=changed(C, "10923", "10924"), open_slots=HALF), 1, "MIGRATE fails")
+
+    def test_two_plans_together_take_the_last_slot(self):
+        lines = {**changed(A, "0-5460", "0-1"), B: LINES[B].replace("5461", "2")}
+        slots = {A: f" [0->-{B}] [1->-{C}]", B: f" [0-<-{A}]", C: f" [1-<-{A}]"}
+        self.check(views(lines=lines, open_slots=slots), 1, "10.0.0.1:6379 can lose its last slot")
+
+    def finding(self, open_slots, *counts):
+        keys = [f"--keys=10.0.0.{i}:6379={count}" for i, count in enumerate(counts, 1)]
+        done = run("diagnose", "-", "--json", *keys, input=views(open_slots=open_slots))
+        return json.loads(done.stdout)["findings"][0]
+
+    def test_no_eviction_is_a_precondition(self):
+        self.assertEqual([each["node"] for each in self.finding(HALF)["preconditions"]
+                          if each["check"] == "no-eviction"], ["10.0.0.2:6379"])
+
+    def test_orphaned_keys_may_have_been_deleted(self):
+        self.assertIn("reappear", self.finding({B: HALF[B]}, 2, 2)["data_loss"])
+        self.assertNotIn("reappear", self.finding(HALF, 2, 2)["data_loss"])
+
+    def test_fix_can_delete_keys(self):
+        for counts, deletes in [((), True), ((1, 5), True), ((5, 1), False)]:
+            fix = self.finding(HALF, *counts)["harm"][-1]
+            self.assertEqual((fix["command"], "can delete keys" in fix["does"]),
+                             ("redis-cli --cluster fix", deletes))
+
     def test_route_does_not_confirm_a_redirection_loop(self):
         text = views(open_slots={A: f" [3300->-{B}]"})
         self.assertEqual(run("route", "b", "--nodes", "-", input=text).returncode, 3)
@@ -265,6 +325,13 @@ class Live(unittest.TestCase):
         self.script(changed(R, "slave", "slave,fail"))
         self.probe(0)
         self.assertEqual(self.nodes[R].received, set())
+
+    def test_a_failed_master_is_reported_as_unchecked(self):
+        self.script(changed(R, f"slave {A}", "master,fail -"))
+        text = " ".join(self.probe(0, "diagnose").stdout.split())
+        self.assertNotIn("no master has", text)
+        self.assertIn(f"keys on failed master {self.nodes[R].address}", text)
+        self.assertIn("only copy", text)
 
     def test_a_foreign_node_is_not_merged(self):
         self.nodes[R].replies["CLUSTER NODES"] = bulk(view(X, {X: LINES[A]}))

@@ -316,6 +316,7 @@ def is_true(cluster, condition, slot):
         "importing": lambda: f"[{slot}-<-{value}]" in own,
         "stable": lambda: not any(word.startswith(f"[{slot}-") for word in own),
         "no-keys": lambda: node("CLUSTER", "COUNTKEYSINSLOT", slot) == "0",
+        "no-eviction": lambda: re.search(r"maxmemory:0|:noeviction", node("INFO", "memory")),
         "unknown-node": lambda: value not in table,
         "no-handover": lambda: not re.search(
             "failover-paused|failover-granted|handoff|'stream-eof|takeover", migrations(node)),
@@ -506,6 +507,68 @@ def target_misses_its_step(options):
         return repair(it)
 
 
+def finding_of(it):
+    return next(each for each in it.cluster.diagnose()[1]["findings"] if it.slot in each["slots"])
+
+
+def assert_no_plan(it, reason):
+    finding = finding_of(it)
+    assert not finding["steps"] and reason in finding["no_plan"], finding
+
+
+def migrate_would_evict_or_fail(options):
+    with Cluster(options) as cluster:
+        it = Broken(cluster)
+        half_moved(it)
+        call(it.s, "SETRANGE", it.keys[-1], 30_000_000, "x")
+        for limit, policy, evicts in [("20mb", "allkeys-lru", True), ("20mb", "noeviction", False),
+                                      ("1gb", "allkeys-lru", False)]:
+            call(it.d, "CONFIG", "SET", "maxmemory", limit)
+            call(it.d, "CONFIG", "SET", "maxmemory-policy", policy)
+            finding = finding_of(it)
+            assert ("evicts" in finding["no_plan"]) == evicts != bool(finding["steps"]), finding
+        call(it.s, "CLUSTER", "DELSLOTS", 0)
+        wait_for(lambda: it.s.info("cluster_state") == "fail")
+        assert_no_plan(it, "cluster is down")
+
+
+def unassigned_while_half_moved(options):
+    """MIGRATE fails for an unassigned slot, although a restart would assign it."""
+    with Cluster(options) as cluster:
+        it = Broken(cluster)
+        half_moved(it)
+        slot_dropped_by_all(it)
+        execute(cluster, finding_of(it))
+
+
+class OneSlotCluster(Cluster):
+    """The first master owns only the slot that Broken uses."""
+
+    def must(self, *_create):
+        slot = servers.slot_of("b")
+        ranges = [[slot], range(slot), range(slot + 1, servers.SLOTS)]
+        for epoch, (node, slots) in enumerate(zip(self.nodes, ranges), 1):
+            call(node, "CLUSTER", "ADDSLOTS", *slots)
+            call(node, "CLUSTER", "SET-CONFIG-EPOCH", epoch)
+        for node, other in itertools.combinations(self.nodes, 2):
+            call(node, "CLUSTER", "MEET", "127.0.0.1", other.port)
+
+
+def last_slot(options):
+    """The source must not become a replica while it has a key of another slot."""
+    with OneSlotCluster(options) as cluster:
+        it = Broken(cluster)
+        half_moved(it)
+        finding = finding_of(it)
+        assert finding["steps"] and "become a replica" in finding["data_loss"], finding
+        other = ("CLUSTER", "SETSLOT", servers.slot_of("a"))
+        for command in ([*other, "IMPORTING", it.c.id], ["ASKING"], ["SET", "a", "here"]):
+            call(it.s, *command)
+        assert_no_plan(it, "last slot")
+        call(it.s, *other, "STABLE")
+        assert_no_plan(it, "last slot")
+
+
 def forgotten_master(options):
     """Its slots look unassigned to the others, but must not get a second owner."""
     with Cluster(options) as cluster:
@@ -568,7 +631,8 @@ def main():
     options = parser.parse_args()
     cases = {case.__name__: case for case in (
         forgotten_master, dead_master, under_writes, tls_and_password, stale_plan,
-        user_cannot_count_keys, target_misses_its_step)}
+        user_cannot_count_keys, target_misses_its_step, migrate_would_evict_or_fail,
+        unassigned_while_half_moved, last_slot)}
     cases |= {way.__name__: functools.partial(break_and_repair, way) for way in WAYS}
     cases |= {f"unsafe_{way.__name__}": functools.partial(run_unsafe_actions, way)
               for way in WAYS_WITH_UNSAFE_ACTIONS}

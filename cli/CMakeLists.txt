@@ -87,6 +87,7 @@ slotlab_library(slotlab_cli BESIDE_THE_SEARCH
     ${anywhere}
     diagnose/diagnosis.cc
     diagnose/fate.cc
+    diagnose/hazards.cc
     diagnose/health.cc
     diagnose/interview.cc
     diagnose/jobs.cc

@@ -229,6 +229,9 @@ class Reader {
     for (const auto& [field, healthy] : kHealthy) {
       if (name == field && value != healthy) doubt(line_, "this value indicates an unhealthy node");
     }
+    if (name == "cluster_slot_migration_active_tasks" && value != "0") {
+      doubt(line_, "an atomic slot migration is in progress");
+    }
     if (name.starts_with("db") && value.starts_with("keys=")) {
       out_.with_keys.merge(info_addresses_);
       if (name != "db0") out_.other_databases = true;

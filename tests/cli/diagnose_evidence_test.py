@@ -108,6 +108,10 @@ class Text(unittest.TestCase):
                 self.check(line + "\n" + views(), 3, "-:1: this command has no complete")
         self.check(views() + "$ redis-cli info keyspace\n# Keyspace\n", 0, "OK")
 
+    def test_an_active_migration_in_cluster_info(self):
+        self.check(views() + "cluster_slot_migration_active_tasks:1\n", 3, "in progress")
+        self.check(views() + "cluster_slot_migration_active_tasks:0\n", 0, "OK")
+
     def test_keys_on_a_master_without_slots(self):
         text = views(LINES, changed(R, f"slave {A}", "master -"))
         info = "$ redis-cli -h 10.0.0.{} info keyspace\n# Keyspace\ndb0:keys=5\n"

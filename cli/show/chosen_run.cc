@@ -98,7 +98,7 @@ ChosenRun telling_run(const Subject& subject, const std::optional<std::string>& 
   if (explained.search.complete && explained.property &&
       found[*explained.property].verdict == sim::Verdict::violated) {
     const sim::PropertyResult& result = found[*explained.property];
-    ChosenRun chosen = searched_run(subject, result.run.value(), result.name,
+    ChosenRun chosen = searched_run(subject, *result.run, result.name,
                                     fmt::format("a counterexample for '{}'", result.name));
     chosen.verdict = sim::Verdict::violated;
     return chosen;

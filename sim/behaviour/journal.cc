@@ -34,7 +34,7 @@ class Rest {
   bool take(T* to, std::size_t count) {
     if (rest_.size() / sizeof(T) < count) return false;
     if (count == 0) return true;  // there may be no place for it
-    std::memcpy(to, rest_.data(), count * sizeof(T));
+    if (count != 0) std::memcpy(to, rest_.data(), count * sizeof(T));
     rest_.remove_prefix(count * sizeof(T));
     return true;
   }

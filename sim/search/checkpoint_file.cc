@@ -62,6 +62,7 @@ CheckpointWriter::~CheckpointWriter() {
 }
 
 void CheckpointWriter::bytes(const void* data, std::size_t size) {
+  if (size == 0) return;  // `data` may be null
   state_->digest.add(data, size);
   if (std::fwrite(data, 1, size, state_->file) != size) fail_with_errno(state_->beside, "write");
 }
@@ -149,6 +150,7 @@ CheckpointReader::CheckpointReader(const std::string& path) : state_(std::make_u
 CheckpointReader::~CheckpointReader() = default;
 
 void CheckpointReader::bytes(void* data, std::size_t size) {
+  if (size == 0) return;  // `data` may be null
   if (size > state_->left || std::fread(data, 1, size, state_->file) != size) {
     refuse("it ends too early");
   }

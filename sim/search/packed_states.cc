@@ -111,7 +111,7 @@ void PackedBlock::load(std::size_t first, std::size_t count, std::uint32_t* out)
   }
   const std::byte* row = rows_ ? rows_.get() + first * layout_->stride : fetched.data();
   if (layout_->words_only) {
-    std::memcpy(out, row, count * layout_->stride);
+    if (count != 0) std::memcpy(out, row, count * layout_->stride);
     return;
   }
   for (std::size_t i = 0; i < count; ++i) {

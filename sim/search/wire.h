@@ -20,6 +20,7 @@ namespace slotlab::sim {
 using Letter = FlatVector<char>;
 
 inline void put_bytes(Letter& out, const void* bytes, std::size_t count) {
+  if (count == 0) return;  // memcpy does not accept the null pointer of an empty buffer
   std::memcpy(out.room(count), bytes, count);
   out.grow_by(count);
 }
@@ -69,13 +70,15 @@ class Heard {
     }
   }
   std::string_view take_bytes(std::size_t count) { return {skip(count), count}; }
-  void take_bytes(void* to, std::size_t count) { std::memcpy(to, skip(count), count); }
+  void take_bytes(void* to, std::size_t count) {
+    if (count != 0) std::memcpy(to, skip(count), count);
+  }
   std::string_view take_text() { return take_bytes(take<std::uint64_t>()); }
   template <class T>
   void take_all(std::vector<T>& values) {
     const std::string_view bytes = take_text();
     values.resize(bytes.size() / sizeof(T));
-    std::memcpy(values.data(), bytes.data(), bytes.size());
+    if (!bytes.empty()) std::memcpy(values.data(), bytes.data(), bytes.size());
   }
 
  private:

@@ -19,6 +19,7 @@ import sys
 import tempfile
 import time
 import unittest
+import unittest.mock
 
 import program
 from program import ROOT
@@ -314,6 +315,14 @@ class Controls(Served):
 
 
 class HostileInput(Served):
+    @classmethod
+    def setUpClass(cls):
+        # ASan starts with over 100 MB and retains freed memory, so bound the growth, not the total.
+        options = os.environ.get("ASAN_OPTIONS", "") + ":quarantine_size_mb=1"
+        with unittest.mock.patch.dict(os.environ, ASAN_OPTIONS=options):
+            super().setUpClass()
+        cls.memory_limit = cls.memory() + 45_000  # KiB
+
     def test_a_client_that_never_reads_stops_nobody(self):
         greedy, other = self.link("A"), self.link("A")
         other.ask("SET", "{b}big", "x" * 100_000)
@@ -322,13 +331,13 @@ class HostileInput(Served):
             while True:
                 greedy.socket.sendall(b"GET {b}big\r\n" * 5000)
         self.assertEqual(other.ask("PING"), "+PONG")
-        self.assertLess(self.memory(), 60_000)
+        self.assertLess(self.memory(), self.memory_limit)
 
     def test_an_announced_gigabyte_takes_no_memory(self):
         for announced in (b"*1\r\n$1000000000\r\n", b"*1000000000\r\n", b"*2\r\n$16000000\r\n" * 2):
             link = self.link("A")
             link.socket.sendall(announced)
-        self.assertLess(self.memory(), 60_000)
+        self.assertLess(self.memory(), self.memory_limit)
 
     def test_half_a_command_and_a_sudden_end(self):
         for _ in range(200):
@@ -337,9 +346,10 @@ class HostileInput(Served):
             link.close()
         self.assertEqual(self.link("A").ask("PING"), "+PONG")
 
-    def memory(self):
+    @classmethod
+    def memory(cls):
         """Resident, in KiB."""
-        status = pathlib.Path(f"/proc/{self.cluster.process.pid}/status").read_text()
+        status = pathlib.Path(f"/proc/{cls.cluster.process.pid}/status").read_text()
         return int(re.search(r"VmRSS:\s+(\d+)", status)[1])
 
 

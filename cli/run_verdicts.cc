@@ -1,4 +1,3 @@
-// See observed.h.
 #include "cli/run_verdicts.h"
 
 #include <fmt/format.h>

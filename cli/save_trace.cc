@@ -1,4 +1,3 @@
-// See save_trace.h.
 #include "cli/save_trace.h"
 
 #include <fmt/format.h>

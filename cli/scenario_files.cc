@@ -1,4 +1,3 @@
-// See scenario_files.h.
 #include "cli/scenario_files.h"
 
 #include <fmt/format.h>

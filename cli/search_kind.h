@@ -8,11 +8,10 @@ namespace slotlab::cli {
 
 enum class SearchKind : std::uint8_t {
   exact,  // all that can happen, but for messages that can no longer change anybody
-  quick,  // more than can happen, with less to tell apart; what that leaves open, exactly
   full,   // every state, for tests and for models whose counts are published
 };
 // As typed and printed, in the order of the kinds.
-inline constexpr std::array<const char*, 3> kSearchKinds = {"exact", "quick", "full"};
+inline constexpr std::array<const char*, 2> kSearchKinds = {"exact", "full"};
 constexpr const char* word(SearchKind kind) { return kSearchKinds[static_cast<std::size_t>(kind)]; }
 
 }  // namespace slotlab::cli

@@ -1,4 +1,3 @@
-// See subject.h.
 #include "cli/subject.h"
 
 #include <fmt/format.h>
@@ -71,8 +70,6 @@ Subject textbook_subject(const std::string& what, const std::optional<std::strin
   subject.title = what;
   subject.must_reach = false;
   subject.search = search.value_or(SearchKind::full);
-  // An exact search of a textbook model is the quickest there is.
-  if (subject.search == SearchKind::quick) subject.search = SearchKind::exact;
   subject.settings.emplace_back("search", word(subject.search));
   const std::string spec = what.substr(kTextbook.size());
   subject.full_space = [spec] { return textbook::make_textbook_space(spec); };

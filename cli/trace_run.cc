@@ -1,4 +1,3 @@
-// See trace_run.h.
 #include "cli/trace_run.h"
 
 #include <fmt/format.h>

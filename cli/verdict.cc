@@ -1,4 +1,3 @@
-// See verdict.h.
 #include "cli/verdict.h"
 
 #include <fmt/format.h>
@@ -17,7 +16,6 @@
 #include "sim/base/input_error.h"
 #include "sim/behaviour/concretize.h"
 #include "sim/behaviour/system_space.h"
-#include "sim/quick/quick_search.h"
 
 namespace slotlab::cli {
 namespace {
@@ -159,10 +157,6 @@ std::vector<scenario::Assumption> find_restrictions(const Subject& subject,
   if (subject.system->link_count() > 0 && !result.bounds.empty() && result.bounds.back().hit) {
     list.push_back({"link-capacity", "at most " + result.bounds.back().name});
   }
-  if (subject.search == SearchKind::quick) {
-    list.push_back({"unknown-coverage", "every step and fault is reachable (not checked)"});
-    return list;
-  }
   const std::string unreached = result.complete ? find_unreached_step(subject, *space) : "";
   if (!unreached.empty()) list.push_back({"unreached-steps", unreached});
   return list;
@@ -212,20 +206,9 @@ Judgement judge(Subject& subject, const SearchOptions& options,
   explore.ranks = together();
   if (explore.ranks != nullptr) explore.threads = 1;
   Judgement judgement;
-  if (subject.search == SearchKind::quick) {
-    if (options.checkpoint || options.resume) {
-      throw InputError(
-          "--search: a quick search cannot be saved and taken up again; expected "
-          "exact with --checkpoint or --resume");
-    }
-    sim::QuickResult quick = sim::quick_search(subject.system, subject.properties, explore);
-    judgement.result = std::move(quick.result);
-    judgement.exact = std::move(quick.exact);
-  } else {
-    judgement.result = sim::explore(*subject.space, explore);
-    sim::concretize(*subject.space, *subject.full_space(), judgement.result);
-    require_coverage(subject, judgement.result);
-  }
+  judgement.result = sim::explore(*subject.space, explore);
+  sim::concretize(*subject.space, *subject.full_space(), judgement.result);
+  require_coverage(subject, judgement.result);
   reject_overflowing_runs(subject, judgement.result);
   judgement.assumptions = subject.assumptions;
   std::ranges::move(find_restrictions(subject, judgement.result),

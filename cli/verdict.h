@@ -20,8 +20,6 @@ inline constexpr std::uint64_t kCheckedStatesMax = 10'000'000;
 
 struct Judgement {
   sim::ExploreResult result;  // its bounds include those of the command line
-  // The exact search for what a quick one has left open.
-  std::optional<sim::ExploreResult> exact;
   sim::Verdict verdict = sim::Verdict::inconclusive;
   // None if the subject expects nothing (textbook models, a dialect that the scenario does not
   // name).

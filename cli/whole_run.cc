@@ -1,4 +1,3 @@
-// See whole_run.h.
 #include "cli/whole_run.h"
 
 #include <algorithm>

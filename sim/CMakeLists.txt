@@ -39,14 +39,6 @@ slotlab_library(slotlab_sim
     liveness/liveness.cc
     liveness/state_graph.cc
     property/property.cc
-    quick/one_fault.cc
-    quick/persistent_space.cc
-    quick/persistent_tables.cc
-    quick/quick_search.cc
-    quick/quick_space.cc
-    quick/simulation_check.cc
-    quick/simulation_refine.cc
-    quick/simulation_relation.cc
     random/random.cc
     search/budget.cc
     search/checkpoint_file.cc

@@ -1,4 +1,3 @@
-// See fate.h.
 #include "cli/diagnose/fate.h"
 
 #include <fmt/format.h>

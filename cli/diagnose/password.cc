@@ -1,4 +1,3 @@
-// See password.h.
 #include "cli/diagnose/password.h"
 
 #include <unistd.h>

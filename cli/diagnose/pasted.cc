@@ -1,4 +1,3 @@
-// See pasted.h.
 #include "cli/diagnose/pasted.h"
 
 #include <algorithm>

@@ -1,4 +1,3 @@
-// See remedy.h.
 #include "cli/diagnose/remedy.h"
 
 #include <algorithm>

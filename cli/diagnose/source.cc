@@ -1,4 +1,3 @@
-// See source.h.
 #include "cli/diagnose/source.h"
 
 #include <fmt/format.h>

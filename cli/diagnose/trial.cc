@@ -1,4 +1,3 @@
-// See trial.h.
 #include "cli/diagnose/trial.h"
 
 #include <fmt/format.h>

@@ -1,4 +1,3 @@
-// See cause.h.
 #include "cli/explain/cause.h"
 
 #include <fmt/format.h>

@@ -1,4 +1,3 @@
-// See other_order.h.
 #include "cli/explain/other_order.h"
 
 #include <fmt/format.h>

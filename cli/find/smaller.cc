@@ -1,4 +1,3 @@
-// See smaller.h.
 #include "cli/find/smaller.h"
 
 #include <fmt/format.h>

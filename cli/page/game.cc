@@ -1,4 +1,3 @@
-// See game.h.
 #include "cli/page/game.h"
 
 #include <fmt/format.h>

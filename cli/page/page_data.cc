@@ -1,4 +1,3 @@
-// See page_data.h.
 #include "cli/page/page_data.h"
 
 #include <algorithm>

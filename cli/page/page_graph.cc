@@ -1,4 +1,3 @@
-// See page_graph.h.
 #include "cli/page/page_graph.h"
 
 #include <fmt/format.h>

@@ -1,4 +1,3 @@
-// See colour.h.
 #include "cli/print/colour.h"
 
 #include <unistd.h>

@@ -1,4 +1,3 @@
-// See deed.h.
 #include "cli/print/deed.h"
 
 #include <fmt/format.h>

@@ -1,4 +1,3 @@
-// See end_states.h.
 #include "cli/print/end_states.h"
 
 #include "models/properties/picture.h"

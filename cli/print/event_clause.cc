@@ -1,4 +1,3 @@
-// See event_clause.h.
 #include "cli/print/event_clause.h"
 
 #include <fmt/format.h>

@@ -1,4 +1,3 @@
-// See help_page.h.
 #include "cli/print/help_page.h"
 
 #include <fmt/format.h>

@@ -1,4 +1,3 @@
-// See itf.h.
 #include "cli/print/itf.h"
 
 #include <fmt/format.h>

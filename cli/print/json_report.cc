@@ -1,4 +1,3 @@
-// See json_report.h.
 #include "cli/print/json_report.h"
 
 #include <cmath>
@@ -87,7 +86,6 @@ Json check_json(const Subject& subject, const Judgement& judgement) {
     json["figures"][figure.name] = figure.value;
   }
   json["collision_probability"] = result.collision_probability;
-  if (judgement.exact) json["exact_states"] = judgement.exact->states;
   const auto first = first_violated(judgement);
   json["trace"] = first ? Json(sentences(*judgement.timelines[*first])) : Json();
   json["seconds"] = rounded(result.seconds);

@@ -1,4 +1,3 @@
-// See output.h.
 #include "cli/print/output.h"
 
 #include <fcntl.h>

@@ -1,4 +1,3 @@
-// See progress.h.
 #include "cli/print/progress.h"
 
 #include <fmt/format.h>

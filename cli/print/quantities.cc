@@ -1,4 +1,3 @@
-// See quantities.h.
 #include "cli/print/quantities.h"
 
 #include <fmt/format.h>

@@ -1,4 +1,3 @@
-// See report.h.
 #include "cli/print/report.h"
 
 #include <fmt/format.h>

@@ -1,4 +1,3 @@
-// See test_reports.h.
 #include "cli/print/test_reports.h"
 
 #include <fmt/format.h>

@@ -1,4 +1,3 @@
-// See timeline.h.
 #include "cli/print/timeline.h"
 
 #include <fmt/format.h>

@@ -1,4 +1,3 @@
-// See wrapped.h.
 #include "cli/print/wrapped.h"
 
 #include <algorithm>

@@ -1,4 +1,3 @@
-// See chosen_run.h.
 #include "cli/show/chosen_run.h"
 
 #include <fmt/format.h>

@@ -1,4 +1,3 @@
-// See state_graph.h.
 #include "cli/show/state_graph.h"
 
 #include <fmt/format.h>

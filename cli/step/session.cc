@@ -1,4 +1,3 @@
-// See session.h.
 #include "cli/step/session.h"
 
 #include "sim/drive/random.h"

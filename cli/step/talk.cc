@@ -1,4 +1,3 @@
-// See talk.h.
 #include "cli/step/talk.h"
 
 #include <fmt/format.h>

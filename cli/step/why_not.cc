@@ -1,4 +1,3 @@
-// See why_not.h.
 #include "cli/step/why_not.h"
 
 #include <fmt/format.h>

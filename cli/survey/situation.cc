@@ -1,4 +1,3 @@
-// See situation.h.
 #include "cli/survey/situation.h"
 
 #include <fmt/format.h>

@@ -1,4 +1,3 @@
-// See at_rest.h.
 #include "cli/table/at_rest.h"
 
 #include <algorithm>

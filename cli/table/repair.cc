@@ -1,4 +1,3 @@
-// See repair.h.
 #include "cli/table/repair.h"
 
 #include <algorithm>

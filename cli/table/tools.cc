@@ -1,4 +1,3 @@
-// See tools.h.
 #include "cli/table/tools.h"
 
 #include <fmt/format.h>

@@ -1,4 +1,3 @@
-// See options.h.
 #include "cli/verbs/options.h"
 
 #include <fmt/format.h>

@@ -1,4 +1,3 @@
-// See condition.h.
 #include "models/operator/condition.h"
 
 #include <utility>

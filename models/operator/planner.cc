@@ -1,4 +1,3 @@
-// See planner.h.
 #include "models/operator/planner.h"
 
 #include <fmt/format.h>

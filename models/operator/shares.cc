@@ -1,4 +1,3 @@
-// See shares.h.
 #include "models/operator/shares.h"
 
 #include <fmt/format.h>

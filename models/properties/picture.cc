@@ -1,4 +1,3 @@
-// See picture.h.
 #include "models/properties/picture.h"
 
 #include <fmt/format.h>

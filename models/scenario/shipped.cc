@@ -1,4 +1,3 @@
-// See shipped.h.
 #include "models/scenario/shipped.h"
 
 #include <algorithm>

@@ -1,4 +1,3 @@
-// See belief_graph.h.
 #include "sim/export/belief_graph.h"
 
 #include <fmt/format.h>

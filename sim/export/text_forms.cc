@@ -1,4 +1,3 @@
-// See text_forms.h.
 #include "sim/export/text_forms.h"
 
 #include <fmt/format.h>

@@ -1,4 +1,3 @@
-// See spill_file.h.
 #include "sim/search/spill_file.h"
 
 #include <fcntl.h>

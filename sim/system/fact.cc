@@ -1,4 +1,3 @@
-// See fact.h.
 #include "sim/system/fact.h"
 
 #include <algorithm>

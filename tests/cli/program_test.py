@@ -234,35 +234,6 @@ class SavedRuns(Folder):
             self.assertIn("run.trace", done.stderr)
 
 
-class QuickSearch(Folder):
-    """Looks at more than can happen, and comes to the verdicts of an exact search."""
-
-    def test_it_answers_every_kind_of_property_as_an_exact_search_does(self):
-        for name in (WRONG, RIGHT, "scenarios/crashes/destination-dies-after-step-4.yaml",
-                     "scenarios/crashes/destination-restarts.yaml",
-                     "scenarios/replicas/destination-replica.yaml",
-                     "scenarios/network/one-way-cut.yaml",
-                     "scenarios/reports/repair-during-a-cut.yaml"):
-            with self.subTest(name=name):
-                exact = json.loads(run("check", name, "--json").stdout)
-                quick = json.loads(run("check", name, "--json", "--search", "quick").stdout)
-                for a, b in zip(exact["properties"], quick["properties"]):
-                    self.assertNotEqual(b["verdict"], "inconclusive")
-                    self.assertEqual((a["verdict"], a["depth"], a["trace"]),
-                                     (b["verdict"], b["depth"], b["trace"]), a["name"])
-
-    def test_threads_change_nothing(self):
-        name = "scenarios/replicas/destination-replica.yaml"
-        outputs = {masked_json(run("check", name, "--json", "--search", "quick",
-                                   "--threads", n).stdout)
-                   for n in ("1", "2", "3")}
-        self.assertEqual(len(outputs), 1)
-
-    def test_a_bound_ends_it_without_an_answer(self):
-        done = run("check", RIGHT, "--search", "quick", "--max-states", "10")
-        self.assertEqual(done.returncode, 3, done.stdout)
-        self.assertIn("NOT COMPLETE: ended by states", done.stdout)
-
 
 class BadInput(Folder):
     def test_flags_and_values(self):

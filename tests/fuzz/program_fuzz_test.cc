@@ -83,7 +83,6 @@ RC_GTEST_PROP(DrawnScenarios, ComeToOneVerdictHoweverTheyAreSearched, ()) {
   RC_LOG() << text;
   const Verdicts full = searched(text, SearchKind::full);
   expect_agreement(full, searched(text, SearchKind::exact), "the exact search");
-  expect_agreement(full, searched(text, SearchKind::quick), "the quick search");
   expect_agreement(full, found_by_chance(text, full.size()), "a run by chance");
   const auto open = std::ranges::count(full, sim::Verdict::inconclusive);
   RC_CLASSIFY(open == 0, "all decided by the full search");
@@ -156,7 +155,7 @@ std::string mutated(const std::vector<std::string>& texts) {
 
 using Words = std::vector<std::string>;
 const std::vector<Words> kVerbs = {{"check", "--max-depth", "5"},
-                                   {"check", "--max-depth", "4", "--search", "quick", "--json"},
+                                   {"check", "--max-depth", "4", "--json"},
                                    {"explain", "--max-depth", "5"},
                                    {"find", "--seeds", "5", "--steps", "60"},
                                    {"show", "--seed", "3", "--steps", "60"},

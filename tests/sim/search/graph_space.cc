@@ -1,4 +1,3 @@
-// See graph_space.h.
 #include "tests/sim/search/graph_space.h"
 
 #include <algorithm>

@@ -1,12 +1,12 @@
 # Floor 4: the program. All of it is a library that tests can link; the executable adds main().
 # The page of `slotlab show --as page`, embedded in the program.
-file(GLOB page_parts CONFIGURE_DEPENDS page/web/*)
+file(GLOB page_parts CONFIGURE_DEPENDS web/assets/*)
 add_custom_command(
   OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/page_template.cc
-  COMMAND ${CMAKE_COMMAND} -DWEB=${CMAKE_CURRENT_SOURCE_DIR}/page/web
+  COMMAND ${CMAKE_COMMAND} -DWEB=${CMAKE_CURRENT_SOURCE_DIR}/web/assets
           -DOUTPUT=${CMAKE_CURRENT_BINARY_DIR}/page_template.cc
-          -P ${CMAKE_CURRENT_SOURCE_DIR}/page/embed_page.cmake
-  DEPENDS page/embed_page.cmake ${PROJECT_SOURCE_DIR}/cmake/literals.cmake ${page_parts}
+          -P ${CMAKE_CURRENT_SOURCE_DIR}/web/embed_page.cmake
+  DEPENDS web/embed_page.cmake ${PROJECT_SOURCE_DIR}/cmake/literals.cmake ${page_parts}
   VERBATIM)
 # Compiled alone, since it is made anew with every change of a rule.
 file(GLOB_RECURSE rules CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/sim/*.cc
@@ -24,52 +24,52 @@ set_source_files_properties(${CMAKE_CURRENT_BINARY_DIR}/rules_digest.cc
 # What asks and shows, wherever it runs.
 set(anywhere
   completion.cc
-  explain/cause.cc
-  explain/explanation.cc
-  explain/explanation_report.cc
-  explain/other_order.cc
-  page/game.cc
-  page/page_data.cc
-  page/page_graph.cc
-  print/assumptions.cc
-  print/colour.cc
-  print/deed.cc
-  print/end_states.cc
-  print/event_clause.cc
-  print/help_page.cc
-  print/itf.cc
-  print/json_report.cc
-  print/output.cc
-  print/progress.cc
-  print/quantities.cc
-  print/report.cc
-  print/test_reports.cc
-  print/timeline.cc
-  print/wrapped.cc
+  ../models/analysis/explain/cause.cc
+  ../models/analysis/explain/explanation.cc
+  report/explanation_report.cc
+  ../models/analysis/explain/reordering.cc
+  web/playground.cc
+  web/page_data.cc
+  web/page_graph.cc
+  report/assumptions.cc
+  report/colour.cc
+  ../models/analysis/explain/event_summary.cc
+  ../models/analysis/crash_points/end_states.cc
+  ../models/analysis/explain/event_clause.cc
+  report/help_page.cc
+  report/itf.cc
+  report/json_report.cc
+  report/output.cc
+  report/progress.cc
+  ../sim/base/quantities.cc
+  report/check_report.cc
+  report/test_reports.cc
+  ../models/analysis/check/timeline.cc
+  report/wrapped.cc
   program.cc
-  run_verdicts.cc
-  save_trace.cc
-  scenario_files.cc
-  show/chosen_run.cc
-  subject.cc
+  ../models/analysis/check/run_verdicts.cc
+  ../models/analysis/check/make_trace.cc
+  commands/scenario_files.cc
+  commands/show/run_selection.cc
+  ../models/analysis/check/target.cc
   suggest.cc
-  together.cc
-  trace_run.cc
-  verbs/check.cc
-  verbs/explain.cc
-  verbs/options.cc
-  verdict.cc
-  whole_run.cc
+  mpi_context.cc
+  ../models/analysis/check/trace_replay.cc
+  commands/check.cc
+  commands/explain.cc
+  commands/options.cc
+  ../models/analysis/check/check.cc
+  ../models/analysis/check/validation.cc
   ${CMAKE_CURRENT_BINARY_DIR}/rules_digest.cc)
 
 if(SLOTLAB_WASM)
   # For browsers: the engine alone, as one module.
   slotlab_library(slotlab_cli BESIDE_THE_SEARCH
-    SOURCES ${anywhere} wasm/no_machine.cc
+    SOURCES ${anywhere} web/wasm/no_machine.cc
     LINKS slotlab_scenario slotlab_properties slotlab_operator slotlab_protocol slotlab_textbook
           slotlab_sim CLI11::CLI11 nlohmann_json::nlohmann_json fmt::fmt)
-  add_executable(engine wasm/engine.cc wasm/memory.cc)
-  add_executable(command_line wasm/command_line.cc wasm/engine.cc wasm/memory.cc)
+  add_executable(engine web/wasm/engine.cc web/wasm/memory.cc)
+  add_executable(command_line web/wasm/command_line.cc web/wasm/engine.cc web/wasm/memory.cc)
   foreach(module engine command_line)
     target_link_libraries(${module} PRIVATE slotlab_cli)
     target_link_options(${module} PRIVATE -L${SLOTLAB_WASM_HOME}/lib -mexec-model=reactor -lunwind
@@ -81,59 +81,58 @@ if(SLOTLAB_WASM)
   return()
 endif()
 
-add_subdirectory(live)
 slotlab_library(slotlab_cli BESIDE_THE_SEARCH
   SOURCES
     ${anywhere}
-    diagnose/diagnosis.cc
-    diagnose/fate.cc
-    diagnose/hazards.cc
-    diagnose/health.cc
-    diagnose/interview.cc
-    diagnose/jobs.cc
-    diagnose/password.cc
-    diagnose/pasted.cc
-    diagnose/plan.cc
-    diagnose/remedy.cc
-    diagnose/source.cc
-    diagnose/told.cc
-    diagnose/trial.cc
-    find/seeds.cc
-    find/smaller.cc
+    ../models/repair/diagnosis.cc
+    ../models/repair/slot_status.cc
+    ../models/repair/hazards.cc
+    ../models/repair/health.cc
+    ../models/repair/cluster_probe.cc
+    ../models/repair/jobs.cc
+    commands/password.cc
+    ../models/repair/pasted.cc
+    ../models/repair/plan.cc
+    ../models/repair/candidates.cc
+    commands/cluster_source.cc
+    report/diagnosis_report.cc
+    ../models/repair/verification.cc
+    ../models/analysis/fuzz/seeds.cc
+    ../models/analysis/fuzz/shrink.cc
     interrupt.cc
-    page/page_text.cc
-    print/printable.cc
-    show/state_graph.cc
-    step/session.cc
-    step/talk.cc
-    step/why_not.cc
-    survey/harm.cc
-    survey/situation.cc
-    survey/survey.cc
-    table/at_rest.cc
-    table/crashes.cc
-    table/orders.cc
-    table/repair.cc
-    table/rows.cc
-    table/tools.cc
-    trial/campaign.cc
-    trial/causes.cc
-    trial/end_state.cc
-    trial/recorded.cc
-    trial/trial_report.cc
-    trial/trials.cc
-    verbs/conform.cc
-    verbs/diagnose.cc
-    verbs/find.cc
-    verbs/list.cc
-    verbs/play.cc
-    verbs/route.cc
-    verbs/serve.cc
-    verbs/show.cc
-    verbs/step.cc
-    verbs/survey.cc
-    verbs/table.cc
-    verbs/test.cc
+    web/page_text.cc
+    report/printable.cc
+    commands/show/state_graph.cc
+    commands/step/session.cc
+    commands/step/repl.cc
+    commands/step/why_not.cc
+    ../models/analysis/fuzz/failure_signature.cc
+    ../models/analysis/fuzz/scenario_generator.cc
+    ../models/analysis/fuzz/survey.cc
+    ../models/analysis/crash_points/quiescent_states.cc
+    report/crash_table.cc
+    report/order_table.cc
+    ../models/analysis/crash_points/repair.cc
+    ../models/analysis/crash_points/rows.cc
+    ../models/analysis/crash_points/tools.cc
+    ../models/analysis/tool_test/campaign.cc
+    ../models/analysis/tool_test/causes.cc
+    ../models/analysis/tool_test/end_state.cc
+    ../models/analysis/tool_test/recorded.cc
+    report/tool_test_report.cc
+    ../models/analysis/tool_test/test_runner.cc
+    commands/conform.cc
+    commands/diagnose.cc
+    commands/find.cc
+    commands/list.cc
+    commands/play.cc
+    commands/route.cc
+    commands/serve.cc
+    commands/show.cc
+    commands/step.cc
+    commands/survey.cc
+    commands/crash_points.cc
+    commands/test.cc
     ${CMAKE_CURRENT_BINARY_DIR}/page_template.cc
   LINKS
     slotlab_live slotlab_scenario slotlab_properties slotlab_operator slotlab_protocol
@@ -141,12 +140,12 @@ slotlab_library(slotlab_cli BESIDE_THE_SEARCH
     CLI11::CLI11 nlohmann_json::nlohmann_json fmt::fmt)
 
 # Only this file depends on MPI, so builds with and without it share all other cached objects.
-set_source_files_properties(together.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+set_source_files_properties(mpi_context.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 if(SLOTLAB_MPI)
   set(MPI_CXX_SKIP_MPICXX ON)
   find_package(MPI REQUIRED COMPONENTS CXX)
   list(TRANSFORM MPI_CXX_INCLUDE_DIRS PREPEND -isystem OUTPUT_VARIABLE mpi_includes)
-  set_source_files_properties(together.cc PROPERTIES COMPILE_OPTIONS "${mpi_includes}"
+  set_source_files_properties(mpi_context.cc PROPERTIES COMPILE_OPTIONS "${mpi_includes}"
                               COMPILE_DEFINITIONS "SLOTLAB_MPI;${MPI_CXX_COMPILE_DEFINITIONS}")
   target_link_libraries(slotlab_cli PRIVATE ${MPI_CXX_LIBRARIES})
 endif()

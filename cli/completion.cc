@@ -1,6 +1,6 @@
 #include "cli/completion.h"
 
-#include "cli/print/help_page.h"
+#include "cli/report/help_page.h"
 
 namespace slotlab::cli {
 namespace {

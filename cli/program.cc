@@ -9,12 +9,12 @@
 #include <new>
 
 #include "cli/completion.h"
-#include "cli/print/help_page.h"
-#include "cli/print/output.h"
+#include "cli/report/help_page.h"
+#include "cli/report/output.h"
 #include "cli/suggest.h"
-#include "cli/together.h"
-#include "cli/verbs/options.h"
-#include "cli/verbs/verb.h"
+#include "cli/mpi_context.h"
+#include "cli/commands/options.h"
+#include "cli/commands/command.h"
 #include "sim/base/assert.h"
 #include "sim/base/input_error.h"
 #include "sim/search/budget.h"

@@ -187,7 +187,7 @@ class Site:
     def build(self):
         shutil.rmtree(self.folder, ignore_errors=True)
         self.folder.mkdir(parents=True)
-        colours = (ROOT / "cli/page/web/base.css").read_text(encoding="utf-8").split("\n* {")[0]
+        colours = (ROOT / "cli/web/assets/base.css").read_text(encoding="utf-8").split("\n* {")[0]
         style = (ROOT / HERE / "site.css").read_text(encoding="utf-8")
         (self.folder / "site.css").write_text(f"{colours}\n{style}", encoding="utf-8")
         shutil.copy(ROOT / HERE / "site.js", self.folder)

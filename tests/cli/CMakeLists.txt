@@ -86,7 +86,6 @@ slotlab_test(focus_test
   LINKS slotlab_cli)
 set_tests_properties(focus_test PROPERTIES
   ENVIRONMENT "RC_PARAMS=max_discard_ratio=100 max_success=40")
-add_subdirectory(live)
 
 # Real servers and virtual nodes, told the same drawn commands; 90 s, mostly waiting.
 # Alone, since servers that are not given the processor suspect each other without cause.

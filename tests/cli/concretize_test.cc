@@ -5,8 +5,8 @@
 
 #include <string>
 
-#include "cli/run_verdicts.h"
-#include "cli/subject.h"
+#include "models/analysis/check/run_verdicts.h"
+#include "models/analysis/check/target.h"
 #include "models/textbook/textbook.h"
 #include "sim/explain/shrink.h"
 

@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <filesystem>
 
-#include "cli/verdict.h"
+#include "models/analysis/check/check.h"
 #include "models/scenario/focus.h"
 #include "models/scenario/load.h"
 

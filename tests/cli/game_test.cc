@@ -1,5 +1,5 @@
 // A game as the page plays it: by questions and answers.
-#include "cli/page/game.h"
+#include "cli/web/playground.h"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // Values as they are typed, and words as a shell reads them back.
-#include "cli/verbs/options.h"
+#include "cli/commands/options.h"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // Numbers as shown.
-#include "cli/print/quantities.h"
+#include "sim/base/quantities.h"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // What one run shows of a property. The runs are those of MigrateCore, a Space at hand.
-#include "cli/run_verdicts.h"
+#include "models/analysis/check/run_verdicts.h"
 
 #include <gtest/gtest.h>
 

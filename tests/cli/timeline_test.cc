@@ -1,5 +1,5 @@
 // How events are laid out for reading.
-#include "cli/print/timeline.h"
+#include "models/analysis/check/timeline.h"
 
 #include <gtest/gtest.h>
 

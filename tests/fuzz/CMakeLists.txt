@@ -1,12 +1,12 @@
 # Needs clang, and flags that the preset `fuzz` gives: ./dev fuzz.
 add_executable(readers_fuzz EXCLUDE_FROM_ALL
   readers_fuzz.cc
-  ../../cli/diagnose/jobs.cc
-  ../../cli/diagnose/pasted.cc
-  ../../cli/live/conform/json.cc
-  ../../cli/live/conform/transcript.cc
-  ../../cli/live/resp.cc
-  ../../cli/print/itf.cc)
+  ../../models/repair/jobs.cc
+  ../../models/repair/pasted.cc
+  ../../models/analysis/conformance/json.cc
+  ../../models/analysis/conformance/transcript.cc
+  ../../models/protocol/resp.cc
+  ../../cli/report/itf.cc)
 target_link_libraries(readers_fuzz PRIVATE
   slotlab_settings slotlab_scenario nlohmann_json::nlohmann_json CLI11::CLI11)
 target_link_options(readers_fuzz PRIVATE -fsanitize=fuzzer)

@@ -11,12 +11,12 @@
 #include <filesystem>
 #include <fstream>
 
-#include "cli/find/seeds.h"
+#include "models/analysis/fuzz/seeds.h"
 #include "cli/program.h"
-#include "cli/run_verdicts.h"
-#include "cli/save_trace.h"
-#include "cli/trace_run.h"
-#include "cli/verdict.h"
+#include "models/analysis/check/run_verdicts.h"
+#include "models/analysis/check/make_trace.h"
+#include "models/analysis/check/trace_replay.h"
+#include "models/analysis/check/check.h"
 #include "models/scenario/tree.h"
 #include "sim/explain/shrink.h"
 #include "tests/fuzz/drawn_scenarios.h"

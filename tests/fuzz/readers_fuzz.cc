@@ -14,11 +14,11 @@
 #include <string>
 #include <vector>
 
-#include "cli/diagnose/jobs.h"
-#include "cli/diagnose/pasted.h"
-#include "cli/live/conform/transcript.h"
-#include "cli/live/resp.h"
-#include "cli/print/itf.h"
+#include "models/repair/jobs.h"
+#include "models/repair/pasted.h"
+#include "models/analysis/conformance/transcript.h"
+#include "models/protocol/resp.h"
+#include "cli/report/itf.h"
 #include "models/scenario/import.h"
 #include "models/scenario/load.h"
 #include "models/scenario/write.h"

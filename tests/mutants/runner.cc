@@ -18,7 +18,7 @@
 #include <map>
 #include <nlohmann/json.hpp>
 
-#include "cli/live/conform/conform.h"
+#include "models/analysis/conformance/conform.h"
 #include "cli/program.h"
 #include "tests/mutants/mutation.h"
 

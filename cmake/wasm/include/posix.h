@@ -1,6 +1,6 @@
 // What Slotlab and its C++ library ask of Linux and wasi-libc does not have. Included before
 // anything else. A page has no processes, no second thread and no disk, so most answers are "not
-// here"; what concerns memory is in cli/wasm/memory.cc.
+// here"; what concerns memory is in cli/web/wasm/memory.cc.
 #pragma once
 
 #include <errno.h>

@@ -1,5 +1,5 @@
 // The rules that came with Redis 8 and Valkey 9, each on and off: what breaks without it. Those
-// that recordings of real servers show are in tests/cli/live/transcripts_test.cc.
+// that recordings of real servers show are in tests/models/conformance/transcripts_test.cc.
 #include <gtest/gtest.h>
 
 #include <algorithm>

@@ -1,4 +1,4 @@
-// Areas of memory as the set of visited states asks for them; see cli/wasm/memory.cc.
+// Areas of memory as the set of visited states asks for them; see cli/web/wasm/memory.cc.
 #pragma once
 
 #include <stddef.h>

@@ -1,0 +1,14 @@
+#include "cli/commands/password.h"
+
+#include <unistd.h>
+
+#include <cstdlib>
+
+namespace slotlab::cli {
+
+std::string read_password(bool ask) {
+  const char* found = ask ? getpass("Password: ") : std::getenv("REDISCLI_AUTH");
+  return found == nullptr ? "" : found;
+}
+
+}  // namespace slotlab::cli

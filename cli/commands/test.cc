@@ -1,0 +1,110 @@
+// `slotlab test`: the program itself that moves the slots, not its description, against virtual
+// nodes and all that can go wrong at each of its commands. The runs are in models/analysis/tool_test/.
+#include <fmt/format.h>
+
+#include "cli/report/output.h"
+#include "models/analysis/tool_test/campaign.h"
+#include "models/analysis/tool_test/recorded.h"
+#include "cli/report/tool_test_report.h"
+#include "cli/commands/options.h"
+#include "cli/commands/command.h"
+#include "sim/base/input_error.h"
+#include "sim/base/text.h"
+
+namespace slotlab::cli {
+namespace {
+
+struct TestOptions {
+  TrialOptions trial;
+  std::vector<std::string> at;  // this one run
+  std::optional<std::string> record, junit, sarif;
+  unsigned threads = 1;
+  bool json = false;
+};
+
+// "5 crash B".
+TrialFault typed_fault(const std::string& typed) {
+  const auto words = split_words(typed);
+  const auto number = words.empty() ? std::nullopt : read_number<std::uint64_t>(words.front());
+  if (!number || *number == 0) {
+    throw InputError(fmt::format(
+        "--at: expected the number of a command and what happens there, found '{}'", typed));
+  }
+  return {.command = *number, .text = typed, .lines = {"at " + typed}};
+}
+
+ExitStatus test(const TestOptions& options) {
+  if (options.record) require_writable("--record", *options.record);
+  if (options.junit) require_writable("--junit", *options.junit);
+  if (options.sarif) require_writable("--sarif", *options.sarif);
+  TrialOptions trial = options.trial;
+  for (const std::string& typed : options.at) trial.requested.push_back(typed_fault(typed));
+  const CampaignResult result = Campaign(trial, options.threads).run_all();
+  const std::vector<TestedCase> cases = tested(trial, result);
+  if (options.junit) write_file("--junit", *options.junit, junit_xml(cases));
+  if (options.sarif) write_file("--sarif", *options.sarif, json_text(sarif_json(cases)));
+  write_out(options.json ? json_text(trials_json(trial, result)) : trials_text(trial, result));
+  if (options.record && result.runs.front().commands.empty()) {
+    write_err("slotlab: --record: no commands were logged, so no scenario was written\n");
+  } else if (options.record) {
+    write_file("--record", *options.record, recorded_scenario(trial, result.runs.front()));
+  }
+  return status_of(trial, result);
+}
+
+void declare(CLI::App& verb, TestOptions& options) {
+  verb.add_option("FILE", options.trial.file, "a scenario file, for its nodes and keys")
+      ->required();
+  verb.add_option("PROGRAM", options.trial.program,
+                  "after '--': the program and its arguments; {A} is the address of node A, {A.id} "
+                  "its id, {seeds} the masters, {folder} one that is empty before each run")
+      ->required();
+  verb.add_option("--faults", options.trial.faults, "in one run, 0 to 2 (default: 1)")
+      ->type_name("N")
+      ->transform(count_from(0, 2));
+  verb.add_option("--goal", options.trial.goal,
+                  "required state after the fault-free run: 'B.owner(0) = B'")
+      ->type_name("GOAL");
+  verb.add_option("--max-states", options.trial.states_max,
+                  "limit of each search of gossip interleavings (default: 50000)")
+      ->type_name("N")
+      ->transform(count_from(1));
+  verb.add_flag("--again", options.trial.again,
+                "start the program once more after each run: it has to finish what was left open");
+  verb.add_option("--at", options.at, "only one run, with this: '5 crash B' (may be repeated)")
+      ->type_name("FAULT")
+      ->allow_extra_args(false);
+  verb.add_option("--limit", options.trial.limit_seconds,
+                  "real time for one start of the program (default: 10s)")
+      ->type_name("TIME")
+      ->transform(time_in_seconds());
+  verb.add_flag("--silence", options.trial.silence,
+                "among the faults: a node executes a command and never answers. Each takes as long "
+                "as the program waits");
+  verb.add_option("--record", options.record,
+                  "write what the program did to FILE, as a scenario for 'slotlab check'")
+      ->type_name("FILE");
+  add_threads(verb, options.threads);
+  verb.add_option("--junit", options.junit, "write the results to FILE as JUnit XML")
+      ->type_name("FILE");
+  verb.add_option("--sarif", options.sarif, "write what is wrong to FILE as SARIF")
+      ->type_name("FILE");
+  add_dialect(verb, options.trial.dialect);
+  add_json(verb, options.json);
+}
+
+}  // namespace
+
+void add_test(Program& program) {
+  program.add(
+      {.name = "test",
+       .group = kAsk,
+       .question = "does my program lose slots when something goes wrong?",
+       .examples = "  slotlab test scenarios/serve/three-nodes.yaml --goal 'B.owner(0) = B' -- \\\n"
+                   "    redis-cli --cluster reshard {A} \\\n"
+                   "    --cluster-from {A.id} --cluster-to {B.id} --cluster-slots 1 "
+                   "--cluster-yes"},
+      declare, test);
+}
+
+}  // namespace slotlab::cli

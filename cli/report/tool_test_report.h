@@ -1,0 +1,24 @@
+// What came of many runs of one program, as a table by its own commands: which fault where loses
+// what, or leaves what open. Equal outcomes stand together.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "cli/exit_status.h"
+#include "cli/report/json_report.h"
+#include "cli/report/test_reports.h"
+#include "models/analysis/tool_test/campaign.h"
+
+namespace slotlab::cli {
+
+// The verdict that all report formats share. A violation takes precedence over inconclusive.
+ExitStatus status_of(const TrialOptions& options, const CampaignResult& result);
+
+std::string trials_text(const TrialOptions& options, const CampaignResult& result);
+Json trials_json(const TrialOptions& options, const CampaignResult& result);
+// Returns one case per run, except passing runs with an inapplicable fault, and one for an
+// interrupt.
+std::vector<TestedCase> tested(const TrialOptions& options, const CampaignResult& result);
+
+}  // namespace slotlab::cli

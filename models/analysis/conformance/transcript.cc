@@ -1,0 +1,451 @@
+#include "models/analysis/conformance/transcript.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <limits>
+#include <set>
+
+#include "models/scenario/load.h"
+#include "models/scenario/reader.h"
+#include "sim/base/text.h"
+
+namespace slotlab::conform {
+namespace {
+
+using scenario::MapReader;
+using scenario::NodeSpec;
+using scenario::Value;
+
+// A text that may be empty, as words of commands may be.
+std::string word_of(const Value& value) {
+  if (!value.is_scalar()) value.expected("a text");
+  return value.tree().text;
+}
+
+void parse_config(const Value& value, Transcript& transcript) {
+  scenario::ServerSpec& servers = transcript.cluster.servers;
+  const std::vector<std::string> yes_or_no = {"no", "yes"};
+  const MapReader settings = value.map(
+      {"cluster-require-full-coverage", "cluster-allow-replica-migration", "cluster-node-timeout",
+       "enable-debug-command", "cluster-databases", "cluster-manual-failover-timeout",
+       "cluster-slot-migration-write-pause-timeout", "repl-timeout"});
+  for (std::size_t i = 0; i < settings.size(); ++i) {
+    transcript.config[settings.key(i).text] = settings.item(i).text();
+  }
+  if (const auto covered = settings.find("cluster-require-full-coverage")) {
+    servers.require_full_coverage = covered->choice(yes_or_no) == 1;
+  }
+  if (const auto migrates = settings.find("cluster-allow-replica-migration")) {
+    servers.allow_replica_migration = migrates->choice(yes_or_no) == 1;
+  }
+  const auto number = [&](const char* name, std::uint32_t least, std::uint32_t& into) {
+    const auto setting = settings.find(name);
+    if (!setting) return;
+    const auto read = read_number<std::uint32_t>(setting->text());
+    if (!read || *read < least || *read > 3'600'000) {
+      setting->expected(fmt::format("'{}' to '3600000'", least));
+    }
+    into = *read;
+  };
+  number("cluster-node-timeout", 100, servers.node_timeout_ms);
+  number("cluster-slot-migration-write-pause-timeout", 1, servers.writers_wait_ms);
+  std::uint32_t failover_ms = servers.writers_wait_ms / 2, silence_s = 60;
+  number("cluster-manual-failover-timeout", 1, failover_ms);
+  number("repl-timeout", 1, silence_s);
+  servers.writers_wait_ms = 2 * failover_ms;
+  servers.replication_timeout_ms = 1000 * silence_s;
+}
+
+bool is_node_name(const std::string& text) {
+  return !text.empty() && text[0] >= 'A' && text[0] <= 'Z' &&
+         text.find_first_not_of("0123456789", 1) == std::string::npos;
+}
+
+bool is_id(const std::string& text) {
+  return text.size() == 40 && text.find_first_not_of("0123456789abcdef") == std::string::npos;
+}
+
+std::vector<scenario::Sourced<protocol::SlotRange>> parse_slots(const Value& value) {
+  std::vector<scenario::Sourced<protocol::SlotRange>> slots;
+  const std::string text = word_of(value);
+  if (text.empty()) return slots;
+  for (const std::string_view part : split(text, ',')) {
+    const auto range = protocol::read_slots(part);
+    if (!range) value.expected("slots from 0 to 16383, as '0-99,101'");
+    slots.push_back({.value = *range, .at = value.at()});
+  }
+  return slots;
+}
+
+// A node that knows no other yet. Its slots are its own opinion: another may claim them as well.
+scenario::ViewSpec alone(NodeSpec& node) {
+  scenario::ViewSpec view;
+  view.node = node.name;
+  view.current_epoch = node.epoch->value;
+  for (auto& slots : node.slots) view.owners.push_back({std::move(slots), node.name.value});
+  node.slots.clear();
+  return view;
+}
+
+void parse_node(const Value& value, scenario::Scenario& cluster) {
+  const MapReader map = value.map({"name", "id", "role", "of", "slots", "epoch", "alone"});
+  NodeSpec node;
+  const Value name = map.need("name"), id = map.need("id");
+  node.name = {.value = name.text(), .at = name.at()};
+  if (!is_node_name(node.name.value)) name.expected("a capital letter and digits, as A or B1");
+  if (cluster.node(node.name.value) != nullptr) name.fail("two nodes are named " + name.text());
+  node.id = {.value = id.text(), .at = id.at()};
+  if (!is_id(node.id->value)) id.expected("40 lower-case hexadecimal digits");
+  if (map.need("role").choice({"master", "replica"}) == 1) {
+    const Value of = map.need("of");
+    node.replica_of = {.value = of.text(), .at = of.at()};
+    for (const char* key : {"slots", "epoch", "alone"}) {
+      if (const auto found = map.find(key)) found->fail("only a master may have this");
+    }
+  } else {
+    if (const auto of = map.find("of")) of->fail("only a replica has a master");
+    const auto epoch = map.find("epoch");
+    const std::uint64_t greatest = std::numeric_limits<std::int64_t>::max();
+    node.epoch = {.value = epoch ? epoch->number(0, greatest) : 0, .at = value.at()};
+    if (const auto slots = map.find("slots")) node.slots = parse_slots(*slots);
+    const auto on_its_own = map.find("alone");
+    if (on_its_own && on_its_own->flag()) cluster.views.push_back(alone(node));
+  }
+  cluster.nodes.push_back(std::move(node));
+}
+
+// Those who know each other have not heard of those who are alone, nor of their epochs.
+void part_strangers(scenario::Scenario& cluster) {
+  std::vector<std::string> strangers;
+  for (const scenario::ViewSpec& view : cluster.views) strangers.push_back(view.node.value);
+  if (strangers.empty()) return;
+  const auto is_stranger = [&](const std::string& name) {
+    return std::find(strangers.begin(), strangers.end(), name) != strangers.end();
+  };
+  protocol::Epoch greatest = 0;
+  for (const NodeSpec& node : cluster.nodes) {
+    if (node.epoch && !is_stranger(node.name.value)) {
+      greatest = std::max(greatest, node.epoch->value);
+    }
+    if (node.replica_of && is_stranger(node.replica_of->value)) {
+      throw InputError(cluster.file, node.replica_of->at, "a node that is alone has no replicas");
+    }
+  }
+  for (scenario::ViewSpec& view : cluster.views) {
+    view.unknown = cluster.node_names();
+    std::erase(view.unknown, view.node.value);
+  }
+  for (const NodeSpec& node : cluster.nodes) {
+    if (is_stranger(node.name.value)) continue;
+    scenario::ViewSpec& view = cluster.views.emplace_back();
+    view.node = node.name;
+    view.current_epoch = greatest;
+    view.unknown = strangers;
+  }
+}
+
+void parse_nodes(const Value& value, scenario::Scenario& cluster) {
+  for (const Value& node : value.list("a node")) parse_node(node, cluster);
+  if (cluster.nodes.empty()) value.expected("at least one node");
+  if (cluster.nodes.size() > scenario::kNodesMax) {
+    value.fail(fmt::format("more than {} nodes", scenario::kNodesMax));
+  }
+  scenario::check_nodes(cluster.file, cluster.nodes);
+  part_strangers(cluster);
+}
+
+void check_node(const Transcript& transcript, const Value& value, const std::string& name) {
+  if (transcript.cluster.node(name) == nullptr) {
+    value.fail(fmt::format("there is no node '{}'", name));
+  }
+}
+
+std::string node_of(const Transcript& transcript, const Value& value) {
+  check_node(transcript, value, value.text("a node"));
+  return value.text();
+}
+
+// Only that it is a reply; what is in it is compared, not understood.
+void check_reply(const Value& reply, Record record) {
+  if (record == Record::jobs || record == Record::status) {
+    reply.map({"type", "value"});
+    return;
+  }
+  const MapReader map = reply.map({"type", "value", "length"});
+  const std::vector<std::string> types = {"status", "error", "int", "bulk", "array", "nil"};
+  const std::string& type = types[map.need("type").choice(types)];
+  const bool array = type == "array";
+  if (record == Record::type || type == "nil") {
+    if (const auto value = map.find("value")) value->fail("this reply has no value");
+    return;
+  }
+  if (record == Record::length && array) {
+    map.need("length").number(0, UINT32_MAX);
+    return;
+  }
+  if (const auto length = map.find("length")) length->fail("this reply has no length");
+  const Value value = map.need("value");
+  if (array) {
+    for (const Value& item : value.list("a reply")) check_reply(item, Record::all);
+  } else if (type == "int") {
+    const bool good = value.is_scalar() && !value.tree().is_quoted &&
+                      read_number<std::int64_t>(value.tree().text);
+    if (!good) value.expected("a whole number");
+  } else if (!value.is_scalar() || !value.tree().is_quoted) {
+    value.expected("a text in quotes");
+  }
+}
+
+CommandStep parse_command(const Transcript& transcript, const Value& value) {
+  const MapReader map = value.map({"at", "cmd", "reply", "conn", "record", "later", "task"});
+  CommandStep step;
+  step.at = node_of(transcript, map.need("at"));
+  for (const Value& word : map.need("cmd").list("a word")) step.words.push_back(word_of(word));
+  if (step.words.empty()) map.need("cmd").expected("a command and its arguments");
+  if (const auto connection = map.find("conn")) step.connection = connection->text();
+  if (const auto record = map.find("record")) {
+    step.record =
+        static_cast<Record>(1 + record->choice({"sorted", "length", "type", "jobs", "status"}));
+  }
+  if (const auto task = map.find("task")) step.task = task->text();
+  if (const auto later = map.find("later")) {
+    step.later = later->text();
+    if (const auto reply = map.find("reply")) reply->fail("the reply comes later");
+    return step;
+  }
+  check_reply(map.need("reply"), step.record);
+  step.reply = json_of(map.need("reply").tree());
+  return step;
+}
+
+std::optional<Condition> parse_condition(const std::string& text) {
+  using Kind = Condition::Kind;
+  const auto parts = split_words(text);
+  const std::vector<std::string> w(parts.begin(), parts.end());
+  const auto made = [&](Kind kind, std::string other = {}, protocol::Slot slot = 0) {
+    return Condition{.kind = kind, .node = w[0], .other = std::move(other), .slot = slot};
+  };
+  if (w == std::vector<std::string>{"converged"}) return Condition{};
+  if (w.size() == 3 && w[1] == "is" && w[2] == "master") return made(Kind::is_master);
+  if (w.size() == 3 && w[1] == "is" && w[2] == "ok") return made(Kind::is_ok);
+  if (w.size() == 3 && w[1] == "is" && w[2] == "down") return made(Kind::is_down);
+  if (w.size() == 3 && w[1] == "in" && w[2] == "sync") return made(Kind::in_sync);
+  if (w.size() == 5 && w[1] == "is" && w[2] == "replica" && w[3] == "of") {
+    return made(Kind::is_replica_of, w[4]);
+  }
+  if (w.size() == 5 && w[1] == "job" && w[3] == "is") {
+    const auto slot = protocol::read_slot(w[2]);
+    if (slot) return made(Kind::job_is, w[4], *slot);
+  }
+  if (w.size() == 5 && w[1] == "at" && (w[3] == "is" || w[3] == "was")) {
+    return Condition{.kind = w[3] == "is" ? Kind::task_is : Kind::task_retried,
+                     .node = w[2],
+                     .other = w[4],
+                     .task = w[0]};
+  }
+  if (w.size() == 4 && w[1] == "sees" && w[3] == "fail") return made(Kind::sees_fail, w[2]);
+  if (w.size() == 4 && w[1] == "sees" && w[3] == "ok") return made(Kind::sees_ok, w[2]);
+  if (w.size() == 5 && w[1] == "sees" && w[3] == "at") {
+    const auto slot = protocol::read_slot(w[2]);
+    if (slot) return made(Kind::sees_slot_at, w[4], *slot);
+  }
+  return std::nullopt;
+}
+
+WaitStep parse_wait(const Transcript& transcript, const Value& value) {
+  const MapReader map = value.map({"wait", "timeout_s"});
+  const Value what = map.need("wait");
+  WaitStep step;
+  step.text = what.text();
+  const auto condition = parse_condition(step.text);
+  if (!condition) {
+    what.expected(
+        "'converged', 'B1 is master', 'A is replica of B', 'A sees B fail', "
+        "'A sees B ok', 'A sees 100 at B', 'A is ok', 'A is down', 'B1 in sync', "
+        "'A job 100 is failed', '#T1 at A is failed' or '#T1 at A was retried'");
+  }
+  step.condition = *condition;
+  const bool of_job = condition->kind >= Condition::Kind::job_is;
+  for (const std::string& name : {condition->node, of_job ? std::string() : condition->other}) {
+    if (!name.empty()) check_node(transcript, what, name);
+  }
+  if (const auto timeout = map.find("timeout_s")) {
+    step.timeout_s = static_cast<std::uint32_t>(timeout->number(1, 3600));
+  }
+  return step;
+}
+
+// What each of `nodes` sees, and of no other.
+Json parse_views(const Value& value, const std::vector<std::string>& nodes) {
+  const MapReader views = value.map(nodes);
+  for (const std::string& node : nodes) {
+    views.need(node).map({"down", "paused", "role", "state", "currentEpoch", "configEpoch",
+                          "owners", "unassigned", "epochs", "replicas", "failed", "migrating",
+                          "importing", "keys", "jobs", "tasks"});
+  }
+  return json_of(value.tree());
+}
+
+LookStep parse_look(const Transcript& transcript, const Value& value) {
+  const MapReader map = value.map({"look", "saw"});
+  LookStep step;
+  for (const Value& node : map.need("look").list("a node")) {
+    step.nodes.push_back(node_of(transcript, node));
+  }
+  if (step.nodes.empty()) map.need("look").expected("at least one node");
+  step.saw = parse_views(map.need("saw"), step.nodes);
+  return step;
+}
+
+FaultStep parse_fault(const Transcript& transcript, const Value& value) {
+  const std::vector<std::string> faults = {"kill", "restart", "pause", "resume"};
+  const MapReader keys = value.open_map();
+  const bool known =
+      std::ranges::any_of(faults, [&](const auto& f) { return keys.find(f).has_value(); });
+  if (!known) value.map({"cmd", "wait", "look", "kill", "restart", "pause", "resume"});  // refuses
+  const MapReader map = value.map({"kill", "restart", "pause", "resume", "when"});
+  const auto when = map.find("when");
+  if (map.size() != (when ? 2u : 1u) || map.key(0).text == "when") {
+    value.expected("a step that does one thing");
+  }
+  const auto kind = std::find(faults.begin(), faults.end(), map.key(0).text) - faults.begin();
+  FaultStep step{.kind = static_cast<FaultStep::Kind>(kind),
+                 .node = node_of(transcript, map.item(0))};
+  if (!when) return step;
+  const std::string text = when->text();
+  const auto words = split_words(text);
+  if (words.size() != 4 || words[1] != "has" || words[2] != "sent" || words[3] != "STREAM-EOF" ||
+      step.kind != FaultStep::Kind::pause) {
+    when->expected("'A has sent STREAM-EOF', for a pause");
+  }
+  step.given = words[0];
+  check_node(transcript, *when, step.given);
+  return step;
+}
+
+// What transcripts on migrations that the servers drive have besides; none if it is no such step.
+bool parse_other(const Transcript& transcript, const Value& value, const MapReader& map,
+                 Step& step) {
+  if (const auto name = map.find("reply_to")) {
+    value.map({"reply_to", "reply"});
+    check_reply(map.need("reply"), Record::all);
+    step.what = LaterStep{.name = name->text(), .reply = json_of(map.need("reply").tree())};
+  } else if (const auto silent = map.find("unanswered")) {
+    value.map({"unanswered"});
+    step.what = LaterStep{.name = silent->text(), .reply = nullptr};
+  } else if (const auto held = map.find("hold")) {
+    value.map({"hold", "before"});
+    const std::vector<std::string> points = {"handoff", "snapshot", "trimming"};
+    const Value before = map.need("before");
+    step.what =
+        HoldStep{.node = node_of(transcript, *held), .before = points[before.choice(points)]};
+  } else if (const auto released = map.find("release")) {
+    value.map({"release"});
+    step.what = HoldStep{.node = node_of(transcript, *released), .before = {}};
+  } else if (const auto stored = map.find("stored")) {
+    value.map({"stored", "keys", "found"});
+    StoredStep look{.node = node_of(transcript, *stored), .keys = {}, .found = {}};
+    for (const Value& key : map.need("keys").list("a key")) look.keys.push_back(word_of(key));
+    look.found = json_of(map.need("found").tree());
+    step.what = std::move(look);
+  } else if (const auto ms = map.find("sleep_ms")) {
+    value.map({"sleep_ms"});
+    step.what = SleepStep{.ms = static_cast<std::uint32_t>(ms->number(1, 3'600'000))};
+  } else {
+    return false;
+  }
+  return true;
+}
+
+Step parse_step(const Transcript& transcript, const Value& value) {
+  Step step;
+  step.line = value.at().line;
+  step.script = json_of(value.tree());
+  const MapReader map = value.open_map();
+  if (map.find("cmd")) {
+    step.what = parse_command(transcript, value);
+  } else if (map.find("wait")) {
+    step.what = parse_wait(transcript, value);
+  } else if (map.find("look")) {
+    step.what = parse_look(transcript, value);
+  } else if (!parse_other(transcript, value, map, step)) {
+    step.what = parse_fault(transcript, value);
+  }
+  for (const char* answer : {"reply", "saw", "found"}) step.script.erase(answer);
+  return step;
+}
+
+// Faults make sense in this order only: what is down can be restarted, what is up can be killed.
+void check_faults(const Transcript& transcript, const Value& steps) {
+  constexpr std::size_t kFaultsMax = 254;  // as many as a system can count
+  std::size_t count = 0;
+  std::set<std::string> down, paused;
+  const std::vector<Value> each = steps.list("a step");
+  for (std::size_t i = 0; i < transcript.steps.size(); ++i) {
+    const auto* fault = std::get_if<FaultStep>(&transcript.steps[i].what);
+    if (fault == nullptr) continue;
+    if (++count > kFaultsMax) each[i].fail(fmt::format("more than {} faults", kFaultsMax));
+    const std::string& node = fault->node;
+    switch (fault->kind) {
+      case FaultStep::Kind::kill:
+        if (!down.insert(node).second) each[i].fail(node + " is down already");
+        paused.erase(node);
+        break;
+      case FaultStep::Kind::restart:
+        if (down.erase(node) == 0) each[i].fail(node + " is not down");
+        break;
+      case FaultStep::Kind::pause:
+        if (down.contains(node)) each[i].fail(node + " is down");
+        if (!paused.insert(node).second) each[i].fail(node + " is paused already");
+        break;
+      case FaultStep::Kind::resume:
+        if (paused.erase(node) == 0) each[i].fail(node + " is not paused");
+        break;
+    }
+  }
+}
+
+}  // namespace
+
+std::string dialect_of_server(std::string_view server) {
+  std::string name(server);
+  std::replace(name.begin(), name.end(), ' ', '-');
+  return name;
+}
+
+Transcript parse_transcript(std::string_view text, const std::string& file) {
+  // JSON is YAML as well. Replies may hold what a scenario may not.
+  const scenario::Tree tree = scenario::parse_tree(text, file, scenario::Escapes::any);
+  const Value whole(tree, tree.at, file, "a transcript");
+  const MapReader map = whole.map({"name", "about", "rule", "server", "config", "persistence",
+                                   "watch", "jobs", "nodes", "steps", "final"});
+  Transcript transcript;
+  transcript.file = transcript.cluster.file = file;
+  transcript.json = json_of(tree);
+  transcript.name = map.need("name").text();
+  transcript.server = word_of(map.need("server"));
+  transcript.cluster.servers.node_timeout_ms = 1000;  // the recorder's
+  if (const auto config = map.find("config")) parse_config(*config, transcript);
+  const auto persistence = map.find("persistence");
+  transcript.cluster.servers.persist_keys = persistence && persistence->choice({"aof"}) == 0;
+  if (const auto watch = map.find("watch")) {
+    for (const Value& slot : watch->list("a slot")) {
+      transcript.watch.push_back(static_cast<protocol::Slot>(slot.number(0, protocol::kSlots - 1)));
+    }
+  }
+  if (const auto jobs = map.find("jobs")) transcript.jobs = jobs->flag();
+  parse_nodes(map.need("nodes"), transcript.cluster);
+  for (const Value& step : map.need("steps").list("a step")) {
+    transcript.steps.push_back(parse_step(transcript, step));
+  }
+  check_faults(transcript, map.need("steps"));
+  transcript.final_views = parse_views(map.need("final"), transcript.cluster.node_names());
+  return transcript;
+}
+
+Transcript load_transcript(const std::string& path) {
+  return parse_transcript(scenario::read_file(path), path);
+}
+
+}  // namespace slotlab::conform

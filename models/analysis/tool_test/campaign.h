@@ -1,0 +1,47 @@
+// All runs of a program that belong together: without faults, then with one fault for each command,
+// then with two. They go on in parallel, and come out in an order that no thread decides.
+#pragma once
+
+#include <vector>
+
+#include "cli/report/progress.h"
+#include "models/analysis/tool_test/test_runner.h"
+#include "sim/search/worker_pool.h"
+
+namespace slotlab::cli {
+
+struct CampaignResult {
+  // Never empty. Either the requested run alone, or the fault-free run and then the generated ones.
+  std::vector<Trial> runs;
+  std::optional<Trial> baseline = {};     // the fault-free run, if `runs` holds the requested one
+  std::size_t missing = 0;                // runs that were planned but interrupted
+  std::set<std::string> unexpanded = {};  // see Trials::unexpanded()
+  std::vector<scenario::Assumption> assumptions = {};
+};
+
+class Campaign {
+ public:
+  // ERRORS: throws InputError.
+  Campaign(TrialOptions options, unsigned threads);
+
+  // Injects no fault if the fault-free run failed, timed out or overflowed the command log.
+  // ERRORS: throws InputError; sim::Spent if the fault-free or the requested run is interrupted.
+  CampaignResult run_all();
+
+ private:
+  Trial run(const std::vector<TrialFault>& faults);
+  std::unique_ptr<Trials> take();
+  std::vector<std::vector<TrialFault>> with_one_more(const Trial& trial);
+  std::vector<Trial> run_each(const std::vector<std::vector<TrialFault>>& all);
+
+  TrialOptions options_;
+  std::shared_ptr<Learned> learned_ = std::make_shared<Learned>();
+  sim::WorkerPool pool_;
+  std::mutex mutex_;
+  std::vector<std::unique_ptr<Trials>> idle_;
+  std::size_t ended_ = 0;
+  ProgressLine progress_{true};
+  Trial plain_;
+};
+
+}  // namespace slotlab::cli

@@ -1,0 +1,168 @@
+#include "models/backend/live/connection.h"
+
+#include <netdb.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <array>
+#include <cerrno>
+#include <cstring>
+#include <memory>
+
+#include <fmt/format.h>
+
+#include "models/protocol/resp.h"
+#include "sim/base/text.h"
+
+namespace slotlab::live {
+
+using protocol::Reply;
+
+namespace {
+
+// Commands that are sent before the first answer is read; both must fit into the sockets' buffers.
+constexpr std::size_t kTogether = 500;
+// Limits for the replies of one call.
+constexpr std::size_t kBytesMax = 64u << 20;
+constexpr std::size_t kLineBytesMax = 64u << 10;
+constexpr std::size_t kValuesMax = 500'000;
+constexpr int kDepthMax = 16;
+
+void set_timeout(int socket, Milliseconds timeout) {
+  timeval value{};
+  value.tv_sec = timeout / 1000;
+  value.tv_usec = timeout % 1000 * 1000;
+  setsockopt(socket, SOL_SOCKET, SO_RCVTIMEO, &value, sizeof value);
+  setsockopt(socket, SOL_SOCKET, SO_SNDTIMEO, &value, sizeof value);
+  const int on = 1;
+  setsockopt(socket, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+}
+
+std::int64_t number_of(const std::string& digits) {
+  const auto number = read_number<std::int64_t>(digits);
+  if (!number) throw ConnectionError("not a number in a reply: " + digits);
+  return *number;
+}
+
+}  // namespace
+
+Connection::Connection(const std::string& host, std::uint16_t port, Milliseconds timeout,
+                       const std::optional<TlsFiles>& tls)
+    : timeout_(timeout) {
+  addrinfo wanted{};
+  wanted.ai_socktype = SOCK_STREAM;
+  addrinfo* found = nullptr;
+  const int unknown = getaddrinfo(host.c_str(), std::to_string(port).c_str(), &wanted, &found);
+  if (unknown != 0) throw ConnectionError(fmt::format("{}: {}", host, gai_strerror(unknown)));
+  const std::unique_ptr<addrinfo, decltype(&freeaddrinfo)> addresses(found, freeaddrinfo);
+  std::string why;
+  for (const addrinfo* each = found; each != nullptr; each = each->ai_next) {
+    socket_ = socket(each->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    if (socket_ < 0) throw ConnectionError(std::strerror(errno));
+    set_timeout(socket_, timeout);
+    if (connect(socket_, each->ai_addr, each->ai_addrlen) == 0) {
+      try {
+        if (tls) tls_ = std::make_unique<Tls>(socket_, *tls);
+        return;
+      } catch (const ConnectionError&) {
+        close(socket_);
+        throw;
+      }
+    }
+    why = std::strerror(errno);
+    close(socket_);
+  }
+  throw ConnectionError(fmt::format("{}:{}: {}", host, port, why));
+}
+
+Connection::~Connection() { close(socket_); }
+
+void Connection::send(const std::string& bytes) {
+  for (std::size_t sent = 0; sent < bytes.size();) {
+    const char* rest = bytes.data() + sent;
+    const ssize_t n = tls_ ? tls_->send(rest, bytes.size() - sent)
+                           : ::send(socket_, rest, bytes.size() - sent, MSG_NOSIGNAL);
+    if (n <= 0) throw ConnectionError(fmt::format("sending: {}", std::strerror(errno)));
+    sent += static_cast<std::size_t>(n);
+  }
+}
+
+void Connection::fill() {
+  if (buffer_.size() > kBytesMax) throw ConnectionError("the reply is too large");
+  if (real_now() > deadline_) throw ConnectionError("timed out waiting for a reply");
+  std::array<char, 65536> chunk;
+  const ssize_t n = tls_ ? tls_->receive(chunk.data(), chunk.size())
+                         : recv(socket_, chunk.data(), chunk.size(), 0);
+  if (n == 0) throw ConnectionError("the server closed the connection");
+  if (n < 0 && errno == EAGAIN) throw ConnectionError("timed out waiting for a reply");
+  if (n < 0) throw ConnectionError(fmt::format("waiting for a reply: {}", std::strerror(errno)));
+  buffer_.append(chunk.data(), static_cast<std::size_t>(n));
+}
+
+std::string Connection::line() {
+  std::size_t end = buffer_.find("\r\n", parsed_);
+  while (end == std::string::npos) {
+    if (buffer_.size() - parsed_ > kLineBytesMax) throw ConnectionError("the reply is too large");
+    fill();
+    end = buffer_.find("\r\n", parsed_);
+  }
+  std::string line = buffer_.substr(parsed_, end - parsed_);
+  parsed_ = end + 2;
+  return line;
+}
+
+Reply Connection::reply(int depth) {
+  if (depth > kDepthMax) throw ConnectionError("the reply is nested too deeply");
+  if (++values_ > kValuesMax) throw ConnectionError("the reply is too large");
+  const std::string head = line();
+  if (head.empty()) throw ConnectionError("an empty reply");
+  std::string rest = head.substr(1);
+  switch (head[0]) {
+    case '+':
+      return Reply::status(std::move(rest));
+    case '-':
+      return Reply::error(std::move(rest));
+    case ':':
+      return Reply::integer(number_of(rest));
+    case '$': {
+      if (number_of(rest) < 0) return Reply::nil();
+      const auto size = static_cast<std::size_t>(number_of(rest));
+      if (size > kBytesMax) throw ConnectionError("the reply is too large");
+      while (buffer_.size() < parsed_ + size + 2) fill();
+      std::string value = buffer_.substr(parsed_, size);
+      parsed_ += size + 2;
+      return Reply::bulk(std::move(value));
+    }
+    case '*': {
+      const std::int64_t size = number_of(rest);
+      if (size < 0) return Reply::nil();
+      std::vector<Reply> items;
+      for (std::int64_t i = 0; i < size; ++i) items.push_back(reply(depth + 1));
+      return Reply::array(std::move(items));
+    }
+    default:
+      throw ConnectionError("an unknown reply: " + head);
+  }
+}
+
+Reply Connection::call(const std::vector<std::string>& words) { return call_all({words}).front(); }
+
+std::vector<Reply> Connection::call_all(const std::vector<std::vector<std::string>>& commands) {
+  std::vector<Reply> replies;
+  std::string bytes;
+  buffer_.erase(0, parsed_);
+  parsed_ = values_ = 0;
+  for (std::size_t i = 0; i < commands.size(); ++i) {
+    append_request(bytes, commands[i]);
+    if ((i + 1) % kTogether != 0 && i + 1 < commands.size()) continue;
+    send(bytes);
+    bytes.clear();
+    deadline_ = real_now() + timeout_;
+    while (replies.size() <= i) replies.push_back(reply(0));
+  }
+  return replies;
+}
+
+}  // namespace slotlab::live

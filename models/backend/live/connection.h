@@ -1,0 +1,47 @@
+// A client connection to a real server (RESP, version 2).
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "models/backend/live/connection_error.h"
+#include "sim/os/clock.h"
+#include "models/backend/live/tls.h"
+#include "models/protocol/command.h"
+
+namespace slotlab::live {
+
+class Connection {
+ public:
+  // With `tls` it is encrypted. ERRORS: throws ConnectionError if nobody listens there.
+  Connection(const std::string& host, std::uint16_t port, Milliseconds timeout,
+             const std::optional<TlsFiles>& tls = {});
+  ~Connection();
+  Connection(const Connection&) = delete;
+  Connection& operator=(const Connection&) = delete;
+
+  // ERRORS: throws ConnectionError if the reply is late or malformed, or exceeds 64 MB, 500,000
+  // values or 16 levels of nesting. The connection is unusable afterwards.
+  protocol::Reply call(const std::vector<std::string>& words);
+  // The same of many commands that need not wait for each other.
+  std::vector<protocol::Reply> call_all(const std::vector<std::vector<std::string>>& commands);
+
+ private:
+  void send(const std::string& bytes);
+  void fill();
+  std::string line();
+  protocol::Reply reply(int depth);
+
+  int socket_ = -1;
+  std::unique_ptr<Tls> tls_;
+  std::string buffer_;
+  std::size_t parsed_ = 0;  // bytes of buffer_
+  std::size_t values_ = 0;  // parsed in the current call
+  Milliseconds timeout_;
+  Milliseconds deadline_ = 0;  // for the replies to the last batch of commands
+};
+
+}  // namespace slotlab::live

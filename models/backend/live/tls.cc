@@ -1,0 +1,82 @@
+// See tls.h. SLOTLAB_TLS is set where OpenSSL was found.
+#include "models/backend/live/tls.h"
+
+#include "models/backend/live/connection_error.h"
+
+#ifdef SLOTLAB_TLS
+#include <openssl/err.h>
+#include <openssl/ssl.h>
+
+#include <algorithm>
+#include <climits>
+
+namespace slotlab::live {
+namespace {
+
+[[noreturn]] void fail(const std::string& what) {
+  const char* why = ERR_reason_error_string(ERR_get_error());
+  throw ConnectionError("TLS: " + what + (why == nullptr ? "" : std::string(": ") + why));
+}
+
+int at_most_int(std::size_t count) {
+  return static_cast<int>(std::min<std::size_t>(count, INT_MAX));
+}
+
+}  // namespace
+
+struct Tls::Session {
+  std::unique_ptr<SSL_CTX, decltype(&SSL_CTX_free)> context{SSL_CTX_new(TLS_client_method()),
+                                                            SSL_CTX_free};
+  std::unique_ptr<SSL, decltype(&SSL_free)> ssl{nullptr, SSL_free};
+};
+
+Tls::Tls(int socket, const TlsFiles& files) : session_(std::make_unique<Session>()) {
+  SSL_CTX* context = session_->context.get();
+  const bool trusted =
+      files.authorities.empty()
+          ? SSL_CTX_set_default_verify_paths(context) == 1
+          : SSL_CTX_load_verify_locations(context, files.authorities.c_str(), nullptr) == 1;
+  if (!trusted) fail("no authorities in '" + files.authorities + "'");
+  // As redis-cli does: the certificate must be genuine, whatever name it is for.
+  SSL_CTX_set_verify(context, SSL_VERIFY_PEER, nullptr);
+  if (!files.certificate.empty() &&
+      SSL_CTX_use_certificate_chain_file(context, files.certificate.c_str()) != 1) {
+    fail("no certificate in '" + files.certificate + "'");
+  }
+  if (!files.key.empty() &&
+      SSL_CTX_use_PrivateKey_file(context, files.key.c_str(), SSL_FILETYPE_PEM) != 1) {
+    fail("no key in '" + files.key + "' for the certificate");
+  }
+  session_->ssl.reset(SSL_new(context));
+  SSL_set_fd(session_->ssl.get(), socket);
+  if (SSL_connect(session_->ssl.get()) != 1) fail("no handshake with the server");
+}
+
+long Tls::send(const char* bytes, std::size_t count) {
+  return SSL_write(session_->ssl.get(), bytes, at_most_int(count));
+}
+long Tls::receive(char* bytes, std::size_t count) {
+  return SSL_read(session_->ssl.get(), bytes, at_most_int(count));
+}
+
+}  // namespace slotlab::live
+
+#else
+
+namespace slotlab::live {
+
+struct Tls::Session {};
+
+Tls::Tls(int, const TlsFiles&) {
+  throw ConnectionError("TLS: this program was built without it; with OpenSSL it can do that");
+}
+long Tls::send(const char*, std::size_t) { return 0; }
+long Tls::receive(char*, std::size_t) { return 0; }
+
+}  // namespace slotlab::live
+
+#endif
+
+namespace slotlab::live {
+Tls::~Tls() = default;
+}  // namespace slotlab::live

@@ -1,0 +1,31 @@
+// Reads the state of a running cluster. Sends read-only commands.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "models/repair/evidence.h"
+#include "models/backend/live/tls.h"
+
+namespace slotlab::cli {
+
+struct Login {
+  std::string user;      // empty: the default user
+  std::string password;  // empty: none
+  std::optional<live::TlsFiles> tls = {};
+};
+
+// Topology is CLUSTER NODES, CLUSTER INFO and INFO. Data is key counts and atomic slot migrations.
+enum class ProbeScope : std::uint8_t { topology, topology_and_data };
+
+// Queries the node at HOST:PORT, then every node that a queried node lists. A connection error, an
+// error reply or a malformed reply is recorded in Evidence::failures and ends the queries to that
+// node. The password is not sent to a node that a queried node flags fail or fail?.
+// ERRORS: throws InputError if the first node does not return its CLUSTER NODES.
+Evidence probe_cluster(const std::string& address, const Login& login, ProbeScope scope);
+
+// Returns `version` ("redis-7.0.15") if the model accepts it as a dialect, else the newest dialect
+// of that product that is not newer, else the oldest.
+std::string nearest_dialect(const std::string& version);
+
+}  // namespace slotlab::cli

@@ -1,0 +1,44 @@
+// The facts that were read from a cluster or from pasted output, and the queries that failed.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "models/repair/slot_status.h"
+#include "models/repair/jobs.h"
+#include "models/repair/pasted.h"
+
+namespace slotlab::cli {
+
+// From INFO memory, in bytes.
+struct MemoryUse {
+  std::uint64_t used = 0;
+  std::uint64_t evicts_above = 0;  // maxmemory; 0 without a limit or with noeviction
+};
+
+// All strings but `texts`, `jobs` and key names have passed through printable().
+struct Evidence {
+  bool live = false;                            // read from the nodes, not from files
+  std::vector<scenario::NodesDump> texts = {};  // CLUSTER NODES, at most one per node
+  std::string dialect = {};                     // the rules that the model uses
+  bool dialect_guessed = false;                 // neither reported nor specified
+  std::set<std::string> versions = {};          // as reported: "redis-7.0.15"
+  std::set<std::string> refusing = {};  // cluster_state:fail; node ids if live, else sources
+  std::vector<protocol::SlotRange> suspected = {};  // slots that may have keys on a non-owner
+  std::vector<Job> jobs = {};                       // atomic slot migrations
+  Pasted pasted = {};                               // empty if live
+
+  // Live only, by node id.
+  std::map<std::string, std::string> failures = {};    // the query that failed, and why
+  std::map<std::string, KeysOfNode> keys = {};         // masters; summed over all databases
+  std::map<std::string, std::int64_t> uncounted = {};  // INFO keyspace minus the slot counts; not 0
+  std::map<std::string, MemoryUse> memory = {};        // nodes that report it
+  std::set<std::string> other_databases = {};          // masters with keys outside database 0
+  std::set<std::string> unlinked = {};                 // replicas with master_link_status:down
+  std::vector<std::string> migrate_auth = {};          // MIGRATE arguments: AUTH <password>
+};
+
+}  // namespace slotlab::cli

@@ -1,0 +1,32 @@
+// Risks of a repair that the model check of one slot does not cover. Nodes have their model names.
+#pragma once
+
+#include "models/repair/diagnosis.h"
+
+namespace slotlab::cli {
+
+inline constexpr const char* kUseFrom =
+    "Run slotlab diagnose --from HOST:PORT, which counts the keys.";
+
+std::string node_id(const Diagnosis& diagnosis, const std::string& name);
+
+// Records why there is no plan. Returns true.
+bool withhold(Finding& finding, const std::string& reason, std::string next_step);
+
+// Whether a MIGRATE would fail or cause evictions, for reasons that are not modelled.
+bool withhold_for_migrate(const Evidence& evidence, const Diagnosis& diagnosis, const Fate& fate,
+                          const std::vector<Act>& acts, Finding& finding);
+
+// A master that loses its last slot becomes a replica, and the full synchronization deletes its
+// keys of all slots. `leaving`: the number of slots that it can lose through all findings.
+void check_demotion(const Evidence& evidence, Diagnosis& diagnosis, const std::string& node,
+                    std::size_t leaving, const std::map<Fate, Slots>& fates);
+
+// Whether a node may have copies that a client's DEL on another node did not remove.
+bool may_have_stale_keys(const Fate& fate);
+
+// `--cluster fix` assigns an open slot to the node with the most keys before it migrates the
+// rest, and the former owner can then delete those (docs/findings.md).
+bool fix_can_delete(const KeysByNode& keys, const Fate& fate, protocol::Slot slot);
+
+}  // namespace slotlab::cli

@@ -1,0 +1,53 @@
+// A repair plan as the operator sees it: Redis commands with real ids and addresses, each with its
+// preconditions and its expected reply.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "models/repair/evidence.h"
+#include "models/repair/candidates.h"
+
+namespace slotlab::cli {
+
+// A fact about one node. A failed precondition stops the plan, which the model check allows before
+// every command.
+struct Precondition {
+  std::string node;   // address
+  std::string check;  // docs/json.md lists the checks and their values
+  std::string value;
+  std::string text;  // predicate: "owns the slot"
+  bool operator==(const Precondition&) const = default;
+};
+
+// Arguments may be the placeholders <slot>, <keys>, <user> and <password>.
+struct PlanStep {
+  std::string node;  // address
+  std::vector<std::string> command = {};
+  // If not empty: the command whose reply replaces <keys>. Both repeat until it returns no key.
+  std::vector<std::string> keys_from = {};
+  std::vector<std::string> expect = {};  // alternatives for the reply's first word, or <integer>
+  std::vector<Precondition> preconditions = {};
+};
+
+struct RepairPlan {
+  std::vector<Precondition> preconditions = {};  // checked once, before the first command
+  std::vector<PlanStep> steps = {};              // with <slot>: all of them for one slot at a time
+  std::set<std::string> former_owners = {};      // model names of the nodes that lose the slots
+};
+
+struct PlanContext {
+  const scenario::Imported& cluster;
+  const std::vector<scenario::NodesDump>& texts;
+  const Evidence& evidence;
+  bool may_have_databases = false;  // the servers may support databases other than 0
+};
+
+// Translates the checked `acts` one to one. `fate` is the state of `slots` before the first.
+RepairPlan make_plan(const PlanContext& context, const Fate& fate,
+                     const std::vector<protocol::Slot>& slots, const std::vector<Act>& acts);
+
+// Replaces the model's node names (A, B1) in `text` with addresses.
+std::string with_addresses(const scenario::Imported& cluster, const std::string& text);
+
+}  // namespace slotlab::cli

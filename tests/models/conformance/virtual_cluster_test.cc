@@ -1,0 +1,81 @@
+// The cluster of virtual nodes that a transcript runs on: how it starts, fails and settles.
+#include "models/analysis/conformance/virtual_target.h"
+
+#include <gtest/gtest.h>
+
+#include "models/protocol/key_slot.h"
+#include "tests/models/conformance/small_transcript.h"
+
+namespace slotlab::conform {
+namespace {
+
+constexpr const char* kDialect = "redis-7.0";
+
+TEST(SlotsNamed, AreThoseOfCommandsKeysAndWaits) {
+  const protocol::SlotRange watched{100, 100};
+  const Transcript transcript =
+      parse_transcript(small_with("[\"CLUSTER\", \"MYID\"]", "[\"GET\", \"foo\"]"), "t");
+  const protocol::Slot get = protocol::key_slot("GET"), foo = protocol::key_slot("foo");
+  EXPECT_EQ(slots_named(transcript),
+            (std::vector<protocol::SlotRange>{watched, watched, {get, get}, {foo, foo}}));
+}
+
+TEST(VirtualCluster, ShowsWhatIsDownAndWhatIsPaused) {
+  const Transcript transcript = parse_transcript(small_transcript(), "t");
+  VirtualTarget cluster(transcript, kDialect);
+  cluster.fault({.kind = FaultStep::Kind::pause, .node = "A"});
+  EXPECT_EQ(cluster.view("A").dump(), R"({"paused":true})");
+  cluster.fault({.kind = FaultStep::Kind::kill, .node = "A"});
+  EXPECT_EQ(cluster.view("A").dump(), R"({"down":true})");
+}
+
+TEST(VirtualCluster, SuspectsWhoIsKilledAndSettlesAfterTheRestart) {
+  const Transcript transcript = parse_transcript(small_transcript(), "t");
+  VirtualTarget cluster(transcript, kDialect);
+  const WaitStep settled{.condition = {}, .text = "converged"};
+  cluster.fault({.kind = FaultStep::Kind::kill, .node = "A"});
+  ASSERT_EQ(cluster.wait(settled), std::nullopt);
+  EXPECT_EQ(cluster.view("B")["failed"].dump(), R"({"A":"fail?"})");
+  EXPECT_EQ(cluster.view("B")["state"], "fail");
+  cluster.fault({.kind = FaultStep::Kind::restart, .node = "A"});
+  ASSERT_EQ(cluster.wait(settled), std::nullopt);
+  EXPECT_EQ(cluster.view("B")["failed"].dump(), "{}");
+  EXPECT_EQ(cluster.view("A")["state"], "ok");
+}
+
+TEST(VirtualCluster, RunsAlikeFromOneSeed) {
+  const Transcript transcript = parse_transcript(small_transcript(), "t");
+  const auto bytes = [&](std::uint64_t seed) {
+    VirtualTarget cluster(transcript, kDialect, seed);
+    cluster.fault({.kind = FaultStep::Kind::kill, .node = "A"});
+    cluster.wait({.condition = {}, .text = "converged"});
+    return cluster.world().canonical();
+  };
+  EXPECT_EQ(bytes(7), bytes(7));
+}
+
+// A process that starts pings all at once; the others have no connection to it until their next
+// tick, so what they would tell it before is lost.
+TEST(VirtualCluster, ARestartedNodePingsFirst) {
+  const Transcript transcript = parse_transcript(small_transcript(), "t");
+  std::vector<std::string> seen;
+  const sim::Watch watch = [&](const sim::World& world, const sim::RunStep& step) {
+    if (step.event.action.kind() != sim::ActionKind::deliver) return;
+    const auto& link = world.system().spec().links[step.event.action.a()];
+    seen.push_back(world.system().name(link.from) + ">" + world.system().name(link.to));
+  };
+  VirtualTarget cluster(transcript, kDialect, 1, watch);
+  cluster.fault({.kind = FaultStep::Kind::kill, .node = "A"});
+  cluster.wait({.condition = {}, .text = "converged"});
+  seen.clear();
+  cluster.fault({.kind = FaultStep::Kind::restart, .node = "A"});
+  cluster.wait({.condition = {}, .text = "converged"});
+  ASSERT_GE(seen.size(), 4u);
+  EXPECT_EQ(seen[0], "A>B");  // PING
+  EXPECT_EQ(seen[1], "B>A");  // its PONG
+  EXPECT_EQ(seen[2], "B>A");  // the PING of B when it has connected
+  EXPECT_EQ(seen[3], "A>B");
+}
+
+}  // namespace
+}  // namespace slotlab::conform

@@ -1,6 +1,6 @@
 #include "cli/completion.h"
 
-#include "cli/report/help_page.h"
+#include "cli/report/help_formatter.h"
 
 namespace slotlab::cli {
 namespace {
@@ -29,7 +29,7 @@ class Candidates {
   std::string text_;
 };
 
-// The option whose value comes after `word`; null: none.
+// Returns the option named by `arg` if it takes a value, otherwise null.
 const CLI::Option* awaits_value(const CLI::App& verb, const std::string& word) {
   const CLI::Option* const option =
       word.starts_with("-") ? verb.get_option_no_throw(word) : nullptr;

@@ -1,5 +1,4 @@
-// What may stand next on a command line, for the completion of shells: cli/completion/ has a few
-// lines for each shell, which ask the program itself.
+// Shell completion. The scripts in cli/completion/ get their candidates from `slotlab --complete`.
 #pragma once
 
 #include <CLI/CLI.hpp>
@@ -8,8 +7,8 @@
 
 namespace slotlab::cli {
 
-// One line for each word that can take the place of the last of `words`, which may be empty: the
-// word, a tab, and what it means. Nothing where a file is expected.
+// Returns one line "CANDIDATE\tDESCRIPTION" per completion of the last element of `args`, which may
+// be an empty string. Returns no lines where a file name is expected.
 std::string completions(const CLI::App& program, const std::vector<std::string>& words);
 
 }  // namespace slotlab::cli

@@ -1,15 +1,21 @@
-// The exit statuses of the program: its shortest answer, for scripts. Every verb ends with one of
-// these; docs/errors.md explains them to users.
+// Process exit statuses, common to all commands. See docs/reference/errors.md.
 #pragma once
+
+#include "models/analysis/context.h"
 
 namespace slotlab::cli {
 
 enum class ExitStatus : int {
-  as_expected = 0,   // everything holds, or came out as the scenario expects
-  violated = 1,      // something is violated, or did not come out as expected
-  bad_input = 2,     // a file, trace or flag that cannot be used; output that cannot be written
-  inconclusive = 3,  // a bound ended the search before an answer was found
-  internal = 70,     // a fault of ours
+  as_expected = 0,  // All properties hold, or match the scenario's expectations.
+  violated = 1,  // A property is violated, or does not match its expectation.
+  bad_input = 2,  // Invalid file, trace or option, or unwritable output.
+  inconclusive = 3,  // No verdict, for example because the search hit a limit.
+  internal = 70,  // A bug in Slotlab.
 };
+
+constexpr ExitStatus to_exit_status(Status status) {
+  if (status == Status::passed) return ExitStatus::as_expected;
+  return status == Status::failed ? ExitStatus::violated : ExitStatus::inconclusive;
+}
 
 }  // namespace slotlab::cli

@@ -1,4 +1,4 @@
-// See interrupt.h. The flag is global because a signal handler can see nothing else.
+// The flag is global because a signal handler takes no context argument.
 #include "cli/interrupt.h"
 
 #include <csignal>
@@ -7,7 +7,7 @@ namespace slotlab::cli {
 namespace {
 
 std::atomic<bool> was_interrupted{false};
-static_assert(std::atomic<bool>::is_always_lock_free, "a signal handler may touch nothing else");
+static_assert(std::atomic<bool>::is_always_lock_free, "the flag must be async-signal-safe");
 
 void handle(int signal) {
   if (was_interrupted.exchange(true)) {

@@ -1,13 +1,14 @@
-// Ctrl-C as an answer, not an accident: the first asks a search to end with what it knows, the
-// second ends the program at once.
+// Ctrl-C handling. The first signal stops a search gracefully with partial results; the second
+// terminates the process.
 #pragma once
 
 #include <atomic>
 
 namespace slotlab::cli {
 
-// While one lives, SIGINT and SIGTERM set flag(); a second one has its default effect. One at a
-// time.
+// Scoped handler that sets flag() on the first SIGINT or SIGTERM. A second signal has its default
+// effect.
+// REQUIRES: at most one instance exists at a time.
 class Interrupt {
  public:
   Interrupt();

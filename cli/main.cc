@@ -1,4 +1,4 @@
-// The program `slotlab`. All it does is in the library, where tests can reach it.
+// Entry point of the `slotlab` executable.
 #include "cli/program.h"
 
 int main(int argc, char** argv) {

@@ -1,5 +1,4 @@
-// See together.h. MPI is joined only if somebody else is there: alone, the program is what it is
-// without MPI.
+// A single-process run never initializes MPI, so it behaves like a build without MPI.
 #include "cli/mpi_context.h"
 
 #include <fmt/format.h>
@@ -28,7 +27,7 @@ namespace {
 
 std::unique_ptr<sim::Ranks> others;
 
-// What Open MPI, MPICH and Slurm tell those whom they start.
+// Reads the process count that Open MPI, MPICH or Slurm sets in the environment.
 bool is_one_of_several() {
   for (const char* const name : {"OMPI_COMM_WORLD_SIZE", "PMI_SIZE", "SLURM_STEP_NUM_TASKS"}) {
     const char* const size = std::getenv(name);
@@ -80,7 +79,7 @@ class MpiRanks final : public sim::Ranks {
     return heard;
   }
   static int count(std::uint64_t bytes) {
-    SIM_ASSERT(bytes <= INT_MAX, "more is said at once than MPI can carry");
+    SIM_ASSERT(bytes <= INT_MAX, "message exceeds the MPI size limit");
     return static_cast<int>(bytes);
   }
 
@@ -96,15 +95,15 @@ Together::Together() {
 #ifdef SLOTLAB_MPI
   MPI_Init(nullptr, nullptr);
   others = std::make_unique<MpiRanks>();
-  setenv("NO_COLOR", "1", 1);  // mpirun shows a terminal that need not be there
+  setenv("NO_COLOR", "1", 1);  // mpirun provides a pty even if its own output is redirected.
   if (tells()) return;
   const int nowhere = open("/dev/null", O_WRONLY);
   dup2(nowhere, STDOUT_FILENO);
   dup2(nowhere, STDERR_FILENO);
 #else
   throw InputError(
-      "several processes were started together, but this program was built without MPI; expected "
-      "one built with -DSLOTLAB_MPI=ON");
+      "launched with multiple ranks, but this program was built without MPI; "
+      "rebuild with -DSLOTLAB_MPI=ON");
 #endif
 }
 

@@ -1,24 +1,24 @@
-// The processes that mpirun has started together. They run the same words; those of a higher rank
-// than 0 help to search, and keep quiet.
+// MPI set-up. All ranks run the same command line and share the search; only rank 0 writes output.
 #pragma once
 
-#include "sim/search/ranks.h"
+#include "sim/search/communicator.h"
 
 namespace slotlab::cli {
 
-// Lives as long as the program. Joins the others if there are any.
+// Initializes MPI if the process was launched as one of several ranks, and finalizes it on
+// destruction. Must outlive all searches.
 class Together {
  public:
-  // ERRORS: throws InputError if there are others but the program was built without MPI.
+  // ERRORS: throws InputError if there are several ranks but the build has no MPI support.
   Together();
   ~Together();
   Together(const Together&) = delete;
   Together& operator=(const Together&) = delete;
 };
 
-// Those who search with this process; null: it is alone.
+// Returns the communicator of all ranks, or null in a single-process run.
 sim::Ranks* together();
-// Whether this process tells what was found.
+// Returns true on rank 0 and in a single-process run.
 bool tells();
 
 }  // namespace slotlab::cli

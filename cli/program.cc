@@ -1,6 +1,6 @@
-// From words to an exit status: which verb, and what becomes of whatever it throws. Three
-// audiences, three kinds of failure: a violated property is a result and never gets here; bad input
-// is the user's to mend (2); anything else is ours (70).
+// Parses the command line, dispatches to a command and maps exceptions to exit statuses: 2 for
+// invalid input, 3 for exhausted resources, 70 for internal errors. A property violation is an
+// ordinary result, not an exception.
 #include "cli/program.h"
 
 #include <fmt/format.h>
@@ -9,9 +9,9 @@
 #include <new>
 
 #include "cli/completion.h"
-#include "cli/report/help_page.h"
+#include "cli/report/help_formatter.h"
 #include "cli/report/output.h"
-#include "cli/suggest.h"
+#include "sim/base/suggestion.h"
 #include "cli/mpi_context.h"
 #include "cli/commands/options.h"
 #include "cli/commands/command.h"
@@ -24,16 +24,16 @@ namespace {
 
 constexpr const char* kVersion = "slotlab 0.1.0";
 constexpr const char* kAbout =
-    "Tries every ordering of messages, operator steps and failures of a Redis Cluster\n"
-    "slot migration, and says whether a slot can lose its owner.";
+    "A deterministic simulator and model checker for slot migration in Redis Cluster\n"
+    "and Valkey.";
 constexpr const char* kFooter =
-    "slotlab VERB --help tells the options of a verb, with examples.\n\n"
+    "Run slotlab COMMAND --help for options and examples.\n\n"
     "Exit status:\n"
-    "  0   everything holds, or came out as the scenario expects\n"
-    "  1   something is violated, or did not come out as expected\n"
-    "  2   bad input: a file, trace, option or value that cannot be used\n"
-    "  3   inconclusive: a bound or Ctrl-C ended the search before an answer\n"
-    "  70  a fault of slotlab's own\n";
+    "  0   all properties hold, or match the scenario's expectations\n"
+    "  1   a property is violated, or does not match its expectation\n"
+    "  2   invalid file, trace, option or value\n"
+    "  3   inconclusive: a limit or Ctrl-C stopped the search before a verdict\n"
+    "  70  internal error\n";
 
 ExitStatus bad_input(const std::string& text) {
   write_err(fmt::format("slotlab: error: {}\n", text));
@@ -48,8 +48,8 @@ std::vector<std::string> options_of(const CLI::App& app) {
   return names;
 }
 
-// What CLI11 found wrong, or rather the first word that nobody understood, with what might have
-// been meant: the word that is missed is often the one that was misspelt.
+// Formats a CLI11 error. An unknown argument takes precedence and gets a spelling hint, because a
+// required argument that appears to be missing is often just misspelled.
 std::string complaint(const CLI::App& app, const CLI::ParseError& error) {
   const auto verbs = app.get_subcommands();
   const std::string where = verbs.empty() ? "" : verbs.front()->get_name() + ": ";
@@ -58,21 +58,21 @@ std::string complaint(const CLI::App& app, const CLI::ParseError& error) {
   const std::string& word = strangers.front();
   if (word.starts_with("-")) {
     const std::string option = word.substr(0, word.find('='));
-    return fmt::format("{}there is no option '{}'{}", where, option,
+    return fmt::format("{}unknown option '{}'{}", where, option,
                        suggestion(option, options_of(verbs.empty() ? app : *verbs.front())));
   }
-  if (!verbs.empty()) return fmt::format("{}'{}' is one argument too many", where, word);
+  if (!verbs.empty()) return fmt::format("{}unexpected argument '{}'", where, word);
   std::vector<std::string> names;
   for (const CLI::App* each : app.get_subcommands({})) names.push_back(each->get_name());
-  return fmt::format("there is no verb '{}'{}", word, suggestion(word, names));
+  return fmt::format("unknown command '{}'{}", word, suggestion(word, names));
 }
 
 ExitStatus run_verb(const std::vector<std::string>& words) {
   CLI::App app(kAbout, "slotlab");
   app.formatter(std::make_shared<HelpPage>());
-  app.set_version_flag("--version", kVersion, "print the version");
-  app.set_help_flag("-h,--help", "print this page");
-  app.get_formatter()->label("SUBCOMMAND", "VERB");
+  app.set_version_flag("--version", kVersion, "Print the version");
+  app.set_help_flag("-h,--help", "Print this help");
+  app.get_formatter()->label("SUBCOMMAND", "COMMAND");
   app.footer(kFooter);
   Program program(app);
   for (const auto add :
@@ -84,7 +84,7 @@ ExitStatus run_verb(const std::vector<std::string>& words) {
     write_out(completions(app, {words.begin() + 1, words.end()}));
     return ExitStatus::as_expected;
   }
-  // After all words have been read, before the verb runs.
+  // Runs after parsing and before the command.
   app.parse_complete_callback([&app] {
     for (const CLI::App* verb : app.get_subcommands()) require_apart(*verb);
   });
@@ -104,7 +104,7 @@ ExitStatus run_verb(const std::vector<std::string>& words) {
 }  // namespace
 
 ExitStatus program(const std::vector<std::string>& words) {
-  // A reader that goes away shows up as an error of write(), which write_out() deals with.
+  // Turn a closed pipe into EPIPE, which write_out() handles.
   std::signal(SIGPIPE, SIG_IGN);
   try {
     const Together others;
@@ -112,14 +112,14 @@ ExitStatus program(const std::vector<std::string>& words) {
   } catch (const InputError& error) {
     return bad_input(error.what());
   } catch (const sim::Spent& spent) {
-    write_err(fmt::format("slotlab: ended by {} before there was anything to tell\n", spent.what));
+    write_err(fmt::format("slotlab: stopped before any result was available (reason: {})\n", spent.what));
     return ExitStatus::inconclusive;
   } catch (const std::bad_alloc&) {
-    write_err("slotlab: out of memory; --memory ends a search in time and keeps what it found\n");
+    write_err("slotlab: out of memory; set --max-memory to stop earlier with partial results\n");
     return ExitStatus::inconclusive;
   } catch (const std::exception& error) {
     write_err(
-        fmt::format("slotlab: internal error: {}\nThis is a fault of slotlab's own; please "
+        fmt::format("slotlab: internal error: {}\nThis is a bug in Slotlab; please "
                     "report it with the command line.\n",
                     error.what()));
     return ExitStatus::internal;

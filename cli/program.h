@@ -1,4 +1,4 @@
-// The whole program as a function, where tests can reach it.
+// The command-line program as a function, callable from main() and from tests.
 #pragma once
 
 #include <string>
@@ -8,7 +8,7 @@
 
 namespace slotlab::cli {
 
-// Words of the command line, without the program's name, to exit status. Never throws.
+// Runs the command in `args`, which excludes the program name. Never throws.
 ExitStatus program(const std::vector<std::string>& words);
 
 }  // namespace slotlab::cli

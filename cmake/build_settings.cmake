@@ -43,15 +43,15 @@ if(SLOTLAB_SANITIZE)
   target_link_options(slotlab_settings INTERFACE -fsanitize=address,undefined)
 endif()
 
-# slotlab_library(<name> SOURCES a.cc ... LINKS lib ... [BESIDE_THE_SEARCH])
-# BESIDE_THE_SEARCH: nothing in it runs once a state, so it is optimised only as far as that builds
+# slotlab_library(<name> SOURCES a.cc ... LINKS lib ... [COLD])
+# COLD: nothing in it runs once a state, so it is optimised only as far as that builds
 # quickly.
 function(slotlab_library name)
-  cmake_parse_arguments(ARG "BESIDE_THE_SEARCH" "" "SOURCES;LINKS" ${ARGN})
+  cmake_parse_arguments(ARG "COLD" "" "SOURCES;LINKS" ${ARGN})
   add_library(${name} STATIC ${ARG_SOURCES})
   # Never exported: our warnings are nobody else's.
   target_link_libraries(${name} PUBLIC $<BUILD_INTERFACE:slotlab_settings> ${ARG_LINKS})
-  if(ARG_BESIDE_THE_SEARCH)
+  if(ARG_COLD)
     target_compile_options(${name} PRIVATE $<$<CONFIG:Release>:-O1>)
   endif()
 endfunction()

@@ -1,11 +1,16 @@
-# Floor 1: the engine. Knows nothing of Redis.
+# The simulation and model-checking engine. It does not depend on Redis.
+if(NOT SLOTLAB_WASM)
+  add_subdirectory(os)
+endif()
 slotlab_library(slotlab_sim
   SOURCES
     base/assert.cc
     base/input_error.cc
+    base/quantities.cc
+    base/suggestion.cc
     base/text.cc
-    base/whole_file.cc
-    behaviour/behaviour.cc
+    base/atomic_file.cc
+    behaviour/transition_cache.cc
     behaviour/concretize.cc
     behaviour/inert.cc
     behaviour/journal.cc
@@ -16,7 +21,7 @@ slotlab_library(slotlab_sim
     behaviour/system_tables.cc
     drive/choosers.cc
     drive/fault_timers.cc
-    drive/hunt.cc
+    drive/random_search.cc
     drive/link_clocks.cc
     drive/random.cc
     drive/replay.cc
@@ -30,8 +35,8 @@ slotlab_library(slotlab_sim
     explain/reasons.cc
     explain/shrink.cc
     explorer.cc
-    export/belief_graph.cc
-    export/text_forms.cc
+    export/view_graph.cc
+    export/escape.cc
     export/annotated_run.cc
     export/viewers.cc
     liveness/blocked_runs.cc
@@ -52,7 +57,7 @@ slotlab_library(slotlab_sim
     search/search_limits.cc
     search/spill_file.cc
     search/stopwatch.cc
-    search/thread_ranks.cc
+    search/thread_group.cc
     search/visited_set.cc
     search/worker_pool.cc
     system/actor.cc

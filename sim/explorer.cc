@@ -1,5 +1,5 @@
-// From searches to verdicts: rounds, the runs that are reported, and what is said when a search was
-// cut short. The search itself is in sim/search, the long run in sim/liveness.
+// Runs the search in rounds and turns its results into verdicts and counterexamples. The search is
+// in sim/search and liveness checking is in sim/liveness.
 #include "sim/explorer.h"
 
 #include <fmt/format.h>
@@ -13,7 +13,7 @@
 #include "sim/liveness/state_graph.h"
 #include "sim/search/run_path.h"
 #include "sim/search/search.h"
-#include "sim/search/thread_ranks.h"
+#include "sim/search/thread_group.h"
 #include "sim/search/wire.h"
 
 namespace slotlab::sim {
@@ -36,14 +36,14 @@ void require_in_range(const ExploreOptions& options) {
   }
 }
 
-// What ended the search, as the end of "the search ended ...".
+// Returns a phrase that completes "the search stopped ...".
 std::string ended_how(const std::string& stopped_by) {
   if (stopped_by == "memory") return "at its memory budget";
   if (stopped_by == "time") return "at its time budget";
   if (stopped_by == "depth") return "at its depth bound";
-  if (stopped_by == "states") return "at its bound on states";
+  if (stopped_by == "states") return "at its state limit";
   if (stopped_by == "interrupt") return "when it was interrupted";
-  return "early, with everything that it could decide decided";
+  return "early because all safety and reachability properties were decided";
 }
 
 // The birthday bound: n^2 / 2^(bits + 1), at most 1.
@@ -56,14 +56,14 @@ bool in_the_long_run(Modality modality) {
   return modality == Modality::eventually_always || modality == Modality::leads_to;
 }
 
-// Turns the search's chain of parents into the actions between them: of several actions that lead
-// from one to the next, the first in the order of actions.
+// Reconstructs the actions along a chain of fingerprints. If several actions connect two states,
+// the first in action order is chosen.
 Run rebuild_run(const Space& space, const std::vector<Fingerprint>& chain) {
   Run run;
   const auto initial = space.initial();
   const auto start = std::ranges::find_if(
       initial, [&](const auto& state) { return space.fingerprint(state) == chain[0]; });
-  SIM_ASSERT(start != initial.end(), "a run starts from no initial state");
+  SIM_ASSERT(start != initial.end(), "the run does not start in an initial state");
   run.initial = static_cast<std::size_t>(start - initial.begin());
   std::vector<std::uint32_t> state = *start;
   Successors successors;
@@ -73,15 +73,15 @@ Run rebuild_run(const Space& space, const std::vector<Fingerprint>& chain) {
     const auto taken =
         std::ranges::find(successors.entries, chain[i], &Successors::Entry::fingerprint);
     SIM_ASSERT(taken != successors.entries.end(),
-               "a state has lost its successor: is the model "
-               "a pure function of the state?");
+               "recorded successor not found; successors must be "
+               "a pure function of the state");
     run.actions.push_back(taken->action);
     state = successor_state(state, successors, *taken);
   }
   return run;
 }
 
-// The same for a lasso in the explicit graph, where an edge's place names its action.
+// Reconstructs the actions of a lasso. An edge's index within its state identifies the action.
 Run rebuild_lasso(const Space& space, const StateGraph& graph, const Lasso& lasso) {
   Run run{.initial = lasso.initial, .actions = {}, .cycle_start = lasso.cycle_start};
   std::vector<std::uint32_t> state = space.initial()[lasso.initial];
@@ -102,7 +102,7 @@ std::string explain_lasso(const Space& space, std::size_t property, const StateG
                           const Lasso& lasso, const Run& run) {
   const bool eventually = space.property_modality(property) == Modality::eventually_always;
   if (eventually) {
-    // The model's own sentence, for the first state without P from where the cycle begins.
+    // Prefer the model's explanation of the first state on the cycle in which P is false.
     const auto states = states_along(space, run);
     const std::size_t from = std::min(run.cycle_start, run.actions.size());
     std::uint32_t number = lasso.initial;
@@ -114,13 +114,13 @@ std::string explain_lasso(const Space& space, std::size_t property, const StateG
       break;
     }
   }
-  const std::string what = eventually ? "it does not hold for good" : "what must follow does not";
+  const std::string what = eventually ? "the condition never holds permanently" : "the goal is never reached";
   if (run.cycle_start == SIZE_MAX) {
-    return fmt::format("nothing is possible any more after step {}, and {}", run.actions.size(),
+    return fmt::format("no action is enabled after step {}, and {}", run.actions.size(),
                        what);
   }
   const std::size_t length = run.actions.size() - run.cycle_start;
-  return fmt::format("the last {} can repeat for ever, and {}",
+  return fmt::format("the last {} can repeat forever, and {}",
                      length == 1 ? std::string("step") : fmt::format("{} steps", length), what);
 }
 
@@ -139,9 +139,9 @@ class Exploration {
       result_.properties.push_back(std::move(property));
     }
     keep_search();
-    // The explicit graph needs the memory more than a search that has told all it knows.
+    // Free the search's memory before building the state graph.
     searches_.clear();
-    // The whole graph is gathered on one rank.
+    // Liveness is checked on rank 0 only.
     if (options_.ranks == nullptr || options_.ranks->rank() == 0) judge_long_run();
     result_.bounds = space_.bounds();
     if (options_.ranks != nullptr) share_result(*options_.ranks);
@@ -152,29 +152,29 @@ class Exploration {
   }
 
  private:
-  // What is read next is the search. Unless the space was `restored` before, it is now: it is as it
-  // was when the checkpoint was made.
+  // Opens the checkpoint, validates its header and returns a reader positioned at the search data.
+  // Also restores the space's tables unless they are already `restored`.
   std::unique_ptr<CheckpointReader> open_checkpoint(bool restored) {
     const CheckpointOptions& checkpoint = options_.checkpoint;
     auto in = std::make_unique<CheckpointReader>(checkpoint.resume);
     const std::string subject = in->text();
     if (subject != checkpoint.subject) {
-      in->refuse(fmt::format("it is of {}, but this search is of {}", subject, checkpoint.subject));
+      in->refuse(fmt::format("it was written for {}, but this search is for {}", subject, checkpoint.subject));
     }
     const auto round = static_cast<std::uint32_t>(in->number_below(UINT32_MAX));
-    if (in->number() != space_.width()) in->refuse("its states have another number of components");
+    if (in->number() != space_.width()) in->refuse("its states have a different number of components");
     const std::string tables = in->text();
     if (restored) return in;
     saved_round_ = round;
-    (void)space_.initial();  // comes first in every search, so it does here
+    (void)space_.initial();  // required before Space::restore()
     if (!space_.restore(tables)) {
-      in->refuse("another version of the program, or of what it is of, has written it");
+      in->refuse("it was written for a different version of Slotlab or of the model");
     }
     return in;
   }
 
-  // Searches with so many threads, or with other processes. All that a thread writes is made by
-  // itself, and so lies apart from what the others write.
+  // Runs one round with `threads` threads, or as one of several processes. Continues from `serial`
+  // if it is not null. Each thread allocates its own Search to avoid false sharing.
   void search_with(unsigned threads, std::uint32_t round, const Search* alone) {
     const bool restores = searched_ != nullptr;
     searches_.clear();
@@ -197,8 +197,8 @@ class Exploration {
       search.run();
     });
   }
-  const Search& search() const { return *searches_[0]; }  // which knows what all have found
-  // What a search does together with all others.
+  const Search& search() const { return *searches_[0]; }  // holds the totals of all ranks
+  // Runs a collective operation on every thread's Search.
   template <class Act>
   void together(const Act& act) {
     threads_->run([&](unsigned rank) { act(*searches_[rank]); });
@@ -231,7 +231,7 @@ class Exploration {
     result_.spilled_bytes = search().spilled_bytes();
     result_.figures = space_.figures();
     if (search().lookups() != 0) {
-      result_.figures.push_back({"local transitions looked up", search().lookups()});
+      result_.figures.push_back({"transition cache lookups", search().lookups()});
     }
     if (!result_.complete) {
       result_.waiting = search().waiting();
@@ -240,7 +240,7 @@ class Exploration {
     result_.collision_probability = collision_probability(result_.states);
   }
 
-  // always and sometimes: one state decides.
+  // Decides an always or sometimes property, for which a single state is sufficient evidence.
   void judge_states(std::size_t p, PropertyResult& property) {
     const LevelSearch::Tally tally = search().tally(p);
     property.states = tally.states;
@@ -259,11 +259,11 @@ class Exploration {
       }
     } else if (result_.complete) {
       property.verdict = always ? Verdict::holds : Verdict::violated;
-      if (!always) property.explanation = "no reachable state shows it";
+      if (!always) property.explanation = "no reachable state satisfies it";
     } else {
       property.explanation =
-          fmt::format("{} in what was searched; the search ended {}",
-                      always ? "not violated" : "not seen", ended_how(result_.stopped_by));
+          fmt::format("{} in the explored states; the search stopped {}",
+                      always ? "not violated" : "not reached", ended_how(result_.stopped_by));
     }
   }
 
@@ -274,7 +274,7 @@ class Exploration {
     return false;
   }
 
-  // What was searched is kept on disk while the long run is worked out.
+  // Checkpoints the finished search, so that it survives an interruption of the liveness check.
   void keep_search() {
     const bool wanted = checkpoints_.wanted() && result_.complete && !options_.skip_long_run &&
                         options_.ranks == nullptr;
@@ -295,10 +295,10 @@ class Exploration {
     StateGraph graph;
     std::string reason;
     if (options_.skip_long_run) {
-      reason = "what was left out of this search may matter in the long run";
+      reason = "liveness was not checked in this search";
     } else if (!result_.complete) {
-      reason = "the search ended " + ended_how(result_.stopped_by) +
-               ", and this property needs the whole graph";
+      reason = "the search stopped " + ended_how(result_.stopped_by) +
+               ", and this property needs the complete state graph";
     } else {
       reason = build_state_graph(space_, options_.budget, graph, {&checkpoints_, searched_.get()});
     }
@@ -313,7 +313,7 @@ class Exploration {
     }
   }
 
-  // All ranks come to the same result: verdicts are those of rank 0, bounds what anybody met.
+  // Gives all ranks the same result: rank 0's verdicts, and the union of the bounds that were hit.
   void share_result(Ranks& ranks) {
     Letter said;
     for (const Bound& bound : result_.bounds) put(said, bound.hit);
@@ -355,7 +355,7 @@ class Exploration {
                                 : check_eventually_always(graph, p);
     property.states = settled.states;
     property.verdict = settled.counterexample ? Verdict::violated : Verdict::holds;
-    if (settled.vacuous) property.explanation = "but what should lead to it is never reached";
+    if (settled.vacuous) property.explanation = "vacuously: its premise is never reached";
     if (!settled.counterexample && graph.blocking_bounds.contains(p)) {
       property.verdict = Verdict::inconclusive;
       property.explanation = fmt::format("no counterexample, but some runs need more than {}",
@@ -371,7 +371,8 @@ class Exploration {
   const ExploreOptions& options_;
   const Stopwatch watch_;
   Checkpoints checkpoints_;
-  // A checkpoint that holds the whole search, read up to its end.
+  // The checkpoint to resume from. After the search it is set only if it holds the complete search,
+  // and is positioned at the end of the search data.
   std::unique_ptr<CheckpointReader> searched_;
   std::unique_ptr<ThreadRanks> threads_;
   std::vector<std::unique_ptr<Search>> searches_;  // by thread

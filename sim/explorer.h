@@ -1,6 +1,6 @@
-// The exhaustive driver: breadth first over a Space, so that the first violation found is a
-// shortest one. The verdict, every count, the depth and the reported run are the same at any number
-// of threads.
+// Entry point of the model checker. It explores a Space breadth-first, so the first counterexample
+// found is a shortest one. Verdicts, counts, depth and reported runs do not depend on the number of
+// threads.
 #pragma once
 
 #include <cstdint>
@@ -20,23 +20,25 @@ struct PropertyResult {
   std::string name;
   Modality modality = Modality::always;
   Verdict verdict = Verdict::inconclusive;
-  // always: states in which P is false. sometimes: states in which it is true. eventually_always:
-  // states without P in which a fair run can stay for ever or end. leads_to: states with P and
-  // without Q from which a fair run can avoid Q for ever.
+  // The number of states that decide the verdict:
+  //   always             states in which P is false
+  //   sometimes          states in which P is true
+  //   eventually_always  states in which P is false that are terminal or on a fair cycle
+  //   leads_to           states with P and not Q from which a fair run can avoid Q forever
   std::uint64_t states = 0;
-  std::optional<std::uint32_t> depth;  // steps from the start to the nearest of them
-  // always: a shortest run to it. sometimes: the witness. Else a lasso with a shortest stem, or a
-  // run without a cycle, at whose end nothing is possible any more.
+  std::optional<std::uint32_t> depth;  // depth of the nearest such state
+  // A shortest counterexample (always) or witness (sometimes). For liveness properties, a lasso
+  // with a shortest stem, or a finite run that ends in a terminal state.
   std::optional<Run> run;
   std::string explanation;  // one sentence, may be empty
 };
 
 struct ExploreResult {
-  bool complete = false;  // everything within the bounds was seen
-  // Why not: "memory", "time", "depth", "states", "interrupt" or "decided"; empty if complete.
+  bool complete = false;  // all reachable states within the model's bounds were explored
+  // "memory", "time", "depth", "states", "interrupt" or "decided". Empty if the search is complete.
   std::string stopped_by;
   std::uint64_t states = 0;       // distinct
-  std::uint64_t transitions = 0;  // actions possible over all expanded states
+  std::uint64_t transitions = 0;  // enabled actions, summed over all expanded states
   std::uint32_t depth = 0;        // steps to the farthest state
   std::uint32_t rounds = 1;
   double seconds = 0;
@@ -44,23 +46,24 @@ struct ExploreResult {
   std::uint64_t peak_memory_bytes = 0;  // of the whole process
   std::uint64_t spilled_bytes = 0;      // on disk
   std::uint64_t waiting = 0;            // states found but not expanded
-  // How many states more there would be if levels went on shrinking as the last did; none if they
-  // do not shrink, or nothing is left.
+  // Estimated number of undiscovered states, extrapolated from the sizes of the last levels. Unset
+  // if the search is complete or the levels are not shrinking.
   std::optional<std::uint64_t> states_left;
-  std::uint64_t visited_bytes = 0;  // of the visited set alone
-  // At most at a time: the visited set, the log and the states that wait. Several processes divide
-  // them; then of the one that has most.
+  std::uint64_t visited_bytes = 0;  // size of the visited set
+  // Peak combined size of the visited set, parent log and frontier. With several processes, the
+  // maximum over all processes.
   std::uint64_t states_bytes = 0;
-  std::uint64_t tables_bytes = 0;    // what actors do, worked out; each process has it whole
+  std::uint64_t tables_bytes = 0;  // transition cache; each process has a full copy
   std::uint64_t sent_bytes = 0;      // between processes
-  double collision_probability = 0;  // that two states shared a fingerprint unnoticed
+  double collision_probability = 0;  // upper bound for an undetected fingerprint collision
   std::vector<PropertyResult> properties;
   std::vector<Bound> bounds;
   std::vector<Space::Figure> figures;
 };
 
-// ERRORS: throws std::invalid_argument for options outside their ranges, InputError
-// (checkpoint_file.h) if a checkpoint cannot be written, read or resumed.
+// Explores `space` and checks all its properties.
+// ERRORS: throws std::invalid_argument if an option is out of range, and InputError if a checkpoint
+// cannot be resumed or the spill file cannot be used.
 ExploreResult explore(Space& space, const ExploreOptions& options);
 
 }  // namespace slotlab::sim

@@ -1,7 +1,7 @@
-// What a model is: the smallest thing that can be searched. Write a protocol as a State, the states
-// it starts in, and what can happen next; ModelSpace makes a Space of it.
+// The minimal interface for a checkable model: a State type, initial states, a successor function
+// and properties. ModelSpace adapts a model to the Space interface.
 //
-//   class Light {                       // a traffic light that must never skip amber
+//   class Light {                       // a traffic light
 //    public:
 //     struct State {
 //       std::uint32_t colour = 0;       // 0 red, 1 green, 2 amber
@@ -14,12 +14,12 @@
 //     }
 //     std::string describe(const State&, sim::Action) const { return "the light changes"; }
 //     std::vector<sim::StateProperty<State>> properties() const {
-//       return {sim::always<State>("a colour", [](const State& s) { return s.colour < 3; })};
+//       return {sim::always<State>("valid-colour", [](const State& s) { return s.colour < 3; })};
 //     }
 //   };
 //
-// Everything in a model is a pure function of the model's parameters and its arguments, and the
-// order of successors is fixed: the same states, in the same order, in every run.
+// Every member function must be a pure function of its arguments and the model's parameters.
+// Successors must be emitted in a deterministic order.
 #pragma once
 
 #include <concepts>
@@ -35,8 +35,8 @@
 
 namespace slotlab::sim {
 
-// A property over a model's states; made by the four functions below. See sim/property/property.h
-// for the modalities. `explain` gives one sentence on a violation.
+// A property of a model's states, created by one of the four functions below.
+// sim/property/property.h defines the modalities. `explain` describes a violation in one sentence.
 template <class State>
 struct StateProperty {
   using Predicate = std::function<bool(const State&)>;
@@ -70,27 +70,27 @@ StateProperty<State> leads_to(std::string name, typename StateProperty<State>::P
   return {std::move(name), Modality::leads_to, std::move(holds), std::move(then), nullptr};
 }
 
-// A state is a plain value whose bytes are canonical: two states are equal exactly when their bytes
-// are, so there is no padding, no pointer and no second encoding of one thing. Its size is a
-// multiple of four bytes, since searches see it as 32-bit components.
+// A state is a plain value with a unique byte representation: no padding, no pointers and no
+// redundant encodings. Its size is a multiple of four bytes, because the search treats it as a
+// tuple of 32-bit components.
 template <class State>
 concept ModelState = std::regular<State> && std::is_trivially_copyable_v<State> &&
                          std::has_unique_object_representations_v<State> && sizeof(State) %
                          sizeof(std::uint32_t) ==
                      0;
 
-// An archetype of the callback that a model gives its successors to.
+// Archetype of the callback passed to successors(). Used by the Model concept.
 template <class State>
 struct SuccessorSink {
   void operator()(Action, const State&) {}
 };
 
-// successors(state, emit) calls emit(action, next) once per possible action, each action once, in a
-// fixed order, also where next equals state. A model may also have
-//   std::uint16_t fairness(Action) const                  its weak-fairness class, or kUnfair
-//   std::vector<std::string> fairness_classes() const     their names, by class
-//   std::vector<Fact> beliefs(const State&) const         facts of the state, for printed runs
-//   std::vector<Bound> bounds() const                     what limits the exploration
+// successors(state, emit) calls emit(action, next) exactly once per enabled action, in a fixed
+// order, including self-loops. These members are optional:
+//   std::uint16_t fairness(Action) const                the weak-fairness class, or kUnfair
+//   std::vector<std::string> fairness_classes() const   class names, indexed by class
+//   std::vector<Fact> local_view(const State&) const    facts shown in printed traces
+//   std::vector<Bound> bounds() const                   bounds that limit the exploration
 template <class M>
 concept Model = ModelState<typename M::State> &&
     requires(const M& model, const typename M::State& state, Action action,

@@ -1,6 +1,6 @@
-// `slotlab check`: does it hold in every ordering? Of one scenario or model the whole verdict, with
-// a shortest run. Of several, and of folders, a line for each scenario in each dialect that it
-// names: a regression suite; for those that do not come out as expected the run is shown.
+// `slotlab check`: model-checks scenarios. A single scenario or model gets a full report with the
+// shortest counterexample. Several files or a directory run as a regression suite, with one case
+// per scenario and listed dialect, and a counterexample for each failing case.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -22,25 +22,26 @@
 #include "cli/commands/command.h"
 #include "sim/base/assert.h"
 #include "sim/base/input_error.h"
+#include "cli/report/verdicts.h"
 #include "sim/base/text.h"
 
 namespace slotlab::cli {
 namespace {
 
 struct CheckOptions {
-  std::vector<std::string> paths;  // scenario files, folders of them, textbook:SPEC
+  std::vector<std::string> paths;  // Scenario files, directories or textbook:SPEC.
   SearchOptions search;
-  std::optional<std::string> dialect;  // instead of the scenario's own
-  std::optional<std::string> trace;    // where to save the run
-  std::optional<std::string> show;     // the property whose run to show; none: the first violated
-  std::optional<std::string> junit, sarif;  // where to write these reports
+  std::optional<std::string> dialect;  // Overrides the scenario's dialects.
+  std::optional<std::string> trace;  // Output path for the trace.
+  std::optional<std::string> show;  // Property whose trace to report.
+  std::optional<std::string> junit, sarif;  // Output paths.
   bool json = false;
-  bool quiet = false;      // verdicts only
-  bool verbose = false;    // what the search took, too
-  bool all_nodes = false;  // also those that the question does not concern
+  bool quiet = false;
+  bool verbose = false;
+  bool all_nodes = false;  // Disables the bystander reduction.
 };
 
-// The commands that bring the run back; empty if there is none.
+// Returns the shell command that replays the reported trace; empty if there is no trace.
 std::string again(const CheckOptions& options, const Judgement& judgement) {
   if (!first_violated(judgement)) return "";
   if (options.trace) return "slotlab show " + shell_word(*options.trace);
@@ -50,8 +51,7 @@ std::string again(const CheckOptions& options, const Judgement& judgement) {
   return text + " --trace run.trace; slotlab show run.trace";
 }
 
-// Why the property is violated whose run is shown. Told at once where it takes no longer than the
-// search did; else `slotlab explain` is for it.
+// Explains the reported violation if the state space is small enough for this to be cheap.
 std::optional<ExplanationReport> explained(const Subject& subject, const Judgement& judgement,
                                            const sim::Budget& budget) {
   constexpr std::uint64_t kStatesMax = 20'000;
@@ -66,7 +66,7 @@ std::optional<ExplanationReport> explained(const Subject& subject, const Judgeme
   return report.why ? std::optional(std::move(report)) : std::nullopt;
 }
 
-// "'owned' violated; expected holds".
+// Returns a summary such as "'slot-has-owner' violated; expected holds".
 std::string surprise(const Subject& subject, const Judgement& judgement) {
   const auto& properties = judgement.result.properties;
   for (std::size_t i = 0; i < properties.size(); ++i) {
@@ -87,7 +87,7 @@ std::string surprise(const Subject& subject, const Judgement& judgement) {
   return fmt::format("'{}' is inconclusive: {}", open->name, open->explanation);
 }
 
-// The command that explains it, where that was not done.
+// Returns the shell command that explains the reported violation; empty if there is none.
 std::string why(const CheckOptions& options, const Judgement& judgement) {
   const auto shown = first_violated(judgement);
   if (!shown || judgement.result.properties[*shown].verdict != sim::Verdict::violated) return "";
@@ -96,13 +96,12 @@ std::string why(const CheckOptions& options, const Judgement& judgement) {
   return text + " --property " + shell_word(judgement.result.properties[*shown].name);
 }
 
-// What a search that was given up needs: fewer states to tell apart, or ten times as many.
+// If the search hit its state limit, returns the shell command that raises the limit tenfold.
 std::string farther(const CheckOptions& options, const Subject& subject,
                     const Judgement& judgement) {
   if (judgement.result.stopped_by != "states" || !subject.system) return "";
   std::string text = "slotlab check " + shell_word(options.paths.front());
   if (options.dialect) text += " --dialect " + shell_word(*options.dialect);
-  if (subject.search == SearchKind::exact) text += " --search quick";
   return text + fmt::format(" --max-states {}", 10 * judgement.result.states);
 }
 
@@ -122,15 +121,21 @@ ExitStatus check_one(const CheckOptions& options) {
     const Interrupt interrupt;
     ProgressLine line(!options.quiet);
     judgement =
-        judge(subject, options.search, [&](const sim::Progress& progress) { line.show(progress); });
+        judge(subject, options.search, line.make_context());
     judgement.asked = asked;
     if (!options.quiet && !options.json)
       report = explained(subject, judgement, options.search.budget);
   }
   if (asked && !judgement.result.properties[*asked].run) {
-    write_err(fmt::format("slotlab: --show: there is no run of '{}' to show\n", *options.show));
+    write_err(fmt::format("slotlab: --show: '{}' has no counterexample or witness\n", *options.show));
   }
-  if (options.trace) save_trace(subject, judgement, *options.trace);
+  if (options.trace) {
+    if (const auto trace = trace_of(subject, judgement)) {
+      sim::write_trace(*trace, *options.trace);
+    } else {
+      write_err(fmt::format("slotlab: no counterexample; '{}' was not written\n", *options.trace));
+    }
+  }
   if (options.json) {
     write_out(json_text(check_json(subject, judgement)));
   } else if (options.quiet) {
@@ -143,23 +148,23 @@ ExitStatus check_one(const CheckOptions& options) {
                            .farther = farther(options, subject, judgement),
                            .verbose = options.verbose}));
   }
-  return judgement.status;
+  return to_exit_status(judgement.status);
 }
 
-// What became of one scenario in one dialect.
+// The result of checking one scenario in one dialect.
 struct Case {
   std::string file;
   std::string dialect;
   ExitStatus status = ExitStatus::as_expected;
-  std::string error;       // bad_input: what was wrong with the file
-  std::uint32_t line = 0;  // of the file, that the error or the violation is about; 0: all of it
-  Json json;               // the check object, or null
-  std::string summary;     // what is not as expected, in one sentence
-  std::string page;        // assumptions; also verdicts and counterexample if it failed
+  std::string error;  // Set if `status` is bad_input.
+  std::uint32_t line = 0;  // Source line of the error or violation; 0 if unknown.
+  Json json;  // From check_result_to_json(), or null.
+  std::string summary;  // One-line description of the failure.
+  std::string page;  // Assumptions; on failure also verdicts and counterexample.
   sim::ExploreResult result;
 };
 
-// In which dialects a file is checked; none for a textbook model.
+// Returns the dialects to check `file` in. A textbook model has the single entry nullopt.
 std::vector<std::optional<std::string>> dialects(const std::string& file,
                                                  const CheckOptions& options) {
   if (options.dialect || is_textbook(file)) return {options.dialect};
@@ -170,21 +175,19 @@ std::vector<std::optional<std::string>> dialects(const std::string& file,
 Case run_case(const std::string& file, const std::optional<std::string>& dialect,
               const CheckOptions& options) {
   SearchOptions search = options.search;
-  search.budget.watch = {};  // each case has the time for itself
+  search.budget.watch = {};  // The time limit applies per case.
   Case done;
   done.file = file;
   done.dialect = dialect.value_or("");
   Subject subject = load_subject(file, dialect, options.search.kind);
   if (!options.all_nodes) focus(subject);
   ProgressLine line(!options.quiet);
-  const Judgement judgement = judge(subject, search, [&](const sim::Progress& progress) {
-    line.show_text(fmt::format("{}: {}", file, progress_text(progress)));
-  });
-  done.status = judgement.status;
+  const Judgement judgement = judge(subject, search, line.make_context(file + ": "));
+  done.status = to_exit_status(judgement.status);
   done.result = judgement.result;
   done.json = check_json(subject, judgement);
   done.page = format_assumptions(judgement.assumptions);
-  if (judgement.status != ExitStatus::as_expected) {
+  if (judgement.status != Status::passed) {
     const auto report = explained(subject, judgement, search.budget);
     const std::string verdicts = verdicts_text(subject, judgement);
     done.summary = report ? answer_text(*report) : surprise(subject, judgement);
@@ -209,7 +212,7 @@ const char* word(ExitStatus status) {
     case ExitStatus::as_expected:
       return "ok";
     case ExitStatus::violated:
-      return "NOT AS EXPECTED";
+      return "FAIL";
     case ExitStatus::bad_input:
       return "BAD INPUT";
     case ExitStatus::inconclusive:
@@ -258,7 +261,7 @@ ExitStatus overall(const std::vector<Case>& cases) {
 std::string totals(const std::vector<Case>& cases) {
   const std::string good = counted(count(cases, ExitStatus::as_expected), "case");
   std::string text =
-      fmt::format("\n{} as expected, {} not", good, count(cases, ExitStatus::violated));
+      fmt::format("\n{} passed, {} failed", good, count(cases, ExitStatus::violated));
   if (const auto n = count(cases, ExitStatus::inconclusive)) {
     text += fmt::format(", {} inconclusive", n);
   }
@@ -268,10 +271,10 @@ std::string totals(const std::vector<Case>& cases) {
 
 Json json_of(const std::vector<Case>& cases, const std::vector<std::string>& omitted) {
   Json json;
-  json["format"] = "slotlab-suite/1";
+  json["format"] = "slotlab-suite/2";
   json["as_expected"] = overall(cases) == ExitStatus::as_expected;
-  json["totals"] = {{"as_expected", count(cases, ExitStatus::as_expected)},
-                    {"not_as_expected", count(cases, ExitStatus::violated)},
+  json["totals"] = {{"passed", count(cases, ExitStatus::as_expected)},
+                    {"failed", count(cases, ExitStatus::violated)},
                     {"inconclusive", count(cases, ExitStatus::inconclusive)},
                     {"bad_input", count(cases, ExitStatus::bad_input)}};
   json["not_checked"] = omitted;
@@ -306,8 +309,8 @@ ExitStatus check_all(const CheckOptions& options) {
         std::pair("--checkpoint", search.checkpoint), std::pair("--resume", search.resume)}) {
     if (!given) continue;
     throw InputError(
-        fmt::format("check: {} is for one search, expected one scenario file and "
-                    "neither --junit nor --sarif",
+        fmt::format("check: {} requires a single scenario file and cannot be combined with "
+                    "--junit or --sarif",
                     flag));
   }
   if (options.junit) require_writable("--junit", *options.junit);
@@ -345,7 +348,7 @@ ExitStatus check_all(const CheckOptions& options) {
   if (options.junit) write_file("--junit", *options.junit, junit_xml(tested(cases)));
   if (options.sarif) write_file("--sarif", *options.sarif, json_text(sarif_json(tested(cases))));
   for (const std::string& file : omitted) {
-    if (!options.json) write_out(fmt::format("NOT CHECKED      {} (name it to check it)\n", file));
+    if (!options.json) write_out(fmt::format("NOT CHECKED      {} (large; pass its path to check it)\n", file));
   }
   write_out(options.json ? json_text(json_of(cases, omitted)) : totals(cases));
   return overall(cases);
@@ -359,22 +362,22 @@ ExitStatus check(const CheckOptions& options) {
 
 void declare(CLI::App& verb, CheckOptions& options) {
   verb.add_option("PATH", options.paths,
-                  "a scenario file or textbook:SPEC; or several, and folders of them")
+                  "Scenario files, directories of scenarios, or textbook:SPEC")
       ->required();
   add_dialect(verb, options.dialect);
   add_trace(verb, options.trace);
   add_property(verb, "--show", options.show,
-               "whose run to show and save (default: the first property that is violated)");
-  auto* quiet = verb.add_flag("--quiet", options.quiet, "print only verdicts and assumptions");
-  verb.add_flag("--verbose", options.verbose, "with bounds, settings and cost of the search")
+               "Property whose trace to print and save (default: a violated property)");
+  auto* quiet = verb.add_flag("--quiet", options.quiet, "Print only verdicts and assumptions");
+  verb.add_flag("--verbose", options.verbose, "Also print bounds, settings and resource usage")
       ->excludes(quiet);
   add_json(verb, options.json);
-  verb.add_option("--junit", options.junit, "write the results to FILE as JUnit XML")
+  verb.add_option("--junit", options.junit, "Write the results to FILE as JUnit XML")
       ->type_name("FILE");
-  verb.add_option("--sarif", options.sarif, "write what is not as expected to FILE as SARIF")
+  verb.add_option("--sarif", options.sarif, "Write the failures to FILE as SARIF")
       ->type_name("FILE");
   add_search_kind(verb, options.search);
-  verb.add_flag("--all-nodes", options.all_nodes, "do not prune bystander masters");
+  verb.add_flag("--all-nodes", options.all_nodes, "Do not prune masters uninvolved in the scenario");
   add_threads(verb, options.search.threads);
   add_limits(verb, options.search);
   add_checkpoints(verb, options.search);
@@ -385,7 +388,7 @@ void declare(CLI::App& verb, CheckOptions& options) {
 void add_check(Program& program) {
   program.add({.name = "check",
                .group = kAsk,
-               .question = "does it hold in every ordering?",
+               .question = "Model-check scenarios over all interleavings",
                .examples = "  slotlab check scenarios/manual/wrong-order.yaml\n"
                            "  slotlab check scenarios --junit results.xml"},
               declare, check);

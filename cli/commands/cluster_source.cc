@@ -17,10 +17,10 @@
 namespace slotlab::cli {
 namespace {
 
-// A hundred nodes that all tell of each other fill more than a scenario may.
+// Larger than the limit for scenario files: the output grows with the square of the node count.
 constexpr std::size_t kPastedBytesMax = 16u << 20;
 
-// CLUSTER INFO tells the current epoch, which CLUSTER NODES does not: as in nodes.conf.
+// CLUSTER NODES lacks the current epoch. Appends the value from CLUSTER INFO in nodes.conf syntax.
 void add_epoch(const std::map<std::string, std::string>& epochs, scenario::NodesDump& dump) {
   if (epochs.empty()) return;
   const node::NodesText text = node::parse_nodes_text(dump.text, dump.file);
@@ -70,22 +70,22 @@ Evidence read_files(const std::vector<std::string>& paths) {
 void add_source(CLI::App& verb, ClusterSource& source, const std::string& files,
                 const std::string& help) {
   verb.add_option(files, source.files, help);
-  verb.add_option("--from", source.from, "query this node and all nodes that it lists (read-only)")
+  verb.add_option("--from", source.from, "Query this node and all nodes that it lists (read-only)")
       ->type_name("HOST:PORT");
   verb.add_option("--user", source.user, "ACL user name (password: REDISCLI_AUTH)")
       ->type_name("NAME");
-  verb.add_flag("--askpass", source.ask_password, "prompt for the password");
-  verb.add_flag("--tls", source.tls, "connect with TLS");
+  verb.add_flag("--askpass", source.ask_password, "Prompt for the password");
+  verb.add_flag("--tls", source.tls, "Connect with TLS");
   const auto add_file = [&](const char* flag, std::string& file, const char* what) {
     verb.add_option(flag, file, what)->type_name("FILE")->needs("--tls");
   };
   add_file("--cacert", source.tls_files.authorities,
            "CA certificate bundle (default: system trust store)");
-  add_file("--cert", source.tls_files.certificate, "client certificate for mutual TLS");
-  add_file("--key", source.tls_files.key, "private key of the client certificate");
+  add_file("--cert", source.tls_files.certificate, "Client certificate for mutual TLS");
+  add_file("--key", source.tls_files.key, "Private key of the client certificate");
   add_dialect(verb, source.dialect);
   verb.get_option("--dialect")
-      ->description("server version (default: as reported, else redis-7.0)");
+      ->description("Server version (default: as reported, else redis-7.0)");
 }
 
 void require_source(const ClusterSource& source) {
@@ -93,7 +93,7 @@ void require_source(const ClusterSource& source) {
     throw InputError("expected either files with CLUSTER NODES output, or --from HOST:PORT");
   }
   if (source.dialect && !protocol::dialect_named(*source.dialect)) {
-    throw InputError(fmt::format("--dialect: there is no '{}'; `slotlab list dialects` shows them",
+    throw InputError(fmt::format("--dialect: unknown dialect '{}'; see `slotlab list dialects`",
                                  *source.dialect));
   }
 }

@@ -1,5 +1,5 @@
-// Where verbs that speak of a real cluster get it from: CLUSTER NODES texts as people have them, or
-// the nodes themselves.
+// Input options of the commands that inspect a real cluster: saved CLUSTER NODES output, or the
+// address of a live node.
 #pragma once
 
 #include <CLI/CLI.hpp>
@@ -12,18 +12,20 @@
 namespace slotlab::cli {
 
 struct ClusterSource {
-  std::vector<std::string> files;  // each with one text or several; "-" for standard input
+  // each holds the output of one or more nodes; "-" is standard input
+  std::vector<std::string> files;
   std::optional<std::string> from, dialect, user;
   bool ask_password = false;
   bool tls = false;
   live::TlsFiles tls_files = {};
 };
 
-// `files`: how the option for texts is called, and what its help says.
+// Declares the input options. `files_option` and `help` are the name and the description of the
+// option that takes the files.
 void add_source(CLI::App& verb, ClusterSource& source, const std::string& files,
                 const std::string& help);
-// ERRORS: throws InputError unless there are either files or an address, and for a dialect that is
-// none.
+// ERRORS: throws InputError if both or neither of files and an address are given, or if the dialect
+// is unknown.
 void require_source(const ClusterSource& source);
 // Reads the files, or queries the cluster with the password from the environment or the terminal.
 // ERRORS: throws InputError for an unreadable or empty file, for input that has neither CLUSTER

@@ -1,5 +1,5 @@
-// How a verb joins the program. All that is known of a verb stands in its own file in this folder:
-// a struct of options with their defaults, the flags they are bound to, its help, and what it does.
+// Registration of subcommands. Each command has one file in this directory, which defines its
+// options struct, flags, help text and implementation.
 #pragma once
 
 #include <CLI/CLI.hpp>
@@ -11,24 +11,24 @@
 
 namespace slotlab::cli {
 
-// The headings of `slotlab --help`.
-inline constexpr const char* kAsk = "Ask";
-inline constexpr const char* kLook = "Look";
-inline constexpr const char* kDevelopers = "For developers";
+// Section headings of `slotlab --help`.
+inline constexpr const char* kAsk = "Analysis";
+inline constexpr const char* kLook = "Inspection";
+inline constexpr const char* kDevelopers = "Development";
 
 struct VerbHelp {
   std::string name;
-  std::string group;     // kAsk, kLook or kDevelopers
-  std::string question;  // what it answers, in a few words
-  std::string examples;  // command lines that can be pasted, one or more
+  std::string group;  // One of the headings above.
+  std::string question;  // One line, in the imperative.
+  std::string examples;  // One or more runnable command lines.
 };
 
-// The command line as it is read, and how the verb that was typed has ended.
+// Registers commands with the argument parser and records the exit status of the one that runs.
 class Program {
  public:
   explicit Program(CLI::App& app) : app_(app) {}
 
-  // `declare` binds the options; `run` gets them once the whole command line has been read.
+  // Adds a command. `declare` binds flags to its options; `run` is called after parsing.
   template <class Options>
   void add(const VerbHelp& help, void (*declare)(CLI::App&, std::type_identity_t<Options>&),
            ExitStatus (*run)(const Options&)) {
@@ -45,7 +45,7 @@ class Program {
   ExitStatus status_ = ExitStatus::as_expected;
 };
 
-// One for each file of this folder.
+// Each function is defined in its command's file.
 void add_check(Program& program);
 void add_conform(Program& program);
 void add_diagnose(Program& program);

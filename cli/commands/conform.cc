@@ -1,5 +1,5 @@
-// `slotlab conform`: virtual nodes held to what real servers did, or do now. The comparison is in
-// models/analysis/conformance/; here it is shown as it goes, and ends with a status that a script can use.
+// `slotlab conform`: compares simulated nodes with transcripts or live servers. This file reports
+// progress and selects the exit status; the comparison is in models/analysis/conformance/.
 #include <fmt/format.h>
 
 #include <filesystem>
@@ -19,14 +19,14 @@ namespace slotlab::cli {
 namespace {
 
 struct ConformOptions {
-  std::vector<std::string> paths;      // transcripts, and folders of them
-  std::optional<std::string> dialect;  // instead of that of the transcript's server
-  std::optional<std::string> live;     // a server binary
-  std::uint64_t seed = 1;              // of virtual time; the first of the drawn ones
-  std::uint64_t random = 0;            // transcripts drawn from seeds; need live
-  std::uint64_t steps = 30;            // of each drawn one
-  std::optional<unsigned> jobs;        // transcripts at a time; none: 1, of live servers 4
-  std::optional<std::string> save;     // folder for the servers' answers to drawn ones that differ
+  std::vector<std::string> paths;  // transcript files and directories
+  std::optional<std::string> dialect;  // overrides the dialect of the transcript's server
+  std::optional<std::string> live;  // path of a server binary
+  std::uint64_t seed = 1;  // simulation seed, or the first seed for --random
+  std::uint64_t random = 0;  // number of random transcripts; requires `live`
+  std::uint64_t steps = 30;  // per random transcript
+  std::optional<unsigned> jobs;  // parallel transcripts; default 1, or 4 with `live`
+  std::optional<std::string> save;  // receives random transcripts that differ
   bool json = false;
 };
 
@@ -46,8 +46,8 @@ conform::ConformOptions options_of(const ConformOptions& typed, const Interrupt&
   return options;
 }
 
-// The servers' answers to a drawn transcript that virtual nodes answer differently: a transcript
-// that shows the difference for as long as it is there, and keeps it from coming back afterwards.
+// Saves a random transcript with the live servers' replies if the model disagrees with them. The
+// file reproduces the difference and serves as a regression test after the fix.
 void save(const ConformOptions& options, const conform::Outcome& outcome) {
   if (!options.save || outcome.verdict != conform::Verdict::differs) return;
   if (outcome.recorded.empty() || !outcome.name.starts_with("random-")) return;
@@ -60,13 +60,13 @@ void save(const ConformOptions& options, const conform::Outcome& outcome) {
 void require_folder(const std::string& path) {
   std::error_code error;
   if (!std::filesystem::is_directory(path, error)) {
-    throw InputError(fmt::format("--save: there is no folder '{}'", path));
+    throw InputError(fmt::format("--save: '{}' is not a directory; create it first", path));
   }
 }
 
 ExitStatus conform(const ConformOptions& typed) {
   if (typed.random == 0 && typed.paths.empty()) {
-    throw InputError("conform: expected a TRANSCRIPT, a folder of them, or --random N");
+    throw InputError("conform: expected a transcript file, a directory or --random N");
   }
   if (typed.save) require_folder(*typed.save);
   const Interrupt interrupt;
@@ -90,31 +90,31 @@ ExitStatus conform(const ConformOptions& typed) {
 }
 
 void declare(CLI::App& verb, ConformOptions& options) {
-  verb.add_option("TRANSCRIPT", options.paths, "recorded transcripts, and folders of them");
+  verb.add_option("TRANSCRIPT", options.paths, "Transcript files or directories");
   CLI::Option* const live =
       verb.add_option("--live", options.live,
-                      "compare with this server binary, started on loopback ports, instead of "
-                      "with what was recorded")
+                      "Run this server binary on loopback ports and compare with its replies "
+                      "instead of the recorded ones")
           ->type_name("BINARY");
   CLI::Option* const random =
-      verb.add_option("--random", options.random, "besides, N transcripts drawn from seeds")
+      verb.add_option("--random", options.random, "Also run N random transcripts")
           ->type_name("N")
           ->transform(count_from(1, 1'000'000))
           ->needs(live);
-  verb.add_option("--steps", options.steps, "steps of a drawn transcript (default: 30)")
+  verb.add_option("--steps", options.steps, "Steps per random transcript (default: 30)")
       ->type_name("N")
       ->transform(count_from(1, 10'000));
   verb.add_option("--seed", options.seed,
-                  "of latencies and timers, and the first of drawn transcripts (default: 1)")
+                  "Seed for latencies and timers, or the first seed for --random (default: 1)")
       ->type_name("N")
       ->transform(count_from(0));
   verb.add_option("--jobs", options.jobs,
-                  "transcripts at a time, 1 to 64 (default: 1, with --live 4)")
+                  "Transcripts to run in parallel, 1 to 64 (default: 1, or 4 with --live)")
       ->type_name("N")
       ->transform(count_from(1, 64));
   verb.add_option("--save", options.save,
-                  "save drawn transcripts that differ, with the servers' answers, to this folder")
-      ->type_name("FOLDER")
+                  "Save random transcripts that differ, with the servers' replies, in DIR")
+      ->type_name("DIR")
       ->needs(random);
   add_dialect(verb, options.dialect);
   add_json(verb, options.json);
@@ -125,7 +125,7 @@ void declare(CLI::App& verb, ConformOptions& options) {
 void add_conform(Program& program) {
   program.add({.name = "conform",
                .group = kDevelopers,
-               .question = "do virtual nodes answer as real servers do?",
+               .question = "Compare the model with transcripts or live servers",
                .examples = "  slotlab conform tests/data/transcripts\n"
                            "  slotlab conform --live redis-server --random 8"},
               declare, conform);

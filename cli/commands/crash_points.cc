@@ -1,8 +1,8 @@
-// `slotlab table`: what does a death at each step leave behind, and which orders of the steps are
-// safe? Both tables are made in models/analysis/crash_points/.
+// `slotlab crash-points`: shows the cluster state after a crash at each step of a procedure or,
+// with --orders, which orders of its steps are safe.
 #include "cli/report/crash_table.h"
 
-#include "models/analysis/crash_points/repair.h"
+#include "models/analysis/crash_points/repair_simulator.h"
 #include "cli/commands/command.h"
 
 namespace slotlab::cli {
@@ -10,19 +10,19 @@ namespace {
 
 void declare(CLI::App& verb, TableOptions& options) {
   verb.add_option("FILE", options.file,
-                  "a scenario file with a procedure, or reshard, fix, rebalance")
+                  "Scenario file with an operator, or a tool: reshard, fix, rebalance")
       ->required();
   CLI::Option* const orders = verb.add_flag(
-      "--orders", options.orders, "which orders of the steps are safe, and where each leads");
-  verb.add_option("--keep", options.keep, "only orders that keep this: '1<2<4,3<5'")
+      "--orders", options.orders, "Check every order of the steps instead of crashes");
+  verb.add_option("--keep", options.keep, "Ordering constraints for --orders, such as '1<2<4,3<5'")
       ->type_name("STEPS")
       ->needs(orders);
   verb.add_option("--repair", options.repair,
-                  "what is done once all is at rest after a death (default: fix)")
+                  "Repair to simulate after each crash (default: fix)")
       ->type_name("NAME")
       ->check(CLI::IsMember(kRepairs))
       ->excludes(orders);
-  verb.add_option("--process", options.process, "only the deaths of this node or operator")
+  verb.add_option("--process", options.process, "Crash only this node or operator")
       ->type_name("NAME")
       ->excludes(orders);
   add_dialect(verb, options.dialect);
@@ -38,12 +38,12 @@ ExitStatus table(const TableOptions& options) {
 }  // namespace
 
 void add_table(Program& program) {
-  program.add({.name = "table",
+  program.add({.name = "crash-points",
                .group = kAsk,
-               .question = "what does a death at each step leave? Which orders are safe?",
-               .examples = "  slotlab table reshard --process operator\n"
-                           "  slotlab table scenarios/manual/right-order-with-keys.yaml\n"
-                           "  slotlab table scenarios/manual/wrong-order.yaml --orders"},
+               .question = "Show the cluster state after a crash at each step",
+               .examples = "  slotlab crash-points reshard --process operator\n"
+                           "  slotlab crash-points scenarios/manual/right-order-with-keys.yaml\n"
+                           "  slotlab crash-points scenarios/manual/wrong-order.yaml --orders"},
               declare, table);
 }
 

@@ -19,7 +19,7 @@ namespace {
 struct DiagnoseOptions {
   ClusterSource source;
   std::vector<std::string> keys;        // ADDRESS=N
-  std::optional<std::string> scenario;  // where to write the cluster as a scenario
+  std::optional<std::string> scenario;  // output path for the cluster state as a scenario
   bool why = false;
   bool json = false;
 };
@@ -34,7 +34,7 @@ auto node_at(const std::string& address, const scenario::Imported& cluster) {
   return found;
 }
 
-// "10.0.0.1:7001=4" says it of all slots that are in question.
+// Parses --keys arguments such as "10.0.0.1:7001=4". The count applies to every affected slot.
 KeysByNode counted_keys(const std::vector<std::string>& typed, const scenario::Imported& cluster) {
   KeysByNode keys;
   for (const std::string& each : typed) {
@@ -57,7 +57,7 @@ KeysByNode counted_keys(const std::vector<std::string>& typed, const scenario::I
   return keys;
 }
 
-// Counts and names of keys may have been asked for separately.
+// Merges the pasted replies. A slot's key count and key names may come from separate commands.
 void add_keys(const Pasted& pasted, const scenario::Imported& cluster, KeysByNode& keys) {
   for (const TellsOfKeys& each : pasted.keys) {
     const auto node = node_at(each.address, cluster);
@@ -116,12 +116,12 @@ ExitStatus diagnose_cluster(const DiagnoseOptions& options) try {
 
 void declare(CLI::App& verb, DiagnoseOptions& options) {
   add_source(verb, options.source, "NODES",
-             "files with the CLUSTER NODES output of every master; - for standard input");
-  verb.add_option("--keys", options.keys, "key count of each affected slot on a node (with files)")
+             "Files with the CLUSTER NODES output of every master; - for standard input");
+  verb.add_option("--keys", options.keys, "Key count of each affected slot on a node (with files)")
       ->type_name("ADDRESS=N")
       ->excludes("--from");
-  verb.add_flag("--why", options.why, "show a counterexample for each unsafe action");
-  verb.add_option("--scenario", options.scenario, "write the cluster state as a scenario file")
+  verb.add_flag("--explain", options.why, "Show a counterexample for each unsafe action");
+  verb.add_option("--scenario", options.scenario, "Write the cluster state as a scenario file")
       ->type_name("FILE");
   add_json(verb, options.json);
 }
@@ -131,7 +131,7 @@ void declare(CLI::App& verb, DiagnoseOptions& options) {
 void add_diagnose(Program& program) {
   program.add({.name = "diagnose",
                .group = kAsk,
-               .question = "find slot problems in a cluster and print a repair plan",
+               .question = "Find slot problems in a cluster and print a repair plan",
                .examples = "  slotlab diagnose --from 10.0.0.1:6379\n"
                            "  slotlab diagnose nodes-*.txt --keys 10.0.0.1:6379=4"},
               declare, diagnose_cluster);

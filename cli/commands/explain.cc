@@ -1,5 +1,5 @@
-// `slotlab explain`: why is a property violated? Point of no return, deciding orders of events, and
-// the nearest safe run; the search for them is in models/analysis/explain.cc.
+// `slotlab explain`: reports the cause of a violation, its point of no return, the event orderings
+// that trigger it and the nearest safe run. The analysis is in models/analysis/explain.
 #include <fmt/format.h>
 
 #include "cli/report/explanation_report.h"
@@ -15,17 +15,17 @@ namespace slotlab::cli {
 namespace {
 
 struct ExplainOptions {
-  std::string subject;                  // a trace, a scenario file, or textbook:SPEC
-  std::optional<std::string> property;  // none: the trace's, or the first that is violated
+  std::string subject;  // A trace, a scenario file or textbook:SPEC.
+  std::optional<std::string> property;  // Default: the trace's, or the first violated.
   std::optional<std::string> dialect;
   SearchOptions search;
   bool json = false;
 };
 
-// The property that a trace shows violated, found on the system itself.
+// Returns the property given by --property, or else the one that the trace violates.
 std::string shown_by(const sim::Trace& trace, const ExplainOptions& options) {
   if (options.property) return *options.property;
-  const Subject full = cli::subject_of(trace, SearchKind::full);
+  const Subject full = slotlab::subject_of(trace, SearchKind::full);
   const sim::Run run = run_of(*full.space, trace, options.subject);
   return full.space->property_name(property_of(*full.space, run, trace, options.subject));
 }
@@ -35,12 +35,12 @@ ExitStatus explain(const ExplainOptions& options) {
   std::optional<std::string> property = options.property;
   if (is_trace_file(options.subject)) {
     if (options.dialect) {
-      throw InputError("--dialect: a trace has its own dialect; expected a scenario file");
+      throw InputError("--dialect: a trace records its dialect; omit the option");
     }
     trace = read_trace_file(options.subject);
     property = shown_by(*trace, options);
   }
-  const Subject subject = trace ? cli::subject_of(*trace, SearchKind::exact)
+  const Subject subject = trace ? slotlab::subject_of(*trace, SearchKind::exact)
                                 : load_subject(options.subject, options.dialect, SearchKind::exact);
   ExplanationReport explained;
   {
@@ -54,10 +54,10 @@ ExitStatus explain(const ExplainOptions& options) {
 }
 
 void declare(CLI::App& verb, ExplainOptions& options) {
-  verb.add_option("FILE", options.subject, "a scenario file, a saved run, or textbook:SPEC")
+  verb.add_option("FILE", options.subject, "Scenario file, trace file or textbook:SPEC")
       ->required();
   add_property(verb, "--property", options.property,
-               "what to explain (default: what the run violates, or the first violated)");
+               "Property to explain (default: the trace's property, or the first violated)");
   add_dialect(verb, options.dialect);
   add_json(verb, options.json);
   add_threads(verb, options.search.threads);
@@ -69,7 +69,7 @@ void declare(CLI::App& verb, ExplainOptions& options) {
 void add_explain(Program& program) {
   program.add({.name = "explain",
                .group = kAsk,
-               .question = "why not?",
+               .question = "Explain the cause of a violation",
                .examples = "  slotlab explain scenarios/manual/wrong-order.yaml"},
               declare, explain);
 }

@@ -1,11 +1,11 @@
-// `slotlab find`: show me a run in which something is violated, or in which a goal is met. By a
-// search, which finds a shortest run or proves that there is none; or by chance, from many seeds.
-// What chance finds, and any saved run, is made smaller. A goal is looked for as something that
-// must never happen, so that whatever finds and shrinks violations does it for goals too.
+// `slotlab find`: finds a run that violates a property or reaches a goal. An exhaustive search
+// returns a shortest witness or proves the goal unreachable; a random search tries many seeds.
+// Random counterexamples and saved traces are shrunk. A goal is negated and checked as an
+// invariant, so goals and violations share the same search and shrinking code.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "models/analysis/fuzz/seeds.h"
+#include "models/analysis/fuzz/seed_search.h"
 #include "models/analysis/fuzz/shrink.h"
 #include "cli/interrupt.h"
 #include "cli/report/assumptions.h"
@@ -27,24 +27,26 @@ namespace slotlab::cli {
 namespace {
 
 struct FindOptions {
-  std::string file;                     // a scenario, or a saved run
-  std::optional<std::string> goal;      // models/properties/goal.h; none: a violation
-  std::optional<std::string> property;  // whose violation; none: any
+  std::string file;  // A scenario file or a trace file.
+  // See models/properties/goal.h. If unset, search for a violation.
+  std::optional<std::string> goal;
+  std::optional<std::string> property;  // If unset, check all properties.
   std::optional<std::string> dialect;
-  std::optional<std::string> trace;  // where to save the run
+  std::optional<std::string> trace;  // Path of the output trace.
   SearchOptions search;
   SeedOptions seeds;
-  bool by_seeds = false;  // something was said of seeds
+  bool by_seeds = false;  // A random-search flag was given.
   bool json = false;
 };
 
 struct Found {
-  std::optional<sim::ExploreResult> search;  // what was done, one of the first two or neither
+  // At most one of `search` and `seed_search` is set; neither when shrinking a saved trace.
+  std::optional<sim::ExploreResult> search;
   std::optional<Hunt> hunt;
   std::optional<Smaller> smaller;
-  std::optional<std::size_t> property;  // violated by the run; none: there is no run
+  std::optional<std::size_t> property;  // The violated property; unset if no run was found.
   Timeline timeline;
-  bool shrink_stopped = false;  // by the budget or an interrupt
+  bool shrink_stopped = false;  // The budget or an interrupt ended shrinking early.
 
   bool unreachable() const {
     return search && search->properties.front().verdict == sim::Verdict::holds;
@@ -76,10 +78,10 @@ void make_found_smaller(const Subject& subject, const sim::Run& run, std::size_t
   take(subject, found.smaller->run, property, found);
 }
 
-// "A.owner(7) = B", or the name of the property.
+// Returns the goal, such as "A.owner(7) = B", or the name of the violated property.
 std::string sought(const Subject& subject, const FindOptions& options, const Found& found) {
   if (options.goal) return *options.goal;
-  return found.property ? subject.space->property_name(*found.property) : "a violation";
+  return found.property ? subject.space->property_name(*found.property) : "Search for violations";
 }
 
 std::string again(const FindOptions& options, std::uint64_t seed) {
@@ -93,40 +95,40 @@ std::string again(const FindOptions& options, std::uint64_t seed) {
 }
 
 std::string cost_text(const sim::RunCost& cost) {
-  return fmt::format("{}, {}, {} of actor", counted(cost.faults, "fault"),
-                     counted(cost.events, "event"), counted(cost.switches, "change"));
+  return fmt::format("{}, {}, {}", counted(cost.faults, "fault"),
+                     counted(cost.events, "event"), counted(cost.switches, "actor change"));
 }
 
 std::string hunt_text(const Subject& subject, const Hunt& hunt) {
   std::string text =
-      fmt::format("tried     {}, {}\n", counted(hunt.seeds, "seed"), counted(hunt.events, "event"));
+      fmt::format("Explored:   {}, {}\n", counted(hunt.seeds, "seed"), counted(hunt.events, "event"));
   bool any_planned = false, any_fired = false;
   for (std::size_t rule = 0; rule < hunt.faults.size(); ++rule) {
     const auto& [planned, fired] = hunt.faults[rule];
-    text += fmt::format("{:<10}{}: planned {}, fired {}{}\n", rule == 0 ? "faults" : "",
+    text += fmt::format("{:<12}{}: planned {}, injected {}{}\n", rule == 0 ? "Faults:" : "",
                         subject.system->spec().faults[rule].name, counted(planned, "time"),
-                        grouped(fired), planned > 0 && fired == 0 ? "  NEVER FIRED" : "");
+                        grouped(fired), planned > 0 && fired == 0 ? "  NEVER INJECTED" : "");
     any_planned = any_planned || planned > 0;
     any_fired = any_fired || fired > 0;
   }
   if (any_planned && !any_fired) {
-    text += "          none of the planned faults ever fired: this says nothing about faults\n";
+    text += "Warning:    no planned fault was injected, so the result does not cover faults\n";
   }
   return text;
 }
 
-// Why there is no run.
+// Explains why no run was found.
 std::string nothing_text(const Found& found) {
   const std::string by = found.search ? found.search->stopped_by : found.hunt->stopped_by;
-  const std::string ended = by == "interrupt" ? "Ctrl-C" : "the budget of " + by;
+  const std::string ended = by == "interrupt" ? "Ctrl-C" : "the limit on " + by;
   if (found.hunt) {
-    return fmt::format("{} in {}, ended by {}\n", yellow("NOT FOUND"),
+    return fmt::format("{} in {} (stopped by {})\n", yellow("NOT FOUND"),
                        counted(found.hunt->seeds, "run"), ended);
   }
   const std::string size = fmt::format("{}, {}", counted(found.search->states, "state"),
                                        counted(found.search->transitions, "transition"));
   if (!found.search->complete) {
-    return fmt::format("{} in {}, where the search was ended by {}\n", yellow("NOT FOUND"), size,
+    return fmt::format("{} in {} (stopped by {})\n", yellow("NOT FOUND"), size,
                        ended);
   }
   if (!found.unreachable()) {
@@ -137,7 +139,7 @@ std::string nothing_text(const Found& found) {
   for (const sim::Bound& bound : found.search->bounds) {
     bounds.push_back(bound.name + (bound.hit ? "*" : ""));
   }
-  return fmt::format("{}: in none of {}\nwithin {}\n", green("THERE IS NONE"), size,
+  return fmt::format("{}: no state satisfies the goal\nExplored:   {}\nBounds:     {}\n", green("UNREACHABLE"), size,
                      fmt::join(bounds, ", "));
 }
 
@@ -150,25 +152,25 @@ std::string text_of(const Subject& subject, const FindOptions& options, const Fo
   } else {
     const std::size_t events = found.timeline.events.size();
     text += fmt::format("{} {}{}\n", options.goal ? green("FOUND") : red("FOUND"),
-                        events == 0 ? "at the start" : "after " + counted(events, "event"),
-                        found.search ? ", by a shortest run" : "");
+                        events == 0 ? "in the initial state" : "after " + counted(events, "event"),
+                        found.search ? " (shortest witness)" : "");
     text += "\n" + timeline_text(found.timeline);
   }
   text += "\n";
   if (found.smaller) {
     text += fmt::format(
-        "given     {}\nnow       {}\n{:10}{}\n", cost_text(found.smaller->before),
+        "Original:   {}\nShrunk:     {}\n{:12}{}\n", cost_text(found.smaller->before),
         cost_text(found.smaller->after), "",
-        found.smaller->smallest ? "no such run has fewer faults, or as few and fewer events"
+        found.smaller->smallest ? "minimal: fewest faults, then fewest events"
         : found.shrink_stopped  ? "shrinking stopped early; a smaller run may exist"
-                                : "the smallest that leaving out and moving events leads to");
+                                : "locally minimal under removing and reordering events");
   }
   if (found.hunt) text += hunt_text(subject, *found.hunt);
   if (found.hunt && found.hunt->found) {
-    text += fmt::format("again     {}\n", again(options, found.hunt->found->seed));
+    text += fmt::format("Reproduce:  {}\n", again(options, found.hunt->found->seed));
   }
   if (options.trace && found.property) {
-    text += fmt::format("show      slotlab show {0}; slotlab explain {0}\n",
+    text += fmt::format("Replay:     slotlab show {0}; slotlab check --explain {0}\n",
                         shell_word(*options.trace));
   }
   return text;
@@ -176,7 +178,7 @@ std::string text_of(const Subject& subject, const FindOptions& options, const Fo
 
 const char* answer(const Found& found) {
   if (found.property) return "found";
-  return found.unreachable() ? "there is none" : "not found";
+  return found.unreachable() ? "unreachable" : "not found";
 }
 
 Json cost_json(const sim::RunCost& cost) {
@@ -188,16 +190,16 @@ Json hunt_json(const Subject& subject, const FindOptions& options, const Hunt& h
   json["driver"] = options.seeds.driver;
   json["first_seed"] = options.seeds.first_seed;
   json["steps"] = options.seeds.steps;
-  json["tried"] = hunt.seeds;
+  json["runs"] = hunt.seeds;
   json["events"] = hunt.events;
-  json["found"] = hunt.found ? Json(hunt.found->seed) : Json();
+  json["found_seed"] = hunt.found ? Json(hunt.found->seed) : Json();
   json["faults"] = Json::array();
   for (std::size_t rule = 0; rule < hunt.faults.size(); ++rule) {
     json["faults"].push_back({{"name", subject.system->spec().faults[rule].name},
                               {"planned", hunt.faults[rule].planned},
-                              {"fired", hunt.faults[rule].fired}});
+                              {"injected", hunt.faults[rule].fired}});
   }
-  json["again"] = hunt.found ? Json(again(options, hunt.found->seed)) : Json();
+  json["reproduce"] = hunt.found ? Json(again(options, hunt.found->seed)) : Json();
   return json;
 }
 
@@ -213,18 +215,18 @@ Json search_json(const sim::ExploreResult& search) {
 }
 
 Json json_of(const Subject& subject, const FindOptions& options, const Found& found) {
-  Json json = json_about(subject, "slotlab-find/1");
+  Json json = json_about(subject, "slotlab-find/2");
   json["goal"] = options.goal ? Json(*options.goal) : Json();
   json["property"] = found.property && !options.goal
                          ? Json(subject.space->property_name(*found.property))
                          : Json();
-  json["answer"] = answer(found);
+  json["result"] = answer(found);
   json["assumptions"] = assumptions_to_json(subject.assumptions);
   json["search"] = found.search ? search_json(*found.search) : Json();
   json["seeds"] = found.hunt ? hunt_json(subject, options, *found.hunt) : Json();
-  json["before"] = found.smaller ? cost_json(found.smaller->before) : Json();
-  json["after"] = found.smaller ? cost_json(found.smaller->after) : Json();
-  json["smallest"] = found.smaller ? Json(found.smaller->smallest) : Json();
+  json["original"] = found.smaller ? cost_json(found.smaller->before) : Json();
+  json["shrunk"] = found.smaller ? cost_json(found.smaller->after) : Json();
+  json["minimal"] = found.smaller ? Json(found.smaller->smallest) : Json();
   json["cycle_start"] = found.timeline.cycle_start ? Json(*found.timeline.cycle_start) : Json();
   json["events"] = found.property ? timeline_json(found.timeline) : Json();
   return json;
@@ -233,7 +235,7 @@ Json json_of(const Subject& subject, const FindOptions& options, const Found& fo
 void save(const Subject& subject, const FindOptions& options, const Found& found,
           const std::optional<sim::Trace>& given) {
   if (!found.property) {
-    write_err(fmt::format("slotlab: there is no run, so none was saved to '{}'\n", *options.trace));
+    write_err(fmt::format("slotlab: no run was found, so '{}' was not written\n", *options.trace));
     return;
   }
   sim::Trace trace = trace_of(subject, found.search ? "exhaustive" : "replay", found.timeline);
@@ -245,14 +247,14 @@ void save(const Subject& subject, const FindOptions& options, const Found& found
   if (given) {
     trace.scenario_path = given->scenario_path;
     trace.settings.emplace_back(
-        "made-from",
+        "shrunk-from",
         given->seed ? fmt::format("{}, seed {}", given->driver, *given->seed) : given->driver);
   } else if (found.hunt) {
     const std::uint64_t seed = found.hunt->found->seed;
-    trace.settings.emplace_back("made-from",
+    trace.settings.emplace_back("shrunk-from",
                                 fmt::format("{}, seed {}", driver_of(options.seeds, seed), seed));
   }
-  save_trace(trace, *options.trace);
+  sim::write_trace(trace, *options.trace);
 }
 
 ExitStatus finish(const Subject& subject, const FindOptions& options, const Found& found,
@@ -260,22 +262,22 @@ ExitStatus finish(const Subject& subject, const FindOptions& options, const Foun
   if (options.trace) save(subject, options, found, given);
   write_out(options.json ? json_text(json_of(subject, options, found))
                          : text_of(subject, options, found));
-  // A goal is a question, which has been answered; a violation is one.
+  // Deciding a goal or shrinking a trace is a success. Only a newly found violation is a failure.
   const bool answered = found.property || found.unreachable();
   if (!answered || (given && found.shrink_stopped)) return ExitStatus::inconclusive;
   return found.hunt && !options.goal ? ExitStatus::violated : ExitStatus::as_expected;
 }
 
-// A saved run, made smaller.
+// Shrinks the trace in options.file.
 ExitStatus find_smaller(FindOptions options) {
   if (options.goal || options.by_seeds || options.dialect) {
     throw InputError(
-        fmt::format("find: {} is a saved run, which is made smaller; expected a "
-                    "scenario file with --goal, --dialect or seeds",
+        fmt::format("find: '{}' is a trace, which can only be shrunk; --goal, --dialect and "
+                    "the random search options require a scenario file",
                     options.file));
   }
   sim::Trace trace = read_trace_file(options.file);
-  Subject subject = cli::subject_of(trace, SearchKind::exact);
+  Subject subject = slotlab::subject_of(trace, SearchKind::exact);
   for (const auto& [name, value] : trace.settings) {
     if (name == kGoal) options.goal = value;
   }
@@ -325,14 +327,14 @@ ExitStatus find(const FindOptions& options) {
 }
 
 void declare(CLI::App& verb, FindOptions& options) {
-  verb.add_option("FILE", options.file, "a scenario file, or a saved run, to have it smaller")
+  verb.add_option("FILE", options.file, "Scenario file to search, or trace file to shrink")
       ->required();
   CLI::Option* const goal =
       verb.add_option("--goal", options.goal,
-                      "search for a state: 'A.owner(7) = B and B.state = gone' (default: any "
-                      "violation, by seeds)")
+                      "State to search for, such as 'A.owner(7) = B and B.state = down' "
+                      "(default: random search for any violation)")
           ->type_name("GOAL");
-  add_property(verb, "--property", options.property, "look for violations of this one only");
+  add_property(verb, "--property", options.property, "Check only this property");
   verb.get_option("--property")->excludes(goal);
   add_dialect(verb, options.dialect);
   add_trace(verb, options.trace);
@@ -340,26 +342,26 @@ void declare(CLI::App& verb, FindOptions& options) {
   add_threads(verb, options.search.threads);
   add_limits(verb, options.search);
 
-  const char* const kSeeds = "By chance, from seeds";
+  const char* const kSeeds = "Random search";
   SeedOptions& seeds = options.seeds;
   const std::vector<CLI::Option*> by_seeds = {
-      verb.add_option("--seeds", seeds.seeds, "seeds to try at most (default: 10000)")
+      verb.add_option("--seeds", seeds.seeds, "Maximum number of seeds (default: 10000)")
           ->type_name("N")
           ->transform(count_from(1, 1'000'000'000'000)),
-      verb.add_option("--first-seed", seeds.first_seed, "where to begin (default: 1)")
+      verb.add_option("--first-seed", seeds.first_seed, "First seed (default: 1)")
           ->type_name("N")
           ->transform(count_from(0)),
-      verb.add_option("--steps", seeds.steps, "events of a run at most (default: 300)")
+      verb.add_option("--steps", seeds.steps, "Maximum events per run (default: 300)")
           ->type_name("N")
           ->transform(count_from(1, 1'000'000)),
-      verb.add_option("--driver", seeds.driver, "who picks the next event (default: both in turn)")
+      verb.add_option("--driver", seeds.driver, "Event scheduler (default: both, alternating)")
           ->type_name("NAME")
           ->check(CLI::IsMember({"random", "pct", "both"}))};
   for (CLI::Option* const option : by_seeds) {
     option->group(kSeeds);
     option->each([&options](const std::string&) { options.by_seeds = true; });
   }
-  for (const char* const limit : {"--max-depth", "--max-states", "--memory"}) {
+  for (const char* const limit : {"--max-depth", "--max-states", "--max-memory"}) {
     verb.get_option(limit)->needs(goal);
     for (CLI::Option* const option : by_seeds) verb.get_option(limit)->excludes(option);
   }
@@ -370,7 +372,7 @@ void declare(CLI::App& verb, FindOptions& options) {
 void add_find(Program& program) {
   program.add({.name = "find",
                .group = kAsk,
-               .question = "show me a run in which ...",
+               .question = "Find a run that violates a property or reaches a goal",
                .examples = "  slotlab find scenarios/manual/wrong-order.yaml\n"
                            "  slotlab find scenarios/manual/wrong-order.yaml --goal 'A.owner(7) = "
                            "B'\n"

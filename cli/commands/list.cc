@@ -1,5 +1,4 @@
-// `slotlab list`: what there is to work with, each with a line: scenarios, properties, faults,
-// rules and dialects, textbook models.
+// `slotlab list`: prints the available scenarios, properties, faults, dialects and textbook models.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -14,9 +13,9 @@
 #include "models/analysis/check/check.h"
 #include "models/properties/registry.h"
 #include "models/protocol/dialect.h"
-#include "models/scenario/fault_terms.h"
+#include "models/scenario/fault_syntax.h"
 #include "models/scenario/load.h"
-#include "models/scenario/shipped.h"
+#include "models/scenario/builtin.h"
 #include "models/textbook/textbook.h"
 #include "sim/base/input_error.h"
 
@@ -24,7 +23,7 @@ namespace slotlab::cli {
 namespace {
 
 struct ListOptions {
-  std::optional<std::string> topic;  // none: all
+  std::optional<std::string> topic;  // Default: all topics.
   bool json = false;
 };
 
@@ -34,8 +33,7 @@ struct Item {
 };
 using Items = std::vector<Item>;
 
-// Those in the folder `scenarios` here, if there is one, and those that came with the program. All
-// can be checked by these names.
+// Returns the paths of the built-in scenarios and of those under ./scenarios, if it exists.
 std::set<std::string> files_that_come_along() {
   const std::vector<std::string> shipped = scenario::shipped_folder("scenarios");
   std::set<std::string> files(shipped.begin(), shipped.end());
@@ -62,13 +60,13 @@ Items scenarios() {
 Items properties() {
   Items items;
   for (const properties::Entry& entry : properties::registry()) {
-    items.push_back({std::string(entry.name), fmt::format("{} (mostly: {})", entry.sentence,
+    items.push_back({std::string(entry.name), fmt::format("{} (typically checked as: {})", entry.sentence,
                                                           modality_word(entry.modality))});
   }
   return items;
 }
 
-// The words are those of scenario files; docs/scenario-format.md says more of each.
+// Lists faults by their scenario key; see docs/reference/scenario-format.md.
 Items faults() {
   Items items;
   for (const scenario::FaultTerms& terms : scenario::all_fault_terms()) {
@@ -98,7 +96,7 @@ std::string items_text(const std::string& title, const Items& items) {
 
 Json items_json(const Items& items) {
   Json json = Json::array();
-  for (const Item& item : items) json.push_back({{"name", item.name}, {"line", item.line}});
+  for (const Item& item : items) json.push_back({{"name", item.name}, {"description", item.line}});
   return json;
 }
 
@@ -112,7 +110,7 @@ std::vector<protocol::Dialect> dialects() {
 
 protocol::Rule rule(std::size_t index) { return static_cast<protocol::Rule>(index); }
 
-// The matrix: one row per rule, one column per dialect, the rule's sentence to the right.
+// Formats one row per version rule and one column per dialect, followed by the description.
 std::string dialects_text() {
   const std::vector<protocol::Dialect> all = dialects();
   std::size_t columns = 0;
@@ -137,9 +135,9 @@ Json dialects_json() {
   Json json = Json::array();
   for (std::size_t r = 0; r < protocol::kRules; ++r) {
     Json row{{"rule", protocol::rule_name(rule(r))},
-             {"line", protocol::rule_sentence(rule(r))},
+             {"description", protocol::rule_sentence(rule(r))},
              {"decides_ownership", protocol::rule_decides_ownership(rule(r))}};
-    for (const protocol::Dialect& dialect : all) row["in"][dialect.name] = dialect.has(rule(r));
+    for (const protocol::Dialect& dialect : all) row["dialects"][dialect.name] = dialect.has(rule(r));
     json.push_back(row);
   }
   return json;
@@ -159,7 +157,7 @@ constexpr Topic kListed[] = {{"scenarios", "scenarios", scenarios},
 ExitStatus list(const ListOptions& options) {
   const auto wanted = [&](const char* topic) { return !options.topic || options.topic == topic; };
   Json json;
-  json["format"] = "slotlab-list/1";
+  json["format"] = "slotlab-list/2";
   std::vector<std::string> pages;
   for (const Topic& topic : kListed) {
     if (!wanted(topic.name)) continue;
@@ -169,7 +167,7 @@ ExitStatus list(const ListOptions& options) {
   }
   if (wanted("dialects")) {
     json["dialects"] = dialects_json();
-    // All topics at once name the dialects only; the matrix is wide.
+    // The matrix is wide, so the overview lists only the names.
     pages.push_back(!options.topic
                         ? fmt::format("dialects (slotlab list dialects shows their rules)\n  {}\n",
                                       fmt::join(protocol::dialect_names(), ", "))
@@ -180,7 +178,7 @@ ExitStatus list(const ListOptions& options) {
 }
 
 void declare(CLI::App& verb, ListOptions& options) {
-  verb.add_option("TOPIC", options.topic, "one of them (default: all)")
+  verb.add_option("TOPIC", options.topic, "Topic to list (default: all)")
       ->check(CLI::IsMember({"scenarios", "properties", "faults", "dialects", "textbook"}));
   add_json(verb, options.json);
 }
@@ -190,7 +188,7 @@ void declare(CLI::App& verb, ListOptions& options) {
 void add_list(Program& program) {
   program.add({.name = "list",
                .group = kLook,
-               .question = "what is there: scenarios, properties, faults, dialects, models",
+               .question = "List scenarios, properties, faults, dialects and models",
                .examples = "  slotlab list properties"},
               declare, list);
 }

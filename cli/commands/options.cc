@@ -9,7 +9,8 @@
 #include <utility>
 #include <vector>
 
-#include "cli/suggest.h"
+#include "models/scenario/aliases.h"
+#include "sim/base/suggestion.h"
 #include "models/properties/registry.h"
 #include "models/protocol/dialect.h"
 #include "sim/base/input_error.h"
@@ -19,8 +20,8 @@ namespace {
 
 constexpr const char* kLarge = "Large searches";
 
-// A number as CLI11 reads it. Its reader takes "-1" and "010" for other numbers than people do, and
-// says neither which value was wrong nor what would be right.
+// Wraps a CLI11 number parser. CLI11 wraps "-1" around and reads "010" as octal, so both are
+// rejected here. The error message gives the invalid value and the expected form.
 CLI::Validator number(const CLI::Validator& reader, const std::string& expected) {
   const auto read = [reader, expected](std::string& text) -> std::string {
     const std::string typed = text;
@@ -29,7 +30,7 @@ CLI::Validator number(const CLI::Validator& reader, const std::string& expected)
       if (plain && reader(text).empty()) return "";
     } catch (const CLI::ValidationError&) {
     }
-    return fmt::format("'{}' is not usable, expected {}", typed, expected);
+    return fmt::format("invalid value '{}'; expected {}", typed, expected);
   };
   return CLI::Validator(read, "");
 }
@@ -51,7 +52,7 @@ CLI::Validator count_from(std::uint64_t low, std::uint64_t high) {
   const std::map<std::string, std::uint64_t> units = {
       {"K", 1'000}, {"M", 1'000'000}, {"G", 1'000'000'000}};
   return number(CLI::AsNumberWithUnit(units) & CLI::Range(low, high),
-                fmt::format("a whole number from {} to {}", low, high));
+                fmt::format("an integer from {} to {}", low, high));
 }
 
 CLI::Validator size_in_bytes() {
@@ -64,7 +65,7 @@ CLI::Validator time_in_seconds() {
       {"ms", 0.001}, {"s", 1}, {"m", 60}, {"min", 60}, {"h", 3600}};
   return number(
       CLI::AsNumberWithUnit(units, CLI::AsNumberWithUnit::UNIT_REQUIRED) & CLI::Range(0.001, 1e9),
-      "a time such as 200ms, 90s, 5m or 2h");
+      "a duration such as 200ms, 90s, 5m or 2h");
 }
 
 CLI::Validator such_as(const std::vector<std::string>& words) {
@@ -75,8 +76,8 @@ CLI::Validator such_as(const std::vector<std::string>& words) {
 void add_threads(CLI::App& verb, unsigned& threads) {
   threads = processors();
   verb.add_option("--threads", threads,
-                  "threads that search, 1 to 64; no result depends on it (default: one per "
-                  "processor)")
+                  "Number of search threads, 1 to 64; does not affect results "
+                  "(default: one per CPU)")
       ->type_name("N")
       ->transform(count_from(1, 64))
       ->group(kLarge);
@@ -89,7 +90,7 @@ void add_search_kind(CLI::App& verb, SearchOptions& search) {
   };
   verb.add_option_function<std::string>(
           "--search", take,
-          "quick is sooner where much can happen, full is for tests; all come to the same verdicts "
+          "Search with state-space reductions (exact) or without (full); verdicts are equal "
           "(default: exact, full for textbook models)")
       ->type_name("KIND")
       ->check(CLI::IsMember(std::vector<std::string>(kSearchKinds.begin(), kSearchKinds.end())))
@@ -97,16 +98,16 @@ void add_search_kind(CLI::App& verb, SearchOptions& search) {
 }
 
 void add_limits(CLI::App& verb, SearchOptions& search) {
-  verb.add_option("--max-depth", search.max_depth, "look no farther than N events from the start")
+  verb.add_option("--max-depth", search.max_depth, "Limit the search depth to N events")
       ->type_name("N")
       ->transform(count_from(0, UINT32_MAX - 1))
       ->group(kLarge);
-  verb.add_option("--max-states", search.max_states, "give up after N distinct states")
+  verb.add_option("--max-states", search.max_states, "Stop after N distinct states")
       ->type_name("N")
       ->transform(count_from(1))
       ->group(kLarge);
-  verb.add_option("--memory", search.budget.memory_max_bytes,
-                  "give up before using more memory: 512M, 4G")
+  verb.add_option("--max-memory", search.budget.memory_max_bytes,
+                  "Memory limit, such as 512M or 4G")
       ->type_name("SIZE")
       ->transform(size_in_bytes())
       ->group(kLarge);
@@ -114,7 +115,8 @@ void add_limits(CLI::App& verb, SearchOptions& search) {
 }
 
 void add_time(CLI::App& verb, sim::Budget& budget) {
-  verb.add_option("--time", budget.seconds_max, "give up after this long: 60s, 5m, 2h")
+  budget.interrupt = &Interrupt::flag();
+  verb.add_option("--max-time", budget.seconds_max, "Time limit, such as 60s, 5m or 2h")
       ->type_name("TIME")
       ->transform(time_in_seconds())
       ->group(kLarge);
@@ -122,41 +124,31 @@ void add_time(CLI::App& verb, sim::Budget& budget) {
 
 void add_checkpoints(CLI::App& verb, SearchOptions& search) {
   verb.add_option("--spill", search.spill,
-                  "put waiting states into a nameless file in FOLDER when memory runs short")
-      ->type_name("FOLDER")
-      ->needs("--memory")
+                  "Spill the search frontier to a temporary file in DIR when memory is low")
+      ->type_name("DIR")
+      ->needs("--max-memory")
       ->group(kLarge);
   verb.add_option("--resume", search.resume,
-                  "go on from a checkpoint, and save to it again unless --checkpoint names another")
+                  "Resume from a checkpoint, and update it unless --checkpoint is given")
       ->type_name("FILE")
       ->group(kLarge);
   verb.add_option("--checkpoint", search.checkpoint,
-                  "save the search to FILE now and then, and when a bound or Ctrl-C ends it")
+                  "Save the search to FILE periodically, at a limit and on Ctrl-C")
       ->type_name("FILE")
       ->group(kLarge);
   verb.add_option("--checkpoint-every", search.checkpoint_seconds,
-                  "time between two checkpoints (default: 60s)")
+                  "Checkpoint interval (default: 60s)")
       ->type_name("TIME")
       ->transform(time_in_seconds())
       ->needs("--checkpoint")
       ->group(kLarge);
 }
 
-sim::ExploreOptions explore_options(const SearchOptions& search, std::uint64_t states_max) {
-  sim::ExploreOptions explore;
-  explore.threads = search.threads;
-  explore.budget = search.budget;
-  explore.depth_max = search.max_depth.value_or(UINT32_MAX);
-  explore.states_max = search.max_states.value_or(states_max);
-  explore.spill_folder = search.spill.value_or("");
-  explore.checkpoint.resume = search.resume.value_or("");
-  explore.checkpoint.file = search.checkpoint.value_or(explore.checkpoint.resume);
-  explore.checkpoint.seconds = search.checkpoint_seconds;
-  return explore;
-}
-
 void add_dialect(CLI::App& verb, std::optional<std::string>& dialect) {
-  verb.add_option("--dialect", dialect, "the server version, instead of the scenario's own")
+  const auto store = [&dialect](const std::string& name) {
+    dialect = scenario::resolve_dialect_name(name);
+  };
+  verb.add_option_function<std::string>("--dialect", store, "Server version to model (default: from the scenario)")
       ->type_name("NAME")
       ->check(such_as(protocol::version_names()));
 }
@@ -169,23 +161,23 @@ void add_property(CLI::App& verb, const std::string& flag, std::optional<std::st
 }
 
 void add_trace(CLI::App& verb, std::optional<std::string>& trace) {
-  verb.add_option("--trace", trace, "save the run to FILE, for slotlab show, find and explain")
+  verb.add_option("--trace", trace, "Save the trace to FILE, for replay with slotlab show")
       ->type_name("FILE");
 }
 
 void add_out(CLI::App& verb, std::optional<std::string>& out) {
-  verb.add_option("-o,--out", out, "write to FILE instead of standard output")->type_name("FILE");
+  verb.add_option("-o,--out", out, "Write to FILE instead of standard output")->type_name("FILE");
 }
 
 void add_json(CLI::App& verb, bool& json) {
-  verb.add_flag("--json", json, "print one JSON object (docs/json.md)");
+  verb.add_flag("--json", json, "Print the result as JSON (docs/reference/json.md)");
 }
 
 void require_apart(const CLI::App& verb) {
-  std::vector<std::pair<std::string, std::string>> known;  // what it is, and its path
+  std::vector<std::pair<std::string, std::string>> known;  // (usage, path)
   for (const CLI::Option* option : verb.get_options()) {
     if (!option->get_positional()) continue;
-    for (const std::string& path : option->results()) known.emplace_back("is what is read", path);
+    for (const std::string& path : option->results()) known.emplace_back("is also an input", path);
   }
   for (const char* flag : {"--trace", "--checkpoint", "--out", "--junit", "--sarif"}) {
     const CLI::Option* const option = verb.get_option_no_throw(flag);
@@ -193,9 +185,9 @@ void require_apart(const CLI::App& verb) {
     const std::string path = option->results().front();
     for (const auto& [what, other] : known) {
       if (!is_same_file(path, other)) continue;
-      throw InputError(fmt::format("{}: {}: this file {}; expected another", flag, path, what));
+      throw InputError(fmt::format("{}: {}: this file {}; choose another path", flag, path, what));
     }
-    known.emplace_back(fmt::format("is written by {} as well", flag), path);
+    known.emplace_back(fmt::format("is also written by {}", flag), path);
   }
 }
 

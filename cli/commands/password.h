@@ -1,12 +1,13 @@
-// Where a password comes from: never from the command line, which others can read.
+// Reads the cluster password. It is never a command-line argument, because other users can see
+// those.
 #pragma once
 
 #include <string>
 
 namespace slotlab::cli {
 
-// REDISCLI_AUTH, which redis-cli reads as well; with `ask`, what is typed at the terminal. Empty if
-// there is none.
+// Prompts on the terminal if `prompt` is set; otherwise reads REDISCLI_AUTH, as redis-cli does.
+// Returns an empty string if there is no password.
 std::string read_password(bool ask);
 
 }  // namespace slotlab::cli

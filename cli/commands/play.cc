@@ -1,5 +1,5 @@
-// `slotlab play`: scenarios as a page in which the reader decides what happens. The engine is in
-// the page, as WebAssembly, so that it needs neither a network nor this program.
+// `slotlab play`: writes an interactive HTML page in which the user chooses events and faults. The
+// page embeds the WebAssembly engine and works offline.
 #include <fmt/format.h>
 
 #include <filesystem>
@@ -16,10 +16,10 @@ namespace slotlab::cli {
 namespace {
 
 struct PlayOptions {
-  std::vector<std::string> files;  // the first is opened, the others can be chosen
+  std::vector<std::string> files;  // the page opens the first and lists the rest in a menu
   std::optional<std::string> dialect;
-  std::optional<std::string> out;     // none: standard output
-  std::optional<std::string> engine;  // none: where it is built or installed
+  std::optional<std::string> out;  // default: standard output
+  std::optional<std::string> engine;  // default: from the build or install tree
 };
 
 std::string base64(std::string_view bytes) {
@@ -53,12 +53,12 @@ std::string engine(const PlayOptions& options) {
     if (bytes.starts_with("\x1f\x8b")) return base64(bytes);
     if (!bytes.empty()) {
       throw InputError(
-          fmt::format("{}: expected the engine for browsers, compressed by gzip", place.string()));
+          fmt::format("{}: expected a gzip-compressed WebAssembly module", place.string()));
     }
   }
   throw InputError(
-      fmt::format("play: the engine for browsers is not at '{}'; './dev wasm' in a "
-                  "clone builds it, --engine FILE names another place",
+      fmt::format("play: WebAssembly engine not found at '{}'; build it with "
+                  "'./dev wasm' or pass --engine FILE",
                   places.front().string()));
 }
 
@@ -77,7 +77,7 @@ ExitStatus play(const PlayOptions& options) {
   const std::string text = scenarios.front().at("text").get<std::string>();
   Game game(options.files.front(), text, options.dialect);
   Json data = game.opened();
-  data["game"] = {
+  data["playground"] = {
       {"name", options.files.front()}, {"text", text}, {"dialect", options.dialect.value_or("")}};
   data["scenarios"] = std::move(scenarios);
   write_result(options.out, page_text(data, engine(options)));
@@ -86,11 +86,11 @@ ExitStatus play(const PlayOptions& options) {
 }
 
 void declare(CLI::App& verb, PlayOptions& options) {
-  verb.add_option("FILE", options.files, "a scenario file; or several, to choose from")->required();
+  verb.add_option("FILE", options.files, "Scenario files; the page opens the first")->required();
   add_out(verb, options.out);
   add_dialect(verb, options.dialect);
   verb.add_option("--engine", options.engine,
-                  "the engine for browsers, as ./dev wasm builds it (default: beside the program)")
+                  "WebAssembly engine built by ./dev wasm (default: the installed one)")
       ->type_name("FILE");
 }
 
@@ -99,7 +99,7 @@ void declare(CLI::App& verb, PlayOptions& options) {
 void add_play(Program& program) {
   program.add({.name = "play",
                .group = kLook,
-               .question = "a page in which you decide what happens, and break what you like",
+               .question = "Generate an interactive page for choosing events and faults",
                .examples = "  slotlab play scenarios/manual/wrong-order.yaml -o play.html\n"
                            "  slotlab play scenarios/lessons/*.yaml -o lessons.html"},
               declare, play);

@@ -1,5 +1,5 @@
-// `slotlab route`: which node serves these keys, and what would each node answer now? The nodes of
-// the model are asked, as the real ones stand.
+// `slotlab route`: shows which node serves each key and how the other nodes reply. The commands are
+// sent to model nodes that are initialized from the real cluster's state.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -27,14 +27,14 @@ struct RouteOptions {
   std::vector<std::string> keys;
   ClusterSource source;
   bool together = false;
-  std::string by;  // "slot", "node"; empty: key by key
+  std::string by;  // "slot" or "node"; empty for no grouping
   bool json = false;
 };
 
 struct Cluster {
   scenario::Scenario scenario;
   std::string dialect;
-  std::map<std::string, std::string> addresses;  // by node; empty: nodes go by their names
+  std::map<std::string, std::string> addresses;  // by node name; empty for a scenario file
   std::vector<std::string> refusing = {};  // addresses of nodes that report cluster_state:fail
   std::vector<std::string> unknown = {};   // reasons why real nodes may not reply as the model does
   const std::string& shown(const std::string& node) const {
@@ -43,19 +43,19 @@ struct Cluster {
   }
 };
 
-// A command about some of the keys.
+// The keys of one GET or MGET, and their distinct slots.
 struct Question {
   std::vector<std::string> keys;
   std::vector<protocol::SlotRange> slots;
   std::string text() const { return printable(fmt::format("{}", fmt::join(keys, " "))); }
 };
 
-// How many of the keys every node is taken to have: nobody can tell from outside.
+// Which keys of a query every node is assumed to store. The topology does not show this.
 enum class Held : std::uint8_t { none, first, all };
 
 struct Answer {
   std::string node;
-  std::string none, first, all;  // by what it holds; "" is served
+  std::string none, first, all;  // the error for each value of KeysPresent; empty if served
   bool serves() const { return none.empty() || all.empty(); }
   bool is_one() const { return none == first && first == all; }
 };
@@ -116,7 +116,7 @@ Cluster cluster_of(const ClusterSource& source, const std::vector<Question>& que
   return cluster;
 }
 
-// One who asks every node every question, whatever he is told.
+// Returns an operator that sends every query to every node and continues after errors.
 scenario::OperatorSpec asker(const Cluster& cluster, const std::vector<Question>& questions) {
   scenario::OperatorSpec op;
   op.name.value = "client";
@@ -137,7 +137,8 @@ scenario::OperatorSpec asker(const Cluster& cluster, const std::vector<Question>
   return op;
 }
 
-// "MOVED 7 10.0.0.1:7001"; empty if the node serves it.
+// Returns an error reply with the node's display name ("MOVED 7 10.0.0.1:7001"), or an empty string
+// if the reply is not an error.
 std::string told(const Cluster& cluster, const protocol::Directory& directory, std::string reply) {
   if (!reply.starts_with('-')) return {};
   reply.erase(0, 1);
@@ -150,7 +151,7 @@ std::string told(const Cluster& cluster, const protocol::Directory& directory, s
   return reply;
 }
 
-// By question and node, in the order of asker().
+// Returns the replies ordered by query, then by node.
 std::vector<std::string> replies(const Cluster& cluster, const std::vector<Question>& questions,
                                  Held held) {
   scenario::Scenario with = cluster.scenario;
@@ -182,7 +183,7 @@ std::vector<std::string> replies(const Cluster& cluster, const std::vector<Quest
     });
     const sim::World::Event event = world.take(*next);
     out.push_back(event.replies.empty()
-                      ? "no answer"
+                      ? "no reply"
                       : told(cluster, built.cast->directory, event.replies.front().second));
   }
   return out;
@@ -221,10 +222,10 @@ std::string served_by(const std::vector<Answer>& answers) {
   for (const Answer& answer : answers) {
     if (answer.serves()) nodes.push_back(answer.node);
   }
-  return nodes.empty() ? "nobody" : fmt::format("{}", fmt::join(nodes, " or "));
+  return nodes.empty() ? "no node" : fmt::format("{}", fmt::join(nodes, " or "));
 }
 
-// Keys that may travel together, in the order in which they were typed.
+// Groups the keys by slot or by node, in command-line order.
 std::string groups_text(const RouteOptions& options, const std::vector<Question>& questions,
                         const std::vector<std::vector<Answer>>& answers) {
   std::vector<std::pair<std::string, std::string>> groups;
@@ -264,13 +265,13 @@ std::string routes_text(const std::vector<Question>& questions,
 
 Json routes_json(const std::vector<Question>& questions,
                  const std::vector<std::vector<Answer>>& answers) {
-  Json json = {{"format", "slotlab-route/1"}, {"routes", Json::array()}};
+  Json json = {{"format", "slotlab-route/2"}, {"routes", Json::array()}};
   for (std::size_t i = 0; i < questions.size(); ++i) {
     Json route = {
-        {"keys", questions[i].keys}, {"slots", Json::array()}, {"answers", Json::array()}};
+        {"keys", questions[i].keys}, {"slots", Json::array()}, {"replies", Json::array()}};
     for (const auto& slot : questions[i].slots) route["slots"].push_back(slot.first);
     for (const Answer& answer : answers[i]) {
-      route["answers"].push_back({{"node", answer.node},
+      route["replies"].push_back({{"node", answer.node},
                                   {"serves", answer.serves()},
                                   {"has_all", answer.all},
                                   {"has_some", answer.first},
@@ -312,11 +313,11 @@ ExitStatus route(const RouteOptions& options) try {
 }
 
 void declare(CLI::App& verb, RouteOptions& options) {
-  verb.add_option("KEY", options.keys, "keys as clients name them")->required();
+  verb.add_option("KEY", options.keys, "Key names")->required();
   add_source(verb, options.source, "--nodes",
-             "files with CLUSTER NODES texts, - for standard input; or a scenario");
-  auto* together = verb.add_flag("--together", options.together, "all keys in one command");
-  verb.add_option("--by", options.by, "group the keys that may travel together")
+             "Files with CLUSTER NODES output (- for standard input), or one scenario file");
+  auto* together = verb.add_flag("--multi-key", options.together, "Route all keys as one multi-key command");
+  verb.add_option("--by", options.by, "Group the keys by slot or by node")
       ->check(CLI::IsMember({"slot", "node"}))
       ->excludes(together);
   add_json(verb, options.json);
@@ -327,7 +328,7 @@ void declare(CLI::App& verb, RouteOptions& options) {
 void add_route(Program& program) {
   program.add({.name = "route",
                .group = kAsk,
-               .question = "which node serves these keys, and what do the others answer?",
+               .question = "Show which node serves a key and how the other nodes reply",
                .examples = "  slotlab route user:1 user:2 --from 10.0.0.1:6379\n"
                            "  slotlab route user:1 user:2 --nodes nodes.txt --by node"},
               declare, route);

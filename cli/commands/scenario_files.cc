@@ -6,7 +6,7 @@
 #include <filesystem>
 
 #include "models/analysis/check/target.h"
-#include "models/scenario/shipped.h"
+#include "models/scenario/builtin.h"
 #include "sim/base/input_error.h"
 
 namespace slotlab::cli {
@@ -39,7 +39,7 @@ std::vector<std::string> scenario_files(const std::string& verb,
     if (!is_folder(path)) {
       if (!is_textbook(path) && !on_disk && !scenario::shipped_file(path)) {
         throw InputError(
-            fmt::format("{}: there is no '{}', expected a scenario file or a folder", verb, path));
+            fmt::format("{}: '{}' not found; expected a scenario file or a directory", verb, path));
       }
       files.push_back(path);
       continue;
@@ -57,7 +57,7 @@ std::vector<std::string> scenario_files(const std::string& verb,
     if (error) throw InputError(fmt::format("{}: '{}': {}", verb, path, error.message()));
     if (found.empty()) {
       throw InputError(
-          fmt::format("{}: no scenario (*.yaml) in '{}', expected at least one", verb, path));
+          fmt::format("{}: no scenario files in '{}'; expected *.yaml or *.yml", verb, path));
     }
     std::sort(found.begin(), found.end());
     const bool named = std::ranges::all_of(found, is_builtin_large);

@@ -1,5 +1,5 @@
-// `slotlab serve`: the nodes of a scenario at loopback ports, for real clients and real tools. What
-// they are is in models/backend/serve/; here it is started, and what it says first is printed.
+// `slotlab serve`: exposes a scenario's nodes to real clients and tools on loopback ports. This
+// file starts the server (models/backend/serve/) and prints its addresses.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -18,8 +18,8 @@ namespace {
 
 struct ServeOptions {
   std::string file;
-  std::uint16_t port = 0;     // of the first node; 0: any that are free
-  std::uint16_t control = 0;  // 0: any that is free
+  std::uint16_t port = 0;  // port of the first node; 0 selects free ports
+  std::uint16_t control = 0;  // control port; 0 selects a free port
   std::string bind = "127.0.0.1";
   std::uint64_t seed = 1;
   bool hold = false;
@@ -29,7 +29,8 @@ struct ServeOptions {
 
 std::string address(std::uint16_t port) { return fmt::format("127.0.0.1:{}", port); }
 
-// The addresses of the masters, as most clients take them, and then everything as JSON.
+// Returns two lines: the master addresses as a comma-separated seed list, and a JSON object with
+// all addresses and the dialect.
 std::string greeting(const serve::Front& front, const serve::ServedOptions& options) {
   std::vector<std::string> seeds;
   serve::Json nodes = serve::Json::object();
@@ -51,8 +52,8 @@ std::string greeting(const serve::Front& front, const serve::ServedOptions& opti
 ExitStatus serve(const ServeOptions& typed) {
   if (typed.bind != "127.0.0.1") {
     throw InputError(fmt::format(
-        "--bind: '{}' is not served: whoever reaches a port may do anything to the cluster; "
-        "expected 127.0.0.1",
+        "--bind: '{}' is not supported because the ports have no authentication; "
+        "use 127.0.0.1",
         typed.bind));
   }
   if (typed.trace) require_writable("--trace", *typed.trace);
@@ -69,7 +70,7 @@ ExitStatus serve(const ServeOptions& typed) {
                                .say = [](const std::string& line) { write_out(line); }});
   write_out(greeting(front, options));
   front.run();
-  if (typed.trace) save_trace(serve::session_trace(front.served(), text), *typed.trace);
+  if (typed.trace) sim::write_trace(serve::session_trace(front.served(), text), *typed.trace);
   std::string problems;
   for (const serve::UnfiredFault& fault : front.served().unfired_faults()) {
     problems += fmt::format("slotlab: fault never fired: {}\n", fault.text);
@@ -82,19 +83,19 @@ ExitStatus serve(const ServeOptions& typed) {
 }
 
 void declare(CLI::App& verb, ServeOptions& options) {
-  verb.add_option("FILE", options.file, "a scenario file; its nodes listen on loopback")
+  verb.add_option("FILE", options.file, "Scenario file that defines the nodes")
       ->required();
   verb.add_option("--port", options.port,
-                  "of the first node, the others follow (default: any that are free)")
+                  "First of the nodes' consecutive ports (default: any free ports)")
       ->type_name("N")
       ->transform(count_from(1024, 55000));
-  verb.add_option("--control", options.control, "port of the controls (default: any that is free)")
+  verb.add_option("--control", options.control, "Control port (default: any free port)")
       ->type_name("N")
       ->transform(count_from(1024, 65535));
-  verb.add_option("--bind", options.bind, "only 127.0.0.1 is possible")->type_name("ADDRESS");
+  verb.add_option("--bind", options.bind, "Listen address; must be 127.0.0.1")->type_name("ADDRESS");
   verb.add_flag("--hold", options.hold,
-                "nothing happens by itself: no heartbeat, no timer, until 'release'");
-  verb.add_option("--seed", options.seed, "of latencies and timers (default: 1)")
+                "Suspend heartbeats and timers until the 'release' control command");
+  verb.add_option("--seed", options.seed, "Seed for latencies and timers (default: 1)")
       ->type_name("N")
       ->transform(count_from(0));
   add_dialect(verb, options.dialect);
@@ -106,7 +107,7 @@ void declare(CLI::App& verb, ServeOptions& options) {
 void add_serve(Program& program) {
   program.add({.name = "serve",
                .group = kLook,
-               .question = "let real clients and tools talk to the nodes",
+               .question = "Serve a simulated cluster to real clients and tools",
                .examples = "  slotlab serve scenarios/serve/six-nodes.yaml\n"
                            "  slotlab serve scenarios/serve/three-nodes.yaml --hold --port 7000"},
               declare, serve);

@@ -1,5 +1,4 @@
-// `slotlab show`: one run, for eyes or for viewers: as text, as a page for a browser, as a diagram,
-// or as the part of the state graph around it.
+// `slotlab show`: prints a trace as text, or exports it as HTML, a diagram or a state graph.
 #include <fmt/format.h>
 
 #include "models/backend/serve/session.h"
@@ -19,25 +18,26 @@
 #include "sim/drive/replay.h"
 #include "sim/explain/shrink.h"
 #include "sim/export/annotated_run.h"
+#include "cli/report/verdicts.h"
 #include "sim/time/time_text.h"
 
 namespace slotlab::cli {
 namespace {
 
 struct ShowOptions {
-  std::string file;  // a saved run, or a scenario
+  std::string file;  // trace or scenario file
   std::string as = "text";
-  std::optional<std::uint64_t> seed;    // of a run in virtual time
-  std::uint64_t steps = 200;            // events of that run at most
-  std::optional<std::string> property;  // whose violation to show and explain
+  std::optional<std::uint64_t> seed;  // if set, simulate in virtual time instead of searching
+  std::uint64_t steps = 200;  // event limit of the simulation
+  std::optional<std::string> property;  // property to find a counterexample for
   std::optional<std::string> dialect;
-  std::optional<std::string> out;    // none: standard output
-  std::optional<std::string> trace;  // where to save the run
+  std::optional<std::string> out;  // default: standard output
+  std::optional<std::string> trace;  // file to save the trace to
   SearchOptions search;
   bool json = false;
 };
 
-// The events with what each changed, and what the run shows of the properties.
+// The events of a trace with their effects, and the property verdicts on that trace.
 struct Replayed {
   Timeline timeline;
   std::vector<RunVerdict> verdicts;
@@ -57,7 +57,7 @@ Replayed replay(const Subject& subject, const sim::Trace& trace, const std::stri
   record.record_beliefs = true;
   record.watch = [&](const sim::World& now, const sim::RunStep& step) {
     const std::size_t at = replayed.timeline.events.size();
-    replayed.timeline.events.push_back(tell(*subject.system, step.event));
+    replayed.timeline.events.push_back(make_timeline_event(*subject.system, step.event));
     replayed.timeline.events.back().at = trace.events[at].at;
     verdicts.see(subject.properties, now, at + 1);
   };
@@ -71,13 +71,13 @@ Replayed replay(const Subject& subject, const sim::Trace& trace, const std::stri
   return replayed;
 }
 
-// A run in virtual time. Stretches of events that changed nothing are counted, not shown.
+// Formats a timed trace. Consecutive events without an effect are collapsed into a count.
 std::string timed_text(const Timeline& timeline) {
   std::string text;
   std::size_t silent = 0;
   const auto flush = [&] {
     if (silent > 0) {
-      text += fmt::format("         ({} that changed nothing)\n", counted(silent, "event"));
+      text += fmt::format("         ({} without effect)\n", counted(silent, "event"));
     }
     silent = 0;
   };
@@ -134,7 +134,7 @@ Json json_of(const Subject& subject, const ChosenRun& run, const Replayed& repla
 }
 
 std::string drawn(const Subject& subject, const ChosenRun& run, const std::string& as) {
-  if (as == "page") {
+  if (as == "html") {
     const std::unique_ptr<sim::Space> full = subject.full_space();
     return page_text(page_data(
         subject, run_of(*full, run.trace, subject.name).actions,
@@ -152,7 +152,7 @@ std::string drawn(const Subject& subject, const ChosenRun& run, const std::strin
 ExitStatus show_graph(const Subject& subject, const sim::Trace* trace, const ShowOptions& options) {
   const StateGraph graph = state_graph(subject, trace, options.search);
   if (!graph.gave_up.empty()) {
-    write_err(fmt::format("slotlab: no graph: {}; --max-states raises the bound\n", graph.gave_up));
+    write_err(fmt::format("slotlab: cannot build the graph: {}; raise --max-states\n", graph.gave_up));
     return ExitStatus::inconclusive;
   }
   write_result(options.out, graph.dot);
@@ -160,8 +160,8 @@ ExitStatus show_graph(const Subject& subject, const sim::Trace* trace, const Sho
 }
 
 ChosenRun saved_run(const Subject& subject, const sim::Trace& trace, const ShowOptions& options) {
-  ChosenRun run{.trace = trace, .origin = "a saved run", .explanation = {}, .about = {}};
-  // One that somebody saved from `slotlab step` was chosen, not found.
+  ChosenRun run{.trace = trace, .origin = "a saved trace", .explanation = {}, .about = {}};
+  // Traces with the "replay" driver were built by hand, for example in `slotlab step`.
   if (trace.driver != "replay") run.origin += fmt::format(", found by the {} driver", trace.driver);
   if (trace.seed) run.origin += fmt::format(", seed {}", *trace.seed);
   // Liveness counterexamples need the fairness check, which RunVerdicts does not have.
@@ -174,25 +174,25 @@ ChosenRun saved_run(const Subject& subject, const sim::Trace& trace, const ShowO
     run.origin += fmt::format("; a counterexample for '{}'", full->property_name(i));
     run.verdict = sim::Verdict::violated;
   }
-  if (options.as == "page") {
+  if (options.as == "html") {
     run.explanation =
         explanation_of(subject, trace, options.file, options.property, options.search);
   }
   return run;
 }
 
-// What clients said to served nodes, and what these answered.
+// Replays a session recorded by `slotlab serve` and prints its commands and replies.
 ExitStatus show_session(const sim::Trace& trace, const ShowOptions& options) {
   if (options.as != "text" || options.json) {
     throw InputError(
-        fmt::format("show: {} is a served session, which is shown as text only", options.file));
+        fmt::format("show: {} is a serve session, which supports only --format text", options.file));
   }
   if (const auto different = serve::replay_session(trace, options.file)) {
-    throw InputError(fmt::format("{}: event {} is different now\nsaved  {}\nnow    {}",
+    throw InputError(fmt::format("{}: replay diverges at event {}\nrecorded  {}\nreplayed  {}",
                                  place_of(options.file, different->event), different->event + 1,
                                  different->saved, different->now));
   }
-  std::string text = fmt::format("a served session of {}; replayed, it gives the same replies\n\n",
+  std::string text = fmt::format("serve session with {}; the replay produced the same replies\n\n",
                                  counted(trace.events.size(), "event"));
   for (const sim::TraceEvent& event : trace.events) {
     text += fmt::format("{:>14}  {}\n", sim::to_text(*event.at), event.sentence);
@@ -207,22 +207,23 @@ ExitStatus show(const ShowOptions& options) {
   std::optional<sim::Trace> saved;
   if (is_trace_file(options.file)) saved = read_trace_file(options.file);
   if (saved && (options.dialect || options.seed)) {
-    throw InputError("show: a saved run has its own dialect and seed; expected a scenario file");
+    throw InputError("show: --dialect and --seed require a scenario file; a trace records its own");
   }
   if (saved && saved->driver == serve::kSessionDriver) return show_session(*saved, options);
-  const Subject subject = saved ? cli::subject_of(*saved, SearchKind::exact)
+  const Subject subject = saved ? slotlab::subject_of(*saved, SearchKind::exact)
                                 : load_subject(options.file, options.dialect, SearchKind::exact);
   if (!subject.system && options.as != "dot" && (!saved || options.as != "text")) {
     throw InputError(
-        fmt::format("show: '{}' is of a textbook model, which has no nodes to show; "
-                    "expected a scenario, or --as dot",
+        fmt::format("show: '{}' uses a textbook model, which has no nodes to show; "
+                    "expected a scenario, or --format dot",
                     options.file));
   }
   if (options.as == "scenario") {
     write_result(options.out, subject.scenario_text);
     return ExitStatus::as_expected;
   }
-  if (saved) run_of(*subject.full_space(), *saved, options.file);  // refuses a trace that is no run
+  // Throws if the trace does not replay.
+  if (saved) run_of(*subject.full_space(), *saved, options.file);
   if (options.as == "dot") return show_graph(subject, saved ? &*saved : nullptr, options);
   ChosenRun run = saved          ? saved_run(subject, *saved, options)
                   : options.seed ? timed_run(subject, *options.seed, options.steps)
@@ -231,7 +232,7 @@ ExitStatus show(const ShowOptions& options) {
   for (const RunVerdict& each : replayed.verdicts) {
     if (each.violated && run.trace.property.empty()) run.trace.property = each.name;
   }
-  if (options.trace) save_trace(run.trace, *options.trace);
+  if (options.trace) sim::write_trace(run.trace, *options.trace);
   const ExitStatus status = run.verdict == sim::Verdict::inconclusive ? ExitStatus::inconclusive
                                                                       : ExitStatus::as_expected;
   if (options.as != "text") {
@@ -246,24 +247,23 @@ ExitStatus show(const ShowOptions& options) {
 
 void declare(CLI::App& verb, ShowOptions& options) {
   verb.add_option("FILE", options.file,
-                  "a saved run; or a scenario file, of which a run is shown that violates "
-                  "something")
+                  "Trace file, or scenario file to search for a counterexample")
       ->required();
-  CLI::Option* const as = verb.add_option("--as", options.as, "text if nothing is said, or")
+  CLI::Option* const as = verb.add_option("--format", options.as, "Output format (default: text)")
                               ->type_name("FORMAT")
-                              ->check(CLI::IsMember({"text", "page", "mermaid", "itf", "shiviz",
+                              ->check(CLI::IsMember({"text", "html", "mermaid", "itf", "shiviz",
                                                      "perfetto", "dot", "scenario"}));
   add_out(verb, options.out);
   CLI::Option* const seed =
-      verb.add_option("--seed", options.seed, "a run in virtual time instead, with this seed")
+      verb.add_option("--seed", options.seed, "Simulate one run in virtual time with this seed")
           ->type_name("N")
           ->transform(count_from(0));
-  verb.add_option("--steps", options.steps, "events of that run at most (default: 200)")
+  verb.add_option("--steps", options.steps, "Maximum events with --seed (default: 200)")
       ->type_name("N")
       ->transform(count_from(1, 1'000'000'000))
       ->needs(seed);
   add_property(verb, "--property", options.property,
-               "what to show and explain (default: the first that is violated)");
+               "Property to show and explain (default: the first violated one)");
   verb.get_option("--property")->excludes(seed);
   add_dialect(verb, options.dialect);
   add_trace(verb, options.trace);
@@ -278,12 +278,12 @@ void declare(CLI::App& verb, ShowOptions& options) {
 void add_show(Program& program) {
   program.add({.name = "show",
                .group = kLook,
-               .question = "one run, as text, as a page, or for other viewers",
+               .question = "Show a trace as text or HTML, or export it for other viewers",
                .examples = "  slotlab show run.trace\n"
-                           "  slotlab show scenarios/manual/wrong-order.yaml --as page -o "
+                           "  slotlab show scenarios/manual/wrong-order.yaml --format html -o "
                            "page.html\n"
                            "  slotlab show scenarios/manual/wrong-order.yaml --seed 32\n"
-                           "  slotlab show scenarios/manual/wrong-order.yaml --as scenario -o "
+                           "  slotlab show scenarios/manual/wrong-order.yaml --format scenario -o "
                            "mine.yaml"},
               declare, show);
 }

@@ -1,6 +1,5 @@
-// `slotlab step`: a person chooses the next event, goes back, looks at what each node believes. In
-// a terminal it asks; from a pipe, or with --do, it reads the same commands and repeats each before
-// its answer, so that the output can be read alone.
+// `slotlab step`: an interactive debugger for choosing events, undoing them and inspecting local
+// views. Commands from a pipe or from --do are echoed before their output.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <unistd.h>
@@ -22,12 +21,12 @@ namespace slotlab::cli {
 namespace {
 
 struct StepOptions {
-  std::string subject;                  // a scenario file, or a trace
-  std::optional<std::string> commands;  // parted by ';'; none: standard input
+  std::string subject;  // scenario or trace file
+  std::optional<std::string> commands;  // separated by ';'; default: standard input
   std::optional<std::string> dialect;
 };
 
-// The commands of --do: parted by semicolons.
+// Splits the argument of --do at semicolons and normalizes whitespace.
 std::vector<std::string> commands_in(const std::string& text) {
   std::vector<std::string> lines;
   for (const std::string_view line : split(text, ';')) {
@@ -37,8 +36,8 @@ std::vector<std::string> commands_in(const std::string& text) {
   return lines;
 }
 
-// Commands that nobody types while reading the answers. Wrong ones are errors, and spoil the
-// status; `place` is what they are counted by: "standard input: line".
+// Runs commands non-interactively. Continues after a failed command, but then returns bad_input.
+// `location` precedes the command number in errors, e.g. "standard input: line".
 ExitStatus read_script(Talk& talk, const char* place,
                        const std::function<bool(std::string&)>& next_line) {
   bool all_right = true;
@@ -79,7 +78,7 @@ Subject subject_to_step(const StepOptions& options, std::optional<sim::Trace>& t
     trace = read_trace_file(options.subject);
     if (is_textbook(trace->scenario_path)) {
       throw InputError(
-          fmt::format("step: {} is a run of a textbook model, expected one of a "
+          fmt::format("step: {} is a trace of a textbook model, expected a trace of a "
                       "scenario",
                       options.subject));
     }
@@ -100,7 +99,7 @@ ExitStatus step(const StepOptions& options) {
     const std::vector<std::string> sentences = sim::sentences_of(*trace);
     const std::size_t taken = session.follow(sentences);
     if (taken < sentences.size()) {
-      throw InputError(fmt::format("{}: event {} is not possible: {}",
+      throw InputError(fmt::format("{}: event {} is not enabled: {}",
                                    place_of(options.subject, taken), taken + 1, sentences[taken]));
     }
     session.go_to(0);
@@ -108,7 +107,7 @@ ExitStatus step(const StepOptions& options) {
   Talk talk(session);
   write_out(talk.greeting());
   if (trace) {
-    write_out(fmt::format("      (the trace lies ahead: goto 1 to {})\n", session.known()));
+    write_out(fmt::format("      (trace loaded: use goto N, with N from 1 to {})\n", session.known()));
   }
   if (options.commands) {
     const std::vector<std::string> commands = commands_in(*options.commands);
@@ -128,10 +127,10 @@ ExitStatus step(const StepOptions& options) {
 }
 
 void declare(CLI::App& verb, StepOptions& options) {
-  verb.add_option("FILE", options.subject, "a scenario file, or a saved run to walk through")
+  verb.add_option("FILE", options.subject, "Scenario or trace file")
       ->required();
   verb.add_option("--do", options.commands,
-                  "commands instead of standard input, parted by ';' (try --do help)")
+                  "Run these commands, separated by ';', and exit (see --do help)")
       ->type_name("COMMANDS");
   add_dialect(verb, options.dialect);
 }
@@ -141,9 +140,9 @@ void declare(CLI::App& verb, StepOptions& options) {
 void add_step(Program& program) {
   program.add({.name = "step",
                .group = kLook,
-               .question = "let me choose each event, and see what nodes believe",
+               .question = "Step through events interactively and inspect local views",
                .examples = "  slotlab step scenarios/manual/wrong-order.yaml\n"
-                           "  slotlab step run.trace --do 'goto 3; believe'"},
+                           "  slotlab step run.trace --do 'goto 3; view'"},
               declare, step);
 }
 

@@ -1,6 +1,6 @@
-// `slotlab survey`: which ordinary procedures must not meet? The search is in models/analysis/fuzz/; here is
-// what is asked of it, and what is told.
-#include "models/analysis/fuzz/survey.h"
+// `slotlab survey`: fuzzes combinations of routine cluster operations and reports the violations,
+// grouped by cause. The search is in models/analysis/fuzz/.
+#include "models/analysis/fuzz/scenario_fuzzer.h"
 
 #include <fmt/format.h>
 
@@ -15,7 +15,7 @@
 #include "cli/report/json_report.h"
 #include "cli/report/output.h"
 #include "sim/base/quantities.h"
-#include "cli/report/wrapped.h"
+#include "cli/report/wrap.h"
 #include "models/analysis/check/make_trace.h"
 #include "cli/commands/scenario_files.h"
 #include "cli/commands/options.h"
@@ -28,14 +28,15 @@ namespace {
 struct SurveyVerbOptions {
   SurveyOptions survey;
   std::optional<std::string> dialect;
-  std::vector<std::string> known;  // files and folders
-  std::optional<std::string> out;  // a folder
+  std::vector<std::string> known;  // Scenario files and directories.
+  std::optional<std::string> out;  // Output directory.
   bool json = false;
 };
 
 std::string name_of(std::size_t number) { return fmt::format("cause-{}", number); }
 
-// The scenario, which `check` finds as it expects, and the run.
+// Writes cause-N.yaml, a scenario that expects the violation, and cause-N.trace, its
+// counterexample.
 void write_cause(const SurveyVerbOptions& options, const SurveyedCause& cause, std::size_t number) {
   const std::string path = fmt::format("{}/{}", *options.out, name_of(number));
   const std::string& dialect = options.survey.dialect;
@@ -45,17 +46,17 @@ void write_cause(const SurveyVerbOptions& options, const SurveyedCause& cause, s
                                            std::nullopt, SearchKind::exact);
   sim::Trace trace = trace_of(subject, "replay", harm.timeline);
   trace.property = harm.property;
-  save_trace(trace, path + ".trace");
+  sim::write_trace(trace, path + ".trace");
 }
 
-// By kinds of procedures, in how many situations.
+// Counts the failing scenarios for each combination of procedure kinds.
 std::map<std::string, std::uint64_t> ways_of(const SurveyedCause& cause) {
   std::map<std::string, std::uint64_t> ways;
   for (const auto& [seed, kinds] : cause.led) ++ways[kinds];
   return ways;
 }
 
-// The most frequent.
+// Formats the most frequent combinations with their counts.
 std::vector<std::string> ways_told(const SurveyedCause& cause) {
   constexpr std::size_t kMost = 8;
   const auto all = ways_of(cause);
@@ -73,7 +74,7 @@ std::vector<std::string> ways_told(const SurveyedCause& cause) {
 std::string again(const SurveyVerbOptions& options, const SurveyedCause& cause) {
   const SurveyOptions& survey = options.survey;
   return fmt::format(
-      "slotlab survey --dialect {} --seed {} --situations 1 --runs {} --steps {} --out FOLDER",
+      "slotlab survey --dialect {} --seed {} --count 1 --runs {} --steps {} --out DIR",
       survey.dialect, cause.seed, survey.runs, survey.steps);
 }
 
@@ -81,16 +82,16 @@ std::string cause_text(const SurveyVerbOptions& options, const SurveyedCause& ca
                        std::size_t number) {
   const Harm& harm = cause.harm;
   std::string text = fmt::format(
-      "{}  '{}' is violated {}, in {}\n", red(fmt::format("cause {}", number)), harm.property,
-      harm.cost.faults == 0 ? "without any fault" : "with a fault (" + cause.situation.fault + ")",
-      counted(cause.led.size(), "situation"));
-  text += wrapped("  simplest  ", told(cause.situation));
-  text += wrapped_list("  decides   ", {harm.reasons.begin(), harm.reasons.end()});
-  text += wrapped_list("  ways      ", ways_told(cause));
+      "{}  '{}' is violated {}, in {}\n", red(fmt::format("Cause {}", number)), harm.property,
+      harm.cost.faults == 0 ? "without faults" : "with a fault (" + cause.situation.fault + ")",
+      counted(cause.led.size(), "scenario"));
+  text += wrapped("  Example:    ", told(cause.situation));
+  text += wrapped_list("  Signature:  ", {harm.reasons.begin(), harm.reasons.end()});
+  text += wrapped_list("  Operations: ", ways_told(cause));
   text += options.out
-              ? fmt::format("  show      slotlab show {}\n",
+              ? fmt::format("  Replay:     slotlab show {}\n",
                             shell_word(fmt::format("{}/{}.trace", *options.out, name_of(number))))
-              : wrapped("  again     ", again(options, cause));
+              : wrapped("  Reproduce:  ", again(options, cause));
   return text + "\n";
 }
 
@@ -108,7 +109,7 @@ std::vector<scenario::Assumption> list_assumptions(const SurveyOptions& options)
 }
 
 std::string text_of(const SurveyVerbOptions& options, const Survey& survey) {
-  std::string text = fmt::format("Ordinary procedures that meet, {}\n\n", options.survey.dialect);
+  std::string text = fmt::format("Random combinations of cluster operations, {}\n\n", options.survey.dialect);
   std::string known;
   std::size_t number = 0;
   for (const SurveyedCause& cause : survey.causes) {
@@ -116,30 +117,30 @@ std::string text_of(const SurveyVerbOptions& options, const Survey& survey) {
       text += cause_text(options, cause, ++number);
     } else {
       known +=
-          fmt::format("known     {}, in {}\n", cause.known, counted(cause.led.size(), "situation"));
+          fmt::format("Known:      {}, in {}\n", cause.known, counted(cause.led.size(), "scenario"));
     }
   }
   if (number == 0) {
-    text += fmt::format("{}no {}violation in {}, in which {} fired\n\n",
-                        survey.stopped_by == "situations" ? "" : yellow("INCONCLUSIVE") + ": ",
+    text += fmt::format("{}no {}violation in {} ({} injected)\n\n",
+                        survey.stopped_by == "scenarios" ? "" : yellow("INCONCLUSIVE") + ": ",
                         known.empty() ? "" : "new ", counted(survey.runs, "run"),
                         counted(survey.faults, "fault"));
   }
   text += known;
-  text += fmt::format("searched  {}, {} of them harmful; {}, {}{}\n",
-                      counted(survey.situations, "situation"), grouped(survey.harmful),
+  text += fmt::format("Explored:   {}, {} with violations; {}, {}{}\n",
+                      counted(survey.situations, "scenario"), grouped(survey.harmful),
                       counted(survey.runs, "run"), counted(survey.events, "event"),
-                      survey.stopped_by == "situations" ? "" : "; ended by " + survey.stopped_by);
+                      survey.stopped_by == "scenarios" ? "" : "; stopped early: " + survey.stopped_by);
   return text + format_assumptions(list_assumptions(options.survey));
 }
 
 Json json_of(const SurveyVerbOptions& options, const Survey& survey) {
-  Json json{{"format", "slotlab-survey/1"}, {"dialect", options.survey.dialect},
-            {"seed", options.survey.seed},  {"situations", survey.situations},
-            {"harmful", survey.harmful},    {"runs", survey.runs},
+  Json json{{"format", "slotlab-survey/2"}, {"dialect", options.survey.dialect},
+            {"seed", options.survey.seed},  {"scenarios", survey.situations},
+            {"failing_scenarios", survey.harmful},    {"runs", survey.runs},
             {"events", survey.events},      {"stopped_by", survey.stopped_by},
             {"causes", Json::array()}};
-  json["faults_fired"] = survey.faults;
+  json["faults_injected"] = survey.faults;
   json["assumptions"] = assumptions_to_json(list_assumptions(options.survey));
   for (const SurveyedCause& cause : survey.causes) {
     json["causes"].push_back(
@@ -147,9 +148,9 @@ Json json_of(const SurveyVerbOptions& options, const Survey& survey) {
          {"property", cause.harm.property},
          {"reasons", cause.harm.reasons},
          {"faults", cause.harm.cost.faults},
-         {"simplest", told(cause.situation)},
-         {"situations", cause.led.size()},
-         {"ways", ways_of(cause)},
+         {"example", told(cause.situation)},
+         {"scenarios", cause.led.size()},
+         {"combinations", ways_of(cause)},
          {"seed", cause.seed},
          {"scenario", scenario_text(cause.situation, options.survey.dialect, cause.harm.property)},
          {"events", timeline_json(cause.harm.timeline)}});
@@ -161,7 +162,7 @@ void make_folder(const std::string& folder) {
   std::error_code error;
   std::filesystem::create_directories(folder, error);
   if (error) {
-    throw InputError(fmt::format("--out: '{}': {}, expected a folder", folder, error.message()));
+    throw InputError(fmt::format("--out: cannot create '{}': {}; expected a writable directory", folder, error.message()));
   }
 }
 
@@ -186,30 +187,30 @@ ExitStatus run_survey(const SurveyVerbOptions& given) {
   }
   write_out(options.json ? json_text(json_of(options, found)) : text_of(options, found));
   if (number > 0) return ExitStatus::violated;
-  return found.stopped_by == "situations" ? ExitStatus::as_expected : ExitStatus::inconclusive;
+  return found.stopped_by == "scenarios" ? ExitStatus::as_expected : ExitStatus::inconclusive;
 }
 
 void declare(CLI::App& verb, SurveyVerbOptions& options) {
   SurveyOptions& survey = options.survey;
   add_dialect(verb, options.dialect);
-  verb.get_option("--dialect")->description("of which servers (default: redis-7.0)");
-  verb.add_option("--situations", survey.situations, "how many to draw (default: 300)")
+  verb.get_option("--dialect")->description("Server version to model (default: redis-7.0)");
+  verb.add_option("--count", survey.situations, "Number of scenarios to generate (default: 300)")
       ->type_name("N")
       ->transform(count_from(1, 1'000'000'000));
-  verb.add_option("--seed", survey.seed, "of the first one, the next has the next (default: 1)")
+  verb.add_option("--seed", survey.seed, "Seed of the first generated scenario (default: 1)")
       ->type_name("N")
       ->transform(count_from(0));
-  verb.add_option("--runs", survey.runs, "runs of each, and as many with a fault (default: 64)")
+  verb.add_option("--runs", survey.runs, "Runs per scenario, repeated with a fault if all pass (default: 64)")
       ->type_name("N")
       ->transform(count_from(1, 1'000'000'000));
-  verb.add_option("--steps", survey.steps, "events of a run at most (default: 200)")
+  verb.add_option("--steps", survey.steps, "Maximum events per run (default: 200)")
       ->type_name("N")
       ->transform(count_from(1, 1'000'000));
   verb.add_option("--known", options.known,
-                  "scenario files or folders; what they show is counted, not told")
+                  "Scenario files or directories of known violations; matches are only counted")
       ->type_name("PATH");
-  verb.add_option("--out", options.out, "a folder for a scenario and a run of each cause")
-      ->type_name("FOLDER");
+  verb.add_option("--out", options.out, "Write a scenario and a trace for each cause to DIR")
+      ->type_name("DIR");
   add_json(verb, options.json);
   add_threads(verb, survey.threads);
   add_time(verb, survey.budget);
@@ -220,9 +221,9 @@ void declare(CLI::App& verb, SurveyVerbOptions& options) {
 void add_survey(Program& program) {
   program.add({.name = "survey",
                .group = kAsk,
-               .question = "which ordinary procedures must not meet?",
+               .question = "Search random combinations of cluster operations for violations",
                .examples = "  slotlab survey --dialect redis-8 --out causes\n"
-                           "  slotlab survey --known scenarios/findings --situations 100000"},
+                           "  slotlab survey --known scenarios/findings --count 100000"},
               declare, run_survey);
 }
 

@@ -1,10 +1,10 @@
-// `slotlab test`: the program itself that moves the slots, not its description, against virtual
-// nodes and all that can go wrong at each of its commands. The runs are in models/analysis/tool_test/.
+// `slotlab test`: runs a real resharding tool against a simulated cluster and injects faults at
+// each of its commands. The implementation is in models/analysis/tool_test/.
 #include <fmt/format.h>
 
 #include "cli/report/output.h"
 #include "models/analysis/tool_test/campaign.h"
-#include "models/analysis/tool_test/recorded.h"
+#include "models/analysis/tool_test/scenario_export.h"
 #include "cli/report/tool_test_report.h"
 #include "cli/commands/options.h"
 #include "cli/commands/command.h"
@@ -16,19 +16,19 @@ namespace {
 
 struct TestOptions {
   TrialOptions trial;
-  std::vector<std::string> at;  // this one run
+  std::vector<std::string> at;  // --inject arguments
   std::optional<std::string> record, junit, sarif;
   unsigned threads = 1;
   bool json = false;
 };
 
-// "5 crash B".
+// Parses an --inject argument such as "5 crash B". TestRunner validates the part after the number.
 TrialFault typed_fault(const std::string& typed) {
   const auto words = split_words(typed);
   const auto number = words.empty() ? std::nullopt : read_number<std::uint64_t>(words.front());
   if (!number || *number == 0) {
     throw InputError(fmt::format(
-        "--at: expected the number of a command and what happens there, found '{}'", typed));
+        "--inject: expected a command number and a fault, such as '5 crash B', found '{}'", typed));
   }
   return {.command = *number, .text = typed, .lines = {"at " + typed}};
 }
@@ -53,41 +53,41 @@ ExitStatus test(const TestOptions& options) {
 }
 
 void declare(CLI::App& verb, TestOptions& options) {
-  verb.add_option("FILE", options.trial.file, "a scenario file, for its nodes and keys")
+  verb.add_option("FILE", options.trial.file, "Scenario file that defines the nodes and keys")
       ->required();
   verb.add_option("PROGRAM", options.trial.program,
-                  "after '--': the program and its arguments; {A} is the address of node A, {A.id} "
-                  "its id, {seeds} the masters, {folder} one that is empty before each run")
+                  "Program and arguments, after '--'. Placeholders: {A} (address of node A), "
+                  "{A.id} (its id), {seeds} (master addresses), {directory} (a temporary " "directory, emptied before each run)")
       ->required();
-  verb.add_option("--faults", options.trial.faults, "in one run, 0 to 2 (default: 1)")
+  verb.add_option("--faults", options.trial.faults, "Maximum number of faults per run, 0 to 2 (default: 1)")
       ->type_name("N")
       ->transform(count_from(0, 2));
   verb.add_option("--goal", options.trial.goal,
-                  "required state after the fault-free run: 'B.owner(0) = B'")
+                  "Required state after the fault-free run, such as 'B.owner(0) = B'")
       ->type_name("GOAL");
   verb.add_option("--max-states", options.trial.states_max,
-                  "limit of each search of gossip interleavings (default: 50000)")
+                  "State limit for each search of gossip interleavings (default: 50000)")
       ->type_name("N")
       ->transform(count_from(1));
-  verb.add_flag("--again", options.trial.again,
-                "start the program once more after each run: it has to finish what was left open");
-  verb.add_option("--at", options.at, "only one run, with this: '5 crash B' (may be repeated)")
+  verb.add_flag("--rerun", options.trial.again,
+                "Restart the program after each run and require it to close all open slots");
+  verb.add_option("--inject", options.at, "Inject only this fault: '5 crash B' crashes B at command 5 (repeatable)")
       ->type_name("FAULT")
       ->allow_extra_args(false);
-  verb.add_option("--limit", options.trial.limit_seconds,
-                  "real time for one start of the program (default: 10s)")
+  verb.add_option("--timeout", options.trial.limit_seconds,
+                  "Wall-clock limit for each invocation of the program (default: 10s)")
       ->type_name("TIME")
       ->transform(time_in_seconds());
-  verb.add_flag("--silence", options.trial.silence,
-                "among the faults: a node executes a command and never answers. Each takes as long "
-                "as the program waits");
+  verb.add_flag("--inject-hangs", options.trial.silence,
+                "Also inject hangs: a node executes a command but never replies. Each such run "
+                "lasts until the program times out");
   verb.add_option("--record", options.record,
-                  "write what the program did to FILE, as a scenario for 'slotlab check'")
+                  "Write the program's commands to FILE as a scenario for 'slotlab check'")
       ->type_name("FILE");
   add_threads(verb, options.threads);
-  verb.add_option("--junit", options.junit, "write the results to FILE as JUnit XML")
+  verb.add_option("--junit", options.junit, "Write the results to FILE as JUnit XML")
       ->type_name("FILE");
-  verb.add_option("--sarif", options.sarif, "write what is wrong to FILE as SARIF")
+  verb.add_option("--sarif", options.sarif, "Write the violations to FILE as SARIF")
       ->type_name("FILE");
   add_dialect(verb, options.trial.dialect);
   add_json(verb, options.json);
@@ -99,7 +99,7 @@ void add_test(Program& program) {
   program.add(
       {.name = "test",
        .group = kAsk,
-       .question = "does my program lose slots when something goes wrong?",
+       .question = "Test a resharding tool against a simulated cluster with injected faults",
        .examples = "  slotlab test scenarios/serve/three-nodes.yaml --goal 'B.owner(0) = B' -- \\\n"
                    "    redis-cli --cluster reshard {A} \\\n"
                    "    --cluster-from {A.id} --cluster-to {B.id} --cluster-slots 1 "

@@ -1,2 +1,2 @@
-# Completion of slotlab for fish; the program itself says what may come next, besides files.
+# Fish completion. Uses the candidates from `slotlab --complete` in addition to file names.
 complete -c slotlab -a '(slotlab --complete (commandline -opc)[2..] (commandline -ct))'

@@ -9,7 +9,7 @@
 
 namespace slotlab::cli {
 
-// Returns a wrapped paragraph labelled "assumes" that ends with a newline; empty for an empty list.
+// Returns a wrapped, newline-terminated paragraph labelled "Assumes:"; empty for an empty list.
 std::string format_assumptions(const std::vector<scenario::Assumption>& assumptions);
 // Returns an object that maps the name of each assumption to its text.
 nlohmann::ordered_json assumptions_to_json(const std::vector<scenario::Assumption>& assumptions);

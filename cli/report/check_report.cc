@@ -7,7 +7,8 @@
 
 #include "cli/report/assumptions.h"
 #include "sim/base/quantities.h"
-#include "cli/report/wrapped.h"
+#include "cli/report/verdicts.h"
+#include "cli/report/wrap.h"
 
 namespace slotlab::cli {
 namespace {
@@ -19,10 +20,10 @@ std::string labelled(const std::string& label, const std::vector<std::string>& p
 }
 
 std::string events_text(std::uint64_t events) {
-  return events == 0 ? "at the start" : "after " + counted(events, "event");
+  return events == 0 ? "in the initial state" : "after " + counted(events, "event");
 }
 
-// What a property's verdict means, in half a sentence.
+// Returns the detail printed after a verdict, such as "in all 2,691 states".
 std::string meaning(const sim::PropertyResult& property, const sim::ExploreResult& result) {
   const bool sometimes = property.modality == sim::Modality::sometimes;
   const bool explains = !property.explanation.empty();
@@ -37,10 +38,10 @@ std::string meaning(const sim::PropertyResult& property, const sim::ExploreResul
       if (property.modality == sim::Modality::always) {
         return explained + events_text(property.depth.value_or(0));
       }
-      return (explains ? property.explanation + "; " : "") + "a run can stay so for ever";
+      return (explains ? property.explanation + "; " : "") + "this can persist forever";
     case sim::Verdict::inconclusive:
       if (explains) return property.explanation;
-      return sometimes ? "not reached in what was searched" : "not violated in what was searched";
+      return sometimes ? "not reached in the explored states" : "not violated in the explored states";
   }
   return "";
 }
@@ -56,10 +57,10 @@ std::string expectation(const Subject& subject, const sim::PropertyResult& prope
   return "EXPECTED: " + word;
 }
 
-// What can honestly be said of the work that is left.
+// Estimates the unexplored states, which is possible only once the BFS levels shrink.
 std::string left_text(const sim::ExploreResult& result) {
-  if (!result.states_left) return "how many more there are cannot be told: levels still grow";
-  return fmt::format("levels shrink: at most about {} more if they go on so",
+  if (!result.states_left) return "remaining states unknown (the frontier is still growing)";
+  return fmt::format("up to about {} left if the frontier keeps shrinking",
                      counted(*result.states_left, "state"));
 }
 
@@ -69,14 +70,14 @@ std::string searched_text(const sim::ExploreResult& result) {
                                     fmt::format("depth {}", result.depth)};
   if (result.rounds > 1) parts.push_back(counted(result.rounds, "round"));
   if (!result.complete) {
-    parts.push_back(fmt::format("NOT COMPLETE: ended by {}",
+    parts.push_back(fmt::format("INCOMPLETE (reason: {})",
                                 result.stopped_by == "interrupt" ? "Ctrl-C" : result.stopped_by));
-    parts.push_back(fmt::format("{} waiting to be expanded", counted(result.waiting, "state")));
+    parts.push_back(fmt::format("{} in the frontier", counted(result.waiting, "state")));
     parts.push_back(left_text(result));
   } else if (result.bounds.empty()) {
     parts.push_back("complete");
   }
-  return labelled("searched", parts);
+  return labelled("Explored:", parts);
 }
 
 std::string bounds_text(const sim::ExploreResult& result) {
@@ -87,20 +88,13 @@ std::string bounds_text(const sim::ExploreResult& result) {
     parts.push_back(bound.name + (bound.hit ? "*" : ""));
     any_hit = any_hit || bound.hit;
   }
-  if (result.complete) parts.front().insert(0, "within: ");
-  std::string text = labelled(result.complete ? "complete" : "bounds", parts);
-  if (any_hit) text += fmt::format("{:{}}(* hit: more could happen beyond it)\n", "", kIndent);
+  if (result.complete) parts.front().insert(0, "within ");
+  std::string text = labelled(result.complete ? "Complete:" : "Bounds:", parts);
+  if (any_hit) text += fmt::format("{:{}}(* bound reached: behaviour beyond it was not explored)\n", "", kIndent);
   return text;
 }
 
-std::string exact_text(const Judgement& judgement) {
-  if (!judgement.exact) return "";
-  return labelled("exactly",
-                  {"what the quick search left open", counted(judgement.exact->states, "state"),
-                   fmt::format("depth {}", judgement.exact->depth)});
-}
-
-// What was searched, as far as a reader of the verdict must know it.
+// Formats the state count and fault bounds for the default, non-verbose report.
 std::string brief_text(const Subject& subject, const sim::ExploreResult& result) {
   if (!result.complete) return searched_text(result);
   const std::string states = counted(result.states, "state");
@@ -109,12 +103,12 @@ std::string brief_text(const Subject& subject, const sim::ExploreResult& result)
     if (bound.allows) allowed.push_back(bound.name);
   }
   const std::string faults = allowed.empty()
-                                 ? "in which nothing goes wrong"
+                                 ? "without faults"
                                  : fmt::format("with at most {}", fmt::join(allowed, ", "));
-  return wrapped(fmt::format("{:<{}}", "searched", kIndent),
+  return wrapped(fmt::format("{:<{}}", "Explored:", kIndent),
                  subject.system == nullptr
                      ? "all " + states
-                     : fmt::format("every order of events {}: {} (--verbose: bounds and "
+                     : fmt::format("all interleavings {}: {} (--verbose: bounds and "
                                    "settings)",
                                    faults, states));
 }
@@ -122,7 +116,7 @@ std::string brief_text(const Subject& subject, const sim::ExploreResult& result)
 std::string cost_text(const sim::ExploreResult& result) {
   const double rate =
       result.seconds > 0 ? static_cast<double>(result.transitions) / result.seconds : 0;
-  return fmt::format("{:<{}}{}, {} transitions/s, peak memory {}\n", "took", kIndent,
+  return fmt::format("{:<{}}{}, {} transitions/s, peak memory {}\n", "Resources:", kIndent,
                      seconds_text(result.seconds), grouped(static_cast<std::uint64_t>(rate)),
                      bytes_text(result.peak_memory_bytes));
 }
@@ -130,21 +124,13 @@ std::string cost_text(const sim::ExploreResult& result) {
 std::string settings_text(const Subject& subject) {
   std::vector<std::string> parts;
   for (const auto& [name, value] : subject.settings) {
-    if (name == "version") continue;  // printed with the assumptions
+    if (name == "version") continue;  // Printed with the assumptions.
     parts.push_back(value.empty() ? name : name + " " + value);
   }
-  return parts.empty() ? "" : labelled("settings", parts);
+  return parts.empty() ? "" : labelled("Settings:", parts);
 }
 
 }  // namespace
-
-// The search that decided the property: the quick one, or the exact one that it was left to.
-const sim::ExploreResult& decided_by(const Judgement& judgement, const std::string& property) {
-  const bool exactly = judgement.exact && std::ranges::find(judgement.exact->properties, property,
-                                                            &sim::PropertyResult::name) !=
-                                              judgement.exact->properties.end();
-  return exactly ? *judgement.exact : judgement.result;
-}
 
 std::string verdicts_text(const Subject& subject, const Judgement& judgement) {
   const auto& properties = judgement.result.properties;
@@ -163,7 +149,7 @@ std::string verdicts_text(const Subject& subject, const Judgement& judgement) {
         fmt::format("{:<{}}", verdict_shown(property.modality, property.verdict), verdict_columns);
     text += fmt::format("{:<{}}  {}  {}{}\n", property.name, name_columns,
                         coloured(property.verdict, verdict),
-                        meaning(property, decided_by(judgement, property.name)),
+                        meaning(property, judgement.result),
                         expected.empty() ? "" : " (" + expected + ")");
   }
   return judgement.assumptions.empty() ? text
@@ -175,10 +161,15 @@ std::string violation_text(const Judgement& judgement) {
   if (!first) return "";
   const sim::PropertyResult& property = judgement.result.properties[*first];
   const Timeline& timeline = *judgement.timelines[*first];
-  const char* what = property.verdict == sim::Verdict::violated ? "violated" : "reached";
-  if (timeline.events.empty()) return fmt::format("{} is {} at the start\n", property.name, what);
-  return fmt::format("a shortest run in which '{}' is {}:\n{}", property.name, what,
-                     timeline_text(timeline));
+  const bool violated = property.verdict == sim::Verdict::violated;
+  if (timeline.events.empty()) {
+    return fmt::format("{} is {} in the initial state\n", property.name,
+                       violated ? "violated" : "reached");
+  }
+  const std::size_t stem = timeline.cycle_start.value_or(timeline.events.size());
+  return fmt::format("Shortest {} for {} ({}{}):\n{}", violated ? "counterexample" : "witness",
+                     property.name, counted(stem, "event"),
+                     stem < timeline.events.size() ? ", then a cycle" : "", timeline_text(timeline));
 }
 
 std::string report_text(const Subject& subject, const Judgement& judgement,
@@ -188,15 +179,15 @@ std::string report_text(const Subject& subject, const Judgement& judgement,
   for (const std::string& part : {parts.because, violation_text(judgement)}) {
     if (!part.empty()) text += part + "\n";
   }
-  text += parts.verbose ? searched_text(result) + exact_text(judgement) + bounds_text(result) +
+  text += parts.verbose ? searched_text(result) + bounds_text(result) +
                               settings_text(subject) + cost_text(result)
                         : brief_text(subject, result);
   const auto command = [&](const char* label, const std::string& words) {
     if (!words.empty()) text += fmt::format("{:<{}}{}\n", label, kIndent, words);
   };
-  command("why", parts.why);
-  command("show", parts.again);
-  command("go on", parts.farther);
+  command("Explain:", parts.why);
+  command("Replay:", parts.again);
+  command("Retry:", parts.farther);
   return text;
 }
 

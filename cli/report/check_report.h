@@ -1,5 +1,5 @@
-// The page that `check` prints for people: verdicts, why one is violated, the shortest run, what
-// was searched, and the command that brings it all back.
+// The text report of `slotlab check`: verdicts, cause, shortest counterexample, search statistics
+// and follow-up commands.
 #pragma once
 
 #include <string>
@@ -9,18 +9,18 @@
 namespace slotlab::cli {
 
 struct ReportParts {
-  std::string because;   // lines that explain the violation; empty: there are none
-  std::string why;       // the command that explains it, if `because` does not
-  std::string again;     // the commands that bring the run back
-  std::string farther;   // the command that goes on where the search was given up
-  bool verbose = false;  // with all bounds, settings and figures of the search
+  std::string because;  // Formatted explanation of the violation; may be empty.
+  std::string why;  // Suggested if `cause` is empty.
+  std::string again;  // Replays the reported trace.
+  std::string farther;  // Repeats the search with a higher limit.
+  bool verbose = false;  // Include bounds, settings and resource usage.
 };
 
 std::string report_text(const Subject& subject, const Judgement& judgement,
                         const ReportParts& parts);
-// One line per property, followed by the assumptions.
+// Formats one line per property, followed by the assumptions.
 std::string verdicts_text(const Subject& subject, const Judgement& judgement);
-// "the shortest run to ...", and its events; empty if no violation has a run.
+// Formats the counterexample or witness of find_reported_property(); empty if there is none.
 std::string violation_text(const Judgement& judgement);
 
 }  // namespace slotlab::cli

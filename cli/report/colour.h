@@ -1,5 +1,5 @@
-// Red and green for verdicts. Texts carry their colours wherever they are made; write_out() takes
-// them out again unless standard output is a terminal that wants them.
+// ANSI colours for verdicts. Formatters always emit them; write_out() strips them unless
+// should_use_colour() is true.
 #pragma once
 
 #include <string>
@@ -11,9 +11,10 @@ std::string red(std::string_view text);
 std::string green(std::string_view text);
 std::string yellow(std::string_view text);
 
-// For files and pipes.
+// Removes ANSI colour sequences.
 std::string without_colours(std::string_view text);
-// A terminal, and nobody has set NO_COLOR (https://no-color.org).
+// Returns true if standard output is a terminal, TERM is not "dumb" and NO_COLOR
+// (https://no-color.org) is unset or empty.
 bool shows_colours();
 
 }  // namespace slotlab::cli

@@ -1,5 +1,5 @@
-// For every step of a procedure and every process that may die there, how it
-// ends, before and after a standard repair.
+// Reports the end states after a crash of each process at each step of a procedure, before and
+// after a standard repair.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -12,10 +12,10 @@
 #include "cli/report/output.h"
 #include "cli/report/progress.h"
 #include "sim/base/quantities.h"
-#include "cli/report/wrapped.h"
+#include "cli/report/wrap.h"
 #include "models/analysis/check/target.h"
-#include "cli/suggest.h"
-#include "models/analysis/crash_points/rows.h"
+#include "sim/base/suggestion.h"
+#include "models/analysis/crash_points/crash_analysis.h"
 #include "cli/report/crash_table.h"
 #include "models/analysis/crash_points/tools.h"
 #include "models/scenario/load.h"
@@ -25,7 +25,7 @@
 namespace slotlab::cli {
 namespace {
 
-// A scenario file, or the name of a tool.
+// Loads options.file, which is a scenario file or the name of a tool.
 Subject subject_of(const TableOptions& options) {
   const bool named = std::ranges::find(kKnownTools, options.file) != kKnownTools.end();
   if (!named || std::filesystem::exists(options.file)) {
@@ -33,7 +33,7 @@ Subject subject_of(const TableOptions& options) {
   }
   const std::string dialect = options.dialect.value_or(protocol::dialect_names().front());
   if (!protocol::dialect_named(dialect)) {
-    throw InputError(fmt::format("--dialect: '{}' is none{}", dialect,
+    throw InputError(fmt::format("--dialect: unknown dialect '{}'{}", dialect,
                                  suggestion(dialect, protocol::dialect_names())));
   }
   return scenario_subject(options.file, scenario_of_tool(options.file, dialect), dialect,
@@ -43,7 +43,7 @@ Subject subject_of(const TableOptions& options) {
 CrashSubject load(const TableOptions& options) {
   if (is_textbook(options.file)) {
     throw InputError(
-        fmt::format("table: '{}' is a textbook model, expected a scenario file", options.file));
+        fmt::format("crash-points: '{}' is a textbook model, expected a scenario file", options.file));
   }
   const Subject judged = subject_of(options);
   CrashSubject subject{.scenario = scenario::load_text(judged.scenario_text, judged.name),
@@ -53,7 +53,7 @@ CrashSubject load(const TableOptions& options) {
   scenario::Scenario& file = subject.scenario;
   if (file.operators.empty()) {
     throw InputError(file.file, {1, 1},
-                     "there is no operator, expected a procedure in which something can die");
+                     "the scenario has no operator; add one with 'steps' or a 'tool'");
   }
   file.clients = {};
   file.faults.clear();
@@ -65,7 +65,7 @@ CrashSubject load(const TableOptions& options) {
     if (file.operators[i].tool) write_steps_out(file, judged.dialect, i);
   }
   if (subject.repair == "takeover" && file.servers.slow_targets_max > 0) {
-    throw InputError("--repair: takeover needs a scenario without 'slow targets'");
+    throw InputError("--repair: takeover needs a scenario without 'max-migrate-timeouts'");
   }
   file.checks.clear();
   file.expects.clear();
@@ -75,20 +75,20 @@ CrashSubject load(const TableOptions& options) {
 
 std::string step_words(const scenario::StepSpec& step) {
   if (step.send) return fmt::format("to {}: {}", step.to.value, step.send->typed.value);
-  return fmt::format("keys of slot {} from {} to {}", step.move->slot.value, step.move->from.value,
+  return fmt::format("migrate keys of slot {} from {} to {}", step.move->slot.value, step.move->from.value,
                      step.move->to.value);
 }
 
 std::string point_text(const CrashSubject& subject, const Point& point) {
-  static constexpr const char* kWhen[] = {"before", "within", "after"};
+  static constexpr const char* kWhen[] = {"before", "during", "after"};
   return fmt::format("{} {}", kWhen[static_cast<std::size_t>(point.when)],
                      subject.steps()[point.step].label.value);
 }
 
 std::string death_text(const Death& death) {
-  if (death.role == "operator") return fmt::format("{} dies", death.process);
-  return fmt::format("{}, the {}, dies {}", death.process, death.role,
-                     death.comes_back ? "and comes back" : "for good");
+  if (death.role == "operator") return fmt::format("{} aborts", death.process);
+  return fmt::format("{} ({}) crashes {}", death.process, death.role,
+                     death.comes_back ? "and restarts" : "permanently");
 }
 
 std::string state_text(const properties::Picture& picture, const std::vector<std::string>& broken) {
@@ -96,19 +96,19 @@ std::string state_text(const properties::Picture& picture, const std::vector<std
   if (broken.empty()) return text;
   const std::vector<std::string> gone = lost(picture);
   if (!gone.empty()) text = fmt::format("LOST {}. {}", fmt::join(gone, ", "), text);
-  return text + fmt::format(". Broken: {}", fmt::join(broken, ", "));
+  return text + fmt::format(". Violated: {}", fmt::join(broken, ", "));
 }
 
 std::string end_text(const CrashEnd& end) {
   std::string out =
-      wrapped("    at rest   ", fmt::format("{}. {}", state_text(end.picture, end.broken),
+      wrapped("    End state:    ", fmt::format("{}. {}", state_text(end.picture, end.broken),
                                             fmt::join(end.operators, "; or ")));
   for (const Repaired& repaired : end.repaired) {
     const bool same = repaired.picture == end.picture && repaired.broken == end.broken;
     std::string after =
-        same ? std::string("as it was") : state_text(repaired.picture, repaired.broken);
-    if (repaired.said != "done") after += ". repair: " + repaired.said;
-    out += wrapped("    repaired  ", after);
+        same ? std::string("unchanged") : state_text(repaired.picture, repaired.broken);
+    if (repaired.said != "done") after += ". Repair status: " + repaired.said;
+    out += wrapped("    After repair: ", after);
   }
   return out;
 }
@@ -119,8 +119,8 @@ std::string row_text(const std::vector<CrashEnd>& ends) {
   return out;
 }
 
-// What is not as it should be: "B importing 7 from A", "key k2 at B alone"; "nothing" if all is
-// well.
+// Lists lost data, open slots and misplaced keys, such as "B importing 7 from A, k2 at B". Returns
+// "healthy" if there is no problem.
 std::string left_behind(const properties::Picture& picture,
                         const std::vector<std::string>& broken) {
   std::vector<std::string> parts = lost(picture);
@@ -134,10 +134,10 @@ std::string left_behind(const properties::Picture& picture,
     parts.push_back(fmt::format("{} at {}", key.key, fmt::join(key.at, " and ")));
   }
   if (parts.empty() && !broken.empty()) parts.push_back(picture_text(picture));
-  return parts.empty() ? "nothing" : fmt::format("{}", fmt::join(parts, ", "));
+  return parts.empty() ? "healthy" : fmt::format("{}", fmt::join(parts, ", "));
 }
 
-// The death of who works through the steps, a line a moment: what is left, and what then.
+// Formats one line per crash point of the operator, with the problems before and after the repair.
 std::string moments_text(const CrashSubject& subject, const DeathRows& death) {
   std::string text;
   for (const auto& [point, ends] : death.rows) {
@@ -148,7 +148,7 @@ std::string moments_text(const CrashSubject& subject, const DeathRows& death) {
         after.insert(left_behind(repaired.picture, repaired.broken));
       }
     }
-    std::string words = fmt::format("left: {}", fmt::join(left, "; or "));
+    std::string words = fmt::format("End state: {}", fmt::join(left, "; or "));
     if (subject.repair != "none" && left != after) {
       words += fmt::format(". After {}: {}", subject.repair, fmt::join(after, "; or "));
     }
@@ -157,7 +157,7 @@ std::string moments_text(const CrashSubject& subject, const DeathRows& death) {
   return text;
 }
 
-// Is it safe to kill who works through the steps, and what then?
+// Summarizes whether the operator can be aborted safely and whether the repair then succeeds.
 std::string may_be_killed(const CrashSubject& subject, const DeathRows& death) {
   std::vector<std::string> losing, open, repair_losing;
   for (const auto& [point, ends] : death.rows) {
@@ -178,7 +178,7 @@ std::string may_be_killed(const CrashSubject& subject, const DeathRows& death) {
     }
   }
   std::string text = losing.empty() ? "the abort itself loses nothing"
-                                    : fmt::format("not {}", fmt::join(losing, ", "));
+                                    : fmt::format("loses slots or keys {}", fmt::join(losing, ", "));
   if (subject.repair == "none") return text;
   if (!repair_losing.empty())
     text += fmt::format("; {} can LOSE DATA after an abort {}", subject.repair,
@@ -230,18 +230,18 @@ std::string text_of(const CrashSubject& subject, const std::vector<DeathRows>& a
   for (const scenario::StepSpec& step : subject.steps()) {
     text += fmt::format("  {:<3} {}\n", step.label.value, step_words(step));
   }
-  text += fmt::format("\nrepair    {}\n", subject.repair);
+  text += fmt::format("\nRepair:     {}\n", subject.repair);
   for (const DeathRows& death : all) {
     if (death.death.role != "operator" || !death.complete) continue;
-    text += wrapped("kill it?  ", may_be_killed(subject, death));
+    text += wrapped("Abort:      ", may_be_killed(subject, death));
   }
   for (const std::string& warning : list_warnings(subject, all))
-    text += wrapped("warning   ", warning);
+    text += wrapped("Warning:    ", warning);
   for (const DeathRows& death : all) {
     text += fmt::format("\n{}\n", death_text(death.death));
     if (!death.complete) {
       text += fmt::format("  inconclusive: {}\n",
-                          interrupted ? "ended by Ctrl-C" : "there was too much to search");
+                          interrupted ? "interrupted by Ctrl-C" : "search limit reached; raise --max-states or the other limits");
     }
     if (death.death.role == "operator") {
       text += moments_text(subject, death);
@@ -268,20 +268,20 @@ Json state_json(const properties::Picture& picture, const std::vector<std::strin
     Json says = Json::object();
     for (const auto& [who, owner] : slot.says) says[who] = owner;
     json["owners"].push_back(
-        {{"slot", slot.slot}, {"owner", owner_text(slot)}, {"owned", slot.owned}, {"says", says}});
+        {{"slot", slot.slot}, {"owner", owner_text(slot)}, {"has_owner", slot.owned}, {"views", says}});
   }
-  json["marks"] = Json::array();
+  json["open_slots"] = Json::array();
   for (const auto& mark : picture.marks) {
-    json["marks"].push_back({{"node", mark.node},
+    json["open_slots"].push_back({{"node", mark.node},
                              {"slot", mark.slot},
-                             {"mark", mark.migrating ? "migrating" : "importing"},
+                             {"state", mark.migrating ? "migrating" : "importing"},
                              {"peer", mark.peer}});
   }
   json["keys"] = Json::array();
   for (const auto& key : picture.keys) {
-    json["keys"].push_back({{"key", key.key}, {"slot", key.slot}, {"at", key.at}});
+    json["keys"].push_back({{"key", key.key}, {"slot", key.slot}, {"nodes", key.at}});
   }
-  json["gone"] = picture.gone;
+  json["permanently_down"] = picture.gone;
   json["properties"] = Json::object();
   for (const std::string& name : kRowProperties) {
     json["properties"][name] = std::find(broken.begin(), broken.end(), name) == broken.end();
@@ -292,42 +292,42 @@ Json state_json(const properties::Picture& picture, const std::vector<std::strin
 
 Json end_json(const CrashEnd& end) {
   Json json;
-  json["before"] = state_json(end.picture, end.broken);
-  json["before"]["operators"] = end.operators;
-  json["after"] = Json::array();
+  json["before_repair"] = state_json(end.picture, end.broken);
+  json["before_repair"]["operators"] = end.operators;
+  json["after_repair"] = Json::array();
   for (const Repaired& repaired : end.repaired) {
-    Json after = {{"repair", repaired.said}};
+    Json after = {{"repair_status", repaired.said}};
     after.update(state_json(repaired.picture, repaired.broken));
-    json["after"].push_back(after);
+    json["after_repair"].push_back(after);
   }
   return json;
 }
 
 Json row_json(const CrashSubject& subject, const Death& death, const Point& point,
               const std::vector<CrashEnd>& ends) {
-  static constexpr const char* kWhen[] = {"before", "within", "after"};
+  static constexpr const char* kWhen[] = {"before", "during", "after"};
   const scenario::StepSpec& step = subject.steps()[point.step];
   Json json;
   json["step"] = step.label.value;
-  json["words"] = step_words(step);
+  json["description"] = step_words(step);
   json["when"] = kWhen[static_cast<std::size_t>(point.when)];
   json["process"] = death.process;
   json["role"] = death.role;
-  json["death"] = death.comes_back ? "comes back" : "for good";
+  json["crash"] = death.comes_back ? "restart" : "permanent";
   const auto loses = [](const auto& state) { return !lost(state.picture).empty(); };
   json["lost"] = std::any_of(ends.begin(), ends.end(), loses);
   json["lost_after_repair"] = std::any_of(ends.begin(), ends.end(), [&](const CrashEnd& end) {
     return std::any_of(end.repaired.begin(), end.repaired.end(), loses);
   });
-  json["ends"] = Json::array();
-  for (const CrashEnd& end : ends) json["ends"].push_back(end_json(end));
+  json["end_states"] = Json::array();
+  for (const CrashEnd& end : ends) json["end_states"].push_back(end_json(end));
   return json;
 }
 
 Json json_of(const CrashSubject& subject, const std::vector<DeathRows>& all) {
   Json json;
-  json["format"] = "slotlab-crash-table/1";
-  json["subject"] = subject.scenario.file;
+  json["format"] = "slotlab-crash-table/2";
+  json["target"] = subject.scenario.file;
   json["title"] = subject.scenario.title;
   json["dialect"] = subject.dialect;
   json["repair"] = subject.repair;
@@ -351,7 +351,7 @@ std::vector<Death> wanted_deaths(const CrashSubject& subject, const TableOptions
     if (names.empty() || names.back() != death.process) names.push_back(death.process);
   }
   if (std::find(names.begin(), names.end(), *options.process) == names.end()) {
-    throw InputError(fmt::format("--process: there is no '{}'{}", *options.process,
+    throw InputError(fmt::format("--process: unknown node or operator '{}'{}", *options.process,
                                  suggestion(*options.process, names)));
   }
   std::erase_if(deaths, [&](const Death& death) { return death.process != *options.process; });
@@ -366,10 +366,10 @@ ExitStatus crash_table(const TableOptions& options) {
   std::vector<DeathRows> all(deaths.size());
   const Interrupt interrupt;
   sim::ExploreOptions how = explore_options(options.search, kTableStatesMax);
-  how.threads = 1;  // the deaths are spread over the threads
+  how.threads = 1;  // The crashes are analyzed in parallel, one per thread.
   {
     ProgressLine line(true);
-    line.show_text(fmt::format("{} to search", counted(deaths.size(), "death")));
+    line.show_text(fmt::format("checking {}", counted(deaths.size(), "crash case")));
     sim::WorkerPool pool(options.search.threads);
     pool.run(deaths.size(), [&](std::size_t i) { all[i] = rows_of(subject, deaths[i], how); });
   }

@@ -1,5 +1,5 @@
-// The two tables of `slotlab table`: what a death at each step leaves behind, and which orders of
-// the steps are safe.
+// The two reports of `slotlab crash-points`: the cluster state after a crash at each step, and the
+// safe orders of the steps.
 #pragma once
 
 #include <optional>
@@ -14,15 +14,15 @@ namespace slotlab::cli {
 struct TableOptions {
   std::string file;
   std::optional<std::string> dialect;
-  SearchOptions search;  // depth and states are those of each single search
+  SearchOptions search;  // The depth and state limits apply to each search separately.
   bool json = false;
-  std::string repair = "fix";          // see kRepairs in repair.h
-  std::optional<std::string> process;  // whose deaths; none: everybody's
-  bool orders = false;                 // the table of orders instead
-  std::vector<std::string> keep;       // orders that keep this: "1<2<4,3<5"
+  std::string repair = "fix";  // One of kRepairKinds.
+  std::optional<std::string> process;  // The process to crash; if unset, each in turn.
+  bool orders = false;  // Check step orders instead of crashes.
+  std::vector<std::string> keep;  // Ordering constraints, such as "1<2<4,3<5".
 };
 
-constexpr std::uint64_t kTableStatesMax = 1'000'000;  // of one search, unless told otherwise
+constexpr std::uint64_t kTableStatesMax = 1'000'000;  // Default for --max-states.
 
 ExitStatus crash_table(const TableOptions& options);
 ExitStatus orders_table(const TableOptions& options);

@@ -8,7 +8,7 @@
 
 #include "cli/report/colour.h"
 #include "sim/base/quantities.h"
-#include "cli/report/wrapped.h"
+#include "cli/report/wrap.h"
 #include "sim/base/text.h"
 
 namespace slotlab::cli {
@@ -79,7 +79,7 @@ std::string plan_text(const Finding& finding) {
   return text + labelled("On error:", kErrorPolicy) +
          labelled("Verified:",
                   fmt::format("model-checked without replicas and failover: all interleavings with "
-                              "one node restart, one lost reply and a stop at any step ({}).",
+                              "one node restart, one dropped reply and an abort at any step ({}).",
                               counted(finding.trial.states, "state")));
 }
 
@@ -145,7 +145,7 @@ std::string result_text(const Evidence& evidence, const Diagnosis& diagnosis) {
                      red("PROBLEM"), fmt::join(diagnosis.health.refusing, ", "));
 }
 
-// Limits of the kind of input, as opposed to queries that failed.
+// Lists the checks that this kind of input cannot support. Failed queries are reported separately.
 std::vector<std::string> not_checked(const Evidence& evidence, const Health& health) {
   std::vector<std::string> items = {"keys deleted earlier", "data on replicas"};
   for (const std::string& node : health.unchecked) items.push_back("keys on failed master " + node);
@@ -181,12 +181,12 @@ void add_steps(const RepairPlan& plan, Json& json) {
 
 Json finding_json(const Diagnosis& diagnosis, const Finding& finding, bool why) {
   Json json = {{"slots", finding.slots},
-               {"wrong", finding.wrong},
+               {"problem", finding.wrong},
                {"keys", finding.keys},
                {"keys_unknown_at", finding.ask_keys},
                {"data_loss", finding.data_loss},
-               {"heals", finding.heals},
-               {"by_servers", finding.by_servers},
+               {"self_healing", finding.heals},
+               {"atomic_migration", finding.by_servers},
                {"start_first", finding.start_first},
                {"no_plan", finding.no_plan},
                {"next_step", finding.next_step},
@@ -194,17 +194,17 @@ Json finding_json(const Diagnosis& diagnosis, const Finding& finding, bool why) 
   add_steps(finding.plan, json);
   json["states"] = finding.trial.states;
   json["scenario"] = why && finding.trial.well() ? Json(finding.trial.scenario) : Json();
-  json["harm"] = Json::array();
+  json["unsafe_actions"] = Json::array();
   for (const UnsafeAction& action : finding.harm) {
     const Tryout& trial = action.trial;
     Json harm = {
         {"command", action.name},
-        {"does", action.effect},
+        {"effect", action.effect},
         {"certain", trial.certain},
         {"trace", trial.run ? timeline_json(addressed(diagnosis.cluster, *trial.run)) : Json()},
         {"replay", why ? Json(trial.trace) : Json()}};
     add_steps(action.plan, harm);
-    json["harm"].push_back(std::move(harm));
+    json["unsafe_actions"].push_back(std::move(harm));
   }
   return json;
 }
@@ -237,7 +237,7 @@ std::string diagnosis_text(const Evidence& evidence, const Diagnosis& diagnosis,
   if (!evidence.versions.empty()) read += fmt::format(" ({})", fmt::join(evidence.versions, ", "));
   if (evidence.live) read += ", the key counts of " + counted(evidence.keys.size(), "master");
   return text + labelled_list("Warning:", diagnosis.health.warnings) +
-         labelled("Read:", read + ".") +
+         labelled("Evidence:", read + ".") +
          labelled("Not checked:",
                   fmt::format("{}.", fmt::join(not_checked(evidence, diagnosis.health), ", "))) +
          labelled_list("Assumptions:", diagnosis.assumptions);
@@ -249,14 +249,14 @@ Json diagnosis_json(const Evidence& evidence, const Diagnosis& diagnosis, bool w
   for (const Finding& finding : diagnosis.findings) {
     findings.push_back(finding_json(diagnosis, finding, why));
   }
-  return {{"format", "slotlab-diagnosis/2"},
+  return {{"format", "slotlab-diagnosis/3"},
           {"status", status == Status::ok        ? "ok"
                      : status == Status::problem ? "problem"
                                                  : "inconclusive"},
           {"findings", findings},
           {"on_error", kErrorPolicy},
           {"refusing_clients", diagnosis.health.refusing},
-          {"not_heard", diagnosis.health.missing},
+          {"missing_nodes", diagnosis.health.missing},
           {"migrations_unknown_at", diagnosis.ask_jobs},
           {"unknown", diagnosis.health.unknown},
           {"warnings", diagnosis.health.warnings},

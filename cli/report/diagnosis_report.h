@@ -8,9 +8,9 @@
 
 namespace slotlab::cli {
 
-// `why`: include a shortest counterexample for each unsafe action.
+// `explain`: include a shortest counterexample for each unsafe action.
 std::string diagnosis_text(const Evidence& evidence, const Diagnosis& diagnosis, bool why);
-// docs/json.md describes the object.
+// docs/reference/json.md describes the object.
 Json diagnosis_json(const Evidence& evidence, const Diagnosis& diagnosis, bool why);
 
 }  // namespace slotlab::cli

@@ -1,4 +1,4 @@
-// The page and the JSON object of an explanation.
+// Text and JSON formatting of explanations.
 #include "cli/report/explanation_report.h"
 
 #include <fmt/format.h>
@@ -9,15 +9,14 @@
 #include "cli/report/assumptions.h"
 #include "models/analysis/explain/event_clause.h"
 #include "sim/base/quantities.h"
-#include "cli/report/wrapped.h"
+#include "cli/report/wrap.h"
 #include "models/analysis/check/check.h"
 
 namespace slotlab::cli {
 namespace {
 
-constexpr std::ptrdiff_t kOrderingsMax = 2;  // more of them explain nothing to anybody
+constexpr std::ptrdiff_t kOrderingsMax = 2;  // Longer conditions are too hard to read.
 
-// A labelled part of the page.
 std::string paragraph(const std::string& label, const std::string& words) {
   return wrapped(fmt::format("{:<12}", label), words);
 }
@@ -40,8 +39,8 @@ struct Teller {
   }
 };
 
-// What the safe run does instead, told by the first event that changes what is believed where the
-// deciding event happens, or else anywhere.
+// Names an event of the safe run that avoids the violation. Prefers the first view-changing event
+// at the receiver of the decisive event, and falls back to the first one at any actor.
 std::string instead_text(const ExplanationReport& explained, const Teller& tell) {
   const sim::Explanation& why = *explained.why;
   if (!why.safe_run) return "";
@@ -59,11 +58,11 @@ std::string instead_text(const ExplanationReport& explained, const Teller& tell)
 
 std::string no_return_text(const ExplanationReport& explained, const Teller& tell) {
   const sim::Explanation& why = *explained.why;
-  if (why.no_return == 0) return "from the start: no run is safe";
+  if (why.no_return == 0) return "the initial state: no run is safe";
   std::string text = fmt::format("event {}: {}", why.no_return,
                                  tell.command(tell.label_at(why.run, why.no_return - 1)));
-  text += "; until then it can still be avoided" + instead_text(explained, tell);
-  if (!why.is_final) text += "; after it only a further fault could make the run safe";
+  text += "; before it, the violation is avoidable" + instead_text(explained, tell);
+  if (!why.is_final) text += "; after it, only a further fault could make the run safe";
   return text;
 }
 
@@ -72,9 +71,9 @@ std::string first_text(const ExplanationReport& explained) {
   if (why.question == sim::Question::at_any_moment || !why.first_without) return "";
   if (*why.first_without >= why.no_return) return "";
   const std::string when = *why.first_without == 0
-                               ? std::string("at the start")
+                               ? std::string("in the initial state")
                                : fmt::format("after event {}", *why.first_without);
-  return fmt::format("{} {} already, but that alone can still be mended", explained.what, when);
+  return fmt::format("{} {}, but recovery is still possible", explained.what, when);
 }
 
 std::string safe_text(const ExplanationReport& explained, const Teller& tell) {
@@ -82,9 +81,9 @@ std::string safe_text(const ExplanationReport& explained, const Teller& tell) {
   if (!why.safe_run) return "none";
   const std::size_t at = why.no_return - 1;
   if (why.safe_run->size() <= at) {
-    return fmt::format("the same up to event {}, where nothing more happens", at);
+    return fmt::format("identical up to event {}, where it ends", at);
   }
-  std::string text = fmt::format("the same up to event {}, then", at);
+  std::string text = fmt::format("identical up to event {}, then", at);
   for (std::size_t i = at; i < why.safe_run->size(); ++i) {
     text += fmt::format("{} {}", i == at ? "" : ";", tell.clause(tell.label_at(*why.safe_run, i)));
   }
@@ -118,7 +117,7 @@ Json cases_json(const ExplanationReport& explained, const Teller& tell) {
                     {"exact", one.exact},
                     {"orderings", orderings_json(tell, one.orderings)},
                     {"also_in_every_violating_run", orderings_json(tell, one.around)},
-                    {"each_alone_decides", orderings_json(tell, one.single)},
+                    {"individually_decisive", orderings_json(tell, one.single)},
                     {"text", case_text(explained, one)}});
   }
   return json;
@@ -128,7 +127,7 @@ Json no_return_json(const ExplanationReport& explained, const Teller& tell) {
   const sim::Explanation& why = *explained.why;
   Json json;
   json["event"] = why.no_return;
-  json["sentence"] =
+  json["label"] =
       why.no_return == 0
           ? Json()
           : Json(explained.graph.sentences[tell.label_at(why.run, why.no_return - 1)].text());
@@ -143,7 +142,7 @@ Json safe_json(const ExplanationReport& explained, const Teller& tell) {
   Json json;
   json["first_difference"] = why.no_return;
   json["instead_of"] = label_json(tell, tell.label_at(why.run, at));
-  json["does"] =
+  json["alternative"] =
       why.safe_run->size() > at ? label_json(tell, tell.label_at(*why.safe_run, at)) : Json();
   json["text"] = safe_text(explained, tell);
   json["events"] = timeline_json(explained.safe_run);
@@ -153,11 +152,11 @@ Json safe_json(const ExplanationReport& explained, const Teller& tell) {
 const char* question_word(sim::Question question) {
   switch (question) {
     case sim::Question::for_good:
-      return "for good";
+      return "permanent";
     case sim::Question::at_any_moment:
-      return "at any moment";
+      return "any-state";
     case sim::Question::staying:
-      return "staying";
+      return "fair-cycle";
   }
   return "";
 }
@@ -177,20 +176,21 @@ std::string searched_text(const ExplanationReport& explained) {
   return text;
 }
 
-// "slot 7 has no owner, for good".
+// For example "slot 7 has no owner (permanent)".
 std::string violation_clause(const ExplanationReport& explained) {
   switch (explained.why->question) {
     case sim::Question::for_good:
-      return explained.what + ", for good";
+      return explained.what + " (permanent)";
     case sim::Question::at_any_moment:
-      return explained.what + " at some moment";
+      return explained.what + " in a reachable state";
     case sim::Question::staying:
-      return explained.what + ", and a run can stay so for ever";
+      return explained.what + " (can persist forever)";
   }
   return explained.what;
 }
 
-// Which orders of events decide, if that could be found; else nothing.
+// Formats the necessary and sufficient condition for the violation. Returns an empty string if no
+// concise condition is known.
 std::string exactly_text(const ExplanationReport& explained) {
   const sim::Explanation& why = *explained.why;
   const bool each = std::all_of(why.cases.begin(), why.cases.end(), [](const sim::FaultCase& one) {
@@ -204,7 +204,7 @@ std::string exactly_text(const ExplanationReport& explained) {
   });
   if (!each) return "";
   const bool all = why.exact.value_or(why.cases.size() == 1);
-  std::string text = all ? "exactly when" : "with no other fault exactly when";
+  std::string text = all ? "violated exactly when" : "without other faults, violated exactly when";
   for (std::size_t i = 0; i < why.cases.size(); ++i) {
     text += fmt::format("{}{}", i == 0 ? "\n" : "\nor ", case_text(explained, why.cases[i]));
   }
@@ -241,35 +241,35 @@ std::string case_text(const ExplanationReport& explained, const sim::FaultCase& 
     if (!is_fault(o.before) && (o.after == sim::kNoLabel || !is_fault(o.after)))
       parts.push_back(tell.ordering(o));
   }
-  if (parts.empty()) parts.push_back("anything happens at all: no run is safe");
+  if (parts.empty()) parts.push_back("any interleaving: no run is safe");
   return fmt::format("{}{}", fmt::join(parts, ", and "), one.exact ? "" : " *");
 }
 
 std::string because_text(const Subject& subject, const ExplanationReport& explained) {
-  std::string text = paragraph("because", explained.cause.text);
-  if (!explained.remedy.empty()) text += paragraph("try", explained.remedy);
+  std::string text = paragraph("Cause:", explained.cause.text);
+  if (!explained.remedy.empty()) text += paragraph("Suggestion:", explained.remedy);
   std::vector<std::string> places;
   for (const auto& [step, line] : explained.steps) {
     places.push_back(fmt::format("{}:{} step {}", subject.name, line, step));
   }
-  return places.empty() ? text : text + wrapped_list(fmt::format("{:<12}", "where"), places);
+  return places.empty() ? text : text + wrapped_list(fmt::format("{:<12}", "Location:"), places);
 }
 
 std::string explanation_text(const Subject& subject, const ExplanationReport& explained) {
   std::string text = head(subject);
   if (!explained.gave_up.empty()) {
-    return text + fmt::format("\nno explanation: {}{}\n", explained.gave_up,
+    return text + fmt::format("\nNo explanation: {}{}\n", explained.gave_up,
                               explained.search.complete
                                   ? ""
-                                  : "; --max-states and --memory raise the bounds");
+                                  : "; raise --max-states or --max-memory");
   }
   if (!explained.property || !explained.why) {
     return text +
-           fmt::format("\nnothing to explain: {} in {}\n",
+           fmt::format("\nNothing to explain: {} in {}\n",
                        explained.property
                            ? fmt::format("'{}' is not violated",
                                          subject.space->property_name(*explained.property))
-                           : std::string("nothing is violated"),
+                           : std::string("no property is violated"),
                        counted(explained.search.states, "state")) +
            format_assumptions(subject.assumptions);
   }
@@ -280,31 +280,31 @@ std::string explanation_text(const Subject& subject, const ExplanationReport& ex
   text += because_text(subject, explained);
   text += fmt::format("\n{}\n", timeline_text(explained.run));
   if (why.given > 0 && why.given < why.run.size()) {
-    text += paragraph("added", fmt::format("the events from {} on: the trace ends before them, "
-                                           "where it can still be mended",
+    text += paragraph("Extended:", fmt::format("events from {} on were appended, because recovery is "
+                                           "still possible at the end of the trace",
                                            why.given + 1));
   }
   if (const std::string first = first_text(explained); !first.empty()) {
-    text += paragraph("at first", first);
+    text += paragraph("Onset:", first);
   }
-  text += paragraph("no return", no_return_text(explained, tell));
+  text += paragraph("Trigger:", no_return_text(explained, tell));
   if (const std::string when = exactly_text(explained); !when.empty()) {
-    text += paragraph("it is so", when);
+    text += paragraph("Condition:", when);
   }
-  return text + paragraph("checked", searched_text(explained)) +
+  return text + paragraph("Explored:", searched_text(explained)) +
          format_assumptions(subject.assumptions);
 }
 
 Json explanation_json(const Subject& subject, const ExplanationReport& explained) {
-  Json json = json_about(subject, "slotlab-explain/1");
+  Json json = json_about(subject, "slotlab-explain/2");
   json["property"] =
       explained.property ? Json(subject.space->property_name(*explained.property)) : Json();
-  json["gave_up"] = explained.gave_up.empty() ? Json() : Json(explained.gave_up);
+  json["inconclusive_reason"] = explained.gave_up.empty() ? Json() : Json(explained.gave_up);
   json["assumptions"] = assumptions_to_json(subject.assumptions);
   json["states"] = explained.search.states;
   json["transitions"] = explained.search.transitions;
   if (!explained.why) {
-    for (const char* key : {"question", "violation", "summary", "events", "point_of_no_return",
+    for (const char* key : {"violation_kind", "violation", "summary", "events", "point_of_no_return",
                             "deciding_orderings", "unavoidable_steps", "nearest_safe_run"}) {
       json[key] = Json();
     }
@@ -312,11 +312,11 @@ Json explanation_json(const Subject& subject, const ExplanationReport& explained
   }
   const Teller tell{explained};
   const sim::Explanation& why = *explained.why;
-  json["question"] = question_word(why.question);
+  json["violation_kind"] = question_word(why.question);
   json["violation"] = explained.what;
   json["summary"] = answer_text(explained);
   json["cause"] = explained.cause.text;
-  json["try"] = explained.remedy.empty() ? Json() : Json(explained.remedy);
+  json["suggestion"] = explained.remedy.empty() ? Json() : Json(explained.remedy);
   json["steps"] = Json::array();
   for (const auto& [step, line] : explained.steps) {
     json["steps"].push_back({{"step", step}, {"line", line}});

@@ -22,9 +22,9 @@ Json settings_json(const sim::Trace& trace) {
 Json state_json(const sim::AnnotatedRun& run, std::size_t number) {
   Json state;
   state["#meta"] = {{"index", number}};
-  state[kEvent] = number == 0 ? "the start" : run.events[number - 1].sentence;
+  state[kEvent] = number == 0 ? "initial state" : run.events[number - 1].sentence;
   for (std::size_t a = 0; a < run.actors.size(); ++a) {
-    if (a + 1 == run.actors.size()) continue;  // the environment believes nothing
+    if (a + 1 == run.actors.size()) continue;  // The environment has no local view.
     Json lines = Json::array();
     for (const sim::Fact& fact : run.beliefs[number]) {
       if (fact.who == run.actors[a]) lines.push_back(fact.text);
@@ -34,7 +34,7 @@ Json state_json(const sim::AnnotatedRun& run, std::size_t number) {
   return state;
 }
 
-// The text of the value at a path of keys.
+// Returns the string at a path of keys.
 std::string text_at(const Json& json, const std::vector<std::string>& path,
                     const std::string& file) {
   const Json* at = &json;
@@ -43,7 +43,7 @@ std::string text_at(const Json& json, const std::vector<std::string>& path,
     shown += "/" + key;
     if (!at->is_object() || !at->contains(key)) {
       throw InputError(fmt::format(
-          "{}: {}: missing, expected a trace that slotlab show --as itf wrote", file, shown));
+          "{}: {}: missing, expected a trace that slotlab show --format itf wrote", file, shown));
     }
     at = &at->at(key);
   }
@@ -102,7 +102,7 @@ Json itf_of(const sim::Trace& trace, const sim::AnnotatedRun& run) {
   own["scenario_text"] = trace.scenario_text;
   json["#meta"] = {{"format", "ITF"},
                    {"format-description", kDescription},
-                   {"description", "a run of slotlab"},
+                   {"description", "Slotlab trace"},
                    {"slotlab", own}};
   json["vars"] = Json::array({kEvent});
   for (std::size_t a = 0; a + 1 < run.actors.size(); ++a) json["vars"].push_back(run.actors[a]);

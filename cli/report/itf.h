@@ -1,6 +1,6 @@
-// Traces in the Informal Trace Format of Apalache, a JSON object that trace viewers open. One state
-// per event: the event's sentence and what each actor believes after it. What else our own format
-// holds goes into "#meta", so that a file written here reads back to the same trace.
+// Exports traces in Apalache's Informal Trace Format (ITF), a JSON format for trace viewers. Each
+// state holds an event label and the local view of each actor after that event. The remaining trace
+// fields are stored under "#meta".
 #pragma once
 
 #include <string>
@@ -13,7 +13,7 @@
 namespace slotlab::cli {
 
 Json itf_of(const sim::Trace& trace, const sim::AnnotatedRun& run);
-// `file` is named in errors. ERRORS: throws InputError with place and expectation.
+// ERRORS: throws InputError with a location in `file`.
 sim::Trace trace_of_itf(std::string_view text, const std::string& file);
 
 }  // namespace slotlab::cli

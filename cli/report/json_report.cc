@@ -47,14 +47,14 @@ Json timeline_json(const Timeline& timeline) {
 
 Json json_about(const Subject& subject, const char* format) {
   return {{"format", format},
-          {"subject", subject.name},
+          {"target", subject.name},
           {"title", subject.title},
           {"dialect", subject.dialect.empty() ? Json() : Json(subject.dialect)}};
 }
 
 Json check_json(const Subject& subject, const Judgement& judgement) {
   const sim::ExploreResult& result = judgement.result;
-  Json json = json_about(subject, "slotlab-check/2");
+  Json json = json_about(subject, "slotlab-check/3");
   json["verdict"] = verdict_word(judgement.verdict);
   json["as_expected"] = judgement.as_expected ? Json(*judgement.as_expected) : Json();
   json["properties"] = Json::array();
@@ -70,7 +70,7 @@ Json check_json(const Subject& subject, const Judgement& judgement) {
   json["rounds"] = result.rounds;
   json["complete"] = result.complete;
   json["stopped_by"] = result.stopped_by.empty() ? Json() : Json(result.stopped_by);
-  json["states_waiting"] = result.waiting;
+  json["frontier_size"] = result.waiting;
   json["states_left_estimate"] = result.states_left ? Json(*result.states_left) : Json();
   json["bounds_hit"] = Json::array();
   json["bounds"] = Json::array();
@@ -78,12 +78,12 @@ Json check_json(const Subject& subject, const Judgement& judgement) {
     if (bound.hit) json["bounds_hit"].push_back(bound.name);
     json["bounds"].push_back({{"name", bound.name}, {"hit", bound.hit}});
   }
-  json["left_out"] = subject.left_out;
+  json["pruned_nodes"] = subject.left_out;
   json["settings"] = Json::object();
   for (const auto& [name, value] : subject.settings) json["settings"][name] = value;
-  json["figures"] = Json::object();
+  json["statistics"] = Json::object();
   for (const sim::Space::Figure& figure : result.figures) {
-    json["figures"][figure.name] = figure.value;
+    json["statistics"][figure.name] = figure.value;
   }
   json["collision_probability"] = result.collision_probability;
   const auto first = first_violated(judgement);

@@ -1,5 +1,5 @@
-// The objects that --json prints. Their keys are an interface: docs/json.md describes them, and a
-// change that a reader could notice changes the version in "format".
+// JSON output for --json. The keys are a public interface (docs/reference/json.md): any change that
+// is visible to consumers must raise the version in "format".
 #pragma once
 
 #include <nlohmann/json.hpp>
@@ -10,14 +10,14 @@ namespace slotlab::cli {
 
 using Json = nlohmann::ordered_json;
 
-// What every object begins with: its format and version, and what it is about.
+// Returns an object with the common keys: format, target, title and dialect.
 Json json_about(const Subject& subject, const char* format);
-// "slotlab-check/2"
+// Returns a "slotlab-check/3" object.
 Json check_json(const Subject& subject, const Judgement& judgement);
-// The events of a timeline as objects: text, and what is not empty of at_us, gained, lost, notes,
-// replies.
+// Returns one object per event, with the key `text` and, where present, `at_us`, `gained`, `lost`,
+// `notes` and `replies`.
 Json timeline_json(const Timeline& timeline);
-// The text to print: indented, with a newline at the end. Bytes that are not UTF-8 are replaced.
+// Serializes `json` with indentation and a final newline. Invalid UTF-8 is replaced.
 std::string json_text(const Json& json);
 
 }  // namespace slotlab::cli

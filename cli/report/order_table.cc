@@ -1,6 +1,5 @@
-// Every order of the operator's commands, checked like a scenario of its own.
-// Says which orders are safe, which end states each leads to, and, where two steps alone decide
-// it, which of them must come first.
+// Checks every permutation of an operator's steps as a separate scenario. Reports the safe orders,
+// their end states, and the ordering constraints that separate safe from unsafe orders.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -16,7 +15,7 @@
 #include "cli/report/output.h"
 #include "cli/report/progress.h"
 #include "sim/base/quantities.h"
-#include "cli/suggest.h"
+#include "sim/base/suggestion.h"
 #include "cli/report/crash_table.h"
 #include "models/analysis/check/check.h"
 #include "models/scenario/build.h"
@@ -30,26 +29,27 @@ namespace slotlab::cli {
 namespace {
 
 constexpr std::size_t kOrdersMax = 5040;
-constexpr std::size_t kOrdersShownMax = 6;  // orders of a group that the page lists
-constexpr std::size_t kAtOnce = 16;         // orders between two looks at Ctrl-C
+constexpr std::size_t kOrdersShownMax = 6;  // Per group in the text report.
+constexpr std::size_t kAtOnce = 16;  // Orders checked between two budget checks.
 
-using Order = std::vector<std::size_t>;  // step numbers of the file, in the order of sending
+using Order = std::vector<std::size_t>;  // Step indices in execution order.
 
 struct Ordered {
   Order order;
-  std::vector<sim::Verdict> verdicts;  // by property
+  std::vector<sim::Verdict> verdicts;  // Indexed by property.
   std::set<std::string> ends, ends_with_faults;
   std::uint64_t states = 0;
   bool complete = false;
-  std::set<std::string> unfired = {};  // faults that no run of this order reaches
+  std::set<std::string> unfired = {};  // Faults that no run of this order injects.
 };
 
 enum class Safety : std::uint8_t { safe, unsafe, unknown };
 
 struct Procedure {
   scenario::Scenario scenario;
-  std::size_t which = 0;                                  // of the operators
-  std::vector<std::pair<std::size_t, std::size_t>> keep;  // the first before the second
+  std::size_t which = 0;
+  // Pairs of step indices; the first must precede the second.
+  std::vector<std::pair<std::size_t, std::size_t>> keep;
   std::vector<scenario::Assumption> assumptions = {};
 
   const std::vector<scenario::StepSpec>& steps() const { return scenario.operators[which].steps; }
@@ -68,10 +68,10 @@ std::size_t step_named(const Procedure& procedure, const std::string& label) {
     labels.push_back(procedure.label(i));
   }
   throw InputError(
-      fmt::format("--keep: there is no step '{}'{}", label, suggestion(label, labels)));
+      fmt::format("--keep: unknown step '{}'{}", label, suggestion(label, labels)));
 }
 
-// "1<2<4,3<5" as pairs.
+// Parses constraints such as "1<2<4,3<5" and appends them to procedure.constraints.
 void add_keep(const std::string& text, Procedure& procedure) {
   std::size_t begin = 0;
   std::optional<std::size_t> before;
@@ -88,7 +88,7 @@ void add_keep(const std::string& text, Procedure& procedure) {
   }
   if (pairs == 0) {
     throw InputError(
-        fmt::format("--keep: '{}' is not usable, expected steps such as 1<2 or "
+        fmt::format("--keep: invalid constraint '{}', expected a form such as 1<2 or "
                     "1<2<4,3<5",
                     text));
   }
@@ -102,14 +102,14 @@ Procedure load_procedure(const TableOptions& options) {
   }
   if (procedure.which == operators.size()) {
     throw InputError(options.file, operators.empty() ? Position{1, 1} : operators.front().name.at,
-                     "there is no operator with two steps or more, which could be put in order");
+                     "no steps to reorder, expected an operator with at least two steps");
   }
   if (std::ranges::all_of(procedure.scenario.checks, [](const auto& check) {
         return check.modality == sim::Modality::sometimes;
       })) {
     throw InputError(options.file, {1, 1},
                      "no property decides whether an order is safe, expected an 'always', "
-                     "'eventually always' or 'leads to' check");
+                     "'eventually-always' or 'leads-to' check");
   }
   procedure.assumptions = scenario::assumptions(procedure.scenario, options.dialect.value_or(""));
   for (const std::string& keep : options.keep) add_keep(keep, procedure);
@@ -134,12 +134,12 @@ std::vector<Order> orders_of(const Procedure& procedure, const std::string& file
     if (kept) all.push_back(order);
     if (all.size() > kOrdersMax) {
       throw InputError(file, at,
-                       fmt::format("more than {} orders of the steps, expected fewer; --keep 1<2 "
-                                   "leaves out those that break it",
+                       fmt::format("the steps have more than {} orders; add constraints "
+                                   "such as --keep '1<2'",
                                    kOrdersMax));
     }
   } while (std::next_permutation(order.begin(), order.end()));
-  if (all.empty()) throw InputError("--keep: no order keeps all of these");
+  if (all.empty()) throw InputError("--keep: no order satisfies all constraints; remove the cycle");
   return all;
 }
 
@@ -151,7 +151,7 @@ Ordered check_order(const Procedure& procedure, const Order& order, const TableO
       scenario::build(permuted, {.dialect = options.dialect.value_or("")});
   sim::SystemSpace space(built.system, built.properties, {.drop_inert = true});
   sim::ExploreOptions how = explore_options(options.search, kTableStatesMax);
-  how.threads = 1;  // the orders are spread over the threads
+  how.threads = 1;  // The orders are checked in parallel, one per thread.
   const sim::ExploreResult result = sim::explore(space, how);
   Ordered ordered{.order = order, .verdicts = {}, .ends = {}, .ends_with_faults = {}};
   for (const auto& property : result.properties) ordered.verdicts.push_back(property.verdict);
@@ -169,8 +169,8 @@ Ordered check_order(const Procedure& procedure, const Order& order, const TableO
   return ordered;
 }
 
-// Reordering can close a fault's window, which the report states for that order. If no order
-// reaches a fault, nothing is known about it, and no order can be called safe.
+// Reordering can make a fault unreachable, which the report notes for that order. A fault that is
+// unreachable in every order was never tested, so every "holds" becomes inconclusive.
 void require_reachable_faults(std::vector<Ordered>& all) {
   const auto never_fires = [&](const std::string& fault) {
     return std::ranges::all_of(all,
@@ -191,8 +191,7 @@ Safety safety(const Procedure& procedure, const Ordered& ordered) {
   return open ? Safety::unknown : Safety::safe;
 }
 
-// Which two steps alone decide: the first before the second in all safe orders, and in no unsafe
-// one.
+// Returns the pairs (a, b) for which "a before b" is necessary and sufficient for safety.
 std::vector<std::pair<std::size_t, std::size_t>> deciding(const Procedure& procedure,
                                                           const std::vector<Ordered>& all) {
   std::vector<std::pair<std::size_t, std::size_t>> pairs;
@@ -218,7 +217,8 @@ std::vector<std::pair<std::size_t, std::size_t>> deciding(const Procedure& proce
   return pairs;
 }
 
-// In all safe orders, the first before the second, though some order has it otherwise.
+// Returns the pairs (a, b) for which "a before b" holds in every safe order, but not in every
+// checked order.
 std::vector<std::pair<std::size_t, std::size_t>> needed(const Procedure& procedure,
                                                         const std::vector<Ordered>& all) {
   std::vector<std::pair<std::size_t, std::size_t>> pairs;
@@ -291,9 +291,9 @@ std::string conclusion(const Procedure& procedure, const std::vector<Ordered>& a
   if (!is_complete(procedure, all, orders))
     return "inconclusive: not every order was fully checked";
   const auto decides = deciding(procedure, all);
-  if (!decides.empty()) return "safe exactly with " + pairs_text(procedure, decides);
+  if (!decides.empty()) return "Necessary and sufficient for safety: " + pairs_text(procedure, decides);
   const auto needs = needed(procedure, all);
-  if (!needs.empty()) return "safe only with " + pairs_text(procedure, needs);
+  if (!needs.empty()) return "Necessary for safety: " + pairs_text(procedure, needs);
   return "";
 }
 
@@ -305,11 +305,11 @@ std::string text_of(const Procedure& procedure, const std::vector<Ordered>& all,
     std::string name = fmt::format("{} {}\n", coloured_word(safety(procedure, one)),
                                    verdicts_text(procedure, one));
     for (const std::string& fault : one.unfired) {
-      name += fmt::format("    without   {} (never injected)\n", fault);
+      name += fmt::format("    Fault:     {} (never injected)\n", fault);
     }
-    for (const std::string& end : one.ends) name += fmt::format("    ends      {}\n", end);
+    for (const std::string& end : one.ends) name += fmt::format("    End state: {}\n", end);
     for (const std::string& end : one.ends_with_faults) {
-      if (!one.ends.contains(end)) name += fmt::format("    or        {} (with faults)\n", end);
+      if (!one.ends.contains(end)) name += fmt::format("    End state: {} (with faults)\n", end);
     }
     auto& group = groups[name];
     if (group.empty()) names.push_back(name);
@@ -322,10 +322,10 @@ std::string text_of(const Procedure& procedure, const std::vector<Ordered>& all,
     text += fmt::format("{}", name);
     for (std::size_t i = 0; i < group.size() && i < kOrdersShownMax; ++i) {
       text +=
-          fmt::format("    {:<9} {}\n", i == 0 ? "orders" : "", procedure.text(group[i]->order));
+          fmt::format("    {:<10} {}\n", i == 0 ? "Orders:" : "", procedure.text(group[i]->order));
     }
     if (group.size() > kOrdersShownMax) {
-      text += fmt::format("              and {} more\n", group.size() - kOrdersShownMax);
+      text += fmt::format("               and {} more\n", group.size() - kOrdersShownMax);
     }
     text += "\n";
   }
@@ -335,10 +335,10 @@ std::string text_of(const Procedure& procedure, const std::vector<Ordered>& all,
 
 Json json_of(const Procedure& procedure, const std::vector<Ordered>& all, std::size_t orders) {
   Json json;
-  json["format"] = "slotlab-orders/1";
-  json["subject"] = procedure.scenario.file;
+  json["format"] = "slotlab-orders/2";
+  json["target"] = procedure.scenario.file;
   json["title"] = procedure.scenario.title;
-  json["orders_possible"] = orders;
+  json["total_orders"] = orders;
   json["complete"] = is_complete(procedure, all, orders);
   json["assumptions"] = assumptions_to_json(procedure.assumptions);
   json["conclusion"] = conclusion(procedure, all, orders);
@@ -353,9 +353,9 @@ Json json_of(const Procedure& procedure, const std::vector<Ordered>& all, std::s
     json["orders"].push_back({{"steps", steps},
                               {"safety", word(safety(procedure, one))},
                               {"verdicts", verdicts},
-                              {"unfired_faults", one.unfired},
-                              {"ends", one.ends},
-                              {"ends_with_faults", one.ends_with_faults},
+                              {"unreachable_faults", one.unfired},
+                              {"end_states", one.ends},
+                              {"end_states_with_faults", one.ends_with_faults},
                               {"states", one.states}});
   }
   return json;
@@ -366,10 +366,10 @@ Json json_of(const Procedure& procedure, const std::vector<Ordered>& all, std::s
 ExitStatus orders_table(const TableOptions& options) {
   if (is_textbook(options.file)) {
     throw InputError(
-        fmt::format("table: '{}' is a textbook model, expected a scenario file", options.file));
+        fmt::format("crash-points: '{}' is a textbook model, expected a scenario file", options.file));
   }
   static_cast<void>(
-      load_subject(options.file, options.dialect, SearchKind::exact));  // judges the dialect
+      load_subject(options.file, options.dialect, SearchKind::exact));  // Validates the dialect.
   const Procedure procedure = load_procedure(options);
   const std::vector<Order> wanted = orders_of(procedure, options.file);
   std::vector<Ordered> all;
@@ -383,7 +383,7 @@ ExitStatus orders_table(const TableOptions& options) {
       pool.run(block.size(), [&](std::size_t i) {
         block[i] = check_order(procedure, wanted[first + i], options);
       });
-      // Once the budget is spent, only what was ready before says something.
+      // If the budget is exhausted, keep only the orders whose search completed.
       const bool in_time = options.search.budget.spent() == nullptr;
       std::copy_if(block.begin(), block.end(), std::back_inserter(all),
                    [&](const Ordered& one) { return in_time || one.complete; });

@@ -11,12 +11,12 @@
 #include "cli/report/colour.h"
 #include "cli/mpi_context.h"
 #include "sim/base/input_error.h"
-#include "sim/base/whole_file.h"
+#include "sim/base/atomic_file.h"
 
 namespace slotlab::cli {
 namespace {
 
-// Writes everything, or returns the errno that stopped it.
+// Writes all of `text`. Returns 0 on success, otherwise errno.
 int write_all(int descriptor, std::string_view text) {
   while (!text.empty()) {
     const ssize_t written = ::write(descriptor, text.data(), text.size());

@@ -1,5 +1,4 @@
-// Writing to the outside world without lying about it: standard output may be a closed pipe or lie
-// on a full disk, and a place for a file may turn out to be none.
+// Error-checked writes to standard output, standard error and files.
 #pragma once
 
 #include <optional>
@@ -8,20 +7,20 @@
 
 namespace slotlab::cli {
 
-// Writes all of `text` to standard output, its colours only if that is a terminal that wants them.
-// A reader that went away (a closed pipe) is no error: it has had what it wanted, and the rest is
-// dropped. ERRORS: throws InputError for any other failure.
+// Writes `text` to standard output, stripping colours unless should_use_colour() is true. If the
+// reader has closed the pipe, the remaining text is discarded.
+// ERRORS: throws InputError for any other write failure.
 void write_out(std::string_view text);
-// Writes to standard error; failures are ignored, as there is nobody left to tell.
+// Writes to standard error and ignores failures.
 void write_err(std::string_view text);
 
-// Makes sure that a file could be created at `path`, so that an hour's search does not end in a
-// refusal. ERRORS: throws InputError that names `flag` and `path`.
+// Checks that a file can be created at `path`. Call it before a long search in order to fail early.
+// ERRORS: throws InputError that names `flag` and `path`.
 void require_writable(std::string_view flag, const std::string& path);
-// Writes a file whole or not at all, without colours. ERRORS: throws InputError that names `flag`
-// and `path`.
+// Writes a file atomically, without colours. Under MPI, only rank 0 writes.
+// ERRORS: throws InputError that names `flag` and `path`.
 void write_file(std::string_view flag, const std::string& path, std::string_view text);
-// What --out asked for: to the file if there is one, else to standard output.
+// Writes to the --out file if one was given, otherwise to standard output.
 void write_result(const std::optional<std::string>& out, std::string_view text);
 
 }  // namespace slotlab::cli

@@ -9,7 +9,7 @@ namespace slotlab::cli {
 // Replaces each byte of a control character (C0, DEL, C1, line separators, bidirectional controls)
 // with \xNN. If `text` is not UTF-8, all non-ASCII bytes are replaced too. Idempotent.
 std::string printable(std::string_view text);
-// The same, but keeps newlines.
+// Like printable(), but keeps newlines.
 std::string printable_lines(std::string_view text);
 
 }  // namespace slotlab::cli

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include "cli/mpi_context.h"
 #include "cli/report/output.h"
 #include "sim/base/quantities.h"
 
@@ -12,7 +13,7 @@ std::string progress_text(const sim::Progress& progress) {
   const double rate =
       progress.seconds > 0 ? static_cast<double>(progress.states) / progress.seconds : 0;
   std::string text = fmt::format(
-      "{}, {}/s, depth {}, {} waiting, {}, {}", counted(progress.states, "state"),
+      "{}, {}/s, depth {}, frontier {}, {}, {}", counted(progress.states, "state"),
       grouped(static_cast<std::uint64_t>(rate)), progress.depth, grouped(progress.frontier),
       bytes_text(progress.memory_bytes), seconds_text(progress.seconds));
   if (progress.round > 1) text += fmt::format(", round {}", progress.round);
@@ -23,6 +24,14 @@ ProgressLine::ProgressLine(bool wanted) : active_(wanted && ::isatty(STDERR_FILE
 
 ProgressLine::~ProgressLine() {
   if (shown_) write_err("\r\x1b[K");
+}
+
+AnalysisContext ProgressLine::make_context(const std::string& prefix) {
+  const auto update = [this, prefix](const std::string& text) { show_text(prefix + text); };
+  return {.on_search_progress = [update](const auto& progress) { update(progress_text(progress)); },
+          .on_progress = update,
+          .on_warning = [](const auto& text) { write_err("slotlab: warning: " + text + "\n"); },
+          .communicator = together()};
 }
 
 void ProgressLine::show(const sim::Progress& progress) {

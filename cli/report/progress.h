@@ -1,21 +1,24 @@
-// The one line that a long search keeps rewriting on a terminal. In a pipe or a file it says
-// nothing, so that output can be compared.
+// A progress line that is updated in place on a terminal. It is suppressed when standard error is
+// redirected, which keeps captured output deterministic.
 #pragma once
 
 #include <string>
 
-#include "sim/explorer.h"
+#include "models/analysis/context.h"
 
 namespace slotlab::cli {
 
 class ProgressLine {
  public:
-  // Shows nothing unless `wanted` and standard error is a terminal.
+  // Shows nothing unless `enabled` is true and standard error is a terminal.
   explicit ProgressLine(bool wanted);
-  ~ProgressLine();  // clears the line
+  ~ProgressLine();  // Clears the line.
   ProgressLine(const ProgressLine&) = delete;
   ProgressLine& operator=(const ProgressLine&) = delete;
 
+  // Returns a context that shows progress here, after `prefix`, prints warnings, and distributes
+  // work over the MPI ranks. This object must outlive it.
+  AnalysisContext make_context(const std::string& prefix = {});
   void show(const sim::Progress& progress);
   void show_text(const std::string& text);
 
@@ -24,7 +27,7 @@ class ProgressLine {
   bool shown_ = false;
 };
 
-// "1,234,567 states, 2,000,000/s, depth 17, 30,000 waiting, 1.2 GB, 0.6 s"
+// For example "1,234,567 states, 2,000,000/s, depth 17, frontier 30,000, 1.2 GB, 0.6 s".
 std::string progress_text(const sim::Progress& progress);
 
 }  // namespace slotlab::cli

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "sim/export/text_forms.h"
+#include "sim/export/escape.h"
 
 namespace slotlab::cli {
 namespace {
@@ -16,7 +16,7 @@ const char* rule_of(ExitStatus status) {
     case ExitStatus::inconclusive:
       return "inconclusive";
     default:
-      return "not-as-expected";
+      return "unexpected-verdict";
   }
 }
 
@@ -57,9 +57,9 @@ Json sarif_json(const std::vector<TestedCase>& cases) {
   const auto add_rule = [&](const char* id, const char* sentence) {
     rules.push_back({{"id", id}, {"shortDescription", {{"text", sentence}}}});
   };
-  add_rule("not-as-expected", "A property did not come out as the scenario expects.");
-  add_rule("bad-input", "The scenario file cannot be used.");
-  add_rule("inconclusive", "A bound ended the search before an answer was found.");
+  add_rule("unexpected-verdict", "A property's verdict differs from the scenario's expectation.");
+  add_rule("bad-input", "The scenario file is invalid.");
+  add_rule("inconclusive", "The search ended without a verdict.");
   Json results = Json::array();
   for (const TestedCase& one : cases) {
     if (one.status == ExitStatus::as_expected) continue;

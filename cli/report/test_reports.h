@@ -1,4 +1,4 @@
-// What `slotlab check` found, for machines that collect test results: JUnit XML and SARIF.
+// JUnit XML and SARIF reports of `slotlab check`, for CI systems.
 #pragma once
 
 #include <cstdint>
@@ -14,12 +14,12 @@ struct TestedCase {
   std::string file;
   std::string dialect;
   ExitStatus status = ExitStatus::as_expected;
-  std::string summary;     // what is wrong, in one sentence, if it is not as expected
-  std::string text;        // the same as a page
-  std::uint32_t line = 0;  // of the file, that it is about; 0: all of it
+  std::string summary;  // One-line description of the failure, if any.
+  std::string text;  // The full report.
+  std::uint32_t line = 0;  // Source line of the failure; 0 if unknown.
 };
 
-// The times are left out, so that the same results give the same bytes.
+// Omits timings so that the output is deterministic.
 std::string junit_xml(const std::vector<TestedCase>& cases);
 Json sarif_json(const std::vector<TestedCase>& cases);
 

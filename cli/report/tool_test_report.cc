@@ -11,14 +11,14 @@
 #include "cli/report/assumptions.h"
 #include "cli/report/colour.h"
 #include "sim/base/quantities.h"
-#include "cli/report/wrapped.h"
+#include "cli/report/wrap.h"
 #include "cli/commands/options.h"
 #include "sim/base/text.h"
 
 namespace slotlab::cli {
 namespace {
 
-// Outcomes that are the same to a reader, in the order in which they are told.
+// The key by which runs are grouped. Sorts the most severe outcome first.
 struct Kind {
   std::vector<std::string> failed, lost, open, inconclusive;
   bool ended = true;
@@ -37,7 +37,7 @@ std::vector<std::string> texts(const std::vector<Wrong>& wrong) {
   return out;
 }
 
-// The names of the properties.
+// Returns the names of the violated properties.
 std::set<std::string> violated(const Outcome& outcome) {
   std::set<std::string> out;
   for (const auto* wrong : {&outcome.lost, &outcome.open}) {
@@ -57,7 +57,7 @@ bool is_well(const Kind& kind) {
 }
 
 std::string head(const Kind& kind) {
-  // The colour comes last: it takes no room.
+  // Apply the colour after wrapping, so that escape sequences do not count as columns.
   const auto line = [](std::string_view word, auto colour, const std::vector<std::string>& what) {
     const std::string text =
         wrapped(fmt::format("{}  ", word), fmt::format("{}", fmt::join(what, "; ")));
@@ -68,36 +68,36 @@ std::string head(const Kind& kind) {
   if (!kind.lost.empty()) text += line("LOST", red, kind.lost);
   if (!kind.open.empty()) text += line("LEFT OPEN", yellow, kind.open);
   if (!kind.inconclusive.empty()) text += line("INCONCLUSIVE", yellow, kind.inconclusive);
-  if (!kind.ended) text += line("NOT ENDED", yellow, {"within the time limit"});
+  if (!kind.ended) text += line("TIMEOUT", yellow, {"the program did not exit in time (--timeout)"});
   return text;
 }
 
-// The command line that has exactly this run again.
+// Returns the command line that reproduces this run.
 std::string repeat(const TrialOptions& options, const Trial& trial) {
   std::string text = "slotlab test " + shell_word(options.file);
   if (options.dialect) text += " --dialect " + shell_word(*options.dialect);
-  if (options.again) text += " --again";
+  if (options.again) text += " --rerun";
   if (options.goal) text += " --goal " + shell_word(*options.goal);
   if (options.states_max != TrialOptions().states_max)
     text += fmt::format(" --max-states {}", options.states_max);
   for (const TrialFault& fault : trial.faults) {
-    for (const std::string& line : fault.lines) text += " --at " + shell_word(line.substr(3));
+    for (const std::string& line : fault.lines) text += " --inject " + shell_word(line.substr(3));
   }
   text += " --";
   for (const std::string& word : options.program) text += " " + shell_word(word);
   return text;
 }
 
-// Everything before the last fault, which is told by its command.
+// Formats all faults but the last, under whose command the run is listed.
 std::string before_last(const Trial& trial) {
   std::string text;
   for (std::size_t i = 0; i + 1 < trial.faults.size(); ++i) {
-    text += fmt::format("{} at {}, then ", trial.faults[i].text, trial.faults[i].command);
+    text += fmt::format("{} (command {}), then ", trial.faults[i].text, trial.faults[i].command);
   }
   return text;
 }
 
-// Of all runs of a group, the commonest first.
+// Formats the most frequent causes in a group of runs.
 std::string because(const std::vector<const Trial*>& group) {
   constexpr std::size_t kShown = 3;
   std::vector<std::pair<std::string, std::size_t>> counts;
@@ -111,7 +111,7 @@ std::string because(const std::vector<const Trial*>& group) {
   std::ranges::stable_sort(counts, std::greater(), &std::pair<std::string, std::size_t>::second);
   std::string text;
   for (std::size_t i = 0; i < std::min(counts.size(), kShown); ++i) {
-    text += wrapped(i == 0 ? "because " : "        ", counts[i].first);
+    text += wrapped(i == 0 ? "Cause:  " : "        ", counts[i].first);
   }
   return text;
 }
@@ -124,7 +124,7 @@ std::string command_text(const Trial& trial, std::uint64_t number) {
 
 std::string group_text(const TrialOptions& options, const std::vector<const Trial*>& group) {
   std::string text;
-  // By command: which faults.
+  // One row per command, with the faults injected at it.
   std::vector<std::pair<std::string, std::vector<std::string>>> rows;
   for (const Trial* trial : group) {
     const std::uint64_t number = trial->faults.back().command;
@@ -134,7 +134,7 @@ std::string group_text(const TrialOptions& options, const std::vector<const Tria
     faults.second.push_back(before_last(*trial) + trial->faults.back().text);
   }
   for (const auto& [row, faults] : rows) text += row + "\n" + wrapped_list("        ", faults);
-  return text + because(group) + wrapped("again   ", repeat(options, *group.front()), 4096);
+  return text + because(group) + wrapped("Replay: ", repeat(options, *group.front()), 4096);
 }
 
 std::string session_text(const Trial& trial) {
@@ -144,7 +144,7 @@ std::string session_text(const Trial& trial) {
   return text;
 }
 
-// With `again`, a slot that is left open is a violation.
+// With `rerun`, a slot that is left open is a violation.
 ExitStatus run_status(const Outcome& outcome, bool again) {
   if (!outcome.failed.empty() || !outcome.lost.empty() || (again && !outcome.open.empty())) {
     return ExitStatus::violated;
@@ -162,13 +162,13 @@ std::string output_text(const Trial& trial) {
   if (!trial.faults.empty() || is_well(kind_of(trial.outcome))) return "";
   std::string_view output = trial.outcome.output;
   if (output.ends_with('\n')) output.remove_suffix(1);
-  if (output.empty()) return "program output: none\n";
-  return fmt::format("program output:\n  | {}\n", fmt::join(split(output, '\n'), "\n  | "));
+  if (output.empty()) return "Program output: none\n";
+  return fmt::format("Program output:\n  | {}\n", fmt::join(split(output, '\n'), "\n  | "));
 }
 
 std::string run_text(const Trial& trial) {
   const Kind kind = kind_of(trial.outcome);
-  return fmt::format("{}: {}, {}\n{}{}", trial.faults.empty() ? "without faults" : "this run",
+  return fmt::format("{}: {}, {}\n{}{}", trial.faults.empty() ? "Without faults" : "With injected faults",
                      counted(trial.first_start, "command"), trial.outcome.end,
                      is_well(kind) ? "no slot or key is lost, no slot is left open\n"
                                    : head(kind) + because({&trial}),
@@ -195,7 +195,7 @@ std::string totals_text(std::span<const Trial> runs) {
     }
   }
   std::string text =
-      fmt::format("\n{} with faults: {} lose something, {} leave something open, {} clean",
+      fmt::format("\n{} with faults: {} with slot or key loss, {} left open, {} clean",
                   counted(runs.size(), "run"), lost, open, clean);
   if (inconclusive > 0) text += fmt::format(", {} inconclusive", inconclusive);
   if (inapplicable > 0) text += fmt::format(", {} with an inapplicable fault", inapplicable);
@@ -215,7 +215,7 @@ std::vector<std::string> not_checked(const TrialOptions& options, const Campaign
   if (result.runs.back().faults.empty()) {
     out.emplace_back("any fault");
   } else if (!options.again) {
-    out.emplace_back("recovery of open slots and crashed nodes (--again)");
+    out.emplace_back("recovery of open slots and crashed nodes (--rerun)");
   }
   std::size_t skipped = 0;
   for (const Trial& trial : result.runs) skipped += trial.outcome.search_skipped ? 1 : 0;
@@ -241,9 +241,9 @@ Json run_json(const TrialOptions& options, const Trial& trial) {
           {"inconclusive", outcome.inconclusive},
           {"inapplicable", outcome.inapplicable},
           {"violated", violated(outcome)},
-          {"because", outcome.because},
+          {"causes", outcome.because},
           {"output", output_text(trial).empty() ? Json() : Json(outcome.output)},
-          {"repeat", repeat(options, trial)}};
+          {"replay", repeat(options, trial)}};
 }
 
 }  // namespace
@@ -263,7 +263,7 @@ std::string trials_text(const TrialOptions& options, const CampaignResult& resul
                                  fmt::join(options.program, " "));
   if (result.missing > 0) text += interrupt_text(result) + "\n";
   if (!result.unexpanded.empty()) {
-    text += wrapped_list("not placeholders, passed on unchanged: ",
+    text += wrapped_list("Not placeholders, passed unchanged: ",
                          {result.unexpanded.begin(), result.unexpanded.end()});
   }
   text += "\n";
@@ -280,7 +280,7 @@ std::string trials_text(const TrialOptions& options, const CampaignResult& resul
     if (is_well(kind)) continue;
     text += "\n" + head(kind) + group_text(options, group);
   }
-  return text + "\n" + wrapped_list("not checked ", not_checked(options, result)) +
+  return text + "\n" + wrapped_list("Not checked: ", not_checked(options, result)) +
          format_assumptions(result.assumptions);
 }
 
@@ -291,7 +291,7 @@ Json trials_json(const TrialOptions& options, const CampaignResult& result) {
   for (const TrialCommand& command : result.runs.front().first_commands()) {
     commands.push_back({{"node", command.node}, {"command", command.text}});
   }
-  return {{"format", "slotlab-test/1"},
+  return {{"format", "slotlab-test/2"},
           {"subject", options.file},
           {"program", options.program},
           {"verdict", status_name(status_of(options, result))},

@@ -1,5 +1,5 @@
-// What came of many runs of one program, as a table by its own commands: which fault where loses
-// what, or leaves what open. Equal outcomes stand together.
+// Formats the results of `slotlab test`. Runs with equal outcomes are grouped, and each group lists
+// its faults by the command at which they were injected.
 #pragma once
 
 #include <string>

@@ -9,8 +9,7 @@
 namespace slotlab::cli {
 namespace {
 
-// What the scenario is about: slots but for the private ones that make each node a master, unless
-// there are no others.
+// Lists the scenario's slots. Anchor slots are omitted unless there are no others.
 Json slots_of(const properties::Cast& cast) {
   const auto is_private = [](sim::ActorId node) { return node != sim::kNoActor; };
   const bool all = std::all_of(cast.home_of.begin(), cast.home_of.end(), is_private);
@@ -30,7 +29,7 @@ Json properties_of(const Subject& subject) {
     const properties::Entry* const entry = properties::find(property.name);
     all.push_back({{"name", property.name},
                    {"modality", modality_word(property.modality)},
-                   {"means", entry == nullptr ? "" : entry->sentence}});
+                   {"description", entry == nullptr ? "" : entry->sentence}});
   }
   return all;
 }
@@ -51,8 +50,8 @@ Json explanation_json(const std::optional<PageExplanation>& explanation) {
   }
   return {{"property", explanation->property},
           {"violation", explanation->violation},
-          {"why", explanation->why},
-          {"remedy", explanation->remedy},
+          {"cause", explanation->why},
+          {"suggestion", explanation->remedy},
           {"no_return", explanation->no_return ? Json(*explanation->no_return) : Json()},
           {"orderings", std::move(orderings)}};
 }
@@ -73,9 +72,9 @@ Json page_data(const Subject& subject, const std::vector<sim::Action>& run,
 Json page_data(const Subject& subject, PageGraph& graph, const std::vector<std::size_t>& run,
                const PageOptions& options) {
   Json data;
-  data["format"] = "slotlab-page/3";
+  data["format"] = "slotlab-page/4";
   data["title"] = subject.title;
-  data["subject"] = subject.name;
+  data["target"] = subject.name;
   data["dialect"] = subject.dialect;
   data["origin"] = options.origin;
   data["actors"] = Json::array();
@@ -89,7 +88,7 @@ Json page_data(const Subject& subject, PageGraph& graph, const std::vector<std::
   }
   data["slots"] = slots_of(*subject.cast);
   data["properties"] = properties_of(subject);
-  data["about"] = options.about;
+  data["property"] = options.about;
   data["run"] = run;
   data["explanation"] = explanation_json(options.explanation);
   data.update(graph.news());

@@ -1,7 +1,5 @@
-// What the page of a run shows, as numbers and interned strings: the states that the run passes
-// through and those near it, the events that lead from each to the next, what every node believes
-// and what each property says. The page in cli/web/assets/ reads it; nothing is
-// computed there that the simulator knows better.
+// Builds the JSON that the HTML viewer (cli/web/assets/) displays: the states on and near a trace,
+// their events, local views and property values. The viewer contains no simulation logic.
 #pragma once
 
 #include <cstddef>
@@ -17,39 +15,40 @@
 
 namespace slotlab::cli {
 
-// What an explanation says, placed in the run of the page.
+// The explanation of a violation, with positions relative to the page's trace.
 struct PageExplanation {
   std::string property;
-  std::string violation;                 // "slot 7 has no owner"
-  std::string why;                       // one sentence
-  std::string remedy;                    // another order of steps that holds; empty: none was found
-  std::optional<std::size_t> no_return;  // events of the page's run; 0: from the start
+  std::string violation;  // e.g. "slot 7 has no owner"
+  std::string why;
+  std::string remedy;  // a safe order of steps; empty if none was found
+  std::optional<std::size_t> no_return;  // events until the violation is inevitable
   struct Ordering {
-    std::string before, after;  // sentences of events
+    std::string before, after;  // event labels
     std::string text;
   };
   std::vector<Ordering> orderings;
 };
 
 struct PageOptions {
-  // States that are kept besides those of the run, so that branches can be followed: 0 or more.
+  // Number of states to include in addition to the trace, so that the user can explore branches.
   std::size_t branch_states_max = 700;
   std::optional<PageExplanation> explanation;
-  std::string origin;  // "a shortest run in which 'owned' is violated"
-  std::string about;   // the property whose violation or reaching the run shows; empty: none
+  std::string origin;  // e.g. "a counterexample for 'slot-has-owner'"
+  std::string about;  // the property that the trace violates or reaches, or empty
 };
 
-// REQUIRES: each action of `run` is possible in turn; the subject has a system.
+// REQUIRES: `target` has a system, and each action of `run` is enabled in turn.
 Json page_data(const Subject& subject, const std::vector<sim::Action>& run,
                const PageOptions& options);
-// The same of a graph that has the run already, as events by their numbers; nothing is added to it.
-// REQUIRES: the graph has told no news yet.
+// Overload for a graph that already contains `run`, given as event indices. Adds no states.
+// REQUIRES: graph.take_delta() has not been called.
 Json page_data(const Subject& subject, PageGraph& graph, const std::vector<std::size_t>& run,
                const PageOptions& options);
 
 Json explanation_json(const std::optional<PageExplanation>& explanation);
 
-// The page with the data in it; for a game also the engine, as base64 of what gzip made of it.
+// Returns a self-contained HTML page. For a playground, `engine` is the gzip-compressed WebAssembly
+// module in base64.
 std::string page_text(const Json& data, std::string_view engine = {});
 
 }  // namespace slotlab::cli

@@ -14,7 +14,7 @@ namespace {
 
 bool is_node(const sim::Actor& actor) { return dynamic_cast<const node::Node*>(&actor) != nullptr; }
 
-// "CLUSTER SETSLOT 7 NODE B", "client 1: GET k", "B's heartbeat reaches A".
+// Examples: "CLUSTER SETSLOT 7 NODE B", "client 1: GET k", "B's heartbeat reaches A".
 std::string label_of(const sim::Sentence& sentence, sim::ActionKind kind) {
   if (kind == sim::ActionKind::deliver) {
     std::string word = sentence.what.substr(0, sentence.what.find(' '));
@@ -25,7 +25,7 @@ std::string label_of(const sim::Sentence& sentence, sim::ActionKind kind) {
   return sentence.part.empty() ? sentence.what : sentence.part + ": " + sentence.what;
 }
 
-// "step 4"; of one that has a name: that.
+// Returns "step 4" for a numbered step, or the name of a named one.
 std::string step_of(const sim::Sentence& sentence) {
   const bool counted = sentence.step.find_first_of("0123456789") == 0;
   return counted ? "step " + sentence.step : sentence.step;
@@ -37,11 +37,11 @@ const char* kind_word(const sim::System& system, sim::Action action) {
       return "message";
     case sim::ActionKind::step:
     case sim::ActionKind::lose_reply:
-      return is_node(*system.spec().actors[action.a()]) ? "own" : "step";
+      return is_node(*system.spec().actors[action.a()]) ? "internal" : "step";
     case sim::ActionKind::fault:
       return "fault";
     case sim::ActionKind::mending:
-      return "mending";
+      return "recovery";
   }
   return "";
 }
@@ -88,7 +88,7 @@ PageGraph::State PageGraph::look_at(const sim::World& world) {
 std::size_t PageGraph::event_of(std::size_t state, sim::Action action) const {
   const std::vector<Event>& events = states_[state].events;
   const auto found = std::ranges::find(events, action, &Event::action);
-  SIM_ASSERT(found != events.end(), std::string("an event of the run is not possible"));
+  SIM_ASSERT(found != events.end(), std::string("a trace event is not enabled"));
   return static_cast<std::size_t>(found - events.begin());
 }
 
@@ -117,7 +117,7 @@ const std::string& PageGraph::sentence(std::size_t state, std::size_t event) con
 }
 
 std::size_t PageGraph::follow(std::size_t state, std::size_t number) {
-  // A run may take an event many times.
+  // A trace may traverse the same edge more than once.
   const std::int64_t known = states_[state].events[number].target;
   if (known != kBeyond) return static_cast<std::size_t>(known);
   const sim::World before = states_[state].world;
@@ -130,7 +130,7 @@ std::size_t PageGraph::follow(std::size_t state, std::size_t number) {
   event.target = static_cast<std::int64_t>(target);
   tell_links(event, before, after);
   event.actors = actors_of(action, happened);
-  const TimelineEvent told = tell(*subject_.system, happened);
+  const TimelineEvent told = make_timeline_event(*subject_.system, happened);
   event.changes = strings_.numbers(change_lines(told));
   const std::vector<TimelineEvent::Reply> replies = replies_worth_telling(told);
   for (std::size_t i = 0; i < replies.size(); ++i) {
@@ -155,7 +155,7 @@ void PageGraph::grow(std::size_t more) {
   }
 }
 
-// Which links took messages, one entry for each, and which lost all that was in them.
+// Records the link of each sent message, and the links that lost their queued messages.
 void PageGraph::tell_links(Event& event, const sim::World& before, const sim::World& after) const {
   for (sim::LinkId link = 0; link < subject_.system->link_count(); ++link) {
     std::size_t was = before.link(link).size();
@@ -209,9 +209,9 @@ Json PageGraph::json_of(const State& state) const {
     }
     events.push_back(std::move(one));
   }
-  return {{"beliefs", state.beliefs},
-          {"truths", state.truths},
-          {"wrongs", state.wrongs},
+  return {{"facts", state.beliefs},
+          {"truth_mask", state.truths},
+          {"violations", state.wrongs},
           {"edges", std::move(events)}};
 }
 
@@ -225,7 +225,7 @@ Json PageGraph::news() {
   for (; facts_told_ < facts_.values().size(); ++facts_told_) {
     const sim::Fact& fact = facts_.values()[facts_told_];
     facts.push_back(
-        {{"who", fact.who}, {"subject", fact.subject}, {"value", fact.value}, {"text", fact.text}});
+        {{"actor", fact.who}, {"subject", fact.subject}, {"value", fact.value}, {"text", fact.text}});
   }
   Json strings = Json::array();
   for (; strings_told_ < strings_.values().size(); ++strings_told_) {

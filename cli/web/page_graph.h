@@ -1,6 +1,5 @@
-// The states that a page shows, by number, and the events that lead from each to the next, with
-// what every event changes. It grows where it is asked to, and tells its news as JSON: what the
-// page in cli/web/assets/ reads.
+// The part of the state graph that the HTML viewer (cli/web/assets/) displays. It is expanded on
+// demand and serialized incrementally as JSON.
 #pragma once
 
 #include <cstddef>
@@ -18,7 +17,7 @@
 
 namespace slotlab::cli {
 
-// Gives each value the number of its first appearance.
+// Assigns consecutive ids to values in order of first appearance.
 template <class Value>
 class Numbered {
  public:
@@ -41,38 +40,38 @@ class Numbered {
 
 class PageGraph {
  public:
-  // REQUIRES: `subject` has a system and outlives the graph.
+  // REQUIRES: `target` has a system and outlives the graph.
   explicit PageGraph(const Subject& subject);
 
   std::size_t start() const { return 0; }
   std::size_t size() const { return states_.size(); }
   std::size_t event_count(std::size_t state) const { return states_[state].events.size(); }
-  // The number of the event within its state. REQUIRES: it is possible there.
+  // Returns the index of `action` among the events of `state`. REQUIRES: `action` is enabled there.
   std::size_t event_of(std::size_t state, sim::Action action) const;
   std::optional<std::size_t> event_saying(std::size_t state, const std::string& sentence) const;
-  // The arrival of a message of the same kind, from and to the same, whatever it says.
+  // Finds a delivery with the same sender, receiver and message type, ignoring the payload.
   std::optional<std::size_t> message_like(std::size_t state, const std::string& sentence) const;
   const std::string& sentence(std::size_t state, std::size_t event) const;
-  // The state after the event, which is added if it is new.
+  // Returns the successor state, adding it if it is new.
   std::size_t follow(std::size_t state, std::size_t event);
-  // Follows all events of the state.
+  // Computes all successors of `state`.
   void look_around(std::size_t state);
-  // Follows the events of all states in the order of their numbers, adding at most `more` states.
+  // Expands states in index order, adding at most `max_new_states` states.
   void grow(std::size_t more);
 
-  // {"states": [[number, state], ...], "facts": [...], "strings": [...]}: what is new or has
-  // changed since it was last told.
+  // Returns the additions and changes since the last call:
+  // {"states": [[index, state], ...], "facts": [...], "strings": [...]}.
   Json news();
 
  private:
-  static constexpr std::int64_t kBeyond = -1;  // the target of an event that nobody has followed
+  static constexpr std::int64_t kBeyond = -1;  // The successor has not been computed.
   struct Event {
     sim::Action action;
     std::size_t sentence = 0;
-    std::string label;             // the event beside its arrow, which tells already who is told
-    std::size_t step = 0, to = 0;  // "step 4", "B"; or the empty string
+    std::string label;  // short text for the sequence diagram
+    std::size_t step = 0, to = 0;  // string ids, e.g. of "step 4" and "B"; 0 if absent
     std::int64_t target = kBeyond;
-    std::vector<std::size_t> actors;  // those that took part: who acts or sends, then who is told
+    std::vector<std::size_t> actors;  // the initiator or sender, then the receivers
     std::vector<sim::LinkId> sent, lost;
     std::vector<std::size_t> changes, notes;
   };
@@ -81,7 +80,7 @@ class PageGraph {
     std::vector<std::size_t> beliefs;
     std::vector<Event> events;
     std::uint64_t truths = 0;
-    std::vector<std::size_t> wrongs;  // by property: what is wrong, 0 (the empty string) if nothing
+    std::vector<std::size_t> wrongs;  // string id per property; 0 (empty string) if none
     bool told = false;
   };
 
@@ -96,7 +95,7 @@ class PageGraph {
   Numbered<sim::Fact> facts_;
   std::size_t strings_told_ = 0, facts_told_ = 0;
   std::map<std::string, std::size_t> numbers_;
-  std::deque<State> states_;  // a deque: references stay valid while it grows
+  std::deque<State> states_;  // A deque keeps references valid as it grows.
 };
 
 }  // namespace slotlab::cli

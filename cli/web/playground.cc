@@ -18,18 +18,18 @@
 namespace slotlab::cli {
 namespace {
 
-constexpr std::uint8_t kOftenEnough = 99;  // uses of each fault in one game
-// Pages have patience for some seconds, and for half a gigabyte.
+constexpr std::uint8_t kOftenEnough = 99;  // effectively unlimited for interactive use
+// Keeps a search in the browser to a few seconds and about 500 MB.
 constexpr std::uint64_t kFoundStatesMax = 2'000'000;
 
-// Whether the game allows the fault anyway, to whomever and whenever.
+// Returns whether the faults that the playground adds subsume `fault`.
 bool is_covered(const scenario::FaultSpec& fault) {
   const bool is_split = fault.kind == sim::FaultKind::cut && fault.actors.size() > 2;
   return !is_split && fault.kind != sim::FaultKind::lose_reply && fault.mends && fault.both_ways &&
          !fault.power_loss;
 }
 
-// The scenario with whatever may happen to nodes, links and operators.
+// Returns the scenario as YAML, with crashes, partitions, pauses and aborts enabled everywhere.
 std::string with_all_faults(const std::string& text, const std::string& name) {
   scenario::Scenario scenario = scenario::load_text(text, name);
   std::erase_if(scenario.faults, is_covered);
@@ -48,8 +48,8 @@ std::string with_all_faults(const std::string& text, const std::string& name) {
   return scenario::to_yaml(scenario);
 }
 
-// Where two rules of a scenario allow the same, its runs say by which it happened; the game has
-// one.
+// Removes the " (fault N)" suffixes that distinguish overlapping fault rules in event labels. The
+// playground merges such rules into one.
 std::string without_rules(std::string text) {
   constexpr std::string_view kPrefix = " (fault ";
   for (std::size_t at = 0; (at = text.find(kPrefix, at)) != std::string::npos;) {
@@ -64,7 +64,7 @@ std::string without_rules(std::string text) {
   return text;
 }
 
-// All that can happen to a system from where one run of it has come to.
+// The state space of a system, starting from a given state.
 class SpaceAhead : public sim::SystemSpace {
  public:
   SpaceAhead(const sim::World& present, std::shared_ptr<const sim::System> system,
@@ -97,7 +97,7 @@ Json Game::opened() {
 }
 
 Json Game::arrive(std::size_t state) {
-  if (state >= graph_.size()) throw InputError(fmt::format("there is no state {}", state));
+  if (state >= graph_.size()) throw InputError(fmt::format("unknown state {}", state));
   graph_.look_around(state);
   return graph_.news();
 }
@@ -106,7 +106,7 @@ std::vector<std::string> Game::sentences_of(const std::vector<std::size_t>& run)
   std::vector<std::string> sentences;
   std::size_t state = graph_.start();
   for (const std::size_t event : run) {
-    if (event >= graph_.event_count(state)) throw InputError("the run leaves what can happen");
+    if (event >= graph_.event_count(state)) throw InputError("event index out of range");
     sentences.push_back(graph_.sentence(state, event));
     state = graph_.follow(state, event);
   }
@@ -132,7 +132,7 @@ Json Game::follow(const std::vector<std::string>& sentences, bool alike) {
     if (!number) number = graph_.event_saying(state, without_rules(sentence));
     if (!number && alike) number = graph_.message_like(state, sentence);
     if (!number) {
-      told["impossible"] = sentence;
+      told["not_enabled"] = sentence;
       break;
     }
     run.push_back(*number);
@@ -144,7 +144,7 @@ Json Game::follow(const std::vector<std::string>& sentences, bool alike) {
   return told;
 }
 
-// As it was written. What was broken in the run can be mended, but does not break once more.
+// Uses the original scenario. Faults that the user injected can recover, but cannot recur.
 Subject Game::ahead(const std::vector<std::size_t>& run) {
   const std::vector<std::string> past = sentences_of(run);
   sim::World played(played_.system);
@@ -163,7 +163,7 @@ Subject Game::ahead(const std::vector<std::size_t>& run) {
   sim::World present(subject.system);
   for (const std::string& sentence : past) {
     std::vector<sim::Action> possible = present.possible();
-    std::ranges::reverse(possible);  // so that the run's own rules come first
+    std::ranges::reverse(possible);  // Prefer the rules appended above.
     const auto same = std::ranges::find_if(possible, [&](sim::Action action) {
       return without_rules(present.describe(action).text()) == without_rules(sentence);
     });
@@ -183,9 +183,9 @@ Json Game::find(const std::vector<std::size_t>& run) {
   SearchOptions search;
   search.max_states = kFoundStatesMax;
   const ChosenRun found = telling_run(ahead(run), std::nullopt, search);
-  const Json told = {{"sentences", sim::sentences_of(found.trace)},
+  const Json told = {{"labels", sim::sentences_of(found.trace)},
                      {"explanation", explanation_json(found.explanation)},
-                     {"about", found.about},
+                     {"property", found.about},
                      {"origin", found.origin},
                      {"holds", found.verdict == sim::Verdict::holds},
                      {"violated", found.verdict == sim::Verdict::violated},
@@ -194,7 +194,7 @@ Json Game::find(const std::vector<std::size_t>& run) {
 }
 
 Json GameTable::answer_to(const Json& request) {
-  const std::string what = request.at("do").get<std::string>();
+  const std::string what = request.at("op").get<std::string>();
   const auto text_of = [&](const char* key) { return request.value(key, std::string()); };
   const auto named = [&](const char* key) {
     return text_of(key).empty() ? std::nullopt : std::optional(text_of(key));
@@ -206,14 +206,14 @@ Json GameTable::answer_to(const Json& request) {
     game_ = made();
     return game_->opened();
   }
-  if (what == "check") {
+  if (what == "validate") {
     made();
     return Json::object();
   }
-  if (what == "find") {
+  if (what == "search") {
     return made()->find(request.value("run", std::vector<std::size_t>()));
   }
-  if (what == "read") {  // a saved run: its scenario, and the run as events of a game of it
+  if (what == "load") {  // Returns a trace's scenario and event indices.
     const sim::Trace trace = sim::parse_trace(text_of("text"), text_of("name"));
     std::string dialect;
     for (const auto& [name, value] : trace.settings) {
@@ -222,9 +222,9 @@ Json GameTable::answer_to(const Json& request) {
     Game game(trace.scenario_path, trace.scenario_text,
               dialect.empty() ? std::nullopt : std::optional(dialect));
     const Json followed = game.follow(sim::sentences_of(trace));
-    if (followed.contains("impossible")) {
-      throw InputError(fmt::format("event {} is not possible: {}", followed.at("run").size() + 1,
-                                   followed.at("impossible").get<std::string>()));
+    if (followed.contains("not_enabled")) {
+      throw InputError(fmt::format("event {} is not enabled: {}", followed.at("run").size() + 1,
+                                   followed.at("not_enabled").get<std::string>()));
     }
     return {{"name", trace.scenario_path},
             {"text", trace.scenario_text},
@@ -232,16 +232,16 @@ Json GameTable::answer_to(const Json& request) {
             {"run", followed.at("run")}};
   }
   if (!game_) throw InputError("no scenario has been opened");
-  if (what == "arrive") return game_->arrive(request.at("state").get<std::size_t>());
-  if (what == "follow") {
-    return game_->follow(request.at("sentences").get<std::vector<std::string>>(),
-                         request.value("alike", false));
+  if (what == "expand") return game_->arrive(request.at("state").get<std::size_t>());
+  if (what == "replay") {
+    return game_->follow(request.at("labels").get<std::vector<std::string>>(),
+                         request.value("ignore_payload", false));
   }
   if (what == "save") {
     const sim::Trace trace = game_->saved(request.at("run").get<std::vector<std::size_t>>());
     return {{"text", sim::print_trace(trace)}};
   }
-  throw InputError(fmt::format("nobody knows how to '{}'", what));
+  throw InputError(fmt::format("unknown operation '{}'", what));
 }
 
 std::string GameTable::answer(const std::string& request) {

@@ -1,7 +1,6 @@
-// A scenario that a person plays: whatever can happen next may be chosen, and besides the faults
-// that the scenario allows any node may crash or pause, any link may be cut, and any operator may
-// walk away, at any time. States are computed when somebody comes to them. The page plays it in a
-// browser, where the same code runs as WebAssembly.
+// Interactive exploration of a scenario, compiled to WebAssembly for the HTML viewer. In addition
+// to the scenario's faults, the user can crash or pause any node, partition any link and abort any
+// operator at any time. States are computed on demand.
 #pragma once
 
 #include <cstddef>
@@ -19,48 +18,51 @@ namespace slotlab::cli {
 
 class Game {
  public:
-  // As scenario_subject(). ERRORS: throws InputError.
+  // Loads the scenario YAML `text`. ERRORS: throws InputError with a location in `name`.
   Game(const std::string& name, const std::string& text, const std::optional<std::string>& dialect);
   Game(const Game&) = delete;
   Game& operator=(const Game&) = delete;
 
-  // The page at the start. REQUIRES: nothing else has been asked.
+  // Returns the page data for the initial state. REQUIRES: no other method has been called.
   Json opened();
-  // Takes a look at what follows each event of the state. ERRORS: throws InputError for a state
-  // that is not there.
+  // Computes the successors of `state` and returns the graph delta.
+  // ERRORS: throws InputError for an unknown state.
   Json arrive(std::size_t state);
-  // The events with these sentences, as far as they are possible: {"run": numbers}, what is new,
-  // and "impossible": the sentence of the first that is not. `alike`: messages may say something
-  // else, as those of other servers do.
+  // Replays events from the initial state. Returns the graph delta plus "run" (event indices) and,
+  // if the replay stopped early, "not_enabled" (the label at which it stopped). `ignore_payload`
+  // matches messages by type and endpoints, for replay under another dialect.
   Json follow(const std::vector<std::string>& sentences, bool alike = false);
-  // The shortest way from the end of the run to where something is violated, within the faults
-  // that the scenario itself allows: {"sentences", "explanation", "about", "origin"}; without
-  // explanation there is none, and the origin says what was searched. ERRORS: throws InputError.
+  // Searches for a counterexample from the end of `run`, using only the scenario's own faults.
+  // Returns {"holds", "violated", "labels", "explanation", "property", "origin", "assumptions"}.
+  // The result is inconclusive if both "holds" and "violated" are false.
+  // ERRORS: throws InputError if `run` is not a path in the graph.
   Json find(const std::vector<std::size_t>& run);
-  // The run of these events. The trace names the scenario as it was written where that allows the
-  // run, else with the faults of the game. ERRORS: throws InputError.
+  // Converts event indices to a trace. It embeds the original scenario if that permits the run, and
+  // the scenario with the added faults otherwise.
+  // ERRORS: throws InputError if `run` is not a path in the graph.
   sim::Trace saved(const std::vector<std::size_t>& run);
 
  private:
-  // ERRORS: throws InputError if the run is not one of the game.
+  // ERRORS: throws InputError if `run` is not a path in the graph.
   std::vector<std::string> sentences_of(const std::vector<std::size_t>& run);
-  // What can happen from the end of the run on. ERRORS: as sentences_of().
+  // Returns a target whose initial state is the end of `run`. ERRORS: as collect_labels().
   Subject ahead(const std::vector<std::size_t>& run);
 
-  Subject written_;  // the scenario as it stands
-  Subject played_;   // with the faults of the game
+  Subject written_;  // the scenario as written
+  Subject played_;  // with the playground's additional faults
   PageGraph graph_;
 };
 
-// What the page asks, and the answer, both as JSON: {"do": "arrive", "state": 3}. What cannot be
-// done is {"error": {"text", "line", "column"}}.
+// The JSON interface between the page and a Playground. A request such as {"op": "expand", "state":
+// 3} names one of the operations open, validate, search, load, expand, replay and save. A failed
+// request returns {"error": {"text", "line", "column"}}.
 class GameTable {
  public:
   std::string answer(const std::string& request);
 
  private:
   Json answer_to(const Json& request);
-  std::unique_ptr<Game> game_;  // null until a scenario was opened
+  std::unique_ptr<Game> game_;  // null until a scenario is opened
 };
 
 }  // namespace slotlab::cli

@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# Makes HOME, the folder that toolchain.cmake builds with: the C++ library for WebAssembly, with
-# exceptions, and yaml-cpp, both from Debian's source packages, and links to the headers of the
-# other libraries. Some 170 MB are read and a minute or two computed, once: what is there is kept,
-# and HOME can be carried to another checkout.
-# usage: library.sh HOME
+# Prepares the directory that toolchain.cmake uses. Builds libc++ (with exceptions) and yaml-cpp for
+# WebAssembly from Debian's source packages, and links the headers of the other libraries. The first
+# run downloads about 170 MB and takes a minute or two. Later runs reuse DIRECTORY, which can be
+# copied to another checkout.
+# Usage: library.sh DIRECTORY
 set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 mkdir -p "$1"
@@ -11,9 +11,9 @@ home=$(cd "$1" && pwd)
 readonly done_file="$home/lib/complete"
 [[ ! -e "$done_file" ]] || exit 0
 
-say() { printf '== %s\n' "$*" >&2; }
+log() { printf '== %s\n' "$*" >&2; }
 
-# Source packages, by the lists of the machine's own package servers, without changing those.
+# Downloads source packages from the system's APT mirrors without changing its APT configuration.
 fetch() {  # fetch PACKAGE ...
   local apt="$home/apt"
   mkdir -p "$apt/lists/partial" "$apt/parts"
@@ -36,7 +36,7 @@ unpack() {
   compgen -G "$home/packages/llvm-toolchain-19_*.orig.tar.xz" >/dev/null &&
     compgen -G "$home/packages/yaml-cpp_*.orig.tar.xz" >/dev/null ||
     fetch llvm-toolchain-19 yaml-cpp
-  say "unpacking the C++ library"
+  log "unpacking the C++ library"
   tar -xJf "$home"/packages/llvm-toolchain-19_*.orig.tar.xz -C "$home/src" --strip-components=1 \
     --wildcards '*/libcxx/include/*' '*/libcxx/src/*' '*/libcxx/vendor/llvm/*' \
     '*/libcxxabi/include/*' '*/libcxxabi/src/*' '*/libunwind/include/*' '*/libunwind/src/*'
@@ -45,8 +45,8 @@ unpack() {
   rm -r "$home/packages" "$home/apt"
 }
 
-# Links, since /usr/include itself has headers for this machine's own processor.
-lay_out() {
+# Links individual libraries, because /usr/include also has headers for the host architecture.
+create_sysroot() {
   local root="$home/sysroot" name
   rm -rf "$root"
   mkdir -p "$root/include/c++" "$root/lib"
@@ -73,12 +73,12 @@ TEXT
 }
 
 [[ -d "$home/src/yaml-cpp" ]] || unpack
-lay_out
-say "compiling the C++ library for WebAssembly"
-export CCACHE_BASEDIR=${here%/cmake/wasm}  # so that another checkout need not compile it again
+create_sysroot
+log "compiling the C++ library for WebAssembly"
+export CCACHE_BASEDIR=${here%/cmake/wasm}  # Share the cache between checkouts.
 cmake -G Ninja -S "$here/library" -B "$home/build" "-DCMAKE_TOOLCHAIN_FILE=$here/toolchain.cmake" \
   -DCMAKE_C_COMPILER_LAUNCHER=ccache -DCMAKE_CXX_COMPILER_LAUNCHER=ccache \
-  "-DSLOTLAB_WASM_HOME=$home" "-DSOURCES=$home/src" "-DHOME_FOLDER=$home" >"$home/configure.log"
+  "-DSLOTLAB_WASM_HOME=$home" "-DSOURCES=$home/src" "-DOUTPUT_DIR=$home" >"$home/configure.log"
 cmake --build "$home/build"
 rm -r "$home/build"
 touch "$done_file"

@@ -1,5 +1,5 @@
-# The libraries that find_package() gives other builds: as headers in the sysroot, and yaml-cpp from
-# library.sh.
+# Defines the targets that find_package() provides in native builds. library.sh builds yaml-cpp; the
+# others are header-only and come from the sysroot.
 foreach(headers Threads::Threads Boost::headers CLI11::CLI11 nlohmann_json::nlohmann_json fmt::fmt)
   add_library(${headers} INTERFACE IMPORTED)
 endforeach()

@@ -1,5 +1,5 @@
-# WebAssembly by Debian's clang 19 and wasi-libc. SLOTLAB_WASM_HOME is what library.sh made: the
-# folder with the C++ library, which Debian has only without exceptions.
+# WebAssembly toolchain using Debian's clang 19 and wasi-libc. SLOTLAB_WASM_HOME is the output of
+# library.sh, which rebuilds libc++ because Debian's build lacks exception support.
 set(CMAKE_SYSTEM_NAME Generic)
 set(CMAKE_SYSTEM_PROCESSOR wasm32)
 set(SLOTLAB_WASM ON)
@@ -14,7 +14,7 @@ set(CMAKE_C_COMPILER_TARGET wasm32-wasi)
 set(CMAKE_CXX_COMPILER_TARGET wasm32-wasi)
 set(CMAKE_SYSROOT ${SLOTLAB_WASM_HOME}/sysroot)
 
-# What is missing in wasi-libc comes first.
+# The compatibility headers in include/ take precedence over wasi-libc.
 string(CONCAT flags "-fwasm-exceptions -mbulk-memory -msimd128 "
   "-isystem ${CMAKE_CURRENT_LIST_DIR}/include -include ${CMAKE_CURRENT_LIST_DIR}/include/posix.h "
   "-D_WASI_EMULATED_SIGNAL -D_WASI_EMULATED_PROCESS_CLOCKS -D_WASI_EMULATED_GETPID")

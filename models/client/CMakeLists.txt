@@ -1,4 +1,4 @@
-# Clients: they know protocol/, never node/.
+# The cluster client model. It depends on protocol/ and must not depend on node/.
 slotlab_library(slotlab_client
   SOURCES
     split.cc
@@ -6,5 +6,5 @@ slotlab_library(slotlab_client
     history.cc
     program.cc
     client.cc
-    answers.cc
+    replies.cc
   LINKS slotlab_protocol slotlab_sim fmt::fmt)

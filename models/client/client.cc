@@ -1,5 +1,5 @@
-// How sessions send: what they offer, and which requests go out in one event. See client.h;
-// answers.cc has what they make of answers.
+// The sending side of client sessions: the enabled steps and the requests sent in each event.
+// Replies are handled in replies.cc.
 #include "models/client/client.h"
 
 #include <fmt/format.h>
@@ -17,9 +17,9 @@ namespace {
 
 using protocol::Slot;
 
-// Steps: the session in the upper bits, what it does in the lower eight.
-constexpr sim::StepCode kNext = 0;     // sends what comes next
-constexpr sim::StepCode kNoReach = 1;  // finds that it cannot reach whom it wants, or waits for
+// Session actions, stored in the low eight bits of a step code.
+constexpr sim::StepCode kNext = 0;  // Send the next request.
+constexpr sim::StepCode kNoReach = 1;  // Detect that the node is unreachable.
 
 sim::StepCode code_of(std::size_t session, sim::StepCode what) {
   return static_cast<sim::StepCode>(session << 8) | what;
@@ -72,7 +72,7 @@ std::unique_ptr<sim::Actor> Clients::clone() const { return std::make_unique<Cli
 
 void Clients::encode(sim::Encoder& out) const { sim::encode(out, state_); }
 
-// What is left of the present item, or all of it if it is not begun.
+// Returns the unfinished commands of the current item, or all of them if it has not started.
 std::vector<Todo> Clients::todo_of(std::size_t session) const {
   if (!state_.sessions[session].todo.empty()) return state_.sessions[session].todo;
   std::vector<Todo> todo(1);
@@ -88,7 +88,7 @@ bool Clients::only_reads(std::size_t session) const {
   return now.kind != Item::Kind::transaction && std::ranges::all_of(now.commands, is_read);
 }
 
-// Where a command would go now; kNowhere if the session does not know.
+// Returns the node to which the command would be sent now, or kUnknownNode.
 std::uint8_t Clients::target(std::size_t session, const Todo& todo) const {
   if (todo.node != kNowhere) return todo.node;
   const std::uint8_t replica = spec_->sessions[session].reads_from;
@@ -105,7 +105,7 @@ const Request* Clients::waits_for(std::size_t session) const {
   return at == state_.unanswered.end() ? nullptr : &*at;
 }
 
-// Sixteen sessions at most, and a new number when one has broken.
+// The low four bits identify the session. The high four change whenever the connection is dropped.
 std::uint8_t Clients::connection_of(std::size_t session, std::uint8_t node) const {
   const auto first = static_cast<std::uint8_t>(spec_->shared_connection ? 0 : session);
   const auto at = state_.broken.find({first, node});
@@ -177,7 +177,7 @@ void Clients::begin_item(std::size_t session) {
   state_.sessions[session].todo = std::move(todo);
 }
 
-// Enters into the history what a command, or all of a transaction, is about to do.
+// Records the invocation of a command, or of a whole transaction, in the history.
 void Clients::begin_ops(std::size_t session, Todo& todo) {
   todo.ops.clear();
   const Item& now = item(session);
@@ -203,8 +203,8 @@ void Clients::send(std::size_t session, std::uint8_t node, std::uint8_t command,
   effects.call(spec_->nodes[node].actor, std::move(message));
 }
 
-// What goes out next for a command: READONLY or ASKING, the command, or the next part of a
-// transaction.
+// Returns the next requests for a command: READONLY or ASKING if needed, then the command itself or
+// the next part of its transaction.
 std::vector<Words> Clients::next_words(std::size_t session, const Todo& todo) const {
   const Policy& policy = spec_->sessions[session].policy;
   const Item& now = item(session);
@@ -242,8 +242,8 @@ void Clients::send_todo(std::size_t session, Todo todo, sim::Effects& effects) {
   }
 }
 
-// What goes out in the next event. A pipeline goes whole to the node of its first command, and
-// whatever comes back unfinished one by one, in order; a batch goes node by node.
+// Selects the commands for the next event. A pipeline is sent in full to the node of its first
+// command, and its retries are sent one at a time, in order. A batch is sent one node at a time.
 std::vector<Todo> Clients::going_out(std::size_t session) const {
   std::vector<Todo> todo = todo_of(session);
   const Todo first = todo.front();
@@ -274,7 +274,8 @@ void Clients::send_commands(std::size_t session, sim::Effects& effects) {
   }
 }
 
-// Nothing was written: the command is not executed, or waits for an answer that will not come.
+// Handles an unreachable node. Outstanding requests are lost. If there are none, the next command
+// uses up an attempt without being sent.
 void Clients::cannot_reach(std::size_t session, sim::Effects& effects) {
   Session& now = state_.sessions[session];
   if (waits_for(session) != nullptr) {
@@ -305,7 +306,7 @@ sim::Sentence Clients::step_text(sim::StepCode code) const {
   const std::string& peer = spec_->nodes[request ? request->node : going.front().node].name;
   if (what == kNoReach) {
     return {.part = name,
-            .what = request ? fmt::format("waits for {} in vain", peer)
+            .what = request ? fmt::format("times out waiting for {}", peer)
                             : fmt::format("cannot reach {}", peer)};
   }
   std::vector<std::string> texts;
@@ -353,7 +354,7 @@ std::vector<sim::Fact> Clients::beliefs() const {
   }
   for (const auto& [key, reg] : state_.registers) {
     facts.push_back(sim::labelled(
-        "key " + key, reg.broken() ? std::string("history broken") : held_text(reg.acceptable())));
+        "key " + key, reg.broken() ? std::string("not linearizable") : held_text(reg.acceptable())));
   }
   return facts;
 }

@@ -1,9 +1,9 @@
-// All clients of a system in one actor: independent sessions, each with its program, its map of
-// slots and its connections, and one history of what they were told. They share an actor because
-// the history needs the order of all answers; between two events of one session any other may act.
+// One actor that models all cluster clients. Each session has its own program, slot map and
+// connections, and sessions interleave freely. They share an actor because the linearizability
+// check needs a single history with the order of all replies.
 //
-// A command and its answer are one event if the node answers at once. A node that is busy answers
-// later, over the same connection and in the order of the commands.
+// A command and its reply are one event if the node replies immediately. A blocked node replies
+// later, on the same connection and in command order.
 #pragma once
 
 #include <cstdint>
@@ -21,22 +21,22 @@
 
 namespace slotlab::client {
 
-inline constexpr std::uint8_t kNowhere = 255;  // no node
-// Step codes have the session in the upper bits and what it does in the lower eight: from this
-// number on, it asks a node for the map, and the rest is the number of the node.
+inline constexpr std::uint8_t kNowhere = 255;
+// A step code holds the session in its upper bits and the action in its low eight bits. Action
+// kRefresh + i requests the slot map from node i.
 inline constexpr sim::StepCode kRefresh = 16;
 
-// A command of the present item that is not yet finished. A transaction has one, for the whole.
+// An unfinished command of the current program item. A transaction has a single entry.
 struct Todo {
-  std::uint8_t command = 0;      // which of the item's
-  std::uint8_t node = kNowhere;  // where a redirection said to go; kNowhere: where the map says
-  bool ask = false;              // it was an ASK
-  bool asking_sent = false;      // ASKING went out in an event of its own
-  bool at_master = false;        // the replica that it reads from was asked already
-  std::uint8_t stage = 0;        // transactions: requests sent, MULTI the first
+  std::uint8_t command = 0;  // Index into ProgramItem::commands.
+  std::uint8_t node = kNowhere;  // Redirection target; kUnknownNode: use the slot map.
+  bool ask = false;  // The redirection was an ASK.
+  bool asking_sent = false;  // ASKING was sent in a separate event.
+  bool at_master = false;  // The read replica has already been tried.
+  std::uint8_t stage = 0;  // Transaction requests acknowledged, including MULTI.
   std::uint8_t sends = 0;
-  std::uint8_t redirects = 0;  // not above the bound + 1
-  // Operations begun in the history, in the order of commands and their keys.
+  std::uint8_t redirects = 0;  // Saturates at max_redirects + 1.
+  // History operations by key, ordered by command and then by key position.
   std::vector<std::pair<std::string, OpId>> ops;
   auto members() const {
     return std::tie(command, node, ask, asking_sent, at_master, stage, sends, redirects, ops);
@@ -45,27 +45,27 @@ struct Todo {
 };
 
 struct Session {
-  std::uint16_t item = 0;                      // finished ones
-  std::vector<Todo> todo;                      // of the present item; empty: not begun
-  std::map<protocol::Slot, std::uint8_t> map;  // by number of the node
-  std::set<std::uint8_t> known;                // nodes that a map has named; unless follows_unknown
-  std::uint8_t at = kNowhere;                  // sticky: whom it is connected to
+  std::uint16_t item = 0;  // Number of finished program items.
+  std::vector<Todo> todo;  // Empty until the current item starts.
+  std::map<protocol::Slot, std::uint8_t> map;  // Slot to node index.
+  std::set<std::uint8_t> known;  // Unused if Policy::follows_unknown.
+  std::uint8_t at = kNowhere;  // Used only by sticky sessions.
   bool refresh_due = false;
-  std::uint8_t most_redirects = 0;  // of one command so far; not above the bound + 1
-  std::uint8_t moved = 0;           // in all; not above the bound + 1
-  std::uint8_t errors = 0;          // commands that ended without a result; 0..254
+  std::uint8_t most_redirects = 0;  // Per command; saturates at max_redirects + 1.
+  std::uint8_t moved = 0;  // MOVED replies; saturates at max_moved + 1.
+  std::uint8_t errors = 0;  // Commands that ended without a result; 0..254.
   auto members() const {
     return std::tie(item, todo, map, known, at, refresh_due, most_redirects, moved, errors);
   }
   bool operator==(const Session&) const = default;
 };
 
-// A request that is not yet answered.
+// A request that awaits its reply.
 struct Request {
   enum class What : std::uint8_t { command, part, ignored, slots };
   std::uint8_t session = 0;
   std::uint8_t node = 0;
-  std::uint8_t command = 0;  // of the item
+  std::uint8_t command = 0;  // Index into ProgramItem::commands.
   What what = What::command;
   auto members() const { return std::tie(session, node, command, what); }
   bool operator==(const Request&) const = default;
@@ -73,24 +73,24 @@ struct Request {
 
 struct ClientsState {
   std::vector<Session> sessions;
-  std::vector<Request> unanswered;  // in the order sent
-  // How often a connection broke while an answer was due, which may still come: by its first
-  // session and the number of its node.
+  std::vector<Request> unanswered;  // In send order.
+  // Counts, modulo 16, how often each connection was dropped with a reply outstanding, so that a
+  // late reply can be recognized. Keyed by the connection's first session and its node index.
   std::map<std::pair<std::uint8_t, std::uint8_t>, std::uint8_t> broken;
-  std::map<std::string, Register> registers;  // the history, by key
-  std::string first_break;                    // what broke the history first
+  std::map<std::string, Register> registers;  // The history of each key.
+  std::string first_break;  // The first non-linearizable reply, as text.
   auto members() const { return std::tie(sessions, unanswered, broken, registers, first_break); }
   bool operator==(const ClientsState&) const = default;
 };
 
 class Clients final : public sim::Actor {
  public:
-  // REQUIRES: `spec` is within the limits of program.h and its commands draw no complaint().
+  // REQUIRES: `spec` is within the limits in program.h and its commands pass validate_command().
   explicit Clients(ClientsSpecPtr spec);
 
   const ClientsSpec& spec() const { return *spec_; }
   const ClientsState& state() const { return state_; }
-  bool ended(std::size_t session) const;  // its program is finished
+  bool ended(std::size_t session) const;
 
   std::unique_ptr<sim::Actor> clone() const override;
   void encode(sim::Encoder& out) const override;
@@ -106,12 +106,12 @@ class Clients final : public sim::Actor {
  private:
   const Item& item(std::size_t session) const;
   std::vector<Todo> todo_of(std::size_t session) const;
-  bool only_reads(std::size_t session) const;  // the present item
+  bool only_reads(std::size_t session) const;  // Applies to the current item.
   std::uint8_t target(std::size_t session, const Todo& todo) const;
   std::vector<Todo> going_out(std::size_t session) const;
   const Request* waits_for(std::size_t session) const;
   std::uint8_t connection_of(std::size_t session, std::uint8_t node) const;
-  // Its answers, if they still come, are nobody's. What is unanswered on it is lost.
+  // Treats the outstanding requests on the connection as lost. Late replies to them are ignored.
   void break_connection(std::size_t session, std::uint8_t node, sim::Effects& effects);
   std::vector<Words> next_words(std::size_t session, const Todo& todo) const;
 

@@ -1,4 +1,4 @@
-// The mappings that are left as calls and answers come. See history.h.
+// Maintains the set of read mappings that are consistent with the history so far.
 #include "models/client/history.h"
 
 #include <algorithm>
@@ -40,13 +40,13 @@ bool Register::refused(OpId id) {
   return close(id, std::move(left));
 }
 
-// A read that tells nobody anything might as well not have been.
+// A read without a reply constrains nothing, so it is dropped.
 void Register::lost(OpId id) {
   const auto open = open_.find(id);
   if (open != open_.end() && open->second.kind == OpKind::read) refused(id);
 }
 
-// What comes after a break is not judged, so that all runs after it look alike.
+// Operations after a violation are not recorded, so that they do not multiply states.
 bool Register::close(OpId id, std::set<ReadMapping> left) {
   if (left.empty()) {
     last_acceptable_ = acceptable();
@@ -54,7 +54,7 @@ bool Register::close(OpId id, std::set<ReadMapping> left) {
   }
   open_.erase(id);
   mappings_ = std::move(left);
-  // With nothing open, only what it may hold counts.
+  // Without pending operations, the possible values summarize the whole history.
   if (open_.empty() && !broken()) mappings_ = {ReadMapping(acceptable())};
   return !broken();
 }

@@ -1,12 +1,11 @@
-// The judge of what clients were told. Every key is a register: a write sets it, a delete clears
-// it, a read tells what it holds. An answer that no order of the operations explains breaks the
-// history. An operation whose answer was lost stays without one for ever and may take effect at any
-// moment, or never.
+// An online linearizability checker. Each key is a register with write, delete and read operations.
+// A history is violated when no order of its operations explains a reply. An operation whose reply
+// was lost stays pending forever and may take effect at any time, or never.
 //
-// The judge keeps every way to tell which write each answer is about. There is one as long as no
-// value is written twice and nothing is removed, and then judging takes polynomial time. In general
-// it is a hard problem, so beyond kMappings ways the judge leaves open what further answers are
-// about. It may then explain what nothing explains, but never the other way round.
+// The checker tracks every consistent mapping from replies to writes. If no value is written twice
+// and nothing is deleted, the mapping is unique and the check takes polynomial time. The general
+// problem is hard, so beyond kMaxMappings further replies are left unmapped. The checker may then
+// miss a violation, but it never reports a false one.
 #pragma once
 
 #include <cstddef>
@@ -25,25 +24,27 @@ class Register {
 
   explicit Register(const Held& held = {}) : mappings_{ReadMapping({held})} {}
 
-  // Calls: an operation begins. It is answered, refused or lost, or stays open.
+  // Records an invocation. The operation is pending until it completes or is rejected.
   OpId begin(Op op);
-  // The answer: a read tells what it saw, a remove whether there was something (`seen` then holds
-  // any text). For a write `seen` is ignored. False: nothing explains it; the register is broken.
+  // Records a reply. For a read, `observed` is the value returned. For a remove, it holds any
+  // string if the key existed. For a write, it is ignored. Returns false if the history is not
+  // linearizable.
   bool answered(OpId id, const Held& seen);
-  // A node has said that it did not execute it. False: an answer to another was explained by it.
+  // Records that the operation was not executed. Returns false if the history is not linearizable,
+  // for example because another operation has observed this one.
   bool refused(OpId id);
-  // Its answer will not come. A write may still take effect at any time.
+  // Records that the reply was lost. A write may still take effect at any time.
   void lost(OpId id);
 
-  // What it may hold now, all that is unanswered considered.
+  // Returns the values that the key may hold now, taking pending operations into account.
   std::set<Held> acceptable() const;
-  // A read was answered with something that the key could not hold.
+  // True if a read returned a value that the key could not hold.
   bool bad_read() const { return bad_read_; }
-  // Any answer at all could not be explained.
+  // True if the history is not linearizable.
   bool broken() const { return mappings_.empty(); }
   bool operator==(const Register&) const = default;
   auto members() const { return std::tie(mappings_, open_, bad_read_, last_acceptable_); }
-  // What was acceptable when it broke.
+  // The possible values at the time of the violation.
   const std::set<Held>& last_acceptable() const { return last_acceptable_; }
 
  private:
@@ -55,7 +56,7 @@ class Register {
   std::set<Held> last_acceptable_;
 };
 
-// "v1", "nothing"; "v1 or v2".
+// Examples: "v1", "nothing", "v1 or v2".
 std::string held_text(const Held& held);
 std::string held_text(const std::set<Held>& held);
 

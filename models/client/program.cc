@@ -1,4 +1,4 @@
-// Policies by name and what is known of the commands that clients send. See program.h.
+// Built-in client policies, key extraction and command validation.
 #include "models/client/program.h"
 
 #include <algorithm>
@@ -17,7 +17,7 @@ std::vector<Policy> make_policies() {
     all.push_back(std::move(policy));
   };
   add("no-asking", [](Policy& p) { p.asking = false; });
-  add("asking-apart", [](Policy& p) { p.asking_together = false; });
+  add("unpipelined-asking", [](Policy& p) { p.asking_together = false; });
   add("map-on-ask", [](Policy& p) { p.map_on_ask = true; });
   add("known-nodes-only", [](Policy& p) { p.follows_unknown = false; });
   add("refreshing", [](Policy& p) { p.refresh_on_moved = true; });
@@ -65,9 +65,9 @@ std::string complaint(const Words& command) {
   const std::size_t words = command.size();
   if (name == "GET" || name == "DEL") return words == 2 ? "" : name + " takes one key";
   if (name == "SET") return words == 3 ? "" : "SET takes a key and a value";
-  if (name == "MGET") return words >= 2 ? "" : "MGET takes keys";
-  if (name == "MSET") return words >= 3 && words % 2 == 1 ? "" : "MSET takes keys with values";
-  return "clients send GET, SET, DEL, MGET and MSET";
+  if (name == "MGET") return words >= 2 ? "" : "MGET takes one or more keys";
+  if (name == "MSET") return words >= 3 && words % 2 == 1 ? "" : "MSET takes key-value pairs";
+  return "clients support only GET, SET, DEL, MGET and MSET";
 }
 
 }  // namespace slotlab::client

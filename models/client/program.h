@@ -1,5 +1,5 @@
-// What clients do, as data: a program of commands for each session, and the policy by which a
-// session finds the node to send them to. Clients differ in these alone; there is one client.
+// Client configuration: a program of commands and a routing policy for each session. All client
+// variants share one implementation and differ only in this data.
 #pragma once
 
 #include <cstdint>
@@ -16,25 +16,25 @@
 
 namespace slotlab::client {
 
-using Words = std::vector<std::string>;  // a whole command, its name first
+using Words = std::vector<std::string>;  // A command name followed by its arguments.
 
-// How a session reacts. Each member is a way in which real clients differ.
+// Routing and retry behaviour. Each member models a difference between real clients.
 struct Policy {
   std::string name = "careful";
-  bool asking = true;             // sends ASKING to where an ASK points
-  bool asking_together = true;    // ASKING and the command in one go, nothing in between
-  bool map_on_ask = false;        // takes an ASK for a MOVED and changes its map
-  bool map_on_moved = true;       // changes its map by a MOVED at once
-  bool refresh_on_moved = false;  // a MOVED makes it ask a node for the whole map
-  bool sticky = false;            // stays with the node that it last spoke to
-  bool follows_unknown = true;    // follows to nodes that no map has named yet
-  bool resends_unknown = false;   // sends a command again whose answer was lost
-  std::uint8_t sends_max = 5;     // of one command, then the caller gets an error; 1..100, or 0:
-                                  // it never gives up, and attempts are not counted
+  bool asking = true;  // Send ASKING when following an ASK.
+  bool asking_together = true;  // Send ASKING and the command in the same event.
+  bool map_on_ask = false;  // Update the slot map on ASK, as if it were MOVED.
+  bool map_on_moved = true;  // Update the slot map immediately on MOVED.
+  bool refresh_on_moved = false;  // Reload the whole slot map after MOVED.
+  bool sticky = false;  // Keep sending to the most recently used node.
+  bool follows_unknown = true;  // Follow redirections to nodes not yet seen in a slot map.
+  bool resends_unknown = false;  // Retry a command whose reply was lost.
+  // Attempts per command before it fails; 1..100. 0 means unlimited, and attempts are not counted.
+  std::uint8_t sends_max = 5;
   bool operator==(const Policy&) const = default;
 };
 
-// The command may be sent no more. `sends` is 0 where attempts are not counted.
+// True if the command has no attempts left. Always false if attempts are unlimited.
 inline bool is_last(const Policy& policy, std::uint8_t sends) {
   return policy.sends_max > 0 && sends >= policy.sends_max;
 }
@@ -42,18 +42,18 @@ inline void count_send(const Policy& policy, std::uint8_t& sends) {
   if (policy.sends_max > 0) ++sends;
 }
 
-// "careful", "redis-cli", "redisc" and others. None if unknown.
+// Finds a built-in policy such as "careful", "redis-cli" or "redisc". Returns nullopt if unknown.
 std::optional<Policy> policy_named(std::string_view name);
 std::vector<std::string> policy_names();
 
 struct Item {
   enum class Kind : std::uint8_t {
-    commands,     // one, or several sent in one go before the first answer: a pipeline
-    transaction,  // MULTI, the commands, EXEC; each a request of its own
-    batch,        // each to the node of its own slot, those of one node in one go
+    commands,  // A single command or a pipeline.
+    transaction,  // MULTI, the commands and EXEC, each as a separate request.
+    batch,  // Commands routed by their own slots and pipelined per node.
   };
   Kind kind = Kind::commands;
-  std::vector<Words> commands;  // 1..200
+  std::vector<Words> commands;  // 1..200 entries.
   bool operator==(const Item&) const = default;
 };
 
@@ -61,9 +61,11 @@ struct SessionSpec {
   std::string name;
   Policy policy;
   std::vector<Item> program;
-  std::map<protocol::Slot, std::uint8_t> map;  // at the start, by number of the node; may be empty
-  std::vector<std::uint8_t> asks;              // nodes that it asks for the map, any of them
-  std::uint8_t reads_from = 255;  // by number, a replica that is asked first; 255: masters alone
+  // The initial map from slot to node index. May be empty.
+  std::map<protocol::Slot, std::uint8_t> map;
+  std::vector<std::uint8_t> asks;  // The slot map may be loaded from any of these.
+  // Index of the replica to which reads are sent first. 255 means that reads go to masters.
+  std::uint8_t reads_from = 255;
 };
 
 struct NodeAddress {
@@ -75,22 +77,23 @@ struct NodeAddress {
 
 struct ClientsSpec {
   std::vector<NodeAddress> nodes;
-  std::vector<SessionSpec> sessions;       // 1..16
-  std::vector<std::string> keys_at_start;  // that exist, with the value of kFirstValue
-  bool shared_connection = false;          // all sessions speak over one connection per node
-  std::uint8_t redirects_max = 2;          // what bounded-redirects allows one command
-  std::uint8_t moved_max = 255;            // and one session in all; 255: any number
+  std::vector<SessionSpec> sessions;  // 1..16 entries.
+  std::vector<std::string> keys_at_start;  // Keys that start with kInitialValue.
+  bool shared_connection = false;  // All sessions share one connection per node.
+  std::uint8_t redirects_max = 2;  // Per-command limit for bounded-redirects.
+  std::uint8_t moved_max = 255;  // Per-session limit on MOVED; 255: unlimited.
 };
 using ClientsSpecPtr = std::shared_ptr<const ClientsSpec>;
 
-// What every key holds at the start.
+// The value of every key that exists in the initial state.
 inline constexpr const char* kFirstValue = "v0";
 
-// The keys of a command, in order. REQUIRES: the command is one of GET, SET, DEL, MGET, MSET with
-// the right number of words, as complaint() says.
+// Returns the keys of a command, in order.
+// REQUIRES: the command passes validate_command().
 std::vector<std::string> keys_of(const Words& command);
 bool is_read(const Words& command);
-// Why clients cannot send this; empty: they can.
+// Returns an empty string for GET, SET, DEL, MGET or MSET with a valid number of arguments, and an
+// error message for anything else.
 std::string complaint(const Words& command);
 
 }  // namespace slotlab::client

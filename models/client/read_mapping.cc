@@ -1,4 +1,4 @@
-// Clusters of operations, and which must come first. See read_mapping.h.
+// Assigns operations to clusters and maintains the precedence between clusters.
 #include "models/client/read_mapping.h"
 
 #include <algorithm>
@@ -22,14 +22,14 @@ void ReadMapping::answered(OpId id, const Op& op, const Held& seen, std::size_t 
                            std::set<ReadMapping>& out) const {
   const bool removed = op.kind == OpKind::remove && seen;
   if (effective_.contains(id)) {
-    // A remove that somebody has seen found something.
+    // A remove whose effect was observed must report that the key existed.
     if (op.kind == OpKind::write || removed) out.insert(closed(*this, id));
     return;
   }
   const std::vector<Join> all = joins(id, op, seen);
   const auto is_free = [&](const Join& each) { return demands_nothing(each); };
   if (std::any_of(all.begin(), all.end(), is_free)) {
-    out.insert(closed(*this, id));  // and explains whatever the others would
+    out.insert(closed(*this, id));  // This mapping subsumes the other candidates.
     return;
   }
   if (all.size() <= most) {
@@ -41,14 +41,14 @@ void ReadMapping::answered(OpId id, const Op& op, const Held& seen, std::size_t 
     return;
   }
   ReadMapping next = *this;
-  if (removed) {  // something, and nothing is there since
+  if (removed) {  // The deleted value is unknown, but the key is now absent.
     next.clusters_.push_back({.value = std::nullopt});
     next.come_after(next.clusters_.back(), removes_.at(id));
   }
   out.insert(closed(std::move(next), id));
 }
 
-// All that the answer may be about.
+// Returns every cluster assignment that could explain the reply.
 std::vector<ReadMapping::Join> ReadMapping::joins(OpId id, const Op& op, const Held& seen) const {
   std::vector<Join> out;
   for (std::size_t i = 0; i < clusters_.size(); ++i) {
@@ -60,7 +60,7 @@ std::vector<ReadMapping::Join> ReadMapping::joins(OpId id, const Op& op, const H
     const Moment begin = op.kind == OpKind::read ? reads_.at(id) : removes_.at(id);
     if (begin > each.last_begin) continue;
     const bool removable = each.value && each.removed == kNever;
-    if (op.kind == OpKind::remove && seen) {  // any text
+    if (op.kind == OpKind::remove && seen) {  // The key existed, with any value.
       if (removable) out.push_back({.cluster = i, .begin = begin, .removes = true});
     } else if (seen) {
       if (each.value == seen && begin <= each.removed) {
@@ -68,7 +68,7 @@ std::vector<ReadMapping::Join> ReadMapping::joins(OpId id, const Op& op, const H
       }
     } else if (!removable) {
       out.push_back({.cluster = i, .begin = begin});
-    } else {  // somebody else has removed it by now
+    } else {  // Another pending operation must have deleted the value.
       for (const auto& [remover, began] : removes_) {
         if (remover == id || began > each.last_begin) continue;
         out.push_back({i, std::max(begin, began), true, remover});
@@ -78,7 +78,7 @@ std::vector<ReadMapping::Join> ReadMapping::joins(OpId id, const Op& op, const H
   return out;
 }
 
-// The cluster is as it was with one more, and so are all others.
+// True if the join would leave every cluster unchanged.
 bool ReadMapping::demands_nothing(const Join& how) const {
   const Cluster& cluster = clusters_[how.cluster];
   if (cluster.writer != kNobody || how.removes) return false;
@@ -105,7 +105,7 @@ void ReadMapping::join(const Join& how) {
   come_after(cluster, begin);
 }
 
-// An operation of `cluster` that began at `begin` is answered now.
+// Updates the precedence when an operation of `cluster` that began at `begin` completes now.
 void ReadMapping::come_after(Cluster& cluster, Moment begin) {
   cluster.first_answer = std::min(cluster.first_answer, now_);
   for (Cluster& other : clusters_) {
@@ -125,7 +125,7 @@ void ReadMapping::add_acceptable(std::set<Held>& out) const {
   }
 }
 
-// Without the operation, which is no longer open. What others know of it stays.
+// Removes an operation that is no longer pending. The constraints that it imposed remain.
 ReadMapping ReadMapping::closed(ReadMapping mapping, OpId id) {
   mapping.effective_.erase(id);
   mapping.reads_.erase(id);
@@ -136,7 +136,8 @@ ReadMapping ReadMapping::closed(ReadMapping mapping, OpId id) {
   return mapping;
 }
 
-// What a cluster demands of others they were told when it was joined.
+// Drops the clusters and values that can no longer be observed. Their constraints on other clusters
+// were already applied by join().
 void ReadMapping::forget_unreadable() {
   Moment first_read = kNever;
   for (const auto& [id, began] : reads_) first_read = std::min(first_read, began);
@@ -150,8 +151,8 @@ void ReadMapping::forget_unreadable() {
   }
 }
 
-// Gives the moments the smallest numbers that keep the order of answers and begins, so that equal
-// histories look equal.
+// Canonicalizes logical times to the smallest numbers that preserve the order between replies and
+// invocations, so that equivalent histories compare equal.
 void ReadMapping::renumber() {
   const auto each_begin = [&](const auto& visit) {
     for (auto* open : {&reads_, &removes_}) {
@@ -175,7 +176,7 @@ void ReadMapping::renumber() {
   std::set<Moment> begins;
   std::set<Moment> answers;
   each_begin([&](Moment& begin) { begins.insert(begin); });
-  // Answers with no begin between them become one, then begins with no answer between them.
+  // Merge the times of adjacent replies, then those of adjacent invocations.
   each_answer([&](Moment& answer) {
     answer = number_before(begins, answer + 1);
     answers.insert(answer);

@@ -1,9 +1,10 @@
-// A history, judged in polynomial time once it is known which write each answer is about. A write,
-// the reads that saw it and the remove that ended it are a cluster, and clusters follow each other
-// whole: one comes before another if one of its operations was answered before one of the other's
-// began. The history is linearizable if no two clusters come before each other. So it is enough to
-// keep, for each cluster, its first answer and the last moment at which another may begin to join.
-// SOURCE: Gibbons and Korach, Testing shared memories, 1997; removes are our addition.
+// Checks linearizability in polynomial time, given a mapping from each reply to the write that it
+// observed. A write, the reads that observed it and the remove that deleted it form a cluster of
+// operations (unrelated to Redis Cluster). Clusters do not overlap in a linearization: X precedes Y
+// if an operation of X completed before an operation of Y began. The history is linearizable if no
+// two clusters precede each other. Each cluster therefore stores only the time of its first reply
+// and the latest time at which a further member may begin.
+// SOURCE: Gibbons and Korach, Testing shared memories, 1997. Removes are our extension.
 #pragma once
 
 #include <cstddef>
@@ -17,33 +18,34 @@
 
 namespace slotlab::client {
 
-// What a key holds; nothing: it does not exist.
+// The value of a key, or nullopt if the key does not exist.
 using Held = std::optional<std::string>;
 
 enum class OpKind : std::uint8_t { read, write, remove };
 
 struct Op {
   OpKind kind = OpKind::read;
-  std::string value;  // write
+  std::string value;  // Writes only.
   auto members() const { return std::tie(kind, value); }
   bool operator==(const Op&) const = default;
 };
 
-// Number of an operation without an answer, unique among those of its key.
+// Identifies a pending operation among those on the same key.
 using OpId = std::uint16_t;
 inline constexpr OpId kNobody = 65535;
 
-// Numbered so that `answer < begin` tells whether the answer was given first, and nothing else.
+// Only the comparison `reply < begin` is meaningful: it is true if the reply came first.
 using Moment = std::uint16_t;
 inline constexpr Moment kNever = 65535;
 
 struct Cluster {
   Held value;
-  OpId writer = kNobody;    // while it is open and nobody has seen what it wrote
-  Moment writer_began = 0;  // 0 without a writer
+  OpId writer = kNobody;  // Set while the write is pending and unobserved.
+  Moment writer_began = 0;  // 0 if there is no writer.
   Moment first_answer = kNever;
-  Moment last_begin = kNever;  // what begins later cannot join; kNever: all can
-  Moment removed = kNever;     // the first answer that tells so; the value is not seen later
+  Moment last_begin = kNever;  // Operations that begin later cannot join.
+  // Time of the first reply that implies deletion. Reads that begin later cannot return the value.
+  Moment removed = kNever;
   auto members() const {
     return std::tie(value, writer, writer_began, first_answer, last_begin, removed);
   }
@@ -52,30 +54,30 @@ struct Cluster {
 
 class ReadMapping {
  public:
-  // Nothing is open, and the key holds one of these.
+  // Starts with no pending operations and a key that holds one of the given values.
   explicit ReadMapping(const std::set<Held>& held);
 
   void begin(OpId id, const Op& op);
-  // Adds the mappings that explain the answer, one for each way to do so; none: nothing explains
-  // it. If there are more than `most`, what the answer is about is left open, which explains too
-  // much but never too little.
+  // Adds one mapping to `out` for each way to explain the reply, and none if it is inconsistent. If
+  // there are more than `max_mappings` ways, the reply is left unmapped, which over-approximates
+  // the valid histories.
   void answered(OpId id, const Op& op, const Held& seen, std::size_t most,
                 std::set<ReadMapping>& out) const;
-  // Adds what is left if the operation was not executed; nothing if somebody has seen it.
+  // Adds the mapping without the operation to `out`, unless its effect has been observed.
   void refused(OpId id, std::set<ReadMapping>& out) const;
-  // Adds what the key may hold now.
+  // Adds the values that the key may hold now to `out`.
   void add_acceptable(std::set<Held>& out) const;
 
   auto members() const { return std::tie(clusters_, reads_, removes_, effective_, now_); }
   auto operator<=>(const ReadMapping&) const = default;
 
  private:
-  // A way to explain an answer: it is about this cluster.
+  // A candidate assignment of a completed operation to a cluster.
   struct Join {
     std::size_t cluster = 0;
     Moment begin = 0;
-    bool removes = false;    // and tells that its value is removed,
-    OpId remover = kNobody;  // by another operation, of which nothing was known
+    bool removes = false;  // The reply implies that the value was deleted.
+    OpId remover = kNobody;  // Another pending operation that deleted it, if any.
   };
 
   std::vector<Join> joins(OpId id, const Op& op, const Held& seen) const;
@@ -86,10 +88,10 @@ class ReadMapping {
   void forget_unreadable();
   void renumber();
 
-  std::vector<Cluster> clusters_;   // sorted
-  std::map<OpId, Moment> reads_;    // open ones: when they began
-  std::map<OpId, Moment> removes_;  // open ones, unless it is known what they removed
-  std::set<OpId> effective_;        // open writes and removes that somebody has seen
+  std::vector<Cluster> clusters_;  // Sorted.
+  std::map<OpId, Moment> reads_;  // Start times of pending reads.
+  std::map<OpId, Moment> removes_;  // Start times of pending removes not yet in a cluster.
+  std::set<OpId> effective_;  // Pending writes and removes that have been observed.
   Moment now_ = 1;
 };
 

@@ -1,5 +1,5 @@
-// The groupings of split.h. Both give each key a label that says with whom it goes, then order the
-// groups by their smallest slot, so that a client without a map gets the same from both.
+// Groups are sorted by their smallest slot, so grouping by node with an empty map is the same as
+// grouping by slot.
 #include "models/client/split.h"
 
 #include <algorithm>
@@ -18,7 +18,7 @@ struct Group {
   Keys keys;
 };
 
-// Whom a key goes with: all keys of one node, or all keys of one unmapped slot.
+// Identifies a group by its node, or by its slot if the slot is unmapped.
 using Label = std::pair<std::optional<std::string>, protocol::Slot>;
 
 Label label_of(protocol::Slot slot, const SlotMap& map) {
@@ -39,7 +39,7 @@ std::vector<Keys> split_by_node(const Keys& keys, const SlotMap& map) {
   }
   std::vector<Group> ordered;
   for (auto& [label, group] : groups) ordered.push_back(std::move(group));
-  // No two groups have a slot in common, so this order has no ties.
+  // Groups have disjoint slots, so there are no ties.
   std::sort(ordered.begin(), ordered.end(),
             [](const Group& a, const Group& b) { return a.smallest < b.smallest; });
   std::vector<Keys> out;

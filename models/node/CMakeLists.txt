@@ -1,7 +1,7 @@
-# A virtual cluster node. Floors, each using only those above it in this list:
+# The cluster node model. Sources are grouped by layer, lowest first.
 slotlab_library(slotlab_node
   SOURCES
-    # what its slots are and what reaches the disk
+    # Slot ownership, replication and persistence
     heartbeat.cc
     replication.cc
     replies.cc
@@ -12,7 +12,7 @@ slotlab_library(slotlab_node
     persistence/nodes_text.cc
     persistence/nodes_text_read.cc
     persistence/persistence.cc
-    # keys and the commands on them
+    # Keyspace and data commands
     serving/channels.cc
     serving/dump.cc
     serving/key_commands.cc
@@ -22,7 +22,7 @@ slotlab_library(slotlab_node
     serving/server_commands.cc
     serving/session_commands.cc
     serving/string_commands.cc
-    # who is alive, who takes over
+    # Failure detection and failover
     failover/cluster_state.cc
     failover/detection.cc
     failover/election.cc
@@ -30,7 +30,7 @@ slotlab_library(slotlab_node
     failover/membership.cc
     failover/replica_migration.cc
     failover/steps.cc
-    # what it is told, and what it says
+    # Packet processing and command dispatch
     receive.cc
     heartbeat_timers.cc
     commands/command_table.cc
@@ -41,17 +41,17 @@ slotlab_library(slotlab_node
     commands/replicated_setslot.cc
     commands/slot_commands.cc
     commands/table_commands.cc
-    # migrations that the servers drive
+    # Atomic slot migration
     migration/by_source.cc
     migration/by_target.cc
     migration/exchange.cc
     migration/jobs.cc
-    migration/settle.cc
-    migration/test_commands.cc
-    # the actor
+    migration/reconcile.cc
+    migration/debug_commands.cc
+    # The node actor
     before_sleep.cc
-    beliefs.cc
+    local_view.cc
     initial.cc
     node.cc
-    rooms.cc
+    modules.cc
   LINKS slotlab_protocol slotlab_sim fmt::fmt)

@@ -1,4 +1,4 @@
-// The work before sleep; see the header for its order.
+// Processing of the deferred-work flags.
 #include "models/node/before_sleep.h"
 
 #include <utility>
@@ -7,7 +7,7 @@
 #include "models/node/failover/election.h"
 #include "models/node/failover/manual.h"
 #include "models/node/heartbeat.h"
-#include "models/node/migration/settle.h"
+#include "models/node/migration/reconcile.h"
 #include "models/node/persistence/persistence.h"
 
 namespace slotlab::node {
@@ -29,8 +29,7 @@ void run(Context& context, const Todo& todo) {
   }
 }
 
-// 3.0: the flags are looked at one after the other as they are at that moment, then all are
-// cleared.
+// Redis 3.0 reads each flag just before the corresponding work and clears all flags at the end.
 void finish_live(Context& context) {
   run(context, context.todo);
   if (context.todo.update_state) update_state(context);
@@ -45,8 +44,8 @@ void finish(Context& context) {
     finish_live(context);
     return;
   }
-  // Flags raised by a pass wait for the next one. The passes end because each of an election's acts
-  // is done once; the bound is for a manual failover, which asks for one more try each time.
+  // Flags set during a pass are handled by the next pass. Each election action runs only once; the
+  // bound is needed for a manual failover, which requests a retry on every pass.
   constexpr int kPasses = 8;
   for (int pass = 0; pass < kPasses && any(context.todo); ++pass) {
     const Todo todo = std::exchange(context.todo, Todo{});

@@ -1,13 +1,15 @@
-// The end of every event of a node: the work that handlers asked for by raising flags, in the
-// servers' order. An event and this work are one atomic step (docs/abstractions.md).
+// Deferred work that runs at the end of every node event, in the server's order. Handlers request
+// it by setting flags. An event and its deferred work form one atomic step
+// (docs/internals/abstractions.md).
 #pragma once
 
 #include "models/node/context.h"
 
 namespace slotlab::node {
 
-// Manual failover and election step, cluster state, save; again while those raise flags of their
-// own. SOURCE: Redis 7.0.15, clusterBeforeSleep in src/cluster.c.
+// Runs the work in context.todo: manual failover, election, job reconciliation, cluster state
+// update, save and broadcast. Repeats while that work sets further flags.
+// SOURCE: Redis 7.0.15, clusterBeforeSleep in src/cluster.c.
 void finish(Context& context);
 
 }  // namespace slotlab::node

@@ -1,6 +1,6 @@
-// What a node remembers on behalf of its clients: the flags and the transaction of each connection,
-// the MIGRATE that it is busy with, and the commands that wait meanwhile. All of it is gone after a
-// crash. Empty as long as nobody sends commands with keys, so scenarios without keys pay nothing.
+// Client-related node state: per-connection flags and transactions, the MIGRATE in progress, and
+// postponed commands. A crash discards it. It stays empty in scenarios without key commands, so it
+// adds no states there.
 #pragma once
 
 #include <compare>
@@ -16,19 +16,19 @@
 
 namespace slotlab::node {
 
-using Words = std::vector<std::string>;  // a whole command, its name first
+using Words = std::vector<std::string>;  // the command name, then its arguments
 using protocol::Reply;
 
-// Whose command it is, and how it is answered.
+// Identifies the connection that sent a command.
 struct Caller {
   sim::ActorId actor = sim::kNoActor;
   std::uint32_t connection = 0;
-  bool node = false;  // another node in a MIGRATE: answered on a link, not within the event
+  bool node = false;  // a MIGRATE source; the reply uses a link instead of the same event
   auto members() const { return std::tie(actor, connection, node); }
   auto operator<=>(const Caller&) const = default;
 };
 
-// What a connection listens to.
+// A Pub/Sub subscription of one connection.
 struct Subscription {
   enum class Kind : std::uint8_t { channel, pattern, sharded };
   Kind kind = Kind::channel;
@@ -37,18 +37,18 @@ struct Subscription {
   auto operator<=>(const Subscription&) const = default;
 };
 
-// A connection that is not as it was when it was opened. SOURCE: Redis 7.0.15, client flags and
-// multiState in src/server.h.
+// Per-connection state, stored only while it differs from that of a new connection.
+// SOURCE: Redis 7.0.15, client flags and multiState in src/server.h.
 struct Connection {
   bool asking = false;
   bool readonly = false;
   bool in_multi = false;
-  bool dirty_exec = false;  // a command was refused while queueing
+  bool dirty_exec = false;  // a command was rejected while queueing
   bool dirty_cas = false;   // a watched key was changed
   std::vector<Words> queue;
   std::set<std::string> watched;
-  std::uint8_t protocol = 2;  // version of RESP, 2 or 3
-  std::string name;           // as CLIENT SETNAME gave it
+  std::uint8_t protocol = 2;  // RESP version, 2 or 3
+  std::string name;  // set by CLIENT SETNAME
   std::set<Subscription> subscriptions;
   auto members() const {
     return std::tie(asking, readonly, in_multi, dirty_exec, dirty_cas, queue, watched, protocol,
@@ -64,34 +64,34 @@ struct Stored {
   bool operator==(const Stored&) const = default;
 };
 
-// A MIGRATE under way. The node is busy with it and does nothing else.
+// A MIGRATE in progress. The node is blocked until it ends.
 struct Migration {
   enum class Phase : std::uint8_t {
     connecting,  // nothing sent yet
-    reading,     // all is sent; answers are read one by one
+    reading,  // all commands are sent; replies are read one at a time
   };
   Caller caller;
   Phase phase = Phase::connecting;
-  std::string address;                  // as typed, for the trace
-  sim::ActorId target = sim::kNoActor;  // kNoActor: nobody lives at that address
+  std::string address;  // target name or host:port, for traces
+  sim::ActorId target = sim::kNoActor;  // kNoActor: no node has that address
   protocol::SlotClass slot = 0;
-  std::vector<std::string> keys;  // not yet answered, in order; may repeat
+  std::vector<std::string> keys;  // awaiting a reply, in order; may contain duplicates
   std::vector<Words> greeting;    // AUTH and SELECT, sent before the keys
-  std::uint8_t greeted = 0;       // how many of these are answered
-  bool keyed = false;             // in the form with KEYS
+  std::uint8_t greeted = 0;  // number of preamble replies received
+  bool keyed = false;  // the command uses the KEYS option
   bool copy = false;
   bool replace = false;
-  bool retried = false;    // the connection broke once, and all was sent again
-  bool line_read = false;  // an answer about a key was read
+  bool retried = false;  // all commands were resent after a connection reset
+  bool line_read = false;  // at least one RESTORE-ASKING reply was read
   bool greeting_failed = false;
   std::uint64_t timeout_ms = 0;
-  std::string error;                   // the first that the target answered
-  std::map<std::string, Stored> gone;  // acknowledged and deleted, but not yet in the replication
-                                       // stream or the file
-  // A transaction that it is part of.
+  std::string error;  // first error reply from the target
+  // Keys that were acknowledged and deleted, but not yet propagated to the replicas or the AOF.
+  std::map<std::string, Stored> gone;
+  // The enclosing transaction, if any.
   bool in_exec = false;
-  std::vector<Words> rest;     // to be run afterwards
-  std::vector<Reply> replies;  // of what was run before
+  std::vector<Words> rest;  // queued after the MIGRATE
+  std::vector<Reply> replies;  // replies to the commands before the MIGRATE
   auto members() const {
     return std::tie(caller, phase, address, target, slot, keys, greeting, greeted, keyed, copy,
                     replace, retried, line_read, greeting_failed, timeout_ms, error, gone, in_exec,
@@ -107,8 +107,8 @@ struct WaitingCommand {
   bool operator==(const WaitingCommand&) const = default;
 };
 
-// The expiry of a key. Durations are not counted down: a timer marks the key as expired, at its
-// time in the timed driver and at any moment in the exhaustive one.
+// A key's expiry. The TTL does not count down. Instead a timer sets `expired`: after the TTL in the
+// timed driver, and at any point in the exhaustive search.
 struct Expiry {
   std::uint64_t ttl_ms = 0;
   bool passed = false;  // logically expired, not yet deleted

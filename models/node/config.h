@@ -1,5 +1,5 @@
-// What is fixed for a virtual node during a run: the dialect, the directory, the slot classes, the
-// server settings, and which abstractions the scenario chose. Never part of the state.
+// Node settings that are constant during a run: the dialect, directory, slot classes, server
+// configuration and the scenario's abstractions. They are not part of the state.
 #pragma once
 
 #include <cstdint>
@@ -14,13 +14,13 @@
 
 namespace slotlab::node {
 
-// How heartbeats are modelled (docs/abstractions.md).
+// The heartbeat abstraction (docs/internals/abstractions.md).
 enum class Heartbeats : std::uint8_t {
-  merged,     // PING, PONG and broadcast are one message, sent freely whenever a link has room
-  ping_pong,  // PING by timer, answered by PONG at once, as the servers do
+  merged,  // PING, PONG and broadcasts are one message, enabled whenever the link has capacity
+  ping_pong,  // a timer sends PING and the peer replies with PONG, as on a server
 };
 
-// Who drives a migration that servers carry out themselves, if somebody in this run asks for one.
+// The side that initiates atomic slot migration, or `none` if the run does not use it.
 enum class Migrations : std::uint8_t {
   none,
   by_source,  // Valkey 9
@@ -32,34 +32,35 @@ struct NodeSettings {
   protocol::Directory directory;
   protocol::SlotClasses slots;
   Heartbeats heartbeats = Heartbeats::merged;
-  // Somebody may write, so that it matters how long a master pauses for a manual failover.
+  // Clients may write, so the length of a master's pause in a manual failover matters.
   bool writers = true;
-  // Not all nodes know each other, so merged heartbeats have to tell of all.
+  // Some nodes do not know each other, so merged heartbeats must gossip about all nodes.
   bool newcomers = false;
   std::uint8_t streams = 1;             // 1 or 2 FIFO streams per ordered pair of nodes
-  bool failure_detection = false;       // nodes may suspect others: PFAIL, FAIL, elections
-  bool timed_guards = false;            // guards that compare clocks are kept (timed driver)
-  bool power_loss = false;              // keep the synced image apart from the written one
-  bool can_crash = true;                // false: no fault ends a node, so no file image is kept
+  bool failure_detection = false;  // enables PFAIL, FAIL and automatic elections
+  bool timed_guards = false;  // model checks that compare clocks (timed driver)
+  bool power_loss = false;  // track the synced and written nodes.conf separately
+  bool can_crash = true;  // false: no crash faults, so nodes.conf is not tracked
   bool full_coverage = true;            // cluster-require-full-coverage
   bool allow_replica_migration = true;  // cluster-allow-replica-migration
   sim::Duration node_timeout = sim::milliseconds(15000);
-  // How long gossip may not bring a node back after FORGET; none: for longer than any run.
+  // Time for which FORGET blacklists a node. nullopt means that the entry never expires.
   std::optional<sim::Duration> blacklist_ttl = sim::seconds(60);
   bool persist_keys = true;      // keys survive a restart (an append-only file)
   bool reads_when_down = false;  // cluster-allow-reads-when-down
   bool data_links = false;       // MIGRATE can connect to other nodes
-  // The step budget that a MIGRATE takes to time out although its target can be reached;
-  // sim::kNoBudget: that does not happen.
+  // The step budget charged when a MIGRATE to a reachable target times out. sim::kNoBudget disables
+  // such timeouts.
   std::uint8_t slow_target_budget = sim::kNoBudget;
 
   Migrations migrations = Migrations::none;
-  bool lists_migrations = false;  // somebody asks what became of them, so they are remembered
-  sim::Duration writers_wait = sim::seconds(10);         // at most, for the hand-over of slots
+  bool lists_migrations = false;  // set if the run queries the migration status
+  sim::Duration writers_wait = sim::seconds(10);  // during slot handoff
   sim::Duration replication_timeout = sim::seconds(60);  // repl-timeout
 
-  // A master pauses for longer than its replica tries to take over. Without clocks it does so
-  // because the replica tells when it gives up: by any header that does not say otherwise.
+  // A master must stay paused for as long as its replica attempts a manual failover. Without
+  // clocks, the replica sets force_ack in every header during the attempt, and the master resumes
+  // writes on the first header without it.
   bool replica_tells_its_end() const { return writers && !timed_guards; }
 };
 using Settings = std::shared_ptr<const NodeSettings>;

@@ -1,9 +1,7 @@
-// What every handler of a node gets: the state to change, what is fixed, where to put outputs, and
-// the work flags that handlers raise instead of doing things at once. A handler never writes
-// nodes.conf itself: when it ends, finish() in before_sleep.cc does what the flags ask for, in the
-// servers' order (manual failover and election step, state evaluation, save), as one atomic step
-// with it. SOURCE: Redis 7.0.15, clusterState.todo_before_sleep and clusterBeforeSleep in
-// src/cluster.c.
+// The context passed to every node handler: the state, settings, output effects and deferred-work
+// flags. Handlers set a flag instead of, for example, writing nodes.conf. before_sleep() then does
+// the work in the server's order, atomically with the handler.
+// SOURCE: Redis 7.0.15, clusterState.todo_before_sleep and clusterBeforeSleep in src/cluster.c.
 #pragma once
 
 #include <cstdint>
@@ -20,14 +18,14 @@ struct Todo {
   bool save = false;
   bool fsync = false;
   bool update_state = false;
-  bool broadcast = false;  // a PONG to all, after the save
+  bool broadcast = false;  // send PONG to all peers after the save
   bool handle_failover = false;
   bool handle_manual_failover = false;
-  // For the migrations that servers drive:
-  bool settle_jobs = false;   // who owns a slot has changed, or the node's role
-  bool demoted = false;       // the node was a master
-  bool left_shard = false;    // it follows a master of another shard
-  std::string end_jobs = {};  // why all are to end; empty: they are not
+  // Atomic slot migration:
+  bool settle_jobs = false;  // slot ownership or the node's role changed
+  bool demoted = false;  // the node changed from master to replica
+  bool left_shard = false;  // the node's new master is in another shard
+  std::string end_jobs = {};  // if not empty, all jobs are cancelled
 };
 
 struct Context {
@@ -35,10 +33,10 @@ struct Context {
   const NodeSettings& settings;
   sim::Effects& effects;
   Todo todo = {};
-  Caller caller = {};                  // of the command being run
-  bool in_exec = false;                // the command being run is part of a transaction
-  bool reply_later = false;            // raised by a command that answers in a later event
-  std::optional<Reply> migrated = {};  // the MIGRATE that the node was busy with ended, with this
+  Caller caller = {};  // sender of the current command
+  bool in_exec = false;  // the current command is part of a transaction
+  bool reply_later = false;  // set by a command that replies in a later event
+  std::optional<Reply> migrated = {};  // set when a MIGRATE ends in this event
 
   Durable& config() { return state.config; }
   Volatile& memory() { return state.memory; }
@@ -48,7 +46,7 @@ struct Context {
     auto at = state.config.nodes.find(id);
     return at == state.config.nodes.end() ? nullptr : &at->second;
   }
-  // Migrations under way may have lost their sense.
+  // Call after a change that may invalidate migration jobs.
   void look_at_jobs() { todo.settle_jobs |= !state.jobs.list.empty(); }
   bool rule(protocol::Rule r) const { return settings.dialect.has(r); }
   sim::ActorId actor_of(NodeId id) const { return settings.directory[id].actor; }

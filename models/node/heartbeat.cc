@@ -1,4 +1,4 @@
-// Bus packets are built here, from the state at the moment of sending.
+// Construction of packet headers and gossip sections.
 #include "models/node/heartbeat.h"
 
 #include <algorithm>
@@ -20,7 +20,7 @@ bool has_gossip(PacketType type) {
          type == PacketType::heartbeat;
 }
 
-// Offsets are told only where somebody compares them, since each value is another message.
+// Returns 0 unless the receiver uses the offset, because each distinct value adds states.
 std::uint64_t told_offset(const Context& context, bool paused) {
   if (!paused && !context.settings.timed_guards) return 0;
   return context.state.memory.offset;
@@ -56,7 +56,7 @@ GossipEntry gossip_entry(NodeId id, const NodeRecord& record) {
           .no_addr = record.no_addr};
 }
 
-// Adds up to `wanted` nodes that follow `from` in the table, around its end if need be.
+// Adds up to `wanted` nodes that follow `from` in the node table, wrapping around at the end.
 void choose_behind(NodeId from, std::size_t wanted, const Context& context, NodeId to,
                    NodeSet& chosen) {
   const auto& nodes = context.state.config.nodes;
@@ -70,10 +70,10 @@ void choose_behind(NodeId from, std::size_t wanted, const Context& context, Node
   }
 }
 
-// Merged heartbeats tell of failures only, and of all nodes if there are newcomers. Others tell of
-// all suspects and of as many nodes as the servers choose at random: here those behind the sender
-// and the one behind the receiver. So who knows of a node tells the node before it, and that one
-// tells everybody.
+// Merged heartbeats list the failing nodes, or all nodes if membership is partial. Other heartbeats
+// list the failing nodes plus as many nodes as a server samples randomly. The model picks the
+// sender's successors in the table and the receiver's successor. Every node is thus gossiped to its
+// predecessor, which gossips it to all peers.
 std::vector<GossipEntry> build_gossip(const Context& context, NodeId to) {
   const auto& nodes = context.state.config.nodes;
   const bool merged = context.settings.heartbeats == Heartbeats::merged;
@@ -100,7 +100,6 @@ std::vector<GossipEntry> build_gossip(const Context& context, NodeId to) {
   return gossip;
 }
 
-// What depends on the receiver.
 void address(const Context& context, Packet& packet, NodeId to) {
   packet.gossip = build_gossip(context, to);
   if (context.rule(Rule::stranger_meets)) packet.subject = to;
@@ -129,7 +128,7 @@ bool has_link(const NodeState& state, NodeId to) {
 
 void send_packet(Context& context, NodeId to, Packet packet, std::uint8_t stream) {
   if (stream == protocol::kOutbound && !has_link(context.state, to)) {
-    context.effects.note("not sent: no link to it yet");
+    context.effects.note("not sent: no link to the peer yet");
     return;
   }
   context.effects.send(context.actor_of(to), stream,

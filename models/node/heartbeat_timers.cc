@@ -1,4 +1,4 @@
-// PING and the merged heartbeat, peer by peer.
+// Per-peer heartbeat timers.
 #include "models/node/heartbeat_timers.h"
 
 #include <fmt/format.h>
@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "models/node/failover/peer_memory.h"
+#include "models/node/failover/peer_state.h"
 #include "models/node/heartbeat.h"
 
 namespace slotlab::node {
@@ -18,8 +18,8 @@ bool is_peer(const NodeState& state, NodeId id, const NodeRecord& record) {
   return id != state.config.me && !record.no_addr;
 }
 
-// A peer is pinged when it has been silent for half the node timeout, and one peer, drawn at
-// random, each second; here both are one timer for each peer.
+// A server pings one random peer per second, and any peer that has been silent for half the node
+// timeout. The model combines both rules into one timer per peer.
 void offer_pings(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
   if (settings.heartbeats != Heartbeats::ping_pong) return;
   const sim::Duration turn = sim::seconds(state.config.nodes.size());
@@ -33,7 +33,7 @@ void offer_pings(const NodeState& state, const NodeSettings& settings, EnabledSt
                           .stream = protocol::kOutbound,
                           .delay_min = sim::Duration{period.us / 10 * 9},
                           .delay_max = sim::Duration{period.us / 10 * 11}};
-    if (!has_link(state, peer)) {  // connects at the next tick, and pings at once
+    if (!has_link(state, peer)) {  // reconnect and ping on the next tick
       ping.delay_min = sim::Duration{};
       ping.delay_max = sim::milliseconds(100);
     }
@@ -56,7 +56,7 @@ void offer_heartbeats(const NodeState& state, const NodeSettings& settings, Enab
   }
 }
 
-// A peer in handshake is greeted with MEET until it answers.
+// Sends MEET instead of the heartbeat until the peer completes the handshake.
 void send_heartbeat(Context& context, sim::StepCode code) {
   const NodeId peer = step_node(code);
   const bool greets = context.find(peer)->handshake;
@@ -72,7 +72,7 @@ void send_heartbeat(Context& context, sim::StepCode code) {
 std::string heartbeat_text(const NodeState&, const NodeSettings& settings, sim::StepCode code) {
   return fmt::format("{} to {}{}", step_kind(code) == StepKind::ping ? "PING" : "heartbeat",
                      settings.directory[step_node(code)].name,
-                     step_b(code) == protocol::kOutbound ? "" : " as an answer");
+                     step_b(code) == protocol::kOutbound ? "" : " as a reply");
 }
 
 }  // namespace

@@ -1,17 +1,16 @@
-// When a node speaks on the bus of itself: the timers that ping each peer, or send it the merged
-// heartbeat, and the greeting with which a process begins.
+// Timers that send each peer a PING or a merged heartbeat, and the initial PINGs after startup.
 #pragma once
 
 #include <span>
 
-#include "models/node/rows.h"
+#include "models/node/handlers.h"
 
 namespace slotlab::node {
 
 std::span<const StepRow> heartbeat_steps();
 
-// The first thing that a server does when its timers start: it connects to every node it knows and
-// sends a PING on each connection, long before the others notice that it is back.
+// Sends PING to every known peer. A server does this on its first cron tick, before its peers
+// detect that it has restarted.
 // SOURCE: Redis 7.0.15, clusterCron and clusterLinkConnectHandler in src/cluster.c.
 void greet_all(Context& context);
 

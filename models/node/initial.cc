@@ -1,4 +1,4 @@
-// A settled cluster, from the view of one of its nodes.
+// Builds one node's view of a converged cluster.
 #include "models/node/initial.h"
 
 #include <algorithm>
@@ -10,7 +10,8 @@
 namespace slotlab::node {
 namespace {
 
-// Where a replica's header raises its record's epoch, it has done so long ago.
+// In dialects where a replica's header raises its recorded epoch, a converged peer has already
+// recorded the master's epoch for it.
 Epoch recorded_epoch(const NodeSettings& settings, NodeId me, NodeId id,
                      const InitialCluster& cluster) {
   const InitialNode& node = cluster.nodes.at(id);
@@ -48,7 +49,7 @@ void add_node(NodeState& state, const NodeSettings& settings, NodeId id,
   if (node.master == state.config.me) state.memory.attached.insert(id);
 }
 
-// Slots, epochs and marks as the view has them. An unknown node is forgotten with all it had.
+// Applies the overrides. An unknown node is removed along with its slots and its replicas' links.
 void apply_view(NodeState& state, const InitialView& view) {
   Durable& config = state.config;
   if (view.current_epoch) config.current_epoch = *view.current_epoch;

@@ -1,5 +1,4 @@
-// The state in which a node of a scenario starts: a cluster that has settled, as its nodes see it,
-// or a fresh node that knows only itself.
+// Initial node state: a member of a converged cluster, or a new node that knows only itself.
 #pragma once
 
 #include <map>
@@ -13,19 +12,19 @@
 namespace slotlab::node {
 
 struct InitialNode {
-  NodeId master = kNoNode;            // of a replica; kNoNode: it is a master
-  Epoch config_epoch = 0;             // masters
-  std::vector<SlotClass> owned = {};  // masters
+  NodeId master = kNoNode;  // kNoNode for a master
+  Epoch config_epoch = 0;  // masters only
+  std::vector<SlotClass> owned = {};  // masters only
 };
 
-// What one node believes where it differs from the settled cluster: a node that missed news, or an
-// operator's half-done work. Everything that is not named is as in the cluster.
+// Overrides for one node's local view, for example after missed updates or an interrupted
+// procedure. Unspecified values are those of the converged cluster.
 struct InitialView {
   std::optional<Epoch> current_epoch, last_vote_epoch;
-  std::map<NodeId, Epoch> config_epochs;  // of other nodes
-  std::map<SlotClass, NodeId> owners;     // kNoNode: nobody's
+  std::map<NodeId, Epoch> config_epochs;  // peers only
+  std::map<SlotClass, NodeId> owners;  // kNoNode: unassigned
   std::map<SlotClass, NodeId> migrating_to, importing_from;
-  std::map<NodeId, NodeId> masters_of;  // others' roles; kNoNode: a master
+  std::map<NodeId, NodeId> masters_of;  // each peer's master; kNoNode: the peer is a master
   std::set<NodeId> suspected, failed, unknown;
 };
 
@@ -35,8 +34,10 @@ struct InitialCluster {
   std::map<NodeId, InitialView> views = {};
 };
 
-// REQUIRES: `cluster.nodes` has `me`, each replica's master is a master in it, no slot class has
-// two owners; a view names nodes of the cluster only, and not its own role, epoch or existence.
+// Builds the initial state of node `me`.
+// REQUIRES: `cluster.nodes` contains `me` and each replica's master, which is not itself a replica.
+// No slot class has two owners. A view refers only to nodes of the cluster and does not override
+// its own node's role, epoch or existence.
 NodeState initial_state(const NodeSettings& settings, NodeId me, const InitialCluster& cluster);
 
 }  // namespace slotlab::node

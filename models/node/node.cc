@@ -1,5 +1,5 @@
-// The actor. Each handler: make a context, let the room that knows the event change the state,
-// finish.
+// Event dispatch. Each entry point creates a Context, calls the module's handler and runs the
+// deferred work.
 #include "models/node/node.h"
 
 #include <fmt/format.h>
@@ -8,20 +8,20 @@
 #include <utility>
 
 #include "models/node/before_sleep.h"
-#include "models/node/beliefs.h"
+#include "models/node/local_view.h"
 #include "models/node/commands/dispatch.h"
 #include "models/node/heartbeat_timers.h"
-#include "models/node/migration/settle.h"
+#include "models/node/migration/reconcile.h"
 #include "models/node/persistence/persistence.h"
-#include "models/node/rooms.h"
+#include "models/node/modules.h"
 #include "models/protocol/packet.h"
 #include "sim/base/assert.h"
 
 namespace slotlab::node {
 namespace {
 
-// The clients that a crash left without an answer find their connections closed, and so does
-// whoever is in the middle of a MIGRATE to this node.
+// Reports a closed connection to clients whose commands a crash interrupted, and to any node with a
+// MIGRATE to this node in progress.
 void tell_disconnected(Context& context) {
   const auto message = std::make_shared<const protocol::Disconnected>();
   for (const sim::ActorId caller : context.state.unanswered) context.effects.reply(caller, message);
@@ -79,7 +79,7 @@ void Node::receive(sim::ActorId from, std::uint8_t stream, const sim::Message& m
 }
 
 void Node::no_answer(sim::ActorId, const sim::Message&, sim::Effects& effects) {
-  effects.note("no answer; the copy will be asked for again");
+  effects.note("no reply; the full sync will be retried");
 }
 
 void Node::crash(sim::CrashKind kind) { lose_volatile(state_, *settings_, kind); }

@@ -1,9 +1,8 @@
-// A virtual cluster node: the actor that ties the rooms of this folder together. It holds a
-// NodeState and what is fixed for the run, hands each event to the room that knows it, and ends
-// each event with the work that the servers do before they sleep.
+// The actor that models a cluster node. It holds a NodeState and the settings, dispatches each
+// event to a module (modules.h), and ends each event with before_sleep().
 //
-// Its own steps are timers. In the timed driver each has its real delay; elsewhere an armed timer
-// may fire at any moment, which covers all delays.
+// Its local steps are timers. The timed driver uses their real delays. In the other drivers an
+// armed timer may fire at any point, which covers all delays.
 #pragma once
 
 #include <memory>
@@ -19,7 +18,7 @@ namespace slotlab::node {
 
 class Node final : public sim::Actor {
  public:
-  // REQUIRES: `state` fits `settings`, as initial_state() makes it.
+  // REQUIRES: `state` is consistent with `settings`, as returned by initial_state().
   Node(Settings settings, NodeState state);
 
   const NodeState& state() const { return state_; }

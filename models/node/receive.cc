@@ -1,12 +1,12 @@
-// The parts of a packet in their order. Steps that only adjust addresses or links have no place
-// here: links belong to the environment, and addresses to the Directory.
+// Packet processing. Address and link maintenance is omitted: the simulator owns the links and the
+// Directory owns the addresses.
 #include "models/node/receive.h"
 
 #include "models/node/failover/detection.h"
 #include "models/node/failover/election.h"
 #include "models/node/failover/manual.h"
 #include "models/node/failover/membership.h"
-#include "models/node/failover/peer_memory.h"
+#include "models/node/failover/peer_state.h"
 #include "models/node/heartbeat.h"
 #include "models/node/ownership/epochs.h"
 #include "models/node/ownership/slot_table.h"
@@ -20,13 +20,13 @@ using protocol::Packet;
 using protocol::PacketType;
 using protocol::Rule;
 
-// A packet being applied.
+// The packet being processed.
 struct Arrived {
   Context& context;
   const Packet& packet;
   sim::ActorId from;
   NodeId sender = kNoNode;  // kNoNode while unknown or in handshake
-  bool answer = false;      // it came over my own connection to the sender
+  bool answer = false;  // received on this node's outbound link
 
   const Header& header() const { return packet.header; }
   NodeRecord& record() const { return *context.find(sender); }
@@ -37,8 +37,8 @@ bool is_heartbeat(PacketType type) {
          type == PacketType::heartbeat;
 }
 
-// With one stream, what counts as an answer cannot be told by the stream. Where heartbeats are
-// merged both sides of a handshake may go on saying MEET, so that answers a handshake as well.
+// With a single stream, only the packet type identifies a reply. With merged heartbeats both sides
+// of a handshake may keep sending MEET, so a MEET from a recorded node also counts.
 bool is_answer(Context& context, const Packet& packet, std::uint8_t stream) {
   const PacketType type = packet.header.type;
   const bool meets_again = type == PacketType::meet &&
@@ -48,7 +48,7 @@ bool is_answer(Context& context, const Packet& packet, std::uint8_t stream) {
   return context.settings.streams == 1 || stream == protocol::kReplies;
 }
 
-// What every header does, whatever the type.
+// Applies the header fields common to all packet types.
 void apply_header(const Arrived& in) {
   Context& context = in.context;
   const Header& header = in.header();
@@ -68,12 +68,13 @@ void apply_header(const Arrived& in) {
                        [&](PeerMemory& memory) { memory.offset = header.offset; });
   }
   if (header.paused) on_paused_header(context, in.sender, header.offset);
-  // Answers have a connection of their own, on which older news may come later.
+  // Replies use a separate connection, so they can arrive after newer packets.
   const bool in_order = context.settings.streams == 1 || !in.answer;
   if (!header.force_ack && in_order) on_calm_header(context, in.sender);
 }
 
-// A handshake is answered by an identity that was not expected at its address. Null: there is none.
+// Renames the handshake record when an unexpected identity replies from its address. Returns
+// nullptr if no handshake with that address is in progress.
 NodeRecord* rename_handshake(const Arrived& in) {
   auto& nodes = in.context.config().nodes;
   for (auto at = nodes.begin(); at != nodes.end(); ++at) {
@@ -86,8 +87,8 @@ NodeRecord* rename_handshake(const Arrived& in) {
   return nullptr;
 }
 
-// A packet that should have come from one identity came from another that the same process bears
-// now. False: the packet has no further effect.
+// Completes a handshake, or flags an old identity NOADDR if its process now replies with a new ID.
+// Returns false if the rest of the packet must be ignored.
 bool apply_identity(const Arrived& in) {
   Context& context = in.context;
   NodeRecord* bearer = context.find(in.header().sender);
@@ -106,7 +107,7 @@ bool apply_identity(const Arrived& in) {
     }
     record.no_addr = true;
     context.todo.save = true;
-    context.effects.note("another node answers at this address: the old one lost its address");
+    context.effects.note("another node replies at this address: the old node is flagged noaddr");
   }
   if (bearer != nullptr) return true;
   context.effects.note("heartbeat ignored: the sender is not known");
@@ -132,7 +133,7 @@ void start_following(Context& context, NodeId sender, NodeId master) {
   context.todo.save = true;
 }
 
-// Valkey 8.0: my master follows another master now, so I do as well.
+// Valkey 8.0: if this node's master has become a replica, follows its new master immediately.
 void follow_grand_master_at_once(const Arrived& in) {
   Context& context = in.context;
   const NodeRecord* master = context.find(context.my_record().master);
@@ -146,7 +147,7 @@ void follow_grand_master_at_once(const Arrived& in) {
   context.todo.save = context.todo.fsync = context.todo.update_state = true;
 }
 
-// The header of a demoted master is older than what I know of it, or of its new master.
+// True if a demoted master's header is older than the recorded epoch of it or its successor.
 bool is_old_role(const Arrived& in, NodeId successor) {
   const Epoch said = in.header().config_epoch;
   if (in.record().config_epoch > said) return true;
@@ -154,18 +155,18 @@ bool is_old_role(const Arrived& in, NodeId successor) {
          in.context.find(top_master(in.context.state, successor))->config_epoch > said;
 }
 
-// This may be about me: then my epoch is what the header says, be it lower.
+// The successor may be this node. It then adopts the header's epoch, even a lower one.
 void learn_successor(const Arrived& in, NodeId successor) {
   Context& context = in.context;
   if (context.rule(Rule::old_role_dropped) && !context.find(successor)->replica) return;
   if (context.rule(Rule::failover_moves_slots)) move_node_slots(context, in.sender, successor);
   set_node_as_master(context, successor);
   context.find(successor)->config_epoch = in.header().config_epoch;
-  context.effects.note("successor of a demoted master learned from it");
+  context.effects.note("learned the new master from the demoted master's header");
 }
 
-// A recorded master says for the first time that it is a replica. False: long ago, so that nothing
-// else in its header counts.
+// Handles the first header in which a recorded master reports that it is a replica. Returns false
+// if the header is stale and must be ignored.
 bool demote_sender(const Arrived& in) {
   Context& context = in.context;
   const NodeId master = in.header().master_of;
@@ -186,7 +187,7 @@ bool demote_sender(const Arrived& in) {
   return true;
 }
 
-// False: the rest of the header does not count.
+// Returns false if the rest of the header must be ignored.
 bool apply_role(const Arrived& in) {
   Context& context = in.context;
   if (in.header().master_of == kNoNode) {
@@ -200,7 +201,7 @@ bool apply_role(const Arrived& in) {
   return true;
 }
 
-// The sender claims a slot that I know to belong to a node with a greater epoch: tell it, once.
+// Sends one UPDATE if the sender claims a slot whose owner has a greater epoch.
 void update_stale_sender(const Arrived& in) {
   Context& context = in.context;
   if (!context.rule(Rule::update_to_stale_sender)) return;
@@ -244,7 +245,7 @@ void greet(const Arrived& in) {
     context.todo.save = true;
   } else if (context.rule(Rule::stranger_meets) && in.packet.subject == context.me() &&
              context.find(in.header().sender) == nullptr) {
-    // It will notice that I have no link to it, and send MEET.
+    // The sender will detect the missing inbound link and send MEET.
     change_peer_memory(context, in.header().sender,
                        [](PeerMemory& memory) { memory.no_link = true; });
   }
@@ -254,8 +255,8 @@ void greet(const Arrived& in) {
   }
 }
 
-// PING, PONG, MEET and the merged heartbeat: greeting, identity, liveness, role, slots, collision,
-// gossip, in this order.
+// Processes PING, PONG, MEET or a merged heartbeat in this order: reply, identity, failure flags,
+// role, slots, epoch collision, gossip.
 void apply_heartbeat(const Arrived& in) {
   greet(in);
   if (in.answer && !apply_identity(in)) return;
@@ -281,7 +282,7 @@ void apply_update(const Arrived& in) {
     return;
   }
   if (subject->config_epoch >= in.packet.subject_epoch) {
-    context.effects.note("UPDATE ignored: nothing new");
+    context.effects.note("UPDATE ignored: the epoch is not newer");
     return;
   }
   set_node_as_master(context, in.packet.subject);
@@ -325,11 +326,11 @@ void apply_other(const Arrived& in) {
 std::vector<MessageRow> bus_messages() { return {message_row<Packet, receive_packet>()}; }
 
 void receive_packet(Context& context, Sender from, const Packet& packet) {
-  if (context.state.jobs.holds.bus) return context.effects.note("packet dropped, as a test asked");
+  if (context.state.jobs.holds.bus) return context.effects.note("packet dropped by the DEBUG filter");
   const NodeRecord* record = context.find(packet.header.sender);
   const bool known = record != nullptr && !record->handshake;
   if (packet.header.sender == context.me()) {
-    context.effects.note("packet ignored: the sender claims to be me");
+    context.effects.note("packet ignored: the sender has this node's ID");
     return;
   }
   const Arrived in{.context = context,

@@ -1,11 +1,11 @@
-// A bus packet, in the exact order in which a server applies its parts: first what every header
-// says (epochs), then the packet's own meaning. The order matters: the PONG that answers a PING is
-// built before the PING changes who owns what. Everything ignored is ignored for a named reason.
+// Processes a bus packet in the server's order: the common header first, then the type-specific
+// part. The order matters; for example, the PONG reply is built before the PING changes slot
+// ownership. Ignored input produces a note with the reason.
 #pragma once
 
 #include <vector>
 
-#include "models/node/rows.h"
+#include "models/node/handlers.h"
 #include "models/protocol/packet.h"
 
 namespace slotlab::node {

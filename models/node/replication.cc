@@ -1,5 +1,5 @@
-// The replication stream. SOURCE: Redis 7.0.15, replicationFeedSlaves and syncCommand in
-// src/replication.c, reduced to whole copies and whole commands.
+// The replication stream, modelled as whole snapshots and whole commands.
+// SOURCE: Redis 7.0.15, replicationFeedSlaves and syncCommand in src/replication.c.
 #include "models/node/replication.h"
 
 #include <fmt/format.h>
@@ -18,7 +18,7 @@ namespace {
 using protocol::Replicated;
 using protocol::Rule;
 
-// To whom slots are on their way, a write to one of them goes as well.
+// Forwards a write to the target of each export that covers its slot.
 void feed_exports(Context& context, const protocol::KeyWrite& write) {
   for (const Job& job : context.state.jobs.list) {
     const bool copies = job.phase == JobPhase::asks || job.phase == JobPhase::streams;
@@ -32,7 +32,7 @@ void feed_exports(Context& context, const protocol::KeyWrite& write) {
   }
 }
 
-template <class Message>  // a Replicated or a ReplicatedJob
+template <class Message>  // ReplicatedCommand or ReplicatedJob
 void propagate(Context& context, Message command) {
   Volatile& memory = context.memory();
   command.master = context.me();
@@ -74,7 +74,7 @@ void offer_loading(const NodeState& state, const NodeSettings&, EnabledSteps& ou
                  .delay_max = sim::milliseconds(1100)});
 }
 
-// The open slots in the copy are set as they were when it was made. None is cleared.
+// Applies the open slots from the snapshot. Slots that are already open are never closed.
 void finish_loading(Context& context) {
   if (!context.memory().loading) return;
   const OpenSlots marks = *std::exchange(context.memory().loading, std::nullopt);
@@ -92,21 +92,21 @@ void load(Context& context, sim::StepCode) {
 }
 
 std::string loading_text(const NodeState& state, const NodeSettings& settings, sim::StepCode) {
-  return fmt::format("has loaded the data set of {}",
+  return fmt::format("loads the snapshot from {}",
                      settings.directory[state.memory.replicating_from].name);
 }
 
 std::string copy_text(const NodeState&, const NodeSettings& settings, sim::StepCode code) {
-  return fmt::format("copies the data set of {}", settings.directory[step_node(code)].name);
+  return fmt::format("requests a full sync from {}", settings.directory[step_node(code)].name);
 }
 
 constexpr sim::Duration kResetNoticed = sim::milliseconds(1);
 
-// Matters only where a SETSLOT waits for the replicas that are attached.
+// Enabled only in dialects where SETSLOT waits for the attached replicas.
 void offer_detached(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
   if (!settings.dialect.has(Rule::setslot_replicated_first)) return;
   for (const NodeId replica : state.memory.attached) {
-    // The end of a process closes its connections, which is noticed at once; nothing else is.
+    // A crash closes the connection and is detected immediately. A partition needs a timeout.
     const sim::ActorId peer = settings.directory[replica].actor;
     out.push_back({.code = make_step(StepKind::detached, replica, kBroken),
                    .guard = sim::Guard::cut_off,
@@ -122,24 +122,24 @@ void offer_detached(const NodeState& state, const NodeSettings& settings, Enable
 void detach(Context& context, NodeId replica) {
   context.memory().attached.erase(replica);
   context.memory().copying.erase(replica);
-  context.effects.note("a replica has left");
+  context.effects.note("a replica disconnected");
 }
 
 std::string detached_text(const NodeState&, const NodeSettings& settings, sim::StepCode code) {
   const std::string& name = settings.directory[step_node(code)].name;
   return step_b(code) == kProcessEnded
-             ? fmt::format("finds that the process of replica {} ended", name)
-             : fmt::format("finds the connection of replica {} broken", name);
+             ? fmt::format("detects that replica {} crashed", name)
+             : fmt::format("connection to replica {} times out", name);
 }
 
-// A master answers, if it is one and knows the replica as its own.
+// Replies with a snapshot if this node is the requested master and is not blocked.
 void on_sync_request(Context& context, Sender from, const protocol::SyncRequest& request) {
   if (context.memory().migration) {
-    context.effects.note("busy with MIGRATE: no copy now");
+    context.effects.note("blocked in MIGRATE: full sync refused");
     return;
   }
   if (request.master != context.me() || context.my_record().replica) {
-    context.effects.note("copy refused: not a master");
+    context.effects.note("full sync refused: not a master");
     return;
   }
   context.memory().attached.insert(request.replica);
@@ -154,7 +154,7 @@ void on_sync_request(Context& context, Sender from, const protocol::SyncRequest&
     data->importing_from = context.config().importing_from;
   }
   context.effects.reply(from.actor, std::move(data));
-  for (const Job& job : context.state.jobs.list) {  // the copy has them as well
+  for (const Job& job : context.state.jobs.list) {  // the snapshot includes active imports
     if (job.imports && !is_over(job.phase)) propagate_job(context, job);
   }
 }
@@ -162,7 +162,7 @@ void on_sync_request(Context& context, Sender from, const protocol::SyncRequest&
 void on_sync_data(Context& context, Sender, const protocol::SyncData& data) {
   const NodeRecord& mine = context.my_record();
   if (!mine.replica || mine.master != data.master) {
-    context.effects.note("copy ignored: no longer its replica");
+    context.effects.note("snapshot ignored: no longer a replica of the sender");
     return;
   }
   context.memory().replicating_from = data.master;
@@ -171,7 +171,7 @@ void on_sync_data(Context& context, Sender, const protocol::SyncData& data) {
   context.state.keys = data.keys;
   context.state.expires.clear();
   for (const auto& [key, ttl_ms] : data.ttl_ms) context.state.expires[key] = {.ttl_ms = ttl_ms};
-  context.state.unlogged.clear();  // the file is written anew as well
+  context.state.unlogged.clear();  // a full sync rewrites the AOF
   std::erase_if(context.state.jobs.list, [](const Job& job) { return !is_over(job.phase); });
   if (context.rule(Rule::setslot_replicated_first)) {
     context.memory().loading = {data.migrating_to, data.importing_from};
@@ -185,7 +185,7 @@ void on_detached(Context& context, Sender, const protocol::Detached& message) {
 }  // namespace
 
 void end_following(Context& context) {
-  // Only a replica that has loaded its copy is promoted.
+  // A replica finishes loading its snapshot before it is promoted.
   if (!context.my_record().replica) finish_loading(context);
   context.memory().loading.reset();
   context.memory().replicating_from = kNoNode;
@@ -269,7 +269,7 @@ std::vector<MessageRow> replication_messages() {
 bool follows_on(Context& context, NodeId master, std::uint64_t offset) {
   Volatile& memory = context.memory();
   if (memory.replicating_from != master) {
-    context.effects.note("replicated command ignored: not from my master");
+    context.effects.note("replicated command ignored: not from this node's master");
     detach_from(context, master);
     return false;
   }
@@ -279,7 +279,7 @@ bool follows_on(Context& context, NodeId master, std::uint64_t offset) {
     context.effects.note("replication broken: a command is missing");
     return false;
   }
-  finish_loading(context);  // the stream is read after the copy
+  finish_loading(context);  // the snapshot precedes the stream
   memory.offset = offset;
   return true;
 }

@@ -1,4 +1,4 @@
-// Reading words and wording errors.
+// Reply delivery and common error replies.
 #include "models/node/replies.h"
 
 #include <fmt/args.h>

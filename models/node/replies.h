@@ -1,5 +1,4 @@
-// What the command files share: the errors that many commands give, in the words of the release,
-// and how a reply reaches whom it is due to.
+// Helpers for command handlers: common error replies, release-specific texts and reply delivery.
 #pragma once
 
 #include <cstdint>
@@ -15,27 +14,28 @@
 
 namespace slotlab::node {
 
-// The longest time that commands take: the servers add the present, until 2100 no more than this.
+// The maximum duration argument. The server adds the current time, which cannot overflow with this
+// limit before the year 2100.
 inline constexpr std::int64_t kMillisecondsMax = INT64_MAX - 4'102'444'800'000;
 
-// Sends the reply to whom it is due: within the event, or on the link to another node.
+// Sends the reply within the event to a client, or over the data link to a MIGRATE source.
 void answer(Context& context, const Caller& caller, Reply reply);
 
-// An error reply with the prefix ERR.
+// Returns an error reply with the prefix ERR.
 Reply err(std::string_view text);
-// How servers refuse a call with too few or too many words; `command` as their table names it.
+// Returns the server's arity error. `command` is the name in the command table.
 Reply wrong_number_of_arguments(std::string_view command);
 Reply not_an_integer();
 Reply invalid_slot();
 Reply unknown_node(std::string_view id);
 
-// The node that bears `id` in this node's table; kNoNode if it knows none. Handshakes are unknown:
-// a server has them under a random id.
+// Returns the node with this ID in the local view, or kNoNode. A node in a handshake is not found,
+// because a server stores it under a random ID.
 NodeId known_node(const NodeState& state, const NodeSettings& settings, std::string_view id);
 
 bool has_any_keys(const NodeState& state);
 
-// The text in the words of the release, with its arguments.
+// Formats the modelled release's version of `text` with `arguments`.
 std::string say(const Context& context, protocol::Text text,
                 std::initializer_list<std::string_view> arguments = {});
 

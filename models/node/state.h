@@ -1,10 +1,10 @@
-// What a virtual node is: a plain value, no pointers, no clock. Three parts: the durable part that
-// nodes.conf would hold, the volatile part that a crash loses, and the images of the durable part
-// that are on disk (what was last written and what was last synced).
+// The state of a model node: a plain value without pointers or clocks. It consists of the durable
+// state that nodes.conf stores, the volatile state that a crash loses, the data set, and the last
+// written and last synced images of nodes.conf.
 //
-// Time is not in the state. Where a server compares clocks, the state has a flag that an armed
-// timer clears or sets (see node.h): in the timed driver the timer fires after its real delay, in
-// the exhaustive driver at any moment that the scenario allows.
+// Where a server compares clocks, the state has a flag that a timer sets or clears (see node.h).
+// The timer fires after its real delay in the timed driver, and at any point that the scenario
+// allows in the exhaustive search.
 #pragma once
 
 #include <concepts>
@@ -34,17 +34,17 @@ using protocol::SlotClass;
 using protocol::SlotMap;
 using protocol::SlotSet;
 
-// The record that a node keeps of one node it knows, itself included, as far as nodes.conf keeps
-// it. SOURCE: Redis 7.0.15, clusterNode in src/cluster.h.
+// The persistent fields of a node table entry.
+// SOURCE: Redis 7.0.15, clusterNode in src/cluster.h.
 struct NodeRecord {
   bool replica = false;  // role flag; false: master
-  bool pfail = false;    // suspected by this node alone
-  bool fail = false;     // agreed failed
+  bool pfail = false;  // PFAIL: suspected locally
+  bool fail = false;  // FAIL: confirmed by a quorum
   bool handshake = false;
   bool no_addr = false;
   bool no_failover = false;
-  NodeId master = kNoNode;  // replicas: whose; may be unknown
-  NodeId shard = kNoNode;   // 7.2+: the shard, named by the identity that founded it
+  NodeId master = kNoNode;  // a replica's master; kNoNode if unknown
+  NodeId shard = kNoNode;  // 7.2+: shard ID, represented by the node that created the shard
   Epoch config_epoch = 0;
   auto members() const {
     return std::tie(replica, pfail, fail, handshake, no_addr, no_failover, master, config_epoch,
@@ -53,28 +53,28 @@ struct NodeRecord {
   bool operator==(const NodeRecord&) const = default;
 };
 
-// What nodes.conf holds.
+// The contents of nodes.conf.
 struct Durable {
   NodeId me = kNoNode;
   Epoch current_epoch = 0;
   Epoch last_vote_epoch = 0;
-  sim::FlatMap<NodeId, NodeRecord> nodes;  // `me` included
+  sim::FlatMap<NodeId, NodeRecord> nodes;  // includes `me`
   SlotMap owner;                           // kNoNode: unassigned
-  SlotMap migrating_to, importing_from;    // kNoNode: no mark
+  SlotMap migrating_to, importing_from;  // kNoNode: not set
   auto members() const {
     return std::tie(me, current_epoch, last_vote_epoch, nodes, owner, migrating_to, importing_from);
   }
   bool operator==(const Durable&) const = default;
 };
 
-// What a node remembers of another node beyond its record, until it crashes.
+// Volatile per-peer state.
 struct PeerMemory {
-  NodeSet fail_reports;         // who says that this node failed
+  NodeSet fail_reports;  // nodes that report this peer as failing
   bool fail_is_old = false;     // FAIL for longer than twice the node timeout
-  bool voted_recently = false;  // for a master: I granted a vote for its slots lately
-  bool migrate_target = false;  // may receive an orphan's replica (MIGRATE_TO)
-  bool no_link = false;         // its process is a new one, and my connection to it dead
-  std::uint64_t offset = 0;     // replication offset it last announced
+  bool voted_recently = false;  // this node recently voted for a replica of this peer
+  bool migrate_target = false;  // eligible for replica migration (MIGRATE_TO)
+  bool no_link = false;  // no outbound link, for example after the peer restarted
+  std::uint64_t offset = 0;  // last advertised replication offset
   auto members() const {
     return std::tie(fail_reports, fail_is_old, voted_recently, migrate_target, no_link, offset);
   }
@@ -84,8 +84,8 @@ struct PeerMemory {
 // A replica's election. SOURCE: failover_auth_* in clusterState.
 struct Election {
   bool scheduled = false;  // failover_auth_time is set and not yet expired
-  bool due = false;        // its moment has come
-  bool sent = false;       // AUTH_REQUEST is out
+  bool due = false;  // the election delay has elapsed
+  bool sent = false;  // AUTH_REQUEST has been sent
   Epoch epoch = 0;
   std::uint8_t votes = 0;
   std::uint8_t rank = 0;
@@ -96,8 +96,8 @@ struct Election {
 struct ManualFailover {
   bool running = false;  // mf_end is set
   bool can_start = false;
-  NodeId replica = kNoNode;   // at the master: who asked
-  bool offset_known = false;  // at the replica
+  NodeId replica = kNoNode;  // master side: the replica that sent MFSTART
+  bool offset_known = false;  // replica side: master_offset is valid
   std::uint64_t master_offset = 0;
   auto members() const {
     return std::tie(running, can_start, replica, offset_known, master_offset);
@@ -105,14 +105,14 @@ struct ManualFailover {
   bool operator==(const ManualFailover&) const = default;
 };
 
-// A SETSLOT that waits until the replicas have executed it (Valkey 8.0). Its caller waits as well.
+// A SETSLOT whose client is blocked until the replicas have executed it (Valkey 8.0).
 struct PendingSetslot {
   std::vector<std::string> words;
   sim::ActorId caller = sim::kNoActor;
   std::uint32_t connection = 0;
   bool times_out = true;     // false: TIMEOUT 0
-  std::uint64_t offset = 0;  // acknowledged at this replication offset or later
-  std::uint8_t needed = 0;   // acknowledgements
+  std::uint64_t offset = 0;  // replication offset that the replicas must acknowledge
+  std::uint8_t needed = 0;  // number of acknowledgements required
   NodeSet acknowledged;
   auto members() const {
     return std::tie(words, caller, connection, times_out, offset, needed, acknowledged);
@@ -120,7 +120,7 @@ struct PendingSetslot {
   bool operator==(const PendingSetslot&) const = default;
 };
 
-// Keys by name, with a value; enough for the protocol, which asks whether a slot holds any.
+// Maps key names to string values.
 using Keys = std::map<std::string, std::string>;
 
 struct UnloggedDeletion {
@@ -130,35 +130,36 @@ struct UnloggedDeletion {
   bool operator==(const UnloggedDeletion&) const = default;
 };
 
-// Marks by slot class, as a copy of a data set has them; see replication.h.
+// The migrating and importing states in a snapshot; see replication.h.
 struct OpenSlots {
   SlotMap migrating_to, importing_from;
   auto members() const { return std::tie(migrating_to, importing_from); }
   bool operator==(const OpenSlots&) const = default;
 };
 
-// How soon a master in FAIL may be OK again. The numbers are as old as the field.
+// The delay before a master may leave cluster state FAIL. The values are part of the state
+// encoding.
 enum class Rejoins : std::uint8_t { after_minority = 0, at_once = 1, after_start = 2 };
 
 struct Volatile {
-  sim::FlatMap<NodeId, PeerMemory> peers;  // only where something differs from the default
-  SlotSet not_claiming;                    // the owner sent a header that lacks the slot
-  NodeSet blacklist;                       // forgotten nodes that gossip may not bring back
+  sim::FlatMap<NodeId, PeerMemory> peers;  // non-default entries only
+  SlotSet not_claiming;  // slots missing from their owner's last header
+  NodeSet blacklist;  // forgotten nodes that gossip must not add again
   bool state_ok = false;                   // cluster state
   std::uint8_t size = 1;                   // masters with slots, as of the last evaluation
   Rejoins rejoins = Rejoins::at_once;
   Election election;
   ManualFailover manual;
-  NodeId replicating_from = kNoNode;    // link to the master is up and in sync
-  std::optional<OpenSlots> loading;     // the copy from there is still being loaded
-  NodeSet attached;                     // replicas that copy from me
-  NodeSet copying;                      // those of them that are not online yet: they load the copy
+  NodeId replicating_from = kNoNode;  // the master, while the link is up and in sync
+  std::optional<OpenSlots> loading;  // set while the master's snapshot is loading
+  NodeSet attached;  // connected replicas
+  NodeSet copying;  // attached replicas that are still loading the snapshot
   std::uint64_t offset = 0;             // own replication offset, produced or processed
-  std::vector<PendingSetslot> pending;  // in the order of arrival
-  std::map<Caller, Connection> connections;  // only those that differ from a new one
-  std::optional<Migration> migration;        // the node is busy with it
-  std::vector<WaitingCommand> waiting;       // what came meanwhile, in the order of arrival
-  std::uint8_t data_connection = 0;  // number of the present connection to targets of MIGRATE
+  std::vector<PendingSetslot> pending;  // in arrival order
+  std::map<Caller, Connection> connections;  // non-default entries only
+  std::optional<Migration> migration;  // the MIGRATE that blocks the node
+  std::vector<WaitingCommand> waiting;  // postponed commands, in arrival order
+  std::uint8_t data_connection = 0;  // ID of the current MIGRATE connection
   auto members() const {
     return std::tie(peers, not_claiming, blacklist, state_ok, size, rejoins, election, manual,
                     replicating_from, loading, attached, copying, offset, pending, connections,
@@ -168,18 +169,18 @@ struct Volatile {
 };
 
 struct NodeState {
-  Durable config;  // the living copy of what nodes.conf holds
+  Durable config;  // the in-memory cluster configuration
   Volatile memory;
-  std::vector<Keys> keys;                 // by slot class
-  std::map<std::string, Expiry> expires;  // of the keys that have one
-  // Keys deleted here but not in the append-only file: a restart brings them back.
+  std::vector<Keys> keys;  // indexed by slot class
+  std::map<std::string, Expiry> expires;  // keys with a TTL
+  // Keys deleted in memory but not in the AOF. A restart restores them.
   std::map<std::string, UnloggedDeletion> unlogged;
-  // Clients that a crash left without an answer; a restart tells them, as TCP would.
+  // Clients that were waiting for a reply at a crash. The restart resets their connections.
   std::set<sim::ActorId> unanswered;
-  Jobs jobs;        // empty where nobody asks for a server-driven migration
-  Durable written;  // nodes.conf as the operating system has it
-  Durable synced;   // nodes.conf as of the last fsync; kept equal to
-                    // `written` unless power loss is among the faults
+  Jobs jobs;  // empty unless the run uses atomic slot migration
+  Durable written;  // nodes.conf in the operating system's page cache
+  // nodes.conf as of the last fsync. Equals `written` unless power loss faults are enabled.
+  Durable synced;
   auto members() const {
     return std::tie(config, memory, keys, expires, unlogged, unanswered, jobs, written, synced);
   }

@@ -1,6 +1,5 @@
-// The numbering of a node's own steps: which timer or voluntary act a StepCode means. A code is a
-// kind and two small arguments (8 bits each), so the same timer for another peer is another step.
-// What a kind does stands in the row of the room that it belongs to, see rows.h.
+// Encoding of a node's local steps. A StepCode contains a kind and two 8-bit arguments, a and b, so
+// each peer can have its own instance of a timer. Each kind has a TimerHandler (handlers.h).
 #pragma once
 
 #include <cstdint>
@@ -10,48 +9,48 @@
 
 namespace slotlab::node {
 
-// In the order in which a node offers them.
+// Enabled steps are listed in this order.
 enum class StepKind : std::uint8_t {
-  // heartbeat.cc
+  // heartbeat_timers.cc
   heartbeat,  // a: peer, b: stream. A merged heartbeat
   ping,       // a: peer. The timer that sends the next PING
   // replication.cc
-  copies,  // a: master. A replica copies its master's data set
-  loads,   // the replica has loaded the copy
+  copies,  // a: master. The replica requests a snapshot
+  loads,  // the replica finishes loading the snapshot
   // commands/replicated_setslot.cc
-  setslot_times_out,  // b: which of the waiting ones. The replicas did not acknowledge in time
+  setslot_times_out,  // b: index of the pending command
   // replication.cc
-  detached,  // a: replica, b: kBroken or kProcessEnded. Its connection is gone
+  detached,  // a: replica, b: kLinkTimeout or kProcessEnded
   // serving/keyspace.cc
-  lapses,  // a: number of the key among those with an expiry, b: it expires, or is deleted
+  lapses,  // a: index in NodeState::expires, b: logical expiry or deletion
   // failover/steps.cc
-  suspect,         // a: peer, b: whether it can be reached. PFAIL
+  suspect,  // a: peer, b: whether it is reachable. Sets PFAIL
   report_expires,  // a: failing node, b: reporter
   fail_gets_old,   // a: peer. FAIL for longer than twice the node timeout
-  vote_gets_old,   // a: master. voted_recently ends
+  vote_gets_old,  // a: master. Clears voted_recently
   election_scheduled,
   election_due,
   election_expires,
-  manual_ends,         // a manual failover that took too long is given up
-  may_be_ok,           // the delay before a master leaves cluster state FAIL is over
-  membership_expires,  // a: node, b: 0 it may be learned of again after FORGET, 1 its handshake
+  manual_ends,
+  may_be_ok,  // b: end of the rejoin delay, or periodic re-evaluation
+  membership_expires,  // a: node, b: blacklist expiry, handshake timeout or incoming MEET
   migrate_replica,     // a: orphaned master
-  // serving/migrate.cc. What may happen to a MIGRATE
-  migrate_connects,      // the connection stands, all is sent
-  migrate_is_refused,    // no process is there
-  migrate_finds_no_way,  // no connection in time: the target is cut off
-  migrate_times_out,     // the target does not answer and cannot be reached
-  migrate_gives_up,      // the target does not answer in time although it can be reached
-  migrate_breaks,        // the target's process ended
-  // migration/exchange.cc. a: who began the migration, b: its number
-  job_goes_on,       // what a test had held up
-  job_pause_ends,    // writers waited for long enough
-  job_breaks,        // the process at the other end has ended
-  job_falls_silent,  // nothing is heard from there
-  job_begins,        // Redis: an import, for the first time or again
-  trims_slots,       // Redis: keys of slots that went are deleted
+  // serving/migrate.cc
+  migrate_connects,  // connects and sends all commands
+  migrate_is_refused,  // no process is listening
+  migrate_finds_no_way,  // a partition prevents the connection
+  migrate_times_out,  // no reply from an unreachable target
+  migrate_gives_up,  // a reachable target does not reply in time
+  migrate_breaks,  // the target crashed
+  // migration/exchange.cc. a: the job's initiator, b: the job number
+  job_goes_on,  // continues after a DEBUG flag is cleared
+  job_pause_ends,  // the write pause expires
+  job_breaks,  // the peer crashed
+  job_falls_silent,  // no traffic from the peer within repl-timeout
+  job_begins,  // Redis: starts or retries an import
+  trims_slots,  // Redis: deletes the keys of migrated slots
 };
-// trims_slots stays the last one.
+// trim_slots must remain the last enumerator.
 inline constexpr std::size_t kStepKinds = static_cast<std::size_t>(StepKind::trims_slots) + 1;
 
 inline constexpr std::uint32_t kBroken = 0;  // StepKind::detached

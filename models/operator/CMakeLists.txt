@@ -1,10 +1,10 @@
-# The operator: knows protocol/, never node/.
+# The operator model. Depends on protocol/ and must not depend on node/.
 slotlab_library(slotlab_operator
   SOURCES
     condition.cc
     fix.cc
     operator.cc
     planner.cc
-    shares.cc
+    slot_selection.cc
     tool.cc
   LINKS slotlab_protocol slotlab_sim fmt::fmt)

@@ -8,7 +8,7 @@ namespace {
 
 using Test = Condition::Test;
 
-// Longer words first, so that "is not" is not taken for "is".
+// "is not" must precede "is", because the first match wins.
 constexpr std::pair<std::string_view, Test> kWords[] = {
     {"is not", Test::is_not},           {"is", Test::is},
     {"contains", Test::contains},       {"lacks", Test::lacks},

@@ -1,6 +1,6 @@
-// What an operator can ask about an answer: whether to go on waiting, or whether a later step is to
-// be done at all. A condition sees the text of one answer, with node names instead of ids; it sees
-// no node.
+// Conditions on the reply to a step. An operator uses them to poll (Step::until) and to skip steps
+// (Step::only_if). A condition is evaluated on the text of one reply, with node ids replaced by
+// names. It has no access to node state.
 #pragma once
 
 #include <cstdint>
@@ -12,29 +12,30 @@ namespace slotlab::oper {
 
 struct Condition {
   enum class Test : std::uint8_t {
-    is,           // the text is exactly this
-    is_not,       // there is a text, and it is another
-    contains,     // the text has this in it
-    lacks,        // there is a text, and it has not
-    begins_with,  // errors begin with a word that says their kind
-    failed,       // an error, no answer, or the step was left out
-    succeeded,    // an answer that is no error
+    is,  // the reply equals `text`
+    is_not,  // a reply arrived and differs from `text`
+    contains,  // the reply contains `text`
+    lacks,  // a reply arrived and does not contain `text`
+    begins_with,  // the reply starts with `text`, such as an error code
+    failed,  // error reply, no reply, or skipped step
+    succeeded,  // any reply other than an error
   };
   Test test = Test::succeeded;
   std::string text;  // empty for failed and succeeded
   bool operator==(const Condition&) const = default;
 };
 
-// What became of a step.
+// The result of executing or skipping one step.
 struct Answered {
   enum class How : std::uint8_t { not_at_all, error, well };
   How how = How::not_at_all;
-  std::string text;  // of an error without its minus; numbers in digits; lists joined by blanks
+  // Errors have no leading '-', integers are decimal, and arrays are joined with spaces.
+  std::string text;
 };
 
 bool meets(const Answered& answered, const Condition& condition);
 
-// "is not 0", "failed". Nothing if it is no condition.
+// Parses a condition such as "is not 0" or "failed". Returns nullopt on invalid syntax.
 std::optional<Condition> condition_of(std::string_view text);
 std::string condition_text(const Condition& condition);
 

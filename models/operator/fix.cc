@@ -1,5 +1,5 @@
-// What fix makes of a slot, whatever state it is in. SOURCE: redis-cli 7.0.15,
-// clusterManagerFixOpenSlot, clusterManagerFixSlotsCoverage and
+// Models `redis-cli --cluster fix` for one slot in any state.
+// SOURCE: redis-cli 7.0.15, clusterManagerFixOpenSlot, clusterManagerFixSlotsCoverage and
 // clusterManagerFixMultipleSlotOwners in src/redis-cli.c; redis-trib.rb 3.0.7, fix_open_slot.
 #include <algorithm>
 #include <optional>
@@ -10,7 +10,7 @@ namespace slotlab::oper {
 
 namespace {
 
-// What fix makes of the views, before it decides.
+// The masters, classified by their role for the slot. Values are indices into Tool::nodes.
 struct Slots {
   std::optional<std::size_t> owner;
   std::vector<std::size_t> owners, migrating, importing;
@@ -20,7 +20,7 @@ void drop(std::vector<std::size_t>& list, std::size_t each) {
   list.erase(std::remove(list.begin(), list.end(), each), list.end());
 }
 
-// Who claims the slot or, since 5.0, has keys of it.
+// Returns the masters that claim the slot or, since 5.0, have keys in it.
 std::vector<std::size_t> owners_of(Planner& planner, const std::vector<Seen>& seen) {
   std::vector<std::size_t> owners = planner.masters();
   std::erase_if(owners, [&](std::size_t each) {
@@ -45,7 +45,7 @@ Slots sort_out(Planner& planner, const std::vector<Seen>& seen) {
   return out;
 }
 
-// The first of them, if several have as many.
+// Ties go to the first node in `nodes`.
 std::size_t with_most_keys(Planner& planner, const std::vector<std::size_t>& nodes) {
   std::size_t most = nodes.front();
   for (const std::size_t each : nodes) {
@@ -54,7 +54,8 @@ std::size_t with_most_keys(Planner& planner, const std::vector<std::size_t>& nod
   return most;
 }
 
-// Step 4 and 5: no single owner. The one with most keys becomes it, the others give way.
+// Handles a slot without a unique owner. The master with the most keys becomes the owner, and the
+// other owners are set to importing.
 void choose_owner(Planner& planner, Slots& slots) {
   const std::size_t owner = with_most_keys(planner, planner.masters());
   slots.owner = owner;
@@ -78,7 +79,7 @@ bool any_keys(Planner& planner, const std::vector<std::size_t>& nodes) {
                      [&](std::size_t each) { return planner.keys(each) > 0; });
 }
 
-// Case 2: the keys of all importing nodes go to the owner, and the slot is closed everywhere.
+// Case 2: migrates the keys of all importing nodes to the owner and closes the slot everywhere.
 void fix_importing(const Tool& tool, Planner& planner, const Slots& slots) {
   for (const std::size_t each : slots.importing) {
     if (each == *slots.owner) continue;
@@ -91,7 +92,7 @@ void fix_importing(const Tool& tool, Planner& planner, const Slots& slots) {
   }
 }
 
-// Case 3: several nodes import and none has keys.
+// Case 3: several nodes are importing the slot and none of them has keys.
 void fix_several(Planner& planner, const std::vector<Seen>& seen, const Slots& slots) {
   const std::size_t from = slots.migrating.front();
   const std::size_t target = seen[from].migrating_to;
@@ -107,7 +108,7 @@ void fix_several(Planner& planner, const std::vector<Seen>& seen, const Slots& s
   }
 }
 
-// No node that answers claims the slot: fix-coverage.
+// Assigns a slot that no reachable node claims (clusterManagerFixSlotsCoverage).
 void fix_coverage(const Tool& tool, Planner& planner) {
   const std::size_t owner = with_most_keys(planner, planner.masters());
   planner.cover(owner);
@@ -120,7 +121,8 @@ void fix_coverage(const Tool& tool, Planner& planner) {
   }
 }
 
-// Cases 1 to 4 and, at the end, the slot's coverage, which counts what the first part has assigned.
+// Applies cases 1 to 4 of clusterManagerFixOpenSlot, then fixes coverage if the slot would still be
+// unassigned.
 void fix_open_slot(const Tool& tool, Planner& planner, const std::vector<Seen>& seen) {
   Slots slots = sort_out(planner, seen);
   bool covered = std::any_of(seen.begin(), seen.end(), [](const Seen& each) { return each.owns; });
@@ -138,7 +140,7 @@ void fix_open_slot(const Tool& tool, Planner& planner, const std::vector<Seen>& 
   }
   if (migrating == 0 && importing > 0) {
     fix_importing(tool, planner, slots);
-    if (!covered) planner.cover(*slots.owner);  // it has all keys by now
+    if (!covered) planner.cover(*slots.owner);  // the owner has all keys at this point
     return;
   }
   if (migrating == 1 && importing > 1 && !planner.old() && !any_keys(planner, slots.importing)) {
@@ -151,9 +153,9 @@ void fix_open_slot(const Tool& tool, Planner& planner, const std::vector<Seen>& 
   if (!covered) fix_coverage(tool, planner);
 }
 
-// --cluster-search-multiple-owners. Where the slot was open its first repair has left one owner.
-// The others do not import the slot when they are to hand over their keys, so that MIGRATE is
-// refused.
+// Implements --cluster-search-multiple-owners. Only closed slots need it, because fixing an open
+// slot leaves one owner. The other owners are not set to importing before their keys are moved, so
+// they reject MIGRATE.
 void fix_several_owners(const Tool& tool, Planner& planner, const std::vector<Seen>& seen) {
   const std::vector<std::size_t> owners = owners_of(planner, seen);
   if (owners.size() < 2) return;
@@ -172,7 +174,7 @@ void fix_several_owners(const Tool& tool, Planner& planner, const std::vector<Se
 ToolPlan plan_fix(const Tool& tool, const std::vector<Seen>& seen) {
   Planner planner(tool, seen);
   if (planner.masters().empty()) {
-    planner.complain("no master answers");
+    planner.complain("no master is reachable");
     return planner.take();
   }
   const auto any = [&](auto is) { return std::any_of(seen.begin(), seen.end(), is); };
@@ -186,7 +188,7 @@ ToolPlan plan_fix(const Tool& tool, const std::vector<Seen>& seen) {
   }
   const bool missing = any([](const Seen& each) { return each.listed && !each.answered; });
   if (missing && !planner.old() && !tool.unreachable_masters) {
-    planner.complain("a master cannot be reached, which makes fixing dangerous");
+    planner.complain("a master is unreachable, so fixing is unsafe");
     return planner.take();
   }
   if (!open) {

@@ -1,4 +1,4 @@
-// How an operator works through its procedure. See operator.h.
+// The operator state machine.
 #include "models/operator/operator.h"
 
 #include <fmt/format.h>
@@ -22,7 +22,7 @@ using protocol::ReplyMessage;
 void check_step(const Step& step) {
   const bool sends = !step.words.empty();
   if (sends == step.move.has_value()) {
-    throw std::invalid_argument("step " + step.label + " must either send words or move keys");
+    throw std::invalid_argument("step " + step.label + " must either send a command or migrate keys");
   }
   if (step.target == sim::kNoActor)
     throw std::invalid_argument("step " + step.label + ": no target");
@@ -30,7 +30,7 @@ void check_step(const Step& step) {
     throw std::invalid_argument("step " + step.label + ": retries must be 0..254");
   }
   if (step.until && step.move) {
-    throw std::invalid_argument("step " + step.label + ": moving keys has no one answer");
+    throw std::invalid_argument("step " + step.label + ": 'until' cannot be used when migrating keys");
   }
   if (step.move && (step.move->batch < 1 || step.move->batch > 1000)) {
     throw std::invalid_argument("step " + step.label + ": keys per MIGRATE must be 1..1000");
@@ -41,7 +41,7 @@ std::vector<std::string> list_words(const MoveKeys& move) {
   return {"CLUSTER", "GETKEYSINSLOT", std::to_string(move.slot), std::to_string(move.batch)};
 }
 
-// The answer as conditions see it.
+// Converts a reply to the text on which conditions are evaluated.
 std::string plain_text(const Reply& reply) {
   switch (reply.type) {
     case Reply::Type::integer:
@@ -64,8 +64,8 @@ std::string plain_text(const Reply& reply) {
 const Answered kNoAnswer;
 const Answered kDone{.how = Answered::How::well, .text = {}};
 
-// MIGRATE with the destination as `address`, which is host and port on the wire and a name in
-// print.
+// Builds a MIGRATE command. `address` is the target's host and port when the command is sent, and
+// its name when the command is displayed.
 std::vector<std::string> migrate_words(const MoveKeys& move, std::vector<std::string> address,
                                        std::string no_key, const std::vector<std::string>& keys) {
   std::vector<std::string> words = {"MIGRATE"};
@@ -80,7 +80,7 @@ std::vector<std::string> migrate_words(const MoveKeys& move, std::vector<std::st
 }  // namespace
 
 Operator::Operator(ProcedurePtr procedure) {
-  if (procedure == nullptr) throw std::invalid_argument("an operator needs a procedure");
+  if (procedure == nullptr) throw std::invalid_argument("an operator requires a plan");
   follow(std::move(procedure));
   if (procedure_->steps.size() > 20000) throw std::invalid_argument("more than 20000 steps");
   std::set<std::string> labels;
@@ -90,7 +90,7 @@ Operator::Operator(ProcedurePtr procedure) {
       throw std::invalid_argument("step " + step.label + " depends on a step that does not exist");
     }
     if (!labels.insert(step.label).second) {
-      throw std::invalid_argument("two steps are called " + step.label);
+      throw std::invalid_argument("duplicate step label " + step.label);
     }
   }
   if (procedure_->tool) looks_ = procedure_;
@@ -131,7 +131,7 @@ void Operator::enabled_steps(std::vector<sim::EnabledStep>& out) const {
   if (patient && !state_.waiting) return;
   sim::EnabledStep give_up = next;
   give_up.code = kGiveUpWaiting;
-  // Whoever waits for an answer with patience sends the command again only if it was lost for sure.
+  // With OnNoReply::wait, the command is resent only if it was certainly lost.
   give_up.guard = patient ? sim::Guard::dead : sim::Guard::unreachable;
   out.push_back(give_up);
 }
@@ -148,7 +148,7 @@ void Operator::take(sim::StepCode code, sim::Effects& effects) {
   } else {
     SIM_ASSERT(code == kGiveUpWaiting);
     const bool patient = present().reaction.on_no_answer == OnNoAnswer::wait;
-    if (state_.waiting && !patient) ++state_.connection;  // the answer may still come
+    if (state_.waiting && !patient) ++state_.connection;  // the reply may still arrive
     unanswered(effects);
   }
 }
@@ -192,7 +192,7 @@ void Operator::receive(sim::ActorId from, std::uint8_t, const sim::Message& mess
   const auto* answer = dynamic_cast<const ReplyMessage*>(&message);
   if (answer == nullptr || !working() || !state_.waiting || from != present().target ||
       answer->connection != state_.connection) {
-    effects.note("an answer that nobody waits for");
+    effects.note("unexpected reply ignored");
     return;
   }
   state_.waiting = false;
@@ -214,13 +214,13 @@ void Operator::on_command_reply(const Reply& reply, sim::Effects& effects) {
   const Answered answered{.how = Answered::How::well,
                           .text = heeded ? with_names(plain_text(reply)) : std::string()};
   if (present().until && !meets(answered, *present().until)) {
-    try_again_or_stop("not " + condition_text(*present().until), effects);
+    try_again_or_stop("condition not met: " + condition_text(*present().until), effects);
   } else {
     finish_step(answered);
   }
 }
 
-// The looks are done: what follows is computed from them.
+// Computes the tool's plan from the completed probes and starts it.
 void Operator::plan() {
   const std::shared_ptr<const Tool>& tool = looks_->tool;
   ToolPlan plan = plan_of(*tool, state_.seen);
@@ -237,7 +237,8 @@ void Operator::plan() {
   if (procedure_->steps.empty()) end(Progress::done);
 }
 
-// Controllers do not end while something is to be done: whatever happens, they look afresh.
+// A controller probes again after every step, successful or not, until no work is left. Returns
+// false if this operator is not a controller or is still probing.
 bool Operator::look_again() {
   if (!looks_ || looks_->tool->kind != ToolKind::controller || !state_.planned) return false;
   follow(looks_);
@@ -245,8 +246,8 @@ bool Operator::look_again() {
   return true;
 }
 
-// The answer to GETKEYSINSLOT says whether there is more to move; the one to MIGRATE, status OK or
-// NOKEY, only that it is time to list again.
+// A GETKEYSINSLOT reply supplies the next batch; an empty batch finishes the step. A MIGRATE reply
+// (OK or NOKEY) leads to another GETKEYSINSLOT.
 void Operator::on_keys_reply(const sim::Message& message) {
   const Reply& reply = static_cast<const ReplyMessage&>(message).reply;
   const bool listed = state_.keys.empty();
@@ -260,7 +261,7 @@ void Operator::on_reply_error(const std::string& error, sim::Effects& effects) {
   state_.keys.clear();
   for (const std::string& prefix : present().ignores) {
     if (error.rfind(prefix, 0) != 0) continue;
-    effects.note("an error that this tool does not mind");
+    effects.note("the tool ignores this error");
     finish_step(kDone);
     return;
   }
@@ -268,18 +269,18 @@ void Operator::on_reply_error(const std::string& error, sim::Effects& effects) {
     case OnError::stop:
       break;
     case OnError::carry_on:
-      effects.note("carries on after an error");
+      effects.note("continues after an error");
       finish_step({.how = Answered::How::error, .text = with_names(error)});
       return;
     case OnError::retry:
       if (may_try_again()) {
-        effects.note("will try again");
+        effects.note("will retry");
         return;
       }
       break;
   }
   if (look_again()) {
-    effects.note("looks afresh");
+    effects.note("probes the cluster again");
     return;
   }
   state_.error = error;
@@ -298,31 +299,31 @@ void Operator::unanswered(sim::Effects& effects) {
   state_.keys.clear();
   switch (present().reaction.on_no_answer) {
     case OnNoAnswer::wait:
-      effects.note("no answer; will send the command again");
+      effects.note("no reply; will resend the command");
       return;
     case OnNoAnswer::stop:
       if (look_again()) {
-        effects.note("no answer; looks afresh");
+        effects.note("no reply; probes the cluster again");
         return;
       }
-      effects.note("no answer; stops");
+      effects.note("no reply; aborts");
       end(Progress::stopped);
       return;
     case OnNoAnswer::skip:
-      effects.note("no answer; goes on with the next step");
+      effects.note("no reply; skips to the next step");
       finish_step(kNoAnswer);
       return;
     case OnNoAnswer::retry:
-      try_again_or_stop("no answer", effects);
+      try_again_or_stop("no reply", effects);
       return;
   }
 }
 
 void Operator::try_again_or_stop(const std::string& why, sim::Effects& effects) {
   if (may_try_again()) {
-    effects.note(why + "; will try again");
+    effects.note(why + "; will retry");
   } else {
-    effects.note(why + " too often; stops");
+    effects.note(why + "; retry limit reached, aborts");
     end(Progress::stopped);
   }
 }
@@ -335,7 +336,7 @@ bool Operator::may_try_again() {
   return true;
 }
 
-// Later steps that wait for the outcome of the present one.
+// Enables the later steps whose `only_if` condition matches the current step's result.
 void Operator::note_outcome(const Answered& answered) {
   const auto [first, last] =
       std::ranges::equal_range(*waiting_, state_.finished, {}, &Waiting::value_type::first);
@@ -367,7 +368,7 @@ void Operator::finish_step(const Answered& answered) {
   }
 }
 
-// Nothing of the work in hand is kept, so that all ways to end at one step are one state.
+// Clears transient state, so that all executions that end at the same step share one state.
 void Operator::end(Progress how) {
   state_.progress = how;
   state_.waiting = state_.cleared = false;
@@ -384,7 +385,7 @@ void Operator::stop() {
 
 sim::Sentence Operator::step_text(sim::StepCode code) const {
   const Step& step = present();
-  if (code == kLookAtOther) return {.what = "looks whether " + step.after->text};
+  if (code == kLookAtOther) return {.what = "checks whether " + step.after->text};
   if (code == kGiveUpWaiting) {
     return {.what = fmt::format("gives up waiting for {}", step.target_name)};
   }
@@ -394,14 +395,14 @@ sim::Sentence Operator::step_text(sim::StepCode code) const {
   } else if (step.move) {
     typed = joined(migrate_words(*step.move, {step.move->to_name}, "\"\"", state_.keys));
   }
-  // A step that moves keys is known by its first command; what follows from that is no step.
+  // In a key migration step, GETKEYSINSLOT carries the step label and MIGRATE does not.
   return {.to = step.target_name,
           .what = typed,
           .step = state_.keys.empty() ? step.label : std::string()};
 }
 
 std::string Operator::message_text(const sim::Message& message) const {
-  if (dynamic_cast<const protocol::Disconnected*>(&message) != nullptr) return "nothing any more";
+  if (dynamic_cast<const protocol::Disconnected*>(&message) != nullptr) return "connection closed";
   const auto* answer = dynamic_cast<const ReplyMessage*>(&message);
   return answer == nullptr ? Actor::message_text(message)
                            : with_names(protocol::text(answer->reply));
@@ -428,11 +429,11 @@ sim::Fact Operator::progress() const {
     case Progress::done:
       return is("done", "done");
     case Progress::stopped:
-      if (state_.finished == 0) return is("stopped", "stopped before the first step");
-      return is("stopped", fmt::format("stopped after step {}",
+      if (state_.finished == 0) return is("aborted", "aborted before the first step");
+      return is("aborted", fmt::format("aborted after step {}",
                                        procedure_->steps[state_.finished - 1u].label));
     case Progress::refused:
-      if (looks_ == procedure_ && state_.planned) return is("refused", "will not: " + error_text());
+      if (looks_ == procedure_ && state_.planned) return is("refused", "refused to run: " + error_text());
       return is("refused", fmt::format("step {} refused: {}", present().label, error_text()));
     case Progress::working:
       break;
@@ -446,12 +447,12 @@ std::vector<sim::Fact> Operator::beliefs() const {
   std::vector<sim::Fact> facts = {progress()};
   if (state_.progress != Progress::working) return facts;
   if (!state_.keys.empty()) {
-    facts.push_back(sim::labelled("keys to move", joined(state_.keys)));
+    facts.push_back(sim::labelled("keys to migrate", joined(state_.keys)));
   }
   if (state_.waiting) facts.push_back(sim::phrase("waits for", present().target_name));
   if (held_back()) facts.push_back(sim::phrase("waits until", present().after->text));
   if (state_.tries > 0)
-    facts.push_back(sim::labelled("failed tries", std::to_string(state_.tries)));
+    facts.push_back(sim::labelled("failed attempts", std::to_string(state_.tries)));
   return facts;
 }
 

@@ -1,9 +1,9 @@
-// A virtual operator: a person or a tool that works through a Procedure, one command at a time, and
-// may stop for ever between any two. It knows the nodes by their answers alone. A command and its
-// answer are one event; what other clients and the cluster bus do happens between two commands.
+// A simulated operator: a person or tool that executes a Plan one command at a time and may abort
+// between any two commands. It observes nodes only through their replies. A command and its reply
+// form one event; other clients and the cluster bus interleave between commands.
 //
-// The local states are few on purpose (the exhaustive driver keeps each once): how many steps are
-// finished, how it ended, and, while keys are being moved, which keys were listed.
+// The local state is kept small because exhaustive search stores every distinct value. It consists
+// mainly of the number of finished steps, the outcome, and the current batch of keys to migrate.
 #pragma once
 
 #include <cstdint>
@@ -13,7 +13,7 @@
 #include <tuple>
 #include <vector>
 
-#include "models/operator/procedure.h"
+#include "models/operator/plan.h"
 #include "models/operator/tool.h"
 #include "models/protocol/command.h"
 #include "sim/system/actor.h"
@@ -23,22 +23,22 @@ namespace slotlab::oper {
 enum class Progress : std::uint8_t {
   working,
   done,     // every step is finished
-  stopped,  // walked away, or would not wait for an answer
-  refused,  // a node answered with an error
+  stopped,  // aborted by a fault, or gave up waiting for a reply
+  refused,  // a node replied with an error, or the tool declined to run
 };
 
 struct OperatorState {
   std::uint16_t finished = 0;  // steps finished or skipped
   Progress progress = Progress::working;
-  bool waiting = false;         // a command is out and unanswered
-  std::uint8_t tries = 0;       // of the present step, that failed
-  std::uint8_t connection = 0;  // a new one when an answer was lost, which may still be under way
-  std::set<std::uint16_t> wanted;  // later steps with a condition that is met
-  std::vector<std::string> keys;   // listed by GETKEYSINSLOT, about to be moved
-  std::string error;               // the answer that ended it, as sent ("ERR ..."); refused only
-  std::vector<Seen> seen;          // tools: what the nodes said; the plan follows from it
-  bool planned = false;            // tools: the steps are now those of the plan
-  bool cleared = false;            // what the present step waits for has come
+  bool waiting = false;  // a command was sent and its reply is outstanding
+  std::uint8_t tries = 0;  // failed attempts at the current step
+  std::uint8_t connection = 0;  // incremented on a timeout, so that a late reply is ignored
+  std::set<std::uint16_t> wanted;  // later steps whose `only_if` condition is met
+  std::vector<std::string> keys;  // returned by GETKEYSINSLOT, to be migrated next
+  std::string error;  // the error that ended the plan, as received ("ERR ..."), if any
+  std::vector<Seen> seen;  // tools only: probe results, which determine the plan
+  bool planned = false;  // tools only: probing is complete and the computed plan is running
+  bool cleared = false;  // the dependency of the current step is satisfied
 
   auto members() const {
     return std::tie(finished, progress, waiting, tries, connection, wanted, keys, error, seen,
@@ -51,10 +51,11 @@ class Operator final : public sim::Actor {
  public:
   static constexpr sim::StepCode kNextCommand = 0;
   static constexpr sim::StepCode kGiveUpWaiting = 1;
-  static constexpr sim::StepCode kLookAtOther = 2;  // how far another operator is
+  static constexpr sim::StepCode kLookAtOther = 2;  // query another operator's progress
 
-  // ERRORS: throws std::invalid_argument if a label occurs twice, a step has neither words nor keys
-  // to move, or a number is outside its range. A procedure without steps is done at once.
+  // A plan without steps is done immediately.
+  // ERRORS: throws std::invalid_argument if a label occurs twice, a step does not have exactly one
+  // of `args` and `move`, or a number is out of range.
   explicit Operator(ProcedurePtr procedure);
 
   const Procedure& procedure() const { return *procedure_; }
@@ -63,7 +64,7 @@ class Operator final : public sim::Actor {
   bool done() const { return state_.progress == Progress::done; }
   bool stopped() const { return state_.progress == Progress::stopped; }
   bool refused() const { return state_.progress == Progress::refused; }
-  // The error with node names instead of ids; empty unless refused().
+  // Returns the error that ended the plan, with node ids replaced by names, or an empty string.
   std::string error_text() const;
 
   std::unique_ptr<sim::Actor> clone() const override;
@@ -73,11 +74,11 @@ class Operator final : public sim::Actor {
   void receive(sim::ActorId from, std::uint8_t stream, const sim::Message& message,
                sim::Effects& effects) override;
   void no_answer(sim::ActorId to, const sim::Message& request, sim::Effects& effects) override;
-  // REQUIRES: can_stop(), that is, a step is left.
+  // REQUIRES: the operator is still running.
   void stop() override;
   bool can_stop() const override { return working(); }
-  // Steps finished: 0 before the first, procedure().steps.size() after the last. Skipped steps
-  // count; an operator that ended early stays where it was.
+  // Returns the number of finished or skipped steps, from 0 to plan().steps.size(). An operator
+  // that ends early keeps its last value.
   std::uint32_t phase() const override { return state_.finished; }
   sim::Sentence step_text(sim::StepCode code) const override;
   std::string message_text(const sim::Message& message) const override;
@@ -88,7 +89,7 @@ class Operator final : public sim::Actor {
   const Step& present() const { return procedure_->steps[state_.finished]; }
   void send(sim::Effects& effects);
   void unanswered(sim::Effects& effects);
-  bool may_try_again();  // and counts it
+  bool may_try_again();  // returns false if the retry limit is reached
   void note_outcome(const Answered& answered);
   void finish_step(const Answered& answered);
   void plan();
@@ -101,13 +102,13 @@ class Operator final : public sim::Actor {
   std::string with_names(std::string_view text) const;
   sim::Fact progress() const;
 
-  // The steps that wait for the outcome of another, by that one's number.
+  // Sorted pairs of step indices: a step, and a step whose `only_if` refers to it.
   using Waiting = std::vector<std::pair<std::uint16_t, std::uint16_t>>;
   void follow(ProcedurePtr procedure);
 
   ProcedurePtr procedure_;
-  std::shared_ptr<const Waiting> waiting_;  // what `procedure_` says of them
-  ProcedurePtr looks_;                      // tools: the questions, to begin again with; else null
+  std::shared_ptr<const Waiting> waiting_;  // derived from `plan_`
+  ProcedurePtr looks_;  // tools only: the probe steps, kept for restarts; otherwise null
   OperatorState state_;
 };
 

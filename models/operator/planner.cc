@@ -60,7 +60,7 @@ void Planner::move_slot(std::size_t from, std::size_t to, bool fixing) {
   setslot(to, "IMPORTING", from);
   setslot(from, "MIGRATING", to);
   move_keys(from, to, tool_.replace || (fixing && old()));
-  if (old()) {  // every master in the order of the list
+  if (old()) {  // notifies every master, in list order
     for (const std::size_t each : masters()) setslot(each, "NODE", to);
     return;
   }

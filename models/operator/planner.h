@@ -1,5 +1,5 @@
-// Builds the steps of a tool's plan: the moves and repairs that all tools are made of. Inside
-// models/operator only.
+// Builds a tool's plan from the command sequences that the tools share. Internal to
+// models/operator. Nodes are indices into Tool::nodes.
 #pragma once
 
 #include <cstddef>
@@ -16,7 +16,7 @@ class Planner {
   Planner(const Tool& tool, const std::vector<Seen>& seen)
       : tool_(tool), seen_(seen), slot_(tool.slot) {}
 
-  // The slot that the next steps are about; at first the tool's own.
+  // Selects the slot for subsequent steps. The default is Tool::slot.
   void work_on(protocol::Slot slot) { slot_ = slot; }
 
   void send(std::size_t node, std::vector<std::string> words, OnError on_error = OnError::stop,
@@ -26,17 +26,17 @@ class Planner {
   void stable(std::size_t node);
   void move_keys(std::size_t from, std::size_t to, bool replace);
   void unassign(std::size_t node);
-  // MULTI, DELSLOTS, ADDSLOTS, BUMPEPOCH, EXEC; that the slot is unassigned is no error.
+  // Appends MULTI, DELSLOTS, ADDSLOTS, BUMPEPOCH, EXEC. Succeeds even if the slot is unassigned.
   void set_owner(std::size_t node);
-  // As set_owner(), where nobody claims the slot.
+  // Like set_owner(), for a slot that no node claims.
   void cover(std::size_t node);
-  // The whole move of the slot, states included. `fixing`: errors of the source at the end do not
-  // matter.
+  // Appends a complete slot migration, including the SETSLOT commands. If `fixing`, an error from
+  // the final SETSLOT NODE on the source is ignored.
   void move_slot(std::size_t from, std::size_t to, bool fixing);
 
-  std::vector<std::size_t> masters() const;  // that answered
-  // How many keys of the slot a node has. Where the real tool asks and gets no answer, it stops
-  // before it has touched anything: take() then returns that complaint and no steps.
+  std::vector<std::size_t> masters() const;  // only those that replied
+  // Returns the node's number of keys in the slot. If that query got no reply, the real tool exits
+  // before changing anything, so finish() then returns its error and no steps.
   std::uint16_t keys(std::size_t node);
   bool old() const { return tool_.flavour == Flavour::redis_trib_3_0; }
   bool empty() const { return plan_.steps.empty(); }
@@ -51,13 +51,13 @@ class Planner {
   const Tool& tool_;
   const std::vector<Seen>& seen_;
   protocol::Slot slot_;
-  bool uncounted_ = false;  // keys() was asked of a node that did not answer
+  bool uncounted_ = false;  // key_count() was called for a node that did not reply
   ToolPlan plan_;
 };
 
-// The plan of fix: fix.cc.
+// Plans `--cluster fix`. Defined in fix.cc.
 ToolPlan plan_fix(const Tool& tool, const std::vector<Seen>& seen);
-// The plans of tools that choose slots themselves: shares.cc.
+// Plans a rebalance, or a reshard of a given number of slots. Defined in slot_selection.cc.
 ToolPlan plan_shares(const Tool& tool, const std::vector<Seen>& seen);
 
 }  // namespace slotlab::oper

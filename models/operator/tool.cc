@@ -1,4 +1,4 @@
-// Looking, and the plans that follow from it. See tool.h.
+// Probing, and planning for single-slot reshards and controllers.
 #include "models/operator/tool.h"
 
 #include <fmt/format.h>
@@ -12,7 +12,7 @@ namespace slotlab::oper {
 
 namespace {
 
-constexpr std::size_t kSlotsFrom = 8;  // words of a line of CLUSTER NODES before its slots
+constexpr std::size_t kSlotsFrom = 8;  // zero-based, in a CLUSTER NODES line
 
 std::uint8_t node_with(const Tool& tool, std::string_view id) {
   for (std::size_t i = 0; i < tool.nodes.size(); ++i) {
@@ -21,7 +21,7 @@ std::uint8_t node_with(const Tool& tool, std::string_view id) {
   return kNobody;
 }
 
-// "0-5460", "7", "[7->-ID]", "[7-<-ID]": one word at the end of a node's own line.
+// Parses one slot field of a node's own line: "0-5460", "7", "[7->-ID]" or "[7-<-ID]".
 void read_slot_word(const Tool& tool, std::string_view word, Seen& seen) {
   if (word.front() == '[') {
     const std::size_t mark = word.find_first_of("><");
@@ -40,7 +40,8 @@ void read_slot_word(const Tool& tool, std::string_view word, Seen& seen) {
   }
 }
 
-// Of each node its own line counts; of the first that answers also the list of all others.
+// Parses the "myself" line of a CLUSTER NODES reply. The first reply also supplies the list of
+// other masters.
 void read_nodes(const Tool& tool, std::size_t node, const std::string& text,
                 std::vector<Seen>& seen) {
   const bool first =
@@ -73,7 +74,7 @@ ToolPlan plan_reshard(const Tool& tool, const std::vector<Seen>& seen) {
   }
   if (seen[tool.to].owns) return planner.take();
   if (!seen[tool.from].owns || !seen[tool.to].answered || !seen[tool.to].master) {
-    planner.complain("the slot is not at the source, or the target is no master");
+    planner.complain("the source does not own the slot, or the target is not a reachable master");
     return planner.take();
   }
   planner.move_slot(tool.from, tool.to, false);
@@ -84,7 +85,7 @@ ToolPlan plan_controller(const Tool& tool, const std::vector<Seen>& seen) {
   Planner planner(tool, seen);
   const std::size_t to = tool.to, from = tool.from;
   if (!seen[to].answered || !seen[to].master) {
-    planner.complain("the target is not there, or no master");
+    planner.complain("the target is unreachable or not a master");
     return planner.take();
   }
   if (seen[to].owns) {
@@ -112,7 +113,7 @@ std::vector<Step> look_steps(const Tool& tool) {
   std::vector<Step> steps;
   for (const ToolNode& node : tool.nodes) {
     for (const bool count : {false, true}) {
-      if (count && tool.chooses()) continue;  // it does not ask for keys
+      if (count && tool.chooses()) continue;  // key counts are not needed
       Step step;
       step.label = fmt::format("{} of {}", count ? "keys" : "view", node.name);
       step.target = node.actor;
@@ -151,7 +152,7 @@ ToolPlan plan_of(const Tool& tool, const std::vector<Seen>& seen) {
     case ToolKind::controller:
       return plan_controller(tool, all);
     case ToolKind::fix:
-    case ToolKind::rebalance:  // chooses
+    case ToolKind::rebalance:  // handled above
       break;
   }
   return plan_fix(tool, all);

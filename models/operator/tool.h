@@ -1,6 +1,6 @@
-// Tools: operators that look first and plan from what they read. A tool asks each node for its own
-// view of one slot, then computes the Procedure that the real tool would work through, and works
-// through it as any operator does. A tool that is started again looks again.
+// Models of cluster management tools. A tool is an operator that first probes each node for its
+// local view, then computes the Plan that the real tool would execute, and runs it. A restarted
+// tool probes again.
 #pragma once
 
 #include <cstdint>
@@ -11,23 +11,23 @@
 #include <tuple>
 #include <vector>
 
-#include "models/operator/procedure.h"
+#include "models/operator/plan.h"
 
 namespace slotlab::oper {
 
 enum class ToolKind : std::uint8_t {
   reshard,     // moves one slot, or a number of slots, to a node
-  fix,         // repairs one slot, whatever state it is in
-  controller,  // brings one slot to a node, one step at a time, looking afresh before each
-  rebalance,   // moves slots until every master has its share
+  fix,  // repairs one slot in any state
+  controller,  // reconciles one slot towards a target node, probing before each step
+  rebalance,  // distributes slots over the masters by weight
 };
 
-// Whose tool: the versions differ in order and in the decisions of fix.
+// The implementation to model. They differ in command order and in how fix repairs a slot.
 enum class Flavour : std::uint8_t { redis_trib_3_0, redis_cli_7_0, valkey_cli_8_0 };
 
 struct ToolNode {
   std::string name;
-  std::string id;  // 40 digits
+  std::string id;  // 40 hexadecimal digits
   sim::ActorId actor = sim::kNoActor;
   std::string ip;
   std::uint16_t port = 0;
@@ -37,35 +37,35 @@ struct Tool {
   ToolKind kind = ToolKind::fix;
   Flavour flavour = Flavour::redis_cli_7_0;
   protocol::Slot slot = 0;
-  std::uint8_t from = 0, to = 0;     // by number of the node; reshard and controller
+  std::uint8_t from = 0, to = 0;  // reshard and controller: indices into `nodes`
   bool replace = false;              // --cluster-replace
   bool unreachable_masters = false;  // fix: --cluster-fix-with-unreachable-masters
   bool several_owners = false;       // fix: --cluster-search-multiple-owners
-  std::vector<ToolNode> nodes;       // in the order of the tool's list
-  // Of tools that choose the slots themselves.
-  std::uint16_t count = 0;             // reshard: how many; 0: it is the one slot
-  std::vector<std::uint8_t> sources;   // reshard of a number: from whom, by number of the node
-  std::vector<std::uint16_t> weights;  // rebalance: by node, 1 if missing
-  std::uint8_t threshold = 2;          // rebalance: per cent that nobody minds
-  bool use_empty = false;              // rebalance: masters without slots take part
+  std::vector<ToolNode> nodes;  // in the order in which the tool visits them
+  // The remaining fields apply to tools that select slots themselves.
+  std::uint16_t count = 0;  // reshard: number of slots to move; 0 moves only `slot`
+  std::vector<std::uint8_t> sources;  // reshard with `count`: indices into `nodes`
+  std::vector<std::uint16_t> weights;  // rebalance: indexed by node; defaults to 1
+  std::uint8_t threshold = 2;  // rebalance: tolerated imbalance in percent
+  bool use_empty = false;  // rebalance: include masters without slots
 
   bool chooses() const { return kind == ToolKind::rebalance || count > 0; }
 };
 
-// Nobody: no such mark.
+// Sentinel for an absent index into Tool::nodes.
 inline constexpr std::uint8_t kNobody = 255;
 
-// What one node has said of itself; by number of the node in marks.
+// The state that one node reported about itself. Peers are indices into Tool::nodes.
 struct Seen {
   bool answered = false;
   bool master = false;
   bool owns = false;
   std::uint8_t migrating_to = kNobody;
   std::uint8_t importing_from = kNobody;
-  std::optional<std::uint16_t> keys;  // none: COUNTKEYSINSLOT was not answered, or not asked
-  bool listed = false;                // the first node that answered lists it as a master
-  bool open = false;                  // some slot is marked
-  std::vector<protocol::Slot> slots;  // its own, ascending; only for tools that choose slots
+  std::optional<std::uint16_t> keys;  // nullopt if COUNTKEYSINSLOT was not sent or failed
+  bool listed = false;  // the first node that replied lists this node as a master
+  bool open = false;  // at least one slot is migrating or importing
+  std::vector<protocol::Slot> slots;  // owned slots, ascending; only if Tool::selects_slots()
   auto members() const {
     return std::tie(answered, master, owns, migrating_to, importing_from, keys, listed, open,
                     slots);
@@ -73,19 +73,20 @@ struct Seen {
   bool operator==(const Seen&) const = default;
 };
 
-// The questions: CLUSTER NODES of each node, in order, each followed by COUNTKEYSINSLOT unless the
-// tool chooses the slots itself.
+// Returns the probe steps: CLUSTER NODES for each node in order, each followed by COUNTKEYSINSLOT
+// unless the tool selects slots itself.
 std::vector<Step> look_steps(const Tool& tool);
-// Takes in the answer to the question of that number.
+// Records the reply to the probe step with index `probe` in `snapshots`.
 void read_answer(const Tool& tool, std::size_t question, const std::string& text,
                  std::int64_t number, std::vector<Seen>& seen);
 
 struct ToolPlan {
-  std::vector<Step> steps;  // empty: there is nothing to do
-  std::string complaint;    // why the tool will not work; empty: it will
+  std::vector<Step> steps;  // empty if there is nothing to do
+  std::string complaint;  // non-empty if the tool declines to run
 };
-// What the tool does next. SOURCE: redis-cli 7.0.15, clusterManagerMoveSlot and
-// clusterManagerFixOpenSlot in src/redis-cli.c; redis-trib.rb 3.0.7, move_slot and fix_open_slot.
+// Computes the tool's next steps from the probe results.
+// SOURCE: redis-cli 7.0.15, clusterManagerMoveSlot and clusterManagerFixOpenSlot in
+// src/redis-cli.c; redis-trib.rb 3.0.7, move_slot and fix_open_slot.
 ToolPlan plan_of(const Tool& tool, const std::vector<Seen>& seen);
 
 }  // namespace slotlab::oper

@@ -1,12 +1,12 @@
-# What must hold. The one room beside scenario/ that looks into nodes and operators alike.
+# Safety, liveness and reachability properties over node, operator and client state.
 slotlab_library(slotlab_properties
   SOURCES
     clients.cc
     goal.cc
     keys.cc
     ownership.cc
-    picture.cc
+    cluster_summary.cc
     registry.cc
-    situations.cc
-    succession.cc
+    reachability.cc
+    failover.cc
   LINKS slotlab_node slotlab_operator slotlab_client slotlab_protocol slotlab_sim fmt::fmt)

@@ -1,4 +1,4 @@
-// What clients count on, against what lies at the nodes. See clients.h.
+// Compares the values that clients may expect with the values stored on the nodes.
 #include "models/properties/clients.h"
 
 #include <fmt/format.h>
@@ -34,7 +34,7 @@ Held held_at(const sim::SystemView& view, sim::ActorId id, SlotClass slot, const
   return at == keys.end() ? std::nullopt : Held(at->second);
 }
 
-// A key, and what somebody may rightly expect it to hold.
+// A key and the values that are consistent with the client history.
 struct Expected {
   SlotClass slot = 0;
   std::string key;
@@ -58,7 +58,8 @@ std::vector<Expected> expected(const Cast& cast, const sim::SystemView& view) {
   return out;
 }
 
-// Some node that is not gone (or, if `gone`, that is) holds something acceptable.
+// Returns true if some node stores an acceptable value. Considers only permanently down nodes if
+// `permanently_down` is set, and only the other nodes otherwise.
 bool lies_at_any(const Cast& cast, const sim::SystemView& view, const Expected& want, bool gone) {
   return std::any_of(cast.nodes.begin(), cast.nodes.end(), [&](sim::ActorId id) {
     if ((status(view, id) == sim::Status::gone) != gone) return false;
@@ -67,7 +68,8 @@ bool lies_at_any(const Cast& cast, const sim::SystemView& view, const Expected& 
   });
 }
 
-// What a client reads that begins at `owner`, which claims the slot, and follows ASK.
+// Returns the value that a client reads if it starts at `owner` and follows an ASK redirection.
+// REQUIRES: `owner` claims the slot.
 Held served_by(const Cast& cast, const sim::SystemView& view, sim::ActorId owner,
                const Durable& config, const Expected& want) {
   const Held own = held_at(view, owner, want.slot, want.key);
@@ -89,12 +91,13 @@ bool can_be_had(const Cast& cast, const sim::SystemView& view, const Expected& w
     if (want.held.contains(served_by(cast, view, id, *config, want))) return true;
   }
   if (claimed) return false;
-  // Without an owner nothing is served: that is a matter of `owned`. What counts is what is left.
+  // A slot without an owner serves nothing, which slot-has-owner reports. Here it is enough that
+  // the data still exists.
   return want.held.contains(std::nullopt) || lies_at_any(cast, view, want, false);
 }
 
-// Replication that lags, or the lack of a replica, explains it: only nodes that never come back
-// hold what was acknowledged.
+// Returns true if only permanently down nodes store the acknowledged value. Replication lag or the
+// absence of a replica explains such a loss.
 bool died_with_its_node(const Cast& cast, const sim::SystemView& view, const Expected& want) {
   return !lies_at_any(cast, view, want, false) && lies_at_any(cast, view, want, true);
 }
@@ -112,11 +115,11 @@ std::string where_it_lies(const Cast& cast, const sim::SystemView& view, const E
   for (const sim::ActorId id : cast.nodes) {
     const Held held = held_at(view, id, want.slot, want.key);
     if (!held) continue;
-    const char* gone = status(view, id) == sim::Status::gone ? ", which is gone" : "";
+    const char* gone = status(view, id) == sim::Status::gone ? " (permanently down)" : "";
     out +=
-        fmt::format("{}{} at {}{}", out.empty() ? "" : ", ", *held, view.system().name(id), gone);
+        fmt::format("{}{} on {}{}", out.empty() ? "" : ", ", *held, view.system().name(id), gone);
   }
-  return out.empty() ? "nowhere" : out;
+  return out.empty() ? "no copy" : out;
 }
 
 }  // namespace
@@ -130,7 +133,7 @@ std::string explain_keys_safe(const Cast& cast, const sim::SystemView& view) {
   if (!unsafe) return {};
   const std::string should = client::held_text(unsafe->held);
   if (unsafe->bad_read) return clients_of(cast, view)->state().first_break;
-  return fmt::format("{} should hold {}; there is {}", unsafe->key, should,
+  return fmt::format("{}: expected {} to be readable, found {}", unsafe->key, should,
                      where_it_lies(cast, view, *unsafe));
 }
 
@@ -156,11 +159,11 @@ std::string explain_bounded_redirects(const Cast& cast, const sim::SystemView& v
   for (std::size_t i = 0; i < spec.sessions.size(); ++i) {
     const client::Session& session = clients->state().sessions[i];
     if (session.most_redirects > spec.redirects_max) {
-      return fmt::format("a command of {} is redirected more than {} time(s)",
+      return fmt::format("a command from {} exceeded the redirection limit of {}",
                          spec.sessions[i].name, spec.redirects_max);
     }
     if (spec.moved_max < 255 && session.moved > spec.moved_max) {
-      return fmt::format("{} is answered MOVED more than {} time(s)", spec.sessions[i].name,
+      return fmt::format("{} exceeded the MOVED limit of {}", spec.sessions[i].name,
                          spec.moved_max);
     }
   }
@@ -175,7 +178,7 @@ std::string explain_clients_end(const Cast& cast, const sim::SystemView& view) {
   const client::Clients* clients = clients_of(cast, view);
   for (std::size_t i = 0; clients != nullptr && i < clients->spec().sessions.size(); ++i) {
     if (!clients->ended(i)) {
-      return clients->spec().sessions[i].name + " has not come to the end of its program";
+      return clients->spec().sessions[i].name + " has not finished its program";
     }
   }
   return {};

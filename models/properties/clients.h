@@ -1,5 +1,5 @@
-// Properties of what clients were told, and of whether the keys that they count on can still be
-// had. Without clients the keys of the start are what counts.
+// Properties of the replies that clients receive and of the durability of acknowledged writes. In a
+// scenario without clients, the initial keys are the expected data.
 #pragma once
 
 #include <string>
@@ -8,7 +8,7 @@
 
 namespace slotlab::properties {
 
-// docs/decisions/0010-lost-keys.md says which losses count.
+// See docs/decisions/0010-lost-keys.md for the losses that count as violations.
 bool keys_safe(const Cast& cast, const sim::SystemView& view);
 std::string explain_keys_safe(const Cast& cast, const sim::SystemView& view);
 bool linearizable(const Cast& cast, const sim::SystemView& view);

@@ -1,4 +1,4 @@
-// A recursive-descent parser that builds predicates as it goes.
+// A recursive-descent parser that compiles a goal expression into a predicate.
 #include "models/properties/goal.h"
 
 #include <fmt/format.h>
@@ -20,10 +20,10 @@ using sim::Predicate;
 using sim::SystemView;
 
 constexpr std::size_t kGoalBytesMax = 4096;
-constexpr const char* kGoal = "--goal";  // where errors are, for people
+constexpr const char* kGoal = "--goal";  // source name in error messages
 
 struct Token {
-  std::string text;  // empty: the end
+  std::string text;  // empty at the end of input
   Position at;
 };
 
@@ -45,7 +45,7 @@ std::vector<Token> tokens_of(std::string_view text) {
       while (at < text.size() && is_word_char(text[at])) ++at;
     } else {
       ++at;
-      while (at < text.size() && (text[at] & 0xc0) == 0x80) ++at;  // the rest of a UTF-8 character
+      while (at < text.size() && (text[at] & 0xc0) == 0x80) ++at;  // UTF-8 continuation bytes
       const bool two = at < text.size() && text[at] == '=' &&
                        (text[begin] == '!' || text[begin] == '<' || text[begin] == '>');
       if (two) ++at;
@@ -56,7 +56,7 @@ std::vector<Token> tokens_of(std::string_view text) {
   return tokens;
 }
 
-// "= 3", ">= 7": which numbers fit.
+// A comparison with a constant, such as "= 3" or ">= 7".
 struct Comparison {
   enum class Order : std::uint8_t { equal, unequal, less, at_most, greater, at_least };
   Order order = Order::equal;
@@ -83,12 +83,12 @@ struct Comparison {
 
 class Parser {
  public:
-  Parser(std::string_view text, CastPtr cast, const std::vector<std::string>& names)
-      : tokens_(tokens_of(text)), cast_(std::move(cast)), names_(names) {}
+  Parser(std::string_view text, CastPtr cast, const std::vector<std::string>& names, AliasResolver resolver)
+      : tokens_(tokens_of(text)), cast_(std::move(cast)), names_(names), resolver_(resolver) {}
 
   Predicate parse() {
     Predicate goal = any_of();
-    if (!now().text.empty()) fail("expected 'and', 'or' or the end");
+    if (!now().text.empty()) fail("expected 'and', 'or' or end of input");
     return goal;
   }
 
@@ -102,7 +102,7 @@ class Parser {
   }
   [[noreturn]] void fail_at(const Token& token, const std::string& message) const {
     const bool control = token.text.size() == 1 && static_cast<unsigned char>(token.text[0]) < ' ';
-    const std::string found = token.text.empty() ? "the end"
+    const std::string found = token.text.empty() ? "end of input"
                               : control          ? fmt::format("the control character {:#04x}",
                                                                static_cast<unsigned>(token.text[0]))
                                                  : "'" + token.text + "'";
@@ -140,10 +140,10 @@ class Parser {
     }
     const Token subject = take();
     if (accept(".")) return fact(subject);
-    const Entry* entry = find(subject.text);
+    const Entry* entry = find(resolver_(subject.text));
     if (entry == nullptr) {
       fail_at(subject,
-              "expected a fact such as 'A.owner(7) = B', or a property or situation of "
+              "expected a condition such as 'A.owner(7) = B', or a property from "
               "slotlab list properties");
     }
     return [cast = cast_, holds = entry->holds](const SystemView& v) { return holds(*cast, v); };
@@ -164,7 +164,7 @@ class Parser {
     if (field.text == "migrating") return slot_fact(actor, &node::Durable::migrating_to);
     if (field.text == "importing") return slot_fact(actor, &node::Durable::importing_from);
     if (field.text == "epoch") return epoch_fact(actor);
-    if (field.text == "current") {
+    if (resolver_(field.text) == "current-epoch") {
       const Comparison wanted = comparison();
       return [=](const SystemView& v) {
         return wanted.fits(node_state(v, actor).config.current_epoch);
@@ -182,7 +182,7 @@ class Parser {
       return record_fact(actor, of, [=](const auto& record) { return record.master == master; });
     }
     if (field.text == "state") {
-      const auto wanted = static_cast<sim::Status>(word_value({"up", "paused", "down", "gone"}));
+      const auto wanted = static_cast<sim::Status>(word_value({"up", "paused", "down", "permanently-down"}));
       return [=](const SystemView& v) { return status(v, actor) == wanted; };
     }
     if (field.text == "cluster") {
@@ -214,7 +214,7 @@ class Parser {
       };
     }
     fail_at(field,
-            "expected owner, migrating, importing, epoch, current, role, master, state, "
+            "expected owner, migrating, importing, epoch, current-epoch, role, master, state, "
             "cluster, failed or key");
   }
 
@@ -225,7 +225,7 @@ class Parser {
     const auto known = number < protocol::kSlots
                            ? cast_->slots.of(static_cast<protocol::Slot>(number))
                            : std::nullopt;
-    if (!known) fail_at(slot, "expected a slot that the scenario names");
+    if (!known) fail_at(slot, "expected a slot used in the scenario");
     need(")");
     const bool equal = !accept("!=");
     if (equal) need("=");
@@ -242,7 +242,8 @@ class Parser {
                        [=](const auto& record) { return wanted.fits(record.config_epoch); });
   }
 
-  // What the node holds of another, or of itself; false if it does not know him.
+  // Applies `test` to the actor's record of `peer`, or of itself by default. The predicate is false
+  // if the actor does not know that node.
   template <class Test>
   static Predicate record_fact(ActorId actor, std::optional<NodeId> of, Test test) {
     return [=](const SystemView& v) {
@@ -259,7 +260,7 @@ class Parser {
     const Token field = take();
     if (field.text == "state") {
       const auto wanted =
-          static_cast<oper::Progress>(word_value({"working", "done", "stopped", "refused"}));
+          static_cast<oper::Progress>(word_value({"running", "done", "aborted", "refused"}));
       return [=](const SystemView& v) { return operator_of(v, actor).state().progress == wanted; };
     }
     if (field.text == "finished") {
@@ -267,12 +268,12 @@ class Parser {
       return
           [=](const SystemView& v) { return wanted.fits(operator_of(v, actor).state().finished); };
     }
-    fail_at(field, "expected state or finished, as of an operator");
+    fail_at(field, "expected an operator field: state or finished");
   }
 
   std::uint64_t number_of(const Token& token) const {
     const auto value = read_number<std::uint64_t>(token.text);
-    if (!value) fail_at(token, "expected a whole number");
+    if (!value) fail_at(token, "expected a non-negative integer");
     return *value;
   }
 
@@ -288,7 +289,7 @@ class Parser {
   std::size_t word_value(const std::vector<std::string>& words) {
     need("=");
     const Token word = take();
-    const auto at = std::find(words.begin(), words.end(), word.text);
+    const auto at = std::find(words.begin(), words.end(), resolver_(word.text));
     if (at == words.end()) {
       std::string list;
       for (const std::string& each : words) list += (list.empty() ? "" : ", ") + each;
@@ -299,9 +300,10 @@ class Parser {
 
   NodeId node_value() {
     const Token name = take();
-    if (name.text == "nobody") return protocol::kNoNode;
     const NodeId id = cast_->directory.by_name(name.text);
-    if (id == protocol::kNoNode) fail_at(name, "expected a node, or nobody");
+    if (id == protocol::kNoNode && resolver_(name.text) != "none") {
+      fail_at(name, "expected a node or 'none'");
+    }
     return id;
   }
   NodeId node_argument() {
@@ -317,18 +319,19 @@ class Parser {
   std::size_t at_ = 0;
   CastPtr cast_;
   const std::vector<std::string>& names_;
+  AliasResolver resolver_;
 };
 
 }  // namespace
 
 Predicate parse_goal(std::string_view text, const CastPtr& cast,
-                     const std::vector<std::string>& names) {
-  // Parser and predicate nest as deep as the goal does.
+                     const std::vector<std::string>& names, AliasResolver resolver) {
+  // The length limit bounds the recursion depth of the parser and of the predicate.
   if (text.size() > kGoalBytesMax) {
     throw InputError(kGoal, place_in(text, kGoalBytesMax),
                      fmt::format("longer than {} bytes", kGoalBytesMax));
   }
-  return Parser(text, cast, names).parse();
+  return Parser(text, cast, names, resolver).parse();
 }
 
 }  // namespace slotlab::properties

@@ -1,17 +1,18 @@
-// A described state: what `slotlab find --goal` looks for. A goal says of nodes and operators what
-// they hold, in few words:
+// Goal expressions: state predicates for `slotlab fuzz --goal`. Examples:
 //
-//   A.owner(7) = B and B.owner(7) = A          whom a node takes for the owner of a slot
-//   B.importing(7) = A, A.migrating(7) = nobody
-//   B.epoch > 3, C.epoch(B) = 2, A.current >= 5    config epochs, its record of another's, current
-//   B.state = gone                             up, paused, down (may restart), gone (for good)
+//   A.owner(7) = B and B.owner(7) = A             the slot's owner in a node's view
+//   B.importing(7) = A, A.migrating(7) = none     open slots
+//   B.epoch > 3, C.epoch(B) = 2                   B's config epoch, on B and in C's view
+//   A.current-epoch >= 5
+//   B.state = permanently-down                    or up, paused, down (may restart)
 //   B.role = replica, B.master = A, A.cluster = fail, C.failed(B)
-//   C.role(B) = master, C.master(B) = nobody   what it takes another for
-//   B.key(user:1), B.key(user:1) = 2           holds the key, with that value
-//   operator.state = stopped, operator.finished >= 4
-//   unowned, not agreed                        any property or situation of the registry
+//   C.role(B) = master, C.master(B) = none        B's role and master in C's view
+//   B.key(user:1), B.key(user:1) = 2              B stores the key, or the key with that value
+//   operator.state = aborted, operator.finished >= 4
+//   unowned, not views-agree                      any registered property
 //
-// `and` and the comma bind tighter than `or`; parentheses group. docs/verbs.md has the grammar.
+// `and` and the comma bind tighter than `or`; parentheses group. See docs/reference/cli.md for the
+// grammar.
 #pragma once
 
 #include <string>
@@ -22,8 +23,13 @@
 
 namespace slotlab::properties {
 
-// `names`: of the actors, as printed. Throws InputError with the column and what was expected.
+// Returns the canonical spelling of a keyword or property name.
+using AliasResolver = std::string (*)(std::string_view);
+
+// Compiles a goal expression. `names` holds the actor names, indexed by ActorId.
+// `resolver` must not be null. It is not applied to actor names, keys or key values.
+// ERRORS: throws InputError with the column and the expected token.
 sim::Predicate parse_goal(std::string_view text, const CastPtr& cast,
-                          const std::vector<std::string>& names);
+                          const std::vector<std::string>& names, AliasResolver resolver);
 
 }  // namespace slotlab::properties

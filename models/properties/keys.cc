@@ -1,4 +1,4 @@
-// Where keys lie. See keys.h.
+// Detects orphaned and lost keys.
 #include "models/properties/keys.h"
 
 #include <fmt/format.h>
@@ -15,7 +15,8 @@ namespace {
 
 using protocol::SlotClass;
 
-// The first key at a live master that does not own its slot, as a sentence; empty: there is none.
+// Describes the first key on a live master that does not own the key's slot. Returns an empty
+// string if there is none.
 std::string stray_key(const Cast& cast, const sim::SystemView& view) {
   for (const sim::ActorId id : cast.nodes) {
     if (!alive(view, id)) continue;
@@ -24,7 +25,7 @@ std::string stray_key(const Cast& cast, const sim::SystemView& view) {
     for (std::size_t i = 0; i < cast.slots.count(); ++i) {
       const auto slot = static_cast<SlotClass>(i);
       if (state.keys[i].empty() || claims(state.config, slot)) continue;
-      return fmt::format("{} holds {} of {}, which is not its own",
+      return fmt::format("{} stores {} but does not own {}",
                          cast.directory[state.config.me].name, state.keys[i].begin()->first,
                          slot_text(cast, slot));
     }
@@ -62,7 +63,7 @@ bool keys_kept(const Cast& cast, const sim::SystemView& view) {
 
 std::string explain_keys_kept(const Cast& cast, const sim::SystemView& view) {
   const auto key = lost_key(cast, view);
-  return key ? *key + " is nowhere any more" : "";
+  return key ? *key + " is lost" : "";
 }
 
 }  // namespace slotlab::properties

@@ -1,4 +1,4 @@
-// Properties of keys as they lie at the nodes, whatever clients see of them.
+// Properties of the keys stored on the nodes, independent of what clients observe.
 #pragma once
 
 #include <string>
@@ -7,11 +7,11 @@
 
 namespace slotlab::properties {
 
-// No live master holds a key of a slot that it does not own in its own eyes.
+// No live master stores a key in a slot that it does not claim.
 bool no_stray_key(const Cast& cast, const sim::SystemView& view);
 std::string explain_no_stray_key(const Cast& cast, const sim::SystemView& view);
 
-// Every key that lay anywhere at the start lies at some node that is there or can come back.
+// Every initial key is stored on some node that is live or can restart.
 bool keys_kept(const Cast& cast, const sim::SystemView& view);
 std::string explain_keys_kept(const Cast& cast, const sim::SystemView& view);
 

@@ -1,5 +1,5 @@
-// Properties of ownership and epochs. Each has a search for the first offence, which the predicate
-// asks whether there is one and the explanation what it is: the two cannot disagree.
+// Each predicate and its explanation share one function that finds the first violation, so they
+// cannot disagree.
 #include "models/properties/ownership.h"
 
 #include <fmt/format.h>
@@ -20,7 +20,7 @@ using protocol::SlotClass;
 
 const std::string& name_of(const Cast& cast, NodeId id) { return cast.directory[id].name; }
 
-// The first slot class that `offends`.
+// Returns the first slot class for which `violates` is true.
 template <class Offends>
 std::optional<SlotClass> first_slot(const Cast& cast, Offends offends) {
   for (std::size_t slot = 0; slot < cast.slots.count(); ++slot) {
@@ -29,7 +29,7 @@ std::optional<SlotClass> first_slot(const Cast& cast, Offends offends) {
   return std::nullopt;
 }
 
-// A private slot of a node that is gone for good.
+// Returns true for the anchor slot of a permanently down node.
 bool excused(const Cast& cast, const sim::SystemView& view, SlotClass slot) {
   const sim::ActorId home = cast.home_of[slot];
   return home != sim::kNoActor && status(view, home) == sim::Status::gone;
@@ -61,31 +61,32 @@ auto pair_with_one_epoch(const Cast& cast, const sim::SystemView& view) {
       cast, view, [](const Durable& a, const Durable& b) { return own_epoch(a) == own_epoch(b); });
 }
 
-// What is wrong with the owner of `slot` in the eyes of the live nodes; empty if nothing.
+// Describes why the live nodes do not agree on a valid owner of `slot`. Returns an empty string if
+// they do.
 std::string disagreement(const Cast& cast, const sim::SystemView& view, SlotClass slot) {
   if (excused(cast, view, slot)) return "";
   NodeId owner = kNoNode;
-  NodeId says = kNoNode;  // the first live node, whose word the others are held to
+  NodeId says = kNoNode;  // the first live node; the other views are compared with its view
   for (sim::ActorId id : cast.nodes) {
     if (!alive(view, id)) continue;
     const Durable& config = node_state(view, id).config;
     const NodeId named = config.owner[slot];
-    if (named == kNoNode) return fmt::format("{} knows no owner", name_of(cast, config.me));
+    if (named == kNoNode) return fmt::format("unassigned on {}", name_of(cast, config.me));
     if (says == kNoNode) {
       owner = named;
       says = config.me;
     } else if (named != owner) {
-      return fmt::format("{} says {}, {} says {}", name_of(cast, says), name_of(cast, owner),
+      return fmt::format("owner is {1} on {0}, {3} on {2}", name_of(cast, says), name_of(cast, owner),
                          name_of(cast, config.me), name_of(cast, named));
     }
   }
-  if (says == kNoNode) return "";  // nobody is left to disagree
+  if (says == kNoNode) return "";  // no live nodes
   const Durable* at_owner = lasting(view, cast.directory[owner].actor);
   if (at_owner == nullptr) {
-    return fmt::format("all say {}, which never comes back", name_of(cast, owner));
+    return fmt::format("assigned to {}, which is permanently down", name_of(cast, owner));
   }
   if (at_owner->me == owner && claims(*at_owner, slot)) return "";
-  return fmt::format("all say {}, which does not claim it", name_of(cast, owner));
+  return fmt::format("assigned to {}, which does not claim it", name_of(cast, owner));
 }
 
 struct OpenSlot {
@@ -95,14 +96,15 @@ struct OpenSlot {
   bool migrating = false;
 };
 
-// "slot 7 is still marked at A: migrating to B".
+// Example: "slot 7 is still open on A: migrating to B".
 std::string mark_text(const Cast& cast, const OpenSlot& open, const char* is_marked) {
-  return fmt::format("{} {} at {}: {} {}", slot_text(cast, open.slot), is_marked,
+  return fmt::format("{} {} on {}: {} {}", slot_text(cast, open.slot), is_marked,
                      name_of(cast, open.at), open.migrating ? "migrating to" : "importing from",
                      name_of(cast, open.peer));
 }
 
-// The first mark that `offends`, given the marked node's configuration and whom the mark names.
+// Returns the first open slot for which `violates(config, peer)` is true. `config` belongs to the
+// node on which the slot is open, and `peer` is the other end of the migration.
 template <class Offends>
 std::optional<OpenSlot> first_mark(const Cast& cast, const sim::SystemView& view, Offends offends) {
   for (sim::ActorId id : cast.nodes) {
@@ -132,7 +134,7 @@ std::optional<OpenSlot> first_mark_without_master(const Cast& cast, const sim::S
   });
 }
 
-// A live node in cluster state FAIL; kNoActor if there is none.
+// Returns a live node in cluster state FAIL, or kNoActor.
 sim::ActorId node_in_state_fail(const Cast& cast, const sim::SystemView& view) {
   const auto at = std::find_if(cast.nodes.begin(), cast.nodes.end(), [&](sim::ActorId id) {
     return alive(view, id) && !node_state(view, id).memory.state_ok;
@@ -192,7 +194,7 @@ bool closed(const Cast& cast, const sim::SystemView& view) {
 
 std::string explain_closed(const Cast& cast, const sim::SystemView& view) {
   const auto open = first_open_slot(cast, view);
-  return open ? mark_text(cast, *open, "is still marked") : "";
+  return open ? mark_text(cast, *open, "is still open") : "";
 }
 
 bool marks_name_masters(const Cast& cast, const sim::SystemView& view) {
@@ -202,7 +204,7 @@ bool marks_name_masters(const Cast& cast, const sim::SystemView& view) {
 std::string explain_marks_name_masters(const Cast& cast, const sim::SystemView& view) {
   const auto open = first_mark_without_master(cast, view);
   if (!open) return "";
-  return fmt::format("{}, which is no master", mark_text(cast, *open, "is marked"));
+  return fmt::format("{}, which is not a master", mark_text(cast, *open, "is open"));
 }
 
 bool state_ok(const Cast& cast, const sim::SystemView& view) {

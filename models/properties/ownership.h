@@ -1,5 +1,5 @@
-// Properties of who owns a slot, and of the epochs that decide it. Inside models/properties only;
-// registry.cc lists them with their meaning.
+// Properties of slot ownership and config epochs, described in registry.cc. Internal to
+// models/properties.
 #pragma once
 
 #include <string>

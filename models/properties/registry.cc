@@ -1,4 +1,4 @@
-// The list of properties with their meaning. See registry.h.
+// The property table, and the state accessors declared in view.h.
 #include "models/properties/registry.h"
 
 #include <algorithm>
@@ -8,8 +8,8 @@
 #include "models/properties/clients.h"
 #include "models/properties/keys.h"
 #include "models/properties/ownership.h"
-#include "models/properties/situations.h"
-#include "models/properties/succession.h"
+#include "models/properties/reachability.h"
+#include "models/properties/failover.h"
 #include "models/properties/view.h"
 #include "sim/base/assert.h"
 
@@ -21,86 +21,84 @@ using sim::Modality;
 
 std::vector<Entry> make_registry() {
   return {
-      {"owned",
-       "For every slot some node claims it for itself; a down node counts as long as it can come "
-       "back.",
+      {"slot-has-owner",
+       "Every slot is claimed by a node that is live or can restart.",
        Modality::always, owned, explain_owned, Sees::claims},
       {"one-owner",
-       "No two live masters claim one slot with the same config epoch, so that neither claim "
-       "beats the other.",
+       "No two live masters claim the same slot with the same config epoch.",
        Modality::always, one_owner, explain_one_owner, Sees::claims},
-      {"unique-epochs", "No two live masters have one config epoch.", Modality::eventually_always,
+      {"unique-epochs", "No two live masters have the same config epoch.", Modality::eventually_always,
        unique_epochs, explain_unique_epochs, Sees::claims},
-      {"agreed", "All live nodes name one owner for each slot, and that owner claims it.",
+      {"views-agree", "All live nodes agree on the owner of each slot, and that owner claims it.",
        Modality::eventually_always, agreed, explain_agreed},
-      {"closed", "No slot is marked migrating or importing.", Modality::eventually_always, closed,
+      {"no-open-slots", "No slot is in migrating or importing state.", Modality::eventually_always, closed,
        explain_closed},
-      {"no-stray-key", "No live master holds a key of a slot that it does not own.",
+      {"no-orphaned-keys", "No live master stores a key in a slot that it does not own.",
        Modality::eventually_always, no_stray_key, explain_no_stray_key},
-      {"keys-kept", "Every key of the start lies at some node that is there or can come back.",
+      {"no-key-loss", "Every initial key is stored on a node that is live or can restart.",
        Modality::always, keys_kept, explain_keys_kept},
       {"state-ok", "Every live node's cluster state is ok.", Modality::eventually_always, state_ok,
        explain_state_ok},
-      {"marks-name-masters",
-       "Every migrating or importing mark names a node that the marked node holds for a master.",
+      {"migration-peers-are-masters",
+       "Each node's open slots refer only to peers that are masters in its view.",
        Modality::eventually_always, marks_name_masters, explain_marks_name_masters},
-      {"replaceable",
-       "Every master that is gone for good has a successor, or no replica, or one that enough "
-       "voters would vote for.",
+      {"failover-possible",
+       "Every permanently down master has been replaced, has no live replica, or has a "
+       "replica that can win an election.",
        Modality::eventually_always, replaceable, explain_replaceable},
-      {"replicas-follow",
-       "Every live replica follows a node that is there, or can come back, and is a master.",
+      {"replicas-have-master",
+       "Every live replica replicates a master that is live or can restart.",
        Modality::eventually_always, replicas_follow, explain_replicas_follow},
-      {"keys-safe",
-       "No acknowledged write is lost, no read is told what its key cannot hold, no deleted key "
-       "comes back; what died with nodes that never return is excused.",
+      {"no-lost-writes",
+       "No acknowledged write is lost, no read returns an invalid value, and no deleted key "
+       "reappears. Data stored only on permanently down nodes is exempt.",
        Modality::always, keys_safe, explain_keys_safe},
-      {"linearizable", "All that clients were told of one key fits a single register.",
+      {"linearizable", "The client history of each key is linearizable.",
        Modality::always, linearizable, explain_linearizable},
       {"bounded-redirects",
-       "No command of a client is redirected more often than the scenario allows.",
+       "No client command exceeds the scenario's redirection limits.",
        Modality::always, bounded_redirects, explain_bounded_redirects},
-      {"clients-end", "Every client has come to the end of its program.",
+      {"clients-terminate", "Every client has finished its program.",
        Modality::eventually_always, clients_end, explain_clients_end},
-      {"procedure-ends", "Every operator's procedure has ended: done, stopped or refused.",
+      {"procedure-terminates", "Every operator's procedure has terminated: done, aborted or refused.",
        Modality::eventually_always, procedure_ends, explain_procedure_ends, Sees::operators},
       {"procedure-done", "Every operator has finished every step.", Modality::sometimes,
        procedure_done, explain_nothing, Sees::done},
-      {"operator-stopped", "An operator has walked away with steps left.", Modality::sometimes,
+      {"operator-aborted", "An operator has aborted with steps remaining.", Modality::sometimes,
        operator_stopped, explain_nothing, Sees::stopped},
       {"command-refused", "An operator has ended with an error from a node.", Modality::sometimes,
        command_refused, explain_nothing, Sees::refused},
-      {"client-error", "A command of a client has ended without a result.", Modality::sometimes,
+      {"client-error", "A client command has failed without a result.", Modality::sometimes,
        client_error, explain_nothing},
-      {"two-copies", "Two masters that are there or can come back hold one key.",
+      {"duplicate-key", "Two masters that are live or can restart store the same key.",
        Modality::sometimes, two_copies, explain_nothing},
       {"crashed", "A node is down.", Modality::sometimes, crashed, explain_nothing, Sees::statuses},
       {"paused", "A node is paused.", Modality::sometimes, paused, explain_nothing, Sees::statuses},
-      {"link-cut", "A link is cut.", Modality::sometimes, link_cut, explain_nothing, Sees::cuts},
-      {"owner-changed", "A live node claims a slot that was not its own at the start.",
+      {"partitioned", "A network partition is active.", Modality::sometimes, link_cut, explain_nothing, Sees::cuts},
+      {"owner-changed", "A live node claims a slot that it did not own initially.",
        Modality::sometimes, owner_changed, explain_nothing, Sees::claims},
-      {"unowned", "Some slot is claimed by no node that can still act.", Modality::sometimes,
+      {"unowned", "Some slot is not claimed by any node that is live or can restart.", Modality::sometimes,
        unowned, explain_nothing, Sees::claims},
-      {"irreplaceable", "The opposite of replaceable.", Modality::sometimes, irreplaceable,
+      {"failover-impossible", "The negation of failover-possible.", Modality::sometimes, irreplaceable,
        explain_nothing},
-      {"two-claim", "Two live masters claim one slot, with whatever epochs.", Modality::sometimes,
+      {"conflicting-claims", "Two live masters claim the same slot, with any config epochs.", Modality::sometimes,
        two_claim, explain_nothing, Sees::claims},
-      {"collision", "Two live masters have one config epoch.", Modality::sometimes, collision,
+      {"epoch-collision", "Two live masters have the same config epoch.", Modality::sometimes, collision,
        explain_nothing, Sees::claims},
-      {"marked-failed", "A live node holds another for failed.", Modality::sometimes, marked_failed,
+      {"marked-failed", "A live node has marked another node FAIL.", Modality::sometimes, marked_failed,
        explain_nothing},
-      {"promoted", "A node serves the private slot of another master: it took that master's place.",
+      {"promoted", "A node has replaced another master and serves its anchor slot.",
        Modality::sometimes, promoted, explain_nothing, Sees::claims},
-      {"promoted-and-unowned", "A node took a master's place, and some slot is nobody's.",
+      {"promoted-and-unowned", "A node has replaced a master, and some slot has no owner.",
        Modality::sometimes, promoted_and_unowned, explain_nothing, Sees::claims},
-      {"demoted", "A node that owned slots at the start is a replica now.", Modality::sometimes,
+      {"demoted", "A node that initially owned slots is now a replica.", Modality::sometimes,
        demoted, explain_nothing, Sees::claims},
-      {"writers-wait", "A node lets all its writers wait while it hands slots over.",
+      {"writes-paused", "A node has paused writes for an atomic slot migration.",
        Modality::sometimes, writers_wait, explain_nothing},
   };
 }
 
-// Appends what a predicate of this kind looks at in the actor.
+// Encodes the part of the actor's state that `observed` selects.
 void look(Sees sees, const sim::Actor& actor, sim::Encoder& out) {
   const auto* node = dynamic_cast<const node::Node*>(&actor);
   const auto* op = dynamic_cast<const oper::Operator*>(&actor);
@@ -111,7 +109,7 @@ void look(Sees sees, const sim::Actor& actor, sim::Encoder& out) {
     case Sees::claims:
       if (node == nullptr) break;
       for (const node::Durable* config : {&node->state().config, &node->state().written}) {
-        if (!config->nodes.contains(config->me)) continue;  // nothing is ever read back
+        if (!config->nodes.contains(config->me)) continue;  // no configuration is persisted
         for (std::size_t slot = 0; slot < config->owner.size(); ++slot) {
           sim::encode(out, claims(*config, static_cast<protocol::SlotClass>(slot)));
         }

@@ -1,7 +1,6 @@
-// The properties that scenarios can name: what must hold of a cluster, and situations whose being
-// reached shows that a search saw what it was meant to see. Each is a predicate over the nodes and
-// operators alone, never over messages on their way. This is the one place that may look into nodes
-// and operators alike.
+// The properties that scenarios can refer to by name: correctness properties, and reachability
+// goals that show that a search covered the intended states. Each is a predicate over actor state
+// and active faults. None depends on messages in flight.
 #pragma once
 
 #include <cstdint>
@@ -17,17 +16,17 @@
 
 namespace slotlab::properties {
 
-// Who is who in a system: which actors are nodes, which operators, and what the slots are.
+// Identifies the nodes, operators and clients of a system, and its initial slots and keys.
 struct Cast {
   std::vector<sim::ActorId> nodes;       // node::Node
   std::vector<sim::ActorId> operators;   // oper::Operator
   sim::ActorId clients = sim::kNoActor;  // client::Clients, if there are any
   protocol::SlotClasses slots;
   protocol::Directory directory;
-  protocol::SlotMap first_owner;                                        // at the start
-  std::vector<std::pair<protocol::SlotClass, std::string>> first_keys;  // anywhere at the start
-  // By slot class: the node whose private slot it is, or kNoActor. That such a slot is lost with a
-  // node that never comes back is nobody's fault, so `owned` and `agreed` excuse it.
+  protocol::SlotMap first_owner;  // indexed by slot class
+  std::vector<std::pair<protocol::SlotClass, std::string>> first_keys;  // across all nodes
+  // For each slot class, the node whose anchor slot it is, or kNoActor. An anchor slot is expected
+  // to be lost when its node is permanently down, so slot-has-owner and views-agree exempt it then.
   std::vector<sim::ActorId> home_of;
 };
 using CastPtr = std::shared_ptr<const Cast>;
@@ -35,36 +34,36 @@ using CastPtr = std::shared_ptr<const Cast>;
 using CastPredicate = bool (*)(const Cast&, const sim::SystemView&);
 using CastExplain = std::string (*)(const Cast&, const sim::SystemView&);
 
-// What a predicate looks at besides which nodes are up. tests/models/properties/sees_test.cc holds
-// them to it.
+// The state that a predicate reads, in addition to actor statuses. These declarations are verified
+// by tests/models/properties/observed_state_test.cc.
 enum class Sees : std::uint8_t {
   anything,
-  claims,     // of nodes: which slots they claim, their role and own config epoch, also on disk
-  operators,  // operators, and nothing of nodes
+  claims,  // each node's claimed slots, role and config epoch, in memory and on disk
+  operators,  // all operator state
   done,       // whether operators have finished
-  stopped,    // whether operators have walked away
+  stopped,  // whether operators have aborted
   refused,    // whether operators have ended with an error
-  statuses,   // nothing
-  cuts,       // which links are cut
+  statuses,  // actor statuses only
+  cuts,  // network partitions
 };
 
 struct Entry {
   std::string_view name;      // as in scenario files
-  std::string_view sentence;  // what it says, for `slotlab list`
-  sim::Modality modality;     // how it is mostly meant; a scenario chooses
+  std::string_view sentence;  // shown by `slotlab list`
+  sim::Modality modality;  // the typical modality; a scenario may choose another
   CastPredicate holds;
-  CastExplain explain;  // one sentence where it does not hold
+  CastExplain explain;  // describes the violation in a state where `holds` is false
   Sees sees = Sees::anything;
 };
 
-// All of them, requirements first, in the order in which they are listed to people.
+// Returns all properties in display order: correctness properties, then reachability goals.
 const std::vector<Entry>& registry();
 const Entry* find(std::string_view name);  // nullptr if unknown
 
-// REQUIRES: `name` is in the registry; `cast` names nodes and operators of the system it is used
-// on.
+// REQUIRES: `name` is in the registry, and `roles` describes the system that is checked.
 sim::Property make(std::string_view name, sim::Modality modality, CastPtr cast);
-// "P leads to Q". REQUIRES: as above, for both.
+// Builds the property "`from` leads to `to`".
+// REQUIRES: as for make_property(), for both names.
 sim::Property make_leads_to(std::string_view from, std::string_view to, CastPtr cast);
 
 }  // namespace slotlab::properties

@@ -1,5 +1,4 @@
-// How predicates look at a system: its nodes' states, its operators' states, and what of a node
-// would still count. Inside models/properties only.
+// Accessors for the node and operator state that predicates read. Internal to models/properties.
 #pragma once
 
 #include <string>
@@ -18,13 +17,13 @@ const oper::Operator& operator_of(const sim::SystemView& view, sim::ActorId id);
 inline sim::Status status(const sim::SystemView& view, sim::ActorId id) {
   return view.environment().status[sim::index(id)];
 }
-// Up or paused: it holds its beliefs and will act on them.
+// A node is live if it is up or paused, and so retains its in-memory state.
 inline bool alive(const sim::SystemView& view, sim::ActorId id) {
   return status(view, id) <= sim::Status::paused;
 }
 
-// What counts of a node: the living configuration, or what a restart of a down node would read
-// back; nullptr for a node that never comes back.
+// Returns the in-memory configuration of a live node, the persisted configuration of a node that
+// can restart, or nullptr for a permanently down node.
 const node::Durable* lasting(const sim::SystemView& view, sim::ActorId id);
 
 inline bool claims(const node::Durable& config, protocol::SlotClass slot) {
@@ -35,10 +34,11 @@ inline protocol::Epoch own_epoch(const node::Durable& config) {
   return config.nodes.at(config.me).config_epoch;
 }
 
-// "slot 7", "slots 0-5460".
+// Examples: "slot 7", "slots 0-5460".
 std::string slot_text(const Cast& cast, protocol::SlotClass slot);
 
-// Whether two masters satisfy `clash`; the first such pair, in the order of the cast.
+// Returns the first pair of live masters, in the order of `roles.nodes`, for which `conflict` is
+// true, or two null pointers.
 template <class Clash>
 std::pair<const node::Durable*, const node::Durable*> clashing_pair(const Cast& cast,
                                                                     const sim::SystemView& view,

@@ -1,4 +1,4 @@
-# The words of the protocol, shared by nodes, operators and clients.
+# Protocol types and messages, shared by nodes, operators and clients.
 slotlab_library(slotlab_protocol
   SOURCES
     command.cc
@@ -7,6 +7,7 @@ slotlab_library(slotlab_protocol
     key_slot.cc
     packet.cc
     replication.cc
+    resp.cc
     rules.cc
     slot_map.cc
     slot_migration.cc

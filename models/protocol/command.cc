@@ -1,4 +1,4 @@
-// Replies by kind, and one line of text for each command and reply.
+// Reply constructors and one-line formatting of commands and replies.
 #include "models/protocol/command.h"
 
 #include <fmt/format.h>

@@ -1,5 +1,5 @@
-// What a node is told over a client connection, and what it answers: commands as the words a person
-// types, replies as RESP values. Operators and clients speak to nodes in these alone.
+// Messages on a client connection: commands as argument lists and replies as RESP values. Operators
+// and clients communicate with nodes only through these.
 #pragma once
 
 #include <cstdint>
@@ -12,26 +12,26 @@
 
 namespace slotlab::protocol {
 
-// Node ids inside commands and replies are the 40-digit ids of the Directory; the printers turn
-// them into names.
+// Node ids in commands and replies are the 40-digit ids from the Directory. They are replaced by
+// names for display.
 struct Command final : sim::Message {
   std::vector<std::string> words;
-  std::uint32_t connection = 0;  // which of the caller's connections carries it
+  std::uint32_t connection = 0;  // identifies one of the caller's connections
   auto members() const { return std::tie(words, connection); }
   void encode(sim::Encoder& out) const override { sim::encode(out, members()); }
 };
 
 struct Reply {
   enum class Type : std::uint8_t { status, error, integer, bulk, array, nil };
-  // As what version 3 of the protocol writes it, where that has a type of its own. It follows from
-  // the command, so it takes no part in comparisons.
+  // Refines `type` for serialization, mainly to select a RESP3 type. The command determines it, so
+  // comparisons ignore it.
   enum class Shape : std::uint8_t {
     plain,
-    map,       // array of names and values by turns
+    map,  // array of alternating keys and values
     set,       // array
     push,      // array
     verbatim,  // bulk
-    items,     // nil in place of an array, which only version 2 tells from others
+    items,  // nil that replaces an array; distinct from a null bulk string only in RESP2
   };
   Type type = Type::status;
   std::string text;          // status, error (with its prefix: "ERR ...", "MOVED ..."), bulk
@@ -48,7 +48,7 @@ struct Reply {
   }
   static Reply ok() { return status("OK"); }
   static Reply status(std::string text);
-  static Reply error(std::string text);  // as given, with its prefix
+  static Reply error(std::string text);  // `text` must include the error prefix
   static Reply integer(std::int64_t n);
   static Reply bulk(std::string text);
   static Reply array(std::vector<Reply> items);
@@ -58,13 +58,12 @@ struct Reply {
 struct ReplyMessage final : sim::Message {
   Reply reply;
   std::uint32_t connection = 0;
-  bool asked = true;  // false: a message on a channel that the connection subscribed to
+  bool asked = true;  // false for a Pub/Sub message pushed to a subscriber
   auto members() const { return std::tie(reply, connection, asked); }
   void encode(sim::Encoder& out) const override { sim::encode(out, members()); }
 };
 
-// The connection ended without the answers that are still due: the process at its other end is
-// gone.
+// The connection closed with replies outstanding because the peer process terminated.
 struct Disconnected final : sim::Message {
   void encode(sim::Encoder&) const override {}
 };
@@ -76,12 +75,12 @@ struct HungUp final : sim::Message {
   void encode(sim::Encoder& out) const override { sim::encode(out, members()); }
 };
 
-// "-MOVED 7 127.0.0.1:7001", "+OK", "(integer) 3": one line, as a terminal client would show it.
+// Formats a reply on one line, such as "-MOVED 7 127.0.0.1:7001", "+OK" or "(integer) 3".
 std::string text(const Reply& reply);
 std::string text(const ReplyMessage& answer);
-// The words joined by blanks.
+// Joins the arguments with spaces.
 std::string text(const Command& command);
 std::string text(const HungUp& end);
-std::string text(const Disconnected&);  // empty: whom it reaches says what it means to him
+std::string text(const Disconnected&);  // empty: the receiver supplies the description
 
 }  // namespace slotlab::protocol

@@ -1,4 +1,4 @@
-// What each release changed, the texts that differ, and the versions between.
+// Tables of per-release rule changes, intermediate versions and version-specific strings.
 #include "models/protocol/dialect.h"
 
 #include <algorithm>
@@ -20,11 +20,11 @@ struct ReleaseRow {
   Release release;
   std::string_view name;
   std::optional<Release> parent;
-  RuleSet begins;  // rules that its parent does not have
-  RuleSet ends;    // rules of its parent that it does not have
+  RuleSet begins;  // rules added since the parent
+  RuleSet ends;  // rules removed since the parent
 };
 
-// In the order of Release, each after its parent.
+// Indexed by Release. Parents precede their children.
 constexpr std::array<ReleaseRow, 6> kReleases = {{
     {Release::redis_3_0,
      "redis-3.0",
@@ -116,13 +116,13 @@ constexpr bool releases_are_right() {
   return true;
 }
 static_assert(releases_are_right(),
-              "a release begins only what its parent lacks, and ends only what that has");
+              "a release may only add rules that its parent lacks and remove rules that it has");
 
 using Version = std::array<std::uint32_t, 3>;  // major, minor, patch
 
 // A range of server versions with the same rules. It ends where the product's next row begins.
 struct VersionRow {
-  std::string_view name;  // of the dialect
+  std::string_view name;  // dialect name
   Version first;
   std::string_view modelled;  // the version that the model represents and reports
   Release base;
@@ -207,7 +207,7 @@ constexpr VersionRow kVersions[] = {
     {"valkey-9", {9, 1, 0}, "9.1.0", Release::valkey_9},
 };
 
-// A text that differs between releases, as it reads since one of them. Braces stand for arguments.
+// The wording of a server string from release `since` onwards. Braces are format placeholders.
 struct TextRow {
   Text text;
   Release since;
@@ -233,7 +233,7 @@ constexpr TextRow kTextRows[] = {
      "Invalid CLUSTER SETSLOT action or number of arguments"},
     {Text::setslot_action, Release::redis_7_0,
      "Invalid CLUSTER SETSLOT action or number of arguments. Try CLUSTER HELP"},
-    // 3.0 prints the wrong word here.
+    // Redis 3.0 prints the wrong argument here.
     {Text::unknown_source, Release::redis_3_0, "I don't know about node {1}"},
     {Text::unknown_source, Release::redis_7_0, "I don't know about node {0}"},
     {Text::invalid_port, Release::redis_3_0, "Invalid TCP port specified: {1}"},
@@ -258,7 +258,8 @@ constexpr TextRow kTextRows[] = {
      "redis_version:7.2.4\r\nserver_name:valkey\r\nvalkey_version:{0}\r\n"},
 };
 
-// The rule whose name `text` begins with, up to the end or to the next sign; the longest one.
+// Returns the rule with the longest name that is a prefix of `text` and is followed by '+', '-' or
+// the end.
 std::optional<Rule> leading_rule(std::string_view text) {
   std::optional<Rule> best;
   for (std::size_t i = 0; i < kRules; ++i) {
@@ -272,7 +273,8 @@ std::optional<Rule> leading_rule(std::string_view text) {
   return best;
 }
 
-// `base` with the switches "+rule-a-rule-b" thrown; none if one is no rule or changes nothing.
+// Applies suffixes such as "+rule-a-rule-b" to `base`. Returns nullopt if a suffix is unknown or
+// has no effect.
 std::optional<Dialect> switched(Dialect base, std::string_view switches) {
   while (!switches.empty()) {
     const bool on = switches[0] == '+';
@@ -348,7 +350,7 @@ std::string_view Dialect::text(Text wanted) const {
       if (each.text == wanted && each.since == *at) return each.words;
     }
   }
-  SIM_ASSERT(false, std::string("a text that the release does not have"));
+  SIM_ASSERT(false, std::string("server string is not defined for this release"));
 }
 
 std::optional<Dialect> dialect_named(std::string_view name) {

@@ -1,6 +1,6 @@
-// What differs between server versions, as data: named rule switches. A dialect is a set of
-// switches with a name; the handlers ask for the rule, never for the version. Scenarios may turn
-// single rules on or off to see what breaks.
+// Differences between server versions, expressed as named boolean rules. A dialect is a named set
+// of rules. Handlers test rules, never versions. Scenarios can toggle individual rules to study
+// their effect.
 #pragma once
 
 #include <array>
@@ -12,35 +12,34 @@
 
 namespace slotlab::protocol {
 
-// Each rule's meaning in one sentence is in rules.cc, and which versions have it in dialect.cc (the
-// matrix that `slotlab list dialects` prints). Names there are these, with '-' for '_'.
+// rules.cc defines each rule's name and description, and dialect.cc lists the versions that have
+// it. `slotlab list dialects` prints the matrix.
 enum class Rule : std::uint8_t {
-  importing_slot_pinned,        // a slot being imported is never rebound by the bus
-  bump_on_import,               // SETSLOT NODE to myself of an importing slot takes a new epoch
-  epoch_collision_resolved,     // of two masters with one config epoch the smaller id moves on
-  not_claiming_remembered,      // an owner that stops claiming a slot is remembered as such
-  delslot_clears_not_claiming,  // unbinding a slot also forgets that its owner stopped claiming
+  importing_slot_pinned,  // bus messages never reassign an importing slot
+  bump_on_import,  // SETSLOT NODE that completes an import bumps the config epoch
+  epoch_collision_resolved,  // on equal config epochs, the master with the smaller id bumps
+  not_claiming_remembered,  // a slot is flagged when its owner stops claiming it
+  delslot_clears_not_claiming,  // unassigning a slot clears the not-claiming flag
   addslot_clears_not_claiming,
-  update_to_stale_sender,         // a sender that claims slots with an old epoch is sent an UPDATE
-  update_masks_not_claiming,      // an UPDATE leaves out slots that their owner stopped claiming
-  update_to_replicas,             // stale replicas are sent UPDATE as well
+  update_to_stale_sender,  // a claim with a stale config epoch triggers an UPDATE
+  update_masks_not_claiming,  // UPDATE omits slots that have the not-claiming flag
+  update_to_replicas,  // stale replicas also receive UPDATE
   broadcast_after_import,         // SETSLOT NODE that closes an import broadcasts a PONG
-  setslot_checks_replica_target,  // SETSLOT refuses a target that is a replica
+  setslot_checks_replica_target,  // SETSLOT rejects a replica as its node argument
   last_slot_demotes_source,       // SETSLOT NODE of a master's last slot makes it a replica
-  demote_only_if_all_claimed,     // with replica migration off, an emptied master follows only then
-  follow_grand_master,            // a replica of a replica moves to the latter's master
-  bus_clears_migrating,           // a slot taken by another shard loses its migrating mark
-  marks_follow_failover,          // marks naming a failed-over node move to its successor
+  demote_only_if_all_claimed,  // restricts demotion when replica migration is off
+  follow_grand_master,  // a sub-replica switches to its master's master
+  bus_clears_migrating,  // losing a slot to another shard clears its migrating state
+  marks_follow_failover,  // open slots are retargeted to the peer's promoted replica
   auto_finalise_import,           // an importing node takes the slot when its source drops it
   setslot_replicated_first,       // SETSLOT runs on the replicas before it runs on the master
-  foreign_keys_mark_importing,    // at start-up keys of another's slot mark it importing, else they
-                                  // are deleted
-  dirty_deletion_propagated,      // keys deleted with a lost slot are deleted on replicas and AOF
-  same_shard_keeps_slots,         // a master that turns replica in its own shard keeps its slots
+  foreign_keys_mark_importing,  // at startup, keys in an unowned slot set it to importing
+  dirty_deletion_propagated,  // deleting a lost slot's keys propagates to replicas and AOF
+  same_shard_keeps_slots,  // a master demoted within its shard keeps its slots
   replica_header_raises_epoch,    // a replica's header raises its record's config epoch
-  vote_persisted,                 // a vote is written before it is sent
-  votes_survive_reparenting,      // an election goes on when the replica changes its master
-  forget_gossiped,                // FORGET spreads through the bus
+  vote_persisted,  // a vote is persisted before it is sent
+  votes_survive_reparenting,  // an election continues when the replica changes master
+  forget_gossiped,  // FORGET propagates by gossip
   config_file_atomic,             // nodes.conf is replaced, never overwritten in place
   lone_master_fails_alone,        // a single voting master promotes PFAIL to FAIL by itself
   slotless_master_failover,       // a replica of a master without slots may fail it over
@@ -50,50 +49,50 @@ enum class Rule : std::uint8_t {
   first_eval_counts_zero_masters,  // cluster size starts at 0 instead of 1
   replica_epoch_is_masters,        // CLUSTER NODES shows a replica's epoch as its master's
   ask_with_missing_keys_tryagain,  // several keys, some moved: TRYAGAIN instead of ASK
-  cluster_down_checked_first,      // CLUSTERDOWN is answered before slots are looked at
+  cluster_down_checked_first,  // the CLUSTERDOWN check precedes slot lookup
   exec_reroutes,                   // EXEC checks the slots of the queued commands again
-  shard_ids,                       // each node names its shard on the bus
-  shard_mates_keep_marks,          // marks survive when a master follows a node of its own shard
-  demote_within_shard,             // an emptied master follows a node of its shard in any case
-  grand_master_at_role_change,     // a replica whose master turns replica moves on at once
+  shard_ids,  // nodes announce their shard id on the bus
+  shard_mates_keep_marks,  // open slots survive demotion within a shard
+  demote_within_shard,  // a master that loses all slots within its shard is demoted
+  grand_master_at_role_change,  // a replica switches as soon as its master is demoted
   promotion_always_updates,        // the first header of a promoted replica is applied in full
-  manual_failover_at_once,         // a manual failover goes on in the event that allows it
-  gossip_adds_nodes,         // a node heard of by gossip is added as it is; before: a handshake
-  replicate_broadcasts,      // REPLICATE of a new master is broadcast, of the present one ignored
-  replicas_know_open_slots,  // READONLY replicas answer ASK and TRYAGAIN by their own marks
+  manual_failover_at_once,  // a manual failover proceeds without waiting for a timer
+  gossip_adds_nodes,  // nodes learned by gossip are added without a handshake
+  replicate_broadcasts,  // REPLICATE is broadcast, or ignored if the master is unchanged
+  replicas_know_open_slots,  // replicas reply ASK and TRYAGAIN on READONLY connections
   replica_reads_by_flag,     // a READONLY replica serves only commands with the readonly flag
   migrate_ttl_per_key,       // MIGRATE restores each key with its own expiry
-  subcommands_in_table,      // a wrong subcommand is refused before anything is looked at
-  later_options,             // options that came after 3.0: SET GET, EXPIRE NX, MIGRATE AUTH ...
+  subcommands_in_table,  // an unknown subcommand is rejected before other checks
+  later_options,  // options added after 3.0: SET GET, EXPIRE NX, MIGRATE AUTH ...
   setslot_takes_timeout,     // SETSLOT ... TIMEOUT ms
-  slots_read_first,          // ADDSLOTS reads all its slots before it looks at the first
-  slots_listed_in_order,     // CLUSTER SLOTS: by slot and with ids; before: by master, without
+  slots_read_first,  // ADDSLOTS parses all slots before checking ownership
+  slots_listed_in_order,  // CLUSTER SLOTS is sorted by slot and includes node ids
   longer_strings_embedded,   // embstr up to 44 bytes instead of 39
-  failover_moves_slots,      // who hears of a failover from the old master moves its slots at once
-  old_role_dropped,          // an old header of a demoted master is dropped whole
-  epoch_change_broadcast,    // an epoch taken alone, and a new role, are broadcast
+  failover_moves_slots,  // a demoted master's header moves its slots to the new master
+  old_role_dropped,  // a stale header from a demoted master is discarded
+  epoch_change_broadcast,  // unilateral epoch bumps and demotions are broadcast
   votes_spaced,              // one vote for a master's slots within twice the node timeout
-  denied_vote_updates,       // a candidate refused for an old claim is sent an UPDATE
-  no_vote_after_restart,     // a master that starts does not vote while it is in FAIL
-  failed_masters_ranked,     // of several failed masters the replicas wait in turn
-  short_election_delay,      // the waits before an election go by the node timeout
-  best_replica_at_once,      // a replica that nobody is ahead of does not wait
-  promotion_checks_keys,     // a promoted replica looks at its keys as a start does
-  stranger_meets,            // who has a link to a node that does not know it sends it MEET
-  setslot_not_to_self,       // SETSLOT refuses marks that name the node itself
-  crossslot_first,           // CROSSSLOT is answered before an unassigned slot is seen
-  presence_seen_by_exec,     // in MULTI, absent keys of an open slot matter to EXEC alone
-  unowned_keys_hidden,       // keys of a slot that is not mine are neither counted nor listed
-  granted_slot_is_anybodys,  // a claim on a slot that was given away counts, whatever its epoch
-  todo_read_live,            // 3.0: flags raised during the pass before sleep are seen at once
+  denied_vote_updates,  // a candidate denied for a stale claim receives an UPDATE
+  no_vote_after_restart,  // a restarted master does not vote in cluster state FAIL
+  failed_masters_ranked,  // elections for different failed masters are staggered
+  short_election_delay,  // election delays scale with the node timeout
+  best_replica_at_once,  // the best-ranked replica starts its election immediately
+  promotion_checks_keys,  // a promoted replica runs the startup key check
+  stranger_meets,  // a node sends MEET to a peer that has no link back to it
+  setslot_not_to_self,  // SETSLOT rejects migrating to or importing from myself
+  crossslot_first,  // the CROSSSLOT check precedes the unassigned-slot check
+  presence_seen_by_exec,  // in MULTI, only EXEC checks for missing keys of an open slot
+  unowned_keys_hidden,  // keys in unowned slots are neither counted nor listed
+  granted_slot_is_anybodys,  // after handoff, the source accepts a claim with any epoch
+  todo_read_live,  // 3.0: flags set during clusterBeforeSleep apply immediately
 };
-// todo_read_live stays the last one.
+// Must refer to the last enumerator.
 inline constexpr std::size_t kRules = static_cast<std::size_t>(Rule::todo_read_live) + 1;
 
 using RuleSet = std::array<bool, kRules>;
 
-// The servers that are modelled. They form a tree: a release has what the one that it was made from
-// has, but for the differences that dialect.cc lists.
+// The modelled server releases. They form a tree: each inherits its parent's rules, with the
+// differences listed in dialect.cc.
 enum class Release : std::uint8_t {
   redis_3_0,
   redis_7_0,
@@ -104,27 +103,27 @@ enum class Release : std::uint8_t {
 };
 inline constexpr Release kBaseline = Release::redis_7_0;
 
-// What is said in other words, without meaning anything else; named after what it is about.
+// Server strings whose wording differs between releases. Numbers identify format arguments.
 enum class Text : std::uint8_t {
-  replica,               // the word
+  replica,  // "slave" or "replica"
   node_address,          // 0: ip, 1: port, 2: bus port
   unknown_command,       // 0: name, 1: arguments
-  unknown_lone_command,  // 0: name; it has no arguments
-  unknown_subcommand,    // 0: name, 1: the command that it is of
+  unknown_lone_command,  // for a command without arguments. 0: name
+  unknown_subcommand,  // 0: name, 1: parent command
   setslot_action,
-  unknown_source,     // SETSLOT IMPORTING. 0: id, 1: the word before it
-  invalid_port,       // MEET. 0: "base" or "bus", 1: the word
+  unknown_source,  // SETSLOT IMPORTING. 0: node id, 1: the preceding argument
+  invalid_port,  // MEET. 0: "base" or "bus", 1: the port argument
   invalid_expiry,     // SET
   odd_mset,           // 0: name of the command
   port_out_of_range,  // MEET. 0: address, 1: port
   invalid_database,   // SELECT
-  other_database,     // SELECT of another than 0
-  end_of_info,        // the last line of CLUSTER INFO, if there is one more
-  server,             // its name in HELLO
+  other_database,  // SELECT with a nonzero index
+  end_of_info,  // the extra last line of CLUSTER INFO, if any
+  server,  // the server name in HELLO
   server_version,
-  versions,  // the lines of INFO
+  versions,  // the version lines of INFO
 };
-// versions stays the last one.
+// Must refer to the last enumerator.
 inline constexpr std::size_t kTexts = static_cast<std::size_t>(Text::versions) + 1;
 
 struct Dialect {
@@ -132,28 +131,29 @@ struct Dialect {
   Release release = kBaseline;
   RuleSet rules{};
   bool has(Rule rule) const { return rules[static_cast<std::size_t>(rule)]; }
-  Dialect with(Rule rule, bool on) const;  // a copy; its name gains "+rule" or "-rule"
-  // It is `ancestor`, or was made from it. For tables that say since when there is something;
-  // handlers ask for rules.
+  Dialect with(Rule rule, bool on) const;  // returns a copy named "...+rule" or "...-rule"
+  // Returns true if the release is `ancestor` or derives from it. Intended for tables that record
+  // the release that introduced a feature. Handlers should test rules instead.
   bool descends_from(Release ancestor) const;
-  std::string_view text(Text wanted) const;  // a format, with {0}, {1} ... for arguments
+  std::string_view text(Text wanted) const;  // a format string with {0}, {1} ... placeholders
 };
 
-// "redis-7.0" and the others, and each with rules switched that it has otherwise:
-// "redis-7.0-bump-on-import", "redis-7.0+auto-finalise-import-importing-slot-pinned". None if
-// unknown, or if a rule is already as the name says. A server version ("redis-6.2", "redis-7.2.11")
-// gets all rule differences that are known for it.
+// Looks up a dialect such as "redis-7.0". Suffixes "+RULE" and "-RULE" enable and disable rules, as
+// in "redis-7.0-bump-on-import". A server version ("redis-6.2", "redis-7.2.11") gets all rule
+// differences that are known for it. Returns nullopt if the name is unknown or a suffix has no
+// effect.
 std::optional<Dialect> dialect_named(std::string_view name);
-bool same_dialect(std::string_view a, std::string_view b);  // two names for one
+bool same_dialect(std::string_view a, std::string_view b);  // compares canonical names
 // Returns a short clause if the model only approximates the named version, such as
 // "redis-8.8 modelled as Redis 8.6.2"; otherwise an empty string.
 std::string checked_as(std::string_view name);
 std::vector<std::string> dialect_names();  // baseline first
-std::vector<std::string> version_names();  // these, and then the versions between
-std::string_view rule_name(Rule rule);     // "importing-slot-pinned"
+std::vector<std::string> version_names();  // dialect_names(), then the intermediate versions
+std::string_view rule_name(Rule rule);  // such as "bump-on-import"
 std::string_view rule_sentence(Rule rule);
 std::optional<Rule> rule_named(std::string_view name);
-// The rule is among those that decide who owns a slot; scenarios/rules has a scenario for each.
+// Returns true if the rule affects slot ownership. scenarios/rules has a scenario for each such
+// rule.
 bool rule_decides_ownership(Rule rule);
 
 }  // namespace slotlab::protocol

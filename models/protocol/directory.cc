@@ -1,4 +1,4 @@
-// Looking identities up.
+// Identity lookup.
 #include "models/protocol/directory.h"
 
 #include <algorithm>

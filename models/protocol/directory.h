@@ -1,5 +1,5 @@
-// Who there is: the identities that nodes bear, and the directory that gives them their names and
-// addresses. Nodes, operators and clients know these and nothing of each other.
+// Node identities, and the directory that maps them to names and addresses. This is the only
+// information that nodes, operators and clients share outside messages.
 #pragma once
 
 #include <cstdint>
@@ -19,20 +19,20 @@ enum class NodeId : std::uint8_t {};
 inline constexpr NodeId kNoNode{255};
 constexpr std::size_t index(NodeId id) { return static_cast<std::size_t>(id); }
 
-// One identity: where it lives and what it is called.
+// The name, id and address of one node identity.
 struct Identity {
-  std::string name = {};               // as scenarios and traces call it: "A", "B1"
+  std::string name = {};  // name in scenarios and traces: "A", "B1"
   std::string id = {};                 // 40 lower-case hexadecimal digits
-  sim::ActorId actor = sim::kNoActor;  // the process that bears it
+  sim::ActorId actor = sim::kNoActor;  // the process that has this identity
   std::string ip = "127.0.0.1";
   std::uint16_t port = 0;  // bus port is port + 10000
 };
 
-// All identities that may occur in a run; NodeId is the index. Their order by `id` decides epoch
-// collisions, so `smaller` compares ids, not indices.
+// All identities that may occur in a run, indexed by NodeId. Epoch collisions are resolved by
+// comparing the 40-digit ids (has_smaller_id()), not the indices.
 struct Directory {
   std::vector<Identity> identities;
-  // For each identity, the one a hard reset of its process takes next; kNoNode if none is left.
+  // For each identity, its replacement after CLUSTER RESET HARD, or kNoNode if none is left.
   std::vector<NodeId> after_reset;
 
   // ERRORS: std::out_of_range for kNoNode.

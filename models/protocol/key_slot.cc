@@ -1,4 +1,4 @@
-// CRC16 bit by bit: keys are few and short here, so a table of 256 values would earn nothing.
+// CRC16 is computed bitwise. Simulated keys are few and short, so a lookup table is unnecessary.
 #include "models/protocol/key_slot.h"
 
 namespace slotlab::protocol {

@@ -1,4 +1,4 @@
-// Commands that a version lacks although the release that it is derived from has them.
+// Commands that exist in a dialect's base release but not in the dialect's own version.
 #pragma once
 
 #include <algorithm>

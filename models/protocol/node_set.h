@@ -1,4 +1,4 @@
-// A set of node identities: one bit each, ascending when walked.
+// A bitset of node identities. Iteration is in ascending order.
 #pragma once
 
 #include <array>

@@ -1,4 +1,4 @@
-// One line of text for each bus packet, for traces that a person reads.
+// One-line formatting of bus packets for traces.
 #include "models/protocol/packet.h"
 
 #include "sim/base/text.h"
@@ -10,7 +10,7 @@ std::string_view name_of(const Directory& directory, NodeId node) {
   return index(node) < directory.count() ? std::string_view(directory[node].name) : "?";
 }
 
-// Each packet of a timed run is told, if only for the run's fingerprint.
+// Hot path: a timed run formats every packet to compute its fingerprint.
 void append_header(std::string& out, const Header& header, const Directory& directory,
                    const SlotClasses& classes) {
   append_number(out += "currentEpoch ", header.current_epoch);
@@ -19,7 +19,7 @@ void append_header(std::string& out, const Header& header, const Directory& dire
   out += '}';
   if (header.replica) {
     out += " replica of ";
-    out += header.master_of == kNoNode ? "nobody known" : name_of(directory, header.master_of);
+    out += header.master_of == kNoNode ? "unknown master" : name_of(directory, header.master_of);
   }
   if (header.no_failover) out += " nofailover";
   if (header.paused) append_number(out += " paused at offset ", header.offset);

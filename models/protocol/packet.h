@@ -1,8 +1,9 @@
-// Messages of the cluster bus. Every packet carries a header that its receiver applies before the
-// packet's own meaning (SOURCE: Redis 7.0.15, clusterProcessPacket in src/cluster.c).
+// Cluster bus messages. The receiver processes a packet's header before its type-specific body.
+// SOURCE: Redis 7.0.15, clusterProcessPacket in src/cluster.c.
 //
-// For exhaustive search PING, PONG and broadcast PONG may be merged into `heartbeat`: the same
-// header, sent freely on every stream, never answered (docs/abstractions.md).
+// Exhaustive search can abstract PING, PONG and broadcast PONG into `heartbeat`, which has the same
+// header, may be sent at any time on any bus stream, and gets no reply. See
+// docs/internals/abstractions.md.
 #pragma once
 
 #include <cstdint>
@@ -28,33 +29,33 @@ enum class PacketType : std::uint8_t {
   heartbeat,
 };
 
-// The two FIFO streams from X to Y: what X sends on its own connection to Y, and what X answers on
-// the connection that Y opened. With one stream in a system both are stream 0.
+// The two FIFO bus streams from X to Y: packets on X's outbound connection, and X's replies on the
+// connection that Y opened. A single-stream system uses stream 0 for both.
 inline constexpr std::uint8_t kOutbound = 0;
 inline constexpr std::uint8_t kReplies = 1;
-// A third stream, for the connection that a replica opens to its master: replicated commands one
-// way, acknowledgements the other. Only systems with replicas have links for it. See replication.h.
+// The replication connection: commands from the master and acknowledgements from the replica.
+// Exists only in systems with replicas. See replication.h.
 inline constexpr std::uint8_t kReplication = 2;
-// Two more for MIGRATE: what a source sends its target, and what that answers. Only systems with
-// keys have links for them.
+// The MIGRATE connection: requests from the source and replies from the target. Exists only in
+// systems with keys.
 inline constexpr std::uint8_t kData = 3;
 inline constexpr std::uint8_t kDataReplies = 4;
-// And one for migrations that servers drive. Only systems in which somebody asks for one have links
-// for it. See slot_migration.h.
+// The atomic slot migration connection. Exists only in systems that start such a migration. See
+// slot_migration.h.
 inline constexpr std::uint8_t kMigration = 5;
 
 struct Header {
   PacketType type = PacketType::heartbeat;
   NodeId sender = kNoNode;
   Epoch current_epoch = 0;
-  Epoch config_epoch = 0;      // of the sender, or of its master if the sender is a replica
-  SlotSet slots = {};          // likewise
-  NodeId master_of = kNoNode;  // kNoNode: "I am a master"
+  Epoch config_epoch = 0;  // the sender's, or its master's if the sender is a replica
+  SlotSet slots = {};  // the sender's, or its master's if the sender is a replica
+  NodeId master_of = kNoNode;  // the sender's master, or kNoNode
   bool replica = false;        // the sender's role flag
   bool no_failover = false;
   bool paused = false;       // a master in a manual failover
   bool force_ack = false;    // AUTH_REQUEST of a manual failover
-  bool fresh = false;        // the first that a process sends; what TCP would tell its receiver
+  bool fresh = false;  // the first packet after a process starts; models a new TCP connection
   std::uint64_t offset = 0;  // replication offset
   auto members() const {
     return std::tie(type, sender, current_epoch, config_epoch, slots, master_of, replica,
@@ -63,7 +64,7 @@ struct Header {
   bool operator==(const Header&) const = default;
 };
 
-// What the sender believes of one other node. Carries no epoch, master or slots.
+// The sender's view of one other node. Carries no epoch, master or slots.
 struct GossipEntry {
   NodeId node = kNoNode;
   bool replica = false;
@@ -77,7 +78,7 @@ struct GossipEntry {
 struct Packet final : sim::Message {
   Header header;
   std::vector<GossipEntry> gossip;  // ping, pong, meet, heartbeat; ascending by node
-  NodeId subject = kNoNode;         // fail: who failed; update: whose slots
+  NodeId subject = kNoNode;  // fail: the failed node; update: the owner of the slots
   Epoch subject_epoch = 0;          // update
   SlotSet subject_slots;            // update
   NodeId shard = kNoNode;           // 7.2+: the sender's shard, named by its first master
@@ -86,16 +87,16 @@ struct Packet final : sim::Message {
     return std::tie(header, gossip, subject, subject_epoch, subject_slots, shard, forgotten);
   }
   void encode(sim::Encoder& out) const override { sim::encode(out, members()); }
-  // Only free heartbeats are limited in number; what a rule makes a node send is never held back by
-  // them, nor they by it.
+  // Only spontaneous heartbeats count against link capacity. Packets that the protocol triggers
+  // neither block them nor are blocked by them.
   bool takes_room() const override {
     return header.type == PacketType::heartbeat || header.type == PacketType::ping;
   }
 };
 
-// "PING currentEpoch 4 configEpoch 3 slots 7": one line, with names instead of ids.
+// Formats a packet on one line with node names: "PING currentEpoch 4 configEpoch 3 slots {7}".
 std::string text(const Packet& packet, const Directory& directory, const SlotClasses& classes);
-// "PING", "AUTH_REQUEST", "HEARTBEAT".
+// Examples: "PING", "AUTH_REQUEST", "HEARTBEAT".
 std::string_view packet_name(PacketType type);
 
 }  // namespace slotlab::protocol

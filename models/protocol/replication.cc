@@ -1,4 +1,4 @@
-// One line of text for each message between a master and its replicas.
+// One-line formatting of replication messages.
 #include "models/protocol/replication.h"
 
 #include <fmt/format.h>
@@ -23,11 +23,11 @@ std::string command_text(const Replicated& command) {
 }  // namespace
 
 std::string text(const SyncRequest& request, const Directory& directory) {
-  return fmt::format("{} asks for a copy of the data set", directory[request.replica].name);
+  return fmt::format("{} requests a full sync", directory[request.replica].name);
 }
 
 std::string text(const SyncData& data, const Directory& directory) {
-  return fmt::format("copy of the data set of {} at offset {}", directory[data.master].name,
+  return fmt::format("full sync from {} at offset {}", directory[data.master].name,
                      data.offset);
 }
 
@@ -41,7 +41,7 @@ std::string text(const Acknowledged& ack, const Directory& directory) {
 }
 
 std::string text(const Detached& detached, const Directory& directory) {
-  return fmt::format("{} ends its replication", directory[detached.replica].name);
+  return fmt::format("{} stops replicating", directory[detached.replica].name);
 }
 
 }  // namespace slotlab::protocol

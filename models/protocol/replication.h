@@ -1,6 +1,6 @@
-// What a master and its replicas tell each other about data: the copy with which a replica begins,
-// the commands that follow, and the acknowledgements that Valkey's SETSLOT waits for. The
-// connection is apart from the cluster bus, so nothing orders the two.
+// Replication messages: the initial full sync, the command stream, and the acknowledgements that
+// Valkey's SETSLOT waits for. Replication uses its own connection, so it is unordered with respect
+// to the cluster bus.
 #pragma once
 
 #include <cstdint>
@@ -15,8 +15,8 @@
 
 namespace slotlab::protocol {
 
-// A replica asks for a copy of the data set. Sent as a call; answered by SyncData, or by nothing if
-// the receiver is not a master that knows the replica.
+// A replica's request for a full sync, sent as a call. The reply is SyncData. There is no reply
+// unless the receiver is a master that knows the replica.
 struct SyncRequest final : sim::Message {
   NodeId replica = kNoNode;
   NodeId master = kNoNode;
@@ -27,9 +27,9 @@ struct SyncRequest final : sim::Message {
 struct SyncData final : sim::Message {
   NodeId master = kNoNode;
   std::uint64_t offset = 0;
-  std::vector<std::map<std::string, std::string>> keys;  // by slot class
-  std::map<std::string, std::uint64_t> ttl_ms;           // of the keys that have one
-  SlotMap migrating_to;  // Valkey 8.0: the master's open slots travel with the copy
+  std::vector<std::map<std::string, std::string>> keys;  // indexed by slot class
+  std::map<std::string, std::uint64_t> ttl_ms;  // only keys with an expiry
+  SlotMap migrating_to;  // Valkey 8.0: the snapshot includes the master's open slots
   SlotMap importing_from;
   auto members() const {
     return std::tie(master, offset, keys, ttl_ms, migrating_to, importing_from);
@@ -37,7 +37,7 @@ struct SyncData final : sim::Message {
   void encode(sim::Encoder& out) const override { sim::encode(out, members()); }
 };
 
-// One command in the replication stream, whole.
+// One complete command in the replication stream.
 struct Replicated final : sim::Message {
   enum class Kind : std::uint8_t { set, remove, setslot };
   Kind kind = Kind::set;
@@ -59,14 +59,14 @@ struct Acknowledged final : sim::Message {
   void encode(sim::Encoder& out) const override { sim::encode(out, members()); }
 };
 
-// The replica closes the connection: it follows another master, or none.
+// The replica closes the connection because it no longer replicates this master.
 struct Detached final : sim::Message {
   NodeId replica = kNoNode;
   auto members() const { return std::tie(replica); }
   void encode(sim::Encoder& out) const override { sim::encode(out, members()); }
 };
 
-// One line for each.
+// Each overload formats a message on one line.
 std::string text(const SyncRequest& request, const Directory& directory);
 std::string text(const SyncData& data, const Directory& directory);
 std::string text(const Replicated& command, const Directory& directory);

@@ -14,7 +14,7 @@ namespace {
 using protocol::Reply;
 
 constexpr std::size_t kLineMax = std::size_t{64} << 10;
-constexpr std::size_t kKeptMax = std::size_t{64} << 10;  // of an empty buffer
+constexpr std::size_t kKeptMax = std::size_t{64} << 10;  // capacity of an empty buffer
 
 bool is_blank(char letter) {
   return letter == ' ' || letter == '\t' || letter == '\r' || letter == '\n';
@@ -30,7 +30,7 @@ std::optional<int> hex_digit(char letter) {
 constexpr std::pair<char, char> kEscapes[] = {
     {'n', '\n'}, {'r', '\r'}, {'t', '\t'}, {'b', '\b'}, {'a', '\a'}};
 
-// The character that stands behind a backslash at `at`, which moves on behind it.
+// Decodes the escape sequence at `pos`, which follows a backslash, and advances `pos` past it.
 char unescaped(std::string_view line, std::size_t& at) {
   const char letter = line[at++];
   if (letter == 'x' && at + 1 < line.size()) {
@@ -46,7 +46,8 @@ char unescaped(std::string_view line, std::size_t& at) {
   return letter;
 }
 
-// What stands in quotes from `at` on, up to the closing one. False: there is none.
+// Appends the quoted string at `pos` to `arg`. Returns false if the closing quote is missing or is
+// followed by a non-space character.
 bool read_quotes(std::string_view line, std::size_t& at, std::string& word) {
   const char quote = line[at++];
   while (at < line.size() && line[at] != quote) {
@@ -84,7 +85,7 @@ std::string quoted(std::string_view word) {
 
 void append_line(std::string& out, char type, std::string_view text) {
   out += type;
-  // A line end would begin another reply.
+  // An embedded line break would terminate the reply.
   for (const char letter : text) out += letter == '\r' || letter == '\n' ? ' ' : letter;
   out += "\r\n";
 }
@@ -129,14 +130,14 @@ void RequestReader::feed(std::string_view bytes) {
   buffer_ += bytes;
 }
 
-// All that came has been read.
+// REQUIRES: all buffered input has been parsed.
 void RequestReader::forget_buffer() {
   buffer_.clear();
   at_ = 0;
   if (buffer_.capacity() > kKeptMax) buffer_.shrink_to_fit();
 }
 
-// A line without its end; none: it has none yet.
+// Returns the next line without its terminator, or nullopt if it is incomplete.
 std::optional<std::string_view> RequestReader::line(std::string_view too_long) {
   const std::size_t end = buffer_.find('\n', at_);
   if (end == std::string::npos || end - at_ > kLineMax) {

@@ -1,6 +1,6 @@
-// RESP, the protocol between clients and servers, without sockets: bytes become commands, commands
-// and replies become bytes. What comes out depends on the bytes alone, not on the pieces in which
-// they come. SOURCE: Redis 7.0.15, src/networking.c; limits are our own.
+// RESP request parsing, and request and reply serialization, without I/O. Parsing does not depend
+// on how the input is split into chunks.
+// SOURCE: Redis 7.0.15, src/networking.c. The size limits are Slotlab's own.
 #pragma once
 
 #include <cstddef>
@@ -15,49 +15,49 @@
 
 namespace slotlab::live {
 
-using Words = std::vector<std::string>;  // a whole command, its name first
+using Words = std::vector<std::string>;  // a command name followed by its arguments
 
-// Bytes that are no command. what() is the error that a server answers before it closes.
+// A malformed request. what() is the error that a server sends before closing the connection.
 class ProtocolError : public std::runtime_error {
   using std::runtime_error::runtime_error;
 };
 
-inline constexpr std::size_t kRequestMax = std::size_t{16} << 20;  // bytes of one command
-inline constexpr std::size_t kWordsMax = std::size_t{1} << 20;     // words of one command
+inline constexpr std::size_t kRequestMax = std::size_t{16} << 20;  // per command
+inline constexpr std::size_t kWordsMax = std::size_t{1} << 20;  // per command
 
-// The commands that a client sends, as arrays of strings or as lines that a person types.
+// Incremental parser for multibulk and inline commands.
 class RequestReader {
  public:
   void feed(std::string_view bytes);
-  // The next command that is complete; none: more bytes are needed.
-  // ERRORS: throws ProtocolError. The reader is of no use afterwards.
+  // Returns the next complete command, or nullopt if more input is needed.
+  // ERRORS: throws ProtocolError, after which the reader must not be used.
   std::optional<Words> next();
-  // Bytes that were fed and are not yet part of a command that was returned.
+  // Returns the number of buffered bytes that have not been parsed yet.
   std::size_t waiting() const { return buffer_.size() - at_; }
 
  private:
   std::optional<std::string_view> line(std::string_view too_long);
   std::optional<Words> typed_line();
   void forget_buffer();
-  bool read_head();  // false: more bytes are needed
+  bool read_head();  // returns false if more input is needed
   bool read_word();
 
   std::string buffer_;
-  std::size_t at_ = 0;  // what lies before it has been read
-  Words words_;         // of the array being read
+  std::size_t at_ = 0;  // offset of the first unparsed byte
+  Words words_;  // arguments of the current command parsed so far
   std::size_t words_left_ = 0;
-  std::size_t bytes_ = 0;                 // of these words
-  std::optional<std::size_t> word_size_;  // of the word being read
+  std::size_t bytes_ = 0;  // total size of `args_`
+  std::optional<std::size_t> word_size_;  // length of the current bulk string, once known
 };
 
-// Words between blanks. Quotes hold a word together; in double ones \n, \x41 and their kin are
-// characters. None: the quotes are not balanced.
+// Splits a line at whitespace, respecting quotes. Escapes such as \n and \x41 are decoded inside
+// double quotes. Returns nullopt if the quotes are unbalanced.
 std::optional<Words> split_quoted(std::string_view line);
-// The line that split_quoted() reads back. Printable ASCII only.
+// The inverse of split_quoted(). The result contains only printable ASCII.
 std::string quoted(const Words& words);
 
 void append_request(std::string& out, const Words& words);
-// In version 2 or 3 of the protocol.
+// `version` is the RESP version, 2 or 3.
 void append_reply(std::string& out, const protocol::Reply& reply, int version);
 
 }  // namespace slotlab::live

@@ -1,4 +1,4 @@
-// Runs are split and joined by set() alone.
+// Updates keep the run-length encoding canonical, so equal maps have equal runs.
 #include "models/protocol/slot_map.h"
 
 #include <algorithm>

@@ -1,6 +1,6 @@
-// A node for each slot class: who owns it, or whom a mark on it names. Neighbouring slots mostly
-// have the same, so the table is kept as runs: however many slots there are, to copy, compare and
-// walk it costs as much as there are runs.
+// Maps each slot class to a node: its owner, or the peer of an open slot. Adjacent slots usually
+// map to the same node, so the map is run-length encoded. Copying, comparing and scanning the runs
+// take time proportional to their number.
 #pragma once
 
 #include <cstddef>
@@ -17,11 +17,11 @@ namespace slotlab::protocol {
 class SlotMap {
  public:
   struct Run {
-    SlotClass first = 0;  // up to the next run's first
+    SlotClass first = 0;  // the run extends to the start of the next run
     NodeId node = kNoNode;
     bool operator==(const Run&) const = default;
   };
-  // What `map[slot]` is where it may be assigned to.
+  // Assignable proxy returned by `map[slot]`.
   class Place {
    public:
     Place(SlotMap& map, std::size_t slot) : map_(map), slot_(slot) {}
@@ -76,19 +76,19 @@ class SlotMap {
   std::size_t end_of(std::size_t run) const {
     return run + 1 < runs_.size() ? runs_[run + 1].first : size_;
   }
-  // All slots have this one.
+  // Returns true if every slot maps to `node`.
   bool is_all(NodeId node) const {
     return runs_.empty() || (runs_.size() == 1 && runs_[0].node == node);
   }
   bool has(NodeId node) const;
   SlotSet slots_of(NodeId node) const;
-  bool gives(NodeId node, const SlotSet& slots) const;  // these are its slots
+  bool gives(NodeId node, const SlotSet& slots) const;  // slots_of(node) == slots
   bool operator==(const SlotMap&) const = default;
 
  private:
   std::size_t run_of(std::size_t slot) const;
 
-  std::vector<Run> runs_;  // neighbours differ
+  std::vector<Run> runs_;  // adjacent runs have different nodes
   std::size_t size_ = 0;
 };
 

@@ -1,4 +1,4 @@
-// One line of text for each.
+// One-line formatting of atomic slot migration messages.
 #include "models/protocol/slot_migration.h"
 
 #include <fmt/format.h>
@@ -6,29 +6,28 @@
 namespace slotlab::protocol {
 namespace {
 
-// As the two servers call it.
 std::string_view name_of(JobMessage::Kind kind) {
   switch (kind) {
     case JobMessage::Kind::ask:
-      return "asks for slots";
+      return "requests migration of slots";
     case JobMessage::Kind::wait:
-      return "not ready, ask again";
+      return "not ready, retry later";
     case JobMessage::Kind::copy:
-      return "copy of the keys of slots";
+      return "snapshot of slots";
     case JobMessage::Kind::refuse:
-      return "refuses the migration:";
+      return "rejects the migration:";
     case JobMessage::Kind::ready:
-      return "has the copy";
+      return "snapshot loaded";
     case JobMessage::Kind::write:
       return "migrated write";
     case JobMessage::Kind::paused:
-      return "has paused its writers";
+      return "writes paused";
     case JobMessage::Kind::request:
-      return "asks to be given the slots";
+      return "requests slot ownership";
     case JobMessage::Kind::grant:
-      return "gives the slots away";
+      return "grants slot ownership";
     case JobMessage::Kind::close:
-      return "closes the migration's connection";
+      return "closes the migration connection";
   }
   return "?";
 }
@@ -51,7 +50,7 @@ std::string text(const JobMessage& message, const Directory&, const SlotClasses&
 }
 
 std::string text(const ReplicatedJob& job, const Directory&, const SlotClasses& slots) {
-  return fmt::format("news of the migration of slots {} (offset {})", slots_text(slots, job.slots),
+  return fmt::format("migration status of slots {} (offset {})", slots_text(slots, job.slots),
                      job.offset);
 }
 

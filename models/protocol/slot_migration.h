@@ -1,6 +1,7 @@
-// What the two ends of a server-driven slot migration tell each other, on a connection of their own
-// between the client ports. Valkey 9 and Redis 8 speak two protocols; both are a copy of the slots'
-// keys, the writes that follow it, and a message that gives the slots away, so they share these.
+// Messages between the source and target of an atomic slot migration, sent on a dedicated
+// connection between their client ports. Valkey 9 and Redis 8 use different protocols, but share
+// these types because both consist of a snapshot, a stream of later writes and an ownership
+// handoff.
 #pragma once
 
 #include <cstdint>
@@ -13,17 +14,17 @@
 
 namespace slotlab::protocol {
 
-// One migration, called alike at both ends. Servers draw 40 digits; here it is who began it, and
-// how many it had begun.
+// Identifies a migration on both nodes. Real servers generate 40 random digits; the model uses the
+// initiating node and its sequence number.
 struct JobId {
   NodeId maker = kNoNode;
   std::uint8_t number = 0;
   auto members() const { return std::tie(maker, number); }
   auto operator<=>(const JobId&) const = default;
 };
-std::string job_name(const JobId& job);  // 40 digits
+std::string job_name(const JobId& job);  // 40 hexadecimal digits
 
-// A key as it is now, or that it is gone.
+// The new value of a key, or its deletion.
 struct KeyWrite {
   SlotClass slot = 0;
   bool removed = false;
@@ -34,29 +35,29 @@ struct KeyWrite {
 
 struct JobMessage final : sim::Message {
   enum class Kind : std::uint8_t {
-    ask,      // Redis: the destination asks for the slots
-    wait,     // Redis: the source is not ready; ask again
-    copy,     // the source's keys. Valkey: it begins the migration as well
-    refuse,   // of whom began it; `text` is the error
-    ready,    // the target has the copy
-    write,    // a write that came after the copy
-    paused,   // Valkey: no write comes any more
-    request,  // Valkey: the target asks for the slots
-    grant,    // they are the target's
-    close,    // the connection is closed. Without a job: all of the sender's are, it has restarted
+    ask,  // Redis: the target requests the migration
+    wait,  // Redis: the source is not ready; retry
+    copy,  // the source's keys; in Valkey this also starts the migration
+    refuse,  // sent to the initiator; `text` is the error
+    ready,  // the target has loaded the snapshot
+    write,  // a write made after the snapshot
+    paused,  // Valkey: the source has paused writes
+    request,  // Valkey: the target requests ownership
+    grant,  // the source hands ownership to the target
+    close,  // closes the job's connection; without a job, closes all (the sender restarted)
   };
   Kind kind = Kind::close;
   JobId job;
   std::uint8_t attempt = 0;
-  SlotSet slots;                 // ask, copy
-  std::vector<KeyWrite> writes;  // copy, write
-  std::string text;              // refuse; close: why, if the other end has the same reason
+  SlotSet slots;  // start, snapshot
+  std::vector<KeyWrite> writes;  // snapshot, write
+  std::string text;  // reject: the error; close: the reason, if it applies to both nodes
   auto members() const { return std::tie(kind, job, attempt, slots, writes, text); }
   void encode(sim::Encoder& out) const override { sim::encode(out, members()); }
   bool takes_room() const override { return false; }
 };
 
-// In the replication stream of the target: what became of an import.
+// A migration status update in the replication stream.
 struct ReplicatedJob final : sim::Message {
   NodeId master = kNoNode;
   std::uint64_t offset = 0;

@@ -1,4 +1,4 @@
-// How slots are cut into classes.
+// Slot parsing, partitioning into classes, and set operations.
 #include "models/protocol/slots.h"
 
 #include <algorithm>
@@ -40,7 +40,7 @@ std::optional<SlotRange> read_slots(std::string_view text) {
 SlotClasses SlotClasses::cut(const std::vector<SlotRange>& told_apart,
                              const std::optional<std::vector<SlotRange>>& covered) {
   const std::vector<bool> in = covered_slots(covered);
-  std::vector<bool> begins(kSlots + 1u, false);  // a class begins here at the latest
+  std::vector<bool> begins(kSlots + 1u, false);  // slots that must start a new class
   begins[0] = true;
   for (const SlotRange& range : told_apart) {
     SIM_ASSERT(range.first <= range.last && range.last < kSlots);

@@ -1,7 +1,7 @@
-// Slots, and sets of them. They are handled by class. Slots that nothing in a scenario tells apart
-// (same owner at the start, named by no command, key or range) behave alike for ever, so each such
-// set is one SlotClass with its ranges; a slot that is named on its own is a class of one. A table
-// over classes is exact, and with all 16384 slots named it is the servers' own table.
+// Slots, slot classes and sets of slot classes. Slots that a scenario does not distinguish (same
+// initial owner, not singled out by any command, key or range) always behave identically, so each
+// range of them is one SlotClass. An individually named slot is a class of its own. This
+// representation is exact; with all 16384 slots named, it equals the server's slot table.
 #pragma once
 
 #include <cstdint>
@@ -25,52 +25,52 @@ struct SlotRange {
   auto operator<=>(const SlotRange&) const = default;
 };
 
-// "7", and "7" or "100-103", as the servers write them. None for anything else, such as "0100", a
-// number above 16383, or a range that ends before it begins.
+// Parse a slot ("7") or a range ("7", "100-103") in the server's format. Return nullopt for other
+// input, such as "0100", a number above 16383 or a reversed range.
 std::optional<Slot> read_slot(std::string_view text);
 std::optional<SlotRange> read_slots(std::string_view text);
 
 class SlotClasses {
  public:
-  // Cuts 0..16383 (or only the slots of `covered`, if given) so that each range of `told_apart` is
-  // a union of classes. Classes are numbered by their first slot. Ranges of equal `told_apart`
-  // membership that are not adjacent stay separate classes.
+  // Partitions 0..16383, or only `covered` if given, so that each range in `distinguished` is a
+  // union of classes. Each class is contiguous. Classes are numbered in slot order.
   static SlotClasses cut(const std::vector<SlotRange>& told_apart,
                          const std::optional<std::vector<SlotRange>>& covered = {});
   std::size_t count() const { return ranges_.size(); }
   SlotRange range(SlotClass c) const { return ranges_[c]; }
   std::uint32_t size(SlotClass c) const { return 1u + ranges_[c].last - ranges_[c].first; }
-  std::optional<SlotClass> of(Slot slot) const;  // none if the slot is not covered
-  // The first class after `c` whose slots do not follow on those of the class before it.
+  std::optional<SlotClass> of(Slot slot) const;  // nullopt if the slot is not covered
+  // Returns the first class after `c` that is not adjacent to its predecessor, or count().
   std::size_t gap_after(std::size_t c) const { return gap_after_[c]; }
 
  private:
   std::vector<SlotRange> ranges_;         // ascending, disjoint
-  std::vector<std::uint16_t> gap_after_;  // by class
-  std::vector<std::uint16_t> class_of_;   // by slot; 0xffff: not covered
+  std::vector<std::uint16_t> gap_after_;  // indexed by class
+  std::vector<std::uint16_t> class_of_;  // indexed by slot; 0xffff if not covered
 };
 
-// A set of slot classes: one bit per class. Equal sets are equal values, whatever room was asked
-// for.
+// A bitset of slot classes. Equality does not depend on the reserved capacity.
 class SlotSet {
  public:
   SlotSet() = default;
+  // Creates an empty set with capacity for `classes` classes.
   explicit SlotSet(std::size_t classes) {
     words_.reserve((classes + 63) / 64);
-  }  // room, still empty
+  }
   bool has(SlotClass c) const {
     return c / 64u < words_.size() && (words_[c / 64u] >> (c % 64u) & 1u) != 0;
   }
   void add(SlotClass c);
-  void add(std::size_t first, std::size_t end);  // from `first` to before `end`
+  void add(std::size_t first, std::size_t end);  // adds [first, end)
   void remove(SlotClass c);
   void add_all(const SlotSet& other);
   void remove_all(const SlotSet& other);
-  void toggle_all(const SlotSet& other);  // what is in one of the two
+  void toggle_all(const SlotSet& other);  // symmetric difference
   bool empty() const { return words_.empty(); }
   std::size_t count() const;  // classes, not slots
   bool overlaps(const SlotSet& other) const;
-  // The first class from `c` on that is in the set, or that is not; `kNone` if there is none.
+  // next() returns the first member at or after `c`, or kNone. next_missing() returns the first
+  // non-member at or after `c`.
   static constexpr std::size_t kNone = SIZE_MAX;
   std::size_t next(std::size_t c) const;
   std::size_t next_missing(std::size_t c) const;

@@ -5,7 +5,7 @@
 namespace slotlab::cli {
 namespace {
 
-// The one of `nodes` with the greatest epoch.
+// Returns the node with the highest config epoch. REQUIRES: `nodes` is not empty.
 std::string greatest(const std::set<std::string>& nodes, const Epochs& masters) {
   return *std::ranges::max_element(nodes, {}, [&](const std::string& node) {
     const auto at = masters.find(node);
@@ -13,7 +13,8 @@ std::string greatest(const std::set<std::string>& nodes, const Epochs& masters) 
   });
 }
 
-// Whom a node has given the slot to that others still take for its owner; empty: nobody did.
+// Finds a node that peers still list as the owner but that has assigned the slot to another master.
+// Returns that master, or an empty string.
 std::string given_to(const Fate& fate, const Epochs& masters) {
   for (const auto& [giver, taker] : fate.says) {
     if (taker == giver || !masters.contains(taker)) continue;
@@ -25,15 +26,15 @@ std::string given_to(const Fate& fate, const Epochs& masters) {
   return {};
 }
 
-// Who shall have the slot. A move that clients may have noticed is finished, never taken back:
-// while keys are at both ends, only that way do clients find all of them.
+// Chooses the owner after the repair. A migration that clients may have observed is completed, not
+// rolled back: while both nodes have keys, redirections work only from the source to the target.
 std::string next_owner(const Fate& fate, const Epochs& masters) {
   for (const auto& [node, from] : fate.importing) {
     if (!masters.contains(node)) continue;
     const auto gives = [&, &node = node](const auto& mark) {
       return mark.second == node && fate.claims.contains(mark.first);
     };
-    // A third one may have taken the slot meanwhile; a source that is a replica now was replaced.
+    // A third node may have taken the slot. A source that is now a replica has only failed over.
     const bool overtaken =
         !fate.claims.empty() && !fate.claims.contains(from) && masters.contains(from);
     if (std::ranges::any_of(fate.migrating, gives) || (fate.may_have_keys(node) && !overtaken)) {
@@ -50,8 +51,9 @@ std::string next_owner(const Fate& fate, const Epochs& masters) {
   return masters.begin()->first;
 }
 
-// Makes `owner` the owner, step by step: he is ready to take keys, all others send him theirs, he
-// takes the slot, whoever had it lets go, and no mark is left.
+// Builds a plan that assigns the slot to `owner`: set it to importing, migrate all keys to it, let
+// it claim the slot, update the former owners, and close the slot on all nodes. `bump` adds CLUSTER
+// BUMPEPOCH; `notify_all` sends SETSLOT NODE to every master whose view differs.
 std::vector<Act> bring(Fate fate, const Epochs& masters, const std::string& owner, bool bump,
                        bool tell_all) {
   std::vector<Act> acts;
@@ -82,7 +84,7 @@ std::vector<Act> bring(Fate fate, const Epochs& masters, const std::string& owne
   if (!claims && !others.empty() && !fate.importing.contains(owner)) {
     set(owner, "IMPORTING " + *others.begin());
   }
-  // Copies that no client sees are older than what an owner has, so they arrive first.
+  // Orphaned copies are older than an owner's, so migrate them first.
   for (const std::string& other : others) {
     if (fate.claims.contains(other)) continue;
     if (!fate.importing.contains(other)) set(other, "IMPORTING " + owner);
@@ -124,8 +126,8 @@ std::vector<Act> bring(Fate fate, const Epochs& masters, const std::string& owne
 
 std::vector<std::vector<Act>> remedies_of(const Fate& fate, const Epochs& masters) {
   if (masters.empty()) return {};
-  // Where two have a key, its owner's copy is the newer one. It replaces the other only if the slot
-  // goes to whoever has that.
+  // The owner's copy of a duplicate key is the newer one. It overwrites the other copy only if the
+  // slot moves to that node, so every node with keys is a candidate owner.
   std::vector<std::string> owners = {next_owner(fate, masters)};
   for (const auto* others : {&fate.holds, &fate.claims}) {
     for (const std::string& node : *others) {
@@ -178,8 +180,8 @@ Recall recall_of(const std::string& source, const std::string& target, bool by_t
             .acts = {cancel},
             .unwise = {.name = cancel.words + " during the handover", .acts = {cancel}}};
   }
-  // The destination takes a cancel at the source for a lost connection, and begins anew. Until the
-  // source is told as well, it refuses SETSLOT.
+  // Cancel on the target first: it treats a cancellation on the source as a lost connection and
+  // restarts the migration. The source rejects SETSLOT until it has cancelled as well.
   const auto cancel = [](const std::string& node) {
     return Act{.to = node, .words = "CLUSTER MIGRATION CANCEL ALL", .counts = true};
   };

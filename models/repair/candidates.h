@@ -1,5 +1,5 @@
-// What an administrator could type about a slot: what may mend it, and what he had better not.
-// Nothing here is promised; trial.h tries it.
+// Generates candidate repair plans and common unsafe actions for a slot. Candidates are unverified
+// until the checker has accepted them (verification.h).
 #pragma once
 
 #include <map>
@@ -15,27 +15,28 @@ namespace slotlab::cli {
 struct Act {
   std::string to;
   std::string words = {};    // "CLUSTER SETSLOT % NODE 10.0.0.1:7001": % is the slot
-  std::string move_to = {};  // instead of words: where all keys of the slot go, by MIGRATE
+  std::string move_to = {};  // if set, MIGRATE all keys of the slot to this node instead
   bool replace = false;      // with REPLACE
-  bool counts = false;       // its answer is a number
+  bool counts = false;  // the reply is an integer
   bool operator==(const Act&) const = default;
 };
 
-// A master and its config epoch.
+// Config epochs by master name.
 using Epochs = std::map<std::string, protocol::Epoch>;
 
-// What could bring the slot to one owner with all its keys, the shortest first.
+// Returns plans that may leave the slot with one owner that has all its keys. Plans for the
+// preferred owner come first, starting with the shortest.
 std::vector<std::vector<Act>> remedies_of(const Fate& fate, const Epochs& masters);
 
 struct Temptation {
   std::string name;  // "SETSLOT STABLE wherever the slot is open"
   std::vector<Act> acts;
-  bool fix = false;  // instead: redis-cli --cluster fix, while clients are at work
+  bool fix = false;  // run redis-cli --cluster fix with concurrent clients, instead of `acts`
 };
-// What people try in this situation, or find advised.
+// Returns the actions that are commonly tried or recommended for a slot in this state.
 std::vector<Temptation> temptations_of(const Fate& fate);
 
-// A move that servers make themselves: what began it, and how it is called off.
+// The command that starts an atomic slot migration, and a safe and an unsafe way to cancel it.
 struct Recall {
   Act begin;
   std::vector<Act> acts;

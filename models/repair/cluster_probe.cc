@@ -27,7 +27,7 @@ constexpr std::uint64_t kNamesMax = 10000;  // key names read per slot and node
 constexpr std::size_t kErrorBytesMax = 240;
 constexpr std::int64_t kKeysMax = std::int64_t{1} << 40;  // per count, so that sums cannot overflow
 
-// The value of "name:value" in what INFO says; empty if there is none.
+// Returns the value of the INFO field `name`, or an empty string.
 std::string value_of(const std::string& info, const std::string& name) {
   for (std::string_view line : split(info, '\n')) {
     if (line.ends_with('\r')) line.remove_suffix(1);
@@ -36,7 +36,7 @@ std::string value_of(const std::string& info, const std::string& name) {
   return {};
 }
 
-// "redis-7.2" as a family and a number that grows with the version.
+// Splits "redis-7.2" into the product and major * 100 + minor.
 std::pair<std::string, int> release_of(const std::string& name) {
   const auto dash = name.find('-');
   const auto parts = split(std::string_view(name).substr(dash + 1), '.');
@@ -44,7 +44,7 @@ std::pair<std::string, int> release_of(const std::string& name) {
   return {name.substr(0, dash), read_digits<std::uint16_t>(parts[0]).value_or(0) * 100 + minor};
 }
 
-// All that a reply is made of, one text after the other.
+// Appends the scalar elements of a reply in depth-first order.
 void add_texts(const Reply& reply, std::vector<std::string>& texts) {
   if (reply.type == Reply::Type::array) {
     for (const Reply& item : reply.items) add_texts(item, texts);

@@ -224,7 +224,7 @@ class Doctor {
 
   void add_unsafe(const Fate& fate, const Temptation& action, Tryout trial, Finding& finding) {
     if (trial.broken.empty() && !trial.complete) unsafe_truncated_ = true;
-    const bool violated = !trial.broken.empty() && !trial.broken.ends_with("closed");
+    const bool violated = !trial.broken.empty() && !trial.broken.ends_with("no-open-slots");
     std::string effect = violated ? describe_violation(trial) : "";
     const auto deletes = [&](Slot slot) { return fix_can_delete(keys_, fate, slot); };
     if (action.fix && std::ranges::any_of(finding.slots, deletes)) {
@@ -259,7 +259,7 @@ class Doctor {
         withhold(finding, "plans for replicas are not checked", kWait);
       } else if (!withhold_if_blocked(finding)) {
         find_plan(patient({.claims = {name}}, *slot), {acts}, finding);
-        if (finding.trial.broken.ends_with("agreed")) {  // a restart can undo a handshake
+        if (finding.trial.broken.ends_with("views-agree")) {  // a restart can undo a handshake
           finding.next_step =
               "Send CLUSTER MEET with its address to these nodes, then run slotlab diagnose again.";
         }

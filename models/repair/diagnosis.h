@@ -1,5 +1,5 @@
 // Turns evidence into findings, repair plans and unsafe actions. Every plan has been model-checked
-// (trial.h); a plan that depends on a fact that was not read is withheld.
+// (verification.h); a plan that depends on a fact that was not read is withheld.
 #pragma once
 
 #include <map>
@@ -15,7 +15,7 @@ namespace slotlab::cli {
 
 struct UnsafeAction {
   std::string name;
-  std::string effect;  // predicate: "can delete keys"
+  std::string effect;  // verb phrase: "can delete keys"
   RepairPlan plan;     // no steps for `--cluster fix`
   Tryout trial;
 };
@@ -33,7 +33,7 @@ struct Finding {
   RepairPlan plan = {};
   std::string no_plan = {};    // why there is no plan
   std::string next_step = {};  // not model-checked; always set if there is no plan
-  Tryout trial = {};           // the check of the plan, or of waiting
+  Tryout trial = {};  // the model check of the plan, or of self-healing
   std::vector<UnsafeAction> harm = {};
 };
 
@@ -50,9 +50,9 @@ struct Diagnosis {
   Status status() const;
 };
 
-// Imports the members' views; no nodes if health.texts is empty.
+// Imports the members' views. The result has no nodes if health.dumps is empty.
 scenario::Imported cluster_of(const Evidence& evidence, const Health& health);
-// `keys` uses the node names of cluster_of().
+// `keys` uses the node names of import_cluster().
 Diagnosis diagnose(const Evidence& evidence, const Health& health, KeysByNode keys,
                    ProgressLine& line);
 

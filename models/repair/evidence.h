@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "models/repair/slot_status.h"
-#include "models/repair/jobs.h"
-#include "models/repair/pasted.h"
+#include "models/repair/migration_jobs.h"
+#include "models/repair/pasted_output.h"
 
 namespace slotlab::cli {
 
@@ -19,14 +19,15 @@ struct MemoryUse {
   std::uint64_t evicts_above = 0;  // maxmemory; 0 without a limit or with noeviction
 };
 
-// All strings but `texts`, `jobs` and key names have passed through printable().
+// All strings except `dumps`, `jobs` and key names have been escaped for printing.
 struct Evidence {
   bool live = false;                            // read from the nodes, not from files
   std::vector<scenario::NodesDump> texts = {};  // CLUSTER NODES, at most one per node
   std::string dialect = {};                     // the rules that the model uses
   bool dialect_guessed = false;                 // neither reported nor specified
   std::set<std::string> versions = {};          // as reported: "redis-7.0.15"
-  std::set<std::string> refusing = {};  // cluster_state:fail; node ids if live, else sources
+  // nodes with cluster_state:fail; ids if live, else FILE:LINE
+  std::set<std::string> refusing = {};
   std::vector<protocol::SlotRange> suspected = {};  // slots that may have keys on a non-owner
   std::vector<Job> jobs = {};                       // atomic slot migrations
   Pasted pasted = {};                               // empty if live

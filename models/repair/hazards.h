@@ -13,7 +13,8 @@ std::string node_id(const Diagnosis& diagnosis, const std::string& name);
 // Records why there is no plan. Returns true.
 bool withhold(Finding& finding, const std::string& reason, std::string next_step);
 
-// Whether a MIGRATE would fail or cause evictions, for reasons that are not modelled.
+// Withholds the plan and returns true if a MIGRATE would fail or cause evictions, for reasons that
+// are not modelled.
 bool withhold_for_migrate(const Evidence& evidence, const Diagnosis& diagnosis, const Fate& fate,
                           const std::vector<Act>& acts, Finding& finding);
 

@@ -33,11 +33,11 @@ struct Health {
   bool covered = true;                 // every view assigns all 16384 slots
   bool agreed = true;                  // all views assign them to the same nodes
   std::vector<std::string> unchecked;  // addresses of the masters in `retired`
-  std::map<std::string, SlotCounts> slots;  // by the id of each node in `texts`
+  std::map<std::string, SlotCounts> slots;  // by the id of each node in `dumps`
   // Sentences without a full stop.
   std::vector<std::string> warnings;  // no slot is affected
-  std::vector<std::string> unknown;   // facts that were not read: no all-clear
-  std::vector<std::string> doubts;    // no all-clear either, but a finding usually explains them
+  std::vector<std::string> unknown;  // facts that were not read; they prevent an OK result
+  std::vector<std::string> doubts;  // also prevent OK; a finding usually explains them
   std::vector<std::string> blockers;  // reasons to withhold every repair plan
 };
 

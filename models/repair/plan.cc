@@ -84,7 +84,7 @@ class PlanBuilder {
     require(node, "no-keys", "", "has no key in the slot");
   }
 
-  // The node's own part: whether it owns, migrates or imports the slot.
+  // Requires the node's current role: whether it owns, migrates or imports the slot.
   void require_role(const std::string& node) {
     if (state_.claims.contains(node)) require_owner(node, node);
     if (const auto to = state_.migrating.find(node); to != state_.migrating.end()) {

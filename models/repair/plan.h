@@ -14,9 +14,9 @@ namespace slotlab::cli {
 // every command.
 struct Precondition {
   std::string node;   // address
-  std::string check;  // docs/json.md lists the checks and their values
+  std::string check;  // docs/reference/json.md lists the checks and their values
   std::string value;
-  std::string text;  // predicate: "owns the slot"
+  std::string text;  // verb phrase: "owns the slot"
   bool operator==(const Precondition&) const = default;
 };
 
@@ -32,7 +32,7 @@ struct PlanStep {
 
 struct RepairPlan {
   std::vector<Precondition> preconditions = {};  // checked once, before the first command
-  std::vector<PlanStep> steps = {};              // with <slot>: all of them for one slot at a time
+  std::vector<PlanStep> steps = {};  // with <slot>, run all steps for one slot at a time
   std::set<std::string> former_owners = {};      // model names of the nodes that lose the slots
 };
 
@@ -43,7 +43,7 @@ struct PlanContext {
   bool may_have_databases = false;  // the servers may support databases other than 0
 };
 
-// Translates the checked `acts` one to one. `fate` is the state of `slots` before the first.
+// Translates the verified `acts` one to one. `status` is the initial state of `slots`.
 RepairPlan make_plan(const PlanContext& context, const Fate& fate,
                      const std::vector<protocol::Slot>& slots, const std::vector<Act>& acts);
 

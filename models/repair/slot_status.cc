@@ -8,13 +8,13 @@
 namespace slotlab::cli {
 namespace {
 
-using Owners = std::vector<const std::string*>;  // by slot; null: nobody
+using Owners = std::vector<const std::string*>;  // by slot; null if unassigned
 
 void set(Owners& owners, const protocol::SlotRange& range, const std::string* owner) {
   std::fill(owners.begin() + range.first, owners.begin() + range.last + 1, owner);
 }
 
-// Whose each slot is in the eyes of each node, and who has it marked.
+// Each master's slot map, and the migrating and importing states by slot and node.
 struct Eyes {
   std::map<std::string, Owners> owners;
   std::map<protocol::Slot, std::map<std::string, std::string>> migrating, importing;
@@ -45,8 +45,9 @@ Eyes eyes_of(const scenario::Scenario& cluster) {
   return eyes;
 }
 
-// Who holds keys of the slot. Who was not asked may, if he has it or takes it in; who gave it away
-// was empty, or he would have refused.
+// Records which nodes have keys in the slot. A node that was not queried may have keys if it is an
+// owner or a migration target. One that released the slot has none, or SETSLOT NODE would have
+// failed.
 void add_keys(protocol::Slot slot, const KeysByNode& keys, Fate& fate, Slots& slots) {
   std::set<std::string> seen;
   bool all_named = true;
@@ -60,7 +61,7 @@ void add_keys(protocol::Slot slot, const KeysByNode& keys, Fate& fate, Slots& sl
       fate.twice = !seen.insert(key).second || fate.twice;
     }
   }
-  // Who tells only how many there are may tell of the same ones.
+  // Counts without names cannot rule out duplicates.
   if (fate.holds.size() > 1 && !all_named) fate.twice = true;
   std::set<std::string> concerned = fate.claims;
   for (const auto& [node, from] : fate.importing) concerned.insert(node);

@@ -1,5 +1,5 @@
-// What became of a slot: who claims it, who says whose it is, who has it marked, where its keys
-// lie. Slots that share a fate are told of, and mended, together.
+// The status of a slot across the cluster: ownership claims, local views, migrating and importing
+// states, and key locations. Slots with equal status are reported and repaired together.
 #pragma once
 
 #include <compare>
@@ -17,22 +17,24 @@ namespace slotlab::cli {
 // The keys of a slot at one node.
 struct HeldKeys {
   std::uint64_t count = 0;
-  std::vector<std::string> names = {};  // not all, if they are many or only their number was asked
+  std::vector<std::string> names = {};  // incomplete if there are many or only the count was read
 };
 struct KeysOfNode {
   std::map<protocol::Slot, HeldKeys> slots = {};
-  bool all = false;  // it was asked for all slots: there are none where `slots` has nothing
+  bool all = false;  // all slots were queried, so a slot without an entry is empty
   bool tells(protocol::Slot slot) const { return all || slots.contains(slot); }
 };
-// Of a node that was never asked nothing is known.
+// The keys of a node without an entry are unknown.
 using KeysByNode = std::map<std::string, KeysOfNode>;
 
 struct Fate {
-  std::set<std::string> claims = {};             // masters that call it their own
-  std::map<std::string, std::string> says = {};  // by master: whose it is in its eyes; "": nobody's
-  std::map<std::string, std::string> migrating = {}, importing = {};  // marks, by node
-  std::set<std::string> holds = {}, may_hold = {};  // keys: for sure, and who was not asked
-  bool twice = false;                               // some key lies at two nodes, or may
+  std::set<std::string> claims = {};  // masters that list themselves as the owner
+  // the owner in each master's view; empty if unassigned
+  std::map<std::string, std::string> says = {};
+  std::map<std::string, std::string> migrating = {}, importing = {};  // node -> peer
+  // nodes known to have keys; involved nodes that were not queried
+  std::set<std::string> holds = {}, may_hold = {};
+  bool twice = false;  // a key exists, or may exist, on two nodes
   auto operator<=>(const Fate&) const = default;
 
   bool marked() const { return !migrating.empty() || !importing.empty(); }
@@ -46,16 +48,16 @@ struct Fate {
 
 struct Slots {
   std::vector<protocol::Slot> slots;          // ascending
-  std::map<std::string, std::uint64_t> keys;  // how many, by node
+  std::map<std::string, std::uint64_t> keys;  // key counts by node
 };
 
 // Groups the unhealthy slots by status.
 std::map<Fate, Slots> fates_of(const scenario::Imported& cluster, const KeysByNode& keys);
 
-// "half migrated from A to B". REQUIRES: !fate.is_well().
+// Returns a phrase such as "half migrated from A to B". REQUIRES: !status.is_healthy().
 std::string describe(const Fate& fate);
 
-// "38", "100-103, 200": at most `ranges_max` ranges, then the number of remaining slots.
+// Returns "38" or "100-103, 200": at most `max_ranges` ranges, then the number of remaining slots.
 std::string slots_text(const std::vector<protocol::Slot>& slots, std::size_t ranges_max = 6);
 
 }  // namespace slotlab::cli

@@ -24,7 +24,7 @@ bool contains(const protocol::SlotRange& range, Slot slot) {
   return range.first <= slot && slot <= range.last;
 }
 
-// A key of the slot; another for each number.
+// Returns a key that hashes to `slot`, a different one for each `number` >= 0.
 std::string key_in(Slot slot, int number) {
   for (int i = 0;; ++i) {
     const std::string key = fmt::format("key{}", i);
@@ -36,7 +36,7 @@ std::string key_in(Slot slot, int number) {
 // to its master, and a reference to a retired master one to the slot's owner: an importing node
 // only tests whether the state is set, not which node it names.
 void keep_live_masters(const Patient& patient, Scenario& cluster) {
-  std::map<std::string, std::string> gone;  // and the substitute
+  std::map<std::string, std::string> gone;  // omitted node -> its substitute
   protocol::Epoch greatest = cluster.current_epoch ? cluster.current_epoch->value : 0;
   for (const scenario::NodeSpec& node : cluster.nodes) {
     if (node.replica_of) gone[node.name.value] = node.replica_of->value;
@@ -50,7 +50,7 @@ void keep_live_masters(const Patient& patient, Scenario& cluster) {
   std::erase_if(cluster.nodes, [&](const auto& node) { return is_gone(node.name.value); });
   std::erase_if(cluster.views, [&](const auto& view) { return is_gone(view.node.value); });
   for (scenario::ViewSpec& view : cluster.views) {
-    // A node serves a slot with a failed owner no more than an unassigned one.
+    // A slot with a failed owner is not served, just like an unassigned one.
     for (auto& owner : view.owners) {
       if (patient.retired.contains(owner.node)) owner.node.clear();
     }
@@ -68,7 +68,7 @@ void keep_live_masters(const Patient& patient, Scenario& cluster) {
   }
 }
 
-// The cluster as far as it is about one slot.
+// Returns the cluster reduced to the one slot under test.
 Scenario about(const Patient& patient) {
   Scenario out = patient.cluster;
   keep_live_masters(patient, out);
@@ -94,8 +94,8 @@ Scenario about(const Patient& patient) {
     nothing.node = view.node;
     return view == nothing;
   });
-  // A key of its own for each holder, and one that two have, as a MIGRATE leaves it that was cut
-  // off.
+  // Give each holder a distinct key. If duplicates are possible, as after an interrupted MIGRATE,
+  // also give all holders a common key.
   std::set<std::string> holders = patient.fate.holds;
   holders.insert(patient.fate.may_hold.begin(), patient.fate.may_hold.end());
   const bool shared = holders.size() > 1 && (patient.fate.twice || !patient.fate.may_hold.empty());
@@ -118,11 +118,11 @@ std::string typed(const std::string& words, Slot slot) {
   return out;
 }
 
-// Implements kErrorPolicy. `may_stop` covers a false precondition.
+// Implements kErrorPolicy. `may_abort` covers a false precondition.
 std::string operator_text(const std::vector<Act>& acts, Slot slot, bool may_stop) {
   std::string text = fmt::format(
-      "\noperator:\n  fair: on\n  may stop: {}\n  on error: stop\n  on no answer: stop\n  steps:\n",
-      may_stop ? "on" : "off");
+      "\noperator:\n  fair: true\n  may-abort: {}\n  on-error: stop\n  on-no-reply: stop\n  steps:\n",
+      may_stop ? "true" : "false");
   for (std::size_t i = 0; i < acts.size(); ++i) {
     const Act& act = acts[i];
     text += fmt::format("    - {{step: {}, to: \"{}\", ", i + 1,
@@ -130,17 +130,17 @@ std::string operator_text(const std::vector<Act>& acts, Slot slot, bool may_stop
     if (act.move_to.empty()) {
       text += fmt::format("send: \"{}\"}}\n", typed(act.words, slot));
     } else {
-      text += fmt::format("move keys: {}, from: \"{}\", replace: {}}}\n", slot, act.to,
-                          act.replace ? "on" : "off");
+      text += fmt::format("migrate-keys: {}, from: \"{}\", replace: {}}}\n", slot, act.to,
+                          act.replace ? "true" : "false");
     }
   }
   return text;
 }
 
-// The worst first; what is not in the list comes last.
+// Returns 0 for the most severe property. Unlisted properties rank last.
 std::size_t rank_of(const std::string& property) {
-  constexpr std::array kWorst = {"keys-kept",    "keys-safe",    "owned",
-                                 "no-stray-key", "linearizable", "agreed"};
+  constexpr std::array kWorst = {"no-key-loss",    "no-lost-writes",    "slot-has-owner",
+                                 "no-orphaned-keys", "linearizable", "views-agree"};
   const auto at =
       std::ranges::find_if(kWorst, [&](std::string_view name) { return property.ends_with(name); });
   return static_cast<std::size_t>(at - kWorst.begin());
@@ -150,7 +150,7 @@ struct CheckList {
   std::string always, eventually, sometimes, leads_to;  // comma-separated
 };
 
-// Checks with what is hoped of each.
+// Formats the `check` and `expect` sections of a scenario.
 std::string check_text(const CheckList& asked) {
   std::string checks = "\ncheck:\n", expects = "\nexpect:\n";
   const auto add = [&](const char* modality, const std::string& names, const char* hoped) {
@@ -167,8 +167,8 @@ std::string check_text(const CheckList& asked) {
     }
   };
   add("always", asked.always, "holds");
-  add("eventually always", asked.eventually, "holds");
-  add("leads to", asked.leads_to, "holds");
+  add("eventually-always", asked.eventually, "holds");
+  add("leads-to", asked.leads_to, "holds");
   add("sometimes", asked.sometimes, "reached");
   return checks + expects;
 }
@@ -216,14 +216,15 @@ Tryout search(const Patient& patient, const std::string& rest, const CheckList& 
   return trial;
 }
 
-// Whether no run ends without the harm: done, agreed, and what was broken as it should be.
+// Whether the violation is unavoidable: the property holds in no reachable state in which the
+// procedure is done and the views agree.
 bool is_certain(const Patient& patient, const Tryout& trial) {
   if (trial.broken.empty()) return false;
   const std::string unharmed = trial.broken.substr(trial.broken.rfind(' ') + 1);
   Subject subject = scenario_subject("diagnose", trial.scenario, patient.dialect, {});
   focus(subject);
   Subject& asked = subject.focus ? *subject.focus : subject;
-  look_for("procedure-done, agreed, " + unharmed, asked);
+  look_for("procedure-done, views-agree, " + unharmed, asked);
   SearchOptions options;
   options.max_states = kStatesMax;
   sim::ExploreOptions how = explore_options(options);
@@ -231,18 +232,18 @@ bool is_certain(const Patient& patient, const Tryout& trial) {
   return sim::explore(*asked.space, how).properties.front().verdict == sim::Verdict::holds;
 }
 
-// A slot that has an owner keeps one; keys are never lost.
+// Returns the invariants to check: an owned slot keeps an owner, and no key is lost.
 std::string kept(const Fate& fate) {
-  std::string names = fate.claims.empty() ? "" : "owned";
+  std::string names = fate.claims.empty() ? "" : "slot-has-owner";
   if (!fate.holds.empty() || !fate.may_hold.empty())
-    names += names.empty() ? "keys-kept" : ", keys-kept";
+    names += names.empty() ? "no-key-loss" : ", no-key-loss";
   return names;
 }
 
 constexpr const char* kFaults =
-    "\nfaults:\n  - {crash: any, restart: any time}\n  - {lose reply: operator}\n";
+    "\nfaults:\n  - {crash: any, restart: anytime}\n  - {drop-reply: operator}\n";
 constexpr const char* kEndsWell =
-    "{procedure-done: agreed}, {procedure-done: closed}, {procedure-done: no-stray-key}";
+    "{procedure-done: views-agree}, {procedure-done: no-open-slots}, {procedure-done: no-orphaned-keys}";
 
 Tryout check_plan(const Patient& patient, const std::vector<Act>& acts, const char* outcome,
                   const char* title) {
@@ -253,7 +254,7 @@ Tryout check_plan(const Patient& patient, const std::vector<Act>& acts, const ch
   if (!faultless.well()) return faultless;
   return search(patient, operator_text(acts, patient.slot, true) + kFaults,
                 {.always = kept(patient.fate),
-                 .eventually = "procedure-ends",
+                 .eventually = "procedure-terminates",
                  .sometimes = "procedure-done",
                  .leads_to = outcome},
                 title);
@@ -264,7 +265,7 @@ Tryout check_plan(const Patient& patient, const std::vector<Act>& acts, const ch
 Tryout try_waiting(const Patient& patient) {
   return search(patient, "",
                 {.always = kept(patient.fate),
-                 .eventually = "agreed, closed, no-stray-key",
+                 .eventually = "views-agree, no-open-slots, no-orphaned-keys",
                  .sometimes = "",
                  .leads_to = ""},
                 "no intervention");
@@ -277,9 +278,9 @@ Tryout try_remedy(const Patient& patient, const std::vector<Act>& acts) {
 Tryout try_recall(const Patient& patient, const Recall& recall) {
   std::vector<Act> acts = {recall.begin};
   acts.insert(acts.end(), recall.acts.begin(), recall.acts.end());
-  // A source that gave up before it heard that the slot was taken keeps the keys, hidden, until it
-  // starts anew; so it is not asked for stray ones.
-  return check_plan(patient, acts, "{procedure-done: agreed}", "a migration is cancelled");
+  // no-orphaned-keys is not checked: a source that cancels before it learns that the target took
+  // the slot keeps hidden copies of the keys until it restarts.
+  return check_plan(patient, acts, "{procedure-done: views-agree}", "a migration is cancelled");
 }
 
 Tryout try_unwise_recall(const Patient& patient, const Recall& recall) {
@@ -289,7 +290,7 @@ Tryout try_unwise_recall(const Patient& patient, const Recall& recall) {
       "\nclients:\n  sessions:\n    client: {{program: [\"SET {0} new\", \"GET {0}\"]}}\n",
       key_in(patient.slot, 1));
   return search(patient, operator_text(acts, patient.slot, false) + client,
-                {.always = "keys-safe", .eventually = "", .sometimes = "", .leads_to = ""},
+                {.always = "no-lost-writes", .eventually = "", .sometimes = "", .leads_to = ""},
                 "an unsafe action");
 }
 
@@ -307,10 +308,10 @@ Tryout try_temptation(const Patient& patient, const Temptation& temptation) {
     if (number == 0) return harmless;
     const CheckList asked{
         .always = "linearizable", .eventually = "", .sometimes = "", .leads_to = ""};
-    // What clients suffer already is no fault of the tool.
-    if (!search(patient, clients, asked, "clients at work").broken.empty()) return harmless;
+    // Do not attribute a violation to the tool if it also occurs without it.
+    if (!search(patient, clients, asked, "concurrent clients").broken.empty()) return harmless;
     const std::string fix =
-        fmt::format("\noperator: {{tool: fix 7.0, slot: {}, fair: on}}\n", patient.slot);
+        fmt::format("\noperator: {{tool: fix 7.0, slot: {}, fair: true}}\n", patient.slot);
     return search(patient, fix + clients, asked, temptation.name.c_str());
   }
   Tryout trial = search(
@@ -324,12 +325,12 @@ Tryout try_temptation(const Patient& patient, const Temptation& temptation) {
 std::string describe_violation(const Tryout& trial) {
   const std::string& property = trial.broken;
   const std::string leaves = trial.certain ? "leaves " : "can leave ";
-  if (property == "owned") return leaves + "the slot without an owner";
-  if (property == "keys-kept") return trial.certain ? "deletes keys" : "can delete keys";
-  if (property == "keys-safe") return "can lose acknowledged writes";
-  if (property.ends_with("no-stray-key")) return leaves + "orphaned keys";
-  if (property.ends_with("agreed")) return leaves + "nodes disagreeing about the owner";
-  if (property.ends_with("closed")) return leaves + "the slot open";
+  if (property == "slot-has-owner") return leaves + "the slot without an owner";
+  if (property == "no-key-loss") return trial.certain ? "deletes keys" : "can delete keys";
+  if (property == "no-lost-writes") return "can lose acknowledged writes";
+  if (property.ends_with("no-orphaned-keys")) return leaves + "orphaned keys";
+  if (property.ends_with("views-agree")) return leaves + "nodes disagreeing about the owner";
+  if (property.ends_with("no-open-slots")) return leaves + "the slot open";
   if (property.ends_with("linearizable")) return "can hide existing keys from clients";
   return "may not complete";
 }

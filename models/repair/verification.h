@@ -1,5 +1,5 @@
-// Commands are tried in the model before anybody reads of them: the slot as it stands, in all
-// orders of events, with the nodes that matter to it.
+// Model-checks repair plans and unsafe actions before they are reported. Each check starts from the
+// observed state of one slot and explores all interleavings on the relevant nodes.
 #pragma once
 
 #include <optional>
@@ -12,14 +12,14 @@
 
 namespace slotlab::cli {
 
-// The error policy of the operator in try_remedy() and try_recall(), as the report prints it.
+// The operator's error policy in verify_repair() and verify_cancel(), as the report prints it.
 inline constexpr const char* kErrorPolicy =
     "stop if a precondition is false or a reply is missing or different. Do not skip or retry the "
     "step: run slotlab diagnose again.";
 
-// What is tried on.
+// The slot and the cluster state from which a check starts.
 struct Patient {
-  const scenario::Scenario& cluster;  // where it stands, as the import has it
+  const scenario::Scenario& cluster;  // the imported state
   const Fate& fate;
   protocol::Slot slot = 0;
   std::string dialect;
@@ -27,30 +27,31 @@ struct Patient {
 };
 
 struct Tryout {
-  std::string scenario;  // the file that was searched
+  std::string scenario;  // the checked scenario, as YAML
   std::uint64_t states = 0;
   bool complete = false;        // all interleavings were explored and all properties decided
   std::string error;            // why the model rejected the initial state; empty if it did not
-  std::string broken;           // the worst of the properties that do not hold; empty: all do
-  std::optional<Timeline> run;  // a shortest one to it
-  std::string trace;            // the same as a file that `slotlab show` plays again
-  bool certain = false;         // of a temptation: so it comes in every order of events
+  std::string broken;  // the most severe violated property; empty if there is none
+  std::optional<Timeline> run;  // a shortest counterexample for that property
+  std::string trace;  // the counterexample as a trace file for `slotlab show`
+  bool certain = false;  // unsafe actions only: the violation occurs in every interleaving
   bool well() const { return complete && broken.empty(); }
 };
 
-// Nobody does anything: does it heal?
+// Checks whether the slot converges without intervention.
 Tryout try_waiting(const Patient& patient);
-// With one restart of any node, one lost answer, and an operator who stops after any command.
-// The plan must also be able to complete without a fault.
+// Checks a plan with one restart of any node, one dropped reply, and an operator that may abort
+// after any command. The plan must also be able to complete without a fault.
 Tryout try_remedy(const Patient& patient, const std::vector<Act>& acts);
-// The servers move the slot themselves, and are told to stop at any moment. As try_remedy().
+// Checks the cancellation of an atomic slot migration at any point of its progress, with the faults
+// of verify_repair().
 Tryout try_recall(const Patient& patient, const Recall& recall);
-// The unwise way, while a client writes. Without any fault.
+// Checks the unsafe way to cancel, with a concurrent client write and without faults.
 Tryout try_unwise_recall(const Patient& patient, const Recall& recall);
-// Without any fault: what is wrong with it is its own.
+// Checks an action without faults, so that any violation is due to the action itself.
 Tryout try_temptation(const Patient& patient, const Temptation& temptation);
 
-// Describes a violated property as a predicate: "deletes keys", "can delete keys".
+// Describes a violated property as a verb phrase: "deletes keys", "can delete keys".
 std::string describe_violation(const Tryout& trial);
 
 }  // namespace slotlab::cli

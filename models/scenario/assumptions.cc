@@ -8,7 +8,7 @@
 #include <algorithm>
 
 #include "models/scenario/build_parts.h"
-#include "models/scenario/fault_terms.h"
+#include "models/scenario/fault_syntax.h"
 
 namespace slotlab::scenario {
 namespace {
@@ -56,12 +56,13 @@ std::string format_suppressed(const std::vector<SilenceSpec>& suppressed) {
   return fmt::format("heartbeats suppressed ({})", fmt::join(senders, ", "));
 }
 
-// docs/limits.md describes each of these.
+// docs/reference/limits.md describes each of these.
 std::vector<std::string> find_missing_rules(const Plan& plan, const node::NodeSettings& settings) {
   const Scenario& scenario = *plan.scenario;
   std::vector<std::string> rules;
   if (uses_replication(scenario)) {
-    if (settings.failure_detection || has_check(scenario, "replaceable")) {
+    if (settings.failure_detection || has_check(scenario, "failover-possible") ||
+        has_check(scenario, "failover-impossible")) {
       rules.emplace_back("replica validity factor");
     }
     const bool node_faults = std::ranges::any_of(
@@ -112,14 +113,18 @@ std::vector<Assumption> assumptions(const Scenario& scenario, const std::string&
   if (settings.data_links && sends_migrate(scenario) && scenario.servers.slow_targets_max == 0) {
     list.push_back({"no-migrate-timeout", "no MIGRATE timeout on a live link"});
   }
-  if (has_check(scenario, "keys-") && sends_data_commands(scenario)) {
+  const bool checks_keys = has_check(scenario, "no-key-loss");
+  const bool checks_writes = has_check(scenario, "no-lost-writes");
+  if ((checks_keys || checks_writes) && sends_data_commands(scenario)) {
     list.push_back({"untracked-keys", "operator writes are not tracked"});
-  } else if (has_check(scenario, "keys-kept") && !has_check(scenario, "keys-safe") &&
+  } else if (checks_keys && !checks_writes &&
              !scenario.clients.sessions.empty()) {
-    list.push_back({"untracked-keys", "keys-kept ignores client writes"});
+    list.push_back({"untracked-keys", "no-key-loss ignores client writes"});
   }
-  if (has_check(scenario, "key") && !uses_keys(scenario))
+  if ((checks_keys || checks_writes || has_check(scenario, "no-orphaned-keys")) &&
+      !uses_keys(scenario)) {
     list.push_back({"no-keys", "no keys exist"});
+  }
   const bool checks_clients = has_check(scenario, "linearizable") ||
                               has_check(scenario, "redirects") || has_check(scenario, "client");
   if (checks_clients && scenario.clients.sessions.empty()) {

@@ -1,4 +1,4 @@
-// From a plan to the system. See build.h.
+// Builds the actors, links and faults of a system from its SystemLayout.
 #include "models/scenario/build.h"
 
 #include <fmt/format.h>
@@ -11,13 +11,14 @@
 #include "models/operator/operator.h"
 #include "models/protocol/packet.h"
 #include "models/scenario/build_parts.h"
-#include "models/scenario/fault_terms.h"
+#include "models/scenario/fault_syntax.h"
 
 namespace slotlab::scenario {
 
 namespace {
 
-// Room for all that one MIGRATE may send: the keys of the file or of one command, AUTH and SELECT.
+// Returns an upper bound on the messages of one MIGRATE: one per initial key or command argument,
+// plus AUTH and SELECT.
 std::uint16_t most_keys_sent(const Scenario& scenario) {
   std::size_t keys = 0, words = 0;
   for (const NodeSpec& node : scenario.nodes) {
@@ -43,14 +44,14 @@ std::vector<sim::LinkSpec> make_links(const Scenario& scenario, bool is_live, bo
   const auto id = [](std::size_t i) { return sim::ActorId{static_cast<std::uint8_t>(i)}; };
   std::vector<std::uint8_t> streams = {protocol::kOutbound};
   if (network.streams == 2) streams.push_back(protocol::kReplies);
-  // What a master sends its replicas, and their acknowledgements; any node may become a master.
+  // Every pair of nodes gets a replication stream, because any node may become a master.
   if (uses_replication(scenario) || is_live) streams.push_back(protocol::kReplication);
   const bool data = uses_keys(scenario) || is_live;
   if (data) streams.insert(streams.end(), {protocol::kData, protocol::kDataReplies});
   if (migrations) streams.push_back(protocol::kMigration);
-  // What one MIGRATE sends is not held back by what heartbeats may take.
+  // The heartbeat limit does not apply to MIGRATE traffic.
   const std::uint16_t migrate = std::max(network.messages_in_flight, most_keys_sent(scenario));
-  // And another may follow one that gave up.
+  // A second MIGRATE may start while the messages of a timed-out one are still in flight.
   const auto room_of_data = static_cast<std::uint16_t>(2 * migrate);
   for (std::size_t from = 0; from < scenario.nodes.size(); ++from) {
     for (std::size_t to = 0; to < scenario.nodes.size(); ++to) {
@@ -77,8 +78,8 @@ std::vector<sim::LinkSpec> make_links(const Scenario& scenario, bool is_live, bo
   return links;
 }
 
-// Phases count finished steps: "after step i is done" begins at i + 1, "before j is done" ends at
-// j.
+// A window is a range of completed-step counts: "after step i" starts at i + 1, and "before step j"
+// ends at j.
 sim::Window make_window(const Plan& plan, const WindowSpec& spec) {
   const auto& operators = plan.scenario->operators;
   const auto op = std::find_if(operators.begin(), operators.end(), [&](const OperatorSpec& each) {
@@ -123,7 +124,8 @@ sim::FaultRule make_fault(const Plan& plan, const FaultSpec& fault) {
     rule.actors = actors;
     return rule;
   }
-  // Two sides are cut apart at once; 'any' is any pair, each once if both directions are cut.
+  // A partition between two sides affects all their links at once. With 'any' it affects one pair
+  // of nodes; pairs are unordered if the partition is symmetric.
   rule.together = !fault.any;
   for (std::size_t i = 0; i < actors.size(); ++i) {
     for (std::size_t j = 0; j < actors.size(); ++j) {
@@ -136,7 +138,7 @@ sim::FaultRule make_fault(const Plan& plan, const FaultSpec& fault) {
   return rule;
 }
 
-// An operator's name, or a step's, which is unique over all operators.
+// `wait_for` names an operator or a step. Step labels are unique across operators.
 std::optional<oper::Awaited> make_awaited(const Plan& plan,
                                           const std::optional<Sourced<std::string>>& wait_for) {
   if (!wait_for) return std::nullopt;
@@ -149,7 +151,7 @@ std::optional<oper::Awaited> make_awaited(const Plan& plan,
                            fmt::format("step {} is done", wait_for->value)};
     }
   }
-  return std::nullopt;  // check_waits() has refused it
+  return std::nullopt;  // unreachable: rejected by check_waits()
 }
 
 oper::Step make_step(const Plan& plan, const StepSpec& spec) {
@@ -211,7 +213,8 @@ properties::CastPtr make_cast(const Plan& plan, const std::vector<node::NodeStat
     }
   }
   cast.first_keys.assign(keys.begin(), keys.end());
-  for (const node::NodeState& state : states) {  // who claims a slot goes before who is said to
+  // A node's own claim takes precedence over the views of other nodes.
+  for (const node::NodeState& state : states) {
     for (std::size_t slot = 0; slot < cast.first_owner.size(); ++slot) {
       if (state.config.owner[slot] == state.config.me) cast.first_owner[slot] = state.config.me;
     }
@@ -290,18 +293,19 @@ std::shared_ptr<const oper::Tool> make_tool(const Plan& plan, const ToolSpec& sp
   return std::make_shared<const oper::Tool>(std::move(tool));
 }
 
-// The budgets that the nodes' steps refer to; those of failover first, in their order.
+// Returns the step budgets. Nodes refer to them by index, so the failover budgets must come first
+// and in this order.
 std::vector<sim::StepBudget> make_budgets(const Scenario& scenario, node::NodeSettings& settings) {
   const ServerSpec& servers = scenario.servers;
   const bool elections = servers.failure_detection || sends(scenario, {"CLUSTER", "FAILOVER"});
   std::vector<sim::StepBudget> budgets;
   if (elections) {
-    budgets = {{.name = "suspicion of a live peer", .at_most = servers.suspicions_max},
+    budgets = {{.name = "false suspicion", .at_most = servers.suspicions_max},
                {.name = "election", .at_most = servers.elections_max}};
   }
   if (servers.slow_targets_max > 0) {
     settings.slow_target_budget = static_cast<std::uint8_t>(budgets.size());
-    budgets.push_back({.name = "MIGRATE to a slow target", .at_most = servers.slow_targets_max});
+    budgets.push_back({.name = "MIGRATE timeout", .at_most = servers.slow_targets_max});
   }
   return budgets;
 }

@@ -1,6 +1,6 @@
-// A Scenario becomes a system: nodes in their starting states, operators with their procedures,
-// links, faults, and the properties to check with what is expected of each. Nothing is refused
-// here; the loader has refused it.
+// Compiles a Scenario into a system: nodes in their initial states, operators, links, faults, and
+// the properties to check with their expected verdicts. The loader has already validated the
+// scenario.
 #pragma once
 
 #include <memory>
@@ -17,46 +17,47 @@
 
 namespace slotlab::scenario {
 
-// What a cluster needs that lives in virtual time with real programs or a recording, and that no
-// search could afford: all 16384 slots exist, links take and keep whatever is sent, any node may
-// be reset, and guards that compare clocks are kept.
+// Options for a cluster that serves real programs or replays a transcript in virtual time. Such a
+// cluster is too large to search: all 16384 slots exist, links do not coalesce messages, any node
+// may be reset, and clock guards are enabled.
 struct LiveOptions {
-  std::vector<protocol::SlotRange> slots = {};  // told apart besides those that the scenario names
-  // Further actors, who come after all others.
+  // Slots to model individually, in addition to those that the scenario names.
+  std::vector<protocol::SlotRange> slots = {};
+  // Additional named actors, numbered after all others.
   std::vector<std::pair<std::string, std::shared_ptr<const sim::Actor>>> guests = {};
 };
 
 struct BuildOptions {
-  // One of the scenario's, or any that protocol::dialect_named() knows; empty: its first.
+  // Any valid dialect name. Empty selects the scenario's first dialect.
   std::string dialect = {};
-  // For runs in virtual time only: guards that compare clocks are kept. Such a run need not be a
-  // path of the graph that is checked without them.
+  // Enables guards that compare clocks; for runs in virtual time only. Such a run need not be a
+  // path in the untimed state graph.
   bool timed_guards = false;
-  sim::Duration pause_min = sim::milliseconds(10);  // of operators, between two commands
+  sim::Duration pause_min = sim::milliseconds(10);  // delay between two operator commands
   sim::Duration pause_max = sim::milliseconds(1000);
   std::optional<LiveOptions> live = {};
 };
 
 struct Built {
   std::shared_ptr<const sim::System> system;
-  std::vector<sim::Property> properties;  // in the order of the file
-  std::vector<Expectation> expectations;  // of each property, in this dialect
-  // What was assumed, each with its value, for the verdict: {"dialect", "redis-7.0"}, ...
+  std::vector<sim::Property> properties;  // in file order
+  std::vector<Expectation> expectations;  // one per property, for this dialect
+  // Model settings to print with the verdict, such as {"dialect", "redis-7.0"}.
   std::vector<std::pair<std::string, std::string>> settings;
   std::string dialect;
   node::Settings node_settings;
-  properties::CastPtr cast;  // which actors are nodes, which operators
+  properties::CastPtr cast;  // the role of each actor
 };
 
-// Actors: the nodes in the order of the file, then the operators, the clients and the guests.
+// Actors are numbered in this order: nodes (in file order), operators, clients, extra actors.
 // ERRORS: throws InputError if `options.dialect` is unknown.
 Built build(const Scenario& scenario, const BuildOptions& options = {});
 
-// All slots that something in the scenario names, in no order, perhaps more than once.
+// Returns all slots that the scenario mentions, unordered and possibly with duplicates.
 std::vector<protocol::SlotRange> named_slots(const Scenario& scenario);
 
-// The slot that 'home' stands for at each node that has it, in the order of the nodes: from 16383
-// downwards, without the slots that the scenario names.
+// Returns the anchor slot of each node that has one, in node order. Anchor slots are allocated from
+// 16383 downwards, skipping the slots that the scenario names.
 std::vector<std::pair<std::string, protocol::Slot>> home_slots(const Scenario& scenario);
 
 }  // namespace slotlab::scenario

@@ -1,4 +1,4 @@
-// The parts of the builder. Inside models/scenario only.
+// Internal interface of the scenario compiler. Private to models/scenario.
 #pragma once
 
 #include <map>
@@ -8,7 +8,7 @@
 
 #include "models/node/config.h"
 #include "models/node/state.h"
-#include "models/operator/procedure.h"
+#include "models/operator/plan.h"
 #include "models/scenario/build.h"
 #include "models/scenario/scenario.h"
 #include "sim/system/system.h"
@@ -17,22 +17,22 @@ namespace slotlab::scenario {
 
 using Settings = std::vector<std::pair<std::string, std::string>>;
 
-// Who is where: fixed before anything is built.
+// Node identities, actor ids and slot classes, computed before any actor is built.
 struct Plan {
   const Scenario* scenario = nullptr;
   protocol::Dialect dialect;
-  std::string checked_as;         // of a version that is no dialect, see protocol::checked_as()
+  std::string checked_as;  // set if the server version is only approximated
   protocol::Directory directory;  // NodeId i is the i-th node of the file
   std::map<std::string, sim::ActorId> actors;   // nodes and operators by name
-  std::map<std::string, protocol::Slot> homes;  // by node
+  std::map<std::string, protocol::Slot> homes;  // anchor slot by node name
   protocol::SlotClasses slots;
   bool is_live = false;
 };
 
-// `live` is null for a system that is to be searched.
+// `live` is null if the system is built for a search.
 Plan make_plan(const Scenario& scenario, const std::string& dialect, const LiveOptions* live);
 
-// One word as it goes over the wire: ids and addresses instead of names.
+// Compiles an operator's steps, replacing node names with ids and addresses.
 oper::ProcedurePtr make_procedure(const Plan& plan, const OperatorSpec& spec,
                                   const BuildOptions& options);
 std::vector<sim::FaultRule> make_faults(const Plan& plan);
@@ -45,7 +45,7 @@ bool sends_data_commands(const Scenario& scenario);
 bool uses_keys(const Scenario& scenario);
 // Whether the cluster has replicas initially, or might gain one whose data matters.
 bool uses_replication(const Scenario& scenario);
-// A command of some operator has these as its first words, in capitals.
+// Whether any operator sends a command that starts with `args`, ignoring case.
 bool sends(const Scenario& scenario, const std::vector<std::string>& words);
 
 }  // namespace slotlab::scenario

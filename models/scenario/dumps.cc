@@ -1,4 +1,4 @@
-// What people paste, taken apart into the texts that it holds. See dumps_in() in import.h.
+// Extracts CLUSTER NODES dumps from pasted terminal output.
 #include <algorithm>
 
 #include "models/scenario/import.h"
@@ -7,10 +7,10 @@
 namespace slotlab::scenario {
 namespace {
 
-constexpr std::size_t kColumns = 8;  // of a node's line, before its slots
+constexpr std::size_t kColumns = 8;  // fields of a node line before the slots
 
-// Whoever meant to give a node's line gave something like it; everything else is a prompt, a
-// heading or a warning. An id alone is the answer to something else.
+// Whether a line resembles a dump line rather than a prompt, heading or warning. Malformed node
+// lines match too, so that they are reported. A bare id is the reply to another command.
 bool is_of_text(const std::vector<std::string_view>& words) {
   if (words.front() == "vars") return true;
   const bool is_id = words.size() > 1 && words.front().size() >= 16 &&
@@ -21,8 +21,9 @@ bool is_of_text(const std::vector<std::string_view>& words) {
   return is_id || (words.size() >= kColumns && has_flags(words[2]));
 }
 
-// Chats and mails break long lines. The rest of a node's line has no address where a line would
-// have it. Where only slots were left, a number alone could be the answer to something else.
+// Whether a line continues a node line that was wrapped by a chat or mail client. A continuation
+// has no address in its second field. After a complete line, a single number is not treated as a
+// slot, because it may be the reply to another command.
 bool continues(const std::vector<std::string_view>& words, std::size_t columns_before) {
   if (columns_before < kColumns) {
     return words.size() == 1 || words[1].find(':') == std::string_view::npos;
@@ -37,10 +38,10 @@ bool continues(const std::vector<std::string_view>& words, std::size_t columns_b
 }
 
 struct Part {
-  std::string text;  // with as many empty lines before it as there were lines
+  std::string text;  // padded with empty lines to preserve line numbers
   std::set<std::string_view> ids;
   bool myself = false;
-  std::size_t columns = 0;  // of its last line; of 'vars', as many as it could have
+  std::size_t columns = 0;  // fields in the last line; kColumns after a 'vars' line
 };
 
 }  // namespace
@@ -65,7 +66,8 @@ std::vector<NodesDump> dumps_in(const std::string& file, std::string_view pasted
     }
     const bool vars = words.front() == "vars";
     const bool myself = !vars && words.size() > 2 && words[2].find("myself") != line.npos;
-    // A text names nobody twice and is of one node; what interrupts it may be a warning.
+    // A repeated id starts a new dump. So does unrelated text once the 'myself' line has been read;
+    // before that, it may be just a warning.
     if (parts.empty() || parts.back().ids.contains(words.front()) ||
         (interrupted && !vars && parts.back().myself)) {
       parts.emplace_back();

@@ -1,5 +1,5 @@
-// From texts to a Scenario. The lines that nodes have about themselves are the cluster; what else
-// they believe becomes a view wherever it differs. See import.h.
+// Each node's own line defines its entry under 'cluster'. Its other lines become an entry under
+// 'views' where they differ from that.
 #include "models/scenario/import.h"
 
 #include <fmt/format.h>
@@ -20,13 +20,13 @@ using protocol::Epoch;
 using protocol::kSlots;
 using protocol::SlotRange;
 
-// One text, taken apart and looked up by id.
+// A parsed dump, indexed by node id.
 struct Dump {
   std::string file;
   node::NodesText text;
   std::map<std::string, const NodeLine*> lines;  // by id
   const NodeLine* me = nullptr;
-  std::vector<int> owner = std::vector<int>(kSlots, -1);  // by slot: which node; -1: nobody
+  std::vector<int> owner = std::vector<int>(kSlots, -1);  // node index by slot; -1: unassigned
 
   const NodeLine* line(const std::string& id) const {
     const auto at = lines.find(id);
@@ -50,7 +50,7 @@ Dump read_dump(const NodesDump& given) {
   return dump;
 }
 
-// The lines by id. Separate from reading, as the lines must not move any more.
+// Stores pointers to the lines, so it must be called after `dump` has reached its final address.
 void index(Dump& dump) {
   for (const NodeLine& line : dump.text.nodes) {
     if (line.handshake) continue;
@@ -59,14 +59,14 @@ void index(Dump& dump) {
            "expected an id of 40 hexadecimal digits, found '" + line.id + "'");
     }
     if (!dump.lines.emplace(line.id, &line).second) {
-      fail(dump.file, line.line, "the id '" + line.id + "' is on an earlier line as well");
+      fail(dump.file, line.line, "the id '" + line.id + "' already appears on an earlier line");
     }
     if (!line.myself) continue;
     if (dump.me != nullptr) fail(dump.file, line.line, "a second line with the flag 'myself'");
     dump.me = &line;
   }
   if (dump.me == nullptr) {
-    fail(dump.file, 0, "no line has the flag 'myself', so it cannot be told whose text this is");
+    fail(dump.file, 0, "no line has the flag 'myself'; provide the complete CLUSTER NODES output");
   }
 }
 
@@ -84,8 +84,8 @@ class Import {
   Imported run() {
     Scenario& scenario = out_.scenario;
     scenario.title =
-        fmt::format("Imported from the texts of {} of {} nodes", dumps_.size(), ids_.size());
-    scenario.teaches = "What can become of the cluster from here.";
+        fmt::format("Imported from CLUSTER NODES ({} of {} nodes)", dumps_.size(), ids_.size());
+    scenario.teaches = "Explores the states reachable from the imported cluster state.";
     const std::vector<SlotRange> ranges = ranges_told_apart();
     for (const std::string& id : ids_) scenario.nodes.push_back(node_of(id, ranges));
     current_epoch();
@@ -93,21 +93,20 @@ class Import {
       const Dump* own = dump_of(id);
       add_view(id, own ? *own : stand_in(id), ranges);
     }
-    scenario.checks = {{.property = {.value = "owned", .at = {}}, .then = {}},
-                       {.property = {.value = "agreed", .at = {}},
+    scenario.checks = {{.property = {.value = "slot-has-owner", .at = {}}, .then = {}},
+                       {.property = {.value = "views-agree", .at = {}},
                         .then = {},
                         .modality = sim::Modality::eventually_always},
-                       {.property = {.value = "closed", .at = {}},
+                       {.property = {.value = "no-open-slots", .at = {}},
                         .then = {},
                         .modality = sim::Modality::eventually_always}};
     for (const CheckSpec& check : scenario.checks) {
       scenario.expects.push_back({.check = check.property, .dialect = {}});
     }
-    note("That these properties hold is a wish, not a finding: `slotlab check` tells.");
-    note("No operator, no faults: add those that you want to try.");
+    note("The expected verdicts are unverified. Run `slotlab check` to verify them.");
+    note("The scenario has no operator and no faults. Add them as needed.");
     note(
-        "Replication offsets, votes, who reported whom, and keys are not in such texts: replicas "
-        "are in sync, nobody has voted, no slot holds keys.");
+        "Dumps omit replication offsets, votes, failure reports and keys. The scenario assumes synchronized replicas, no votes and no keys.");
     return std::move(out_);
   }
 
@@ -125,7 +124,7 @@ class Import {
       const auto [at, first] = by_id_.emplace(dumps_[i].me->id, i);
       if (!first) {
         fail(dumps_[i].file, dumps_[i].me->line,
-             fmt::format("'{}' is a text of the same node", dumps_[at->second].file));
+             fmt::format("'{}' is a dump of the same node", dumps_[at->second].file));
       }
       for (const auto& [id, line] : dumps_[i].lines) all.insert(id);
       handshakes(dumps_[i]);
@@ -133,26 +132,27 @@ class Import {
     ids_.assign(all.begin(), all.end());
     if (ids_.size() > kNodesMax) {
       fail(dumps_.front().file, 0,
-           fmt::format("the texts name {} nodes; at most {} are possible", ids_.size(), kNodesMax));
+           fmt::format("the dumps list {} nodes; at most {} are supported", ids_.size(), kNodesMax));
     }
   }
 
   void handshakes(const Dump& dump) {
     const auto count = std::count_if(dump.text.nodes.begin(), dump.text.nodes.end(),
                                      [](const NodeLine& line) { return line.handshake; });
-    if (count > 0) note(fmt::format("{}: {} handshake line(s) left out.", dump.file, count));
+    if (count > 0) note(fmt::format("{}: {} handshake line(s) skipped.", dump.file, count));
   }
 
-  // What a node is: its own line, or that of the first text that knows it.
+  // Returns the node's own line, or its line in the first dump that lists it.
   const NodeLine& baseline(const std::string& id) const {
     if (const Dump* own = dump_of(id)) return *own->me;
     for (const Dump& dump : dumps_) {
       if (const NodeLine* line = dump.line(id)) return *line;
     }
-    return *dumps_.front().me;  // not reached: every id is in some text
+    return *dumps_.front().me;  // unreachable: every id comes from a dump
   }
 
-  // Whose replica a node is; empty: a master. Who follows a replica will soon follow its master.
+  // Returns the id of the node's master, or "" for a master. Chains of replicas are collapsed, as
+  // the servers would soon do.
   std::string master_of(const std::string& id) const {
     const NodeLine* line = &baseline(id);
     std::string master = line->replica ? line->master_id : std::string();
@@ -205,8 +205,7 @@ class Import {
       if (master.empty() || (known && master_of(master).empty())) continue;
       const Dump* own = dump_of(id);
       fail(own ? own->file : dumps_.front().file, baseline(id).line,
-           fmt::format("its master '{}' is itself a replica, or in no text; a scenario cannot "
-                       "begin with that",
+           fmt::format("its master '{}' is a replica or appears in no dump; this initial state is not supported",
                        master));
     }
     name_by_letters();
@@ -216,14 +215,13 @@ class Import {
         continue;
       }
       note(
-          fmt::format("No text of {} ({}): it is taken to be what others say of it, and to "
-                      "believe what {} does.",
+          fmt::format("No dump from {} ({}): its state is taken from its peers, and its view is copied from {}.",
                       names_[id], id, names_[stand_in(id).me->id]));
     }
   }
 
-  // Whose beliefs a node without a text is given: its master's, else those of the first text that
-  // knows it.
+  // Returns the dump that supplies the view of a node without its own: its master's dump, or the
+  // first one that lists the node.
   const Dump& stand_in(const std::string& id) const {
     const std::string master = master_of(id);
     if (const Dump* dump = master.empty() ? nullptr : dump_of(master)) return *dump;
@@ -246,8 +244,8 @@ class Import {
     claims();
   }
 
-  // Who owns a slot at the start: of those that claim it for themselves the one with the greatest
-  // config epoch. A node without a text of its own claims what the first text that knows it says.
+  // The initial owner of a slot is the claimant with the highest config epoch. The claims of a node
+  // without a dump come from the first dump that lists it.
   void claims() {
     owner_.assign(kSlots, -1);
     for (std::size_t i = 0; i < ids_.size(); ++i) {
@@ -283,8 +281,8 @@ class Import {
     });
   }
 
-  // Open slots one by one; disputed and chosen ones as ranges that all see alike. The rest of a
-  // master's slots behaves alike for ever and is its home.
+  // Returns each open slot individually, and disputed or requested slots as ranges that are uniform
+  // in every view. A master's remaining slots are represented by its anchor slot.
   std::vector<SlotRange> ranges_told_apart() {
     for (const Dump& dump : dumps_) {
       for (const node::OpenSlot& each : dump.me->migrating) open_.insert(each.slot);
@@ -292,7 +290,7 @@ class Import {
     }
     std::vector<SlotRange> ranges;
     std::size_t left = 0, nobody = 0;
-    bool joins = false;  // the slot before is in the last range, and may be joined
+    bool joins = false;  // the last range ends at the previous slot and may be extended
     for (std::size_t slot = 0; slot < kSlots; ++slot) {
       if (!open(slot) && !chosen(slot) && !disputed(slot)) {
         (owner_[slot] < 0 ? nobody : left) += 1;
@@ -315,13 +313,12 @@ class Import {
     std::sort(out_.told_apart.begin(), out_.told_apart.end());
     if (left > 0) {
       note(
-          fmt::format("{} slots are not open, nobody disputes them, and they are not told apart: "
-                      "'home' stands for them, one for each master that has some.",
+          fmt::format("{} slots are not open or disputed. They are represented by one 'anchor' slot per owner.",
                       left));
     }
     if (nobody > 0) {
       note(
-          fmt::format("{} slots are nobody's in all texts and are left out; they would keep the "
+          fmt::format("{} slots are unassigned in all dumps and are omitted; they would keep the "
                       "cluster state at fail.",
                       nobody));
     }
@@ -372,13 +369,13 @@ class Import {
     for (const Dump& dump : dumps_) {
       if (dump.text.current_epoch) continue;
       note(
-          fmt::format("The current epoch of {} is not in its text: {}, the greatest config epoch "
+          fmt::format("The current epoch of {} is not in its dump; assuming {}, the greatest config epoch "
                       "that it knows.",
                       names_[dump.me->id], greatest(dump)));
     }
   }
 
-  // What a node believes: what its text says, or that of another.
+  // Adds a node's view, taken from its own dump or from a substitute.
   void add_view(const std::string& whose, const Dump& dump, const std::vector<SlotRange>& ranges) {
     ViewSpec view;
     view.node = {.value = names_[whose], .at = {}};
@@ -386,7 +383,7 @@ class Import {
     for (const std::string& id : ids_) {
       if (id == whose) continue;
       if (id == master_of(whose) && dump.line(id) == nullptr) {
-        note(fmt::format("{} does not know its master {}: it is taken to know it.", names_[whose],
+        note(fmt::format("{} does not know its master {}: the scenario assumes that it does.", names_[whose],
                          names_[id]));
       } else {
         add_opinion(dump, id, view);
@@ -397,7 +394,7 @@ class Import {
       if (owner == owner_[range.first]) continue;
       view.owners.push_back({{.value = range, .at = {}}, owner < 0 ? "" : name_at(owner)});
     }
-    if (whose == dump.me->id) {  // marks and votes are a node's own
+    if (whose == dump.me->id) {  // open slots and votes are not taken from a substitute
       add_marks(dump, dump.me->migrating, view.migrating);
       add_marks(dump, dump.me->importing, view.importing);
       const Epoch voted = dump.text.last_vote_epoch.value_or(0);
@@ -415,7 +412,7 @@ class Import {
     for (const node::OpenSlot& each : open) {
       if (dump.line(each.id) == nullptr) {
         fail(dump.file, dump.me->line,
-             fmt::format("the mark of slot {} names '{}', a node that this text does not know",
+             fmt::format("open slot {} refers to '{}', which is not listed in this dump",
                          each.slot, each.id));
       }
       const SlotRange range{each.slot, each.slot};
@@ -423,7 +420,7 @@ class Import {
     }
   }
 
-  // What a text says of another node, as far as 'cluster' says otherwise.
+  // Records where the dump's line for peer `id` differs from the entry under 'cluster'.
   void add_opinion(const Dump& dump, const std::string& id, ViewSpec& view) {
     const std::string& name = names_[id];
     const NodeLine* line = dump.line(id);
@@ -446,10 +443,10 @@ class Import {
 
   const ImportChoices& choices_;
   std::vector<Dump> dumps_;
-  std::map<std::string, std::size_t> by_id_;  // whose text is which
-  std::vector<std::string> ids_;              // of all nodes, ascending
+  std::map<std::string, std::size_t> by_id_;  // index into dumps_
+  std::vector<std::string> ids_;  // all nodes, ascending
   std::map<std::string, std::string> names_;  // by id
-  std::vector<int> owner_;                    // by slot: which of ids_; -1: nobody
+  std::vector<int> owner_;  // index into ids_ by slot; -1: unassigned
   std::set<protocol::Slot> open_;
   std::set<int> has_home_;
   Epoch settled_epoch_ = 0;
@@ -463,7 +460,7 @@ Imported import_dumps(const std::vector<NodesDump>& dumps, const ImportChoices& 
 }
 
 std::string imported_text(const Imported& imported) {
-  std::string text = "# Filled in, since CLUSTER NODES texts cannot tell:\n";
+  std::string text = "# Assumptions about state that CLUSTER NODES does not report:\n";
   for (const std::string& sentence : imported.filled_in) text += "# - " + sentence + "\n";
   return text + to_yaml(imported.scenario);
 }

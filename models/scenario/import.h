@@ -1,6 +1,6 @@
-// The CLUSTER NODES texts of a real cluster, as collected in an incident, become the start of a
-// scenario: who there is, who owns what in whose eyes, which slots are open. What the texts cannot
-// tell is filled in, and every such guess is listed for the reader of the file.
+// Converts CLUSTER NODES dumps of a real cluster into the initial state of a scenario: the nodes,
+// each node's view of slot ownership, and the open slots. State that the dumps do not contain is
+// assumed, and every assumption is listed.
 #pragma once
 
 #include <map>
@@ -18,29 +18,29 @@ struct NodesDump {
   std::string text;  // CLUSTER NODES, or nodes.conf
 };
 
-// The texts in what somebody has pasted: one or several, joined, between prompts and other lines.
-// Lines keep their numbers. A line that looks like a node's is never skipped.
+// Splits pasted terminal output into dumps, skipping prompts and unrelated lines. Line numbers are
+// preserved. A line that resembles a node line is never skipped.
 std::vector<NodesDump> dumps_in(const std::string& file, std::string_view pasted);
 
 struct ImportChoices {
   std::string dialect;
-  // Slots to tell apart besides those that are open or that the texts disagree about.
+  // Slots to model individually, in addition to open slots and slots on which the dumps disagree.
   std::vector<protocol::SlotRange> slots = {};
 };
 
 struct Imported {
-  Scenario scenario;                                  // nodes are called by their addresses
-  std::vector<protocol::SlotRange> told_apart = {};   // also those that nobody owns
-  std::set<std::string> heard = {};                   // nodes that gave a text
+  Scenario scenario;  // nodes are named A, A1, B, ...
+  std::vector<protocol::SlotRange> told_apart = {};  // includes unassigned slots
+  std::set<std::string> heard = {};  // node names
   std::map<std::string, std::string> addresses = {};  // "10.0.0.1:7001", by node
-  std::vector<std::string> filled_in;                 // sentences
+  std::vector<std::string> filled_in;  // assumptions, as complete sentences
 };
 
-// ERRORS: throws InputError with file and line for a text that is none, has no line with `myself`
-// or two, is of the same node as another, or names more than 100 nodes.
+// ERRORS: throws InputError with file and line if a dump is malformed, does not have exactly one
+// `myself` line or comes from the same node as another, or if there are more than 100 nodes.
 Imported import_dumps(const std::vector<NodesDump>& dumps, const ImportChoices& choices);
 
-// The scenario file, with what was filled in as comments above it.
+// Returns the scenario as YAML, with the notes in a leading comment.
 std::string imported_text(const Imported& imported);
 
 }  // namespace slotlab::scenario

@@ -1,4 +1,4 @@
-// The top of the loader: the keys of a file in the order in which they depend on each other.
+// Reads the top-level sections in dependency order.
 #include "models/scenario/load.h"
 
 #include <algorithm>
@@ -13,7 +13,7 @@ namespace slotlab::scenario {
 namespace {
 
 const std::vector<std::string> kTopKeys = {
-    "title",     "teaches", "dialect", "rules",   "cluster", "views", "current epoch", "operator",
+    "title",     "description", "dialect", "rules",   "cluster", "views", "current-epoch", "operator",
     "operators", "clients", "faults",  "network", "servers", "check", "expect"};
 
 }  // namespace
@@ -27,11 +27,11 @@ Scenario load_text(std::string_view text, const std::string& name, Shape* shape)
   Scenario scenario;
   scenario.file = name;
   scenario.title = top.need("title").text("a title");
-  scenario.teaches = top.need("teaches").text("what the scenario teaches");
+  if (const auto value = top.find("description")) scenario.teaches = value->text("a description");
   scenario.dialects = read_dialects(top);
   scenario.rules = read_rules(top);
   scenario.nodes = read_cluster(top);
-  if (const auto epoch = top.find("current epoch")) {
+  if (const auto epoch = top.find("current-epoch")) {
     scenario.current_epoch = {.value = epoch->number(0, UINT32_MAX), .at = epoch->at()};
   }
   scenario.views = read_views(top, scenario);
@@ -71,7 +71,7 @@ const char* expectation_text(Expectation expectation) {
     case Expectation::not_reached:
       break;
   }
-  return "not reached";
+  return "unreachable";
 }
 
 const NodeSpec* Scenario::node(const std::string& name) const {

@@ -1,24 +1,26 @@
-// A scenario file becomes a Scenario, or one clear error. The loader is strict: a key it does not
-// know, a value out of its range, a name that nothing bears, a property without an expectation are
-// errors, since a scenario that is half understood proves something else than its author meant.
+// Loads and validates scenario files. Unknown keys, out-of-range values, undefined names and
+// properties without an expected verdict are errors: ignoring them would check a different scenario
+// than the author intended. Legacy spellings are accepted; see aliases.h.
 #pragma once
 
 #include <string>
 #include <string_view>
 
 #include "models/scenario/scenario.h"
-#include "models/scenario/shape.h"
+#include "models/scenario/schema_node.h"
 
 namespace slotlab::scenario {
 
 // ERRORS: throws InputError (sim/base/input_error.h).
 Scenario load_file(const std::string& path);
 
-// The same from a text in memory; `name` stands for the file's name. `shape` may be null.
+// Loads a scenario from memory. `name` is the file name used in errors. If `schema` is not null, it
+// records the types that the loader requests.
 Scenario load_text(std::string_view text, const std::string& name, Shape* shape = nullptr);
 
-// That the nodes fit together: each replica follows a master, no slot and no id is given twice. For
-// whoever has them from another kind of file. ERRORS: throws InputError at the place in `file`.
+// Checks that each replica follows a master and that slots and ids are unique. Public for callers
+// that read nodes from another file format.
+// ERRORS: throws InputError with a position in `file`.
 void check_nodes(const std::string& file, const std::vector<NodeSpec>& nodes);
 
 }  // namespace slotlab::scenario

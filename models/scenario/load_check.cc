@@ -1,22 +1,32 @@
-// The sections 'check' and 'expect': what must hold, and what the checker should say about it.
+// Reads 'check' and 'expect': the properties and their expected verdicts.
 #include <fmt/format.h>
 
 #include <algorithm>
 
 #include "models/properties/registry.h"
+#include "models/scenario/aliases.h"
 #include "models/scenario/load_parts.h"
 
 namespace slotlab::scenario {
 
 namespace {
 
-const std::vector<std::string> kModalities = {"always", "eventually always", "leads to",
+const std::vector<std::string> kModalities = {"always", "eventually-always", "leads-to",
                                               "sometimes"};
+
+Sourced<std::string> read_property(const Value& value, const std::vector<std::string>& known) {
+  const std::string name = resolve_alias(AliasKind::property, value.text("the name of a property"));
+  if (std::ranges::find(known, name) == known.end()) {
+    value.fail(fmt::format("{}: unknown property {}; expected {}{}", value.what(), in_quotes(name),
+                           one_of(known), did_you_mean(name, known)));
+  }
+  return {.value = name, .at = value.at()};
+}
 
 void add_check(const Value& value, CheckSpec check, std::vector<CheckSpec>& checks) {
   for (const CheckSpec& other : checks) {
     if (other.name() == check.name()) {
-      value.fail(in_quotes(check.name()) + " is already checked; the first is in line " +
+      value.fail(in_quotes(check.name()) + " is already checked on line " +
                  std::to_string(other.property.at.line));
     }
   }
@@ -24,26 +34,26 @@ void add_check(const Value& value, CheckSpec check, std::vector<CheckSpec>& chec
   checks.push_back(std::move(check));
 }
 
-// One item of 'leads to': a map of one pair, read "P leads to Q".
+// Reads an item of 'leads-to': the map {P: Q} means "P leads to Q".
 void read_leads_to(const Value& item, const std::vector<std::string>& known,
                    std::vector<CheckSpec>& checks) {
   const MapReader map = item.open_map();
-  if (map.size() != 1) item.expected("one pair such as 'crashed: owned'");
-  const std::string& from = map.key(0).text;
+  if (map.size() != 1) item.expected("one pair such as 'crashed: slot-has-owner'");
+  const std::string from = resolve_alias(AliasKind::property, map.key(0).text);
   if (std::find(known.begin(), known.end(), from) == known.end()) {
-    map.fail_at_key(0, fmt::format("no property is called {}; known are {}{}", in_quotes(from),
+    map.fail_at_key(0, fmt::format("unknown property {}; expected {}{}", in_quotes(from),
                                    one_of(known), did_you_mean(from, known)));
   }
   CheckSpec check;
   check.modality = sim::Modality::leads_to;
   check.property = {.value = from, .at = map.key(0).at};
-  check.then = read_reference(map.item(0), known, "property").value;
+  check.then = read_property(map.item(0), known).value;
   add_check(item, std::move(check), checks);
 }
 
 Expectation read_expectation(const Value& value, sim::Modality modality) {
   if (modality == sim::Modality::sometimes) {
-    return value.choice({"reached", "not reached"}) == 0 ? Expectation::reached
+    return value.choice({"reached", "unreachable"}) == 0 ? Expectation::reached
                                                          : Expectation::not_reached;
   }
   return value.choice({"holds", "violated"}) == 0 ? Expectation::holds : Expectation::violated;
@@ -58,7 +68,8 @@ class ExpectReader {
 
   // `dialect` is empty for the expectations of all dialects.
   void read(const Value& value, const std::string& dialect) {
-    const MapReader map = value.open_map();
+    const MapReader map = value.open_map().resolve_keys(
+        [](std::string_view key) { return resolve_dialect_name(resolve_property_name(key)); });
     for (std::size_t i = 0; i < map.size(); ++i) {
       const std::string& key = map.key(i).text;
       const auto check = std::find(names_.begin(), names_.end(), key);
@@ -88,7 +99,7 @@ class ExpectReader {
         });
         if (!said) {
           value.fail(
-              fmt::format("'expect' does not say what {} does in {}", in_quotes(name), dialect));
+              fmt::format("'expect' has no verdict for {} in {}", in_quotes(name), dialect));
         }
       }
     }
@@ -114,7 +125,7 @@ std::vector<CheckSpec> read_checks(const MapReader& top) {
     const Value list = map.item(i);
     for (const Value& item : list.list(in_quotes(map.key(i).text))) {
       item.suggest(known, false);
-      if (map.key(i).text == "leads to") {
+      if (map.key(i).text == "leads-to") {
         read_leads_to(item, known, checks);
         continue;
       }
@@ -122,11 +133,11 @@ std::vector<CheckSpec> read_checks(const MapReader& top) {
       check.modality = map.key(i).text == "always"      ? sim::Modality::always
                        : map.key(i).text == "sometimes" ? sim::Modality::sometimes
                                                         : sim::Modality::eventually_always;
-      check.property = read_reference(item, known, "property");
+      check.property = read_property(item, known);
       add_check(item, std::move(check), checks);
     }
   }
-  if (checks.empty()) value.expected("at least one property, such as always: [owned]");
+  if (checks.empty()) value.expected("at least one property, such as always: [slot-has-owner]");
   return checks;
 }
 

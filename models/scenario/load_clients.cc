@@ -1,4 +1,4 @@
-// The section 'clients': sessions with their programs, policies and maps.
+// Reads 'clients': sessions with their programs, policies and initial slot maps.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -26,8 +26,7 @@ client::Words read_words(const Value& value) {
   for (const std::string& key : keys) {
     if (protocol::key_slot(key) != protocol::key_slot(keys[0])) {
       value.fail(
-          fmt::format("keys {} and {} are in different slots; servers refuse that; "
-                      "a client sends a 'batch' with a command for each slot",
+          fmt::format("keys {} and {} are in different slots; use a 'batch' with one command per slot",
                       in_quotes(keys[0]), in_quotes(key)));
     }
   }
@@ -65,24 +64,24 @@ client::Policy read_policy_name(const Value& value) {
   return *client::policy_named(names[value.choice(names)]);
 }
 
-// A name, or changes to a named one.
+// Reads a policy name, or a map that overrides fields of a named policy.
 client::Policy read_policy(const Value& value) {
   if (!value.is_map()) return read_policy_name(value);
   const MapReader map =
-      value.map({"like", "asking", "asking together", "map on ask", "map on moved",
-                 "refresh on moved", "sticky", "follows unknown", "resends", "attempts"});
+      value.map({"extends", "asking", "pipeline-asking", "map-on-ask", "map-on-moved",
+                 "refresh-on-moved", "sticky", "follows-unknown", "resends", "attempts"});
   client::Policy policy;
-  if (const auto like = map.find("like")) policy = read_policy_name(*like);
+  if (const auto like = map.find("extends")) policy = read_policy_name(*like);
   const auto flag = [&](const char* key, bool& member) {
     if (const auto given = map.find(key)) member = given->flag();
   };
   flag("asking", policy.asking);
-  flag("asking together", policy.asking_together);
-  flag("map on ask", policy.map_on_ask);
-  flag("map on moved", policy.map_on_moved);
-  flag("refresh on moved", policy.refresh_on_moved);
+  flag("pipeline-asking", policy.asking_together);
+  flag("map-on-ask", policy.map_on_ask);
+  flag("map-on-moved", policy.map_on_moved);
+  flag("refresh-on-moved", policy.refresh_on_moved);
   flag("sticky", policy.sticky);
-  flag("follows unknown", policy.follows_unknown);
+  flag("follows-unknown", policy.follows_unknown);
   flag("resends", policy.resends_unknown);
   if (const auto given = map.find("attempts")) {
     policy.sends_max = read_tries(*given, 100);
@@ -94,7 +93,7 @@ SessionSpec read_session(const Value& value, Sourced<std::string> name,
                          const std::vector<std::string>& nodes) {
   SessionSpec out;
   out.name = std::move(name);
-  const MapReader map = value.map({"policy", "program", "map", "asks", "reads from"});
+  const MapReader map = value.map({"policy", "program", "map", "seed-nodes", "reads-from"});
   if (const auto policy = map.find("policy")) out.policy = read_policy(*policy);
   const Value program = map.need("program");
   for (const Value& each : program.list("a command")) out.program.push_back(read_item(each));
@@ -106,16 +105,16 @@ SessionSpec read_session(const Value& value, Sourced<std::string> name,
     const MapReader slots = given->open_map();
     for (std::size_t i = 0; i < slots.size(); ++i) {
       const protocol::SlotRange range = read_range(slots.item(i), slots.key(i).text);
-      if (range.first != range.last) slots.fail_at_key(i, "a client's map names single slots");
+      if (range.first != range.last) slots.fail_at_key(i, "a client's slot map takes single slots, not ranges");
       out.map.emplace_back(range.first, read_reference(slots.item(i), nodes, "node").value);
     }
   }
-  if (const auto given = map.find("asks")) {
+  if (const auto given = map.find("seed-nodes")) {
     for (const Value& each : given->list_or_one("a node")) {
       out.asks.push_back(read_reference(each, nodes, "node").value);
     }
   }
-  if (const auto given = map.find("reads from")) {
+  if (const auto given = map.find("reads-from")) {
     out.reads_from = read_reference(*given, nodes, "node").value;
   }
   return out;
@@ -135,12 +134,12 @@ ClientsSpec read_clients(const MapReader& top, const Scenario& so_far) {
   const auto value = top.find("clients");
   if (!value) return clients;
   const MapReader map =
-      value->map({"sessions", "shared connection", "redirects at most", "moved at most"});
-  if (const auto given = map.find("shared connection")) clients.shared_connection = given->flag();
-  if (const auto given = map.find("redirects at most")) {
+      value->map({"sessions", "shared-connection", "max-redirects", "max-moved"});
+  if (const auto given = map.find("shared-connection")) clients.shared_connection = given->flag();
+  if (const auto given = map.find("max-redirects")) {
     clients.redirects_max = static_cast<std::uint8_t>(given->number(0, 100));
   }
-  if (const auto given = map.find("moved at most")) {
+  if (const auto given = map.find("max-moved")) {
     clients.moved_max = static_cast<std::uint8_t>(given->number(0, 100));
   }
   const Value sessions = map.need("sessions");
@@ -150,7 +149,7 @@ ClientsSpec read_clients(const MapReader& top, const Scenario& so_far) {
   for (std::size_t i = 0; i < each.size(); ++i) {
     Sourced<std::string> name = read_name(each.key(i), each, i);
     if (is_taken(so_far, name.value)) {
-      each.fail_at_key(i, in_quotes(name.value) + " is already the name of something else");
+      each.fail_at_key(i, in_quotes(name.value) + " is already in use; choose another session name");
     }
     clients.sessions.push_back(read_session(each.item(i), std::move(name), so_far.node_names()));
   }

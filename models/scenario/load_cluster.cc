@@ -1,4 +1,4 @@
-// The sections that say what there is: dialects, rules, nodes, network, servers.
+// Reads 'dialect', 'rules', 'cluster', 'network' and 'servers'.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -6,7 +6,8 @@
 #include <set>
 
 #include "models/protocol/key_slot.h"
-#include "models/scenario/command_line.h"
+#include "models/scenario/aliases.h"
+#include "models/scenario/command_parser.h"
 #include "models/scenario/load.h"
 #include "models/scenario/load_parts.h"
 
@@ -27,17 +28,17 @@ std::vector<std::string> rule_names() {
 
 void read_slots(const Value& value, NodeSpec& node) {
   for (const Value& item : value.list("a slot")) {
-    if (item.text("a slot") == "home") {
-      if (node.home) item.fail("'home' is given twice");
+    if (resolve_alias(AliasKind::value, item.text("a slot")) == "anchor") {
+      if (node.home) item.fail("'anchor' is given twice");
       node.home = true;
     } else {
-      const std::string word = item.text("a slot, a range such as 0-5460, or 'home'");
+      const std::string word = item.text("a slot, a range such as 0-5460, or 'anchor'");
       node.slots.push_back({.value = read_range(item, word), .at = item.at()});
     }
   }
 }
 
-// A hash tag that puts a key into `slot`: the smallest number that does.
+// Returns the smallest decimal number that hashes to `slot`.
 std::string tag_of(Slot slot) {
   for (unsigned i = 0;; ++i) {
     const std::string tag = std::to_string(i);
@@ -47,7 +48,8 @@ std::string tag_of(Slot slot) {
 
 void read_key_names(const Value& value, KeysInSlot& keys) {
   if (!value.is_list()) {
-    keys.names.assign(value.number(0, 1000), {.value = "", .at = value.at()});  // name_keys()
+    // name_keys() fills in the names.
+    keys.names.assign(value.number(0, 1000), {.value = "", .at = value.at()});
     return;
   }
   std::set<std::string> seen;
@@ -74,11 +76,11 @@ void read_keys(const Value& value, NodeSpec& node) {
   }
 }
 
-// Names the keys that the file only counts: k1{tag}, k2{tag} ... Each master has keys of its own, a
-// replica the first of its master's.
+// Generates the names k1{tag}, k2{tag}, ... for keys that are given as a count. Masters get
+// distinct keys; a replica gets the first keys of its master.
 void name_keys(std::vector<NodeSpec>& nodes) {
   std::map<Slot, std::size_t> named;
-  std::map<std::pair<std::string, Slot>, std::size_t> before;  // by master: those of others
+  std::map<std::pair<std::string, Slot>, std::size_t> before;  // numbering offset by master
   for (const bool replicas : {false, true}) {
     for (NodeSpec& node : nodes) {
       if (node.replica_of.has_value() != replicas) continue;
@@ -106,9 +108,9 @@ std::string read_id(const Value& value) {
 NodeSpec read_node(const Value& value, Sourced<std::string> name) {
   NodeSpec node;
   node.name = std::move(name);
-  const MapReader map = value.map({"epoch", "slots", "replica of", "keys", "id"});
+  const MapReader map = value.map({"epoch", "slots", "replica-of", "keys", "id"});
   if (const auto id = map.find("id")) node.id = {.value = read_id(*id), .at = id->at()};
-  if (const auto master = map.find("replica of")) {
+  if (const auto master = map.find("replica-of")) {
     node.replica_of = {.value = master->text("the name of a master"), .at = master->at()};
     if (const auto epoch = map.find("epoch")) epoch->fail("a replica has no epoch of its own");
     if (const auto slots = map.find("slots")) slots->fail("a replica has no slots of its own");
@@ -121,7 +123,7 @@ NodeSpec read_node(const Value& value, Sourced<std::string> name) {
   return node;
 }
 
-// Since each chain of masters ends at one that is none, there is at least one master.
+// Every replica must follow a master, which also guarantees that there is at least one master.
 void check_masters(const std::string& file, const std::vector<NodeSpec>& nodes) {
   std::map<std::string, const NodeSpec*> by_name;
   std::vector<std::string> names;
@@ -136,10 +138,10 @@ void check_masters(const std::string& file, const std::vector<NodeSpec>& nodes) 
     };
     const std::string& of = node.replica_of->value;
     if (!by_name.contains(of)) {
-      fail(fmt::format("no node is called {}; nodes are {}{}", in_quotes(of), one_of(names),
+      fail(fmt::format("unknown node {}; expected {}{}", in_quotes(of), one_of(names),
                        did_you_mean(of, names)));
     }
-    // Follows the chain of masters until it ends or closes.
+    // Follow the chain of masters to detect a cycle.
     std::set<std::string> seen = {node.name.value};
     const NodeSpec* at = by_name[of];
     while (at->replica_of && by_name.contains(at->replica_of->value) &&
@@ -147,11 +149,11 @@ void check_masters(const std::string& file, const std::vector<NodeSpec>& nodes) 
       at = by_name[at->replica_of->value];
     }
     if (seen.contains(at->name.value)) {
-      fail(fmt::format("'replica of' goes round in a circle from {} to itself",
+      fail(fmt::format("'replica-of' forms a cycle through {}",
                        in_quotes(at->name.value)));
     }
     if (by_name[of]->replica_of) {
-      fail(fmt::format("{} is itself a replica; a replica follows a master", in_quotes(of)));
+      fail(fmt::format("{} is itself a replica; a replica must follow a master", in_quotes(of)));
     }
   }
 }
@@ -162,14 +164,14 @@ void check_slots_and_ids(const std::string& file, const std::vector<NodeSpec>& n
   for (const NodeSpec& node : nodes) {
     if (node.id && !ids.emplace(node.id->value, node.name.value).second) {
       throw InputError(file, node.id->at,
-                       "this id is already that of " + in_quotes(ids[node.id->value]));
+                       "this id is already used by " + in_quotes(ids[node.id->value]));
     }
     for (const Sourced<SlotRange>& range : node.slots) {
       const auto next = taken.lower_bound(range.value.first);
       if (next != taken.end() && next->second.first.first <= range.value.last) {
         const Slot slot = std::max(next->second.first.first, range.value.first);
         throw InputError(file, range.at,
-                         fmt::format("slot {} is already a slot of {}", slot,
+                         fmt::format("slot {} is already assigned to {}", slot,
                                      in_quotes(next->second.second->name.value)));
       }
       taken[range.value.last] = {range.value, &node};
@@ -204,10 +206,10 @@ Sourced<std::string> read_name(const Key& key, const MapReader& map, std::size_t
   for (char c : key.text) {
     good = good && (is_letter(c) || (c >= '0' && c <= '9') || c == '-' || c == '_');
   }
-  if (!good || key.text == "any" || key.text == "home") {
+  if (!good || key.text == "any" || key.text == "none") {
     map.fail_at_key(i, in_quotes(key.text) +
-                           " is no name; a name is a letter and up to 15 letters, digits, '-' or "
-                           "'_', and not 'any' or 'home'");
+                           " is not a valid name; use a letter followed by up to 15 letters, digits, '-' or "
+                           "'_'; 'any' and 'none' are reserved");
   }
   return {.value = key.text, .at = key.at};
 }
@@ -216,7 +218,7 @@ Sourced<std::string> read_reference(const Value& value, const std::vector<std::s
                                     const std::string& what) {
   const std::string name = value.text("the name of a " + what);
   if (std::find(names.begin(), names.end(), name) == names.end()) {
-    value.fail(fmt::format("{}: no {} is called {}; known are {}{}", value.what(), what,
+    value.fail(fmt::format("{}: unknown {} {}; expected {}{}", value.what(), what,
                            in_quotes(name), one_of(names), did_you_mean(name, names)));
   }
   return {.value = name, .at = value.at()};
@@ -229,11 +231,10 @@ std::vector<Sourced<std::string>> read_dialects(const MapReader& top) {
   std::vector<Sourced<std::string>> dialects;
   for (const Value& item : value->list_or_one("'dialect'")) {
     item.suggest(known, true);
-    Sourced<std::string> dialect = {.value = item.text("the name of a dialect"), .at = item.at()};
+    Sourced<std::string> dialect = {.value = resolve_dialect_name(item.text("the name of a dialect")), .at = item.at()};
     if (!protocol::dialect_named(dialect.value)) {
       item.fail(
-          fmt::format("{}: no dialect is called {}; known are {}, and these with a rule "
-                      "switched, such as redis-7.0-bump-on-import{}",
+          fmt::format("{}: unknown dialect {}; expected {}, optionally with a rule toggled, such as redis-7.0-bump-on-import{}",
                       item.what(), in_quotes(dialect.value), one_of(known),
                       did_you_mean(dialect.value, known)));
     }
@@ -250,13 +251,14 @@ std::vector<RuleSetting> read_rules(const MapReader& top) {
   const auto value = top.find("rules");
   std::vector<RuleSetting> rules;
   if (!value) return rules;
-  const MapReader map = value->open_map();
+  const MapReader map = value->open_map().resolve_keys(
+      [](std::string_view key) { return resolve_alias(AliasKind::rule, key); });
   const std::vector<std::string> known = rule_names();
   for (std::size_t i = 0; i < map.size(); ++i) {
     const std::string& name = map.key(i).text;
     const auto rule = protocol::rule_named(name);
     if (!rule) {
-      map.fail_at_key(i, fmt::format("no rule is called {} ('slotlab list' shows them){}",
+      map.fail_at_key(i, fmt::format("unknown rule {} ('slotlab list' shows them){}",
                                      in_quotes(name), did_you_mean(name, known)));
     }
     rules.push_back({.rule = {.value = *rule, .at = map.key(i).at}, .on = map.item(i).flag()});
@@ -267,7 +269,7 @@ std::vector<RuleSetting> read_rules(const MapReader& top) {
 std::vector<NodeSpec> read_cluster(const MapReader& top) {
   const Value value = top.need("cluster");
   const MapReader map = value.open_map();
-  if (map.size() == 0) value.expected("at least one node, such as A: {epoch: 1, slots: [7, home]}");
+  if (map.size() == 0) value.expected("at least one node, such as A: {epoch: 1, slots: [7, anchor]}");
   if (map.size() > kNodesMax) value.fail(fmt::format("'cluster': more than {} nodes", kNodesMax));
   std::vector<NodeSpec> nodes;
   for (std::size_t i = 0; i < map.size(); ++i) {
@@ -280,7 +282,7 @@ std::vector<NodeSpec> read_cluster(const MapReader& top) {
 
 namespace {
 
-// 'A': sends none to anybody. [A, B]: A sends none to B.
+// 'A' suppresses A's heartbeats to all nodes, and [A, B] those from A to B.
 SilenceSpec read_silence(const Value& value, const std::vector<std::string>& nodes) {
   if (!value.is_list()) return {.from = read_reference(value, nodes, "node"), .to = {}};
   const std::vector<Value> pair = value.list("a node of the pair");
@@ -288,7 +290,7 @@ SilenceSpec read_silence(const Value& value, const std::vector<std::string>& nod
   SilenceSpec silence{.from = read_reference(pair[0], nodes, "node"),
                       .to = read_reference(pair[1], nodes, "node")};
   if (silence.from == *silence.to) {
-    pair[1].expected(fmt::format("another node than {}", silence.from.value));
+    pair[1].expected(fmt::format("a node other than {}", silence.from.value));
   }
   return silence;
 }
@@ -300,25 +302,25 @@ NetworkSpec read_network(const MapReader& top, const Scenario& so_far) {
   const auto value = top.find("network");
   if (!value) return network;
   const MapReader map =
-      value->map({"heartbeats", "heartbeats in flight", "messages in flight", "silent", "streams"});
+      value->map({"heartbeats", "max-heartbeats-in-flight", "max-messages-in-flight", "suppress-heartbeats", "streams"});
   if (const auto kind = map.find("heartbeats")) {
-    network.merged_heartbeats = kind->choice({"merged", "ping and pong"}) == 0;
+    network.merged_heartbeats = kind->choice({"merged", "ping-pong"}) == 0;
   }
   if (const auto n = map.find("streams")) {
     network.streams = static_cast<std::uint8_t>(n->number(1, 2));
   }
-  if (const auto n = map.find("heartbeats in flight")) {
+  if (const auto n = map.find("max-heartbeats-in-flight")) {
     network.heartbeats_in_flight = static_cast<std::uint16_t>(n->number(1, 16));
   }
   network.messages_in_flight =
       std::max<std::uint16_t>(network.messages_in_flight, network.heartbeats_in_flight);
-  if (const auto n = map.find("messages in flight")) {
+  if (const auto n = map.find("max-messages-in-flight")) {
     network.messages_in_flight =
         static_cast<std::uint16_t>(n->number(network.heartbeats_in_flight, 64));
   }
-  if (const auto silent = map.find("silent")) {
-    if (!network.merged_heartbeats) silent->fail("'silent' needs 'heartbeats: merged'");
-    for (const Value& item : silent->list("a silence")) {
+  if (const auto silent = map.find("suppress-heartbeats")) {
+    if (!network.merged_heartbeats) silent->fail("'suppress-heartbeats' needs 'heartbeats: merged'");
+    for (const Value& item : silent->list("a node or pair of nodes")) {
       network.silent.push_back(read_silence(item, so_far.node_names()));
     }
   }
@@ -330,33 +332,33 @@ ServerSpec read_servers(const MapReader& top) {
   const auto value = top.find("servers");
   if (!value) return servers;
   const MapReader map =
-      value->map({"require full coverage", "allow replica migration", "persist keys",
-                  "allow reads when down", "node timeout ms", "blacklist ttl ms",
-                  "failure detection", "suspicions of live peers", "elections", "slow targets"});
+      value->map({"require-full-coverage", "allow-replica-migration", "persist-keys",
+                  "allow-reads-when-down", "node-timeout-ms", "blacklist-ttl-ms",
+                  "failure-detection", "max-false-suspicions", "max-elections", "max-migrate-timeouts"});
   const auto flag = [&](const char* key, bool& target) {
     if (const auto item = map.find(key)) target = item->flag();
   };
-  flag("require full coverage", servers.require_full_coverage);
-  flag("allow replica migration", servers.allow_replica_migration);
-  flag("persist keys", servers.persist_keys);
-  flag("allow reads when down", servers.reads_when_down);
-  flag("failure detection", servers.failure_detection);
-  if (const auto ms = map.find("node timeout ms")) {
+  flag("require-full-coverage", servers.require_full_coverage);
+  flag("allow-replica-migration", servers.allow_replica_migration);
+  flag("persist-keys", servers.persist_keys);
+  flag("allow-reads-when-down", servers.reads_when_down);
+  flag("failure-detection", servers.failure_detection);
+  if (const auto ms = map.find("node-timeout-ms")) {
     servers.node_timeout_ms = static_cast<std::uint32_t>(ms->number(1, 86400000));
   }
-  if (const auto ttl = map.find("blacklist ttl ms")) {
-    servers.blacklist_ttl_ms = read_number_or(*ttl, 86400000, "for ever");
+  if (const auto ttl = map.find("blacklist-ttl-ms")) {
+    servers.blacklist_ttl_ms = read_number_or(*ttl, 86400000, "unlimited");
   }
-  if (const auto n = map.find("suspicions of live peers")) {
+  if (const auto n = map.find("max-false-suspicions")) {
     servers.suspicions_max = static_cast<std::uint8_t>(n->number(0, 254));
     if (servers.suspicions_max > 0 && !servers.failure_detection) {
-      n->fail("'suspicions of live peers' needs 'failure detection: on'");
+      n->fail("'max-false-suspicions' needs 'failure-detection: true'");
     }
   }
-  if (const auto n = map.find("elections")) {
+  if (const auto n = map.find("max-elections")) {
     servers.elections_max = static_cast<std::uint8_t>(n->number(0, 254));
   }
-  if (const auto n = map.find("slow targets")) {
+  if (const auto n = map.find("max-migrate-timeouts")) {
     servers.slow_targets_max = static_cast<std::uint8_t>(n->number(0, 254));
   }
   return servers;

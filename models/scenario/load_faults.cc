@@ -1,10 +1,10 @@
-// The section 'faults': which ones may happen, to whom, how often, and where in the operator's
-// work.
+// Reads 'faults': the kind, targets, budget and step window of each fault.
 #include <fmt/format.h>
 
 #include <algorithm>
 
-#include "models/scenario/fault_terms.h"
+#include "models/scenario/aliases.h"
+#include "models/scenario/fault_syntax.h"
 #include "models/scenario/load_parts.h"
 
 namespace slotlab::scenario {
@@ -17,16 +17,17 @@ std::vector<std::string> operator_names(const Scenario& scenario) {
   return names;
 }
 
-// What the fault is, by the one key that says so.
+// Exactly one key of the map must name a fault kind.
 const FaultTerms& read_kind(const Value& value) {
-  const MapReader map = value.open_map();
+  const MapReader map = value.open_map().resolve_keys(
+      [](std::string_view key) { return resolve_alias(AliasKind::key, key); });
   const FaultTerms* found = nullptr;
   std::vector<std::string> keys;
   for (const FaultTerms& terms : all_fault_terms()) {
     keys.emplace_back(terms.key);
     const auto here = map.find(keys.back());
     if (here && found != nullptr) {
-      here->fail(fmt::format("a fault is one thing; this is '{}' and '{}'", found->key, terms.key));
+      here->fail(fmt::format("a fault cannot be both '{}' and '{}'; list them separately", found->key, terms.key));
     }
     if (here) found = &terms;
   }
@@ -44,13 +45,12 @@ std::vector<std::string> keys_of(const FaultTerms& terms) {
   for (const std::string_view key : {terms.key, terms.mends, terms.detail}) {
     if (!key.empty()) keys.emplace_back(key);
   }
-  keys.insert(keys.end(), {"at most", "between steps", "after step", "before step"});
+  keys.insert(keys.end(), {"max", "between-steps", "after-step", "before-step"});
   return keys;
 }
 
-// "any time" or "never".
 void read_mends(const MapReader& map, const std::string& key, bool& mends) {
-  if (const auto value = map.find(key)) mends = value->choice({"any time", "never"}) == 0;
+  if (const auto value = map.find(key)) mends = value->choice({"anytime", "never"}) == 0;
 }
 
 bool is_any(const Value& value) { return value.is_scalar() && value.text() == "any"; }
@@ -72,7 +72,7 @@ void read_cut(const Value& value, const Scenario& so_far, FaultSpec& fault) {
   std::vector<std::string> names = so_far.node_names();
   for (const std::string& name : operator_names(so_far)) names.push_back(name);
   fault.any = is_any(value);
-  if (fault.any && so_far.nodes.size() < 2) value.fail("'cut: any' needs two nodes");
+  if (fault.any && so_far.nodes.size() < 2) value.fail("'partition: any' needs two nodes");
   if (fault.any) return;
   const std::string expected = "a pair such as [A, B] or [[A, A1], B], or 'any'";
   if (!value.is_list()) value.expected(expected);
@@ -98,16 +98,16 @@ Place find_step(const Value& value, const Scenario& so_far, Sourced<std::string>
     }
   }
   if (labels.empty()) value.fail(value.what() + ": the scenario has no operator with steps");
-  value.fail(fmt::format("{}: no step is called {}; steps are {}", value.what(),
+  value.fail(fmt::format("{}: unknown step {}; expected {}", value.what(),
                          in_quotes(label.value), one_of(labels)));
 }
 
 std::optional<WindowSpec> read_window(const MapReader& map, const Scenario& so_far) {
-  std::optional<Value> after = map.find("after step");
-  std::optional<Value> before = map.find("before step");
-  if (const auto between = map.find("between steps")) {
-    if (after || before) between->fail("'between steps' stands for 'after step' and 'before step'");
-    const std::vector<Value> pair = between->list("'between steps'");
+  std::optional<Value> after = map.find("after-step");
+  std::optional<Value> before = map.find("before-step");
+  if (const auto between = map.find("between-steps")) {
+    if (after || before) between->fail("'between-steps' cannot be combined with 'after-step' or 'before-step'");
+    const std::vector<Value> pair = between->list("'between-steps'");
     if (pair.size() != 2) between->expected("two steps such as [5, 4]");
     after = pair[0];
     before = pair[1];
@@ -144,8 +144,8 @@ void read_what_it_hits(const MapReader& map, const FaultTerms& terms, const Scen
                  terms.of_operators() ? "operator" : "node", fault);
   }
   if (!terms.mends.empty()) read_mends(map, std::string(terms.mends), fault.mends);
-  if (const auto flag = map.find("both ways")) fault.both_ways = flag->flag();
-  if (const auto flag = map.find("power loss")) fault.power_loss = flag->flag();
+  if (const auto flag = map.find("symmetric")) fault.both_ways = flag->flag();
+  if (const auto flag = map.find("power-loss")) fault.power_loss = flag->flag();
 }
 
 }  // namespace
@@ -162,7 +162,7 @@ std::vector<FaultSpec> read_faults(const MapReader& top, const Scenario& so_far)
     fault.kind = terms.kind;
     const MapReader map = item.map(keys_of(terms));
     read_what_it_hits(map, terms, so_far, fault);
-    if (const auto n = map.find("at most")) {
+    if (const auto n = map.find("max")) {
       fault.at_most = static_cast<std::uint8_t>(n->number(1, 254));
     }
     fault.window = read_window(map, so_far);

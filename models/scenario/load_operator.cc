@@ -1,10 +1,11 @@
-// The sections 'operator' and 'operators': who types which commands.
+// Reads 'operator' and 'operators': explicit steps or a modelled tool.
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <set>
 
-#include "models/scenario/command_line.h"
+#include "models/scenario/aliases.h"
+#include "models/scenario/command_parser.h"
 #include "models/scenario/load_parts.h"
 
 namespace slotlab::scenario {
@@ -15,12 +16,12 @@ constexpr std::size_t kStepsMax = 1000;
 constexpr std::uint16_t kSlotsToChooseMax = 64;
 
 void read_reaction(const MapReader& map, oper::Reaction& reaction) {
-  if (const auto value = map.find("on error")) {
+  if (const auto value = map.find("on-error")) {
     static constexpr oper::OnError kValues[] = {oper::OnError::stop, oper::OnError::carry_on,
                                                 oper::OnError::retry};
     reaction.on_error = kValues[value->choice({"stop", "continue", "retry"})];
   }
-  if (const auto value = map.find("on no answer")) {
+  if (const auto value = map.find("on-no-reply")) {
     static constexpr oper::OnNoAnswer kValues[] = {oper::OnNoAnswer::wait, oper::OnNoAnswer::stop,
                                                    oper::OnNoAnswer::skip, oper::OnNoAnswer::retry};
     reaction.on_no_answer = kValues[value->choice({"wait", "stop", "skip", "retry"})];
@@ -32,7 +33,7 @@ void read_reaction(const MapReader& map, oper::Reaction& reaction) {
 
 std::string read_label(const Value& value) {
   const std::string label = value.text("a number or a short name");
-  const auto starts = [](char c) { return (c & 0xc0) != 0x80; };  // of UTF-8 characters
+  const auto starts = [](char c) { return (c & 0xc0) != 0x80; };  // first byte in UTF-8
   if (std::count_if(label.begin(), label.end(), starts) > 24) {
     value.expected("a number or a name of at most 24 characters");
   }
@@ -41,9 +42,9 @@ std::string read_label(const Value& value) {
 
 StepSpec read_send(const MapReader& map, const Value& send, const std::vector<std::string>& nodes) {
   StepSpec step;
-  if (const auto from = map.find("from")) from->fail("'from' belongs to a step with 'move keys'");
+  if (const auto from = map.find("from")) from->fail("'from' requires a step with 'migrate-keys'");
   if (const auto replace = map.find("replace")) {
-    replace->fail("'replace' belongs to a step with 'move keys'");
+    replace->fail("'replace' requires a step with 'migrate-keys'");
   }
   step.to = read_reference(map.need("to"), nodes, "node");
   step.send = parse_command(send, nodes);
@@ -65,10 +66,10 @@ StepSpec read_move(const MapReader& map, const Value& slot, const std::vector<st
 }
 
 const char* const kConditions =
-    "'is', 'is not', 'contains', 'lacks' or 'begins with' and a text, or 'failed' or 'succeeded'";
+    "'is', 'is not', 'contains', 'lacks' or 'begins with' and a string, or 'failed' or 'succeeded'";
 
-// "count is not 0": the name of an earlier step, and a condition. Names may contain blanks, so the
-// longest that fits is meant.
+// Reads the label of an earlier step and a condition, such as "count is not 0". Labels may contain
+// spaces, so the longest match wins.
 IfSpec read_if(const Value& value, const std::vector<StepSpec>& earlier) {
   const std::string text = value.text("the name of an earlier step and a condition");
   const StepSpec* meant = nullptr;
@@ -91,32 +92,32 @@ IfSpec read_if(const Value& value, const std::vector<StepSpec>& earlier) {
 }
 
 oper::Condition read_until(const Value& value, const StepSpec& step) {
-  if (step.move) value.fail("'until' belongs to a step with 'send'");
+  if (step.move) value.fail("'until' requires a step with 'send'");
   const auto condition = oper::condition_of(value.text("a condition"));
   if (!condition) value.expected(kConditions);
   if (condition->test == oper::Condition::Test::failed ||
       condition->test == oper::Condition::Test::succeeded) {
-    value.fail("'until': an error is for 'on error' to deal with, expected a condition on a text");
+    value.fail("'until': expected a condition on the reply text; use 'on-error' to handle errors");
   }
   return *condition;
 }
 
-// Whether there is such an operator or step is known when all are read: check_waits().
+// check_waits() validates the reference after all operators have been read.
 std::optional<Sourced<std::string>> read_wait_for(const MapReader& map) {
-  const auto value = map.find("wait for");
+  const auto value = map.find("wait-for");
   if (!value) return std::nullopt;
-  return Sourced<std::string>{.value = value->text("another operator, or a step of his"),
+  return Sourced<std::string>{.value = value->text("another operator or one of its steps"),
                               .at = value->at()};
 }
 
 StepSpec read_step(const Value& value, const std::vector<std::string>& nodes,
                    const oper::Reaction& reaction, const std::vector<StepSpec>& earlier) {
-  const MapReader map = value.map({"step", "to", "send", "move keys", "from", "replace", "on error",
-                                   "on no answer", "retries", "if", "until", "wait for"});
+  const MapReader map = value.map({"step", "to", "send", "migrate-keys", "from", "replace", "on-error",
+                                   "on-no-reply", "retries", "if", "until", "wait-for"});
   const auto send = map.find("send");
-  const auto move = map.find("move keys");
+  const auto move = map.find("migrate-keys");
   if (send.has_value() == move.has_value()) {
-    value.fail("a step: expected either 'send' or 'move keys'");
+    value.fail("a step: expected either 'send' or 'migrate-keys'");
   }
   StepSpec step = send ? read_send(map, *send, nodes) : read_move(map, *move, nodes);
   const Value label = map.need("step");
@@ -129,7 +130,7 @@ StepSpec read_step(const Value& value, const std::vector<std::string>& nodes,
   return step;
 }
 
-// "reshard 7.0", "fix 3.0", "controller": a tool and whose it is.
+// Reads a tool and its version, such as "reshard 7.0".
 void read_tool_name(const Value& value, ToolSpec& tool) {
   std::vector<std::string> known;
   for (const char* kind : {"reshard", "fix", "controller", "rebalance"}) {
@@ -144,40 +145,40 @@ void read_tool_name(const Value& value, ToolSpec& tool) {
   tool.flavour = kFlavours[which % 3];
 }
 
-// Keys that belong to other tools than this one.
+// Fails if any of `keys` is present.
 void refuse(const MapReader& map, std::initializer_list<const char*> keys, const char* why) {
   for (const char* key : keys) {
     if (const auto given = map.find(key)) given->fail(fmt::format("'{}': {}", key, why));
   }
 }
 
-// A tool that chooses slots itself may choose any of the file's, each of which is then one of its
-// own; private ones would be chosen too.
+// A tool that selects slots may pick any of them. Each is then modelled individually, so their
+// number is limited, and anchor slots are not allowed because they must never move.
 void check_slots_to_choose(const Value& tool, const Scenario& so_far) {
   std::size_t slots = 0;
   for (const NodeSpec& node : so_far.nodes) {
     if (node.home) {
-      tool.fail("a tool that chooses slots itself would choose a 'home' too; expected none");
+      tool.fail("this tool selects slots and could move an anchor slot; remove 'anchor' from the cluster");
     }
     for (const auto& range : node.slots) slots += range.value.last - range.value.first + 1u;
   }
   if (slots > kSlotsToChooseMax) {
     tool.fail(
-        fmt::format("a tool that chooses slots itself has {} to choose from; expected at "
+        fmt::format("this tool would select from {} slots; expected at "
                     "most {}",
                     slots, kSlotsToChooseMax));
   }
 }
 
 void read_rebalance(const MapReader& map, const std::vector<std::string>& nodes, ToolSpec& tool) {
-  refuse(map, {"slot", "slots", "from", "to"}, "rebalance finds out by itself what goes where");
+  refuse(map, {"slot", "slots", "from", "to"}, "not allowed; rebalance selects the slots and nodes");
   if (const auto weights = map.find("weights")) {
     const MapReader by_node = weights->open_map();
     for (std::size_t i = 0; i < by_node.size(); ++i) {
       const Sourced<std::string> node = read_name(by_node.key(i), by_node, i);
       if (std::find(nodes.begin(), nodes.end(), node.value) == nodes.end()) {
         by_node.fail_at_key(
-            i, fmt::format("{} is no node; expected {}", in_quotes(node.value), one_of(nodes)));
+            i, fmt::format("unknown node {}; expected {}", in_quotes(node.value), one_of(nodes)));
       }
       tool.weights.emplace_back(node.value,
                                 static_cast<std::uint16_t>(by_node.item(i).number(0, 1000)));
@@ -186,13 +187,13 @@ void read_rebalance(const MapReader& map, const std::vector<std::string>& nodes,
   if (const auto given = map.find("threshold")) {
     tool.threshold = static_cast<std::uint8_t>(given->number(0, 100));
   }
-  if (const auto given = map.find("use empty masters")) tool.use_empty = given->flag();
+  if (const auto given = map.find("use-empty-masters")) tool.use_empty = given->flag();
 }
 
-// `slots: 2` of `from`, one node or several.
+// Reads a reshard of `slots: N` from one or more source nodes.
 void read_reshard_of_many(const MapReader& map, const Value& slots,
                           const std::vector<std::string>& nodes, ToolSpec& tool) {
-  if (tool.kind != oper::ToolKind::reshard) slots.fail("'slots' belongs to reshard and rebalance");
+  if (tool.kind != oper::ToolKind::reshard) slots.fail("'slots' applies only to the reshard tool");
   refuse(map, {"slot"}, "expected either 'slot' or 'slots'");
   tool.count = static_cast<std::uint16_t>(slots.number(1, kSlotsToChooseMax));
   tool.to = read_reference(map.need("to"), nodes, "node");
@@ -200,7 +201,7 @@ void read_reshard_of_many(const MapReader& map, const Value& slots,
     const Sourced<std::string> source = read_reference(each, nodes, "node");
     if (source == tool.to) each.fail("slots cannot move from a node to itself");
     if (std::find(tool.sources.begin(), tool.sources.end(), source) != tool.sources.end()) {
-      each.fail(fmt::format("{} is named twice", in_quotes(source.value)));
+      each.fail(fmt::format("{} is given twice", in_quotes(source.value)));
     }
     tool.sources.push_back(source);
   }
@@ -213,16 +214,16 @@ ToolSpec read_tool(const MapReader& map, const Value& name, const Scenario& so_f
   read_tool_name(name, tool);
   if (const auto replace = map.find("replace")) tool.replace = replace->flag();
   if (tool.kind != oper::ToolKind::fix) {
-    refuse(map, {"with unreachable masters", "search multiple owners"}, "belongs to the tool fix");
+    refuse(map, {"with-unreachable-masters", "search-multiple-owners"}, "applies only to the fix tool");
   } else if (tool.flavour == oper::Flavour::redis_trib_3_0) {
-    refuse(map, {"search multiple owners"}, "redis-trib of 3.0 has no such option");
+    refuse(map, {"search-multiple-owners"}, "redis-trib 3.0 has no such option");
   }
   if (tool.kind == oper::ToolKind::rebalance) {
     read_rebalance(map, nodes, tool);
     check_slots_to_choose(name, so_far);
     return tool;
   }
-  refuse(map, {"weights", "threshold", "use empty masters"}, "belongs to the tool rebalance");
+  refuse(map, {"weights", "threshold", "use-empty-masters"}, "applies only to the rebalance tool");
   if (const auto slots = map.find("slots")) {
     read_reshard_of_many(map, *slots, nodes, tool);
     check_slots_to_choose(name, so_far);
@@ -232,11 +233,11 @@ ToolSpec read_tool(const MapReader& map, const Value& name, const Scenario& so_f
   tool.slot = {.value = static_cast<protocol::Slot>(slot.number(0, protocol::kSlots - 1)),
                .at = slot.at()};
   if (tool.kind == oper::ToolKind::fix) {
-    refuse(map, {"from", "to"}, "fix finds out by itself where keys go");
-    if (const auto flag = map.find("with unreachable masters")) {
+    refuse(map, {"from", "to"}, "not allowed; fix selects the source and target");
+    if (const auto flag = map.find("with-unreachable-masters")) {
       tool.unreachable_masters = flag->flag();
     }
-    if (const auto flag = map.find("search multiple owners")) tool.several_owners = flag->flag();
+    if (const auto flag = map.find("search-multiple-owners")) tool.several_owners = flag->flag();
     return tool;
   }
   tool.from = read_reference(map.need("from"), nodes, "node");
@@ -249,23 +250,23 @@ OperatorSpec read_operator(const Value& value, Sourced<std::string> name, const 
   const std::vector<std::string> nodes = so_far.node_names();
   OperatorSpec out;
   out.name = std::move(name);
-  const MapReader map = value.map({"steps", "may stop", "fair", "on error", "on no answer",
+  const MapReader map = value.map({"steps", "may-abort", "fair", "on-error", "on-no-reply",
                                    "retries", "tool", "slot", "slots", "from", "to", "replace",
-                                   "with unreachable masters", "search multiple owners", "weights",
-                                   "threshold", "use empty masters", "wait for"});
+                                   "with-unreachable-masters", "search-multiple-owners", "weights",
+                                   "threshold", "use-empty-masters", "wait-for"});
   out.wait_for = read_wait_for(map);
-  if (const auto flag = map.find("may stop")) out.may_stop = flag->flag();
+  if (const auto flag = map.find("may-abort")) out.may_stop = flag->flag();
   if (const auto flag = map.find("fair")) out.fair = flag->flag();
   if (const auto tool = map.find("tool")) {
-    refuse(map, {"steps", "on error", "on no answer", "retries"},
-           "a tool has its own steps and reactions");
+    refuse(map, {"steps", "on-error", "on-no-reply", "retries"},
+           "not allowed; a tool defines its own steps and error handling");
     out.tool = read_tool(map, *tool, so_far);
     return out;
   }
   refuse(map,
-         {"slot", "slots", "from", "to", "replace", "with unreachable masters",
-          "search multiple owners", "weights", "threshold", "use empty masters"},
-         "belongs to a tool");
+         {"slot", "slots", "from", "to", "replace", "with-unreachable-masters",
+          "search-multiple-owners", "weights", "threshold", "use-empty-masters"},
+         "requires 'tool'");
   oper::Reaction reaction;
   read_reaction(map, reaction);
   const Value steps = map.need("steps");
@@ -277,20 +278,20 @@ OperatorSpec read_operator(const Value& value, Sourced<std::string> name, const 
   return out;
 }
 
-// Faults name steps by their labels alone, so a label is unique over all operators.
+// Faults refer to steps by label only, so labels must be unique across operators.
 void check_labels(const std::string& file, const std::vector<OperatorSpec>& operators) {
   std::set<std::string> seen;
   for (const OperatorSpec& op : operators) {
     for (const StepSpec& step : op.steps) {
       if (!seen.insert(step.label.value).second) {
         throw InputError(file, step.label.at,
-                         "another step is already called " + in_quotes(step.label.value));
+                         "duplicate step label " + in_quotes(step.label.value));
       }
     }
   }
 }
 
-// Whoever waits for himself waits for ever.
+// 'wait-for' must refer to another operator; an operator that waited for itself could deadlock.
 void check_waits(const std::string& file, const std::vector<OperatorSpec>& operators) {
   for (const OperatorSpec& op : operators) {
     const auto check = [&](const std::optional<Sourced<std::string>>& wait_for) {
@@ -304,8 +305,8 @@ void check_waits(const std::string& file, const std::vector<OperatorSpec>& opera
       if (std::ranges::find(others, wait_for->value) != others.end()) return;
       throw InputError(file, wait_for->at,
                        others.empty()
-                           ? "'wait for': there is no other operator"
-                           : fmt::format("'wait for': expected another operator or a step of his: "
+                           ? "'wait-for': there is no other operator"
+                           : fmt::format("'wait-for': expected another operator or one of its steps: "
                                          "{}, found {}",
                                          one_of(others), in_quotes(wait_for->value)));
     };
@@ -319,7 +320,7 @@ bool is_cluster_command(const StepSpec& step, const char* subcommand) {
          step.send->words[1].text.starts_with(subcommand);
 }
 
-// The slots that somebody has, or is said to have, or is given by ADDSLOTS.
+// Returns the slots that appear under 'cluster' or 'views', or in an ADDSLOTS step.
 std::vector<protocol::SlotRange> slots_that_are_there(const Scenario& so_far,
                                                       const std::vector<OperatorSpec>& operators) {
   std::vector<protocol::SlotRange> there;
@@ -341,8 +342,8 @@ std::vector<protocol::SlotRange> slots_that_are_there(const Scenario& so_far,
   return there;
 }
 
-// SETSLOT of a slot that is nobody's is mostly a slip of the pen, and then everything comes out
-// wrong "as expected". Whoever means it puts the slot in quotes.
+// SETSLOT on an unassigned slot is usually a typo, and the resulting violation could match the
+// expectation by accident. Single quotes around the slot skip this check.
 void check_setslots(const Scenario& so_far, const std::vector<OperatorSpec>& operators) {
   const std::vector<protocol::SlotRange> there = slots_that_are_there(so_far, operators);
   for (const OperatorSpec& op : operators) {
@@ -354,8 +355,8 @@ void check_setslots(const Scenario& so_far, const std::vector<OperatorSpec>& ope
         });
         if (known) continue;
         throw InputError(so_far.file, step.send->typed.at,
-                         fmt::format("slot {0} is nobody's: no node has it in its 'slots', and no "
-                                     "step adds it; if that is meant, write '{0}' in quotes",
+                         fmt::format("slot {0} is unassigned: no node has it in its 'slots', and no "
+                                     "step adds it; if this is intended, write '{0}' in single quotes",
                                      slot.first));
       }
     }
@@ -367,15 +368,15 @@ void check_setslots(const Scenario& so_far, const std::vector<OperatorSpec>& ope
 std::optional<std::uint32_t> read_number_or(const Value& value, std::uint32_t max,
                                             const std::string& word) {
   const std::string text = value.is_scalar() ? value.text() : std::string();
-  if (text == word) return std::nullopt;
+  if (resolve_alias(AliasKind::value, text) == word) return std::nullopt;
   if (text.empty() || text.find_first_not_of("-0123456789") != std::string::npos) {
-    value.expected(fmt::format("a whole number from 1 to {}, or {}", max, in_quotes(word)));
+    value.expected(fmt::format("an integer from 1 to {}, or {}", max, in_quotes(word)));
   }
   return static_cast<std::uint32_t>(value.number(1, max));
 }
 
 std::uint8_t read_tries(const Value& value, std::uint8_t max) {
-  return static_cast<std::uint8_t>(read_number_or(value, max, "any number").value_or(0));
+  return static_cast<std::uint8_t>(read_number_or(value, max, "unlimited").value_or(0));
 }
 
 std::vector<OperatorSpec> read_operators(const MapReader& top, const Scenario& so_far) {

@@ -1,5 +1,5 @@
-// The parts of the loader, one per section of a file. Each is given what the sections before it
-// have found. Inside models/scenario only.
+// One reader per section of a scenario file. The `scenario` parameter holds the sections that have
+// already been read. Private to models/scenario.
 #pragma once
 
 #include <optional>
@@ -11,18 +11,18 @@
 
 namespace slotlab::scenario {
 
-// "A": letters, digits, '-' and '_', a letter first, at most 16 characters.
+// Reads a name of at most 16 letters, digits, '-' and '_' that starts with a letter.
 Sourced<std::string> read_name(const Key& key, const MapReader& map, std::size_t i);
-// "7" or "0-5460".
+// Parses "7" or "0-5460".
 protocol::SlotRange read_range(const Value& value, const std::string& word);
-// One of `names`, which are those of all `what`: "node", "operator".
+// Reads one of `names`. `noun` describes them in errors, such as "node".
 Sourced<std::string> read_reference(const Value& value, const std::vector<std::string>& names,
                                     const std::string& what);
 
-// 1 to `max`, or none for `word`: "any number".
+// Reads an integer from 1 to `max`. Returns nullopt if the value is `token`, such as "unlimited".
 std::optional<std::uint32_t> read_number_or(const Value& value, std::uint32_t max,
                                             const std::string& word);
-// 0: any number.
+// Reads an integer from 1 to `max`. Returns 0 for "unlimited".
 std::uint8_t read_tries(const Value& value, std::uint8_t max);
 
 std::vector<Sourced<std::string>> read_dialects(const MapReader& top);

@@ -1,29 +1,28 @@
-// The section 'views': what single nodes believe where it differs from the settled cluster. A real
-// cluster in the middle of an incident starts like this; `slotlab import` writes it.
+// Reads 'views': the differences between each node's initial local view and the converged state
+// under 'cluster'. Scenarios imported from a real incident start with such differences.
 #include <fmt/format.h>
 
 #include <algorithm>
 
-#include "models/scenario/command_line.h"
+#include "models/scenario/aliases.h"
+#include "models/scenario/command_parser.h"
 #include "models/scenario/load_parts.h"
 
 namespace slotlab::scenario {
 namespace {
 
-constexpr const char* kNobody = "nobody";
-
 class ViewReader {
  public:
   ViewReader(const Value& value, Sourced<std::string> node, const Scenario& scenario)
-      : map_(value.map({"current epoch", "last vote epoch", "epochs", "owners", "migrating",
+      : map_(value.map({"current-epoch", "last-vote-epoch", "epochs", "owners", "migrating",
                         "importing", "replicas", "masters", "suspects", "failed", "unknown"})),
         scenario_(scenario) {
     view_.node = std::move(node);
   }
 
   ViewSpec read() {
-    view_.current_epoch = epoch("current epoch");
-    view_.last_vote_epoch = epoch("last vote epoch");
+    view_.current_epoch = epoch("current-epoch");
+    view_.last_vote_epoch = epoch("last-vote-epoch");
     read_epochs();
     view_.owners = slots("owners", true);
     view_.migrating = slots("migrating", false);
@@ -37,6 +36,12 @@ class ViewReader {
   }
 
  private:
+  // The name of a node takes precedence over an alias of 'none'.
+  bool is_none(const Value& value) const {
+    const std::string name = value.text("the name of a node, or 'none'");
+    return scenario_.node(name) == nullptr && resolve_alias(AliasKind::value, name) == "none";
+  }
+
   std::optional<protocol::Epoch> epoch(const char* key) const {
     const auto value = map_.find(key);
     if (!value) return std::nullopt;
@@ -62,7 +67,7 @@ class ViewReader {
       ViewSpec::OfSlots of;
       of.slots = {.value = read_range(item, map.key(i).text), .at = map.key(i).at};
       check_overlap(out, of, map, i);
-      if (!nobody_too || item.text("the name of a node, or 'nobody'") != kNobody) {
+      if (!nobody_too || !is_none(item)) {
         of.node = read_reference(item, scenario_.node_names(), "node").value;
       }
       out.push_back(std::move(of));
@@ -75,7 +80,7 @@ class ViewReader {
     for (const ViewSpec::OfSlots& other : before) {
       const auto& [a, b] = std::pair(other.slots.value, of.slots.value);
       if (a.first <= b.last && b.first <= a.last) {
-        map.fail_at_key(i, fmt::format("slot {} is named twice", std::max(a.first, b.first)));
+        map.fail_at_key(i, fmt::format("slot {} is given twice", std::max(a.first, b.first)));
       }
     }
   }
@@ -89,12 +94,12 @@ class ViewReader {
       const std::string name = other_key(map, i);
       const Value of = map.item(i);
       std::string master;
-      if (of.text("the name of a node, or 'nobody'") != kNobody) {
+      if (!is_none(of)) {
         master = read_reference(of, scenario_.node_names(), "node").value;
       }
       if (master == name) of.fail(in_quotes(name) + " cannot be a replica of itself");
       if (contains(view_.masters, name)) {
-        map.fail_at_key(i, in_quotes(name) + " is among 'masters' as well");
+        map.fail_at_key(i, in_quotes(name) + " is also listed under 'masters'");
       }
       view_.replicas.emplace_back(name, master);
     }
@@ -113,11 +118,11 @@ class ViewReader {
     return out;
   }
 
-  // A name as a key; it must be another node's.
+  // Returns key `i`, which must be the name of another node.
   std::string other_key(const MapReader& map, std::size_t i) const {
     const std::string& name = map.key(i).text;
     if (scenario_.node(name) == nullptr) {
-      map.fail_at_key(i, fmt::format("no node is called {}; known are {}", in_quotes(name),
+      map.fail_at_key(i, fmt::format("unknown node {}; expected {}", in_quotes(name),
                                      one_of(scenario_.node_names())));
     }
     if (name == view_.node.value) map.fail_at_key(i, about_itself(name));
@@ -125,15 +130,15 @@ class ViewReader {
   }
 
   static std::string about_itself(const std::string& name) {
-    return fmt::format("what {} is itself is said under 'cluster'", in_quotes(name));
+    return fmt::format("{} cannot be listed here in its own view; set its state under 'cluster'", in_quotes(name));
   }
 
-  // What a node does not know it has no other opinion of.
+  // A node listed under 'unknown' must not appear elsewhere in the view.
   void check_unknown() const {
     const auto refuse = [&](const std::string& name, const char* key) {
       if (!contains(view_.unknown, name)) return;
       map_.need("unknown").fail(
-          fmt::format("{} is named under '{}' as well", in_quotes(name), key));
+          fmt::format("{} is also listed under '{}'", in_quotes(name), key));
     };
     for (const auto& [name, epoch] : view_.epochs) refuse(name, "epochs");
     for (const auto& [name, of] : view_.replicas) {
@@ -171,7 +176,7 @@ std::vector<ViewSpec> read_views(const MapReader& top, const Scenario& so_far) {
   for (std::size_t i = 0; i < map.size(); ++i) {
     const Key& key = map.key(i);
     if (so_far.node(key.text) == nullptr) {
-      map.fail_at_key(i, fmt::format("no node is called {}; known are {}", in_quotes(key.text),
+      map.fail_at_key(i, fmt::format("unknown node {}; expected {}", in_quotes(key.text),
                                      one_of(so_far.node_names())));
     }
     views.push_back(ViewReader(map.item(i), {.value = key.text, .at = key.at}, so_far).read());

@@ -1,13 +1,24 @@
-// Typed reading and its error sentences. See reader.h.
+// Type checks and their error messages.
 #include "models/scenario/reader.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 
+#include "models/scenario/aliases.h"
 #include "sim/base/text.h"
 
 namespace slotlab::scenario {
+namespace {
+
+// Resolves `name` only if that yields one of `allowed`, so that errors quote the input as written.
+std::string resolve_among(AliasKind kind, std::string_view name,
+                          const std::vector<std::string>& allowed) {
+  const std::string canonical = resolve_alias(kind, name);
+  return std::ranges::find(allowed, canonical) != allowed.end() ? canonical : std::string(name);
+}
+
+}  // namespace
 
 void Value::fail(const std::string& message) const { throw InputError(*file_, at_, message); }
 
@@ -38,7 +49,7 @@ std::string Value::text(const std::string& wanted) const {
 
 std::uint64_t Value::number(std::uint64_t min, std::uint64_t max) const {
   if (shape_ != nullptr) shape_->add_number(min, max);
-  const std::string wanted = fmt::format("a whole number from {} to {}", min, max);
+  const std::string wanted = fmt::format("an integer from {} to {}", min, max);
   if (!is_scalar() || tree_->is_quoted) expected(wanted);
   const auto n = read_number<std::uint64_t>(tree_->text);
   if (!n || *n < min || *n > max) expected(wanted);
@@ -47,10 +58,12 @@ std::uint64_t Value::number(std::uint64_t min, std::uint64_t max) const {
 
 bool Value::flag() const {
   if (shape_ != nullptr) shape_->flag = true;
-  const std::string_view word = is_scalar() && !tree_->is_quoted ? tree_->text : std::string_view();
-  if (word == "true" || word == "on") return true;
-  if (word == "false" || word == "off") return false;
-  expected("true or false (or on or off)");
+  if (is_scalar() && !tree_->is_quoted) {
+    const std::string canonical = resolve_alias(AliasKind::value, tree_->text);
+    if (canonical == "true") return true;
+    if (canonical == "false") return false;
+  }
+  expected("true or false");
 }
 
 void Value::suggest(const std::vector<std::string>& words, bool others) const {
@@ -62,7 +75,7 @@ void Value::suggest(const std::vector<std::string>& words, bool others) const {
 std::size_t Value::choice(const std::vector<std::string>& words) const {
   suggest(words, false);
   if (!is_scalar()) expected(one_of(words));
-  const auto at = std::find(words.begin(), words.end(), tree_->text);
+  const auto at = std::ranges::find(words, resolve_among(AliasKind::value, tree_->text, words));
   if (at != words.end()) return static_cast<std::size_t>(at - words.begin());
   fail(fmt::format("{}: expected {}, found {}{}", what_, one_of(words), found(),
                    did_you_mean(tree_->text, words)));
@@ -86,10 +99,11 @@ std::vector<Value> Value::list_or_one(const std::string& item) const {
 MapReader Value::map(const std::vector<std::string>& keys) const {
   if (!is_map()) expected("a map with keys such as " + one_of({keys.front()}));
   if (shape_ != nullptr) {
-    shape_->named.reset();  // somebody looked which kind of map it is
+    shape_->named.reset();  // discard what an earlier open_map() recorded
     for (const std::string& key : keys) shape_->keys.try_emplace(key);
   }
-  MapReader reader(*tree_, *this, shape_);
+  MapReader reader = open_map().resolve_keys(
+      [&](std::string_view key) { return resolve_among(AliasKind::key, key, keys); });
   for (std::size_t i = 0; i < reader.size(); ++i) {
     const std::string& key = reader.key(i).text;
     if (std::find(keys.begin(), keys.end(), key) != keys.end()) continue;
@@ -104,9 +118,24 @@ MapReader Value::open_map() const {
   return MapReader(*tree_, *this, shape_);
 }
 
+MapReader MapReader::resolve_keys(
+    const std::function<std::string(std::string_view)>& resolve) const {
+  MapReader resolved = *this;
+  for (std::size_t i = 0; i < size(); ++i) {
+    resolved.keys_[i].text = resolve(keys_[i].text);
+    for (std::size_t j = 0; j < i; ++j) {
+      if (resolved.keys_[j].text != resolved.keys_[i].text) continue;
+      fail_at_key(i, fmt::format("duplicate key {}; first defined on line {} as {}",
+                                 in_quotes(keys_[i].text), keys_[j].at.line,
+                                 in_quotes(keys_[j].text)));
+    }
+  }
+  return resolved;
+}
+
 std::optional<Value> MapReader::find(std::string_view key) const {
   for (std::size_t i = 0; i < size(); ++i) {
-    if (tree_->keys[i].text == key) return item(i);
+    if (keys_[i].text == key) return item(i);
   }
   return std::nullopt;
 }
@@ -119,14 +148,14 @@ Value MapReader::need(std::string_view key) const {
 
 Value MapReader::item(std::size_t i) const {
   const Tree& value = tree_->items[i];
-  const Position at = value.kind == Tree::Kind::nothing ? tree_->keys[i].at : value.at;
-  const std::string& key = tree_->keys[i].text;
+  const Position at = value.kind == Tree::Kind::nothing ? keys_[i].at : value.at;
+  const std::string& key = keys_[i].text;
   return Value(value, at, value_.file(), in_quotes(key),
                shape_ == nullptr ? nullptr : &shape_->at(key));
 }
 
 void MapReader::fail_at_key(std::size_t i, const std::string& message) const {
-  throw InputError(value_.file(), tree_->keys[i].at, message);
+  throw InputError(value_.file(), keys_[i].at, message);
 }
 
 }  // namespace slotlab::scenario

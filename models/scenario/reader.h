@@ -1,25 +1,26 @@
-// Typed reading of a Tree: asks for a whole number, a choice, a map with these keys and no others,
-// and answers with the value or with an InputError that says what was found and what was expected.
-// All such sentences are worded here.
+// Typed access to a Tree. Each accessor returns the requested type or throws an InputError that
+// states what was expected and what was found. Booleans, choices and fixed keys accept the legacy
+// spellings of aliases.h.
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "models/scenario/shape.h"
+#include "models/scenario/schema_node.h"
 #include "models/scenario/tree.h"
 
 namespace slotlab::scenario {
 
 class MapReader;
 
-// One value of a file. `what` names it in errors: "'at most'", "a step".
+// A value in a file. `label` identifies it in errors, such as "'max'" or "a step".
 class Value {
  public:
-  // `shape` learns what is asked of the value; it may be null.
+  // If `schema` is not null, it records the types requested from this value.
   Value(const Tree& tree, Position at, const std::string& file, std::string what,
         Shape* shape = nullptr)
       : tree_(&tree), at_(at), file_(&file), what_(std::move(what)), shape_(shape) {}
@@ -32,25 +33,26 @@ class Value {
   bool is_list() const { return tree_->kind == Tree::Kind::list; }
   bool is_map() const { return tree_->kind == Tree::Kind::map; }
 
-  // A scalar as text, not empty.
+  // Returns a non-empty scalar.
   std::string text(const std::string& expected = "text") const;
   std::uint64_t number(std::uint64_t min, std::uint64_t max) const;
-  bool flag() const;  // true, false, on, off
-  // The index of one of `words`.
+  bool flag() const;  // true or false
+  // Returns the index of the value in `choices`.
   std::size_t choice(const std::vector<std::string>& words) const;
-  // For the shape alone: the words that may stand here, or some of them.
+  // Records `choices` in the schema without validating the value. `allow_others` declares the list
+  // incomplete.
   void suggest(const std::vector<std::string>& words, bool others) const;
-  // A list, or a single value as a list of one. `item` names each in errors.
+  // Treats a scalar as a list of one element. `item` identifies an element in errors.
   std::vector<Value> list_or_one(const std::string& item) const;
   std::vector<Value> list(const std::string& item) const;
-  // A map with no keys but `keys`.
+  // Reads a map and rejects any key that is not in `keys`.
   MapReader map(const std::vector<std::string>& keys) const;
-  // A map whose keys are the scenario's own names.
+  // Reads a map with arbitrary keys, such as user-chosen names.
   MapReader open_map() const;
 
   [[noreturn]] void fail(const std::string& message) const;
-  [[noreturn]] void expected(const std::string& expected) const;  // "..., found ..."
-  std::string found() const;  // "the list [...]", "'abc'", "nothing"
+  [[noreturn]] void expected(const std::string& expected) const;  // "expected X, found Y"
+  std::string found() const;  // "a list of 2", "'abc'", "nothing"
 
  private:
   const Tree* tree_;
@@ -63,19 +65,23 @@ class Value {
 class MapReader {
  public:
   MapReader(const Tree& tree, const Value& value, Shape* shape)
-      : tree_(&tree), value_(value), shape_(shape) {}
+      : tree_(&tree), keys_(tree.keys), value_(value), shape_(shape) {}
+  // Returns a reader in which each key is replaced by its canonical spelling, `resolve(key)`.
+  // ERRORS: throws InputError if two keys resolve to the same spelling.
+  MapReader resolve_keys(const std::function<std::string(std::string_view)>& resolve) const;
   std::optional<Value> find(std::string_view key) const;
-  // ERRORS: a missing key.
+  // ERRORS: throws InputError if the key is missing.
   Value need(std::string_view key) const;
   std::size_t size() const { return tree_->items.size(); }
-  const Key& key(std::size_t i) const { return tree_->keys[i]; }
-  // The value of the i-th key, named after it.
+  const Key& key(std::size_t i) const { return keys_[i]; }
+  // Returns the value of key `i`, labelled with that key.
   Value item(std::size_t i) const;
   Position at() const { return value_.at(); }
   [[noreturn]] void fail_at_key(std::size_t i, const std::string& message) const;
 
  private:
   const Tree* tree_;
+  std::vector<Key> keys_;
   Value value_;
   Shape* shape_;
 };

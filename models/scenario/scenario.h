@@ -1,7 +1,6 @@
-// What a scenario file says, as plain structs: who starts where, who does what, which faults are
-// allowed, what must hold and what is expected of it. Every reference between parts was checked by
-// the loader, so the builder has nothing left to refuse. docs/scenario-format.md is the reference
-// of the file format; the members here follow it key by key.
+// The contents of a scenario file: initial cluster, operators, clients, faults, properties and
+// expected verdicts. The loader has validated all cross-references. The members correspond to the
+// keys in docs/reference/scenario-format.md.
 #pragma once
 
 #include <cstdint>
@@ -10,7 +9,7 @@
 #include <vector>
 
 #include "models/client/program.h"
-#include "models/operator/procedure.h"
+#include "models/operator/plan.h"
 #include "models/operator/tool.h"
 #include "models/protocol/dialect.h"
 #include "models/protocol/directory.h"
@@ -21,14 +20,14 @@
 
 namespace slotlab::scenario {
 
-inline constexpr std::size_t kNodesMax = 100;  // of a cluster
+inline constexpr std::size_t kNodesMax = 100;  // per cluster
 
-// A value and where the file says it.
+// A value with its source position.
 template <class T>
 struct Sourced {
   T value{};
   Position at;
-  // Two files say the same if they say it in different places.
+  // Ignores the position.
   bool operator==(const Sourced& other) const { return value == other.value; }
 };
 
@@ -38,7 +37,7 @@ struct RuleSetting {
   bool operator==(const RuleSetting&) const = default;
 };
 
-// Some keys that a node holds at the start, all in one slot.
+// A node's initial keys in one slot.
 struct KeysInSlot {
   Sourced<protocol::Slot> slot;
   std::vector<Sourced<std::string>> names;
@@ -48,29 +47,31 @@ struct KeysInSlot {
 struct NodeSpec {
   Sourced<std::string> name;
   std::optional<Sourced<std::string>> id;           // 40 hexadecimal digits
-  std::optional<Sourced<std::string>> replica_of;   // none: a master
-  std::optional<Sourced<protocol::Epoch>> epoch;    // masters; none: its number among the masters
-  std::vector<Sourced<protocol::SlotRange>> slots;  // masters
-  bool home = false;                                // a private slot that nobody moves
+  std::optional<Sourced<std::string>> replica_of;  // unset for a master
+  std::optional<Sourced<protocol::Epoch>> epoch;  // masters only; default: 1, 2, ... in file order
+  std::vector<Sourced<protocol::SlotRange>> slots;  // masters only
+  bool home = false;  // owns an extra slot that is never migrated
   std::vector<KeysInSlot> keys;
-  // What follows from the place in the file, where nodes before it were left out; never in a file.
+  // Overrides of position-dependent defaults, set by the bystander reduction. Not in the file
+  // format.
   std::optional<protocol::Slot> home_slot;
   std::optional<std::uint16_t> port;
   bool operator==(const NodeSpec&) const = default;
 };
 
-// What a node believes where it differs from what 'cluster' says. Nodes are named; "" is nobody.
+// The differences between a node's initial local view and 'cluster'. Nodes are identified by name;
+// an empty name means none.
 struct ViewSpec {
   struct OfSlots {
     Sourced<protocol::SlotRange> slots;
     std::string node;
     bool operator==(const OfSlots&) const = default;
   };
-  Sourced<std::string> node;  // whose view
+  Sourced<std::string> node;  // the node that has this view
   std::optional<protocol::Epoch> current_epoch, last_vote_epoch;
   std::vector<std::pair<std::string, protocol::Epoch>> epochs;
   std::vector<OfSlots> owners, migrating, importing;
-  std::vector<std::pair<std::string, std::string>> replicas;  // and whose; "": unknown
+  std::vector<std::pair<std::string, std::string>> replicas;  // (replica, its master or "")
   std::vector<std::string> masters, suspects, failed, unknown;
   bool operator==(const ViewSpec&) const = default;
 };
@@ -82,23 +83,22 @@ struct MoveSpec {
   bool operator==(const MoveSpec&) const = default;
 };
 
-// A command as typed, taken apart. A word that stands for a node is replaced by the node's id (or
-// address) when the system is built.
+// A command argument. A node name is replaced by the node's id or address when the system is built.
 struct CommandWord {
   enum class Kind : std::uint8_t { plain, node_id, node_address };
   Kind kind = Kind::plain;
-  std::string text;  // the word, or the node's name
+  std::string text;  // the literal argument or a node name
   bool operator==(const CommandWord&) const = default;
 };
 
 struct CommandSpec {
   Sourced<std::string> typed;
   std::vector<CommandWord> words;
-  std::vector<protocol::SlotRange> slots;  // that the command names
+  std::vector<protocol::SlotRange> slots;  // slots that the command refers to
   bool operator==(const CommandSpec&) const = default;
 };
 
-// What became of an earlier step of the same operator.
+// A condition on the reply to an earlier step of the same operator.
 struct IfSpec {
   Sourced<std::string> step;  // its label
   oper::Condition condition;
@@ -107,12 +107,12 @@ struct IfSpec {
 
 struct StepSpec {
   Sourced<std::string> label;
-  Sourced<std::string> to;          // a node; for moves the source
+  Sourced<std::string> to;  // the receiving node; the source for 'migrate-keys'
   std::optional<CommandSpec> send;  // exactly one of send and move
   std::optional<MoveSpec> move;
   oper::Reaction reaction;
   std::optional<IfSpec> only_if;
-  std::optional<Sourced<std::string>> wait_for;  // another operator, or a step of his
+  std::optional<Sourced<std::string>> wait_for;  // another operator or one of its steps
   std::optional<oper::Condition> until;          // send only
   bool operator==(const StepSpec&) const = default;
 };
@@ -122,15 +122,15 @@ struct ToolSpec {
   oper::ToolKind kind = oper::ToolKind::fix;
   oper::Flavour flavour = oper::Flavour::redis_cli_7_0;
   Sourced<protocol::Slot> slot;
-  Sourced<std::string> from, to;  // reshard, controller; else empty
+  Sourced<std::string> from, to;  // reshard and controller only
   bool replace = false;
-  bool unreachable_masters = false;  // fix goes on though a master cannot be reached
-  bool several_owners = false;       // fix looks for slots with more than one
-  // Tools that choose slots themselves.
-  std::uint16_t count = 0;                    // reshard: how many; 0: the one slot
-  std::vector<Sourced<std::string>> sources;  // reshard of a number; never empty then
+  bool unreachable_masters = false;  // fix: continue if a master is unreachable
+  bool several_owners = false;  // fix: search for slots with multiple owners
+  // Options of tools that select slots.
+  std::uint16_t count = 0;  // reshard: number of slots; 0: only `slot`
+  std::vector<Sourced<std::string>> sources;  // reshard: non-empty if count > 0
   std::vector<std::pair<std::string, std::uint16_t>> weights;  // rebalance, by node
-  std::uint8_t threshold = 2;                                  // rebalance, per cent, 0..100
+  std::uint8_t threshold = 2;  // rebalance, 0..100 %
   bool use_empty = false;                                      // rebalance
 
   bool chooses() const { return kind == oper::ToolKind::rebalance || count > 0; }
@@ -141,33 +141,32 @@ struct OperatorSpec {
   Sourced<std::string> name;
   bool may_stop = false;
   bool fair = false;
-  std::optional<Sourced<std::string>> wait_for;  // before he begins; as of a step
+  std::optional<Sourced<std::string>> wait_for;  // applies to the first step
   std::vector<StepSpec> steps;                   // empty exactly if there is a tool
   std::optional<ToolSpec> tool;
   bool operator==(const OperatorSpec&) const = default;
 };
 
-// One client session.
 struct SessionSpec {
   Sourced<std::string> name;
   client::Policy policy;
   std::vector<client::Item> program;
-  std::vector<std::pair<protocol::Slot, std::string>> map;  // at the start; nodes are named
-  std::vector<std::string> asks;                            // for the map; empty: any node
-  std::string reads_from;                                   // a replica; empty: masters alone
+  std::vector<std::pair<protocol::Slot, std::string>> map;  // initial slot map, with node names
+  std::vector<std::string> asks;  // queried for the slot map; empty: all
+  std::string reads_from;  // a replica; empty: masters only
   bool operator==(const SessionSpec&) const = default;
 };
 
 struct ClientsSpec {
   std::vector<SessionSpec> sessions;  // empty: there are no clients
   bool shared_connection = false;
-  std::uint8_t redirects_max = 2;  // of one command; 0..100
-  std::uint8_t moved_max = 255;    // of one session; 255: any number
+  std::uint8_t redirects_max = 2;  // per command; 0..100
+  std::uint8_t moved_max = 255;  // per session; 255: unlimited
   bool operator==(const ClientsSpec&) const = default;
 };
 
-// Where in an operator's work a fault may happen: after the first step is done and before the
-// second is done. None: from the start, or to the end.
+// Restricts a fault to the time after step `after` completes and before step `before` completes. An
+// unset bound leaves that end open.
 struct WindowSpec {
   std::string operator_name;
   std::optional<Sourced<std::string>> after;  // labels of steps
@@ -179,25 +178,25 @@ struct FaultSpec {
   sim::FaultKind kind = sim::FaultKind::crash;
   Position at;
   bool any = false;                          // any node, any link between nodes
-  std::vector<Sourced<std::string>> actors;  // targets; of a cut both sides, one after the other
-  std::size_t one_side = 1;                  // cut: how many of them are on the first side
-  bool both_ways = true;                     // cut: else only from the first to the second
-  bool mends = true;                         // restart, heal
+  std::vector<Sourced<std::string>> actors;  // targets; partition: both sides, concatenated
+  std::size_t one_side = 1;  // partition: size of the first side
+  bool both_ways = true;  // partition; false: blocks first to second only
+  bool mends = true;  // the node may restart, the partition may heal
   bool power_loss = false;                   // crash
   std::uint8_t at_most = 1;                  // 1..254
   std::optional<WindowSpec> window;
   bool operator==(const FaultSpec& other) const;
 };
 
-// Who sends no free heartbeats to whom: a bound of the search, not a fault.
+// Suppresses periodic heartbeats from one node. This bounds the search and is not a fault.
 struct SilenceSpec {
   Sourced<std::string> from;
-  std::optional<Sourced<std::string>> to;  // none: to nobody
+  std::optional<Sourced<std::string>> to;  // unset: to all nodes
   bool operator==(const SilenceSpec&) const = default;
 };
 
 struct NetworkSpec {
-  bool merged_heartbeats = true;           // else PING and PONG as the servers send them
+  bool merged_heartbeats = true;  // false: separate PING and PONG, as in the servers
   std::uint8_t streams = 1;                // 1..2, per ordered pair of nodes
   std::uint16_t heartbeats_in_flight = 1;  // 1..16, per stream
   std::uint16_t messages_in_flight = 8;    // 1..64, per stream, of all kinds
@@ -211,12 +210,13 @@ struct ServerSpec {
   bool persist_keys = true;
   bool reads_when_down = false;
   std::uint32_t node_timeout_ms = 15000;                  // 1..86400000
-  std::optional<std::uint32_t> blacklist_ttl_ms = 60000;  // of FORGET, 1..86400000; none: for ever
+  // Lifetime of a CLUSTER FORGET entry, 1..86400000. Unset means unlimited.
+  std::optional<std::uint32_t> blacklist_ttl_ms = 60000;
   bool failure_detection = false;
-  std::uint8_t suspicions_max = 0;    // of live, reachable peers; 0..254
-  std::uint8_t elections_max = 1;     // begun in the whole run; 0..254
-  std::uint8_t slow_targets_max = 0;  // of MIGRATE, that could be reached; 0..254
-  // Of migrations that the servers drive; only recordings set them.
+  std::uint8_t suspicions_max = 0;  // PFAIL flags on live, reachable peers; 0..254
+  std::uint8_t elections_max = 1;  // elections started per run; 0..254
+  std::uint8_t slow_targets_max = 0;  // MIGRATE timeouts with a reachable target; 0..254
+  // Timeouts of atomic slot migration. Only transcripts set them.
   std::uint32_t writers_wait_ms = 10000;
   std::uint32_t replication_timeout_ms = 60000;
   bool operator==(const ServerSpec&) const = default;
@@ -226,16 +226,16 @@ struct CheckSpec {
   Sourced<std::string> property;  // P; a name in the registry
   std::string then;               // Q of leads_to, else empty
   sim::Modality modality = sim::Modality::always;
-  std::string name() const;  // "owned", "crashed leads to agreed"
+  std::string name() const;  // "slot-has-owner", "crashed leads to views-agree"
   bool operator==(const CheckSpec&) const = default;
 };
 
 enum class Expectation : std::uint8_t { holds, violated, reached, not_reached };
-const char* expectation_text(Expectation expectation);  // "not reached"
+const char* expectation_text(Expectation expectation);  // as written in a scenario file
 
 struct ExpectSpec {
   Sourced<std::string> check;  // CheckSpec::name()
-  std::string dialect;         // empty: every dialect without an own entry
+  std::string dialect;  // empty: the default for all dialects
   Expectation expectation = Expectation::holds;
   bool operator==(const ExpectSpec&) const = default;
 };
@@ -247,7 +247,7 @@ struct Scenario {
   std::vector<Sourced<std::string>> dialects;  // at least one, without duplicates
   std::vector<RuleSetting> rules;
   std::optional<Sourced<protocol::Epoch>> current_epoch;
-  std::vector<NodeSpec> nodes;  // in the order of the file
+  std::vector<NodeSpec> nodes;  // in file order
   std::vector<ViewSpec> views;  // at most one for each node
   std::vector<OperatorSpec> operators;
   ClientsSpec clients;
@@ -259,9 +259,10 @@ struct Scenario {
 
   const NodeSpec* node(const std::string& name) const;  // nullptr if there is none
   std::vector<std::string> node_names() const;
-  // What `dialect` is expected to do to the check. REQUIRES: both are of this scenario.
+  // Returns the expected verdict of `check` in `dialect`.
+  // REQUIRES: both belong to this scenario.
   Expectation expected(const std::string& check, const std::string& dialect) const;
-  // Equal but for the file's name and for places.
+  // Ignores the file name and source positions.
   bool operator==(const Scenario& other) const;
 };
 

@@ -1,4 +1,4 @@
-// From YAML events to a Tree. See tree.h.
+// Builds a Tree from yaml-cpp parser events.
 #include "models/scenario/tree.h"
 
 #include <fmt/format.h>
@@ -12,7 +12,7 @@
 #include <fstream>
 #include <sstream>
 
-#include "models/scenario/shipped.h"
+#include "models/scenario/builtin.h"
 #include "sim/base/assert.h"
 #include "sim/base/text.h"
 
@@ -22,7 +22,7 @@ namespace {
 
 constexpr const char* kNoAliases = "aliases ('*name') are not allowed; write the value out";
 
-// Where lines begin, to count columns in characters where the parser counts bytes.
+// Converts the parser's byte columns to character columns.
 class Lines {
  public:
   explicit Lines(std::string_view text) : text_(text), starts_{0} {
@@ -30,7 +30,7 @@ class Lines {
       if (text[i] == '\n') starts_.push_back(i + 1);
     }
   }
-  // REQUIRES: counted from 0, `column` in bytes.
+  // REQUIRES: `line` and `column` are zero-based; `column` is in bytes.
   Position position(std::size_t line, std::size_t column) const {
     line = std::min(line, starts_.size() - 1);
     const std::size_t end = std::min(starts_[line] + column, text_.size());
@@ -40,18 +40,18 @@ class Lines {
     }
     return {.line = static_cast<std::uint32_t>(line + 1), .column = last_.column};
   }
-  // The text from a place on; counted from 0, `column` in bytes.
+  // Returns the text starting at a zero-based line and byte column.
   std::string_view from(std::size_t line, std::size_t column) const {
     if (line >= starts_.size()) return {};
     return text_.substr(std::min(starts_[line] + column, text_.size()));
   }
 
  private:
-  // Places are mostly asked for in order, so counting goes on where it ended: a file of one long
-  // line would take quadratic time else.
+  // Positions are mostly requested in order, so counting resumes from the previous one. Otherwise a
+  // file with one long line would take quadratic time.
   struct Last {
     std::size_t line = 0;
-    std::size_t at = 0;  // byte
+    std::size_t at = 0;  // in bytes
     std::uint32_t column = 1;
   };
   std::string_view text_;
@@ -59,14 +59,14 @@ class Lines {
   mutable Last last_;
 };
 
-// Line ends and tabs may stand between and inside values.
+// Newlines and tabs are the only control characters allowed.
 bool is_unwelcome(char c) { return is_control(c) && c != '\n' && c != '\t'; }
 
-// Whether a text in quotes, from its first quote on, ends. yaml-cpp lets the end of the file end
-// it.
+// Whether the quoted string at the start of `text` has a closing quote. yaml-cpp accepts the end of
+// the file instead.
 bool is_closed(std::string_view text) {
   const char quote = text.empty() ? ' ' : text[0];
-  if (quote != '"' && quote != '\'') return true;  // a block
+  if (quote != '"' && quote != '\'') return true;  // block scalar
   for (std::size_t i = 1; i < text.size(); ++i) {
     if (quote == '"' && text[i] == '\\') {
       ++i;
@@ -105,11 +105,11 @@ class TreeMaker final : public YAML::EventHandler {
     if (scalar.is_quoted && !mark.is_null() &&
         !is_closed(lines_.from(static_cast<std::size_t>(mark.line),
                                static_cast<std::size_t>(mark.column)))) {
-      fail(mark, "a text in quotes that does not end");
+      fail(mark, "unterminated quoted string");
     }
-    // Escapes such as "\x1b" can bring in what the file itself may not contain.
+    // Escapes such as "\x1b" can produce characters that the file itself may not contain.
     if (escapes_ == Escapes::text && std::any_of(value.begin(), value.end(), is_unwelcome)) {
-      fail(mark, "a control character, written as an escape; expected plain text");
+      fail(mark, "escaped control character; expected plain text");
     }
     add(mark, std::move(scalar));
   }
@@ -160,8 +160,8 @@ class TreeMaker final : public YAML::EventHandler {
     open_.push_back(add(mark, std::move(tree)));
   }
 
-  // Puts a value where it belongs. Pointers in `open_` stay good: a list or map grows only while it
-  // is the innermost open one.
+  // Appends a value to the innermost open container. Only that container grows, so the pointers in
+  // `open_` stay valid.
   Tree* add(const YAML::Mark& mark, Tree value) {
     if (++values_ > kValuesMax) {
       fail(mark, fmt::format("more than {} values", kValuesMax));
@@ -183,12 +183,12 @@ class TreeMaker final : public YAML::EventHandler {
 
   void add_key(const YAML::Mark& mark, Tree& in, const Tree& key) {
     if (key.kind != Tree::Kind::scalar)
-      fail(mark, "a key must be a word, not a list or a map (is a bracket not closed?)");
+      fail(mark, "a key must be a scalar, not a list or a map (check for an unclosed bracket)");
     if (key.text == "<<") fail(mark, "merge keys ('<<') are not allowed");
     if (in.keys.size() >= kKeysMax) fail(mark, fmt::format("more than {} keys in a map", kKeysMax));
     for (const Key& other : in.keys) {
       if (other.text == key.text) {
-        fail(mark, fmt::format("key {} is given twice; the first is in line {}",
+        fail(mark, fmt::format("duplicate key {}; first defined on line {}",
                                in_quotes(key.text), other.at.line));
       }
     }
@@ -208,7 +208,7 @@ Tree parse_tree(std::string_view text, const std::string& file, Escapes escapes)
   if (text.size() > kFileBytesMax) {
     throw InputError(file, {}, fmt::format("larger than {} bytes (1 MiB)", kFileBytesMax));
   }
-  if (text.starts_with("\xef\xbb\xbf")) text.remove_prefix(3);  // a byte order mark says nothing
+  if (text.starts_with("\xef\xbb\xbf")) text.remove_prefix(3);  // byte order mark
   require_text(text, file);
   const Lines lines(text);
   TreeMaker maker(lines, file, escapes);
@@ -220,13 +220,12 @@ Tree parse_tree(std::string_view text, const std::string& file, Escapes escapes)
     TreeMaker second(lines, file, escapes);
     if (first && parser.HandleNextDocument(second)) {
       throw InputError(file, second.root.at,
-                       "a second document: '---', or a first line that is indented otherwise "
-                       "than this one; a file holds one");
+                       "multiple YAML documents: remove '---', or check the indentation of the first line");
     }
   } catch (const YAML::Exception& error) {
-    // An alias without its anchor; one with it was refused at the anchor.
+    // Only an undefined alias gets here; a defined one was rejected at its anchor.
     const bool alias = error.msg == YAML::ErrorMsg::UNKNOWN_ANCHOR;
-    throw InputError(file, maker.place(error.mark), alias ? kNoAliases : "not YAML: " + error.msg);
+    throw InputError(file, maker.place(error.mark), alias ? kNoAliases : "invalid YAML: " + error.msg);
   }
   return std::move(maker.root);
 }
@@ -235,12 +234,12 @@ std::string read_file(const std::string& path, std::size_t bytes_max) {
   std::ifstream in(path, std::ios::binary);
   const int why = errno;
   if (!in && why == ENOENT) {
-    if (const Shipped* const one = shipped_file(path)) return std::string(one->text);
+    if (const BuiltinScenario* const one = shipped_file(path)) return std::string(one->text);
   }
   if (!in) throw InputError(path, {}, fmt::format("cannot be read: {}", std::strerror(why)));
   std::string bytes(bytes_max + 1, '\0');
   in.read(bytes.data(), static_cast<std::streamsize>(bytes.size()));
-  if (in.bad()) throw InputError(path, {}, "cannot be read: it is a folder or the disk has errors");
+  if (in.bad()) throw InputError(path, {}, "cannot be read: it is a directory, or an I/O error occurred");
   bytes.resize(static_cast<std::size_t>(in.gcount()));
   if (bytes.size() > bytes_max) {
     throw InputError(path, {},

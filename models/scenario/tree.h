@@ -1,7 +1,6 @@
-// YAML text as a plain tree in which every value knows its place in the file. It is made from the
-// parser's events, never from its documents, so that what scenarios have no use for is refused
-// before it can cost anything: anchors and aliases (which can blow a small file up to gigabytes),
-// tags, merge keys, deep nesting, a second document.
+// Parses YAML into a tree with source positions. The tree is built from parser events so that
+// unsupported features are rejected before they consume resources: YAML anchors and aliases (which
+// can expand a small file to gigabytes), tags, merge keys, deep nesting and multiple documents.
 #pragma once
 
 #include <cstddef>
@@ -14,7 +13,7 @@
 namespace slotlab::scenario {
 
 inline constexpr std::size_t kFileBytesMax = 1u << 20;  // 1 MiB
-inline constexpr std::size_t kNestingMax = 16;          // lists and maps inside each other
+inline constexpr std::size_t kNestingMax = 16;  // depth of lists and maps
 inline constexpr std::size_t kValuesMax = 100000;       // scalars, lists and maps of one file
 inline constexpr std::size_t kKeysMax = 1000;           // keys of one map
 
@@ -33,18 +32,18 @@ struct Tree {
   std::vector<Tree> items;  // list, map
 };
 
-// Which characters a value may get by being escaped: "\x1b" is no text, but a server may have said
-// it.
+// The characters that escape sequences may produce. `any` allows control characters such as "\x1b",
+// which can occur in recorded server replies.
 enum class Escapes { text, any };
 
-// JSON is read as well, since it is YAML. `file` is the name to print.
-// ERRORS: throws InputError for text that is not UTF-8, is too large, holds control characters, is
-// not YAML, or uses what has no use here.
+// Also accepts JSON, which is a subset of YAML. `file` is the name used in errors.
+// ERRORS: throws InputError if the text is too large, is not valid UTF-8 or YAML, contains control
+// characters or uses an unsupported feature.
 Tree parse_tree(std::string_view text, const std::string& file, Escapes escapes = Escapes::text);
 
-// The bytes of a file, or of the scenario that came with the program under this name (shipped.h).
-// ERRORS: throws InputError if it cannot be read, or is larger than `bytes_max` (of which no more
-// than that is read).
+// Returns the contents of a file or, if it does not exist, of the built-in scenario with that name.
+// ERRORS: throws InputError if the file is unreadable or exceeds `max_bytes`. The excess is not
+// read.
 std::string read_file(const std::string& path, std::size_t bytes_max = kFileBytesMax);
 
 }  // namespace slotlab::scenario

@@ -1,4 +1,4 @@
-// From a Scenario to text, section by section in the order of the reference. See write.h.
+// Writes the sections in the order of docs/reference/scenario-format.md.
 #include "models/scenario/write.h"
 
 #include <fmt/format.h>
@@ -8,13 +8,13 @@
 #include <map>
 #include <vector>
 
-#include "models/scenario/fault_terms.h"
+#include "models/scenario/fault_syntax.h"
 
 namespace slotlab::scenario {
 
 namespace {
 
-// In double quotes wherever YAML could take the text for something else.
+// Adds double quotes if YAML could interpret the text as anything but a string.
 std::string scalar(const std::string& text) {
   const bool word = std::all_of(text.begin(), text.end(), [](char c) {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == ' ' ||
@@ -44,7 +44,7 @@ std::string names(std::span<const Sourced<std::string>> list) {
   return fmt::format("[{}]", fmt::join(out, ", "));
 }
 
-const char* flag(bool on) { return on ? "on" : "off"; }
+const char* flag(bool on) { return on ? "true" : "false"; }
 
 std::string range_text(const protocol::SlotRange& range) {
   return range.first == range.last ? fmt::format("{}", range.first)
@@ -58,11 +58,11 @@ std::string in_braces(const std::vector<std::string>& pairs) {
 std::string node_text(const NodeSpec& node) {
   std::vector<std::string> pairs;
   if (node.id) pairs.push_back(fmt::format("id: \"{}\"", node.id->value));
-  if (node.replica_of) pairs.push_back("replica of: " + scalar(node.replica_of->value));
+  if (node.replica_of) pairs.push_back("replica-of: " + scalar(node.replica_of->value));
   if (node.epoch) pairs.push_back(fmt::format("epoch: {}", node.epoch->value));
   std::vector<std::string> slots;
   for (const auto& range : node.slots) slots.push_back(range_text(range.value));
-  if (node.home) slots.emplace_back("home");
+  if (node.home) slots.emplace_back("anchor");
   if (!slots.empty()) pairs.push_back(fmt::format("slots: [{}]", fmt::join(slots, ", ")));
   std::vector<std::string> keys;
   for (const KeysInSlot& each : node.keys) {
@@ -76,7 +76,7 @@ std::string slots_text(const std::vector<ViewSpec::OfSlots>& marks) {
   std::vector<std::string> pairs;
   for (const ViewSpec::OfSlots& mark : marks) {
     pairs.push_back(fmt::format("{}: {}", range_text(mark.slots.value),
-                                mark.node.empty() ? "nobody" : scalar(mark.node)));
+                                mark.node.empty() ? "none" : scalar(mark.node)));
   }
   return in_braces(pairs);
 }
@@ -89,13 +89,13 @@ std::string view_text(const ViewSpec& view) {
   const auto list = [&](const char* key, const std::vector<std::string>& nodes) {
     if (!nodes.empty()) line(key, fmt::format("[{}]", fmt::join(nodes, ", ")));
   };
-  if (view.current_epoch) line("current epoch", std::to_string(*view.current_epoch));
-  if (view.last_vote_epoch) line("last vote epoch", std::to_string(*view.last_vote_epoch));
+  if (view.current_epoch) line("current-epoch", std::to_string(*view.current_epoch));
+  if (view.last_vote_epoch) line("last-vote-epoch", std::to_string(*view.last_vote_epoch));
   std::vector<std::string> epochs, replicas;
   for (const auto& [name, epoch] : view.epochs)
     epochs.push_back(fmt::format("{}: {}", name, epoch));
   for (const auto& [name, of] : view.replicas) {
-    replicas.push_back(fmt::format("{}: {}", name, of.empty() ? "nobody" : of));
+    replicas.push_back(fmt::format("{}: {}", name, of.empty() ? "none" : of));
   }
   if (!epochs.empty()) line("epochs", in_braces(epochs));
   if (!view.owners.empty()) line("owners", slots_text(view.owners));
@@ -116,14 +116,14 @@ void add_reaction(const oper::Reaction& reaction, std::vector<std::string>& pair
   const oper::Reaction usual;
   if (reaction.on_error != usual.on_error) {
     pairs.push_back(
-        fmt::format("on error: {}", kOnError[static_cast<std::size_t>(reaction.on_error)]));
+        fmt::format("on-error: {}", kOnError[static_cast<std::size_t>(reaction.on_error)]));
   }
   if (reaction.on_no_answer != usual.on_no_answer) {
-    pairs.push_back(fmt::format("on no answer: {}",
+    pairs.push_back(fmt::format("on-no-reply: {}",
                                 kOnNoAnswer[static_cast<std::size_t>(reaction.on_no_answer)]));
   }
   if (reaction.retries_max != usual.retries_max) {
-    pairs.push_back(reaction.retries_max == 0 ? "retries: any number"
+    pairs.push_back(reaction.retries_max == 0 ? "retries: unlimited"
                                               : fmt::format("retries: {}", reaction.retries_max));
   }
 }
@@ -131,10 +131,10 @@ void add_reaction(const oper::Reaction& reaction, std::vector<std::string>& pair
 std::string step_text(const StepSpec& step) {
   std::vector<std::string> pairs = {"step: " + scalar(step.label.value)};
   if (step.move) {
-    pairs.push_back(fmt::format("move keys: {}", step.move->slot.value));
+    pairs.push_back(fmt::format("migrate-keys: {}", step.move->slot.value));
     pairs.push_back("from: " + scalar(step.move->from.value));
     pairs.push_back("to: " + scalar(step.move->to.value));
-    if (step.move->replace) pairs.emplace_back("replace: on");
+    if (step.move->replace) pairs.emplace_back("replace: true");
   } else {
     pairs.push_back("to: " + scalar(step.to.value));
     pairs.push_back("send: " + scalar(step.send->typed.value));
@@ -145,7 +145,7 @@ std::string step_text(const StepSpec& step) {
                                     oper::condition_text(step.only_if->condition)));
   }
   if (step.until) pairs.push_back("until: " + scalar(oper::condition_text(*step.until)));
-  if (step.wait_for) pairs.push_back("wait for: " + scalar(step.wait_for->value));
+  if (step.wait_for) pairs.push_back("wait-for: " + scalar(step.wait_for->value));
   return in_braces(pairs);
 }
 
@@ -159,8 +159,8 @@ std::string rebalance_text(const ToolSpec& tool, const std::string& indent) {
   if (tool.threshold != ToolSpec().threshold) {
     out += fmt::format("{}  threshold: {}\n", indent, tool.threshold);
   }
-  if (tool.use_empty) out += indent + "  use empty masters: on\n";
-  if (tool.replace) out += indent + "  replace: on\n";
+  if (tool.use_empty) out += indent + "  use-empty-masters: true\n";
+  if (tool.replace) out += indent + "  replace: true\n";
   return out;
 }
 
@@ -181,9 +181,9 @@ std::string tool_text(const ToolSpec& tool, const std::string& indent) {
         tool.count > 0 ? "{0}  from: [{1}]\n{0}  to: {2}\n" : "{0}  from: {1}\n{0}  to: {2}\n";
     out += fmt::format(fmt::runtime(form), indent, fmt::join(from, ", "), scalar(tool.to.value));
   }
-  if (tool.replace) out += indent + "  replace: on\n";
-  if (tool.unreachable_masters) out += indent + "  with unreachable masters: on\n";
-  if (tool.several_owners) out += indent + "  search multiple owners: on\n";
+  if (tool.replace) out += indent + "  replace: true\n";
+  if (tool.unreachable_masters) out += indent + "  with-unreachable-masters: true\n";
+  if (tool.several_owners) out += indent + "  search-multiple-owners: true\n";
   return out;
 }
 
@@ -194,9 +194,9 @@ std::string operators_text(const Scenario& scenario) {
   for (const OperatorSpec& op : scenario.operators) {
     const std::string indent = one ? "" : "  ";
     out += fmt::format("{}{}:\n", indent, op.name.value);
-    if (op.may_stop) out += indent + "  may stop: on\n";
-    if (op.fair) out += indent + "  fair: on\n";
-    if (op.wait_for) out += fmt::format("{}  wait for: {}\n", indent, scalar(op.wait_for->value));
+    if (op.may_stop) out += indent + "  may-abort: true\n";
+    if (op.fair) out += indent + "  fair: true\n";
+    if (op.wait_for) out += fmt::format("{}  wait-for: {}\n", indent, scalar(op.wait_for->value));
     if (op.tool) out += tool_text(*op.tool, indent);
     if (!op.steps.empty()) out += indent + "  steps:\n";
     for (const StepSpec& step : op.steps) {
@@ -208,20 +208,20 @@ std::string operators_text(const Scenario& scenario) {
 
 std::string policy_text(const client::Policy& policy) {
   const client::Policy like = client::policy_named(policy.name).value_or(client::Policy());
-  std::vector<std::string> pairs = {"like: " + policy.name};
+  std::vector<std::string> pairs = {"extends: " + policy.name};
   const auto add = [&](const char* key, bool now, bool usual) {
     if (now != usual) pairs.push_back(fmt::format("{}: {}", key, flag(now)));
   };
   add("asking", policy.asking, like.asking);
-  add("asking together", policy.asking_together, like.asking_together);
-  add("map on ask", policy.map_on_ask, like.map_on_ask);
-  add("map on moved", policy.map_on_moved, like.map_on_moved);
-  add("refresh on moved", policy.refresh_on_moved, like.refresh_on_moved);
+  add("pipeline-asking", policy.asking_together, like.asking_together);
+  add("map-on-ask", policy.map_on_ask, like.map_on_ask);
+  add("map-on-moved", policy.map_on_moved, like.map_on_moved);
+  add("refresh-on-moved", policy.refresh_on_moved, like.refresh_on_moved);
   add("sticky", policy.sticky, like.sticky);
-  add("follows unknown", policy.follows_unknown, like.follows_unknown);
+  add("follows-unknown", policy.follows_unknown, like.follows_unknown);
   add("resends", policy.resends_unknown, like.resends_unknown);
   if (policy.sends_max != like.sends_max) {
-    pairs.push_back(policy.sends_max == 0 ? "attempts: any number"
+    pairs.push_back(policy.sends_max == 0 ? "attempts: unlimited"
                                           : fmt::format("attempts: {}", policy.sends_max));
   }
   return pairs.size() == 1 ? policy.name : in_braces(pairs);
@@ -241,11 +241,11 @@ std::string item_text(const client::Item& item) {
 std::string clients_text(const ClientsSpec& clients) {
   if (clients.sessions.empty()) return "";
   std::string out = "\nclients:\n";
-  if (clients.shared_connection) out += "  shared connection: on\n";
+  if (clients.shared_connection) out += "  shared-connection: true\n";
   if (clients.redirects_max != 2) {
-    out += fmt::format("  redirects at most: {}\n", clients.redirects_max);
+    out += fmt::format("  max-redirects: {}\n", clients.redirects_max);
   }
-  if (clients.moved_max != 255) out += fmt::format("  moved at most: {}\n", clients.moved_max);
+  if (clients.moved_max != 255) out += fmt::format("  max-moved: {}\n", clients.moved_max);
   out += "  sessions:\n";
   for (const SessionSpec& session : clients.sessions) {
     out += fmt::format("    {}:\n      policy: {}\n", scalar(session.name.value),
@@ -254,10 +254,10 @@ std::string clients_text(const ClientsSpec& clients) {
     for (const auto& [slot, node] : session.map) map.push_back(fmt::format("{}: {}", slot, node));
     if (!map.empty()) out += "      map: " + in_braces(map) + "\n";
     if (!session.asks.empty()) {
-      out += fmt::format("      asks: [{}]\n", fmt::join(session.asks, ", "));
+      out += fmt::format("      seed-nodes: [{}]\n", fmt::join(session.asks, ", "));
     }
     if (!session.reads_from.empty()) {
-      out += fmt::format("      reads from: {}\n", scalar(session.reads_from));
+      out += fmt::format("      reads-from: {}\n", scalar(session.reads_from));
     }
     out += "      program:\n";
     for (const client::Item& item : session.program) out += "        - " + item_text(item) + "\n";
@@ -278,15 +278,15 @@ std::string fault_text(const FaultSpec& fault) {
   const FaultTerms& terms = terms_of(fault.kind);
   std::vector<std::string> pairs;
   pairs.push_back(fmt::format("{}: {}", terms.key, targets_text(fault)));
-  if (!fault.both_ways) pairs.emplace_back("both ways: off");
+  if (!fault.both_ways) pairs.emplace_back("symmetric: false");
   if (!fault.mends) pairs.push_back(fmt::format("{}: never", terms.mends));
-  if (fault.power_loss) pairs.emplace_back("power loss: on");
-  if (fault.at_most != 1) pairs.push_back(fmt::format("at most: {}", fault.at_most));
+  if (fault.power_loss) pairs.emplace_back("power-loss: true");
+  if (fault.at_most != 1) pairs.push_back(fmt::format("max: {}", fault.at_most));
   if (fault.window && fault.window->after) {
-    pairs.push_back("after step: " + scalar(fault.window->after->value));
+    pairs.push_back("after-step: " + scalar(fault.window->after->value));
   }
   if (fault.window && fault.window->before) {
-    pairs.push_back("before step: " + scalar(fault.window->before->value));
+    pairs.push_back("before-step: " + scalar(fault.window->before->value));
   }
   return in_braces(pairs);
 }
@@ -298,29 +298,29 @@ std::string network_text(const NetworkSpec& network) {
                              : each.from.value);
   }
   const std::string silence =
-      silent.empty() ? "" : fmt::format(", silent: [{}]", fmt::join(silent, ", "));
+      silent.empty() ? "" : fmt::format(", suppress-heartbeats: [{}]", fmt::join(silent, ", "));
   return fmt::format(
-      "network: {{heartbeats: {}, streams: {}, heartbeats in flight: {}, messages in flight: "
+      "network: {{heartbeats: {}, streams: {}, max-heartbeats-in-flight: {}, max-messages-in-flight: "
       "{}{}}}\n",
-      network.merged_heartbeats ? "merged" : "ping and pong", network.streams,
+      network.merged_heartbeats ? "merged" : "ping-pong", network.streams,
       network.heartbeats_in_flight, network.messages_in_flight, silence);
 }
 
 std::string servers_text(const ServerSpec& servers) {
   std::string out = "servers:\n";
-  out += fmt::format("  require full coverage: {}\n", flag(servers.require_full_coverage));
-  out += fmt::format("  allow replica migration: {}\n", flag(servers.allow_replica_migration));
-  out += fmt::format("  persist keys: {}\n", flag(servers.persist_keys));
-  out += fmt::format("  allow reads when down: {}\n", flag(servers.reads_when_down));
-  out += fmt::format("  node timeout ms: {}\n", servers.node_timeout_ms);
+  out += fmt::format("  require-full-coverage: {}\n", flag(servers.require_full_coverage));
+  out += fmt::format("  allow-replica-migration: {}\n", flag(servers.allow_replica_migration));
+  out += fmt::format("  persist-keys: {}\n", flag(servers.persist_keys));
+  out += fmt::format("  allow-reads-when-down: {}\n", flag(servers.reads_when_down));
+  out += fmt::format("  node-timeout-ms: {}\n", servers.node_timeout_ms);
   if (servers.blacklist_ttl_ms != ServerSpec().blacklist_ttl_ms) {
-    out += "  blacklist ttl ms: ";
-    out += servers.blacklist_ttl_ms ? fmt::format("{}\n", *servers.blacklist_ttl_ms) : "for ever\n";
+    out += "  blacklist-ttl-ms: ";
+    out += servers.blacklist_ttl_ms ? fmt::format("{}\n", *servers.blacklist_ttl_ms) : "unlimited\n";
   }
-  out += fmt::format("  failure detection: {}\n", flag(servers.failure_detection));
-  out += fmt::format("  suspicions of live peers: {}\n", servers.suspicions_max);
-  out += fmt::format("  elections: {}\n", servers.elections_max);
-  return out + fmt::format("  slow targets: {}\n", servers.slow_targets_max);
+  out += fmt::format("  failure-detection: {}\n", flag(servers.failure_detection));
+  out += fmt::format("  max-false-suspicions: {}\n", servers.suspicions_max);
+  out += fmt::format("  max-elections: {}\n", servers.elections_max);
+  return out + fmt::format("  max-migrate-timeouts: {}\n", servers.slow_targets_max);
 }
 
 std::string checks_text(const Scenario& scenario) {
@@ -331,7 +331,7 @@ std::string checks_text(const Scenario& scenario) {
         leads ? fmt::format("{{{}: {}}}", check.property.value, check.then) : check.property.value);
   }
   std::string out = "check:\n";
-  // In the order of the file; two checks of one modality stand together there, too.
+  // Preserve file order. Checks with the same modality are always adjacent in a file.
   std::vector<sim::Modality> order;
   for (const CheckSpec& check : scenario.checks) {
     if (std::find(order.begin(), order.end(), check.modality) == order.end()) {
@@ -340,8 +340,8 @@ std::string checks_text(const Scenario& scenario) {
   }
   for (sim::Modality modality : order) {
     const char* word = modality == sim::Modality::always              ? "always"
-                       : modality == sim::Modality::eventually_always ? "eventually always"
-                       : modality == sim::Modality::leads_to          ? "leads to"
+                       : modality == sim::Modality::eventually_always ? "eventually-always"
+                       : modality == sim::Modality::leads_to          ? "leads-to"
                                                                       : "sometimes";
     out += fmt::format("  {}: [{}]\n", word, fmt::join(by_modality[modality], ", "));
   }
@@ -365,8 +365,9 @@ std::string expects_text(const Scenario& scenario) {
 }  // namespace
 
 std::string to_yaml(const Scenario& scenario) {
-  std::string out = fmt::format("title: {}\nteaches: {}\ndialect: {}\n", scalar(scenario.title),
-                                scalar(scenario.teaches), names(scenario.dialects));
+  std::string out = fmt::format("title: {}\n", scalar(scenario.title));
+  if (!scenario.teaches.empty()) out += fmt::format("description: {}\n", scalar(scenario.teaches));
+  out += fmt::format("dialect: {}\n", names(scenario.dialects));
   std::vector<std::string> rules;
   for (const RuleSetting& rule : scenario.rules) {
     rules.push_back(fmt::format("{}: {}", protocol::rule_name(rule.rule.value), flag(rule.on)));
@@ -377,7 +378,7 @@ std::string to_yaml(const Scenario& scenario) {
     out += fmt::format("  {}: {}\n", scalar(node.name.value), node_text(node));
   }
   if (scenario.current_epoch) {
-    out += fmt::format("current epoch: {}\n", scenario.current_epoch->value);
+    out += fmt::format("current-epoch: {}\n", scenario.current_epoch->value);
   }
   if (!scenario.views.empty()) out += "views:\n";
   for (const ViewSpec& view : scenario.views) out += view_text(view);

@@ -1,5 +1,4 @@
-// A Scenario as the text of a file that says the same. Whatever makes scenarios (an import, a
-// shrinker) hands them to people in this form.
+// Serializes a Scenario to YAML, for example after importing or shrinking it.
 #pragma once
 
 #include <string>
@@ -8,8 +7,8 @@
 
 namespace slotlab::scenario {
 
-// load_text(to_yaml(s), "") == s for every scenario that came from the loader. Keys at their
-// default value are left out; comments of a file it was read from are lost.
+// Guarantees load_text(to_yaml(s), "") == s for every loaded scenario. Most default values are
+// omitted, and comments are not preserved.
 std::string to_yaml(const Scenario& scenario);
 
 }  // namespace slotlab::scenario

@@ -1,4 +1,4 @@
-# Test pieces for the engine; nothing of Redis but MigrateCore's idea.
+# Reference models for testing the checker. They do not depend on the Redis model.
 slotlab_library(slotlab_textbook
   SOURCES
     migrate_core.cc

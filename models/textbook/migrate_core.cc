@@ -34,7 +34,7 @@ struct Heartbeat final : Message {
   void encode(Encoder& out) const override { sim::encode(out, members()); }
 };
 
-// One of the admin's steps 1 to 6 as its target receives it.
+// The command that the admin sends for a step (1 to 6).
 struct Order final : Message {
   std::uint8_t step = 0;
   void encode(Encoder& out) const override { out.number(step); }
@@ -58,7 +58,7 @@ class Master final : public sim::Actor {
     sim::encode(out, std::tie(current_, epoch_, owner_, migrating_, importing_));
   }
 
-  // A heartbeat to any other node may leave whenever its buffer is empty.
+  // A heartbeat can be sent to any peer whenever the link to that peer is empty.
   void enabled_steps(std::vector<sim::EnabledStep>& out) const override {
     for (std::uint8_t to = 0; to < parameters_.nodes; ++to) {
       if (to == me_) continue;
@@ -102,10 +102,10 @@ class Master final : public sim::Actor {
     std::vector<Fact> facts{sim::labelled("owner of the slot", name(owner_)),
                             sim::phrase("config epoch", std::to_string(epoch_[me_])),
                             sim::phrase("current epoch", std::to_string(current_))};
-    facts[0].news = facts[2].news = true;  // nobody keeps the config epochs of others
+    facts[0].news = facts[2].news = true;  // other nodes' config epochs are not reported as facts
     if (claims()) {
-      facts[0].begins = "takes the slot";
-      facts[0].ends = "gives the slot away";
+      facts[0].begins = "claims the slot";
+      facts[0].ends = "releases the slot";
     }
     if (migrating_ != kNone) facts.push_back(sim::phrase("migrating", "to " + name(migrating_)));
     if (importing_ != kNone) facts.push_back(sim::phrase("importing", "from " + name(importing_)));
@@ -116,8 +116,8 @@ class Master final : public sim::Actor {
   }
 
  private:
-  // 1. epochs are learned; 2. the slot is rebound to a claimer with a greater epoch than its owner;
-  // 3. of two nodes with one epoch the smaller moves on.
+  // Updates the known epochs, then reassigns the slot if the sender claims it with a greater epoch
+  // than the current owner's. On an epoch collision, the node with the smaller ID bumps its epoch.
   void on_heartbeat(std::uint8_t n, const Heartbeat& heartbeat) {
     const std::uint8_t cfg = heartbeat.config_epoch;
     current_ = std::max({current_, heartbeat.current_epoch, cfg});
@@ -173,7 +173,7 @@ class Master final : public sim::Actor {
   std::uint8_t importing_ = kNone;
 };
 
-// Steps 1..6, step 6 once per bystander; a refusal stops the admin for good.
+// Runs steps 1 to 6, repeating step 6 for each bystander. Aborts if a command is rejected.
 class Admin final : public sim::Actor {
  public:
   explicit Admin(MigrateCore parameters) : parameters_(parameters) {}
@@ -189,7 +189,7 @@ class Admin final : public sim::Actor {
                    .fair = parameters_.fair_admin});
   }
   void take(sim::StepCode, Effects& effects) override {
-    if (step() == 3) {  // the keys move, of which this core knows nothing
+    if (step() == 3) {  // key migration is not modelled
       ++next_;
       return;
     }
@@ -209,7 +209,7 @@ class Admin final : public sim::Actor {
     return {.to = Master::name(target()), .what = "S" + std::to_string(step())};
   }
   std::vector<Fact> beliefs() const override {
-    const std::string progress = next_ == kStopped ? "stopped"
+    const std::string progress = next_ == kStopped ? "aborted"
                                  : can_stop()      ? "S" + std::to_string(step()) + " next"
                                                    : "done";
     return {{.subject = "progress", .value = progress, .text = progress, .routine = can_stop()}};
@@ -217,7 +217,7 @@ class Admin final : public sim::Actor {
 
  private:
   static constexpr std::uint8_t kStopped = 0;
-  // The step's number in the manual; 4 and 5 change places in the wrong order.
+  // The step's number in the Redis manual. The wrong order swaps steps 4 and 5.
   std::uint8_t step() const {
     if (next_ >= 6) return 6;
     if (!parameters_.right_order && (next_ == 4 || next_ == 5)) {
@@ -288,7 +288,7 @@ std::vector<sim::Property> properties_of(std::uint8_t nodes) {
   const auto say = [](const char* text) {
     return [text](const sim::SystemView&) { return std::string(text); };
   };
-  return {{"owned", sim::Modality::always, owned, {}, say("the slot has no owner")},
+  return {{"slot-has-owner", sim::Modality::always, owned, {}, say("the slot has no owner")},
           {"two-owners-one-epoch", sim::Modality::sometimes, two_owners, {}, {}},
           {"agreement",
            sim::Modality::eventually_always,
@@ -326,7 +326,7 @@ std::unique_ptr<sim::SystemSpace> make_migrate_core(const MigrateCore& parameter
   crash.at_most = parameters.crashes_max;
   sim::FaultRule stop;
   stop.kind = sim::FaultKind::stop;
-  stop.name = "stop(s) of the admin";
+  stop.name = "abort(s) of the admin";
   stop.actors = {admin};
   stop.at_most = parameters.admin_stops_max;
   spec.faults = {crash, stop};
@@ -343,7 +343,7 @@ namespace {
   throw InputError("migrate-core/" + std::string(text) + ": expected " + expected);
 }
 
-// Takes `word` (with its leading '-') off the front of `rest`.
+// Removes `token` (including its leading '-') from the front of `rest`, if it is there.
 bool take_word(std::string_view& rest, std::string_view word) {
   if (!rest.starts_with(word)) return false;
   const std::string_view after = rest.substr(word.size());
@@ -370,7 +370,7 @@ MigrateCore parse_migrate_core(std::string_view text) {
     refuse(text, std::string("'-0' or '-1' for the number of ") + what);
   };
   core.crashes_max = zero_or_one("crashes");
-  core.admin_stops_max = zero_or_one("stops of the admin");
+  core.admin_stops_max = zero_or_one("admin aborts");
   while (!rest.empty()) {
     if (take_word(rest, "-ab-equal"))
       core.epochs = InitialEpochs::ab_equal;

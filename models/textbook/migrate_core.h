@@ -1,9 +1,9 @@
-// MigrateCore: the core of the migration of one hash slot in a cluster of N masters that gossip
-// ownership with config epochs, as a system of N node actors and an admin. Small enough that other
-// checkers count its states exactly, so it tests the engine, its reductions and its speed.
+// MigrateCore is a minimal model of migrating one hash slot. It has an admin actor and N masters
+// that gossip slot ownership with config epochs. It is small enough for other model checkers to
+// count its states exactly, so it validates and benchmarks our checker and its reductions.
 //
-// The admin's six steps close either in the manual's order (destination told first, "right") or
-// with the source told first ("wrong").
+// The admin runs six steps. It assigns the slot either on the destination first, as the Redis
+// manual prescribes ("right"), or on the source first ("wrong").
 #pragma once
 
 #include <cstdint>
@@ -22,25 +22,26 @@ struct MigrateCore {
   std::uint8_t crashes_max = 0;      // 0..1
   std::uint8_t admin_stops_max = 0;  // 0..1
   InitialEpochs epochs = InitialEpochs::distinct;
-  bool collision = true;       // equal config epochs are resolved
-  bool importing_pins = true;  // an importing node is not rebound by heartbeats
-  bool bump = true;            // closing an import takes a new config epoch
-  bool fair_admin = false;     // the admin goes on until it has finished or stopped
-  bool safety_only = false;    // leave out agreement, which needs the whole graph
+  bool collision = true;  // resolve config epoch collisions
+  bool importing_pins = true;  // an importing node ignores slot claims in heartbeats
+  bool bump = true;  // finishing an import bumps the config epoch
+  bool fair_admin = false;  // the admin's steps are weakly fair
+  bool safety_only = false;  // omit the liveness property, which needs the full state graph
   bool drop_inert = false;
 };
 
-// Properties: owned (always), two-owners-one-epoch (sometimes: reachability is a finding, not an
-// error), agreement (eventually always all agree on one owner).
+// Builds the state space with these properties, in order: some node owns the slot (always), two
+// nodes claim it with equal epochs (sometimes; a finding rather than an error), and all nodes agree
+// on the owner (eventually always).
 std::unique_ptr<sim::SystemSpace> make_migrate_core(const MigrateCore& parameters);
 
-// "3-right-1-1", "4-wrong-0-0-ab-equal-no-bump-inert": nodes, order, crashes, stops, then in any
-// order ab-equal | bc-equal | all-equal, no-collision, no-importing-pins, no-bump, fair-admin,
-// safety.
-// ERRORS: throws InputError naming the part that is wrong and what was expected.
+// Parses NODES-ORDER-CRASHES-ABORTS[-OPTION...], such as "3-right-1-1" or
+// "4-wrong-0-0-ab-equal-no-bump". The options, in any order, are distinct | ab-equal | bc-equal |
+// all-equal, no-collision, no-importing-pins, no-bump, fair-admin and safety.
+// ERRORS: throws InputError naming the invalid part and the expected value.
 MigrateCore parse_migrate_core(std::string_view text);
 
-// As the registry of textbook models wants it.
+// Parses `parameters` and builds the state space. Used by make_textbook_space().
 std::unique_ptr<sim::Space> make_migrate_core_space(std::string_view parameters,
                                                     bool drop_inert = false);
 

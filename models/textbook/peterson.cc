@@ -1,8 +1,7 @@
-// Each process goes round: idle, flag raised, turn given away, waiting, critical, and back. To want
-// the lock is nobody's duty, so that step is in no fairness class; every other step of a process is
-// in the class of that process.
+// Each process cycles through the phases below. A process may stay idle forever, so raising the
+// flag is in no fairness class. All its other steps are in one class per process.
 //
-//   idle --raise flag--> flagged --give turn--> waiting --enter--> critical --lower flag--> idle
+//   idle --raise flag--> flagged --yield turn--> waiting --enter--> critical --lower flag--> idle
 #include "models/textbook/peterson.h"
 
 #include <fmt/format.h>
@@ -51,7 +50,7 @@ class Peterson {
           emit(Action{p}, next);
           break;
         case Place::waiting:
-          // The other does not want it, or has given the turn to this one.
+          // Enter only if the other process's flag is down or it has yielded the turn.
           if ((now.flags & ~bit) != 0 && now.turn != p) break;
           next.place[p] = Place::critical;
           emit(Action{p}, next);
@@ -76,7 +75,7 @@ class Peterson {
       case Place::idle:
         return fmt::format("process {} raises its flag", p + 1);
       case Place::flagged:
-        return fmt::format("process {} gives the turn away", p + 1);
+        return fmt::format("process {} yields the turn", p + 1);
       case Place::waiting:
         return fmt::format("process {} enters the critical section", p + 1);
       case Place::critical:

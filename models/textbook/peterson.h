@@ -1,6 +1,6 @@
-// Peterson's lock for two processes: mutual exclusion by two flags and one turn, with reads and
-// writes of single variables as the only atomic steps. Besides `always` it has something to say in
-// every other modality, fairness included, so it is the engine's test piece for those.
+// Peterson's mutual exclusion algorithm for two processes, using two flags and a turn variable.
+// Besides its invariant, it has reachability and liveness properties, so it tests those modalities
+// and fairness.
 #pragma once
 
 #include <memory>

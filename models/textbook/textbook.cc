@@ -1,4 +1,4 @@
-// One entry per model. A new textbook model is a file of its own and a line in each function here.
+// To add a model, put it in its own file and register it in both public functions below.
 #include "models/textbook/textbook.h"
 
 #include <fmt/format.h>
@@ -26,8 +26,8 @@ unsigned parse_count(std::string_view model, std::string_view text) {
 
 std::vector<TextbookModel> textbook_models() {
   return {
-      {"migrate-core", "NODES-ORDER-CRASHES-STOPS[-...]",
-       "the core of one slot's migration, by nodes, admin and heartbeats"},
+      {"migrate-core", "NODES-ORDER-CRASHES-ABORTS[-...]",
+       "minimal model of one slot migration: nodes, an admin and heartbeats"},
       {"peterson", "", "Peterson's lock for two processes"},
       {"two-phase-commit", "RESOURCE-MANAGERS", "two-phase commit, with 1 to 12 resource managers"},
   };
@@ -50,7 +50,7 @@ std::unique_ptr<sim::Space> make_textbook_space(std::string_view spec, bool drop
   }
   std::string known;
   for (const auto& model : textbook_models()) known += (known.empty() ? "" : ", ") + model.name;
-  throw InputError(fmt::format("'{}' is no textbook model; expected one of {}", name, known));
+  throw InputError(fmt::format("unknown textbook model '{}'; expected one of {}", name, known));
 }
 
 }  // namespace slotlab::textbook

@@ -1,6 +1,5 @@
-// The textbook models by name, for the command line, the tests and the benchmarks. They know
-// nothing of Redis: they show that the engine does not either, and their known state counts check
-// it.
+// Registry of textbook models, used by the command line, tests and benchmarks. They show that the
+// checker is independent of Redis, and their known state counts validate it.
 #pragma once
 
 #include <memory>
@@ -12,18 +11,18 @@
 
 namespace slotlab::textbook {
 
-// "two-phase-commit/9", "peterson", "migrate-core/3-right-1-1": a name, and parameters behind a
-// slash where the model has any.
-// `drop_inert` is for models of actors and links; others have no messages.
-// ERRORS: throws InputError that says what is wrong and what was expected.
+// Builds the model given as NAME[/PARAMETERS], such as "two-phase-commit/9", "peterson" or
+// "migrate-core/3-right-1-1". `drop_inert` affects only actor models, since the others have no
+// message channels.
+// ERRORS: throws InputError for an unknown name or invalid parameters.
 std::unique_ptr<sim::Space> make_textbook_space(std::string_view spec, bool drop_inert = false);
 
 struct TextbookModel {
   std::string name;
-  std::string parameters;   // how to write them, "" if there are none
+  std::string parameters;  // parameter syntax; empty if the model has no parameters
   std::string description;  // one line
 };
-// All of them, by name.
+// Returns all models, sorted by name.
 std::vector<TextbookModel> textbook_models();
 
 }  // namespace slotlab::textbook

@@ -1,5 +1,4 @@
-// The model: seven words of state, seven kinds of action, one property. States, messages and
-// actions bear the names of the paper's specification.
+// States, messages and actions are named as in the paper's specification.
 #include "models/textbook/two_phase_commit.h"
 
 #include <fmt/format.h>
@@ -105,9 +104,9 @@ class TwoPhaseCommit {
       case Step::rm_choose_to_abort:
         return fmt::format("resource manager {} chooses to abort", rm);
       case Step::rm_receive_commit:
-        return fmt::format("resource manager {} is told to commit", rm);
+        return fmt::format("resource manager {} receives Commit", rm);
       case Step::rm_receive_abort:
-        return fmt::format("resource manager {} is told to abort", rm);
+        return fmt::format("resource manager {} receives Abort", rm);
     }
     return {};
   }
@@ -143,14 +142,14 @@ class TwoPhaseCommit {
       next.tm_prepared |= bit;
       emit(action(Step::tm_receive_prepared, rm), next);
     });
-    // Messages stay, so they can be received again, which then changes nothing.
+    // Messages are never removed, so they can be received again. That is a self-loop.
     for_each_manager(now.prepared_sent & now.tm_prepared, [&](unsigned rm, std::uint32_t) {
       emit(action(Step::tm_receive_prepared, rm), now);
     });
   }
 
-  // Told the decision, a resource manager follows it whatever it has done before: that this never
-  // contradicts is what the property says.
+  // A resource manager applies the decision regardless of its current state. The invariant checks
+  // that this never leads to conflicting outcomes.
   template <auto kDecided, auto kOther, class Emit>
   void all_follow(const State& now, std::uint32_t working, Step step, Emit&& emit) const {
     for_each_manager(now.prepared, [&](unsigned rm, std::uint32_t bit) {

@@ -1,10 +1,9 @@
-// Two-phase commit, as stated by Gray and Lamport in "Consensus on Transaction Commit": resource
-// managers and one transaction manager over a set of messages that are never taken out. It knows
-// nothing of slots; it is here because its state counts are known in closed form, which makes it a
-// test piece and a benchmark for the engine.
+// Two-phase commit as specified by Gray and Lamport in "Consensus on Transaction Commit". Resource
+// managers and one transaction manager communicate through a grow-only set of messages. The state
+// counts are known in closed form, which makes the model a test and a benchmark for the checker.
 //
-// With N resource managers: 2^N + 4^N + 6^N states, the farthest 3N + 1 steps from the start,
-// and 1 + (N+1) 4^N + N 2^N + (4/3) N 6^N transitions.
+// With N resource managers there are 2^N + 4^N + 6^N states, the depth is 3N + 1, and there are
+// 1 + (N+1) 4^N + N 2^N + (4/3) N 6^N transitions.
 #pragma once
 
 #include <memory>

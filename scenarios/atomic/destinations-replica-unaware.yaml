@@ -1,21 +1,22 @@
-# Valkey 9: B has taken the slot and dies for good. Its replica B1 has the keys, but learns who owns
-# a slot from the bus alone, and has not heard. Made master by order, it deletes the keys of a slot
-# that is not its own, and does not claim it: the slot stays with a dead node.
-title: The destination's replica takes over without the slot
-teaches: Why to wait until all nodes agree before a takeover is ordered.
+# Valkey 9: B takes ownership of the slot and then fails permanently. Its replica B1 has the keys,
+# but learns slot ownership only from the cluster bus and has not received B's claim. When promoted
+# by FAILOVER TAKEOVER, B1 deletes the keys and does not claim the slot, which stays assigned to the
+# failed node.
+title: The destination's replica is promoted without the slot
+description: Wait until all nodes agree on the owner before running FAILOVER TAKEOVER.
 dialect: valkey-9
 cluster:
-  A: {epoch: 1, slots: [3300, home], keys: {3300: ["{b}1"]}}
-  B: {epoch: 2, slots: [home]}
-  B1: {replica of: B}
+  A: {epoch: 1, slots: [3300, anchor], keys: {3300: ["{b}1"]}}
+  B: {epoch: 2, slots: [anchor]}
+  B1: {replica-of: B}
 operator:
-  fair: on
+  fair: true
   steps:
     - {step: move, to: A, send: CLUSTER MIGRATESLOTS SLOTSRANGE 3300 3300 NODE B}
     - {step: over, to: B1, send: CLUSTER FAILOVER TAKEOVER}
 faults:
-  - {crash: B, at most: 1, restart: never}
-network: {silent: [A, B, B1]}
+  - {crash: B, max: 1, restart: never}
+network: {suppress-heartbeats: [A, B, B1]}
 check:
   sometimes: [promoted-and-unowned]
 expect: {promoted-and-unowned: reached}

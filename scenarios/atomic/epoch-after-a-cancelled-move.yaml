@@ -1,13 +1,14 @@
-# The migration is cancelled at the source after it gave the slot away, so the destination still
-# takes it. But the source has taken a new config epoch meanwhile, and no longer gives way.
-title: A new epoch after a cancelled migration
-teaches: Not to raise the epoch of a node whose migration was cancelled just before.
+# The migration is cancelled on the source after the handover was granted, so the destination still
+# takes ownership. The source has meanwhile bumped its config epoch and rejects the destination's
+# claim.
+title: Epoch bump after a cancelled migration
+description: BUMPEPOCH is unsafe on a source whose migration has just been cancelled.
 dialect: valkey-9
 cluster:
-  A: {epoch: 1, slots: [3300, home]}
-  B: {epoch: 2, slots: [home]}
+  A: {epoch: 1, slots: [3300, anchor]}
+  B: {epoch: 2, slots: [anchor]}
 operator:
-  fair: on
+  fair: true
   steps:
     - {step: move, to: A, send: CLUSTER MIGRATESLOTS SLOTSRANGE 3300 3300 NODE B}
     - {step: cancel, to: A, send: CLUSTER CANCELSLOTMIGRATIONS}
@@ -16,6 +17,6 @@ clients:
   sessions:
     c: {program: ["SET {b}1 new", "GET {b}1"], map: {3300: B}}
 check:
-  always: [owned, keys-safe]
-  eventually always: [agreed]
-expect: {owned: holds, keys-safe: violated, agreed: holds}
+  always: [slot-has-owner, no-lost-writes]
+  eventually-always: [views-agree]
+expect: {slot-has-owner: holds, no-lost-writes: violated, views-agree: holds}

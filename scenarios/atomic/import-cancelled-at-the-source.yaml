@@ -1,13 +1,13 @@
-# CANCEL at the source answers 1, also when the slot is given away already. The source goes on as
-# the owner, and the destination takes the slot all the same, or begins again.
-title: A cancel at the source
-teaches: That a migration of Redis 8 is cancelled at its destination.
+# CANCEL on the source returns 1 even if the slot has already been handed over. The source continues
+# to serve the slot, while the destination either takes ownership anyway or restarts the import.
+title: Import cancelled on the source
+description: A Redis 8 migration must be cancelled on the destination.
 dialect: redis-8
 cluster:
-  A: {epoch: 1, slots: [3300, home]}
-  B: {epoch: 2, slots: [home]}
+  A: {epoch: 1, slots: [3300, anchor]}
+  B: {epoch: 2, slots: [anchor]}
 operator:
-  fair: on
+  fair: true
   steps:
     - {step: move, to: B, send: CLUSTER MIGRATION IMPORT 3300 3300}
     - {step: cancel, to: A, send: CLUSTER MIGRATION CANCEL ALL}
@@ -15,6 +15,6 @@ clients:
   sessions:
     c: {program: ["SET {b}1 new", "GET {b}1"]}
 check:
-  always: [owned, keys-safe]
-  eventually always: [agreed]
-expect: {owned: holds, keys-safe: violated, agreed: holds}
+  always: [slot-has-owner, no-lost-writes]
+  eventually-always: [views-agree]
+expect: {slot-has-owner: holds, no-lost-writes: violated, views-agree: holds}

@@ -1,17 +1,18 @@
-# Redis 8: a destination that has been given the slot takes it, whoever owns it by then. C was told
-# by hand that the slot is its own, and deletes its keys of it when it hears of the takeover.
+# Redis 8: after the handover, the destination takes the slot regardless of its current owner. C was
+# assigned the slot with SETSLOT, and deletes its keys in the slot when it receives the
+# destination's claim.
 title: An import takes the slot from a third node
-teaches: Not to give a slot away by hand while it is being imported elsewhere.
+description: Do not reassign a slot with SETSLOT while another node is importing it.
 dialect: redis-8
 cluster:
-  A: {epoch: 1, slots: [3300, home]}
-  B: {epoch: 2, slots: [home]}
-  C: {epoch: 3, slots: [home], keys: {3300: ["{b}1"]}}
+  A: {epoch: 1, slots: [3300, anchor]}
+  B: {epoch: 2, slots: [anchor]}
+  C: {epoch: 3, slots: [anchor], keys: {3300: ["{b}1"]}}
 operator:
-  fair: on
+  fair: true
   steps:
     - {step: move, to: B, send: CLUSTER MIGRATION IMPORT 3300 3300}
     - {step: take, to: C, send: CLUSTER SETSLOT 3300 NODE C}
 check:
-  always: [owned, keys-kept]
-expect: {owned: holds, keys-kept: violated}
+  always: [slot-has-owner, no-key-loss]
+expect: {slot-has-owner: holds, no-key-loss: violated}

@@ -1,28 +1,28 @@
-# As imported.yaml, while any one node may die at any moment and come back. The slot keeps an owner
-# and its keys. But a source that has given up when it loses the slot after all keeps the keys,
-# hidden, until it starts anew.
-title: An import and a crash
-teaches: That after a failed migration a Redis 8 source may hold keys that nobody sees.
+# Same as imported.yaml, but any one node may crash and restart at any time. The slot keeps an owner
+# and its keys. However, if the source loses the slot after aborting the migration, it retains
+# inaccessible copies of the keys until it restarts.
+title: Redis 8 atomic slot migration with a crash
+description: A failed migration can leave orphaned keys on a Redis 8 source.
 dialect: redis-8
 cluster:
-  A: {epoch: 1, slots: [3300, home], keys: {3300: ["{b}1"]}}
-  B: {epoch: 2, slots: [home]}
-  C: {epoch: 3, slots: [home]}
+  A: {epoch: 1, slots: [3300, anchor], keys: {3300: ["{b}1"]}}
+  B: {epoch: 2, slots: [anchor]}
+  C: {epoch: 3, slots: [anchor]}
 operator:
-  fair: on
+  fair: true
   steps:
     - {step: move, to: B, send: CLUSTER MIGRATION IMPORT 3300 3300}
 faults:
-  - {crash: any, at most: 1}
+  - {crash: any, max: 1}
 check:
-  always: [owned, one-owner, keys-kept]
-  eventually always: [agreed, no-stray-key]
+  always: [slot-has-owner, one-owner, no-key-loss]
+  eventually-always: [views-agree, no-orphaned-keys]
   sometimes: [crashed, owner-changed]
 expect:
-  owned: holds
+  slot-has-owner: holds
   one-owner: holds
-  keys-kept: holds
-  agreed: holds
-  no-stray-key: violated
+  no-key-loss: holds
+  views-agree: holds
+  no-orphaned-keys: violated
   crashed: reached
   owner-changed: reached

@@ -1,22 +1,22 @@
-# The destination stands still when the source has given the slot away. The source waits for as long
-# as it may (10 s by default), then takes writes again. When the destination goes on the slot is its
-# own, and what the source acknowledged since is gone.
-title: A takeover after the source gave up
-teaches: That nothing asks a Redis 8 destination whether its takeover is still wanted.
+# The destination is paused just after the source hands over the slot. The source pauses writes
+# until the timeout (10 s by default), then accepts them again. When the destination resumes, it
+# takes ownership, and the writes that the source acknowledged in the meantime are lost.
+title: The import completes after the source has timed out
+description: A Redis 8 destination takes ownership even if the source has aborted the migration.
 dialect: redis-8
 cluster:
-  A: {epoch: 1, slots: [3300, home]}
-  B: {epoch: 2, slots: [home]}
+  A: {epoch: 1, slots: [3300, anchor]}
+  B: {epoch: 2, slots: [anchor]}
 operator:
-  fair: on
+  fair: true
   steps:
     - {step: move, to: B, send: CLUSTER MIGRATION IMPORT 3300 3300}
 clients:
   sessions:
     c: {program: ["SET {b}1 new", "GET {b}1"]}
 faults:
-  - {pause: B, at most: 1}
+  - {pause: B, max: 1}
 check:
-  always: [owned, keys-safe]
-  eventually always: [agreed]
-expect: {owned: holds, keys-safe: violated, agreed: holds}
+  always: [slot-has-owner, no-lost-writes]
+  eventually-always: [views-agree]
+expect: {slot-has-owner: holds, no-lost-writes: violated, views-agree: holds}

@@ -1,31 +1,31 @@
-# Redis 8 moves slots by one command at their destination: it asks the source for them, which sends
-# its keys and what is written meanwhile, lets writers wait, and gives the slot away. As in Valkey
-# (one-command.yaml) clients lose nothing.
-title: One command fetches a slot
-teaches: That the nominal migration of Redis 8 keeps owner, keys and writes.
+# Redis 8 migrates slots with a single command on the destination, which requests them from the
+# source. The source streams its keys and concurrent writes, pauses writes, and hands over the slot.
+# As in Valkey (one-command.yaml), no data is lost.
+title: Redis 8 atomic slot migration
+description: Without faults, the slot always has an owner and no key or write is lost.
 dialect: redis-8
 cluster:
-  A: {epoch: 1, slots: [3300, home], keys: {3300: ["{b}1"]}}
-  B: {epoch: 2, slots: [home]}
-  C: {epoch: 3, slots: [home]}
+  A: {epoch: 1, slots: [3300, anchor], keys: {3300: ["{b}1"]}}
+  B: {epoch: 2, slots: [anchor]}
+  C: {epoch: 3, slots: [anchor]}
 operator:
-  fair: on
+  fair: true
   steps:
     - {step: move, to: B, send: CLUSTER MIGRATION IMPORT 3300 3300}
 clients:
   sessions:
     c: {program: ["SET {b}1 new", "GET {b}1"]}
 check:
-  always: [owned, one-owner, keys-kept, keys-safe, linearizable]
-  eventually always: [agreed, no-stray-key, clients-end]
+  always: [slot-has-owner, one-owner, no-key-loss, no-lost-writes, linearizable]
+  eventually-always: [views-agree, no-orphaned-keys, clients-terminate]
   sometimes: [owner-changed]
 expect:
-  owned: holds
+  slot-has-owner: holds
   one-owner: holds
-  keys-kept: holds
-  keys-safe: holds
+  no-key-loss: holds
+  no-lost-writes: holds
   linearizable: holds
-  agreed: holds
-  no-stray-key: holds
-  clients-end: holds
+  views-agree: holds
+  no-orphaned-keys: holds
+  clients-terminate: holds
   owner-changed: reached

@@ -1,23 +1,23 @@
-# The destination stands still with the grant unread, or is not heard when it has taken the slot.
-# The source lets its writers wait for as long as it may (10 s by default), then takes writes
-# again. When the destination goes on the slot is its own, and what the source acknowledged since
-# is gone.
-title: The grant is read too late
-teaches: Why the log of a Valkey source warns of lost writes when its pause runs out.
+# The destination is paused before it reads the handover grant, or before its new claim reaches the
+# source. The source pauses writes until the timeout (10 s by default), then accepts them again.
+# When the destination resumes, it owns the slot, and the writes that the source acknowledged in the
+# meantime are lost.
+title: The destination takes ownership after the source has timed out
+description: Writes can be lost when a Valkey source's write pause expires, as its log warns.
 dialect: valkey-9
 cluster:
-  A: {epoch: 1, slots: [3300, home]}
-  B: {epoch: 2, slots: [home]}
+  A: {epoch: 1, slots: [3300, anchor]}
+  B: {epoch: 2, slots: [anchor]}
 operator:
-  fair: on
+  fair: true
   steps:
     - {step: move, to: A, send: CLUSTER MIGRATESLOTS SLOTSRANGE 3300 3300 NODE B}
 clients:
   sessions:
     c: {program: ["SET {b}1 new", "GET {b}1"]}
 faults:
-  - {pause: B, at most: 1}
+  - {pause: B, max: 1}
 check:
-  always: [owned, keys-safe]
-  eventually always: [agreed]
-expect: {owned: holds, keys-safe: violated, agreed: holds}
+  always: [slot-has-owner, no-lost-writes]
+  eventually-always: [views-agree]
+expect: {slot-has-owner: holds, no-lost-writes: violated, views-agree: holds}

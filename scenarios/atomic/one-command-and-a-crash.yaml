@@ -1,27 +1,27 @@
-# As one-command.yaml, while any one node may die at any moment and come back. Either the
-# destination has the slot in the end, or the source still has it; nothing is left lying about.
-title: One command and a crash
-teaches: That a crash costs an atomic migration neither the slot's owner nor its keys.
+# Same as one-command.yaml, but any one node may crash and restart at any time. Eventually either
+# the destination or the source owns the slot, and no orphaned keys remain.
+title: Valkey 9 atomic slot migration with a crash
+description: After a crash and restart, the slot still has an owner and all its keys.
 dialect: valkey-9
 cluster:
-  A: {epoch: 1, slots: [3300, home], keys: {3300: ["{b}1"]}}
-  B: {epoch: 2, slots: [home]}
-  C: {epoch: 3, slots: [home]}
+  A: {epoch: 1, slots: [3300, anchor], keys: {3300: ["{b}1"]}}
+  B: {epoch: 2, slots: [anchor]}
+  C: {epoch: 3, slots: [anchor]}
 operator:
-  fair: on
+  fair: true
   steps:
     - {step: move, to: A, send: CLUSTER MIGRATESLOTS SLOTSRANGE 3300 3300 NODE B}
 faults:
-  - {crash: any, at most: 1}
+  - {crash: any, max: 1}
 check:
-  always: [owned, one-owner, keys-kept]
-  eventually always: [agreed, no-stray-key]
+  always: [slot-has-owner, one-owner, no-key-loss]
+  eventually-always: [views-agree, no-orphaned-keys]
   sometimes: [crashed, owner-changed]
 expect:
-  owned: holds
+  slot-has-owner: holds
   one-owner: holds
-  keys-kept: holds
-  agreed: holds
-  no-stray-key: holds
+  no-key-loss: holds
+  views-agree: holds
+  no-orphaned-keys: holds
   crashed: reached
   owner-changed: reached

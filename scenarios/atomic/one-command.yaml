@@ -1,31 +1,31 @@
-# Valkey 9 moves slots by one command at their source: it sends the keys and what is written
-# meanwhile, lets writers wait, and gives the slot away; the destination takes it with an epoch that
-# nobody agreed to. Nothing is left to do, and clients lose nothing.
-title: One command moves a slot
-teaches: That the nominal atomic migration keeps owner, keys and writes.
+# Valkey 9 migrates slots with a single command on the source. The source streams its keys and
+# concurrent writes, pauses writes, and hands over the slot. The destination takes ownership and
+# bumps its config epoch without consensus. No further command is needed, and no data is lost.
+title: Valkey 9 atomic slot migration
+description: Without faults, the slot always has an owner and no key or write is lost.
 dialect: valkey-9
 cluster:
-  A: {epoch: 1, slots: [3300, home], keys: {3300: ["{b}1"]}}
-  B: {epoch: 2, slots: [home]}
-  C: {epoch: 3, slots: [home]}
+  A: {epoch: 1, slots: [3300, anchor], keys: {3300: ["{b}1"]}}
+  B: {epoch: 2, slots: [anchor]}
+  C: {epoch: 3, slots: [anchor]}
 operator:
-  fair: on
+  fair: true
   steps:
     - {step: move, to: A, send: CLUSTER MIGRATESLOTS SLOTSRANGE 3300 3300 NODE B}
 clients:
   sessions:
     c: {program: ["SET {b}1 new", "GET {b}1"]}
 check:
-  always: [owned, one-owner, keys-kept, keys-safe, linearizable]
-  eventually always: [agreed, no-stray-key, clients-end]
+  always: [slot-has-owner, one-owner, no-key-loss, no-lost-writes, linearizable]
+  eventually-always: [views-agree, no-orphaned-keys, clients-terminate]
   sometimes: [owner-changed]
 expect:
-  owned: holds
+  slot-has-owner: holds
   one-owner: holds
-  keys-kept: holds
-  keys-safe: holds
+  no-key-loss: holds
+  no-lost-writes: holds
   linearizable: holds
-  agreed: holds
-  no-stray-key: holds
-  clients-end: holds
+  views-agree: holds
+  no-orphaned-keys: holds
+  clients-terminate: holds
   owner-changed: reached

@@ -1,20 +1,20 @@
-# The destination takes the slot without waiting for its replicas, and the source deletes its keys
-# as soon as it hears of it. If the destination is lost for good right then, so is what its replica
-# had not received.
-title: One copy after the hand-over
-teaches: That for a moment after a server-driven move there is a single copy of the keys.
+# The destination takes ownership without waiting for its replicas, and the source deletes its keys
+# as soon as it receives the new claim. If the destination fails permanently at that point, all keys
+# that its replica has not received are lost.
+title: Only one copy of the keys after the handover
+description: Immediately after an atomic slot migration, the keys may not be replicated yet.
 dialect: valkey-9
 cluster:
-  A: {epoch: 1, slots: [3300, home], keys: {3300: ["{b}1"]}}
-  B: {epoch: 2, slots: [home]}
-  B1: {replica of: B}
+  A: {epoch: 1, slots: [3300, anchor], keys: {3300: ["{b}1"]}}
+  B: {epoch: 2, slots: [anchor]}
+  B1: {replica-of: B}
 operator:
-  fair: on
+  fair: true
   steps:
     - {step: move, to: A, send: CLUSTER MIGRATESLOTS SLOTSRANGE 3300 3300 NODE B}
 faults:
-  - {crash: B, at most: 1, restart: never}
-network: {silent: [A, B, B1]}
+  - {crash: B, max: 1, restart: never}
+network: {suppress-heartbeats: [A, B, B1]}
 check:
-  always: [keys-kept]
-expect: {keys-kept: violated}
+  always: [no-key-loss]
+expect: {no-key-loss: violated}

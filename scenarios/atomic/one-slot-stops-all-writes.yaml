@@ -1,18 +1,18 @@
-# While a slot is handed over its source lets all writers wait, whatever slot they write to. If the
-# destination dies in that moment it is for as long as the source may wait: 10 s by default.
-title: One slot stops all writes
-teaches: That the hand-over of one slot holds up every writer of its node.
+# The write pause on the source is not limited to the migrating slot. If the destination crashes
+# during the handover, the pause lasts until the timeout (10 s by default).
+title: The handover of one slot pauses all writes
+description: During the handover, the source blocks writes to all of its slots.
 dialect: valkey-9
 cluster:
-  A: {epoch: 1, slots: [3300, home]}
-  B: {epoch: 2, slots: [home]}
+  A: {epoch: 1, slots: [3300, anchor]}
+  B: {epoch: 2, slots: [anchor]}
 operator:
-  fair: on
+  fair: true
   steps:
     - {step: move, to: A, send: CLUSTER MIGRATESLOTS SLOTSRANGE 3300 3300 NODE B}
 faults:
-  - {crash: B, at most: 1}
+  - {crash: B, max: 1}
 check:
-  always: [owned]
-  sometimes: [writers-wait]
-expect: {owned: holds, writers-wait: reached}
+  always: [slot-has-owner]
+  sometimes: [writes-paused]
+expect: {slot-has-owner: holds, writes-paused: reached}

@@ -1,19 +1,19 @@
-# Redis 8: C takes the slot by SETSLOT while it is being imported, without its keys. The import
-# goes on with C for its source, finds nothing, and is reported as completed. What is left of the
-# keys lies at A, which shows them to nobody.
-title: An import that follows the slot table
-teaches: That a completed import may have brought nothing.
+# Redis 8: during the import, SETSLOT assigns the slot to C without its keys. The import continues
+# with C as its source, finds no keys, and is reported as completed. The remaining keys are orphaned
+# on A.
+title: An import switches to a new owner that has no keys
+description: An import can be reported as completed without having transferred any keys.
 dialect: redis-8
 cluster:
-  A: {epoch: 1, slots: [3300, home], keys: {3300: ["{b}1"]}}
-  B: {epoch: 2, slots: [home]}
-  C: {epoch: 3, slots: [home]}
+  A: {epoch: 1, slots: [3300, anchor], keys: {3300: ["{b}1"]}}
+  B: {epoch: 2, slots: [anchor]}
+  C: {epoch: 3, slots: [anchor]}
 operator:
-  fair: on
+  fair: true
   steps:
     - {step: move, to: B, send: CLUSTER MIGRATION IMPORT 3300 3300}
     - {step: take, to: C, send: CLUSTER SETSLOT 3300 NODE C}
 check:
-  always: [owned]
-  eventually always: [agreed, no-stray-key]
-expect: {owned: holds, agreed: holds, no-stray-key: violated}
+  always: [slot-has-owner]
+  eventually-always: [views-agree, no-orphaned-keys]
+expect: {slot-has-owner: holds, views-agree: holds, no-orphaned-keys: violated}

@@ -1,12 +1,12 @@
-# A bystander who has the source's config epoch may take a new one when the two meet, and that is
-# news to everybody. So whoever ties with a node that matters, matters.
-title: A bystander with the source's epoch
-teaches: Who ties with an involved master is involved.
+# If a bystander has the same config epoch as the source, collision resolution creates a new epoch
+# when the two exchange heartbeats. That affects every node, so the bystander cannot be pruned.
+title: A bystander with the source's config epoch
+description: Bystander reduction must keep a node whose epoch collides with an involved master's.
 dialect: redis-7.0
 cluster:
-  A: {epoch: 1, slots: [7, home]}
-  B: {epoch: 2, slots: [home]}
-  C: {epoch: 1, slots: [home]}
+  A: {epoch: 1, slots: [7, anchor]}
+  B: {epoch: 2, slots: [anchor]}
+  C: {epoch: 1, slots: [anchor]}
 operator:
   steps:
     - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
@@ -14,5 +14,5 @@ operator:
     - {step: 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
     - {step: 5, to: A, send: CLUSTER SETSLOT 7 NODE B}
 check:
-  always: [owned]
-expect: {owned: violated}
+  always: [slot-has-owner]
+expect: {slot-has-owner: violated}

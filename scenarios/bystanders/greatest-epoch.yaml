@@ -1,12 +1,12 @@
-# The destination takes an epoch above all that it has heard of. The node that holds the greatest
-# may be left out, but not the number.
-title: The holder of the greatest epoch
-teaches: Leave the node out, and its epoch in.
+# The destination bumps its config epoch above every epoch that it knows. The result therefore
+# depends on the highest epoch, but not on the node that has it.
+title: A bystander with the highest config epoch
+description: Bystander reduction may prune the node but must preserve its epoch.
 dialect: redis-7.0
 cluster:
-  A: {epoch: 1, slots: [7, home]}
-  B: {epoch: 2, slots: [home]}
-  C: {epoch: 3, slots: [home]}
+  A: {epoch: 1, slots: [7, anchor]}
+  B: {epoch: 2, slots: [anchor]}
+  C: {epoch: 3, slots: [anchor]}
 operator:
   steps:
     - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
@@ -14,7 +14,7 @@ operator:
     - {step: 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
     - {step: 5, to: A, send: CLUSTER SETSLOT 7 NODE B}
 faults:
-  - {crash: B, power loss: on, restart: any time}
+  - {crash: B, power-loss: true, restart: anytime}
 check:
-  always: [owned]
-expect: {owned: holds}
+  always: [slot-has-owner]
+expect: {slot-has-owner: holds}

@@ -1,30 +1,35 @@
-# The bystander may crash twice, at any points, and comes back each time with what it had
-# written to disk. A command and its save are one step for everybody else, so nothing that
-# others have seen is lost.
-title: The bystander crashes and comes back
-teaches: The bystander may fail at any point of the procedure.
+# The bystander may crash twice, at any time, and restarts from its saved configuration. To other
+# nodes, executing a command and saving its result are atomic, so no externally visible state is
+# lost.
+title: The bystander crashes and restarts
+description: The procedure tolerates a restart of the bystander at any point.
 dialect: redis-7.0
 
 cluster:
-  A: {epoch: 1, slots: [7, home]}    # the source
-  B: {epoch: 2, slots: [home]}       # the destination
-  C: {epoch: 3, slots: [home]}       # a bystander
+  A: {epoch: 1, slots: [7, anchor]}    # the source
+  B: {epoch: 2, slots: [anchor]}       # the destination
+  C: {epoch: 3, slots: [anchor]}       # a bystander
 
 operator:
   steps:
     - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
     - {step: 2, to: A, send: CLUSTER SETSLOT 7 MIGRATING B}
-    - {step: 3, move keys: 7, from: A, to: B}
+    - {step: 3, migrate-keys: 7, from: A, to: B}
     - {step: 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
     - {step: 5, to: A, send: CLUSTER SETSLOT 7 NODE B}
     - {step: 6, to: C, send: CLUSTER SETSLOT 7 NODE B}
 
 faults:
-  - {crash: C, at most: 2, restart: any time}
+  - {crash: C, max: 2, restart: anytime}
 
 check:
-  always: [owned, one-owner]
-  eventually always: [agreed]
+  always: [slot-has-owner, one-owner]
+  eventually-always: [views-agree]
   sometimes: [crashed, procedure-done]
 
-expect: {owned: holds, one-owner: holds, agreed: holds, crashed: reached, procedure-done: reached}
+expect:
+  slot-has-owner: holds
+  one-owner: holds
+  views-agree: holds
+  crashed: reached
+  procedure-done: reached

@@ -1,28 +1,27 @@
-# B dies for good after step 4. It has no replica, so the slot dies with it, in the right order
-# as in any other.
-title: The destination dies after step 4
-teaches: From step 4 on the slot lives and dies with its destination.
+# B has no replica, so the slot is lost with it, regardless of the order of the steps.
+title: The destination fails permanently after step 4
+description: After step 4, the slot's availability depends on the destination.
 dialect: redis-7.0
 
 cluster:
-  A: {epoch: 1, slots: [7, home]}    # the source
-  B: {epoch: 2, slots: [home]}       # the destination
-  C: {epoch: 3, slots: [home]}       # a bystander
+  A: {epoch: 1, slots: [7, anchor]}    # the source
+  B: {epoch: 2, slots: [anchor]}       # the destination
+  C: {epoch: 3, slots: [anchor]}       # a bystander
 
 operator:
   steps:
     - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
     - {step: 2, to: A, send: CLUSTER SETSLOT 7 MIGRATING B}
-    - {step: 3, move keys: 7, from: A, to: B}
+    - {step: 3, migrate-keys: 7, from: A, to: B}
     - {step: 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
     - {step: 5, to: A, send: CLUSTER SETSLOT 7 NODE B}
     - {step: 6, to: C, send: CLUSTER SETSLOT 7 NODE B}
 
 faults:
-  - {crash: B, after step: 4, restart: never}
+  - {crash: B, after-step: 4, restart: never}
 
 check:
-  always: [owned]
+  always: [slot-has-owner]
   sometimes: [crashed]
 
-expect: {owned: violated, crashed: reached}
+expect: {slot-has-owner: violated, crashed: reached}

@@ -1,29 +1,29 @@
-# A power loss costs a node what was written but not yet synced to disk. SETSLOT syncs only if
-# it takes a new config epoch. Here step 4 takes one, so what matters is on disk before B
-# answers; and if B has lost its importing mark before, its epoch is still greater than A's.
-title: Power loss in the right order
-teaches: What is synced, and why a new epoch makes step 4 safe.
+# A power loss discards writes that have not been fsynced. SETSLOT calls fsync only if it bumps the
+# config epoch. Here step 4 does, so the new ownership is durable before B replies. If B loses its
+# importing state before step 4, its epoch is still higher than A's.
+title: Documented order with a power loss
+description: The epoch bump forces an fsync, which makes step 4 durable.
 dialect: redis-7.0
 
 cluster:
-  A: {epoch: 1, slots: [7, home]}    # the source
-  B: {epoch: 2, slots: [home]}       # the destination
-  C: {epoch: 3, slots: [home]}       # a bystander
+  A: {epoch: 1, slots: [7, anchor]}    # the source
+  B: {epoch: 2, slots: [anchor]}       # the destination
+  C: {epoch: 3, slots: [anchor]}       # a bystander
 
 operator:
   steps:
     - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
     - {step: 2, to: A, send: CLUSTER SETSLOT 7 MIGRATING B}
-    - {step: 3, move keys: 7, from: A, to: B}
+    - {step: 3, migrate-keys: 7, from: A, to: B}
     - {step: 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
     - {step: 5, to: A, send: CLUSTER SETSLOT 7 NODE B}
     - {step: 6, to: C, send: CLUSTER SETSLOT 7 NODE B}
 
 faults:
-  - {crash: any, power loss: on, restart: any time}
+  - {crash: any, power-loss: true, restart: anytime}
 
 check:
-  always: [owned]
+  always: [slot-has-owner]
   sometimes: [crashed]
 
-expect: {owned: holds, crashed: reached}
+expect: {slot-has-owner: holds, crashed: reached}

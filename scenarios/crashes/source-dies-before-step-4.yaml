@@ -1,28 +1,28 @@
-# A dies for good while it owns the slot. It has no replica, so its slots die with it: no order
-# of steps can help. B's half-made import does not make it an owner.
-title: The source dies before step 4
-teaches: "A migration is no replication: until step 4 the slot lives and dies with its source."
+# A fails while it owns the slot. It has no replica, so its slots are lost regardless of the order
+# of the steps. An incomplete import does not make B the owner.
+title: The source fails permanently before step 4
+description: Before step 4, the slot's availability depends on the source.
 dialect: redis-7.0
 
 cluster:
-  A: {epoch: 1, slots: [7, home]}    # the source
-  B: {epoch: 2, slots: [home]}       # the destination
-  C: {epoch: 3, slots: [home]}       # a bystander
+  A: {epoch: 1, slots: [7, anchor]}    # the source
+  B: {epoch: 2, slots: [anchor]}       # the destination
+  C: {epoch: 3, slots: [anchor]}       # a bystander
 
 operator:
   steps:
     - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
     - {step: 2, to: A, send: CLUSTER SETSLOT 7 MIGRATING B}
-    - {step: 3, move keys: 7, from: A, to: B}
+    - {step: 3, migrate-keys: 7, from: A, to: B}
     - {step: 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
     - {step: 5, to: A, send: CLUSTER SETSLOT 7 NODE B}
     - {step: 6, to: C, send: CLUSTER SETSLOT 7 NODE B}
 
 faults:
-  - {crash: A, before step: 4, restart: never}
+  - {crash: A, before-step: 4, restart: never}
 
 check:
-  always: [owned]
+  always: [slot-has-owner]
   sometimes: [crashed]
 
-expect: {owned: violated, crashed: reached}
+expect: {slot-has-owner: violated, crashed: reached}

@@ -1,34 +1,34 @@
-# The manual's order for a slot with a key, between two masters that have a replica each. Nothing
-# fails here; `slotlab table` lets everybody die in turn. The replicas hear everything and say
-# nothing of their own accord ('silent'); the bystander is left out. Both bound the search.
-title: The manual's order, with a key and replicas
-teaches: Replicas follow the keys and the slot; what a failover makes of a move is in the table.
+# Migrates a slot with one key between two masters that have one replica each. The scenario has no
+# faults; `slotlab crash-points` injects a crash of each node in turn. To bound the state space, the
+# replicas' periodic heartbeats are suppressed and the bystander is omitted.
+title: Documented order with a key and replicas
+description: Replicas track the keys and the slot. Use crash-points to see the effect of failover.
 dialect: [redis-7.0, valkey-8.0]
 
 cluster:
-  A: {epoch: 1, slots: [7, home], keys: {7: 1}}    # the source
-  B: {epoch: 2, slots: [home]}                     # the destination
-  A1: {replica of: A}
-  B1: {replica of: B}
+  A: {epoch: 1, slots: [7, anchor], keys: {7: 1}}    # the source
+  B: {epoch: 2, slots: [anchor]}                     # the destination
+  A1: {replica-of: A}
+  B1: {replica-of: B}
 
 operator:
-  fair: on
-  on no answer: stop
+  fair: true
+  on-no-reply: stop
   steps:
     - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
     - {step: 2, to: A, send: CLUSTER SETSLOT 7 MIGRATING B}
-    - {step: 3, move keys: 7, from: A, to: B}
+    - {step: 3, migrate-keys: 7, from: A, to: B}
     - {step: 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
     - {step: 5, to: A, send: CLUSTER SETSLOT 7 NODE B}
 
-network: {silent: [A1, B1]}
+network: {suppress-heartbeats: [A1, B1]}
 
 check:
-  always: [owned, one-owner, keys-kept]
+  always: [slot-has-owner, one-owner, no-key-loss]
   sometimes: [procedure-done]
 
 expect:
-  owned: holds
+  slot-has-owner: holds
   one-owner: holds
-  keys-kept: holds
+  no-key-loss: holds
   procedure-done: reached

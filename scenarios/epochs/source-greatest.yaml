@@ -1,29 +1,29 @@
-# The source has the greatest config epoch, the destination the smallest. Step 4 takes a new
-# one above both, so B's claim wins.
-title: The source has the greatest epoch
-teaches: Step 4 takes a new epoch, so it does not matter who was ahead.
+# The source has the highest config epoch and the destination the lowest. Step 4 bumps B's epoch
+# above both, so B's claim wins.
+title: The source has the highest config epoch
+description: Step 4 bumps the epoch, so the initial order of the epochs does not matter.
 dialect: redis-7.0
 
 cluster:
-  A: {epoch: 3, slots: [7, home]}    # the source
-  B: {epoch: 1, slots: [home]}       # the destination
-  C: {epoch: 2, slots: [home]}       # a bystander
+  A: {epoch: 3, slots: [7, anchor]}    # the source
+  B: {epoch: 1, slots: [anchor]}       # the destination
+  C: {epoch: 2, slots: [anchor]}       # a bystander
 
 operator:
-  may stop: on
+  may-abort: true
   steps:
     - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
     - {step: 2, to: A, send: CLUSTER SETSLOT 7 MIGRATING B}
-    - {step: 3, move keys: 7, from: A, to: B}
+    - {step: 3, migrate-keys: 7, from: A, to: B}
     - {step: 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
     - {step: 5, to: A, send: CLUSTER SETSLOT 7 NODE B}
     - {step: 6, to: C, send: CLUSTER SETSLOT 7 NODE B}
 
 faults:
-  - {crash: any, restart: any time}
+  - {crash: any, restart: anytime}
 
 check:
-  always: [owned, one-owner]
-  eventually always: [agreed]
+  always: [slot-has-owner, one-owner]
+  eventually-always: [views-agree]
 
-expect: {owned: holds, one-owner: holds, agreed: holds}
+expect: {slot-has-owner: holds, one-owner: holds, views-agree: holds}

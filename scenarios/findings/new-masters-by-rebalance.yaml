@@ -1,7 +1,7 @@
-# One redis-cli --cluster rebalance fills both new masters: it chooses the slots for both before it
-# begins, and moves one after the other.
-title: One rebalance fills two new masters
-teaches: One run of the tool for all new masters loses nothing.
+# redis-cli --cluster rebalance selects the slots for both new masters in advance and migrates them
+# sequentially.
+title: One rebalance populates two new masters
+description: A single rebalance for all new masters loses no slots or keys.
 dialect: [redis-7.0, redis-7.2, valkey-8.0]
 
 cluster:
@@ -9,18 +9,18 @@ cluster:
   B: {epoch: 2}
   C: {epoch: 3}
 
-operator: {tool: rebalance 7.0, use empty masters: on, fair: on}
+operator: {tool: rebalance 7.0, use-empty-masters: true, fair: true}
 
-network: {silent: [C]}
+network: {suppress-heartbeats: [C]}
 
 check:
-  always: [keys-kept, owned]
-  eventually always: [agreed, procedure-ends]
+  always: [no-key-loss, slot-has-owner]
+  eventually-always: [views-agree, procedure-terminates]
   sometimes: [procedure-done]
 
 expect:
-  keys-kept: holds
-  owned: holds
-  agreed: holds
-  procedure-ends: holds
+  no-key-loss: holds
+  slot-has-owner: holds
+  views-agree: holds
+  procedure-terminates: holds
   procedure-done: reached

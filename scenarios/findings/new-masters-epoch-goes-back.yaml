@@ -1,25 +1,25 @@
-# B is slow to hear that its replica B1 has taken over with config epoch 4. When B has heard so much
-# and no more, it says "replica of B1, epoch 4", and B1, which has taken epoch 6 meanwhile with slot
-# 7, sets its own epoch back to 4. So C's older claim wins at B1, and B1's wins at C.
-title: A new master's config epoch goes back
-teaches: Why not to move slots right after a failover.
+# B1 is promoted with config epoch 4, then imports slot 7 and bumps its epoch to 6. Its old master B
+# learns of the promotion late, and announces itself as a replica of B1 with epoch 4. B1 then resets
+# its own epoch to 4. As a result, C's older claim wins on B1, while B1's claim wins on C.
+title: A promoted replica's config epoch decreases
+description: Do not migrate slots immediately after a failover.
 dialect: [redis-8, valkey-8.0, redis-8-same-shard-keeps-slots]
 cluster:
-  B: {epoch: 2, slots: [home]}
-  C: {epoch: 3, slots: [7, home]}
-  B1: {replica of: B}
+  B: {epoch: 2, slots: [anchor]}
+  C: {epoch: 3, slots: [7, anchor]}
+  B1: {replica-of: B}
 operator:
-  fair: on
+  fair: true
   steps:
     - {step: over, to: B1, send: CLUSTER FAILOVER TAKEOVER}
     - {step: raise, to: C, send: CLUSTER BUMPEPOCH}
     - {step: 1, to: B1, send: CLUSTER SETSLOT 7 IMPORTING C}
     - {step: 4, to: B1, send: CLUSTER SETSLOT 7 NODE B1}
-network: {silent: [[B, C], [C, B]]}
+network: {suppress-heartbeats: [[B, C], [C, B]]}
 check:
-  always: [owned]
-  eventually always: [agreed]
+  always: [slot-has-owner]
+  eventually-always: [views-agree]
 expect:
-  owned: violated
-  agreed: violated
-  redis-8-same-shard-keeps-slots: {owned: holds, agreed: holds}
+  slot-has-owner: violated
+  views-agree: violated
+  redis-8-same-shard-keeps-slots: {slot-has-owner: holds, views-agree: holds}

@@ -1,32 +1,32 @@
-# A reshard was cut off with most keys of a slot still at S. fix has given the slot back to S and
-# made S take a new config epoch (BUMPEPOCH), which these servers do not announce. The reshard is
-# started again before D has heard of it: D takes its own epoch for the greatest and closes the
-# import without a new one. S's next heartbeat, or the word of a third node that has heard, takes
-# the slot from D together with its keys; then step 5 makes S give it away as well.
-# Harmless: reshard-after-fix-and-a-pause.yaml.
-title: A reshard right after fix
-teaches: Why one waits between fix and the next move.
+# A reshard was interrupted with most of the slot's keys still on S. redis-cli --cluster fix has
+# reassigned the slot to S and sent BUMPEPOCH, which these versions do not broadcast. The reshard is
+# restarted before D learns the new epoch, so D considers its own epoch the highest and completes
+# the import without a bump. S's next heartbeat, or an UPDATE from a third node, makes D release the
+# slot and delete its keys. Step 5 then makes S release the slot too.
+# Safe alternative: reshard-after-fix-and-a-pause.yaml.
+title: Reshard immediately after redis-cli --cluster fix
+description: After --cluster fix, let the new epoch propagate before the next migration.
 dialect: [redis-7.0, redis-7.2, valkey-8.0]
 
 cluster:
-  S: {epoch: 1, slots: [12182, home], keys: {12182: [foo]}}
-  D: {epoch: 3, slots: [home]}
-  O: {epoch: 2, slots: [home]}
+  S: {epoch: 1, slots: [12182, anchor], keys: {12182: [foo]}}
+  D: {epoch: 3, slots: [anchor]}
+  O: {epoch: 2, slots: [anchor]}
 
 operator:
-  fair: on
+  fair: true
   steps:
     - {step: end of fix, to: S, send: CLUSTER BUMPEPOCH}
     - {step: 1, to: D, send: CLUSTER SETSLOT 12182 IMPORTING S}
     - {step: 2, to: S, send: CLUSTER SETSLOT 12182 MIGRATING D}
-    - {step: 3, move keys: 12182, from: S, to: D}
+    - {step: 3, migrate-keys: 12182, from: S, to: D}
     - {step: 4, to: D, send: CLUSTER SETSLOT 12182 NODE D}
     - {step: 5, to: S, send: CLUSTER SETSLOT 12182 NODE D}
 
 check:
-  always: [keys-kept]
-  eventually always: [agreed]
+  always: [no-key-loss]
+  eventually-always: [views-agree]
 
 expect:
-  keys-kept: violated
-  agreed: violated
+  no-key-loss: violated
+  views-agree: violated

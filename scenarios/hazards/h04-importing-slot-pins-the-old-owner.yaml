@@ -1,33 +1,33 @@
-# Hazard H4. The source's replica takes over in the middle of a migration. The destination never
-# lets the bus rebind a slot that it is importing, so it goes on naming the old master, and none at
-# all once that one comes back as a replica: it is in cluster state fail and refuses every key.
-# Valkey 8 does not pin the slot.
-title: An importing node does not see the source's successor
-teaches: What the pinning of importing slots costs.
+# Hazard H4. The source's replica is promoted during a migration. The destination ignores claims to
+# a slot that it is importing, so it still maps the slot to the old master. When that node rejoins
+# as a replica, the slot becomes unassigned, and the destination enters cluster state fail and
+# rejects all keys. Valkey 8 does not ignore these claims.
+title: An importing node misses the source's failover
+description: Ignoring gossip about an importing slot leaves the destination with a stale owner.
 dialect: [redis-3.0, redis-7.0, redis-7.2, valkey-8.0]
 
 cluster:
-  A: {epoch: 1, slots: [7, home]}    # the source
-  B: {epoch: 2, slots: [home]}       # the destination
-  A1: {replica of: A}
+  A: {epoch: 1, slots: [7, anchor]}    # the source
+  B: {epoch: 2, slots: [anchor]}       # the destination
+  A1: {replica-of: A}
 
 operator:
-  fair: on
+  fair: true
   steps:
     - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
     - {step: over, to: A1, send: CLUSTER FAILOVER TAKEOVER}
 
 faults:
-  - {crash: A, at most: 1, after step: 1}
+  - {crash: A, max: 1, after-step: 1}
 
 check:
-  always: [owned]
-  leads to: [{procedure-done: agreed}, {procedure-done: state-ok}]
+  always: [slot-has-owner]
+  leads-to: [{procedure-done: views-agree}, {procedure-done: state-ok}]
   sometimes: [demoted]
 
 expect:
-  owned: holds
-  procedure-done leads to agreed: violated
+  slot-has-owner: holds
+  procedure-done leads to views-agree: violated
   procedure-done leads to state-ok: violated
-  valkey-8.0: {procedure-done leads to agreed: holds, procedure-done leads to state-ok: holds}
+  valkey-8.0: {procedure-done leads to views-agree: holds, procedure-done leads to state-ok: holds}
   demoted: reached

@@ -1,16 +1,16 @@
-# Hazard H8. The destination owns the slot, and then the source's replica, which has not heard of
-# it, is made master by force. It takes all that it believes its master owned, with an epoch that it
-# chose as the destination chose its own: two owners, and neither claim beats the other until one of
-# them, whichever has the smaller id, moves on and wins. The old source's heartbeats are
-# suppressed, and `owned` depends on that: without `silent`, redis-7.0 violates it after 8 events.
-title: A replica that has not heard takes the slot back
-teaches: Why a forced failover of the source can undo a finished migration.
+# Hazard H8. The source's replica is promoted by FAILOVER TAKEOVER before it learns that the
+# destination owns the slot. It claims all of its master's slots in its view, and picks the same
+# config epoch as the destination. The slot has two owners until the node with the smaller ID wins
+# the epoch collision. slot-has-owner holds only because the source's heartbeats are suppressed:
+# without suppress-heartbeats, redis-7.0 violates it after 8 events.
+title: A stale replica reclaims the migrated slot
+description: A forced failover of the source can undo a completed migration.
 dialect: [redis-3.0, redis-7.0, redis-7.2, valkey-8.0]
 
 cluster:
-  A: {epoch: 2, slots: [7, home]}    # the source
-  B: {epoch: 1, slots: [home]}       # the destination
-  A1: {replica of: A}
+  A: {epoch: 2, slots: [7, anchor]}    # the source
+  B: {epoch: 1, slots: [anchor]}       # the destination
+  A1: {replica-of: A}
 
 operator:
   steps:
@@ -18,13 +18,13 @@ operator:
     - {step: 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
     - {step: force, to: A1, send: CLUSTER FAILOVER TAKEOVER}
 
-network: {silent: [A]}
+network: {suppress-heartbeats: [A]}
 
 check:
-  always: [owned, one-owner]
-  sometimes: [two-claim]
+  always: [slot-has-owner, one-owner]
+  sometimes: [conflicting-claims]
 
 expect:
-  owned: holds
+  slot-has-owner: holds
   one-owner: violated
-  two-claim: reached
+  conflicting-claims: reached

@@ -1,28 +1,29 @@
-# Hazard H11a. The operator gives the slot away at its owner and takes that back. The replica heard
-# one heartbeat in between and remembers that its master does not claim the slot; when it takes
-# over, it keeps that memory. One late heartbeat of the old master, and it hands the slot back to a
-# node that is about to become its replica: nobody claims the slot.
-title: A change of mind, and a failover
-teaches: Why unbinding a slot must forget that its owner had stopped claiming it.
+# Hazard H11a. On the owner, the operator assigns the slot to another node and then reverts the
+# change. The replica receives one heartbeat in between and records that its master does not claim
+# the slot (owner_not_claiming_slot). The bit survives its promotion, so a delayed heartbeat makes
+# it return the slot to the old master, which is about to become its replica. No node then claims
+# the slot.
+title: Failover after a reverted slot assignment
+description: Unassigning a slot must clear its not-claiming bit.
 dialect: [redis-3.0, redis-7.0, redis-7.2, valkey-8.0]
 
 cluster:
-  A: {epoch: 1, slots: [7, home]}
-  B: {epoch: 2, slots: [home]}
-  A1: {replica of: A}
+  A: {epoch: 1, slots: [7, anchor]}
+  B: {epoch: 2, slots: [anchor]}
+  A1: {replica-of: A}
 
 operator:
-  fair: on
+  fair: true
   steps:
     - {step: give, to: A, send: CLUSTER SETSLOT 7 NODE B}
     - {step: take, to: A, send: CLUSTER SETSLOT 7 NODE A}
     - {step: over, to: A1, send: CLUSTER FAILOVER TAKEOVER}
 
 check:
-  leads to: [{procedure-done: agreed}]
+  leads-to: [{procedure-done: views-agree}]
   sometimes: [demoted]
 
 expect:
-  procedure-done leads to agreed: holds
-  redis-7.0: {procedure-done leads to agreed: violated}
+  procedure-done leads to views-agree: holds
+  redis-7.0: {procedure-done leads to views-agree: violated}
   demoted: reached

@@ -1,29 +1,33 @@
-# Hazard H13. FORGET of a live master takes its slots out of the table, too. Up to Redis 7.0 that
-# concerns the node that was told, until gossip brings the master back. From 7.2 on all nodes forget
-# within seconds; the forgotten master goes on claiming its slots, and nobody listens.
-title: A live master is forgotten
-teaches: How far one FORGET reaches in which dialect.
+# Hazard H13. Forgetting a live master also unassigns its slots. Up to Redis 7.0, only the node that
+# received the command is affected, until gossip adds the master again. Since 7.2, all nodes forget
+# the master within seconds and ignore its claims.
+title: CLUSTER FORGET of a live master
+description: The server version determines whether FORGET affects one node or all nodes.
 dialect: [redis-3.0, redis-7.0, redis-7.2, valkey-8.0]
 
 cluster:
-  A: {epoch: 1, slots: [7, home]}
-  B: {epoch: 2, slots: [home]}
-  C: {epoch: 3, slots: [home]}
+  A: {epoch: 1, slots: [7, anchor]}
+  B: {epoch: 2, slots: [anchor]}
+  C: {epoch: 3, slots: [anchor]}
 
 operator:
-  fair: on
+  fair: true
   steps:
     - {step: forget, to: B, send: CLUSTER FORGET A}
 
-network: {heartbeats: ping and pong}
+network: {heartbeats: ping-pong}
 
 check:
-  always: [owned]
-  leads to: [{procedure-done: agreed}, {procedure-done: state-ok}]
+  always: [slot-has-owner]
+  leads-to: [{procedure-done: views-agree}, {procedure-done: state-ok}]
 
 expect:
-  owned: holds
-  procedure-done leads to agreed: holds
+  slot-has-owner: holds
+  procedure-done leads to views-agree: holds
   procedure-done leads to state-ok: holds
-  redis-7.2: {procedure-done leads to agreed: violated, procedure-done leads to state-ok: violated}
-  valkey-8.0: {procedure-done leads to agreed: violated, procedure-done leads to state-ok: violated}
+  redis-7.2:
+    procedure-done leads to views-agree: violated
+    procedure-done leads to state-ok: violated
+  valkey-8.0:
+    procedure-done leads to views-agree: violated
+    procedure-done leads to state-ok: violated

@@ -1,28 +1,28 @@
-# One node forgets a live master, and for a minute gossip may not bring it back. No run lasts that
-# long here (h13-forget-unassigns has what comes after): A owns the slot, and whoever asks B is told
-# that nobody does.
-title: A live master is forgotten, and the ban lasts
-teaches: Until the ban of FORGET ends, slots of the forgotten node are nobody's where it was sent.
+# B forgets a live master and blacklists it for one minute, so gossip cannot add it again. Here the
+# entry never expires; h13-forget-unassigns.yaml covers expiry. A owns the slot, but B reports it as
+# unassigned.
+title: CLUSTER FORGET of a live master, before the blacklist entry expires
+description: A forgotten node's slots stay unassigned locally while the node is blacklisted.
 dialect: redis-7.0
 
 cluster:
-  A: {epoch: 1, slots: [7, home]}
-  B: {epoch: 2, slots: [home]}
-  C: {epoch: 3, slots: [home]}
+  A: {epoch: 1, slots: [7, anchor]}
+  B: {epoch: 2, slots: [anchor]}
+  C: {epoch: 3, slots: [anchor]}
 
 operator:
-  fair: on
+  fair: true
   steps:
     - {step: forget, to: B, send: CLUSTER FORGET A}
 
-network: {heartbeats: ping and pong}
-servers: {blacklist ttl ms: for ever}
+network: {heartbeats: ping-pong}
+servers: {blacklist-ttl-ms: unlimited}
 
 check:
-  always: [owned]
-  leads to: [{procedure-done: agreed}, {procedure-done: state-ok}]
+  always: [slot-has-owner]
+  leads-to: [{procedure-done: views-agree}, {procedure-done: state-ok}]
 
 expect:
-  owned: holds
-  procedure-done leads to agreed: violated
+  slot-has-owner: holds
+  procedure-done leads to views-agree: violated
   procedure-done leads to state-ok: violated

@@ -1,27 +1,27 @@
-# H16. B holds the only copy of a key of A's slot, and has no importing mark: it was cleared by
-# STABLE, or a power loss forgot it. B restarts. Up to Redis 7.2 it marks the slot importing;
-# Valkey 8 deletes the key.
+# Hazard H16. B holds the only copy of a key in A's slot, and its importing state was cleared by
+# SETSLOT STABLE or a power loss. When B restarts, versions up to Redis 7.2 set the slot to
+# importing. Valkey 8 deletes the key.
 title: A restart deletes keys
-teaches: In Valkey 8 the importing mark is all that keeps the keys of a half-finished move.
+description: In Valkey 8, partially migrated keys survive a restart only in an importing slot.
 dialect: [redis-3.0, redis-7.0, redis-7.2, valkey-8.0]
 
 cluster:
-  A: {epoch: 1, slots: [7, home]}
-  B: {epoch: 2, slots: [home], keys: {7: 1}}
+  A: {epoch: 1, slots: [7, anchor]}
+  B: {epoch: 2, slots: [anchor], keys: {7: 1}}
 
 operator:
   steps:
     - {step: look, to: B, send: CLUSTER INFO}
 
 faults:
-  - {crash: B, at most: 1}
+  - {crash: B, max: 1}
 
 check:
-  always: [keys-kept, owned]
+  always: [no-key-loss, slot-has-owner]
   sometimes: [crashed]
 
 expect:
-  keys-kept: holds
-  owned: holds
+  no-key-loss: holds
+  slot-has-owner: holds
   crashed: reached
-  valkey-8.0: {keys-kept: violated}
+  valkey-8.0: {no-key-loss: violated}

@@ -1,30 +1,30 @@
-# Hazard H22. DELSLOTS at the owner is a local affair: the owner names nobody, everybody else goes
-# on naming the owner, and no heartbeat carries the news that a slot has no owner.
-title: DELSLOTS at the owner
-teaches: That a slot is not unassigned in the cluster by unassigning it at its owner.
+# Hazard H22. DELSLOTS changes only the local view. All other nodes still map the slot to the former
+# owner, because heartbeats do not propagate that a slot is unassigned.
+title: DELSLOTS on the owner
+description: Unassigning a slot on its owner does not unassign it on other nodes.
 dialect: [redis-3.0, redis-7.0, redis-7.2, valkey-8.0]
 
 cluster:
-  A: {epoch: 1, slots: [7, home]}
-  B: {epoch: 2, slots: [home]}
-  C: {epoch: 3, slots: [home]}
+  A: {epoch: 1, slots: [7, anchor]}
+  B: {epoch: 2, slots: [anchor]}
+  C: {epoch: 3, slots: [anchor]}
 
 operator:
-  fair: on
+  fair: true
   steps:
     - {step: drop, to: A, send: CLUSTER DELSLOTS 7}
 
 faults:
-  - {crash: A, at most: 1}
+  - {crash: A, max: 1}
 
 check:
-  always: [owned]
-  eventually always: [agreed]
-  leads to: [{procedure-done: state-ok}]
+  always: [slot-has-owner]
+  eventually-always: [views-agree]
+  leads-to: [{procedure-done: state-ok}]
   sometimes: [procedure-done]
 
 expect:
-  owned: violated
-  agreed: violated
+  slot-has-owner: violated
+  views-agree: violated
   procedure-done leads to state-ok: violated
   procedure-done: reached

@@ -1,25 +1,25 @@
-# As before, but B's config epoch is smaller than A's. A's next heartbeat takes the slot back
-# from B, and then step 5 makes A give it away to B, who no longer claims it.
-title: Step 1 left out, destination older
-teaches: "Why step 1 is needed: it is what makes step 4 take a new epoch."
+# Same as without-step-1.yaml, but B's config epoch is lower than A's. A's next heartbeat reclaims
+# the slot from B. Step 5 then assigns it to B, which no longer claims it.
+title: Step 1 omitted, destination has the lower epoch
+description: Step 1 is required because step 4 bumps the epoch only for an importing slot.
 dialect: redis-7.0
 
 cluster:
-  A: {epoch: 2, slots: [7, home]}    # the source
-  B: {epoch: 1, slots: [home]}       # the destination
-  C: {epoch: 3, slots: [home]}       # a bystander
+  A: {epoch: 2, slots: [7, anchor]}    # the source
+  B: {epoch: 1, slots: [anchor]}       # the destination
+  C: {epoch: 3, slots: [anchor]}       # a bystander
 
 operator:
-  may stop: on
+  may-abort: true
   steps:
     - {step: 2, to: A, send: CLUSTER SETSLOT 7 MIGRATING B}
-    - {step: 3, move keys: 7, from: A, to: B}
+    - {step: 3, migrate-keys: 7, from: A, to: B}
     - {step: 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
     - {step: 5, to: A, send: CLUSTER SETSLOT 7 NODE B}
     - {step: 6, to: C, send: CLUSTER SETSLOT 7 NODE B}
 
 check:
-  always: [owned]
-  eventually always: [agreed]
+  always: [slot-has-owner]
+  eventually-always: [views-agree]
 
-expect: {owned: violated, agreed: violated}
+expect: {slot-has-owner: violated, views-agree: violated}

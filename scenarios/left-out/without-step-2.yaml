@@ -1,28 +1,28 @@
-# A is never marked as migrating. Ownership does not depend on that mark; clients do, who would
-# be told that moved keys do not exist.
-title: Step 2 left out
-teaches: The migrating mark is for clients, not for ownership.
+# A never enters the migrating state. Ownership is unaffected, but A would report migrated keys to
+# clients as missing.
+title: Step 2 omitted
+description: The migrating state affects client redirection, not ownership.
 dialect: redis-7.0
 
 cluster:
-  A: {epoch: 1, slots: [7, home]}    # the source
-  B: {epoch: 2, slots: [home]}       # the destination
-  C: {epoch: 3, slots: [home]}       # a bystander
+  A: {epoch: 1, slots: [7, anchor]}    # the source
+  B: {epoch: 2, slots: [anchor]}       # the destination
+  C: {epoch: 3, slots: [anchor]}       # a bystander
 
 operator:
-  may stop: on
+  may-abort: true
   steps:
     - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
-    - {step: 3, move keys: 7, from: A, to: B}
+    - {step: 3, migrate-keys: 7, from: A, to: B}
     - {step: 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
     - {step: 5, to: A, send: CLUSTER SETSLOT 7 NODE B}
     - {step: 6, to: C, send: CLUSTER SETSLOT 7 NODE B}
 
 faults:
-  - {crash: any, restart: any time}
+  - {crash: any, restart: anytime}
 
 check:
-  always: [owned]
-  eventually always: [agreed]
+  always: [slot-has-owner]
+  eventually-always: [views-agree]
 
-expect: {owned: holds, agreed: holds}
+expect: {slot-has-owner: holds, views-agree: holds}

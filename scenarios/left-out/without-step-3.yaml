@@ -1,17 +1,16 @@
-# The keys stay at A. Step 5 is refused as long as A holds keys and still thinks the slot its
-# own; if A has heard of the new owner, it has deleted them and obeys. The slot itself always
-# has an owner.
-title: Step 3 left out
-teaches: The servers protect keys from step 5, but not from the cluster bus.
+# The keys stay on A. A rejects step 5 while it holds keys and considers itself the owner. Once it
+# receives B's claim, it deletes the keys and accepts step 5. The slot always has an owner.
+title: Step 3 omitted
+description: SETSLOT refuses to release a non-empty slot, but a claim from the bus deletes its keys.
 dialect: redis-7.0
 
 cluster:
-  A: {epoch: 1, slots: [7, home], keys: {7: 1}}    # the source
-  B: {epoch: 2, slots: [home]}       # the destination
-  C: {epoch: 3, slots: [home]}       # a bystander
+  A: {epoch: 1, slots: [7, anchor], keys: {7: 1}}    # the source
+  B: {epoch: 2, slots: [anchor]}                     # the destination
+  C: {epoch: 3, slots: [anchor]}                     # a bystander
 
 operator:
-  fair: on
+  fair: true
   steps:
     - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
     - {step: 2, to: A, send: CLUSTER SETSLOT 7 MIGRATING B}
@@ -20,8 +19,12 @@ operator:
     - {step: 6, to: C, send: CLUSTER SETSLOT 7 NODE B}
 
 check:
-  always: [owned]
-  eventually always: [agreed]
+  always: [slot-has-owner]
+  eventually-always: [views-agree]
   sometimes: [command-refused, procedure-done]
 
-expect: {owned: holds, agreed: holds, command-refused: reached, procedure-done: reached}
+expect:
+  slot-has-owner: holds
+  views-agree: holds
+  command-refused: reached
+  procedure-done: reached

@@ -1,20 +1,20 @@
-# Lesson 1. Three masters that agree on everything, and nothing that anybody wants to change. What
-# is left is what nodes always do: they tell each other what they claim.
-title: Three masters at peace
-teaches: Who owns a slot is a belief of each node, and heartbeats carry the claims.
+# Lesson 1. Three masters have identical views, and no command changes the configuration. The nodes
+# only exchange heartbeats that list the slots they claim.
+title: Three masters in a stable cluster
+description: Each node has a local view of slot ownership, and heartbeats carry the claims.
 dialect: redis-7.0
 
 cluster:
-  A: {epoch: 1, slots: [7, home]}
-  B: {epoch: 2, slots: [home]}
-  C: {epoch: 3, slots: [home]}
+  A: {epoch: 1, slots: [7, anchor]}
+  B: {epoch: 2, slots: [anchor]}
+  C: {epoch: 3, slots: [anchor]}
 
 operator:
   steps:
     - {step: look, to: A, send: CLUSTER INFO}
 
 check:
-  always: [owned, one-owner, agreed]
+  always: [slot-has-owner, one-owner, views-agree]
   sometimes: [procedure-done]
 
-expect: {owned: holds, one-owner: holds, agreed: holds, procedure-done: reached}
+expect: {slot-has-owner: holds, one-owner: holds, views-agree: holds, procedure-done: reached}

@@ -1,31 +1,31 @@
-# Lesson 2. Slot 12182 has moved from A to B, which is where the key is. A knows; C has not heard
-# and still names A. A client that begins at C is sent to A, and from A to B.
+# Lesson 2. Slot 12182 and its key have migrated from A to B, but C still maps the slot to A. A
+# client that starts at C is redirected to A and then to B.
 title: Two redirections
-teaches: Each node answers MOVED by its own table, so an old table costs the client one more hop.
+description: Each node replies MOVED from its own slot map, so a stale map adds one hop.
 dialect: [redis-7.0, redis-3.0, redis-7.2, valkey-8.0]
 
 cluster:
-  A: {epoch: 1, slots: [home]}
-  B: {epoch: 3, slots: [12182, home], keys: {12182: [foo]}}
-  C: {epoch: 2, slots: [home]}
+  A: {epoch: 1, slots: [anchor]}
+  B: {epoch: 3, slots: [12182, anchor], keys: {12182: [foo]}}
+  C: {epoch: 2, slots: [anchor]}
 
 views:
   C: {owners: {12182: A}}
 
 clients:
-  redirects at most: 2
+  max-redirects: 2
   sessions:
     c:
       map: {12182: C}
       program: [GET foo, GET foo]
 
-network: {silent: [A, B, C]}
+network: {suppress-heartbeats: [A, B, C]}
 
 check:
   always: [bounded-redirects, linearizable]
-  sometimes: [clients-end]
+  sometimes: [clients-terminate]
 
 expect:
   bounded-redirects: holds
   linearizable: holds
-  clients-end: reached
+  clients-terminate: reached

@@ -1,21 +1,21 @@
-# Lesson 5. The two keys of one command lie apart, one at the source and one at the destination.
-# Nobody can serve the command until the operator has moved the key that is left.
-title: Two keys that are apart
-teaches: A command whose keys are apart is answered TRYAGAIN until they are together again.
+# Lesson 5. One key of the command is on the source and the other is on the destination. Neither
+# node can execute the command until the operator migrates the remaining key.
+title: Two keys on different nodes
+description: A multi-key command fails with TRYAGAIN until all its keys are on one node.
 dialect: [redis-7.0, redis-3.0, redis-7.2, valkey-8.0]
 
 cluster:
-  A: {epoch: 1, slots: [12182, home], keys: {12182: ["{foo}1"]}}
-  B: {epoch: 2, slots: [home], keys: {12182: ["{foo}2"]}}
+  A: {epoch: 1, slots: [12182, anchor], keys: {12182: ["{foo}1"]}}
+  B: {epoch: 2, slots: [anchor], keys: {12182: ["{foo}2"]}}
 
 views:
   A: {migrating: {12182: B}}
   B: {importing: {12182: A}}
 
 operator:
-  fair: on
+  fair: true
   steps:
-    - {step: 3, move keys: 12182, from: A, to: B}
+    - {step: 3, migrate-keys: 12182, from: A, to: B}
 
 clients:
   sessions:
@@ -23,13 +23,13 @@ clients:
       map: {12182: A}
       program: ["MGET {foo}1 {foo}2"]
 
-network: {silent: [A, B]}
+network: {suppress-heartbeats: [A, B]}
 
 check:
   always: [linearizable]
-  sometimes: [client-error, clients-end]
+  sometimes: [client-error, clients-terminate]
 
 expect:
   linearizable: holds
   client-error: reached
-  clients-end: reached
+  clients-terminate: reached

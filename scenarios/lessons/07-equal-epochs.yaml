@@ -1,20 +1,20 @@
-# Lesson 7. Two masters with one config epoch. Neither claim is newer than the other, so claims no
-# longer decide; the rule of collisions makes the node of the smaller id move on.
-title: Two masters with one config epoch
-teaches: A collision of config epochs does not last; the node of the smaller id takes a new one.
+# Lesson 7. Claims with equal config epochs cannot be ordered, so the cluster detects such
+# collisions and resolves them automatically.
+title: Two masters with the same config epoch
+description: The node with the smaller ID resolves an epoch collision by bumping its epoch.
 dialect: redis-7.0
 
 cluster:
-  A: {epoch: 1, slots: [7, home]}
-  B: {epoch: 1, slots: [home]}
+  A: {epoch: 1, slots: [7, anchor]}
+  B: {epoch: 1, slots: [anchor]}
 
 operator:
   steps:
     - {step: look, to: A, send: CLUSTER INFO}
 
 check:
-  always: [owned]
-  eventually always: [unique-epochs]
-  sometimes: [collision]
+  always: [slot-has-owner]
+  eventually-always: [unique-epochs]
+  sometimes: [epoch-collision]
 
-expect: {owned: holds, unique-epochs: holds, collision: reached}
+expect: {slot-has-owner: holds, unique-epochs: holds, epoch-collision: reached}

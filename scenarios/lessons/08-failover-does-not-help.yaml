@@ -1,19 +1,19 @@
-# Lesson 8, and the manual's words on steps 4 and 5: "even after a successful failover". The source
-# was told first, the destination dies before it is told, and its replica takes its place. The
-# replica takes over what it knew its master to own, and slot 7 was not among it. The takeover is
-# the operator's here instead of an election, since an election multiplies the states. In valkey-8.0
-# the replica has its master's importing mark, and finishes the import when it hears that A let go.
-title: The wrong order, and a failover of the destination
-teaches: A successor inherits what its master owned, so it cannot mend what its master was not told.
+# Lesson 8. Illustrates "even after a successful failover" in the CLUSTER SETSLOT documentation of
+# steps 4 and 5. Step 5 runs first, the destination fails before step 4, and its replica is
+# promoted. The replica inherits its master's slots, which do not include slot 7. FAILOVER TAKEOVER
+# replaces the election to keep the state space small. In valkey-8.0, the replica has its master's
+# importing state and completes the import when it learns that A released the slot.
+title: Wrong order with a failover of the destination
+description: A promoted replica inherits only its master's slots, so it cannot replace step 4.
 dialect: [redis-7.0, redis-3.0, redis-7.2, valkey-8.0]
 
 cluster:
-  A: {epoch: 1, slots: [7, home]}    # the source
-  B: {epoch: 2, slots: [home]}       # the destination
-  B1: {replica of: B}
+  A: {epoch: 1, slots: [7, anchor]}    # the source
+  B: {epoch: 2, slots: [anchor]}       # the destination
+  B1: {replica-of: B}
 
 operator:
-  fair: on
+  fair: true
   steps:
     - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
     - {step: 2, to: A, send: CLUSTER SETSLOT 7 MIGRATING B}
@@ -21,14 +21,14 @@ operator:
     - {step: take over, to: B1, send: CLUSTER FAILOVER TAKEOVER}
 
 faults:
-  - {crash: B, at most: 1, between steps: [5, take over], restart: never}
+  - {crash: B, max: 1, between-steps: [5, take over], restart: never}
 
 check:
-  eventually always: [agreed]
+  eventually-always: [views-agree]
   sometimes: [promoted, promoted-and-unowned]
 
 expect:
-  agreed: violated
+  views-agree: violated
   promoted: reached
   promoted-and-unowned: reached
-  valkey-8.0: {agreed: holds}
+  valkey-8.0: {views-agree: holds}

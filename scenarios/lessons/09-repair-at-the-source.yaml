@@ -1,18 +1,18 @@
-# Lesson 9, the answer. The wrong order's step 5 is done and the destination is gone for good. The
-# source is told that the slot is its own again. Nobody else claims it, so its old epoch is enough.
-# Except in valkey-8.0: there B may have claimed the slot by itself, with a new epoch, when it heard
-# that A let go. If C heard that and A did not before B died, C never believes A again.
-title: The wrong order, the destination gone, repaired at the source
-teaches: An old epoch is enough for a slot that nobody claims, and only for that.
+# Lesson 9, solution. Step 5 ran before step 4, and the destination is permanently down. The
+# operator assigns the slot back to the source. No other node claims it, so no epoch bump is needed.
+# In valkey-8.0, however, B may have claimed the slot with a new epoch when A released it. If only C
+# received that claim before B failed, C rejects A's claim indefinitely.
+title: Wrong order, repaired on the source after the destination has failed
+description: The source's old config epoch is sufficient only if no other node claims the slot.
 dialect: [redis-3.0, redis-7.0, redis-7.2, valkey-8.0]
 
 cluster:
-  A: {epoch: 1, slots: [7, home]}
-  B: {epoch: 2, slots: [home]}
-  C: {epoch: 3, slots: [home]}
+  A: {epoch: 1, slots: [7, anchor]}
+  B: {epoch: 2, slots: [anchor]}
+  C: {epoch: 3, slots: [anchor]}
 
 operator:
-  fair: on
+  fair: true
   steps:
     - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
     - {step: 2, to: A, send: CLUSTER SETSLOT 7 MIGRATING B}
@@ -20,15 +20,15 @@ operator:
     - {step: repair, to: A, send: CLUSTER SETSLOT 7 NODE A}
 
 faults:
-  - {crash: B, between steps: [5, repair], restart: never}
+  - {crash: B, between-steps: [5, repair], restart: never}
 
 check:
-  always: [owned]
-  eventually always: [agreed]
+  always: [slot-has-owner]
+  eventually-always: [views-agree]
   sometimes: [crashed]
 
 expect:
-  owned: violated
-  agreed: holds
+  slot-has-owner: violated
+  views-agree: holds
   crashed: reached
-  valkey-8.0: {agreed: violated}
+  valkey-8.0: {views-agree: violated}

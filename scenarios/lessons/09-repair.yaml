@@ -1,17 +1,16 @@
-# Lesson 9. The wrong order, the destination down between steps 5 and 4, and an operator who
-# repairs: once B is back, step 4 is sent again. B claims the slot with a new epoch and all is well.
-# The repair is possible only because B comes back.
-title: The wrong order, repaired when B is back
-teaches: A half-told slot can be repaired by finishing the procedure, if the destination returns.
+# Lesson 9. The destination crashes between steps 5 and 4 of the wrong order. After B restarts, the
+# operator retries step 4. B claims the slot with a new config epoch, and the cluster converges.
+title: Wrong order, repaired after the destination restarts
+description: Completing the procedure repairs the slot, provided that the destination restarts.
 dialect: redis-7.0
 
 cluster:
-  A: {epoch: 1, slots: [7, home]}
-  B: {epoch: 2, slots: [home]}
-  C: {epoch: 3, slots: [home]}
+  A: {epoch: 1, slots: [7, anchor]}
+  B: {epoch: 2, slots: [anchor]}
+  C: {epoch: 3, slots: [anchor]}
 
 operator:
-  fair: on
+  fair: true
   steps:
     - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
     - {step: 2, to: A, send: CLUSTER SETSLOT 7 MIGRATING B}
@@ -19,11 +18,11 @@ operator:
     - {step: 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
 
 faults:
-  - {crash: B, between steps: [5, 4], restart: any time}
+  - {crash: B, between-steps: [5, 4], restart: anytime}
 
 check:
-  always: [owned]
-  eventually always: [agreed, closed]
+  always: [slot-has-owner]
+  eventually-always: [views-agree, no-open-slots]
   sometimes: [crashed]
 
-expect: {owned: violated, agreed: holds, closed: holds, crashed: reached}
+expect: {slot-has-owner: violated, views-agree: holds, no-open-slots: holds, crashed: reached}

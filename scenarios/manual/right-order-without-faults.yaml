@@ -1,34 +1,34 @@
-# The manual's procedure with nothing going wrong: the operator goes on to the end. Every mark
-# is closed in the end, and every node names the new owner.
-title: The manual's order, nothing goes wrong
-teaches: What the procedure leaves behind when it succeeds.
+# The operator completes the procedure from the CLUSTER SETSLOT documentation. Eventually no slot is
+# open and all nodes agree on the new owner.
+title: Documented order without faults
+description: Shows the final state of a successful migration.
 dialect: redis-7.0
 
 cluster:
-  A: {epoch: 1, slots: [7, home]}    # the source
-  B: {epoch: 2, slots: [home]}       # the destination
-  C: {epoch: 3, slots: [home]}       # a bystander
+  A: {epoch: 1, slots: [7, anchor]}    # the source
+  B: {epoch: 2, slots: [anchor]}       # the destination
+  C: {epoch: 3, slots: [anchor]}       # a bystander
 
 operator:
-  fair: on
+  fair: true
   steps:
     - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
     - {step: 2, to: A, send: CLUSTER SETSLOT 7 MIGRATING B}
-    - {step: 3, move keys: 7, from: A, to: B}
+    - {step: 3, migrate-keys: 7, from: A, to: B}
     - {step: 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
     - {step: 5, to: A, send: CLUSTER SETSLOT 7 NODE B}
     - {step: 6, to: C, send: CLUSTER SETSLOT 7 NODE B}
 
 check:
-  always: [owned, one-owner, unique-epochs]
-  eventually always: [agreed, closed, procedure-ends]
+  always: [slot-has-owner, one-owner, unique-epochs]
+  eventually-always: [views-agree, no-open-slots, procedure-terminates]
   sometimes: [owner-changed]
 
 expect:
-  owned: holds
+  slot-has-owner: holds
   one-owner: holds
   unique-epochs: holds
-  agreed: holds
-  closed: holds
-  procedure-ends: holds
+  views-agree: holds
+  no-open-slots: holds
+  procedure-terminates: holds
   owner-changed: reached

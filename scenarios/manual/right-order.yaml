@@ -1,38 +1,38 @@
-# The six steps of the manual for moving one hash slot, in the manual's order, while any one
-# node may crash and come back and the operator may walk away at any point. At no moment is the
-# slot without an owner, and in the end all nodes agree on one. The last two properties show
-# that the search saw a crash, and that it saw the migration done.
-title: The manual's order
-teaches: Without failover, neither a restart nor an aborted procedure leaves the slot ownerless.
+# Migrates one hash slot with the six steps of the CLUSTER SETSLOT documentation. Any one node may
+# crash and restart, and the operator may abort at any point. The slot always has an owner, and all
+# nodes eventually agree on it. The `sometimes` properties confirm that the search covers a crash
+# and a completed migration.
+title: Documented order
+description: Without failover, neither a restart nor an aborted procedure leaves the slot ownerless.
 dialect: redis-7.0
 
 cluster:
-  A: {epoch: 1, slots: [7, home]}    # the source
-  B: {epoch: 2, slots: [home]}       # the destination
-  C: {epoch: 3, slots: [home]}       # a bystander
+  A: {epoch: 1, slots: [7, anchor]}    # the source
+  B: {epoch: 2, slots: [anchor]}       # the destination
+  C: {epoch: 3, slots: [anchor]}       # a bystander
 
 operator:
-  may stop: on
+  may-abort: true
   steps:
     - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
     - {step: 2, to: A, send: CLUSTER SETSLOT 7 MIGRATING B}
-    - {step: 3, move keys: 7, from: A, to: B}
+    - {step: 3, migrate-keys: 7, from: A, to: B}
     - {step: 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
     - {step: 5, to: A, send: CLUSTER SETSLOT 7 NODE B}
     - {step: 6, to: C, send: CLUSTER SETSLOT 7 NODE B}
 
 faults:
-  - {crash: any, at most: 1, restart: any time}
+  - {crash: any, max: 1, restart: anytime}
 
 check:
-  always: [owned, one-owner]
-  eventually always: [agreed]
+  always: [slot-has-owner, one-owner]
+  eventually-always: [views-agree]
   sometimes: [crashed, owner-changed, procedure-done]
 
 expect:
-  owned: holds
+  slot-has-owner: holds
   one-owner: holds
-  agreed: holds
+  views-agree: holds
   crashed: reached
   owner-changed: reached
   procedure-done: reached

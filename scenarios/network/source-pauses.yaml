@@ -1,30 +1,35 @@
-# A stands still for a while (a long disk write, a stopped virtual machine) and then acts on
-# what it believed before.
-title: The source stands still
-teaches: A node that sleeps through the migration wakes up with an old claim, and yields.
+# A is paused temporarily, for example by a slow disk write or a suspended virtual machine, and
+# resumes with a stale view.
+title: The source is paused
+description: A node that is paused during the migration resumes with a stale claim, which loses.
 dialect: redis-7.0
 
 cluster:
-  A: {epoch: 1, slots: [7, home]}    # the source
-  B: {epoch: 2, slots: [home]}       # the destination
-  C: {epoch: 3, slots: [home]}       # a bystander
+  A: {epoch: 1, slots: [7, anchor]}    # the source
+  B: {epoch: 2, slots: [anchor]}       # the destination
+  C: {epoch: 3, slots: [anchor]}       # a bystander
 
 operator:
-  fair: on
+  fair: true
   steps:
     - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
     - {step: 2, to: A, send: CLUSTER SETSLOT 7 MIGRATING B}
-    - {step: 3, move keys: 7, from: A, to: B}
+    - {step: 3, migrate-keys: 7, from: A, to: B}
     - {step: 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
     - {step: 5, to: A, send: CLUSTER SETSLOT 7 NODE B}
     - {step: 6, to: C, send: CLUSTER SETSLOT 7 NODE B}
 
 faults:
-  - {pause: A, at most: 2}
+  - {pause: A, max: 2}
 
 check:
-  always: [owned, one-owner]
-  eventually always: [agreed]
-  sometimes: [paused, two-claim]
+  always: [slot-has-owner, one-owner]
+  eventually-always: [views-agree]
+  sometimes: [paused, conflicting-claims]
 
-expect: {owned: holds, one-owner: holds, agreed: holds, paused: reached, two-claim: reached}
+expect:
+  slot-has-owner: holds
+  one-owner: holds
+  views-agree: holds
+  paused: reached
+  conflicting-claims: reached

@@ -1,28 +1,28 @@
-# Between two nodes there are two connections, so an old heartbeat can arrive after a newer
-# one. Old claims have old epochs and lose; an old header that lacks the slot makes a node
-# doubt the owner for a while. This is by far the largest search of all scenarios.
-title: Old heartbeats after newer ones
-teaches: Why config epochs, not order of arrival, decide who owns a slot.
+# Each pair of nodes has two connections, so an old heartbeat can arrive after a newer one. Stale
+# claims have lower epochs and lose. A stale heartbeat without the slot makes the receiver
+# temporarily record that the owner does not claim it. Reordering makes the state space very large.
+title: Reordered heartbeats
+description: Config epochs, not arrival order, determine slot ownership.
 dialect: redis-7.0
 
 cluster:
-  A: {epoch: 1, slots: [7, home]}    # the source
-  B: {epoch: 2, slots: [home]}       # the destination
-  C: {epoch: 3, slots: [home]}       # a bystander
+  A: {epoch: 1, slots: [7, anchor]}    # the source
+  B: {epoch: 2, slots: [anchor]}       # the destination
+  C: {epoch: 3, slots: [anchor]}       # a bystander
 
 operator:
-  fair: on
+  fair: true
   steps:
     - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
     - {step: 2, to: A, send: CLUSTER SETSLOT 7 MIGRATING B}
-    - {step: 3, move keys: 7, from: A, to: B}
+    - {step: 3, migrate-keys: 7, from: A, to: B}
     - {step: 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
     - {step: 5, to: A, send: CLUSTER SETSLOT 7 NODE B}
     - {step: 6, to: C, send: CLUSTER SETSLOT 7 NODE B}
 
-network: {streams: 2, heartbeats in flight: 1}
+network: {streams: 2, max-heartbeats-in-flight: 1}
 
 check:
-  always: [owned, one-owner]
+  always: [slot-has-owner, one-owner]
 
-expect: {owned: holds, one-owner: holds}
+expect: {slot-has-owner: holds, one-owner: holds}

@@ -1,35 +1,35 @@
-# The operator walks away after step 1, or does not. If so: B is marked as importing, nothing
-# else has happened.
-title: "The operator stops after step 1: a destination marked for nothing"
-teaches: An importing mark alone changes no owner, and stays for ever.
+# The operator may abort after step 1. B is then in the importing state, and nothing else has
+# changed.
+title: The operator aborts after step 1 (destination importing)
+description: The importing state does not change ownership and never expires.
 dialect: redis-7.0
 
 cluster:
-  A: {epoch: 1, slots: [7, home]}    # the source
-  B: {epoch: 2, slots: [home]}       # the destination
-  C: {epoch: 3, slots: [home]}       # a bystander
+  A: {epoch: 1, slots: [7, anchor]}    # the source
+  B: {epoch: 2, slots: [anchor]}       # the destination
+  C: {epoch: 3, slots: [anchor]}       # a bystander
 
 operator:
-  fair: on
+  fair: true
   steps:
     - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
     - {step: 2, to: A, send: CLUSTER SETSLOT 7 MIGRATING B}
-    - {step: 3, move keys: 7, from: A, to: B}
+    - {step: 3, migrate-keys: 7, from: A, to: B}
     - {step: 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
     - {step: 5, to: A, send: CLUSTER SETSLOT 7 NODE B}
     - {step: 6, to: C, send: CLUSTER SETSLOT 7 NODE B}
 
 faults:
-  - {stop: operator, between steps: [1, 2]}
+  - {abort: operator, between-steps: [1, 2]}
 
 check:
-  always: [owned]
-  eventually always: [agreed, closed, procedure-ends]
-  sometimes: [operator-stopped]
+  always: [slot-has-owner]
+  eventually-always: [views-agree, no-open-slots, procedure-terminates]
+  sometimes: [operator-aborted]
 
 expect:
-  owned: holds
-  agreed: holds
-  closed: violated
-  procedure-ends: holds
-  operator-stopped: reached
+  slot-has-owner: holds
+  views-agree: holds
+  no-open-slots: violated
+  procedure-terminates: holds
+  operator-aborted: reached

@@ -1,35 +1,35 @@
-# The operator walks away after step 2, or does not. If so: Both marks are set. Clients are
-# sent to B for keys that A lacks; new keys go to B.
-title: "The operator stops after step 2: both marks set, no keys moved"
-teaches: Marks alone change no owner, and stay for ever.
+# The operator may abort after step 2. The slot is then open on both nodes. A redirects requests for
+# missing keys to B, so new keys are created on B.
+title: The operator aborts after step 2 (slot open, no keys migrated)
+description: The migrating and importing states do not change ownership and never expire.
 dialect: redis-7.0
 
 cluster:
-  A: {epoch: 1, slots: [7, home]}    # the source
-  B: {epoch: 2, slots: [home]}       # the destination
-  C: {epoch: 3, slots: [home]}       # a bystander
+  A: {epoch: 1, slots: [7, anchor]}    # the source
+  B: {epoch: 2, slots: [anchor]}       # the destination
+  C: {epoch: 3, slots: [anchor]}       # a bystander
 
 operator:
-  fair: on
+  fair: true
   steps:
     - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
     - {step: 2, to: A, send: CLUSTER SETSLOT 7 MIGRATING B}
-    - {step: 3, move keys: 7, from: A, to: B}
+    - {step: 3, migrate-keys: 7, from: A, to: B}
     - {step: 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
     - {step: 5, to: A, send: CLUSTER SETSLOT 7 NODE B}
     - {step: 6, to: C, send: CLUSTER SETSLOT 7 NODE B}
 
 faults:
-  - {stop: operator, between steps: [2, 3]}
+  - {abort: operator, between-steps: [2, 3]}
 
 check:
-  always: [owned]
-  eventually always: [agreed, closed, procedure-ends]
-  sometimes: [operator-stopped]
+  always: [slot-has-owner]
+  eventually-always: [views-agree, no-open-slots, procedure-terminates]
+  sometimes: [operator-aborted]
 
 expect:
-  owned: holds
-  agreed: holds
-  closed: violated
-  procedure-ends: holds
-  operator-stopped: reached
+  slot-has-owner: holds
+  views-agree: holds
+  no-open-slots: violated
+  procedure-terminates: holds
+  operator-aborted: reached

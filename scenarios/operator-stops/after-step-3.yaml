@@ -1,35 +1,35 @@
-# The operator walks away after step 3, or does not. If so: The keys are at B, the slot is
-# still A's. All is reachable through ASK.
-title: "The operator stops after step 3: keys moved, slot not"
-teaches: Moving keys does not move the slot.
+# The operator may abort after step 3. The keys are then on B, and A still owns the slot. All keys
+# are reachable through ASK.
+title: The operator aborts after step 3 (keys migrated, owner unchanged)
+description: Migrating the keys does not transfer slot ownership.
 dialect: redis-7.0
 
 cluster:
-  A: {epoch: 1, slots: [7, home]}    # the source
-  B: {epoch: 2, slots: [home]}       # the destination
-  C: {epoch: 3, slots: [home]}       # a bystander
+  A: {epoch: 1, slots: [7, anchor]}    # the source
+  B: {epoch: 2, slots: [anchor]}       # the destination
+  C: {epoch: 3, slots: [anchor]}       # a bystander
 
 operator:
-  fair: on
+  fair: true
   steps:
     - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
     - {step: 2, to: A, send: CLUSTER SETSLOT 7 MIGRATING B}
-    - {step: 3, move keys: 7, from: A, to: B}
+    - {step: 3, migrate-keys: 7, from: A, to: B}
     - {step: 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
     - {step: 5, to: A, send: CLUSTER SETSLOT 7 NODE B}
     - {step: 6, to: C, send: CLUSTER SETSLOT 7 NODE B}
 
 faults:
-  - {stop: operator, between steps: [3, 4]}
+  - {abort: operator, between-steps: [3, 4]}
 
 check:
-  always: [owned]
-  eventually always: [agreed, closed, procedure-ends]
-  sometimes: [operator-stopped]
+  always: [slot-has-owner]
+  eventually-always: [views-agree, no-open-slots, procedure-terminates]
+  sometimes: [operator-aborted]
 
 expect:
-  owned: holds
-  agreed: holds
-  closed: violated
-  procedure-ends: holds
-  operator-stopped: reached
+  slot-has-owner: holds
+  views-agree: holds
+  no-open-slots: violated
+  procedure-terminates: holds
+  operator-aborted: reached

@@ -1,35 +1,35 @@
-# The operator walks away after step 5, or does not. If so: Both A and B are told; C hears of
-# it by heartbeat. Nothing is missing.
-title: "The operator stops after step 5: only the bystander not told"
-teaches: After step 5 the operator is no longer needed.
+# The operator may abort after step 5. A and B have then executed SETSLOT NODE, and C learns the new
+# owner from a heartbeat.
+title: The operator aborts after step 5 (bystander not notified)
+description: After step 5, the migration completes without the operator.
 dialect: redis-7.0
 
 cluster:
-  A: {epoch: 1, slots: [7, home]}    # the source
-  B: {epoch: 2, slots: [home]}       # the destination
-  C: {epoch: 3, slots: [home]}       # a bystander
+  A: {epoch: 1, slots: [7, anchor]}    # the source
+  B: {epoch: 2, slots: [anchor]}       # the destination
+  C: {epoch: 3, slots: [anchor]}       # a bystander
 
 operator:
-  fair: on
+  fair: true
   steps:
     - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
     - {step: 2, to: A, send: CLUSTER SETSLOT 7 MIGRATING B}
-    - {step: 3, move keys: 7, from: A, to: B}
+    - {step: 3, migrate-keys: 7, from: A, to: B}
     - {step: 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
     - {step: 5, to: A, send: CLUSTER SETSLOT 7 NODE B}
     - {step: 6, to: C, send: CLUSTER SETSLOT 7 NODE B}
 
 faults:
-  - {stop: operator, between steps: [5, 6]}
+  - {abort: operator, between-steps: [5, 6]}
 
 check:
-  always: [owned]
-  eventually always: [agreed, closed, procedure-ends]
-  sometimes: [operator-stopped]
+  always: [slot-has-owner]
+  eventually-always: [views-agree, no-open-slots, procedure-terminates]
+  sometimes: [operator-aborted]
 
 expect:
-  owned: holds
-  agreed: holds
-  closed: holds
-  procedure-ends: holds
-  operator-stopped: reached
+  slot-has-owner: holds
+  views-agree: holds
+  no-open-slots: holds
+  procedure-terminates: holds
+  operator-aborted: reached

@@ -1,30 +1,29 @@
-# MIGRATING at the source before IMPORTING at the destination. For ownership it makes no
-# difference; clients that are sent to B by ASK in between are sent back, since B is not
-# importing yet.
+# The source receives MIGRATING before the destination receives IMPORTING. Between the two steps, B
+# is not importing yet, so it redirects clients that follow an ASK back to A.
 title: Steps 1 and 2 swapped
-teaches: The order of the marks does not matter for who owns the slot.
+description: The order of IMPORTING and MIGRATING does not affect ownership.
 dialect: redis-7.0
 
 cluster:
-  A: {epoch: 1, slots: [7, home]}    # the source
-  B: {epoch: 2, slots: [home]}       # the destination
-  C: {epoch: 3, slots: [home]}       # a bystander
+  A: {epoch: 1, slots: [7, anchor]}    # the source
+  B: {epoch: 2, slots: [anchor]}       # the destination
+  C: {epoch: 3, slots: [anchor]}       # a bystander
 
 operator:
-  may stop: on
+  may-abort: true
   steps:
     - {step: 2, to: A, send: CLUSTER SETSLOT 7 MIGRATING B}
     - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
-    - {step: 3, move keys: 7, from: A, to: B}
+    - {step: 3, migrate-keys: 7, from: A, to: B}
     - {step: 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
     - {step: 5, to: A, send: CLUSTER SETSLOT 7 NODE B}
     - {step: 6, to: C, send: CLUSTER SETSLOT 7 NODE B}
 
 faults:
-  - {crash: any, restart: any time}
+  - {crash: any, restart: anytime}
 
 check:
-  always: [owned, one-owner]
-  eventually always: [agreed]
+  always: [slot-has-owner, one-owner]
+  eventually-always: [views-agree]
 
-expect: {owned: holds, one-owner: holds, agreed: holds}
+expect: {slot-has-owner: holds, one-owner: holds, views-agree: holds}

@@ -1,37 +1,37 @@
-# The source is marked before the destination. In between A sends whoever wants a key that it lacks
-# to B with ASK, and B, not importing, sends it back, ASKING or not.
-title: Redirections while a slot moves, source marked first
-teaches: Marked first the source, no number of redirections is enough.
+# Between the two steps, A replies ASK for missing keys. B is not importing yet, so it redirects the
+# client back to A, even after ASKING.
+title: Redirections with MIGRATING before IMPORTING
+description: If the source opens the slot first, the number of redirections is unbounded.
 dialect: redis-7.0
 
 cluster:
-  A: {epoch: 1, slots: [7, home], keys: {7: ["k{41432}"]}}
-  B: {epoch: 2, slots: [home]}
-  C: {epoch: 3, slots: [home]}
+  A: {epoch: 1, slots: [7, anchor], keys: {7: ["k{41432}"]}}
+  B: {epoch: 2, slots: [anchor]}
+  C: {epoch: 3, slots: [anchor]}
 
 operator:
-  may stop: on
-  fair: on
+  may-abort: true
+  fair: true
   steps:
     - {step: 2, to: A, send: CLUSTER SETSLOT 7 MIGRATING B}
     - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
-    - {step: 3, move keys: 7, from: A, to: B}
+    - {step: 3, migrate-keys: 7, from: A, to: B}
     - {step: 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
     - {step: 5, to: A, send: CLUSTER SETSLOT 7 NODE B}
     - {step: 6, to: C, send: CLUSTER SETSLOT 7 NODE B}
 
 clients:
-  redirects at most: 4
+  max-redirects: 4
   sessions:
     c:
-      policy: {like: careful, attempts: any number}
+      policy: {extends: careful, attempts: unlimited}
       map: {7: A}
       program: ["GET k{41432}", "GET new{41432}"]
 
 check:
   always: [bounded-redirects]
-  eventually always: [clients-end]
+  eventually-always: [clients-terminate]
 
 expect:
   bounded-redirects: violated
-  clients-end: violated
+  clients-terminate: violated

@@ -1,38 +1,37 @@
-# The source is told before the destination. In between A sends every client to B, and B sends it
-# back to A: a client that never gives up runs in circles until B is told, or for ever if the
-# operator walks away.
-title: Redirections while a slot moves, source told first
-teaches: Told first the source, no number of redirections is enough.
+# Between steps 5 and 4, A redirects every client to B, and B redirects it back. A client without a
+# retry limit loops until step 4 runs, or forever if the operator aborts.
+title: Redirections with SETSLOT NODE on the source first
+description: If the source releases the slot first, the number of redirections is unbounded.
 dialect: redis-7.0
 
 cluster:
-  A: {epoch: 1, slots: [7, home], keys: {7: ["k{41432}"]}}
-  B: {epoch: 2, slots: [home]}
-  C: {epoch: 3, slots: [home]}
+  A: {epoch: 1, slots: [7, anchor], keys: {7: ["k{41432}"]}}
+  B: {epoch: 2, slots: [anchor]}
+  C: {epoch: 3, slots: [anchor]}
 
 operator:
-  may stop: on
-  fair: on
+  may-abort: true
+  fair: true
   steps:
     - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
     - {step: 2, to: A, send: CLUSTER SETSLOT 7 MIGRATING B}
-    - {step: 3, move keys: 7, from: A, to: B}
+    - {step: 3, migrate-keys: 7, from: A, to: B}
     - {step: 5, to: A, send: CLUSTER SETSLOT 7 NODE B}
     - {step: 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
     - {step: 6, to: C, send: CLUSTER SETSLOT 7 NODE B}
 
 clients:
-  redirects at most: 4
+  max-redirects: 4
   sessions:
     c:
-      policy: {like: careful, attempts: any number}
+      policy: {extends: careful, attempts: unlimited}
       map: {7: A}
       program: ["GET k{41432}", "GET new{41432}"]
 
 check:
   always: [bounded-redirects]
-  eventually always: [clients-end]
+  eventually-always: [clients-terminate]
 
 expect:
   bounded-redirects: violated
-  clients-end: violated
+  clients-terminate: violated

@@ -1,17 +1,17 @@
-# As right-order.yaml, with a command on two keys that exist. They move one after the other, and
-# while only one of the two has moved the source tells the client to try again later, which is no
+# Same as right-order.yaml, with a command on two existing keys that are migrated one at a time.
+# While they are on different nodes, the source replies TRYAGAIN, which does not count as a
 # redirection.
-title: Redirections of a command on two keys
-teaches: A command on two keys waits for the second to follow the first.
+title: Redirections of a command on two existing keys
+description: A command on two keys must wait until both are on the same node.
 dialect: redis-7.0
 
 cluster:
-  A: {epoch: 1, slots: [7, home], keys: {7: ["k{41432}", "l{41432}"]}}
-  B: {epoch: 2, slots: [home]}
-  C: {epoch: 3, slots: [home]}
+  A: {epoch: 1, slots: [7, anchor], keys: {7: ["k{41432}", "l{41432}"]}}
+  B: {epoch: 2, slots: [anchor]}
+  C: {epoch: 3, slots: [anchor]}
 
 operator:
-  fair: on
+  fair: true
   steps:
     - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
     - {step: 2, to: A, send: CLUSTER SETSLOT 7 MIGRATING B}
@@ -22,17 +22,17 @@ operator:
     - {step: 6, to: C, send: CLUSTER SETSLOT 7 NODE B}
 
 clients:
-  redirects at most: 2
+  max-redirects: 2
   sessions:
     c:
-      policy: {like: careful, attempts: any number}
+      policy: {extends: careful, attempts: unlimited}
       map: {7: A}
       program: ["MGET k{41432} l{41432}"]
 
 check:
   always: [bounded-redirects]
-  eventually always: [clients-end]
+  eventually-always: [clients-terminate]
 
 expect:
   bounded-redirects: holds
-  clients-end: holds
+  clients-terminate: holds

@@ -1,17 +1,17 @@
-# As right-order.yaml, with a command that makes two new keys. While the slot is open the source
-# sends it to the destination with ASK, and the destination tells it to try again from the start:
-# every try is one redirection more.
-title: Redirections of a command that makes two keys
-teaches: A command that makes two keys goes in circles until the slot is closed.
+# Same as right-order.yaml, with a command that creates two keys. While the slot is open, the source
+# replies ASK and the destination replies TRYAGAIN. Each retry starts at the source and adds one
+# redirection.
+title: Redirections of a command that creates two keys
+description: A command that creates two keys loops until the slot is closed.
 dialect: redis-7.0
 
 cluster:
-  A: {epoch: 1, slots: [7, home]}
-  B: {epoch: 2, slots: [home]}
-  C: {epoch: 3, slots: [home]}
+  A: {epoch: 1, slots: [7, anchor]}
+  B: {epoch: 2, slots: [anchor]}
+  C: {epoch: 3, slots: [anchor]}
 
 operator:
-  fair: on
+  fair: true
   steps:
     - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
     - {step: 2, to: A, send: CLUSTER SETSLOT 7 MIGRATING B}
@@ -20,17 +20,17 @@ operator:
     - {step: 6, to: C, send: CLUSTER SETSLOT 7 NODE B}
 
 clients:
-  redirects at most: 4
+  max-redirects: 4
   sessions:
     c:
-      policy: {like: careful, attempts: any number}
+      policy: {extends: careful, attempts: unlimited}
       map: {7: A}
       program: ["MSET k{41432} 1 l{41432} 2"]
 
 check:
   always: [bounded-redirects]
-  eventually always: [clients-end]
+  eventually-always: [clients-terminate]
 
 expect:
   bounded-redirects: violated
-  clients-end: holds
+  clients-terminate: holds

@@ -1,40 +1,39 @@
-# The manual's order, while the destination may die for good, once and anywhere, and an
-# administrator makes its replica master sooner or later. (The administrator stands for the
-# election: nodes that notice and agree are a far larger search, with the same
-# takeover at its end. The bystander is left out for the same reason.)
-title: The destination dies, and its replica takes over
-teaches: What the manual's order is worth when the destination fails over.
+# The destination may fail permanently at any time, and an administrator eventually promotes its
+# replica. FAILOVER TAKEOVER replaces failure detection and the election, which end in the same
+# promotion but greatly enlarge the state space. The bystander is omitted for the same reason.
+title: The destination fails permanently and its replica is promoted
+description: Checks the documented order against the loss and failover of the destination.
 dialect: [redis-3.0, redis-7.0, redis-7.2, valkey-8.0]
 
 cluster:
-  A: {epoch: 1, slots: [7, home]}    # the source
-  B: {epoch: 2, slots: [home]}       # the destination
-  B1: {replica of: B}
+  A: {epoch: 1, slots: [7, anchor]}    # the source
+  B: {epoch: 2, slots: [anchor]}       # the destination
+  B1: {replica-of: B}
 
 operators:
   tool:
-    fair: on
-    on no answer: stop
+    fair: true
+    on-no-reply: stop
     steps:
       - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
       - {step: 2, to: A, send: CLUSTER SETSLOT 7 MIGRATING B}
       - {step: 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
       - {step: 5, to: A, send: CLUSTER SETSLOT 7 NODE B}
   admin:
-    fair: on
+    fair: true
     steps:
       - {step: over, to: B1, send: CLUSTER FAILOVER TAKEOVER}
 
 faults:
-  - {crash: B, at most: 1, restart: never}
+  - {crash: B, max: 1, restart: never}
 
 check:
-  eventually always: [agreed, closed]
+  eventually-always: [views-agree, no-open-slots]
   sometimes: [procedure-done, crashed, demoted]
 
 expect:
-  agreed: violated
-  closed: violated
+  views-agree: violated
+  no-open-slots: violated
   procedure-done: reached
   crashed: reached
   demoted: reached

@@ -1,15 +1,15 @@
-# The key has moved from A to B, the slot has not. A would send the client to B. Its replica A1 has
-# been told that the key is deleted, and of no move: it answers that there is no such key. (Seen on
-# Redis 7.0.15, too.) valkey-8.0 gives the marks to replicas as well.
-title: A read from a replica in the middle of a move
-teaches: Up to Redis 7.2 a replica of the source hides every key that has moved.
+# The key has migrated to B, but A still owns the slot and would reply ASK. Its replica A1 has
+# replicated the deletion but not the migrating state, so it reports that the key does not exist.
+# This was also observed on Redis 7.0.15. valkey-8.0 replicates the migrating state.
+title: Read from a replica during a migration
+description: Up to Redis 7.2, the source's replica reports migrated keys as missing.
 dialect: [redis-3.0, redis-7.0, redis-7.2, valkey-8.0]
 
 cluster:
-  A: {epoch: 1, slots: [3300, home], keys: {3300: ["{b}1"]}}
-  B: {epoch: 2, slots: [home]}
-  C: {epoch: 3, slots: [home]}
-  A1: {replica of: A}
+  A: {epoch: 1, slots: [3300, anchor], keys: {3300: ["{b}1"]}}
+  B: {epoch: 2, slots: [anchor]}
+  C: {epoch: 3, slots: [anchor]}
+  A1: {replica-of: A}
 
 operator:
   steps:
@@ -21,16 +21,16 @@ clients:
   sessions:
     c:
       map: {3300: A}
-      reads from: A1
+      reads-from: A1
       program: ["GET {b}1"]
 
-network: {silent: [A, B, C, A1]}
+network: {suppress-heartbeats: [A, B, C, A1]}
 
 check:
-  always: [keys-safe]
+  always: [no-lost-writes]
   sometimes: [procedure-done]
 
 expect:
-  keys-safe: violated
+  no-lost-writes: violated
   procedure-done: reached
-  valkey-8.0: {keys-safe: holds}
+  valkey-8.0: {no-lost-writes: holds}

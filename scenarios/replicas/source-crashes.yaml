@@ -1,21 +1,20 @@
-# The manual's order, while the source may crash, once and anywhere, and come back, and an
-# administrator may make its replica master at any moment. (The administrator stands for the
-# election: nodes that notice and agree are a far larger search, with the same
-# takeover at its end. The bystander is left out for the same reason, and so are the free
-# heartbeats of the replica: 'silent'.)
-title: The source crashes, and its replica takes over
-teaches: What the manual's order is worth when the source fails over.
+# The source may crash and restart once, at any time, and an administrator may promote its replica
+# at any time. FAILOVER TAKEOVER replaces failure detection and the election, which end in the same
+# promotion but greatly enlarge the state space. For the same reason, the bystander is omitted and
+# the replica's periodic heartbeats are suppressed.
+title: The source crashes and its replica is promoted
+description: Checks the documented order against a restart and failover of the source.
 dialect: [redis-3.0, redis-7.0, redis-7.2, valkey-8.0]
 
 cluster:
-  A: {epoch: 1, slots: [7, home]}    # the source
-  B: {epoch: 2, slots: [home]}       # the destination
-  A1: {replica of: A}
+  A: {epoch: 1, slots: [7, anchor]}    # the source
+  B: {epoch: 2, slots: [anchor]}       # the destination
+  A1: {replica-of: A}
 
 operators:
   tool:
-    fair: on
-    on no answer: stop
+    fair: true
+    on-no-reply: stop
     steps:
       - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
       - {step: 2, to: A, send: CLUSTER SETSLOT 7 MIGRATING B}
@@ -26,17 +25,17 @@ operators:
       - {step: over, to: A1, send: CLUSTER FAILOVER TAKEOVER}
 
 faults:
-  - {crash: A, at most: 1}
+  - {crash: A, max: 1}
 
-network: {silent: [A1]}
+network: {suppress-heartbeats: [A1]}
 
 check:
-  always: [owned, one-owner]
+  always: [slot-has-owner, one-owner]
   sometimes: [procedure-done, crashed, demoted]
 
 expect:
-  owned: holds
-  redis-7.0: {owned: violated}
+  slot-has-owner: holds
+  redis-7.0: {slot-has-owner: violated}
   one-owner: holds
   procedure-done: reached
   crashed: reached

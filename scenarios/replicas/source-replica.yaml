@@ -1,37 +1,37 @@
-# The manual's order; the source has a replica, and nothing fails. The replica listens and says
-# nothing ('silent'): with its own heartbeats the search is far larger.
-title: The manual's order, a replica of the source
-teaches: What a replica that hears and speaks changes.
+# The replica receives heartbeats, but its own periodic heartbeats are suppressed because they
+# greatly enlarge the state space.
+title: Documented order with a replica of the source
+description: Checks how a replica of the source affects a migration without faults.
 dialect: [redis-3.0, redis-7.0, redis-7.2, valkey-8.0]
 
 cluster:
-  A: {epoch: 1, slots: [7, home]}    # the source
-  B: {epoch: 2, slots: [home]}       # the destination
-  C: {epoch: 3, slots: [home]}       # a bystander
-  A1: {replica of: A}
+  A: {epoch: 1, slots: [7, anchor]}    # the source
+  B: {epoch: 2, slots: [anchor]}       # the destination
+  C: {epoch: 3, slots: [anchor]}       # a bystander
+  A1: {replica-of: A}
 
 operator:
-  fair: on
+  fair: true
   steps:
     - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
     - {step: 2, to: A, send: CLUSTER SETSLOT 7 MIGRATING B}
-    - {step: 3, move keys: 7, from: A, to: B}
+    - {step: 3, migrate-keys: 7, from: A, to: B}
     - {step: 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
     - {step: 5, to: A, send: CLUSTER SETSLOT 7 NODE B}
     - {step: 6, to: C, send: CLUSTER SETSLOT 7 NODE B}
 
-network: {silent: [A1]}
+network: {suppress-heartbeats: [A1]}
 
 check:
-  always: [owned, one-owner]
-  eventually always: [agreed, closed, state-ok]
+  always: [slot-has-owner, one-owner]
+  eventually-always: [views-agree, no-open-slots, state-ok]
   sometimes: [procedure-done]
 
 expect:
-  owned: holds
+  slot-has-owner: holds
   one-owner: holds
-  agreed: holds
-  closed: holds
+  views-agree: holds
+  no-open-slots: holds
   state-ok: holds
   procedure-done: reached
-  valkey-8.0: {closed: violated}
+  valkey-8.0: {no-open-slots: violated}

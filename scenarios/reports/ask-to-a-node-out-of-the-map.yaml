@@ -1,10 +1,11 @@
-# The client of ask-to-a-node-the-client-does-not-know.yaml, mended: it goes where it is sent.
-title: An ASK followed to a node that no map names
-teaches: A client has to connect to nodes that it has only been told of by an ASK.
+# The fixed client of ask-to-a-node-the-client-does-not-know.yaml. It follows redirections to any
+# node.
+title: A client follows ASK to a node outside its slot map
+description: A client must connect to nodes that it knows only from an ASK reply.
 dialect: [redis-3.0, redis-7.0, redis-7.2, valkey-8.0]
 
 cluster:
-  S: {epoch: 1, slots: [3300, home]}
+  S: {epoch: 1, slots: [3300, anchor]}
   D: {epoch: 2, keys: {3300: ["{b}1"]}}
 
 views:
@@ -17,7 +18,7 @@ clients:
       map: {3300: S}
       program: ["GET {b}1"]
 
-network: {silent: [S, D]}
+network: {suppress-heartbeats: [S, D]}
 
 check:
   always: [bounded-redirects, linearizable]
@@ -26,4 +27,4 @@ check:
 expect:
   bounded-redirects: holds
   linearizable: holds
-  client-error: not reached
+  client-error: unreachable

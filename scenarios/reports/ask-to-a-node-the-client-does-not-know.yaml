@@ -1,12 +1,12 @@
-# Reported as redis/ioredis#341. D owns no slot yet, so CLUSTER SLOTS does not name it, and a
-# client that speaks to nodes of its map only cannot follow an ASK to it. ask-to-a-node-out-of-
-# the-map.yaml has a client that can.
-title: An ASK to a node that no map names
-teaches: A new master is in no slot map before it owns a slot, and is asked for keys before that.
+# Reported as redis/ioredis#341. D owns no slots yet, so CLUSTER SLOTS does not list it. A client
+# that connects only to nodes in its slot map cannot follow an ASK to D. See
+# ask-to-a-node-out-of-the-map.yaml for the fixed client.
+title: A client cannot follow ASK to a node outside its slot map
+description: A new master can be the target of ASK before it appears in any slot map.
 dialect: [redis-3.0, redis-7.0, redis-7.2, valkey-8.0]
 
 cluster:
-  S: {epoch: 1, slots: [3300, home]}
+  S: {epoch: 1, slots: [3300, anchor]}
   D: {epoch: 2, keys: {3300: ["{b}1"]}}
 
 views:
@@ -20,7 +20,7 @@ clients:
       map: {3300: S}
       program: ["GET {b}1"]
 
-network: {silent: [S, D]}
+network: {suppress-heartbeats: [S, D]}
 
 check:
   always: [bounded-redirects, linearizable]

@@ -1,34 +1,33 @@
-# The counterpart of asking-forgotten.yaml: the client sends ASKING and the command together, and
-# is redirected once.
-title: A client that sends ASKING
-teaches: ASKING before the command makes ASK a single detour.
+# The fixed client of asking-forgotten.yaml. It pipelines ASKING with the command.
+title: A client follows ASK with ASKING
+description: With ASKING, the command succeeds after one redirection.
 dialect: [redis-7.0, valkey-8.0]
 
 cluster:
-  S: {epoch: 1, slots: [3300, home]}
-  D: {epoch: 2, slots: [home], keys: {3300: ["{b}1"]}}
+  S: {epoch: 1, slots: [3300, anchor]}
+  D: {epoch: 2, slots: [anchor], keys: {3300: ["{b}1"]}}
 
 views:
   S: {migrating: {3300: D}}
   D: {importing: {3300: S}}
 
 clients:
-  redirects at most: 1
+  max-redirects: 1
   sessions:
     c:
       map: {3300: S}
       program: ["GET {b}1"]
 
-network: {silent: [S, D]}
+network: {suppress-heartbeats: [S, D]}
 
 check:
-  always: [bounded-redirects, linearizable, keys-safe]
+  always: [bounded-redirects, linearizable, no-lost-writes]
   sometimes: [client-error]
-  eventually always: [clients-end]
+  eventually-always: [clients-terminate]
 
 expect:
   bounded-redirects: holds
   linearizable: holds
-  keys-safe: holds
-  client-error: not reached
-  clients-end: holds
+  no-lost-writes: holds
+  client-error: unreachable
+  clients-terminate: holds

@@ -1,20 +1,20 @@
-# Public report: redis/redis#6239.
+# Reported as redis/redis#6239.
 title: DELSLOTS is local
-teaches: That the others still point to an owner that has unassigned its slot.
+description: After the owner unassigns a slot, other nodes still map the slot to it.
 dialect: [redis-3.0, redis-7.0, redis-7.2, valkey-8.0]
 
 cluster:
-  A: {epoch: 1, slots: [7, home]}
-  B: {epoch: 2, slots: [home]}
-  C: {epoch: 3, slots: [home]}
+  A: {epoch: 1, slots: [7, anchor]}
+  B: {epoch: 2, slots: [anchor]}
+  C: {epoch: 3, slots: [anchor]}
 
 operator:
-  fair: on
+  fair: true
   steps:
     - {step: drop, to: A, send: CLUSTER DELSLOTS 7}
 
 check:
-  always: [owned]
-  eventually always: [agreed]
+  always: [slot-has-owner]
+  eventually-always: [views-agree]
 
-expect: {owned: violated, agreed: violated}
+expect: {slot-has-owner: violated, views-agree: violated}

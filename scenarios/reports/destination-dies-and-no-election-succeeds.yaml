@@ -1,20 +1,20 @@
-# Public reports: valkey-io/valkey#2169, redis/redis#9548. As in
-# destination-dies-before-its-replica-learns.yaml, but a voter has heard D's new epoch, and D1 has
-# not: the voter refuses D1, which claims D's slots at the old epoch. Up to Redis 7.2 that does not
-# last: D1's next heartbeat is answered with an UPDATE that tells it of the epoch and the slot, and
-# it can be elected. Valkey 8 sends no UPDATE to replicas, and D's slots stay down.
-title: No election succeeds
-teaches: That a refusal alone does not tell a replica why; somebody has to send it the news.
+# Reported as valkey-io/valkey#2169 and redis/redis#9548. Same as
+# destination-dies-before-its-replica-learns.yaml, but a voter knows D's new config epoch and D1
+# does not. The voter denies its vote because D1 claims D's slots with the old epoch. Up to Redis
+# 7.2, D1's next heartbeat triggers an UPDATE with the new epoch and slot, after which D1 can be
+# elected. Valkey 8 sends no UPDATE to replicas, so D's slots stay unavailable.
+title: The destination fails and no election succeeds
+description: A replica that is denied votes for a stale epoch needs an UPDATE to recover.
 dialect: [redis-7.0, redis-7.2, valkey-8.0]
 
 cluster:
-  S: {epoch: 2, slots: [7, home]}    # the source
-  D: {epoch: 1, slots: [home]}       # the destination
-  O: {epoch: 3, slots: [home]}       # a bystander, and the second voter
-  D1: {replica of: D}
+  S: {epoch: 2, slots: [7, anchor]}    # the source
+  D: {epoch: 1, slots: [anchor]}       # the destination
+  O: {epoch: 3, slots: [anchor]}       # a bystander, and the second voter
+  D1: {replica-of: D}
 
 operator:
-  fair: on
+  fair: true
   steps:
     - {step: 1, to: D, send: CLUSTER SETSLOT 7 IMPORTING S}
     - {step: 2, to: S, send: CLUSTER SETSLOT 7 MIGRATING D}
@@ -22,18 +22,18 @@ operator:
     - {step: 5, to: S, send: CLUSTER SETSLOT 7 NODE D}
 
 faults:
-  - {crash: D, at most: 1, after step: 5, restart: never}
+  - {crash: D, max: 1, after-step: 5, restart: never}
 
-servers: {failure detection: on}
+servers: {failure-detection: true}
 
-network: {silent: [D, [D1, D], [S, D], [S, D1], [O, D], [O, D1]]}
+network: {suppress-heartbeats: [D, [D1, D], [S, D], [S, D1], [O, D], [O, D1]]}
 
 check:
-  eventually always: [replaceable]
-  sometimes: [promoted, irreplaceable]
+  eventually-always: [failover-possible]
+  sometimes: [promoted, failover-impossible]
 
 expect:
-  replaceable: holds
+  failover-possible: holds
   promoted: reached
-  irreplaceable: reached
-  valkey-8.0: {replaceable: violated}
+  failover-impossible: reached
+  valkey-8.0: {failover-possible: violated}

@@ -1,12 +1,12 @@
-# Reported as redis/redis#2969. NODE is sent to D while S still holds keys of the slot. D claims the
-# slot; S hears of it on the bus, gives the slot up, and deletes its keys without a word.
-title: The destination is told too early
-teaches: SETSLOT NODE at the destination while the source holds keys loses these keys.
+# Reported as redis/redis#2969. D receives SETSLOT NODE while S still holds keys of the slot. When S
+# receives D's claim, it releases the slot and silently deletes those keys.
+title: The migration is finalised with keys left on the source
+description: SETSLOT NODE on the destination loses the keys that are still on the source.
 dialect: [redis-7.0, redis-3.0, redis-7.2, valkey-8.0]
 
 cluster:
-  S: {epoch: 1, slots: [3300, home], keys: {3300: ["{b}1"]}}
-  D: {epoch: 2, slots: [home]}
+  S: {epoch: 1, slots: [3300, anchor], keys: {3300: ["{b}1"]}}
+  D: {epoch: 2, slots: [anchor]}
 
 operator:
   steps:
@@ -15,9 +15,9 @@ operator:
     - {step: 4, to: D, send: CLUSTER SETSLOT 3300 NODE D}
 
 check:
-  always: [keys-safe]
+  always: [no-lost-writes]
   sometimes: [owner-changed]
 
 expect:
-  keys-safe: violated
+  no-lost-writes: violated
   owner-changed: reached

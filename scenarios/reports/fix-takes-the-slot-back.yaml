@@ -1,31 +1,31 @@
-# One of three keys has moved when the operator's tool dies. fix counts two owners, S that claims
-# the slot and D that holds a key of it, and gives the slot to the one with more keys: back to S.
-# It closes the slot at S first, so that for a while nobody leads a client to the key at D.
-title: fix turns a move round
-teaches: fix continues a move only while the destination holds no key of the slot.
+# A migration was interrupted after one of three keys. redis-cli --cluster fix counts two owners: S
+# claims the slot, and D holds one of its keys. It assigns the slot to S, which has more keys. It
+# clears S's migrating state first, so the key on D is temporarily unreachable.
+title: redis-cli --cluster fix rolls back a migration
+description: The tool resumes a migration only if the destination holds no keys of the slot.
 dialect: [redis-7.0, valkey-8.0]
 
 cluster:
-  S: {epoch: 1, slots: [3300, home], keys: {3300: ["{b}1", "{b}2"]}}
-  D: {epoch: 2, slots: [home], keys: {3300: ["{b}3"]}}
+  S: {epoch: 1, slots: [3300, anchor], keys: {3300: ["{b}1", "{b}2"]}}
+  D: {epoch: 2, slots: [anchor], keys: {3300: ["{b}3"]}}
 
 views:
   S: {migrating: {3300: D}}
   D: {importing: {3300: S}}
 
-operator: {tool: fix 7.0, slot: 3300, fair: on}
+operator: {tool: fix 7.0, slot: 3300, fair: true}
 
-network: {silent: [S, D]}
+network: {suppress-heartbeats: [S, D]}
 
 check:
-  always: [keys-safe, keys-kept]
-  eventually always: [closed, owned]
+  always: [no-lost-writes, no-key-loss]
+  eventually-always: [no-open-slots, slot-has-owner]
   sometimes: [procedure-done, owner-changed]
 
 expect:
-  keys-safe: violated
-  keys-kept: holds
-  closed: holds
-  owned: holds
+  no-lost-writes: violated
+  no-key-loss: holds
+  no-open-slots: holds
+  slot-has-owner: holds
   procedure-done: reached
-  owner-changed: not reached
+  owner-changed: unreachable

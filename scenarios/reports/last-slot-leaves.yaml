@@ -1,16 +1,16 @@
-# Public reports: redis/redis#9223, #10489, #11104. The source's last slot moves. The destination's
-# broadcast turns the source into a replica, and the operator's next command to it is refused, or it
-# arrives first and is not.
-title: The last slot leaves, and the operator races the broadcast
-teaches: That the end of the procedure depends on which of two messages arrives first.
+# Reported as redis/redis#9223, #10489 and #11104. When the source loses its last slot, the
+# destination's broadcast turns it into a replica. The source rejects step 5 unless the command
+# arrives before the broadcast.
+title: Step 5 races with the broadcast when the last slot migrates
+description: Step 5 succeeds or fails depending on which of two messages arrives first.
 dialect: [redis-3.0, redis-7.0, redis-7.2, valkey-8.0]
 
 cluster:
-  A: {epoch: 1, slots: [7]}          # the source, with nothing else
-  B: {epoch: 2, slots: [home]}       # the destination
+  A: {epoch: 1, slots: [7]}         # the source, with no other slots
+  B: {epoch: 2, slots: [anchor]}    # the destination
 
 operator:
-  fair: on
+  fair: true
   steps:
     - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
     - {step: 2, to: A, send: CLUSTER SETSLOT 7 MIGRATING B}
@@ -18,10 +18,10 @@ operator:
     - {step: 5, to: A, send: CLUSTER SETSLOT 7 NODE B}
 
 check:
-  always: [owned]
+  always: [slot-has-owner]
   sometimes: [command-refused, procedure-done]
 
 expect:
-  owned: holds
+  slot-has-owner: holds
   command-refused: reached
   procedure-done: reached

@@ -1,19 +1,19 @@
-# Public report: redis/redis#12344. Slot 7 has moved from S to D, and slot 8 moves the other way.
-# O hears that S stopped claiming 7 before it hears that D claims it, and D has not heard that 8
-# is S's. When D claims 8 as it used to, O answers with what it believes of S: 8, at a greater
-# epoch, and 7. D gives 7 back to S, which does not claim it, and deletes the keys. Since Redis
-# 7.0 a node remembers that an owner stopped claiming a slot, and leaves it out.
-title: A late rumour
-teaches: What a node that heard half of the story may do to those who know it all.
+# Reported as redis/redis#12344. Slot 7 has migrated from S to D, and slot 8 migrates from D to S. O
+# learns that S stopped claiming slot 7 before it receives D's claim. D does not know yet that S
+# owns slot 8 and still claims it, so O replies with an UPDATE that lists slots 7 and 8 for S at a
+# higher epoch. D assigns slot 7 to S, which does not claim it, and deletes the keys. Since Redis
+# 7.0, a node records that an owner stopped claiming a slot and omits that slot from the UPDATE.
+title: A stale UPDATE reverts a completed migration
+description: A node with a partially updated view can make the owner release its slot.
 dialect: [redis-3.0, redis-7.0, redis-7.2, valkey-8.0]
 
 cluster:
-  S: {epoch: 1, slots: [7, home]}
-  D: {epoch: 2, slots: [8, home]}
-  O: {epoch: 3, slots: [home]}       # hears late
+  S: {epoch: 1, slots: [7, anchor]}
+  D: {epoch: 2, slots: [8, anchor]}
+  O: {epoch: 3, slots: [anchor]}    # receives delayed heartbeats
 
 operator:
-  fair: on
+  fair: true
   steps:
     - {step: 7-1, to: D, send: CLUSTER SETSLOT 7 IMPORTING S}
     - {step: 7-2, to: S, send: CLUSTER SETSLOT 7 MIGRATING D}
@@ -25,10 +25,10 @@ operator:
     - {step: 8-5, to: D, send: CLUSTER SETSLOT 8 NODE S}
 
 check:
-  always: [owned]
+  always: [slot-has-owner]
   sometimes: [procedure-done]
 
 expect:
-  owned: holds
+  slot-has-owner: holds
   procedure-done: reached
-  redis-3.0: {owned: violated}
+  redis-3.0: {slot-has-owner: violated}

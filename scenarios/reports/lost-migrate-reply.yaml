@@ -1,38 +1,38 @@
-# Reported as redis/redis#1765, #1616 and #3796. D stores a key, but its answer is late: MIGRATE
-# ends with an error, and S keeps its own copy. While both copies lie there, S's is the one that
-# counts. A client then deletes the key: S deletes its copy, and from then on answers ASK; D
-# serves the value that was deleted. A second MIGRATE is answered BUSYKEY.
-title: A key at both ends comes back from the dead
-teaches: A lost answer of MIGRATE leaves two copies, and a later DEL is undone by the second.
+# Reported as redis/redis#1765, #1616 and #3796. D stores the key but replies too late, so MIGRATE
+# fails and S keeps its copy, which remains authoritative. A client then deletes the key on S. From
+# then on S replies ASK, and D serves the deleted value. While both copies exist, retrying MIGRATE
+# fails with BUSYKEY.
+title: A deleted key reappears after a MIGRATE timeout
+description: A lost MIGRATE reply leaves two copies of a key, and DEL removes only one.
 dialect: [redis-7.0, redis-3.0, valkey-8.0]
 
 cluster:
-  S: {epoch: 1, slots: [3300, home], keys: {3300: ["{b}1"]}}
-  D: {epoch: 2, slots: [home]}
+  S: {epoch: 1, slots: [3300, anchor], keys: {3300: ["{b}1"]}}
+  D: {epoch: 2, slots: [anchor]}
 
 operator:
   steps:
     - {step: 1, to: D, send: CLUSTER SETSLOT 3300 IMPORTING S}
     - {step: 2, to: S, send: CLUSTER SETSLOT 3300 MIGRATING D}
-    - {step: 3, to: S, send: 'MIGRATE D "" 0 60000 KEYS {b}1', on error: retry, retries: 1}
+    - {step: 3, to: S, send: 'MIGRATE D "" 0 60000 KEYS {b}1', on-error: retry, retries: 1}
 
 clients:
-  redirects at most: 2
+  max-redirects: 2
   sessions:
     c:
       map: {3300: S}
       program: ["DEL {b}1", "GET {b}1"]
 
-servers: {slow targets: 1}
+servers: {max-migrate-timeouts: 1}
 
-network: {silent: [S, D]}
+network: {suppress-heartbeats: [S, D]}
 
 check:
-  always: [keys-safe, linearizable]
-  sometimes: [two-copies, command-refused]
+  always: [no-lost-writes, linearizable]
+  sometimes: [duplicate-key, command-refused]
 
 expect:
-  keys-safe: violated
+  no-lost-writes: violated
   linearizable: violated
-  two-copies: reached
+  duplicate-key: reached
   command-refused: reached

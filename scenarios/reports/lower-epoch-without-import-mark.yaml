@@ -1,30 +1,30 @@
-# Public report: redis/redis#3776. An earlier migration was given up with STABLE on both sides, so
-# nothing bumps the destination's epoch; its claim is older than the source's, and the bystander
-# names the source for ever. Where owners that stop claiming are remembered that is gone. Here the
-# source sends no heartbeats to the destination; lower-epoch-and-an-old-heartbeat.yaml lets it, and
-# finds another ending.
-title: A move without marks, by a destination with an older epoch
-teaches: That without the import mark nobody takes a new epoch, and what remembers the gap.
+# Reported as redis/redis#3776. An earlier migration was aborted with SETSLOT STABLE on both nodes,
+# so SETSLOT NODE does not bump the destination's config epoch. Its claim loses, and the bystander
+# maps the slot to the source indefinitely. Versions that track owners that stopped claiming a slot
+# (owner_not_claiming_slot) are not affected. Heartbeats from the source to the destination are
+# suppressed here; lower-epoch-and-an-old-heartbeat.yaml allows them and has a different outcome.
+title: Reassignment without IMPORTING to a destination with a lower epoch
+description: Without an epoch bump, convergence depends on the not-claiming bit.
 dialect: [redis-3.0, redis-7.0, redis-7.2, valkey-8.0]
 
 cluster:
-  A: {epoch: 2, slots: [7, home]}    # the source
-  B: {epoch: 1, slots: [home]}       # the destination
-  C: {epoch: 3, slots: [home]}       # a bystander
+  A: {epoch: 2, slots: [7, anchor]}    # the source
+  B: {epoch: 1, slots: [anchor]}       # the destination
+  C: {epoch: 3, slots: [anchor]}       # a bystander
 
 operator:
-  fair: on
+  fair: true
   steps:
     - {step: 5, to: A, send: CLUSTER SETSLOT 7 NODE B}
     - {step: 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
 
-network: {silent: [[A, B]]}
+network: {suppress-heartbeats: [[A, B]]}
 
 check:
-  leads to: [{procedure-done: agreed}]
+  leads-to: [{procedure-done: views-agree}]
   sometimes: [procedure-done]
 
 expect:
   procedure-done: reached
-  procedure-done leads to agreed: holds
-  redis-3.0: {procedure-done leads to agreed: violated}
+  procedure-done leads to views-agree: holds
+  redis-3.0: {procedure-done leads to views-agree: violated}

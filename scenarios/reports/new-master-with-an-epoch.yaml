@@ -1,36 +1,36 @@
-# The cure of `new-master-loses-its-slots`: the replacement takes an epoch that is greater than all
-# others before it meets anybody.
-title: A new master with an epoch keeps its slots
-teaches: A new node needs an epoch before it meets anybody.
+# The fix for new-master-loses-its-slots.yaml: the replacement gets the highest config epoch before
+# it joins the cluster.
+title: A new master with a config epoch keeps its slots
+description: A replacement node needs a config epoch before CLUSTER MEET.
 dialect: [redis-7.0, redis-7.2, valkey-8.0]
 
 cluster:
-  A: {epoch: 1, slots: [home]}
+  A: {epoch: 1, slots: [anchor]}
   X: {epoch: 3, slots: [7]}
   N: {epoch: 0}
 
 views:
   A: {unknown: [N]}
   X: {unknown: [N]}
-  N: {unknown: [A, X], owners: {7: nobody}}
+  N: {unknown: [A, X], owners: {7: none}}
 
 operator:
-  fair: on
+  fair: true
   steps:
     - {step: add, to: N, send: CLUSTER ADDSLOTS 7}
     - {step: epoch, to: N, send: CLUSTER SET-CONFIG-EPOCH 4}
     - {step: meet, to: N, send: CLUSTER MEET A}
-    - {step: known, to: N, send: CLUSTER NODES, until: contains X, retries: any number}
+    - {step: known, to: N, send: CLUSTER NODES, until: contains X, retries: unlimited}
     - {step: forget A, to: A, send: CLUSTER FORGET X}
     - {step: forget N, to: N, send: CLUSTER FORGET X}
 
 faults:
-  - {crash: X, at most: 1, restart: never, before step: add}
+  - {crash: X, max: 1, restart: never, before-step: add}
 
 check:
-  leads to: [{procedure-done: owned}]
+  leads-to: [{procedure-done: slot-has-owner}]
   sometimes: [procedure-done]
 
 expect:
-  procedure-done leads to owned: holds
+  procedure-done leads to slot-has-owner: holds
   procedure-done: reached

@@ -1,16 +1,17 @@
-# Reported as valkey-io/valkey#1532: no process crashed, and the only copy of a key was gone. fix
-# looks at one node after the other and plans from that. Here a move goes on while it looks: it
-# reads that S owns the slot and has its key, then that D has the key, and gives the slot back to
-# S with a new epoch. D hears of it and deletes what was the only copy by then. The slot itself
-# can lose its owner as well. half-finished-import-then-repair.yaml loses nothing, but has only
-# one key. With keys at both ends, fix can delete keys on an idle cluster (docs/findings.md).
-title: A repair while the move goes on
-teaches: fix must not run beside a procedure that is still being carried out.
+# Reported as valkey-io/valkey#1532: the only copy of a key was lost, although no process had
+# crashed. redis-cli --cluster fix queries the nodes one at a time, so a concurrent migration makes
+# its snapshot inconsistent. It sees the slot and the key on S, then the key on D, and reassigns the
+# slot to S with a new epoch. D receives that claim and deletes the only copy. The slot can also
+# lose its owner.
+# half-finished-import-then-repair.yaml loses nothing, but has only one key. With keys on both
+# nodes, the tool can delete keys even on an idle cluster (docs/findings.md).
+title: Repair during an active migration
+description: Do not run redis-cli --cluster fix while a migration is in progress.
 dialect: [redis-7.0, redis-7.2, valkey-8.0]
 
 cluster:
-  S: {epoch: 1, slots: [3300, home], keys: {3300: ["{b}1"]}}
-  D: {epoch: 2, slots: [home]}
+  S: {epoch: 1, slots: [3300, anchor], keys: {3300: ["{b}1"]}}
+  D: {epoch: 2, slots: [anchor]}
 
 operators:
   mover:
@@ -22,10 +23,10 @@ operators:
   fixer: {tool: fix 7.0, slot: 3300}
 
 check:
-  always: [keys-kept, owned]
+  always: [no-key-loss, slot-has-owner]
   sometimes: [procedure-done]
 
 expect:
-  keys-kept: violated
-  owned: violated
+  no-key-loss: violated
+  slot-has-owner: violated
   procedure-done: reached

@@ -1,15 +1,15 @@
-# After commit 47e3f1f16 of Redis. As source-fails-over-mid-move.yaml, without a crash: the
-# operator has S's replica take over by a manual failover between MIGRATE and step 4. The roles
-# change, and the mark goes with the old one.
-title: A manual failover in the middle of a move
-teaches: A failover that is asked for loses the migrating mark as one that is not.
+# Based on Redis commit 47e3f1f16. Same as source-fails-over-mid-move.yaml, without a crash: the
+# operator promotes S's replica by manual failover between MIGRATE and step 4. The role change
+# clears the migrating state.
+title: Manual failover during a migration
+description: A manual failover loses the migrating state, just like an automatic one.
 dialect: [redis-3.0, redis-7.0, redis-7.2, valkey-8.0]
 
 cluster:
-  S: {epoch: 1, slots: [3300, home], keys: {3300: ["{b}1"]}}
-  D: {epoch: 2, slots: [home]}
-  O: {epoch: 3, slots: [home]}
-  S1: {replica of: S}
+  S: {epoch: 1, slots: [3300, anchor], keys: {3300: ["{b}1"]}}
+  D: {epoch: 2, slots: [anchor]}
+  O: {epoch: 3, slots: [anchor]}
+  S1: {replica-of: S}
 
 operator:
   steps:
@@ -24,15 +24,15 @@ clients:
       map: {3300: S1}
       program: ["GET {b}1"]
 
-servers: {failure detection: on}
+servers: {failure-detection: true}
 
-network: {silent: [D, O, S, S1]}
+network: {suppress-heartbeats: [D, O, S, S1]}
 
 check:
-  always: [keys-safe]
+  always: [no-lost-writes]
   sometimes: [promoted]
 
 expect:
-  keys-safe: violated
+  no-lost-writes: violated
   promoted: reached
-  valkey-8.0: {keys-safe: holds}
+  valkey-8.0: {no-lost-writes: holds}

@@ -1,20 +1,19 @@
-# Both endings of one crash: D1 is elected without the slot, as in
-# destination-dies-before-its-replica-learns.yaml, or it is refused, as in
-# destination-dies-and-no-election-succeeds.yaml. D1 says nothing of its own accord, so nobody can
-# tell it more, and what decides is who has heard D's one broadcast by then. `slotlab explain` names
-# the deliveries.
-title: One crash, two endings
-teaches: Which messages of a dead node were delivered decides what its death leads to.
+# D1 is either elected without the slot, as in destination-dies-before-its-replica-learns.yaml, or
+# denied votes, as in destination-dies-and-no-election-succeeds.yaml. D1 sends no periodic
+# heartbeats and therefore triggers no UPDATE, so the outcome depends on which nodes received D's
+# single broadcast. `slotlab check --explain` lists those deliveries.
+title: One crash with two possible outcomes
+description: The outcome depends on which of the crashed node's messages were delivered.
 dialect: [redis-7.0, redis-7.2, valkey-8.0]
 
 cluster:
-  S: {epoch: 2, slots: [7, home]}    # the source
-  D: {epoch: 1, slots: [home]}       # the destination
-  O: {epoch: 3, slots: [home]}       # a bystander, and the second voter
-  D1: {replica of: D}
+  S: {epoch: 2, slots: [7, anchor]}    # the source
+  D: {epoch: 1, slots: [anchor]}       # the destination
+  O: {epoch: 3, slots: [anchor]}       # a bystander, and the second voter
+  D1: {replica-of: D}
 
 operator:
-  fair: on
+  fair: true
   steps:
     - {step: 1, to: D, send: CLUSTER SETSLOT 7 IMPORTING S}
     - {step: 2, to: S, send: CLUSTER SETSLOT 7 MIGRATING D}
@@ -22,18 +21,18 @@ operator:
     - {step: 5, to: S, send: CLUSTER SETSLOT 7 NODE D}
 
 faults:
-  - {crash: D, at most: 1, after step: 5, restart: never}
+  - {crash: D, max: 1, after-step: 5, restart: never}
 
-servers: {failure detection: on}
+servers: {failure-detection: true}
 
-network: {silent: [D, D1, [S, D], [S, D1], [O, D], [O, D1]]}
+network: {suppress-heartbeats: [D, D1, [S, D], [S, D1], [O, D], [O, D1]]}
 
 check:
-  eventually always: [replaceable]
+  eventually-always: [failover-possible]
   sometimes: [promoted, promoted-and-unowned]
 
 expect:
-  replaceable: violated
+  failover-possible: violated
   promoted: reached
   promoted-and-unowned: reached
-  valkey-8.0: {promoted-and-unowned: not reached}
+  valkey-8.0: {promoted-and-unowned: unreachable}

@@ -1,26 +1,25 @@
-# Reported as redis/redis#9526. Of two keys in one slot one has moved. A command that names both is
-# told to try again, as long as the keys lie apart; redis-3.0 sends it on with ASK first, for
-# nothing.
-title: Two keys, one of them moved
-teaches: While a slot moves, a command with several keys may find no node that has them all.
+# Reported as redis/redis#9526. One of two keys in a slot has migrated. A command on both fails with
+# TRYAGAIN while they are on different nodes. redis-3.0 first replies with an unnecessary ASK.
+title: Multi-key command on a partially migrated slot
+description: During a migration, it is possible that no node holds all keys of a command.
 dialect: [redis-3.0, redis-7.0, redis-7.2, valkey-8.0]
 
 cluster:
-  S: {epoch: 1, slots: [3300, home], keys: {3300: ["{b}2"]}}
-  D: {epoch: 2, slots: [home], keys: {3300: ["{b}1"]}}
+  S: {epoch: 1, slots: [3300, anchor], keys: {3300: ["{b}2"]}}
+  D: {epoch: 2, slots: [anchor], keys: {3300: ["{b}1"]}}
 
 views:
   S: {migrating: {3300: D}}
   D: {importing: {3300: S}}
 
 clients:
-  redirects at most: 0
+  max-redirects: 0
   sessions:
     c:
       map: {3300: S}
       program: ["MGET {b}1 {b}2"]
 
-network: {silent: [S, D]}
+network: {suppress-heartbeats: [S, D]}
 
 check:
   always: [bounded-redirects, linearizable]

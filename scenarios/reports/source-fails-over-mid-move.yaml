@@ -1,15 +1,15 @@
-# Reported as redis/redis#4627 and #4937. A key has moved to D, and S dies before the slot has. Its
-# replica is elected and owns the slot without the migrating mark: it does not know that keys lie at
-# D, and tells a client that there is none. valkey-8.0 gives the marks to replicas as well.
-title: The source fails over in the middle of a move
-teaches: A migrating mark that dies with its master hides every key that has moved.
+# Reported as redis/redis#4627 and #4937. A key has migrated to D, and S fails while it still owns
+# the slot. Its replica is elected without the migrating state, so it reports the key as missing
+# instead of replying ASK. valkey-8.0 replicates the migrating state.
+title: The source fails over during a migration
+description: If a failover loses the migrating state, all migrated keys become unreachable.
 dialect: [redis-3.0, redis-7.0, redis-7.2, valkey-8.0]
 
 cluster:
-  S: {epoch: 1, slots: [3300, home], keys: {3300: ["{b}1"]}}
-  D: {epoch: 2, slots: [home]}
-  O: {epoch: 3, slots: [home]}
-  S1: {replica of: S}
+  S: {epoch: 1, slots: [3300, anchor], keys: {3300: ["{b}1"]}}
+  D: {epoch: 2, slots: [anchor]}
+  O: {epoch: 3, slots: [anchor]}
+  S1: {replica-of: S}
 
 operator:
   steps:
@@ -24,17 +24,17 @@ clients:
       program: ["GET {b}1"]
 
 faults:
-  - {crash: S, at most: 1, after step: 3, restart: never}
+  - {crash: S, max: 1, after-step: 3, restart: never}
 
-servers: {failure detection: on}
+servers: {failure-detection: true}
 
-network: {silent: [S, S1, [D, S], [D, S1], [O, S], [O, S1]]}
+network: {suppress-heartbeats: [S, S1, [D, S], [D, S1], [O, S], [O, S1]]}
 
 check:
-  always: [keys-safe]
+  always: [no-lost-writes]
   sometimes: [promoted]
 
 expect:
-  keys-safe: violated
+  no-lost-writes: violated
   promoted: reached
-  valkey-8.0: {keys-safe: holds}
+  valkey-8.0: {no-lost-writes: holds}

@@ -1,15 +1,15 @@
-# Public report: redis/redis#7116, mended in redis-cli by #10381. A tool told the source first, and
-# stopped, or the destination died, before the destination was told.
-title: A tool tells the source first
-teaches: That a tool's order of the last two commands decides whether its death can lose the slot.
+# Reported as redis/redis#7116 and fixed in redis-cli by #10381. The source executes SETSLOT NODE
+# first. Before the destination does, the tool aborts or the destination fails.
+title: A tool sends SETSLOT NODE to the source first
+description: The order of the last two commands determines whether a tool crash can lose the slot.
 dialect: [redis-3.0, redis-7.0, redis-7.2, valkey-8.0]
 
 cluster:
-  A: {epoch: 1, slots: [7, home]}    # the source
-  B: {epoch: 2, slots: [home]}       # the destination
+  A: {epoch: 1, slots: [7, anchor]}    # the source
+  B: {epoch: 2, slots: [anchor]}       # the destination
 
 operator:
-  may stop: on
+  may-abort: true
   steps:
     - {step: import, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
     - {step: migrate, to: A, send: CLUSTER SETSLOT 7 MIGRATING B}
@@ -17,10 +17,10 @@ operator:
     - {step: destination, to: B, send: CLUSTER SETSLOT 7 NODE B}
 
 faults:
-  - {crash: B, at most: 1, restart: never}
+  - {crash: B, max: 1, restart: never}
 
 check:
-  always: [owned]
-  eventually always: [agreed]
+  always: [slot-has-owner]
+  eventually-always: [views-agree]
 
-expect: {owned: violated, agreed: violated}
+expect: {slot-has-owner: violated, views-agree: violated}

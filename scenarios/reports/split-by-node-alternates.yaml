@@ -1,24 +1,25 @@
-# SplitByNode groups keys by the node of the client's map and promises at most one MOVED per group
-# only if one node owns them all. Here one of two slots has moved to D meanwhile, and the keys of
-# the group alternate: a connection that follows each MOVED pays for every change of the owner.
-title: A group of SplitByNode with two owners
-teaches: A group whose keys alternate between two owners costs one MOVED for each change.
+# SplitByNode groups keys by node according to the client's slot map. It guarantees at most one
+# MOVED per group only if one node owns all the keys. Here one of two slots has since migrated to D,
+# and the keys alternate between the slots, so a connection that follows each MOVED is redirected
+# every time.
+title: A SplitByNode group with two owners
+description: Keys that alternate between two owners cause one MOVED per change of owner.
 dialect: redis-7.0
 
 cluster:
-  S: {epoch: 1, slots: [5061, home], keys: {5061: ["bar", "{bar}2"]}}
-  D: {epoch: 2, slots: [3300, home], keys: {3300: ["b", "{b}2"]}}
+  S: {epoch: 1, slots: [5061, anchor], keys: {5061: ["bar", "{bar}2"]}}
+  D: {epoch: 2, slots: [3300, anchor], keys: {3300: ["b", "{b}2"]}}
 
 clients:
-  redirects at most: 1
-  moved at most: 3
+  max-redirects: 1
+  max-moved: 3
   sessions:
     c:
       policy: redisc
       map: {3300: S, 5061: S}
       program: ["GET b", "GET bar", "GET {b}2", "GET {bar}2"]
 
-network: {silent: [S, D]}
+network: {suppress-heartbeats: [S, D]}
 
 check:
   always: [bounded-redirects, linearizable]

@@ -1,23 +1,23 @@
-# The wrong order, and the operator walks away before the destination is told (hazard H1).
-title: An import that finishes by itself
-teaches: How a rule of Valkey 8 repairs the wrong order.
+# Step 5 runs first, and the operator aborts before step 4 (hazard H1).
+title: An import completes automatically
+description: The auto-finalise-import rule of Valkey 8 repairs the wrong order.
 dialect: [valkey-8.0, valkey-8.0-auto-finalise-import]
 
 cluster:
-  A: {epoch: 1, slots: [7, home]}    # the source
-  B: {epoch: 2, slots: [home]}       # the destination
-  C: {epoch: 3, slots: [home]}       # a bystander
+  A: {epoch: 1, slots: [7, anchor]}    # the source
+  B: {epoch: 2, slots: [anchor]}       # the destination
+  C: {epoch: 3, slots: [anchor]}       # a bystander
 
 operator:
-  fair: on
+  fair: true
   steps:
     - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
     - {step: 2, to: A, send: CLUSTER SETSLOT 7 MIGRATING B}
     - {step: 5, to: A, send: CLUSTER SETSLOT 7 NODE B}
 
 check:
-  leads to: [{procedure-done: agreed}]
+  leads-to: [{procedure-done: views-agree}]
 
 expect:
-  procedure-done leads to agreed: holds
-  valkey-8.0-auto-finalise-import: {procedure-done leads to agreed: violated}
+  procedure-done leads to views-agree: holds
+  valkey-8.0-auto-finalise-import: {procedure-done leads to views-agree: violated}

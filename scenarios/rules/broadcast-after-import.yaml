@@ -1,26 +1,25 @@
-# The destination sends no heartbeat by its timer here ('silent'): the time from step 4 to its next
-# one is all that this search is about. With the broadcast everybody knows the new owner as soon as
-# step 4 is done.
+# The destination's periodic heartbeats are suppressed to model the interval between step 4 and its
+# next heartbeat. In that interval, other nodes can learn the new owner only from the broadcast.
 title: Between step 4 and the destination's next heartbeat
-teaches: What the broadcast after an import is good for.
+description: The broadcast after an import announces the new owner immediately.
 dialect: [redis-7.0, redis-7.0-broadcast-after-import]
 
 cluster:
-  A: {epoch: 1, slots: [7, home]}    # the source
-  B: {epoch: 2, slots: [home]}       # the destination
-  C: {epoch: 3, slots: [home]}       # a bystander
+  A: {epoch: 1, slots: [7, anchor]}    # the source
+  B: {epoch: 2, slots: [anchor]}       # the destination
+  C: {epoch: 3, slots: [anchor]}       # a bystander
 
 operator:
-  fair: on
+  fair: true
   steps:
     - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
     - {step: 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
 
-network: {silent: [B]}
+network: {suppress-heartbeats: [B]}
 
 check:
-  leads to: [{procedure-done: agreed}]
+  leads-to: [{procedure-done: views-agree}]
 
 expect:
-  procedure-done leads to agreed: holds
-  redis-7.0-broadcast-after-import: {procedure-done leads to agreed: violated}
+  procedure-done leads to views-agree: holds
+  redis-7.0-broadcast-after-import: {procedure-done leads to views-agree: violated}

@@ -1,24 +1,24 @@
-# B imports slot 7 from A when A's replica takes over. A slot that is being imported is never
-# rebound by the new master's claim, so B learns of the failover from A itself, which says that it
-# follows A1 now. Without the rule the slot stays with A in B's eyes, for ever.
-title: A failover that an importing node hears of
-teaches: Why the old master's word moves its slots to the new one.
+# A's replica is promoted while B is importing slot 7 from A. B ignores the new master's claim to an
+# importing slot, and updates it only when A announces that it replicates A1. Without the rule, B
+# maps the slot to A indefinitely.
+title: An importing node learns of a failover from the old master
+description: When a master announces its demotion, its slots are reassigned to the new master.
 dialect: [redis-8, redis-8-failover-moves-slots]
 
 cluster:
-  A: {epoch: 1, slots: [7, home]}
-  B: {epoch: 2, slots: [home]}
-  A1: {replica of: A}
+  A: {epoch: 1, slots: [7, anchor]}
+  B: {epoch: 2, slots: [anchor]}
+  A1: {replica-of: A}
 
 operator:
-  fair: on
+  fair: true
   steps:
     - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
     - {step: over, to: A1, send: CLUSTER FAILOVER TAKEOVER}
 
 check:
-  leads to: [{procedure-done: agreed}]
+  leads-to: [{procedure-done: views-agree}]
 
 expect:
-  procedure-done leads to agreed: holds
-  redis-8-failover-moves-slots: {procedure-done leads to agreed: violated}
+  procedure-done leads to views-agree: holds
+  redis-8-failover-moves-slots: {procedure-done leads to views-agree: violated}

@@ -1,26 +1,26 @@
-# B holds a key of a slot of A, left from an aborted migration, and restarts. Up to Redis 7.2 it
-# then marks the slot importing, which nobody asked for; Valkey 8 deletes the key.
-title: A key of another's slot, found at a restart
-teaches: Where marks can come from that no operator set.
+# After an aborted migration, B holds a key in A's slot and restarts. Versions up to Redis 7.2 set
+# the slot to importing. Valkey 8 deletes the key.
+title: A node restarts with a key in another node's slot
+description: A restart can set a slot to importing without an operator command.
 dialect: [redis-7.0, redis-7.0-foreign-keys-mark-importing]
 
 cluster:
-  A: {epoch: 1, slots: [7, home]}
-  B: {epoch: 2, slots: [home], keys: {7: 1}}
+  A: {epoch: 1, slots: [7, anchor]}
+  B: {epoch: 2, slots: [anchor], keys: {7: 1}}
 
 operator:
   steps:
     - {step: look, to: B, send: CLUSTER INFO}
 
 faults:
-  - {crash: B, at most: 1}
+  - {crash: B, max: 1}
 
 check:
-  always: [owned, closed]
+  always: [slot-has-owner, no-open-slots]
   sometimes: [crashed]
 
 expect:
-  owned: holds
-  closed: violated
+  slot-has-owner: holds
+  no-open-slots: violated
   crashed: reached
-  redis-7.0-foreign-keys-mark-importing: {closed: holds}
+  redis-7.0-foreign-keys-mark-importing: {no-open-slots: holds}

@@ -1,24 +1,24 @@
-# One node forgets a live master (hazard H13). If that is its own affair, gossip brings the master
-# back; if all follow it, nobody is left who knows it.
-title: A live master is forgotten by one, or by all
-teaches: How far one FORGET reaches.
+# One node forgets a live master (hazard H13). If FORGET is local, gossip adds the master again. If
+# it is propagated, no node remains that could gossip about the master.
+title: CLUSTER FORGET with and without propagation
+description: The forget-gossiped rule applies one FORGET to the whole cluster.
 dialect: [redis-7.0, redis-7.0+forget-gossiped]
 
 cluster:
-  A: {epoch: 1, slots: [7, home]}
-  B: {epoch: 2, slots: [home]}
-  C: {epoch: 3, slots: [home]}
+  A: {epoch: 1, slots: [7, anchor]}
+  B: {epoch: 2, slots: [anchor]}
+  C: {epoch: 3, slots: [anchor]}
 
 operator:
-  fair: on
+  fair: true
   steps:
     - {step: forget, to: B, send: CLUSTER FORGET A}
 
-network: {heartbeats: ping and pong}
+network: {heartbeats: ping-pong}
 
 check:
-  leads to: [{procedure-done: agreed}]
+  leads-to: [{procedure-done: views-agree}]
 
 expect:
-  procedure-done leads to agreed: holds
-  redis-7.0+forget-gossiped: {procedure-done leads to agreed: violated}
+  procedure-done leads to views-agree: holds
+  redis-7.0+forget-gossiped: {procedure-done leads to views-agree: violated}

@@ -1,30 +1,30 @@
-# What if an importing node did listen to what the bus says of the slot? In one migration with
-# distinct epochs there is no claim that could mislead it: nothing changes.
-title: Without the pinning of importing slots
-teaches: A rule whose absence one migration alone cannot show.
+# With one migration and distinct config epochs, no claim can mislead the importing node, so the
+# verdicts are the same as with the rule enabled.
+title: An importing node accepts gossip about the slot
+description: Disabling importing-slot-pinned has no effect on a single migration.
 dialect: redis-7.0
-rules: {importing-slot-pinned: off}
+rules: {importing-slot-pinned: false}
 
 cluster:
-  A: {epoch: 1, slots: [7, home]}    # the source
-  B: {epoch: 2, slots: [home]}       # the destination
-  C: {epoch: 3, slots: [home]}       # a bystander
+  A: {epoch: 1, slots: [7, anchor]}    # the source
+  B: {epoch: 2, slots: [anchor]}       # the destination
+  C: {epoch: 3, slots: [anchor]}       # a bystander
 
 operator:
-  may stop: on
+  may-abort: true
   steps:
     - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
     - {step: 2, to: A, send: CLUSTER SETSLOT 7 MIGRATING B}
-    - {step: 3, move keys: 7, from: A, to: B}
+    - {step: 3, migrate-keys: 7, from: A, to: B}
     - {step: 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
     - {step: 5, to: A, send: CLUSTER SETSLOT 7 NODE B}
     - {step: 6, to: C, send: CLUSTER SETSLOT 7 NODE B}
 
 faults:
-  - {crash: any, restart: any time}
+  - {crash: any, restart: anytime}
 
 check:
-  always: [owned]
-  eventually always: [agreed]
+  always: [slot-has-owner]
+  eventually-always: [views-agree]
 
-expect: {owned: holds, agreed: holds}
+expect: {slot-has-owner: holds, views-agree: holds}

@@ -1,23 +1,23 @@
-# What if an importing node did listen to what the bus says of the slot? Then it would see that the
-# source's replica has taken over. The rule keeps it from seeing just that (hazard H4).
-title: An importing slot that the bus may rebind
-teaches: What it costs that an importing slot is pinned.
+# The rule makes a node ignore claims to a slot that it is importing, including the claim of the
+# source's promoted replica (hazard H4). Without the rule, the node learns the new owner.
+title: The source fails over while the slot is importing
+description: With importing-slot-pinned, the destination misses the source's failover.
 dialect: [redis-7.0, redis-7.0-importing-slot-pinned]
 
 cluster:
-  A: {epoch: 1, slots: [7, home]}    # the source
-  B: {epoch: 2, slots: [home]}       # the destination
-  A1: {replica of: A}
+  A: {epoch: 1, slots: [7, anchor]}    # the source
+  B: {epoch: 2, slots: [anchor]}       # the destination
+  A1: {replica-of: A}
 
 operator:
-  fair: on
+  fair: true
   steps:
     - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
     - {step: over, to: A1, send: CLUSTER FAILOVER TAKEOVER}
 
 check:
-  leads to: [{procedure-done: agreed}]
+  leads-to: [{procedure-done: views-agree}]
 
 expect:
-  procedure-done leads to agreed: violated
-  redis-7.0-importing-slot-pinned: {procedure-done leads to agreed: holds}
+  procedure-done leads to views-agree: violated
+  redis-7.0-importing-slot-pinned: {procedure-done leads to views-agree: holds}

@@ -1,16 +1,17 @@
-# The source's last slot leaves, and the source is told before it hears of it. With the rule it
-# becomes a replica of the destination at once; without, it stays a master with nothing to serve.
-title: The last slot leaves its master
-teaches: What becomes of a master that gives its last slot away.
+# The source receives SETSLOT NODE for its last slot before the destination's claim. With the rule,
+# it immediately becomes a replica of the destination. Without it, the source remains a master
+# without slots.
+title: A master releases its last slot
+description: With last-slot-demotes-source, a master that releases its last slot becomes a replica.
 dialect: [redis-7.0, redis-7.0-last-slot-demotes-source]
 
 cluster:
-  A: {epoch: 1, slots: [7]}          # the source, with nothing else
-  B: {epoch: 2, slots: [home]}       # the destination
-  C: {epoch: 3, slots: [home]}       # a bystander
+  A: {epoch: 1, slots: [7]}         # the source, with no other slots
+  B: {epoch: 2, slots: [anchor]}    # the destination
+  C: {epoch: 3, slots: [anchor]}    # a bystander
 
 operator:
-  fair: on
+  fair: true
   steps:
     - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
     - {step: 2, to: A, send: CLUSTER SETSLOT 7 MIGRATING B}
@@ -18,10 +19,10 @@ operator:
     - {step: 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
 
 check:
-  leads to: [{procedure-done: agreed}]
+  leads-to: [{procedure-done: views-agree}]
   sometimes: [demoted]
 
 expect:
-  procedure-done leads to agreed: holds
+  procedure-done leads to views-agree: holds
   demoted: reached
-  redis-7.0-last-slot-demotes-source: {demoted: not reached}
+  redis-7.0-last-slot-demotes-source: {demoted: unreachable}

@@ -1,31 +1,33 @@
-# What if two masters with one config epoch both kept it? A and B start with the same epoch.
-# Nobody takes a new one behind B's back, so step 4 works; but if the operator never comes to
-# step 4, the epochs stay equal for ever.
-title: Without the resolution of epoch collisions
-teaches: The rule that keeps epochs distinct is also what breaks the manual's order when they are
-  not.
+# A and B start with the same config epoch. Without collision resolution, no bump races with step 4,
+# so the migration is safe. However, if the operator never reaches step 4, the epochs stay equal
+# indefinitely.
+title: Without epoch collision resolution
+description: Collision resolution keeps epochs distinct, but can break a concurrent migration.
 dialect: [redis-7.0, redis-7.0-epoch-collision-resolved]
 
 cluster:
-  A: {epoch: 1, slots: [7, home]}    # the source
-  B: {epoch: 1, slots: [home]}       # the destination
-  C: {epoch: 2, slots: [home]}       # a bystander
+  A: {epoch: 1, slots: [7, anchor]}    # the source
+  B: {epoch: 1, slots: [anchor]}       # the destination
+  C: {epoch: 2, slots: [anchor]}       # a bystander
 
 operator:
   steps:
     - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
     - {step: 2, to: A, send: CLUSTER SETSLOT 7 MIGRATING B}
-    - {step: 3, move keys: 7, from: A, to: B}
+    - {step: 3, migrate-keys: 7, from: A, to: B}
     - {step: 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
     - {step: 5, to: A, send: CLUSTER SETSLOT 7 NODE B}
     - {step: 6, to: C, send: CLUSTER SETSLOT 7 NODE B}
 
 check:
-  always: [owned]
-  eventually always: [agreed, unique-epochs]
+  always: [slot-has-owner]
+  eventually-always: [views-agree, unique-epochs]
 
 expect:
-  owned: violated
-  agreed: violated
+  slot-has-owner: violated
+  views-agree: violated
   unique-epochs: holds
-  redis-7.0-epoch-collision-resolved: {owned: holds, agreed: holds, unique-epochs: violated}
+  redis-7.0-epoch-collision-resolved:
+    slot-has-owner: holds
+    views-agree: holds
+    unique-epochs: violated

@@ -1,28 +1,28 @@
-# What if SETSLOT NODE did not take a new config epoch? B, with a smaller epoch than A's,
-# claims the slot, A's next heartbeat takes it back, and step 5 gives it away for good.
-title: Without the new epoch of step 4
-teaches: What the bump without consensus is good for.
+# If SETSLOT NODE does not bump the config epoch, B claims the slot with a lower epoch than A's. A's
+# next heartbeat reclaims the slot, and step 5 then leaves it permanently without an owner.
+title: Without the epoch bump in step 4
+description: The epoch bump without consensus makes the destination's claim win.
 dialect: [redis-7.0, redis-7.0-bump-on-import]
 
 cluster:
-  A: {epoch: 2, slots: [7, home]}    # the source
-  B: {epoch: 1, slots: [home]}       # the destination
-  C: {epoch: 3, slots: [home]}       # a bystander
+  A: {epoch: 2, slots: [7, anchor]}    # the source
+  B: {epoch: 1, slots: [anchor]}       # the destination
+  C: {epoch: 3, slots: [anchor]}       # a bystander
 
 operator:
   steps:
     - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
     - {step: 2, to: A, send: CLUSTER SETSLOT 7 MIGRATING B}
-    - {step: 3, move keys: 7, from: A, to: B}
+    - {step: 3, migrate-keys: 7, from: A, to: B}
     - {step: 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
     - {step: 5, to: A, send: CLUSTER SETSLOT 7 NODE B}
     - {step: 6, to: C, send: CLUSTER SETSLOT 7 NODE B}
 
 check:
-  always: [owned]
-  eventually always: [agreed]
+  always: [slot-has-owner]
+  eventually-always: [views-agree]
 
 expect:
-  owned: holds
-  agreed: holds
-  redis-7.0-bump-on-import: {owned: violated, agreed: violated}
+  slot-has-owner: holds
+  views-agree: holds
+  redis-7.0-bump-on-import: {slot-has-owner: violated, views-agree: violated}

@@ -1,24 +1,24 @@
-# A slip: the slot is given to a replica. Refused, the slot stays where it is; accepted, it belongs
-# to a node that cannot claim it.
-title: A slot is given to a replica
-teaches: Why SETSLOT asks for the role of the node that it names.
+# The operator assigns the slot to a replica by mistake. If the command is rejected, the owner is
+# unchanged. If it is accepted, the slot is assigned to a node that cannot claim it.
+title: A slot is assigned to a replica
+description: SETSLOT must check that the target node is a master.
 dialect: [redis-7.0, redis-7.0-setslot-checks-replica-target]
 
 cluster:
-  A: {epoch: 1, slots: [7, home]}    # the source
-  B: {epoch: 2, slots: [home]}       # the destination
-  B1: {replica of: B}
+  A: {epoch: 1, slots: [7, anchor]}    # the source
+  B: {epoch: 2, slots: [anchor]}       # the destination
+  B1: {replica-of: B}
 
 operator:
-  fair: on
+  fair: true
   steps:
     - {step: slip, to: A, send: CLUSTER SETSLOT 7 NODE B1}
 
 check:
-  always: [owned]
+  always: [slot-has-owner]
   sometimes: [command-refused]
 
 expect:
-  owned: holds
+  slot-has-owner: holds
   command-refused: reached
-  redis-7.0-setslot-checks-replica-target: {owned: violated, command-refused: not reached}
+  redis-7.0-setslot-checks-replica-target: {slot-has-owner: violated, command-refused: unreachable}

@@ -1,17 +1,18 @@
-# The migration is done in the manual's order, and the destination's replica, which may not have
-# heard of it, takes over. Where its replica executes SETSLOT before the destination does, it knows.
-# (No heartbeat of A or B interferes here; scenarios/replicas has what they can undo.)
-title: The destination's replica takes over
-teaches: Why SETSLOT goes to the replicas first.
+# After a migration in the documented order, the destination's replica is promoted, possibly before
+# it receives the destination's claim. If it has executed SETSLOT before its master, it already
+# knows the new owner. Heartbeats from A and B are suppressed; scenarios/replicas shows what they
+# can undo.
+title: The destination's replica is promoted after a migration
+description: Applying SETSLOT on the replicas first preserves the slot across a failover.
 dialect: [valkey-8.0, valkey-8.0-setslot-replicated-first]
 
 cluster:
-  A: {epoch: 1, slots: [7, home]}    # the source
-  B: {epoch: 2, slots: [home]}       # the destination
-  B1: {replica of: B}
+  A: {epoch: 1, slots: [7, anchor]}    # the source
+  B: {epoch: 2, slots: [anchor]}       # the destination
+  B1: {replica-of: B}
 
 operator:
-  fair: on
+  fair: true
   steps:
     - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
     - {step: 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
@@ -19,15 +20,15 @@ operator:
     - {step: over, to: B1, send: CLUSTER FAILOVER TAKEOVER}
 
 faults:
-  - {crash: B, at most: 1, after step: 5, restart: never}
+  - {crash: B, max: 1, after-step: 5, restart: never}
 
-network: {silent: [A, B]}
+network: {suppress-heartbeats: [A, B]}
 
 check:
-  leads to: [{procedure-done: owned}]
+  leads-to: [{procedure-done: slot-has-owner}]
   sometimes: [crashed]
 
 expect:
-  procedure-done leads to owned: holds
+  procedure-done leads to slot-has-owner: holds
   crashed: reached
-  valkey-8.0-setslot-replicated-first: {procedure-done leads to owned: violated}
+  valkey-8.0-setslot-replicated-first: {procedure-done leads to slot-has-owner: violated}

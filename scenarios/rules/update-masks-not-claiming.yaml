@@ -1,17 +1,17 @@
-# A gives slot 7 away and takes slot 8, with a new epoch. C tells B, which still claims 8, about A:
-# if C did not leave out the slot that A no longer claims, B would hand 7 back to A while taking it
-# over. (B claims 7 without an import, hence with its old epoch, which is what makes it weak.)
-title: News about an owner that name a slot it has let go
-teaches: Why an UPDATE leaves out the slots that their owner stopped claiming.
+# A releases slot 7 and imports slot 8 with a new config epoch. B still claims slot 8, so C sends it
+# an UPDATE about A. If the UPDATE includes slot 7, B returns that slot to A just after taking it.
+# B's claim loses because B takes slot 7 without IMPORTING, and therefore without an epoch bump.
+title: An UPDATE lists a slot that its owner has released
+description: An UPDATE must omit the slots that the owner has stopped claiming.
 dialect: [redis-7.2, redis-7.2-update-masks-not-claiming]
 
 cluster:
-  A: {epoch: 1, slots: [7, home]}
-  B: {epoch: 2, slots: [8, home]}
-  C: {epoch: 3, slots: [home]}
+  A: {epoch: 1, slots: [7, anchor]}
+  B: {epoch: 2, slots: [8, anchor]}
+  C: {epoch: 3, slots: [anchor]}
 
 operator:
-  fair: on
+  fair: true
   steps:
     - {step: 7 leaves A, to: A, send: CLUSTER SETSLOT 7 NODE B}
     - {step: 8 is imported, to: A, send: CLUSTER SETSLOT 8 IMPORTING B}
@@ -19,8 +19,8 @@ operator:
     - {step: 7 arrives at B, to: B, send: CLUSTER SETSLOT 7 NODE B}
 
 check:
-  leads to: [{procedure-done: agreed}]
+  leads-to: [{procedure-done: views-agree}]
 
 expect:
-  procedure-done leads to agreed: holds
-  redis-7.2-update-masks-not-claiming: {procedure-done leads to agreed: violated}
+  procedure-done leads to views-agree: holds
+  redis-7.2-update-masks-not-claiming: {procedure-done leads to views-agree: violated}

@@ -1,26 +1,26 @@
-# The source's replica cannot hear the destination. A third node sees that the replica speaks for a
-# master that has lost the slot, and sends it an UPDATE.
-title: Nobody tells a replica that its master is out of date
-teaches: Why replicas are sent UPDATEs as well.
+# The source's replica cannot receive messages from the destination. Another node detects that the
+# replica advertises a slot that its master has lost, and sends it an UPDATE.
+title: A replica advertises its master's stale slots
+description: Replicas also need UPDATE messages to converge.
 dialect: [redis-7.0, redis-7.0-update-to-replicas]
 
 cluster:
-  A: {epoch: 2, slots: [7, home]}    # the source
-  B: {epoch: 1, slots: [home]}       # the destination
-  A1: {replica of: A}
+  A: {epoch: 2, slots: [7, anchor]}    # the source
+  B: {epoch: 1, slots: [anchor]}       # the destination
+  A1: {replica-of: A}
 
 operator:
-  fair: on
+  fair: true
   steps:
     - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
     - {step: 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
 
 faults:
-  - {cut: [B, A1], both ways: off, heals: never}
+  - {partition: [B, A1], symmetric: false, heals: never}
 
 check:
-  leads to: [{procedure-done: agreed}]
+  leads-to: [{procedure-done: views-agree}]
 
 expect:
-  procedure-done leads to agreed: holds
-  redis-7.0-update-to-replicas: {procedure-done leads to agreed: violated}
+  procedure-done leads to views-agree: holds
+  redis-7.0-update-to-replicas: {procedure-done leads to views-agree: violated}

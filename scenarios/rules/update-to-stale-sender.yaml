@@ -1,26 +1,26 @@
-# The source cannot hear the destination. What tells it that the slot is gone is a third node, which
-# sees it claim the slot with an old epoch and sends it an UPDATE.
-title: Nobody tells a master that it is out of date
-teaches: What UPDATE messages are good for.
+# The source cannot receive messages from the destination. A third node detects that the source
+# claims the slot with a stale config epoch, and sends it an UPDATE.
+title: A master advertises a stale claim
+description: An UPDATE corrects a master that cannot receive the new owner's heartbeats.
 dialect: [redis-7.0, redis-7.0-update-to-stale-sender]
 
 cluster:
-  A: {epoch: 1, slots: [7, home]}    # the source
-  B: {epoch: 2, slots: [home]}       # the destination
-  C: {epoch: 3, slots: [home]}       # a bystander
+  A: {epoch: 1, slots: [7, anchor]}    # the source
+  B: {epoch: 2, slots: [anchor]}       # the destination
+  C: {epoch: 3, slots: [anchor]}       # a bystander
 
 operator:
-  fair: on
+  fair: true
   steps:
     - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
     - {step: 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
 
 faults:
-  - {cut: [B, A], both ways: off, heals: never}
+  - {partition: [B, A], symmetric: false, heals: never}
 
 check:
-  leads to: [{procedure-done: agreed}]
+  leads-to: [{procedure-done: views-agree}]
 
 expect:
-  procedure-done leads to agreed: holds
-  redis-7.0-update-to-stale-sender: {procedure-done leads to agreed: violated}
+  procedure-done leads to views-agree: holds
+  redis-7.0-update-to-stale-sender: {procedure-done leads to views-agree: violated}

@@ -1,19 +1,19 @@
-# A replica of A asks for votes, is then told to follow B, and asks for B's place. If what it had
-# begun goes on, the votes that were given for A's slots make it master of B's, though A and C would
-# never vote for that: they know that B's slot 7 is C's by now. The last step succeeds only if that
-# slot has become the replica's.
-title: Votes for one master's slots take another's
-teaches: Why a replica that changes its master begins its election anew.
+# A replica of A requests votes, is reconfigured to replicate B, and starts a failover of B. If the
+# first election is not reset, the votes for A's slots make it the master of B's slots. A and C
+# would deny that request, because they know that C now owns slot 7. The last step succeeds only if
+# the replica has become the owner of that slot.
+title: Votes to replace one master are used to replace another
+description: A replica must reset its election when it changes masters.
 dialect: [redis-7.0, redis-7.0-votes-survive-reparenting]
 
 cluster:
-  A: {epoch: 1, slots: [home]}
-  B: {epoch: 2, slots: [7, home]}
-  C: {epoch: 3, slots: [home]}
-  A1: {replica of: A}
+  A: {epoch: 1, slots: [anchor]}
+  B: {epoch: 2, slots: [7, anchor]}
+  C: {epoch: 3, slots: [anchor]}
+  A1: {replica-of: A}
 
 operator:
-  fair: on
+  fair: true
   steps:
     - {step: over, to: A1, send: CLUSTER FAILOVER FORCE}
     - {step: move, to: A1, send: CLUSTER REPLICATE B}
@@ -22,8 +22,8 @@ operator:
     - {step: again, to: A1, send: CLUSTER FAILOVER FORCE}
     - {step: proof, to: A1, send: CLUSTER SETSLOT 7 MIGRATING C}
 
-servers: {elections: 2}
-network: {silent: [A, B, C, A1]}
+servers: {max-elections: 2}
+network: {suppress-heartbeats: [A, B, C, A1]}
 
 check:
   sometimes: [command-refused, procedure-done]
@@ -31,4 +31,4 @@ check:
 expect:
   command-refused: reached
   procedure-done: reached
-  redis-7.0-votes-survive-reparenting: {procedure-done: not reached}
+  redis-7.0-votes-survive-reparenting: {procedure-done: unreachable}

@@ -1,26 +1,26 @@
-# A move was given up by SETSLOT STABLE at both ends when two of three keys had gone. Nothing is
-# open, so fix sees nothing to do, unless it is told to search for slots with several owners. Then
-# it gives the slot to B, which has most keys, and asks A for the last one. A owns the slot no more
-# and says MOVED, as seen on Redis 7.0.15 (redis/redis#8353); or it has heard of B's claim by then,
-# and has deleted the key.
-title: fix for several owners
-teaches: --cluster-search-multiple-owners takes a slot from its owner, and leaves or loses its keys.
+# A migration was aborted with SETSLOT STABLE on both nodes after two of three keys had moved. No
+# slot is open, so the tool acts only if it searches for multiple owners. It then assigns the slot
+# to B, which has more keys, and tries to migrate the last key from A. A no longer owns the slot and
+# replies MOVED, as observed on Redis 7.0.15 (redis/redis#8353), or it has already received B's
+# claim and deleted the key.
+title: redis-cli --cluster fix with multiple owners
+description: With --cluster-search-multiple-owners, the old owner's keys are orphaned or lost.
 dialect: redis-7.0
 
 cluster:
-  A: {epoch: 1, slots: [7, home], keys: {7: 1}}
-  B: {epoch: 2, slots: [home], keys: {7: 2}}
-  C: {epoch: 3, slots: [home]}
+  A: {epoch: 1, slots: [7, anchor], keys: {7: 1}}
+  B: {epoch: 2, slots: [anchor], keys: {7: 2}}
+  C: {epoch: 3, slots: [anchor]}
 
-operator: {tool: fix 7.0, slot: 7, search multiple owners: on, fair: on}
+operator: {tool: fix 7.0, slot: 7, search-multiple-owners: true, fair: true}
 
 check:
-  always: [keys-kept]
-  eventually always: [no-stray-key]
+  always: [no-key-loss]
+  eventually-always: [no-orphaned-keys]
   sometimes: [command-refused, procedure-done]
 
 expect:
-  keys-kept: violated
-  no-stray-key: violated
+  no-key-loss: violated
+  no-orphaned-keys: violated
   command-refused: reached
   procedure-done: reached

@@ -1,16 +1,16 @@
-# The second reshard begins the moment the first has ended. That is too early: its destination may
-# not have heard yet that its source took a new config epoch.
-title: Two reshards, the second right after the first
-teaches: Why "one after the other" means when all nodes have heard of the first.
+# The second reshard starts as soon as the first has finished. At that point, its destination may
+# not know yet that its source has bumped its config epoch.
+title: Two back-to-back reshards
+description: Sequential reshards are safe only after the first has propagated to all nodes.
 dialect: [redis-7.0, valkey-8.0]
 cluster:
-  A: {epoch: 1, slots: [7, home]}
-  B: {epoch: 2, slots: [8, home], keys: {8: 1}}
-  C: {epoch: 3, slots: [home]}
+  A: {epoch: 1, slots: [7, anchor]}
+  B: {epoch: 2, slots: [8, anchor], keys: {8: 1}}
+  C: {epoch: 3, slots: [anchor]}
 operators:
-  first: {tool: reshard 7.0, slot: 7, from: A, to: B, fair: on}
-  second: {tool: reshard 7.0, slot: 8, from: B, to: C, fair: on, wait for: first}
-network: {silent: [A, C]}
+  first: {tool: reshard 7.0, slot: 7, from: A, to: B, fair: true}
+  second: {tool: reshard 7.0, slot: 8, from: B, to: C, fair: true, wait-for: first}
+network: {suppress-heartbeats: [A, C]}
 check:
-  always: [owned, keys-kept]
-expect: {owned: violated, keys-kept: violated}
+  always: [slot-has-owner, no-key-loss]
+expect: {slot-has-owner: violated, no-key-loss: violated}

@@ -1,28 +1,28 @@
-# redis-cli --cluster rebalance brings in a new master. Of four slots A has all; with empty masters
-# in use each is due two, and A gives its two lowest, one after the other.
+# redis-cli --cluster rebalance populates a new master. A owns all four slots. With
+# use-empty-masters, the target is two slots per master, so A's two lowest slots are migrated.
 title: Rebalance onto an empty master
-teaches: A rebalance is one move of a slot after another, and a failure ends it halfway.
+description: A rebalance migrates slots sequentially, and a failure leaves it incomplete.
 dialect: [redis-7.0, valkey-8.0]
 
 cluster:
   A: {epoch: 1, slots: [1-4]}
   B: {epoch: 2}
 
-operator: {tool: rebalance 7.0, use empty masters: on, fair: on}
+operator: {tool: rebalance 7.0, use-empty-masters: true, fair: true}
 
 faults:
-  - {crash: B, at most: 1}
+  - {crash: B, max: 1}
 
 check:
-  always: [owned, one-owner]
-  eventually always: [agreed, procedure-ends]
-  sometimes: [procedure-done, owner-changed, operator-stopped]
+  always: [slot-has-owner, one-owner]
+  eventually-always: [views-agree, procedure-terminates]
+  sometimes: [procedure-done, owner-changed, operator-aborted]
 
 expect:
-  owned: holds
+  slot-has-owner: holds
   one-owner: holds
-  agreed: holds
-  procedure-ends: holds
+  views-agree: holds
+  procedure-terminates: holds
   procedure-done: reached
   owner-changed: reached
-  operator-stopped: reached
+  operator-aborted: reached

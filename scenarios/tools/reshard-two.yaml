@@ -1,8 +1,8 @@
-# redis-cli --cluster reshard with two slots: of two sources the one with more slots gives its part
-# rounded up, the other its part rounded down, each its lowest. Here that is both from A. The tool
-# may die anywhere.
-title: Reshard of two slots, and the tool may die
-teaches: A tool that dies between two slots leaves one moved and the other where it was.
+# redis-cli --cluster reshard takes two slots from two sources, lowest slots first. The larger
+# source's share is rounded up and the other's is rounded down, so both slots come from A. The tool
+# may abort at any point.
+title: Reshard of two slots that may be interrupted
+description: A reshard that is interrupted between two slots migrates only the first.
 dialect: [redis-7.0, valkey-8.0]
 
 cluster:
@@ -10,19 +10,19 @@ cluster:
   B: {epoch: 2, slots: [4]}
   C: {epoch: 3, slots: [5]}
 
-operator: {tool: reshard 7.0, slots: 2, from: [B, A], to: C, may stop: on, fair: on}
+operator: {tool: reshard 7.0, slots: 2, from: [B, A], to: C, may-abort: true, fair: true}
 
-network: {silent: [B]}
+network: {suppress-heartbeats: [B]}
 
 check:
-  always: [owned, one-owner]
-  eventually always: [agreed, closed]
-  sometimes: [procedure-done, operator-stopped]
+  always: [slot-has-owner, one-owner]
+  eventually-always: [views-agree, no-open-slots]
+  sometimes: [procedure-done, operator-aborted]
 
 expect:
-  owned: holds
+  slot-has-owner: holds
   one-owner: holds
-  agreed: holds
-  closed: violated
+  views-agree: holds
+  no-open-slots: violated
   procedure-done: reached
-  operator-stopped: reached
+  operator-aborted: reached

@@ -3,7 +3,7 @@
 namespace slotlab::sim {
 
 void fail_assert(const char* file, int line, const char* belief, const std::string& detail) {
-  std::string text = std::string(file) + ":" + std::to_string(line) + ": believed " + belief;
+  std::string text = std::string(file) + ":" + std::to_string(line) + ": assertion failed: " + belief;
   if (!detail.empty()) text += " (" + detail + ")";
   throw InternalError(text);
 }

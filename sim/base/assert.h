@@ -1,6 +1,6 @@
-// Asserts that stay on in every build. They are for our own mistakes only: no scenario file, trace
-// or flag may ever reach one. A failed assert throws InternalError, which the program turns into
-// exit status 70 and a test can catch cheaply.
+// Assertions that are enabled in every build. They detect bugs in Slotlab only: no scenario file,
+// trace or flag may trigger one. A failed assertion throws InternalError, which tests can catch and
+// the program maps to exit status 70.
 #pragma once
 
 #include <stdexcept>
@@ -8,7 +8,7 @@
 
 namespace slotlab::sim {
 
-// Thrown when Slotlab itself is wrong. The text names the place and the belief that failed.
+// Indicates a bug in Slotlab. what() gives the source location and the failed condition.
 class InternalError : public std::logic_error {
   using std::logic_error::logic_error;
 };
@@ -18,8 +18,8 @@ class InternalError : public std::logic_error {
 
 }  // namespace slotlab::sim
 
-// Asserts `belief`; an optional second argument (a std::string) is printed with it.
-#define SIM_ASSERT(belief, ...) \
-  (static_cast<bool>(belief)    \
+// Asserts `condition`. An optional second argument (a std::string) is added to the message.
+#define SIM_ASSERT(condition, ...) \
+  (static_cast<bool>(condition)    \
        ? static_cast<void>(0)   \
-       : ::slotlab::sim::fail_assert(__FILE__, __LINE__, #belief __VA_OPT__(, ) __VA_ARGS__))
+       : ::slotlab::sim::fail_assert(__FILE__, __LINE__, #condition __VA_OPT__(, ) __VA_ARGS__))

@@ -1,14 +1,14 @@
-// The canonical byte form of a plain value. Two values of one type are equal exactly when their
-// bytes are, so these bytes serve interning, fingerprints and equality alike. A struct takes part
-// by listing its members once:
+// Canonical serialization of plain values. Two values of one type are equal if and only if their
+// encodings are, so the encoding is used for interning, fingerprinting and comparison. A struct
+// opts in by defining members():
 //
-//   struct Mark {
+//   struct Assignment {
 //     std::uint8_t slot = 0, node = 0;
 //     auto members() const { return std::tie(slot, node); }
-//     bool operator==(const Mark&) const = default;
+//     bool operator==(const Assignment&) const = default;
 //   };
 //
-// Numbers are written little-endian at their full width, containers with their size first.
+// Integers are little-endian and full width. Variable-size containers are prefixed with their size.
 #pragma once
 
 #include <array>
@@ -93,7 +93,7 @@ void encode(Encoder& out, const T& value) {
   }
 }
 
-// The canonical bytes of one value.
+// Returns the canonical encoding of `value`.
 template <class T>
 std::string canonical_bytes(const T& value) {
   Encoder out;

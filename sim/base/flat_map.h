@@ -1,6 +1,5 @@
-// A map whose entries lie side by side, in the order of their keys. For small maps that are copied
-// and walked more often than they grow: to copy one is to copy bytes. What std::map promises of
-// pointers into it does not hold: insert() and erase() move entries.
+// A map stored as a sorted vector, for small maps that are copied and iterated more often than they
+// are modified. Unlike with std::map, insertion and erasure invalidate pointers and iterators.
 #pragma once
 
 #include <algorithm>
@@ -16,7 +15,7 @@ template <class Key, class Value>
 class FlatMap {
  public:
   struct Entry {
-    Key first;  // not to be changed
+    Key first;  // must not be modified
     Value second;
     auto members() const { return std::tie(first, second); }
     bool operator==(const Entry&) const = default;
@@ -41,12 +40,12 @@ class FlatMap {
     return std::upper_bound(begin(), end(), key,
                             [](Key k, const Entry& entry) { return k < entry.first; });
   }
-  // ERRORS: throws std::out_of_range if there is none.
+  // ERRORS: throws std::out_of_range if the key is absent.
   const Value& at(Key key) const { return checked(find(key))->second; }
   Value& at(Key key) { return const_cast<Value&>(std::as_const(*this).at(key)); }
   Value& operator[](Key key) { return emplace(key, Value{}).first->second; }
 
-  // Changes nothing if the key is there.
+  // Does nothing if the key already exists.
   std::pair<iterator, bool> emplace(Key key, Value value) {
     const auto at = lower_bound(key);
     if (at != end() && at->first == key) return {at, false};
@@ -71,7 +70,7 @@ class FlatMap {
     return std::lower_bound(begin(), end(), key,
                             [](const Entry& entry, Key k) { return entry.first < k; });
   }
-  // Where the key is; the end if nowhere. Of keys that count from 0 each is where it says.
+  // Returns the key's index, or size() if it is absent. O(1) if the keys are 0, 1, 2, ...
   std::ptrdiff_t place(Key key) const {
     const auto guess = static_cast<std::size_t>(key);
     if (guess < size() && entries_[guess].first == key) return static_cast<std::ptrdiff_t>(guess);

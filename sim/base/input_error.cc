@@ -14,7 +14,7 @@ std::string where(const std::string& file, Position at) {
   return at.line == 0 ? file : fmt::format("{}:{}:{}", file, at.line, at.column);
 }
 
-// Case, blanks, dashes and underscores do not count: 'may_stop' is 'may stop' badly typed.
+// Ignores case, spaces, hyphens and underscores, so that 'may_abort' matches 'may-abort'.
 std::string plain(std::string_view text) {
   std::string out;
   for (char c : text) {
@@ -24,7 +24,7 @@ std::string plain(std::string_view text) {
   return lower(out);
 }
 
-// Insertions, deletions, replacements and swaps of neighbours that turn one into the other.
+// Edit distance counting insertions, deletions, substitutions and adjacent transpositions.
 std::size_t edit_distance(const std::string& a, const std::string& b) {
   std::vector<std::size_t> before, last(b.size() + 1), now(b.size() + 1);
   for (std::size_t j = 0; j <= b.size(); ++j) last[j] = j;
@@ -92,10 +92,10 @@ std::string one_of(const std::vector<std::string>& words) {
 std::string did_you_mean(std::string_view typed, const std::vector<std::string>& words) {
   const std::string wanted = plain(typed);
   if (wanted.size() > 40) return "";
-  std::size_t best = 1 + wanted.size() / 3;  // more edits than this is another word
+  std::size_t best = 1 + wanted.size() / 3;  // maximum distance for a suggestion
   std::string found;
   for (const std::string& word : words) {
-    // Whoever has typed the beginning of a word has left out the rest, which is one slip.
+    // A prefix of a candidate counts as one edit away from it.
     const std::size_t distance =
         !wanted.empty() && plain(word).starts_with(wanted) ? 1 : edit_distance(wanted, plain(word));
     const bool different = distance < std::max(wanted.size(), word.size());

@@ -4,7 +4,7 @@
 
 #include <cmath>
 
-namespace slotlab::cli {
+namespace slotlab {
 std::string grouped(std::uint64_t n) {
   std::string text = std::to_string(n);
   for (std::size_t at = text.size(); at > 3;) {
@@ -37,4 +37,4 @@ std::string counted(std::uint64_t n, std::string_view noun) {
   return fmt::format("{} {}{}", grouped(n), noun, n == 1 ? "" : "s");
 }
 
-}  // namespace slotlab::cli
+}  // namespace slotlab

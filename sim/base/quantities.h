@@ -1,16 +1,16 @@
-// Numbers as people read them: "1,127,527,055", "3.2 GB", "3 min 20 s".
+// Human-readable formatting of counts, sizes and durations.
 #pragma once
 
 #include <cstdint>
 #include <string>
 #include <string_view>
 
-namespace slotlab::cli {
+namespace slotlab {
 
 std::string grouped(std::uint64_t n);      // "75,489,733"
 std::string bytes_text(std::uint64_t n);   // "512 B", "3.2 MB"; 1 MB is 1024 * 1024 bytes
 std::string seconds_text(double seconds);  // "0.004 s", "12.3 s", "3 min 20 s"
-// "1 state", "2 states": the plural takes an s.
+// Returns "1 state" or "2,500 states". The plural is formed by appending "s".
 std::string counted(std::uint64_t n, std::string_view noun);
 
-}  // namespace slotlab::cli
+}  // namespace slotlab

@@ -1,6 +1,5 @@
-// Text as people and servers write it: numbers, words, letter case and UTF-8, read one way
-// everywhere. In the namespace of the whole project, since every floor reads text. Nothing here
-// knows of languages: letters are ASCII, and all other bytes are left as they are.
+// String helpers shared by all layers: integer parsing, splitting, case conversion and UTF-8
+// validation. They are locale-independent: case conversion affects ASCII letters only.
 #pragma once
 
 #include <charconv>
@@ -13,8 +12,8 @@
 
 namespace slotlab {
 
-// The number that fills `text` from end to end in decimal digits; leading zeros are allowed, and a
-// minus sign where Number has one. None for anything else, and for what Number has no room for.
+// Parses all of `text` as a decimal integer. Accepts leading zeros, and a minus sign if Number is
+// signed. Returns nullopt if the text is malformed or the value is out of range.
 template <std::integral Number>
 std::optional<Number> read_digits(std::string_view text) {
   Number value = 0;
@@ -24,8 +23,9 @@ std::optional<Number> read_digits(std::string_view text) {
   return value;
 }
 
-// The same, but only as a program prints it: neither "0100" nor "-0". So do Redis and Valkey read
-// numbers (SOURCE: Redis 7.0.15, src/util.c, string2ll), and some would take 0100 for octal.
+// Like read_digits(), but accepts only the canonical form, as Redis and Valkey do. Rejects "-0" and
+// "0100", which could be mistaken for octal.
+// SOURCE: Redis 7.0.15, src/util.c, string2ll.
 template <std::integral Number>
 std::optional<Number> read_number(std::string_view text) {
   const std::string_view digits = text.substr(text.starts_with('-') ? 1 : 0);
@@ -33,7 +33,7 @@ std::optional<Number> read_number(std::string_view text) {
   return read_digits<Number>(text);
 }
 
-// In decimal digits, as std::to_string() has it.
+// Appends `value` in decimal, formatted like std::to_string().
 template <std::integral Number>
 std::string& append_number(std::string& out, Number value) {
   char digits[24];
@@ -42,21 +42,20 @@ std::string& append_number(std::string& out, Number value) {
 
 std::string lower(std::string_view text);
 std::string upper(std::string_view text);
-bool same_word(std::string_view a, std::string_view b);  // letter case does not matter
+bool same_word(std::string_view a, std::string_view b);
 
-// The parts between the separators, empty ones too: always one more than there are separators.
+// Splits at each separator and keeps empty parts, so n separators give n + 1 parts.
 std::vector<std::string_view> split(std::string_view text, char separator);
-std::string joined(const std::vector<std::string>& words);  // by a blank each
-// The words between blanks, tabs and line ends; none is empty.
+std::string joined(const std::vector<std::string>& words);  // separated by single spaces
+// Splits at spaces, tabs, CR and LF, and drops empty parts.
 std::vector<std::string_view> split_words(std::string_view text);
 
-// A byte below 0x20 or 0x7f, such as a tab or a line end.
+// Whether the byte is an ASCII control character: 0x00 to 0x1f, or 0x7f.
 bool is_control(char letter);
 
 // The offset of the first byte that does not belong to a well-formed UTF-8 character (overlong
 // forms, surrogates and values above U+10FFFF are not well-formed); text.size() if all do.
 std::size_t first_invalid_utf8(std::string_view text);
-// Whether a byte goes on with a character that began before it.
 constexpr bool continues_utf8(char byte) {
   return (static_cast<unsigned char>(byte) & 0xc0) == 0x80;
 }

@@ -20,9 +20,9 @@ class Expander {
     state_ = full.initial()[initial];
   }
 
-  // Takes event `i` of the reduced run, after as many harmless deliveries as it needs. One that
-  // changes nothing is left out where there is no room for what it sends.
-  // Returns false if the event is impossible in the full system.
+  // Takes event `i` of the reduced run, preceded by the no-op deliveries that enable it. A
+  // self-loop that cannot be enabled, because its link is full, is skipped. Returns false if the
+  // event is impossible in the full system.
   bool take(const Space& space, const Run& run, const std::vector<State>& states, std::size_t i) {
     const Action action = run.actions[i];
     const std::string sentence = space.describe(states[i], action).text();
@@ -37,9 +37,9 @@ class Expander {
     return true;
   }
 
-  // Delivers what changes nothing and what the reduced run, in state `reduced` of its space, has
-  // dropped, so that a cycle begins and ends with the same links. What is first on a link of the
-  // reduced run stays: it may change nothing now, and yet be what the cycle delivers later.
+  // Delivers the no-op messages that were dropped in state `reduced`, so that a cycle starts and
+  // ends with equal channel states. A message that is at the head of a link in `reduced` stays
+  // queued: it may be a no-op now, but the cycle may deliver it later.
   void drain(const Space& space, const State& reduced) {
     Successors kept;
     space.expand(reduced, space.fingerprint(reduced), kept);
@@ -54,7 +54,8 @@ class Expander {
     }
   }
 
-  // False: the run has been here at the beginning of a cycle before, and repeats from there on.
+  // Starts an iteration of the cycle. Returns false if an earlier iteration started in the same
+  // state, which closes the lasso.
   bool begin_cycle() {
     const auto [begun, fresh] = begun_.try_emplace(state_, run_.actions.size());
     run_.cycle_start = begun->second;
@@ -73,7 +74,7 @@ class Expander {
     return found && full_.describe(state_, action).text() == sentence;
   }
 
-  // A delivery that changes its own link and nothing else, of those that `may_be_taken`.
+  // Returns a delivery that satisfies `accept` and changes only its own link, if there is one.
   template <class MayBeTaken>
   std::optional<Action> harmless(MayBeTaken may_be_taken) {
     expand();
@@ -110,11 +111,12 @@ std::optional<Run> try_concretize(const Space& reduced, const Space& full, const
   }
   if (run.cycle_start == SIZE_MAX) return expander.finish();
   expander.drain(reduced, states[cycle]);
-  // What is sent to a node that stays busy is never heard. Once it fills its link, nothing changes.
+  // Messages to a permanently blocked actor accumulate until the link is full, so unroll the cycle
+  // until the concrete state repeats.
   while (expander.begin_cycle()) {
     for (std::size_t i = cycle; i < run.actions.size(); ++i) {
       if (!expander.take(reduced, run, states, i)) return std::nullopt;
-      expander.drain(reduced, states[i + 1]);  // at once: later it may change something
+      expander.drain(reduced, states[i + 1]);  // now, while the messages are still no-ops
     }
   }
   return expander.finish();

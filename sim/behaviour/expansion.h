@@ -1,6 +1,5 @@
-// Everything that can happen next in one global state, in the fixed order of actions: what there is
-// is the same for every kind of search, and a Builder says what comes of it (SuccessorBuilder, or
-// one of sim/quick).
+// Enumerates the actions enabled in one global state, in canonical order. A Builder
+// (SuccessorBuilder) computes the successor for each action.
 #pragma once
 
 #include <mutex>
@@ -14,7 +13,7 @@ namespace slotlab::sim {
 template <class Builder>
 class Expansion {
  public:
-  // `done`: so many successors have been appended by runs that then missed something.
+  // `done` is the number of successors appended by earlier attempts that ended in a cache miss.
   Expansion(const SystemTables& tables, std::span<const std::uint32_t> state,
             const Fingerprint& fingerprint, Successors& out, std::size_t done)
       : t_(tables),
@@ -23,14 +22,14 @@ class Expansion {
         builder_(tables, state, fingerprint, out),
         done_(done) {}
 
-  // Appends the successors; false if something is missing from the tables. Where the caller gathers
-  // what is missing (Successors::missing), all of it is named at once.
+  // Appends the successors. Returns false on a cache miss. If Successors::missing is set, continues
+  // after a miss to collect the misses of all actions in one pass.
   bool run() { return deliveries() && steps() && faults() && whole_; }
   const Miss& miss() const { return builder_.miss; }
   std::size_t done() const { return done_; }
 
  private:
-  // Whether to go on though something is missing.
+  // Records the miss if the caller collects misses. Returns true if the expansion can continue.
   bool go_on() {
     if (out_.missing == nullptr) return false;
     out_.missing->push_back(t_.told(builder_.miss, state_));
@@ -38,7 +37,7 @@ class Expansion {
     return true;
   }
 
-  // Appends what `build` builds, unless it was appended before.
+  // Appends the successor produced by `build`, unless an earlier attempt appended it.
   template <class Build>
   bool add(Action action, std::uint16_t fairness, const Build& build, bool mends = false) {
     if (++number_ <= done_) return true;
@@ -128,11 +127,12 @@ class Expansion {
   Successors& out_;
   Builder builder_;
   std::size_t done_;
-  std::size_t number_ = 0;  // of successors that came up in this run
-  bool whole_ = true;       // nothing was missing
+  std::size_t number_ = 0;  // successors enumerated in this attempt
+  bool whole_ = true;  // no miss was deferred
 };
 
-// Space::expand by a Builder: goes on until nothing is missing any more.
+// Implements Space::expand(). Expands under the shared lock; on a cache miss, computes the entry
+// under the exclusive lock and resumes.
 template <class Builder>
 void expand_with(SystemTables& t, std::span<const std::uint32_t> state,
                  const Fingerprint& fingerprint, Successors& out) {

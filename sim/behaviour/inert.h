@@ -1,10 +1,10 @@
-// Which messages can no longer change their receiver, and are as good as delivered.
+// Inert-message reduction: drops in-flight messages that can no longer affect their receiver.
 //
-// A message is inert for its receiver in local state l if in every local state that the receiver's
-// local graph reaches from l, delivering it changes nothing and causes no output. Within a round
-// the local graph is the one known when the round began; when the round ends, everything that was
-// dropped is judged again on the graph as it is then, and if one message should have stayed another
-// round starts. docs/reductions.md has the argument and its conditions.
+// A message is inert in local state l if delivering it causes no state change and no output in
+// every state reachable from l in the receiver's local transition graph. The search runs in rounds.
+// Each round uses the graph known at its start. At its end, every drop is validated against the
+// current graph, and another round starts if any drop was unsound. See docs/internals/reductions.md
+// for the soundness argument and its conditions.
 #pragma once
 
 #include <cstddef>
@@ -13,7 +13,7 @@
 #include <tuple>
 #include <vector>
 
-#include "sim/behaviour/numbers.h"
+#include "sim/behaviour/ids.h"
 #include "sim/system/actor.h"
 
 namespace slotlab::sim {
@@ -23,20 +23,20 @@ class InertMessages {
   using ChangesNothing = std::function<bool(ActorId, Id state, Id input)>;
   InertMessages(std::size_t actors, ChangesNothing changes_nothing);
 
-  // An input that the search took led from one local state to another one.
+  // Records a local transition taken by the search.
   void led(ActorId actor, Id from, Id to);
-  // Whether the message, as an input of `actor`, can be dropped while `actor` is in this state.
+  // Returns true if message `input` is inert for `actor` in `state`, and if so records the drop.
   bool drops(ActorId actor, Id state, Id input);
-  // Whether everything that was dropped in this round can be dropped by what is known now.
+  // Returns true if all messages dropped in this round are still inert in the current graph.
   bool right() const;
   void begin_round();
 
  private:
-  using Graph = std::vector<std::vector<Id>>;  // by state: where inputs led to, without itself
+  using Graph = std::vector<std::vector<Id>>;  // adjacency lists, without self-loops
   struct PerActor {
     Graph known;
-    Graph frozen;      // as it was when the round began
-    NumberMap judged;  // (state, input) -> 0 or 1, by the frozen graph
+    Graph frozen;  // snapshot of `known` at the start of the round
+    NumberMap judged;  // (state, input) -> 1 if inert in `frozen`, otherwise 0
   };
   bool inert(const Graph& graph, ActorId actor, Id state, Id input) const;
 

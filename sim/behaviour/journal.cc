@@ -1,7 +1,7 @@
-// How a SystemSpace is saved: not its tables, whose actors cannot be read back, but the list of
-// what was computed to fill them. Handlers are pure, so computing it again fills the same tables
-// with the same numbers, in a small part of the time that the search took. A digest of the result
-// tells whether it did.
+// Checkpointing of a SystemSpace. Actors cannot be deserialized, so a checkpoint stores the journal
+// of cache misses instead of the tables. Handlers are deterministic, so replaying the journal
+// rebuilds the tables with the same Ids in a fraction of the search time. A digest verifies the
+// result.
 #include <algorithm>
 #include <cstring>
 #include <exception>
@@ -16,7 +16,7 @@ namespace slotlab::sim {
 
 namespace {
 
-// A miss on disk.
+// On-disk form of a CacheMiss.
 struct Line {
   std::uint8_t kind = 0;
   std::uint8_t actor = 0;
@@ -33,7 +33,7 @@ class Rest {
   template <class T>
   bool take(T* to, std::size_t count) {
     if (rest_.size() / sizeof(T) < count) return false;
-    if (count == 0) return true;  // there may be no place for it
+    if (count == 0) return true;  // `to` may be null
     if (count != 0) std::memcpy(to, rest_.data(), count * sizeof(T));
     rest_.remove_prefix(count * sizeof(T));
     return true;
@@ -58,7 +58,8 @@ std::vector<std::size_t> SystemTables::fault_components() const {
 }
 
 void SystemTables::note(const Miss& miss, std::span<const std::uint32_t> state) {
-  if (miss.kind == Miss::Kind::check || miss.kind == Miss::Kind::none) return;  // numbers nothing
+  // These kinds allocate no Ids, so replay does not need them.
+  if (miss.kind == Miss::Kind::check || miss.kind == Miss::Kind::none) return;
   journal.push_back(miss);
   if (miss.kind != Miss::Kind::faults) return;
   for (const std::size_t component : fault_components()) {
@@ -66,7 +67,7 @@ void SystemTables::note(const Miss& miss, std::span<const std::uint32_t> state) 
   }
 }
 
-// Only what faults are possible depends on more than a miss names.
+// A `faults` miss also depends on the global state, which is appended.
 std::string SystemTables::told(const Miss& miss, std::span<const std::uint32_t> state) const {
   const std::uint32_t line[] = {static_cast<std::uint32_t>(miss.kind),
                                 static_cast<std::uint32_t>(miss.actor),
@@ -86,7 +87,7 @@ void SystemTables::learn(std::string_view told) {
   std::vector<std::uint32_t> state(width);
   const bool whole = in.take(line, std::size(line)) &&
                      (in.left() == 0 || in.take(state.data(), state.size())) && in.left() == 0;
-  SIM_ASSERT(whole, "another process says what no program like this says");
+  SIM_ASSERT(whole, "received a malformed cache miss from another rank");
   compute({static_cast<Miss::Kind>(line[0]), static_cast<ActorId>(line[1]), line[2], line[3],
            line[4], line[5]},
           state);
@@ -156,7 +157,7 @@ bool SystemSpace::restore(std::string_view saved) {
     if (!t.can_compute(miss, state)) return false;
     try {
       t.compute(miss, state);
-    } catch (const std::exception&) {  // an actor was never meant to get this
+    } catch (const std::exception&) {  // the input is invalid for this actor
       return false;
     }
   }
@@ -172,13 +173,13 @@ bool SystemSpace::knows(std::span<const std::uint32_t> state) const {
   return true;
 }
 
-// Whether all numbers in it are those of something that has been computed before it.
+// Validates an untrusted journal entry: every Id in it must refer to an existing table entry.
 bool SystemTables::can_compute(const Miss& miss, std::span<const std::uint32_t> state) const {
   const std::size_t a = index(miss.actor);
   const auto has_state = [&](ActorId actor, Id number) {
     return index(actor) < actors.size() && has(state_component(actor), number);
   };
-  // One that the state offers, if it is a step.
+  // A step input must also be enabled in state `from`.
   const auto has_input = [&](ActorId actor, Id from, Id number) {
     return number < behaviour->input_count(actor) &&
            (behaviour->input(actor, number).kind != Input::Kind::step ||

@@ -1,4 +1,4 @@
-// What properties and fault rules see of a local state.
+// Projects a local state onto the part that properties and fault rules observe.
 #pragma once
 
 #include <span>
@@ -9,8 +9,8 @@
 
 namespace slotlab::sim {
 
-// Two local states of the actor with equal looks are the same to every `always` and `sometimes`
-// among the properties, and to every rule that opens while an actor is in some phase.
+// Returns the encoded projection. Local states with equal projections are indistinguishable to all
+// `always` and `sometimes` properties and to all fault windows.
 std::string observation_of(const System& system, std::span<const Property> properties, ActorId id,
                            const Actor& actor);
 

@@ -1,6 +1,7 @@
 // Decides whether a state is stuck only because a step budget is exhausted. A real system retries
 // without limit, so the run is continued with the budgets lifted and without further faults. If it
-// recovers, the state is no liveness counterexample (docs/abstractions.md, "Exhausted budgets").
+// recovers, the state is not a liveness counterexample. See "Exhausted budgets" in
+// docs/internals/abstractions.md.
 #include <algorithm>
 #include <optional>
 #include <shared_mutex>
@@ -38,7 +39,7 @@ std::optional<std::size_t> find_blocking_budget(const SystemTables& tables,
   return std::nullopt;
 }
 
-// Returns a world in `state` in which every step budget has kRetriesMax uses left.
+// Returns a world in `state` in which every step budget has kMaxRetries uses left.
 World refill_budgets(const SystemTables& tables, std::span<const std::uint32_t> state) {
   const StateView view = tables.view(state);
   SystemSpec spec = tables.system.spec();

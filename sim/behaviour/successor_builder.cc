@@ -39,7 +39,7 @@ bool SuccessorBuilder::has_room(const MenuItem& item) const {
   return false;
 }
 
-// On links that changed and on links into actors that changed.
+// Only links that changed or whose receiver changed can hold newly inert messages.
 bool SuccessorBuilder::drop_inert() {
   for (std::size_t i = first_; i < out_.changes.size(); ++i) {
     const std::size_t component = out_.changes[i].component;

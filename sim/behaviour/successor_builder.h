@@ -1,13 +1,12 @@
-// One successor being built, in place at the end of `out`: the components in which it differs from
-// the state it comes from, and its fingerprint. It is built by looking things up alone. What the
-// tables do not hold yet is named in `miss`, never computed here, so that many threads can expand
-// at once while the tables stand still; the caller then abandons what was begun.
+// Builds one successor in place at the end of `out`: its changed components and its fingerprint.
+// The builder only reads the tables, so many threads can expand states concurrently. It reports a
+// missing table entry in `miss`; the caller then discards the partial successor.
 #pragma once
 
 #include <span>
 
 #include "sim/behaviour/system_tables.h"
-#include "sim/system/carry_out.h"
+#include "sim/system/dispatch_outputs.h"
 
 namespace slotlab::sim {
 
@@ -20,8 +19,9 @@ class SuccessorBuilder {
   Miss miss;
   std::uint64_t lookups = 0;
 
-  // Each of these begins a successor, but for finish(), which ends it. False: something is missing.
-  std::uint32_t deliverable(LinkId) const { return 1; }  // messages on the link that may be next
+  // deliver(), step() and fault() start a successor, and finish() completes it. All four return
+  // false on a cache miss.
+  std::uint32_t deliverable(LinkId) const { return 1; }  // only the head of a FIFO link
   bool deliver(LinkId link, std::uint32_t /*item*/ = 0) {
     start();
     const std::size_t from = t_.link_component(link);
@@ -36,8 +36,8 @@ class SuccessorBuilder {
     Loss none;
     return carry_out_all(receiver, *effect, none);
   }
-  // REQUIRES: the item's plan is known. `lost`: the environment if the first
-  // answer is lost; kUnknown: it comes.
+  // `dropped_env` is the next environment if the first reply is dropped, otherwise kUnknown.
+  // REQUIRES: item.path is not `unknown`.
   bool step(ActorId actor, const MenuItem& item, Id lost = kUnknown) {
     start();
     if (item.plan == MenuItem::Plan::simple) {
@@ -54,19 +54,19 @@ class SuccessorBuilder {
     return apply(actor, item.input, loss);
   }
   bool fault(const FaultItem& item);
-  // Whether the link that the step needs has room for its message; the bound is noted if not.
+  // Returns true if the step's link, if any, can take a message. Otherwise flags the bound as hit.
   bool has_room(const MenuItem& item) const;
-  // Leaves out what has become inert, and adds the successor. `mends`: by a mending.
-  bool finish(Action action, std::uint16_t fairness, bool /*mends*/ = false) {
+  // Drops messages that have become inert and appends the successor.
+  bool finish(Action action, std::uint16_t fairness, bool /*is_recovery*/ = false) {
     if (t_.options.drop_inert && !drop_inert()) return false;
     emit(action, fairness);
     return true;
   }
 
-  // Leaves out the successor that was begun.
+  // Discards the partial successor.
   void abandon() { out_.changes.resize(first_); }
 
-  // How what handlers ask for is carried out; see carry_out.h.
+  // Host interface of dispatch_outputs().
   using Loss = ReplyLoss<NumberedOutput>;
   bool send(ActorId, const NumberedOutput& output) {
     return !env().connected[output.link] || push(output.link, output.input);
@@ -94,8 +94,7 @@ class SuccessorBuilder {
     return state_[component];
   }
   const EnvironmentInfo& env() const { return t_.environments[get(0)]; }
-  // `shift` is the difference between the component's present share of the fingerprint and that of
-  // `value`.
+  // `delta` is the XOR of the component's current hash and the hash of `value`.
   void set(std::size_t component, std::uint32_t value, const Fingerprint& shift) {
     for (std::size_t i = first_; i < out_.changes.size(); ++i) {
       if (out_.changes[i].component == component) {
@@ -110,14 +109,14 @@ class SuccessorBuilder {
     const Fingerprint* const share = t_.shares[component].data();
     set(component, value, share[get(component)] ^ share[value]);
   }
-  // REQUIRES: no change of this component yet.
+  // REQUIRES: this successor has not changed the component yet.
   void set_new(std::size_t component, std::uint32_t value, const Fingerprint& shift) {
     out_.changes.push_back({static_cast<std::uint32_t>(component), value});
     add(shift);
   }
   void add(const Fingerprint& shift) { fingerprint_ ^= shift; }
 
-  // Gives the input to the actor, and carries out what comes of it.
+  // Applies the input to the actor and dispatches the resulting outputs.
   bool apply(ActorId actor, Id input, Loss& loss) {
     const std::size_t component = t_.state_component(actor);
     const Id state = get(component);
@@ -143,7 +142,7 @@ class SuccessorBuilder {
     Change* const last = out_.changes.end();
     Change* kept = first;
     for (const Change* change = first; change != last; ++change) {
-      if (state_[change->component] != change->value) *kept++ = *change;  // else changed back
+      if (state_[change->component] != change->value) *kept++ = *change;  // skip reverted changes
     }
     if (kept != last) out_.changes.resize(static_cast<std::size_t>(kept - out_.changes.begin()));
     Successors::Entry& entry = *out_.entries.room(1);
@@ -159,7 +158,7 @@ class SuccessorBuilder {
   const std::uint32_t* const state_;
   const Fingerprint from_;
   Successors& out_;
-  std::size_t first_ = 0;  // where this successor's changes begin
+  std::size_t first_ = 0;  // index of this successor's first change in out_.changes
   Fingerprint fingerprint_ = 0;
 };
 

@@ -25,7 +25,7 @@ std::vector<std::vector<std::uint32_t>> SystemSpace::initial() const {
 
 const System& SystemSpace::system() const { return tables_->system; }
 
-// An environment can be interned without being reached, but only reached ones have menus.
+// An environment can be interned without being reached, but only reached ones have action sets.
 bool SystemSpace::was_injected(std::size_t rule) const {
   const auto injected = [&](Id env) {
     return tables_->environments[env].environment.spent[rule] > 0;
@@ -147,7 +147,8 @@ std::vector<Bound> SystemSpace::bounds() const {
 
 std::vector<std::string> SystemSpace::fairness_classes() const { return tables_->class_names; }
 
-// Judged at the end only, so that what is dropped does not depend on when it was looked at.
+// Drops are validated only at the end of a round, so the result does not depend on when this is
+// called.
 bool SystemSpace::confirm(std::uint64_t, bool all) {
   if (!all || tables_->right()) return true;
   tables_->compute({.kind = Miss::Kind::begin_round}, {});
@@ -161,7 +162,7 @@ std::vector<Space::Figure> SystemSpace::figures() const {
   for (const LinkTable& table : t.links) contents += table.contents.size();
   return {{"local states", states},
           {"messages", t.behaviour->message_count()},
-          {"link contents", contents},
+          {"channel states", contents},
           {"environments", t.environments.size()},
           {"local transitions computed", t.computed}};
 }

@@ -1,7 +1,6 @@
-// All runs of a system as a Space. Each actor's local state, each link's content and the
-// environment are stored once and numbered, and a global state is the tuple of the numbers:
-// component 0 the environment, then one per actor, then one per link. What an actor does is learned
-// once (behaviour.h) and looked up ever after.
+// The state graph of a System, as a Space. The environment, local states and channel states are
+// interned, and a global state is the tuple of their Ids: component 0 is the environment, followed
+// by one component per actor and one per link. Local transitions are memoized (transition_cache.h).
 #pragma once
 
 #include <functional>
@@ -55,10 +54,10 @@ class SystemSpace : public Space {
   // and the greatest Actor::phase() of an actor.
   bool was_injected(std::size_t rule) const;
   std::uint32_t max_phase(ActorId actor) const;
-  // Shows the state to `look`, as properties see it; what it sees is valid while it looks.
+  // Calls `visitor` with a view of `state`. The view is valid only during the call.
   void show(std::span<const std::uint32_t> state,
             const std::function<void(const SystemView&)>& look) const;
-  // The state that a World is in, for tests of the law that every run is a path of this graph.
+  // Interns the current state of `world` and returns its components.
   std::vector<std::uint32_t> state_of(const World& world) const;
 
  protected:

@@ -1,5 +1,4 @@
-// Giving numbers, and computing what was looked up for the first time. Everything here runs under
-// the exclusive lock of the tables.
+// Interning and cache miss handling. All non-const functions require the tables' exclusive lock.
 #include "sim/behaviour/system_tables.h"
 
 #include <algorithm>
@@ -13,7 +12,7 @@ namespace slotlab::sim {
 
 namespace {
 
-// The share that one component with these canonical bytes has in a state's fingerprint.
+// Hashes a component's canonical encoding, using the component index as the seed.
 Fingerprint share_of(std::size_t component, const std::string& bytes) {
   return XXH3_64bits_withSeed(bytes.data(), bytes.size(), component);
 }
@@ -96,7 +95,7 @@ Id SystemTables::number(LinkId link, const std::vector<Id>& items) {
   if (const auto found = table.content_ids.find(items); found != table.content_ids.end()) {
     return found->second;
   }
-  // The content's bytes are those of its messages, so that numbers stay out of fingerprints.
+  // Hash the encoded messages rather than their Ids, which depend on discovery order.
   Encoder out;
   std::uint16_t room_taken = 0;
   for (const Id item : items) {
@@ -124,7 +123,7 @@ std::uint16_t SystemTables::fairness_of(Action action) {
   if (fresh) {
     class_names.push_back(action.kind() == ActionKind::step
                               ? "step of " + system.spec().names[action.a()]
-                              : "mending " + system.describe_fault(action).what);
+                              : "recovery: " + system.describe_fault(action).what);
   }
   return at->second;
 }
@@ -135,7 +134,7 @@ void SystemTables::compute_effect(ActorId actor, Id state, Id input) {
   Reaction reaction = taken_for(actor, state, input, behaviour->reaction(actor, state, input));
   ++computed;
   enter(actor, reaction.state);
-  // A crash loses what is on its way to the actor, so no message waits across this edge.
+  // A crash drops all messages in flight to the actor, so no message survives this edge.
   if (behaviour->input(actor, input).kind != Input::Kind::crash) {
     inert.led(actor, state, reaction.state);
   }
@@ -155,7 +154,6 @@ void SystemTables::compute_effect(ActorId actor, Id state, Id input) {
   }
 }
 
-// Whether nothing comes of the input as this search takes it.
 bool SystemTables::changes_nothing(ActorId actor, Id state, Id input) {
   ActorTable& table = actors[index(actor)];
   if (const Effect* const known = effect_of(table, state, input)) {
@@ -176,8 +174,8 @@ Id SystemTables::menu_of(Id env, ActorId actor, Id state) const {
   return found == table.menu_ids.end() ? kUnknown : found->second;
 }
 
-// A window of the caller's own work is judged here, since its local state is part of a menu's key;
-// one of another actor's is judged where the step is taken.
+// A window on the caller's phase is evaluated here, because the action set is keyed by the caller's
+// local state. A window on another actor's phase is evaluated during expansion.
 std::vector<LostReply> SystemTables::ways_to_lose_reply(ActorId caller, std::uint32_t phase,
                                                         const Environment& after) {
   std::vector<LostReply> ways;
@@ -312,7 +310,6 @@ void SystemTables::compute_faults(std::span<const std::uint32_t> state) {
 Id SystemTables::content_with(LinkId link, Id content, Id input) {
   const LinkSpec& spec = system.spec().links[link];
   std::vector<Id> items = links[link].contents[content].items;
-  // Said already, and nothing was queued in between: not queued again.
   if (spec.coalesce && !items.empty() && items.back() == input) return content;
   if (items.size() >= spec.capacity) {
     bound_hit.back() = true;
@@ -397,7 +394,7 @@ void SystemTables::compute(const Miss& miss, std::span<const std::uint32_t> stat
   }
 }
 
-// ---------------------------------------------------------------------- what properties see
+// Property evaluation.
 
 PropertyBits SystemTables::bits_of(std::span<const std::uint32_t> state) const {
   const StateView seen = view(state);

@@ -1,11 +1,11 @@
-// What a SystemSpace looks up while it expands a state; private to it and to spaces made of it.
+// Lookup tables for state expansion, private to SystemSpace and its subclasses.
 //
-//   effect    what one input does to one local state, as it is looked up
-//   content   what a link holds, oldest first
-//   menu      the own steps of one local state that one environment grants
+//   CompactTransition  the result of one input in one local state
+//   ChannelState       the messages queued on a link, oldest first
+//   EnabledActions     the steps of one local state that one environment permits
 //
-// All are found by number. What is missing is computed under the exclusive lock, by handlers that a
-// Behaviour runs.
+// Entries are addressed by Id. A missing entry is computed under the exclusive lock, using the
+// TransitionCache.
 #pragma once
 
 #include <atomic>
@@ -17,18 +17,18 @@
 #include <string>
 #include <vector>
 
-#include "sim/behaviour/behaviour.h"
+#include "sim/behaviour/transition_cache.h"
 #include "sim/behaviour/inert.h"
 #include "sim/behaviour/system_space.h"
 #include "sim/search/read_mostly_lock.h"
 
 namespace slotlab::sim {
 
-// Menus of the first environments and effects of the first inputs are found by number alone.
+// Environment and input Ids below these limits index arrays; larger Ids use hash maps.
 inline constexpr Id kNearEnvironments = 64;
 inline constexpr Id kNearInputs = 128;
 
-// Which of the messages on a link is delivered, by its place: the first, but in a quick search.
+// A delivery packs the link (low 16 bits) and the message's position in the queue (always 0).
 inline constexpr std::size_t kLinksMax = 1 << 16;
 constexpr Action deliver_item(LinkId link, std::uint32_t item) {
   return Action::make(ActionKind::deliver, link | item << 16);
@@ -36,50 +36,50 @@ constexpr Action deliver_item(LinkId link, std::uint32_t item) {
 constexpr LinkId delivered_link(Action action) { return action.a() & 0xffff; }
 constexpr std::uint32_t delivered_item(Action action) { return action.a() >> 16; }
 
-// A Reaction as it is looked up.
+// A LocalTransition in the fixed-size form used during expansion.
 struct Effect {
-  Id state = kUnknown;    // afterwards; kUnknown: not computed yet
-  Id outputs = kUnknown;  // number of the list of outputs; kUnknown: none
-  Fingerprint shift = 0;  // what a fingerprint changes by (exclusive or)
+  Id state = kUnknown;  // next local state; kUnknown if not computed yet
+  Id outputs = kUnknown;  // index into ActorTable::outputs; kUnknown if there are none
+  Fingerprint shift = 0;  // XORed into the fingerprint
 };
 
 struct Content {
-  Id head = kUnknown;            // the oldest of items
-  Id popped = 0;                 // the content without its head
-  Fingerprint shift = 0;         // what a fingerprint changes by when the head is taken
-  std::uint16_t room_taken = 0;  // messages that count when a step asks for room
-  std::uint16_t size = 0;        // of items
+  Id head = kUnknown;  // items.front()
+  Id popped = 0;  // the channel state after removing the head
+  Fingerprint shift = 0;  // XORed into the fingerprint when the head is removed
+  std::uint16_t room_taken = 0;  // messages that count towards LinkSpec::max_in_flight
+  std::uint16_t size = 0;  // items.size()
   std::vector<Id> items;         // inputs of the receiver
 };
 
-// A content that one message makes in an empty link.
+// The result of pushing one message onto an empty link.
 struct Alone {
   Id content = kUnknown;
   Fingerprint shift = 0;
 };
 
-// How the answer to a step's call may be lost.
+// A variant of a step in which one fault rule drops the reply to its call.
 struct LostReply {
   Id env = 0;                      // the environment after the step
-  const Window* window = nullptr;  // of another actor's work, to be open; null: none
+  const Window* window = nullptr;  // condition on another actor's phase; null if there is none
 };
 
 struct MenuItem {
-  // What is known of the step's effect. Simple: it changes the environment, the actor and, with at
-  // most one message, a link; then the fields below say all.
+  // The fast path applies if the step changes only the environment and the actor and sends at most
+  // one message. The next four fields then describe its whole effect.
   enum class Plan : std::uint8_t { unknown, simple, general };
   Plan plan = Plan::unknown;
-  Id state = 0;           // of the actor, afterwards
-  LinkId send = kNoLink;  // takes `message`
+  Id state = 0;  // next local state
+  LinkId send = kNoLink;  // the link on which `message` is enqueued
   Id message = kUnknown;
-  Fingerprint shift = 0;    // by environment and actor together
-  bool only_sends = false;  // it changes nothing but the link that it needs room on
+  Fingerprint shift = 0;  // combined fingerprint delta of the environment and the actor
+  bool only_sends = false;  // the step changes only `required_link`
 
   StepCode code = 0;
   Id input = 0;
-  LinkId room = kNoLink;             // this link must have room
+  LinkId room = kNoLink;  // must have free capacity
   Id env = 0;                        // the environment after the step
-  std::vector<LostReply> lost = {};  // the first that is possible is what happens
+  std::vector<LostReply> lost = {};  // the first applicable variant is used
   std::uint16_t fairness = kUnfair;
 };
 
@@ -93,41 +93,42 @@ struct FaultItem {
   Action action;
   Id env = 0;
   System::FaultEffect effect;
-  Id input = kUnknown;  // of the crashed, restarted or stopped actor
+  Id input = kUnknown;  // the crash, restart or abort input of `actor`
   ActorId actor = kNoActor;
   std::uint16_t fairness = kUnfair;
 };
 
 struct ActorTable {
-  std::size_t states = 0;  // that were entered
-  // Effects of the first inputs are found by number alone: near[state][input]. There are too many
-  // (state, input) pairs to do so with all.
+  std::size_t states = 0;  // number of registered local states
+  // dense[state][input] holds the transitions for inputs below kDenseInputs. A dense table of all
+  // (state, input) pairs would be too large.
   std::vector<std::vector<Effect>> near;
-  NumberMap far_ids;  // (state, input) -> far
+  NumberMap far_ids;  // (state, input) -> index into sparse
   std::vector<Effect> far;
   std::vector<std::vector<NumberedOutput>> outputs;
-  std::vector<std::vector<Id>> near_menus;  // by state and environment; kUnknown
-  NumberMap menu_ids;  // (environment, state) -> menus, for environments that are not near
+  std::vector<std::vector<Id>> near_menus;  // [state][environment] -> index or kUnknown
+  NumberMap menu_ids;  // (environment, state) -> index, from kDenseEnvironments upwards
   std::vector<Menu> menus;
-  NumberMap idle;  // (state, input) -> 1 if nothing comes of it, 0 if something does
+  NumberMap idle;  // (state, input) -> 1 for a no-op, otherwise 0
 };
 
 struct LinkTable {
-  std::vector<Content> contents{Content{}};  // 0: empty
+  std::vector<Content> contents{Content{}};  // Id 0 is the empty channel
   std::map<std::vector<Id>, Id> content_ids{{{}, 0}};
-  NumberMap pushed;          // (content, input) -> content
+  NumberMap pushed;  // (channel, input) -> channel
   std::vector<Alone> alone;  // by input
-  NumberMap filtered;        // (content, state of the receiver) -> content without inert messages
+  NumberMap filtered;  // (channel, receiver state) -> channel without inert messages
 };
 
 struct EnvironmentInfo {
   Environment environment;
-  std::vector<std::uint8_t> receives;   // by link: what is in it may be delivered
-  std::vector<std::uint8_t> connected;  // by link: a message may be queued
+  std::vector<std::uint8_t> receives;  // by link
+  std::vector<std::uint8_t> connected;  // by link
   std::vector<std::uint8_t> reachable;  // by from * actors + to
 };
 
-// What a lookup found missing; computed under the exclusive lock, then the caller starts over.
+// Identifies a missing table entry. The caller computes it under the exclusive lock and retries.
+// See SystemTables::compute() for the meaning of the operands.
 struct Miss {
   enum class Kind : std::uint8_t {
     none,
@@ -139,7 +140,7 @@ struct Miss {
     filter,
     check,
     begin_round,
-    // Of a quick search only.
+    // Unused.
     said_by_step,
     closed,
     told,
@@ -151,7 +152,7 @@ struct Miss {
   Id c = 0;
 };
 
-// A global state as properties see it: numbers resolved to values.
+// A SystemView that resolves the Ids of a global state to their values.
 class StateView final : public SystemView {
  public:
   StateView(const SystemTables& tables, std::span<const std::uint32_t> state)
@@ -170,13 +171,14 @@ struct SystemTables {
                SystemSpaceOptions options);
   virtual ~SystemTables() = default;
 
-  // Numbers for components; exclusive lock. A state that is entered may occur in this space.
+  // Interning; requires the exclusive lock. A local state must be registered before it is used as a
+  // component.
   Id enter(ActorId actor, Id state);
   Id number(const Environment& environment);
   Id number(LinkId link, const std::vector<Id>& items);
-  std::uint16_t fairness_of(Action action);  // a step or a mending
+  std::uint16_t fairness_of(Action action);  // for a step or a recovery
 
-  // Computing what was missing; exclusive lock.
+  // Cache miss handlers; require the exclusive lock.
   virtual void compute(const Miss& miss, std::span<const std::uint32_t> state);
   void compute_effect(ActorId actor, Id state, Id input);
   void compute_menu(Id env, ActorId actor, Id state);
@@ -189,13 +191,13 @@ struct SystemTables {
   PropertyBits bits_of(std::span<const std::uint32_t> state) const;
   bool changes_nothing(ActorId actor, Id state, Id input);
 
-  // Whether all that was left out in this round was rightly left out, by what is known now.
+  // Returns true if all messages dropped in this round are still known to be inert.
   virtual bool right() const { return inert.right(); }
   virtual void begin_round();
 
   std::uint64_t fault_key(std::span<const std::uint32_t> state) const;
   std::uint64_t check_key(std::span<const std::uint32_t> state) const;
-  // The effect of `input` on `state`, or null: not computed yet.
+  // Returns the transition for (state, input), or null if it is not computed yet.
   static const Effect* effect_of(const ActorTable& table, Id state, Id input) {
     if (input < kNearInputs) {
       const std::vector<Effect>& effects = table.near[state];
@@ -204,26 +206,27 @@ struct SystemTables {
     const auto found = table.far_ids.find(pair_key(state, input));
     return found == table.far_ids.end() ? nullptr : &table.far[found->second];
   }
-  // The components that decide which faults are possible.
+  // Returns the components that determine the enabled faults.
   std::vector<std::size_t> fault_components() const;
-  // Notes in the journal that this is about to be computed.
+  // Appends a miss to the journal before it is computed.
   void note(const Miss& miss, std::span<const std::uint32_t> state);
-  // Whether this component of a state can be this number.
+  // Returns true if `id` is a valid value of the component.
   bool has(std::size_t component, Id number) const {
     return number < shares[component].size() && shares[component][number] != 0;
   }
   bool can_compute(const Miss& miss, std::span<const std::uint32_t> state) const;
-  // A miss as text that another process can compute by; see Space::learn.
+  // Serializes a miss so that another rank can compute the same entry (Successors::missing).
   std::string told(const Miss& miss, std::span<const std::uint32_t> state) const;
   void learn(std::string_view told);
-  std::uint64_t digest() const;  // of all that has a number, in the order of numbers
-  Id menu_of(Id env, ActorId actor, Id state) const;  // kUnknown: not computed yet
-  // The environment after a step whose answer is lost; kUnknown: it cannot be.
+  std::uint64_t digest() const;  // hash of all component values, in Id order
+  // Returns an index into ActorTable::action_sets, or kUnknown if it is not computed yet.
+  Id menu_of(Id env, ActorId actor, Id state) const;
+  // Returns the environment after the step's reply is dropped, or kUnknown if no rule applies.
   Id env_lost(const MenuItem& step, std::span<const std::uint32_t> state) const;
   StateView view(std::span<const std::uint32_t> state) const { return {*this, state}; }
   std::size_t state_component(ActorId actor) const { return 1 + index(actor); }
   std::size_t link_component(LinkId link) const { return first_link + link; }
-  // The actor in this state waits for something else than what this link brings.
+  // Returns true if the actor is blocked in `state` and accepts no messages from `link`.
   bool ignores(ActorId actor, Id state, LinkId link) const;
 
   std::shared_ptr<Behaviour> behaviour;
@@ -232,10 +235,10 @@ struct SystemTables {
   SystemSpaceOptions options;
   std::size_t first_link = 0;
   std::size_t width = 0;
-  bool some_busy = false;  // some local state is; spares the look in all other systems
+  bool some_busy = false;  // some local state is blocked; if false, expansion skips that check
 
   mutable ReadMostlyLock mutex;
-  // Of each component's value in the fingerprint, which is all of them by exclusive or.
+  // Indexed by [component][Id]. A state's fingerprint is the XOR of its component hashes.
   std::vector<std::vector<Fingerprint>> shares;
   std::vector<ActorTable> actors;
   std::vector<LinkTable> links;
@@ -243,7 +246,7 @@ struct SystemTables {
   BytesMap environment_ids;
   NumberMap fault_ids;
   std::vector<std::vector<FaultItem>> fault_menus;
-  std::vector<ActorId> watched;  // actors whose local state decides what faults can do
+  std::vector<ActorId> watched;  // actors whose local state affects the enabled faults
   boost::unordered_flat_map<std::uint64_t, PropertyBits, NumberHash> checks;
   std::map<Action, std::uint16_t> fairness_ids;
   std::vector<std::string> class_names;
@@ -252,26 +255,26 @@ struct SystemTables {
   mutable std::vector<std::atomic<bool>> bound_hit;
   InertMessages inert;
   std::uint64_t computed = 0;
-  // All that was computed and may have given numbers to something, in its order. Computing it again
-  // in this order gives the same numbers, which is how a saved search finds its states' meaning.
+  // All computed misses that may have allocated Ids, in order. Replaying them reproduces the Ids
+  // that the states in a checkpoint refer to.
   std::vector<Miss> journal;
-  std::vector<std::uint32_t> journal_states;  // of the faults, fault_components() each
+  std::vector<std::uint32_t> journal_states;  // values of fault_components() per `faults` miss
 
  protected:
-  // For a space that shows more than can happen, with less to tell apart. The defaults do neither.
+  // Hooks for over-approximating subclasses. The defaults are exact.
   virtual void entered(ActorId, Id /*state*/) {}
-  // What the search makes of the reaction to an input.
+  // Returns the transition that the search uses instead of the concrete one.
   virtual Reaction taken_for(ActorId, Id /*state*/, Id /*input*/, const Reaction& reaction) {
     return reaction;
   }
   virtual bool leaves_out(Action /*fault*/, std::span<const std::uint32_t> /*state*/) {
     return false;
   }
-  // Whether nothing comes of an input that was not taken yet.
+  // Returns true if an input whose transition is not in the tables yet is a no-op.
   virtual bool is_idle(ActorId actor, Id state, Id input) {
     return behaviour->changes_nothing(actor, state, input);
   }
-  // The content with one message more.
+  // Returns the channel state after appending `input`, subject to coalescing and capacity.
   virtual Id content_with(LinkId link, Id content, Id input);
 };
 

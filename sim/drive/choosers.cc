@@ -9,7 +9,7 @@
 namespace slotlab::sim {
 namespace {
 
-// Actions of one kind, in the order in which kinds are drawn: each kind of fault with its mending.
+// Action groups in sampling order: deliveries, steps, then each fault kind and its recovery.
 constexpr std::size_t kGroups = 2 + 2 * kFaultKinds;
 std::size_t group_of(Action action) {
   switch (action.kind()) {
@@ -24,10 +24,10 @@ std::size_t group_of(Action action) {
     case ActionKind::mending:
       return 3 + 2 * static_cast<std::size_t>(action.fault_kind());
   }
-  SIM_ASSERT(false, std::string("an action of no kind"));
+  SIM_ASSERT(false, std::string("invalid action kind"));
 }
 
-// The thread of PCT that an action belongs to.
+// Identifies the PCT thread to which an action belongs.
 std::uint64_t thread_key(Action action) {
   switch (action.kind()) {
     case ActionKind::deliver:
@@ -39,7 +39,7 @@ std::uint64_t thread_key(Action action) {
     case ActionKind::mending:
       return Action::mending(action.fault_kind(), 0, 0).bits;
   }
-  SIM_ASSERT(false, std::string("an action of no kind"));
+  SIM_ASSERT(false, std::string("invalid action kind"));
 }
 
 }  // namespace
@@ -81,7 +81,7 @@ std::size_t KindChooser::choose(const World&, const std::vector<Action>& possibl
   for (std::size_t i = 0; i < possible.size(); ++i) {
     if (group_of(possible[i]) == chosen && nth-- == 0) return i;
   }
-  SIM_ASSERT(false, std::string("the kind was counted"));
+  SIM_ASSERT(false, std::string("no enabled action of the selected kind"));
 }
 
 PctChooser::PctChooser(std::uint64_t seed, PctOptions options)
@@ -89,7 +89,7 @@ PctChooser::PctChooser(std::uint64_t seed, PctOptions options)
       choices_(Random(seed).stream("choice")),
       options_(options) {
   if (options.depth < 1 || options.steps_expected < 1 || options.patience < 1) {
-    throw std::invalid_argument("PCT: depth, steps_expected and patience are 1 or more");
+    throw std::invalid_argument("PCT: depth, expected_steps and quantum must be at least 1");
   }
   Random changes = Random(seed).stream("change");
   for (std::uint32_t i = 1; i < options.depth; ++i) {

@@ -1,11 +1,11 @@
-// Ways of choosing the next of the possible actions by a seed. A chooser sees nothing but the world
-// and the list; the random driver does the rest.
+// Seeded scheduling strategies for the random driver. A chooser selects the next action from the
+// enabled ones.
 //
-//   UniformChooser   every possible action alike
-//   KindChooser      first a kind, by weights, then uniformly within it, so that few faults are not
-//                    drowned by many deliveries
-//   PctChooser       probabilistic concurrency testing: the highest priority first, with a few
-//                    sudden changes
+//   UniformChooser   selects every enabled action with equal probability
+//   KindChooser      selects an action kind by weight, then an action of that kind uniformly, so
+//                    that the many deliveries do not crowd out the few faults
+//   PctChooser       probabilistic concurrency testing (PCT): runs the thread with the highest
+//                    priority and changes priorities at a few random points
 #pragma once
 
 #include <cstdint>
@@ -21,7 +21,8 @@ namespace slotlab::sim {
 class Chooser {
  public:
   virtual ~Chooser() = default;
-  // An index into `possible`. REQUIRES: `possible` is not empty.
+  // Returns an index into `enabled`.
+  // REQUIRES: `enabled` is not empty.
   virtual std::size_t choose(const World& world, const std::vector<Action>& possible) = 0;
 };
 
@@ -34,13 +35,13 @@ class UniformChooser : public Chooser {
   Random random_;
 };
 
-// How often a kind is chosen compared to the others of which an action is possible just then.
-// A kind of weight 0 is chosen only if no other is possible.
+// Relative weights among the kinds that have an enabled action. A kind with weight 0 is selected
+// only if all enabled kinds have weight 0.
 struct KindWeights {
   std::uint32_t deliver = 20;
   std::uint32_t step = 20;
-  std::uint32_t fault = 1;    // each kind of fault; the loss of an answer is one
-  std::uint32_t mending = 2;  // each kind of fault that can be mended
+  std::uint32_t fault = 1;  // Per fault kind, including dropped replies.
+  std::uint32_t mending = 2;  // Per recoverable fault kind.
 
   std::uint32_t of(std::size_t group) const;
 };
@@ -56,28 +57,29 @@ class KindChooser : public Chooser {
 };
 
 struct PctOptions {
-  std::uint32_t depth = 3;              // orderings that a bug needs, 1 or more; depth - 1 changes
-  std::uint64_t steps_expected = 1000;  // the changes fall within this many events, 1 or more
-  // A thread that ran this many events since it was last put last is put last again. Heartbeats go
-  // on for ever, and without this the first sender would be the only one ever to run.
+  // Bug depth: the number of ordering constraints that a bug needs; at least 1. A run has depth - 1
+  // priority change points.
+  std::uint32_t depth = 3;
+  std::uint64_t steps_expected = 1000;  // Change points lie within this many events; at least 1.
+  // A thread is demoted to the lowest priority each time it has run this many events. Heartbeats
+  // are always enabled, so the first sender would otherwise starve all other threads.
   std::uint64_t patience = 20;
 };
 
-// The threads of PCT are here: each link, each actor's own steps, each fault rule, and the
-// mendings.
+// Each link, each actor's steps, each fault rule and each kind of recovery is one PCT thread.
 // SOURCE: Burckhardt, Kothari, Musuvathi, Nagarakatte: A Randomized Scheduler with Probabilistic
-// Guarantees of Finding Bugs, ASPLOS 2010; `patience` is ours, so their bound on the probability
-// holds for runs shorter than it.
+// Guarantees of Finding Bugs, ASPLOS 2010. `quantum` is our extension, so the paper's probability
+// bound applies only to runs shorter than that.
 class PctChooser : public Chooser {
  public:
-  // ERRORS: throws std::invalid_argument for options outside their ranges.
+  // ERRORS: throws std::invalid_argument if an option is out of range.
   PctChooser(std::uint64_t seed, PctOptions options);
   std::size_t choose(const World& world, const std::vector<Action>& possible) override;
 
  private:
   struct Thread {
-    std::int64_t priority = 0;  // the largest runs
-    std::uint64_t turns = 0;    // since it was last put last
+    std::int64_t priority = 0;  // The highest priority runs first.
+    std::uint64_t turns = 0;  // Events since the last demotion.
   };
   Thread& thread(std::uint64_t key);
   void put_last(Thread& thread);
@@ -85,7 +87,7 @@ class PctChooser : public Chooser {
   Random priorities_;
   Random choices_;
   PctOptions options_;
-  std::vector<std::uint64_t> changes_;  // numbers of the events before which one thread is put last
+  std::vector<std::uint64_t> changes_;  // Indices of events preceded by a demotion.
   std::uint64_t events_ = 0;
   std::int64_t lowest_ = 0;
   std::map<std::uint64_t, Thread> threads_;

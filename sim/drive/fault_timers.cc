@@ -6,7 +6,7 @@
 namespace slotlab::sim {
 namespace {
 
-// 1 us to `span`, every order of magnitude alike.
+// Samples from 1 us to `span`, with equal probability for each binary order of magnitude.
 Duration draw_magnitude(Random& random, Duration span) {
   const auto bits = static_cast<unsigned>(std::bit_width(span.us));
   const std::uint64_t length = random.between(1, bits);
@@ -26,7 +26,7 @@ FaultTimers::FaultTimers(const World& world, const Options& options, const Rando
       rules_(world.system().spec().faults.size()),
       loses_next_reply_(world.system().actor_count(), false) {
   for (std::size_t r = 0; r < rules_.size(); ++r) {
-    // A stream for each rule: one more rule leaves the others' instants as they were.
+    // Each rule has its own stream, so appending a rule does not change the samples of the others.
     rules_[r].random = faults.stream(std::to_string(r));
     if (!options_.draw_faults) continue;
     const std::uint64_t at_most = world_.system().spec().faults[r].at_most;

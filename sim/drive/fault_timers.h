@@ -1,13 +1,12 @@
-// The faults that a timed run draws for itself, and the mendings that follow: part of the timed
-// driver. A fault is aimed only when it is due, at one of the targets that are possible just then,
-// so a rule never misses because its target happened to be down.
+// Schedules random faults and their recoveries for the timed driver. The target of a fault is
+// selected when its timer fires, so a fault is never wasted on a target that is already down.
 #pragma once
 
 #include <map>
 #include <optional>
 #include <vector>
 
-#include "sim/drive/agenda.h"
+#include "sim/drive/event_schedule.h"
 #include "sim/system/world.h"
 
 namespace slotlab::sim {
@@ -23,21 +22,21 @@ class FaultTimers {
   FaultTimers(const World& world, const Options& options, const Random& faults,
               const Random& mendings, Agenda& agenda);
 
-  // The environment changed: arms the mendings and the rules that it made possible.
+  // Arms the recoveries and fault rules that a change of the environment has enabled.
   void refresh_all(Instant now);
-  // Handlers of `touched` ran: opens and closes the windows that look at them.
+  // Re-evaluates the fault windows that depend on the `touched` actors, whose handlers just ran.
   void refresh_windows(const std::vector<ActorId>& touched, Instant now);
 
-  // A use of the rule is due. Returns the fault to take; nothing if no target is possible (the use
-  // waits for the next change of the environment or opening of its window), or if the rule loses a
-  // reply, which befalls the next call of the caller that was chosen.
+  // Returns the fault to inject when the rule's timer fires. Returns nullopt if there is no valid
+  // target; the timer is then rearmed when the environment changes or the window reopens. Also
+  // returns nullopt for a drop-reply rule, which applies to the next call of a random caller.
   std::optional<Action> fault_due(std::uint32_t rule);
-  // Whether the step loses its reply because such a fault was due. Clears the mark if so.
+  // Returns true if a pending drop-reply fault applies to `step`, and consumes that fault.
   bool loses_reply(Action step);
-  // The mending, if it is still possible.
+  // Returns the recovery action if it is still enabled.
   std::optional<Action> mending_due(Action mending);
 
-  // A fault or a mending is on the agenda.
+  // True if a fault or recovery is scheduled.
   bool pending() const;
 
  private:
@@ -60,7 +59,7 @@ class FaultTimers {
   Agenda& agenda_;
   std::vector<Rule> rules_;
   std::map<Action, Ticket> mendings_;
-  std::vector<bool> loses_next_reply_;  // by actor
+  std::vector<bool> loses_next_reply_;  // Indexed by actor.
 };
 
 }  // namespace slotlab::sim

@@ -15,7 +15,7 @@ void LinkClocks::sync(LinkId id, Instant now) {
   Clock& clock = clocks_[id];
   const std::size_t waiting = world_.link(id).size();
   if (clock.arrivals.size() > waiting) {
-    // A fault lost what was in the link; faults lose all of it.
+    // A fault dropped messages. Faults always empty the whole link.
     clock.arrivals.clear();
     agenda_.cancel(clock.due);
   }
@@ -24,7 +24,7 @@ void LinkClocks::sync(LinkId id, Instant now) {
   }
   if (clock.arrivals.empty() || agenda_.holds(clock.due)) return;
   if (!world_.is_possible(Action::make(ActionKind::deliver, id))) return;
-  // The one before it has just arrived if it took longer: now is the earliest that FIFO allows.
+  // The arrival time is in the past if a slower predecessor delayed this message.
   clock.due =
       schedule(agenda_, later(now, clock.arrivals.front()), {.what = Due::What::delivery, .a = id});
 }

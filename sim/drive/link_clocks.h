@@ -1,10 +1,10 @@
-// When the messages that wait in the links of a world arrive: part of the timed driver. Only the
-// head of a link is on the agenda, since links are FIFO.
+// Tracks the arrival times of in-flight messages for the timed driver. Links are FIFO, so only the
+// head of each link is scheduled.
 #pragma once
 
 #include <vector>
 
-#include "sim/drive/agenda.h"
+#include "sim/drive/event_schedule.h"
 #include "sim/system/world.h"
 
 namespace slotlab::sim {
@@ -16,24 +16,24 @@ class LinkClocks {
   };
   LinkClocks(const World& world, Latency latency, Random random, Agenda& agenda);
 
-  // Brings a link's clock up to date with what the world's link holds: gives new messages their
-  // arrival, forgets those that were lost, and puts the head on the agenda if it can be received.
+  // Synchronizes with the link's contents: assigns arrival times to new messages, discards those of
+  // lost messages, and schedules the head if it can be delivered.
   void sync(LinkId id, Instant now);
   void sync_all(Instant now);
 
-  // The head of the link is about to be delivered.
+  // Removes the head's arrival time. Call this just before delivering it.
   void take_head(LinkId id);
 
  private:
   struct Clock {
-    std::vector<Instant> arrivals;  // of the messages in the link, had each been alone in it
+    std::vector<Instant> arrivals;  // Send time plus latency, ignoring FIFO order.
     Ticket due = {};
   };
   const World& world_;
   Latency latency_;
   Random random_;
   Agenda& agenda_;
-  std::vector<Clock> clocks_;  // by link
+  std::vector<Clock> clocks_;  // Indexed by link.
 };
 
 }  // namespace slotlab::sim

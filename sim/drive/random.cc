@@ -16,7 +16,7 @@ std::unique_ptr<Chooser> make_chooser(const RandomOptions& options) {
     case Choice::pct:
       return std::make_unique<PctChooser>(options.seed, options.pct);
   }
-  SIM_ASSERT(false, std::string("a choice that is none"));
+  SIM_ASSERT(false, std::string("invalid chooser kind"));
 }
 
 }  // namespace

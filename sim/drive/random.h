@@ -1,6 +1,6 @@
-// The random driver: at each step it lets a chooser pick one of the possible actions, up to a
-// number of steps or until nothing is possible. For hunting in spaces too large to exhaust: a run
-// is cheap, and its seed alone brings it back.
+// The random driver, for state spaces that are too large to search exhaustively. A chooser selects
+// one enabled action at a time until none is left or the step limit is reached. A run is
+// reproducible from its seed.
 #pragma once
 
 #include <cstdint>
@@ -15,18 +15,19 @@ enum class Choice : std::uint8_t { by_kind, uniform, pct };
 
 struct RandomOptions {
   std::uint64_t seed = 1;
-  std::uint64_t steps_max = 1000;  // events at most
+  std::uint64_t steps_max = 1000;  // Counts events of all kinds.
   Choice choice = Choice::by_kind;
-  KindWeights weights = {};  // by_kind only
-  PctOptions pct = {};       // pct only
+  KindWeights weights = {};  // Used only by ChooserKind::by_kind.
+  PctOptions pct = {};  // Used only by ChooserKind::pct.
   RecordOptions record = {};
 };
 
-// Drives `world` on from where it is. Stops for: nothing_possible, until, steps.
-// ERRORS: throws std::invalid_argument for options outside their ranges.
+// Runs `world` from its current state. The stop reason is no_enabled_action, condition_met or
+// event_limit.
+// ERRORS: throws std::invalid_argument if an option is out of range.
 RunResult run_random(World& world, const RandomOptions& options);
 
-// As run_random with a chooser of the caller's own.
+// Like run_random(), with a custom chooser.
 RunResult run_chosen(World& world, Chooser& chooser, std::uint64_t steps_max,
                      const RecordOptions& record);
 

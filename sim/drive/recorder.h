@@ -1,5 +1,5 @@
-// Takes actions on a world for a driver and keeps the books of the run: its steps, its fingerprint,
-// who watches, and whether to stop. Every driver goes through it, so all of them record alike.
+// Executes actions on behalf of a driver. Records the steps and the run fingerprint, notifies the
+// observer and evaluates the stop condition, so that the drivers report runs consistently.
 #pragma once
 
 #include <optional>
@@ -11,10 +11,11 @@
 namespace slotlab::sim {
 
 struct RecordOptions {
-  bool record_beliefs = false;  // fill Event::gained and lost; slow on large systems
-  bool keep_steps = true;       // off: only counts and the fingerprint, for very long runs
-  Until until;                  // may be empty
-  Watch watch;                  // may be empty
+  // Record the changes of local views in each event. This is slow on large systems.
+  bool record_beliefs = false;
+  bool keep_steps = true;  // If false, keep only the count and the fingerprint.
+  Until until;  // Optional.
+  Watch watch;  // Optional.
 };
 
 class Recorder {
@@ -24,7 +25,7 @@ class Recorder {
 
   bool should_stop() const { return options_.until && options_.until(world_); }
 
-  // Returns the event, which stays valid until the next call.
+  // Executes the action and returns its event, which is valid until the next call.
   const World::Event& take(Action action, Instant at = {}) {
     if (!options_.keep_steps) result_.steps.clear();
     const bool read = options_.keep_steps || options_.watch;

@@ -7,8 +7,8 @@ namespace {
 
 constexpr std::size_t kListedMax = 10;
 
-// Whether the sentence can be that of `action`, judged by the names that System puts into it.
-// Making sentences is the costly part of a replay on a large system; this spares nearly all.
+// A cheap filter that checks whether the label contains the names of the action's actors. It avoids
+// formatting most labels, which dominates the replay time on large systems.
 bool may_be(const System& system, Action action, const std::string& sentence) {
   const auto names = [&](std::size_t actor) {
     return sentence.find(system.spec().names[actor]) != std::string::npos;
@@ -43,9 +43,9 @@ ReplayError refusal(const World& world, std::size_t step, const std::string& sen
 }  // namespace
 
 std::string ReplayError::text() const {
-  std::string text = fmt::format("event {} is not possible: {}\n", step + 1, sentence);
-  if (possible.empty()) return text + "nothing was possible there\n";
-  text += fmt::format("possible {} there:\n", possible_count == 1 ? "was" : "were");
+  std::string text = fmt::format("event {} is not enabled: {}\n", step + 1, sentence);
+  if (possible.empty()) return text + "no event is enabled in this state\n";
+  text += fmt::format("enabled {}:\n", possible_count == 1 ? "event" : "events");
   for (const std::string& line : possible) text += "  " + line + "\n";
   if (possible_count > possible.size()) {
     text += fmt::format("  and {} more\n", possible_count - possible.size());

@@ -1,6 +1,6 @@
-// The replay driver: takes the events that a list of sentences names, one by one, and refuses the
-// first that is not possible, saying what was. The same list on the same system always gives the
-// same run, so a trace is a regression test the minute it is written.
+// The replay driver. Executes a list of events in order and stops at the first one that is not
+// enabled, reporting the alternatives. Replay is deterministic, so any trace can serve as a
+// regression test.
 #pragma once
 
 #include <optional>
@@ -13,27 +13,27 @@
 namespace slotlab::sim {
 
 struct ReplayError {
-  std::size_t step = 0;  // 0-based index of the sentence that was not possible
+  std::size_t step = 0;  // Zero-based index of the event that was not enabled.
   std::string sentence;
-  std::vector<std::string> possible;  // what was, in the fixed order, 10 at most
-  std::size_t possible_count = 0;     // how many were
-  std::string text() const;           // several lines, for people
+  std::vector<std::string> possible;  // The first 10 enabled events, in canonical order.
+  std::size_t possible_count = 0;  // Total number of enabled events.
+  std::string text() const;  // A multi-line error message.
 };
 
 struct ReplayResult {
-  RunResult run;  // as far as it went; its stop is list_end, until or not_possible
+  // The executed prefix. Its stop reason is end_of_trace, condition_met or not_enabled.
+  RunResult run;
   std::optional<ReplayError> error;
 };
 
-// The possible action whose sentence is `sentence`; nothing if there is none. If there are several,
-// the first in the fixed order: System and Actor give distinct sentences to actions whose effects
-// differ.
+// Returns the first enabled action, in canonical order, with the given event label, or nullopt.
+// System and Actor give distinct labels to actions with different effects.
 std::optional<Action> find_action(const World& world, const std::string& sentence);
 
 ReplayResult replay(World& world, const std::vector<std::string>& sentences,
                     const RecordOptions& record = {});
 
-// The sentences of a trace. Its times, if any, are not replayed: order is all that counts.
+// Returns the event labels of a trace. Replay uses only their order and ignores timestamps.
 std::vector<std::string> sentences_of(const Trace& trace);
 
 }  // namespace slotlab::sim

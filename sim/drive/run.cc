@@ -7,21 +7,21 @@ namespace slotlab::sim {
 std::string_view to_text(StopReason reason) {
   switch (reason) {
     case StopReason::nothing_possible:
-      return "nothing is possible any more";
+      return "no action is enabled";
     case StopReason::until:
-      return "the condition holds";
+      return "the stop condition holds";
     case StopReason::quiet:
-      return "all is quiet";
+      return "the system is quiescent";
     case StopReason::horizon:
-      return "the time is over";
+      return "the time limit was reached";
     case StopReason::steps:
-      return "the number of events is reached";
+      return "the event limit was reached";
     case StopReason::list_end:
-      return "the list is at its end";
+      return "the end of the trace was reached";
     case StopReason::not_possible:
-      return "the next event is not possible";
+      return "the next event is not enabled";
   }
-  SIM_ASSERT(false, std::string("a reason that is none"));
+  SIM_ASSERT(false, std::string("invalid stop reason"));
 }
 
 std::vector<TraceEvent> trace_events(const RunResult& run, Clock clock) {

@@ -1,6 +1,5 @@
-// What all drivers share: the run that comes out of them, when it ends, and who may watch. A driver
-// only ever takes actions that World::possible() contains, so each of its runs is a path of the
-// graph that the exhaustive driver explores.
+// Types shared by all drivers: run results, stop conditions and observers. A driver takes only
+// enabled actions, so every run is a path in the graph that the exhaustive search explores.
 #pragma once
 
 #include <cstdint>
@@ -16,44 +15,45 @@
 
 namespace slotlab::sim {
 
-// One event of a run, and when it happened; the time is 0 in drivers without a clock.
+// An event and its virtual time. The time is 0 for drivers without a clock.
 struct RunStep {
   Instant at;
   World::Event event;
 };
 
 enum class StopReason : std::uint8_t {
-  nothing_possible,  // no action is possible, or none will ever be due
-  until,             // the caller's condition held
-  quiet,             // timed: nothing changed for the length asked for
-  horizon,           // timed: the end of the time allowed
-  steps,             // the number of events allowed
-  list_end,          // replay: every sentence was taken
-  not_possible,      // replay: a sentence was not possible
+  nothing_possible,  // No action is enabled, or none is scheduled.
+  until,  // The caller's stop condition returned true.
+  quiet,  // Timed driver: nothing changed for the requested period.
+  horizon,  // Timed driver: the virtual time limit was reached.
+  steps,  // The maximum number of events was reached.
+  list_end,  // Replay: all events were executed.
+  not_possible,  // Replay: the next event was not enabled.
 };
-std::string_view to_text(StopReason reason);  // "nothing is possible any more", ...
+std::string_view to_text(StopReason reason);  // For example, "no action is enabled".
 
-// True ends the run; asked once before the first event and again after each.
+// Evaluated before the first event and after each event. Returning true ends the run.
 using Until = std::function<bool(const World&)>;
-// Called after each event, before it is asked whether to stop.
+// Called after each event, before the stop condition is evaluated.
 using Watch = std::function<void(const World&, const RunStep&)>;
 
 struct RunResult {
-  std::vector<RunStep> steps;     // empty if the options said not to keep them
-  std::uint64_t events = 0;       // how many events happened, kept or not
-  std::uint64_t fingerprint = 0;  // see RunFingerprint; with times if the driver has a clock
-  Instant end;                    // timed: when the run stopped
+  std::vector<RunStep> steps;  // Empty unless RecordOptions::keep_steps is set.
+  std::uint64_t events = 0;  // Number of events executed, even if `steps` is empty.
+  std::uint64_t fingerprint = 0;  // A RunFingerprint; includes times for the timed driver.
+  Instant end;  // Timed driver: the time at which the run stopped.
   StopReason stopped = StopReason::nothing_possible;
-  std::vector<std::string> unused;  // timed: planned sentences that were not possible when due
+  // Timed driver: labels of the planned events that were not enabled when due.
+  std::vector<std::string> unused;
 };
 
 enum class Clock : std::uint8_t { none, virtual_time };
 
-// The events of a run as a trace holds them.
+// Converts the steps of a run to trace events.
 std::vector<TraceEvent> trace_events(const RunResult& run, Clock clock);
 
-// Takes the actions one by one: turns the explorer's Run into sentences and events.
-// REQUIRES: each is possible when its turn comes.
+// Executes the actions in order, for example to obtain the events of a Run found by the search.
+// REQUIRES: each action is enabled on its turn.
 std::vector<RunStep> follow(World& world, std::span<const Action> actions,
                             Telling telling = Telling::notes);
 

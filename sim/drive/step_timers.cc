@@ -21,7 +21,7 @@ StepTimers::StepTimers(const World& world, Duration retry_min, Random random, Ag
 
 void StepTimers::arm(Timer& timer, ActorId id, Duration delay_floor, Instant now) {
   SIM_ASSERT(timer.enabled.delay_min <= timer.enabled.delay_max,
-             "the delays of step " + std::to_string(timer.enabled.code));
+             "invalid delay range for step " + std::to_string(timer.enabled.code));
   const Duration delay =
       std::max(delay_floor, draw(random_, timer.enabled.delay_min, timer.enabled.delay_max));
   arm_at(timer, id, after(now, delay));
@@ -60,7 +60,7 @@ bool StepTimers::paused(ActorId id) const {
 
 void StepTimers::refresh(ActorId id, Instant now) {
   Timers& timers = actors_[index(id)];
-  // The process stands still, its clock does not: countdowns go on.
+  // The clock of a paused process keeps running, so its timers stay armed.
   if (paused(id)) return;
   static const std::vector<EnabledStep> kNone;
   const bool up = world_.system().up(world_.environment(), id);
@@ -76,7 +76,7 @@ void StepTimers::refresh(ActorId id, Instant now) {
   timers.taken.clear();
 }
 
-// The common case, made cheap: a heartbeat was sent, and all else is as it was.
+// Fast path for an unchanged set of enabled steps, typically after sending a heartbeat.
 void StepTimers::arm_taken(ActorId id, const std::vector<EnabledStep>& enabled_steps, Instant now) {
   Timers& timers = actors_[index(id)];
   for (const StepCode code : timers.taken) {
@@ -95,7 +95,7 @@ void StepTimers::arm_all(ActorId id, const std::vector<EnabledStep>& enabled_ste
     if (world_.system().grants(world_.environment(), id, enabled)) armed.push_back({enabled});
   }
   if (!std::ranges::is_sorted(armed, {}, by_code)) std::ranges::sort(armed, {}, by_code);
-  // Both lists are sorted by code: what is in both and equal stays armed.
+  // Merge the two lists, which are sorted by code. Unchanged steps keep their timers.
   auto old = old_.begin();
   for (Timer& timer : armed) {
     for (; old != old_.end() && by_code(*old) < by_code(timer); ++old) disarm(*old);

@@ -1,35 +1,36 @@
-// The steps that actors offer, as armed timers: part of the timed driver. An actor's offers are
-// looked at again only when one of its handlers ran or the environment changed, and compared with
-// the last ones first, so that an event on a cluster of sixty nodes costs the work of one or two.
+// Maintains one timer per enabled actor step for the timed driver. An actor's timers are updated
+// only after one of its handlers runs or the environment changes, and unchanged steps are skipped.
+// An event in a 60-node cluster therefore usually updates only one or two nodes.
 #pragma once
 
 #include <cstdint>
 #include <vector>
 
-#include "sim/drive/agenda.h"
+#include "sim/drive/event_schedule.h"
 #include "sim/system/world.h"
 
 namespace slotlab::sim {
 
 class StepTimers {
  public:
-  // `retry_min`: how long at least a step waits that was due while its link had no room.
+  // `retry_min` is the minimum delay before retrying a step whose link was full.
   StepTimers(const World& world, Duration retry_min, Random random, Agenda& agenda);
 
-  // Arms what became possible, disarms what is not any more.
+  // Arms the timers of newly enabled steps and cancels those of disabled steps.
   void refresh(ActorId id, Instant now);
-  void refresh_all(Instant now);  // after a change of the environment
+  void refresh_all(Instant now);  // Call after the environment changes.
 
-  // The step is taken; refresh() arms it anew if it is still offered.
+  // Removes the timer of a step that is being taken. refresh() rearms it if it stays enabled.
   void remove(ActorId id, StepCode code);
-  // Draws the countdown anew; nothing happens if the step is not armed.
+  // Restarts the timer with a new random delay. Does nothing if the step has no timer.
   void rearm(ActorId id, StepCode code, Instant now);
-  // The step was due but is not possible: its link had no room, or its actor stands still, in which
-  // case it is due when the actor goes on. REQUIRES: it is armed.
+  // Postpones a due step because its link is full or its actor is paused. The step of a paused
+  // actor becomes due when the actor resumes.
+  // REQUIRES: the step has a timer.
   void retry(ActorId id, StepCode code, Instant now);
 
-  // For the question whether all is quiet: whether each fair timer that was armed when mark() was
-  // last called has been taken, drawn anew or disarmed since.
+  // Quiescence detection. A round is complete once every fair timer that was armed at the last
+  // begin_round() has fired, been restarted or been cancelled.
   void mark();
   bool all_had_their_turn() const { return waiting_ == 0; }
 
@@ -37,16 +38,16 @@ class StepTimers {
   struct Timer {
     EnabledStep enabled;
     Ticket due = {};
-    std::uint64_t marks = 0;  // the number of calls of mark() when it was armed
-    bool overdue = false;     // became due while its actor was paused; not on the agenda
+    std::uint64_t marks = 0;  // The round in which the timer was armed.
+    bool overdue = false;  // Expired while the actor was paused; not scheduled.
   };
   struct Timers {
-    std::uint64_t version = 0;    // of the actor's steps, as last seen; 0: it is not up
-    std::vector<Timer> armed;     // sorted by step code
-    std::vector<StepCode> taken;  // since the last look
-    bool must_look = true;        // armed is not what follows from offers, but for those taken
+    std::uint64_t version = 0;  // Last seen version of the steps; 0 if the actor is not up.
+    std::vector<Timer> armed;  // Sorted by step code.
+    std::vector<StepCode> taken;  // Steps taken since the last refresh().
+    bool must_look = true;  // `armed` may be stale even if the version is unchanged.
   };
-  // Where the step's timer is among those armed, or would be.
+  // Returns the position of the step's timer in `armed`, or its insertion point.
   std::vector<Timer>::iterator place(ActorId id, StepCode code);
   Timer* find(ActorId id, StepCode code);
   void arm_taken(ActorId id, const std::vector<EnabledStep>& enabled_steps, Instant now);
@@ -61,10 +62,10 @@ class StepTimers {
   Random random_;
   Agenda& agenda_;
   std::vector<Timers> actors_;
-  std::vector<Timer> old_;  // being replaced; kept for their room
+  std::vector<Timer> old_;  // Scratch buffer for arm_all(), kept to avoid allocations.
   std::uint64_t marks_ = 0;
-  std::uint64_t fair_ = 0;     // armed timers of fair steps
-  std::uint64_t waiting_ = 0;  // of those, armed before the last mark
+  std::uint64_t fair_ = 0;  // Number of armed timers for fair steps.
+  std::uint64_t waiting_ = 0;  // Number of those armed before the current round.
 };
 
 }  // namespace slotlab::sim

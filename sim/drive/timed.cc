@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "sim/base/assert.h"
-#include "sim/drive/agenda.h"
+#include "sim/drive/event_schedule.h"
 #include "sim/drive/fault_timers.h"
 #include "sim/drive/link_clocks.h"
 #include "sim/drive/replay.h"
@@ -21,12 +21,12 @@ void require(bool condition, const char* what) {
 
 TimedOptions checked(TimedOptions options) {
   require(options.latency_min <= options.latency_max, "latency_min exceeds latency_max");
-  require(options.mend_min <= options.mend_max, "mend_min exceeds mend_max");
-  require(options.fault_span.us >= 1, "fault_span is 1 us or more");
+  require(options.mend_min <= options.mend_max, "recovery_delay_min exceeds recovery_delay_max");
+  require(options.fault_span.us >= 1, "max_fault_delay must be at least 1 us");
   return options;
 }
 
-// Whether anything has changed, by the canonical bytes of the actors that were touched.
+// Detects state changes by comparing the canonical encodings of the actors that an event touched.
 class ChangeDetector {
  public:
   explicit ChangeDetector(const World& world) : world_(world) {
@@ -52,7 +52,7 @@ class ChangeDetector {
     return out.str();
   }
   const World& world_;
-  std::vector<std::string> seen_;  // by actor
+  std::vector<std::string> seen_;  // Indexed by actor.
 };
 
 }  // namespace
@@ -136,15 +136,16 @@ class TimedDriver::Impl {
     }
   }
 
+  // The name is part of the seed, so renaming a stream changes the runs that use it.
   Random stream(std::string_view name) const { return Random(options_.seed).stream(name); }
 
-  // The action that is due; nothing if it is not possible after all.
+  // Returns the action for a due event, or nullopt if there is none to take now.
   std::optional<Action> resolve(const Due& due) {
     switch (due.what) {
       case Due::What::planned:
         return planned(options_.plan[due.a]);
       case Due::What::delivery: {
-        // A receiver that was paused meanwhile: the message waits, and sync_all() wakes it.
+        // If the receiver has been paused, the message waits until sync_all() reschedules it.
         const Action deliver = Action::make(ActionKind::deliver, due.a);
         return world_.is_possible(deliver) ? std::optional(deliver) : std::nullopt;
       }
@@ -155,7 +156,7 @@ class TimedDriver::Impl {
       case Due::What::mending:
         return faults_.mending_due(due.mending);
     }
-    SIM_ASSERT(false, std::string("nothing that can be due"));
+    SIM_ASSERT(false, std::string("invalid kind of scheduled event"));
   }
 
   std::optional<Action> planned(const PlannedEvent& event) {
@@ -180,13 +181,13 @@ class TimedDriver::Impl {
     bool own_step = false;
     std::uint64_t paid = 0;
   };
-  // For rationed steps, altogether.
+  // Returns the total usage of all step budgets.
   std::uint64_t rations_spent() const {
     const std::vector<std::uint8_t>& spent = world_.environment().steps_spent;
     return std::accumulate(spent.begin(), spent.end(), std::uint64_t{0});
   }
 
-  // What is due is due no more.
+  // Removes the action's timer before the action is executed.
   Before prepare(Action action) {
     const bool own_step =
         action.kind() == ActionKind::step || action.kind() == ActionKind::lose_reply;
@@ -195,7 +196,7 @@ class TimedDriver::Impl {
     return {.own_step = own_step, .paid = rations_spent()};
   }
 
-  // What follows from the event for all that may become due.
+  // Updates the link, step and fault timers after an event.
   void follow(Action action, const Before& before, const World::Event& event) {
     touched_ = event.touched;
     if (before.own_step) touched_.push_back(ActorId{static_cast<std::uint8_t>(action.a())});
@@ -203,7 +204,7 @@ class TimedDriver::Impl {
     touched_.erase(std::unique(touched_.begin(), touched_.end()), touched_.end());
 
     const bool paid = rations_spent() != before.paid;
-    // A lost reply is a step and a fault.
+    // A dropped reply is both a step and a fault.
     const bool fault = action.kind() != ActionKind::deliver && action.kind() != ActionKind::step;
     if (fault || paid) {
       look_everywhere();
@@ -222,14 +223,14 @@ class TimedDriver::Impl {
     note_turns();
   }
 
-  // After a change of the environment, when anybody's steps and links may be affected.
+  // A change of the environment can affect any link, step or fault rule.
   void look_everywhere() {
     links_.sync_all(now_);
     steps_.refresh_all(now_);
     faults_.refresh_all(now_);
   }
 
-  // What waited for a busy actor is delivered once it is idle again.
+  // Schedules the queued messages of actors that are no longer blocked.
   void note_idle() {
     for (const ActorId id : touched_) {
       const bool busy = world_.actor(id).busy();
@@ -242,7 +243,7 @@ class TimedDriver::Impl {
     if (changes_ && !settled_since_ && steps_.all_had_their_turn()) settled_since_ = now_;
   }
 
-  // The instant from which on the run counts as quiet, if nothing comes in between.
+  // Returns the time at which the run becomes quiescent if nothing changes until then.
   std::optional<Instant> quiet_from() const {
     if (!settled_since_ || planned_left_ > 0 || faults_.pending()) return std::nullopt;
     return after(*settled_since_, std::max(*options_.quiet_for, options_.latency_max));
@@ -250,7 +251,7 @@ class TimedDriver::Impl {
 
   const TimedOptions options_;
   World& world_;
-  Recorder* recorder_ = nullptr;  // while run() runs
+  Recorder* recorder_ = nullptr;  // Set only during run().
   Instant now_;
   Agenda agenda_;
   LinkClocks links_;
@@ -259,9 +260,9 @@ class TimedDriver::Impl {
   std::size_t planned_left_ = 0;
   std::vector<std::string> unused_;
   std::vector<ActorId> touched_;
-  std::vector<bool> busy_;                 // by actor, as last seen
-  std::optional<ChangeDetector> changes_;  // only if the run may end by being quiet
-  std::optional<Instant> settled_since_;   // all fair timers had their turn since the last change
+  std::vector<bool> busy_;  // Last seen value for each actor.
+  std::optional<ChangeDetector> changes_;  // Set only if quiescence ends the run.
+  std::optional<Instant> settled_since_;  // End of the timer round after the last change.
 };
 
 TimedDriver::TimedDriver(World& world, const TimedOptions& options)

@@ -1,21 +1,19 @@
-// The timed driver: a run in virtual time, as a real cluster might have lived it. Messages take a
-// drawn latency, the steps that actors offer are timers that fire after a drawn delay, faults and
-// mendings come at drawn or given instants. Which event comes next follows from these times alone;
-// every event taken is one that World::possible() contains at that moment.
+// The timed driver: a discrete-event simulation in virtual time. Messages have random latencies,
+// enabled steps fire after random delays, and faults and recoveries occur at random or planned
+// times. These times alone determine the order of events. Only enabled actions are taken.
 //
-//   message   arrives at max(arrival of the one before it on its link, sent + latency). While its
-//             receiver is paused it waits, and arrives when the receiver resumes.
-//   step      its delay is drawn when it becomes possible; the countdown is cancelled when it stops
-//             being possible, and drawn anew after it was taken, when Effects::rearm names it, when
-//             its delay range changes, and when its link had no room at the moment it was due.
-//             While its actor is paused the countdown goes on; what became due meanwhile happens
-//             when the actor resumes, after the messages that have waited.
-//   fault     see TimedOptions::draw_faults and ::plan.
-//   mending   after a drawn delay, unless the rule or the options forbid it.
+//   message   Arrives at max(arrival of its predecessor on the link, send time + latency). If the
+//             receiver is paused, the message arrives when it resumes.
+//   step      Its timer starts when the step becomes enabled and is cancelled when it becomes
+//             disabled. The timer restarts after the step is taken, on Effects::rearm, when the
+//             delay range changes, and when it expires while the link is full. Timers keep running
+//             while an actor is paused; expired ones fire on resume, after the queued messages.
+//   fault     See TimedOptions::random_faults and TimedOptions::plan.
+//   recovery  Occurs after a random delay, unless the fault rule or the options disable it.
 //
-// What is due at one instant happens in this order: planned events, deliveries, steps, faults,
-// mendings; among equals, what was scheduled first. Each concern draws from a stream of its own, so
-// that another latency leaves the operator's delays as they were.
+// Simultaneous events run in this order: planned events, deliveries, steps, faults, recoveries.
+// Remaining ties are broken by scheduling order. Each category has its own random stream, so
+// changing the latency, for example, does not change the operator's delays.
 #pragma once
 
 #include <cstdint>
@@ -30,8 +28,8 @@
 
 namespace slotlab::sim {
 
-// An event that shall happen at a given instant, by its sentence: "B crashes". If it is not
-// possible when it is due, it does not happen and RunResult::unused names it.
+// An event to execute at a given time, identified by a label such as "B crashes". If it is not
+// enabled at that time, it is reported in RunResult::skipped.
 struct PlannedEvent {
   Instant at;
   std::string sentence;
@@ -39,59 +37,61 @@ struct PlannedEvent {
 
 struct TimedOptions {
   std::uint64_t seed = 1;
-  Duration latency_min = microseconds(200);  // of a message, drawn uniformly from min to max
+  Duration latency_min = microseconds(200);  // Message latency is uniform in [min, max].
   Duration latency_max = milliseconds(2);
-  Duration horizon = seconds(60);  // what is due later does not happen
+  Duration horizon = seconds(60);  // Virtual time limit, inclusive.
   std::uint64_t events_max = 10'000'000;
-  // Each fault rule is used 0 to at_most times, a number drawn at the start. A use is due a drawn
-  // while after its window opened (for a rule without window: after the start, or after the use
-  // before it). The while is drawn evenly over orders of magnitude, from 1 us to fault_span, so
-  // that windows of a millisecond and of seconds are both met. A lost reply befalls the next call
-  // of the chosen caller.
+  // Injects each fault rule a random number of times, from 0 to its limit, sampled at the start. An
+  // injection is due a random delay after the rule's window opens or, without a window, after the
+  // start or the previous injection. The delay is log-uniform from 1 us to max_fault_delay, to hit
+  // both millisecond and multi-second windows. A drop-reply fault applies to the next call of the
+  // selected caller.
   bool draw_faults = false;
-  Duration fault_span = seconds(10);      // 1 us or more
-  bool mend = true;                       // restart, heal and resume happen by themselves
-  Duration mend_min = milliseconds(100);  // how long after they became possible
+  Duration fault_span = seconds(10);  // At least 1 us.
+  bool mend = true;  // Restart, heal and resume automatically.
+  // The delay is measured from the time at which the recovery becomes enabled.
+  Duration mend_min = milliseconds(100);
   Duration mend_max = seconds(10);
-  std::vector<PlannedEvent> plan = {};  // in any order
-  // Ends the run once nothing has changed for this long: no actor's state, nobody's being up or cut
-  // off. The countdown starts anew with each change and when the last of the fair timers that were
-  // armed at the change has had its turn, and lasts latency_max at least; while a planned event, a
-  // drawn fault or a mending is due, it is not quiet. Costs an encoding per actor touched.
+  std::vector<PlannedEvent> plan = {};  // Need not be sorted.
+  // Ends the run once actor states, actor statuses and partitions have not changed for this long,
+  // and for at least latency_max. The period starts when all fair timers that were armed at the
+  // last change have had their turn. The run is not quiescent while a planned event, random fault
+  // or recovery is scheduled. Costs one state encoding per actor touched by an event.
   std::optional<Duration> quiet_for = {};
   RecordOptions record = {};
 };
 
-// A run that goes on in stretches, between which the caller may act: timers that are armed stay so,
-// messages under way stay under way. (Stretches by run_timed() would each arm all timers anew, and
-// a timer longer than a stretch would never fire.)
+// A resumable timed run. Timers and in-flight messages persist between calls to run(), and the
+// caller may act in between. Repeated calls to run_timed() would instead restart all timers, so a
+// timer longer than one call would never fire.
 class TimedDriver {
  public:
-  // Begins at instant 0. `world` must outlive it and change by this driver alone; the horizon and
-  // the records of `options` do not count.
-  // ERRORS: throws std::invalid_argument for options outside their ranges.
+  // Starts at time 0. `options.horizon` and `options.record` are ignored.
+  // REQUIRES: `world` outlives the driver and is modified only through it.
+  // ERRORS: throws std::invalid_argument if an option is out of range.
   TimedDriver(World& world, const TimedOptions& options);
   ~TimedDriver();
   TimedDriver(const TimedDriver&) = delete;
   TimedDriver& operator=(const TimedDriver&) = delete;
 
-  // Lets at most `length` of virtual time pass. Stops for: nothing_possible, until, quiet, horizon,
-  // steps. If nothing is possible, time does not pass.
+  // Advances virtual time by at most `length`. Time does not advance if nothing is scheduled. The
+  // stop reason is no_enabled_action, condition_met, quiescent, horizon or event_limit.
   RunResult run(Duration length, const RecordOptions& record);
-  // What the caller does at this instant. REQUIRES: it is possible.
+  // Executes an action at the current time.
+  // REQUIRES: the action is enabled.
   void take(Action action);
-  // Likewise; see World::call().
+  // Executes World::call() at the current time.
   void call(ActorId from, ActorId to, MessagePtr message);
   Instant now() const;
-  std::optional<Instant> next_due() const;  // none: nothing is
+  std::optional<Instant> next_due() const;  // nullopt if nothing is scheduled.
 
  private:
   class Impl;
   std::unique_ptr<Impl> impl_;
 };
 
-// Drives `world` on from where it is, beginning at instant 0, up to the horizon of `options`.
-// ERRORS: throws std::invalid_argument for options outside their ranges.
+// Runs `world` from its current state, from time 0 up to `options.horizon`.
+// ERRORS: throws std::invalid_argument if an option is out of range.
 RunResult run_timed(World& world, const TimedOptions& options);
 
 }  // namespace slotlab::sim

@@ -1,5 +1,5 @@
-// The graph comes from the pass that settling uses; a second pass in the same order recovers the
-// states and puts the sentences to the edges.
+// The graph structure comes from build_state_graph(), as for liveness checking. A second pass in
+// the same order reconstructs the states and labels the edges.
 #include "sim/explain/event_graph.h"
 
 #include <algorithm>
@@ -11,9 +11,9 @@ namespace slotlab::sim {
 
 namespace {
 
-constexpr std::uint32_t kLookAroundEvery = 256;  // states between two looks at the budget
+constexpr std::uint32_t kLookAroundEvery = 256;  // In states.
 
-// Gives each sentence its number.
+// Assigns consecutive IDs to distinct event labels.
 class Labels {
  public:
   Labels(EventGraph& graph, bool has_faults) : graph_(graph), has_faults_(has_faults) {}
@@ -26,7 +26,7 @@ class Labels {
       graph_.kind.push_back(kind);
       graph_.fault.push_back(has_faults_ && is_fault(kind) ? 1 : 0);
     } else if (std::string& step = graph_.sentences[at->second].step; step != sentence.step) {
-      step.clear();  // two steps of the procedure are the same command
+      step.clear();  // Ambiguous: two steps of the procedure send the same command.
     }
     return at->second;
   }
@@ -37,7 +37,7 @@ class Labels {
   std::map<std::string, Label> numbers_;
 };
 
-// Recovers the states, and puts the sentences to the edges.
+// Reconstructs the states and labels the edges.
 void add_events(const Space& space, const EventGraphOptions& options, EventGraph& graph) {
   graph.width = space.width();
   graph.components.assign(graph.state_count() * graph.width, 0);
@@ -98,7 +98,7 @@ std::string build_event_graph(const Space& space, const EventGraphOptions& optio
 }
 
 EventGraph with_debts(const EventGraph& graph, std::size_t property) {
-  std::vector<std::uint8_t> without(graph.state_count());  // by state: not Q
+  std::vector<std::uint8_t> without(graph.state_count());  // Indexed by state.
   for (std::uint32_t s = 0; s < graph.state_count(); ++s) without[s] = !graph.then(s, property);
   const FairComponents components = fair_components(graph, without);
 
@@ -108,7 +108,7 @@ EventGraph with_debts(const EventGraph& graph, std::size_t property) {
   out.sentences = graph.sentences;
   out.fault = graph.fault;
   out.kind = graph.kind;
-  // A node is twice the number of its state, and one more if P is owed its Q.
+  // A product node is encoded as 2 * state, plus 1 if it has an obligation.
   std::vector<std::uint32_t> nodes, number(std::size_t{graph.state_count()} * 2, kNoNumber);
   const auto number_of = [&](std::uint32_t state, bool owed) {
     const bool owes = without[state] != 0 && (owed || graph.holds(state, property));

@@ -1,6 +1,6 @@
-// The explored graph with its states and the sentences of its events: what an explanation is read
-// off. Events of different runs are the same event when they have the same sentence, so that
-// "A hears of B's new epoch" is one thing wherever it happens.
+// The explored state graph with state contents and event labels, from which explanations are
+// computed. Edges with equal labels count as the same event, regardless of the run or state in
+// which they occur.
 #pragma once
 
 #include <cstdint>
@@ -14,17 +14,17 @@
 
 namespace slotlab::sim {
 
-using Label = std::uint32_t;  // the number of a sentence
+using Label = std::uint32_t;  // Index into EventGraph::event_labels.
 inline constexpr Label kNoLabel = UINT32_MAX;
 
 struct EventGraph : StateGraph {
   std::size_t width = 0;
-  std::vector<std::uint32_t> components;  // by state, width each
-  std::vector<Action> action;             // by edge
-  std::vector<Label> label;               // by edge
-  std::vector<Sentence> sentences;        // by label, in the order of first appearance
-  std::vector<std::uint8_t> fault;        // by label: it is a fault
-  std::vector<ActionKind> kind;           // by label
+  std::vector<std::uint32_t> components;  // `width` entries per state.
+  std::vector<Action> action;  // Indexed by edge.
+  std::vector<Label> label;  // Indexed by edge.
+  std::vector<Sentence> sentences;  // In order of first appearance.
+  std::vector<std::uint8_t> fault;  // Indexed by label; 1 for faults.
+  std::vector<ActionKind> kind;  // Indexed by label.
 
   std::span<const std::uint32_t> state(std::uint32_t number) const {
     return std::span(components).subspan(std::size_t{number} * width, width);
@@ -33,28 +33,28 @@ struct EventGraph : StateGraph {
     const auto at = state(number);
     return {at.begin(), at.end()};
   }
-  // The edge from `state` with this action; UINT32_MAX if there is none.
+  // Returns the edge that leaves `state` with the given action, or UINT32_MAX.
   std::uint32_t edge_of(std::uint32_t state, Action taken) const;
-  // By state: an edge by which it was first reached in breadth-first order; UINT32_MAX at the
-  // initial ones.
+  // Returns, for each state, the edge that first reached it in breadth-first order, or UINT32_MAX
+  // for an initial state.
   std::vector<std::uint32_t> first_edges_in() const;
 };
 
 struct EventGraphOptions {
-  bool has_faults = true;  // false: actions are a model's own numbers, of no kind
+  bool has_faults = true;  // False if actions are model-specific numbers without a kind.
   Budget budget = {};
 };
 
-// Builds the graph of everything reachable. Returns an empty string, or else why it was given up: a
-// clause, as build_state_graph().
-// REQUIRES: the space has been explored to the end before, so that its size is known to be bearable
-// and its rounds are over.
+// Builds the graph of all reachable states. Returns an empty string on success, and otherwise the
+// reason for stopping, in the same form as build_state_graph().
+// REQUIRES: the space has been fully explored, so its size is known to be manageable and it needs
+// no further exploration rounds.
 std::string build_event_graph(const Space& space, const EventGraphOptions& options,
                               EventGraph& graph);
 
-// The graph for questions about `P leads to Q`: states are told apart also by whether P was seen
-// without Q since. The property's bit is off where that is so and a fair run can stay without Q, so
-// that P leads to Q exactly where the bit is on in the long run.
+// Reduces `P leads to Q` to `eventually always`. Each state is paired with an obligation flag,
+// which is set if P has held and Q has not held since. The property's bit is cleared in states that
+// have an obligation and in which a fair run can stay without reaching Q.
 EventGraph with_debts(const EventGraph& graph, std::size_t property);
 
 }  // namespace slotlab::sim

@@ -1,5 +1,5 @@
-// See explain.h. Orders of the same runs are true for many reasons at once; what is reported first
-// is the tightest: the latest event before, the earliest event after.
+// Many orderings typically describe the same runs. The tightest is reported first: the one with the
+// latest `before` event and the earliest `after` event.
 #include "sim/explain/explain.h"
 
 #include <algorithm>
@@ -11,10 +11,10 @@ namespace slotlab::sim {
 
 namespace {
 
-constexpr std::size_t kPairsMax = 200'000;  // orderings judged with all labels as second event
-constexpr std::size_t kSinglesMax = 16;     // reported
+constexpr std::size_t kPairsMax = 200'000;  // Above this, `after` candidates are filtered.
+constexpr std::size_t kSinglesMax = 16;  // Limits FaultCase::decisive.
 
-// Where each label first stands in a run; kNoNumber: nowhere.
+// Returns the position of each label's first occurrence in the run, or kNoNumber if it is absent.
 std::vector<std::uint32_t> places(const EventGraph& graph, const std::vector<std::uint32_t>& run) {
   std::vector<std::uint32_t> place(graph.sentences.size(), kNoNumber);
   for (std::size_t i = run.size(); i-- > 0;) {
@@ -23,8 +23,8 @@ std::vector<std::uint32_t> places(const EventGraph& graph, const std::vector<std
   return place;
 }
 
-// Explains what happens with one set of faults: first by what happens before a run is doomed; if
-// that does not separate violating runs from safe ones, by all that happens in complete runs.
+// Explains the violations for one fault set. It first considers only the events up to the point of
+// no return. If those do not separate violating runs from safe ones, it considers complete runs.
 class CaseExplainer {
  public:
   CaseExplainer(const EventGraph& graph, const ExplainOptions& options, std::vector<Label> faults,
@@ -42,7 +42,7 @@ class CaseExplainer {
     result_.safe_run = complete_.any_good ? cheapest(complete_.good) : std::vector<std::uint32_t>{};
     bad_place_ = places(graph_, cheapest(complete_.bad));
     for (std::size_t i = 0; i < result_.bad_run.size(); ++i) {
-      // What is on the way to doom counts as it stands there.
+      // Use the position in the run to the point of no return if that is earlier.
       std::uint32_t& place = bad_place_[graph_.label[result_.bad_run[i]]];
       place = std::min(place, static_cast<std::uint32_t>(i));
     }
@@ -57,7 +57,7 @@ class CaseExplainer {
       return std::move(result_);
     }
     Judgement all = judge(complete_);
-    // Of what all violating runs come to only afterwards, the earliest is the nearest to a cause.
+    // Among the events after the point of no return, the earliest is closest to the cause.
     std::stable_sort(all.single.begin(), all.single.end(), [&](const auto& a, const auto& b) {
       return std::pair(a.after != kNoLabel, bad_place_[a.before]) <
              std::pair(b.after != kNoLabel, bad_place_[b.before]);
@@ -74,8 +74,8 @@ class CaseExplainer {
   static constexpr std::size_t kFewOrderings = 3;
 
   struct Judgement {
-    std::vector<Ordering> necessary;  // true of every violating run, tightest first
-    std::vector<Ordering> single;     // and of no safe one
+    std::vector<Ordering> necessary;  // Hold in every violating run; tightest first.
+    std::vector<Ordering> single;  // The subset that holds in no safe run.
   };
 
   std::vector<std::uint32_t> cheapest(const std::vector<std::uint8_t>& marked) const {
@@ -88,8 +88,8 @@ class CaseExplainer {
     return std::binary_search(result_.faults.begin(), result_.faults.end(), label);
   }
 
-  // Tightest first: what involves the faults; then a first event late in the violating run; then
-  // one that decides by happening at all; then a second event early in the safe run.
+  // Prefers, in this order: an ordering that involves a fault of the set; a `before` event late in
+  // the violating run; no `after` event; an `after` event early in the safe run.
   bool tighter(const Ordering& a, const Ordering& b) const {
     const auto key = [&](const Ordering& o) {
       const bool alone = o.after == kNoLabel;
@@ -124,7 +124,8 @@ class CaseExplainer {
     return judgement;
   }
 
-  // Whether at most `most` orderings separate the runs; they are the result then.
+  // If at most `max_orderings` orderings separate violating runs from safe ones, stores them in the
+  // result and returns true.
   bool choose(const Outcome& outcome, const Judgement& judgement, std::size_t most) {
     if (!judgement.single.empty()) {
       result_.single = judgement.single;
@@ -145,8 +146,8 @@ class CaseExplainer {
     return true;
   }
 
-  // The tightest ordering for each of the last first events. What comes before one that is said to
-  // come before the same event need not be said.
+  // Fallback if no exact separation was found. Reports the tightest necessary orderings, one per
+  // `before` event, and omits those that follow from a reported one by transitivity.
   void say_what_is_necessary(const Judgement& judgement) {
     const std::set<Ordering> necessary(judgement.necessary.begin(), judgement.necessary.end());
     for (const Ordering& ordering : judgement.necessary) {
@@ -161,7 +162,7 @@ class CaseExplainer {
     }
   }
 
-  // What the faults come after and before in every violating run.
+  // For each fault, adds the tightest bounds on its position that hold in every violating run.
   void add_around(const Judgement& judgement) {
     for (const Label fault : result_.faults) {
       const auto add_first = [&](auto fits) {
@@ -185,10 +186,10 @@ class CaseExplainer {
   const Allowed allowed_;
   const Outcome complete_, decided_;
   FaultCase result_;
-  std::vector<std::uint32_t> bad_place_, safe_place_;  // by label
+  std::vector<std::uint32_t> bad_place_, safe_place_;  // Indexed by label.
 };
 
-// The smallest sets of faults with which some run violates, and their outcomes.
+// Enumerates the minimal fault sets that allow a violation, in order of size.
 class FaultSets {
  public:
   FaultSets(const EventGraph& graph, const ExplainOptions& options)
@@ -198,7 +199,7 @@ class FaultSets {
     }
   }
 
-  // Calls found(set, outcome) for each; returns whether all sets were tried.
+  // Calls visit(set, outcome) for each minimal set. Returns false if a limit ended the enumeration.
   template <class Found>
   bool each(const Found& found) {
     std::vector<std::vector<Label>> sets = {{}};
@@ -246,7 +247,7 @@ std::vector<std::uint32_t> states_of(const EventGraph& graph,
   return states;
 }
 
-// The run to explain: as given, and on to where nothing helps any more and P is seen to be false.
+// Extends the given run, if any, past the point of no return to a state in which P is false.
 void find_run(const EventGraph& graph, const ExplainOptions& options, const Outcome& outcome,
               const Allowed& all, Explanation& why) {
   if (options.run) {
@@ -298,7 +299,7 @@ void judge_together(const EventGraph& graph, const Outcome& complete, const Allo
   std::vector<std::vector<Ordering>> groups;
   std::size_t count = 0;
   for (const FaultCase& one : why.cases) {
-    // A case without orderings is true of every run, also of those in which its faults are missing.
+    // A case without orderings would match every run, including those without its faults.
     if (!one.exact || one.orderings.empty()) return;
     groups.push_back(one.orderings);
     groups.back().insert(groups.back().end(), one.around.begin(), one.around.end());
@@ -324,7 +325,7 @@ std::optional<std::vector<std::uint32_t>> cheapest_run(const EventGraph& graph,
                                                        const Allowed& allowed,
                                                        const std::vector<std::uint32_t>& from,
                                                        const std::vector<std::uint8_t>& marked) {
-  using Cost = std::pair<std::uint32_t, std::uint32_t>;  // faults, steps
+  using Cost = std::pair<std::uint32_t, std::uint32_t>;  // (faults, steps)
   using Waiting = std::tuple<Cost, std::uint32_t>;
   const Cost far{kNoNumber, kNoNumber};
   std::vector<Cost> cost(graph.state_count(), far);

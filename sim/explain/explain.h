@@ -1,14 +1,14 @@
-// Why a property is violated, read off the graph of all runs:
+// Explains a property violation from the graph of all runs. An explanation contains:
 //
-//   the violating run      the given one, or the one with the fewest faults, then the fewest steps
-//   the point of no return the first event after which no continuation is safe
-//   the deciding orderings for each smallest set of faults that suffices: the orders of events that
-//                          hold in every violating run with these faults and in no safe one
-//   the unavoidable steps  the events without which no run becomes doomed to violate
-//   the nearest safe run   the same up to the point of no return, and then safe
+//   counterexample      the given run, or the one with the fewest faults, then the fewest steps
+//   point of no return  the first event after which no continuation is safe
+//   deciding orderings  for each minimal fault set, the event orderings that hold in every
+//                       violating run with those faults and in no safe run
+//   unavoidable events  the events that occur in every run before a violation becomes inevitable
+//   nearest safe run    a safe run that diverges at the point of no return
 //
-// Everything is exact for the graph it was read off: within the bounds of the search, and for
-// complete runs (see outcome.h).
+// The results are exact for the complete runs (see outcome.h) of the given graph, and therefore
+// only within the bounds of the search.
 #pragma once
 
 #include <cstdint>
@@ -19,46 +19,54 @@
 
 namespace slotlab::sim {
 
-// What happens when these faults may happen, and no others.
+// The analysis of the runs that contain no faults other than `faults`.
 struct FaultCase {
-  std::vector<Label> faults;  // in the order of labels; empty: no fault is needed
-  // Together true of every violating run and of no safe one, if `exact`; else all that could be
-  // found that is true of every violating run. Empty and exact: all runs violate.
+  std::vector<Label> faults;  // Sorted. Empty if the violation needs no fault.
+  // These orderings hold in every violating run. If `exact`, their conjunction also holds in no
+  // safe run; an empty list then means that all runs violate the property.
   std::vector<Ordering> orderings;
   bool exact = false;
-  // Also true of every violating run: what the faults must come after and before.
+  // Further orderings that hold in every violating run and bound when each fault occurs.
   std::vector<Ordering> around;
-  std::vector<Ordering> single;  // each alone true of every violating run and of no safe one
-  std::vector<std::uint32_t> bad_run, safe_run;  // edges; the cheapest of each kind
+  // Orderings that individually hold in every violating run and in no safe run.
+  std::vector<Ordering> single;
+  std::vector<std::uint32_t> bad_run, safe_run;  // Edges of the cheapest such runs.
 };
 
 struct Explanation {
   Question question = Question::for_good;
-  std::vector<std::uint32_t> run;  // edges of the violating run, to where P is false for good
-  std::size_t given = 0;           // so many of them were given; the rest was added
-  std::optional<std::size_t> first_without;  // events before the first state without P
-  std::size_t no_return = 0;       // events after which no safe end can be reached; 0: at once
-  bool is_final = true;            // false: a further fault could still make the run safe
-  std::vector<Label> unavoidable;  // before a run is doomed, in the order of `run`
+  // Edges of the counterexample, extended until the violation is inevitable and the predicate P is
+  // false.
+  std::vector<std::uint32_t> run;
+  std::size_t given = 0;  // Length of the prefix of `run` supplied by the caller.
+  // Number of events before the first state in which P is false.
+  std::optional<std::size_t> first_without;
+  // Number of events after which no safe end is reachable; 0 if none is reachable initially.
+  std::size_t no_return = 0;
+  bool is_final = true;  // False if a further fault could still make the run safe.
+  std::vector<Label> unavoidable;  // In the order of `run`.
   std::vector<FaultCase> cases;
-  bool cases_complete = true;  // no other smallest set of faults exists
-  // The cases together say of each run with any faults whether it violates; none: not computed.
+  bool cases_complete = true;  // True if `cases` covers all minimal fault sets.
+  // Whether the cases together classify every run correctly, with any faults. nullopt if this was
+  // not computed.
   std::optional<bool> exact;
-  std::optional<std::vector<std::uint32_t>> safe_run;  // edges; none: no run is safe
+  std::optional<std::vector<std::uint32_t>> safe_run;  // Edges; nullopt if no run is safe.
 };
 
 struct ExplainOptions {
   std::size_t property = 0;
   Question question = Question::for_good;
-  std::optional<std::vector<std::uint32_t>> run = {};  // edges from initial state 0
-  std::size_t fault_sets_max = 100;                    // that are tried
+  std::optional<std::vector<std::uint32_t>> run = {};  // Edges from initial state 0.
+  std::size_t fault_sets_max = 100;  // Limit on the candidate sets examined.
   Budget budget = {};
 };
 
-// None if no run violates. REQUIRES: options.run is a path of the graph.
+// Returns nullopt if no run violates the property.
+// REQUIRES: `options.run`, if set, is a path in the graph.
 std::optional<Explanation> explain(const EventGraph& graph, const ExplainOptions& options);
 
-// The edges of a run with the fewest faults, then the fewest steps, from `from` to a marked state.
+// Returns the edges of a run from a state in `from` to a state flagged in `targets` with the fewest
+// faults, then the fewest steps. Returns nullopt if there is no such run.
 std::optional<std::vector<std::uint32_t>> cheapest_run(const EventGraph& graph,
                                                        const Outcome& outcome,
                                                        const Allowed& allowed,

@@ -1,5 +1,5 @@
-// Sixty-four orderings at a time in machine words; a few orderings together in a product of the
-// graph with what has happened of each.
+// Individual orderings are evaluated 64 at a time with bit masks. Conjunctions are evaluated on the
+// product of the graph with a three-state automaton per ordering.
 #include "sim/explain/orderings.h"
 
 #include <algorithm>
@@ -12,11 +12,11 @@ namespace slotlab::sim {
 namespace {
 
 constexpr std::size_t kWord = 64;
-constexpr std::size_t kJointMax = 8;             // orderings looked at together
-constexpr std::size_t kJointNodesMax = 1 << 25;  // of a product, 8 bytes each
+constexpr std::size_t kJointMax = 8;
+constexpr std::size_t kJointNodesMax = 1 << 25;  // Each node takes 8 bytes.
 
-// Calls visit(state, edge) for the edges that a run may take, again and again in the order of
-// `outcome`, until it has returned false for all of them.
+// Calls visit(state, edge) for all traversable edges in `outcome.order`, and repeats until every
+// call in a pass returns false.
 template <class Visit>
 void until_stable(const EventGraph& graph, const Outcome& outcome, const Allowed& allowed,
                   const Visit& visit) {
@@ -31,11 +31,11 @@ void until_stable(const EventGraph& graph, const Outcome& outcome, const Allowed
   }
 }
 
-// What may have happened of each of 64 orderings.
+// The possible statuses of 64 orderings in one state, with one bit per ordering.
 struct Seen {
   std::uint64_t neither = 0;
-  std::uint64_t first = 0;   // `before` happened, `after` not before it
-  std::uint64_t second = 0;  // `after` happened first
+  std::uint64_t first = 0;  // `before` occurred first.
+  std::uint64_t second = 0;  // `after` occurred first.
   bool add(const Seen& other) {
     const Seen old = *this;
     neither |= other.neither;
@@ -45,7 +45,7 @@ struct Seen {
   }
 };
 
-// Judges up to 64 orderings.
+// Evaluates up to 64 orderings.
 void judge_word(const EventGraph& graph, const Outcome& outcome, const Allowed& allowed,
                 std::span<Judged> orderings) {
   std::vector<std::uint64_t> before(graph.sentences.size(), 0);
@@ -77,20 +77,21 @@ void judge_word(const EventGraph& graph, const Outcome& outcome, const Allowed& 
   }
 }
 
-// The product of the graph with what has happened of a few orderings: a node is a state and a
-// number with one ternary digit per ordering (0 neither, 1 first, 2 second).
+// The product of the graph with the statuses of a few orderings. A node is a state and a code with
+// one ternary digit per ordering: 0 if neither event occurred, 1 if `before` came first, 2 if
+// `after` came first.
 class Product {
  public:
   Product(const EventGraph& graph, const Outcome& outcome, const Allowed& allowed,
           const std::vector<Ordering>& orderings)
       : graph_(graph), outcome_(outcome), allowed_(allowed), orderings_(orderings) {
-    SIM_ASSERT(joint_fits(graph, orderings.size()), std::string("too many orderings at once"));
+    SIM_ASSERT(joint_fits(graph, orderings.size()), std::string("the product graph is too large"));
     for (std::size_t i = 0; i < orderings.size(); ++i) codes_ *= 3;
     from_.assign(std::size_t{graph.state_count()} * codes_, kNoNumber);
     via_.assign(from_.size(), kNoNumber);
   }
 
-  // Visits the nodes that runs reach, breadth first, until `stop` is true of one.
+  // Searches breadth-first and returns the first node for which stop(state, code) is true.
   template <class Stop>
   std::optional<std::size_t> search(const Stop& stop) {
     std::vector<std::size_t> waiting;
@@ -151,8 +152,8 @@ class Product {
   const Allowed& allowed_;
   const std::vector<Ordering>& orderings_;
   std::size_t codes_ = 1;
-  std::vector<std::uint32_t> from_;  // by node: the one it was reached from; itself at the start
-  std::vector<std::uint32_t> via_;   // by node: the edge
+  std::vector<std::uint32_t> from_;  // Parent of each node; a root is its own parent.
+  std::vector<std::uint32_t> via_;  // Edge from the parent to each node.
 };
 
 }  // namespace
@@ -162,7 +163,7 @@ std::vector<Label> unavoidable(const EventGraph& graph, const Outcome& outcome,
   std::vector<Label> found;
   const std::size_t labels = graph.sentences.size();
   for (std::size_t base = 0; base < labels; base += kWord) {
-    // By state: the labels that some run to it has not taken.
+    // For each state, the labels that at least one run to it avoids.
     std::vector<std::uint64_t> without(graph.state_count(), 0);
     for (std::uint32_t s = 0; s < graph.initial_count; ++s) without[s] = UINT64_MAX;
     until_stable(graph, outcome, allowed, [&](std::uint32_t s, std::uint32_t e) {
@@ -264,7 +265,7 @@ std::optional<std::vector<Ordering>> separate(const EventGraph& graph, const Out
     if (next == necessary.end()) return std::nullopt;
     chosen.push_back(*next);
   }
-  // What later choices made superfluous goes.
+  // Remove the orderings that later choices made redundant.
   for (std::size_t i = 0; i < chosen.size();) {
     std::vector<Ordering> fewer = chosen;
     fewer.erase(fewer.begin() + static_cast<std::ptrdiff_t>(i));

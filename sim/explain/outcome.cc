@@ -1,5 +1,4 @@
-// Terminal components by Boost.Graph's strong components, on the part of the graph that is asked
-// about.
+// Finds the terminal components of a subgraph with Boost.Graph's strong_components().
 #include "sim/explain/outcome.h"
 
 #include <algorithm>
@@ -14,7 +13,7 @@ namespace {
 
 using Csr = boost::compressed_sparse_row_graph<boost::directedS>;
 
-// The component of each state; a component's number is greater than those it leads to.
+// Returns each state's strongly connected component, numbered in reverse topological order.
 std::vector<std::uint32_t> components_of(const EventGraph& graph, const Allowed& allowed,
                                          const std::vector<std::uint8_t>& stop, bool with_faults) {
   std::vector<std::pair<std::size_t, std::size_t>> edges;
@@ -34,7 +33,7 @@ std::vector<std::uint32_t> components_of(const EventGraph& graph, const Allowed&
   return component;
 }
 
-// Everything about one question to one part of the graph.
+// Computes the Outcome of one subgraph for one kind of violation.
 class Ends {
  public:
   Ends(const EventGraph& graph, std::size_t property, Question question, const Allowed& allowed)
@@ -118,7 +117,7 @@ class Ends {
     outcome.order = std::move(waiting);
   }
 
-  // Reached states from which no state of `ends` can be reached.
+  // Flags the reachable states that cannot reach any state in `ends`.
   std::vector<std::uint8_t> cannot_reach(const Outcome& outcome,
                                          const std::vector<std::uint8_t>& ends) const {
     std::vector<std::uint8_t> can = ends;
@@ -144,10 +143,10 @@ class Ends {
   const EventGraph& graph_;
   const std::size_t property_;
   const Allowed& allowed_;
-  std::vector<std::uint8_t> stop_;  // by state: a violating run ends here
+  std::vector<std::uint8_t> stop_;  // Per state: a violating run ends here.
   std::vector<std::uint32_t> component_;
-  std::vector<std::uint8_t> terminal_;  // by component
-  std::vector<std::uint8_t> lacking_;   // by component: some state is without P
+  std::vector<std::uint8_t> terminal_;  // Per component.
+  std::vector<std::uint8_t> lacking_;  // Per component: P is false in some state.
 };
 
 }  // namespace

@@ -1,5 +1,5 @@
-// See reasons.h. Each harmless place differs from this one in some subjects; a set of facts is a
-// reason if it has one of those subjects for every such place (a hitting set).
+// Each state in which the event is safe differs from the given state in a set of subjects. The
+// reasons are the minimum hitting sets of those differences.
 #include "sim/explain/reasons.h"
 
 #include <algorithm>
@@ -12,8 +12,9 @@ namespace {
 
 constexpr std::size_t kFactsMax = 3;
 
-using Subject = std::pair<std::string, std::string>;   // who, subject
-using Beliefs = std::map<Subject, std::vector<Fact>>;  // an actor that is several says more
+using Subject = std::pair<std::string, std::string>;  // (actor, subject)
+// A composite actor may report several facts about the same subject.
+using Beliefs = std::map<Subject, std::vector<Fact>>;
 using Subjects = std::set<Subject>;
 
 Beliefs by_subject(const std::vector<Fact>& facts) {
@@ -22,7 +23,7 @@ Beliefs by_subject(const std::vector<Fact>& facts) {
   return beliefs;
 }
 
-// How far an operator is differs nearly everywhere, and is the reason of nothing.
+// Routine facts, such as the operator's progress, differ in most states and are never a cause.
 bool is_routine(const std::vector<Fact>& facts) {
   return std::any_of(facts.begin(), facts.end(), [](const Fact& fact) { return fact.routine; });
 }
@@ -41,7 +42,7 @@ Subjects differences(const Beliefs& here, const Beliefs& there) {
   return subjects;
 }
 
-// Of two sets of which one holds the other, the smaller says it all.
+// Removes supersets: a set that hits the subset also hits the superset.
 void keep_smallest(std::vector<Subjects>& sets) {
   std::sort(sets.begin(), sets.end(), [](const Subjects& a, const Subjects& b) {
     return std::pair(a.size(), a) < std::pair(b.size(), b);
@@ -56,7 +57,8 @@ void keep_smallest(std::vector<Subjects>& sets) {
   sets = std::move(kept);
 }
 
-// All sets of `size` subjects more that hit every difference from `first` on.
+// Adds to `found` the extensions of `chosen` by at most `size` subjects that hit every difference
+// from index `first` on.
 void hit(const std::vector<Subjects>& differences, std::size_t first, std::size_t size,
          Subjects& chosen, std::set<Subjects>& found) {
   while (first < differences.size() &&

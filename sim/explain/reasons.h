@@ -1,5 +1,5 @@
-// Why an event decides after which a run is lost. The same event does no harm elsewhere; what is
-// believed here and nowhere where it is harmless is the reason.
+// Explains why an event causes a violation in one state but is safe in others, by comparing the
+// actors' local views in those states.
 #pragma once
 
 #include <string>
@@ -11,12 +11,14 @@ namespace slotlab::sim {
 
 struct Reason {
   std::string who, subject;
-  Fact fact;  // what `who` believes of the subject; without text: nothing
+  Fact fact;  // The actor's view of the subject. Its text is empty if there is none.
 };
 
-// The smallest sets of facts, at most three in each, that are believed together here and nowhere
-// where the event is harmless. None if the beliefs of such a place are the same, or there is none.
-// REQUIRES: `edge` leads from `from`; `harmful` has each state to which harmful events lead.
+// Returns the smallest sets of at most three facts that hold together in state `from` and in no
+// state where the same event is safe. The result is empty if the event is never safe, or is safe in
+// a state with identical local views.
+// REQUIRES: `edge` leaves `from`, and `unsafe_states` flags every state that an unsafe event
+// enters.
 std::vector<std::vector<Reason>> reasons(const Space& space, const EventGraph& graph,
                                          const Outcome& outcome,
                                          const std::vector<std::uint8_t>& harmful,

@@ -1,5 +1,5 @@
-// Leaving out: chunks of halving length, then single events, faults first; what is not possible any
-// more without them is left out with them. Moving: an event goes to where its actor has just acted.
+// Each pass removes faults, then chunks of halving length down to single events. Events that become
+// disabled are removed as well. The pass then moves events of the same actor next to each other.
 #include "sim/explain/shrink.h"
 
 #include <algorithm>
@@ -13,7 +13,7 @@ namespace {
 
 using State = std::vector<std::uint32_t>;
 
-// Who acts in an action; everything that happens to the system from outside is one more.
+// Returns the actor that executes the action. The environment counts as actor UINT32_MAX.
 std::uint32_t who_acts(Action action, const System& system) {
   switch (action.kind()) {
     case ActionKind::deliver:
@@ -26,7 +26,7 @@ std::uint32_t who_acts(Action action, const System& system) {
   }
 }
 
-// Follows actions through a space, leaving out those that are not possible.
+// Executes actions in a state space, skipping those that are not enabled.
 class Follower {
  public:
   Follower(const Space& space, std::size_t initial, const Budget* budget = nullptr)
@@ -57,9 +57,9 @@ bool then_holds(const Space& space, const State& state, std::size_t property) {
   return (space.check(state) >> (kPropertiesMax + property) & 1) != 0;
 }
 
-// Each weak-fairness class is taken on the cycle, or not possible somewhere on it.
+// True if each weak-fairness class is taken on the cycle or disabled in one of its states.
 bool is_fair_cycle(const Space& space, const std::vector<State>& states, const Run& run) {
-  std::map<std::uint16_t, std::size_t> always_possible;  // in so many states of the cycle
+  std::map<std::uint16_t, std::size_t> always_possible;  // Number of cycle states, per class.
   std::vector<std::uint16_t> taken;
   Successors successors;
   for (std::size_t i = run.cycle_start; i < run.actions.size(); ++i) {
@@ -91,7 +91,7 @@ bool ends_for_ever(const Space& space, const std::vector<State>& states, const R
   return successors.entries.empty();
 }
 
-// P at some state, and no Q from there on.
+// True if P holds in some state and Q never holds from that state on.
 bool avoids(const Space& space, const std::vector<State>& states, std::size_t property) {
   for (std::size_t i = states.size(); i-- > 0;) {
     if (then_holds(space, states[i], property)) return false;
@@ -112,7 +112,7 @@ class Shrinker {
         again = leave_out_chunks() || again;
         again = move_events() || again;
       }
-    } catch (const Spent&) {  // then it is as small as it has become
+    } catch (const Spent&) {  // Return the best run found so far.
     }
     return best_;
   }
@@ -120,7 +120,8 @@ class Shrinker {
  private:
   RunCost cost(const Run& run) const { return cost_of(run, options_.system); }
 
-  // What remains possible of the actions, if it violates and costs less: the new best.
+  // Replays the actions, skipping disabled ones. Keeps the result if it is a cheaper
+  // counterexample.
   bool try_run(const std::vector<Action>& actions, std::size_t cycle_start) {
     Run run{.initial = best_.initial, .actions = {}};
     options_.budget.check();
@@ -176,8 +177,7 @@ class Shrinker {
     return any;
   }
 
-  // Moves each event to the nearest earlier place behind another of its actor, or the events in
-  // between to behind it.
+  // Tries to make each event adjacent to the previous event of the same actor by moving either one.
   bool move_events() {
     if (options_.system == nullptr) return false;
     bool any = false;

@@ -1,7 +1,6 @@
-// A violating run made smaller: fewest faults, then fewest events, then fewest changes from one
-// actor to another. Whatever is tried is replayed on the space itself, so the result is a run that
-// violates the same property, and it is never larger than what was given. No randomness: the same
-// run gives the same result.
+// Shrinks a counterexample by minimizing faults, then events, then context switches. Every
+// candidate is replayed on the state space, so the result violates the same property and never
+// costs more than the input. Shrinking is deterministic.
 #pragma once
 
 #include <compare>
@@ -19,28 +18,29 @@ namespace slotlab::sim {
 struct RunCost {
   std::uint64_t faults = 0;
   std::uint64_t events = 0;
-  std::uint64_t switches = 0;  // changes from one actor to another
+  std::uint64_t switches = 0;  // Context switches between actors.
   auto operator<=>(const RunCost&) const = default;
 };
 
-// `system` says who acts; null for a model of no actors, whose runs have neither faults nor
-// switches.
+// `system` maps actions to actors. Pass null for a model without actors; faults and switches are
+// then 0.
 RunCost cost_of(const Run& run, const System* system);
 
-// The part of `run` that violates the property by itself: an `always` ends with the first state
-// without P. None if the run violates nothing: a cycle must be fair and lead back to where it
-// began; without a cycle, nothing may be possible at the end. REQUIRES: `run` is a path of `space`.
+// Returns the part of `run` that is a counterexample for the property, or nullopt. For an
+// invariant, this is the prefix up to the first violating state. For a liveness property, the run
+// must end in a fair cycle or in a state without enabled actions.
+// REQUIRES: `run` is a path in `space`.
 std::optional<Run> violating_part(const Space& space, const Run& run, std::size_t property);
 
 struct ShrinkOptions {
   std::size_t property = 0;
   const System* system = nullptr;
   Budget budget = {};
-  std::function<void(const RunCost&)> progress = nullptr;  // after each improvement
+  std::function<void(const RunCost&)> progress = nullptr;  // Called after each improvement.
 };
 
-// The smallest run that leaving out and moving events leads to.
-// REQUIRES: violating_part(space, run, options.property) is `run`.
+// Removes and reorders events until the run is locally minimal or the budget is exhausted.
+// REQUIRES: extract_counterexample(space, run, options.property) == run.
 Run shrink(const Space& space, const Run& run, const ShrinkOptions& options);
 
 }  // namespace slotlab::sim

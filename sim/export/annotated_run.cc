@@ -1,5 +1,5 @@
-// See annotated_run.h. Messages are matched with their sending by position: a link is first in,
-// first out, and what a fault empties is gone.
+// Links are FIFO, so deliveries are matched to send events by queue position. The entries of
+// messages that a fault drops are discarded.
 #include "sim/export/annotated_run.h"
 
 #include <algorithm>
@@ -24,7 +24,7 @@ class Teller {
     run_.beliefs.push_back(beliefs_of(world_));
     for (const TraceEvent& event : trace_.events) {
       const auto action = find_action(world_, event.sentence);
-      SIM_ASSERT(action.has_value(), "an event of the trace is not possible: " + event.sentence);
+      SIM_ASSERT(action.has_value(), "trace event is not enabled: " + event.sentence);
       take(*action, event);
     }
     return std::move(run_);
@@ -64,7 +64,7 @@ class Teller {
       case ActionKind::lose_reply: {
         told.actor = action.a();
         if (sentence.to.empty()) return;
-        // The call happens at whoever is called.
+        // A call is attributed to the callee.
         told.from = told.actor;
         told.actor = actor_named(sentence.to);
         told.call = true;
@@ -81,14 +81,14 @@ class Teller {
 
   std::size_t actor_named(const std::string& name) const {
     const auto at = std::find(run_.actors.begin(), run_.actors.end(), name);
-    SIM_ASSERT(at != run_.actors.end(), "nobody is called " + name);
+    SIM_ASSERT(at != run_.actors.end(), "unknown actor " + name);
     return static_cast<std::size_t>(at - run_.actors.begin());
   }
 
   const System& system_;
   const Trace& trace_;
   World world_;
-  std::vector<std::deque<std::size_t>> senders_;  // by link: the events that sent what is in it
+  std::vector<std::deque<std::size_t>> senders_;  // Per link: the send event of each message.
   AnnotatedRun run_;
 };
 

@@ -1,5 +1,5 @@
-// A run as viewers need it: who acts in each event, which event sent what another received, and
-// what everybody believes in between. Every format that shows a run is written from this.
+// The common input of the trace exporters: a run annotated with the actor of each event, the send
+// event of each delivery, and the local views in each state.
 #pragma once
 
 #include <memory>
@@ -14,19 +14,21 @@ namespace slotlab::sim {
 
 struct AnnotatedEvent {
   std::string sentence;
-  std::string what = {};  // the sentence without the names in front of it
+  std::string what = {};  // The label without its "sender -> receiver" prefix.
   std::optional<Instant> at = {};
-  std::size_t actor = 0;                    // where it happens: an index into AnnotatedRun::actors
-  std::optional<std::size_t> from = {};     // a message's sender, or who called
-  std::optional<std::size_t> sent_by = {};  // the event that put the message on its way
-  bool call = false;                        // `from` calls `actor` within the same event
-  std::vector<Fact> gained = {};            // what somebody believes since
+  std::size_t actor = 0;  // Index into AnnotatedRun::actors.
+  std::optional<std::size_t> from = {};  // The sender or caller.
+  std::optional<std::size_t> sent_by = {};  // Index of the event that sent the message.
+  bool call = false;  // `from` calls `actor` synchronously.
+  std::vector<Fact> gained = {};  // Facts that the event added to local views.
 };
 
 struct AnnotatedRun {
-  std::vector<std::string> actors;  // the last one, "environment", suffers what befalls no actor
+  // Actor names. The last entry, "environment", is used for faults without a single target.
+  std::vector<std::string> actors;
   std::vector<AnnotatedEvent> events;
-  std::vector<std::vector<Fact>> beliefs;  // of all actors, by state, one more than events
+  // The local views of all actors in each state; events.size() + 1 entries.
+  std::vector<std::vector<Fact>> beliefs;
 };
 
 // REQUIRES: the trace is a run of the system.

@@ -6,7 +6,7 @@
 #include <algorithm>
 
 #include "sim/export/annotated_run.h"
-#include "sim/export/text_forms.h"
+#include "sim/export/escape.h"
 
 namespace slotlab::sim {
 

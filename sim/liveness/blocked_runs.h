@@ -9,7 +9,8 @@ namespace slotlab::sim {
 // (Space::find_blocking_bound) and records the bound in `graph.blocking_bounds`. Liveness
 // properties then count as satisfied in those components, so any remaining counterexample is
 // independent of the bound. The bits of invariants are unchanged.
-// REQUIRES: `graph` is the complete graph of `space`. ERRORS: throws Spent if `budget` runs out.
+// REQUIRES: `graph` is the complete graph of `space`.
+// ERRORS: throws BudgetExceeded if `budget` runs out.
 void exclude_blocked_runs(const Space& space, const Budget& budget, StateGraph& graph);
 
 }  // namespace slotlab::sim

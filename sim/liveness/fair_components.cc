@@ -1,5 +1,5 @@
-// Strongly connected components come from Boost.Graph, through a view of StateGraph that hides what
-// is outside; nothing is copied. Fairness is then judged component by component.
+// Boost.Graph computes the strongly connected components on a filtered view of the StateGraph,
+// without copying it. Each component is then checked for fairness.
 #include "sim/liveness/fair_components.h"
 
 #include <boost/graph/strong_components.hpp>
@@ -11,7 +11,7 @@ namespace slotlab::sim {
 
 namespace {
 
-// The part of a StateGraph that Boost sees.
+// The induced subgraph that is passed to Boost.Graph.
 struct Part {
   const StateGraph& graph;
   const std::vector<std::uint8_t>& inside;
@@ -23,7 +23,7 @@ struct PartEdge {
   bool operator==(const PartEdge&) const = default;
 };
 
-// The edges of one state that stay inside.
+// Iterates over a state's outgoing edges within the subgraph.
 class PartEdgeIterator : public boost::iterator_facade<PartEdgeIterator, PartEdge,
                                                        boost::forward_traversal_tag, PartEdge> {
  public:
@@ -50,7 +50,7 @@ class PartEdgeIterator : public boost::iterator_facade<PartEdgeIterator, PartEdg
   std::uint32_t end_ = 0;
 };
 
-// The functions by which Boost.Graph reads a graph.
+// Functions required by Boost.Graph's VertexListGraph and IncidenceGraph concepts.
 std::pair<boost::counting_iterator<std::uint32_t>, boost::counting_iterator<std::uint32_t>>
 vertices(const Part& part) {
   return {boost::counting_iterator<std::uint32_t>(0),
@@ -94,7 +94,8 @@ namespace slotlab::sim {
 
 namespace {
 
-// Judges one component after the other with tables by fairness class that are stamped, not cleared.
+// Checks components for weak fairness. The per-class tables are stamped with a state or component
+// number, so they need not be cleared between components.
 class FairnessJudge {
  public:
   FairnessJudge(const StateGraph& graph, const std::vector<std::uint8_t>& inside,
@@ -113,10 +114,10 @@ class FairnessJudge {
     seen_.clear();
     bool has_edge = false;
     for (const std::uint32_t state : members) has_edge |= look_at(component, state);
-    // A state that is only passed through is not stayed in.
+    // A run cannot stay in a component that has no internal edge.
     bool all = has_edge;
     for (const std::uint16_t name : seen_) {
-      // Possible in every state of the component, so it must be taken inside it.
+      // A class that is enabled throughout the component must be taken within it.
       if (possible_in_[name] == members.size() && taken_[name] != component) all = false;
       possible_in_[name] = 0;
     }
@@ -124,7 +125,7 @@ class FairnessJudge {
   }
 
  private:
-  // Counts the classes possible in `state`; true if an edge of it stays in the component.
+  // Counts the classes enabled in `state`. Returns whether it has an edge within the component.
   bool look_at(std::uint32_t component, std::uint32_t state) {
     bool stays_somewhere = false;
     const auto targets = graph_.targets(state);
@@ -145,13 +146,13 @@ class FairnessJudge {
   const StateGraph& graph_;
   const std::vector<std::uint8_t>& inside_;
   const FairComponents& components_;
-  std::vector<std::uint64_t> possible_in_;  // by class: states of this component
+  std::vector<std::uint64_t> possible_in_;  // by class: number of states that enable it
   std::vector<std::uint32_t> last_state_;   // by class: state for which it was counted last
   std::vector<std::uint32_t> taken_;        // by class: component inside which it was taken last
-  std::vector<std::uint16_t> seen_;         // classes possible somewhere in this component
+  std::vector<std::uint16_t> seen_;  // classes enabled somewhere in this component
 };
 
-// Lists states by component, in their order.
+// Groups the states by component with a stable counting sort.
 void group(FairComponents& result, std::uint32_t count) {
   result.first.assign(count + 1, 0);
   for (const std::uint32_t of : result.component) ++result.first[of + 1];

@@ -1,7 +1,6 @@
-// Where a run can stay for ever without breaking weak fairness. A run that never ends visits some
-// strongly connected component for ever; it is fair if each fairness class is either taken in it
-// again and again, or is again and again not possible. A run may also end where nothing is possible
-// at all.
+// Finds the strongly connected components in which a weakly fair run can stay forever. A component
+// with a cycle is fair if every fairness class is either taken on one of its edges or disabled in
+// one of its states. A terminal state, which has no enabled action, also counts as fair.
 #pragma once
 
 #include <cstdint>
@@ -12,11 +11,12 @@
 namespace slotlab::sim {
 
 struct FairComponents {
-  std::vector<std::uint32_t> component;  // by state; every successor within the part of the graph
-                                         // has the same or a smaller number
-  std::vector<std::uint8_t> fair;        // by component: a fair run can stay in it for ever
-  std::vector<std::uint32_t> by_component;  // states, component after component
-  std::vector<std::uint32_t> first;         // by component, into by_component; one more at the end
+  // Component number by state, in reverse topological order: a successor within the subgraph has
+  // the same or a smaller number.
+  std::vector<std::uint32_t> component;
+  std::vector<std::uint8_t> fair;  // by component: a fair run can stay in it forever
+  std::vector<std::uint32_t> by_component;  // all states, grouped by component
+  std::vector<std::uint32_t> first;  // offsets into by_component, plus an end sentinel
 
   bool fair_at(std::uint32_t state) const { return fair[component[state]] != 0; }
   std::span<const std::uint32_t> members(std::uint32_t of) const {
@@ -24,9 +24,9 @@ struct FairComponents {
   }
 };
 
-// The components of the part of `graph` that consists of the states with inside[state] != 0 and the
-// edges between them. Whether a class is possible in a state is judged by all its edges, also those
-// that lead outside; a state outside is a component of its own and not fair.
+// Computes the components of the subgraph induced by the states with inside[state] != 0. A class
+// counts as enabled in a state even if its edges leave the subgraph. Each state outside the
+// subgraph forms its own component, which is not fair.
 FairComponents fair_components(const StateGraph& graph, const std::vector<std::uint8_t>& inside);
 
 }  // namespace slotlab::sim

@@ -1,6 +1,6 @@
-// Components first (fair_components.h), then the counterexample: a shortest way in, and a cycle
-// that does justice to every fairness class, found by walking to the nearest debt until none is
-// left.
+// Finds the fair components (fair_components.h), then builds a counterexample from a shortest stem
+// and a fair cycle. The cycle is built greedily by extending it to the nearest unmet fairness
+// obligation until all are met.
 #include "sim/liveness/liveness.h"
 
 #include <algorithm>
@@ -13,7 +13,7 @@ namespace slotlab::sim {
 
 namespace {
 
-// Breadth-first tree over nodes: the edge by which each was reached, and from which node.
+// Breadth-first search tree that stores each node's parent and incoming edge.
 struct Tree {
   explicit Tree(std::size_t nodes)
       : via(nodes, kNoNumber), from(nodes, kNoNumber), reached(nodes, 0) {}
@@ -31,7 +31,7 @@ struct Tree {
   }
 };
 
-// Steps from the start, by state. States are numbered breadth first, so one pass in order does it.
+// Returns the depth of each state. One pass suffices because states are in breadth-first order.
 std::vector<std::uint32_t> depths(const StateGraph& graph) {
   std::vector<std::uint32_t> depth(graph.state_count(), kNoNumber);
   std::fill_n(depth.begin(), graph.initial_count, 0u);
@@ -46,7 +46,7 @@ std::vector<std::uint32_t> depths(const StateGraph& graph) {
 // Builds a fair cycle through `start` within its component.
 class CycleBuilder {
  public:
-  // `must_visit`: some state for which this is true has to be on the cycle; may be empty.
+  // If `must_visit` is set, the cycle includes a state that satisfies it.
   CycleBuilder(const StateGraph& graph, const FairComponents& components, std::uint32_t start,
                std::function<bool(std::uint32_t)> must_visit)
       : graph_(graph),
@@ -88,7 +88,7 @@ class CycleBuilder {
     return std::find(classes.begin(), classes.end(), name) != classes.end();
   }
 
-  // Taking `edge` would settle something that is still owed.
+  // Whether taking `edge` meets an outstanding obligation.
   bool pays(std::uint32_t edge) const {
     const std::uint32_t state = graph_.target[edge];
     if (!visited_ && must_visit_(state)) return true;
@@ -107,7 +107,7 @@ class CycleBuilder {
     }
   }
 
-  // Appends the shortest way, of at least one edge, whose last edge is a goal; returns its end.
+  // Appends a shortest non-empty path whose last edge satisfies `goal`. Returns its final state.
   std::uint32_t walk(std::uint32_t begin, const std::function<bool(std::uint32_t)>& goal) {
     std::vector<std::uint32_t> reached = {begin};
     from_[begin] = begin;
@@ -127,7 +127,7 @@ class CycleBuilder {
         reached.push_back(next);
       }
     }
-    SIM_ASSERT(false, "a fair component has no cycle that is fair");
+    SIM_ASSERT(false, "no fair cycle found in a fair component");
     return kNoNumber;
   }
 
@@ -148,13 +148,13 @@ class CycleBuilder {
   const std::uint32_t component_;
   const std::function<bool(std::uint32_t)> must_visit_;
   bool visited_;
-  std::vector<std::uint8_t> settled_;  // by class: taken, or seen not possible, on the cycle
-  std::vector<std::uint32_t> from_;    // by state, of the walk under way
+  std::vector<std::uint8_t> settled_;  // by class: taken or disabled somewhere on the cycle
+  std::vector<std::uint32_t> from_;  // by state: parent in the current walk()
   std::vector<std::uint32_t> via_;
   std::vector<std::uint32_t> edges_;
 };
 
-// Adds the cycle to a way that ends in `entry`, unless nothing is possible there.
+// Appends a fair cycle to a stem that ends in `entry`, unless `entry` is a terminal state.
 void close(const StateGraph& graph, const FairComponents& components, std::uint32_t entry,
            std::function<bool(std::uint32_t)> must_visit, Lasso& lasso) {
   if (graph.targets(entry).empty()) return;
@@ -163,7 +163,7 @@ void close(const StateGraph& graph, const FairComponents& components, std::uint3
   lasso.edges.insert(lasso.edges.end(), cycle.begin(), cycle.end());
 }
 
-// The shortest way to `goal`, which is the first in breadth-first order of what is looked for.
+// Returns a shortest path from an initial state to `goal`.
 Lasso way_to(const StateGraph& graph, std::uint32_t goal) {
   Tree tree(graph.state_count());
   std::fill_n(tree.reached.begin(), graph.initial_count, std::uint8_t{1});
@@ -208,7 +208,7 @@ LongRun check_eventually_always(const StateGraph& graph, std::size_t property) {
 
 namespace {
 
-// Everything about one `P leads to Q`.
+// Checks one `P leads to Q` property.
 class LeadsTo {
  public:
   LeadsTo(const StateGraph& graph, std::size_t property)
@@ -241,8 +241,8 @@ class LeadsTo {
     return pending_[state] != 0 && graph_.holds(state, property_);
   }
 
-  // By component: a fair component can be reached without passing Q. Successors of a component have
-  // smaller numbers, so going upwards meets them first.
+  // Computes, for each component, whether it can reach a fair component while avoiding Q.
+  // Successors have smaller numbers, so one ascending pass suffices.
   std::vector<std::uint8_t> can_avoid() const {
     std::vector<std::uint8_t> avoids = components_.fair;
     for (std::uint32_t c = 0; c < avoids.size(); ++c) {
@@ -256,8 +256,9 @@ class LeadsTo {
     return avoids;
   }
 
-  // Breadth first over (state, whether P has been seen without Q since), to the nearest state of a
-  // fair component with P seen. Node 2 s + 1 is state s with P seen.
+  // Finds a shortest stem to a fair component with P pending, and returns its final state. P is
+  // pending if it has held and Q has not held since. The search is breadth-first over pairs (state,
+  // pending), encoded as 2 * state + pending.
   std::uint32_t shortest_way(Lasso& lasso) const {
     const std::size_t nodes = std::size_t{graph_.state_count()} * 2;
     Tree tree(nodes);
@@ -284,14 +285,14 @@ class LeadsTo {
         reach(graph_.target[e], node % 2 == 1, node, e);
       }
     }
-    SIM_ASSERT(false, "a state that can avoid Q has no way to do so");
+    SIM_ASSERT(false, "no Q-avoiding path found from a violating state");
     return kNoNumber;
   }
 
   const StateGraph& graph_;
   const std::size_t property_;
   std::vector<std::uint8_t> pending_;  // by state: not Q
-  FairComponents components_;          // among states that are not Q
+  FairComponents components_;  // of the subgraph in which Q is false
 };
 
 }  // namespace

@@ -1,9 +1,9 @@
-// sim/liveness decides what happens in the long run, on the explicit graph and under weak fairness:
+// Checks liveness properties on the explicit state graph under weak fairness:
 //
-//   eventually always P   violated where a fair run can stay for ever in a component in which some
-//                         state is not P, or can end in a state that is not P
-//   P leads to Q          violated where, from a state with P and not Q, a fair run can stay among
-//                         states without Q for ever, or end there
+//   eventually always P   violated if P is false in a terminal state or in some state of a fair
+//                         cycle
+//   P leads to Q          violated if, from a state with P and not Q, a fair run can avoid Q
+//                         forever or terminate without reaching Q
 #pragma once
 
 #include <cstdint>
@@ -14,8 +14,8 @@
 
 namespace slotlab::sim {
 
-// A way through the graph: from an initial state along edges; the edges from cycle_start on lead
-// back to where they began and repeat for ever. Without a cycle, nothing is possible at its end.
+// A path from an initial state. The edges from index cycle_start on form a cycle that repeats
+// forever. If cycle_start is SIZE_MAX, the path ends in a terminal state instead.
 struct Lasso {
   std::uint32_t initial = 0;
   std::vector<std::uint32_t> edges;
@@ -23,11 +23,10 @@ struct Lasso {
 };
 
 struct LongRun {
-  std::uint64_t states = 0;  // eventually always: states without P where a fair run can stay.
-                             // leads to: states with P and not Q from which Q can be avoided.
-  std::uint32_t depth = 0;   // steps from the start to the nearest of them
-  std::optional<Lasso> counterexample;  // with a shortest stem; none: the property holds
-  bool vacuous = false;  // leads to: no state has P, so that the property says nothing
+  std::uint64_t states = 0;  // number of violating states; see PropertyResult::states
+  std::uint32_t depth = 0;  // depth of the nearest such state
+  std::optional<Lasso> counterexample;  // has a shortest stem; unset if the property holds
+  bool vacuous = false;  // leads to: P is unreachable
 };
 
 LongRun check_eventually_always(const StateGraph& graph, std::size_t property);

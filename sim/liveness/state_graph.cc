@@ -1,4 +1,4 @@
-// A plain breadth-first pass that numbers states as they come.
+// A breadth-first pass that numbers states in discovery order.
 #include "sim/liveness/state_graph.h"
 
 #include <algorithm>
@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::uint64_t kEdgesMax = std::uint64_t{1} << 31;
 constexpr std::uint32_t kStatesMax = (std::uint32_t{1} << 31) - 2;
-constexpr std::size_t kLookEvery = 16384;  // edges between two looks at the budget
+constexpr std::size_t kLookEvery = 16384;  // edges between budget checks
 
 struct FingerprintHash {
   using is_avalanching = void;  // fingerprints are well mixed already
@@ -88,19 +88,19 @@ class Builder {
     searched_->all(graph_.fairness);
     searched_->all(graph_.bits);
     searched_->all(fingerprints_);
-    if (!fits_together()) searched_->refuse("its graph has loose ends");
+    if (!fits_together()) searched_->refuse("its state graph is inconsistent");
     std::uint32_t at = expanded();
     waiting_.restore(*searched_, space_, [&] {
-      if (at == graph_.state_count()) searched_->refuse("more states wait than were found");
+      if (at == graph_.state_count()) searched_->refuse("its frontier has too many states");
       return fingerprints_[at++];
     });
-    if (at != graph_.state_count()) searched_->refuse("states are missing that should wait");
+    if (at != graph_.state_count()) searched_->refuse("its frontier is incomplete");
     for (const Fingerprint& known : fingerprints_) {
       numbers_.emplace(known, static_cast<std::uint32_t>(numbers_.size()));
     }
   }
 
-  // Whether every number in the graph is one of something that is there.
+  // Whether the array sizes match and all indices are in range.
   bool fits_together() const {
     const std::vector<std::uint32_t>& first = graph_.first_edge;
     return graph_.initial_count != 0 && graph_.initial_count <= graph_.state_count() &&
@@ -143,7 +143,7 @@ class Builder {
   }
 
   std::uint64_t memory_bytes() const {
-    // What the decision itself will need at worst: components and the stack of their traversal.
+    // Worst case for the liveness check that follows: component tables and the traversal stack.
     constexpr std::uint64_t kLater = 100;  // bytes per state
     return graph_.target.capacity() * sizeof(std::uint32_t) +
            graph_.fairness.capacity() * sizeof(std::uint16_t) +
@@ -156,7 +156,7 @@ class Builder {
 
   std::string reason_to_give_up() const {
     if (graph_.target.size() > kEdgesMax || graph_.state_count() > kStatesMax) {
-      return "its graph has more than 2^31 states or edges, which is more than can be numbered";
+      return "the state graph exceeds the limit of 2^31 states or edges";
     }
     if (budget_.memory_max_bytes != 0 && memory_bytes() > budget_.memory_max_bytes) {
       throw Spent{"memory"};
@@ -172,7 +172,7 @@ class Builder {
   CheckpointReader* const searched_;
   const std::uint64_t searched_bytes_;
   std::size_t next_look_ = 0;
-  std::size_t block_ = 0;  // of the next state that waits, and its place there
+  std::size_t block_ = 0;  // block and row of the next frontier state
   std::size_t place_ = 0;
   PackedQueue waiting_;
   boost::unordered_flat_map<Fingerprint, std::uint32_t, FingerprintHash> numbers_;
@@ -186,8 +186,8 @@ class Builder {
 
 std::string why_given_up(const Spent& spent) {
   const std::string_view what = spent.what;
-  if (what == "memory") return "its graph does not fit the memory budget";
-  if (what == "time") return "the time budget ended before this property was decided";
+  if (what == "memory") return "the state graph exceeds the memory budget";
+  if (what == "time") return "the time budget ran out before this property was decided";
   return "the search was interrupted before this property was decided";
 }
 

@@ -1,7 +1,6 @@
-// The explored graph, explicitly: states by number, edges with the fairness class of their action.
-// Properties about what happens in the long run need it (liveness.h); the search that found the
-// states keeps no edges. It is built by a second pass over the Space, in one thread, and may be
-// given up when it would not fit the budget.
+// The explicit state graph used for liveness checking (liveness.h). Each edge is labelled with the
+// fairness class of its action. The main search stores no edges, so the graph is built in a second,
+// single-threaded pass over the Space, which is abandoned if it exceeds the budget.
 #pragma once
 
 #include <cstdint>
@@ -15,17 +14,17 @@
 
 namespace slotlab::sim {
 
-inline constexpr std::uint32_t kNoNumber = UINT32_MAX;  // of no state, of no edge
+inline constexpr std::uint32_t kNoNumber = UINT32_MAX;  // invalid state or edge index
 
-// States are numbered from 0 in breadth-first order, initial ones first. The edges of a state are
-// in the order of Space::expand, so that an edge's place among them stands for its action.
+// States are numbered from 0 in breadth-first order, initial states first. A state's edges are in
+// the order of Space::expand, so an edge's index within its state identifies its action.
 struct StateGraph {
-  std::vector<std::uint32_t> first_edge;  // by state; one more than there are states
+  std::vector<std::uint32_t> first_edge;  // by state, plus an end sentinel
   std::vector<std::uint32_t> target;      // by edge
   std::vector<std::uint16_t> fairness;    // by edge; kUnfair: no class
   std::vector<PropertyBits> bits;         // by state
   std::uint32_t initial_count = 0;        // states 0 to initial_count - 1 are initial
-  std::uint32_t class_count = 0;          // fairness classes that occur are below this
+  std::uint32_t class_count = 0;  // highest fairness class in use, plus one
   // By property: the exhausted bound that keeps some run from satisfying it (blocked_runs.h).
   std::map<std::size_t, std::string> blocking_bounds;
 
@@ -45,19 +44,19 @@ struct StateGraph {
   }
 };
 
-// Why no graph was built, as a clause.
+// Returns a clause that explains why graph construction was abandoned.
 std::string why_given_up(const Spent& spent);
 
-// Where the builder saves itself. `searched` holds the search before it, with which each checkpoint
-// begins, and was read up to the end of that; what follows there is a part of the graph, from which
-// the builder goes on.
+// Checkpointing of graph construction. Each checkpoint starts with a copy of the finished search,
+// taken from `saved_search`. That reader is positioned at the end of the search data. Any remaining
+// bytes are a partial graph from which construction resumes.
 struct GraphCheckpoints {
   Checkpoints* all = nullptr;
-  CheckpointReader* searched = nullptr;  // null: there are none
+  CheckpointReader* searched = nullptr;  // null disables checkpoints
 };
 
-// Builds the graph of everything reachable into `graph`. Returns an empty string, or else why it
-// was given up: a clause such as "its graph does not fit the memory budget".
+// Builds the graph of all reachable states. Returns an empty string on success, otherwise a reason
+// such as "the state graph exceeds the memory budget".
 std::string build_state_graph(const Space& space, const Budget& budget, StateGraph& graph,
                               const GraphCheckpoints& checkpoints = {});
 

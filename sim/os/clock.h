@@ -1,5 +1,5 @@
-// Real time, for real servers only: the one place under cli/ that looks at a clock or sleeps.
-// Nothing virtual depends on it.
+// The real clock, for interaction with live servers and external programs. Simulation results must
+// not depend on it.
 #pragma once
 
 #include <atomic>
@@ -9,13 +9,14 @@ namespace slotlab::live {
 
 using Milliseconds = std::int64_t;
 
-Milliseconds real_now();            // since some moment in the past; never goes back
-std::uint64_t real_microseconds();  // likewise
+Milliseconds real_now();  // milliseconds since an unspecified origin
+std::uint64_t real_microseconds();  // microseconds since the same origin
 void sleep_for_real(Milliseconds time);
 
-// Somebody wants to wait no longer.
+// Thrown when a wait is cancelled.
 struct Interrupted {};
-// ERRORS: throws Interrupted, before or after sleeping, if `*interrupt`; it may be null.
+// ERRORS: throws Interrupted if `*interrupt` is set before or after the sleep. `interrupt` may be
+// null.
 void sleep_unless(const std::atomic<bool>* interrupt, Milliseconds time);
 
 }  // namespace slotlab::live

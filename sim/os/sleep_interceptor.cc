@@ -20,7 +20,7 @@
 namespace slotlab::live {
 namespace {
 
-constexpr sim::Duration kLongest = sim::seconds(3600);  // a longer one is no wait for a cluster
+constexpr sim::Duration kLongest = sim::seconds(3600);  // longer sleeps take real time
 constexpr std::int64_t kSecondsMax = 1'000'000'000'000;
 
 #if defined(__x86_64__)
@@ -28,10 +28,11 @@ constexpr std::uint32_t kMachine = AUDIT_ARCH_X86_64;
 #elif defined(__aarch64__)
 constexpr std::uint32_t kMachine = AUDIT_ARCH_AARCH64;
 #else
-constexpr std::uint32_t kMachine = 0;  // nothing matches
+constexpr std::uint32_t kMachine = 0;  // the filter matches no system call
 #endif
 
-// Only clock_nanosleep, which is what sleep() comes to: Go's runtime naps with nanosleep.
+// Installs the seccomp filter and returns its listener, or -1. It matches only clock_nanosleep,
+// which implements sleep(), and not nanosleep, which the Go runtime uses internally.
 int ask_for_sleeps() {
   static sock_filter steps[] = {
       BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(seccomp_data, arch)),
@@ -48,11 +49,11 @@ int ask_for_sleeps() {
   };
   const int listener = install();
   if (listener >= 0) return listener;
-  prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);  // the price for whoever is not root
+  prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);  // required for unprivileged processes
   return install();
 }
 
-// One byte, and a file beside it.
+// A one-byte message that carries a file descriptor (SCM_RIGHTS).
 struct Parcel {
   char byte = 0;
   iovec data = {.iov_base = &byte, .iov_len = 1};
@@ -68,8 +69,8 @@ struct Parcel {
   Parcel& operator=(const Parcel&) = delete;
 };
 
-// What is left of a sleep until some moment depends on how soon we are asked. This does not: a
-// length that people choose.
+// The time remaining until an absolute deadline depends on scheduling latency. Rounding it up to a
+// commonly used duration makes it reproducible.
 sim::Duration rounded_up(sim::Duration rest) {
   for (std::uint64_t unit = 100;; unit *= 10) {
     for (const std::uint64_t times : {10U, 20U, 25U, 30U, 50U}) {
@@ -78,12 +79,12 @@ sim::Duration rounded_up(sim::Duration rest) {
   }
 }
 
-// As the kernel has them for clock_nanosleep(clock, flags, time, rest).
+// Kernel ABI of clock_nanosleep(clock, flags, request, remain).
 struct Time {
   std::int64_t seconds = 0, nanoseconds = 0;
 };
-constexpr std::uint64_t kMonotonic = 1;  // the clock of real_microseconds()
-constexpr std::uint64_t kUntil = 1;      // a flag: `time` is a moment
+constexpr std::uint64_t kMonotonic = 1;  // the clock of monotonic_us()
+constexpr std::uint64_t kUntil = 1;  // flag: `request` is an absolute time
 
 }  // namespace
 
@@ -114,7 +115,7 @@ void Sleeps::share() const {
 }
 
 int Sleeps::take() {
-  close(ends_[1]);  // so that a child that has died is not waited for
+  close(ends_[1]);  // so that recvmsg() returns if the child has exited
   ends_[1] = -1;
   Parcel parcel;
   if (recvmsg(ends_[0], &parcel.message, MSG_CMSG_CLOEXEC) != 1) return -1;
@@ -136,7 +137,7 @@ std::optional<Sleeps::Sleep> Sleeps::next() const {
   if (ioctl(listener_, SECCOMP_IOCTL_NOTIF_RECV, &asked) != 0) return std::nullopt;
   Time time;
   const iovec here = {.iov_base = &time, .iov_len = sizeof time};
-  // An address in the other process.
+  // The argument points into the child's address space.
   const iovec there = {.iov_base = reinterpret_cast<void*>(asked.data.args[2]),  // NOLINT
                        .iov_len = sizeof time};
   const auto pid = static_cast<pid_t>(asked.pid);
@@ -163,7 +164,7 @@ void Sleeps::answer(std::uint64_t id, std::uint32_t flags) const {
   seccomp_notif_resp answer = {};
   answer.id = id;
   answer.flags = flags;
-  ioctl(listener_, SECCOMP_IOCTL_NOTIF_SEND, &answer);  // fails if the program has died: no matter
+  ioctl(listener_, SECCOMP_IOCTL_NOTIF_SEND, &answer);  // may fail if the child has exited
 }
 
 }  // namespace slotlab::live

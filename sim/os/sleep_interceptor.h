@@ -1,7 +1,6 @@
-// The sleeps of a program that we have started, so that they can pass on a clock of ours. The
-// kernel asks before one begins and is told that it is over (seccomp_unotify(2)). That is sound for
-// a sleep, of which nothing is promised but that it lasts at least so long; other ways to wait, for
-// a file or a lock, are left alone.
+// Intercepts a child process's sleeps, so that they elapse in virtual time. The kernel notifies the
+// parent of each sleep, and the parent completes it (seccomp_unotify(2)). This is sound because a
+// sleep guarantees only a minimum duration. Waits for files or locks are not intercepted.
 #pragma once
 
 #include <cstdint>
@@ -18,24 +17,26 @@ class Sleeps {
   Sleeps(const Sleeps&) = delete;
   Sleeps& operator=(const Sleeps&) = delete;
 
-  // In the child, between fork and exec. Where the kernel refuses, sleeps take their real time.
+  // Call in the child, between fork and exec. If the kernel rejects the filter, sleeps take real
+  // time.
   void share() const;
-  // In the parent, once, after that. What says when there is a sleep to end; -1: they are real.
+  // Call once in the parent, after fork. Returns a descriptor that is readable while a sleep is
+  // pending, or -1 if interception is unavailable.
   int take();
 
   struct Sleep {
     std::uint64_t id = 0;
     sim::Duration time;
   };
-  bool are_over() const;  // the program has ended
-  // The one that waits; none: there is none, or it is left to take its real time.
+  bool are_over() const;
+  // Returns the pending sleep, or nullopt if there is none or it was left to the kernel.
   std::optional<Sleep> next() const;
   void end(const Sleep& sleep) const;
 
  private:
-  int looked_at() const;  // what poll() says
+  int looked_at() const;  // the listener's revents; does not block
   void answer(std::uint64_t id, std::uint32_t flags) const;
-  int ends_[2] = {-1, -1};  // of a pair of sockets
+  int ends_[2] = {-1, -1};  // socket pair that passes the listener to the parent
   int listener_ = -1;
 };
 

@@ -10,7 +10,7 @@ namespace slotlab::live {
 
 TemporaryFolder::TemporaryFolder() {
   std::string pattern = (std::filesystem::temp_directory_path() / "slotlab-XXXXXX").string();
-  if (mkdtemp(pattern.data()) == nullptr) throw InputError("no temporary folder: " + pattern);
+  if (mkdtemp(pattern.data()) == nullptr) throw InputError("cannot create temporary directory " + pattern);
   path_ = pattern;
 }
 

@@ -1,4 +1,4 @@
-// A folder of its own under the system's temporary ones, removed with all that is in it.
+// A uniquely named temporary directory. The destructor removes it with its contents.
 #pragma once
 
 #include <filesystem>
@@ -7,7 +7,7 @@ namespace slotlab::live {
 
 class TemporaryFolder {
  public:
-  // ERRORS: throws InputError.
+  // ERRORS: throws InputError if the directory cannot be created.
   TemporaryFolder();
   ~TemporaryFolder();
   TemporaryFolder(const TemporaryFolder&) = delete;

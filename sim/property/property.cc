@@ -21,7 +21,7 @@ std::vector<Fact> beliefs_of(const SystemView& view) {
         add_status("down");
         break;
       case Status::gone:
-        add_status("down for good");
+        add_status("permanently down");
         break;
     }
     for (Fact& fact : view.actor(ActorId{static_cast<std::uint8_t>(a)}).beliefs()) {

@@ -1,12 +1,12 @@
-// What must hold. A property is a named predicate with a modality:
+// Properties of actor systems. A property is a named predicate with a modality:
 //
-//   always P             P in every reachable state
-//   eventually always P  every fair run settles in P once faults and operators are spent
-//   P leads to Q         in every fair run, P is followed by Q sooner or later
-//   sometimes P          P in some reachable state: proof that a situation was reached at all
+//   always P             invariant: P holds in every reachable state
+//   eventually always P  liveness: in every fair run, P holds from some point on
+//   P leads to Q         liveness: in every fair run, P is eventually followed by Q
+//   sometimes P          reachability: P holds in some reachable state
 //
-// Predicates see actors and the environment, never what is on its way in links: that is what makes
-// inert messages (sim/behaviour) safe to drop.
+// Predicates can read the actors and the environment, but not messages in flight. This restriction
+// makes it sound to drop inert messages (sim/behaviour).
 #pragma once
 
 #include <cstdint>
@@ -20,7 +20,7 @@ namespace slotlab::sim {
 
 enum class Modality : std::uint8_t { always, eventually_always, leads_to, sometimes };
 
-// The part of a global state that predicates may look at.
+// The part of a global state that predicates can read.
 class SystemView {
  public:
   virtual ~SystemView() = default;
@@ -29,24 +29,24 @@ class SystemView {
   virtual const System& system() const = 0;
 };
 
-// What all actors believe, in the order of actors. Of one that is down or paused the first fact is
-// its status; what else it believes is what it will know when it is back.
+// Returns the local views of all actors, in actor order. For an actor that is down or paused, the
+// first fact is its status and the others describe the state with which it will resume.
 std::vector<Fact> beliefs_of(const SystemView& view);
 
 using Predicate = std::function<bool(const SystemView&)>;
 
 struct Property {
-  std::string name;  // "owned"
+  std::string name;  // e.g. "slot-has-owner"
   Modality modality = Modality::always;
   Predicate holds;  // P
   Predicate then;   // Q, leads_to only
-  // One sentence for a violation in this state, or empty: "slot 7 has no owner".
+  // Describes the violation in this state, such as "slot 7 has no owner". May return "".
   std::function<std::string(const SystemView&)> explain = nullptr;
-  // Appends all that the predicates look at in an actor; null: they may look at anything. Two local
-  // states with equal bytes are the same to them, whatever the other actors and the environment. Of
-  // the environment they never look at how often faults have happened.
+  // Encodes the parts of an actor that the predicates read. If null, they may read all of it. The
+  // predicates must not distinguish two local states with equal encodings, whatever the other
+  // actors and the environment are. They must never read the environment's fault counters.
   std::function<void(ActorId, const Actor&, Encoder&)> observe = nullptr;
-  // Whether the predicates may look at which links are cut.
+  // Whether the predicates may read which links are partitioned.
   bool observes_cuts = true;
 };
 

@@ -33,8 +33,7 @@ Random::Random(std::uint64_t seed) : seed_(seed) {
 }
 
 Random Random::stream(std::string_view name) const {
-  // Each byte is mixed in with its place, and the length first, so that no name is a prefix of
-  // another's work.
+  // Hash the length first, so that a name and its prefixes share no intermediate state.
   std::uint64_t absorbed = seed_ ^ 0x736c6f746c616221;
   std::uint64_t mixed = splitmix64(absorbed) ^ name.size();
   for (const char letter : name) {

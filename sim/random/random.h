@@ -1,7 +1,7 @@
-// The one source of chance in Slotlab: xoshiro256** seeded through splitmix64, and integers drawn
-// from it. Engine and draws give the same numbers on every platform and in every build, which the
-// standard library does not promise of its distributions; tests pin the first outputs. Streams are
-// split off a seed by name, one per concern, so that one more draw for faults shifts no latency.
+// Slotlab's only source of randomness: xoshiro256** seeded with splitmix64. Unlike the standard
+// library's distributions, it gives the same values on every platform and in every build. Tests pin
+// the first outputs. Each subsystem derives its own named stream from the seed, so that, for
+// example, sampling one more fault does not change any latency.
 #pragma once
 
 #include <array>
@@ -23,13 +23,13 @@ struct Xoshiro256 {
 // One step of splitmix64: advances `state` and returns the next output.
 std::uint64_t splitmix64(std::uint64_t& state);
 
-// A seeded stream of draws. Copies draw the same numbers from where they were copied.
+// A seeded pseudo-random stream. A copy continues with the same sequence as the original.
 class Random {
  public:
   explicit Random(std::uint64_t seed);
 
-  // The stream `name` of this one's seed. It depends on the seed and the name alone, never on what
-  // was drawn before; distinct names give unrelated streams.
+  // Derives a stream from this stream's seed and `name`, regardless of how many values have been
+  // generated. Distinct names give unrelated streams.
   Random stream(std::string_view name) const;
 
   std::uint64_t bits() { return engine_(); }  // 64 bits
@@ -37,7 +37,7 @@ class Random {
   std::uint64_t below(std::uint64_t n);
   // Uniform in [low, high], both ends included. REQUIRES: low <= high.
   std::uint64_t between(std::uint64_t low, std::uint64_t high);
-  // True in `numerator` of `denominator` cases.
+  // Returns true with probability numerator / denominator.
   // REQUIRES: 0 < denominator, numerator <= denominator.
   bool chance(std::uint64_t numerator, std::uint64_t denominator);
 

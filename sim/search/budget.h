@@ -1,7 +1,6 @@
-// What a run of the program may use: time since it began, memory of the whole process, and until
-// somebody interrupts it. One budget goes through all searches of a run and all that comes before,
-// between and after them. Whatever can take long looks at it now and then, also while it computes a
-// single event.
+// Resource limits for one invocation: wall time, process memory and an interrupt flag. One budget
+// covers all searches and the work around them. Every long-running operation polls it, including
+// the computation of a single transition.
 #pragma once
 
 #include <atomic>
@@ -12,20 +11,20 @@
 namespace slotlab::sim {
 
 struct Budget {
-  std::uint64_t memory_max_bytes = 0;            // 0: no bound
-  double seconds_max = 0;                        // 0: no bound
+  std::uint64_t memory_max_bytes = 0;  // 0: unlimited
+  double seconds_max = 0;  // 0: unlimited
   const std::atomic<bool>* interrupt = nullptr;  // set from a signal handler
-  Stopwatch watch = {};                          // began with the run
+  Stopwatch watch = {};  // measures the elapsed time
 
-  // What of it is spent: "interrupt", "time" or "memory"; null: go on.
+  // Returns "interrupt", "time" or "memory" if the budget is exhausted, otherwise null.
   const char* spent() const;
-  // ERRORS: throws Spent if something is spent.
+  // ERRORS: throws BudgetExceeded if the budget is exhausted.
   void check() const;
 };
 
-// Ends what has no other way to end early; whoever began it catches it and tells what is known.
+// Thrown to abandon a computation. The caller that started it reports the partial result.
 struct Spent {
-  const char* what;  // as Budget::spent()
+  const char* what;  // as returned by Budget::exhausted()
 };
 
 }  // namespace slotlab::sim

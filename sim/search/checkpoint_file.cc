@@ -1,4 +1,4 @@
-// Files, digests and the order of writing: the bytes, then the disk, then the name.
+// For crash safety, a checkpoint is written, then synced, and only then renamed.
 #include "sim/search/checkpoint_file.h"
 
 #include <fcntl.h>
@@ -78,7 +78,7 @@ void CheckpointWriter::commit() {
   if (std::rename(state_->beside.c_str(), state_->path.c_str()) != 0) {
     fail_with_errno(state_->path, "write");
   }
-  // The new name must reach the disk as well.
+  // Sync the directory to make the rename durable.
   const std::size_t slash = state_->path.rfind('/');
   const std::string folder = slash == std::string::npos ? "." : state_->path.substr(0, slash + 1);
   const int handle = open(folder.c_str(), O_RDONLY | O_DIRECTORY);
@@ -106,7 +106,7 @@ struct CheckpointReader::State {
   std::string path;
   std::FILE* file = nullptr;
   std::uint64_t size = 0;  // bytes before the digest
-  std::uint64_t left = 0;  // of them
+  std::uint64_t left = 0;  // unread bytes before the digest
   ~State() {
     if (file != nullptr) std::fclose(file);
   }
@@ -125,7 +125,7 @@ CheckpointReader::CheckpointReader(const std::string& path) : state_(std::make_u
   if (std::fseek(state_->file, 0, SEEK_END) != 0) fail_with_errno(path, "read");
   const long size = std::ftell(state_->file);
   if (size < static_cast<long>(kMagic.size() + sizeof(XXH128_canonical_t))) {
-    refuse("it is damaged or cut short");
+    refuse("it is corrupt or truncated");
   }
   state_->size = static_cast<std::uint64_t>(size) - sizeof(XXH128_canonical_t);
   state_->left = state_->size;
@@ -141,7 +141,7 @@ CheckpointReader::CheckpointReader(const std::string& path) : state_(std::make_u
   if (std::fread(&stored, sizeof(stored), 1, state_->file) != 1) fail_with_errno(path, "read");
   const XXH128_canonical_t found = digest.value();
   if (std::memcmp(&stored, &found, sizeof(stored)) != 0) {
-    refuse("it is damaged or cut short: its digest does not fit its contents");
+    refuse("it is corrupt or truncated: checksum mismatch");
   }
   std::rewind(state_->file);
   bytes(magic.data(), magic.size());
@@ -152,7 +152,7 @@ CheckpointReader::~CheckpointReader() = default;
 void CheckpointReader::bytes(void* data, std::size_t size) {
   if (size == 0) return;  // `data` may be null
   if (size > state_->left || std::fread(data, 1, size, state_->file) != size) {
-    refuse("it ends too early");
+    refuse("unexpected end of file");
   }
   state_->left -= size;
 }
@@ -182,13 +182,13 @@ std::string CheckpointReader::text() {
 
 std::uint64_t CheckpointReader::count(std::size_t bytes_each) {
   const std::uint64_t n = number();
-  if (n > state_->left / bytes_each) refuse("it ends too early");
+  if (n > state_->left / bytes_each) refuse("unexpected end of file");
   return n;
 }
 
 std::uint64_t CheckpointReader::number_below(std::uint64_t limit) {
   const std::uint64_t n = number();
-  if (n >= limit) refuse(fmt::format("{} where less than {} was expected", n, limit));
+  if (n >= limit) refuse(fmt::format("value {} is out of range; expected less than {}", n, limit));
   return n;
 }
 

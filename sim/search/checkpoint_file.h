@@ -1,6 +1,6 @@
-// A checkpoint's bytes on disk: written beside the file that they replace and moved over it when
-// they are whole, so that a crash at any moment leaves either the old checkpoint or the new one.
-// The last bytes are a digest of all before; a reader checks it before anything is believed.
+// Checkpoint files. A checkpoint is written to a temporary file and renamed when complete, so a
+// crash leaves either the old checkpoint or the new one. The file ends with a digest of its
+// contents, which the reader verifies before it returns any data.
 #pragma once
 
 #include <cstddef>
@@ -21,9 +21,9 @@ class CheckpointReader;
 
 class CheckpointWriter {
  public:
-  // ERRORS: throws InputError, here and below, if the file cannot be written.
+  // ERRORS: the constructor and all methods throw InputError if the file cannot be written.
   explicit CheckpointWriter(const std::string& path);
-  ~CheckpointWriter();  // without commit(), nothing is left behind
+  ~CheckpointWriter();  // removes the temporary file unless commit() was called
   CheckpointWriter(const CheckpointWriter&) = delete;
   CheckpointWriter& operator=(const CheckpointWriter&) = delete;
 
@@ -38,9 +38,9 @@ class CheckpointWriter {
     number(values.size());
     bytes(values.data(), values.size() * sizeof(T));
   }
-  // The first `size` bytes that another checkpoint holds. Where it is being read does not change.
+  // Copies another checkpoint's data up to file offset `size`, without changing its read position.
   void copy(const CheckpointReader& from, std::uint64_t size);
-  // Puts the file in its place.
+  // Appends the digest, syncs the file and renames it over the target.
   void commit();
 
  private:
@@ -50,14 +50,14 @@ class CheckpointWriter {
 
 class CheckpointReader {
  public:
-  // ERRORS: throws InputError if the file cannot be read, is no checkpoint or is damaged.
+  // ERRORS: throws InputError if the file is unreadable, corrupt or not a checkpoint.
   explicit CheckpointReader(const std::string& path);
   ~CheckpointReader();
   CheckpointReader(const CheckpointReader&) = delete;
   CheckpointReader& operator=(const CheckpointReader&) = delete;
 
-  // Each reads what the writer's function of that name wrote. ERRORS: throws InputError if the
-  // file ends before.
+  // The read_*() methods mirror CheckpointWriter's write_*() methods.
+  // ERRORS: they throw InputError at an unexpected end of file.
   void bytes(void* data, std::size_t size);
   std::uint64_t number() {
     std::uint64_t n = 0;
@@ -65,17 +65,17 @@ class CheckpointReader {
     return n;
   }
   std::string text();
-  // How many things follow that take so many bytes each; the file has room for them.
+  // Reads an element count and checks that the rest of the file can hold that many elements.
   std::uint64_t count(std::size_t bytes_each);
   template <class T>
   void all(std::vector<T>& values) {
     values.resize(count(sizeof(T)));
     bytes(values.data(), values.size() * sizeof(T));
   }
-  void skip();                  // to the end
+  void skip();
   std::uint64_t place() const;  // bytes read so far
-  std::uint64_t left() const;   // bytes that were not read yet
-  // A number that must be below `limit`.
+  std::uint64_t left() const;  // unread bytes
+  // Reads a number and rejects the checkpoint unless it is below `limit`.
   std::uint64_t number_below(std::uint64_t limit);
   [[noreturn]] void refuse(const std::string& reason) const;
 
@@ -85,8 +85,8 @@ class CheckpointReader {
   std::unique_ptr<State> state_;
 };
 
-// Keeps a run on disk from its first search to its last verdict, as often as its options say. What
-// cannot be written, since the disk is full, costs the checkpoint, not the run.
+// Schedules and writes periodic checkpoints, from the first search to the last verdict. A write
+// error, such as a full disk, causes a warning and does not stop the search.
 class Checkpoints {
  public:
   explicit Checkpoints(const ExploreOptions& options)
@@ -95,7 +95,7 @@ class Checkpoints {
   bool due() const {
     return wanted() && options_.budget.watch.seconds() - saved_at_ >= options_.checkpoint.seconds;
   }
-  // A checkpoint of what `write` writes. False if there is none.
+  // Saves a checkpoint whose contents are produced by `write`. Returns false on failure.
   bool save(const std::function<void(CheckpointWriter&)>& write);
 
  private:

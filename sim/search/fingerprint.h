@@ -1,9 +1,9 @@
-// Fingerprints that follow a state's changes. A state's fingerprint is the sum of one well-mixed
-// number per (component, value); a successor's is its parent's plus the difference of the few
-// components that changed, which is why expanding costs nothing per unchanged component.
+// Incremental state fingerprints. A fingerprint is the sum of one hash per (component, value) pair.
+// A successor's fingerprint is derived from its parent's by replacing the terms of the changed
+// components, so unchanged components cost nothing.
 //
-// The numbers are functions of the component's place and value alone: the same in every run, build
-// and number of threads.
+// The hashes depend only on the component's index and value. They are the same in every run and
+// build, and at any number of threads.
 #pragma once
 
 #include <cstdint>
@@ -13,8 +13,7 @@
 
 namespace slotlab::sim {
 
-// The number of one component's value: a bijection of (component, value), mixed by the finalizer of
-// SplitMix64.
+// Hashes (component, value) bijectively with the SplitMix64 finalizer.
 constexpr Fingerprint component_fingerprint(std::uint32_t component, std::uint32_t value) {
   std::uint64_t z = (std::uint64_t{component} << 32 | value) + 1;
   z *= 0x9e3779b97f4a7c15u;

@@ -1,7 +1,6 @@
-// A growable array of plain values that can be written past its end before it is known how much of
-// that counts: room(n) makes space once, the caller writes there, and grow_by(k) takes over the
-// first k. std::vector would fill the new elements first, which shows where one is added for every
-// transition of a search.
+// A vector of trivially copyable values whose spare capacity can be written directly: prepare(n)
+// reserves n elements, the caller fills some of them, and commit(k) appends the first k.
+// std::vector would initialize them first, which is measurable when done for every transition.
 #pragma once
 
 #include <algorithm>
@@ -29,7 +28,7 @@ class FlatVector {
 
   void clear() { size_ = 0; }
   void push_back(const T& value) {
-    const T copy = value;  // it may be an element of this very array
+    const T copy = value;  // `value` may alias an element
     *room(1) = copy;
     ++size_;
   }
@@ -39,12 +38,12 @@ class FlatVector {
     size_ = size;
   }
 
-  // Where the next `count` elements go. They are not part of the array yet.
+  // Returns uninitialized storage for `count` more elements. Does not change size().
   T* room(std::size_t count) {
     if (capacity_ - size_ < count) reserve(std::max(size_ + count, capacity_ * 2));
     return data_.get() + size_;
   }
-  // Takes over `count` elements written at room(). REQUIRES: room for them was made.
+  // Appends `count` elements written after prepare(). REQUIRES: at least `count` were prepared.
   void grow_by(std::size_t count) { size_ += count; }
 
  private:

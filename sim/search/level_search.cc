@@ -8,12 +8,11 @@ namespace {
 
 constexpr double kProgressSeconds = 0.5;
 
-// A little less than the budget: what a block adds before the next look must still fit, and what
-// writing a checkpoint takes.
+// Reserves part of the memory budget for growth between limit checks and for writing a checkpoint.
 Budget while_searching(const ExploreOptions& options) {
   Budget budget = options.budget;
   const std::uint64_t most = budget.memory_max_bytes;
-  // Saving the search at its end and telling its runs take some that does not grow with it.
+  // Fixed overhead of saving the final checkpoint and reporting counterexamples.
   constexpr std::uint64_t kAtTheEnd = 4 << 20;
   const std::uint64_t kept = options.checkpoint.file.empty() ? 0 : std::min(kAtTheEnd, most / 16);
   budget.memory_max_bytes = most / 64 * 63 - kept;
@@ -59,8 +58,8 @@ bool LevelSearch::decided(const Tallies& tallies) const {
   return true;
 }
 
-// The tail of a geometric series whose ratio is that of the last two whole levels. Sizes of levels
-// mostly fall faster than that once they fall.
+// Sums the tail of a geometric series with the ratio of the last two level sizes. This tends to
+// overestimate, because levels usually shrink at an increasing rate.
 std::optional<std::uint64_t> LevelSearch::states_left() const {
   const std::size_t count = level_sizes_.size();
   if (count < 3) return std::nullopt;
@@ -108,7 +107,7 @@ void LevelSearch::save_counts(CheckpointWriter& out, const Space& space) const {
   out.all(level_sizes_);
 }
 
-// What comes before was read by whoever opened the checkpoint.
+// The caller has already read the header: model ID, round, state width and the space's tables.
 void LevelSearch::restore_counts(CheckpointReader& in) {
   for (std::uint64_t* const n : {&transitions_, &lookups_, &level_expanded_}) *n = in.number();
   level_ = static_cast<std::uint32_t>(in.number_below(UINT32_MAX));
@@ -129,7 +128,7 @@ void LevelSearch::restore_tallies(CheckpointReader& in, std::uint64_t states) {
     tally.states = in.number();
     tally.depth = static_cast<std::uint32_t>(in.number_below(UINT32_MAX));
     tally.first = static_cast<StateId>(in.number());
-    if (tally.states != 0 && tally.first >= states) in.refuse("a state that was not found");
+    if (tally.states != 0 && tally.first >= states) in.refuse("a property refers to an unknown state");
   }
 }
 

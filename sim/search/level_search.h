@@ -1,5 +1,4 @@
-// What a search level by level counts, and what that says of the properties. How it finds states is
-// in search.h.
+// Bookkeeping for the breadth-first search (search.h): counters, property hits and progress.
 #pragma once
 
 #include <array>
@@ -18,7 +17,7 @@ namespace slotlab::sim {
 class LevelSearch {
  public:
   bool complete() const { return stopped_by_.empty(); }
-  // The space had left out what matters; what was found is of no use. See Space::confirm().
+  // Whether a reduction's assumption was refuted, which voids the results. See Space::confirm().
   bool refuted() const { return refuted_; }
   const std::string& stopped_by() const { return stopped_by_; }
   std::uint64_t transitions() const { return transitions_; }
@@ -27,12 +26,12 @@ class LevelSearch {
   std::optional<std::uint64_t> states_left() const;             // see ExploreResult
   std::uint64_t states_bytes() const { return states_bytes_; }  // see ExploreResult
 
-  // What was counted for one property: states in which an always-property's P is false, or a
-  // sometimes-property's P is true. Other modalities are not counted here.
+  // The states that violate an always property or satisfy a sometimes property. Liveness properties
+  // are not counted.
   struct Tally {
     std::uint64_t states = 0;
-    std::uint32_t depth = 0;   // of the first
-    StateId first = kNoState;  // least depth, then least number
+    std::uint32_t depth = 0;  // depth of `first`
+    StateId first = kNoState;  // the hit with the lowest ID, and therefore the lowest depth
   };
   using Tallies = std::array<Tally, kPropertiesMax>;
   const Tally& tally(std::size_t property) const { return tallies_[property]; }
@@ -40,19 +39,20 @@ class LevelSearch {
  protected:
   LevelSearch(const Space& space, const ExploreOptions& options, std::uint32_t round);
 
-  // Counts what the properties say of a new state.
+  // Records the property hits of a newly discovered state.
   void count(PropertyBits bits, StateId id) {
     const PropertyBits hits = (~bits & always_) | (bits & sometimes_);
     if (hits != 0) count_hits(hits, id);
   }
-  // Whether the search may end since nothing more can change a verdict.
+  // Whether all verdicts are final, so that the search can stop early.
   bool decided(const Tallies& tallies) const;
   bool progress_due() const;
   void report_progress(std::uint64_t states, std::uint64_t frontier, std::uint64_t memory_bytes);
 
-  // Goes on from what another search has counted; its tallies are added up with those of others.
+  // Copies another search's counters. Only one rank may set `with_hits`, because hit counts are
+  // summed over all ranks.
   void take_counts(const LevelSearch& from, bool tallies);
-  // What a checkpoint holds before the states, and after them.
+  // A checkpoint stores the counters before the parent log and the hit counts after it.
   void save_counts(CheckpointWriter& out, const Space& space) const;
   void restore_counts(CheckpointReader& in);
   static void save_tallies(CheckpointWriter& out, const Tallies& tallies);
@@ -60,24 +60,24 @@ class LevelSearch {
 
   const ExploreOptions& options_;
   const Stopwatch& watch_;
-  const Budget budget_;  // with less memory than the whole: something comes after the search
+  const Budget budget_;  // the overall budget minus a memory reserve
   const std::uint32_t round_;
   Tallies tallies_{};
   std::uint64_t transitions_ = 0;
   std::uint64_t lookups_ = 0;
-  std::uint64_t level_expanded_ = 0;  // states of this level that do not wait any more
-  std::uint32_t level_ = UINT32_MAX;  // being expanded; one before 0 while initial states arrive
+  std::uint64_t level_expanded_ = 0;  // states of this level already expanded
+  std::uint32_t level_ = UINT32_MAX;  // level being expanded; UINT32_MAX before level 0
   std::uint32_t depth_ = 0;
-  std::vector<std::uint64_t> level_sizes_;  // of all levels begun
-  std::uint64_t states_bytes_ = 0;          // at most until now
+  std::vector<std::uint64_t> level_sizes_;  // sizes of all levels started so far
+  std::uint64_t states_bytes_ = 0;  // peak so far
   bool refuted_ = false;
   std::string stopped_by_;
 
  private:
   void count_hits(PropertyBits hits, StateId id);
 
-  PropertyBits always_ = 0;     // which properties are counted when false
-  PropertyBits sometimes_ = 0;  // ... and when true
+  PropertyBits always_ = 0;  // properties that are counted when false
+  PropertyBits sometimes_ = 0;  // properties that are counted when true
   bool needs_whole_graph_ = false;
   double progress_at_ = 0;
 };

@@ -1,5 +1,5 @@
-// A Model as a Space: the components of a state are the 32-bit words of the model's State. The
-// template is instantiated in the .cc of each model, by a function that returns unique_ptr<Space>.
+// Adapts a Model to the Space interface. A state's components are the 32-bit words of the model's
+// State. Each model instantiates the template in its .cc file, in a factory that returns a Space.
 #pragma once
 
 #include <array>
@@ -77,7 +77,7 @@ class ModelSpace final : public Space {
   }
 
  private:
-  // Does something for each component, by straight-line code as long as that stays short.
+  // Calls visit(i) for each component index. The loop is unrolled for small states.
   template <class Do>
   __attribute__((always_inline)) static void unrolled(const Do& act) {
     constexpr std::size_t kShort = 16;
@@ -98,8 +98,8 @@ class ModelSpace final : public Space {
     return std::bit_cast<State>(words);
   }
 
-  // One component, read alone: a copy of the whole state would have to wait for the stores of the
-  // members that the model has just assigned.
+  // Loads a single component. Copying the whole state would stall on the model's recent stores to
+  // individual members.
   static std::uint32_t word(const State& state, std::size_t i) {
     std::uint32_t value = 0;
     std::memcpy(&value, reinterpret_cast<const std::byte*>(&state) + i * sizeof(value),
@@ -111,23 +111,23 @@ class ModelSpace final : public Space {
   std::vector<StateProperty<State>> properties_;
 };
 
-// Flattened, so that the whole of the model's successors() and all that it calls is compiled in
-// here: a state then lives in registers, and what an action leaves alone costs nothing.
+// Flattening inlines the model's successors() and its callees. The state then stays in registers,
+// and components that an action does not modify cost nothing.
 template <Model M>
 __attribute__((flatten)) void ModelSpace<M>::expand(std::span<const std::uint32_t> components,
                                                     const Fingerprint& before,
                                                     Successors& out) const {
   const State state = state_of(components);
-  // What each component takes from the fingerprint when it changes, once per state.
+  // Precompute the term that removes each component from the fingerprint.
   std::array<Fingerprint, kWidth> without;
   for (std::uint32_t i = 0; i < kWidth; ++i) {
     without[i] = -component_fingerprint(i, components[i]);
   }
-  // At each place where the model emits, the compiler sees which members of the state were assigned
-  // and drops the comparisons of all others.
+  // At each inlined call, the compiler knows which members were assigned and eliminates the
+  // comparisons of the others.
   auto emit = [&](Action action, const State& next) __attribute__((always_inline)) {
-    // All is compared before anything is written: the compiler cannot know that what is written
-    // does not overlap the state.
+    // Compare all components before writing any output, because the compiler must assume that the
+    // output may alias the state.
     std::array<std::uint32_t, kWidth> after;
     std::array<bool, kWidth> differs;
     unrolled([&](std::uint32_t i) __attribute__((always_inline)) {

@@ -1,7 +1,7 @@
-// What steers a search: threads, budget, bounds, where it is kept.
+// Search options: threads, budget, limits and checkpoints.
 //
-// Where a budget ends a search is the only thing that may differ between runs and numbers of
-// threads; the verdict is then inconclusive unless a violation was found.
+// Results are deterministic, except for the point at which a budget stops the search. Properties
+// that are undecided at that point are inconclusive.
 #pragma once
 
 #include <cstdint>
@@ -12,14 +12,14 @@
 
 namespace slotlab::sim {
 
-class Ranks;  // sim/search/ranks.h
+class Ranks;  // sim/search/communicator.h
 
-// Where a search saves itself and from where it is taken up again.
 struct CheckpointOptions {
-  std::string file = {};  // empty: nowhere
-  double seconds = 60;    // between two checkpoints; one more is made when a bound ends the search
-  std::string resume = {};  // the file to go on from; empty: start anew
-  // What is searched, as a line for people. A checkpoint of another subject is refused.
+  std::string file = {};  // output file; empty disables checkpoints
+  // Interval between checkpoints. One more is written when a limit stops the search.
+  double seconds = 60;
+  std::string resume = {};  // file to resume from; empty starts a new search
+  // A human-readable line that identifies the model. A checkpoint with a different ID is rejected.
   std::string subject = {};
 };
 
@@ -27,7 +27,7 @@ struct Progress {
   std::uint64_t states = 0;
   std::uint64_t transitions = 0;
   std::uint32_t depth = 0;
-  std::uint64_t frontier = 0;  // states of the level being expanded that are still waiting
+  std::uint64_t frontier = 0;  // unexpanded states of the current level
   std::uint64_t memory_bytes = 0;
   double seconds = 0;
   std::uint32_t round = 1;
@@ -35,28 +35,28 @@ struct Progress {
 
 struct ExploreOptions {
   unsigned threads = 1;  // 1..64
-  // One thread searches alone until so many states wait: fewer are not worth the others' coming.
+  // The search is single-threaded until the frontier has this many states. Below that, the overhead
+  // of more threads outweighs the gain.
   std::uint64_t alone_below = 4096;
   Budget budget = {};
   std::uint32_t depth_max = UINT32_MAX;   // states at this depth are not expanded
-  std::uint64_t states_max = UINT64_MAX;  // looked at between every 4096 states expanded, so
-                                          // a search may end with somewhat more
-  bool stop_when_decided = false;         // end at the end of a level once every always-property is
-                                   // violated and every sometimes-property seen, if there are any
-                                   // and nothing needs the whole graph
-  // Leave eventually_always and leads_to inconclusive: deciding them takes a second pass and some
-  // 10 bytes for every transition.
+  // Checked every 4096 expansions, so the search may exceed it slightly.
+  std::uint64_t states_max = UINT64_MAX;
+  // Stop at the end of a level once every always property is violated and every sometimes property
+  // is reached. Has no effect if there are no such properties or liveness must be checked.
+  bool stop_when_decided = false;
+  // Leave eventually_always and leads_to properties inconclusive. Checking them takes a second pass
+  // and about 10 bytes per transition.
   bool skip_long_run = false;
-  // Where to put waiting states and the log of parents when three quarters of the memory budget are
-  // used; empty: nowhere.
+  // Directory to which the frontier and the parent log are spilled once 75 % of the memory budget
+  // is used. Empty disables spilling.
   std::string spill_folder = {};
   CheckpointOptions checkpoint = {};
-  // The processes that search together, each with one thread; null: this one alone. See
-  // sim/search/ranks.h.
+  // Connects the single-threaded processes of a distributed search. Null for a single process.
   Ranks* ranks = nullptr;
   // Called about twice a second from the calling thread.
   std::function<void(const Progress&)> progress = nullptr;
-  // Called with what went wrong without ending the search.
+  // Called with a message for each non-fatal error.
   std::function<void(const std::string&)> warn = nullptr;
 };
 

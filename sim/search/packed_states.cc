@@ -1,5 +1,5 @@
-// Packing and unpacking. Rows whose components all take one byte, or all four, have loops of their
-// own that the compiler turns into vector code; these are the two cases that searches meet.
+// The two common layouts, all components 1 byte wide or all 4 bytes wide, have fast paths that the
+// compiler can vectorize.
 #include "sim/search/packed_states.h"
 
 #include <algorithm>
@@ -189,7 +189,7 @@ void PackedQueue::restore(CheckpointReader& in, const Space& space,
   for (std::uint64_t left = in.count(state.size() * sizeof(std::uint32_t)); left != 0; --left) {
     in.bytes(state.data(), state.size() * sizeof(std::uint32_t));
     if (!space.knows(state) || space.fingerprint(state) != fingerprints()) {
-      in.refuse("a state that waits is not the one that was found");
+      in.refuse("a frontier state does not match its fingerprint");
     }
     append(state.data());
   }

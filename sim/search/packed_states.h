@@ -1,9 +1,9 @@
-// States that wait to be expanded, packed: each component takes 1, 2 or 4 bytes, as many as the
-// largest value in its block needs. Component values are mostly small numbers of interned things,
-// so a state of 18 components takes 18 bytes instead of 72.
+// Compact storage for frontier states. Each component takes 1, 2 or 4 bytes, depending on its
+// largest value in the block. Most values are small IDs of interned objects, so a state of 18
+// components typically takes 18 bytes instead of 72.
 //
-// A queue writes straight into its last block. The widths of a new block are those that the block
-// before it would have needed; a value too large for them closes the block early.
+// A queue appends directly to its last block. A new block uses the widths that the previous block's
+// values needed. A value that does not fit starts a new block early.
 #pragma once
 
 #include <cstddef>
@@ -26,11 +26,11 @@ struct PackedLayout {
   bool bytes_only = false;            // every component takes 1 byte
   bool words_only = false;            // every component takes 4 bytes
 
-  // The narrowest layout that holds every value whose bits are among `seen` of its component.
+  // Returns the narrowest layout for `seen`, which holds the bitwise OR of each component's values.
   static std::shared_ptr<const PackedLayout> for_bits(const std::vector<std::uint32_t>& seen);
 };
 
-// Rows of states, at most as many as fit into kBlockBytes (always at least one).
+// A block with one state per row. It holds as many rows as fit in kBlockBytes, and at least one.
 class PackedBlock {
  public:
   explicit PackedBlock(std::shared_ptr<const PackedLayout> layout);
@@ -48,9 +48,9 @@ class PackedBlock {
   std::shared_ptr<const PackedLayout> layout_;
   std::size_t size_ = 0;
   std::size_t capacity_ = 0;
-  std::unique_ptr<std::byte[]> rows_;  // null: in the file
+  std::unique_ptr<std::byte[]> rows_;  // null after spill()
   const SpillFile* file_ = nullptr;
-  std::uint64_t place_ = 0;  // in the file
+  std::uint64_t place_ = 0;  // valid after spill()
 };
 
 // A first-in, first-out sequence of states of one width, in blocks.
@@ -65,23 +65,23 @@ class PackedQueue {
   const PackedBlock& block(std::size_t i) const { return *blocks_[i]; }
   // Frees block i; its states have been consumed.
   void release(std::size_t i);
-  // Moves full blocks from number `first` on to `file`.
+  // Moves the full blocks with index `first` or higher to `file`.
   void spill(SpillFile& file, std::size_t first);
-  // Empties the queue; the widths learnt are kept for what comes next.
+  // Empties the queue but keeps the current component widths.
   void clear();
-  // Writes the states from number `first` of block `block` on, and appends what was written. Each
-  // must be a state that `space` knows, with the fingerprint that `fingerprints` has next for it.
-  // ERRORS: throws InputError if one is not.
+  // save() writes all states starting at row `first` of block `block`. restore() appends them.
+  // ERRORS: restore() throws InputError if a state is not valid in `space` or does not match the
+  // next value returned by `fingerprints`.
   void save(CheckpointWriter& out, std::size_t block, std::size_t first) const;
   void restore(CheckpointReader& in, const Space& space,
                const std::function<Fingerprint()>& fingerprints);
-  // Exchanges the states, but not the widths learnt, of both queues.
+  // Swaps the contents of two queues. Each keeps its own component widths.
   void swap_states(PackedQueue& other);
 
  private:
   void open_block(const std::uint32_t* state);
 
-  std::vector<std::uint32_t> seen_;  // per component: the bits of all values in the last block
+  std::vector<std::uint32_t> seen_;  // per component: bitwise OR of the last block's values
   std::shared_ptr<const PackedLayout> layout_;
   std::vector<std::unique_ptr<PackedBlock>> blocks_;
   std::uint64_t size_ = 0;

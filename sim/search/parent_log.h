@@ -1,6 +1,6 @@
-// For every state found, in the order in which it was found: its fingerprint and the number of the
-// state it was found from. That is enough to rebuild a shortest run to it (expand along the chain
-// and follow the fingerprints), it takes 12 bytes per state, and it is only ever appended to.
+// An append-only log of each state's fingerprint and parent ID, in discovery order, at 12 bytes per
+// state. A shortest run to a state is reconstructed by expanding its ancestors again and matching
+// the fingerprints.
 #pragma once
 
 #include <cstddef>
@@ -15,10 +15,10 @@
 
 namespace slotlab::sim {
 
-// A state's number: its place in the log.
+// A state's index in discovery order.
 using StateId = std::uint32_t;
 inline constexpr StateId kNoState = std::numeric_limits<StateId>::max();
-inline constexpr std::uint64_t kStatesMax = kNoState;  // that a search can number
+inline constexpr std::uint64_t kStatesMax = kNoState;  // limited by the range of StateId
 
 class ParentLog {
  public:
@@ -49,8 +49,8 @@ class ParentLog {
     return segments_[place / kSegment]->parent[place % kSegment];
   }
   std::uint64_t bytes() const { return (segments_.size() - places_.size()) * sizeof(Segment); }
-  // Moves all whole segments before `end` to `file`, which must outlive the log. What lies there is
-  // read one state at a time.
+  // Moves all complete segments before index `end` to `file`, which must outlive the log. Spilled
+  // entries are read back individually.
   void spill(SpillFile& file, std::uint64_t end) {
     file_ = &file;
     for (; spilled_ + kSegment <= end; spilled_ += kSegment) {
@@ -72,9 +72,9 @@ class ParentLog {
   }
 
   std::uint64_t size_ = 0;
-  std::uint64_t spilled_ = 0;  // so many of the first are in the file
+  std::uint64_t spilled_ = 0;  // number of leading entries that are in the file
   const SpillFile* file_ = nullptr;
-  std::vector<std::uint64_t> places_;  // in the file, by segment
+  std::vector<std::uint64_t> places_;  // indexed by spilled segment
   std::vector<std::unique_ptr<Segment>> segments_;
 };
 

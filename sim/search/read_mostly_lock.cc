@@ -1,5 +1,4 @@
-// Who sits where: a thread takes the lowest free seat when it first asks and leaves it when it
-// ends.
+// A thread gets the lowest free index on first use and releases it when it exits.
 #include "sim/search/read_mostly_lock.h"
 
 #include <thread>
@@ -18,7 +17,7 @@ struct Ticket {
   Ticket() {
     const std::lock_guard lock(plan_mutex);
     while (seat < kSeats && plan_taken[seat]) ++seat;
-    SIM_ASSERT(seat < kSeats, "more threads than seats");
+    SIM_ASSERT(seat < kSeats, "too many reader threads");
     plan_taken[seat] = true;
   }
   ~Ticket() {
@@ -41,7 +40,7 @@ void ReadMostlyLock::lock() {
   writers_.lock();
   writing_.store(true);
   for (Seat& seat : seats_) {
-    // A reader is done within a microsecond or so: look a few times before sleeping.
+    // Readers hold the lock for about a microsecond, so spin briefly before yielding.
     for (unsigned look = 0; look < 1000 && seat.reading.load(); ++look) {
     }
     while (seat.reading.load()) std::this_thread::yield();

@@ -1,7 +1,6 @@
-// Seats for threads, and a lock that is cheap to share. A shared lock of the standard library keeps
-// one count of its readers, and threads that take it a million times a second spend their time
-// passing that count to and fro. Here every thread has a seat, a cache line of its own on which it
-// says that it reads; whoever wants to write looks at all seats.
+// A reader-writer lock with cheap read locking. std::shared_mutex has a single reader count, whose
+// cache line is heavily contended at millions of acquisitions per second. Here each thread sets a
+// flag on its own cache line, and a writer scans all flags.
 #pragma once
 
 #include <array>
@@ -12,15 +11,15 @@
 namespace slotlab::sim {
 
 inline constexpr unsigned kSeats = 128;
-// What one thread writes and others look at lies this far apart: processors fetch lines in pairs.
+// Two cache lines, because CPUs prefetch lines in pairs.
 inline constexpr std::size_t kOwnLines = 128;
 
-// Takes a seat for the calling thread, which leaves it when it ends. See my_seat().
+// Assigns the calling thread an index, which is released at thread exit. See this_thread_index().
 unsigned take_seat();
 inline constinit thread_local unsigned seat_of_this_thread = kSeats;
 
-// The calling thread's seat, below kSeats. No two living threads have the same.
-// ERRORS: fails an assertion if more than kSeats threads live that ever asked.
+// Returns an index below kMaxReaderThreads that is unique among live threads.
+// ERRORS: fails an assertion if more than kMaxReaderThreads live threads have called it.
 inline unsigned my_seat() {
   return seat_of_this_thread < kSeats ? seat_of_this_thread : take_seat();
 }
@@ -30,8 +29,8 @@ class ReadMostlyLock {
   void lock_shared() {
     Seat& seat = seats_[my_seat()];
     while (true) {
-      // Sequentially consistent on both sides: of a reader and a writer that come at once, at least
-      // one sees the other.
+      // Both sides use sequential consistency, so if a reader and a writer race, at least one of
+      // them sees the other's flag.
       seat.reading.store(true);
       if (!writing_.load()) return;
       seat.reading.store(false);

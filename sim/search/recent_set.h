@@ -1,7 +1,6 @@
-// Fingerprints that a search met a moment ago. What two actions do in either order is found twice
-// within a few states, so that half of all successors are known here, in a table that stays in the
-// processor's second-level cache, and need not be looked up in the visited set. It forgets: what is
-// not here may have been met all the same.
+// A direct-mapped cache of recent fingerprints that fits in the CPU's L2 cache. Commuting actions
+// produce the same successor within a few expansions, so about half of all successors hit here and
+// need no lookup in the visited set. Entries are evicted, so a miss does not imply a new state.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +15,7 @@ class RecentSet {
  public:
   RecentSet() : slots_(std::make_unique<std::uint64_t[]>(kSlots)) { slots_[0] = kNone; }
 
-  // Whether `fingerprint` is remembered; it is from now on.
+  // Inserts `fingerprint` and returns whether it was already cached.
   bool meet(const Fingerprint& fingerprint) {
     const std::uint64_t key = VisitedSet::key_of(fingerprint);
     std::uint64_t& slot = slots_[key % kSlots];
@@ -28,7 +27,7 @@ class RecentSet {
 
  private:
   static constexpr std::uint64_t kSlots = 1 << 15;
-  static constexpr std::uint64_t kNone = 1;  // its place is not 0, so that it is never met there
+  static constexpr std::uint64_t kNone = 1;  // marks slot 0 as empty: key 1 never maps to it
   std::unique_ptr<std::uint64_t[]> slots_;
 };
 

@@ -1,4 +1,3 @@
-// Follows a run through a Space, action by action.
 #include "sim/search/run_path.h"
 
 #include <fmt/format.h>
@@ -26,7 +25,7 @@ std::vector<std::uint32_t> successor(const Space& space, const std::vector<std::
   Successors all;
   space.expand(state, space.fingerprint(state), all);
   const auto taken = std::ranges::find(all.entries, action, &Successors::Entry::action);
-  SIM_ASSERT(taken != all.entries.end(), "the action is not possible in this state");
+  SIM_ASSERT(taken != all.entries.end(), "the action is not enabled in this state");
   return successor_state(state, all, *taken);
 }
 
@@ -45,7 +44,7 @@ std::vector<std::vector<std::uint32_t>> states_along(const Space& space, const R
     const auto taken = std::ranges::find(successors.entries, action, &Successors::Entry::action);
     if (taken == successors.entries.end()) {
       throw std::invalid_argument(fmt::format(
-          "step {} of the run takes an action that is not possible there", states.size()));
+          "step {} of the run takes an action that is not enabled", states.size()));
     }
     states.push_back(successor_state(from, successors, *taken));
   }

@@ -1,15 +1,14 @@
-// The loop, in plain words:
+// The algorithm:
 //
-//   let the initial states wait
-//   level by level, until no state waits:
-//     ask the space whether what it leaves out was rightly left out so far; if not, begin again
-//     out of time or memory, or interrupted? then stop, and say so
-//     ask the space for the successors of every state that waits
-//     of each successor that the set of visited states does not know:
-//       put it into the set, ask the properties about it, note where it came from, let it wait
+//   enqueue the initial states
+//   for each level, until the frontier is empty:
+//     restart if the assumptions of the space's reductions have been refuted
+//     stop if interrupted or out of time or memory
+//     expand every frontier state
+//     for each successor that is not in the visited set:
+//       insert it, evaluate the properties, log its parent and enqueue it
 //
-// All else makes this fast, and lets it stop, save itself and be shared out. The last three lines
-// are in search_chunk.cc.
+// The last three lines are implemented in search_chunk.cc.
 #include "sim/search/search.h"
 
 #include <algorithm>
@@ -38,7 +37,7 @@ Search::Search(Space& space, const ExploreOptions& options, Ranks& ranks, Checkp
   if (!options.spill_folder.empty()) spill_ = std::make_unique<SpillFile>(options.spill_folder);
   successors_.list_self_loops = false;
   successors_.budget = &budget_;
-  // One space is learned by who first needs something of it.
+  // Threads fill their shared cache on demand. Processes must fill theirs in the same order.
   if (!ranks.one_process()) successors_.missing = &missing_;
 }
 
@@ -54,7 +53,7 @@ void Search::begin() {
   }
 }
 
-// Gives the next number to a state that is known to be new.
+// Assigns the next ID to a state that is known to be new.
 void Search::note(const Fingerprint& fingerprint, StateId parent) {
   if (judge(fingerprint) == ranks_.rank()) visit(fingerprint);
   if (mine(states_)) log_.append(fingerprint, parent);
@@ -111,7 +110,7 @@ void Search::run() {
   }
 }
 
-// Where the budget ended what a space works out beforehand, it need not have ended for all alike.
+// Detects whether the budget interrupted a space's precomputation on some processes only.
 bool Search::spaces_agree() const {
   if (ranks_.one_process()) return true;
   Letter said;
@@ -120,7 +119,7 @@ bool Search::spaces_agree() const {
   return std::ranges::all_of(all, [&](std::string_view text) { return text == all[0]; });
 }
 
-// One space is asked once, while all others wait.
+// Calls Space::confirm() once per Space while the other ranks wait.
 bool Search::space_refutes() {
   Letter said;
   put(said, keeps_space_ && !space_.confirm(states_, false));
@@ -160,7 +159,7 @@ void Search::search_level() {
   if (states_ != level_end_) depth_ = level_ + 1;
 }
 
-// Where the queue is read on after `count` states, which go to `states`.
+// Unpacks `count` states at `cursor` into `states` and returns the advanced cursor.
 Search::Cursor Search::load(const PackedQueue& queue, Cursor cursor, std::size_t count,
                             std::vector<std::uint32_t>& states) const {
   states.resize(count * width_);
@@ -194,7 +193,7 @@ LevelSearch::Tallies Search::everyones_tallies() const {
   return all;
 }
 
-// Who keeps a state says whence it came.
+// At each step, the state's owner broadcasts its fingerprint and parent.
 std::vector<Fingerprint> Search::chain(StateId target) const {
   std::vector<Fingerprint> chain;
   for (StateId id = target; id != kNoState;) {

@@ -1,16 +1,14 @@
-// sim/search visits every state once, and says what was seen. A Search goes level by level through
-// a Space and tallies what the properties say about each new state; sim/explorer.h turns that into
-// verdicts and runs. search.cc begins with the loop in plain words.
+// Parallel breadth-first search. A Search visits each state of a Space once and evaluates the
+// properties on it. sim/explorer.h turns the results into verdicts and counterexamples. search.cc
+// outlines the algorithm.
 //
-// States are numbered in the order in which they are found: by level, then by the state they were
-// first found from, then by its actions. That order does not depend on how many search together,
-// and so nothing does that a search tells.
+// States get IDs in discovery order: by level, then by first parent, then by action. This order,
+// and therefore every result, is independent of the number of ranks.
 //
-// One Search is one of the ranks that search together (ranks.h); alone, it is rank 0 of 1. Two
-// things are divided among them. Fingerprints are, by their value: one rank alone knows whether a
-// state was met. And states are, by their number: each rank in turn keeps and expands a stripe of
-// neighbours, which have most of their successors in common. What processes have to number as they
-// come to know it (Space::learn) is computed by all of them alike, in one order.
+// Each Search is one rank of a Communicator; a serial search is rank 0 of 1. The visited set is
+// partitioned by fingerprint. The states are partitioned by ID into stripes, which are assigned
+// round-robin; consecutive states share most of their successors. Separate processes fill their
+// caches in the same order (Space::compute_missing), so that their interned IDs agree.
 #pragma once
 
 #include <algorithm>
@@ -22,7 +20,7 @@
 #include "sim/search/flat_vector.h"
 #include "sim/search/level_search.h"
 #include "sim/search/packed_states.h"
-#include "sim/search/ranks.h"
+#include "sim/search/communicator.h"
 #include "sim/search/recent_set.h"
 #include "sim/search/visited_set.h"
 
@@ -34,27 +32,27 @@ class Search final : public LevelSearch {
   Search(Space& space, const ExploreOptions& options, Ranks& ranks, Checkpoints& checkpoints,
          std::uint32_t round);
 
-  // One of these comes first.
-  void begin();  // REQUIRES: no other rank has the same space
-  // Takes up a search that was saved in the same round with the same settings, by any number of
-  // ranks. ERRORS: throws InputError.
+  // Call exactly one of the next three methods before run().
+  void begin();  // REQUIRES: no other rank shares this Space
+  // Resumes a checkpoint from the same round and settings, saved with any number of ranks.
+  // ERRORS: throws InputError if the checkpoint is inconsistent.
   void restore(CheckpointReader& in);
-  // Takes up the search of one thread that asks for help.
+  // Continues a serial search that stopped with needs_workers().
   void take_over(const Search& alone);
 
-  // What follows is called by all ranks at once.
+  // run(), save_checkpoint() and trace_parents() are collective: all ranks must call them.
 
-  // Searches until everything was seen, a bound was met, or too much waits for one thread.
+  // Runs until the search is complete, hits a limit, or has enough work for more threads.
   void run();
   bool asks_for_help() const { return asks_for_help_; }
-  // Saves the search where its options say. False if it could not; see Checkpoints::save.
+  // Writes the configured checkpoint file. On failure, returns false on rank 0.
   bool save_checkpoint();
-  // The states from an initial one to `target`, by their parents.
+  // Returns the fingerprints on the path from an initial state to `target`.
   std::vector<Fingerprint> chain(StateId target) const;
 
   std::uint64_t states() const { return states_; }
   std::uint64_t waiting() const { return states_ - first_; }  // found and not expanded
-  // Of all ranks, once run() has ended.
+  // Totals over all ranks, valid after run().
   std::uint64_t visited_bytes() const { return visited_bytes_; }
   std::uint64_t spilled_bytes() const { return spilled_bytes_; }
   std::uint64_t sent_bytes() const { return sent_bytes_; }
@@ -63,41 +61,41 @@ class Search final : public LevelSearch {
   // A successor that may be new.
   struct Candidate {
     Fingerprint fingerprint;
-    std::uint32_t parent = 0;        // among this rank's states of the chunk
+    std::uint32_t parent = 0;  // index among this rank's states in the chunk
     std::uint32_t first_change = 0;  // index into successors_.changes
     std::uint32_t change_count = 0;
   };
-  // What was counted while one state was expanded.
+  // Counters from the expansion of one state.
   struct Counted {
     std::uint32_t transitions = 0;
     std::uint32_t lookups = 0;
   };
-  // Where a queue is being read.
+  // Read position in a PackedQueue.
   struct Cursor {
     std::size_t block = 0;
     std::size_t first = 0;  // within the block
   };
 
-  // Who knows whether a state was met.
+  // The rank whose visited set is responsible for `fingerprint`.
   unsigned judge(const Fingerprint& fingerprint) const {
     return static_cast<unsigned>((fingerprint & UINT32_MAX) * ranks_.size() >> 32);
   }
-  // Who keeps a state.
+  // The rank that stores and expands state `id`.
   unsigned keeper(std::uint64_t id) const {
     return static_cast<unsigned>(id / kStripe % ranks_.size());
   }
   bool mine(std::uint64_t id) const { return keeper(id) == ranks_.rank(); }
-  // Of the states before number `id`, how many are kept here: its place in log_, if it is one.
+  // The number of local states with an ID below `id`. For a local state, this is its index in log_.
   std::uint64_t place(std::uint64_t id) const {
     const std::uint64_t all = kStripe * ranks_.size();
     const std::uint64_t before = kStripe * ranks_.rank();
     return id / all * kStripe + std::clamp(id % all, before, before + kStripe) - before;
   }
-  // The number of the state at a place of log_.
+  // Converts an index in log_ to a state ID. The inverse of local_index().
   std::uint64_t number(std::uint64_t place) const {
     return (place / kStripe * ranks_.size() + ranks_.rank()) * kStripe + place % kStripe;
   }
-  // Calls see(rank, first, end) for each stripe of the states from number `first` to `end`.
+  // Calls callback(owner, first, end) for each stripe in the ID range [first, end).
   template <class See>
   void each_stripe(std::uint64_t first, std::uint64_t end, const See& see) const {
     while (first != end) {
@@ -107,7 +105,7 @@ class Search final : public LevelSearch {
     }
   }
 
-  // True if no state with this fingerprint was met. REQUIRES: it is judged here.
+  // Marks `fingerprint` as visited and returns true if it is new. REQUIRES: this rank owns it.
   bool visit(const Fingerprint& fingerprint) {
     if (!visited_.has_room()) visited_.grow();
     return visited_.insert(fingerprint);
@@ -144,49 +142,50 @@ class Search final : public LevelSearch {
   void tell_states(CheckpointWriter* out) const;
 
   static constexpr std::uint64_t kStripe = 1024;
-  // A bound on states is looked at whenever so many of a level were expanded.
+  // Number of expansions within a level between checks of ExploreOptions::max_states.
   static constexpr std::uint64_t kBoundEvery = 4096;
 
   Space& space_;
   Ranks& ranks_;
   Checkpoints& checkpoints_;
   const std::size_t width_;
-  const bool keeps_space_;  // no other rank has the same space
-  const unsigned sharers_;  // ranks with which this one shares its memory, itself among them
+  const bool keeps_space_;  // true on exactly one of the ranks that share a Space
+  const unsigned sharers_;  // including this rank
 
-  std::unique_ptr<SpillFile> spill_;  // before what lies in it
+  std::unique_ptr<SpillFile> spill_;  // declared first to outlive the log and the queues
   VisitedSet visited_;
-  ParentLog log_;        // of the states that are kept here
-  PackedQueue current_;  // those of this level
+  ParentLog log_;  // local states only
+  PackedQueue current_;  // local states of the current level
   PackedQueue next_;
   Cursor cursor_;  // in current_
   std::uint64_t states_ = 0;
   std::uint64_t level_first_ = 0;
-  std::uint64_t first_ = 0;          // the next to be expanded
-  std::uint64_t level_end_ = 0;      // one past the last of this level
+  std::uint64_t first_ = 0;  // ID of the next state to expand
+  std::uint64_t level_end_ = 0;  // one past the last ID of this level
   std::uint64_t kept_by_spill_ = 0;  // bytes that the last spill could not move
   std::uint64_t visited_bytes_ = 0;
   std::uint64_t spilled_bytes_ = 0;
   std::uint64_t sent_bytes_ = 0;
   bool restored_ = false;
-  bool tallies_of_all_ = false;  // run() has ended, and added up what each rank counted
+  bool tallies_of_all_ = false;  // run() has summed the hit counts of all ranks
   bool asks_for_help_ = false;
 
-  // Of the chunk.
+  // State of the current chunk.
   std::uint64_t chunk_end_ = 0;  // one past its last state
-  unsigned growing_ = 1;         // threads whose visited set grows when this one's does
+  unsigned growing_ = 1;  // threads whose visited sets grow at the same time
   bool save_next_ = false;       // a checkpoint is due
-  Cursor after_;                 // behind its states
+  Cursor after_;  // position in current_ after the chunk
   std::vector<std::uint32_t> own_states_;
   std::vector<Counted> counted_;
-  std::vector<std::uint32_t> waiting_;  // own ones for which something was missing
+  std::vector<std::uint32_t> waiting_;  // indices of local states not expanded yet
   std::vector<std::string> missing_;
-  Successors successors_;  // the changes of all
+  Successors successors_;  // accumulates the changes of all candidates
   FlatVector<Candidate> candidates_;
   RecentSet recent_;
-  FlatVector<std::uint32_t> fresh_;                     // candidates that were new
-  std::vector<std::uint32_t> children_;                 // new ones, by stripe
-  std::vector<Letter> offers_, bits_, answers_, rows_;  // by who is told
+  FlatVector<std::uint32_t> fresh_;  // indices into candidates_
+  std::vector<std::uint32_t> children_;  // number of new successors, by stripe
+  // Send buffers, indexed by destination rank.
+  std::vector<Letter> offers_, bits_, answers_, rows_;
 };
 
 }  // namespace slotlab::sim

@@ -1,7 +1,6 @@
-// Saving a search between two chunks and taking it up again. Rank 0 writes what all tell it, in the
-// order of the states, so that any number of ranks can go on from the file. The visited set is not
-// saved: it holds the fingerprints of the log. Of the level being expanded, only what still waits
-// is saved.
+// Saves and restores a search between chunks. Rank 0 gathers the states and writes them in ID
+// order, so a checkpoint can be resumed with any number of ranks. The visited set is not saved but
+// rebuilt from the parent log. Full states are saved only for the frontier.
 #include <algorithm>
 #include <exception>
 
@@ -11,7 +10,7 @@ namespace slotlab::sim {
 
 namespace {
 
-constexpr std::uint64_t kTold = 1 << 14;  // states at once
+constexpr std::uint64_t kTold = 1 << 14;  // states per exchange
 
 }  // namespace
 
@@ -28,7 +27,8 @@ bool Search::save_checkpoint() {
   return saved;
 }
 
-// `out` on rank 0, or null. What cannot be written is thrown at the end: the others go on telling.
+// `out` is null except on rank 0. A write error is rethrown only at the end, because rank 0 must
+// keep taking part in the exchanges.
 void Search::tell_states(CheckpointWriter* out) const {
   std::exception_ptr failed;
   const auto write = [&](const auto& what) {
@@ -39,7 +39,7 @@ void Search::tell_states(CheckpointWriter* out) const {
       failed = std::current_exception();
     }
   };
-  // What `say` says of the states from number `from` to `to`, the same bytes for each.
+  // Writes one record of size `bytes`, produced by `serialize`, for each state in [from, to).
   const auto tell = [&](std::uint64_t from, std::uint64_t to, std::size_t bytes, const auto& say) {
     for (std::uint64_t first = from; first != to;) {
       const std::uint64_t end = std::min(to, first + kTold);
@@ -85,7 +85,7 @@ void Search::tell_states(CheckpointWriter* out) const {
   if (failed) std::rethrow_exception(failed);
 }
 
-// Every rank reads the whole file, and keeps what is its own.
+// Every rank reads the whole file and keeps the states and fingerprints that it owns.
 void Search::restore(CheckpointReader& in) {
   restore_counts(in);
   constexpr std::size_t kLogged = sizeof(Fingerprint) + sizeof(StateId);
@@ -97,7 +97,7 @@ void Search::restore(CheckpointReader& in) {
     note(fingerprint, parent);
   }
   restore_tallies(in, states_);
-  if (ranks_.rank() != 0) tallies_ = {};  // all are added up
+  if (ranks_.rank() != 0) tallies_ = {};  // counts are summed over all ranks
   first_ = level_first_ = in.number_below(kStatesMax);
   std::uint64_t id = first_;
   std::vector<std::uint32_t> state(width_);
@@ -105,15 +105,15 @@ void Search::restore(CheckpointReader& in) {
     level_end_ = id;
     for (std::uint64_t left = in.count(width_ * sizeof(std::uint32_t)); left != 0; --left, ++id) {
       in.bytes(state.data(), width_ * sizeof(std::uint32_t));
-      if (!space_.knows(state)) in.refuse("a state that waits is not one of these rules");
+      if (!space_.knows(state)) in.refuse("a frontier state is not valid in this model");
       if (!mine(id)) continue;
       if (place(id) >= log_.size() || space_.fingerprint(state) != log_.fingerprint(place(id))) {
-        in.refuse("a state that waits is not the one that was found");
+        in.refuse("a frontier state does not match its fingerprint");
       }
       queue->append(state.data());
     }
   }
-  if (id != states_) in.refuse("the states that wait are not the last that were found");
+  if (id != states_) in.refuse("its frontier does not match its parent log");
   restored_ = true;
 }
 

@@ -1,12 +1,11 @@
-// A chunk of states is expanded, and its successors are told apart from what was met before. For
-// that the ranks tell each other:
+// Expands one chunk of the frontier and deduplicates its successors. This takes three exchanges:
 //
-//   offers    how far they came, and fingerprints of successors, to who judges them
-//   answers   which of them were new, and how many in each stripe, which gives them their numbers
-//   rows      the new states, to who keeps them
+//   queries   each rank's progress, and successor fingerprints, sent to the fingerprint owners
+//   replies   which fingerprints are new, and the count per stripe, which determines the new IDs
+//   rows      the new states, sent to the state owners
 //
-// What happens per transition is in expand_one, make_offers and accept; what happens per new state
-// (one transition in ten or so) is in make_rows and take_rows.
+// Per-transition work is in expand_one(), build_queries() and process_queries(). Work per new state
+// (about one transition in ten) is in build_rows() and store_rows().
 #include <algorithm>
 #include <bit>
 #include <cstring>
@@ -19,18 +18,18 @@ namespace slotlab::sim {
 
 namespace {
 
-// States that a rank expands at a time. More of them make ranks wait less for the slowest; fewer
-// take less room, and a small search is over before it has used much of it.
+// Chunk size limits, in states. Large chunks reduce the time spent waiting for the slowest rank.
+// Small chunks use less memory, which suits small searches.
 constexpr std::uint64_t kWide = 16384, kNarrow = 256;
-constexpr std::uint64_t kStateRoom = 512;  // bytes, for a state of a chunk and its successors
-constexpr std::size_t kAhead = 12;         // fingerprints whose places are brought near
-// A chunk that takes longer is cut short, so that a search of large systems still looks at its
-// budgets and at Ctrl-C several times a second.
+constexpr std::uint64_t kStateRoom = 512;  // estimate, including its successors
+constexpr std::size_t kAhead = 12;  // in fingerprints
+// A chunk that takes longer is truncated, so that the budget and Ctrl-C are checked several times
+// per second even for large models.
 constexpr double kChunkSeconds = 0.1;
 
 }  // namespace
 
-// The same on all ranks.
+// Must return the same value on all ranks.
 std::uint64_t Search::chunk_size() const {
   std::uint64_t most = kWide * ranks_.size();
   if (options_.states_max != UINT64_MAX) most = kBoundEvery;
@@ -60,8 +59,8 @@ void Search::search_chunk() {
   if (save_next_) save_checkpoint();
 }
 
-// Expands this rank's states of the chunk, and returns what each rank offers to it. The chunk is
-// cut short where some rank had to end, and left alone where the budget of one is `spent`.
+// Expands this rank's part of the chunk and returns the queries received from each rank. Truncates
+// the chunk if a rank ends early, and abandons it if any rank has a `stop_reason`.
 std::vector<Heard> Search::expand_chunk(const char* spent) {
   candidates_.clear();
   successors_.clear();
@@ -98,12 +97,13 @@ std::vector<Heard> Search::expand_chunk(const char* spent) {
         space_.learn(what);
       }
     } catch (const Spent&) {
-      ends = true;  // the others hear of it next time
+      ends = true;  // sent to the other ranks in the next exchange
     }
   }
 }
 
-// Returns the first state that still waits, by something that is missing or since it `ends`.
+// Expands the pending states. Returns the ID of the first that remains pending, because of a cache
+// miss or because `truncate` is set, or chunk_end_ if none remains.
 std::uint64_t Search::expand_waiting(bool again, bool& ends) {
   std::vector<std::uint32_t> tried;
   tried.swap(waiting_);
@@ -117,15 +117,15 @@ std::uint64_t Search::expand_waiting(bool again, bool& ends) {
     }
   } catch (const Spent&) {
     --next;
-    ends = true;  // the next look around says what is spent
+    ends = true;  // the next check_limits() reports the reason
   }
   waiting_.insert(waiting_.end(), next, tried.end());
   if (again) std::ranges::stable_sort(candidates_, {}, &Candidate::parent);
   return waiting_.empty() ? chunk_end_ : number(place(first_) + waiting_[0]);
 }
 
-// `again`: others after it in the order have been expanded already, so that what was met a moment
-// ago may have been met too late.
+// On a `retry`, later states have already been expanded. A hit in recent_ may then come from a
+// later parent, so it must not suppress the candidate.
 void Search::expand_one(std::uint32_t own, bool again) {
   const std::size_t missing = missing_.size();
   successors_.entries.clear();
@@ -148,7 +148,7 @@ void Search::expand_one(std::uint32_t own, bool again) {
   candidates_.grow_by(kept);
 }
 
-// What was met in states that wait again has not been found.
+// Discards the successors of states from `end` on. recent_ may contain them, so it is reset too.
 void Search::cut_chunk(std::uint64_t end) {
   chunk_end_ = end;
   waiting_.clear();
@@ -160,8 +160,8 @@ void Search::cut_chunk(std::uint64_t end) {
   recent_ = RecentSet();
 }
 
-// How far this rank came, and the fingerprints of its candidates, by who judges them: for each
-// stripe how many, and which.
+// Builds a query for each rank: this rank's progress, then for each stripe a length-prefixed list
+// of the candidate fingerprints that the recipient owns.
 void Search::make_offers(const char* spent, bool ends, std::uint64_t reached) {
   std::uint64_t transitions = 0;
   std::uint64_t lookups = 0;
@@ -201,8 +201,8 @@ void Search::make_offers(const char* spent, bool ends, std::uint64_t reached) {
   });
 }
 
-// Takes what is new, in the order of the states. The answers say how many were new in each stripe,
-// and have a bit for each fingerprint of who gets them.
+// Inserts the received fingerprints into the visited set in state order. Each reply has the number
+// of new fingerprints per stripe, and one "is new" bit per fingerprint that its recipient sent.
 void Search::accept(std::vector<Heard> offers) {
   for (Heard& offer : offers) {
     transitions_ += offer.take<std::uint64_t>();
@@ -239,7 +239,7 @@ void Search::accept(std::vector<Heard> offers) {
   }
 }
 
-// Finds out which candidates are new states, and how many there are in each stripe of all ranks.
+// Determines which local candidates are new, and the total number of new states for each stripe.
 void Search::number_children(const std::vector<std::string_view>& answers) {
   std::vector<const char*> bits;
   std::vector<std::uint32_t> fresh_there;
@@ -263,8 +263,8 @@ void Search::number_children(const std::vector<std::string_view>& answers) {
   fresh_.grow_by(kept);
 }
 
-// This rank's new states, to who keeps them: fingerprint, parent within its stripe, components. In
-// one process these are copied as they are; else they travel, and are told shortly.
+// Serializes each new state for its owner: fingerprint, parent offset within its stripe, and
+// components. Components are copied verbatim between threads and varint-encoded between processes.
 void Search::make_rows() {
   for (Letter& row : rows_) row.clear();
   const bool near = ranks_.one_process();

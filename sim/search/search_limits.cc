@@ -1,5 +1,5 @@
-// What a search does between chunks of states: watch its budgets, make room while memory allows,
-// save itself and report progress.
+// Work done between chunks: checking limits, reporting progress, growing the visited set and
+// spilling to disk.
 #include <malloc.h>
 
 #include <algorithm>
@@ -10,12 +10,12 @@ namespace slotlab::sim {
 
 namespace {
 
-constexpr std::uint64_t kSpillAtLeast = std::uint64_t{4} << 20;  // bytes, or it does not pay
+constexpr std::uint64_t kSpillAtLeast = std::uint64_t{4} << 20;  // less is not worth spilling
 
 }  // namespace
 
-// What of the budget is spent, or null. Room is made if it is needed: the visited set grows if it
-// is crowded, unless there is no memory for it.
+// Returns the reason to stop (see Budget::exhausted), or null. Also spills to disk and grows the
+// visited set when necessary.
 const char* Search::look_around() {
   states_bytes_ =
       std::max(states_bytes_, visited_.bytes() + log_.bytes() + current_.bytes() + next_.bytes());
@@ -41,8 +41,8 @@ bool Search::too_many_states() const {
          states_ > kStatesMax / 16 * 15;
 }
 
-// What the search will not look at for a while goes to disk: states that wait, and the log of all
-// levels before this one, which only a reported run needs.
+// Moves cold data to disk: the frontier, and the parent log of earlier levels, which is needed only
+// to reconstruct runs.
 void Search::spill() {
   const auto movable = [&] { return log_.bytes() + current_.bytes() + next_.bytes(); };
   if (movable() < kSpillAtLeast + kept_by_spill_) return;
@@ -50,14 +50,14 @@ void Search::spill() {
   next_.spill(*spill_, 0);
   log_.spill(*spill_, place(level_first_));
   kept_by_spill_ = movable();
-  malloc_trim(0);  // or the process would keep what it freed
+  malloc_trim(0);  // return the freed memory to the operating system
 }
 
-// What is counted leaves out what the allocator keeps and the program itself; what the system says
-// leaves out pages not touched yet.
+// Both values underestimate: our accounting omits allocator overhead and the program itself, and
+// the resident size omits untouched pages.
 std::uint64_t Search::memory_used() const { return std::max(memory_bytes(), resident_bytes()); }
 
-// Threads have as much each, since what they keep is divided evenly.
+// Estimates the process total from this rank, since states are spread evenly over the threads.
 std::uint64_t Search::memory_bytes() const {
   return (visited_.bytes() + log_.bytes() + current_.bytes() + next_.bytes() + RecentSet::bytes() +
           successors_.changes.capacity() * sizeof(Change) +

@@ -1,12 +1,11 @@
-// The waist between models and searches. A Space presents a model as a graph whose states are
-// tuples of 32-bit components of one fixed width; a search knows nothing else. Textbook models come
-// through ModelSpace, actor systems through SystemSpace (whose components are numbers of interned
-// local states and link contents).
+// The core interface between models and searches. A Space presents a model as a graph whose states
+// are fixed-width tuples of 32-bit components. ModelSpace implements it for plain models.
+// SystemSpace implements it for actor systems, with IDs of interned local states and channel states
+// as components.
 //
-// A successor is given as its fingerprint and the few components in which it differs from the state
-// it came from, so that the search builds it only if it is new. Fingerprints depend on what a state
-// contains, never on the order in which anything was interned: they are the same in every run,
-// build and number of threads.
+// A successor is represented by its fingerprint and the components that differ from its parent, so
+// the search materializes it only if it is new. Fingerprints depend on a state's contents, never on
+// interning order. They are the same in every run and build, and at any number of threads.
 #pragma once
 
 #include <array>
@@ -24,8 +23,8 @@
 
 namespace slotlab::sim {
 
-// What a search knows a state by. Its top bits choose the place in the visited set, so they must be
-// as well mixed as the rest.
+// A hash that identifies a state. The high bits select the bucket in the visited set, so all bits
+// must be well mixed.
 using Fingerprint = std::uint64_t;
 
 struct Change {
@@ -35,7 +34,7 @@ struct Change {
 
 inline constexpr std::uint16_t kUnfair = UINT16_MAX;
 
-// The successors of one or more states, in order. Flat, so that it is refilled without allocation.
+// The successors of one or more states, in order. The flat arrays are reused to avoid allocation.
 struct Successors {
   struct Entry {
     Fingerprint fingerprint;
@@ -47,16 +46,16 @@ struct Successors {
   FlatVector<Entry> entries;
   FlatVector<Change> changes;
 
-  // What a plain search can do without: if false, a successor equal to its state may be counted
-  // instead.
+  // If false, the space may count self-loops instead of listing them. Safety checks do not need
+  // them.
   bool list_self_loops = true;
-  std::uint64_t self_loops = 0;  // those that were counted instead of listed
-  std::uint64_t lookups = 0;     // of what actors do, where a space knows that
-  // Looked at before anything is computed for the first time, which may take long; null: no end.
-  // ERRORS: Space::expand then throws Spent, and has added nothing.
+  std::uint64_t self_loops = 0;  // self-loops counted instead of listed
+  std::uint64_t lookups = 0;  // transition cache lookups, if the space has a cache
+  // If not null, checked before each cache miss is computed, since that can be slow.
+  // ERRORS: if it is exhausted, Space::expand throws BudgetExceeded and appends nothing.
   const Budget* budget = nullptr;
-  // If not null: what the space would have to compute for the first time is added here, for
-  // Space::learn, instead of computed; the state it is missing for then has no successors yet.
+  // If not null, cache misses are not computed but appended here for Space::compute_missing. A
+  // state with a miss yields no successors and must be expanded again.
   std::vector<std::string>* missing = nullptr;
 
   void clear() {
@@ -67,7 +66,7 @@ struct Successors {
   }
 };
 
-// Bit p tells whether property p's predicate P holds; bit 32 + p, for leads_to, whether Q does.
+// Bit p is the value of property p's predicate P. For leads_to, bit 32 + p is the value of Q.
 using PropertyBits = std::uint64_t;
 inline constexpr std::size_t kPropertiesMax = 32;
 
@@ -79,28 +78,27 @@ class Space {
   // The initial states, width() components each, without duplicates, in a fixed order.
   virtual std::vector<std::vector<std::uint32_t>> initial() const = 0;
   virtual Fingerprint fingerprint(std::span<const std::uint32_t> state) const = 0;
-  // Appends all successors of `state`, one per possible action, in the fixed order of actions,
-  // self-loops included (see Successors::list_self_loops). Safe to call from several threads at
-  // once.
+  // Appends one successor of `state` per enabled action, in a fixed action order, including
+  // self-loops (see Successors::list_self_loops). Thread-safe.
   virtual void expand(std::span<const std::uint32_t> state, const Fingerprint& fingerprint,
                       Successors& out) const = 0;
-  // Computes what was missing (Successors::missing), in this process or in another one whose space
-  // has computed the same things in the same order: numbers then mean the same in both.
+  // Computes a cache entry listed in Successors::missing. The request may come from another process
+  // whose space has computed the same entries in the same order, so that their interned IDs agree.
   virtual void learn(std::string_view /*missing*/) {}
-  // Safe to call from several threads at once.
+  // Evaluates all property predicates in `state`. Thread-safe.
   virtual PropertyBits check(std::span<const std::uint32_t> state) const = 0;
 
   virtual std::size_t property_count() const = 0;
   virtual const std::string& property_name(std::size_t property) const = 0;
   virtual Modality property_modality(std::size_t property) const = 0;
-  // One sentence on how the state violates the property, or empty.
+  // Describes in one sentence how `state` violates the property. May return an empty string.
   virtual std::string explain(std::size_t property, std::span<const std::uint32_t> state) const = 0;
 
-  // The action's sentence. REQUIRES: possible in `state`.
+  // Returns the action's event label. REQUIRES: `action` is enabled in `state`.
   virtual Sentence describe(std::span<const std::uint32_t> state, Action action) const = 0;
   virtual std::vector<Fact> beliefs(std::span<const std::uint32_t> state) const = 0;
 
-  virtual std::vector<Bound> bounds() const = 0;  // as far as hit until now
+  virtual std::vector<Bound> bounds() const = 0;  // with flags for those hit so far
   virtual std::vector<std::string> fairness_classes() const { return {}; }
   // Whether a bound can disable a step that a fair run would have to take.
   virtual bool has_step_budgets() const { return false; }
@@ -111,28 +109,28 @@ class Space {
     return {};
   }
 
-  // Assume, search, confirm: a space may leave out what does not matter by what it has seen so far.
-  // Was that right? A search asks between two levels, while nobody expands, with the number of
-  // states it has found, and once more when it has seen them `all`. No: what it has found is of no
-  // use; the space has learned what it lacked, and the search begins again.
-  virtual bool confirm(std::uint64_t /*states*/, bool /*all*/) { return true; }
-  // What a search that goes on in another process needs of the space besides states: the meaning of
-  // components that were numbered as they came. Empty if there is nothing.
+  // Validates optimistic reductions, which prune based on the behaviour observed so far. The search
+  // calls this with its state count between levels, while no thread is expanding, and once more
+  // with `complete` set at the end. A false result means that an assumption was refuted. The space
+  // has then corrected it, and the search must discard its results and restart.
+  virtual bool confirm(std::uint64_t /*states*/, bool /*complete*/) { return true; }
+  // Serializes the tables that give interned IDs their meaning, so that another process can resume
+  // the search. Returns an empty string if there are none.
   virtual std::string save() const { return {}; }
-  // Takes over what save() gave in another process. REQUIRES: initial() was called, and nothing
-  // else. False if it does not fit this space, which must then not be used.
+  // Loads the output of save(). Returns false if it does not match this space, which must then be
+  // discarded. REQUIRES: initial() has been called, and no other method.
   virtual bool restore(std::string_view saved) { return saved.empty(); }
-  // Whether each component of a state that was read from a file means something here. REQUIRES:
-  // width() components.
+  // Whether all components of a state read from a file are valid in this space.
+  // REQUIRES: `state` has width() components.
   virtual bool knows(std::span<const std::uint32_t> /*state*/) const { return true; }
 
-  // Figures of the space's own for the report: ("local states", 19), ("memo hits", 1234) ...
+  // A space-specific counter for the report, such as ("local states", 19).
   struct Figure {
     std::string name;
     std::uint64_t value = 0;
   };
   virtual std::vector<Figure> figures() const { return {}; }
-  virtual std::uint64_t memory_bytes() const { return 0; }  // tables of the space itself
+  virtual std::uint64_t memory_bytes() const { return 0; }  // size of the space's own tables
 };
 
 }  // namespace slotlab::sim

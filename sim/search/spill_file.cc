@@ -16,14 +16,14 @@ namespace slotlab::sim {
 SpillFile::SpillFile(std::string folder) : folder_(std::move(folder)) {
   std::string name = folder_ + "/slotlab-XXXXXX";
   handle_ = mkostemp(name.data(), O_CLOEXEC);
-  if (handle_ < 0) fail("make a file in");
+  if (handle_ < 0) fail("create a file in");
   unlink(name.c_str());
 }
 
 SpillFile::~SpillFile() { close(handle_); }
 
 void SpillFile::fail(const char* what) const {
-  throw InputError(fmt::format("{}: cannot {} the folder for what memory has no room for: {}",
+  throw InputError(fmt::format("{}: cannot {} the spill directory: {}",
                                folder_, what, std::strerror(errno)));
 }
 

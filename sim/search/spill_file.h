@@ -1,5 +1,5 @@
-// A file for what memory has no room for: bytes go in at the end and are read back from where they
-// went. It has no name, so it vanishes with the process, however that ends.
+// An append-only temporary file for data that does not fit in memory. It is unlinked on creation,
+// so it disappears however the process exits.
 #pragma once
 
 #include <cstddef>
@@ -12,14 +12,15 @@ class SpillFile {
  public:
   static constexpr std::uint64_t kNowhere = UINT64_MAX;
 
-  // Lies in `folder`. ERRORS: throws InputError, here and below, naming the folder.
+  // Creates the file in `directory`.
+  // ERRORS: the constructor, append() and read() throw an InputError that names the directory.
   explicit SpillFile(std::string folder);
   ~SpillFile();
   SpillFile(const SpillFile&) = delete;
   SpillFile& operator=(const SpillFile&) = delete;
 
-  std::uint64_t append(const void* data, std::size_t size);  // where it went
-  // Safe to call from several threads at once.
+  std::uint64_t append(const void* data, std::size_t size);  // returns the data's offset
+  // Thread-safe.
   void read(std::uint64_t from, void* data, std::size_t size) const;
   std::uint64_t bytes() const { return end_; }
 

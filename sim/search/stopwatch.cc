@@ -1,4 +1,4 @@
-// See stopwatch.h: this is the one file of the checker that may look at the wall clock.
+// No other file of the checker may read the wall clock.
 #include "sim/search/stopwatch.h"
 
 #include <fcntl.h>
@@ -42,7 +42,7 @@ std::uint64_t peak_memory_bytes() {
 }
 
 std::uint64_t resident_bytes() {
-  static const int file = open("/proc/self/statm", O_RDONLY | O_CLOEXEC);  // asked often
+  static const int file = open("/proc/self/statm", O_RDONLY | O_CLOEXEC);  // kept open for reuse
   char text[128];
   const ssize_t size = pread(file, text, sizeof(text) - 1, 0);
   text[std::max<ssize_t>(size, 0)] = '\0';

@@ -1,6 +1,6 @@
-// The only clock in the checker: wall and processor time for time budgets, progress and the report.
-// No count, verdict or run depends on it, except that a time budget may end a search early, which
-// makes its verdict inconclusive.
+// The checker's only real clock. It measures wall and CPU time for budgets, progress and reports.
+// Results do not depend on it, except that a time budget can stop a search early and leave it
+// inconclusive.
 #pragma once
 
 #include <cstdint>
@@ -18,10 +18,10 @@ class Stopwatch {
   double cpu_start_;
 };
 
-// Most memory that the process has had resident so far, in bytes.
+// Returns the peak resident set size of the process, in bytes.
 std::uint64_t peak_memory_bytes();
 
-// Memory of the process that is in use now, as the system counts it; 0 if it cannot be told.
+// Returns the current resident set size of the process in bytes, or 0 if it is unavailable.
 std::uint64_t resident_bytes();
 
 }  // namespace slotlab::sim

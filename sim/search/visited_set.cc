@@ -1,5 +1,5 @@
-// Memory and growth of the visited set. The table lies in one mapping with huge pages asked for:
-// with small pages, a search spends a good part of its time walking page tables.
+// Allocation and growth of the visited set. The table is one mapping that requests huge pages,
+// because with small pages the search spends much of its time on TLB misses.
 #include "sim/search/visited_set.h"
 
 #include <sys/mman.h>
@@ -24,7 +24,7 @@ std::uint64_t* map_zeroed(std::uint64_t bytes) {
                           MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
   if (area == MAP_FAILED) throw std::bad_alloc();
   if (!huge) return static_cast<std::uint64_t*>(area);
-  // Cut what lies before and after the aligned part.
+  // Unmap the padding before and after the aligned region.
   char* const begin = static_cast<char*>(area);
   const std::uint64_t ahead =
       (kHugePage - reinterpret_cast<std::uintptr_t>(area) % kHugePage) % kHugePage;
@@ -53,14 +53,14 @@ void VisitedSet::set_lines(std::uint64_t lines) {
 }
 
 std::uint64_t VisitedSet::grown_lines() const {
-  // Small tables grow fast, since their copies are cheap; large ones by a third, to waste less.
+  // Small tables are cheap to rehash and grow quickly. Large ones grow by a third to save memory.
   if (lines_ < 1 << 15) return lines_ * 4;
   if (lines_ < 1 << 18) return lines_ * 2;
   return lines_ / 3 * 4;
 }
 
-// The old lines go to the new table from front to back. What has been moved is given back at once,
-// so that both tables are never whole together.
+// Rehashes front to back and frees old pages along the way, so the two tables are never fully
+// resident at the same time.
 void VisitedSet::grow() {
   std::uint64_t* const old_slots = slots_;
   const std::uint64_t old_bytes = bytes();

@@ -1,11 +1,10 @@
-// The set of states already seen, as fingerprints and nothing else: one flat table of 64-bit
-// numbers. A fingerprint chooses its line by scaling instead of masking, so that the table
-// can grow by less than doubling. Scaling keeps the lines in the order of their fingerprints, and
-// growing the table is a copy from front to back.
+// The visited set: an open-addressing hash table of 64-bit fingerprints. Buckets are selected by
+// multiplication instead of masking, so the size need not be a power of two. This also orders the
+// buckets by fingerprint, which makes rehashing a sequential copy.
 //
-// A line is a cache line of 8 places, filled from the front and compared whole: nine in ten
-// insertions find their fingerprint there, without a branch that depends on where. A full line
-// overflows into the next.
+// A bucket ("line") is one cache line of 8 slots, filled from the front and searched without
+// branches. About 90 % of insertions find their fingerprint already there. A full line overflows
+// into the next.
 #pragma once
 
 #include <cstdint>
@@ -22,15 +21,15 @@ class VisitedSet {
   VisitedSet(const VisitedSet&) = delete;
   VisitedSet& operator=(const VisitedSet&) = delete;
 
-  // 0 marks a free place, so fingerprint 0 takes the number of its neighbour 1.
+  // 0 marks an empty slot, so fingerprint 0 is stored as 1.
   static std::uint64_t key_of(const Fingerprint& fingerprint) {
     return fingerprint + (fingerprint == 0);
   }
-  // Brings the place of `fingerprint` near, some dozens of insertions ahead of its insertion.
+  // Prefetches the fingerprint's line. Call this a dozen or more insertions ahead.
   void prefetch(const Fingerprint& fingerprint) const {
     __builtin_prefetch(line_of(key_of(fingerprint)));
   }
-  // True if `fingerprint` was not in the set. REQUIRES: has_room().
+  // Returns true if `fingerprint` is new. REQUIRES: has_capacity().
   bool insert(const Fingerprint& fingerprint) {
     const std::uint64_t key = key_of(fingerprint);
     std::uint64_t* line = line_of(key);
@@ -46,23 +45,23 @@ class VisitedSet {
   }
 
   std::uint64_t size() const { return size_; }
-  // Inserting a new fingerprint leaves probing bearable.
+  // Whether the load is below the hard limit, beyond which probing becomes too slow.
   bool has_room() const { return size_ < limit_; }
-  // As full as it should get: time to grow, if memory allows.
+  // Whether the load exceeds the target, so that the table should grow if memory allows.
   bool crowded() const { return size_ > lines_ * kLineWords / 32 * 27; }  // 84 %
   void grow();
 
   std::uint64_t bytes() const { return bytes_for(lines_); }
   std::uint64_t bytes_after_growth() const { return bytes_for(grown_lines()); }
-  // Taken besides while it grows: a page of the old table is given back when all of it has moved.
+  // grow() needs little extra memory, because it frees each old page as soon as it is rehashed.
   static constexpr std::uint64_t kHugePage = std::uint64_t{2} << 20;
   static constexpr std::uint64_t kWhileGrowing = 2 * kHugePage;
 
  private:
   __extension__ using Product = unsigned __int128;
   static constexpr std::size_t kLineWords = 8;
-  // Numbers are compared in halves of 32 bits, four at once, which every x86-64 can; other
-  // processors get what the compiler makes of it.
+  // Keys are compared as 32-bit halves, four lanes at a time, which baseline x86-64 supports. On
+  // other targets the compiler lowers the vector operations.
   using Halves = std::uint32_t __attribute__((vector_size(16)));
   using Numbers = std::uint64_t __attribute__((vector_size(16)));
 
@@ -76,7 +75,7 @@ class VisitedSet {
   static bool line_contains(const std::uint64_t* line, std::uint64_t key) {
     const auto wanted = reinterpret_cast<Halves>(Numbers{key, key});
     const Halves* const pairs = reinterpret_cast<const Halves*>(line);
-    // Lane by lane, whether both halves of one of four numbers agree.
+    // Compares four keys. A result lane is set if both halves of its key match.
     const auto agree = [&](std::size_t first) {
       const auto a = pairs[first] == wanted;
       const auto b = pairs[first + 1] == wanted;
@@ -93,7 +92,7 @@ class VisitedSet {
 
   std::uint64_t* slots_ = nullptr;
   std::uint64_t lines_ = 0;
-  std::uint64_t limit_ = 0;  // fingerprints that must not be exceeded
+  std::uint64_t limit_ = 0;  // maximum size before the table must grow
   std::uint64_t size_ = 0;
 };
 

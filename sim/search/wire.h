@@ -1,5 +1,5 @@
-// Numbers and arrays as bytes between processes of one program on machines of one kind: written and
-// read in the same order, with nothing to tell them apart.
+// Binary serialization between ranks that run the same program on the same architecture. Values are
+// untagged and must be read in the order in which they were written.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +16,6 @@
 
 namespace slotlab::sim {
 
-// What one process says to another.
 using Letter = FlatVector<char>;
 
 inline void put_bytes(Letter& out, const void* bytes, std::size_t count) {
@@ -31,7 +30,7 @@ void put(Letter& out, const T& value) {
   put_bytes(out, &value, sizeof(value));
 }
 
-// 7 bits a byte: most numbers of interned things are small.
+// Writes 7 bits per byte, which is compact because most interned IDs are small.
 inline void put_short(Letter& out, std::uint32_t value) {
   for (; value >= 0x80; value >>= 7) out.push_back(static_cast<char>(value | 0x80));
   out.push_back(static_cast<char>(value));
@@ -83,7 +82,7 @@ class Heard {
 
  private:
   const char* skip(std::uint64_t bytes) {
-    SIM_ASSERT(static_cast<std::uint64_t>(end_ - at_) >= bytes, "another process said too little");
+    SIM_ASSERT(static_cast<std::uint64_t>(end_ - at_) >= bytes, "truncated message from another rank");
     const char* const here = at_;
     at_ += bytes;
     return here;
@@ -93,7 +92,7 @@ class Heard {
   const char* end_;
 };
 
-// Structs by their members(), texts, and lists of these.
+// Recursively serializes strings, trivially copyable values, structs with members(), and vectors.
 template <class T>
 void put_deep(Letter& out, T& value) {
   if constexpr (std::is_same_v<T, std::string>) {

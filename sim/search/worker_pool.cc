@@ -1,5 +1,5 @@
-// The pool's two waits are both waits on an atomic number: helpers wait for a new generation, the
-// caller waits until no helper is busy with the current one.
+// Synchronization uses atomic waits. Workers wait for a new generation, and the caller waits for
+// the busy count to reach zero.
 #include "sim/search/worker_pool.h"
 
 namespace slotlab::sim {
@@ -49,7 +49,7 @@ void WorkerPool::work_through_tasks() {
   } catch (...) {
     const std::lock_guard lock(failure_mutex_);
     if (!failure_) failure_ = std::current_exception();
-    next_ = count_;  // the others need not go on
+    next_ = count_;  // skip the remaining tasks
   }
 }
 

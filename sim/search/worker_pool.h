@@ -1,6 +1,6 @@
-// A fixed set of threads that work through numbered tasks together and wait for each other. With
-// one thread nothing is started and no lock is taken: the tasks run in the caller, in order. Which
-// thread runs which task is left to chance, so tasks must not care.
+// A fixed-size thread pool for parallel loops. With one thread, tasks run in order on the calling
+// thread, without locking. Otherwise the assignment of tasks to threads is nondeterministic, and
+// tasks must not depend on it.
 #pragma once
 
 #include <atomic>
@@ -16,7 +16,7 @@ namespace slotlab::sim {
 
 class WorkerPool {
  public:
-  // `threads` in all, the caller's among them. REQUIRES: threads >= 1.
+  // `threads` includes the calling thread. REQUIRES: threads >= 1.
   explicit WorkerPool(unsigned threads);
   ~WorkerPool();
   WorkerPool(const WorkerPool&) = delete;
@@ -24,8 +24,8 @@ class WorkerPool {
 
   unsigned threads() const { return static_cast<unsigned>(helpers_.size()) + 1; }
 
-  // Runs task(0) to task(count - 1), each once, and returns when all have ended.
-  // ERRORS: rethrows the first exception that a task threw, after all threads have stopped.
+  // Runs task(0) to task(count - 1) once each and waits for them to finish.
+  // ERRORS: rethrows the first exception from a task, after all threads have stopped.
   void run(std::size_t count, const std::function<void(std::size_t)>& task);
 
  private:
@@ -36,8 +36,8 @@ class WorkerPool {
   const std::function<void(std::size_t)>* task_ = nullptr;
   std::size_t count_ = 0;
   std::atomic<std::size_t> next_{0};
-  std::atomic<std::uint32_t> generation_{0};  // raised to start the helpers
-  std::atomic<std::uint32_t> busy_{0};        // helpers that have not ended this generation
+  std::atomic<std::uint32_t> generation_{0};  // incremented to wake the workers
+  std::atomic<std::uint32_t> busy_{0};  // workers that have not finished this generation
   std::atomic<bool> ending_{false};
   std::mutex failure_mutex_;
   std::exception_ptr failure_;

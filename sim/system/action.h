@@ -1,6 +1,6 @@
-// The closed list of things that can happen next in a system, each packed into one number so that
-// it is compared and copied like one. What an action means in words depends on the state it is
-// taken in: see System::describe through World and SystemSpace.
+// Actions: the transitions of a system, each packed into 64 bits for cheap copying and comparison.
+// The label of an action depends on the state in which it is taken; see World::describe() and
+// SystemSpace::describe().
 #pragma once
 
 #include <cstdint>
@@ -10,17 +10,19 @@
 namespace slotlab::sim {
 
 enum class ActionKind : std::uint8_t {
-  deliver,     // The head of a link reaches its receiver.
-  step,        // An actor takes an own step.
-  lose_reply,  // As `step`, but the answer to its call is lost.
-  fault,       // A fault befalls a target; what that means depends on its kind.
-  mending,     // What a fault broke is whole again.
+  deliver,  // Delivers the message at the head of a link.
+  step,  // An actor takes an internal step.
+  lose_reply,  // Like `step`, but the reply to the step's call is dropped.
+  fault,  // Injects a fault at one target.
+  mending,  // Recovers from a fault: restart, resume or heal.
 };
 
 struct Action {
-  // From above: kind 8 bits, a 24, b 32. A delivery has the link alone, at the lower end. A step
-  // has its actor and its code. A fault has its kind and rule, and the target's place in the rule;
-  // a mending has the same if links are mended, else the actor and no rule.
+  // Layout from the most significant bit: kind (8 bits), a (24), b (32).
+  //   deliver           the link, stored in b and also returned by a()
+  //   step, drop_reply  a = actor, b = step code
+  //   fault             a = FaultKind << 16 | rule, b = index of the target in the rule
+  //   recovery          like fault for a partition; otherwise rule = 0 and b = actor
   std::uint64_t bits = 0;
 
   static constexpr Action make(ActionKind kind, std::uint32_t a, std::uint32_t b = 0) {
@@ -38,13 +40,13 @@ struct Action {
     return kind() == ActionKind::deliver ? b() : static_cast<std::uint32_t>(bits >> 32 & 0xffffff);
   }
   constexpr std::uint32_t b() const { return static_cast<std::uint32_t>(bits); }
-  // REQUIRES of both: a fault or a mending.
+  // REQUIRES (both accessors): kind() is fault or recovery.
   constexpr FaultKind fault_kind() const { return static_cast<FaultKind>(a() >> 16); }
   constexpr std::uint32_t rule() const { return a() & 0xffff; }
   auto operator<=>(const Action&) const = default;
 };
 
-// Whether something breaks. The answer that is lost with a step is a fault as well.
+// Returns true if actions of this kind inject a fault, including a dropped reply.
 constexpr bool is_fault(ActionKind kind) {
   return kind == ActionKind::fault || kind == ActionKind::lose_reply;
 }

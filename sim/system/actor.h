@@ -1,11 +1,12 @@
-// What a participant of a simulated system is: a value with pure handlers. A cluster node, an
-// operator and a client are actors. An actor never sees a clock, a random number or another actor's
-// state; it is told what happened (a message, a step of its own, a crash) and answers by changing
-// itself and by appending to `Effects`. The drivers differ only in which of the possible events
-// they choose next.
+// The actor interface. An actor, such as a cluster node, an operator or a client, is a copyable
+// state machine with deterministic handlers. It has no access to a clock, random numbers or the
+// state of other actors. A handler receives one input (a message, an internal step, a crash),
+// updates the actor and appends its outputs to `Effects`. Drivers differ only in how they choose
+// the next event.
 //
-// The timed driver calls handlers on one living instance. The exhaustive driver keeps one frozen
-// instance per distinct local state and calls handlers on clones, once per (local state, input).
+// The timed driver calls handlers on one mutable instance. The exhaustive search keeps one
+// immutable instance per distinct local state and calls handlers on clones, once per (local state,
+// input).
 #pragma once
 
 #include <cstdint>
@@ -25,60 +26,62 @@ enum class ActorId : std::uint8_t {};
 inline constexpr ActorId kNoActor{255};
 constexpr std::size_t index(ActorId id) { return static_cast<std::size_t>(id); }
 
-// A message is an immutable value of the model's own; equal messages of one type have equal bytes.
+// An immutable, model-defined message. Equal messages of one type must have equal encodings.
 class Message {
  public:
   virtual ~Message() = default;
   virtual void encode(Encoder& out) const = 0;
-  // Whether it counts when an offered step asks for room on its link. False for messages that a
-  // handler must send whatever is queued, so that they never hold back the free ones.
+  // Returns true if the message counts towards LinkSpec::max_in_flight. Messages that a handler
+  // sends unconditionally return false, so that they do not disable steps that send spontaneously.
   virtual bool takes_room() const { return true; }
 };
-// The bytes of a message with its type's name in front, so that messages of different types that
-// happen to have the same bytes stay apart.
+// Returns the message's encoding prefixed with its type name, which distinguishes messages of
+// different types with equal encodings.
 std::string canonical_message(const Message& message);
 using MessagePtr = std::shared_ptr<const Message>;
 
-// A step of its own that an actor may take, as it numbers them.
+// Actor-defined identifier of an internal step.
 using StepCode = std::uint32_t;
 
-// What the world must grant for an offered step to be possible.
+// The condition on the environment under which a step can be taken.
 enum class Guard : std::uint8_t {
-  nothing,      // always possible while the actor is up and not paused
+  nothing,  // only requires that the actor is up and not paused
   room,         // the link to `peer` on `stream` is connected and below its in-flight limit
-  connects,     // as `room`, and the other way is not cut either: a new connection of TCP
-  reachable,    // `peer` is up, not paused, and no direction between the two is cut
-  unreachable,  // the opposite of `reachable`: `dead` or `cut_off`
-  dead,         // the process of `peer` has ended, so that connections to it are reset
-  cut_off,      // the process of `peer` is there, but `peer` is not `reachable`
+  connects,  // like `can_send`, and the reverse direction is open (new TCP connection)
+  reachable,  // `peer` is up and not paused, and neither direction is partitioned
+  unreachable,  // the negation of `reachable`: `dead` or `unresponsive`
+  dead,  // `peer` has crashed, so connections to it are reset
+  cut_off,  // `peer` has not crashed but is not `reachable`
 };
 
 constexpr bool needs_room(Guard guard) { return guard == Guard::room || guard == Guard::connects; }
 
 inline constexpr std::uint8_t kNoBudget = 255;
 
-// One own step that an actor could take in its present state (an armed timer, the next command).
+// An internal step that the actor's local state enables, such as an armed timer or the next
+// command.
 struct EnabledStep {
   StepCode code = 0;
   Guard guard = Guard::nothing;
   ActorId peer = kNoActor;
-  ActorId also_reachable = kNoActor;  // a second actor that must be reachable as well
+  ActorId also_reachable = kNoActor;  // Guard::reachable also applies to this actor
   std::uint8_t stream = 0;
-  bool fair = true;  // a fair run takes it in the end if it stays possible (weak fairness)
+  bool fair = true;  // weak fairness: eventually taken if it stays enabled
   std::uint8_t budget =
-      kNoBudget;  // index of the step budget it costs; see SystemSpec::step_budgets
-  // How long after it became possible the timed driver lets it happen, drawn uniformly.
+      kNoBudget;  // index into SystemSpec::step_budgets
+  // The timed driver takes the step after a delay sampled uniformly from this range, measured from
+  // the time at which the step became enabled.
   Duration delay_min{};
   Duration delay_max{};
   bool operator==(const EnabledStep&) const = default;
 };
 
-// What a handler did besides changing the actor itself.
+// A message emitted by a handler.
 struct Output {
   enum class Kind : std::uint8_t {
     send,   // queued on the link to `to` on `stream`
-    call,   // delivered to `to` within the same event; if `to` cannot be reached, no_answer()
-    reply,  // answer to the call being handled, delivered to the caller within the same event
+    call,  // delivered within the same event; on_call_failed() runs if `to` is unreachable
+    reply,  // reply to a call, delivered to the caller within the same event
   };
   Kind kind = Kind::send;
   ActorId to = kNoActor;
@@ -100,9 +103,9 @@ class Effects {
   void reply(ActorId to, MessagePtr message) {
     outputs.push_back({Output::Kind::reply, to, 0, std::move(message)});
   }
-  // Restarts the countdown of an own step (timed driver only; the others ignore it).
+  // Restarts the timer of an internal step. Only the timed driver uses this.
   void rearm(StepCode code) { rearmed.push_back(code); }
-  // The name of what was decided, for the trace: why a message changed nothing, which rule fired.
+  // Records a decision for the trace, such as the rule that fired or why a message was ignored.
   void note(std::string_view reason) {
     if (wants_notes) notes.emplace_back(reason);
   }
@@ -110,55 +113,56 @@ class Effects {
   std::vector<Output> outputs;
   std::vector<StepCode> rearmed;
   std::vector<std::string> notes;
-  bool wants_notes = true;  // false: nobody will read them, so none need be made
+  bool wants_notes = true;  // if false, notes are discarded and handlers need not build them
 };
 
 enum class CrashKind : std::uint8_t {
-  process_kill,  // what was written survives, synced or not
-  power_loss,    // what was written after the last sync is lost
+  process_kill,  // all written data survives, synced or not
+  power_loss,  // data written after the last sync is lost
 };
 
 class Actor {
  public:
   virtual ~Actor() = default;
   virtual std::unique_ptr<Actor> clone() const = 0;
-  // Canonical: equal local states give equal bytes, unequal ones unequal bytes.
+  // Writes a canonical encoding: two local states are equal if and only if their encodings are.
   virtual void encode(Encoder& out) const = 0;
 
-  // Appends the own steps possible in this state, in a fixed order, without duplicates of code.
+  // Appends the steps enabled in this state, in a deterministic order and with distinct codes.
   virtual void enabled_steps(std::vector<EnabledStep>& out) const = 0;
-  // What enabled_steps() follows from, if that is quickly said: as long as it is the same and not
-  // empty, so are they. Spares the timed driver to ask after each event.
+  // Appends an optional cache key for enabled_steps(). Equal non-empty keys must imply equal steps.
+  // An empty key disables caching. The key saves the timed driver a recomputation per event.
   virtual void append_basis_of_steps(std::vector<std::uint64_t>&) const {}
-  // Takes an offered step. REQUIRES: `code` is among enabled_steps().
+  // Takes an internal step. REQUIRES: `code` is among enabled_steps().
   virtual void take(StepCode code, Effects& effects) = 0;
 
   virtual void receive(ActorId from, std::uint8_t stream, const Message& message,
                        Effects& effects) = 0;
-  // Whether the actor stands still until what it waits for has come. Meanwhile it is delivered only
-  // what it hears_while_busy(); all else waits on its link. Calls reach it all the same.
+  // Returns true while the actor is in a blocking wait. Only links for which
+  // accepts_while_blocked() is true then deliver messages; the others keep them queued. Calls are
+  // still delivered.
   virtual bool busy() const { return false; }
   virtual bool hears_while_busy(ActorId from, std::uint8_t stream) const;
-  // The call `request` to `to` was not answered: `to` could not be reached, or its answer was lost.
+  // Handles a call that got no reply, because `to` was unreachable or the reply was dropped.
   virtual void no_answer(ActorId to, const Message& request, Effects& effects);
 
-  // The process ends without warning. What is left is what a restart would read back.
+  // Crashes the process, keeping only the state that a restart would load.
   virtual void crash(CrashKind kind);
-  // The process starts again from what crash() left.
+  // Restarts the process from the state that crash() kept.
   virtual void restart(Effects& effects);
-  // Gives up for ever (an operator who walks away). REQUIRES: can_stop().
+  // Permanently abandons the actor's work, such as an operator's procedure. REQUIRES: can_abort().
   virtual void stop();
   virtual bool can_stop() const;
 
-  // How far the actor has come, for faults that are allowed only between two named points.
+  // Returns the actor's progress, which fault rules can refer to (see Window).
   virtual std::uint32_t phase() const;
 
-  // What a step of its own is; `from` is left to whoever knows the actor's name. Distinct offers of
-  // one state have distinct texts.
+  // Returns the label of a step; the caller fills in `from`. Distinct steps of one state must have
+  // distinct texts.
   virtual Sentence step_text(StepCode code) const = 0;
-  // The text of a message that this actor receives: "PING currentEpoch 4 configEpoch 3 slots {7}".
+  // Formats a message that this actor receives: "PING currentEpoch 4 configEpoch 3 slots {7}".
   virtual std::string message_text(const Message& message) const;
-  // What the actor believes, in a fixed order; `who` is left to whoever knows its name.
+  // Returns the actor's local view in a deterministic order; the caller fills in Fact::actor.
   virtual std::vector<Fact> beliefs() const;
 };
 

@@ -1,5 +1,5 @@
-// Everything about a system that is neither an actor's own state nor a message on its way: who is
-// up, who is cut off from whom, how much of each fault budget is spent. A plain value.
+// The global state other than local states and in-flight messages: process status, network
+// partitions, and the usage of fault and step budgets.
 #pragma once
 
 #include <cstdint>
@@ -10,15 +10,15 @@ namespace slotlab::sim {
 
 enum class Status : std::uint8_t {
   up,
-  paused,  // takes no step and receives nothing; messages to it wait
+  paused,  // takes no steps; incoming messages stay queued
   down,    // crashed; may restart
-  gone,    // crashed; never comes back
+  gone,  // crashed; never restarts
 };
 
 enum class Cut : std::uint8_t {
   open,
-  cut,      // carries nothing; may heal
-  severed,  // carries nothing, for ever
+  cut,  // delivers no messages; may heal
+  severed,  // delivers no messages; never heals
 };
 
 struct Environment {

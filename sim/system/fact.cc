@@ -28,7 +28,7 @@ std::vector<std::string> told(const std::vector<Fact>& facts) {
 
 std::vector<Fact> missing_in(const std::vector<Fact>& known, const std::vector<Fact>& facts) {
   std::vector<Fact> missing;
-  auto next = known.begin();  // most facts are known, and in the same order
+  auto next = known.begin();  // fast path: the lists mostly match, in the same order
   for (const Fact& fact : facts) {
     if (next == known.end() || *next != fact) next = std::find(known.begin(), known.end(), fact);
     if (next == known.end()) {

@@ -1,7 +1,7 @@
-// Faults as data: which kind, on whom, how often at most, between which two points of an actor's
-// work, and whether what broke mends again. Each use of a fault is an action like any other;
-// mending (restart, heal, resume) is free and possible at any later moment unless the rule forbids
-// it.
+// Fault rules. A rule specifies a fault's kind, its targets, the maximum number of injections, an
+// optional window, and whether the target can recover. Each injection is an ordinary action.
+// Recovery (restart, heal, resume) has no budget and is enabled at any later time unless the rule
+// forbids it.
 #pragma once
 
 #include <cstdint>
@@ -15,18 +15,18 @@
 
 namespace slotlab::sim {
 
-// What each does stands in its row in fault_kinds.cc.
+// Each kind is implemented by a FaultHandler in fault_kinds.cc.
 enum class FaultKind : std::uint8_t {
-  crash,       // an actor's process ends; messages to and from it are lost
-  cut,         // a direction (or both) between two actors carries nothing; what was in it is lost
-  pause,       // an actor stands still for a while; messages to it wait
-  stop,        // an actor gives up its own work for ever, but keeps its state
-  lose_reply,  // a call is executed but its answer is lost
+  crash,  // the process terminates; messages to and from it are lost
+  cut,  // disconnects two actors in one or both directions; in-flight messages are lost
+  pause,  // suspends the process; messages to it stay queued
+  stop,  // the actor permanently abandons its work but keeps its state
+  lose_reply,  // a call is executed, but its reply is dropped
 };
-// lose_reply stays the last one.
+// drop_reply must remain the last enumerator.
 inline constexpr std::size_t kFaultKinds = static_cast<std::size_t>(FaultKind::lose_reply) + 1;
 
-// The rule holds only while `actor` is at a phase in [first, last]; see Actor::phase().
+// Restricts a rule to states in which the Actor::phase() of `actor` is in [first, last].
 struct Window {
   ActorId actor = kNoActor;
   std::uint32_t first = 0;
@@ -36,17 +36,17 @@ struct Window {
 
 struct FaultRule {
   FaultKind kind = FaultKind::crash;
-  std::string name;             // as printed with the bounds: "crash of B"
-  std::vector<ActorId> actors;  // targets of crash, pause, stop; callers of lose_reply
-  std::vector<std::pair<ActorId, ActorId>> pairs;  // targets of cut
-  bool together = false;                           // all pairs are one target, cut at once
-  bool both_ways = true;                           // cut only
-  bool mends = true;                               // restart, heal or resume is possible
+  std::string name;  // shown in the list of bounds: "crash of B"
+  std::vector<ActorId> actors;  // targets of crash, pause and abort; callers for drop_reply
+  std::vector<std::pair<ActorId, ActorId>> pairs;  // targets of partition
+  bool together = false;  // one injection partitions all pairs
+  bool both_ways = true;  // partition both directions
+  bool mends = true;  // the target may restart, heal or resume
   CrashKind crash = CrashKind::process_kill;
-  std::uint8_t at_most = 1;  // 0..254 uses over all targets
+  std::uint8_t at_most = 1;  // total injections over all targets, 0..254
   std::optional<Window> window;
-  // The one target that is left, by its place in `actors` or `pairs`, or kNoTarget; none: all of
-  // them. See one_fault.h.
+  // If set, restricts the rule to the target with this index in `actors` or `pairs`. kNoTarget
+  // disables all targets.
   std::optional<std::uint32_t> only = std::nullopt;
   static constexpr std::uint32_t kNoTarget = UINT32_MAX;
 

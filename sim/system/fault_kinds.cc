@@ -1,4 +1,3 @@
-// The rows, in the order of FaultKind.
 #include "sim/system/fault_kinds.h"
 
 #include <algorithm>
@@ -10,7 +9,7 @@ namespace {
 using CanStop = std::function<bool(ActorId)>;
 using FaultEffect = System::FaultEffect;
 
-const char* for_good(const FaultRule& rule) { return rule.mends ? "" : " for good"; }
+const char* for_good(const FaultRule& rule) { return rule.mends ? "" : " permanently"; }
 
 Status& status_of(const Strike& strike, Environment& environment) {
   return environment.status[index(strike.actor())];
@@ -33,7 +32,7 @@ void cut_links(const Strike& strike, Environment& environment, Cut to, FaultEffe
   const System& system = strike.system;
   const auto one = [&](ActorId x, ActorId y) {
     Cut& now = environment.cut[index(x) * system.actor_count() + index(y)];
-    if (now == Cut::severed || now == to) return;  // what is severed stays so
+    if (now == Cut::severed || now == to) return;
     now = to;
     for (LinkId id = 0; id < system.link_count(); ++id) {
       const LinkSpec& link = system.spec().links[id];
@@ -47,7 +46,7 @@ void cut_links(const Strike& strike, Environment& environment, Cut to, FaultEffe
   }
 }
 
-// "A", "A+A1": who is on one side of what is cut.
+// Formats the actors on one side of a partition: "A", "A+A1".
 std::string side_text(const Strike& strike, ActorId std::pair<ActorId, ActorId>::*side) {
   std::vector<ActorId> actors;
   std::string text;
@@ -94,7 +93,7 @@ constexpr std::array<FaultRow, kFaultKinds> kRows = {{
          },
      .sentence =
          [](const Strike& strike) {
-           return link_text(strike, " are cut", " is cut") + for_good(strike.rule);
+           return link_text(strike, " are partitioned", " is partitioned") + for_good(strike.rule);
          },
      .of_links = true,
      .empties_links = true},
@@ -113,8 +112,8 @@ constexpr std::array<FaultRow, kFaultKinds> kRows = {{
          },
      .strike = [](const Strike& strike, Environment&,
                   FaultEffect& effect) { effect.stopped = strike.actor(); },
-     .sentence = [](const Strike& strike) { return strike.name() + " stops"; }},
-    // A variant of the caller's step (ActionKind::lose_reply), never an event alone.
+     .sentence = [](const Strike& strike) { return strike.name() + " aborts"; }},
+    // A variant of the caller's step (ActionKind::drop_reply), never a separate event.
     {.kind = FaultKind::lose_reply,
      .possible = [](const Strike&, const Environment&, const CanStop&) { return false; },
      .strike = [](const Strike&, Environment&, FaultEffect&) {},
@@ -127,7 +126,7 @@ constexpr bool fault_rows_in_order() {
   }
   return true;
 }
-static_assert(fault_rows_in_order(), "each kind of fault has a row, in the order of FaultKind");
+static_assert(fault_rows_in_order(), "expected one handler per FaultKind, in enum order");
 
 }  // namespace
 

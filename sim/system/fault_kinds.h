@@ -1,5 +1,5 @@
-// What each kind of fault does to a system: a row for each, which System asks. A lost reply
-// alone is no event of its own, and is told apart where calls are carried out.
+// One handler per fault kind, used by System. A dropped reply is not a separate event and is
+// implemented in dispatch_outputs.h.
 #pragma once
 
 #include <functional>
@@ -9,7 +9,7 @@
 
 namespace slotlab::sim {
 
-// Where a fault strikes: target `target` of `rule`.
+// One target of a fault rule, identified by its index in the rule.
 struct Strike {
   const System& system;
   const FaultRule& rule;
@@ -22,21 +22,20 @@ struct Strike {
 
 struct FaultRow {
   FaultKind kind;
-  // Whether it can strike now.
   bool (*possible)(const Strike&, const Environment&, const std::function<bool(ActorId)>& can_stop);
   void (*strike)(const Strike&, Environment&, System::FaultEffect&);
   std::string (*sentence)(const Strike&);  // "A crashes"
-  bool of_links = false;                   // its targets are pairs of actors
-  // Links that a target is an end of may lose what is on them.
+  bool of_links = false;  // the targets are pairs of actors
+  // Links adjacent to a target may lose their in-flight messages.
   bool empties_links = false;
-  // The state in which it leaves an actor until somebody mends that; up: none, or links are broken.
+  // Status of the target actor until it recovers; `up` if the fault does not change the status.
   Status leaves = Status::up;
-  const char* mends = "";  // "restarts": what is said of the actor then
+  const char* mends = "";  // follows the actor's name in the recovery label: "restarts"
 };
 
 const FaultRow& row_of(FaultKind kind);
 
-// Mending of links, which is by rule and target.
+// Recovery from a partition, which is identified by its rule and target.
 bool links_broken(const Strike& strike, const Environment& environment);
 void mend_links(const Strike& strike, Environment& environment, System::FaultEffect& effect);
 std::string links_mended(const Strike& strike);

@@ -23,17 +23,17 @@ std::string count_of(std::uint64_t n, const std::string& what) {
 
 System::System(SystemSpec spec) : spec_(std::move(spec)) {
   const std::size_t actors = spec_.actors.size();
-  require(actors > 0 && actors < 254, "1 to 253 actors are possible");
+  require(actors > 0 && actors < 254, "expected 1 to 253 actors");
   require(spec_.names.size() == actors, "every actor needs one name");
   require(spec_.initial_status.empty() || spec_.initial_status.size() == actors,
-          "initial_status is for all actors or none");
+          "initial_status must be empty or have one entry per actor");
   for (const LinkSpec& link : spec_.links) {
     require(index(link.from) < actors && index(link.to) < actors && link.from != link.to,
-            "a link joins two different actors");
+            "a link must connect two different actors");
     require(link.capacity >= 1 && link.capacity >= link.room,
-            "a link needs room <= capacity, and capacity 1 or more");
+            "link capacity must be at least 1 and at least max_in_flight");
     require((!link.outlasts_cuts && !link.outlasts_sender) || !link.persistent,
-            "what outlasts a fault arrives once");
+            "a link that survives faults must not be persistent");
     streams_ = std::max(streams_, std::size_t{link.stream} + 1);
   }
   link_index_.assign(actors * actors * streams_, kNoLink);
@@ -44,12 +44,12 @@ System::System(SystemSpec spec) : spec_(std::move(spec)) {
     require(slot == kNoLink, "two links share one (from, to, stream)");
     slot = id;
   }
-  require(spec_.faults.size() < 200 && spec_.step_budgets.size() < 200, "fewer than 200 faults");
+  require(spec_.faults.size() < 200 && spec_.step_budgets.size() < 200, "expected fewer than 200 fault rules and fewer than 200 step budgets");
   for (const FaultRule& rule : spec_.faults) {
-    require(rule.at_most < 255, "a fault happens at most 254 times");
+    require(rule.at_most < 255, "max_count of a fault rule must be at most 254");
     require(row_of(rule.kind).of_links ? !rule.pairs.empty() : !rule.actors.empty(),
             "a fault needs a target");
-    require(rule.kind != FaultKind::pause || rule.mends, "a paused actor always may resume");
+    require(rule.kind != FaultKind::pause || rule.mends, "a pause must allow recovery");
   }
 }
 
@@ -198,8 +198,8 @@ Sentence System::describe_fault(Action action) const {
   }
   const FaultRule& rule = spec_.faults[action.rule()];
   std::string sentence = row.sentence({*this, rule, action.b()});
-  // Two rules may do the same to one target (in different windows, say); the sentence then names
-  // the rule, since each has a budget of its own and sentences must tell actions apart.
+  // Two rules may inject the same fault at the same target, for example in different windows. They
+  // have separate budgets and are distinct actions, so the label then includes the rule number.
   for (std::size_t other = 0; other < spec_.faults.size(); ++other) {
     const FaultRule& r = spec_.faults[other];
     if (other == action.rule() || r.kind != rule.kind) continue;
@@ -232,13 +232,13 @@ std::vector<Bound> System::bounds() const {
   for (const FaultRule& rule : spec_.faults) allow(rule.at_most, rule.name);
   for (const StepBudget& budget : spec_.step_budgets) allow(budget.at_most, budget.name);
   if (!spec_.links.empty()) {
-    // The tightest of all links.
+    // Report the minimum over all links.
     std::uint16_t room = UINT16_MAX, capacity = UINT16_MAX;
     for (const LinkSpec& link : spec_.links) {
       room = std::min(room, link.room);
       capacity = std::min(capacity, link.capacity);
     }
-    bounds.push_back({count_of(room, "free message(s) in flight per link")});
+    bounds.push_back({count_of(room, "spontaneous message(s) in flight per link")});
     bounds.push_back({count_of(capacity, "messages of any kind per link")});
   }
   return bounds;

@@ -1,14 +1,14 @@
-// A system: its actors at the start, the FIFO links between them, the faults that may befall them,
-// and the rules of what is possible and what happens, which World (one living run) and SystemSpace
-// (all runs) share.
+// The static definition of a system (initial actors, links and fault rules) and the transition
+// rules shared by World (one run) and SystemSpace (all runs).
 //
-//   links   FIFO per ordered pair of actors and stream, as TCP gives it. A cut link or a crash
-//   loses
-//           what was in it; a message to where it cannot go is lost.
-//   action  deliver the head of a link | an actor takes an own step | a fault | a mending
+// A link is a FIFO channel per ordered pair of actors and stream, like a TCP connection. By default
+// a partition or crash drops its in-flight messages. A message that cannot be enqueued is dropped.
 //
-// Order of possible() everywhere: deliveries by link, then steps by actor in the order of its
-// offers (each followed by its lose_reply variant), then faults by rule and target, then mendings.
+// Enabled actions are always listed in this canonical order:
+//   1. deliveries, by link
+//   2. steps, by actor and in Actor::enabled_steps() order, each followed by its drop_reply variant
+//   3. faults, by rule and target
+//   4. recoveries
 #pragma once
 
 #include <cstdint>
@@ -28,25 +28,25 @@ struct LinkSpec {
   ActorId from = kNoActor;
   ActorId to = kNoActor;
   std::uint8_t stream = 0;
-  std::uint16_t room = 1;      // an offered step with Guard::room is possible below this many
-                               // messages that take room; 0: never
-  std::uint16_t capacity = 4;  // a message beyond this many is lost, and the bound reported as hit
-  bool coalesce = false;       // a message equal to the last one still queued is not queued again
-  bool persistent = true;      // a quick search may deliver its messages again and again; false
-                               // where much depends on their order and number
-  // As with TCP. Both only where messages are not persistent.
-  bool outlasts_cuts = false;    // what was sent arrives when the link has healed
-  bool outlasts_sender = false;  // ... although its sender has crashed
+  // Steps with Guard::can_send or Guard::can_connect are enabled only while fewer messages than
+  // this are queued, counting those with Message::uses_capacity(). 0 disables such steps.
+  std::uint16_t room = 1;
+  std::uint16_t capacity = 4;  // hard limit: excess messages are dropped and the bound is hit
+  bool coalesce = false;  // skip a message that equals the last one in the queue
+  bool persistent = true;  // false if the protocol depends on message order and count
+  // TCP-like delivery across faults. Both flags require `persistent` to be false.
+  bool outlasts_cuts = false;  // messages are delivered after the partition heals
+  bool outlasts_sender = false;  // messages are delivered even if the sender crashes
 };
 
-// An own step that is rationed over the whole run ("suspect a live peer": 2).
+// Limits how often a class of steps, such as false suspicions, is taken in one run.
 struct StepBudget {
   std::string name;
   std::uint8_t at_most = 0;
 };
 
 struct SystemSpec {
-  std::vector<std::string> names;                    // by actor, as printed
+  std::vector<std::string> names;  // display names, by actor
   std::vector<std::shared_ptr<const Actor>> actors;  // initial states
   std::vector<LinkSpec> links;                       // sorted by (from, to, stream)
   std::vector<FaultRule> faults;
@@ -54,20 +54,20 @@ struct SystemSpec {
   std::vector<Status> initial_status;  // empty: all up
 };
 
-// A bound that limited what was explored.
+// A bound on the explored state space.
 struct Bound {
   std::string name;     // "1 crash of B", "1 message in flight per link"
-  bool hit = false;     // something that the system could have done was refused because of it
-  bool allows = false;  // what may go wrong, and how often; else a limit of what is searched
+  bool hit = false;  // the bound disabled an action or dropped a message
+  bool allows = false;  // true for a fault or step budget, false for a link limit
 };
 
 using LinkId = std::uint32_t;
 inline constexpr LinkId kNoLink = UINT32_MAX;
 
-// The fixed part of a system with its lookups. All functions are pure.
+// A validated, immutable SystemSpec with lookup tables. Member functions keep no state.
 class System {
  public:
-  // ERRORS: throws std::invalid_argument for a spec that breaks its own comments.
+  // ERRORS: throws std::invalid_argument if `spec` violates the constraints documented above.
   explicit System(SystemSpec spec);
 
   const SystemSpec& spec() const { return spec_; }
@@ -84,11 +84,10 @@ class System {
   bool open(const Environment& env, ActorId from, ActorId to) const {
     return env.cut[index(from) * actor_count() + index(to)] == Cut::open;
   }
-  // Messages from `from` to `to` can be queued.
+  // Returns true if both actors are alive and the direction `from` -> `to` is not partitioned.
   bool connected(const Environment& env, ActorId from, ActorId to) const {
     return alive(env, from) && alive(env, to) && open(env, from, to);
   }
-  // A message may be queued on the link; the first one there may be delivered.
   bool takes(const Environment& env, const LinkSpec& link) const {
     if (!link.outlasts_cuts) return connected(env, link.from, link.to);
     return alive(env, link.from) && alive(env, link.to) &&
@@ -100,21 +99,23 @@ class System {
   bool reachable(const Environment& env, ActorId from, ActorId to) const {
     return up(env, from) && up(env, to) && open(env, from, to) && open(env, to, from);
   }
-  // All of an offer's needs but room on the link, and its budget, are granted.
+  // Returns true if the actor is up and the step's guard and budget allow it. The caller checks
+  // link capacity.
   bool grants(const Environment& env, ActorId actor, const EnabledStep& enabled) const;
 
-  // Appends the faults and mendings possible, in the fixed order. `phase` gives an actor's phase,
-  // `can_stop` whether it could stop.
+  // Appends the enabled faults and recoveries in canonical order. The callbacks return
+  // Actor::phase() and Actor::can_abort() in the current state.
   void faults_possible(const Environment& env, const std::function<std::uint32_t(ActorId)>& phase,
                        const std::function<bool(ActorId)>& can_stop,
                        std::vector<Action>& out) const;
-  // The rule is about answers to calls of `actor`, uses and window aside.
+  // Returns true if the rule drops replies to `actor`, ignoring its budget and window.
   bool loses_replies_of(ActorId actor, std::size_t rule) const;
-  // The rule by which the answer to a call of `actor` may still be lost; SIZE_MAX if none.
+  // Returns the first active rule that can drop a reply to `actor`, or SIZE_MAX.
   std::size_t lose_reply_rule(const Environment& env, ActorId actor,
                               const std::function<std::uint32_t(ActorId)>& phase) const;
 
-  // What a fault or mending does to the environment, and what the caller must do to the rest.
+  // Changes to actors and links that the caller must make after apply_fault(), which updates only
+  // the environment.
   struct FaultEffect {
     ActorId crashed = kNoActor;
     CrashKind crash = CrashKind::process_kill;
@@ -124,23 +125,23 @@ class System {
   };
   FaultEffect apply_fault(Environment& env, Action action) const;
 
-  // Whom a fault or mending befalls: one actor, or the two ends of links.
+  // Returns the target actor of a fault or recovery, or the endpoints of its links.
   std::vector<ActorId> struck(Action action) const;
-  // "A crashes", "the link between A and B is cut": the sentence of a fault or mending.
+  // Returns the label of a fault or recovery, such as "A crashes".
   Sentence describe_fault(Action action) const;
-  // `message` is the text of the message, as its receiver tells it.
+  // `message` is the result of the receiver's Actor::describe_message().
   Sentence describe_delivery(LinkId link, std::string message) const;
-  // A step, or one whose reply gets lost, as its actor tells it.
+  // Completes the result of Actor::describe_step() for a step or drop_reply action.
   Sentence describe_step(Action action, Sentence step) const;
 
-  // The bounds that the spec sets, none of them marked as hit: faults in order, step budgets, then
-  // room and capacity of links.
+  // Returns the spec's bounds with `hit` unset, in this order: fault rules, step budgets and, if
+  // there are links, their max_in_flight and capacity.
   std::vector<Bound> bounds() const;
 
-  // Whether the rule has uses left and its window is open.
+  // Returns true if the rule has budget left and the phase is within its window.
   bool rule_open(const Environment& env, std::size_t rule,
                  const std::function<std::uint32_t(ActorId)>& phase) const;
-  // Some target of the rule could suffer it now, uses and window aside.
+  // Returns true if the fault is applicable to some target, ignoring the rule's budget and window.
   bool rule_has_target(const Environment& env, std::size_t rule,
                        const std::function<bool(ActorId)>& can_stop) const;
 

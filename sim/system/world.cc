@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "sim/base/assert.h"
-#include "sim/system/carry_out.h"
+#include "sim/system/dispatch_outputs.h"
 
 namespace slotlab::sim {
 
@@ -88,7 +88,7 @@ void World::append_steps(ActorId id, std::vector<Action>& out) const {
   }
 }
 
-// The step is possible; with `lose_reply`, together with the loss of its answer.
+// With `drop_reply`, also requires that an active rule can drop the reply to the step's call.
 bool World::is_granted(ActorId id, StepCode code, bool lose_reply) const {
   if (!system_->up(environment_, id)) return false;
   const std::vector<EnabledStep>& all = enabled_steps(id);
@@ -185,7 +185,7 @@ std::string World::canonical() const {
   return out.str();
 }
 
-// Runs handlers and notes what they did. The rules of what follows are those of carry_out.h.
+// Host for dispatch_outputs(): runs handlers and records their effects in the event.
 class World::Host {
  public:
   Host(World& world, Event& event, Telling telling)
@@ -193,7 +193,6 @@ class World::Host {
 
   Effects effects() const { return Effects(notes_); }
 
-  // After a handler of `id` has run. `loss`: of one reply within the event.
   using Loss = ReplyLoss<Output>;
   bool follow(ActorId id, const Effects& effects, Loss& loss) {
     event_.touched.push_back(id);
@@ -317,7 +316,7 @@ World::Event World::call(ActorId from, ActorId to, MessagePtr message) {
   return event;
 }
 
-// Pays for a rationed step, and for a lost reply.
+// Charges the step's budget, if any, and with `drop_reply` the budget of the fault rule.
 void World::spend(ActorId id, StepCode code, bool lose_reply) {
   const std::vector<EnabledStep>& enabled = enabled_steps(id);
   const auto step = std::ranges::find(enabled, code, &EnabledStep::code);

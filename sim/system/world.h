@@ -1,7 +1,7 @@
-// One living run of a system: actors that change in place, messages that wait in their links. The
-// timed, random and replay drivers work on a World; they differ only in which possible action they
-// take next. Every run of a World is a path of the graph that SystemSpace gives to the exhaustive
-// driver, since both follow the rules in System.
+// The mutable state of one simulated run: actors, environment and in-flight messages. The timed,
+// random and replay drivers operate on a World and differ only in which enabled action they take
+// next. World and SystemSpace share the rules in System, so every run is a path in the state graph
+// that the exhaustive search explores.
 #pragma once
 
 #include <memory>
@@ -13,7 +13,8 @@
 
 namespace slotlab::sim {
 
-// How much an event says of itself, beyond what follows from it. Texts take longer than events.
+// The detail recorded for an event. Each level includes the previous ones. Formatting an event
+// costs more than executing it.
 enum class Telling : std::uint8_t { nothing, sentence, notes, beliefs };
 
 class World : public SystemView {
@@ -23,56 +24,55 @@ class World : public SystemView {
   // LinkId, oldest first) in flight.
   World(std::shared_ptr<const System> system, Environment environment,
         std::vector<std::vector<MessagePtr>> links);
-  World(const World&);  // a copy goes its own way from here
+  World(const World&);  // deep copy
   World& operator=(const World&);
 
-  // All actions possible now, in the fixed order of System.
+  // Returns all enabled actions in canonical order (see system.h).
   std::vector<Action> possible() const;
   bool is_possible(Action action) const;
 
-  // What one action did, for printing and for the timed driver.
+  // The result of one action, used for output and by the timed driver.
   struct Event {
     Action action;
-    Sentence sentence;               // Telling::sentence; built before the action
-    std::vector<std::string> notes;  // Telling::notes: named reasons given by handlers
-    std::vector<Fact> gained, lost;  // Telling::beliefs
-    std::vector<LinkId> sent_on;     // links that took a message, in order
+    Sentence sentence;  // TraceLevel::label; computed before the action
+    std::vector<std::string> notes;  // TraceLevel::notes; see Effects::note()
+    std::vector<Fact> gained, lost;  // TraceLevel::local_views
+    std::vector<LinkId> sent_on;  // links on which a message was enqueued, in order
     std::vector<std::pair<ActorId, StepCode>> rearmed;
-    std::vector<std::pair<ActorId, std::string>> replies;  // Telling::notes: what callers heard
+    std::vector<std::pair<ActorId, std::string>> replies;  // TraceLevel::notes; (caller, text)
     std::vector<ActorId> touched;                          // actors whose handlers ran
   };
-  // Takes `action`. REQUIRES: is_possible(action).
+  // Executes `action`. REQUIRES: is_enabled(action).
   Event take(Action action, Telling telling = Telling::notes);
 
-  // `from` asks `to`, which happens within this event, and is answered now or later. For actors
-  // that speak for somebody outside of the system: nobody chooses such an event, so it is no
-  // Action.
+  // Delivers a call from `from` to `to` immediately; the reply may be deferred. Used by actors that
+  // proxy external clients. No driver chooses this event, so it has no Action.
   Event call(ActorId from, ActorId to, MessagePtr message);
 
-  Sentence describe(Action action) const;  // REQUIRES: is_possible(action)
+  Sentence describe(Action action) const;  // REQUIRES: is_enabled(action)
 
   const System& system() const override { return *system_; }
   const Environment& environment() const override { return environment_; }
   const Actor& actor(ActorId id) const override { return *actors_[index(id)]; }
   const std::vector<MessagePtr>& link(LinkId id) const { return links_[id]; }
-  // What the actor offers in its present state, asked for once per state.
+  // Returns Actor::enabled_steps(), cached until a handler of the actor runs.
   const std::vector<EnabledStep>& enabled_steps(ActorId id) const;
-  // Another number, 1 or more, whenever enabled_steps() is found to have changed.
+  // Returns a counter, starting at 1, that increases when a change in enabled_steps() is observed.
   std::uint64_t steps_version(ActorId id) const;
-  // Canonical bytes of the whole state: equal worlds give equal bytes.
+  // Returns the canonical encoding of the global state: equal worlds give equal bytes.
   std::string canonical() const;
-  // A message was lost because a link was at its capacity at least once.
+  // Returns true if a full link has dropped a message in this run.
   bool capacity_hit() const { return capacity_hit_; }
 
  private:
-  // What enabled_steps() found, until a handler of the actor runs.
+  // Cached result of Actor::enabled_steps().
   struct EnabledSteps {
     bool known = false;
     std::uint64_t version = 0;
     std::vector<std::uint64_t> basis;
     std::vector<EnabledStep> list;
   };
-  // The actor, for a handler that is about to change it.
+  // Returns the actor for running a handler, and invalidates its cached steps.
   Actor& changing(ActorId id) {
     enabled_steps_[index(id)].known = false;
     return *actors_[index(id)];
@@ -81,16 +81,16 @@ class World : public SystemView {
   void append_steps(ActorId id, std::vector<Action>& out) const;
   bool can_deliver(LinkId id) const;
   bool has_room(ActorId id, const EnabledStep& enabled) const;
-  class Host;  // of one event
+  class Host;  // executes one event
   void take_fault(Action action, Event& event, Host& host);
   void spend(ActorId id, StepCode code, bool lose_reply);
   std::shared_ptr<const System> system_;
   Environment environment_;
   std::vector<std::unique_ptr<Actor>> actors_;
   mutable std::vector<EnabledSteps> enabled_steps_;  // by actor
-  std::vector<std::vector<MessagePtr>> links_;       // first in, first out; mostly one or none
+  std::vector<std::vector<MessagePtr>> links_;  // FIFO; usually at most one message each
   bool capacity_hit_ = false;
-  mutable std::vector<std::uint64_t> basis_;  // being compared; kept for their room
+  mutable std::vector<std::uint64_t> basis_;  // scratch buffers are reused to avoid allocation
   mutable std::vector<EnabledStep> steps_;
 };
 

@@ -1,7 +1,6 @@
-// What is due in virtual time. Entries leave in the order (time, priority, sequence): the earlier
-// first; at one instant the smaller priority first; and among those the one pushed first. The
-// sequence number is never used twice, so no two entries are ever equal and every run of one seed
-// takes ties the same way. An entry can be cancelled by the ticket that push() gave for it.
+// A priority queue of events in virtual time. Entries are popped in ascending order of (time,
+// priority, sequence number). Sequence numbers are unique and follow insertion order, so ties are
+// broken deterministically. push() returns a handle for cancelling or rescheduling the entry.
 #pragma once
 
 #include <algorithm>
@@ -15,24 +14,23 @@
 
 namespace slotlab::sim {
 
-// The place of an entry in the queue and its name. The default is a ticket for nothing.
+// Identifies a queue entry and holds its sort key. A default-constructed handle is null.
 struct Ticket {
   Instant at;
   std::uint8_t priority = 0;
-  std::uint64_t sequence = 0;  // 0: a ticket for nothing
-  std::uint32_t seat = 0;      // where the entry is kept
+  std::uint64_t sequence = 0;  // 0 for a null handle
+  std::uint32_t seat = 0;  // position in the queue's entry table
 
   auto operator<=>(const Ticket&) const = default;
   explicit operator bool() const { return sequence != 0; }
 };
 
-// A heap of tickets, beside the entries themselves. What is cancelled or postponed leaves its old
-// ticket in the heap, to be dropped or put right when its time comes: most timers are postponed
-// again and again, and run out once.
+// A binary heap of handles plus a table of entries. Cancelling and postponing are lazy: the stale
+// handle stays in the heap and is dropped or reinserted when it reaches the top. This is cheap for
+// typical timers, which are postponed many times and expire once.
 template <class Payload>
 class EventQueue {
  public:
-  // Returns the ticket to cancel the entry with.
   Ticket push(Instant at, std::uint8_t priority, Payload payload) {
     std::uint32_t seat = 0;
     if (free_.empty()) {
@@ -48,7 +46,7 @@ class EventQueue {
     return ticket;
   }
 
-  // False if the entry left or was cancelled before, or if the ticket is for nothing.
+  // Returns false if the handle is null or its entry was already popped or cancelled.
   bool cancel(Ticket ticket) {
     if (!holds(ticket)) return false;
     leave(ticket.seat);
@@ -59,7 +57,7 @@ class EventQueue {
     return ticket && ticket.seat < seats_.size() &&
            seats_[ticket.seat].ticket.sequence == ticket.sequence;
   }
-  // As if the entry were cancelled and pushed anew. REQUIRES: holds(ticket).
+  // Equivalent to cancel() followed by push(). Returns the new handle. REQUIRES: contains(handle).
   Ticket move(Ticket ticket, Instant at) {
     SIM_ASSERT(holds(ticket));
     Seat& seat = seats_[ticket.seat];
@@ -82,7 +80,7 @@ class EventQueue {
     return heap_.front().at;
   }
 
-  // Takes the first entry out. REQUIRES: !empty().
+  // Removes and returns the first entry. REQUIRES: !empty().
   std::pair<Ticket, Payload> pop() {
     SIM_ASSERT(!empty());
     const Ticket first = heap_.front();
@@ -94,12 +92,12 @@ class EventQueue {
 
  private:
   struct Seat {
-    Ticket ticket = {};         // of the entry; for nothing: the seat is free
-    std::uint64_t in_heap = 0;  // the sequence number that stands for it in the heap
+    Ticket ticket = {};  // null if this entry is free
+    std::uint64_t in_heap = 0;  // sequence number of this entry's handle in the heap
     Payload payload = {};
     Instant in_heap_at = ticket.at;
   };
-  struct IsLater {  // no function, since the heap would not inline that
+  struct IsLater {  // a functor, so that the heap algorithms inline it
     bool operator()(const Ticket& a, const Ticket& b) const {
       if (a.at != b.at) return b.at < a.at;
       return a.priority != b.priority ? b.priority < a.priority : b.sequence < a.sequence;
@@ -116,7 +114,7 @@ class EventQueue {
     seats_[seat].in_heap = 0;
     free_.push_back(seat);
   }
-  // Makes the first ticket of the heap that of an entry.
+  // Drops or reinserts stale handles until the top of the heap is current.
   void settle() {
     while (!heap_.empty()) {
       const Ticket first = heap_.front();

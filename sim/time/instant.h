@@ -1,5 +1,5 @@
-// Virtual time. An Instant is a point, a Duration a length, both whole microseconds in 64 bits
-// unsigned (584,000 years). There is no conversion from or to the wall clock.
+// Virtual time. Instant and Duration are unsigned 64-bit counts of microseconds, a range of 584,000
+// years. There is no conversion to or from wall-clock time.
 #pragma once
 
 #include <compare>

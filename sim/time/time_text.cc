@@ -17,7 +17,7 @@ std::optional<Instant> parse_instant(std::string_view text) {
   const auto us = read_digits<std::uint64_t>(text.substr(point + 1, text.size() - 2 - (point + 1)));
   if (!ms || !us || *ms > UINT64_MAX / 1000 || *us > 999) return std::nullopt;
   const Instant at{*ms * 1000 + *us};
-  if (to_text(at) != text) return std::nullopt;  // leading zeros, a wrapped sum
+  if (to_text(at) != text) return std::nullopt;  // rejects leading zeros and overflow
   return at;
 }
 

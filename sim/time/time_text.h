@@ -1,6 +1,5 @@
-// Instants and durations as people read and write them, exact to the microsecond: "+1204.050ms"
-// for a point of a run, "200us", "2ms", "15s" for a length. What is printed parses to the same
-// value, so traces and settings can carry times.
+// Formatting and parsing of instants ("+1204.050ms") and durations ("200us", "2ms", "15s"). Values
+// round-trip exactly, so they can be stored in traces and settings.
 #pragma once
 
 #include <optional>
@@ -13,12 +12,12 @@ namespace slotlab::sim {
 
 // "+0.000ms", "+1204.050ms": milliseconds with three decimals.
 std::string to_text(Instant at);
-// Nothing if `text` is not exactly what to_text(Instant) prints for some instant.
+// Accepts only the exact format of to_text(Instant). Otherwise returns nullopt.
 std::optional<Instant> parse_instant(std::string_view text);
 
-// The largest unit of us, ms, s in which the length is a whole number: "200us", "2ms", "15s".
+// Uses the largest of the units us, ms and s that gives an integer: "200us", "2ms", "15s".
 std::string to_text(Duration length);
-// A whole number followed at once by us, ms or s. Nothing for anything else, or if it overflows.
+// Parses an integer directly followed by us, ms or s. Returns nullopt on bad syntax or overflow.
 std::optional<Duration> parse_duration(std::string_view text);
 
 }  // namespace slotlab::sim

@@ -7,7 +7,7 @@
 namespace slotlab::sim {
 namespace {
 
-// -1 for anything but a lower-case hexadecimal digit.
+// Returns the value of a lower-case hexadecimal digit, or -1 for any other character.
 int digit(char letter) {
   if (letter >= '0' && letter <= '9') return letter - '0';
   if (letter >= 'a' && letter <= 'f') return letter - 'a' + 10;

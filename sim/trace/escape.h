@@ -1,6 +1,5 @@
-// How a line of a trace carries a text that is not itself one line of UTF-8: a backslash is
-// doubled, and a control character or a byte that is not text becomes \xNN. Readable text stays as
-// it is.
+// Escapes arbitrary bytes as one line of UTF-8 for a trace file. A backslash is doubled, and
+// control characters and invalid UTF-8 bytes become \xNN. All other text is unchanged.
 #pragma once
 
 #include <cstddef>
@@ -12,7 +11,7 @@ namespace slotlab::sim {
 
 std::string escape_line(std::string_view text);
 
-// The text that was escaped, or the offset of the backslash that begins no escape of ours.
+// Returns the unescaped text, or the byte offset of the first invalid escape sequence.
 std::variant<std::string, std::size_t> unescape_line(std::string_view line);
 
 }  // namespace slotlab::sim

@@ -1,6 +1,6 @@
 #include "sim/trace/fingerprint.h"
 
-// The hash is compiled in from its header: its speed matters little here, and no library is linked.
+// Use xxHash in header-only mode to avoid a link dependency.
 #define XXH_INLINE_ALL
 #include <fmt/format.h>
 #include <xxhash.h>
@@ -28,7 +28,7 @@ void RunFingerprint::add(const std::optional<Instant>& at, std::string_view sent
   append_number(line_, events_) += ' ';
   (at ? append_number(line_, at->us) : line_ += '-') += ' ';
   line_ += sentence;
-  // Chained through the seed, so that the fingerprint of every beginning of the run is at hand.
+  // Chaining through the seed yields the fingerprint of every prefix of the run.
   value_ = XXH64(line_.data(), line_.size(), value_);
 }
 

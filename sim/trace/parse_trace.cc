@@ -1,5 +1,5 @@
-// Reads a trace file. Strict: what is not in docs/trace-format.md is an error that names its place
-// and what was expected there, since a trace that is half understood replays something else.
+// Strict parser for trace files. Any deviation from docs/reference/trace-format.md is an error with
+// a source location, because a misread trace would replay a different run.
 #include <fmt/format.h>
 
 #include <set>
@@ -10,7 +10,7 @@
 #include "sim/trace/escape.h"
 #include "sim/trace/fingerprint.h"
 #include "sim/trace/trace.h"
-#include "sim/trace/trace_words.h"
+#include "sim/trace/trace_keywords.h"
 
 namespace slotlab::sim {
 namespace {
@@ -30,7 +30,7 @@ class Parser {
   }
 
  private:
-  struct Seal {  // a hash that the file states and the line that states it
+  struct Seal {  // a hash from the header, with its source location
     std::uint64_t value = 0;
     Position at;
   };
@@ -38,7 +38,7 @@ class Parser {
   [[noreturn]] void fail(std::uint32_t column, const std::string& message) const {
     throw InputError(file_, {.line = line_, .column = column}, message);
   }
-  // Column of a part of the present line.
+  // Returns the 1-based column of `part`, which must be a view into the current line.
   std::uint32_t column_of(std::string_view part) const {
     return place_in(current_, static_cast<std::size_t>(part.data() - current_.data())).column;
   }
@@ -56,7 +56,7 @@ class Parser {
     require_utf8(rest_, file_);
   }
 
-  // Moves on to the next line. False at the end of the file.
+  // Advances to the next line. Returns false at the end of the file.
   bool next_line() {
     ++line_;
     if (rest_.empty()) {
@@ -69,8 +69,8 @@ class Parser {
     for (const char& letter : current_) {
       if (is_control(letter)) {
         fail(column_of({&letter, 1}),
-             fmt::format("control character 0x{:02x}; expected plain text, lines ended by a line "
-                         "feed alone",
+             fmt::format("control character 0x{:02x}; expected plain text with "
+                         "LF line endings",
                          static_cast<unsigned char>(letter)));
       }
     }
@@ -81,13 +81,13 @@ class Parser {
     next_line();
     if (current_ != kTraceFirstLine) {
       const std::string_view version = current_.substr(kTraceMagic.size());
-      fail(column_of(version), fmt::format("version `{}`; expected version 1", version));
+      fail(column_of(version), fmt::format("unsupported version `{}`; expected version 1", version));
     }
   }
 
   void read_headers() {
     while (true) {
-      if (!next_line()) fail(1, "the file ends; expected a header or an empty line");
+      if (!next_line()) fail(1, "unexpected end of file; expected a header or an empty line");
       if (current_.empty()) return;
       const std::size_t colon = current_.find(':');
       if (colon == std::string_view::npos) fail(1, "expected a header, `key: value`");
@@ -98,7 +98,7 @@ class Parser {
         value.remove_prefix(1);
       }
       if (!seen_.insert(std::string(key)).second) {
-        fail(1, fmt::format("`{}` occurs twice; expected it once", key));
+        fail(1, fmt::format("duplicate header `{}`", key));
       }
       read_header(key, value);
     }
@@ -113,7 +113,7 @@ class Parser {
       trace_.driver = unescaped(value);
     } else if (key == kSeedKey) {
       trace_.seed = read_number<std::uint64_t>(value);
-      if (!trace_.seed) fail(column_of(value), "expected a whole number, 0 to 2^64-1");
+      if (!trace_.seed) fail(column_of(value), "expected an integer from 0 to 2^64-1");
     } else if (key == kPropertyKey) {
       trace_.property = unescaped(value);
     } else if (key == kClockKey) {
@@ -124,7 +124,7 @@ class Parser {
     } else if (key.starts_with(kSettingPrefix)) {
       const std::string_view name = key.substr(kSettingPrefix.size());
       if (!is_setting_name(name)) {
-        fail(column_of(name), fmt::format("`{}` is no name of a setting; expected lower-case "
+        fail(column_of(name), fmt::format("invalid setting name `{}`; expected lower-case "
                                           "letters, digits and hyphens",
                                           name));
       }
@@ -153,19 +153,19 @@ class Parser {
   void read_events() {
     while (true) {
       if (!next_line()) {
-        fail(1, fmt::format("the file ends; expected event {} or `{}`", trace_.events.size() + 1,
+        fail(1, fmt::format("unexpected end of file; expected event {} or `{}`", trace_.events.size() + 1,
                             kScenarioLine));
       }
       if (current_ == kScenarioLine) break;
       if (current_ == kCycleLine) {
-        if (trace_.cycle_start) fail(1, "a second cycle; expected at most one");
+        if (trace_.cycle_start) fail(1, "duplicate cycle marker; expected at most one");
         trace_.cycle_start = trace_.events.size();
       } else {
         read_event();
       }
     }
     if (trace_.cycle_start == trace_.events.size()) {
-      fail(1, "expected at least one event after the mark of the cycle");
+      fail(1, "expected at least one event after the cycle marker");
     }
   }
 
@@ -174,7 +174,7 @@ class Parser {
     const std::string_view digits = part.substr(0, part.find_first_not_of("0123456789"));
     const std::size_t expected = trace_.events.size() + 1;
     if (read_number<std::uint64_t>(digits) != expected) {
-      fail(column_of(part), fmt::format("expected event number {}, the mark of a cycle or `{}`",
+      fail(column_of(part), fmt::format("expected event number {}, a cycle marker or `{}`",
                                         expected, kScenarioLine));
     }
     part = after_gap(part.substr(digits.size()), "the number");
@@ -187,13 +187,13 @@ class Parser {
         fail(column_of(part), "expected a time such as `+1.204ms`, since the clock is virtual");
       }
       if (!trace_.events.empty() && event.at < trace_.events.back().at) {
-        fail(column_of(part), fmt::format("expected {} or later; time never goes back",
+        fail(column_of(part), fmt::format("expected {} or later; timestamps must not decrease",
                                           to_text(*trace_.events.back().at)));
       }
       part = after_gap(part.substr(time.size()), "the time");
     }
     event.sentence = unescaped(part);
-    if (event.sentence.empty()) fail(column_of(part), "expected a sentence");
+    if (event.sentence.empty()) fail(column_of(part), "expected an event label");
     trace_.events.push_back(std::move(event));
   }
 
@@ -211,14 +211,14 @@ class Parser {
   void verify() const {
     if (scenario_seal_ && scenario_seal_->value != trace_.scenario_hash()) {
       throw InputError(file_, scenario_seal_->at,
-                       fmt::format("the scenario below was changed: expected {} here; take this "
-                                   "line out to use the scenario as it is",
+                       fmt::format("the scenario below was changed: expected {} here; remove "
+                                   "this line to accept the edited scenario",
                                    to_hex(trace_.scenario_hash())));
     }
     if (run_seal_ && run_seal_->value != trace_.fingerprint()) {
       throw InputError(file_, run_seal_->at,
-                       fmt::format("the events below were changed: expected {} here; take this "
-                                   "line out to use the events as they are",
+                       fmt::format("the events below were changed: expected {} here; remove "
+                                   "this line to accept the edited events",
                                    to_hex(trace_.fingerprint())));
     }
   }

@@ -12,11 +12,11 @@
 
 #include "sim/base/input_error.h"
 #include "sim/base/text.h"
-#include "sim/base/whole_file.h"
+#include "sim/base/atomic_file.h"
 #include "sim/time/time_text.h"
 #include "sim/trace/escape.h"
 #include "sim/trace/fingerprint.h"
-#include "sim/trace/trace_words.h"
+#include "sim/trace/trace_keywords.h"
 
 namespace slotlab::sim {
 namespace {
@@ -59,20 +59,20 @@ std::string fault_in(const Trace& trace) {
   std::set<std::string> names;
   for (const auto& [name, value] : trace.settings) {
     if (!is_setting_name(name)) {
-      return "a setting's name is lower-case letters, digits and hyphens";
+      return "a setting name must consist of lower-case letters, digits and hyphens";
     }
-    if (!names.insert(name).second) return "a setting occurs twice";
+    if (!names.insert(name).second) return "duplicate setting";
   }
   for (std::size_t i = 0; i < trace.events.size(); ++i) {
     const TraceEvent& event = trace.events[i];
-    if (event.sentence.empty()) return "a sentence is empty";
+    if (event.sentence.empty()) return "empty event label";
     if (event.at.has_value() != trace.events[0].at.has_value()) {
-      return "either all events have a time or none";
+      return "timestamps must be set on all events or on none";
     }
-    if (i > 0 && event.at < trace.events[i - 1].at) return "time goes back";
+    if (i > 0 && event.at < trace.events[i - 1].at) return "timestamps must not decrease";
   }
   if (trace.cycle_start && *trace.cycle_start >= trace.events.size()) {
-    return "a cycle has at least one event";
+    return "a cycle must have at least one event";
   }
   return "";
 }
@@ -83,7 +83,7 @@ std::string print_trace(const Trace& trace) {
   std::string text = print_header(trace) + "\n";
   const std::size_t number_width =
       std::max<std::size_t>(3, std::to_string(trace.events.size()).size());
-  // Times only grow, so the last is the widest.
+  // Timestamps never decrease, so the last one is the widest.
   const bool timed = !trace.events.empty() && trace.events[0].at;
   const std::size_t time_width = timed ? to_text(*trace.events.back().at).size() : 0;
   for (std::size_t i = 0; i < trace.events.size(); ++i) {
@@ -101,7 +101,7 @@ Trace read_trace(const std::string& path) {
   if (!file) fail(path, fmt::format("cannot open: {}", std::strerror(errno)));
   std::string text;
   std::string block(std::size_t{1} << 16, '\0');
-  // One byte more than allowed tells parse_trace() that there is more.
+  // Read past the limit so that parse_trace() detects an oversized file.
   while (text.size() <= kTraceBytesMax) {
     const std::size_t read = std::fread(block.data(), 1, block.size(), file.get());
     text.append(block, 0, read);
@@ -115,11 +115,11 @@ Trace read_trace(const std::string& path) {
 
 void write_trace(const Trace& trace, const std::string& path) {
   if (first_invalid_utf8(trace.scenario_text) != trace.scenario_text.size()) {
-    fail(path, "the scenario is not UTF-8 text, so no trace can hold it");
+    fail(path, "cannot write the trace: the scenario is not valid UTF-8");
   }
   const std::string text = print_trace(trace);
   if (text.size() > kTraceBytesMax) {
-    fail(path, fmt::format("the trace has {} bytes; at most {} are possible", text.size(),
+    fail(path, fmt::format("the trace has {} bytes; the limit is {}", text.size(),
                            kTraceBytesMax));
   }
   if (const auto reason = write_whole_file(path, text)) fail(path, *reason);

@@ -1,7 +1,7 @@
-// A run on paper: the list of its sentences, with the scenario they belong to, in one text file
-// that people read and replay reads back. States are recomputed, never stored. docs/trace-format.md
-// explains the file character by character. What print_trace() writes, parse_trace() reads to an
-// equal Trace; a file that was damaged or edited is refused with the place and what was expected.
+// Trace files: the event labels of a run and its scenario in one human-readable, replayable text
+// file. States are not stored; replay recomputes them. format_trace() and parse_trace() round-trip,
+// and checksums detect corrupted or edited files. The format is specified in
+// docs/reference/trace-format.md.
 #pragma once
 
 #include <cstdint>
@@ -16,46 +16,47 @@
 namespace slotlab::sim {
 
 struct TraceEvent {
-  std::optional<Instant> at;  // virtual time: of all events of a trace, or of none
-  std::string sentence;  // not empty; any bytes, those that are not text are escaped in the file
+  std::optional<Instant> at;  // virtual time, non-decreasing; set on all events or on none
+  std::string sentence;  // non-empty; arbitrary bytes, escaped in the file
   bool operator==(const TraceEvent&) const = default;
 };
 
 struct Trace {
-  std::string scenario_path;          // as it was given to the program; may be empty
+  std::string scenario_path;  // as given on the command line; may be empty
   std::string driver;                 // "timed", "random", "pct", "exhaustive", "replay"
-  std::optional<std::uint64_t> seed;  // of the drivers that have one
-  std::string property;               // the name of the property violated; empty: none
-  // Whatever else it takes to have this run again, in this order: {"latency-max", "2ms"}. A name is
-  // lower-case letters, digits and hyphens, starts with a letter and occurs once; a value may be
-  // any text.
+  std::optional<std::uint64_t> seed;  // set by randomized drivers
+  std::string property;  // name of the violated property, if any
+  // Further options needed to reproduce the run, in file order: {"latency-max", "2ms"}. Names are
+  // unique and match [a-z][a-z0-9-]*. Values are arbitrary text.
   std::vector<std::pair<std::string, std::string>> settings;
   std::vector<TraceEvent> events;
-  // A lasso: the events from this one on (0-based) repeat for ever. Less than events.size().
+  // For a lasso, the 0-based index of the first event of the cycle. Less than events.size().
   std::optional<std::size_t> cycle_start;
   std::string scenario_text;  // the whole scenario file; UTF-8
   bool operator==(const Trace&) const = default;
 
   std::uint64_t scenario_hash() const;  // xxhash64 of scenario_text
-  std::uint64_t fingerprint() const;    // of the events, see RunFingerprint
+  std::uint64_t fingerprint() const;  // RunFingerprint of the events
 };
 
 inline constexpr std::uint64_t kTraceBytesMax = std::uint64_t{64} << 20;
 
-// How the trace breaks the comments above: "time goes back". Empty if it does not.
+// Checks the constraints documented above. Returns the first error, or an empty string.
 std::string fault_in(const Trace& trace);
 
-// The text of the file. REQUIRES: there is no fault in it.
-// ERRORS: throws std::invalid_argument if there is: a mistake of the caller.
+// Returns the contents of the trace file.
+// REQUIRES: find_trace_error(trace) is empty.
+// ERRORS: throws std::invalid_argument otherwise.
 std::string print_trace(const Trace& trace);
 
-// `file` is only named in errors. ERRORS: throws InputError with the place and what was expected.
+// Parses a trace. `file` is used only in error messages.
+// ERRORS: throws InputError with the source location and the expected input.
 Trace parse_trace(std::string_view text, const std::string& file);
-// ERRORS: as well if the file cannot be read.
+// Reads and parses a trace file. ERRORS: throws InputError if it is unreadable or malformed.
 Trace read_trace(const std::string& path);
-// Writes the whole file or leaves what was there.
-// ERRORS: throws InputError if it cannot: the disk, a scenario that is not UTF-8, or more than
-// kTraceBytesMax.
+// Writes the file atomically; on failure an existing file is unchanged.
+// ERRORS: throws InputError on an I/O error, if the scenario is not UTF-8, or if the trace exceeds
+// kMaxTraceBytes.
 void write_trace(const Trace& trace, const std::string& path);
 
 }  // namespace slotlab::sim

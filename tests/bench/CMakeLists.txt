@@ -1,4 +1,4 @@
-# Measured by hand: docs/performance.md has the commands and figures.
+# Benchmarks are run manually. docs/internals/performance.md has the commands and results.
 add_executable(timed_bench EXCLUDE_FROM_ALL timed_bench.cc)
 target_link_libraries(timed_bench PRIVATE slotlab_settings slotlab_scenario)
 find_package(benchmark QUIET)

@@ -35,7 +35,7 @@ LONG = {
 }
 SCENARIOS = [
     "scenarios/manual/right-order.yaml",
-    "scenarios/network/lost-answers.yaml",
+    "scenarios/network/dropped-replies.yaml",
     "scenarios/network/two-streams.yaml",
 ]
 REPEAT = 3

@@ -1,5 +1,5 @@
-// Measures the parts of the checker on their own: the visited set, interning, and one expansion of
-// MigrateCore with warm tables. docs/performance.md has the figures.
+// Microbenchmarks of the visited set, interning, and state expansion in MigrateCore with a warm
+// transition cache. docs/internals/performance.md has the results.
 #include <benchmark/benchmark.h>
 
 #include <set>
@@ -17,7 +17,7 @@ namespace {
 
 using State = std::vector<std::uint32_t>;
 
-// The first `count` states, found breadth first.
+// Returns about `count` states in breadth-first order.
 std::vector<State> first_states(const Space& space, std::size_t count) {
   std::vector<State> states = space.initial();
   std::set<State> seen(states.begin(), states.end());
@@ -53,7 +53,7 @@ void visited_insert(benchmark::State& bench) {
 }
 BENCHMARK(visited_insert)->Unit(benchmark::kMillisecond);
 
-// Items are components: an environment, five actors and twelve links each time.
+// Items are state components: one environment, five actors and twelve links per iteration.
 void interning(benchmark::State& bench) {
   const auto space = textbook::make_migrate_core({.nodes = 4});
   const auto system = std::make_shared<const System>(space->system().spec());
@@ -78,7 +78,7 @@ void expand_migrate_core(benchmark::State& bench) {
     return successors;
   };
   std::int64_t successors = 0;
-  expand_all();  // fills the tables
+  expand_all();  // warm up the cache
   for (auto _ : bench) successors += expand_all();
   bench.SetItemsProcessed(successors);
 }

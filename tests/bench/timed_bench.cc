@@ -1,7 +1,6 @@
-// Measures the timed driver: a rebalance of slots, one SETSLOT at a time as an operator's tool does
-// it, on a cluster with all 16384 slots and one replica per master, in which one master dies on the
-// way and its replica is elected. Prints how much virtual time the run took, how much processor
-// time it took here, and the factor between them.
+// Benchmarks timed simulation. An operator rebalances a cluster with all 16384 slots and one
+// replica per master, one SETSLOT at a time. During the rebalance one master crashes and fails over
+// to its replica. Prints the virtual time, the CPU time and their ratio.
 //
 // Usage: timed_bench [MASTERS [SLOTS [DIALECT [SEED]]]], by default 30 4096 redis-7.0 1.
 #include <fmt/format.h>
@@ -22,7 +21,7 @@ namespace {
 
 struct Options {
   std::size_t masters = 30;
-  std::size_t slots = 4096;  // to move, over all masters
+  std::size_t slots = 4096;  // total number of slots to migrate
   std::string dialect = "redis-7.0";
   std::uint64_t seed = 1;
 };
@@ -55,8 +54,8 @@ scenario::StepSpec step(std::size_t number, const std::string& to, std::size_t s
   return spec;
 }
 
-// Every master gives its share of the slots to the next one. What the last master has to do comes
-// first, so that its crash finds it done.
+// Each master migrates an equal number of slots to the next master. Migrations that involve the
+// last master come first, so that they finish before it crashes.
 scenario::Scenario rebalance(const Options& options) {
   scenario::Scenario out;
   out.file = "rebalance";
@@ -101,11 +100,11 @@ scenario::Scenario rebalance(const Options& options) {
   out.servers.failure_detection = true;
   out.servers.elections_max = 254;
   scenario::CheckSpec agreed;
-  agreed.property.value = "agreed";
+  agreed.property.value = "views-agree";
   agreed.modality = sim::Modality::eventually_always;
   out.checks.push_back(agreed);
   scenario::ExpectSpec holds;
-  holds.check.value = "agreed";
+  holds.check.value = "views-agree";
   out.expects.push_back(holds);
   return out;
 }
@@ -138,7 +137,7 @@ int run(const Options& options) {
   fmt::print("{} masters, {} replicas, {} slots moved, {}, seed {}\n", options.masters,
              options.masters, options.slots, options.dialect, options.seed);
   fmt::print(
-      "build {:.2f} s, {} events, {} virtual, {:.3f} s of processor time: {:.1f} times real time\n",
+      "build {:.2f} s, {} events, {} virtual, {:.3f} s of CPU time: {:.1f} times real time\n",
       static_cast<double>(start - begin) / CLOCKS_PER_SEC, result.events, sim::to_text(result.end),
       took, virtual_time / took);
   const bool agreed = built.properties[0].holds(world);

@@ -64,7 +64,7 @@ if(SLOTLAB_MPI)
   set_tests_properties(ranks_test PROPERTIES LABELS mpi)
 endif()
 # Every scenario against what it expects; the program leaves out scenarios/large, which takes hours.
-# With all nodes: focus_test shows that bystanders can be left out.
+# Runs with all nodes; bystander_reduction_test covers pruning.
 add_test(NAME scenarios_test COMMAND slotlab check --all-nodes ${PROJECT_SOURCE_DIR}/scenarios)
 # Scenarios that were hard on the program itself: faults in windows of somebody else's work, steps
 # that take much to compute.
@@ -75,16 +75,16 @@ set_tests_properties(program_test serve_test step_test hard_scenarios_test assum
 slotlab_test(cli_units_test
   SOURCES
     concretize_test.cc
-    game_test.cc
+    playground_test.cc
     run_verdicts_test.cc
     options_test.cc
     quantities_test.cc
     timeline_test.cc
   LINKS slotlab_cli slotlab_textbook)
-slotlab_test(focus_test
-  SOURCES focus_test.cc
+slotlab_test(bystander_reduction_test
+  SOURCES bystander_reduction_test.cc
   LINKS slotlab_cli)
-set_tests_properties(focus_test PROPERTIES
+set_tests_properties(bystander_reduction_test PROPERTIES
   ENVIRONMENT "RC_PARAMS=max_discard_ratio=100 max_success=40")
 
 # Real servers and virtual nodes, told the same drawn commands; 90 s, mostly waiting.

@@ -1,4 +1,4 @@
-// A run found by a reduced search is a run of the system itself, and shows the same violation.
+// Tests that a counterexample of a reduced search maps to one of the unreduced system.
 #include "sim/behaviour/concretize.h"
 
 #include <gtest/gtest.h>
@@ -15,7 +15,7 @@ namespace {
 
 class ConcretizeTextbook : public testing::TestWithParam<std::string> {};
 
-TEST_P(ConcretizeTextbook, ShowsWhatTheReducedRunShows) {
+TEST_P(ConcretizeTextbook, PreservesViolation) {
   const auto reduced = textbook::make_textbook_space(GetParam(), true);
   const auto full = textbook::make_textbook_space(GetParam());
   const sim::ExploreResult result = sim::explore(*reduced, {});
@@ -35,23 +35,23 @@ INSTANTIATE_TEST_SUITE_P(MigrateCore, ConcretizeTextbook,
                          testing::Values("migrate-core/3-wrong-0-0", "migrate-core/3-wrong-1-1",
                                          "migrate-core/3-right-1-1-ab-equal"));
 
-// Two MIGRATEs wait for each other, and C's heartbeats for both: they are never heard.
+// Two MIGRATE commands deadlock, so C's heartbeats to A and B are never delivered.
 constexpr const char* kBusyForEver = R"(
 title: t
-teaches: t
+description: t
 cluster:
-  A: {slots: [7, home], keys: {7: 1}}
-  B: {slots: [12182, home], keys: {12182: [foo]}}
-  C: {slots: [home]}
+  A: {slots: [7, anchor], keys: {7: 1}}
+  B: {slots: [12182, anchor], keys: {12182: [foo]}}
+  C: {slots: [anchor]}
 views: {A: {migrating: {7: B}}, B: {migrating: {12182: A}}}
 operators:
-  there: {fair: on, steps: [{step: there, move keys: 7, from: A, to: B}]}
-  back: {fair: on, steps: [{step: back, move keys: 12182, from: B, to: A}]}
-check: {eventually always: [procedure-ends]}
-expect: {procedure-ends: violated}
+  there: {fair: true, steps: [{step: there, migrate-keys: 7, from: A, to: B}]}
+  back: {fair: true, steps: [{step: back, migrate-keys: 12182, from: B, to: A}]}
+check: {eventually-always: [procedure-terminates]}
+expect: {procedure-terminates: violated}
 )";
 
-TEST(Concretize, ACycleClosesAlthoughWhatIsSentToABusyNodePilesUp) {
+TEST(Concretize, ClosesCycleWhileMessagesQueueAtBlockedNode) {
   const Subject subject = scenario_subject("busy.yaml", kBusyForEver, {}, SearchKind::exact);
   const sim::ExploreResult result = sim::explore(*subject.space, {});
   ASSERT_TRUE(result.properties[0].run);

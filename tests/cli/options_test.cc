@@ -1,4 +1,4 @@
-// Values as they are typed, and words as a shell reads them back.
+// Tests for option validators and shell quoting.
 #include "cli/commands/options.h"
 
 #include <gtest/gtest.h>
@@ -6,49 +6,49 @@
 namespace slotlab::cli {
 namespace {
 
-// What becomes of `typed`, or "refused: " and why.
+// Returns the converted input, or "rejected: " followed by the error.
 std::string read(const CLI::Validator& validator, std::string typed) {
   const std::string wrong = validator(typed);
-  return wrong.empty() ? typed : "refused: " + wrong;
+  return wrong.empty() ? typed : "rejected: " + wrong;
 }
 
-TEST(SizeInBytes, TakesUnitsOf1024) {
+TEST(SizeValidator, AcceptsBinaryUnits) {
   EXPECT_EQ(read(size_in_bytes(), "7"), "7");
   EXPECT_EQ(read(size_in_bytes(), "2K"), "2048");
   EXPECT_EQ(read(size_in_bytes(), "512M"), "536870912");
   EXPECT_EQ(read(size_in_bytes(), "4GB"), "4294967296");
 }
 
-TEST(SizeInBytes, RefusesWhatIsNoSizeAndSaysWhatIs) {
+TEST(SizeValidator, RejectsInvalidSizes) {
   for (const char* text : {"", "0", "G", "4X", "-1", "1.5G", " 1G", "18446744073709551615K"}) {
     EXPECT_EQ(
         read(size_in_bytes(), text),
-        std::string("refused: '") + text + "' is not usable, expected a size such as 512M or 4G");
+        std::string("rejected: invalid value '") + text + "'; expected a size such as 512M or 4G");
   }
 }
 
-TEST(TimeInSeconds, TakesSecondsMinutesAndHours) {
+TEST(DurationValidator, ConvertsUnitsToSeconds) {
   EXPECT_EQ(read(time_in_seconds(), "200ms"), "0.2");
   EXPECT_EQ(read(time_in_seconds(), "90s"), "90");
   EXPECT_EQ(read(time_in_seconds(), "5m"), "300");
   EXPECT_EQ(read(time_in_seconds(), "2h"), "7200");
   for (const char* text : {"1d", "0s", "90", "-5s", "s"}) {
-    EXPECT_TRUE(read(time_in_seconds(), text).starts_with("refused")) << text;
+    EXPECT_TRUE(read(time_in_seconds(), text).starts_with("rejected")) << text;
   }
 }
 
-TEST(CountFrom, HoldsItsRange) {
+TEST(CountValidator, EnforcesRange) {
   EXPECT_EQ(read(count_from(1, 64), "64"), "64");
   EXPECT_EQ(read(count_from(1), "3M"), "3000000");
   EXPECT_EQ(read(count_from(0), "0"), "0");
   EXPECT_EQ(read(count_from(1, 64), "65"),
-            "refused: '65' is not usable, expected a whole number from 1 to 64");
+            "rejected: invalid value '65'; expected an integer from 1 to 64");
   for (const char* text : {"0", "two", "-1", "010", "0x10", "1.5", "18446744073709551616"}) {
-    EXPECT_TRUE(read(count_from(1), text).starts_with("refused")) << text;
+    EXPECT_TRUE(read(count_from(1), text).starts_with("rejected")) << text;
   }
 }
 
-TEST(ShellWord, QuotesOnlyWhatAShellWouldTakeApart) {
+TEST(ShellQuote, QuotesOnlyWhenNecessary) {
   EXPECT_EQ(shell_word("scenarios/manual/a-b_1.yaml"), "scenarios/manual/a-b_1.yaml");
   EXPECT_EQ(shell_word("a b"), "'a b'");
   EXPECT_EQ(shell_word("it's"), "'it'\\''s'");

@@ -1,4 +1,4 @@
-// Numbers as shown.
+// Tests for number formatting.
 #include "sim/base/quantities.h"
 
 #include <gtest/gtest.h>
@@ -6,14 +6,14 @@
 namespace slotlab::cli {
 namespace {
 
-TEST(Grouped, PutsACommaBeforeEachThreeDigits) {
+TEST(Quantities, InsertsThousandsSeparators) {
   EXPECT_EQ(grouped(0), "0");
   EXPECT_EQ(grouped(999), "999");
   EXPECT_EQ(grouped(1000), "1,000");
   EXPECT_EQ(grouped(1127527055), "1,127,527,055");
 }
 
-TEST(Texts, AreAsPeopleReadThem) {
+TEST(Quantities, FormatsCountsSizesAndDurations) {
   EXPECT_EQ(counted(1, "state"), "1 state");
   EXPECT_EQ(counted(2500, "state"), "2,500 states");
   EXPECT_EQ(bytes_text(1023), "1023 B");

@@ -1,4 +1,4 @@
-// What one run shows of a property. The runs are those of MigrateCore, a Space at hand.
+// Tests for evaluating properties on a single run, using the MigrateCore model.
 #include "models/analysis/check/run_verdicts.h"
 
 #include <gtest/gtest.h>
@@ -8,25 +8,25 @@
 namespace slotlab::cli {
 namespace {
 
-// The shortest run that leaves the slot of MigrateCore without an owner.
+// Returns the shortest counterexample for `property`.
 sim::Run shortest_violation(sim::Space& space, std::size_t property) {
   const sim::ExploreResult result = sim::explore(space, {});
   EXPECT_EQ(result.properties.at(property).verdict, sim::Verdict::violated);
   return result.properties.at(property).run.value();
 }
 
-TEST(Observe, TellsTheEventAfterWhichAnAlwaysIsFalse) {
+TEST(EvaluateRun, ReportsEventThatViolatesInvariant) {
   const auto space = textbook::make_migrate_core_space("3-wrong-0-0");
   const sim::Run run = shortest_violation(*space, 0);
   const std::vector<RunVerdict> observed = run_verdicts(*space, run);
-  ASSERT_EQ(observed[0].name, "owned");
+  ASSERT_EQ(observed[0].name, "slot-has-owner");
   EXPECT_TRUE(observed[0].violated);
   EXPECT_EQ(observed[0].event, run.actions.size());
   EXPECT_FALSE(observed[0].holds_at_end);
   EXPECT_TRUE(any_violated(observed));
 }
 
-TEST(Observe, ARunCutBeforeTheViolationBreaksNothing) {
+TEST(EvaluateRun, AcceptsRunTruncatedBeforeViolation) {
   const auto space = textbook::make_migrate_core_space("3-wrong-0-0");
   sim::Run run = shortest_violation(*space, 0);
   run.actions.pop_back();
@@ -34,7 +34,7 @@ TEST(Observe, ARunCutBeforeTheViolationBreaksNothing) {
   EXPECT_FALSE(any_violated(run_verdicts(*space, run)));
 }
 
-TEST(Observe, AnEventuallyAlwaysIsBrokenByACycleOnly) {
+TEST(EvaluateRun, RequiresCycleForLivenessViolation) {
   const auto space = textbook::make_migrate_core_space("3-wrong-0-0");
   std::size_t eventually = 0;
   while (space->property_modality(eventually) != sim::Modality::eventually_always) ++eventually;

@@ -17,7 +17,7 @@ from program import ROOT, masked_json
 
 SCENARIOS = ["scenarios/manual/right-order.yaml", "scenarios/manual/wrong-order.yaml",
              "scenarios/crashes/destination-dies-after-step-4.yaml",
-             "scenarios/network/lost-answers.yaml"]
+             "scenarios/network/dropped-replies.yaml"]
 
 
 def output_of(executable, *arguments):

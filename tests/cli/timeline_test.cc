@@ -1,4 +1,4 @@
-// How events are laid out for reading.
+// Tests for timeline formatting.
 #include "models/analysis/check/timeline.h"
 
 #include <gtest/gtest.h>
@@ -30,13 +30,13 @@ sim::Fact next_step(const std::string& step) {
           .routine = true};
 }
 
-TEST(ChangeLines, AFactWithANewValueIsToldOnce) {
+TEST(FormatEventChanges, ReportsUpdatedFactOnce) {
   EXPECT_EQ(change_lines(event("x", {of("A", sim::labelled("owner of 7", "B"))},
                                {of("A", sim::labelled("owner of 7", "A"))})),
             std::vector<std::string>{"A: owner of 7: B"});
 }
 
-TEST(ChangeLines, OfACrashedProcessOnlyThatIsTold) {
+TEST(FormatEventChanges, ReportsOnlyStatusOfCrashedActor) {
   const sim::Fact down{.who = "A", .subject = "status", .value = "down", .text = "down"};
   EXPECT_EQ(change_lines(event(
                 "A crashes",
@@ -45,19 +45,19 @@ TEST(ChangeLines, OfACrashedProcessOnlyThatIsTold) {
             (std::vector<std::string>{"A: down", "B: alone"}));
 }
 
-TEST(ChangeLines, AStepThatIsOverGoesWithoutSaying) {
+TEST(FormatEventChanges, OmitsRoutineProgress) {
   const sim::Fact done{.who = "operator", .subject = "progress", .value = "done", .text = "done"};
   EXPECT_EQ(change_lines(event("x", {done}, {next_step("6")})),
             std::vector<std::string>{"operator: done"});
   EXPECT_TRUE(change_lines(event("x", {next_step("6")}, {next_step("5")})).empty());
 }
 
-TEST(ChangeLines, AFactThatIsGoneIsTold) {
+TEST(FormatEventChanges, ReportsRemovedFact) {
   EXPECT_EQ(change_lines(event("x", {}, {of("A", sim::phrase("migrating 7", "to B"))})),
             std::vector<std::string>{"A: no longer migrating 7 to B"});
 }
 
-TEST(TimelineText, ChangesStandToTheRightInOneColumn) {
+TEST(FormatTimeline, AlignsChangesInOneColumn) {
   Timeline timeline;
   timeline.events = {event("", {of("B", sim::phrase("importing 7", "from A"))}),
                      event("A crashes", {of("A", sim::plain("down"))})};
@@ -67,14 +67,14 @@ TEST(TimelineText, ChangesStandToTheRightInOneColumn) {
             "  2  A crashes                  A: down\n");
 }
 
-TEST(TimelineText, OfSeveralClientsTheOneThatActsIsNamed) {
+TEST(FormatTimeline, NamesActingClient) {
   Timeline timeline;
   timeline.events = {event("")};
   timeline.events[0].sentence = {.from = "clients", .part = "c", .to = "B", .what = "GET foo"};
   EXPECT_EQ(timeline_text(timeline), "  1  clients c -> B  GET foo\n");
 }
 
-TEST(TimelineText, SeveralChangesStandBelowEachOther) {
+TEST(FormatTimeline, PrintsOneChangePerLine) {
   Timeline timeline;
   timeline.events = {event("A crashes", {sim::plain("a: 1"), sim::plain("b: 2")})};
   EXPECT_EQ(timeline_text(timeline),
@@ -82,7 +82,7 @@ TEST(TimelineText, SeveralChangesStandBelowEachOther) {
             "                 b: 2\n");
 }
 
-TEST(TimelineText, ALongSentenceHasItsChangesBelow) {
+TEST(FormatTimeline, PrintsChangesBelowLongLabel) {
   Timeline timeline;
   const std::string sentence(80, 'x');
   timeline.events = {event("A crashes", {sim::plain("a: 1")}),
@@ -95,17 +95,17 @@ TEST(TimelineText, ALongSentenceHasItsChangesBelow) {
                 "                 b: 2\n");
 }
 
-TEST(TimelineText, ALassoSaysWhereItBegins) {
+TEST(FormatTimeline, ShowsCycleStart) {
   Timeline timeline;
   timeline.events = {event("one"), event("two", {sim::plain("a: 1")})};
   timeline.cycle_start = 1;
-  EXPECT_EQ(timeline_text(timeline), "  1  one\n     from here on, for ever:\n  2  two   a: 1\n");
+  EXPECT_EQ(timeline_text(timeline), "  1  one\n     cycle (repeats forever):\n  2  two   a: 1\n");
   timeline.events.back().gained.clear();
   EXPECT_EQ(timeline_text(timeline),
-            "  1  one\n     and so it stays: nothing that can follow changes anything\n");
+            "  1  one\n     this state then persists forever\n");
 }
 
-TEST(TimelineText, RepliesThatAreNotOkAndReasonsForNothingAreTold) {
+TEST(FormatTimeline, PrintsErrorRepliesAndNotes) {
   Timeline timeline;
   timeline.events = {event("one"), event("two"), event("three")};
   timeline.events[0].replies = {{"operator", "+OK"}};
@@ -113,7 +113,7 @@ TEST(TimelineText, RepliesThatAreNotOkAndReasonsForNothingAreTold) {
   timeline.events[2].notes = {"stale_config_epoch"};
   EXPECT_EQ(timeline_text(timeline),
             "  1  one\n"
-            "  2  two     operator is answered -ERR no\n"
+            "  2  two     reply to operator: -ERR no\n"
             "  3  three   (stale_config_epoch)\n");
 }
 

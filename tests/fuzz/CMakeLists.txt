@@ -1,8 +1,8 @@
-# Needs clang, and flags that the preset `fuzz` gives: ./dev fuzz.
+# Requires clang and the flags of the `fuzz` preset. `./dev fuzz` builds and runs it.
 add_executable(readers_fuzz EXCLUDE_FROM_ALL
   readers_fuzz.cc
-  ../../models/repair/jobs.cc
-  ../../models/repair/pasted.cc
+  ../../models/repair/migration_jobs.cc
+  ../../models/repair/pasted_output.cc
   ../../models/analysis/conformance/json.cc
   ../../models/analysis/conformance/transcript.cc
   ../../models/protocol/resp.cc
@@ -11,7 +11,7 @@ target_link_libraries(readers_fuzz PRIVATE
   slotlab_settings slotlab_scenario nlohmann_json::nlohmann_json CLI11::CLI11)
 target_link_options(readers_fuzz PRIVATE -fsanitize=fuzzer)
 
-# The share of the suite; `./dev fuzz` runs more.
+# Short fuzzing runs for the regular test suite. `./dev fuzz` runs longer ones.
 slotlab_test(readers_test
   SOURCES readers_test.cc readers_fuzz.cc
   LINKS slotlab_cli

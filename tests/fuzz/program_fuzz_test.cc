@@ -1,7 +1,7 @@
-// The whole program at work on scenarios that nobody wrote. Drawn ones: every kind of search and
-// runs by chance come to one verdict, and every reported run can be had again from its trace.
-// Mutated ones, made from all that the tree has: each is refused with its place or understood, and
-// never does the program fail or hang. `./dev fuzz` runs more of both, and with sanitizers.
+// End-to-end fuzz tests. For random scenarios, the full, exact and random searches must agree, and
+// every counterexample or witness must replay from its trace. A mutated copy of a scenario file
+// must be accepted, or rejected with an error location, without a crash or a hang. `./dev fuzz`
+// runs more cases, with sanitizers.
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
 #include <sys/time.h>
@@ -11,7 +11,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "models/analysis/fuzz/seeds.h"
+#include "models/analysis/fuzz/seed_search.h"
 #include "cli/program.h"
 #include "models/analysis/check/run_verdicts.h"
 #include "models/analysis/check/make_trace.h"
@@ -19,46 +19,46 @@
 #include "models/analysis/check/check.h"
 #include "models/scenario/tree.h"
 #include "sim/explain/shrink.h"
-#include "tests/fuzz/drawn_scenarios.h"
+#include "tests/fuzz/random_scenarios.h"
 
 namespace slotlab::cli {
 namespace {
 
 constexpr std::uint64_t kStatesMax = 20'000;
 
-// ---- drawn ----
+// ---- Random scenarios ----
 
-// By property. Two verdicts differ only if both searches could decide.
+// One verdict per property. An inconclusive verdict is not compared.
 using Verdicts = std::vector<sim::Verdict>;
 void expect_agreement(const Verdicts& full, const Verdicts& other, const std::string& who) {
   for (std::size_t p = 0; p < full.size(); ++p) {
     const bool decided =
         full[p] != sim::Verdict::inconclusive && other[p] != sim::Verdict::inconclusive;
     if (decided && full[p] != other[p]) {
-      RC_FAIL(who + " says " + verdict_word(other[p]) + " of property " + std::to_string(p) +
-              ", the full search " + verdict_word(full[p]));
+      RC_FAIL(who + " reports " + verdict_word(other[p]) + " for property " + std::to_string(p) +
+              ", but the full search reports " + verdict_word(full[p]));
     }
   }
 }
 
-// The run of a verdict, written down and read back, shows what the verdict says.
+// Saves and reloads a counterexample or witness, and checks that it reproduces the verdict.
 void expect_replay(const Subject& subject, const Timeline& timeline,
                    const sim::PropertyResult& result, std::size_t property) {
   const std::string text = sim::print_trace(trace_of(subject, "exhaustive", timeline));
-  const sim::Trace trace = sim::parse_trace(text, "drawn.trace");
+  const sim::Trace trace = sim::parse_trace(text, "random.trace");
   const Subject again = subject_of(trace, SearchKind::full);
-  const sim::Run run = run_of(*again.space, trace, "drawn.trace");
+  const sim::Run run = run_of(*again.space, trace, "random.trace");
   const bool shown = result.modality == sim::Modality::sometimes
                          ? run_verdicts(*again.space, run)[property].event.has_value()
                          : sim::violating_part(*again.space, run, property).has_value();
-  if (!shown) RC_FAIL("the run of '" + result.name + "' does not show it:\n" + text);
+  if (!shown) RC_FAIL("the trace for '" + result.name + "' does not reproduce the verdict:\n" + text);
 }
 
 Verdicts searched(const std::string& text, SearchKind kind) {
-  Subject subject = scenario_subject("drawn.yaml", text, std::nullopt, kind);
+  Subject subject = scenario_subject("random.yaml", text, std::nullopt, kind);
   SearchOptions options;
   options.max_states = kStatesMax;
-  const Judgement judgement = judge(subject, options, nullptr);
+  const Judgement judgement = judge(subject, options);
   Verdicts verdicts;
   for (std::size_t p = 0; p < judgement.result.properties.size(); ++p) {
     const sim::PropertyResult& result = judgement.result.properties[p];
@@ -68,9 +68,9 @@ Verdicts searched(const std::string& text, SearchKind kind) {
   return verdicts;
 }
 
-// What runs by chance have shown; the rest is inconclusive.
+// Runs a random search. Properties for which it finds no violation are inconclusive.
 Verdicts found_by_chance(const std::string& text, std::size_t properties) {
-  const Subject subject = scenario_subject("drawn.yaml", text, std::nullopt, SearchKind::exact);
+  const Subject subject = scenario_subject("random.yaml", text, std::nullopt, SearchKind::exact);
   ProgressLine line(false);
   const Hunt found = hunt(subject, {.seeds = 20, .steps = 100, .property = {}}, {}, line);
   Verdicts verdicts(properties, sim::Verdict::inconclusive);
@@ -78,17 +78,17 @@ Verdicts found_by_chance(const std::string& text, std::size_t properties) {
   return verdicts;
 }
 
-RC_GTEST_PROP(DrawnScenarios, ComeToOneVerdictHoweverTheyAreSearched, ()) {
-  const std::string text = laws::drawn_scenario(true);
+RC_GTEST_PROP(RandomScenarios, AllSearchesAgree, ()) {
+  const std::string text = generators::drawn_scenario(true);
   RC_LOG() << text;
   const Verdicts full = searched(text, SearchKind::full);
   expect_agreement(full, searched(text, SearchKind::exact), "the exact search");
-  expect_agreement(full, found_by_chance(text, full.size()), "a run by chance");
+  expect_agreement(full, found_by_chance(text, full.size()), "the random search");
   const auto open = std::ranges::count(full, sim::Verdict::inconclusive);
   RC_CLASSIFY(open == 0, "all decided by the full search");
 }
 
-// ---- mutated ----
+// ---- Mutated scenarios ----
 
 std::vector<std::string> scenario_texts() {
   std::vector<std::filesystem::path> files;
@@ -109,7 +109,7 @@ std::vector<std::string> scenario_texts() {
 
 std::size_t below(std::size_t n) { return *rc::gen::inRange<std::size_t>(0, n); }
 
-// A word or a sign at about this place: where it begins and how long it is.
+// Returns the offset and length of the alphanumeric token or single character at `offset`.
 std::pair<std::size_t, std::size_t> token_at(const std::string& text, std::size_t place) {
   const auto letter = [&](std::size_t i) {
     return std::isalnum(static_cast<unsigned char>(text[i])) != 0;
@@ -129,7 +129,7 @@ std::string mutated(const std::vector<std::string>& texts) {
     const std::size_t line = text.rfind('\n', begin) + 1;  // npos + 1 is 0
     const std::size_t line_length = text.find('\n', begin) - line + 1;
     switch (below(7)) {
-      case 0:  // a word of another file in the place of one
+      case 0:  // replace a token with one from another file
       case 1:
         text.replace(begin, length, other, from, count);
         break;
@@ -145,7 +145,7 @@ std::string mutated(const std::vector<std::string>& texts) {
       case 5:
         text.insert(line, text.substr(line, line_length));
         break;
-      default:  // a line of another file
+      default:  // insert text from another file as a new line
         text.insert(line, other.substr(from, other.find('\n', from) - from) + "\n");
         break;
     }
@@ -159,20 +159,20 @@ const std::vector<Words> kVerbs = {{"check", "--max-depth", "5"},
                                    {"explain", "--max-depth", "5"},
                                    {"find", "--seeds", "5", "--steps", "60"},
                                    {"show", "--seed", "3", "--steps", "60"},
-                                   {"show", "--max-depth", "4", "--as", "page"},
-                                   {"table", "--max-depth", "4"},
-                                   {"table", "--max-depth", "4", "--orders"},
-                                   {"step", "--do", "play random 20 3; story; believe; check"}};
+                                   {"show", "--max-depth", "4", "--format", "html"},
+                                   {"crash-points", "--max-depth", "4"},
+                                   {"crash-points", "--max-depth", "4", "--orders"},
+                                   {"step", "--do", "play random 20 3; trace; view; check"}};
 
-// Ends the process if the program is not done within ten seconds of processor time.
+// Arms or disarms a timer that kills the process after 10 s of CPU time.
 void limit_time(bool on) {
   const itimerval limit = {.it_interval = {}, .it_value = {.tv_sec = on ? 10 : 0, .tv_usec = 0}};
   setitimer(ITIMER_PROF, &limit, nullptr);
 }
 
-// One mutated scenario, put to one verb. True if it was understood.
+// Runs a random command on one mutated scenario. Returns whether the input was accepted.
 bool understood(const std::vector<std::string>& texts) {
-  // Kept if the test dies of it.
+  // The file is left for debugging if the test crashes.
   static const std::string file = "mutated-" + std::to_string(getpid()) + ".yaml";
   const std::string text = mutated(texts);
   std::ofstream(file, std::ios::binary) << text;
@@ -194,17 +194,17 @@ bool understood(const std::vector<std::string>& texts) {
       errors.starts_with("slotlab: error: ") && errors.find(file) != std::string::npos;
   if (status == ExitStatus::internal || refused != output.empty() || (refused && !has_place)) {
     RC_LOG() << text << "\n---\n" << ::testing::PrintToString(words) << "\n" << errors;
-    RC_FAIL("neither refused with its place nor understood");
+    RC_FAIL("the input was neither accepted nor rejected with an error location");
   }
   return !refused;
 }
 
-// They are quick, so there are many for each drawn one.
-RC_GTEST_PROP(MutatedScenarios, AreRefusedWithTheirPlaceOrUnderstood, ()) {
+// Mutated scenarios are cheap to run, so each test case tries 25.
+RC_GTEST_PROP(MutatedScenarios, AreAcceptedOrRejectedWithLocation, ()) {
   static const std::vector<std::string> texts = scenario_texts();
   int count = 0;
   for (int i = 0; i < 25; ++i) count += understood(texts) ? 1 : 0;
-  RC_CLASSIFY(count > 5, "more than five of 25 understood");
+  RC_CLASSIFY(count > 5, "more than 5 of 25 accepted");
 }
 
 }  // namespace

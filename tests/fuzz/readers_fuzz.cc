@@ -1,7 +1,7 @@
-// Every reader of files, and of what clients send, fed by libFuzzer: `readers_fuzz READER
-// [libFuzzer's options] [FOLDER...]`. Whatever the bytes, a reader either refuses them and names
-// the place, or understands them: what it has understood, written out and read again, is the same.
-// `./dev fuzz` runs them all.
+// libFuzzer targets for the file parsers and the RESP request parser.
+//   readers_fuzz READER [libFuzzer options] [DIRECTORY...]
+// For any input, a parser must either report an error with its location, or return a value that
+// survives a round trip through text. `./dev fuzz` runs all targets.
 #include <unistd.h>
 
 #include <algorithm>
@@ -14,8 +14,8 @@
 #include <string>
 #include <vector>
 
-#include "models/repair/jobs.h"
-#include "models/repair/pasted.h"
+#include "models/repair/migration_jobs.h"
+#include "models/repair/pasted_output.h"
 #include "models/analysis/conformance/transcript.h"
 #include "models/protocol/resp.h"
 #include "cli/report/itf.h"
@@ -33,10 +33,10 @@
 namespace slotlab {
 namespace {
 
-const std::string kFile = "the file";  // as errors name it
+const std::string kFile = "the file";  // file name in error messages
 
-// What `read` makes of its bytes; nothing if it refuses them, as bad input is to be refused. What
-// is missing at the end is missing in the line after the last.
+// Returns the result of `read`, or nullopt if it throws InputError. Asserts that the error names
+// the file and a valid line. An unexpected end of input may be reported one line past the last.
 template <class Read>
 auto read_or_refuse(std::string_view text, const Read& read) -> std::optional<decltype(read())> {
   try {
@@ -64,7 +64,7 @@ void itf(std::string_view text) {
   if (read) SIM_ASSERT(sim::parse_trace(sim::print_trace(*read), kFile) == *read);
 }
 
-// One after another, with an empty line between them.
+// The input is a sequence of CLUSTER NODES dumps separated by empty lines.
 void dumps(std::string_view text) {
   std::vector<scenario::NodesDump> files;
   for (std::size_t begin = 0, end = 0; end != std::string_view::npos; begin = end + 2) {
@@ -78,8 +78,7 @@ void dumps(std::string_view text) {
   }
 }
 
-// Whatever else people paste with them: nothing is refused, and nothing is understood that is not
-// there.
+// The parser for pasted terminal output must accept any text and return only well-formed results.
 void pasted(std::string_view text) {
   cli::Pasted out;
   cli::read_pasted({kFile, std::string(text)}, out);
@@ -100,13 +99,13 @@ void transcript(std::string_view text) {
   SIM_ASSERT(again.json == read->json && again.cluster == read->cluster);
 }
 
-// Checkpoints of small runs, and where they and what is made of them lie.
+// Holds valid checkpoints of two small searches, and a temporary directory for corrupted copies.
 class Checkpoints {
  public:
   Checkpoints() {
     search({.depth_max = 4, .checkpoint = {.file = path("searching")}});
-    search({.checkpoint = {.file = path("in the long run"), .seconds = 0}});
-    for (const char* const name : {"searching", "in the long run"}) {
+    search({.checkpoint = {.file = path("liveness"), .seconds = 0}});
+    for (const char* const name : {"searching", "liveness"}) {
       std::ifstream file(path(name), std::ios::binary);
       const std::string all{std::istreambuf_iterator<char>(file), {}};
       const std::size_t first = all.find('\n') + 1;
@@ -115,9 +114,9 @@ class Checkpoints {
   }
   ~Checkpoints() { std::filesystem::remove_all(folder_); }
 
-  // The digest at its end keeps chance out of a checkpoint. So what is read is a genuine one with
-  // some bytes changed, each change given as its place and the byte, and the right digest. The run
-  // then goes on from there.
+  // Corrupts a valid checkpoint, recomputes its digest and resumes the search from it. Random bytes
+  // would never pass the digest check. Each three bytes of `changes` are a little-endian offset and
+  // a new value. A leftover byte gives the number of bytes to truncate.
   void read_changed(std::string_view changes) {
     const std::string& genuine = genuine_[changes.size() / 3 % genuine_.size()];
     std::string bytes = genuine;
@@ -135,7 +134,7 @@ class Checkpoints {
     } catch (const InputError&) {
       SIM_ASSERT(bytes != genuine);
     } catch (const sim::InternalError&) {
-      // A way to a state that there is not: no more is asked than that memory stays sound.
+      // The checkpoint has a path to a nonexistent state. Only memory safety is required here.
       SIM_ASSERT(bytes != genuine);
     }
   }
@@ -172,7 +171,7 @@ void checkpoint(std::string_view text) {
   checkpoints.read_changed(text);
 }
 
-// What clients send: the same commands come out however the bytes are cut.
+// RESP requests must parse to the same commands however the input is split into chunks.
 void requests(std::string_view text) {
   const auto read = [&](std::size_t piece) {
     live::RequestReader reader;
@@ -215,13 +214,13 @@ const Reader* chosen = nullptr;
 }  // namespace
 }  // namespace slotlab
 
-// Takes the reader's name out of the arguments, which are libFuzzer's.
+// Removes the READER argument and leaves the other arguments to libFuzzer.
 extern "C" int LLVMFuzzerInitialize(int* argc, char*** argv) {
   using namespace slotlab;
   const std::string_view name = *argc > 1 ? (*argv)[1] : "";
   chosen = std::ranges::find(kReaders, name, &Reader::name);
   if (chosen == std::end(kReaders)) {
-    std::cerr << "usage: readers_fuzz READER [libFuzzer's options] [FOLDER...]\nreaders:";
+    std::cerr << "usage: readers_fuzz READER [libFuzzer options] [DIRECTORY...]\nreaders:";
     for (const Reader& reader : kReaders) std::cerr << ' ' << reader.name;
     std::cerr << '\n';
     std::exit(2);

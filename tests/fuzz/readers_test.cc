@@ -1,5 +1,5 @@
-// What the ordinary suite can do of `./dev fuzz`, which needs clang and minutes: the same readers,
-// fed with files of the tree that chance alone has changed. Run with sanitizers as well.
+// Runs targets of readers_fuzz.cc on randomly mutated files from the repository, without coverage
+// guidance. Unlike `./dev fuzz`, this is fast and needs no clang. It also runs with sanitizers.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -13,7 +13,7 @@
 #include "cli/program.h"
 #include "sim/random/random.h"
 
-// In readers_fuzz.cc, as libFuzzer calls them.
+// The libFuzzer entry points, defined in readers_fuzz.cc.
 extern "C" int LLVMFuzzerInitialize(int* argc, char*** argv);
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size);
 
@@ -22,7 +22,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr int kInputs = 2000;  // for each reader
+constexpr int kInputs = 2000;  // per target
 constexpr std::size_t kBytesMax = 4096;
 
 std::string text_of(const fs::path& file) {
@@ -30,7 +30,7 @@ std::string text_of(const fs::path& file) {
   return {std::istreambuf_iterator<char>(in), {}};
 }
 
-// All files below the folders that are as small as libFuzzer's inputs.
+// Reads all files of at most kMaxInputBytes (libFuzzer's input size) under `directories`.
 std::vector<std::string> texts_in(const std::vector<std::string>& folders) {
   std::vector<fs::path> files;
   for (const std::string& folder : folders) {
@@ -45,13 +45,14 @@ std::vector<std::string> texts_in(const std::vector<std::string>& folders) {
   return texts;
 }
 
-// A run of the program, saved. What it is told by, no chance change would get past.
+// Returns a counterexample in trace or ITF format. The hash headers of a trace are removed, because
+// no mutated input would match them.
 std::string saved_run(bool itf) {
   const std::string trace = ::testing::TempDir() + "readers_test.trace", other = trace + ".itf";
   const std::string scenario = SLOTLAB_SOURCE_DIR "/scenarios/manual/wrong-order.yaml";
   ::testing::internal::CaptureStdout();
   cli::program({"check", scenario, "--quiet", "--trace", trace});
-  if (itf) cli::program({"show", trace, "--as", "itf", "-o", other});
+  if (itf) cli::program({"show", trace, "--format", "itf", "-o", other});
   ::testing::internal::GetCapturedStdout();
   std::string text = text_of(itf ? other : trace);
   for (const char* const header : {"scenario-hash: ", "fingerprint: "}) {
@@ -68,10 +69,10 @@ std::vector<std::string> seeds_of(const std::string& reader) {
   if (reader == "dumps") return texts_in({"tests/data/dumps"});
   if (reader == "transcript") return texts_in({"tests/data/transcripts"});
   if (reader == "trace" || reader == "itf") return {saved_run(reader == "itf")};
-  return {std::string(30, '\0')};  // a checkpoint's changes
+  return {std::string(30, '\0')};  // a list of edits to a checkpoint
 }
 
-// Some bytes of a seed changed, taken away, or replaced by some of another one.
+// Returns a random seed input with some bytes changed, deleted or copied from another seed.
 std::string changed(const std::vector<std::string>& seeds, sim::Random& random) {
   std::string text = seeds[random.below(seeds.size())];
   for (std::uint64_t left = random.between(1, 4); left > 0; --left) {
@@ -99,7 +100,7 @@ std::string changed(const std::vector<std::string>& seeds, sim::Random& random) 
 
 class Readers : public ::testing::TestWithParam<std::string> {};
 
-TEST_P(Readers, RefuseOrUnderstandWhateverTheyAreGiven) {
+TEST_P(Readers, AcceptOrRejectMutatedInput) {
   std::string program = "readers_test", reader = GetParam();
   char* words[] = {program.data(), reader.data(), nullptr};
   char** arguments = words;
@@ -115,7 +116,7 @@ TEST_P(Readers, RefuseOrUnderstandWhateverTheyAreGiven) {
     } catch (const std::exception& error) {
       const std::string file = "failing-" + GetParam();
       std::ofstream(file, std::ios::binary) << text;
-      FAIL() << error.what() << "\nthe input is kept as " << file;
+      FAIL() << error.what() << "\nthe failing input is saved in " << file;
     }
   }
 }

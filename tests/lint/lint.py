@@ -1,378 +1,237 @@
 #!/usr/bin/env python3
-"""Holds the tree to its own rules: who may include whom, what is banned, how files look.
+"""Checks the layering, restricted interfaces, vocabulary and file format of the source tree.
 
-A rule that is only written down is forgotten. This program reads the sources and prints one line
-per breach, `file:line: error: X is banned, use Y`, and ends with status 1 if there was any. It is
-run by the test suite; tidy_test.py shows that each rule catches what it should.
-Usage: tidy.py [ROOT]
+Usage: lint.py [ROOT]
+Prints one `file:line: error: message` per violation and exits with status 1 if there is any.
+Each check is a generator of (line number, message). The tables are in rules.py.
 """
 
 import pathlib
 import re
 import sys
 
-FOLDERS = ("sim", "models", "cli", "tests", "docs", "scenarios", "cmake", ".ci", ".github")
-COLUMNS_MAX = 100
-LINES_MAX = 500
-# Files that are wrong on purpose: inputs that the tests expect to be refused.
-WRONG_ON_PURPOSE = ("tests/data/",)
+import rules
 
-# Room -> rooms that its files may include, besides their own. A room is the longest prefix that
-# is listed here.
-SIM_FLOORS = [["base"], ["time", "random"], ["system", "property", "model"], ["trace"],
-              ["search"], ["liveness", "ranks"], ["explorer"], ["drive", "behaviour"],
-              ["quick", "explain", "export"]]
-NODE_FLOORS = [["client_state", "job_state", "state", "config", "context", "step_codes", "rows",
-                "replies"],
-               ["ownership", "serving", "persistence", "heartbeat", "replication"],
-               ["failover", "migration"],
-               ["receive", "heartbeat_timers", "commands", "rooms", "before_sleep", "beliefs",
-                "initial"], ["node"]]
-MODEL_ROOMS = {
-    "textbook": [],
-    "protocol": [],
-    "node": ["protocol"],
-    "operator": ["protocol"],
-    "client": ["protocol"],
-    "properties": ["protocol", "node", "operator", "client"],
-    "scenario": ["protocol", "node", "operator", "client", "properties"],
-}
+DIRECTORIES = ("sim", "models", "cli", "tests", "docs", "scenarios", "cmake", ".ci", ".github")
+PRODUCT = ("sim/", "models/", "cli/")
+ARCHITECTURE = "docs/internals/architecture.md"
+MAX_COLUMNS = 100
+MAX_LINES = 500
 
-LIVE_FLOORS = [["real_time", "resp", "temporary_folder", "connection_error"], ["tls"],
-               ["connection", "sleeps"],
-               ["server", "stable"], ["cluster"], ["conform", "serve"]]
-
-# (pattern, what it is called, what to use instead, files that may)
-EVERYWHERE = [
-    (r"\bstd::unordered_\w+|<unordered_(?:map|set)>", "std::unordered_*", "std::map or std::set",
-     ()),
-    (r"<random>|\bstd::(?:mt19937\w*|random_device|\w+_distribution)\b", "<random>",
-     "sim/random", ()),
-    (r"(?<![\w.>])s?rand\s*\(", "rand", "sim/random", ()),
-    (r"<(?:chrono|ctime|time\.h|sys/time\.h)>|\bstd::chrono\b|\bclock_gettime\b", "a wall clock",
-     "virtual time (sim/time), or sim/search/stopwatch for measuring",
-     ("sim/search/stopwatch", "cli/live/real_time", "cli/web/wasm/memory", "cmake/wasm/")),
-    (r"<thread>|<future>|\bstd::(?:jthread|thread|async)\b|\bthread_local\b", "a thread",
-     "sim/search, where threads cannot change a result",
-     ("sim/search/", "cli/live/real_time")),
-    (r"\b(?:secure_)?getenv\b", "getenv", "an option",
-     ("cli/report/colour", "models/repair/password", "cli/together", "tests/mutants/",
-      "tests/models/listed")),
-    (r"\b(?:sleep|usleep|nanosleep|sleep_for|sleep_until)\s*\(", "sleeping", "virtual time",
-     ("cli/live/real_time",)),
-    (r"\bsetlocale\b|\bstd::locale\b", "a locale", "plain ASCII handling", ()),
-    (r"<regex>|\bstd::regex\b", "std::regex, which overflows the stack on long input,",
-     "sim/base/text", ("tests/",)),
-]
-CHECKER = ("sim/search/", "sim/liveness/", "sim/behaviour/", "sim/quick/")
-ENGINE_AND_MODELS = [
-    (r"\bboost::unordered_\w+|<boost/unordered", "a hash container",
-     "std::map, or one class of the checker that lets no iteration out", CHECKER),
-    (r"\bu?intptr_t\b", "an address as a number", "an index", ("sim/search/",)),
-    (r"\bcurrent_path\s*\(", "the working directory", "a path that the caller gives", ()),
-    (r"<iostream>|\bstd::(?:cout|cerr|clog)\b|\bfmt::print\b|(?<![\w:])f?printf\s*\(",
-     "printing", "a returned value that cli/ prints", ()),
-]
-LIBRARIES = [
-    (r"<CLI/", "CLI11", ("cli/", "tests/")),
-    (r"<yaml-cpp/", "yaml-cpp", ("models/scenario/", "tests/")),
-    (r"<boost/graph/", "Boost.Graph", ("sim/liveness/", "sim/explain/", "sim/export/", "tests/")),
-]
-LEFTOVERS = re.compile(r"\b(?:TO" r"DO|FIX" r"ME|XX" r"X|HA" r"CK)\b")
-MACHINE_PATHS = re.compile(r"(?<![\w.:~$}/])/(?:work|tmp|home|root|Users)/\w")
+MARKER = re.compile(r"\b(?:TO" r"DO|FIX" r"ME|XX" r"X|HA" r"CK)\b")
+MACHINE_PATH = re.compile(r"(?<![\w.:~$}/])/(?:work|tmp|home|root|Users)/\w")
+TERM = re.compile(r"\b(?:" + "|".join(f"({term})" for term in rules.VOCABULARY) + r")\b")
+# The first group is kept: include directives, and numbers, which may contain digit separators.
+LEXEME = re.compile(r'''(\#\s*include\s+\S+|\b\d[\w']*)|//[^\n]*|/\*.*?\*/|R"(\w*)\(.*?\)\2"'''
+                    r'''|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])+\'''', re.S)
 
 
-class Tree:
-    """The files of a checkout, with what was found wrong in them."""
-
-    def __init__(self, root):
-        self.root = pathlib.Path(root)
-        self.errors = []
-        self.types = {}  # by full name: the file that defines it
-
-    def files(self):
-        for path in sorted(self.root.iterdir()):
-            if path.is_file() and (not path.name.startswith(".") or path.name == ".clang-format"):
-                yield path.name
-        for folder in FOLDERS:
-            for path in sorted((self.root / folder).rglob("*")):
-                name = path.relative_to(self.root).as_posix()
-                if path.is_file() and "__pycache__" not in path.parts:
-                    if not name.startswith(WRONG_ON_PURPOSE):
-                        yield name
-
-    def lines(self, name):
-        return (self.root / name).read_text(encoding="utf-8").split("\n")
-
-    def error(self, name, line, text):
-        self.errors.append((name, line, text))
+def list_files(root):
+    """Returns the text files to check, relative to `root`. Test data is often invalid by design."""
+    paths = [path for path in root.iterdir() if path.name != ".git"]
+    paths += [path for directory in DIRECTORIES for path in (root / directory).rglob("*")]
+    names = [path.relative_to(root).as_posix() for path in paths
+             if path.is_file() and path.suffix not in (".pyc", ".png")]
+    return sorted(name for name in names if not name.startswith("tests/data/"))
 
 
-def without_comments_and_strings(lines):
-    """The code of C++ lines, with comments and the insides of literals blanked, line by line."""
-    code = []
-    in_block = False
-    for line in lines:
-        if re.match(r"\s*#\s*include", line):
-            code.append(line.split("//")[0])
-            continue
-        out = []
-        at = 0
-        while at < len(line):
-            if in_block:
-                end = line.find("*/", at)
-                in_block = end < 0
-                at = len(line) if end < 0 else end + 2
-                continue
-            if line.startswith("//", at):
-                break
-            if line.startswith("/*", at):
-                in_block = True
-                at += 2
-                continue
-            literal = re.compile(r'"(?:\\.|[^"\\])*"|\'(?:\\.|[^\'\\])+\'').match(line, at)
-            # A quote between digits separates them: 75'489'733.
-            if literal and not (line[at] == "'" and at > 0 and line[at - 1].isalnum()):
-                out.append('""')
-                at = literal.end()
-                continue
-            out.append(line[at])
-            at += 1
-        code.append("".join(out))
-    return code
+def strip_comments_and_literals(lines):
+    """Returns C++ `lines` with only their code. Line numbers are preserved."""
+    text = LEXEME.sub(lambda match: match[1] or " " + "\n" * match[0].count("\n"), "\n".join(lines))
+    return text.split("\n")
 
 
-def floor_of(floors, room):
-    for number, rooms in enumerate(floors):
-        if room in rooms:
-            return number
+def enumerate_prose(lines):
+    """Yields (number, line) for the lines outside Markdown code blocks."""
+    fenced = False
+    for number, line in enumerate(lines, 1):
+        if line.startswith("```"):
+            fenced = not fenced
+        elif not fenced:
+            yield number, line
+
+
+def find_layering_error(name, included):
+    """Returns why `name` may not include `included`, or None."""
+    source, target = (path.split(".")[0].split("/") for path in (name, included))
+    if target[0] not in rules.LAYERS[""]:
+        return f'"{included}" must be relative to the repository root'
+    # The innermost directory that contains both files decides.
+    depth = next((i for i, (a, b) in enumerate(zip(source, target)) if a != b), None)
+    parent = "/".join(source[:depth])
+    if depth is None or parent not in rules.LAYERS:
+        return None
+    layers = {entry: number for number, entries in enumerate(rules.LAYERS[parent])
+              for entry in entries.split()}
+    for entry in (source[depth], target[depth]):
+        if entry not in layers:
+            return f"{parent}/{entry} has no layer; add it to tests/lint/rules.py"
+    highest = layers[source[depth]] - (parent in rules.STRICT)
+    if layers[target[depth]] > highest:
+        return f"{included} is not in a lower layer"
     return None
 
 
-def room_of(parts):
-    """The first path component, which is a folder or a file without its ending."""
-    return parts[0].split(".")[0]
-
-
-def include_fault(name, included):
-    """Why `name` may not include `included`, or None."""
-    here, there = name.split("/"), included.split("/")
-    if there[0] not in ("sim", "models", "cli", "tests"):
-        return f'"{included}" does not start at the root, use "sim/...", "models/..." or "cli/..."'
-    may = {"sim": ("sim",), "models": ("sim", "models"), "cli": ("sim", "models", "cli"),
-           "tests": ("sim", "models", "cli", "tests")}[here[0]]
-    if there[0] not in may:
-        return f'including {there[0]}/ in {here[0]}/ is banned, use only ' + ", ".join(may)
-    if here[0] == "sim":
-        return floors_fault("sim/", SIM_FLOORS, here[1:], there[1:])
-    if name.startswith("cli/live/") and there[0] == "cli":
-        if there[1] != "live":
-            return "including cli/ in cli/live/ is banned, use only cli/live/, models/ and sim/"
-        return floors_fault("cli/live/", LIVE_FLOORS, here[2:], there[2:])
-    if here[0] == "models" and there[0] == "models":
-        if here[1] not in MODEL_ROOMS:
-            return f"models/{here[1]}/ has no place yet, give it one in tests/lint/lint.py"
-        if here[1] == there[1]:
-            if here[1] == "node":
-                return floors_fault("models/node/", NODE_FLOORS, here[2:], there[2:])
-            return None
-        if there[1] not in MODEL_ROOMS[here[1]]:
-            allowed = ", ".join(f"models/{r}/" for r in MODEL_ROOMS[here[1]]) or "sim/"
-            return (f"including models/{there[1]}/ in models/{here[1]}/ is banned, "
-                    f"use only {allowed}")
-    return None
-
-
-def floors_fault(where, floors, here, there):
-    mine, theirs = floor_of(floors, room_of(here)), floor_of(floors, room_of(there))
-    for room, floor in ((room_of(here), mine), (room_of(there), theirs)):
-        if floor is None:
-            return f"{where}{room} has no floor yet, give it one in tests/lint/lint.py"
-    if theirs > mine:
-        return (f"including {where}{room_of(there)} in {where}{room_of(here)} is banned (an arrow "
-                "up), use what lies below or move the rule")
-    return None
-
-
-def check_includes(tree, name, code):
+def check_source(root, name, lines, code):
+    is_header = name.endswith(".h")
     for number, line in enumerate(code, 1):
-        quoted = re.match(r'\s*#\s*include\s+"([^"]+)"', line)
-        if quoted:
-            fault = include_fault(name, quoted.group(1))
-            if fault:
-                tree.error(name, number, fault)
-        for pattern, library, allowed in LIBRARIES:
-            if re.search(pattern, line) and not name.startswith(allowed):
-                where = ", ".join(allowed)
-                tree.error(name, number, f"{library} is banned here, use it in {where}")
-        if name.startswith(("sim/", "models/")) and name.endswith(".h") and "<fmt/" in line:
-            tree.error(name, number, "<fmt/...> in a header is banned, use it in the .cc file")
-
-
-def check_banned(tree, name, code):
-    if name.startswith("tests/"):
-        return
-    rules = EVERYWHERE + (ENGINE_AND_MODELS if name.startswith(("sim/", "models/")) else [])
-    for number, line in enumerate(code, 1):
-        for pattern, called, instead, allowed in rules:
-            if re.search(pattern, line) and not (allowed and name.startswith(allowed)):
-                tree.error(name, number, f"{called} is banned, use {instead}")
-
-
-def check_source(tree, name, lines):
-    code = without_comments_and_strings(lines)
-    check_includes(tree, name, code)
-    check_banned(tree, name, code)
-    check_one_definition(tree, name, code)
-    has_header = name.endswith(".cc") and (tree.root / name).with_suffix(".h").is_file()
+        include = re.match(r'\s*#\s*include\s+"([^"]+)"', line)
+        if include and (error := find_layering_error(name, include[1])):
+            yield number, error
+        if is_header and name.startswith(("sim/", "models/")) and "<fmt/" in line:
+            yield number, "fmt is not allowed in a library header; include it in the .cc file"
+    text = "\n".join(code)
+    for ban in rules.BANS:
+        if name.startswith(PRODUCT) and not name.startswith(ban.allowed):
+            for match in re.finditer(ban.pattern, text):
+                number = text.count("\n", 0, match.start()) + 1
+                yield number, f"{ban.name} is not allowed here; {ban.advice}"
+    has_header = not is_header and (root / name).with_suffix(".h").is_file()
     if not lines[0].startswith("//") and not has_header:
-        tree.error(name, 1, "a file without its why is banned, use two to six sentences on top")
-    if name.endswith(".h") and "#pragma once" not in lines:
-        tree.error(name, 1, "a header that can be included twice is banned, use #pragma once")
-    if len(lines) > LINES_MAX:
-        tree.error(name, len(lines), f"more than {LINES_MAX} lines are banned, use two files")
-    if name.endswith(".cc"):
-        check_listed(tree, name)
+        yield 1, "missing file comment"
+    if is_header and "#pragma once" not in lines:
+        yield 1, "missing #pragma once"
+    if len(lines) > MAX_LINES:
+        yield len(lines), f"more than {MAX_LINES} lines; split the file"
+    if not is_header and not is_listed(root, pathlib.PurePosixPath(name)):
+        yield 1, "not listed in a CMakeLists.txt"
 
 
-def types_defined(code):
-    """(line, namespace::name) of each type that C++ lines define for all of its namespace.
+def is_listed(root, source):
+    for directory in source.parents:
+        listing = root / directory / "CMakeLists.txt"
+        tokens = re.split(r"[\s()]+", listing.read_text("utf-8")) if listing.is_file() else []
+        if source.relative_to(directory).as_posix() in tokens:
+            return True
+    return False
 
-    Types inside functions, classes and unnamed namespaces are nobody else's and do not count.
-    """
-    found = []
-    scopes = []  # by open brace: the namespace's name, or None for anything else
-    said = ""    # since the last brace or semicolon
+
+def find_types(code):
+    """Yields (line number, qualified name) for the types defined directly in named namespaces."""
+    scopes = []  # For each open brace, the name of its namespace or None.
+    statement = ""
     for number, line in enumerate(code, 1):
         if re.match(r"\s*#", line):
             continue
-        for char in line + "\n":
-            if char not in "{};":
-                said += char
+        for token in re.split(r"([{};])", line + "\n"):
+            if token not in ("{", "}", ";"):
+                statement += token
                 continue
-            if char == "{":
-                space = re.search(r"\bnamespace\s*([\w:]+)\s*$", said)
-                defined = re.search(r"\b(?:struct|class|union|enum)\s+(\w+)(?:\s+final)?\s*"
-                                    r"(?::[^:].*)?$", said, re.S)
-                if defined and "(" not in said and None not in scopes and scopes:
-                    found.append((number, "::".join(scopes + [defined.group(1)])))
-                scopes.append(space.group(1) if space else None)
-            elif char == "}" and scopes:
+            if token == "{":
+                namespace = re.search(r"\bnamespace\s*([\w:]+)\s*$", statement)
+                definition = re.search(r"\b(?:struct|class|union|enum)\s+(\w+)(?:\s+final)?\s*"
+                                       r"(?::[^:].*)?$", statement, re.S)
+                if definition and "(" not in statement and scopes and None not in scopes:
+                    yield number, "::".join(scopes + [definition[1]])
+                scopes.append(namespace[1] if namespace else None)
+            elif token == "}" and scopes:
                 scopes.pop()
-            said = ""
-    return found
+            statement = ""
 
 
-def check_one_definition(tree, name, code):
-    """Two types of one name are one to the linker, which keeps the functions of either."""
-    if name.startswith("tests/"):
-        return
-    for number, defined in types_defined(code):
-        first = tree.types.setdefault(defined, name)
+def check_one_definition_rule(name, code, defining_files):
+    """The linker silently merges the member functions of two types with the same name."""
+    for number, type_name in find_types(code):
+        first = defining_files.setdefault(type_name, name)
         if first != name:
-            tree.error(name, number, f"a second type {defined} is banned, {first} has the first")
+            yield number, f"{type_name} is already defined in {first}"
 
 
-def check_listed(tree, name):
-    folder = pathlib.PurePosixPath(name).parent
-    while folder.parts:
-        listing = tree.root / folder / "CMakeLists.txt"
-        if listing.is_file():
-            relative = pathlib.PurePosixPath(name).relative_to(folder).as_posix()
-            if relative in re.split(r"[\s()]+", listing.read_text(encoding="utf-8")):
-                return
-        folder = folder.parent
-    tree.error(name, 1, "a source that no target lists is banned, use a line in CMakeLists.txt")
-
-
-def check_text(tree, name, lines):
-    fenced = False
+def check_text(root, name, lines):
+    for number, line in enumerate_prose(lines):
+        # Tables, links and generated files cannot be wrapped.
+        is_exempt = name.endswith(".md") and (line.startswith("|") or "](" in line)
+        if len(line) > MAX_COLUMNS and not is_exempt and not name.endswith(".schema.json"):
+            yield number, f"{len(line)} columns; the limit is {MAX_COLUMNS}"
     for number, line in enumerate(lines, 1):
-        if line.startswith("```"):
-            fenced = not fenced
-        # Tables and shown output cannot be broken; links should not be.
-        free = name.endswith(".md") and (fenced or line.startswith("|") or "](" in line)
-        free = free or name.endswith(".schema.json")  # made by a test
-        if len(line) > COLUMNS_MAX and not free:
-            tree.error(name, number, f"a line of {len(line)} columns is banned, use {COLUMNS_MAX}")
         if line != line.rstrip():
-            tree.error(name, number, "a trailing blank is banned, use none")
+            yield number, "trailing whitespace"
         if "\t" in line:
-            tree.error(name, number, "a tab is banned, use blanks")
-        leftover = LEFTOVERS.search(line)
-        if leftover:
-            tree.error(name, number, f"{leftover.group()} is banned, use docs/limits.md or do it")
-        if MACHINE_PATHS.search(line):
-            tree.error(name, number, "a path of one machine is banned, use one from the root")
+            yield number, "tab character"
+        if MARKER.search(line):
+            yield number, "unfinished work; complete it or document the limit"
+        if MACHINE_PATH.search(line):
+            yield number, "machine-specific path"
+        for page in re.findall(r"(?<![\w/])docs/[\w/-]+\.md", line):
+            if not (root / page).is_file() and not name.startswith("tests/lint/"):
+                yield number, f"{page} does not exist"
     if lines[-1] != "":
-        tree.error(name, len(lines), "a last line without an end is banned, use a newline")
+        yield len(lines), "missing final newline"
     elif len(lines) > 1 and lines[-2] == "":
-        tree.error(name, len(lines) - 1, "an empty last line is banned, use none")
+        yield len(lines) - 1, "empty last line"
 
 
-def check_document(tree, name, lines):
-    fenced = False
-    titles = []
-    for number, line in enumerate(lines, 1):
-        if line.startswith("```"):
-            fenced = not fenced
-        elif not fenced and re.match(r"# \S", line):
-            titles.append(number)
+def check_vocabulary(name, lines):
+    replacements = list(rules.VOCABULARY.values())
+    for number, line in [(1, name), *enumerate(lines, 1)]:
+        words = re.sub(r"[_-]|(?<=[a-z])(?=[A-Z])", " ", line).lower()
+        if rules.VOCABULARY_MARKER not in line and (match := TERM.search(words)):
+            yield number, f"nonstandard term '{match[0]}'; use: {replacements[match.lastindex - 1]}"
+
+
+def check_document(path, lines):
+    titles = [number for number, line in enumerate_prose(lines) if re.match(r"# \S", line)]
     if len(titles) != 1:
-        at = titles[1] if titles else 1
-        tree.error(name, at, f"a document with {len(titles)} titles is banned, use exactly one")
+        yield titles[1] if titles else 1, f"{len(titles)} titles; expected one"
+    for number, line in enumerate_prose(lines):
+        for target in re.findall(r"\]\(([^):#\s]+)[)#]", line):
+            if not (path.parent / target).exists():
+                yield number, f"dead link to {target}"
 
 
-def check_scenario(tree, name, lines):
-    for key in ("title", "teaches"):
+def check_scenario(lines):
+    for key in ("title", "description"):
         if not any(re.match(key + r":\s*\S", line) for line in lines):
-            tree.error(name, 1, f"a scenario without '{key}' is banned, use '{key}: ...'")
+            yield 1, f"a built-in scenario needs '{key}'"
 
 
-def check_map(tree):
-    """Every folder with sources says in docs/map.md what it does, and no other folder does."""
-    name = "docs/map.md"
-    if not (tree.root / name).is_file():
+def check_directory_table(lines, files):
+    """The architecture page has one table row for each source directory, and for no other."""
+    rows = {match[1].rstrip("/"): number for number, line in enumerate(lines, 1)
+            if (match := re.match(r"\| `((?:sim|models|cli)(?:/[\w/]*)?)` \|", line))}
+    directories = {str(parent) for name in files if name.startswith(PRODUCT)
+                   for parent in list(pathlib.PurePosixPath(name).parents)[:-1]}
+    for directory in directories - set(rows):
+        yield 1, f"no row for {directory}"
+    for directory in set(rows) - directories:
+        yield rows[directory], f"{directory} does not exist"
+
+
+def check_file(root, name, files, defining_files):
+    try:
+        lines = (root / name).read_text("utf-8").split("\n")
+    except UnicodeDecodeError:
+        yield 1, "not UTF-8 text; binary files belong in tests/data"
         return
-    rows = {match[1].rstrip("/"): number for number, line in enumerate(tree.lines(name), 1)
-            if (match := re.match(r"\| `([^`]+)` \|", line))}
-    folders = {str(parent) for file in tree.files() if file.startswith(("sim/", "models/", "cli/"))
-               for parent in list(pathlib.PurePosixPath(file).parents)[:-1]}
-    folders = {folder for folder in folders if not folder.endswith("/web")}
-    for folder in sorted(folders - set(rows)):
-        tree.error(name, 1, f"a folder without a row is banned, use '| `{folder}` | its job |'")
-    for folder in sorted(set(rows) - folders):
-        tree.error(name, rows[folder], f"a row for no folder is banned, use none for '{folder}'")
+    yield from check_text(root, name, lines)
+    if not name.startswith(rules.VOCABULARY_EXEMPT):
+        yield from check_vocabulary(name, lines)
+    if name.endswith((".h", ".cc")):
+        code = strip_comments_and_literals(lines)
+        yield from check_source(root, name, lines, code)
+        if name.startswith(PRODUCT):
+            yield from check_one_definition_rule(name, code, defining_files)
+    if name.endswith(".md"):
+        yield from check_document(root / name, lines)
+    if name.startswith("scenarios/") and name.endswith((".yaml", ".yml")):
+        yield from check_scenario(lines)
+    if name == ARCHITECTURE:
+        yield from check_directory_table(lines, files)
 
 
-def check(root):
-    """All breaches under `root`, as (file, line, text), in order."""
-    tree = Tree(root)
-    for name in tree.files():
-        try:
-            lines = tree.lines(name)
-        except UnicodeDecodeError:
-            tree.error(name, 1, "a file that is not UTF-8 text is banned, use tests/data/")
-            continue
-        check_text(tree, name, lines)
-        if name.endswith((".h", ".cc")):
-            check_source(tree, name, lines)
-        if name.endswith(".md"):
-            check_document(tree, name, lines)
-        if name.startswith("scenarios/") and name.endswith((".yaml", ".yml")):
-            check_scenario(tree, name, lines)
-    check_map(tree)
-    return sorted(tree.errors)
+def check_tree(root):
+    """Returns all violations under `root` as a sorted list of (file, line number, message)."""
+    files, defining_files = list_files(root), {}
+    return sorted({(name, *error) for name in files
+                   for error in check_file(root, name, files, defining_files)})
 
 
-def main():
-    root = pathlib.Path(sys.argv[1]) if len(sys.argv) > 1 else pathlib.Path(__file__).parents[2]
-    errors = check(root)
-    print("".join(f"{name}:{line}: error: {text}\n" for name, line, text in errors), end="")
-    if errors:
-        print(f"{len(errors)} breaches")
+def main(args):
+    errors = check_tree(pathlib.Path(args[0]) if args else pathlib.Path(__file__).parents[2])
+    for name, number, message in errors:
+        print(f"{name}:{number}: error: {message}")
     return 1 if errors else 0
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(main(sys.argv[1:]))

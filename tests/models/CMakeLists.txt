@@ -1,4 +1,4 @@
-# Tests of floor 2, room by room.
+# Tests of the models layer, one directory per module.
 add_subdirectory(protocol)
 add_subdirectory(node)
 add_subdirectory(operator)

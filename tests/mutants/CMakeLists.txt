@@ -1,4 +1,4 @@
-# Mutation testing of models/node (docs/mutants.md). These targets are built only on request.
+# Mutation testing of models/node (docs/internals/mutation-testing.md). Built only on request.
 get_target_property(sources slotlab_node SOURCES)
 # beliefs.cc only formats state for display.
 list(REMOVE_ITEM sources beliefs.cc)
@@ -14,7 +14,7 @@ add_custom_command(
   VERBATIM)
 
 add_library(slotlab_mutated_node OBJECT EXCLUDE_FROM_ALL
-  ${mutated_sources} ${PROJECT_SOURCE_DIR}/models/node/beliefs.cc)
+  ${mutated_sources} ${PROJECT_SOURCE_DIR}/models/node/local_view.cc)
 target_link_libraries(slotlab_mutated_node PRIVATE slotlab_node)
 target_compile_options(slotlab_mutated_node PRIVATE
   -w -include ${CMAKE_CURRENT_SOURCE_DIR}/mutation.h $<$<CONFIG:Release>:-O1>)
@@ -28,4 +28,4 @@ foreach(test node_ownership_test node_receive_test node_actor_test node_failover
              node_commands_test node_routing_table_test)
   target_sources(slotlab_mutants PRIVATE $<TARGET_OBJECTS:${test}>)
 endforeach()
-target_link_libraries(slotlab_mutants PRIVATE slotlab_cli slotlab_node_lab rapidcheck GTest::gtest)
+target_link_libraries(slotlab_mutants PRIVATE slotlab_cli slotlab_test_node rapidcheck GTest::gtest)

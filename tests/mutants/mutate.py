@@ -94,7 +94,7 @@ def mutate_comparison(source, node):
     a, b = source.of(left), source.of(right)
     begin, end = left.extent.end.offset, right.extent.start.offset
     if b == "0" and sign in ("==", "!=", ">"):
-        name = {"==": "none", "!=": "some", ">": "more"}[sign]
+        name = {"==": "is_zero", "!=": "is_nonzero", ">": "is_positive"}[sign]
         n = source.mutant(node, f"{a} {sign} 0 becomes {a} {'<=' if sign == '==' else '>'} 1")
         source.around(node, f"::slotlab::mutation::{name}({n}, (", "")
         source.edits.append((begin, 0, 1, "))", right.extent.end.offset - begin))

@@ -29,25 +29,25 @@ inline bool active(int n) {
   return run.chosen == n;
 }
 
-// a < b, which becomes a <= b, and the like.
+// Mutates a comparison operator, for example a < b to a <= b.
 template <class Original, class Mutated, class A, class B>
 bool compare(int n, const A& a, const B& b) {
   return active(n) ? Mutated{}(a, b) : Original{}(a, b);
 }
-// a == 0, which becomes a <= 1; a != 0 and a > 0, which become a > 1.
+// Mutate comparisons with zero: a == 0 becomes a <= 1, and both a != 0 and a > 0 become a > 1.
 template <class A>
-bool none(int n, const A& a) {
+bool is_zero(int n, const A& a) {
   return active(n) ? a <= A{1} : a == A{0};
 }
 template <class A>
-bool some(int n, const A& a) {
+bool is_nonzero(int n, const A& a) {
   return active(n) ? a > A{1} : a != A{0};
 }
 template <class A>
-bool more(int n, const A& a) {
+bool is_positive(int n, const A& a) {
   return active(n) ? a > A{1} : a > A{0};
 }
-// An optional or pointer that is declared in a condition, which becomes empty.
+// Mutates an optional or pointer that is declared in a condition to be empty.
 template <class T>
 T value(int n, T original) {
   return active(n) ? T{} : original;

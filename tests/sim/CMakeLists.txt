@@ -1,4 +1,4 @@
-# The engine's tests, room by room.
+# Tests of sim/, with one directory per module.
 add_subdirectory(base)
 add_subdirectory(random)
 add_subdirectory(time)

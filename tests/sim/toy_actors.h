@@ -1,11 +1,11 @@
-// Small systems whose every run can be worked out with pencil and paper: the drivers' test pieces.
+// Test fixtures for the drivers: actors simple enough that their runs can be derived by hand.
 //
-//   ping-pong   A serves a numbered ball, B sends it back, a given number of times
-//   ring        a token goes round among n actors, a given number of rounds
-//   counter     counts up and now and then saves; a crash forgets what was not saved
-//   beater      sends a heartbeat to every peer for ever, and remembers whom it heard
-//   guest       leaves after a while, sooner if a message told it to hurry
-//   caller      asks a server for the next number, and asks again if no answer comes
+//   Player           ping-pong: A sends a number and B echoes it, a given number of times
+//   RingMember       passes a token around a ring for a given number of rounds
+//   Counter          increments and saves a value; a crash loses unsaved increments
+//   HeartbeatSender  sends heartbeats to all peers indefinitely and records which peers sent one
+//   OneShotTimer     fires once, sooner if it has received a message
+//   Caller           requests the next number from a Server and retries if the call fails
 #pragma once
 
 #include <memory>
@@ -30,7 +30,7 @@ inline std::uint32_t number_in(const Message& message) {
 inline MessagePtr number(std::uint32_t n) { return std::make_shared<Number>(n); }
 constexpr ActorId id(std::size_t n) { return ActorId{static_cast<std::uint8_t>(n)}; }
 
-// Gives a toy clone() and encode() from its copy constructor and members().
+// CRTP base that derives clone() from the copy constructor and encode() from members().
 template <class Self>
 class Toy : public Actor {
  public:
@@ -164,7 +164,7 @@ class Counter : public Toy<Counter> {
   bool stopped_ = false;
 };
 
-// Hearing from a peer restarts the countdown of the heartbeat to it if `hearing_rearms`.
+// With `rearm_on_receive`, a message from a peer restarts the heartbeat timer for that peer.
 class Beater : public Toy<Beater> {
  public:
   Beater(std::vector<ActorId> peers, Times delay, bool hearing_rearms = false)
@@ -199,7 +199,7 @@ class Beater : public Toy<Beater> {
   std::set<ActorId> heard_;
 };
 
-// Leaves after a long while, or after a short one once it was told to hurry.
+// Fires after `long_delay`, or after `short_delay` once it has received a message.
 class Guest : public Toy<Guest> {
  public:
   Guest(Duration long_while, Duration short_while, std::uint8_t budget = kNoBudget)
@@ -213,7 +213,7 @@ class Guest : public Toy<Guest> {
   }
   void take(StepCode, Effects&) override { left_ = true; }
   void receive(ActorId, std::uint8_t, const Message&, Effects&) override { hurried_ = true; }
-  Sentence step_text(StepCode) const override { return {.what = "leaves"}; }
+  Sentence step_text(StepCode) const override { return {.what = "fires"}; }
 
  private:
   Duration long_, short_;
@@ -239,11 +239,11 @@ class Caller : public Toy<Caller> {
   void receive(ActorId, std::uint8_t, const Message&, Effects&) override { ++answers_; }
   void no_answer(ActorId, const Message&, Effects& effects) override {
     ++failures_;
-    effects.note("no answer");
+    effects.note("no reply");
   }
-  Sentence step_text(StepCode) const override { return {.what = "asks"}; }
+  Sentence step_text(StepCode) const override { return {.what = "calls"}; }
   std::string message_text(const Message& message) const override {
-    return "answer " + std::to_string(number_in(message));
+    return "reply " + std::to_string(number_in(message));
   }
   std::uint32_t phase() const override { return answers_ + failures_; }
   std::uint32_t answers() const { return answers_; }
@@ -363,7 +363,7 @@ inline std::shared_ptr<const System> make_system(SystemSpec spec) {
   return std::make_shared<const System>(std::move(spec));
 }
 
-// The living actor, as what it is.
+// Returns an actor downcast to its concrete type.
 template <class Kind>
 const Kind& as(const SystemView& view, std::size_t actor) {
   return dynamic_cast<const Kind&>(view.actor(id(actor)));

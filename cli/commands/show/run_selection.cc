@@ -14,11 +14,11 @@
 namespace slotlab::cli {
 namespace {
 
-// More than explanations search unasked: the lessons on failovers need up to 305,000 states.
+// Higher than the default for explanations: the failover lessons need up to 305,000 states.
 constexpr std::uint64_t kTellingStatesMax = 500'000;
 
-// How many of the events of the whole run are needed for `events` events of the reduced one: what
-// the reduction left out are deliveries that changed nothing.
+// Returns the length of the shortest prefix of `trace` that contains `events` events of the reduced
+// run. The reduction omits deliveries of inert messages.
 std::size_t in_whole_run(const sim::Space& reduced, const sim::Trace& trace, std::size_t events) {
   std::size_t low = 0, high = trace.events.size();
   while (low < high) {
@@ -39,7 +39,7 @@ std::vector<PageExplanation::Ordering> orderings_of(const Json& explained) {
   std::vector<PageExplanation::Ordering> orderings;
   for (const Json& one : explained.at("deciding_orderings")) {
     for (const Json& each : one.at("orderings")) {
-      // One event alone may decide; then there is none after it.
+      // "after" is null if a single event decides the outcome.
       const Json& after = each.at("after");
       orderings.push_back({each.at("before").get<std::string>(),
                            after.is_null() ? std::string() : after.get<std::string>(),
@@ -57,7 +57,7 @@ PageExplanation page_explanation(const Subject& subject, const ExplanationReport
                        .remedy = explained.remedy,
                        .no_return = std::nullopt,
                        .orderings = orderings_of(explanation_json(subject, explained))};
-  // A run that ends before the point of no return was lengthened for the explanation.
+  // The explanation extends a trace that ends early, so the point of no return may lie beyond it.
   if (explained.why->given == 0 || explained.why->no_return <= explained.why->given) {
     page.no_return = in_whole_run(*subject.space, trace, explained.why->no_return);
   }
@@ -86,7 +86,7 @@ ChosenRun telling_run(const Subject& subject, const std::optional<std::string>& 
     const std::string about = subject.space->property_name(*explained.property);
     ChosenRun chosen =
         searched_run(subject, run_explained(explained), about,
-                     fmt::format("a run with the fewest faults in which '{}' is violated", about));
+                     fmt::format("a counterexample for '{}' with the fewest faults", about));
     chosen.explanation = page_explanation(subject, explained, chosen.trace);
     chosen.verdict = sim::Verdict::violated;
     return chosen;
@@ -109,7 +109,7 @@ ChosenRun telling_run(const Subject& subject, const std::optional<std::string>& 
   ChosenRun chosen =
       complete && witness != found.rend()
           ? searched_run(subject, *witness->run, witness->name,
-                         fmt::format("a shortest run in which '{}' is reached", witness->name))
+                         fmt::format("a shortest witness for '{}'", witness->name))
           : timed_run(subject, 1, 200);
   const std::string result = !complete  ? "inconclusive: " + explained.gave_up
                              : property ? fmt::format("'{}' is not violated", *property)

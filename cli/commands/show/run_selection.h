@@ -1,6 +1,5 @@
-// Which run `slotlab show` shows: of a scenario one that violates something, else one in which a
-// situation is reached; with a seed, one in virtual time; or a saved one. Whatever it is, it
-// becomes a trace, so that all ways to show it begin alike.
+// Selects the run that `slotlab show` displays: a counterexample, a witness or a timed simulation.
+// Each is converted to a trace, the common input of all output formats.
 #pragma once
 
 #include <cstdint>
@@ -16,20 +15,22 @@ namespace slotlab::cli {
 
 struct ChosenRun {
   sim::Trace trace;
-  std::string origin;  // "a run in virtual time, seed 32"
+  std::string origin;  // e.g. "a run in virtual time, seed 32"
   std::optional<PageExplanation> explanation;
-  std::string about;  // the property that is violated or reached; empty: none was looked for
+  std::string about;  // the violated or reached property, or empty
   std::optional<sim::Verdict> verdict = {};  // none: no search, and no liveness violation
 };
 
-// With the fewest faults that violate `property`, or anything; if all runs cannot be searched, or
-// nothing is violated, another one, as its origin says.
+// Returns the counterexample with the fewest faults for `property` (default: any property). If
+// there is none or the search is incomplete, returns a witness or a timed run; `origin` and
+// `verdict` report which.
 ChosenRun telling_run(const Subject& subject, const std::optional<std::string>& property,
                       SearchOptions search);
-// At most `steps` events in virtual time, with faults drawn from the seed as well.
+// Simulates at most `steps` events in virtual time. `seed` determines both delays and faults.
 ChosenRun timed_run(const Subject& subject, std::uint64_t seed, std::uint64_t steps);
-// Why the saved run violates `property`, or what it names or breaks; none: it breaks nothing, or
-// there was too much to search.
+// Explains how `trace` violates `property`, which defaults to the property recorded in the trace,
+// then to the first violated one. Returns nullopt if there is no violation or the search exceeds
+// its budget.
 std::optional<PageExplanation> explanation_of(const Subject& subject, const sim::Trace& trace,
                                               const std::string& path,
                                               const std::optional<std::string>& property,

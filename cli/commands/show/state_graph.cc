@@ -7,12 +7,12 @@
 #include "sim/base/quantities.h"
 #include "models/analysis/check/trace_replay.h"
 #include "sim/behaviour/system_space.h"
-#include "sim/export/belief_graph.h"
+#include "sim/export/view_graph.h"
 
 namespace slotlab::cli {
 namespace {
 
-constexpr std::uint64_t kDrawnStatesMax = 50'000;  // unless the command line says otherwise
+constexpr std::uint64_t kDrawnStatesMax = 50'000;  // default for --max-states
 
 }  // namespace
 
@@ -26,7 +26,7 @@ StateGraph state_graph(const Subject& subject, const sim::Trace* trace,
   const sim::ExploreResult result = sim::explore(*subject.space, how);
   if (!result.complete) {
     return {.dot = {},
-            .gave_up = fmt::format("the search was ended by {} after {}", result.stopped_by,
+            .gave_up = fmt::format("the search was stopped by {} after {}", result.stopped_by,
                                    counted(result.states, "state"))};
   }
   sim::EventGraph graph;

@@ -1,4 +1,4 @@
-// The state graph by what the nodes believe, or the part of it around a run, as a picture.
+// Exports the state graph in DOT format, merging states that have the same local views.
 #pragma once
 
 #include <string>
@@ -11,10 +11,11 @@ namespace slotlab::cli {
 
 struct StateGraph {
   std::string dot;
-  std::string gave_up;  // why there is none; empty: there is
+  std::string gave_up;  // why the graph could not be built; empty on success
 };
 
-// `trace` may be null. REQUIRES: it is a run of the subject.
+// Builds the whole graph, or only the neighbourhood of `trace` if that is not null.
+// REQUIRES: `trace` replays on `target`.
 StateGraph state_graph(const Subject& subject, const sim::Trace* trace,
                        const SearchOptions& search);
 

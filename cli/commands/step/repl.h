@@ -1,6 +1,5 @@
-// The conversation of `slotlab step`: a line is read as a command, the session does it, and what a
-// person wants to read comes back as text. No input or output happens here, so that every command
-// is tested by its text alone.
+// The command interpreter of `slotlab step`. It applies commands to a StepSession and returns their
+// output as text, without terminal I/O.
 #pragma once
 
 #include <string>
@@ -11,17 +10,17 @@
 namespace slotlab::cli {
 
 struct Heard {
-  std::string text;    // what to print; whole lines
-  bool wrong = false;  // the line was not understood, or cannot be done: `text` says why
+  std::string text;  // newline-terminated output
+  bool wrong = false;  // if true, `text` is the error message
   bool quit = false;
 };
 
 class Talk {
  public:
-  // REQUIRES: `session` outlives it.
+  // REQUIRES: `session` outlives this object.
   explicit Talk(Session& session);
 
-  // What to show before the first command.
+  // Returns the text to print before the first prompt.
   std::string greeting() const;
   Heard hear(const std::string& line);
 
@@ -39,8 +38,8 @@ class Talk {
   Heard go_to_mark(const Words& words);
   Heard mark(const Words& words);
 
-  std::string here() const;             // number of events, what just changed, properties
-  std::string choices(bool all) const;  // the numbered list
+  std::string here() const;  // the last event and its effects
+  std::string choices(bool all) const;  // numbered; truncated unless `all`
   std::string changed_properties(const std::vector<bool>& before) const;
   std::string properties() const;
   std::string event_words(sim::Action action) const;

@@ -15,7 +15,7 @@ void Session::forget_future() {
 
 void Session::record(const sim::World::Event& event) {
   actions_.push_back(event.action);
-  story_.events.push_back(tell(*subject_.system, event));
+  story_.events.push_back(make_timeline_event(*subject_.system, event));
   ++at_;
 }
 

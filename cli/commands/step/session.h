@@ -1,7 +1,5 @@
-// A run that a person walks through: where they are, how they came there, what lies ahead if they
-// went back, and the places that they named. It knows nothing of commands or printing. The state is
-// recomputed from the start whenever the person jumps, so that any point can be returned to and
-// branched from.
+// The state of `slotlab step`: the event history, the current position in it, and bookmarks. Moving
+// backwards replays the history from the initial state.
 #pragma once
 
 #include <cstddef>
@@ -19,33 +17,34 @@ namespace slotlab::cli {
 
 class Session {
  public:
-  // REQUIRES: `subject` has a system and outlives the session.
+  // REQUIRES: `target` has a system and outlives the session.
   explicit Session(const Subject& subject);
 
   const Subject& subject() const { return subject_; }
   const sim::World& world() const { return world_; }
-  std::size_t at() const { return at_; }                      // events before the present
-  std::size_t known() const { return story_.events.size(); }  // at() or more: what can be gone to
-  const Timeline& story() const { return story_; }            // of all that is known
+  std::size_t at() const { return at_; }  // number of events executed
+  std::size_t known() const { return story_.events.size(); }  // includes undone events
+  const Timeline& story() const { return story_; }  // includes undone events
 
-  // Takes the event; what was known beyond the present is forgotten. REQUIRES: it is possible.
+  // Executes `action` and discards any undone events. REQUIRES: `action` is enabled.
   void take(sim::Action action);
-  // REQUIRES: n <= known().
+  // Moves to the state after `n` events. REQUIRES: n <= history_size().
   void go_to(std::size_t n);
   enum class Player : std::uint8_t { timed, random };
-  // Lets a driver take `events` events at most; returns how many it took.
+  // Runs `driver` for at most `events` events. Returns the number executed.
   std::size_t play(Player player, std::uint64_t events, std::uint64_t seed);
-  // Takes the events of these sentences. Returns how many were possible in turn.
+  // Executes events by label, stopping at the first that is not enabled. Returns the number
+  // executed.
   std::size_t follow(const std::vector<std::string>& sentences);
 
-  // Names the present, with the way that led to it. A name that exists moves here.
+  // Saves the current position and its history as `name`, replacing any bookmark of that name.
   void mark(const std::string& name);
-  // False if nothing bears the name.
+  // Returns false if there is no such bookmark.
   bool go_to_mark(const std::string& name);
-  // Name and number of events, by name.
+  // Returns (name, position) pairs, sorted by name.
   std::vector<std::pair<std::string, std::size_t>> marks() const;
 
-  // What each property says of the present: by property, true or false.
+  // Evaluates each property of the target in the current state.
   std::vector<bool> truths() const;
 
  private:

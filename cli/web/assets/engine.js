@@ -1,45 +1,49 @@
-// The engine, as the page speaks to it: questions and promised answers (GameTable in game.h).
+// Asynchronous client for the WebAssembly engine. PlaygroundApi in cli/web/playground.h documents
+// the requests.
 
-import { at } from "./dom.js";
+import { byId } from "./dom.js";
 
-let compiled = null;  // a promise of the module, which all workers share
-function engineModule() {
+let compiled = null; // promise of the module, shared by all workers
+function compileEngine() {
   if (compiled) return compiled;
-  const packed = Uint8Array.from(atob(at("engine").textContent), (c) => c.charCodeAt(0));
-  at("engine").remove();
-  const plain = new Blob([packed]).stream().pipeThrough(new DecompressionStream("gzip"));
+  const compressed = Uint8Array.from(atob(byId("engine").textContent), (c) => c.charCodeAt(0));
+  byId("engine").remove();
+  const decompressed = new Blob([compressed]).stream().pipeThrough(new DecompressionStream("gzip"));
   compiled = WebAssembly.compileStreaming(
-      new Response(plain, { headers: { "Content-Type": "application/wasm" } }));
+    new Response(decompressed, { headers: { "Content-Type": "application/wasm" } }),
+  );
   return compiled;
 }
 
 export class Engine {
   constructor() {
-    const code = new Blob([at("worker").textContent], { type: "text/javascript" });
+    const code = new Blob([byId("worker").textContent], { type: "text/javascript" });
     this.worker = new Worker(URL.createObjectURL(code));
-    this.waiting = new Map();
+    this.pending = new Map();
     this.progress = () => {};
     this.worker.onmessage = ({ data }) => {
       if (data.progress !== undefined) {
         this.progress(data.progress);
         return;
       }
-      const { done, fail } = this.waiting.get(data.number);
-      this.waiting.delete(data.number);
-      if (data.told.error) fail(data.told.error);
-      else done(data.told);
+      const { resolve, reject } = this.pending.get(data.id);
+      this.pending.delete(data.id);
+      if (data.response.error) reject(data.response.error);
+      else resolve(data.response);
     };
-    this.ready = engineModule().then((module) => this.worker.postMessage({ module }));
-    this.asked = 0;
+    this.ready = compileEngine().then((module) => this.worker.postMessage({ module }));
+    this.lastRequestId = 0;
   }
-  // An answer, or a failure {text, line, column}.
-  async ask(question) {
+  // Resolves to the response, or rejects with {text, line, column}.
+  async send(request) {
     await this.ready;
-    const number = ++this.asked;
-    return new Promise((done, fail) => {
-      this.waiting.set(number, { done, fail });
-      this.worker.postMessage({ number, question });
+    const id = ++this.lastRequestId;
+    return new Promise((resolve, reject) => {
+      this.pending.set(id, { resolve, reject });
+      this.worker.postMessage({ id, request });
     });
   }
-  end() { this.worker.terminate(); }
+  terminate() {
+    this.worker.terminate();
+  }
 }

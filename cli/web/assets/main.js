@@ -1,69 +1,74 @@
-// Puts the parts of the page together and begins at the place of the address.
+// Entry point: initializes the components and navigates to the position in the URL.
 
-import { tellAround } from "./around.js";
-import { showBeside } from "./beside.js";
-import { showCluster, startCluster } from "./cluster.js";
-import { showDiagram, startDiagram } from "./diagram.js";
-import { at, forgetSizes, plural } from "./dom.js";
-import { showFacts, startFacts } from "./facts.js";
-import { showHolds } from "./holds.js";
-import { about, onMove, readAddress } from "./journey.js";
-import { chooseSlot } from "./reading.js";
-import { showPossible, showWhy } from "./possible.js";
-import { startGame, tellWhatIsMissing } from "./play.js";
-import { press, showNow, showTime, showVerdict, startTime } from "./time.js";
+import { notifyParent } from "./embedding.js";
+import { showComparison } from "./comparison.js";
+import { showCluster, initCluster } from "./cluster.js";
+import { showDiagram, initDiagram } from "./diagram.js";
+import { byId, clearSizeCache, pluralize } from "./dom.js";
+import { showLocalViews, initLocalViews } from "./local_views.js";
+import { showProperties } from "./properties.js";
+import { page, onMove, navigateToHash } from "./navigation.js";
+import { selectDefaultSlot } from "./state_view.js";
+import { showEnabledEvents, showExplanation } from "./enabled_events.js";
+import { initToolbar, warnIfLinkTruncated } from "./toolbar.js";
+import { handleKey, showLastEvent, showTimeline, showVerdict, initTimeline } from "./timeline.js";
 
-at("title").textContent = about.title;
-document.title = `${about.title}: a run`;
-const inAnother = parent !== window;  // which has told what this is
-at("origin").textContent = about.game
-    ? `Choose what happens next. Can you make it so that nobody has slot ${about.slots[0]}?`
-    : inAnother ? about.dialect
-                : `${about.dialect}, ${plural(about.run.length, "event")}: ${about.origin}`;
+byId("title").textContent = page.title;
+document.title = `${page.title}: trace`;
+const isEmbedded = parent !== window; // The parent page describes the trace.
+byId("origin").textContent = page.playground
+  ? `Choose the next event. Try to leave slot ${page.slots[0]} without an owner.`
+  : isEmbedded
+    ? page.dialect
+    : `${page.dialect}, ${pluralize(page.run.length, "event")}: ${page.origin}`;
 
 onMove(() => {
   showVerdict();
   showCluster();
-  showBeside();
-  showPossible();
-  showNow();
-  showTime();
+  showComparison();
+  showEnabledEvents();
+  showLastEvent();
+  showTimeline();
   showDiagram(true);
-  showWhy();
-  showFacts();
-  showHolds();
-  tellAround();
+  showExplanation();
+  showLocalViews();
+  showProperties();
+  notifyParent();
 });
-startCluster();
-startTime();
-startDiagram();
-startFacts();
-chooseSlot();
-startGame();
+initCluster();
+initTimeline();
+initDiagram();
+initLocalViews();
+selectDefaultSlot();
+initToolbar();
 
-at("help").addEventListener("click", () => at("words").showModal());
-at("share").addEventListener("click", async () => {
+byId("help").addEventListener("click", () => byId("help-dialog").showModal());
+byId("share").addEventListener("click", async () => {
   try {
     await navigator.clipboard.writeText(location.href);
-    at("share").textContent = "Copied";
-  } catch {  // the reader has forbidden it
-    prompt("The address of this place:", location.href);
+    byId("share").textContent = "Copied";
+  } catch {
+    // Clipboard access was denied.
+    prompt("Link to this state:", location.href);
   }
-  setTimeout(() => { at("share").textContent = "Copy link"; }, 2000);
+  setTimeout(() => {
+    byId("share").textContent = "Copy link";
+  }, 2000);
 });
 let width = 0;
 new ResizeObserver(([{ contentRect }]) => {
   if (contentRect.width === width) return;
   width = contentRect.width;
-  forgetSizes();
+  clearSizeCache();
   showCluster();
-  showBeside();
+  showComparison();
   showDiagram(false);
 }).observe(document.querySelector("main"));
-addEventListener("hashchange", readAddress);
+addEventListener("hashchange", navigateToHash);
 addEventListener("keydown", (event) => {
-  const elsewhere = document.querySelector("dialog[open]") || event.target.tagName === "SELECT";
-  if (event.ctrlKey || event.altKey || event.metaKey || elsewhere) return;
-  if (press(event)) event.preventDefault();
+  const handledElsewhere =
+    document.querySelector("dialog[open]") || event.target.tagName === "SELECT";
+  if (event.ctrlKey || event.altKey || event.metaKey || handledElsewhere) return;
+  if (handleKey(event)) event.preventDefault();
 });
-readAddress().then(tellWhatIsMissing);
+navigateToHash().then(warnIfLinkTruncated);

@@ -1,60 +1,66 @@
-// The engine in a thread of its own, so that the page never waits for it. What it needs of a system
-// it gets here: a clock, and somebody who hears how far a search is.
+// Runs the WebAssembly engine in a Web Worker so that it does not block the page. Implements the
+// WASI calls that the engine needs, mainly a clock and progress output.
 
-const text = new TextDecoder();
+const decoder = new TextDecoder();
 let engine = null;
 const memory = () => new DataView(engine.memory.buffer);
-const bytes = (at, length) => new Uint8Array(engine.memory.buffer, at, length);
+const bytes = (pointer, length) => new Uint8Array(engine.memory.buffer, pointer, length);
 
-const BAD_FILE = 8;  // what WASI answers about a file that nobody has opened
+const EBADF = 8; // returned by all unimplemented WASI calls
 const host = {
-  clock_time_get(clock, precision, at) {
-    memory().setBigUint64(at, BigInt(Math.round(performance.now() * 1e6)), true);
+  clock_time_get(clock, precision, pointer) {
+    memory().setBigUint64(pointer, BigInt(Math.round(performance.now() * 1e6)), true);
     return 0;
   },
-  fd_write(file, parts, count, written) {
-    let said = "", length = 0;
+  fd_write(fd, iovecs, count, written) {
+    let output = "",
+      length = 0;
     for (let i = 0; i < count; ++i) {
-      const size = memory().getUint32(parts + 8 * i + 4, true);
-      said += text.decode(bytes(memory().getUint32(parts + 8 * i, true), size));
+      const size = memory().getUint32(iovecs + 8 * i + 4, true);
+      output += decoder.decode(bytes(memory().getUint32(iovecs + 8 * i, true), size));
       length += size;
     }
     memory().setUint32(written, length, true);
-    postMessage({ progress: said.replace(/\r|\x1b\[\w/g, "") });
+    postMessage({ progress: output.replace(/\r|\x1b\[\w/g, "") });
     return 0;
   },
-  // Standard error is a terminal: there the engine tells its progress.
-  fd_fdstat_get(file, at) {
-    bytes(at, 24).fill(0);
-    memory().setUint8(at, file === 2 ? 2 : 4);
+  // Report stderr as a terminal so that the engine prints search progress.
+  fd_fdstat_get(fd, pointer) {
+    bytes(pointer, 24).fill(0);
+    memory().setUint8(pointer, fd === 2 ? 2 : 4);
     return 0;
   },
-  random_get(at, length) { bytes(at, length).fill(0); return 0; },
+  random_get(pointer, length) {
+    bytes(pointer, length).fill(0);
+    return 0;
+  },
   environ_sizes_get(count, size) {
     memory().setUint32(count, 0, true);
     memory().setUint32(size, 0, true);
     return 0;
   },
   environ_get: () => 0,
-  proc_exit(status) { throw new Error(`the engine has ended with status ${status}`); },
+  proc_exit(status) {
+    throw new Error(`the engine exited with status ${status}`);
+  },
 };
 
 async function start(module) {
-  const wanted = {};
+  const imports = {};
   for (const { module: from, name } of WebAssembly.Module.imports(module)) {
-    wanted[from] = wanted[from] || {};
-    wanted[from][name] = host[name] || (() => BAD_FILE);
+    imports[from] = imports[from] || {};
+    imports[from][name] = host[name] || (() => EBADF);
   }
-  engine = (await WebAssembly.instantiate(module, wanted)).exports;
+  engine = (await WebAssembly.instantiate(module, imports)).exports;
   engine._initialize();
 }
 
-function answer(question) {
-  const asked = new TextEncoder().encode(JSON.stringify(question));
-  const at = engine.request(asked.length);
-  bytes(at, asked.length).set(asked);
-  const length = engine.answer();
-  return JSON.parse(text.decode(bytes(engine.answered(), length)));
+function handleRequest(request) {
+  const encoded = new TextEncoder().encode(JSON.stringify(request));
+  const pointer = engine.request(encoded.length);
+  bytes(pointer, encoded.length).set(encoded);
+  const length = engine.handle();
+  return JSON.parse(decoder.decode(bytes(engine.response(), length)));
 }
 
 let started = null;
@@ -65,8 +71,9 @@ onmessage = async ({ data }) => {
   }
   try {
     await started;
-    postMessage({ number: data.number, told: answer(data.question) });
-  } catch (error) {  // of the engine itself, which cannot go on
-    postMessage({ number: data.number, told: { error: { text: String(error), line: 0 } } });
+    postMessage({ id: data.id, response: handleRequest(data.request) });
+  } catch (error) {
+    // The engine trapped or exited and cannot continue.
+    postMessage({ id: data.id, response: { error: { text: String(error), line: 0 } } });
   }
 };

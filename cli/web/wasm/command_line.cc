@@ -1,5 +1,5 @@
-// The program itself, in a second module: it shows that what is compiled for pages says what the
-// program says. Pages do without it, as it is a quarter of the whole.
+// Exports the command line from a separate module, so that tests can compare WebAssembly and native
+// output. The engine omits it because it accounts for a quarter of the size.
 #include <vector>
 
 #include "cli/program.h"
@@ -7,7 +7,7 @@
 
 extern "C" {
 
-// The request has the words of the command line, a line for each. Returns the exit status.
+// Runs the command in the request buffer, one argument per line. Returns the exit status.
 [[clang::export_name("program")]] int slotlab_program() {
   std::vector<std::string> words(1);
   for (const char c : slotlab::cli::request()) {

@@ -1,5 +1,5 @@
-// The engine as a WebAssembly module: pages write a question into its memory, and read the answer
-// from there. One game at a time.
+// Exports of the WebAssembly engine. The caller writes a JSON request into linear memory and reads
+// the response from it. Each instance holds one playground.
 #include <cstddef>
 
 #include "cli/web/playground.h"
@@ -28,18 +28,18 @@ GameTable& table() {
 
 extern "C" {
 
-// Where the request goes.
+// Resizes the request buffer to `bytes` and returns its address.
 [[clang::export_name("request")]] char* slotlab_request(std::size_t bytes) {
   slotlab::cli::request().assign(bytes, '\0');
   return slotlab::cli::request().data();
 }
 
-// Answers the request; returns how long the answer is.
-[[clang::export_name("answer")]] std::size_t slotlab_answer() {
+// Handles the request and returns the size of the response in bytes.
+[[clang::export_name("handle")]] std::size_t slotlab_answer() {
   slotlab::cli::told() = slotlab::cli::table().answer(slotlab::cli::request());
   return slotlab::cli::told().size();
 }
-[[clang::export_name("answered")]] const char* slotlab_answered() {
+[[clang::export_name("response")]] const char* slotlab_answered() {
   return slotlab::cli::told().data();
 }
 }

@@ -1,6 +1,6 @@
-// Memory as Linux hands it out, from the one block that a WebAssembly module has. An area begins at
-// a boundary of 2 MiB if it is as large as that, so nobody has to cut one to size: what is given
-// back of its ends is kept until the area itself goes.
+// Emulates mmap() and getrusage() on WebAssembly linear memory. Mappings of 2 MiB or more are
+// aligned to 2 MiB, so callers never trim their start. Unmapping a tail is a no-op; it is freed
+// with the mapping.
 #include <sys/mman.h>
 #include <sys/resource.h>
 #include <time.h>
@@ -11,7 +11,7 @@
 
 namespace {
 
-constexpr size_t kPage = 65536;  // of WebAssembly
+constexpr size_t kPage = 65536;  // bytes
 constexpr size_t kHuge = size_t{2} << 20;
 
 std::set<void*>& areas() {
@@ -23,8 +23,8 @@ std::set<void*>& areas() {
 
 extern "C" {
 
-void* mmap(void* /*where*/, size_t bytes, int /*protection*/, int /*flags*/, int /*file*/,
-           off_t /*from*/) {
+void* mmap(void* /*address*/, size_t bytes, int /*protection*/, int /*flags*/, int /*fd*/,
+           off_t /*offset*/) {
   const size_t boundary = bytes >= kHuge ? kHuge : 64;
   void* const area = std::aligned_alloc(boundary, (bytes + boundary - 1) / boundary * boundary);
   if (area == nullptr) return MAP_FAILED;
@@ -47,6 +47,6 @@ int getrusage(int /*who*/, rusage* usage) {
   return 0;
 }
 
-// Destructors of what belongs to a thread: the only one never ends.
+// Thread-local destructors never run, because the only thread never exits.
 int __cxa_thread_atexit(void (*)(void*), void*, void*) { return 0; }
 }

@@ -1,4 +1,4 @@
-// What the caller of the module has written.
+// The buffer into which the JavaScript caller writes its request.
 #pragma once
 
 #include <string>

@@ -1,6 +1,6 @@
-// What Slotlab and its C++ library ask of Linux and wasi-libc does not have. Included before
-// anything else. A page has no processes, no second thread and no disk, so most answers are "not
-// here"; what concerns memory is in cli/web/wasm/memory.cc.
+// Functions that Slotlab and libc++ need but wasi-libc lacks. Force-included in every source file.
+// Most fail with ENOSYS, since the browser provides no processes, threads or file system. The
+// memory functions are in cli/web/wasm/memory.cc.
 #pragma once
 
 #include <errno.h>
@@ -11,8 +11,8 @@
 extern "C" {
 #endif
 
-static inline int malloc_trim(size_t kept) {
-  (void)kept;
+static inline int malloc_trim(size_t pad) {
+  (void)pad;
   return 0;
 }
 static inline int mkostemp(char* name, int flags) {
@@ -27,8 +27,8 @@ static inline int fchmod(int file, mode_t mode) {
   errno = ENOSYS;
   return -1;
 }
-static inline int fchmodat(int folder, const char* name, mode_t mode, int flags) {
-  (void)folder;
+static inline int fchmodat(int dirfd, const char* name, mode_t mode, int flags) {
+  (void)dirfd;
   (void)name;
   (void)flags;
   return fchmod(-1, mode);

@@ -1,10 +1,10 @@
-# The C++ library for WebAssembly, with exceptions, and yaml-cpp: from Debian's source packages,
-# which library.sh has unpacked into SOURCES. Only what Slotlab needs.
+# Builds yaml-cpp and the parts of libc++ that Slotlab needs for WebAssembly, with exceptions.
+# library.sh unpacks Debian's source packages into SOURCES.
 cmake_minimum_required(VERSION 3.25)
 project(slotlab_wasm_library LANGUAGES C CXX)
 set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_EXTENSIONS OFF)
-# As with the engine, what is compiled must not depend on where the checkout lies.
+# Keep the output independent of the checkout path.
 add_compile_options(-w -O2 -ffile-prefix-map=${SOURCES}/=)
 
 set(cxx ${SOURCES}/libcxx/src)
@@ -43,4 +43,4 @@ target_include_directories(yaml-cpp PRIVATE ${SOURCES}/yaml-cpp/include)
 target_compile_definitions(yaml-cpp PRIVATE YAML_CPP_STATIC_DEFINE)
 
 set_target_properties(c++ c++abi unwind yaml-cpp PROPERTIES
-                      ARCHIVE_OUTPUT_DIRECTORY ${HOME_FOLDER}/lib)
+                      ARCHIVE_OUTPUT_DIRECTORY ${OUTPUT_DIR}/lib)

@@ -8,20 +8,17 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
-#include "cli/report/colour.h"
-#include "cli/report/output.h"
 #include "sim/base/quantities.h"
-#include "cli/mpi_context.h"
 #include "models/analysis/check/validation.h"
 #include "sim/base/input_error.h"
 #include "sim/behaviour/concretize.h"
 #include "sim/behaviour/system_space.h"
 
-namespace slotlab::cli {
+namespace slotlab {
 namespace {
 
-// What a checkpoint must agree with: the scenario as written, all that was assumed about it, and
-// the rules by which it was searched.
+// Returns the identity that a checkpoint must match. It covers the scenario text, dialect,
+// reductions and model sources.
 std::string identity(const Subject& subject) {
   std::string text = fmt::format("'{}'", subject.title);
   if (!subject.dialect.empty()) text += ", dialect " + subject.dialect;
@@ -34,8 +31,8 @@ std::string identity(const Subject& subject) {
                                                           subject.scenario_text.size()));
 }
 
-// A search of a cluster ends somewhere though nobody said where: in states, so that it is the same
-// on every machine. Whoever sets any limit, or saves the search, means to go farther.
+// The default limit counts states, so that results are equal on every machine. Any explicit limit
+// or checkpoint option disables it.
 std::uint64_t states_max(const Subject& subject, const SearchOptions& options) {
   const sim::Budget& budget = options.budget;
   const bool told = options.max_states || options.max_depth || options.checkpoint ||
@@ -43,7 +40,7 @@ std::uint64_t states_max(const Subject& subject, const SearchOptions& options) {
   return told || subject.system == nullptr ? UINT64_MAX : kCheckedStatesMax;
 }
 
-// The bounds of the command line stand beside those of the scenario: both limit what was seen.
+// Appends the limits in `options` to the scenario's bounds, since both restrict the search.
 void add_own_bounds(const SearchOptions& options, std::uint64_t usual_max,
                     sim::ExploreResult& result) {
   const auto add = [&](const std::string& name, const char* reason) {
@@ -56,7 +53,7 @@ void add_own_bounds(const SearchOptions& options, std::uint64_t usual_max,
   const sim::Budget& budget = options.budget;
   if (budget.memory_max_bytes != 0)
     add(bytes_text(budget.memory_max_bytes) + " of memory", "memory");
-  if (budget.seconds_max > 0) add(fmt::format("{:.0f} s of time", budget.seconds_max), "time");
+  if (budget.seconds_max > 0) add(fmt::format("{:.0f} s", budget.seconds_max), "time");
 }
 
 sim::Verdict overall(const Subject& subject, const std::vector<sim::PropertyResult>& properties) {
@@ -69,31 +66,31 @@ sim::Verdict overall(const Subject& subject, const std::vector<sim::PropertyResu
   return verdict;
 }
 
-ExitStatus status_without_expectation(sim::Verdict verdict) {
+Status status_without_expectation(sim::Verdict verdict) {
   switch (verdict) {
     case sim::Verdict::holds:
-      return ExitStatus::as_expected;
+      return Status::passed;
     case sim::Verdict::violated:
-      return ExitStatus::violated;
+      return Status::failed;
     case sim::Verdict::inconclusive:
-      return ExitStatus::inconclusive;
+      return Status::inconclusive;
   }
-  return ExitStatus::internal;
+  return Status::inconclusive;
 }
 
-// A definite answer that is not the expected one weighs more than a missing answer.
+// An unexpected verdict takes precedence over an inconclusive one.
 void compare(const std::vector<sim::Verdict>& expected, Judgement& judgement) {
-  judgement.status = ExitStatus::as_expected;
+  judgement.status = Status::passed;
   const auto& properties = judgement.result.properties;
   for (std::size_t i = 0; i < properties.size(); ++i) {
     const bool open = properties[i].verdict == sim::Verdict::inconclusive;
     judgement.surprising[i] = !open && properties[i].verdict != expected[i];
-    if (judgement.surprising[i]) judgement.status = ExitStatus::violated;
-    if (open && judgement.status == ExitStatus::as_expected) {
-      judgement.status = ExitStatus::inconclusive;
+    if (judgement.surprising[i]) judgement.status = Status::failed;
+    if (open && judgement.status == Status::passed) {
+      judgement.status = Status::inconclusive;
     }
   }
-  judgement.as_expected = judgement.status == ExitStatus::as_expected;
+  judgement.as_expected = judgement.status == Status::passed;
 }
 
 std::optional<Timeline> timeline_of(const Subject& subject, const sim::PropertyResult& property) {
@@ -102,8 +99,8 @@ std::optional<Timeline> timeline_of(const Subject& subject, const sim::PropertyR
   return tell(*subject.full_space(), *property.run);
 }
 
-// What the few say, told of the whole cluster. None: a run of theirs is not possible there, so
-// somebody who was left out matters.
+// Maps the traces of the reduced cluster to the full cluster. Returns nullopt if one of them does
+// not reproduce there, which means that a pruned node affects the result.
 std::optional<Judgement> confirmed(const Subject& subject, Judgement judgement) {
   for (std::size_t i = 0; i < judgement.result.properties.size(); ++i) {
     sim::PropertyResult& property = judgement.result.properties[i];
@@ -111,7 +108,8 @@ std::optional<Judgement> confirmed(const Subject& subject, Judgement judgement) 
     const std::size_t events = property.run->actions.size();
     property.run = run_in_whole(subject, *judgement.timelines[i], i);
     if (!property.run) return std::nullopt;
-    const std::size_t more = property.run->actions.size() - events;  // told to those left out
+    // Events that involve pruned nodes.
+    const std::size_t more = property.run->actions.size() - events;
     if (property.depth) *property.depth += static_cast<std::uint32_t>(more);
     judgement.timelines[i] = tell(subject.system, *property.run);
   }
@@ -131,7 +129,7 @@ void reject_overflowing_runs(const Subject& subject, sim::ExploreResult& result)
     }
     if (!world.capacity_hit()) continue;
     property.verdict = sim::Verdict::inconclusive;
-    property.explanation = "the counterexample overflows a link; raise 'messages in flight'";
+    property.explanation = "the counterexample overflows a link; raise 'max-messages-in-flight'";
     property.run.reset();
     property.depth.reset();
   }
@@ -139,8 +137,8 @@ void reject_overflowing_runs(const Subject& subject, sim::ExploreResult& result)
 
 // Returns "no run completes step 2", or an empty string. REQUIRES: `space` was fully explored.
 std::string find_unreached_step(const Subject& subject, const sim::SystemSpace& space) {
-  for (std::size_t i = 0; i < subject.operators.size(); ++i) {
-    const auto& steps = subject.operators[i].steps;
+  for (std::size_t i = 0; i < subject.scenario->operators.size(); ++i) {
+    const auto& steps = subject.scenario->operators[i].steps;
     const std::uint32_t completed = space.max_phase(subject.cast->operators[i]);
     if (completed < steps.size()) return "no run completes step " + steps[completed].label.value;
   }
@@ -185,9 +183,9 @@ void require_coverage(const Subject& subject, sim::ExploreResult& result) {
 }
 
 Judgement judge(Subject& subject, const SearchOptions& options,
-                std::function<void(const sim::Progress&)> progress) {
+                const AnalysisContext& context) {
   if (subject.focus) {
-    auto found = confirmed(subject, judge(*subject.focus, options, progress));
+    auto found = confirmed(subject, judge(*subject.focus, options, context));
     if (found) {
       subject.settings = subject.focus->settings;
       found->assumptions.push_back({"pruned-nodes", "pruned: " + subject.left_out_text});
@@ -198,12 +196,10 @@ Judgement judge(Subject& subject, const SearchOptions& options,
   }
   const std::uint64_t usual_max = states_max(subject, options);
   sim::ExploreOptions explore = explore_options(options, usual_max);
-  explore.progress = std::move(progress);
-  explore.warn = [](const std::string& what) {
-    write_err(fmt::format("slotlab: warning: {}; the search goes on without it\n", what));
-  };
+  explore.progress = context.on_search_progress;
+  explore.warn = context.on_warning;
   explore.checkpoint.subject = identity(subject);
-  explore.ranks = together();
+  explore.ranks = context.communicator;
   if (explore.ranks != nullptr) explore.threads = 1;
   Judgement judgement;
   judgement.result = sim::explore(*subject.space, explore);
@@ -260,38 +256,13 @@ const char* modality_word(sim::Modality modality) {
     case sim::Modality::always:
       return "always";
     case sim::Modality::eventually_always:
-      return "eventually always";
+      return "eventually-always";
     case sim::Modality::leads_to:
-      return "leads to";
+      return "leads-to";
     case sim::Modality::sometimes:
       return "sometimes";
   }
   return "";
 }
 
-std::string coloured(sim::Verdict verdict, std::string_view text) {
-  switch (verdict) {
-    case sim::Verdict::holds:
-      return green(text);
-    case sim::Verdict::violated:
-      return red(text);
-    case sim::Verdict::inconclusive:
-      return yellow(text);
-  }
-  return std::string(text);
-}
-
-const char* verdict_shown(sim::Modality modality, sim::Verdict verdict) {
-  const bool sometimes = modality == sim::Modality::sometimes;
-  switch (verdict) {
-    case sim::Verdict::holds:
-      return sometimes ? "reached" : "holds";
-    case sim::Verdict::violated:
-      return sometimes ? "NOT REACHED" : "VIOLATED";
-    case sim::Verdict::inconclusive:
-      return "inconclusive";
-  }
-  return "";
-}
-
-}  // namespace slotlab::cli
+}  // namespace slotlab

@@ -1,11 +1,6 @@
 #include "models/analysis/check/make_trace.h"
 
-#include <fmt/format.h>
-
-#include "cli/report/output.h"
-#include "sim/base/input_error.h"
-
-namespace slotlab::cli {
+namespace slotlab {
 
 sim::Trace empty_trace(const Subject& subject, const std::string& driver) {
   sim::Trace trace;
@@ -25,18 +20,13 @@ sim::Trace trace_of(const Subject& subject, const std::string& driver, const Tim
   return trace;
 }
 
-void save_trace(const sim::Trace& trace, const std::string& path) { sim::write_trace(trace, path); }
-
-void save_trace(const Subject& subject, const Judgement& judgement, const std::string& path) {
+std::optional<sim::Trace> trace_of(const Subject& subject, const Judgement& judgement) {
   const auto first = first_violated(judgement);
-  if (!first) {
-    write_err(fmt::format("slotlab: there is no violating run, so none was saved to '{}'\n", path));
-    return;
-  }
+  if (!first) return std::nullopt;
   sim::Trace trace = trace_of(subject, "exhaustive", *judgement.timelines[*first]);
   const sim::PropertyResult& shown = judgement.result.properties[*first];
   if (shown.verdict == sim::Verdict::violated) trace.property = shown.name;
-  save_trace(trace, path);
+  return trace;
 }
 
-}  // namespace slotlab::cli
+}  // namespace slotlab

@@ -1,4 +1,4 @@
-// Runs as trace files: what --trace writes, so that `slotlab show` needs nothing else.
+// Converts runs to self-contained traces, which can be replayed without the scenario file.
 #pragma once
 
 #include <string>
@@ -6,18 +6,15 @@
 #include "models/analysis/check/check.h"
 #include "sim/trace/trace.h"
 
-namespace slotlab::cli {
+namespace slotlab {
 
-// A trace of `subject` without events: scenario, dialect and settings.
+// Returns a trace with the target's scenario and dialect, but no events.
 sim::Trace empty_trace(const Subject& subject, const std::string& driver);
 
-// Of a run that has been told; without times.
+// Returns a trace with the events of `timeline`, without timestamps.
 sim::Trace trace_of(const Subject& subject, const std::string& driver, const Timeline& timeline);
 
-// Saves the first violation's run to `path`, or says on standard error that there is none to save.
-// ERRORS: throws InputError if the file cannot be written.
-void save_trace(const Subject& subject, const Judgement& judgement, const std::string& path);
-// ERRORS: throws InputError if the file cannot be written.
-void save_trace(const sim::Trace& trace, const std::string& path);
+// Returns the trace of find_reported_property(result), if there is one.
+std::optional<sim::Trace> trace_of(const Subject& subject, const Judgement& judgement);
 
-}  // namespace slotlab::cli
+}  // namespace slotlab

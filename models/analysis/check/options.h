@@ -1,17 +1,39 @@
-// How a search goes about it. All kinds come to the same verdicts; docs/reductions.md says why.
+// Options of an exhaustive search. All search kinds give the same verdicts; see
+// docs/internals/reductions.md.
 #pragma once
 
 #include <array>
 #include <cstdint>
+#include <optional>
+#include <string>
 
-namespace slotlab::cli {
+#include "sim/explorer.h"
+
+namespace slotlab {
 
 enum class SearchKind : std::uint8_t {
-  exact,  // all that can happen, but for messages that can no longer change anybody
-  full,   // every state, for tests and for models whose counts are published
+  exact,  // Drops inert messages, which can no longer change their receiver.
+  full,  // No reduction; for tests and models with published state counts.
 };
-// As typed and printed, in the order of the kinds.
+// User-visible names, indexed by SearchKind.
 inline constexpr std::array<const char*, 2> kSearchKinds = {"exact", "full"};
 constexpr const char* word(SearchKind kind) { return kSearchKinds[static_cast<std::size_t>(kind)]; }
 
-}  // namespace slotlab::cli
+struct SearchOptions {
+  unsigned threads = 1;  // 1 to 64.
+  std::optional<SearchKind> kind;  // For the default, see load_target().
+  std::optional<std::uint32_t> max_depth;  // In events from the initial state.
+  std::optional<std::uint64_t> max_states;
+  sim::Budget budget;  // Shared by all searches that use these options.
+  std::optional<std::string> spill;  // Directory for frontier states that exceed memory.
+  std::optional<std::string> checkpoint;  // Checkpoint file to write.
+  double checkpoint_seconds = 60;  // Interval between checkpoints.
+  std::optional<std::string> resume;  // Checkpoint file to resume from.
+};
+
+// Converts to the options of sim::explore(). `default_max_states` applies if `search` has no state
+// limit.
+sim::ExploreOptions explore_options(const SearchOptions& search,
+                                    std::uint64_t states_max = UINT64_MAX);
+
+}  // namespace slotlab

@@ -1,37 +1,11 @@
 #include "models/analysis/check/run_verdicts.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 
-#include "cli/report/colour.h"
-#include "sim/base/quantities.h"
-#include "models/analysis/check/check.h"
 #include "sim/search/run_path.h"
 
-namespace slotlab::cli {
+namespace slotlab {
 namespace {
-
-// What a property's line says after its name.
-std::string seen_text(const RunVerdict& observed) {
-  const std::string when =
-      observed.event ? (*observed.event == 0 ? std::string("at the start")
-                                             : fmt::format("after event {}", *observed.event))
-                     : std::string();
-  const std::string why = observed.explanation.empty() ? "" : ": " + observed.explanation;
-  switch (observed.modality) {
-    case sim::Modality::always:
-      return observed.event ? red("VIOLATED") + " " + when + why : "not violated in this run";
-    case sim::Modality::sometimes:
-      return observed.event ? green("reached") + " " + when : "not reached in this run";
-    case sim::Modality::eventually_always:
-      if (observed.violated) return red("VIOLATED") + ": the run repeats for ever" + why;
-      return observed.holds_at_end ? "true at the end" : "false at the end" + why;
-    case sim::Modality::leads_to:
-      return "not judged by one run";
-  }
-  return "";
-}
 
 RunVerdict unseen(const std::string& name, sim::Modality modality) {
   return {.name = name,
@@ -113,32 +87,9 @@ std::vector<RunVerdict> run_verdicts(const sim::Space& space, const sim::Run& ru
                                                      : std::optional(run.cycle_start));
 }
 
-Json run_verdicts_json(const std::vector<RunVerdict>& observed) {
-  Json json = Json::array();
-  for (const RunVerdict& each : observed) {
-    json.push_back({{"name", each.name},
-                    {"modality", modality_word(each.modality)},
-                    {"violated", each.violated},
-                    {"event", each.event ? Json(*each.event) : Json()},
-                    {"holds_at_end", each.holds_at_end},
-                    {"explanation", each.explanation}});
-  }
-  return json;
-}
-
-std::string run_verdicts_text(const std::vector<RunVerdict>& observed) {
-  std::size_t columns = 0;
-  for (const RunVerdict& each : observed) columns = std::max(columns, each.name.size());
-  std::string text;
-  for (const RunVerdict& each : observed) {
-    text += fmt::format("{:<{}}  {}\n", each.name, columns, seen_text(each));
-  }
-  return text;
-}
-
 bool any_violated(const std::vector<RunVerdict>& observed) {
   return std::any_of(observed.begin(), observed.end(),
                      [](const RunVerdict& each) { return each.violated; });
 }
 
-}  // namespace slotlab::cli
+}  // namespace slotlab

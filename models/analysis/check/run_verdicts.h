@@ -1,5 +1,5 @@
-// What one run shows of each property. A run proves no property; it can only break one, or reach
-// what was to be reached. `show` prints this below the events.
+// Evaluates properties along a single run. A run can be a counterexample or a reachability witness,
+// but cannot prove that a property holds in all runs. P denotes a property's predicate.
 #pragma once
 
 #include <cstddef>
@@ -9,50 +9,47 @@
 #include <string>
 #include <vector>
 
-#include "cli/report/json_report.h"
 #include "sim/explorer.h"
 #include "sim/property/property.h"
 #include "sim/system/world.h"
 
-namespace slotlab::cli {
+namespace slotlab {
 
 struct RunVerdict {
   std::string name;
   sim::Modality modality = sim::Modality::always;
-  // always: events before the first state in which P is false; sometimes: in which P is true. Else
-  // none.
+  // Number of events before the first state in which P is false (`always`) or true (`sometimes`).
+  // nullopt if there is no such state, and for other modalities.
   std::optional<std::size_t> event;
   std::string explanation;
-  bool holds_at_end = true;  // P in the last state seen
-  bool violated = false;     // this run alone breaks the property
+  bool holds_at_end = true;  // Value of P in the last observed state.
+  bool violated = false;  // True if this run is a counterexample.
 };
 
-// Watches states as a run passes through them. On a cycle that repeats for ever, `eventually always
-// P` is broken if P is false anywhere.
+// Evaluates properties incrementally, one state at a time. A lasso violates `eventually-always P`
+// if P is false in any state of its cycle.
 class RunVerdicts {
  public:
   explicit RunVerdicts(const std::vector<sim::Property>& properties);
   explicit RunVerdicts(const sim::Space& space);
-  // The state after `events` events; the first call is for the initial state, with 0.
+  // Observes the state after `events` events. The first call passes the initial state and 0.
   void see(const std::vector<sim::Property>& properties, const sim::World& world,
            std::size_t events);
   void see(const sim::Space& space, const std::vector<std::uint32_t>& state, std::size_t events);
-  // `cycle_start`: from the state after so many events on, the run repeats for ever.
+  // Returns one verdict per property. For a lasso, `cycle_start` is the length of its stem.
   std::vector<RunVerdict> finish(std::optional<std::size_t> cycle_start = {}) const;
 
  private:
   void see_one(std::size_t property, bool holds, std::size_t events,
                const std::function<std::string()>& explain);
   std::vector<RunVerdict> observed_;
-  std::vector<std::vector<bool>> history_;  // by property, by state: P, for the cycle
+  std::vector<std::vector<bool>> history_;  // Value of P, indexed by property and state.
 };
 
-// What a run through a space shows. REQUIRES: `run` is a path of `space`.
+// Returns one verdict per property of `space`.
+// REQUIRES: `run` is a path in `space`.
 std::vector<RunVerdict> run_verdicts(const sim::Space& space, const sim::Run& run);
 
-// One line per property.
-std::string run_verdicts_text(const std::vector<RunVerdict>& observed);
-Json run_verdicts_json(const std::vector<RunVerdict>& observed);
 bool any_violated(const std::vector<RunVerdict>& observed);
 
-}  // namespace slotlab::cli
+}  // namespace slotlab

@@ -6,19 +6,21 @@
 #include <filesystem>
 #include <stdexcept>
 
-#include "cli/suggest.h"
+#include "models/scenario/aliases.h"
+#include "sim/base/suggestion.h"
 #include "models/properties/goal.h"
 #include "models/protocol/dialect.h"
 #include "models/scenario/build.h"
-#include "models/scenario/focus.h"
+#include "models/scenario/bystander_reduction.h"
 #include "models/scenario/load.h"
+#include "models/scenario/write.h"
 #include "models/scenario/tree.h"
 #include "models/textbook/textbook.h"
 #include "sim/base/input_error.h"
 #include "sim/behaviour/system_space.h"
-#include "sim/trace/trace_words.h"
+#include "sim/trace/trace_keywords.h"
 
-namespace slotlab::cli {
+namespace slotlab {
 namespace {
 
 constexpr std::string_view kTextbook = "textbook:";
@@ -35,7 +37,8 @@ sim::Verdict expected_verdict(scenario::Expectation expectation) {
   return sim::Verdict::holds;
 }
 
-// The scenario's own dialects come with expectations; any other that exists can be checked without.
+// Expectations apply only to the dialects that the scenario lists. Any other known dialect is
+// checked without expectations.
 bool is_own_dialect(const scenario::Scenario& scenario, const std::optional<std::string>& dialect) {
   if (!dialect) return true;
   const auto& own = scenario.dialects;
@@ -45,17 +48,17 @@ bool is_own_dialect(const scenario::Scenario& scenario, const std::optional<std:
   return false;
 }
 
-// The text of a scenario file, or an error that names the verb for what it is instead.
+// Reads a scenario file. For a directory or a trace, the error suggests the right command.
 std::string scenario_text_of(const std::string& path) {
   std::error_code none;
   if (std::filesystem::is_directory(path, none)) {
     throw InputError(fmt::format(
-        "{}: it is a folder, expected a scenario file; 'slotlab check' takes folders", path));
+        "{}: expected a scenario file, found a directory; use 'slotlab check' for directories", path));
   }
   std::string text = scenario::read_file(path);
   if (text.starts_with(sim::kTraceMagic)) {
     throw InputError(fmt::format(
-        "{}: it is a saved run, expected a scenario file; 'slotlab show' shows saved runs", path));
+        "{}: expected a scenario file, found a trace; use 'slotlab show' for traces", path));
   }
   return text;
 }
@@ -63,7 +66,7 @@ std::string scenario_text_of(const std::string& path) {
 Subject textbook_subject(const std::string& what, const std::optional<std::string>& dialect,
                          std::optional<SearchKind> search) {
   if (dialect) {
-    throw InputError(fmt::format("--dialect: '{}' is a textbook model, which has none", what));
+    throw InputError(fmt::format("--dialect: textbook model '{}' has no dialects; omit the option", what));
   }
   Subject subject;
   subject.name = what;
@@ -94,7 +97,7 @@ Subject subject_of(const scenario::Scenario& scenario, const std::optional<std::
   }
   subject.settings = built.settings;
   subject.assumptions = scenario::assumptions(scenario, built.dialect);
-  subject.operators = scenario.operators;
+  subject.scenario = scenario;
   subject.search = search.value_or(SearchKind::exact);
   subject.settings.emplace_back("search", word(subject.search));
   const auto make_space = [system = built.system, properties = built.properties](bool drop_inert) {
@@ -110,7 +113,7 @@ Subject subject_of(const scenario::Scenario& scenario, const std::optional<std::
 
 void look_for(const std::string& goal, Subject& subject) {
   const sim::Predicate met =
-      properties::parse_goal(goal, subject.cast, subject.system->spec().names);
+      properties::parse_goal(goal, subject.cast, subject.system->spec().names, scenario::resolve_goal_word);
   subject.properties = {{.name = kGoal,
                          .modality = sim::Modality::always,
                          .holds = [met](const sim::SystemView& view) { return !met(view); },
@@ -125,9 +128,9 @@ void look_for(const std::string& goal, Subject& subject) {
 }
 
 void focus(Subject& subject) {
-  if (subject.scenario_text.empty() || subject.search == SearchKind::full) return;
+  if (!subject.scenario || subject.search == SearchKind::full) return;
   auto few =
-      scenario::focus(scenario::load_text(subject.scenario_text, subject.name), subject.dialect);
+      scenario::focus(*subject.scenario, subject.dialect);
   if (!few) return;
   subject.focus =
       std::make_unique<Subject>(subject_of(few->scenario, subject.dialect, subject.search));
@@ -139,11 +142,18 @@ void focus(Subject& subject) {
 
 void require_dialect(const std::string& name) {
   if (protocol::dialect_named(name)) return;
-  throw InputError(fmt::format("--dialect: there is no '{}'{}", name,
+  throw InputError(fmt::format("--dialect: unknown dialect '{}'{}", name,
                                suggestion(name, protocol::version_names())));
 }
 
 bool is_textbook(const std::string& what) { return what.starts_with(kTextbook); }
+
+Subject make_target(const scenario::Scenario& scenario, const std::optional<std::string>& dialect,
+                    std::optional<SearchKind> search) {
+  Subject subject = subject_of(scenario, dialect, search);
+  subject.scenario_text = scenario::to_yaml(scenario);
+  return subject;
+}
 
 Subject scenario_subject(const std::string& name, const std::string& text,
                          const std::optional<std::string>& dialect,
@@ -166,4 +176,4 @@ std::vector<std::string> dialects_of(const std::string& file) {
   return names;
 }
 
-}  // namespace slotlab::cli
+}  // namespace slotlab

@@ -1,5 +1,5 @@
-// What `check` is asked to search: a scenario file, or a textbook model. Both become a Space with
-// expectations, so that everything after this point treats them alike.
+// The input of the model checker. Scenarios and textbook models both compile to a CheckTarget: a
+// state space with properties and optional expected verdicts.
 #pragma once
 
 #include <functional>
@@ -15,56 +15,63 @@
 #include "sim/explorer.h"
 #include "sim/system/system.h"
 
-namespace slotlab::cli {
+namespace slotlab {
 
 struct Subject {
-  std::string name;  // as typed
+  std::string name;  // The path or textbook:SPEC, as given.
   std::string title;
-  std::string dialect;  // empty for textbook models
+  std::string dialect;  // Empty for textbook models.
   SearchKind search = SearchKind::exact;
-  std::unique_ptr<sim::Space> space;  // for an exact search, or a full one
-  // Makes the space of a full search.
+  std::unique_ptr<sim::Space> space;  // Reduced or not, according to `search`.
+  // Creates the unreduced state space.
   std::function<std::unique_ptr<sim::Space>()> full_space;
-  std::shared_ptr<const sim::System> system;  // null for textbook models
-  std::vector<sim::Property> properties;      // as the space has them; empty for textbook models
-  properties::CastPtr cast;                   // null for textbook models
+  std::shared_ptr<const sim::System> system;  // Null for textbook models.
+  std::vector<sim::Property> properties;  // In the order of `space`; empty for textbook models.
+  properties::CastPtr cast;  // Null for textbook models.
   bool expects_something = false;
-  // Whether a `sometimes` that is never reached spoils the overall verdict. A scenario asks for it;
-  // a textbook model only reports whether it is.
+  // Whether `sometimes` properties count towards the overall verdict. They do for scenarios;
+  // textbook models only report them.
   bool must_reach = true;
-  std::vector<sim::Verdict> expected;  // by property; meaningful if expects_something
-  // What was assumed, in the order of printing: {"heartbeats", "merged"}.
+  std::vector<sim::Verdict> expected;  // Per property; valid if has_expectations.
+  // Model settings in display order, such as {"heartbeats", "merged"}.
   std::vector<std::pair<std::string, std::string>> settings;
-  std::vector<scenario::Assumption> assumptions;  // empty for textbook models
-  std::vector<scenario::OperatorSpec> operators;  // in the order of cast->operators
-  std::string scenario_text;                      // the file as read; empty for textbook models
-  // The same question without nodes that it does not concern; null: every node is searched.
+  std::vector<scenario::Assumption> assumptions;  // Empty for textbook models.
+  std::optional<scenario::Scenario> scenario;  // nullopt for textbook models.
+  std::string scenario_text;  // The YAML to embed in traces; empty for textbook models.
+  // The same target without the nodes removed by prune_bystanders(); null if none were removed.
   std::unique_ptr<Subject> focus;
-  std::vector<std::string> left_out;  // those nodes
+  std::vector<std::string> left_out;  // Names of the removed nodes.
   std::string left_out_text;          // "D to T (represented by C)"
 };
 
-// Gives a scenario a focus, if not all of its nodes matter.
+// Applies the bystander reduction: sets `target.reduced` if nodes that are uninvolved in the
+// scenario can be pruned. Has no effect on a full search or a textbook model.
 void focus(Subject& subject);
 
-// Makes `goal` the only property of a scenario: that it never comes about. The grammar is in
-// models/properties/goal.h. ERRORS: throws InputError for what is none.
+// Replaces a scenario's properties with the invariant "not `goal`", so that a counterexample is a
+// run that reaches the goal. The grammar is in models/properties/goal.h.
+// ERRORS: throws InputError for an invalid goal.
 void look_for(const std::string& goal, Subject& subject);
-inline constexpr const char* kGoal = "goal";  // that property, and a setting of traces
+inline constexpr const char* kGoal = "goal";  // Name of that invariant and of its trace setting.
 
-// `what` is FILE or textbook:SPEC. No `search`: exact for a scenario, full for a textbook model,
-// whose counts are published.
-// ERRORS: throws InputError.
+// Loads a scenario file or textbook:SPEC. `search` defaults to exact for scenarios, and to full for
+// textbook models so that their state counts match the published ones.
+// ERRORS: throws InputError for an unreadable or invalid file, or an unknown model or dialect.
 Subject load_subject(const std::string& what, const std::optional<std::string>& dialect,
                      std::optional<SearchKind> search);
-// As load_subject of a file `name` with this text.
+// Compiles a scenario that was built in code. ERRORS: throws InputError for an unknown dialect.
+Subject make_target(const scenario::Scenario& scenario,
+                    const std::optional<std::string>& dialect = {},
+                    std::optional<SearchKind> search = {});
+// Like load_target(), but parses the YAML in `text`. `name` is the file name to report.
 Subject scenario_subject(const std::string& name, const std::string& text,
                          const std::optional<std::string>& dialect,
                          std::optional<SearchKind> search);
-// The dialects that a scenario file names. ERRORS: throws InputError.
+// Returns the dialects listed in a scenario file.
+// ERRORS: throws InputError for an unreadable or invalid file.
 std::vector<std::string> dialects_of(const std::string& file);
 bool is_textbook(const std::string& what);
-// ERRORS: throws InputError if the option --dialect names none.
+// ERRORS: throws InputError if `name` is not a known dialect.
 void require_dialect(const std::string& name);
 
-}  // namespace slotlab::cli
+}  // namespace slotlab

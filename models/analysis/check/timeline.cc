@@ -6,22 +6,22 @@
 
 #include "sim/search/run_path.h"
 
-namespace slotlab::cli {
+namespace slotlab {
 namespace {
 
-constexpr std::size_t kSentenceColumnsMax = 52;  // longer sentences have their changes below them
+constexpr std::size_t kSentenceColumnsMax = 52;  // Changes are printed below longer labels.
 
 bool is_about(const sim::Fact& fact, const sim::Fact& other) {
   return fact.who == other.who && fact.subject == other.subject;
 }
 
-// "B: no longer importing 7 from A".
+// For example "B: no longer importing 7 from A".
 std::string no_longer(sim::Fact fact) {
   fact.text = "no longer " + fact.text;
   return sim::told(fact);
 }
 
-// A process that is down believes nothing; that it is down says it all.
+// When an actor's status changes, as in a crash, its other view changes follow from that.
 bool goes_without_saying(const TimelineEvent& event, const sim::Fact& fact) {
   return fact.routine ||
          (fact.subject != sim::kStatus &&
@@ -30,7 +30,7 @@ bool goes_without_saying(const TimelineEvent& event, const sim::Fact& fact) {
           }));
 }
 
-// Whoever tells somebody something has a column of his own.
+// Returns "sender -> receiver", or an empty string if the event has no receiver.
 std::string who_column(const sim::Sentence& sentence) {
   if (sentence.to.empty()) return {};
   const std::string part = sentence.part.empty() ? "" : " " + sentence.part;
@@ -57,7 +57,7 @@ Timeline tell(const sim::Space& space, const sim::Run& run) {
   return timeline;
 }
 
-TimelineEvent tell(const sim::System& system, const sim::World::Event& event) {
+TimelineEvent make_timeline_event(const sim::System& system, const sim::World::Event& event) {
   TimelineEvent told{.sentence = event.sentence,
                      .gained = event.gained,
                      .lost = event.lost,
@@ -74,7 +74,7 @@ Timeline tell(const std::shared_ptr<const sim::System>& system, const sim::Run& 
   Timeline timeline;
   sim::World world(system);
   for (const sim::Action action : run.actions) {
-    timeline.events.push_back(tell(*system, world.take(action, sim::Telling::beliefs)));
+    timeline.events.push_back(make_timeline_event(*system, world.take(action, sim::Telling::beliefs)));
   }
   if (run.cycle_start != SIZE_MAX) timeline.cycle_start = run.cycle_start;
   return timeline;
@@ -95,7 +95,7 @@ std::vector<std::string> change_lines(const TimelineEvent& event) {
 }
 
 std::string reply_text(const TimelineEvent::Reply& reply) {
-  return fmt::format("{} is answered {}", reply.who, reply.what);
+  return fmt::format("reply to {}: {}", reply.who, reply.what);
 }
 
 std::vector<TimelineEvent::Reply> replies_worth_telling(const TimelineEvent& event) {
@@ -137,9 +137,9 @@ std::string timeline_text(const Timeline& timeline) {
       if (std::all_of(timeline.events.begin() + static_cast<std::ptrdiff_t>(i),
                       timeline.events.end(),
                       [](const TimelineEvent& event) { return change_lines(event).empty(); })) {
-        return text + "     and so it stays: nothing that can follow changes anything\n";
+        return text + "     this state then persists forever\n";
       }
-      text += "     from here on, for ever:\n";
+      text += "     cycle (repeats forever):\n";
     }
     text += lefts[i];
     std::size_t used = lefts[i].size();
@@ -163,4 +163,4 @@ std::string timeline_text(const Timeline& timeline) {
   return text;
 }
 
-}  // namespace slotlab::cli
+}  // namespace slotlab

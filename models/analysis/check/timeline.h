@@ -1,5 +1,5 @@
-// A run as people read it: one sentence per event, and what the event changed in anybody's belief.
-// Runs come from a search (through its Space) or from a living World; both are told alike.
+// A run annotated for display: each event has a label and the changes it made to the actors' local
+// views. A timeline can be built from a Space or from a World.
 #pragma once
 
 #include <cstddef>
@@ -12,44 +12,44 @@
 #include "sim/explorer.h"
 #include "sim/system/world.h"
 
-namespace slotlab::cli {
+namespace slotlab {
 
 struct TimelineEvent {
   struct Reply {
-    std::string who;  // is answered
+    std::string who;  // The actor that receives the reply.
     std::string what;
   };
   sim::Sentence sentence;
-  std::vector<sim::Fact> gained;   // beliefs that it added: "B: importing 7 from A"
-  std::vector<sim::Fact> lost;     // and took away
-  std::vector<std::string> notes;  // named reasons given by handlers
+  std::vector<sim::Fact> gained;  // Facts added to local views: "B: importing 7 from A".
+  std::vector<sim::Fact> lost;  // Facts removed from local views.
+  std::vector<std::string> notes;  // Diagnostic notes recorded by handlers.
   std::vector<Reply> replies;
-  std::optional<sim::Instant> at;  // virtual time, if the run has one
+  std::optional<sim::Instant> at;  // Virtual time, if the run is timed.
 };
 
 struct Timeline {
   std::vector<TimelineEvent> events;
-  std::optional<std::size_t> cycle_start;  // the events from here on repeat for ever
+  std::optional<std::size_t> cycle_start;  // Index of the first event of a lasso's cycle.
 };
 
-// REQUIRES: `run` is a path of `space`.
+// Builds a timeline without notes and replies.
+// REQUIRES: `run` is a path in `space`.
 Timeline tell(const sim::Space& space, const sim::Run& run);
-// REQUIRES: each action of `run` is possible in turn. Notes and replies are known only here.
+// Builds a timeline with notes and replies by executing `run`.
+// REQUIRES: each action of `run` is enabled when it is reached.
 Timeline tell(const std::shared_ptr<const sim::System>& system, const sim::Run& run);
-TimelineEvent tell(const sim::System& system, const sim::World::Event& event);
+TimelineEvent make_timeline_event(const sim::System& system, const sim::World::Event& event);
 
-// Numbered lines; the changes stand to the right of the sentence, or below it if it is long.
+// Formats numbered events. Changes appear to the right of a label, or below it if it is long.
 std::string timeline_text(const Timeline& timeline);
-// What an event changed, one short line per fact: gained lines, and those lost without a successor
-// ("B: no longer ..."). Left out is what goes without saying: that an operator is a step further,
-// and what a process that has crashed no longer believes.
+// Returns one line per fact that was added, or removed without replacement ("B: no longer ...").
+// Omits routine operator progress and the view changes implied by a crash.
 std::vector<std::string> change_lines(const TimelineEvent& event);
-// The replies but for plain +OK, since that all went well is what a reader assumes, and whole pages
-// such as that of CLUSTER NODES.
+// Returns the event's replies, except +OK and multi-line replies such as that of CLUSTER NODES.
 std::vector<TimelineEvent::Reply> replies_worth_telling(const TimelineEvent& event);
-// "operator is answered []".
+// For example "reply to operator: []".
 std::string reply_text(const TimelineEvent::Reply& reply);
-// The sentences alone.
+// Returns the label text of each event.
 std::vector<std::string> sentences(const Timeline& timeline);
 
-}  // namespace slotlab::cli
+}  // namespace slotlab

@@ -8,27 +8,27 @@
 #include <map>
 
 #include "models/backend/serve/session.h"
-#include "cli/report/itf.h"
 #include "models/analysis/check/timeline.h"
-#include "cli/suggest.h"
+#include "models/scenario/aliases.h"
+#include "sim/base/suggestion.h"
 #include "sim/base/assert.h"
 #include "sim/base/input_error.h"
 #include "sim/explain/shrink.h"
 #include "sim/search/run_path.h"
-#include "sim/trace/trace_words.h"
+#include "sim/trace/trace_keywords.h"
 
-namespace slotlab::cli {
+namespace slotlab {
 namespace {
 
 constexpr std::size_t kListedMax = 10;
 
-// Whoever may have chosen the events of a trace; docs/trace-format.md lists them.
+// Valid values of the `driver` header; see docs/reference/trace-format.md.
 const std::vector<std::string> kTraceDrivers = {"exhaustive", "timed",  "random",
                                                 "pct",        "replay", serve::kSessionDriver};
 
 constexpr std::size_t kBeginning = 4096;
 
-// Enough of the file to see of what kind it is; empty if it cannot be read.
+// Reads enough of a file to detect its type. Returns an empty string if it is unreadable.
 std::string beginning_of(const std::string& path) {
   std::ifstream file(path, std::ios::binary);
   std::string begin(kBeginning, '\0');
@@ -37,14 +37,6 @@ std::string beginning_of(const std::string& path) {
   return begin;
 }
 
-// A JSON object that says so in its first key.
-bool is_itf(const std::string& begin) {
-  const std::size_t first = begin.find_first_not_of(" \t\r\n");
-  return first != std::string::npos && begin[first] == '{' &&
-         begin.find("\"#meta\"") != std::string::npos;
-}
-
-// The action of `state` with this sentence.
 std::optional<sim::Action> action_with(const sim::Space& space,
                                        const std::vector<std::uint32_t>& state,
                                        const std::string& sentence) {
@@ -73,18 +65,13 @@ std::string possible_there(const sim::Space& space, const std::vector<std::uint3
 
 bool is_trace_file(const std::string& path) {
   const std::string begin = beginning_of(path);
-  return begin.starts_with(sim::kTraceMagic) || is_itf(begin);
+  return begin.starts_with(sim::kTraceMagic);
 }
 
 sim::Trace read_trace_file(const std::string& path) {
-  if (is_itf(beginning_of(path))) {
-    std::ifstream file(path, std::ios::binary);
-    const std::string text{std::istreambuf_iterator<char>(file), {}};
-    return trace_of_itf(text, path);
-  }
   sim::Trace trace = sim::read_trace(path);
   if (std::find(kTraceDrivers.begin(), kTraceDrivers.end(), trace.driver) == kTraceDrivers.end()) {
-    throw InputError(fmt::format("{}: driver: there is no '{}'{}", path, trace.driver,
+    throw InputError(fmt::format("{}: unknown driver '{}'{}", path, trace.driver,
                                  suggestion(trace.driver, kTraceDrivers)));
   }
   return trace;
@@ -95,8 +82,8 @@ std::string place_of(const std::string& path, std::size_t event) {
   std::string line;
   for (std::size_t number = 1, events = 0; std::getline(file, line); ++number) {
     const std::size_t digit = line.find_first_not_of(' ');
-    if (line == "--- scenario" || line.starts_with("{")) break;
-    // Only events begin with a number; headers begin with a letter, the mark of a cycle with '-'.
+    if (line == "--- scenario") break;
+    // Only events start with a digit. Headers start with a letter, the cycle marker with '-'.
     if (digit == std::string::npos || line[digit] < '0' || line[digit] > '9') continue;
     if (events++ < event) continue;
     std::size_t column = line.find_first_not_of(' ', line.find(' ', digit));
@@ -109,8 +96,8 @@ std::string place_of(const std::string& path, std::size_t event) {
 Subject subject_of(const sim::Trace& trace, SearchKind search) {
   if (trace.driver == serve::kSessionDriver) {
     throw InputError(
-        "this is a served session, expected a run that was searched or stepped; "
-        "'slotlab show' replays sessions");
+        "traces recorded by 'slotlab serve' are not supported here; "
+        "replay them with 'slotlab show'");
   }
   const std::map<std::string, std::string> settings(trace.settings.begin(), trace.settings.end());
   if (is_textbook(trace.scenario_path)) return load_subject(trace.scenario_path, {}, search);
@@ -121,8 +108,8 @@ Subject subject_of(const sim::Trace& trace, SearchKind search) {
         trace.scenario_path, trace.scenario_text,
         dialect == settings.end() ? std::nullopt : std::optional(dialect->second), search);
   } catch (const InputError& error) {
-    // The file of that name is not what was read.
-    throw InputError(fmt::format("the scenario inside the trace, line {} of it: {}",
+    // The error location refers to the embedded text, not to the original scenario file.
+    throw InputError(fmt::format("line {} of the scenario embedded in the trace: {}",
                                  error.at().line, error.message()));
   }
   if (!trace.property.empty()) {
@@ -137,7 +124,7 @@ sim::Run run_of(const sim::Space& space, const sim::Trace& trace, const std::str
   for (const sim::TraceEvent& event : trace.events) {
     const auto action = action_with(space, state, event.sentence);
     if (!action) {
-      throw InputError(fmt::format("{}: event {} is not possible: {}\npossible there:{}",
+      throw InputError(fmt::format("{}: event {} is not enabled: {}\nenabled events:{}",
                                    place_of(path, run.actions.size()), run.actions.size() + 1,
                                    event.sentence, possible_there(space, state)));
     }
@@ -153,7 +140,7 @@ sim::Run abstract(const sim::Space& reduced, const sim::Trace& trace) {
   std::vector<std::uint32_t> state = reduced.initial().front();
   for (const sim::TraceEvent& event : trace.events) {
     const auto action = action_with(reduced, state, event.sentence);
-    if (!action) continue;  // the delivery of a message that had nothing to say
+    if (!action) continue;  // Delivery of an inert message.
     run.actions.push_back(*action);
     state = successor(reduced, state, *action);
   }
@@ -164,11 +151,11 @@ std::size_t property_named(const sim::Space& space, const std::string& name,
                            const std::string& flag) {
   std::vector<std::string> names;
   for (std::size_t i = 0; i < space.property_count(); ++i) {
-    if (space.property_name(i) == name) return i;
+    if (space.property_name(i) == scenario::resolve_property_name(name)) return i;
     names.push_back(space.property_name(i));
   }
   throw InputError(
-      fmt::format("{}: '{}' is not checked here{}", flag, name, suggestion(name, names)));
+      fmt::format("{}: '{}' is not a checked property{}", flag, name, suggestion(name, names)));
 }
 
 std::size_t property_of(const sim::Space& space, const sim::Run& run, const sim::Trace& trace,
@@ -177,17 +164,17 @@ std::size_t property_of(const sim::Space& space, const sim::Run& run, const sim:
     const std::size_t named = property_named(space, trace.property, path + ": property");
     if (sim::violating_part(space, run, named)) return named;
     throw InputError(
-        fmt::format("{}: the run does not violate '{}', which the trace names; "
-                    "expected a run that violates it",
+        fmt::format("{}: the trace does not violate its declared property '{}'; "
+                    "expected a counterexample",
                     path, trace.property));
   }
   for (std::size_t i = 0; i < space.property_count(); ++i) {
     if (sim::violating_part(space, run, i)) return i;
   }
   throw InputError(
-      fmt::format("{}: the run violates nothing; expected a trace that check, hunt or "
-                  "run saved of a violation",
+      fmt::format("{}: the trace violates no property; expected a counterexample "
+                  "saved by check or fuzz",
                   path));
 }
 
-}  // namespace slotlab::cli
+}  // namespace slotlab

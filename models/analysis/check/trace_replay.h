@@ -1,5 +1,4 @@
-// From a file that holds a run to the run itself: what show, find and explain begin with. A trace
-// that no longer fits its scenario is refused with what was possible instead.
+// Loads trace files and maps their events to the actions of a state space.
 #pragma once
 
 #include <optional>
@@ -10,37 +9,39 @@
 #include "sim/explorer.h"
 #include "sim/trace/trace.h"
 
-namespace slotlab::cli {
+namespace slotlab {
 
-// Whether the file begins as a trace does, in our own form or in ITF. False for what cannot be
-// read.
+// Returns true if the file is readable and starts with the trace header.
 bool is_trace_file(const std::string& path);
 
-// ERRORS: throws InputError.
+// ERRORS: throws InputError for an unreadable or malformed trace, or an unknown driver.
 sim::Trace read_trace_file(const std::string& path);
 
-// Where the sentence of event `event` (from 0) stands: "run.trace:14:3". The path alone for traces
-// in other forms.
+// Returns the source location of the label of `event` (0-based), such as "run.trace:14:3". Returns
+// just `path` if the event is not found.
 std::string place_of(const std::string& path, std::size_t event);
 
-// What the trace is a run of. ERRORS: throws InputError.
+// Compiles the scenario or textbook model that the trace was recorded from.
+// ERRORS: throws InputError for an invalid scenario, an unknown property or a `serve` session.
 Subject subject_of(const sim::Trace& trace, SearchKind search);
 
-// The actions of the trace. REQUIRES: `space` is the trace's own, for a full search.
-// ERRORS: throws InputError that names `path` and the event that is not possible.
+// Returns the actions that correspond to the trace's events.
+// REQUIRES: `space` is the unreduced state space of the trace's target.
+// ERRORS: throws InputError if an event is not enabled, with its location and the enabled events.
 sim::Run run_of(const sim::Space& space, const sim::Trace& trace, const std::string& path);
 
-// The same run as a space that drops inert messages has it: without the deliveries of what was
-// dropped. REQUIRES: the trace is a run of the system; the space's rounds are over.
+// Maps a trace to a state space that drops inert messages, skipping their deliveries.
+// REQUIRES: the trace is a run of the system, and all search rounds of `reduced` have finished.
 sim::Run abstract(const sim::Space& reduced, const sim::Trace& trace);
 
-// The property whose violation the trace shows: the one that it names, else the first that it
-// breaks. ERRORS: throws InputError that names `path` if it breaks none.
+// Returns the index of the property named in the trace, or else of the first that `run` violates.
+// ERRORS: throws InputError that names `path` if the run is not such a counterexample.
 std::size_t property_of(const sim::Space& space, const sim::Run& run, const sim::Trace& trace,
                         const std::string& path);
 
-// The number of the property called `name`. ERRORS: throws InputError that names `flag`.
+// Returns the index of the property `name`, which may be an alias.
+// ERRORS: throws InputError that names `flag` if `space` has no such property.
 std::size_t property_named(const sim::Space& space, const std::string& name,
                            const std::string& flag);
 
-}  // namespace slotlab::cli
+}  // namespace slotlab

@@ -6,11 +6,11 @@
 #include "sim/drive/replay.h"
 #include "sim/system/world.h"
 
-namespace slotlab::cli {
+namespace slotlab {
 namespace {
 
-constexpr int kRoundsMax = 40;  // of all that is fair, until nothing changes any more
-constexpr int kCyclesMax = 4;   // until a cycle leads back to where it began
+constexpr int kRoundsMax = 40;  // Rounds of fair actions allowed to reach quiescence.
+constexpr int kCyclesMax = 4;  // Iterations allowed for a cycle to close.
 
 class WholeRun {
  public:
@@ -62,8 +62,8 @@ class WholeRun {
     return std::ranges::find(whole_.left_out, world_.system().name(id)) != whole_.left_out.end();
   }
 
-  // The next thing that an operator waits for and that only concerns those left out: a command to
-  // one of them, or what they have to tell their own kind before they answer it.
+  // Executes one action that involves a pruned node and may unblock an operator: a command to that
+  // node, or a delivery outside the cluster bus. Returns false if none is enabled.
   bool serve_left_out() {
     for (const sim::Action action : world_.possible()) {
       if (action.kind() == sim::ActionKind::deliver) {
@@ -108,7 +108,7 @@ class WholeRun {
                                                          : !property_.holds(world_);
   }
 
-  // Where all that is fair happens over and over and changes nobody, everything stays as it is.
+  // Executes all fair actions until the actors reach a fixed point, then evaluates the property.
   bool stays_broken() {
     std::string before = actors();
     for (int round = 0, same = 0; round < kRoundsMax; ++round) {
@@ -119,7 +119,8 @@ class WholeRun {
       }
       std::string after = actors();
       same = after == before ? same + 1 : 0;
-      if (same == 2) return is_broken();  // what was sent in one round arrives in the next
+      // Two rounds, because a message sent in one round is delivered in the next.
+      if (same == 2) return is_broken();
       before = std::move(after);
     }
     return false;
@@ -138,4 +139,4 @@ std::optional<sim::Run> run_in_whole(const Subject& whole, const Timeline& told,
   return WholeRun(whole, property).of(told);
 }
 
-}  // namespace slotlab::cli
+}  // namespace slotlab

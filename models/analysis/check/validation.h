@@ -1,6 +1,5 @@
-// A search of the nodes that matter finds runs of these few. Before any is reported it is done
-// again in the whole cluster, where those left out do nothing but obey the operator: that turns the
-// argument for leaving them out into a check.
+// Validates traces found under the bystander reduction. Each trace is replayed on the full cluster
+// before it is reported, with the pruned nodes only executing operator commands.
 #pragma once
 
 #include <optional>
@@ -10,12 +9,12 @@
 #include "models/analysis/check/timeline.h"
 #include "models/analysis/check/target.h"
 
-namespace slotlab::cli {
+namespace slotlab {
 
-// The run of `whole` with the events of `told`, and what the operators tell those left out in
-// between. None if it is not possible there, or does not show what `property` was found to do: for
-// what a run can stay in for ever, all nodes then speak until nothing changes any more.
+// Replays `timeline` on the unreduced `target`, inserting the operators' commands to pruned nodes
+// where needed. Returns nullopt if the replay fails or is not a counterexample or witness for
+// `property`. A liveness violation must persist when all nodes then run to quiescence.
 std::optional<sim::Run> run_in_whole(const Subject& whole, const Timeline& told,
                                      std::size_t property);
 
-}  // namespace slotlab::cli
+}  // namespace slotlab

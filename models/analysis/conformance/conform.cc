@@ -9,8 +9,8 @@
 #include <fmt/ranges.h>
 
 #include "models/analysis/conformance/random_script.h"
-#include "models/analysis/conformance/real_target.h"
-#include "models/analysis/conformance/virtual_target.h"
+#include "models/analysis/conformance/live_target.h"
+#include "models/analysis/conformance/simulated_target.h"
 #include "sim/base/text.h"
 #include "sim/search/worker_pool.h"
 
@@ -28,14 +28,14 @@ protocol::Dialect dialect_for(const Transcript& transcript, const std::string& s
   if (dialect) return *dialect;
   const std::string known = fmt::format("{}", fmt::join(protocol::dialect_names(), ", "));
   if (options.dialect) {
-    throw InputError(fmt::format("--dialect: unknown dialect '{}'; there are: {}", name, known));
+    throw InputError(fmt::format("--dialect: unknown dialect '{}'; expected one of: {}", name, known));
   }
   throw InputError(
-      fmt::format("{}: the server '{}' has no dialect here; choose one with --dialect: {}",
+      fmt::format("{}: no dialect matches server '{}'; choose one with --dialect: {}",
                   transcript.file, server, known));
 }
 
-// The commands that virtual nodes do not know but whoever is compared with them does, ascending.
+// Returns the commands that the server implements and the model does not, sorted.
 std::vector<std::string> unknown_commands(const std::vector<Difference>& differences) {
   std::set<std::string> unknown;
   const auto is_unknown = [](const Json& reply) {
@@ -50,7 +50,7 @@ std::vector<std::string> unknown_commands(const std::vector<Difference>& differe
   return {unknown.begin(), unknown.end()};
 }
 
-// What the transcript is held to.
+// Returns the reference results: from live servers if requested, otherwise from the transcript.
 Recording expected_from(const Transcript& transcript, const std::string& dialect,
                         const ConformOptions& options) {
   if (!options.live) return expected_of(transcript);
@@ -68,7 +68,7 @@ std::size_t compared_in(const Transcript& transcript, const Recording& recording
   return count;
 }
 
-// The transcript again with what a run gave for replies and views; empty if the run got stuck.
+// Formats the transcript with the replies and views of `output`. Returns "" for an incomplete run.
 std::string recorded_text(const Transcript& transcript, const std::string& server,
                           const Recording& recording) {
   if (recording.stuck || recording.steps.size() != transcript.steps.size()) return {};
@@ -83,7 +83,7 @@ std::string recorded_text(const Transcript& transcript, const std::string& serve
   return script_text(script);
 }
 
-// A transcript to be had when its turn comes.
+// A transcript that is loaded or generated on demand.
 struct Source {
   std::string file;
   std::optional<ScriptOptions> drawn;
@@ -153,7 +153,7 @@ std::vector<std::string> transcript_files(const std::vector<std::string>& paths)
   for (const std::string& path : paths) {
     std::error_code error;
     if (!fs::is_directory(path, error)) {
-      if (!fs::exists(path, error)) throw InputError(fmt::format("{}: there is none", path));
+      if (!fs::exists(path, error)) throw InputError(fmt::format("{}: no such file or directory", path));
       files.push_back(path);
       continue;
     }
@@ -163,7 +163,7 @@ std::vector<std::string> transcript_files(const std::vector<std::string>& paths)
     }
     if (error) throw InputError(fmt::format("{}: {}", path, error.message()));
     if (found.empty()) {
-      throw InputError(fmt::format("{}: no transcripts (*.json) in it", path));
+      throw InputError(fmt::format("{}: directory contains no transcripts (*.json)", path));
     }
     std::sort(found.begin(), found.end());
     files.insert(files.end(), found.begin(), found.end());
@@ -175,8 +175,8 @@ ConformReport conform(const ConformOptions& options,
                       const std::function<void(const Outcome&)>& done) {
   const std::vector<Source> sources = sources_of(options);
   std::vector<std::optional<Outcome>> outcomes(sources.size());
-  std::mutex lock;        // of all below
-  std::size_t shown = 0;  // as many were shown
+  std::mutex lock;  // guards outcomes, reported and report
+  std::size_t shown = 0;  // number of outcomes passed to on_outcome
   ConformReport report;
   const auto run = [&](std::size_t i) {
     std::optional<Outcome> outcome;

@@ -1,8 +1,7 @@
-// `slotlab conform`: virtual nodes held to what real servers did, or do now. Each transcript is run
-// in the dialect of the server (or in one given), and every reply and view is compared.
+// Conformance testing: compares simulated nodes with transcripts or live servers. Each transcript
+// runs in the dialect of its server, unless overridden, and every reply and view is compared.
 //
-// What virtual nodes cannot run yet is named and counted, never passed over: a transcript that
-// needs a command they do not know counts as not run, and says so.
+// A transcript that uses a command the model lacks is reported as not run, never skipped silently.
 #pragma once
 
 #include <atomic>
@@ -19,24 +18,24 @@
 
 namespace slotlab::conform {
 
-// Transcripts drawn from seeds instead of read from files; they need real servers to answer them.
+// Randomly generated transcripts. They require live servers to supply the expected replies.
 struct RandomScripts {
   std::uint64_t first_seed = 1;
-  std::size_t count = 1;   // seeds first_seed, first_seed + 1 and so on
-  std::size_t steps = 30;  // commands and faults of each
+  std::size_t count = 1;  // uses consecutive seeds starting at first_seed
+  std::size_t steps = 30;  // commands and faults per transcript
 };
 
 struct ConformOptions {
-  std::vector<std::string> paths;       // transcripts, or folders of them (with folders in them)
-  std::optional<RandomScripts> random;  // besides
-  std::optional<std::string> dialect;   // instead of the one of the transcript's server
-  std::optional<std::string> live;      // a server binary to compare with, not what was recorded
-  std::uint64_t seed = 1;  // of latencies and timers; the outcome must not depend on it
-  // Live: how often the servers are asked again if something differs. A machine that stalls longer
-  // than the node timeout shows differences that nobody can repeat.
+  std::vector<std::string> paths;  // files, or directories to search recursively
+  std::optional<RandomScripts> random;  // run in addition to `paths`
+  std::optional<std::string> dialect;  // overrides the dialect of the transcript's server
+  std::optional<std::string> live;  // server binary whose replies replace the recorded ones
+  std::uint64_t seed = 1;  // for latencies and timers; the outcome must not depend on it
+  // Attempts per transcript against live servers. Differences are retried because a machine that
+  // stalls for longer than the node timeout causes spurious ones.
   unsigned takes = 3;
-  unsigned jobs = 1;                             // transcripts at a time
-  const std::atomic<bool>* interrupt = nullptr;  // ends the run between steps; may be null
+  unsigned jobs = 1;  // transcripts run in parallel
+  const std::atomic<bool>* interrupt = nullptr;  // stops the run between steps; may be null
 };
 
 enum class Verdict : std::uint8_t {
@@ -49,37 +48,39 @@ struct Outcome {
   std::string file, name, server, dialect;
   Verdict verdict = Verdict::passed;
   std::size_t steps = 0;
-  std::size_t compared = 0;                   // replies and views
-  unsigned takes = 1;                         // live: how often the servers were asked
-  std::vector<Difference> differences;        // if it differs
-  std::vector<std::string> unknown_commands;  // if it was not run, ascending
-  std::string recorded;                       // live: the transcript with the servers' answers
-  std::optional<std::string> stuck = {};      // the wait that timed out on the real servers
+  std::size_t compared = 0;  // number of replies and views compared
+  unsigned takes = 1;  // greater than 1 only with live servers
+  std::vector<Difference> differences;  // empty if the transcript passed
+  std::vector<std::string> unknown_commands;  // commands that the model lacks, sorted
+  std::string recorded;  // JSON text with the live servers' replies
+  std::optional<std::string> stuck = {};  // set if a wait timed out on live servers
 };
 
 struct ConformReport {
-  std::vector<Outcome> outcomes;  // in the order of the paths, then of the seeds
-  bool interrupted = false;       // the rest was not run
+  std::vector<Outcome> outcomes;  // files in path order, then random transcripts by seed
+  bool interrupted = false;  // the remaining transcripts were not run
   std::size_t count(Verdict verdict) const;
 };
 
-// ERRORS: throws InputError for an unknown dialect, a file that is no transcript, or servers
-// that cannot be started.
+// Runs one transcript and compares the results.
+// ERRORS: throws InputError for an unknown dialect, an invalid transcript, or servers that fail to
+// start.
 Outcome conform_one(const Transcript& transcript, const ConformOptions& options);
-// Shows each outcome to `done`, which may be empty, in the order of the report and as soon as it
-// and all before it are there.
+// Runs all transcripts. Calls the optional `on_outcome` in report order, as soon as an outcome and
+// all earlier ones are available.
 ConformReport conform(const ConformOptions& options,
                       const std::function<void(const Outcome&)>& done = {});
 
-// The files of `paths`: folders replaced by the *.json files in them, in the order of their names.
-// ERRORS: throws InputError for a path that is not there, or a folder without transcripts.
+// Expands each directory in `paths` to the *.json files below it, sorted by path.
+// ERRORS: throws InputError for a missing path or a directory without transcripts.
 std::vector<std::string> transcript_files(const std::vector<std::string>& paths);
 
-// As a person reads it: each transcript that does not pass with its differences, then the sum.
+// Formats the outcomes with their differences, followed by the totals. Omits passing transcripts if
+// the report has more than 10 outcomes.
 std::string report_text(const ConformReport& report);
 std::string outcome_text(const Outcome& outcome);
 std::string totals_text(const ConformReport& report);
-// "slotlab-conform/1"
+// Returns the report in the "slotlab-conform/1" format.
 Json report_json(const ConformReport& report);
 
 }  // namespace slotlab::conform

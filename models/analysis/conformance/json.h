@@ -1,4 +1,4 @@
-// Values as transcripts write them: replies of virtual nodes, the text of a file, one line of it.
+// Conversions to the JSON representation used in transcripts.
 #pragma once
 
 #include <nlohmann/json.hpp>
@@ -11,13 +11,13 @@ namespace slotlab::conform {
 
 using Json = nlohmann::ordered_json;
 
-// {"type": "status", "value": "OK"}
+// Converts a reply, for example to {"type": "status", "value": "OK"}.
 Json reply_json(const protocol::Reply& reply);
-// What the file says at this place, without places.
+// Converts a parsed tree to JSON, dropping source locations.
 Json json_of(const scenario::Tree& tree);
 
-// On one line, with blanks after commas and colons as transcripts have them. Bytes that are not
-// UTF-8 are replaced.
+// Formats JSON on one line with a space after each comma and colon, as in transcript files. Invalid
+// UTF-8 is replaced.
 std::string spaced_text(const Json& json);
 
 }  // namespace slotlab::conform

@@ -1,12 +1,11 @@
-// Draws scripts for real servers and virtual nodes alike; see random_script.h. What is a matter of
-// chance on real servers would differ from run to run, and is therefore not drawn:
-// - more than one node down or paused at a time, and slots that change hands while one is: which of
-//   two heirs an old master follows when it returns depends on who speaks to it first;
-// - commands in the moment between a change of ownership and the gossip that undoes it: after every
-//   command that can change an owner or an epoch the cluster settles;
-// - two replicas of one master, whose election either may win;
-// - CLUSTER FORGET, which a real server takes back after 60 s;
-// - three masters with one config epoch, which end with different ones in an order of chance.
+// The generator avoids cases whose outcome on real servers varies between runs:
+// - More than one node down or paused, or ownership changes while a node is. Which of two new
+//   owners a returning master replicates depends on which contacts it first.
+// - Commands between an ownership change and the gossip that reverts it. The script waits for
+//   convergence after every command that can change an owner or an epoch.
+// - Two replicas of one master, since either may win an election.
+// - CLUSTER FORGET, whose ban expires after 60 s on a real server.
+// - Three masters with the same config epoch, whose collisions resolve in an arbitrary order.
 #include "models/analysis/conformance/random_script.h"
 
 #include <algorithm>
@@ -22,7 +21,7 @@
 namespace slotlab::conform {
 namespace {
 
-constexpr std::array<int, 5> kSlots = {100, 101, 6000, 6001, 12000};  // two of A's, two of B's
+constexpr std::array<int, 5> kSlots = {100, 101, 6000, 6001, 12000};  // owners: A, A, B, B, C
 
 struct Drawn {
   std::string name;
@@ -84,7 +83,7 @@ class Script {
     return gone_ ? bring_back() : take_away();
   }
 
-  // Marks change no owner, so that the next command may follow at once.
+  // IMPORTING, MIGRATING and STABLE do not change ownership, so no wait is needed afterwards.
   void setslot_mark() {
     const std::uint64_t kind = random_.below(5);
     Words words = {"CLUSTER", "SETSLOT", slot()};
@@ -192,10 +191,10 @@ class Script {
   Json whole() const {
     Json script;
     script["name"] = fmt::format("random-{}", options_.seed);
-    script["about"] = fmt::format("{} steps drawn from seed {}", options_.steps, options_.seed);
+    script["about"] = fmt::format("{} random steps from seed {}", options_.steps, options_.seed);
     script["rule"] = "random";
     script["server"] = "";
-    // Longer than in recorded transcripts: a machine that stalls for a second changes nothing.
+    // Longer than in recorded transcripts, to tolerate a machine that stalls for a second.
     script["config"] = {{"cluster-node-timeout", "2500"}};
     script["watch"] = Json::array();
     for (const int slot : kSlots) script["watch"].push_back(slot);

@@ -1,7 +1,7 @@
-// Scripts drawn from a seed: a small cluster and commands, kills and pauses in an order that no
-// person would write. They are transcripts without answers; real servers supply those, and virtual
-// nodes are compared with them. What is a matter of chance on real servers is not drawn: see the
-// list in random_script.cc.
+// Generates random scripts for differential testing: a small cluster and a sequence of commands,
+// kills and pauses. A script is a transcript without replies. Live servers supply the replies, and
+// simulated nodes are compared with them. random_script.cc lists the cases that are excluded
+// because real servers handle them nondeterministically.
 #pragma once
 
 #include <cstddef>
@@ -14,13 +14,13 @@ namespace slotlab::conform {
 
 struct ScriptOptions {
   std::uint64_t seed = 1;
-  std::size_t steps = 30;  // commands and faults, 1 to 10000; waits come on top
+  std::size_t steps = 30;  // commands and faults, 1 to 10000; waits are not counted
 };
 
-// The script as the JSON object of a transcript, replies and views left empty ("nil", down).
+// Returns a transcript as JSON, with dummy replies ("nil") and views ("down").
 Json random_script(const ScriptOptions& options);
 
-// As transcripts are written: one node, step or view a line.
+// Formats a script as a transcript file, with one node, step or view per line.
 std::string script_text(const Json& script);
 
 }  // namespace slotlab::conform

@@ -1,4 +1,4 @@
-// What `slotlab conform` prints: for people, and as JSON.
+// Formats conformance results as text and JSON.
 #include <iterator>
 
 #include <fmt/format.h>
@@ -21,7 +21,7 @@ const char* verdict_name(Verdict verdict) {
   return "";
 }
 
-std::string line_of(const Json& json) { return json.is_null() ? "nothing" : spaced_text(json); }
+std::string line_of(const Json& json) { return json.is_null() ? "(missing)" : spaced_text(json); }
 
 std::string difference_text(const Difference& difference) {
   const std::string where = difference.step == 0
@@ -53,16 +53,16 @@ std::string outcome_text(const Outcome& outcome) {
   const std::string head =
       fmt::format("{:<16} {}  ({})", verdict_name(outcome.verdict), outcome.file, outcome.dialect);
   const std::string takes =
-      outcome.takes > 1 ? fmt::format("  {} takes", outcome.takes) : std::string();
+      outcome.takes > 1 ? fmt::format("  {} attempts", outcome.takes) : std::string();
   switch (outcome.verdict) {
     case Verdict::passed:
       return head + takes + "\n";
     case Verdict::not_run:
       if (outcome.unknown_commands.empty()) {
-        return fmt::format("{}: the rest was not compared after a wait timed out: {}\n", head,
+        return fmt::format("{}: a wait timed out, so the remaining steps were skipped: {}\n", head,
                            outcome.stuck.value_or(""));
       }
-      return fmt::format("{}: uses {}\n", head, fmt::join(outcome.unknown_commands, ", "));
+      return fmt::format("{}: the model does not implement {}\n", head, fmt::join(outcome.unknown_commands, ", "));
     case Verdict::differs:
       break;
   }
@@ -79,10 +79,10 @@ std::string totals_text(const ConformReport& report) {
                   report.outcomes.size() == 1 ? "" : "s", report.count(Verdict::passed),
                   report.count(Verdict::differs), report.count(Verdict::differs) == 1 ? "s" : "");
   if (const std::size_t not_run = report.count(Verdict::not_run)) {
-    text += fmt::format(", {} not run to the end", not_run);
+    text += fmt::format(", {} incomplete", not_run);
   }
   return text + fmt::format("; {} replies and views compared{}\n", compared,
-                            report.interrupted ? "; interrupted, the rest was not run" : "");
+                            report.interrupted ? "; interrupted, remaining transcripts skipped" : "");
 }
 
 std::string report_text(const ConformReport& report) {

@@ -48,13 +48,13 @@ struct ExpectedOf {
   Json operator()(const LookStep& step) const { return step.saw; }
   Json operator()(const LaterStep& step) const { return step.reply; }
   Json operator()(const StoredStep& step) const { return step.found; }
-  template <class Other>  // nothing comes of it
+  template <class Other>  // steps without a result
   Json operator()(const Other&) const {
     return nullptr;
   }
 };
 
-// Equal but for the order of keys.
+// Compares two values, ignoring the order of object keys.
 bool same(const Json& a, const Json& b) { return nlohmann::json(a) == nlohmann::json(b); }
 
 Json member(const Json& object, const std::string& key) {
@@ -70,7 +70,7 @@ std::set<std::string> keys_of(const Json& a, const Json& b) {
   return keys;
 }
 
-// Field by field, so that a reader sees what differs and not two long lines.
+// Reports each differing field separately, because whole views are too long to compare by eye.
 void compare_views(const Json& expected, const Json& got, Difference frame,
                    std::vector<Difference>& out) {
   for (const std::string& node : keys_of(expected, got)) {
@@ -97,7 +97,7 @@ void compare_step(const Step& step, Difference frame, const Json& expected, cons
   out.push_back(std::move(frame));
 }
 
-// A number of milliseconds, or how often something was tried, is a matter of chance.
+// Removes integers other than 0 and -1, because times and retry counts vary between runs.
 Json without_numbers(Json reply) {
   if (reply["type"] == "int" && reply.contains("value") && reply["value"] != 0 &&
       reply["value"] != -1) {
@@ -179,15 +179,15 @@ std::vector<Difference> differences(const Transcript& transcript, const Recordin
   for (std::size_t i = 0; i < both; ++i) {
     compare_step(transcript.steps[i], frame(i), expected.steps[i], got.steps[i], out);
   }
-  // How a wait is worded depends on the target.
+  // Compare only whether a wait timed out: the message depends on the target.
   if (expected.stuck.has_value() != got.stuck.has_value()) {
     const bool at_end = got.steps.size() == transcript.steps.size() && got.final_views.is_null();
     const std::size_t last = both == 0 ? 0 : both - 1;
     const bool in_wait = both > 0 && std::holds_alternative<WaitStep>(transcript.steps[last].what);
     Difference difference = at_end && !in_wait ? Difference{} : frame(last);
     difference.where = "wait";
-    difference.expected = expected.stuck.value_or("it ends");
-    difference.got = got.stuck.value_or("it ends");
+    difference.expected = expected.stuck.value_or("condition met");
+    difference.got = got.stuck.value_or("condition met");
     out.push_back(std::move(difference));
   }
   if (!expected.final_views.is_null() && !got.final_views.is_null()) {

@@ -1,6 +1,5 @@
-// Runs a transcript's steps on a target and keeps what came of them; then tells where two runs, or
-// a run and the transcript, differ. Replies and views are compared exactly, reduced to what the
-// step records.
+// Runs a transcript's steps on a target, and compares the results with the transcript or with
+// another run. Comparison is exact, after each reply is reduced according to its RecordMode.
 #pragma once
 
 #include <cstddef>
@@ -13,27 +12,26 @@
 
 namespace slotlab::conform {
 
-// What came of a transcript's steps: the reply of a command, the views of a look; null for the
-// rest.
+// The results of running a transcript.
 struct Recording {
-  std::vector<Json> steps;           // as many as were run
-  Json final_views;                  // null if the run did not get there
-  std::optional<std::string> stuck;  // why the last step run, a wait, did not end
+  std::vector<Json> steps;  // per executed step: its reply, views or keys, else null
+  Json final_views;  // null if the run ended early
+  std::optional<std::string> stuck;  // set if the run ended because a wait timed out
 };
 
 Recording run_steps(const Transcript& transcript, Target& target);
-// What the transcript says should come of them.
+// Returns the results recorded in the transcript.
 Recording expected_of(const Transcript& transcript);
 
 struct Difference {
-  std::size_t step = 0;  // counted from 1; 0: in the final views
-  std::size_t line = 0;  // of the step in the file; 0: final views
+  std::size_t step = 0;  // 1-based; 0 for the final views
+  std::size_t line = 0;  // the step's line in the file; 0 for the final views
   std::string where;     // "reply", "B.currentEpoch", "wait"
   Json script;           // the step as written, without reply or views
-  Json expected, got;    // null: not there
+  Json expected, got;  // null if the value is missing
 };
 
-// In the order of the steps.
+// Returns the differences in step order.
 std::vector<Difference> differences(const Transcript& transcript, const Recording& expected,
                                     const Recording& got);
 

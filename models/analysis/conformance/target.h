@@ -1,6 +1,6 @@
-// What a transcript can be run on: virtual nodes, or real servers. Both are told the same things in
-// the transcript's words and answer in them, so that a run on the one can be compared with a run on
-// the other as well as with what was recorded.
+// The interface on which a transcript runs, implemented by simulated nodes and by live servers.
+// Inputs and results use the transcript's format, so a run can be compared with the recorded
+// results or with a run on the other target.
 #pragma once
 
 #include <optional>
@@ -13,23 +13,24 @@
 namespace slotlab::conform {
 
 inline constexpr std::string_view kVirtualOnly =
-    "--live cannot take the steps that hold a migration up; compare with what was recorded";
+    "--live does not support atomic slot migration steps; run this transcript without --live";
 
 class Target {
  public:
   virtual ~Target() = default;
 
-  // The reply, with names put in and reduced to what the step records.
+  // Executes a command. Returns its reply, normalized by NameMap and reduced by `step.record`.
   virtual Json command(const CommandStep& step) = 0;
-  // What a node sees at this moment.
+  // Returns the node's current local view.
   virtual Json view(const std::string& node) = 0;
-  // Lets time pass until the condition holds. Returns what went wrong; nothing if it holds.
+  // Waits until the condition holds. Returns an error message on timeout.
   virtual std::optional<std::string> wait(const WaitStep& step) = 0;
   virtual void fault(const FaultStep& step) = 0;
   virtual void pass(const SleepStep& step) = 0;
-  // What only recordings of migrations that the servers drive have.
-  // ERRORS: these throw InputError where the target cannot do it.
-  // The reply to a command that was sent to be answered later; null: it has not come.
+  // The remaining steps occur only in transcripts of atomic slot migration.
+  // ERRORS: they throw InputError if the target does not support them.
+  //
+  // Returns the reply to an earlier deferred command, or null if it has not arrived.
   virtual Json late_reply(const LaterStep& step);
   virtual void hold(const HoldStep& step);
   virtual Json stored(const StoredStep& step);
@@ -38,7 +39,7 @@ class Target {
 bool is_cluster_command(const std::vector<std::string>& words);
 bool is_hard_reset(const std::vector<std::string>& words);  // CLUSTER RESET HARD
 
-// The part of a reply that `record` says counts. A reply that has been reduced stays as it is.
+// Reduces a reply to the part that `record` selects for comparison. Idempotent.
 Json recorded(Json reply, Record record);
 
 }  // namespace slotlab::conform

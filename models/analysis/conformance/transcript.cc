@@ -17,9 +17,9 @@ using scenario::MapReader;
 using scenario::NodeSpec;
 using scenario::Value;
 
-// A text that may be empty, as words of commands may be.
+// Parses a string that may be empty, such as a command argument.
 std::string word_of(const Value& value) {
-  if (!value.is_scalar()) value.expected("a text");
+  if (!value.is_scalar()) value.expected("a string");
   return value.tree().text;
 }
 
@@ -72,13 +72,14 @@ std::vector<scenario::Sourced<protocol::SlotRange>> parse_slots(const Value& val
   if (text.empty()) return slots;
   for (const std::string_view part : split(text, ',')) {
     const auto range = protocol::read_slots(part);
-    if (!range) value.expected("slots from 0 to 16383, as '0-99,101'");
+    if (!range) value.expected("slots from 0 to 16383, such as '0-99,101'");
     slots.push_back({.value = *range, .at = value.at()});
   }
   return slots;
 }
 
-// A node that knows no other yet. Its slots are its own opinion: another may claim them as well.
+// Builds the view of a node that has met no peers. Its slots move from `node` into the view,
+// because another node may also claim them.
 scenario::ViewSpec alone(NodeSpec& node) {
   scenario::ViewSpec view;
   view.node = node.name;
@@ -93,7 +94,7 @@ void parse_node(const Value& value, scenario::Scenario& cluster) {
   NodeSpec node;
   const Value name = map.need("name"), id = map.need("id");
   node.name = {.value = name.text(), .at = name.at()};
-  if (!is_node_name(node.name.value)) name.expected("a capital letter and digits, as A or B1");
+  if (!is_node_name(node.name.value)) name.expected("a capital letter and optional digits, such as A or B1");
   if (cluster.node(node.name.value) != nullptr) name.fail("two nodes are named " + name.text());
   node.id = {.value = id.text(), .at = id.at()};
   if (!is_id(node.id->value)) id.expected("40 lower-case hexadecimal digits");
@@ -101,10 +102,10 @@ void parse_node(const Value& value, scenario::Scenario& cluster) {
     const Value of = map.need("of");
     node.replica_of = {.value = of.text(), .at = of.at()};
     for (const char* key : {"slots", "epoch", "alone"}) {
-      if (const auto found = map.find(key)) found->fail("only a master may have this");
+      if (const auto found = map.find(key)) found->fail("this key is valid only for a master");
     }
   } else {
-    if (const auto of = map.find("of")) of->fail("only a replica has a master");
+    if (const auto of = map.find("of")) of->fail("'of' is valid only for a replica");
     const auto epoch = map.find("epoch");
     const std::uint64_t greatest = std::numeric_limits<std::int64_t>::max();
     node.epoch = {.value = epoch ? epoch->number(0, greatest) : 0, .at = value.at()};
@@ -115,7 +116,7 @@ void parse_node(const Value& value, scenario::Scenario& cluster) {
   cluster.nodes.push_back(std::move(node));
 }
 
-// Those who know each other have not heard of those who are alone, nor of their epochs.
+// Removes isolated ("alone") nodes and their epochs from all other views, and vice versa.
 void part_strangers(scenario::Scenario& cluster) {
   std::vector<std::string> strangers;
   for (const scenario::ViewSpec& view : cluster.views) strangers.push_back(view.node.value);
@@ -129,7 +130,7 @@ void part_strangers(scenario::Scenario& cluster) {
       greatest = std::max(greatest, node.epoch->value);
     }
     if (node.replica_of && is_stranger(node.replica_of->value)) {
-      throw InputError(cluster.file, node.replica_of->at, "a node that is alone has no replicas");
+      throw InputError(cluster.file, node.replica_of->at, "a node with 'alone' cannot have replicas");
     }
   }
   for (scenario::ViewSpec& view : cluster.views) {
@@ -157,7 +158,7 @@ void parse_nodes(const Value& value, scenario::Scenario& cluster) {
 
 void check_node(const Transcript& transcript, const Value& value, const std::string& name) {
   if (transcript.cluster.node(name) == nullptr) {
-    value.fail(fmt::format("there is no node '{}'", name));
+    value.fail(fmt::format("unknown node '{}'", name));
   }
 }
 
@@ -166,7 +167,7 @@ std::string node_of(const Transcript& transcript, const Value& value) {
   return value.text();
 }
 
-// Only that it is a reply; what is in it is compared, not understood.
+// Validates only the structure of a reply. Its contents are compared, never interpreted.
 void check_reply(const Value& reply, Record record) {
   if (record == Record::jobs || record == Record::status) {
     reply.map({"type", "value"});
@@ -177,23 +178,23 @@ void check_reply(const Value& reply, Record record) {
   const std::string& type = types[map.need("type").choice(types)];
   const bool array = type == "array";
   if (record == Record::type || type == "nil") {
-    if (const auto value = map.find("value")) value->fail("this reply has no value");
+    if (const auto value = map.find("value")) value->fail("'value' is not allowed in this reply");
     return;
   }
   if (record == Record::length && array) {
     map.need("length").number(0, UINT32_MAX);
     return;
   }
-  if (const auto length = map.find("length")) length->fail("this reply has no length");
+  if (const auto length = map.find("length")) length->fail("'length' is not allowed in this reply");
   const Value value = map.need("value");
   if (array) {
     for (const Value& item : value.list("a reply")) check_reply(item, Record::all);
   } else if (type == "int") {
     const bool good = value.is_scalar() && !value.tree().is_quoted &&
                       read_number<std::int64_t>(value.tree().text);
-    if (!good) value.expected("a whole number");
+    if (!good) value.expected("an integer");
   } else if (!value.is_scalar() || !value.tree().is_quoted) {
-    value.expected("a text in quotes");
+    value.expected("a quoted string");
   }
 }
 
@@ -201,7 +202,7 @@ CommandStep parse_command(const Transcript& transcript, const Value& value) {
   const MapReader map = value.map({"at", "cmd", "reply", "conn", "record", "later", "task"});
   CommandStep step;
   step.at = node_of(transcript, map.need("at"));
-  for (const Value& word : map.need("cmd").list("a word")) step.words.push_back(word_of(word));
+  for (const Value& word : map.need("cmd").list("an argument")) step.words.push_back(word_of(word));
   if (step.words.empty()) map.need("cmd").expected("a command and its arguments");
   if (const auto connection = map.find("conn")) step.connection = connection->text();
   if (const auto record = map.find("record")) {
@@ -211,7 +212,7 @@ CommandStep parse_command(const Transcript& transcript, const Value& value) {
   if (const auto task = map.find("task")) step.task = task->text();
   if (const auto later = map.find("later")) {
     step.later = later->text();
-    if (const auto reply = map.find("reply")) reply->fail("the reply comes later");
+    if (const auto reply = map.find("reply")) reply->fail("a step with 'later' cannot have 'reply'; use a 'reply_to' step");
     return step;
   }
   check_reply(map.need("reply"), step.record);
@@ -276,7 +277,7 @@ WaitStep parse_wait(const Transcript& transcript, const Value& value) {
   return step;
 }
 
-// What each of `nodes` sees, and of no other.
+// Parses a map that must hold exactly one view for each of `nodes`.
 Json parse_views(const Value& value, const std::vector<std::string>& nodes) {
   const MapReader views = value.map(nodes);
   for (const std::string& node : nodes) {
@@ -303,11 +304,11 @@ FaultStep parse_fault(const Transcript& transcript, const Value& value) {
   const MapReader keys = value.open_map();
   const bool known =
       std::ranges::any_of(faults, [&](const auto& f) { return keys.find(f).has_value(); });
-  if (!known) value.map({"cmd", "wait", "look", "kill", "restart", "pause", "resume"});  // refuses
+  if (!known) value.map({"cmd", "wait", "look", "kill", "restart", "pause", "resume"});  // throws
   const MapReader map = value.map({"kill", "restart", "pause", "resume", "when"});
   const auto when = map.find("when");
   if (map.size() != (when ? 2u : 1u) || map.key(0).text == "when") {
-    value.expected("a step that does one thing");
+    value.expected("exactly one fault per step");
   }
   const auto kind = std::find(faults.begin(), faults.end(), map.key(0).text) - faults.begin();
   FaultStep step{.kind = static_cast<FaultStep::Kind>(kind),
@@ -317,14 +318,14 @@ FaultStep parse_fault(const Transcript& transcript, const Value& value) {
   const auto words = split_words(text);
   if (words.size() != 4 || words[1] != "has" || words[2] != "sent" || words[3] != "STREAM-EOF" ||
       step.kind != FaultStep::Kind::pause) {
-    when->expected("'A has sent STREAM-EOF', for a pause");
+    when->expected("'A has sent STREAM-EOF' in a 'pause' step");
   }
   step.given = words[0];
   check_node(transcript, *when, step.given);
   return step;
 }
 
-// What transcripts on migrations that the servers drive have besides; none if it is no such step.
+// Parses the steps specific to atomic slot migration. Returns false for any other step.
 bool parse_other(const Transcript& transcript, const Value& value, const MapReader& map,
                  Step& step) {
   if (const auto name = map.find("reply_to")) {
@@ -376,9 +377,9 @@ Step parse_step(const Transcript& transcript, const Value& value) {
   return step;
 }
 
-// Faults make sense in this order only: what is down can be restarted, what is up can be killed.
+// Checks that each fault is valid for the node's status: a restart requires a kill, and so on.
 void check_faults(const Transcript& transcript, const Value& steps) {
-  constexpr std::size_t kFaultsMax = 254;  // as many as a system can count
+  constexpr std::size_t kFaultsMax = 254;  // limit of the simulator's fault counters
   std::size_t count = 0;
   std::set<std::string> down, paused;
   const std::vector<Value> each = steps.list("a step");
@@ -389,7 +390,7 @@ void check_faults(const Transcript& transcript, const Value& steps) {
     const std::string& node = fault->node;
     switch (fault->kind) {
       case FaultStep::Kind::kill:
-        if (!down.insert(node).second) each[i].fail(node + " is down already");
+        if (!down.insert(node).second) each[i].fail(node + " is already down");
         paused.erase(node);
         break;
       case FaultStep::Kind::restart:
@@ -397,7 +398,7 @@ void check_faults(const Transcript& transcript, const Value& steps) {
         break;
       case FaultStep::Kind::pause:
         if (down.contains(node)) each[i].fail(node + " is down");
-        if (!paused.insert(node).second) each[i].fail(node + " is paused already");
+        if (!paused.insert(node).second) each[i].fail(node + " is already paused");
         break;
       case FaultStep::Kind::resume:
         if (paused.erase(node) == 0) each[i].fail(node + " is not paused");
@@ -415,7 +416,7 @@ std::string dialect_of_server(std::string_view server) {
 }
 
 Transcript parse_transcript(std::string_view text, const std::string& file) {
-  // JSON is YAML as well. Replies may hold what a scenario may not.
+  // JSON is valid YAML. Unlike scenarios, replies may contain any escape sequence.
   const scenario::Tree tree = scenario::parse_tree(text, file, scenario::Escapes::any);
   const Value whole(tree, tree.at, file, "a transcript");
   const MapReader map = whole.map({"name", "about", "rule", "server", "config", "persistence",
@@ -425,7 +426,7 @@ Transcript parse_transcript(std::string_view text, const std::string& file) {
   transcript.json = json_of(tree);
   transcript.name = map.need("name").text();
   transcript.server = word_of(map.need("server"));
-  transcript.cluster.servers.node_timeout_ms = 1000;  // the recorder's
+  transcript.cluster.servers.node_timeout_ms = 1000;  // the default during recording
   if (const auto config = map.find("config")) parse_config(*config, transcript);
   const auto persistence = map.find("persistence");
   transcript.cluster.servers.persist_keys = persistence && persistence->choice({"aof"}) == 0;

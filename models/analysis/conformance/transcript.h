@@ -1,7 +1,8 @@
-// A transcript: what real servers answered, command by command, and what each node saw. As plain
-// structs, read from the JSON files that the recorder writes (docs/conformance.md has the format).
-// The parser is strict: a field, a wait or a setting that it does not know is an error with its
-// place, since a transcript that is half understood proves nothing.
+// A transcript holds the commands sent to real servers, their replies and the nodes' local views.
+// docs/internals/conformance.md describes the JSON format.
+//
+// The parser is strict: an unknown field, wait condition or setting is an error with a source
+// location, because ignoring part of a transcript would invalidate the comparison.
 #pragma once
 
 #include <cstdint>
@@ -19,33 +20,33 @@
 
 namespace slotlab::conform {
 
-// How much of a reply counts.
+// Selects the part of a reply that is compared.
 enum class Record : std::uint8_t {
   all,
   sorted,
   length,
   type,
-  jobs,    // of CLUSTER GETSLOTMIGRATIONS: without times and sizes
-  status,  // of CLUSTER MIGRATION STATUS: of a number only whether it is 0 or -1
+  jobs,  // CLUSTER GETSLOTMIGRATIONS, without times and sizes
+  status,  // CLUSTER MIGRATION STATUS, without integers other than 0 and -1
 };
 
 struct CommandStep {
   std::string at;
-  std::vector<std::string> words;  // with @B, %B and the like
+  std::vector<std::string> words;  // may contain placeholders such as @B and %B
   std::string connection = "main";
   Record record = Record::all;
-  std::string later;  // the reply is not awaited; a LaterStep of this name asks for it
-  std::string task;   // what the id in the reply is called from here on: "#T1"
-  Json reply;         // null: `later`
+  std::string later;  // if set, the DeferredReplyStep of this name reads the reply
+  std::string task;  // placeholder for the task ID in the reply, such as "#T1"
+  Json reply;  // null if the reply is deferred
 };
 
-// Looks at the reply that was not awaited.
+// Checks the reply to an earlier command that was sent without waiting.
 struct LaterStep {
   std::string name;
-  Json reply;  // null: it has not come
+  Json reply;  // null if no reply is expected yet
 };
 
-// What a wait waits for.
+// The condition of a WaitStep. Each kind lists the fields that it uses.
 struct Condition {
   enum class Kind : std::uint8_t {
     converged,
@@ -57,8 +58,8 @@ struct Condition {
     is_ok,          // node
     is_down,        // node
     in_sync,        // node
-    job_is,         // node, slot, other: the state
-    task_is,        // node, task, other: the state
+    job_is,  // node, slot, other (the job state)
+    task_is,  // node, task, other (the task state)
     task_retried,   // node, task
   };
   Kind kind = Kind::converged;
@@ -74,23 +75,24 @@ struct WaitStep {
 
 struct LookStep {
   std::vector<std::string> nodes;
-  Json saw;  // by node
+  Json saw;  // by node name
 };
 
 struct FaultStep {
   enum class Kind : std::uint8_t { kill, restart, pause, resume };
   Kind kind = Kind::kill;
   std::string node;
-  std::string given = {};  // pause: as soon as this one has given the slots of a migration away
+  // For a pause: if set, pause as soon as this migration source has sent STREAM-EOF.
+  std::string given = {};
 };
 
-// The node does not go on with a migration before this point, until it is released.
+// Suspends a node's atomic slot migration before the given phase, or releases it.
 struct HoldStep {
   std::string node;
-  std::string before;  // "handoff", "snapshot" or "trimming"; empty: go on
+  std::string before;  // "handoff", "snapshot" or "trimming"; empty to release
 };
 
-// Which keys the node has in memory, whoever owns their slots.
+// Checks which of `keys` the node stores, regardless of slot ownership.
 struct StoredStep {
   std::string node;
   std::vector<std::string> keys;
@@ -113,22 +115,22 @@ struct Transcript {
   std::string file;
   std::string name;
   std::string server;                         // "redis 7.0.15"
-  std::map<std::string, std::string> config;  // server settings as written, for real servers
-  scenario::Scenario cluster;                 // the nodes as they start, and the settings
+  std::map<std::string, std::string> config;  // settings as written, passed to live servers
+  scenario::Scenario cluster;  // initial nodes and parsed settings
   std::vector<protocol::Slot> watch;
-  bool jobs = false;  // the views list the migrations that the servers drive
+  bool jobs = false;  // views include atomic slot migration jobs
   std::vector<Step> steps;
-  Json final_views;  // by node
-  Json json;         // all of it as written
+  Json final_views;  // by node name
+  Json json;  // the complete source document
 };
 
-// `file` is the name to print. ERRORS: throws InputError, "FILE:LINE:COLUMN: ...".
+// `file` is used in error messages. ERRORS: throws InputError, "FILE:LINE:COLUMN: ...".
 Transcript parse_transcript(std::string_view text, const std::string& file);
-// ERRORS: as well if the file cannot be read.
+// ERRORS: throws InputError if the file is unreadable or invalid.
 Transcript load_transcript(const std::string& path);
 
 // Returns the dialect name of a server, with its patch release: "redis 7.2.11" is "redis-7.2.11".
-// The result may be unknown to protocol::dialect_named().
+// The result may be unknown to protocol::find_dialect().
 std::string dialect_of_server(std::string_view server);
 
 }  // namespace slotlab::conform

@@ -1,6 +1,6 @@
 #include "models/analysis/crash_points/end_states.h"
 
-#include "models/properties/picture.h"
+#include "models/properties/cluster_summary.h"
 #include "sim/explain/outcome.h"
 
 namespace slotlab::cli {

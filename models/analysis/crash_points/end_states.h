@@ -1,5 +1,5 @@
-// How the runs of a system can end, in one line each: who is taken for the owner of each slot that
-// can move, by whom, and which marks are left.
+// Summarizes each end state of a system in one line: the owner of each movable slot in each node's
+// view, and the slots that remain open.
 #pragma once
 
 #include <set>
@@ -12,11 +12,12 @@ namespace slotlab::cli {
 
 struct EndStates {
   std::set<std::string> without_faults;
-  std::set<std::string> with_faults;  // any number of them, none included
-  bool complete = false;              // false: the budget was exhausted
+  std::set<std::string> with_faults;  // With zero or more faults.
+  bool complete = false;  // False if the budget was exhausted.
 };
 
-// REQUIRES: `space` has been explored to the end. Empty if the budget ended.
+// Returns an empty, incomplete result if the budget is exhausted.
+// REQUIRES: `space` has been explored completely.
 EndStates end_states(const sim::SystemSpace& space, const properties::Cast& cast,
                      const sim::Budget& budget);
 

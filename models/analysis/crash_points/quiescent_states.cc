@@ -8,8 +8,8 @@
 
 namespace slotlab::cli {
 
-const std::vector<std::string> kRowProperties = {"owned",     "one-owner",    "agreed",  "closed",
-                                                 "keys-kept", "no-stray-key", "state-ok"};
+const std::vector<std::string> kRowProperties = {"slot-has-owner",     "one-owner",    "views-agree",  "no-open-slots",
+                                                 "no-key-loss", "no-orphaned-keys", "state-ok"};
 
 namespace {
 

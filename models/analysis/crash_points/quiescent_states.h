@@ -1,6 +1,6 @@
-// All runs of a small system, and the states in which they come to rest: nothing can lead out of
-// such a state, or out of the circle of states around it, but further faults. The table of crashes
-// is read off these, first for the procedure with one death in it, then for each repair.
+// Finds the quiescent states of a small system by exhaustive search. A state is quiescent if only a
+// further fault can leave its strongly connected component. The crash analysis runs this search on
+// the procedure with one crash, and then on each repair.
 #pragma once
 
 #include <cstdint>
@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "models/properties/picture.h"
+#include "models/properties/cluster_summary.h"
 #include "models/scenario/build.h"
 #include "sim/behaviour/system_space.h"
 #include "sim/explain/event_graph.h"
@@ -17,30 +17,29 @@
 
 namespace slotlab::cli {
 
-// One state at rest, with all that is needed to go on from it.
+// A quiescent state, with enough data to start another search from it.
 struct AtRest {
   std::vector<std::shared_ptr<const sim::Actor>> actors;
   sim::Environment environment;
   properties::Picture picture;
-  std::vector<std::string> broken;  // names of kRowProperties that do not hold
+  std::vector<std::string> broken;  // The violated members of kEndStateProperties.
 };
 
-// What is said of every end state, by name in the registry.
+// Registry names of the properties that are evaluated in every end state.
 extern const std::vector<std::string> kRowProperties;
 
-// The runs of one system, searched to the end.
+// The complete state graph of one system.
 class AllRuns {
  public:
-  // REQUIRES: `built` has kRowProperties as its properties.
   AllRuns(std::shared_ptr<const sim::System> system, properties::CastPtr cast);
-  // Searches. False: a limit or the interrupt came first.
+  // Builds the graph. Returns false if a limit was reached or the search was interrupted.
   bool search(const sim::ExploreOptions& how);
 
   const sim::EventGraph& graph() const { return graph_; }
   const sim::SystemSpace& space() const { return space_; }
   const properties::Cast& cast() const { return *cast_; }
-  // States at rest that can be reached from those of `from`, which are states of graph(). Of each
-  // circle only the states with nothing on its way, where there are any.
+  // Returns the quiescent states that are reachable without faults from `from`, a list of states of
+  // graph(). If any of them have no messages in flight, returns only those.
   std::vector<AtRest> ends(const std::vector<std::uint32_t>& from) const;
 
  private:
@@ -51,7 +50,7 @@ class AllRuns {
   std::vector<sim::Property> properties_;
   sim::SystemSpace space_;
   sim::EventGraph graph_;
-  std::vector<std::uint8_t> rests_;  // by state
+  std::vector<std::uint8_t> rests_;  // Indexed by state.
 };
 
 }  // namespace slotlab::cli

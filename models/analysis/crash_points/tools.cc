@@ -16,26 +16,27 @@ const std::vector<std::string> kKnownTools = {"reshard", "fix", "rebalance"};
 namespace {
 
 constexpr const char* kClusters[] = {
-    // reshard: with three keys, either end can hold the majority, which decides what fix does
+    // reshard: with three keys, either node can hold the majority, which determines how fix
+    // behaves.
     "cluster:\n"
-    "  A: {slots: [7, home], keys: {7: 3}}\n"
-    "  B: {slots: [home]}\n"
-    "  C: {slots: [home]}\n"
+    "  A: {slots: [7, anchor], keys: {7: 3}}\n"
+    "  B: {slots: [anchor]}\n"
+    "  C: {slots: [anchor]}\n"
     "operator: {slot: 7, from: A, to: B, ",
-    // fix: the same move was left half-way
+    // fix: a migration of the same slot was interrupted halfway.
     "cluster:\n"
-    "  A: {slots: [7, home], keys: {7: 1}}\n"
-    "  B: {slots: [home], keys: {7: 1}}\n"
-    "  C: {slots: [home]}\n"
+    "  A: {slots: [7, anchor], keys: {7: 1}}\n"
+    "  B: {slots: [anchor], keys: {7: 1}}\n"
+    "  C: {slots: [anchor]}\n"
     "views: {A: {migrating: {7: B}}, B: {importing: {7: A}}}\n"
     "operator: {slot: 7, ",
-    // rebalance: B has room for one slot more
+    // rebalance: one slot must move from A to B.
     "cluster:\n"
     "  A: {slots: [1, 2, 3], keys: {1: 1}}\n"
     "  B: {slots: [4]}\n"
     "operator: {"};
 
-// What the operator does next, of its own accord and with an answer.
+// Returns the operator's first enabled step, if any.
 std::optional<sim::Action> next_of(const sim::World& world, sim::ActorId who) {
   const std::vector<sim::Action> possible = world.possible();
   const auto next = std::ranges::find_if(possible, [&](sim::Action action) {
@@ -67,7 +68,7 @@ scenario::StepSpec spec_of(const oper::Step& step) {
   return out;
 }
 
-constexpr int kAskedMax = 10'000;  // questions of a tool that has still to plan
+constexpr int kAskedMax = 10'000;  // Limits the queries that a tool may send while planning.
 
 }  // namespace
 
@@ -88,8 +89,8 @@ std::string scenario_of_tool(const std::string& name, const std::string& dialect
                                               "valkey-cli --cluster"};
   const auto flavour = static_cast<std::size_t>(flavour_of(dialect));
   return fmt::format(
-      "title: {0} {1}\nteaches: What it leaves behind if it is killed.\ndialect: {2}\n"
-      "{3}tool: {1} {4}, fair: on}}\ncheck: {{always: [owned]}}\nexpect: {{owned: holds}}\n",
+      "title: {0} {1}\ndescription: Cluster state after the tool is killed.\ndialect: {2}\n"
+      "{3}tool: {1} {4}, fair: true}}\ncheck: {{always: [slot-has-owner]}}\nexpect: {{slot-has-owner: holds}}\n",
       kPrograms[flavour], name, dialect, kClusters[which], tool_version(dialect));
 }
 
@@ -101,7 +102,7 @@ void write_steps_out(scenario::Scenario& scenario, const std::string& dialect, s
   const auto tool = [&]() -> const oper::Operator& {
     return dynamic_cast<const oper::Operator&>(world.actor(who));
   };
-  // One that waits for others, who do nothing here, would ask them for ever.
+  // No other actor takes steps here, so a tool that waits for one would poll forever.
   for (int asked = 0; !tool().state().planned && asked < kAskedMax; ++asked) {
     const auto next = next_of(world, who);
     if (!next) break;
@@ -109,10 +110,10 @@ void write_steps_out(scenario::Scenario& scenario, const std::string& dialect, s
   }
   const bool ends = spec.tool->kind != oper::ToolKind::controller;
   if (!ends || !tool().state().planned || !tool().working()) {
-    throw InputError(fmt::format("table: '{}' {}, expected a procedure in which something can die",
+    throw InputError(fmt::format("crash-points: '{}' {}, expected a fixed sequence of steps",
                                  scenario.file,
-                                 ends ? "has a tool that finds nothing to do, or waits for others"
-                                      : "has a controller, which looks afresh at each step"));
+                                 ends ? "has a tool that plans no steps or waits for another actor"
+                                      : "has a controller, which replans at each step"));
   }
   for (const oper::Step& step : tool().procedure().steps) spec.steps.push_back(spec_of(step));
   spec.tool.reset();

@@ -1,5 +1,5 @@
-// What the well-known tools do, as tables need it: a procedure in steps, and a small cluster for
-// whoever asks about a tool and has no file.
+// Supports crash analysis of the standard cluster tools: expands a tool into explicit steps, and
+// provides a small default scenario for each tool.
 #pragma once
 
 #include <cstddef>
@@ -12,15 +12,17 @@ namespace slotlab::cli {
 
 // "reshard", "fix", "rebalance"
 extern const std::vector<std::string> kKnownTools;
-// A scenario in which that tool of the dialect's time works on three masters.
+// Returns the YAML of a scenario that runs the tool, in the version that matches `dialect`, on two
+// or three masters.
+// REQUIRES: `name` is one of kKnownTools.
 std::string scenario_of_tool(const std::string& name, const std::string& dialect);
 oper::Flavour flavour_of(const std::string& dialect);
-// "7.0", as in `tool: reshard 7.0`.
+// Returns the version as written in a scenario: "7.0" in `tool: reshard 7.0`.
 std::string tool_version(const std::string& dialect);
 
-// Puts in place of the operator's tool the steps that it takes if nothing goes wrong. After a
-// failure a tool stops at the first command that is not answered, and so do they.
-// ERRORS: throws InputError if the tool has nothing to do, or no end.
+// Replaces the operator's tool with the steps that it executes in a fault-free run. Like the tool,
+// the steps stop at the first command that gets no reply.
+// ERRORS: throws InputError if the tool plans no steps or is a controller, which has no fixed plan.
 void write_steps_out(scenario::Scenario& scenario, const std::string& dialect, std::size_t which);
 
 }  // namespace slotlab::cli

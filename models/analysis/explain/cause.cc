@@ -17,11 +17,11 @@ using sim::Fact;
 using sim::Label;
 using sim::Reason;
 
-// A part of a reason in words: "before it has heard D's new config epoch 4".
+// A subordinate clause of the cause: "before it has learned D's new config epoch 4".
 struct Part {
   std::string text;
-  int cost = 0;                    // the less, the better it tells
-  std::optional<Label> late = {};  // an event that should have come before
+  int cost = 0;  // Lower is more informative.
+  std::optional<Label> late = {};  // An event that should have occurred earlier.
 };
 
 class CauseFinder {
@@ -47,14 +47,14 @@ class CauseFinder {
   }
 
  private:
-  // Of `P leads to Q` what is to be explained is that Q does not come.
+  // For `P leads to Q`, the predicate to explain is Q.
   bool holds(std::uint32_t state) const {
     return space_.property_modality(property_) == sim::Modality::leads_to
                ? graph_.then(state, property_)
                : graph_.holds(state, property_);
   }
 
-  // Both must be steps of one operator.
+  // Records both events in `cause` if they are steps of the same operator.
   void set_steps(Label early, Label late, Cause& cause) const {
     const sim::Sentence& first = graph_.sentences[early];
     const sim::Sentence& second = graph_.sentences[late];
@@ -70,17 +70,17 @@ class CauseFinder {
     cause.early = sentence.step;
   }
 
-  // --- no run is safe: what makes it false, and what would make it true again
+  // Case 1: no run is safe. Report the events that falsify and restore the predicate.
 
   Cause of_every_run() const {
-    std::size_t at = states_.size() - 1;  // the first of the last states without P
+    std::size_t at = states_.size() - 1;  // Start of the suffix in which the predicate is false.
     while (at > 0 && !holds(states_[at - 1])) --at;
     const std::optional<Label> mends = next_to_mend(states_[at]);
     Cause cause;
     if (at == 0) {
-      cause.text = "it is so from the start" +
+      cause.text = "the violation exists from the initial state" +
                    (mends ? " until " + deeds_.of(*mends).text()
-                          : std::string(", and nothing that can happen mends it"));
+                          : std::string(", and no recovery is possible"));
       return cause;
     }
     const std::uint32_t edge = why_.run[at - 1];
@@ -88,7 +88,7 @@ class CauseFinder {
     cause.text = deed.text();
     set_step(graph_.label[edge], cause);
     if (!mends) {
-      cause.text += ", and nothing that can follow mends it";
+      cause.text += ", and no recovery is possible";
       return cause;
     }
     cause.text += fmt::format(" before {}, in every run", deeds_.of(*mends).text(deed.who));
@@ -96,7 +96,7 @@ class CauseFinder {
     return cause;
   }
 
-  // The event that makes P true again on the shortest way there.
+  // Returns the last event of the cheapest path from `from` that restores the predicate.
   std::optional<Label> next_to_mend(std::uint32_t from) const {
     sim::Outcome everywhere;
     everywhere.stop.assign(graph_.state_count(), 0);
@@ -107,9 +107,9 @@ class CauseFinder {
     return graph_.label[way->back()];
   }
 
-  // --- a fault decides: when it does harm
+  // Case 2: the decisive event is a fault. Report the window in which it causes the violation.
 
-  // "after A gives slot 7 away (step 5) and before B takes slot 7 (step 4)".
+  // For example "after A releases slot 7 (step 5) and before B takes slot 7 (step 4)".
   std::string window(const sim::FaultCase& one, Label fault, Cause& cause) const {
     std::vector<sim::Ordering> all = one.orderings;
     all.insert(all.end(), one.around.begin(), one.around.end());
@@ -129,7 +129,7 @@ class CauseFinder {
     return fmt::format("{}", fmt::join(sides, " and "));
   }
 
-  // Faults that do harm in the same window are named together.
+  // Groups faults that have the same window.
   Cause of_faults() const {
     Cause cause;
     std::vector<std::pair<std::string, std::vector<std::string>>> windows;
@@ -153,9 +153,10 @@ class CauseFinder {
     return cause;
   }
 
-  // --- an event decides that does no harm elsewhere: what is different here
+  // Case 3: the decisive event is safe in other states. Report how this state differs.
 
-  // Where in these events of a run it changes what somebody believes.
+  // Returns the first transition in run[first, end) that changes the fact named by `reason`, or the
+  // last one if `last` is true.
   std::optional<Deeds::Place> changed_in(const std::vector<std::uint32_t>& run, std::size_t first,
                                          std::size_t end, const Reason& reason, bool last) const {
     const auto said = [&](std::uint32_t state) {
@@ -175,8 +176,8 @@ class CauseFinder {
     return found;
   }
 
-  // Two who believe something else of the same, and only one of them has changed his mind: he has
-  // news that the other lacks.
+  // If two actors disagree on a gossiped fact and only one of their views has changed during the
+  // run, describes the update that the other actor has not yet received.
   std::optional<Part> news(const Reason& a, const Reason& b) const {
     const bool differ = a.subject == b.subject && a.who != b.who && a.fact.value != b.fact.value;
     if (!differ) return std::nullopt;
@@ -189,14 +190,15 @@ class CauseFinder {
     if (!from.fact.news) return std::nullopt;
     const std::string own = own_news(from.fact, to.who);
     return Part{.text = fmt::format(
-                    "before {} has heard {}", to.who == lead_.who ? "it" : to.who,
+                    "before {} has learned {}", to.who == lead_.who ? "it" : to.who,
                     own.empty() ? fmt::format("that the {} is {}", from.subject, from.fact.value)
                                 : fmt::format("{}'s new {}", from.who, own)),
                 .cost = own.empty() ? 1 : 0};
   }
 
-  // What a node tells of itself it tells in other words than others do: "config epoch 4". The same
-  // value may say more in these words, as a new current epoch is somebody's config epoch.
+  // Looks for a fact about the updated node itself that has the same value and is stale at `to`,
+  // and returns its text. This is more specific: a new current epoch is often the node's own
+  // "config epoch 4". Such facts are recognized by their wording, which differs from a peer's.
   std::string own_news(const Fact& news, const std::string& to) const {
     const std::vector<Fact> here = deeds_.beliefs(states_[why_.no_return - 1]);
     for (const Fact& own : here) {
@@ -219,7 +221,7 @@ class CauseFinder {
     }
     const auto told = [&](const char* word, const Deeds::Place& place) {
       const Deed deed = deeds_.at(place);
-      // What is no news here only stands for something else that happened with it.
+      // A gossiped fact that is not stale here is only correlated with the cause.
       return Part{.text = fmt::format("{} {}", word, deed.text(lead_.who)),
                   .cost = (deed.named ? 2 : 4) + (reason.fact.news ? 1 : 0)};
     };
@@ -235,8 +237,8 @@ class CauseFinder {
       }
     }
     return {.text = reason.fact.text.empty()
-                        ? fmt::format("while {} knows nothing of '{}'", reason.who, reason.subject)
-                        : fmt::format("while {} says '{}'", reason.who, reason.fact.text),
+                        ? fmt::format("while {}'s view has no '{}'", reason.who, reason.subject)
+                        : fmt::format("while {}'s view has '{}'", reason.who, reason.fact.text),
             .cost = 6};
   }
 
@@ -254,19 +256,19 @@ class CauseFinder {
         continue;
       }
       parts.push_back(part(one));
-      // What operators and clients think follows from what nodes do.
+      // Prefer facts about nodes, since operator and client state derives from them.
       if (!nodes_.empty() && !nodes_.contains(one.who)) parts.back().cost += 6;
     }
     std::reverse(parts.begin(), parts.end());
     return parts;
   }
 
-  // The reasons that are told best.
+  // Returns the clauses of the reason set with the lowest total cost.
   std::vector<Part> best_parts(const Deeds::Place& place) const {
     const sim::Outcome outcome =
         sim::outcome_of(graph_, property_, why_.question, sim::allow_all(graph_));
-    // What is under way may decide as well. Then the place is compared with those after which no
-    // run is lost any more.
+    // In-flight messages can also determine the outcome. If the first comparison finds no reason,
+    // compare only with the transitions after which no violation is possible.
     std::vector<std::uint8_t> open = outcome.saved;
     for (std::uint8_t& each : open) each = each != 0 ? 0 : 1;
     std::vector<Part> best;
@@ -286,7 +288,8 @@ class CauseFinder {
     return best;
   }
 
-  // What the safe run has first, if the deciding event still comes in it.
+  // Describes the first view-changing event that the safe run executes before `deciding`, starting
+  // where the runs diverge. Returns nullopt if the safe run never executes `deciding`.
   std::optional<Part> as_in_safe_run(Label deciding) const {
     if (!why_.safe_run) return std::nullopt;
     std::optional<Part> first;
@@ -325,9 +328,9 @@ class CauseFinder {
   const std::size_t property_;
   const sim::Explanation& why_;
   const Deeds deeds_;
-  std::set<std::string> nodes_;        // empty: nobody is told apart
-  std::vector<std::uint32_t> states_;  // of the run
-  Deed lead_;                          // with which the sentence begins
+  std::set<std::string> nodes_;  // Names of the cluster nodes; empty for textbook models.
+  std::vector<std::uint32_t> states_;  // The states along the counterexample.
+  Deed lead_;  // Summary of the decisive event.
 };
 
 }  // namespace

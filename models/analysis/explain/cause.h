@@ -1,6 +1,6 @@
-// The answer of `slotlab explain` in one sentence: "O takes slot 3300 (step 4) before it has heard
-// D's new config epoch 4". It is made from the event after which the run is lost, and from what
-// somebody believed, or had not heard yet, wherever that event does harm and nowhere else.
+// Summarizes the cause of a violation in one clause: "O takes slot 3300 (step 4) before it has
+// learned D's new config epoch 4". The clause combines the event at the point of no return with the
+// local views that distinguish its unsafe occurrences from its safe ones.
 #pragma once
 
 #include <string>
@@ -11,15 +11,15 @@
 namespace slotlab::cli {
 
 struct Cause {
-  std::string text;   // a clause to follow "because"
-  std::string early;  // the operator's step that does it; empty: it is none
-  // The step of the same operator that should have come before, as far as can be seen without
-  // trying; empty: there is none.
+  std::string text;  // A clause that can follow "because".
+  std::string early;  // The operator step that triggers the violation; may be empty.
+  // A step of the same operator that probably should have run first; may be empty.
+  // suggest_reordering() verifies this.
   std::string late;
-  std::string who;  // the operator
+  std::string who;
 };
 
-// REQUIRES: `why` was read off `graph`, the graph of subject.space.
+// REQUIRES: `explanation` was computed from `graph`, the event graph of target.space.
 Cause cause_of(const Subject& subject, const sim::EventGraph& graph, std::size_t property,
                const sim::Explanation& why);
 

@@ -5,7 +5,7 @@
 namespace slotlab::cli {
 
 std::string step_text(const sim::Sentence& sentence) {
-  // An operator who is the only one has no name of his own.
+  // "operator" is the default name of a scenario's only operator.
   return sentence.from == "operator" ? "step " + sentence.step
                                      : fmt::format("{}'s step {}", sentence.from, sentence.step);
 }
@@ -18,7 +18,7 @@ std::string clause(const sim::Sentence& sentence, sim::ActionKind kind) {
                        kind == sim::ActionKind::lose_reply ? " and its reply is lost" : "");
   }
   if (kind == sim::ActionKind::deliver) {
-    return fmt::format("{} hears from {}: {}", sentence.to, sentence.from, sentence.what);
+    return fmt::format("{} receives from {}: {}", sentence.to, sentence.from, sentence.what);
   }
   const std::string& who = sentence.part.empty() ? sentence.from : sentence.part;
   return fmt::format("{} sends {}: {}", who, sentence.to, sentence.what);

@@ -1,5 +1,5 @@
-// The events of a run as clauses, in the words of the manual: "step 5 reaches A", "B crashes", "C
-// hears from B: ...". The full sentences stand in the run that is printed beside.
+// Formats events as short clauses for explanations: "step 5 reaches A", "B crashes", "C receives
+// from B: ...".
 #pragma once
 
 #include <string>
@@ -9,10 +9,11 @@
 
 namespace slotlab::cli {
 
-// "step 5"; of one operator among several "mover's step 5". REQUIRES: sentence.step is set.
+// Returns "step 5", or "mover's step 5" for a named operator.
+// REQUIRES: label.step is not empty.
 std::string step_text(const sim::Sentence& sentence);
 std::string clause(const sim::Sentence& sentence, sim::ActionKind kind);
-// The same with the command that a step sends: "step 5 reaches A (CLUSTER SETSLOT 7 NODE B)".
+// Appends the command of an operator step: "step 5 reaches A (CLUSTER SETSLOT 7 NODE B)".
 std::string clause_with_command(const sim::Sentence& sentence, sim::ActionKind kind);
 
 }  // namespace slotlab::cli

@@ -27,10 +27,10 @@ Deed Deeds::at(const Place& place) const {
   for (const sim::Fact& fact : sim::missing_in(after, before)) name(fact.who, fact.ends);
   const bool heard = graph_.kind[label] == sim::ActionKind::deliver;
   if (!deed.named) {
-    if (heard) return {.who = sentence.to, .does = "hears from " + sentence.from};
+    if (heard) return {.who = sentence.to, .does = "receives a message from " + sentence.from};
     return {.who = {}, .does = clause(sentence, graph_.kind[label])};
   }
-  if (heard) deed.does += " when it hears from " + sentence.from;
+  if (heard) deed.does += " on a message from " + sentence.from;
   if (!sentence.step.empty()) deed.does += fmt::format(" ({})", step_text(sentence));
   return deed;
 }

@@ -1,5 +1,5 @@
-// What an event does, as people tell it: by its effect where that has a name ("O takes slot 3300
-// (step 4)"), else by itself ("B crashes", "step 3 reaches A").
+// Summarizes an event by its effect if the model names one ("O takes slot 3300 (step 4)"), and
+// otherwise by its label ("B crashes", "step 3 reaches A").
 #pragma once
 
 #include <cstdint>
@@ -11,25 +11,27 @@
 namespace slotlab::cli {
 
 struct Deed {
-  std::string who;     // whom the clause is about; empty: `does` says it
-  std::string does;    // "takes slot 3300 (step 4)"
-  bool named = false;  // told by its effect
-  // `it`: who was named just before.
+  std::string who;  // Empty if `action` is a complete clause.
+  std::string does;  // For example "takes slot 3300 (step 4)".
+  bool named = false;  // True if `action` describes the effect.
+  // Formats the clause, using "it" for the actor if it equals `antecedent`.
   std::string text(const std::string& it = {}) const;
 };
 
 class Deeds {
  public:
   struct Place {
-    std::uint32_t from = 0;  // a state
-    std::uint32_t edge = 0;  // that leaves it
+    std::uint32_t from = 0;  // Source state.
+    std::uint32_t edge = 0;  // An outgoing edge of `from`.
   };
-  // REQUIRES: `why` was read off `graph`, the graph of `space`. All outlive it.
+  // REQUIRES: `explanation` was computed from `graph`, the event graph of `space`. All three must
+  // outlive this object.
   Deeds(const sim::Space& space, const sim::EventGraph& graph, const sim::Explanation& why)
       : space_(space), graph_(graph), why_(why) {}
 
   Deed at(const Place& place) const;
-  // As it happens in the run, else in the safe one, else anywhere.
+  // Summarizes the first occurrence of `label` in the counterexample, else in the safe run, else in
+  // the graph.
   Deed of(sim::Label label) const;
   std::vector<sim::Fact> beliefs(std::uint32_t state) const {
     return space_.beliefs(graph_.tuple(state));

@@ -1,5 +1,5 @@
-// Why a property is violated. All runs are searched, with messages left out that
-// had nothing more to say, and the explanation is read off their graph (sim/explain).
+// Explains a property violation: explores the state space without inert messages, builds its event
+// graph and analyses that with sim/explain.
 #include <fmt/format.h>
 
 #include "cli/report/explanation_report.h"
@@ -16,15 +16,15 @@
 namespace slotlab::cli {
 namespace {
 
-constexpr std::uint64_t kExplainedStatesMax = 200'000;  // unless the command line says otherwise
+constexpr std::uint64_t kExplainedStatesMax = 200'000;
 
-// The states of the run, by number in the graph; the run as edges.
+// Converts a run from initial state 0 to edge indices of `graph`.
 std::vector<std::uint32_t> edges_of(const sim::EventGraph& graph, const sim::Run& run) {
   std::vector<std::uint32_t> edges;
   std::uint32_t state = 0;
   for (const sim::Action action : run.actions) {
     const std::uint32_t edge = graph.edge_of(state, action);
-    SIM_ASSERT(edge != UINT32_MAX, std::string("a run leaves the graph"));
+    SIM_ASSERT(edge != UINT32_MAX, std::string("the run is not a path in the graph"));
     edges.push_back(edge);
     state = graph.target[edge];
   }
@@ -37,7 +37,7 @@ sim::Run run_of_edges(const sim::EventGraph& graph, const std::vector<std::uint3
   return run;
 }
 
-// The property to explain: named, or the first that the search found violated.
+// Returns the index of the named property, or else of the first violated one.
 std::optional<std::size_t> choose_property(const Subject& subject,
                                            const std::optional<std::string>& property,
                                            const sim::ExploreResult& result) {
@@ -48,8 +48,8 @@ std::optional<std::size_t> choose_property(const Subject& subject,
     const std::size_t named = property_named(*subject.space, *property, "--property");
     if (!explicable(named)) {
       throw InputError(
-          fmt::format("--property: '{}' is a 'sometimes', expected an 'always', an "
-                      "'eventually always' or a 'leads to'",
+          fmt::format("--property: cannot explain the 'sometimes' property '{}'; choose an "
+                      "'always', 'eventually-always' or 'leads-to' property",
                       *property));
     }
     return named;
@@ -61,7 +61,7 @@ std::optional<std::size_t> choose_property(const Subject& subject,
   return std::nullopt;
 }
 
-// One sentence on what is wrong at the end of the run.
+// Describes the last violating state of the counterexample.
 std::string what_is_wrong(const Subject& subject, const ExplanationReport& explained) {
   const std::size_t property = *explained.property;
   const auto states =
@@ -144,7 +144,7 @@ ExplanationReport explain_subject(const Subject& subject, const sim::Trace* trac
   require_coverage(subject, explained.search);
   explained.property = choose_property(subject, property, explained.search);
   if (!explained.search.complete) {
-    explained.gave_up = fmt::format("the search was ended by {}", explained.search.stopped_by);
+    explained.gave_up = fmt::format("the search is incomplete (reason: {})", explained.search.stopped_by);
     return explained;
   }
   for (std::size_t p = 0; p < explained.search.properties.size(); ++p) {
@@ -155,7 +155,7 @@ ExplanationReport explain_subject(const Subject& subject, const sim::Trace* trac
     }
   }
   if (explained.property) {
-    line.show_text("reading the explanation off the graph");
+    line.show_text("analysing the state graph");
     explain_graph(subject, trace, search.budget, explained);
   }
   return explained;

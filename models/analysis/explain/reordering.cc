@@ -7,14 +7,15 @@
 
 #include "sim/base/quantities.h"
 #include "models/scenario/build.h"
-#include "models/scenario/focus.h"
+#include "models/scenario/bystander_reduction.h"
 #include "models/scenario/load.h"
 #include "sim/behaviour/system_space.h"
 
 namespace slotlab::cli {
 namespace {
 
-// Moves the late step to just before the early one. False if it stands there, or is a tool's.
+// Moves the late step directly before the early one. Returns false if it already precedes that
+// step, or if the steps belong to a built-in tool.
 bool change_order(scenario::Scenario& scenario, const Cause& cause) {
   const auto op = std::find_if(scenario.operators.begin(), scenario.operators.end(),
                                [&](const auto& each) { return each.name.value == cause.who; });
@@ -37,7 +38,7 @@ bool change_order(scenario::Scenario& scenario, const Cause& cause) {
   return true;
 }
 
-// Also asked of the other order: it must do the work, and lose nothing.
+// Requires that the reordered procedure can complete and loses no keys.
 void add_checks(scenario::Scenario& scenario) {
   const auto add = [&](const char* name, sim::Modality modality) {
     const bool known = std::any_of(scenario.checks.begin(), scenario.checks.end(),
@@ -49,7 +50,7 @@ void add_checks(scenario::Scenario& scenario) {
                                 .dialect = {},
                                 .expectation = scenario::Expectation::holds});
   };
-  add("keys-kept", sim::Modality::always);
+  add("no-key-loss", sim::Modality::always);
   add("procedure-done", sim::Modality::sometimes);
 }
 
@@ -70,7 +71,7 @@ class Trial {
     return names;
   }
 
-  // The states of the search, if the order is good.
+  // Checks the reordered scenario. Returns its state count if it passes, otherwise nullopt.
   std::optional<std::uint64_t> states(const scenario::Scenario& scenario) const {
     const auto few = scenario::focus(scenario, subject_.dialect);
     const scenario::Built built =
@@ -82,7 +83,7 @@ class Trial {
     const sim::ExploreResult result = sim::explore(space, how);
     for (std::size_t i = 0; i < result.properties.size(); ++i) {
       const sim::PropertyResult& now = result.properties[i];
-      // What the file wants to be reached may be the very fault that is left out.
+      // Ignore the scenario's own reachability properties: they may depend on a removed fault.
       const bool asked = i == property_ || i >= found_.properties.size();
       if (now.modality == sim::Modality::sometimes && !asked) continue;
       const bool good = now.verdict == sim::Verdict::holds;
@@ -112,11 +113,11 @@ std::string other_order(const Subject& subject, const sim::ExploreResult& found,
   add_checks(scenario);
   const Trial trial(subject, found, property, states_max, budget);
   const auto text = [&](std::uint64_t states) {
-    return fmt::format("step {} before step {}: then '{}' holds in all {}", cause.late, cause.early,
+    return fmt::format("run step {} before step {}. {} then holds ({})", cause.late, cause.early,
                        found.properties[property].name, counted(states, "state"));
   };
-  if (const auto states = trial.states(scenario)) return text(*states);
-  // There may be one fault that no order helps against.
+  if (const auto states = trial.states(scenario)) return text(*states) + ".";
+  // One fault may defeat every order, so retry without each fault in turn.
   const std::vector<std::string> faults = trial.faults(scenario);
   for (std::size_t i = 0; i < scenario.faults.size() && faults.size() > 1; ++i) {
     scenario::Scenario without = scenario;
@@ -125,7 +126,7 @@ std::string other_order(const Subject& subject, const sim::ExploreResult& found,
     if (!states) continue;
     const std::vector<std::string> left = trial.faults(without);
     const auto [gone, end] = std::mismatch(faults.begin(), faults.end(), left.begin(), left.end());
-    return fmt::format("{}, but for a {}", text(*states), *gone);
+    return fmt::format("{}, unless this fault occurs: {}.", text(*states), *gone);
   }
   return {};
 }

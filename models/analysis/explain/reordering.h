@@ -1,4 +1,4 @@
-// Whether it would be mended by two steps the other way round: tried, not guessed.
+// Model-checks whether reordering two operator steps removes a violation.
 #pragma once
 
 #include <string>
@@ -8,10 +8,10 @@
 
 namespace slotlab::cli {
 
-// "step 4 before step 5: then 'owned' holds in all 9,427 states"; empty if the cause names no two
-// steps, or the other order does not help. What could happen between the two steps can still happen
-// between them. `found` is what the search of the order as it is found: nothing that holds in it
-// may be violated by the other one, and no key may be lost.
+// Returns a suggestion such as "run step 4 before step 5. slot-has-owner then holds (9,427
+// states)." Returns an empty string if `cause` does not name two steps or the new order does not
+// help. Faults allowed between the two steps remain allowed between them. The new order must
+// preserve the properties that hold in `baseline`, the original result, and must not lose keys.
 std::string other_order(const Subject& subject, const sim::ExploreResult& found,
                         std::size_t property, const Cause& cause, std::uint64_t states_max,
                         const sim::Budget& budget);

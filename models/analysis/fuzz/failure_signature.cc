@@ -1,4 +1,4 @@
-// See harm.h. The reasons are those that the servers' handlers give where they change something.
+// The reasons in a signature are the notes that server handlers attach to state-changing events.
 #include "models/analysis/fuzz/failure_signature.h"
 
 #include <fmt/format.h>
@@ -14,30 +14,30 @@ namespace slotlab::cli {
 namespace {
 
 constexpr std::string_view kSomebody = "~";
-// What a procedure leads to when it is alone as well. Where anything else is said, that decides.
-// The servers' own hand-over is not among these: what goes wrong within it would not be told apart.
+// Prefixes of notes that also occur when a procedure runs in isolation. Signatures ignore them. The
+// notes of atomic slot migration are not listed, because they distinguish its failure modes.
 constexpr std::string_view kRoutine[] = {
-    "SETSLOT goes on",
+    "SETSLOT resumed",
     "SETSLOT waits for the replicas",
     "UPDATE",
     "a demoted master lost its slots",
-    "asks for votes",
+    "requests votes",
     "became a replica",
-    "busy with MIGRATE",
+    "blocked in MIGRATE",
     "cluster state",
     "election",
     "epoch bumped",
-    "gave the last slot away",
+    "released its last slot",
     "keys of a lost slot deleted",
     "manual failover",
-    "my master has paused",
-    "no answer",
+    "the master has paused",
+    "no reply",
     "no election",
     "no vote",
     "pause",
-    "slot ~: goes to the claimant",
+    "slot ~: assigned to the claimant",
     "slot ~: the owner stopped claiming it",
-    "the manual failover is over",
+    "manual failover ended",
     "votes for",
     "wins the election",
 };
@@ -52,8 +52,7 @@ Names names_of(const sim::System& system) {
   return names;
 }
 
-// "slot 12182: goes to the claimant" as "slot ~: goes to the claimant": who and which do not
-// matter.
+// Replaces actor names and numbers with a placeholder: "slot 12182" becomes "slot ~".
 std::string without_names(const std::string& text, const Names& names) {
   const auto in_word = [](char c) { return std::isalnum(static_cast<unsigned char>(c)) != 0; };
   const auto is_digit = [](char c) { return std::isdigit(static_cast<unsigned char>(c)) != 0; };
@@ -69,13 +68,13 @@ std::string without_names(const std::string& text, const Names& names) {
   return out;
 }
 
-// "O: epoch bumped" as "epoch bumped".
+// Converts "O: epoch bumped" to "epoch bumped".
 std::string without_speaker(const std::string& note) {
   const std::size_t colon = note.find(": ");
   return colon == std::string::npos ? note : note.substr(colon + 2);
 }
 
-// Some slot was marked as importing by two nodes.
+// Returns true if two different nodes started importing the same slot.
 bool imported_twice(const Timeline& timeline) {
   std::map<std::string, std::string> importers;
   for (const TimelineEvent& event : timeline.events) {
@@ -106,8 +105,9 @@ std::set<std::string> reasons_of(const Timeline& timeline, const Names& names,
     }
   }
   if (!reasons.empty()) return reasons;
-  if (routine || end == 0) return {fmt::format("only what each does alone ({})", property)};
-  return {without_names(timeline.events[end - 1].sentence.what, names)};  // what was done last
+  if (routine || end == 0) return {fmt::format("only routine state changes ({})", property)};
+  // Fall back to the last event.
+  return {without_names(timeline.events[end - 1].sentence.what, names)};
 }
 
 }  // namespace

@@ -1,25 +1,26 @@
-// What went wrong in a run, and which decisions of the servers it comes down to: runs with the same
-// ones have one cause, whoever takes part.
+// Classifies a counterexample by the server decisions that led to the violation. Counterexamples
+// with the same decisions are attributed to one cause, regardless of the nodes and slots involved.
 #pragma once
 
 #include <set>
 #include <string>
 
-#include "models/analysis/fuzz/seeds.h"
+#include "models/analysis/fuzz/seed_search.h"
 #include "models/analysis/check/timeline.h"
 #include "sim/explain/shrink.h"
 
 namespace slotlab::cli {
 
 struct Harm {
-  std::string property;           // violated
-  std::set<std::string> reasons;  // "epoch kept: already the greatest"; never empty
+  std::string property;  // Name of the violated property.
+  std::set<std::string> reasons;  // The decisions, with names and numbers masked. Never empty.
   sim::RunCost cost;
-  sim::Run run;  // small
+  sim::Run run;  // The shrunk counterexample.
   Timeline timeline;
 };
 
-// REQUIRES: `found` is of this subject.
+// Shrinks the counterexample and extracts its signature.
+// REQUIRES: `counterexample` comes from a search of `target`.
 Harm harm_of(const Subject& subject, const Hunt::Found& found, const sim::Budget& budget);
 
 }  // namespace slotlab::cli

@@ -16,12 +16,12 @@ using protocol::Release;
 
 struct SurveyedSlot {
   int number;
-  const char* tag;  // keys with this tag are keys of the slot
+  const char* tag;  // A hash tag that maps to this slot.
 };
 constexpr SurveyedSlot kSurveyedSlots[] = {{3300, "{b}"}, {7365, "{c}"}, {12182, "{foo}"}};
 
 constexpr const char* kOperators[] = {"first", "second", "third"};
-constexpr const char* kClients = "clients";  // the actor that all sessions are
+constexpr const char* kClients = "clients";  // The actor that runs all client sessions.
 constexpr const char* kNewMaster = "N";
 
 bool is_about_a_slot(Ordinary kind) {
@@ -37,14 +37,15 @@ std::vector<Ordinary> known_to(const protocol::Dialect& dialect) {
   std::vector<Ordinary> kinds = {Ordinary::move, Ordinary::given_up, Ordinary::reshard,
                                  Ordinary::fix,  Ordinary::failover, Ordinary::takeover};
   if (dialect.descends_from(Release::valkey_9) || dialect.descends_from(Release::redis_8)) {
-    // As often as all moves by hand together.
+    // Make atomic migrations as likely as manual migrations, aborted migrations and reshards
+    // together.
     kinds.insert(kinds.end(), {Ordinary::driven, Ordinary::driven, Ordinary::driven_cancelled});
   }
   return kinds;
 }
 
-// Draws one procedure after the other. One that waits finds the slots where the others have put
-// them, one that begins at once where they were.
+// Generates the procedures of one scenario in order. A procedure that waits for its predecessor
+// migrates a slot from its latest owner; a concurrent one migrates it from its initial owner.
 class Drawer {
  public:
   Drawer(sim::Random& random, const protocol::Dialect& dialect)
@@ -59,7 +60,7 @@ class Drawer {
       one.to = one.from + "1";
       return one;
     }
-    // Often the same slot once more: both tools choose the lowest slots of their source.
+    // Reuse slots often: real tools pick the lowest slots of the source, so they tend to collide.
     const bool again = used_ > 0 && one.kind != Ordinary::fix && random_.chance(1, 3);
     if (again) one.slot = random_.below(used_);
     if (!again) {
@@ -81,12 +82,12 @@ class Drawer {
   inline static const std::vector<std::string> kMasters = {"A", "B", "C"};
   sim::Random& random_;
   std::vector<Ordinary> kinds_;
-  std::vector<std::string> at_first_, in_the_end_;  // owners, by slot
-  std::size_t used_ = 0;                            // slots
+  std::vector<std::string> at_first_, in_the_end_;  // Indexed like kTaggedSlots.
+  std::size_t used_ = 0;
   bool used_any_ = false;
 };
 
-// --- the scenario file
+// --- YAML output
 
 std::string step(const char* who, int number, const std::string& to, const std::string& command,
                  const char* more = "") {
@@ -110,7 +111,7 @@ std::string steps_of(const OrdinaryProcedure& one, const char* who,
   switch (one.kind) {
     case Ordinary::move:
       return marks +
-             fmt::format("      - {{step: {} 3, move keys: {}, from: {}, to: {}}}\n", who, slot,
+             fmt::format("      - {{step: {} 3, migrate-keys: {}, from: {}, to: {}}}\n", who, slot,
                          one.from, one.to) +
              setslot(4, one.to, "NODE " + one.to) + setslot(5, one.from, "NODE " + one.to);
     case Ordinary::given_up:
@@ -123,7 +124,7 @@ std::string steps_of(const OrdinaryProcedure& one, const char* who,
       return driven;
     case Ordinary::driven_cancelled:
       return driven +
-             (sent ? step(who, 2, one.from, "CLUSTER CANCELSLOTMIGRATIONS", ", on error: continue")
+             (sent ? step(who, 2, one.from, "CLUSTER CANCELSLOTMIGRATIONS", ", on-error: continue")
                    : step(who, 2, one.to, "CLUSTER MIGRATION CANCEL ALL"));
     case Ordinary::reshard:
     case Ordinary::fix:
@@ -137,22 +138,22 @@ std::string operator_text(const Situation& situation, std::size_t which,
   const OrdinaryProcedure& one = situation.procedures[which];
   const char* const who = kOperators[which];
   const std::string waits =
-      one.waits ? fmt::format(", wait for: {}", kOperators[which - 1]) : std::string();
+      one.waits ? fmt::format(", wait-for: {}", kOperators[which - 1]) : std::string();
   const int slot = kSurveyedSlots[one.slot].number;
   const std::string version = tool_version(dialect.name);
   if (one.kind == Ordinary::fix) {
-    return fmt::format("  {}: {{tool: fix {}, slot: {}, fair: on{}}}\n", who, version, slot, waits);
+    return fmt::format("  {}: {{tool: fix {}, slot: {}, fair: true{}}}\n", who, version, slot, waits);
   }
   if (one.kind == Ordinary::reshard) {
-    return fmt::format("  {}: {{tool: reshard {}, slot: {}, from: {}, to: {}, fair: on{}}}\n", who,
+    return fmt::format("  {}: {{tool: reshard {}, slot: {}, from: {}, to: {}, fair: true{}}}\n", who,
                        version, slot, one.from, one.to, waits);
   }
-  return fmt::format("  {}:\n    fair: on\n{}    steps:\n{}", who,
-                     one.waits ? fmt::format("    wait for: {}\n", kOperators[which - 1]) : "",
+  return fmt::format("  {}:\n    fair: true\n{}    steps:\n{}", who,
+                     one.waits ? fmt::format("    wait-for: {}\n", kOperators[which - 1]) : "",
                      steps_of(one, who, dialect));
 }
 
-// What a node has at the start.
+// A node's initial slots, keys and open slots, as YAML fragments.
 struct Belongings {
   std::vector<std::string> slots, keys, migrating, importing;
 };
@@ -194,7 +195,7 @@ std::string cluster_text(const Situation& situation) {
     if (!marks.empty()) views += fmt::format("  {}: {{{}}}\n", name, fmt::join(marks, ", "));
   };
   const char* const masters[] = {"A", "B", "C"};
-  for (std::size_t i = 0; i < 3; ++i) add(masters[i], situation.epochs[i], "home");
+  for (std::size_t i = 0; i < 3; ++i) add(masters[i], situation.epochs[i], "anchor");
   std::set<std::string> others;
   for (const OrdinaryProcedure& one : situation.procedures) {
     if (one.to == kNewMaster || !is_about_a_slot(one.kind)) others.insert(one.to);
@@ -203,7 +204,7 @@ std::string cluster_text(const Situation& situation) {
     if (name == kNewMaster) {
       add(name, 0, "");
     } else {
-      nodes += fmt::format("  {}: {{replica of: {}}}\n", name, name.substr(0, 1));
+      nodes += fmt::format("  {}: {{replica-of: {}}}\n", name, name.substr(0, 1));
     }
   }
   return "cluster:\n" + nodes + (views.empty() ? "" : "views:\n" + views);
@@ -214,7 +215,7 @@ std::string client_text(const Situation& situation) {
       situation.procedures, [](const OrdinaryProcedure& one) { return is_about_a_slot(one.kind); });
   if (!situation.client || first == situation.procedures.end()) return {};
   const auto [slot, tag] = kSurveyedSlots[first->slot];
-  // Of a half-moved slot the key that has moved already.
+  // In a partly migrated slot, use the key that is already on the destination.
   const int key = first->kind == Ordinary::fix ? 3 : 1;
   return fmt::format(
       "clients:\n  sessions:\n    client: {{program: [\"GET {0}{1}\", \"SET {0}{1} new\", "
@@ -223,41 +224,41 @@ std::string client_text(const Situation& situation) {
 }
 
 std::string checks_text(const Situation& situation, const std::string& violated) {
-  const std::vector<std::string> in_the_end = {"agreed", "procedure-ends"};
+  const std::vector<std::string> in_the_end = {"views-agree", "procedure-terminates"};
   if (!violated.empty()) {
     const bool late = std::ranges::find(in_the_end, violated) != in_the_end.end();
     return fmt::format("check:\n  {}: [{}]\nexpect: {{{}: violated}}\n",
-                       late ? "eventually always" : "always", violated, violated);
+                       late ? "eventually-always" : "always", violated, violated);
   }
-  std::vector<std::string> always = {"keys-kept", "owned"};
-  if (!client_text(situation).empty()) always.emplace_back("keys-safe");
+  std::vector<std::string> always = {"no-key-loss", "slot-has-owner"};
+  if (!client_text(situation).empty()) always.emplace_back("no-lost-writes");
   std::vector<std::string> all = always;
   all.insert(all.end(), in_the_end.begin(), in_the_end.end());
-  return fmt::format("check:\n  always: [{}]\n  eventually always: [{}]\nexpect: {{{}: holds}}\n",
+  return fmt::format("check:\n  always: [{}]\n  eventually-always: [{}]\nexpect: {{{}: holds}}\n",
                      fmt::join(always, ", "), fmt::join(in_the_end, ", "),
                      fmt::join(all, ": holds, "));
 }
 
-// --- in words
+// --- Descriptions
 
 const char* name_of(Ordinary kind) {
   switch (kind) {
     case Ordinary::move:
-      return "a move";
+      return "migration";
     case Ordinary::given_up:
-      return "a move given up";
+      return "aborted migration";
     case Ordinary::reshard:
-      return "a reshard";
+      return "reshard";
     case Ordinary::fix:
       return "fix";
     case Ordinary::failover:
-      return "a failover";
+      return "failover";
     case Ordinary::takeover:
-      return "a takeover";
+      return "takeover";
     case Ordinary::driven:
-      return "a server-driven move";
+      return "atomic migration";
     case Ordinary::driven_cancelled:
-      return "a cancelled server-driven move";
+      return "cancelled atomic migration";
   }
   return "";
 }
@@ -278,7 +279,7 @@ Situation draw_situation(sim::Random random, const protocol::Dialect& dialect) {
 
 std::string draw_fault(sim::Random random) {
   return one_of<std::string>(
-      {"crash: any", "cut: any", "pause: any", "lose reply: any", "stop: any"}, random);
+      {"crash: any", "partition: any", "pause: any", "drop-reply: any", "abort: any"}, random);
 }
 
 Situation with_only(const Situation& situation, const std::set<std::string>& acting) {
@@ -297,15 +298,15 @@ std::string scenario_text(const Situation& situation, const std::string& dialect
                           const std::string& violated) {
   const auto rules = protocol::dialect_named(dialect);
   std::string text =
-      fmt::format("title: {}\nteaches: {}\ndialect: {}\n", told(situation),
-                  "What becomes of slots and keys when these procedures meet.", dialect);
+      fmt::format("title: {}\ndescription: {}\ndialect: {}\n", told(situation),
+                  "A randomly generated combination of cluster operations.", dialect);
   text += cluster_text(situation) + "operators:\n";
   for (std::size_t i = 0; i < situation.procedures.size(); ++i) {
     text += operator_text(situation, i, *rules);
   }
   text += client_text(situation);
   if (!situation.fault.empty()) {
-    text += fmt::format("faults:\n  - {{{}, at most: 1}}\n", situation.fault);
+    text += fmt::format("faults:\n  - {{{}, max: 1}}\n", situation.fault);
   }
   return text + checks_text(situation, violated);
 }
@@ -313,12 +314,12 @@ std::string scenario_text(const Situation& situation, const std::string& dialect
 std::string told(const Situation& situation) {
   std::string text;
   for (const OrdinaryProcedure& one : situation.procedures) {
-    if (!text.empty()) text += one.waits ? ", then " : ", beside it ";
+    if (!text.empty()) text += one.waits ? ", then " : ", concurrently with ";
     text += name_of(one.kind);
     text += is_about_a_slot(one.kind)
                 ? fmt::format(" of slot {} from {} to {}", kSurveyedSlots[one.slot].number,
                               one.from, one.to)
-                : fmt::format(" of {} by {}", one.from, one.to);
+                : fmt::format(" from {} to {}", one.from, one.to);
   }
   return text;
 }
@@ -326,7 +327,7 @@ std::string told(const Situation& situation) {
 std::string kinds_told(const Situation& situation) {
   std::string text;
   for (const OrdinaryProcedure& one : situation.procedures) {
-    if (!text.empty()) text += one.waits ? ", then " : " beside ";
+    if (!text.empty()) text += one.waits ? ", then " : " + ";
     text += name_of(one.kind);
   }
   return text;

@@ -1,6 +1,6 @@
-// Ordinary procedures that meet: which ones, between which nodes, at once or one after the other,
-// over which order of epochs, beside which client and with which fault. A situation is drawn from a
-// number and written as a scenario file, so that everything that reads those can look into it.
+// Generates random scenarios that combine routine cluster procedures. The seed determines the
+// procedures, their nodes, whether they overlap, the initial epoch order, the client and the fault.
+// The result is formatted as a scenario file, so any command can load it.
 #pragma once
 
 #include <array>
@@ -15,45 +15,47 @@
 namespace slotlab::cli {
 
 enum class Ordinary : std::uint8_t {
-  move,              // by the manual's steps
-  given_up,          // a move that is begun and closed again, with STABLE at both ends
-  reshard,           // a move by the servers' own tool
-  fix,               // the same tool on a slot that was left half moved
-  failover,          // a replica is asked to take over, with its master's help
-  takeover,          // or without
-  driven,            // the servers move the slot themselves: Valkey 9, Redis 8
-  driven_cancelled,  // and are told to stop
+  move,  // The steps of the CLUSTER SETSLOT documentation.
+  given_up,  // Opens a slot, then sends SETSLOT STABLE to both nodes.
+  reshard,  // A migration by `--cluster reshard`.
+  fix,  // `--cluster fix` on a partly migrated slot.
+  failover,  // CLUSTER FAILOVER, coordinated with the master.
+  takeover,  // CLUSTER FAILOVER TAKEOVER, without coordination.
+  driven,  // Atomic slot migration (Valkey 9, Redis 8).
+  driven_cancelled,  // Atomic slot migration followed by a cancel command.
 };
 
 struct OrdinaryProcedure {
   Ordinary kind = Ordinary::move;
-  std::size_t slot = 0;  // which of kSurveyedSlots
-  std::string from, to;  // nodes; of a failover the master and its replica
-  bool waits = false;    // for the end of the one before it
+  std::size_t slot = 0;  // Index into kTaggedSlots.
+  std::string from, to;  // Node names. For a failover, the master and its replica.
+  bool waits = false;  // Starts only after the previous procedure has finished.
   bool operator==(const OrdinaryProcedure&) const = default;
 };
 
 struct Situation {
-  std::array<int, 3> epochs = {1, 2, 3};      // of A, B and C
-  std::vector<OrdinaryProcedure> procedures;  // one to three
-  bool client = false;                        // writes and reads a key of the first one's slot
-  std::string fault;                          // as under 'faults'; empty: nothing goes wrong
+  std::array<int, 3> epochs = {1, 2, 3};  // Config epochs of A, B and C.
+  std::vector<OrdinaryProcedure> procedures;  // One to three.
+  bool client = false;  // A client reads and writes a key in the first migrated slot.
+  std::string fault;  // An entry of 'faults', such as "crash: any"; empty for no fault.
   bool operator==(const Situation&) const = default;
 };
 
-// No fault yet.
+// Generates a scenario without a fault.
 Situation draw_situation(sim::Random random, const protocol::Dialect& dialect);
 std::string draw_fault(sim::Random random);
-// Without the operators and clients that are not among those who act.
+// Removes the operators and the client unless they are named in `active_actors`. Returns the
+// scenario unchanged if no operator would remain.
 Situation with_only(const Situation& situation, const std::set<std::string>& acting);
 
-// The scenario file. `violated`: of its properties only this one is checked, and expected to be
-// violated; empty: all, and expected to hold.
+// Returns the scenario as YAML. If `violated` names a property, the scenario checks only that
+// property and expects a violation. Otherwise it checks the default properties and expects them to
+// hold.
 std::string scenario_text(const Situation& situation, const std::string& dialect,
                           const std::string& violated = {});
-// "a move of slot 3300 from A to B, beside it a reshard of slot 12182 from B to C".
+// Example: "migration of slot 3300 from A to B, concurrently with failover from B to B1".
 std::string told(const Situation& situation);
-// "a move + a reshard at once": without the names.
+// Omits nodes and slots: "migration + reshard, then fix", where "+" means concurrently.
 std::string kinds_told(const Situation& situation);
 
 }  // namespace slotlab::cli

@@ -10,15 +10,15 @@
 namespace slotlab::cli {
 namespace {
 
-constexpr std::uint64_t kSmallestStatesMax = 50'000;  // of the search for the smallest run
+constexpr std::uint64_t kSmallestStatesMax = 50'000;  // State limit of find_minimal_run().
 
 const sim::System* system_of(const sim::Space& space) {
   const auto* tuple = dynamic_cast<const sim::SystemSpace*>(&space);
   return tuple == nullptr ? nullptr : &tuple->system();
 }
 
-// A run to a violation with the fewest faults, then the fewest events, in the reduced space;
-// none if that is too large to be searched.
+// Returns the counterexample with the fewest faults, then the fewest events, in the reduced space.
+// Returns nullopt if the property is not an invariant or the search is incomplete.
 std::optional<sim::Run> smallest_reduced(sim::Space& reduced, std::size_t property,
                                          const sim::Budget& budget) {
   if (reduced.property_modality(property) != sim::Modality::always) return std::nullopt;
@@ -42,7 +42,7 @@ std::optional<sim::Run> smallest_reduced(sim::Space& reduced, std::size_t proper
   return run;
 }
 
-// What leaves out and moves events of runs of one subject.
+// Shrinks the runs of one target by removing and reordering events.
 class Trimmer {
  public:
   Trimmer(const Subject& subject, std::size_t property, const sim::Budget& budget,

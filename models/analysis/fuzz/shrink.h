@@ -1,5 +1,5 @@
-// The same violation with fewer faults, fewer events, fewer changes of actor. First what leaving
-// out and moving events gives; then, where all runs can be searched, the smallest there is.
+// Shrinks a counterexample, minimizing first faults, then events, then context switches between
+// actors.
 #pragma once
 
 #include "cli/report/progress.h"
@@ -11,14 +11,17 @@ namespace slotlab::cli {
 struct Smaller {
   sim::Run run;
   sim::RunCost before, after;
-  bool smallest = false;  // no run that violates the property has fewer faults, or as few and fewer
-                          // events
+  // No counterexample has fewer faults, or equally many faults and fewer events.
+  bool smallest = false;
 };
 
-// REQUIRES (of both): `run` is a path of subject.full_space() and violates the property.
+// Applies shrink_locally(), then searches exhaustively for a minimal counterexample if the property
+// is an invariant and the state space is small.
+// REQUIRES: `run` is a path in the target's unreduced state space and violates the property.
 Smaller make_smaller(const Subject& subject, const sim::Run& run, std::size_t property,
                      const sim::Budget& budget, ProgressLine& line);
-// Only by leaving out and moving events: soon done, and seldom far from the smallest.
+// Shrinks only by removing and reordering events. This is fast and usually close to minimal.
+// REQUIRES: the same as shrink_counterexample().
 Smaller leave_out(const Subject& subject, const sim::Run& run, std::size_t property,
                   const sim::Budget& budget, ProgressLine& line);
 

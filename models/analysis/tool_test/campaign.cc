@@ -13,7 +13,8 @@
 namespace slotlab::cli {
 namespace {
 
-// Run i was made by rank i modulo their number, unless that was interrupted. Then all know it.
+// Distributes all results to all ranks. Rank i % size executed run i; runs[i] is empty if it was
+// interrupted.
 void share(sim::Ranks& ranks, std::vector<std::vector<Trial>>& runs) {
   sim::Letter said;
   for (std::size_t i = ranks.rank(); i < runs.size(); i += ranks.size()) {
@@ -55,7 +56,8 @@ Trial Campaign::run(const std::vector<TrialFault>& faults) {
 
 std::vector<Trial> Campaign::run_each(const std::vector<std::vector<TrialFault>>& all) {
   sim::Ranks* const ranks = together();
-  std::vector<std::vector<Trial>> trials(all.size());  // none where it was interrupted
+  // an entry is empty if its run was interrupted
+  std::vector<std::vector<Trial>> trials(all.size());
   pool_.run(all.size(), [&](std::size_t i) {
     if (ranks != nullptr && i % ranks->size() != ranks->rank()) return;
     if (!Interrupt::flag()) trials[i].push_back(run(all[i]));
@@ -67,7 +69,8 @@ std::vector<Trial> Campaign::run_each(const std::vector<std::vector<TrialFault>>
   return out;
 }
 
-// Two at one command come in the order in which they are listed.
+// Returns every extension of the run's faults by one later fault. Two faults at the same command
+// are generated only in the order of list_faults().
 std::vector<std::vector<TrialFault>> Campaign::with_one_more(const Trial& trial) {
   std::vector<std::vector<TrialFault>> out;
   const std::uint64_t last = trial.faults.empty() ? 0 : trial.faults.back().command;

@@ -1,5 +1,5 @@
-// All runs of a program that belong together: without faults, then with one fault for each command,
-// then with two. They go on in parallel, and come out in an order that no thread decides.
+// Runs a program without faults, then with each single fault at each command, then with pairs of
+// faults. Runs execute in parallel; the order of the results does not depend on scheduling.
 #pragma once
 
 #include <vector>
@@ -15,7 +15,7 @@ struct CampaignResult {
   std::vector<Trial> runs;
   std::optional<Trial> baseline = {};     // the fault-free run, if `runs` holds the requested one
   std::size_t missing = 0;                // runs that were planned but interrupted
-  std::set<std::string> unexpanded = {};  // see Trials::unexpanded()
+  std::set<std::string> unexpanded = {};  // see TestRunner::unexpanded()
   std::vector<scenario::Assumption> assumptions = {};
 };
 
@@ -25,7 +25,7 @@ class Campaign {
   Campaign(TrialOptions options, unsigned threads);
 
   // Injects no fault if the fault-free run failed, timed out or overflowed the command log.
-  // ERRORS: throws InputError; sim::Spent if the fault-free or the requested run is interrupted.
+  // ERRORS: throws InputError; sim::BudgetExceeded if the fault-free or requested run is interrupted.
   CampaignResult run_all();
 
  private:

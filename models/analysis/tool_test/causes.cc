@@ -13,7 +13,7 @@ std::string told(const TrialCommand& command) {
   return fmt::format("{}: {}", command.node, command.text);
 }
 
-// Among the commands after number `after`, without those after number `last`.
+// Whether a node executed an equal command with a number in (after, last].
 bool is_executed(const Trial& trial, const TrialCommand& command, std::uint64_t after,
                  std::size_t last) {
   for (std::size_t i = after; i < last; ++i) {
@@ -23,8 +23,8 @@ bool is_executed(const Trial& trial, const TrialCommand& command, std::uint64_t 
   return false;
 }
 
-// What ends it when nothing goes wrong; nullptr if it does not come about then. Of several times,
-// the one that begins alike.
+// Returns the command that resolves this violation in the fault-free run, or null if there is none.
+// Of several occurrences, prefers the one that was introduced by the same command.
 const TrialCommand* end_of(const Wrong& wrong, const Trial& trial, const Trial& plain) {
   const auto beginning = [](const Wrong& each, const Trial& run) {
     return each.since == 0 ? "" : told(run.commands.at(each.since - 1));
@@ -45,30 +45,31 @@ std::string cause(const Wrong& wrong, const Trial& trial, const Trial& plain) {
   const TrialCommand* const end = end_of(wrong, trial, plain);
   if (wrong.at_first) {
     return end == nullptr
-               ? "it was so at the start"
-               : fmt::format("it was so at the start, and {} did not follow", told(*end));
+               ? "the violation exists in the initial state"
+               : fmt::format("the violation exists in the initial state, and {} did not follow", told(*end));
   }
-  if (wrong.since == 0) return "the nodes bring it about when the program has ended";
+  if (wrong.since == 0) return "the violation arises after the program exits";
   const TrialCommand& began = trial.commands.at(wrong.since - 1);
-  if (end == nullptr) return fmt::format("it begins with {}", told(began));
-  if (told(*end) == told(began)) return fmt::format("{} comes too late", told(*end));
+  if (end == nullptr) return fmt::format("the violation begins with {}", told(began));
+  if (told(*end) == told(began)) return fmt::format("{} was executed too late", told(*end));
   return is_executed(trial, *end, wrong.since, trial.commands.size())
-             ? fmt::format("{} was done before {}", told(began), told(*end))
-             : fmt::format("{} was done, but {} did not follow", told(began), told(*end));
+             ? fmt::format("{} was executed before {}", told(began), told(*end))
+             : fmt::format("{} was executed, but {} did not follow", told(began), told(*end));
 }
 
-// A command that no node has executed, though the program went on as if one had.
+// Describes the first command that no node executed although the program continued after it.
 std::optional<std::string> overlooked(const Trial& trial) {
   for (std::size_t i = 0; i + 1 < trial.first_start; ++i) {
     const TrialCommand& command = trial.commands[i];
     if (command.reply.empty() && !is_executed(trial, command, i + 1, trial.first_start)) {
-      return fmt::format("{} was never executed, and the program went on", told(command));
+      return fmt::format("{} was never executed, but the program continued", told(command));
     }
   }
   return std::nullopt;
 }
 
-// The last error that it was told, but for those that it overcomes when nothing goes wrong.
+// Returns the last command with an error reply, or null. Skips errors that also occur in the
+// fault-free run, unless they end the run.
 const TrialCommand* refused(const Trial& trial, const Trial& plain) {
   for (const TrialCommand& each : trial.commands | std::views::reverse) {
     if (!each.reply.starts_with('-')) continue;
@@ -92,7 +93,7 @@ std::vector<std::string> causes(const Trial& trial, const Trial& plain) {
   for (const Wrong& wrong : trial.outcome.open) add(cause(wrong, trial, plain));
   if (const auto sentence = overlooked(trial); sentence && !out.empty()) add(*sentence);
   if (const TrialCommand* last = refused(trial, plain); last != nullptr && !out.empty()) {
-    add(fmt::format("{} is refused: {}", told(*last), last->reply.substr(1)));
+    add(fmt::format("{} failed: {}", told(*last), last->reply.substr(1)));
   }
   return out;
 }

@@ -1,5 +1,5 @@
-// Why a run ended badly, in sentences: which command began it, which one would have ended it and
-// was not executed, and what the program was told at last.
+// Explains the violations of a test run: the command that introduced each one, the missing command
+// that would have resolved it, and the last error reply to the program.
 #pragma once
 
 #include <string>
@@ -9,7 +9,8 @@
 
 namespace slotlab::cli {
 
-// `plain` is the run without faults. Nothing if all is well.
+// Returns one message per distinct cause, or none if the run has no violation. `baseline` is the
+// fault-free run.
 std::vector<std::string> causes(const Trial& trial, const Trial& plain);
 
 }  // namespace slotlab::cli

@@ -8,6 +8,7 @@
 
 #include "cli/interrupt.h"
 #include "cli/report/printable.h"
+#include "models/scenario/aliases.h"
 #include "sim/base/quantities.h"
 #include "models/analysis/tool_test/end_state.h"
 #include "models/node/persistence/nodes_text.h"
@@ -26,8 +27,8 @@ namespace {
 
 using sim::Modality;
 
-constexpr std::string_view kAlways[] = {"owned", "one-owner", "keys-kept"};
-constexpr std::string_view kAtLast[] = {"agreed", "closed", "no-stray-key"};
+constexpr std::string_view kAlways[] = {"slot-has-owner", "one-owner", "no-key-loss"};
+constexpr std::string_view kAtLast[] = {"views-agree", "no-open-slots", "no-orphaned-keys"};
 
 serve::ServedOptions served_options(const TrialOptions& options) {
   scenario::Scenario scenario = scenario::load_file(options.file);
@@ -51,6 +52,13 @@ std::vector<protocol::SlotRange> ranges(const std::set<protocol::Slot>& slots) {
   return out;
 }
 
+// Attributes an error of the control command `at` to the option --inject, which it implements.
+InputError make_inject_error(std::string_view message) {
+  constexpr std::string_view kPrefix = "at";
+  if (message.starts_with(kPrefix)) message.remove_prefix(kPrefix.size());
+  return InputError("--inject" + printable(message));
+}
+
 void add_inconclusive(std::string reason, Outcome& outcome) {
   if (std::ranges::count(outcome.inconclusive, reason) == 0)
     outcome.inconclusive.push_back(std::move(reason));
@@ -67,7 +75,7 @@ void check_exit(const serve::ProgramEnd& end, Trial& trial) {
 
 }  // namespace
 
-// `wanted`: this run is judged.
+// Starts a new run. Properties are evaluated only if `enabled`.
 void Trials::Judge::begin(bool wanted) {
   wanted_ = wanted;
   running_ = false;
@@ -95,7 +103,7 @@ void Trials::Judge::look(const live::Cluster& cluster, std::uint64_t command) {
   });
   for (Watched& each : watched_) {
     if (each.property.holds(cluster.world())) {
-      // What lies at a node that is down comes back with it.
+      // A node that is down can hide a violation, which reappears when it restarts.
       if (!each.wrong || !all_are_there) continue;
       if (running_) {
         each.wrong->until = command;
@@ -139,7 +147,7 @@ Trials::Trials(TrialOptions options, std::shared_ptr<Learned> learned)
     : options_(std::move(options)), learned_(std::move(learned)) {
   serve::ServedOptions served = served_options(options_);
   served.look = [this](const live::Cluster& cluster) {
-    // The first look is at a cluster that is still being made.
+    // The first call occurs while the frontend is still being constructed.
     judge_.look(cluster, front_ && !front_->served().log().empty()
                              ? front_->served().log().back().number
                              : 0);
@@ -162,9 +170,9 @@ Trials::Trials(TrialOptions options, std::shared_ptr<Learned> learned)
   }
   for (std::string& word : words_) {
     replace_all(word, "{seeds}", fmt::format("{}", fmt::join(seeds, ",")));
-    if (word.find("{folder}") == std::string::npos) continue;
+    if (word.find("{directory}") == std::string::npos) continue;
     if (!folder_) folder_.emplace();
-    replace_all(word, "{folder}", folder_->path().string());
+    replace_all(word, "{directory}", folder_->path().string());
   }
   check_placeholders();
   // Report bad input before the program starts. Each run resets the schedule.
@@ -186,7 +194,7 @@ void Trials::check_placeholders() {
       if (front_->served().scenario().node(node) != nullptr) {
         throw InputError(
             fmt::format("test: unknown placeholder '{{{0}}}', expected {{{1}}}, {{{1}.id}}, "
-                        "{{seeds}} or {{folder}}",
+                        "{{seeds}} or {{directory}}",
                         name, node));
       }
       unexpanded_.insert("{" + name + "}");
@@ -195,7 +203,7 @@ void Trials::check_placeholders() {
 }
 
 std::vector<scenario::Assumption> Trials::assumptions() const {
-  // live::Cluster always has failure detection, all heartbeats and a timed network.
+  // A SimulatedCluster always has failure detection, all heartbeats and a timed network.
   scenario::Scenario scenario = front_->served().scenario();
   scenario.servers.failure_detection = true;
   scenario.network.silent.clear();
@@ -213,10 +221,10 @@ std::vector<scenario::Assumption> Trials::assumptions() const {
 
 sim::Predicate Trials::parse_goal() const {
   return properties::parse_goal(*options_.goal, front_->served().cluster().cast(),
-                                front_->served().scenario().node_names());
+                                front_->served().scenario().node_names(), scenario::resolve_goal_word);
 }
 
-// Ids and addresses as the scenario calls them, so that no port decides what is printed.
+// Replaces ids and addresses with node names, so that the output does not depend on port numbers.
 std::string Trials::named(std::string text) const {
   const node::Node& node = front_->served().node(0);
   for (const protocol::Identity& identity : node.settings().directory.identities) {
@@ -231,20 +239,20 @@ std::string Trials::named(std::string text) const {
 
 void Trials::tell(const std::string& line) {
   const auto words = live::split_quoted(line);
-  if (!words) throw InputError(fmt::format("--{}: unbalanced quotes", printable(line)));
+  if (!words) throw make_inject_error(line + ": unbalanced quotes");
   const serve::Json answer = front_->tell(*words);
   if (answer.contains("error"))
-    throw InputError("--" + printable(answer["error"].get<std::string>()));
+    throw make_inject_error(answer["error"].get<std::string>());
 }
 
 std::vector<TrialFault> Trials::faults_at(std::uint64_t number, const TrialCommand& command) const {
-  std::vector<TrialFault> out = {{number, "the program dies before it", {"kill"}},
-                                 {number, "the program dies after it", {"kill after"}},
-                                 {number, "its connection closes before it", {"close"}},
-                                 {number, "its answer is lost", {"lose"}},
-                                 {number, "no news from then on", {"pace 0ms"}}};
-  if (options_.silence) out.push_back({number, "it is never answered", {"silence"}});
-  // Long enough for the others to notice.
+  std::vector<TrialFault> out = {{number, "program killed before the command", {"kill"}},
+                                 {number, "program killed after the command", {"kill after"}},
+                                 {number, "connection closed before the command", {"close"}},
+                                 {number, "reply dropped", {"lose"}},
+                                 {number, "gossip stalls", {"pace 0ms"}}};
+  if (options_.silence) out.push_back({number, "reply never arrives", {"silence"}});
+  // Pause long enough for the other nodes to detect a failure.
   const std::uint32_t timeout = front_->served().scenario().servers.node_timeout_ms;
   const std::string wait = fmt::format("advance {}ms", timeout * 5 / 2);
   for (const std::string& node : front_->served().scenario().node_names()) {
@@ -257,7 +265,7 @@ std::vector<TrialFault> Trials::faults_at(std::uint64_t number, const TrialComma
     for (const std::string& node : {command.node, std::string(words[1])}) {
       if (front_->served().scenario().node(node) == nullptr) continue;  // an unknown target
       out.push_back({number,
-                     node + " restarts half-way through it",
+                     node + " restarts during the command",
                      {"midway crash " + node, "midway restart " + node}});
     }
   }
@@ -281,7 +289,7 @@ serve::ProgramEnd Trials::start_program(Outcome& outcome) {
       outcome.end += "killed";
       break;
     case serve::ProgramEnd::How::not_ended:
-      outcome.end += "not ended";
+      outcome.end += "timed out";
       outcome.ended = false;
       break;
   }
@@ -298,7 +306,7 @@ bool Trials::log_overflowed() const {
   return front_->served().command_count() > front_->served().log().size();
 }
 
-// Checks that the first start of the fault-free run completed its task.
+// Checks that the first invocation of the fault-free run completed its task.
 void Trials::check_end_state(const std::string& initial_topology, Outcome& outcome) const {
   const live::Cluster& cluster = front_->served().cluster();
   Trial now;
@@ -317,7 +325,7 @@ void Trials::check_end_state(const std::string& initial_topology, Outcome& outco
   }
 }
 
-// Slots that the program named and that were not told apart. True: there are some.
+// Adds the slots that the logged commands refer to. Returns whether slots_ changed.
 bool Trials::learn_slots() {
   std::set<protocol::Slot> slots = slots_.value_or(std::set<protocol::Slot>{});
   for (const serve::Logged& command : front_->served().log()) {
@@ -331,8 +339,8 @@ bool Trials::learn_slots() {
   return true;
 }
 
-// Every order of what the nodes have yet to tell each other, from where the program ended. Only if
-// all of them are there to say what they believe.
+// Explores all gossip interleavings from the state at the program's exit. Skipped unless every node
+// is up, because the search needs all local views.
 void Trials::search_on(Outcome& outcome) {
   std::vector<scenario::NodesDump> dumps;
   std::string key;
@@ -355,7 +363,7 @@ void Trials::search_on(Outcome& outcome) {
   }
   const sim::PropertyResult& result = learned_->searched.at(key);
   if (result.verdict == sim::Verdict::violated) {
-    judge_.lose("owned", result.explanation);
+    judge_.lose("slot-has-owner", result.explanation);
   } else if (result.verdict != sim::Verdict::holds) {
     add_inconclusive(fmt::format("the search of gossip interleavings after the program's exit "
                                  "stopped at {} (--max-states)",
@@ -370,7 +378,7 @@ sim::PropertyResult Trials::search_from(const std::vector<scenario::NodesDump>& 
           dumps, {.dialect = front_->served().options().dialect, .slots = ranges(*slots_)})
           .scenario;
   scenario::CheckSpec check;
-  check.property.value = "owned";
+  check.property.value = "slot-has-owner";
   scenario.checks = {check};
   const scenario::Built built = scenario::build(scenario);
   sim::SystemSpace space(built.system, built.properties, {.drop_inert = true});
@@ -397,7 +405,7 @@ Trial Trials::run_once(const std::vector<TrialFault>& faults) {
   judge_.begin(slots_.has_value());
   front_->served().tell_apart(slots_ ? std::optional(ranges(*slots_)) : std::nullopt);
   front_->served().reset();
-  front_->served().hold(true);  // at once: no real time passes for the cluster
+  front_->served().hold(true);  // immediately, so that wall-clock time cannot advance the cluster
   tell("pace 1ms");
   if (folder_) folder_->clear();
   schedule(faults);
@@ -415,7 +423,7 @@ Trial Trials::run_once(const std::vector<TrialFault>& faults) {
     if (faults.empty() && outcome.ended) check_end_state(topology, outcome);
     if (options_.again && outcome.failed.empty()) {
       for (const std::string& node : front_->served().scenario().node_names()) {
-        front_->tell({"restart", node});  // running nodes refuse
+        front_->tell({"restart", node});  // fails harmlessly for a running node
       }
       settle(outcome);
       start_program(outcome);
@@ -451,7 +459,7 @@ Trial Trials::run(const std::vector<TrialFault>& faults) {
   slots_ = learned_->slots;
   Trial trial = run_once(faults);
   while (!Interrupt::flag() && !log_overflowed() && learn_slots()) trial = run_once(faults);
-  if (!learned_->slots) learned_->slots = slots_;  // the first run of all, when there is no other
+  if (!learned_->slots) learned_->slots = slots_;  // no lock: the first run executes alone
   return trial;
 }
 

@@ -1,6 +1,6 @@
-// A real program that moves slots, run against virtual nodes with chosen faults at its commands.
-// Every run begins at the scenario's start, and virtual time passes with commands only, so that a
-// program that does the same gives the same.
+// Runs a real resharding program against a simulated cluster and injects faults at its commands.
+// Every run starts from the scenario's initial state, and virtual time advances only with commands,
+// so a deterministic program gives reproducible results.
 #pragma once
 
 #include <algorithm>
@@ -24,49 +24,49 @@
 
 namespace slotlab::cli {
 
-// Something that happens when the nth command comes.
+// A fault that is injected when the cluster receives the program's nth command.
 struct TrialFault {
-  std::uint64_t command = 0;       // from 1
-  std::string text;                // "its answer is lost"
-  std::vector<std::string> lines;  // for the controls: "5 lose"
+  std::uint64_t command = 0;  // 1-based
+  std::string text;  // for reports: "reply dropped"
+  std::vector<std::string> lines;  // control commands: "at 5 crash B"
   auto members() { return std::tie(command, text, lines); }
   bool operator==(const TrialFault&) const = default;
 };
 
 struct TrialOptions {
-  std::string file;  // the scenario's
+  std::string file;  // path of the scenario
   std::optional<std::string> dialect;
-  std::vector<std::string> program;   // with {A}, {A.id}, {seeds} and {folder}
-  unsigned faults = 1;                // 0..2 in one run
+  std::vector<std::string> program;  // argv; may contain {A}, {A.id}, {seeds} and {directory}
+  unsigned faults = 1;  // per run, 0..2
   std::vector<TrialFault> requested;  // if not empty, the only run with faults
-  bool silence = false;               // among them answers that never come
-  bool again = false;               // start the program once more afterwards, as a controller would
-  double limit_seconds = 10;        // of real time, for one start of the program
+  bool silence = false;  // also inject replies that never arrive
+  bool again = false;  // restart the program after it exits, as a controller would
+  double limit_seconds = 10;  // wall-clock time per invocation of the program
   std::optional<std::string> goal;  // required after the fault-free run; see properties/goal.h
   std::uint64_t states_max = 50'000;  // for each search from the state at the program's exit
 };
 
 struct TrialCommand {
   std::string node, text;  // with names instead of ids and addresses
-  std::string reply;       // one line, likewise; empty: the node has not executed it
+  std::string reply;  // one line, also with names; empty if the command was not executed
   auto members() { return std::tie(node, text, reply); }
 };
 
-// Something that is not as it should be, for as long as that lasts.
+// An interval during which a property is violated.
 struct Wrong {
-  std::string property;     // "owned"
+  std::string property;  // "slot-has-owner"
   std::string text = {};    // "slot 7 has no owner"
-  std::uint64_t since = 0;  // the command with which it began; 0: it came without the program
-  std::uint64_t until = 0;  // and with which it ended; 0: it did not
-  bool at_first = false;    // it was so before the first command
+  std::uint64_t since = 0;  // number of the command that introduced it; 0 if none did
+  std::uint64_t until = 0;  // number of the command that resolved it; 0 if none did
+  bool at_first = false;  // it existed before the first command
   auto members() { return std::tie(property, text, since, until, at_first); }
 };
 
-// What came of one run.
+// The result of one run.
 struct Outcome {
-  std::vector<Wrong> lost;                // what must never be, and was
-  std::vector<Wrong> open;                // what is not as it should be in the end
-  std::vector<std::string> because;       // sentences, see causes.h
+  std::vector<Wrong> lost;  // invariants violated at any time
+  std::vector<Wrong> open;  // properties violated in the final state
+  std::vector<std::string> because;  // see causes.h
   std::string end;                        // how the program ended: "status 0"
   bool ended = true;                      // false: the program timed out
   std::vector<std::string> failed;        // requirements that the fault-free run did not meet
@@ -83,39 +83,39 @@ struct Outcome {
 struct Trial {
   std::vector<TrialFault> faults;
   std::vector<TrialCommand> commands = {};  // empty if the command log overflowed
-  std::size_t first_start = 0;              // number of commands before --again
-  std::vector<Wrong> mended = {};           // while it ran
+  std::size_t first_start = 0;  // number of commands before --rerun
+  std::vector<Wrong> mended = {};  // violations resolved while the program ran
   Outcome outcome = {};
-  // The logged commands of the program's first start.
+  // The logged commands of the program's first invocation.
   std::span<const TrialCommand> first_commands() const {
     return std::span(commands).first(std::min(first_start, commands.size()));
   }
   auto members() { return std::tie(faults, commands, first_start, mended, outcome); }
 };
 
-// What one run tells the others, on whichever thread they are.
+// Results that the runners of all threads share.
 struct Learned {
-  std::optional<std::set<protocol::Slot>> slots;  // that the program names; none: not known yet
+  std::optional<std::set<protocol::Slot>> slots;  // used by the program; set by the first run
   std::mutex mutex;
   std::map<std::string, sim::PropertyResult> searched;  // by the nodes' local views
 };
 
-// The cluster for one run at a time.
+// Owns a simulated cluster and executes one run at a time.
 class Trials {
  public:
   // ERRORS: throws InputError.
   Trials(TrialOptions options, std::shared_ptr<Learned> learned);
 
-  // The first run of all is the one without faults: it says which slots matter.
+  // REQUIRES: the first run with a SharedCache has no faults; it determines the slots to model.
   Trial run(const std::vector<TrialFault>& faults);
-  // What can go wrong at the nth command.
+  // Returns the faults that can be injected at command `number` (1-based).
   std::vector<TrialFault> faults_at(std::uint64_t number, const TrialCommand& command) const;
   std::vector<scenario::Assumption> assumptions() const;
   // Names in braces that are passed to the program unchanged, such as the hash tag "{b}".
   const std::set<std::string>& unexpanded() const { return unexpanded_; }
 
  private:
-  // What must hold, looked at after every event.
+  // Evaluates the properties after every event.
   class Judge {
    public:
     void begin(bool wanted);
@@ -128,7 +128,7 @@ class Trials {
     struct Watched {
       sim::Property property;
       bool always = true;
-      std::optional<Wrong> wrong;  // at present
+      std::optional<Wrong> wrong;  // set while the property is violated
     };
     properties::CastPtr cast_;
     std::vector<Watched> watched_;
@@ -156,10 +156,10 @@ class Trials {
   std::shared_ptr<Learned> learned_;
   Judge judge_;
   std::optional<serve::Front> front_;
-  std::vector<std::string> words_;  // of the program
+  std::vector<std::string> words_;  // the program's argv, with placeholders expanded
   std::set<std::string> unexpanded_;
-  std::optional<live::TemporaryFolder> folder_;    // if it asks for one
-  std::optional<std::set<protocol::Slot>> slots_;  // that are told apart in this run
+  std::optional<live::TemporaryFolder> folder_;  // only if the arguments use {directory}
+  std::optional<std::set<protocol::Slot>> slots_;  // modelled individually in this run
 };
 
 }  // namespace slotlab::cli

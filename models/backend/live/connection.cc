@@ -22,7 +22,7 @@ using protocol::Reply;
 
 namespace {
 
-// Commands that are sent before the first answer is read; both must fit into the sockets' buffers.
+// Commands sent before the first reply is read. They and their replies must fit in socket buffers.
 constexpr std::size_t kTogether = 500;
 // Limits for the replies of one call.
 constexpr std::size_t kBytesMax = 64u << 20;
@@ -42,7 +42,7 @@ void set_timeout(int socket, Milliseconds timeout) {
 
 std::int64_t number_of(const std::string& digits) {
   const auto number = read_number<std::int64_t>(digits);
-  if (!number) throw ConnectionError("not a number in a reply: " + digits);
+  if (!number) throw ConnectionError("invalid integer in reply: " + digits);
   return *number;
 }
 
@@ -84,7 +84,7 @@ void Connection::send(const std::string& bytes) {
     const char* rest = bytes.data() + sent;
     const ssize_t n = tls_ ? tls_->send(rest, bytes.size() - sent)
                            : ::send(socket_, rest, bytes.size() - sent, MSG_NOSIGNAL);
-    if (n <= 0) throw ConnectionError(fmt::format("sending: {}", std::strerror(errno)));
+    if (n <= 0) throw ConnectionError(fmt::format("cannot send the command: {}", std::strerror(errno)));
     sent += static_cast<std::size_t>(n);
   }
 }
@@ -97,7 +97,7 @@ void Connection::fill() {
                          : recv(socket_, chunk.data(), chunk.size(), 0);
   if (n == 0) throw ConnectionError("the server closed the connection");
   if (n < 0 && errno == EAGAIN) throw ConnectionError("timed out waiting for a reply");
-  if (n < 0) throw ConnectionError(fmt::format("waiting for a reply: {}", std::strerror(errno)));
+  if (n < 0) throw ConnectionError(fmt::format("cannot read the reply: {}", std::strerror(errno)));
   buffer_.append(chunk.data(), static_cast<std::size_t>(n));
 }
 
@@ -117,7 +117,7 @@ Reply Connection::reply(int depth) {
   if (depth > kDepthMax) throw ConnectionError("the reply is nested too deeply");
   if (++values_ > kValuesMax) throw ConnectionError("the reply is too large");
   const std::string head = line();
-  if (head.empty()) throw ConnectionError("an empty reply");
+  if (head.empty()) throw ConnectionError("malformed reply: empty line");
   std::string rest = head.substr(1);
   switch (head[0]) {
     case '+':
@@ -143,7 +143,7 @@ Reply Connection::reply(int depth) {
       return Reply::array(std::move(items));
     }
     default:
-      throw ConnectionError("an unknown reply: " + head);
+      throw ConnectionError("unknown reply type: " + head);
   }
 }
 

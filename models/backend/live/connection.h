@@ -1,4 +1,4 @@
-// A client connection to a real server (RESP, version 2).
+// A blocking RESP2 client connection to a live server.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +16,7 @@ namespace slotlab::live {
 
 class Connection {
  public:
-  // With `tls` it is encrypted. ERRORS: throws ConnectionError if nobody listens there.
+  // Connects, using TLS if `tls` is set. ERRORS: throws ConnectionError on failure.
   Connection(const std::string& host, std::uint16_t port, Milliseconds timeout,
              const std::optional<TlsFiles>& tls = {});
   ~Connection();
@@ -26,7 +26,7 @@ class Connection {
   // ERRORS: throws ConnectionError if the reply is late or malformed, or exceeds 64 MB, 500,000
   // values or 16 levels of nesting. The connection is unusable afterwards.
   protocol::Reply call(const std::vector<std::string>& words);
-  // The same of many commands that need not wait for each other.
+  // Like call(), but pipelines independent commands. Returns the replies in order.
   std::vector<protocol::Reply> call_all(const std::vector<std::vector<std::string>>& commands);
 
  private:
@@ -38,7 +38,7 @@ class Connection {
   int socket_ = -1;
   std::unique_ptr<Tls> tls_;
   std::string buffer_;
-  std::size_t parsed_ = 0;  // bytes of buffer_
+  std::size_t parsed_ = 0;  // bytes of buffer_ already parsed
   std::size_t values_ = 0;  // parsed in the current call
   Milliseconds timeout_;
   Milliseconds deadline_ = 0;  // for the replies to the last batch of commands

@@ -1,11 +1,11 @@
-// What goes wrong between us and a real server.
+// The error type for communication with a live server.
 #pragma once
 
 #include <stdexcept>
 
 namespace slotlab::live {
 
-// The server does not answer: it is gone, or too slow, or does not want us.
+// The server is unreachable, timed out, rejected the connection or sent a malformed reply.
 class ConnectionError : public std::runtime_error {
   using std::runtime_error::runtime_error;
 };

@@ -30,16 +30,16 @@ namespace {
 
 constexpr const char* kOwnConnection = "(slotlab)";
 
-// Nothing but async-signal-safe calls between fork and exec.
+// Runs between fork and exec, so it may make only async-signal-safe calls.
 [[noreturn]] void become(char* const* words, int output, const Sleeps* sleeps) {
   prctl(PR_SET_PDEATHSIG, SIGKILL);
-  setsid();  // Ctrl-C is for slotlab alone, which then ends its servers itself
+  setsid();  // only slotlab receives Ctrl-C; it then stops its children
   const int nothing = open("/dev/null", O_RDWR);
   dup2(nothing, STDIN_FILENO);
   dup2(output < 0 ? nothing : output, STDOUT_FILENO);
   dup2(STDOUT_FILENO, STDERR_FILENO);
   if (sleeps != nullptr) sleeps->share();
-  close_range(STDERR_FILENO + 1, ~0U, 0);  // sockets that listen here would go on listening there
+  close_range(STDERR_FILENO + 1, ~0U, 0);  // the child must not inherit listening sockets
   execvp(words[0], words);
   _exit(127);
 }
@@ -66,7 +66,8 @@ void allow_many_files() {
 std::optional<std::uint64_t> busy_ticks(pid_t process) {
   std::ifstream file(fmt::format("/proc/{}/stat", process));
   const std::string text{std::istreambuf_iterator<char>(file), {}};
-  // "17 (name) R 1 ...": the name may be anything; user and system time are the 14th and 15th.
+  // The format is "17 (name) R 1 ...", with an arbitrary name. Fields 14 and 15 are utime and
+  // stime.
   const std::size_t name = text.rfind(')');
   if (name == std::string::npos) return std::nullopt;
   const auto fields = split_words(std::string_view(text).substr(name + 1));
@@ -128,13 +129,13 @@ ServerVersion version_of(const std::string& binary) {
             .minor = *minor};
   }
   throw InputError(
-      fmt::format("{}: does not say that it is a server ({})", binary,
+      fmt::format("{}: not a Redis or Valkey server (--version printed {})", binary,
                   quoted(Words{text.substr(0, std::min<std::size_t>(60, text.find('\n')))})));
 }
 
 std::vector<std::uint16_t> free_ports(std::size_t count) {
-  // Below the range from which the kernel takes ports for outgoing connections; two processes at
-  // once begin at different places, and two clusters of one process never look at one port.
+  // Allocate below the kernel's ephemeral port range. The first port depends on the process ID to
+  // reduce collisions between processes; the shared counter separates the clusters of one process.
   constexpr int kPorts = 4000;
   static std::mutex one_at_a_time;
   static int next = 0;
@@ -170,9 +171,9 @@ void Server::start() {
     } catch (const ConnectionError&) {
       connections_.clear();
     }
-    if (has_ended()) throw InputError(fmt::format("{} ended by itself", binary_));
+    if (has_ended()) throw InputError(fmt::format("{} exited during startup", binary_));
     if (real_now() > end) {
-      throw InputError(fmt::format("{} does not answer", binary_));
+      throw InputError(fmt::format("{} did not reply to PING within 15 s", binary_));
     }
     sleep_for_real(20);
   }

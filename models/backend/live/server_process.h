@@ -1,6 +1,6 @@
-// One real server process on a loopback port: started in a folder of its own, killed, stopped and
-// continued by its process id, and gone with this object. Its kernel ends it too, should slotlab
-// die.
+// Manages a live server process with its own loopback port and directory. The process is killed,
+// paused and resumed by process ID. The destructor kills it, and so does the kernel if slotlab
+// exits first.
 #pragma once
 
 #include <sys/types.h>
@@ -17,37 +17,38 @@
 
 namespace slotlab::live {
 
-class Sleeps;  // sleeps.h
+class Sleeps;  // sim/os/sleep_interceptor.h
 
-// Starts a program as the leader of a process group of its own, without input, and gone with this
-// one. `output`: receives its stdout and stderr; -1 discards them. One that cannot be run ends
-// with status 127. `sleeps`: is told of its sleeps, if there is one.
-// ERRORS: throws InputError if there can be no further process.
+// Starts a program in a new process group with stdin from /dev/null. The kernel kills it when its
+// parent exits. The descriptor `output` receives its stdout and stderr; -1 discards them. If
+// `interceptor` is not null, it intercepts the program's sleeps. If exec fails, the child exits
+// with status 127.
+// ERRORS: throws InputError if fork fails.
 pid_t spawn(std::vector<std::string> words, int output, const Sleeps* sleeps = nullptr);
 
 // Raises this process's limit on open files to the hard limit.
 void allow_many_files();
 
-// The processor time that a process has had, in ticks; none: it needs none now, or there is no such
-// process.
+// Returns the CPU time of a runnable process in clock ticks, or nullopt if the process is not
+// runnable or does not exist.
 std::optional<std::uint64_t> busy_ticks(pid_t process);
 
-// What a server binary says it is.
+// The version that a server binary reports for --version.
 struct ServerVersion {
   std::string text;  // "redis 7.0.15"
   bool valkey = false;
   int major = 0, minor = 0;
 };
-// ERRORS: throws InputError if `binary` cannot be run or does not say.
+// ERRORS: throws InputError if `binary` cannot be run or does not report a server version.
 ServerVersion version_of(const std::string& binary);
 
-// Ports that are free now, each with the bus port 10000 above it.
-// ERRORS: throws InputError if there are not enough.
+// Returns `count` loopback ports that are currently free, as are their bus ports (port + 10000).
+// ERRORS: throws InputError if too few are free.
 std::vector<std::uint16_t> free_ports(std::size_t count);
 
 class Server {
  public:
-  // `folder` exists and holds server.conf.
+  // REQUIRES: `directory` contains server.conf when start() is called.
   Server(std::string binary, std::filesystem::path folder, std::uint16_t port);
   ~Server();
   Server(const Server&) = delete;
@@ -58,17 +59,17 @@ class Server {
   bool paused() const { return paused_; }
   bool live() const { return running() && !paused_; }
 
-  // Starts the process and waits until it answers.
-  // ERRORS: throws InputError if it ends by itself or does not answer for 15 s.
+  // Starts the process and waits until it replies to PING.
+  // ERRORS: throws InputError if it exits or does not reply within 15 s.
   void start();
-  void kill();  // without warning; connections are closed
+  void kill();  // sends SIGKILL and closes all connections
   void pause();
   void resume();
 
-  // Over a connection of the given name, opened when it is first used.
+  // Executes a command on the named connection, which is opened on first use.
   // ERRORS: throws ConnectionError.
   protocol::Reply call(const std::string& connection, const std::vector<std::string>& words);
-  // Over a connection of the runner's own.
+  // Like call(), on a connection reserved for slotlab's own queries.
   protocol::Reply ask(const std::vector<std::string>& words);
 
  private:

@@ -1,4 +1,4 @@
-// See tls.h. SLOTLAB_TLS is set where OpenSSL was found.
+// The build defines SLOTLAB_TLS if it finds OpenSSL.
 #include "models/backend/live/tls.h"
 
 #include "models/backend/live/connection_error.h"
@@ -36,20 +36,20 @@ Tls::Tls(int socket, const TlsFiles& files) : session_(std::make_unique<Session>
       files.authorities.empty()
           ? SSL_CTX_set_default_verify_paths(context) == 1
           : SSL_CTX_load_verify_locations(context, files.authorities.c_str(), nullptr) == 1;
-  if (!trusted) fail("no authorities in '" + files.authorities + "'");
-  // As redis-cli does: the certificate must be genuine, whatever name it is for.
+  if (!trusted) fail("cannot load CA certificates from '" + files.authorities + "'");
+  // Like redis-cli, verify the certificate chain but not the host name.
   SSL_CTX_set_verify(context, SSL_VERIFY_PEER, nullptr);
   if (!files.certificate.empty() &&
       SSL_CTX_use_certificate_chain_file(context, files.certificate.c_str()) != 1) {
-    fail("no certificate in '" + files.certificate + "'");
+    fail("cannot load the client certificate from '" + files.certificate + "'");
   }
   if (!files.key.empty() &&
       SSL_CTX_use_PrivateKey_file(context, files.key.c_str(), SSL_FILETYPE_PEM) != 1) {
-    fail("no key in '" + files.key + "' for the certificate");
+    fail("cannot load the certificate's private key from '" + files.key + "'");
   }
   session_->ssl.reset(SSL_new(context));
   SSL_set_fd(session_->ssl.get(), socket);
-  if (SSL_connect(session_->ssl.get()) != 1) fail("no handshake with the server");
+  if (SSL_connect(session_->ssl.get()) != 1) fail("handshake failed");
 }
 
 long Tls::send(const char* bytes, std::size_t count) {
@@ -68,7 +68,7 @@ namespace slotlab::live {
 struct Tls::Session {};
 
 Tls::Tls(int, const TlsFiles&) {
-  throw ConnectionError("TLS: this program was built without it; with OpenSSL it can do that");
+  throw ConnectionError("TLS: not supported by this build; rebuild with OpenSSL");
 }
 long Tls::send(const char*, std::size_t) { return 0; }
 long Tls::receive(char*, std::size_t) { return 0; }

@@ -1,4 +1,4 @@
-// An encrypted connection to a server, where OpenSSL was there when the program was built.
+// TLS for client connections. Available only in builds with OpenSSL.
 #pragma once
 
 #include <cstddef>
@@ -7,23 +7,23 @@
 
 namespace slotlab::live {
 
-// Files as redis-cli takes them; empty ones are not used.
+// File paths, as in the redis-cli options. Empty paths are ignored.
 struct TlsFiles {
-  std::string authorities;       // --cacert; else those that the system trusts
-  std::string certificate, key;  // --cert, --key: who we are
+  std::string authorities;  // --cacert; default: the system trust store
+  std::string certificate, key;  // --cert and --key, for mutual TLS
 };
 
 class Tls {
  public:
-  // Shakes hands over a connected socket, which stays the caller's.
-  // ERRORS: throws ConnectionError if the files or the server's certificate are no good, or if
-  // this program cannot do it.
+  // Performs the handshake on a connected socket, which the caller continues to own.
+  // ERRORS: throws ConnectionError if a file or the server's certificate is invalid, or if the
+  // build has no TLS support.
   Tls(int socket, const TlsFiles& files);
   ~Tls();
   Tls(const Tls&) = delete;
   Tls& operator=(const Tls&) = delete;
 
-  // How many bytes went over; 0 or less: none, as with send() and recv().
+  // Both return the number of bytes transferred, or 0 or less on failure, like send() and recv().
   long send(const char* bytes, std::size_t count);
   long receive(char* bytes, std::size_t count);
 

@@ -13,11 +13,11 @@
 namespace slotlab::serve {
 namespace {
 
-constexpr sim::Duration kAnswerMax = sim::seconds(70);  // longer than the usual MIGRATE's
+constexpr sim::Duration kAnswerMax = sim::seconds(70);  // exceeds the usual MIGRATE timeout
 constexpr std::size_t kLoggedMax = 10'000;
 constexpr std::size_t kLoggedWords = 32;
-constexpr std::size_t kLoggedBytes = 256;                   // of a word, and of a reply
-constexpr std::size_t kSessionMax = std::size_t{48} << 20;  // a trace may have 64 MiB
+constexpr std::size_t kLoggedBytes = 256;  // per argument and per reply
+constexpr std::size_t kSessionMax = std::size_t{48} << 20;  // traces are limited to 64 MiB
 
 std::vector<protocol::SlotRange> every_slot() {
   std::vector<protocol::SlotRange> slots;
@@ -54,7 +54,7 @@ scenario::Scenario whole_cluster(scenario::Scenario scenario) {
     node.home = false;
   }
   if (masters.empty()) {
-    throw InputError(fmt::format("{}: no master has a slot, expected one that has", scenario.file));
+    throw InputError(fmt::format("{}: no master owns a slot; assign at least one", scenario.file));
   }
   for (std::size_t slot = 0; slot < named.size(); ++slot) {
     if (named[slot]) continue;
@@ -119,7 +119,7 @@ std::optional<sim::Instant> Served::next_due() const {
   return due;
 }
 
-// Stops at each reply, so that it is told at its own time whatever the stretches are.
+// Stops at each reply, so that its timestamp does not depend on how the caller divides up time.
 void Served::pass_until(sim::Instant at) {
   while (true) {
     while (!late_.empty() && late_.begin()->first <= now()) {
@@ -247,7 +247,7 @@ std::vector<UnfiredFault> Served::unfired_faults() const {
   return out;
 }
 
-// False: the command has gone.
+// Fires the triggers for the client's current command. Returns false if it can no longer execute.
 bool Served::happens(ConnectionId id, Client& client) {
   const std::uint64_t number = client.logged;
   for (Moment& moment : moments_) {
@@ -255,7 +255,7 @@ bool Served::happens(ConnectionId id, Client& client) {
     moment.result = moment.happens          ? moment.happens()
                     : clients_.contains(id) ? ""
                                             : "the connection was already closed";
-    // The node's death has closed it; what else happens then still does, such as its restart.
+    // A crash may have closed the connection. Later triggers, such as a restart, still fire.
     if (!moment.fate || !clients_.contains(id)) continue;
     if (moment.fate == Plan::What::refuse) {
       end(id, false);
@@ -292,7 +292,7 @@ std::size_t Served::key_count() const {
   return count;
 }
 
-// What needs time for its answer, such as MIGRATE, is given it.
+// Advances a manual clock until a blocking command, such as MIGRATE, completes.
 void Served::let_finish(ConnectionId id, std::uint64_t number) {
   const sim::Instant limit = now() + kAnswerMax;
   std::vector<Moment*> midway;
@@ -326,7 +326,7 @@ int Served::version_of(ConnectionId id, const Client& client) const {
 void Served::deliver() {
   for (const live::Told& told : cluster_->take_told()) {
     const auto at = clients_.find(told.connection);
-    if (at == clients_.end()) continue;  // it has left
+    if (at == clients_.end()) continue;  // the client has disconnected
     if (!told.reply) {
       end(told.connection, true);
     } else if (told.asked) {
@@ -347,7 +347,7 @@ void Served::answer(ConnectionId id, Client& client, const protocol::Reply& repl
   log_reply(id, client, protocol::text(reply), false);
   const std::optional<Plan> plan = std::exchange(client.plan, std::nullopt);
   if (!plan) return finish(id, bytes);
-  if (plan->what == Plan::What::silence) return;  // it stays busy
+  if (plan->what == Plan::What::silence) return;  // the connection stays busy
   if (plan->what == Plan::What::delay) {
     late_.emplace(now() + plan->delay, Late{.client = id, .bytes = std::move(bytes)});
     return;
@@ -380,7 +380,7 @@ void Served::finish(ConnectionId id, std::string_view bytes) {
   wire_.ready(id);
 }
 
-// The server's end of it.
+// Closes a connection from the server side.
 void Served::end(ConnectionId id, bool abruptly) {
   wire_.close(id, abruptly);
   disconnect(id);
@@ -403,7 +403,7 @@ void Served::crash(std::size_t node, Door door) {
 }
 
 void Served::restart(std::size_t node) {
-  end_all(node);  // those that were left without an answer
+  end_all(node);  // a silent crash leaves connections open
   cluster_->restart(name(node));
   wire_.set_door(node, Door::open);
   deliver();

@@ -1,8 +1,8 @@
-// A cluster of virtual nodes with clients who come and go. It knows neither sockets nor the real
-// time: who holds them says what a client sent and how late it is. So a session is the list of what
-// was said and when, and the same list gives the same replies.
+// Serves a simulated cluster to external clients. It uses neither sockets nor the real clock: the
+// caller supplies commands and the current time. A session is therefore a sequence of timestamped
+// inputs, and the same sequence produces the same replies.
 //
-// One command of a connection is under way at a time; the next is heard when ready().
+// Each connection has at most one command in progress. Submit the next one when is_ready().
 #pragma once
 
 #include <deque>
@@ -25,62 +25,67 @@ namespace slotlab::serve {
 using live::Words;
 
 struct ServedOptions {
-  scenario::Scenario scenario;  // as whole_cluster() makes it
-  std::string dialect = {};     // empty: the scenario's first
+  scenario::Scenario scenario;  // the result of prepare_for_serving()
+  std::string dialect = {};  // default: the scenario's first dialect
   std::uint64_t seed = 1;
-  std::vector<std::uint16_t> ports = {};  // of the nodes, in their order
-  bool record = false;                    // keep the session for session()
-  // Those that are told apart; the others behave alike as long as nobody names them.
-  std::optional<std::vector<protocol::SlotRange>> slots = {};  // none: every slot
-  std::function<void(const live::Cluster&)> look = {};         // after every event; may be empty
+  std::vector<std::uint16_t> ports = {};  // one per node, in scenario order
+  bool record = false;  // record events for session()
+  // Slots that are modelled individually. The others are grouped, which is valid as long as no
+  // command refers to them.
+  std::optional<std::vector<protocol::SlotRange>> slots = {};  // nullopt: all slots
+  // Optional callback, invoked after every event. It is also invoked for the initial state.
+  std::function<void(const live::Cluster&)> look = {};
 };
 
-// The scenario with all that a client needs: every slot that it does not name belongs to a master,
-// in even ranges. Its own clients, faults and properties are left out, since real clients take
-// their place. ERRORS: throws InputError if no master has a slot.
+// Distributes the slots that the scenario does not mention evenly among the masters, since clients
+// expect full coverage. Removes the scenario's clients, faults, properties and expectations.
+// ERRORS: throws InputError if no master owns a slot.
 scenario::Scenario whole_cluster(scenario::Scenario scenario);
 
-// What shall happen to a command, besides what the node makes of it.
+// A fault to inject into the next `times` matching commands at a node.
 struct Plan {
   enum class What : std::uint8_t {
-    reply,       // `bytes` instead; the node never hears of the command
-    delay,       // the reply comes later, by `delay`
-    cut_reply,   // the connection closes after `count` bytes of it
-    lose_reply,  // the connection closes instead of it
-    silence,     // it never comes, and nothing is closed
-    keep,        // the command waits until release()
-    refuse,      // the connection closes, and the node never hears of the command
+    reply,  // reply with `bytes`; the node does not receive the command
+    delay,  // delay the reply by `delay`
+    cut_reply,  // close the connection after `count` bytes of the reply
+    lose_reply,  // close the connection instead of replying
+    silence,  // never reply, and keep the connection open
+    keep,  // queue the command until release()
+    refuse,  // close the connection; the node does not receive the command
   };
   What what = What::reply;
   std::size_t node = 0;
-  std::string command;  // its name in any case, or "*"
+  std::string command;  // case-insensitive command name, or "*"
   std::uint32_t times = 1;
   std::string bytes = {};
   sim::Duration delay = {};
   std::size_t count = 0;
-  std::uint64_t request = 0;  // keep: of the controls, which is answered when all have come
+  std::uint64_t request = 0;  // for `block`: the control request that awaits the commands
   bool fired = false;         // applied to at least one command
 };
 
-// A command as the log shows it. Long words and long commands are cut short.
+// An entry of the command log. Long arguments and argument lists are truncated.
 struct Logged {
   std::uint64_t number = 0;
   sim::Instant at;
   std::size_t node = 0;
   ConnectionId connection = 0;
   Words words;
-  std::string reply;      // one line; empty as long as there is none
-  bool injected = false;  // the node had no part in the reply
+  std::string reply;  // one line; empty until there is a reply
+  bool injected = false;  // the reply came from a fault, not from the node
 };
 
-// What happens when the nth command of all comes, before it is carried out.
+// A fault that fires when the Nth command of the session arrives, before that command executes.
 struct Moment {
-  std::uint64_t command = 0;                  // from 1
+  std::uint64_t command = 0;  // 1-based, counted across all nodes
   std::string text = {};                      // as entered: "at 5 crash B"
   std::function<std::string()> happens = {};  // optional; returns an error, or "" on success
-  std::optional<Plan::What> fate = {};        // of the command: refuse, lose_reply or silence
-  bool midway = false;  // not before, but as soon as a key lies at two nodes; needs hold()
-  std::optional<std::string> result = {};  // none: not triggered; empty: fired; else the error
+  std::optional<Plan::What> fate = {};  // reject, drop_reply or hang
+  // Fire during the command instead, as soon as a key exists on two nodes. Requires the manual
+  // clock.
+  bool midway = false;
+  // nullopt if not triggered, empty if the fault was injected, otherwise the error message.
+  std::optional<std::string> result = {};
 };
 
 // A scheduled fault that has not been injected.
@@ -93,42 +98,43 @@ class Served {
  public:
   Served(ServedOptions options, Wire& wire);
 
-  // Lets time pass. For the cluster it stands still while it is held, or when no node is alive.
+  // Advances the session clock. Cluster time does not advance if the clock is manual or no node is
+  // alive.
   void pass_until(sim::Instant at);
-  void advance(sim::Duration time);  // though it be held
-  bool settle(sim::Duration limit);  // until nothing changes any more; false: something does
+  void advance(sim::Duration time);  // advances the cluster even if the clock is manual
+  bool settle(sim::Duration limit);  // runs until the cluster is stable; false on timeout
   sim::Instant now() const { return begin_ + (cluster_->now() - sim::Instant{}); }
   std::optional<sim::Instant> next_due() const;
-  // While it is held, the cluster is given time only for commands that could not be answered
-  // otherwise.
+  // With a manual clock, cluster time advances implicitly only to complete a pending command.
   void hold(bool on) { held_ = on; }
-  // How much time passes with each command while it is held. Who asks again what was asked before
-  // seems to wait for something: then it is twice as much each time, up to a second.
+  // Sets the time that elapses per command when the clock is manual. A repeated command indicates
+  // polling, so each repetition doubles the time, up to one second.
   void set_pace(sim::Duration pace) { pace_ = pace; }
   bool held() const { return held_; }
 
   void connect(ConnectionId id, std::size_t node);
   bool ready(ConnectionId id) const;
-  void hear(ConnectionId id, Words words);  // REQUIRES: ready(id)
-  void disconnect(ConnectionId id);         // the client has left
+  void hear(ConnectionId id, Words words);  // REQUIRES: is_ready(id)
+  void disconnect(ConnectionId id);  // the client closed the connection
 
-  // Each REQUIRES a status that allows it, and that the fault is not spent.
-  void crash(std::size_t node, Door door);  // open: silent, with nothing closed
+  // Fault injection and recovery.
+  // REQUIRES: the node's status permits the operation, and the fault's budget is not exhausted.
+  void crash(std::size_t node, Door door);  // `open` leaves connections hanging
   void restart(std::size_t node);
   void pause(std::size_t node);
   void resume(std::size_t node);
   void cut(std::size_t a, std::size_t b);
   void heal(std::size_t a, std::size_t b);
-  bool is_spent(sim::FaultKind kind) const;  // there can be no more until reset()
+  bool is_spent(sim::FaultKind kind) const;  // reset() restores the budget
   void plan(Plan plan) { plans_.push_back(std::move(plan)); }
-  // REQUIRES: `moment.happens` calls neither at() nor reset().
+  // REQUIRES: `trigger.action` calls neither add_trigger() nor reset().
   void at(Moment moment) { moments_.push_back(std::move(moment)); }
-  void release();  // the commands that were kept, in the order in which they came
-  // From the next reset() on.
+  void release();  // executes blocked commands in arrival order
+  // Takes effect at the next reset().
   void tell_apart(std::optional<std::vector<protocol::SlotRange>> slots) {
     options_.slots = std::move(slots);
   }
-  void reset();  // the beginning again; all clients are cut off
+  void reset();  // restores the initial state and disconnects all clients
 
   std::size_t node_count() const { return cluster_->nodes().size(); }
   const node::Node& node(std::size_t node) const;
@@ -142,18 +148,18 @@ class Served {
   const ServedOptions& options() const { return options_; }
   const scenario::Scenario& scenario() const { return options_.scenario; }
 
-  // What happened so far as a trace, without its scenario. See session.h.
+  // Appends an event to the session trace, if recording is enabled. See session.h.
   void note(std::string sentence);
   const std::vector<sim::TraceEvent>& session() const { return session_; }
-  bool session_truncated() const;  // at 48 MiB
+  bool session_truncated() const;  // recording stops at 48 MiB
 
  private:
   struct Client {
     std::size_t node = 0;
-    bool busy = false;              // with a command
-    bool asked = false;             // the node has yet to answer it
-    std::optional<Plan> plan = {};  // for its reply
-    std::uint64_t logged = 0;       // the number of that command
+    bool busy = false;  // a command is in progress
+    bool asked = false;  // the node has not replied yet
+    std::optional<Plan> plan = {};  // applies to the current command
+    std::uint64_t logged = 0;  // log number of the current command
   };
   struct Late {
     ConnectionId client = 0;
@@ -170,7 +176,7 @@ class Served {
   std::optional<Plan> take_plan(std::size_t node, const std::string& command);
   void run(ConnectionId id, Client& client, Words words);
   void let_finish(ConnectionId id, std::uint64_t number);
-  std::size_t key_count() const;  // at all nodes
+  std::size_t key_count() const;  // summed over all nodes
   void deliver();
   void answer(ConnectionId id, Client& client, const protocol::Reply& reply);
   void finish(ConnectionId id, std::string_view bytes);
@@ -184,12 +190,13 @@ class Served {
   ServedOptions options_;
   Wire& wire_;
   std::unique_ptr<live::Cluster> cluster_;
-  sim::Instant begin_;  // of the present cluster
+  sim::Instant begin_;  // session time that corresponds to cluster time 0
   bool held_ = false;
   sim::Duration pace_, wait_;
-  std::set<std::string> asked_;  // while it is held
+  std::set<std::string> asked_;  // detects polling for set_pace()
   std::map<ConnectionId, Client> clients_;
-  std::vector<std::pair<std::size_t, ConnectionId>> left_;  // from nodes that could not hear of it
+  // Connections closed while their node was paused. The node is notified when it resumes.
+  std::vector<std::pair<std::size_t, ConnectionId>> left_;
   std::vector<Plan> plans_;
   std::vector<Moment> moments_;
   std::multimap<sim::Instant, Late> late_;

@@ -18,18 +18,18 @@ namespace {
 constexpr sim::Duration kSettleMax = sim::seconds(120);
 constexpr sim::Duration kStepMax = sim::seconds(70);
 
-// The words cannot be carried out. what() says why.
+// A control command is malformed or not possible in the current state.
 class Refusal : public std::runtime_error {
   using std::runtime_error::runtime_error;
 };
 
-// The words behind the verb, taken one by one.
+// Reads the arguments that follow the command name.
 class Rest {
  public:
   explicit Rest(const Words& words) : words_(words) {}
   bool more() const { return at_ < words_.size(); }
   std::string next(std::string_view what) {
-    if (!more()) throw Refusal(fmt::format("expected {} at the end", what));
+    if (!more()) throw Refusal(fmt::format("missing argument: expected {}", what));
     return words_[at_++];
   }
   bool take(std::string_view word) {
@@ -49,13 +49,13 @@ class Rest {
     return *number;
   }
   sim::Duration time() {
-    const std::string word = next("a time such as 300ms");
+    const std::string word = next("a duration such as 300ms");
     const auto time = sim::parse_duration(word);
-    if (!time) throw Refusal(fmt::format("expected a time such as 300ms, found '{}'", word));
+    if (!time) throw Refusal(fmt::format("expected a duration such as 300ms, found '{}'", word));
     return *time;
   }
   void end() const {
-    if (more()) throw Refusal(fmt::format("expected nothing more, found '{}'", words_[at_]));
+    if (more()) throw Refusal(fmt::format("unexpected argument '{}'", words_[at_]));
   }
 
  private:
@@ -72,17 +72,17 @@ struct Request {
 
 struct Verb {
   std::string_view name;
-  std::string_view usage;  // after the name
+  std::string_view usage;  // argument syntax
   std::string_view does;
   Json (*run)(Request&);
 };
 
-const Verb& verb_of(const Words& words);  // ERRORS: throws Refusal
+const Verb& verb_of(const Words& words);  // ERRORS: throws ControlError
 Json carry_out(Served& served, Wire& wire, std::uint64_t request, const Words& words);
 
 Json done() { return {{"ok", true}}; }
 
-// By its name or its address.
+// Parses a node name or address. Returns the node's index.
 std::size_t node(Request& in) {
   const std::string word = in.rest.next("a node");
   const std::vector<std::string> names = in.served.scenario().node_names();
@@ -104,7 +104,7 @@ std::size_t node_that_is(Request& in, std::initializer_list<sim::Status> allowed
 }
 
 void require_left(const Request& in, sim::FaultKind kind) {
-  if (in.served.is_spent(kind)) throw Refusal("that was the last one; 'reset' allows more");
+  if (in.served.is_spent(kind)) throw Refusal("fault budget exhausted; run 'reset' to restore it");
 }
 
 const oper::Operator& operator_at(const Served& served, sim::ActorId id) {
@@ -117,15 +117,15 @@ Json state_of(const oper::Operator& oper) {
   Json out = {{"finished", state.finished}};
   const bool left = state.finished < oper.procedure().steps.size();
   out["next"] = left ? Json(oper.procedure().steps[state.finished].label) : Json();
-  out["progress"] = state.progress == Progress::working   ? "working"
+  out["progress"] = state.progress == Progress::working   ? "running"
                     : state.progress == Progress::done    ? "done"
                     : state.progress == Progress::refused ? "refused"
-                                                          : "stopped";
+                                                          : "aborted";
   if (oper.refused()) out["error"] = oper.error_text();
   return out;
 }
 
-// Lets the operator finish its next step, which may take several commands.
+// Runs the operator's next step to completion, which may take several commands.
 void step_once(Served& served, sim::ActorId id) {
   const oper::Operator& oper = operator_at(served, id);
   const std::uint16_t before = oper.state().finished;
@@ -133,9 +133,9 @@ void step_once(Served& served, sim::ActorId id) {
   while (oper.working() && oper.state().finished == before) {
     if (!oper.state().waiting && !served.cluster().let_operate(id)) {
       throw Refusal(
-          fmt::format("step {} is not possible now", oper.procedure().steps[before].label));
+          fmt::format("step {} is not enabled in the current state", oper.procedure().steps[before].label));
     }
-    if (served.now() >= limit) throw Refusal("the step is not answered");
+    if (served.now() >= limit) throw Refusal("timed out waiting for the step's reply");
     if (oper.state().waiting) served.advance(sim::milliseconds(1));
   }
 }
@@ -148,13 +148,13 @@ Json step(Request& in) {
   std::string label;
   while (in.rest.more()) {
     if (in.rest.take("until")) {
-      label = in.rest.next("the label of a step");
+      label = in.rest.next("a step label");
     } else if (in.rest.take("of")) {
       const std::string name = in.rest.next("an operator");
       const auto at = std::ranges::find_if(operators, [&](sim::ActorId each) {
         return in.served.cluster().world().system().name(each) == name;
       });
-      if (at == operators.end()) throw Refusal(fmt::format("there is no operator '{}'", name));
+      if (at == operators.end()) throw Refusal(fmt::format("unknown operator '{}'", name));
       id = *at;
     } else {
       count = in.rest.number("a number of steps, 'until' or 'of'");
@@ -170,7 +170,7 @@ Json step(Request& in) {
     step_once(in.served, id);
   }
   if (!label.empty() && !is_finished() && !oper.refused()) {
-    throw Refusal(fmt::format("there is no step '{}' ahead", label));
+    throw Refusal(fmt::format("the operator ended without reaching step '{}'", label));
   }
   Json out = done();
   out.update(state_of(oper));
@@ -191,7 +191,7 @@ Json release(Request& in) {
 Json settle(Request& in) {
   const sim::Instant before = in.served.now();
   const bool settled = in.served.settle(kSettleMax);
-  if (!settled) throw Refusal("something still changes after 120 s of virtual time");
+  if (!settled) throw Refusal("the cluster is not stable after 120 s of virtual time");
   return {{"ok", true}, {"took_ms", (in.served.now() - before).us / 1000}};
 }
 
@@ -231,24 +231,24 @@ Json resume(Request& in) {
 
 Json change_cut(Request& in, bool cuts) {
   const std::size_t a = node(in), b = node(in);
-  if (a == b) throw Refusal("expected two nodes");
+  if (a == b) throw Refusal("expected two different nodes");
   const auto& nodes = in.served.cluster().nodes();
   const bool is_cut = !in.served.cluster().world().system().connected(
       in.served.cluster().world().environment(), nodes[a], nodes[b]);
-  if (is_cut == cuts) throw Refusal(is_cut ? "that link is cut already" : "that link is not cut");
+  if (is_cut == cuts) throw Refusal(is_cut ? "the nodes are already partitioned" : "the nodes are not partitioned");
   if (cuts) require_left(in, sim::FaultKind::cut);
   cuts ? in.served.cut(a, b) : in.served.heal(a, b);
   return done();
 }
 Json cut(Request& in) { return change_cut(in, true); }
 Json heal(Request& in) { return change_cut(in, false); }
-// "next A GET reply '-MOVED 7 ...' times 3".
+// Example: "next A GET reply '-MOVED 7 ...' times 3".
 Json next(Request& in) {
   Plan plan;
   plan.node = node(in);
   plan.command = in.rest.next("a command or *");
   if (in.rest.take("reply")) {
-    plan.bytes = in.rest.next("the bytes of a reply");
+    plan.bytes = in.rest.next("a RESP reply");
     if (!plan.bytes.ends_with("\r\n")) plan.bytes += "\r\n";
   } else if (in.rest.take("delay")) {
     plan.what = Plan::What::delay;
@@ -268,14 +268,14 @@ Json next(Request& in) {
   } else {
     throw Refusal("expected reply, delay, silence or close");
   }
-  if (in.rest.take("times")) plan.times = in.rest.number("how many times");
+  if (in.rest.take("times")) plan.times = in.rest.number("a repeat count");
   in.rest.end();
   in.served.plan(std::move(plan));
   return done();
 }
 
 // Validates the leading NODE and TIME arguments of a control command that will run later. Other
-// errors surface when it runs, in Served::unfired_faults().
+// errors surface when it runs, in ClusterServer::unfired_faults().
 void validate_deferred(const Request& outer, const Words& words) {
   const Verb& verb = verb_of(words);
   for (const std::string_view name : {"at", "reset", "log", "state", "help"}) {
@@ -294,9 +294,10 @@ void validate_deferred(const Request& outer, const Words& words) {
   in.rest.end();
 }
 
-// "at 5 crash B": when the fifth command comes. The program dies before that is executed, or after.
+// Example: "at 5 crash B" crashes B when the fifth command arrives. "kill" kills the program under
+// test and discards the command; "kill after" still executes it.
 Json at(Request& in) {
-  Moment moment{.command = in.rest.number("the number of a command")};
+  Moment moment{.command = in.rest.number("a command number")};
   moment.midway = in.rest.take("midway");
   const Words words = in.rest.all();
   moment.text = fmt::format("at {} {}{}", moment.command, moment.midway ? "midway " : "",
@@ -333,13 +334,13 @@ Json pace(Request& in) {
   return done();
 }
 
-// "wait for A GET 2". The answer comes when the commands have.
+// Example: "wait for A GET 2". The reply is deferred until the commands have arrived.
 Json wait(Request& in) {
   Plan plan{.what = Plan::What::keep, .node = 0, .command = {}, .request = in.number};
   in.rest.take("for");
   plan.node = node(in);
   plan.command = in.rest.next("a command or *");
-  if (in.rest.more()) plan.times = in.rest.number("how many commands");
+  if (in.rest.more()) plan.times = in.rest.number("a command count");
   in.rest.end();
   in.served.plan(std::move(plan));
   return nullptr;
@@ -386,34 +387,34 @@ Json reset(Request& in) {
 Json help(Request&) { return {{"ok", true}, {"help", control_help()}}; }
 
 constexpr Verb kVerbs[] = {
-    {"step", "[N | until LABEL] [of OPERATOR]", "the operator's next step, or several", step},
-    {"hold", "", "nothing happens by itself any more; commands are still answered", hold},
-    {"release", "", "ends 'hold', and runs the commands that 'wait for' kept", release},
-    {"settle", "", "virtual time passes until nothing changes", settle},
-    {"advance", "TIME", "virtual time passes, with all it brings", advance},
-    {"crash", "NODE [refused | reset | silent]", "the process ends", crash},
-    {"restart", "NODE", "it starts again, with what it had on disk", restart},
-    {"pause", "NODE", "it stands still, and closes nothing", pause},
-    {"resume", "NODE", "it goes on", resume},
-    {"cut", "NODE NODE", "the two hear nothing of each other", cut},
-    {"heal", "NODE NODE", "they do again", heal},
+    {"step", "[N | until LABEL] [of OPERATOR]", "Run the operator's next steps", step},
+    {"hold", "", "Stop the clock; client commands are still executed", hold},
+    {"release", "", "Restart the clock and run the commands blocked by 'wait for'", release},
+    {"settle", "", "Advance virtual time until the cluster is stable", settle},
+    {"advance", "TIME", "Advance virtual time by TIME", advance},
+    {"crash", "NODE [refused | reset | silent]", "Crash a node", crash},
+    {"restart", "NODE", "Restart a crashed node from its persisted state", restart},
+    {"pause", "NODE", "Pause a node without closing its connections", pause},
+    {"resume", "NODE", "Resume a paused node", resume},
+    {"cut", "NODE NODE", "Partition two nodes from each other", cut},
+    {"heal", "NODE NODE", "Heal the partition between two nodes", heal},
     {"next", "NODE COMMAND (reply BYTES | delay TIME | silence | close [after N bytes]) [times N]",
-     "what becomes of the next such command", next},
-    {"at", "N (close | lose | silence | kill [after] | [midway] other words)",
-     "when the Nth command comes: its connection closes, or its answer is lost, or ...", at},
-    {"pace", "TIME", "how much time passes with each command while it is held", pace},
-    {"wait", "for NODE COMMAND [N]", "until that many have come; they stay unanswered", wait},
-    {"log", "[NODE]", "the commands that came, with their replies", log},
-    {"state", "", "what each node believes, and how far the operators are", state},
-    {"reset", "", "the beginning again; all clients are cut off", reset},
-    {"help", "", "this list", help},
+     "Inject a fault into the next matching command", next},
+    {"at", "N (close | lose | silence | kill [after] | [midway] CONTROL-COMMAND)",
+     "Inject a fault when the Nth client command arrives", at},
+    {"pace", "TIME", "Set the time that elapses per command while the clock is stopped", pace},
+    {"wait", "for NODE COMMAND [N]", "Wait for N matching commands and block them", wait},
+    {"log", "[NODE]", "List the received commands and their replies", log},
+    {"state", "", "Show each node's local view and each operator's progress", state},
+    {"reset", "", "Restore the initial state and disconnect all clients", reset},
+    {"help", "", "List the control commands", help},
 };
 
 const Verb& verb_of(const Words& words) {
   const auto verb = std::ranges::find_if(
       kVerbs, [&](const Verb& each) { return !words.empty() && words[0] == each.name; });
   if (verb != std::end(kVerbs)) return *verb;
-  throw Refusal(fmt::format("there is no '{}'; try help", words.empty() ? "" : words[0]));
+  throw Refusal(fmt::format("unknown command '{}'; try 'help'", words.empty() ? "" : words[0]));
 }
 
 Json carry_out(Served& served, Wire& wire, std::uint64_t request, const Words& words) {
@@ -436,7 +437,7 @@ Words words_in(std::string_view line) {
     const bool right = json.is_array() && std::ranges::all_of(json, [](const Json& word) {
                          return word.is_string() || word.is_number_integer();
                        });
-    if (!right) throw Refusal("expected a JSON array of words");
+    if (!right) throw Refusal("expected a JSON array of strings or integers");
     Words words;
     for (const Json& word : json) {
       words.push_back(word.is_string() ? word.get<std::string>() : word.dump());
@@ -444,7 +445,7 @@ Words words_in(std::string_view line) {
     return words;
   }
   const auto words = live::split_quoted(line);
-  if (!words) throw Refusal("the quotes are not balanced");
+  if (!words) throw Refusal("unbalanced quotes");
   return *words;
 }
 

@@ -1,6 +1,6 @@
-// What a test may ask of the served cluster, in words: steps, faults, replies, looks. The words
-// come from standard input or from the control port, as a line or as a JSON array; the answer is
-// one JSON object, given when the effect is complete.
+// The control protocol of a served cluster: operator steps, fault injection and state queries. A
+// request is a line of arguments or a JSON array, from standard input or the control port. The
+// reply is one JSON object, sent once the request has taken effect.
 #pragma once
 
 #include <cstdint>
@@ -15,7 +15,7 @@ class Control {
  public:
   Control(Served& served, Wire& wire) : served_(served), wire_(wire) {}
 
-  // The answer goes to Wire::answer(), at once or later.
+  // Executes a request. Replies through Transport::send_control_reply(), immediately or later.
   void hear(std::uint64_t request, std::string_view line);
   void hear(std::uint64_t request, const Words& words);
 
@@ -24,7 +24,7 @@ class Control {
   Wire& wire_;
 };
 
-// What there is to ask, a line each.
+// Returns one line of help per control command.
 std::string control_help();
 
 }  // namespace slotlab::serve

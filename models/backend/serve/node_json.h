@@ -9,7 +9,7 @@ namespace slotlab::serve {
 
 // Returns "up", "paused" or "down".
 std::string_view status_text(sim::Status status);
-// Returns the local view of node `which`, an index into the scenario's nodes.
+// Returns the local view of a node, given its index in the scenario.
 Json node_json(const Served& served, std::size_t which);
 
 }  // namespace slotlab::serve

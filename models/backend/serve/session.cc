@@ -17,7 +17,7 @@ namespace {
 constexpr const char* kPorts = "ports";
 constexpr const char* kDialect = "dialect";
 
-// Nobody is at the other end: what matters is written into the session.
+// Discards all output. A replay compares the recorded session events instead.
 class NoWire final : public Wire {
  public:
   void write(ConnectionId, std::string_view) override {}
@@ -55,7 +55,7 @@ class Replay {
  public:
   explicit Replay(ServedOptions options) : served_(std::move(options), wire_) {}
 
-  // What came from outside is said again; all else follows.
+  // Resubmits the event if it is an external input. All other events follow from the inputs.
   void have(const sim::TraceEvent& event) {
     std::string_view rest = event.sentence;
     const auto consume = [&](std::string_view prefix) {
@@ -97,7 +97,7 @@ class Replay {
 };
 
 std::string line(const std::vector<sim::TraceEvent>& events, std::size_t number) {
-  if (number >= events.size()) return "nothing";
+  if (number >= events.size()) return "end of session";
   return fmt::format("{} {}", sim::to_text(*events[number].at), events[number].sentence);
 }
 
@@ -119,7 +119,7 @@ sim::Trace session_trace(const Served& served, const std::string& text) {
 std::optional<Difference> replay_session(const sim::Trace& trace, const std::string& path) {
   Replay replay(options_of(trace, path));
   for (const sim::TraceEvent& event : trace.events) {
-    if (!event.at) throw InputError(fmt::format("{}: expected a session with times", path));
+    if (!event.at) throw InputError(fmt::format("{}: expected a timestamp on every session event", path));
     replay.have(event);
   }
   const std::vector<sim::TraceEvent>& now = replay.session();

@@ -1,5 +1,5 @@
-// A served session as a trace: who connected, what was said and answered, what the controls were
-// told, each with its virtual time. It replays without any client, and gives the same replies.
+// Records a `serve` session as a trace of connections, commands, replies and control requests, each
+// with its virtual time. Replaying the trace needs no client and produces the same replies.
 #pragma once
 
 #include <optional>
@@ -12,17 +12,17 @@ namespace slotlab::serve {
 
 inline constexpr const char* kSessionDriver = "served";  // Trace::driver
 
-// `text` is that of the scenario's file. REQUIRES: the session was recorded.
+// `text` is the content of the scenario file. REQUIRES: the session was recorded.
 sim::Trace session_trace(const Served& served, const std::string& text);
 
-// Where the same session would go another way now.
+// The first event at which a replay diverges from the saved session.
 struct Difference {
-  std::size_t event = 0;   // its number in the trace, from 0
-  std::string saved, now;  // "nothing" if there is none
+  std::size_t event = 0;  // 0-based index in the trace
+  std::string saved, now;  // "end of session" if that side has no such event
 };
 
-// Has the session again, and compares; none: everything is the same.
-// ERRORS: throws InputError that names `path` if something is missing.
+// Replays a session and compares its events with the trace. Returns nullopt if they are equal.
+// ERRORS: throws InputError, naming `path`, if settings or timestamps are missing.
 std::optional<Difference> replay_session(const sim::Trace& trace, const std::string& path);
 
 }  // namespace slotlab::serve

@@ -33,25 +33,25 @@ namespace asio = boost::asio;
 using asio::ip::tcp;
 using Error = boost::system::error_code;
 
-constexpr std::size_t kAheadMax = std::size_t{256} << 10;  // unread commands of a busy client
-constexpr std::size_t kReplyMax = std::size_t{1} << 20;    // unread replies; then no more is heard
-constexpr std::size_t kPushMax = std::size_t{32} << 20;    // with messages; then the client is cut
-constexpr std::size_t kLineMax = std::size_t{1} << 20;     // of the controls
+constexpr std::size_t kAheadMax = std::size_t{256} << 10;  // buffered for a busy client
+constexpr std::size_t kReplyMax = std::size_t{1} << 20;  // above this, stop reading
+constexpr std::size_t kPushMax = std::size_t{32} << 20;  // above this, disconnect
+constexpr std::size_t kLineMax = std::size_t{1} << 20;
 constexpr std::uint64_t kNoAlarm = UINT64_MAX;
-constexpr std::uint64_t kOwn = UINT64_MAX;  // requests of this program
-constexpr std::uint64_t kInput = 0;         // standard input as a control connection
+constexpr std::uint64_t kOwn = UINT64_MAX;  // request ID for execute_control()
+constexpr std::uint64_t kInput = 0;  // request ID for standard input
 
-// A connection, of a client or of the controls.
+// A client or control connection.
 struct Peer {
   explicit Peer(tcp::socket accepted) : socket(std::move(accepted)) {}
   tcp::socket socket;
-  ConnectionId id = 0;  // 0: of the controls
+  ConnectionId id = 0;  // 0 for a control connection
   live::RequestReader requests;
-  std::string lines;  // of the controls, the last one not complete
-  std::string out;    // not yet written
+  std::string lines;  // buffered control input; the last line may be incomplete
+  std::string out;  // output buffer
   std::size_t written = 0;
   bool reading = false, writing = false, closing = false;
-  bool touched = false;  // waits for its turn in the present event
+  bool touched = false;  // is in work_queue_
 
   std::size_t unwritten() const { return out.size() - written; }
 };
@@ -126,7 +126,7 @@ class Front::Impl final : public Wire {
     sleeping.close();
     alarm.cancel();
     io_.restart();
-    while (io_.poll() > 0) {  // what it sent last, and the ends of its connections
+    while (io_.poll() > 0) {  // process its last commands and disconnects
     }
     if (!ended) return {.how = ProgramEnd::How::not_ended, .output = output};
     if (killed_) return {.how = ProgramEnd::How::killed, .output = output};
@@ -146,7 +146,7 @@ class Front::Impl final : public Wire {
   Served& served() const { return *served_; }
   std::uint16_t control_port() const { return ports_.back().number; }
 
-  // Wire
+  // Transport implementation.
   void write(ConnectionId to, std::string_view bytes) override {
     const auto at = peers_.find(to);
     if (at == peers_.end()) return;
@@ -173,7 +173,7 @@ class Front::Impl final : public Wire {
     Port& port = ports_[node];
     const bool refused = std::exchange(port.door, door) == Door::refuses;
     if (refused == (door == Door::refuses)) return;
-    // A port that refuses stays ours, with nobody listening: else another process may take it.
+    // Keep a refusing port bound, so that no other process can take it.
     port.acceptor.set_option(tcp::acceptor::reuse_address(refused));
     if (refused) {
       port.acceptor.listen(tcp::acceptor::max_listen_connections);
@@ -202,7 +202,7 @@ class Front::Impl final : public Wire {
   }
 
  private:
-  // On a busy machine, time in which the program or we were not given the processor does not count.
+  // Enforces the timeout, excluding time in which the program or slotlab is starved of CPU.
   void count_down(asio::steady_timer& alarm, live::Milliseconds left,
                   std::optional<std::uint64_t> before) {
     constexpr live::Milliseconds kStep = 50;
@@ -216,7 +216,7 @@ class Front::Impl final : public Wire {
     });
   }
 
-  // A program that sleeps gives the cluster that time, and goes on at once.
+  // Completes each of the program's sleeps immediately and advances virtual time instead.
   void end_sleeps(asio::posix::stream_descriptor& asked, const live::Sleeps& sleeps) {
     asked.async_wait(asio::posix::stream_descriptor::wait_read, [&](Error error) {
       if (error || sleeps.are_over()) return;
@@ -232,7 +232,7 @@ class Front::Impl final : public Wire {
     if (!std::exchange(peer->touched, true)) touched_.push_back(peer);
   }
 
-  // Any port, if `wanted` is 0.
+  // Selects a free port if `requested` is 0.
   Port listen(std::uint16_t wanted) {
     for (int tries = 0;; ++tries) {
       const std::uint16_t number = wanted != 0 ? wanted : live::free_ports(1).front();
@@ -252,7 +252,7 @@ class Front::Impl final : public Wire {
     if (ports_[at].door == Door::refuses) return;
     ports_[at].acceptor.async_accept([this, at](Error error, tcp::socket socket) {
       if (error == asio::error::operation_aborted) return;
-      if (error) {  // no file is left: others have to go first
+      if (error) {  // out of file descriptors; retry when a connection closes
         starved_.push_back(at);
         return;
       }
@@ -280,7 +280,7 @@ class Front::Impl final : public Wire {
     read(peer);
   }
 
-  // Whatever comes from outside: it comes at a time, and what follows from it goes out.
+  // Advances virtual time, handles an external event and flushes the resulting output.
   template <class Event>
   void happen(Event event) {
     served_->pass_until(virtual_now());
@@ -295,7 +295,7 @@ class Front::Impl final : public Wire {
     wake_in_time();
   }
 
-  // Runs as the real time does, and from where the cluster is if that has been let run ahead.
+  // Maps real time to virtual time. Rebases the mapping if the cluster was advanced beyond it.
   sim::Instant virtual_now() {
     const std::uint64_t real = live::real_microseconds();
     const sim::Instant now = offset_ + sim::microseconds(real - began_);
@@ -311,7 +311,7 @@ class Front::Impl final : public Wire {
     const sim::Instant now = virtual_now();
     const std::uint64_t wait = *due > now ? (*due - now).us : 0;
     const std::uint64_t at = live::real_microseconds() + wait;
-    if (alarm_at_ <= at) return;  // it may ring too early, never too late
+    if (alarm_at_ <= at) return;  // the timer may fire early, but never late
     alarm_at_ = at;
     alarm_.expires_after(asio::chrono::microseconds(wait));
     alarm_.async_wait([this](Error error) {
@@ -323,7 +323,7 @@ class Front::Impl final : public Wire {
 
   void read(const PeerPtr& peer) {
     if (peer->reading || peer->closing || !peer->socket.is_open()) return;
-    // Who sends without reading, or ahead of a busy node, is heard later.
+    // Apply backpressure if the client does not read its replies or runs ahead of a busy node.
     if (peer->unwritten() > kReplyMax) return;
     if (!served_->ready(peer->id) && peer->requests.waiting() > kAheadMax) return;
     peer->reading = true;
@@ -341,14 +341,14 @@ class Front::Impl final : public Wire {
     });
   }
 
-  // 0: the other end is closed.
+  // Returns the number of bytes read, or 0 if the connection is closed.
   std::size_t receive(Peer& peer) {
     Error error;
     const std::size_t size = peer.socket.read_some(asio::buffer(chunk_), error);
     return error ? 0 : size;
   }
 
-  // The commands that are complete, in order.
+  // Submits the peer's complete commands in order.
   void hear(const PeerPtr& peer) {
     try {
       while (!peer->closing && peer->unwritten() <= kReplyMax && served_->ready(peer->id)) {
@@ -377,7 +377,7 @@ class Front::Impl final : public Wire {
       peer->written = 0;
       if (peer->out.capacity() > kReplyMax) peer->out.shrink_to_fit();
       if (peer->closing) return drop(peer, false);
-      // It was not heard to the end, because of the replies that have now gone out.
+      // The output has drained, so resume any input that backpressure suspended.
       if (peer->id != 0 && !peer->reading && served_->ready(peer->id)) touch(peer);
       return;
     }
@@ -399,7 +399,7 @@ class Front::Impl final : public Wire {
     drop(peer, false);
   }
 
-  // `abruptly`: the other end is told that its connection is reset.
+  // If `abruptly`, the peer sees a connection reset.
   void drop(const PeerPtr& peer, bool abruptly = true) {
     Error ignored;
     if (abruptly) peer->socket.set_option(asio::socket_base::linger(true, 0), ignored);
@@ -421,7 +421,7 @@ class Front::Impl final : public Wire {
     });
   }
 
-  // Carries out the lines that are complete, and keeps the rest.
+  // Executes the complete lines and removes them from `lines`.
   void obey(std::uint64_t number, std::string& lines) {
     std::size_t begin = 0;
     for (std::size_t end; (end = lines.find('\n', begin)) != std::string::npos; begin = end + 1) {
@@ -430,8 +430,8 @@ class Front::Impl final : public Wire {
     lines.erase(0, begin);
   }
 
-  // A pipe or a terminal is listened to, and its end is ours: whoever started us has gone. A file
-  // is carried out at the start.
+  // A pipe or terminal is read asynchronously, and EOF stops the server because the parent is done
+  // with it. A regular file is executed once at startup.
   void read_input() {
     struct stat kind {};
     fstat(STDIN_FILENO, &kind);
@@ -465,7 +465,7 @@ class Front::Impl final : public Wire {
   asio::io_context io_{1};
   asio::steady_timer alarm_{io_};
   asio::posix::stream_descriptor input_{io_};
-  std::vector<Port> ports_;  // of the nodes, and at last of the controls
+  std::vector<Port> ports_;  // the node ports, then the control port
   std::vector<std::size_t> starved_;
   std::unique_ptr<Served> served_;
   std::unique_ptr<Control> control_;
@@ -473,15 +473,15 @@ class Front::Impl final : public Wire {
   std::map<std::uint64_t, PeerPtr> controls_;
   ConnectionId last_client_ = 0;
   std::uint64_t last_control_ = kInput;
-  std::deque<PeerPtr> touched_;  // who may have something to hear or to write
+  std::deque<PeerPtr> touched_;  // peers that may have pending input or output
   std::array<char, std::size_t{64} << 10> chunk_;
   std::string typed_;
   pid_t program_ = 0;
   bool killed_ = false;
-  Json told_;                // the answer to the last tell()
-  std::uint64_t began_ = 0;  // real time of offset_
+  Json told_;  // reply to the last execute_control()
+  std::uint64_t began_ = 0;  // real time at offset_, in microseconds
   sim::Instant offset_;
-  std::uint64_t alarm_at_ = kNoAlarm;  // real time
+  std::uint64_t alarm_at_ = kNoAlarm;  // real time, in microseconds
 };
 
 Front::Front(ServedOptions served, FrontOptions options)

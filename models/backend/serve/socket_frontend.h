@@ -1,6 +1,6 @@
-// The sockets of a served cluster: a loopback port for each node, one for the controls, and
-// standard input. One thread, one loop: whatever comes is heard at the virtual time that
-// corresponds to its real one, and all replies to one read go out in one write.
+// Connects a ClusterServer to one loopback port per node, a control port and standard input. A
+// single-threaded event loop processes each input at the virtual time that corresponds to its
+// arrival. All replies to one read are sent in one write.
 #pragma once
 
 #include <atomic>
@@ -16,37 +16,37 @@
 namespace slotlab::serve {
 
 struct FrontOptions {
-  std::uint16_t first_port = 0;    // of the first node, the others follow; 0: any that are free
-  std::uint16_t control_port = 0;  // 0: any that is free
-  bool reads_input = true;         // controls come from standard input as well
-  bool held = false;               // from the start
-  std::function<void(const std::string&)> say = {};  // for the lines of standard output
+  std::uint16_t first_port = 0;  // first of consecutive node ports; 0 selects free ports
+  std::uint16_t control_port = 0;  // 0 selects a free port
+  bool reads_input = true;  // also read control commands from standard input
+  bool held = false;  // start with the clock stopped
+  std::function<void(const std::string&)> say = {};  // prints replies to standard input requests
   const std::atomic<bool>* interrupt = nullptr;      // ends run_program() like a timeout
 };
 
-// How a program ended that was run with the cluster.
+// The result of running a program against the cluster.
 struct ProgramEnd {
-  enum class How : std::uint8_t { by_itself, killed, not_ended };  // the last: it took too long
+  enum class How : std::uint8_t { by_itself, killed, not_ended };
   How how = How::by_itself;
-  int status = 0;           // by_itself
+  int status = 0;  // exit status; valid for `exited`
   std::string output = {};  // the end of its stdout and stderr; untrusted
   bool operator==(const ProgramEnd&) const = default;
 };
 
 class Front {
  public:
-  // Listens at all ports. `options.ports` is filled in here.
-  // ERRORS: throws InputError if a port is taken.
+  // Listens on all ports and passes the node ports to the ClusterServer.
+  // ERRORS: throws InputError if a port is in use.
   Front(ServedOptions served, FrontOptions options);
   ~Front();
 
-  // Until SIGINT, SIGTERM, or the end of a standard input that is a pipe or a terminal.
+  // Serves until SIGINT or SIGTERM, or until EOF if standard input is a pipe or a terminal.
   void run();
 
-  // Starts a program, and serves until it ends; after `limit` it is killed.
+  // Starts a program and serves until it exits. Kills it after `limit`.
   // ERRORS: throws InputError if it cannot be started.
   ProgramEnd run_program(const Words& words, live::Milliseconds limit);
-  // Tells the controls. The answer.
+  // Executes a control command and returns its reply.
   Json tell(const Words& words);
 
   Served& served() const;

@@ -1,6 +1,5 @@
-// What stands between the served cluster and whoever holds the sockets. On one side are commands
-// and replies in virtual time, on the other bytes; a session that is replayed has no sockets at
-// all.
+// The output interface of ClusterServer. It separates the simulation from socket I/O, so that a
+// session can be replayed without sockets.
 #pragma once
 
 #include <cstdint>
@@ -11,28 +10,28 @@ namespace slotlab::serve {
 
 using Json = nlohmann::ordered_json;
 
-// A client's connection: a number that rises over all nodes of one run, from 1.
+// Identifies a client connection. IDs count up from 1 across all nodes of a run.
 using ConnectionId = std::uint32_t;
 
-// What a client finds at the port of a node.
+// The response of a node's port to a connection attempt.
 enum class Door : std::uint8_t {
-  open,     // it is accepted, though perhaps not answered
-  refuses,  // nobody listens
-  resets,   // it is accepted and then closed
+  open,  // accepts the connection, although the node may not reply
+  refuses,  // refuses the connection
+  resets,  // accepts the connection and then resets it
 };
 
 class Wire {
  public:
   virtual ~Wire() = default;
   virtual void write(ConnectionId to, std::string_view bytes) = 0;
-  // Once all that was written has gone out. `abruptly`: at once, as when a process dies.
+  // Closes a connection after flushing its output, or immediately, as in a crash, if `abruptly`.
   virtual void close(ConnectionId which, bool abruptly) = 0;
-  // It may send its next command.
+  // Signals that the connection's next command can be submitted.
   virtual void ready(ConnectionId which) = 0;
   virtual void set_door(std::size_t node, Door door) = 0;
   // Kills the program under test. Returns false if none is running.
   virtual bool kill_program() { return false; }
-  // What became of a request to the controls.
+  // Sends the reply to a control request.
   virtual void answer(std::uint64_t request, const Json& answer) = 0;
 };
 

@@ -12,14 +12,14 @@ namespace {
 
 using sim::Action;
 
-constexpr sim::Duration kReplyTimeout = sim::seconds(70);  // longer than the usual MIGRATE's
-constexpr sim::Duration kDrain = sim::milliseconds(5);     // for what is still on its way
+constexpr sim::Duration kReplyTimeout = sim::seconds(70);  // exceeds the usual MIGRATE timeout
+constexpr sim::Duration kDrain = sim::milliseconds(5);  // delivers messages still in flight
 constexpr sim::Duration kStart = sim::seconds(40);
 constexpr sim::Duration kNever = sim::seconds(1'000'000'000);
-constexpr std::uint16_t kMessagesMax = 4096;  // on one link; a paused node's peers go on talking
+constexpr std::uint16_t kMessagesMax = 4096;  // per link; peers keep sending to a paused node
 
-// Speaks for whoever is outside of the system. It says nothing by itself, and hands on what it is
-// told; that is no part of the system's state.
+// Represents all external clients. It takes no steps, and appends the messages that it receives to
+// a queue that is not part of the system state.
 class Outsider final : public sim::Actor {
  public:
   explicit Outsider(std::shared_ptr<std::vector<Told>> told) : told_(std::move(told)) {}
@@ -61,7 +61,7 @@ scenario::Built build_live(scenario::Scenario scenario, const ClusterOptions& op
   scenario.network = {
       .merged_heartbeats = false, .streams = 2, .messages_in_flight = kMessagesMax, .silent = {}};
   scenario.servers.failure_detection = true;
-  // Nobody is suspected who can be reached.
+  // Reachable nodes are never suspected.
   scenario.servers.suspicions_max = 0;
   scenario.faults = {any_node(sim::FaultKind::crash), any_node(sim::FaultKind::pause)};
   for (std::size_t i = 0; i < options.ports.size(); ++i) scenario.nodes[i].port = options.ports[i];
@@ -152,7 +152,7 @@ void Cluster::fault(sim::FaultKind kind, const std::string& node) {
 
 void Cluster::kill(const std::string& node) {
   fault(sim::FaultKind::crash, node);
-  let_pass(kDrain);  // its peers find their connections closed
+  let_pass(kDrain);  // let its peers detect the closed connections
 }
 
 void Cluster::pause(const std::string& node) { fault(sim::FaultKind::pause, node); }
@@ -167,7 +167,7 @@ void Cluster::resume(const std::string& node) {
       Action::mending(sim::FaultKind::pause, 0, static_cast<std::uint32_t>(index(actor_of(node)))));
 }
 
-// A cut has a target for each pair of nodes, in their order.
+// The partition rule has one target per pair of nodes, with the lower actor ID first.
 void Cluster::change_cut(const std::string& a, const std::string& b, bool mend) {
   const std::vector<sim::FaultRule>& rules = world_->system().spec().faults;
   const auto rule = std::ranges::find(rules, sim::FaultKind::cut, &sim::FaultRule::kind);

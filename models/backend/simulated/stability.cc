@@ -20,7 +20,7 @@ bool is_live(const sim::World& world, sim::ActorId actor) {
   return world.system().up(world.environment(), actor);
 }
 
-// Everything that a view shows, and flags and records besides.
+// Encodes the node's cluster configuration, cluster state and migration jobs.
 std::string signature(const Node& node) {
   sim::Encoder out;
   sim::encode(out, node.state().config);
@@ -29,7 +29,7 @@ std::string signature(const Node& node) {
   return out.str();
 }
 
-// Remembers when a live node's view has last changed.
+// Tracks the time of the last change to any node's view.
 class Changes {
  public:
   Changes(const sim::World& world, const NodeActors& nodes, sim::Instant now)
@@ -55,7 +55,7 @@ class Changes {
   sim::Instant now_, last_;
 };
 
-// The process bears this id now; an id that was given up in a reset never answers.
+// Returns false if the node has discarded `id` in a hard reset. A discarded ID never replies.
 bool is_present_id(const sim::World& world, const Node& observer, NodeId id) {
   const sim::ActorId actor = observer.settings().directory[id].actor;
   return node_at(world, actor).me() == id;
@@ -81,9 +81,10 @@ bool in_sync(const sim::World& world, const Node& replica) {
 
 namespace {
 
-// Nothing is visibly under way.
+// Returns true if no failure detection, handshake or synchronization is visibly in progress.
 bool is_calm(const sim::World& world, const NodeActors& nodes) {
-  std::map<sim::ActorId, std::set<bool>> failed;  // what is gone: FAIL, or only suspected
+  // Per unavailable node: the values of its FAIL flag across observers, which must agree.
+  std::map<sim::ActorId, std::set<bool>> failed;
   for (const sim::ActorId actor : nodes) {
     if (!is_live(world, actor)) continue;
     const Node& observer = node_at(world, actor);

@@ -1,7 +1,9 @@
-// When a cluster of virtual nodes is stable, by the rules under which the transcripts were
-// recorded: for 2.2 s no live node's view has changed, live nodes see each other up, those that are
-// gone are suspected or failed alike for all, and replicas are in sync; or, where something stays
-// odd for good, nothing has changed for 8 s.
+// Detects when a simulated cluster is stable, by the criteria used to record the transcripts:
+// - no running node's view has changed for 2.2 s,
+// - running nodes consider each other healthy,
+// - each unavailable node is PFAIL in all views or FAIL in all views, and
+// - replicas are in sync.
+// A cluster that never meets the last three criteria is stable after 8 s without a change.
 #pragma once
 
 #include <vector>
@@ -12,16 +14,16 @@
 
 namespace slotlab::live {
 
-// The nodes of a world, by actor; other actors do not count.
+// The actors of a world that are cluster nodes.
 using NodeActors = std::vector<sim::ActorId>;
 
 const node::Node& node_at(const sim::World& world, sim::ActorId actor);
 
-// The replica has all that its master has.
+// Returns true if the replica is attached to its master and has reached the master's offset.
 bool in_sync(const sim::World& world, const node::Node& replica);
 
-// Lets virtual time pass until the cluster is stable, up to `limit`. `watch` is shown every event;
-// it may be empty. False: it is not stable.
+// Advances virtual time until the cluster is stable. Returns false if `limit` elapses first. Calls
+// the optional `observer` for every event.
 bool wait_until_stable(const sim::World& world, sim::TimedDriver& driver, const NodeActors& nodes,
                        sim::Duration limit, const sim::Watch& watch);
 

@@ -1,19 +1,19 @@
-// The CLUSTER commands as a node answers them: each subcommand's own guards in the servers' order.
-// Replies are the servers' texts, word for word, since operators' tools decide by them. A further
-// subcommand is a function and a row, in the file whose matter it is.
+// The CLUSTER subcommands. Each runs its checks in the server's order and returns the server's
+// exact reply text, because cluster tools depend on it. To add a subcommand, add a function and a
+// CommandSpec to the file for its topic.
 #pragma once
 
 #include <vector>
 
-#include "models/node/rows.h"
+#include "models/node/handlers.h"
 
 namespace slotlab::node {
 
-// Bind and unbind slots at this node alone: no epoch, no check with anybody, no broadcast. What
-// others make of it is decided when they next hear a header.
+// Commands that query, assign and unassign slots. ADDSLOTS and DELSLOTS are purely local: they
+// neither bump the epoch nor broadcast. Peers see the change in the next packet header.
 std::vector<CommandRow> slot_commands();
-std::vector<CommandRow> epoch_commands();  // set or raise this node's config epoch by order
-std::vector<CommandRow> node_commands();   // who is known, who follows whom, and starting over
-std::vector<CommandRow> info_commands();   // what this node believes, in the servers' own formats
+std::vector<CommandRow> epoch_commands();  // BUMPEPOCH and SET-CONFIG-EPOCH
+std::vector<CommandRow> node_commands();  // membership, replication, failover and RESET
+std::vector<CommandRow> info_commands();  // the local view, in the server's formats
 
 }  // namespace slotlab::node

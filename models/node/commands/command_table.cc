@@ -1,11 +1,11 @@
-// What the rows say about a command's words.
+// Command lookup and argument validation.
 #include "models/node/commands/command_table.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 
-#include "models/node/rooms.h"
+#include "models/node/modules.h"
 #include "models/protocol/missing_commands.h"
 
 namespace slotlab::node {
@@ -25,7 +25,7 @@ const std::vector<const CommandRow*>& rows_by_name() {
   return kSorted;
 }
 
-// `name` in lower case.
+// REQUIRES: `name` is lower case.
 const CommandRow* row_named(const Context& context, std::string_view name) {
   if (protocol::lacks_command(context.settings.dialect, name)) return nullptr;
   for (const CommandRow* row :
@@ -40,7 +40,7 @@ Reply unknown_subcommand(const Context& context, const Words& words) {
                  {std::string_view(words[1]).substr(0, 128), upper(words[0])}));
 }
 
-// It is known and the number of words is right, or how the release says that it is not.
+// Returns the release's error reply for an unknown subcommand or a wrong argument count.
 std::optional<Reply> check_subcommand(const Context& context, const CommandRow* row,
                                       const Words& words) {
   if (row == nullptr) return unknown_subcommand(context, words);
@@ -54,7 +54,7 @@ std::optional<Reply> check_subcommand(const Context& context, const CommandRow* 
   return wrong_number_of_arguments(row->name);
 }
 
-// The key that MIGRATE names, or those after KEYS if that one is empty.
+// Returns the key argument of MIGRATE or, if that is empty, the arguments after KEYS.
 std::vector<std::string> migrate_keys(const Words& words) {
   for (std::size_t i = 6; i < words.size() && words[3].empty(); ++i) {
     const std::string word = lower(words[i]);

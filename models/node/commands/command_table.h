@@ -1,5 +1,4 @@
-// Commands by their rows (rooms.h): who has a name, whether the number of words is right, and which
-// keys the words name.
+// Command lookup, arity checks and key extraction, based on the CommandSpec table in modules.h.
 #pragma once
 
 #include <optional>
@@ -8,31 +7,31 @@
 #include <vector>
 
 #include "models/node/replies.h"
-#include "models/node/rows.h"
+#include "models/node/handlers.h"
 #include "models/node/serving/routing.h"
 
 namespace slotlab::node {
 
-// nullptr: the release does not know it. Letter case does not matter.
+// Case-insensitive lookup. Returns nullptr if the modelled release has no such command.
 const CommandRow* find_command(const Context& context, std::string_view name);
 const CommandRow* find_subcommand(const Context& context, const Words& words);
 
-bool has_arity(const CommandRow& row, const Words& words);  // by the servers' table
+bool has_arity(const CommandRow& row, const Words& words);  // checks spec.arity only
 
-// Commands whose second word says what to do, as CLUSTER NODES: the error that the words deserve
-// before anything is looked at; nothing if they are right.
+// Validates the name and argument count of a subcommand such as CLUSTER NODES. Returns the error
+// reply, or nullopt if both are valid.
 std::optional<Reply> check_subcommand_words(const Context& context, const Words& words);
 Reply run_subcommand(Context& context, const Words& words);
 
-// The keys of a command that has the right number of words. A command whose words do not say which
-// keys it means has none.
+// Returns the command's key arguments, or none if its spec declares no key positions.
+// REQUIRES: has_arity(spec, args).
 std::vector<std::string> keys_of(const CommandRow& row, const Words& words);
-// What COMMAND tells of the table itself.
+// COMMAND and its subcommands.
 std::vector<CommandRow> table_commands();
 
 bool may_have_keys(const CommandRow& row);
 RoutedRequest request_of(const CommandRow& row, const Words& words);
-// EXEC: the queued commands together.
+// Combines the queued commands into one routing request for EXEC.
 RoutedRequest request_of_queue(const Context& context, const std::vector<Words>& queue);
 
 }  // namespace slotlab::node

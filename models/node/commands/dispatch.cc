@@ -1,4 +1,4 @@
-// The order of checks, and MULTI. See dispatch.h.
+// Pre-execution checks and MULTI/EXEC.
 #include "models/node/commands/dispatch.h"
 
 #include <fmt/format.h>
@@ -28,7 +28,6 @@ Reply unknown_command(const Context& context, const Words& words) {
   return err(say(context, Text::unknown_command, {name, args}));
 }
 
-// Of the command that is being run.
 Connection& connection_of(Context& context) { return context.memory().connections[context.caller]; }
 
 void end_transaction(Connection& connection) {
@@ -37,7 +36,7 @@ void end_transaction(Connection& connection) {
   connection.watched.clear();
 }
 
-// Steps 1 and 2, and the subcommand as well where the version's table has it.
+// Checks the command name and arity, and the subcommand if the release's command table lists it.
 std::optional<Reply> check_words(const Context& context, const CommandRow* row,
                                  const Words& words) {
   if (row == nullptr) return unknown_command(context, words);
@@ -53,7 +52,7 @@ std::optional<Reply> check_words(const Context& context, const CommandRow* row,
 Reply exec(Context& context, const Words& words);
 bool is_exec(const CommandRow& row) { return row.run == exec; }
 
-// Step 7, and what 3.0 asks before it.
+// Checks for a cluster redirection. Redis 3.0 checks the cluster state first.
 std::optional<Reply> check_routing(const Context& context, const CommandRow& row,
                                    const Words& words, const Connection& connection) {
   const bool routed_exec = is_exec(row) && context.rule(Rule::exec_reroutes);
@@ -75,7 +74,7 @@ bool may_write(const Context& context, const CommandRow& row, const Connection& 
                           request_of_queue(context, connection.queue).writes_inside);
 }
 
-// Step 11.
+// Rejects writes on a replica.
 std::optional<Reply> check_replica(const Context& context, const CommandRow& row,
                                    const Connection& connection) {
   if (!context.state.config.nodes.at(context.me()).replica) return std::nullopt;
@@ -84,7 +83,8 @@ std::optional<Reply> check_replica(const Context& context, const CommandRow& row
                                   context.settings.dialect.text(Text::replica)));
 }
 
-// A subscriber of version 2 could not tell the answer to anything else from a message.
+// A RESP2 subscriber is limited to a few commands because it cannot distinguish other replies from
+// published messages.
 std::optional<Reply> check_subscriber(const CommandRow& row, const Connection& connection) {
   if (connection.subscriptions.empty() || connection.protocol > 2 || row.has('s')) {
     return std::nullopt;
@@ -95,7 +95,8 @@ std::optional<Reply> check_subscriber(const CommandRow& row, const Connection& c
                   row.name));
 }
 
-// A refusal poisons a transaction; at EXEC it ends it, even where none has begun.
+// A rejected command flags the transaction as failed. A rejected EXEC discards the transaction and
+// returns EXECABORT, even outside MULTI.
 Reply refuse(const CommandRow* row, Connection& connection, Reply reply) {
   if (row != nullptr && is_exec(*row)) {
     end_transaction(connection);
@@ -115,8 +116,8 @@ Reply redirect(const CommandRow& row, Connection& connection, Reply reply) {
   return reply;
 }
 
-// Runs queued commands, none of which is routed again. Nothing: a MIGRATE among them has begun, and
-// what is left waits with it.
+// Runs queued commands without routing them again. Returns nullopt if one of them starts a MIGRATE;
+// the remaining commands then run when it ends.
 std::optional<Reply> run_queue(Context& context, const std::vector<Words>& queue,
                                std::vector<Reply> replies) {
   context.in_exec = true;
@@ -194,7 +195,7 @@ Reply reset_connection(Context& context, const Words&) {
 void postpone(Context& context, const Words& words, std::string_view why) {
   context.memory().waiting.push_back({.caller = context.caller, .words = words});
   context.reply_later = true;
-  context.effects.note(fmt::format("{}: the command waits", why));
+  context.effects.note(fmt::format("{}: command postponed", why));
 }
 
 Reply process(Context& context, const CommandRow* row, const Words& words, Connection& connection) {
@@ -212,19 +213,19 @@ Reply process(Context& context, const CommandRow* row, const Words& words, Conne
   }
   if (writes_are_paused(context.state) && may_write(context, *row, connection)) {
     postpone(context, words,
-             pauses_writers(context.state.jobs) ? "paused to hand slots over"
+             pauses_writers(context.state.jobs) ? "paused for a slot handoff"
                                                 : "paused for a manual failover");
     return Reply::nil();
   }
   if (connection.in_multi && !row->has('m')) {
     const bool lost = connection.dirty_exec || connection.dirty_cas;
-    if (!lost) connection.queue.push_back(words);  // and EXEC is not routed by it
+    if (!lost) connection.queue.push_back(words);  // only queued commands affect EXEC routing
     return Reply::status("QUEUED");
   }
   return row->run(context, words);
 }
 
-// ASKING holds for one command, whatever became of it; in a transaction until that ends.
+// ASKING applies to the next command, even one that fails, or until the end of a transaction.
 void end_asking(const CommandRow* row, Connection& connection) {
   const bool is_asking = row != nullptr && row->run == asking;
   if (!is_asking && !connection.in_multi) connection.asking = false;
@@ -236,8 +237,8 @@ void forget_if_new(Context& context) {
   if (at != connections.end() && at->second == Connection{}) connections.erase(at);
 }
 
-// The MIGRATE that was in the way has ended, with this reply: goes on with the transaction that it
-// was part of. Nothing: the next MIGRATE of the same transaction has begun.
+// Continues the enclosing transaction, if any, of a MIGRATE that ended with `reply`. Returns the
+// reply for the client, or nullopt if the transaction starts another MIGRATE.
 std::optional<Reply> go_on(Context& context, Migration ended, Reply reply) {
   if (!ended.in_exec) return reply;
   context.caller = ended.caller;
@@ -249,14 +250,14 @@ std::optional<Reply> go_on(Context& context, Migration ended, Reply reply) {
   return rest;
 }
 
-// Why a command cannot even be looked at; empty: it can. What comes behind a waiting command of the
-// same connection waits as well.
+// Returns the reason to postpone the caller's next command, or an empty string. Commands on one
+// connection stay in order, so a postponed command also blocks later ones.
 std::string_view why_wait(const Context& context, const Caller& caller) {
   const Volatile& memory = context.state.memory;
-  if (memory.migration) return "busy with MIGRATE";
+  if (memory.migration) return "blocked in MIGRATE";
   const bool behind = std::ranges::any_of(
       memory.waiting, [&](const WaitingCommand& each) { return each.caller == caller; });
-  return behind ? "behind another command" : "";
+  return behind ? "an earlier command is pending" : "";
 }
 
 void run(Context& context, const Caller& caller, const Words& words) {
@@ -285,14 +286,14 @@ void on_hung_up(Context& context, Sender from, const protocol::HungUp& end) {
 
 Reply serve(Context& context, const Words& words) {
   if (words.empty()) {
-    context.effects.note("empty command: no answer on a real connection");
+    context.effects.note("empty command: a real server sends no reply");
     return err("empty command");
   }
   Connection& connection = connection_of(context);
   const CommandRow* row = find_command(context, words[0]);
   const std::size_t waiting = context.memory().waiting.size();
   Reply reply = process(context, row, words, connection);
-  // A command that has to wait will be looked at afresh, with the flags that it came with.
+  // A postponed command is processed again later and must keep its ASKING flag.
   if (context.memory().waiting.size() == waiting) end_asking(row, connection);
   forget_if_new(context);
   return reply;
@@ -311,7 +312,7 @@ void after_migrate(Context& context) {
 void run_waiting(Context& context) {
   std::vector<WaitingCommand>& waiting = context.memory().waiting;
   while (!waiting.empty() && !context.memory().migration && !writes_are_paused(context.state)) {
-    // Those behind it are put aside, so that it does not wait for commands that came later.
+    // Remove the later commands temporarily so that they do not block the first one.
     std::vector<WaitingCommand> later(waiting.begin() + 1, waiting.end());
     const WaitingCommand next = waiting.front();
     waiting.clear();

@@ -1,30 +1,30 @@
-// A command from its arrival to its reply: the checks around routing in the servers' order, the
-// flags of the connection, and transactions. SOURCE: Redis 7.0.15, processCommand in src/server.c
-// and src/multi.c.
+// Command dispatch: validation and routing in the server's order, connection flags and
+// transactions.
+// SOURCE: Redis 7.0.15, processCommand in src/server.c, and src/multi.c.
 #pragma once
 
 #include <vector>
 
 #include "models/node/replies.h"
-#include "models/node/rows.h"
+#include "models/node/handlers.h"
 
 namespace slotlab::node {
 
-// A command of a client, or of another node in a MIGRATE. While the node is busy it waits, and a
-// write also while the node has paused for a manual failover.
+// Handlers for commands from clients and MIGRATE sources. All commands are postponed while the node
+// is blocked in MIGRATE. Writes are also postponed during a write pause.
 std::vector<MessageRow> client_messages();
 
-// The commands that are about the connection itself: its flags and its transaction.
+// Commands that change the flags or the transaction of the connection.
 std::vector<CommandRow> connection_commands();
 
-// Runs one command of context.caller. If reply_later is raised, the reply comes in a later event.
+// Runs one command for context.caller. If it sets context.reply_later, the return value is unused
+// and a later event sends the reply.
 Reply serve(Context& context, const Words& words);
 
-// If the MIGRATE that the node was busy with has ended in this event, what comes after it: the rest
-// of its transaction and its reply.
+// If a MIGRATE ended in this event, runs the rest of its transaction and sends the reply.
 void after_migrate(Context& context);
 
-// Runs the commands that have waited, once nothing is in their way any more.
+// Runs postponed commands in arrival order while the node is neither blocked nor paused.
 void run_waiting(Context& context);
 
 }  // namespace slotlab::node

@@ -1,5 +1,5 @@
-// BUMPEPOCH and SET-CONFIG-EPOCH. SOURCE: Redis 7.0.15, clusterCommand in src/cluster.c; node.md
-// 2.6 and 2.7.
+// CLUSTER BUMPEPOCH and SET-CONFIG-EPOCH.
+// SOURCE: Redis 7.0.15, clusterCommand in src/cluster.c.
 #include <fmt/format.h>
 
 #include <algorithm>

@@ -1,16 +1,16 @@
-// NODES, SLOTS, SHARDS, INFO, REPLICAS, MYID, MYSHARDID. SOURCE: Redis 7.0.15, clusterCommand,
-// clusterReplyMultiBulkSlots, addNodeDetailsToShardReply and genClusterInfoString in src/cluster.c;
-// node.md 2.16 to 2.19, 2.21 and 2.22.
+// CLUSTER NODES, SLOTS, SHARDS, INFO, REPLICAS, MYID and MYSHARDID.
+// SOURCE: Redis 7.0.15, clusterCommand, clusterReplyMultiBulkSlots, addNodeDetailsToShardReply and
+// genClusterInfoString in src/cluster.c.
 //
-// Packets are not counted here, so INFO says 0 for them. A server also leaves a replica out of
-// SLOTS until it has heard an offset from it; here offsets are not always told, so it never does.
+// The model does not count packets, so INFO reports 0. A server omits a replica from SLOTS until it
+// has received its offset. The model does not, because its headers do not always carry offsets.
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <map>
 
 #include "models/node/commands/cluster_commands.h"
-#include "models/node/failover/peer_memory.h"
+#include "models/node/failover/peer_state.h"
 #include "models/node/ownership/slot_table.h"
 #include "models/node/persistence/nodes_text.h"
 #include "models/node/replication.h"
@@ -28,7 +28,7 @@ struct OwnedRun {
   NodeId owner = kNoNode;
 };
 
-// Maximal ranges of slots with one owner, ascending; unassigned slots are left out.
+// Returns the maximal single-owner slot ranges in ascending order, omitting unassigned slots.
 std::vector<OwnedRun> runs(const Context& context) {
   std::vector<OwnedRun> out;
   const Durable& config = context.state.config;
@@ -58,7 +58,7 @@ Reply slots_node_entry(const Context& context, NodeId node) {
   std::vector<Reply> entry = {Reply::bulk(identity.ip), Reply::integer(identity.port)};
   if (context.rule(Rule::slots_listed_in_order)) {
     entry.push_back(Reply::bulk(identity.id));
-    entry.push_back(Reply::array({}).as(Reply::Shape::map));  // metadata: there is none
+    entry.push_back(Reply::array({}).as(Reply::Shape::map));  // empty metadata
   }
   return Reply::array(std::move(entry));
 }
@@ -117,7 +117,7 @@ Reply shard_entry(const Context& context, const std::vector<NodeId>& members) {
       .as(Reply::Shape::map);
 }
 
-// The nodes of each shard, its master first: by master before 7.2, by shard id since.
+// Returns the nodes of each shard, master first. Groups by shard ID since 7.2, by master before.
 std::vector<std::vector<NodeId>> shards(const Context& context) {
   const auto& nodes = context.state.config.nodes;
   std::vector<std::vector<NodeId>> out;

@@ -1,6 +1,5 @@
-// FORGET, REPLICATE, RESET, MEET, FAILOVER, COUNT-FAILURE-REPORTS and SAVECONFIG.
-// SOURCE: Redis 7.0.15, clusterCommand and clusterReset in src/cluster.c; node.md 2.8 to 2.12, 2.20
-// and 2.22.
+// CLUSTER FORGET, REPLICATE, RESET, MEET, FAILOVER, COUNT-FAILURE-REPORTS and SAVECONFIG.
+// SOURCE: Redis 7.0.15, clusterCommand and clusterReset in src/cluster.c.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -10,7 +9,7 @@
 #include "models/node/failover/election.h"
 #include "models/node/failover/manual.h"
 #include "models/node/failover/membership.h"
-#include "models/node/failover/peer_memory.h"
+#include "models/node/failover/peer_state.h"
 #include "models/node/heartbeat.h"
 #include "models/node/ownership/epochs.h"
 #include "models/node/ownership/slot_table.h"
@@ -70,7 +69,8 @@ Reply invalid_port(const Context& context, bool bus, std::string_view word) {
   return err(say(context, Text::invalid_port, {bus ? "bus" : "base", word}));
 }
 
-// Four numbers with dots, or something with colons: the servers ask their C library.
+// Accepts a dotted IPv4 address or anything shaped like IPv6. The server uses the C library's
+// parser.
 bool is_address(std::string_view ip) {
   if (ip.find(':') != std::string_view::npos) {
     return ip.find_first_not_of("0123456789abcdefABCDEF:.") == std::string_view::npos;
@@ -100,7 +100,7 @@ std::optional<Reply> refuse_failover(Context& context, How how) {
   if (master == nullptr) {
     return err(fmt::format("I'm a {} but my master is unknown to me", say(context, Text::replica)));
   }
-  // A suspected master stands for one without a link, see failing().
+  // PFAIL also represents a missing link to the master; see is_failing().
   if (how == How::ask && failing(*master)) {
     return err("Master is down or failed, please use CLUSTER FAILOVER FORCE");
   }
@@ -113,7 +113,7 @@ Reply forget(Context& context, const Words& words) {
     const NodeId id = context.settings.directory.by_id(words[2]);
     const bool forgotten = id != kNoNode && context.memory().blacklist.count(id) != 0;
     if (context.rule(Rule::forget_gossiped) && forgotten) {
-      context.effects.note("FORGET: forgotten already");
+      context.effects.note("FORGET: already blacklisted");
       return Reply::ok();
     }
     return unknown_node(words[2]);
@@ -140,14 +140,14 @@ Reply replicate(Context& context, const Words& words) {
     return err("To set a master the node must be empty and without assigned slots.");
   }
   if (context.rule(Rule::replicate_broadcasts) && me.replica && me.master == node) {
-    context.effects.note("REPLICATE: it is my master already");
+    context.effects.note("REPLICATE: already a replica of that master");
     return Reply::ok();
   }
   replicate_master(context, node);
   return Reply::ok();
 }
 
-// A hard reset takes the identity that the directory names next for this process.
+// A hard reset switches to the next identity that the directory reserves for this process.
 Reply reset(Context& context, const Words& words) {
   const bool hard = words.size() > 2 && same_word(words[2], "HARD");
   if (words.size() > 2 && !hard && !same_word(words[2], "SOFT")) return err("syntax error");
@@ -182,14 +182,14 @@ Reply meet(Context& context, const Words& words) {
   const NodeId node =
       identity_at(context.state, context.settings, words[2], static_cast<std::uint16_t>(*port));
   if (node == kNoNode) {
-    context.effects.note("MEET: nobody lives at this address");
+    context.effects.note("MEET: no node has this address");
   } else {
     start_handshake(context, node, Greeting::meet);
   }
   return Reply::ok();
 }
 
-// OK means begun, not done.
+// OK means that the failover has started, not that it has completed.
 Reply failover(Context& context, const Words& words) {
   const auto how = read_how(words);
   if (!how) return err("syntax error");
@@ -204,7 +204,7 @@ Reply failover(Context& context, const Words& words) {
       take_over(context);
       break;
     case How::force:
-      manual.can_start = true;  // the 100 ms timer goes on from here
+      manual.can_start = true;  // the 100 ms cron timer starts the election
       break;
     case How::ask:
       send_packet(context, context.my_record().master,

@@ -1,4 +1,5 @@
-// The replica executes and acknowledges; the master counts, and goes on or gives up.
+// The replica executes and acknowledges SETSLOT. The master counts acknowledgements, then executes
+// the command or times out.
 // SOURCE: Valkey 8.0.1, clusterCommandSetSlot in src/cluster_legacy.c.
 #include "models/node/commands/replicated_setslot.h"
 
@@ -23,7 +24,7 @@ Caller caller_of(const PendingSetslot& pending) {
 void on_replicated(Context& context, Sender, const protocol::Replicated& command) {
   if (follow(context, command) != Arrival::run_setslot) return;
   const Reply reply = setslot_from_master(context, command.words);
-  if (reply.is_error()) context.effects.note("replicated SETSLOT refused: " + reply.text);
+  if (reply.is_error()) context.effects.note("replicated SETSLOT rejected: " + reply.text);
   acknowledge(context, command.master, command.offset);
 }
 
@@ -36,7 +37,7 @@ void on_acknowledged(Context& context, Sender, const protocol::Acknowledged& ack
   while (!pending.empty() && pending.front().acknowledged.size() >= pending.front().needed) {
     const PendingSetslot ready = std::move(pending.front());
     pending.erase(pending.begin());
-    context.effects.note("SETSLOT goes on: the replicas have it");
+    context.effects.note("SETSLOT resumed: the replicas acknowledged it");
     Reply reply = setslot_again(context, ready.words);
     finish(context);
     answer(context, caller_of(ready), std::move(reply));
@@ -58,12 +59,12 @@ void time_out(Context& context, sim::StepCode code) {
   auto& pending = context.memory().pending;
   const PendingSetslot late = pending.at(step_b(code));
   pending.erase(pending.begin() + step_b(code));
-  context.effects.note("SETSLOT given up: the replicas did not acknowledge in time");
+  context.effects.note("SETSLOT timed out: the replicas did not acknowledge it");
   answer(context, caller_of(late), Reply::error("NOREPLICAS Not enough good replicas to write."));
 }
 
 std::string timeout_text(const NodeState&, const NodeSettings&, sim::StepCode code) {
-  return fmt::format("waiting SETSLOT {} times out", step_b(code) + 1);
+  return fmt::format("pending SETSLOT {} times out", step_b(code) + 1);
 }
 
 }  // namespace

@@ -1,12 +1,13 @@
-// Valkey 8.0 lets the replicas execute a SETSLOT before their master does, so that a failover finds
-// the slot as the operator was told: it travels in the replication stream, and the master's caller
-// waits for the acknowledgements. Here are both ends of that, with the stream's other commands.
+// Replicated SETSLOT. In Valkey 8.0 the replicas execute SETSLOT before their master does, so that
+// an acknowledged change survives a failover. The command is sent in the replication stream and the
+// client blocks until the replicas acknowledge it. This module implements both sides and also
+// receives the other replicated commands.
 #pragma once
 
 #include <span>
 #include <vector>
 
-#include "models/node/rows.h"
+#include "models/node/handlers.h"
 
 namespace slotlab::node {
 

@@ -1,6 +1,5 @@
-// ADDSLOTS, DELSLOTS, their ranges, FLUSHSLOTS, and the questions about keys of a slot.
-// SOURCE: Redis 7.0.15, clusterCommand and checkSlotAssignmentsOrReply in src/cluster.c; node.md
-// 2.3 to 2.5 and 2.13 to 2.15.
+// CLUSTER ADDSLOTS, DELSLOTS, their RANGE variants, FLUSHSLOTS and the per-slot key queries.
+// SOURCE: Redis 7.0.15, clusterCommand and checkSlotAssignmentsOrReply in src/cluster.c.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -23,15 +22,15 @@ enum class Change : std::uint8_t { bind, unbind };
 
 std::optional<NodeId> owner_of(const Context& context, Slot slot) {
   const auto slot_class = context.settings.slots.of(slot);
-  if (!slot_class) return std::nullopt;  // outside the scenario: bound to nobody
+  if (!slot_class) return std::nullopt;  // slots outside the scenario are unassigned
   const NodeId owner = context.state.config.owner[*slot_class];
   return owner == kNoNode ? std::nullopt : std::optional(owner);
 }
 
-// The slots that a command names, each once and in its order. Bits, since a command may name all.
+// The slots in a command's arguments. Uses a bitmap because a command may list every slot.
 class NamedSlots {
  public:
-  bool add(Slot slot) {  // false: named before
+  bool add(Slot slot) {  // returns false for a duplicate
     if (named_[slot]) return false;
     named_[slot] = true;
     return true;
@@ -53,8 +52,8 @@ std::optional<Reply> check_slot(const Context& context, Change change, Slot slot
   return std::nullopt;
 }
 
-// A class changes as a whole. SlotClasses cuts at every slot that a command of the scenario names,
-// so a class that is named in part comes only from a command that nobody announced.
+// Rejects a command that covers only part of a slot class. SlotClasses splits at every slot that
+// the scenario's commands mention, so this affects only commands from outside the scenario.
 std::optional<Reply> check_whole_classes(const Context& context, const NamedSlots& named) {
   const protocol::SlotClasses& classes = context.settings.slots;
   for (std::size_t c = 0; c < classes.count(); ++c) {
@@ -132,8 +131,8 @@ Reply change_slot_ranges(Context& context, Change change, const Words& words) {
   return change_slots(context, change, named);
 }
 
-// The keys of `slot`. A class of several slots keeps its keys together, and they are told apart by
-// their hash; in a class of one slot a scenario may give keys any name.
+// Returns the keys of `slot`. A multi-slot class stores its keys together, so they are filtered by
+// hash. In a single-slot class a scenario may use arbitrary key names.
 std::vector<std::string> names_of_keys(const Context& context, std::int64_t slot) {
   std::vector<std::string> names;
   const auto slot_class = context.settings.slots.of(static_cast<Slot>(slot));

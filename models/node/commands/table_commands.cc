@@ -1,10 +1,10 @@
-// COMMAND: which commands there are, and where their keys stand. SOURCE: Redis 7.0.15,
-// commandCommand and addReplyCommandInfo in src/server.c. Categories and hints are left out, and so
-// is documentation.
+// COMMAND: lists the commands and their key positions. ACL categories, tips and documentation are
+// omitted.
+// SOURCE: Redis 7.0.15, commandCommand and addReplyCommandInfo in src/server.c.
 #include <algorithm>
 
 #include "models/node/commands/command_table.h"
-#include "models/node/rooms.h"
+#include "models/node/modules.h"
 #include "models/protocol/missing_commands.h"
 
 namespace slotlab::node {
@@ -35,7 +35,7 @@ Reply flags_of(const CommandRow& row) {
   return Reply::array(std::move(flags)).as(Shape::set);
 }
 
-// Where the keys are: from which word on, to which, and in what steps.
+// Argument positions of the first and last key, and the stride between keys.
 struct Range {
   int first = 0, last = 0, step = 0;
 };
@@ -66,7 +66,7 @@ bool is_served(const Context& context, const CommandRow& row) {
          !protocol::lacks_command(context.settings.dialect, row.name);
 }
 
-// With the subcommands of the command, in the same form.
+// Builds the COMMAND INFO entry, with nested entries for subcommands.
 Reply entry(const Context& context, const CommandRow& row) {
   const Range range = keys_range(row);
   std::vector<Reply> items = {

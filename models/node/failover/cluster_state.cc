@@ -1,4 +1,4 @@
-// The evaluation of node.md 5.
+// Cluster state evaluation.
 #include "models/node/failover/cluster_state.h"
 
 #include <array>
@@ -10,7 +10,7 @@ namespace slotlab::node {
 ClusterVerdict judge_cluster(const NodeState& state, const NodeSettings& settings) {
   ClusterVerdict verdict;
   const auto& nodes = state.config.nodes;
-  std::array<bool, 256> owns{};  // by NodeId
+  std::array<bool, 256> owns{};  // indexed by NodeId
   std::size_t reachable = 0;
   std::size_t owners = 0;
   for (const SlotMap::Run& run : state.config.owner.runs()) {
@@ -49,7 +49,7 @@ void update_state(Context& context) {
   }
   if (memory.state_ok) return;
   if (context.settings.timed_guards && master && memory.rejoins != Rejoins::at_once) {
-    context.effects.note("cluster state stays fail: too early for a master");
+    context.effects.note("cluster state stays fail: the rejoin delay has not elapsed");
     return;
   }
   memory.state_ok = true;

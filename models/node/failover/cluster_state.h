@@ -1,37 +1,38 @@
-// The node's own verdict on the cluster: OK or FAIL. It decides whether commands with keys are
-// answered at all, and its count of masters is the base of every quorum.
+// The cluster state, OK or FAIL, in a node's local view. It determines whether the node serves key
+// commands. The same evaluation counts the masters on which every quorum is based.
 #pragma once
 
 #include "models/node/context.h"
 
 namespace slotlab::node {
 
-// What an evaluation finds, before the delays that keep a master in FAIL.
+// The result of an evaluation, before the rejoin delay is applied.
 struct ClusterVerdict {
-  bool covered = true;    // no slot lacks a working owner, or full coverage is not asked for
-  bool majority = true;   // most masters with slots can be reached
+  bool covered = true;  // every slot has a working owner, or full coverage is not required
+  bool majority = true;  // a majority of the masters with slots is reachable
   std::uint8_t size = 0;  // masters that own slots, failing ones included
   bool ok() const { return covered && majority; }
 };
 
-// Pure. A slot that nobody claims any more but that is still bound counts as covered, as in the
-// servers; slots that the scenario does not cover do not count at all.
+// Evaluates the local view without changing it. As on the server, an assigned slot counts as
+// covered even if its owner no longer claims it. Slots outside the scenario are ignored.
 ClusterVerdict judge_cluster(const NodeState& state, const NodeSettings& settings);
 
-// Evaluates the state (node.md 5). With timed guards a master that is in FAIL stays there until the
-// step `may be ok` has come. The two delays of the servers (after the start, after a minority) are
-// one here, and `size` is refreshed in both; the servers leave it alone in the first.
+// Updates the cluster state. With timed guards, a master stays in FAIL until its rejoin delay has
+// elapsed. One timer models both server delays (after startup and after being in a minority). The
+// model refreshes `size` during both; the server does not during the first.
 // SOURCE: Redis 7.0.15, clusterUpdateState in src/cluster.c.
 void update_state(Context& context);
 
-// Votes or reports needed: more than half of the masters with slots, as of the last evaluation.
+// Returns the number of votes or failure reports needed: a majority of the masters with slots, as
+// of the last evaluation.
 std::size_t quorum(const NodeState& state);
 
-// The node is suspected or failed in this node's eyes. Stands for "no outbound link" as well, since
-// links are not part of the state.
+// True if the node is flagged PFAIL or FAIL. Also represents "no outbound link", because links are
+// not part of the node state.
 inline bool failing(const NodeRecord& record) { return record.pfail || record.fail; }
 
-// A master with at least one slot: who votes and who counts.
+// True for a master with at least one slot. Only these nodes vote and count towards a quorum.
 bool is_voter(const NodeState& state, NodeId node);
 
 }  // namespace slotlab::node

@@ -1,11 +1,11 @@
-// PFAIL, reports, FAIL, and the way back; node.md 3.6, 4.1 and 4.2.
+// Failure reports and the PFAIL and FAIL transitions.
 #include "models/node/failover/detection.h"
 
 #include <fmt/format.h>
 
 #include "models/node/failover/cluster_state.h"
 #include "models/node/failover/membership.h"
-#include "models/node/failover/peer_memory.h"
+#include "models/node/failover/peer_state.h"
 #include "models/node/heartbeat.h"
 #include "models/node/ownership/slot_table.h"
 #include "models/node/step_codes.h"
@@ -20,7 +20,7 @@ const std::string& name_of(const Context& context, NodeId node) {
   return context.settings.directory[node].name;
 }
 
-// Whether what a master says about failures counts.
+// True if failure reports from `node` count towards the quorum.
 bool may_report(const Context& context, NodeId node) {
   const auto at = context.state.config.nodes.find(node);
   if (at == context.state.config.nodes.end() || at->second.replica) return false;
@@ -48,16 +48,16 @@ void broadcast_fail(Context& context, NodeId failed) {
   broadcast_packet(context, packet);
 }
 
-// PFAIL becomes FAIL if enough masters say so.
+// Promotes PFAIL to FAIL if a quorum of masters has reported the node.
 void mark_node_as_failing_if_needed(Context& context, NodeId node) {
   const NodeRecord& record = context.config().nodes.at(node);
   if (record.fail) return context.effects.note("fail report: already failed");
-  if (!record.pfail) return context.effects.note("fail report: I can reach it");
+  if (!record.pfail) return context.effects.note("fail report: not flagged PFAIL locally");
   std::size_t reports = peer_memory(context.state, node).fail_reports.size();
   if (may_report(context, context.me())) ++reports;
   if (reports < quorum(context.state)) return context.effects.note("fail report: no majority yet");
   set_failed(context, node);
-  context.effects.note(fmt::format("{} is failed: a majority says so", name_of(context, node)));
+  context.effects.note(fmt::format("marks {} FAIL: quorum reached", name_of(context, node)));
   if (!context.my_record().replica || context.rule(Rule::replicas_broadcast_fail)) {
     broadcast_fail(context, node);
   }
@@ -75,7 +75,7 @@ void gossip_about_known(Context& context, NodeId sender, const protocol::GossipE
     const bool told = peer_memory(context.state, entry.node).fail_reports.contains(sender);
     if (told && may_report(context, sender)) drop_fail_report(context, entry.node, sender);
   } else if (entry.node == context.me()) {
-    context.effects.note("fail report ignored: it is about me");
+    context.effects.note("fail report ignored: refers to this node");
   } else if (!may_report(context, sender)) {
     context.effects.note("fail report ignored: not from a voter");
   } else {
@@ -83,7 +83,7 @@ void gossip_about_known(Context& context, NodeId sender, const protocol::GossipE
   }
 }
 
-// A merged heartbeat tells of failures only, so whom it leaves out is well in the sender's eyes.
+// A merged heartbeat lists every failing node, so an omitted node is healthy in the sender's view.
 void drop_reports_left_out(Context& context, NodeId sender, const protocol::Packet& packet) {
   if (packet.header.type != protocol::PacketType::heartbeat) return;
   NodeSet told;
@@ -101,7 +101,7 @@ void suspect(Context& context, NodeId node) {
   NodeRecord& record = context.config().nodes.at(node);
   record.pfail = true;
   context.effects.note(fmt::format("suspects {}", name_of(context, node)));
-  // The servers evaluate their state at the end of the same pass; they do not save.
+  // The server updates the cluster state at the end of the same cron pass but does not save.
   context.todo.update_state = true;
   const bool alone = context.memory().size == 1 && may_report(context, context.me());
   if (context.rule(Rule::lone_master_fails_alone) && alone) {
@@ -118,7 +118,7 @@ void on_fail_report(Context& context, NodeId failing, NodeId reporter) {
 }
 
 void on_fail_packet(Context& context, NodeId sender, NodeId failed) {
-  if (failed == context.me()) return context.effects.note("FAIL ignored: it is about me");
+  if (failed == context.me()) return context.effects.note("FAIL ignored: refers to this node");
   const NodeRecord* record = context.find(failed);
   if (record == nullptr || record->handshake) {
     return context.effects.note("FAIL ignored: unknown node");
@@ -126,7 +126,7 @@ void on_fail_packet(Context& context, NodeId sender, NodeId failed) {
   if (record->fail) return context.effects.note("FAIL ignored: already failed");
   set_failed(context, failed);
   context.effects.note(
-      fmt::format("{} is failed: {} says so", name_of(context, failed), name_of(context, sender)));
+      fmt::format("marks {} FAIL: reported by {}", name_of(context, failed), name_of(context, sender)));
 }
 
 void clear_failure_if_needed(Context& context, NodeId node) {
@@ -142,10 +142,10 @@ void clear_failure_if_needed(Context& context, NodeId node) {
   if (record.replica || !owns_slots(context.state, node) ||
       peer_memory(context.state, node).fail_is_old) {
     clear_failed(context, node);
-    context.effects.note(fmt::format("{} is no longer failed", name_of(context, node)));
+    context.effects.note(fmt::format("clears FAIL for {}", name_of(context, node)));
     return;
   }
-  context.effects.note("stays failed: a master with slots that failed lately");
+  context.effects.note("FAIL kept: the master owns slots and failed recently");
 }
 
 void process_gossip(Context& context, NodeId sender, const protocol::Packet& packet) {

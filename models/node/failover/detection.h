@@ -1,6 +1,6 @@
-// Failure detection: a node suspects a peer by itself (PFAIL), tells others in its gossip, and a
-// majority of masters that suspect it makes it FAIL, which is broadcast. Every step from suspicion
-// to FAIL and back is here, as is the gossip section of heartbeats that carries it.
+// Failure detection. A node flags an unresponsive peer PFAIL and gossips the flag. When a majority
+// of masters agree, it flags the peer FAIL and broadcasts that. This file handles these
+// transitions, their reversal and the gossip section of heartbeats.
 #pragma once
 
 #include "models/node/context.h"
@@ -8,21 +8,22 @@
 
 namespace slotlab::node {
 
-// Suspects `node`: PFAIL. REQUIRES: it is known, not me, and neither suspected nor failed.
+// Flags `node` PFAIL.
+// REQUIRES: `node` is a known peer that is neither PFAIL nor FAIL.
 // SOURCE: Redis 7.0.15, the node timeout check of clusterCron in src/cluster.c.
 void suspect(Context& context, NodeId node);
 
-// `reporter` says that `failing` is suspected or failed; FAIL if that makes a majority.
-// Quorum is counted over distinct reporters whose reports have not expired, and me if I may report.
+// Records a failure report from `reporter` and flags `failing` FAIL if the quorum is reached. The
+// count includes each reporter with an unexpired report, and this node if it is eligible.
 // SOURCE: Redis 7.0.15, clusterNodeAddFailureReport and markNodeAsFailingIfNeeded.
 void on_fail_report(Context& context, NodeId failing, NodeId reporter);
 
-// `sender` says that `failed` is FAIL; no quorum is asked for and nothing is sent on.
+// Handles a FAIL packet about `failed`. It needs no quorum and is not forwarded.
 // SOURCE: Redis 7.0.15, clusterProcessPacket (FAIL).
 void on_fail_packet(Context& context, NodeId sender, NodeId failed);
 
-// `node` has answered me over my own link: PFAIL ends; FAIL ends if it is a replica, owns no slots,
-// or failed longer ago than twice the node timeout.
+// Handles a reply from `node` on the outbound link. Clears PFAIL. Clears FAIL if the node is a
+// replica, owns no slots, or has been flagged for more than twice the node timeout.
 // SOURCE: Redis 7.0.15, clusterProcessPacket (PONG) and clearNodeFailureIfNeeded.
 void clear_failure_if_needed(Context& context, NodeId node);
 

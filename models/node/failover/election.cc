@@ -1,4 +1,4 @@
-// Elections; node.md 4.3 to 4.6.
+// The candidate and voter sides of an election.
 #include "models/node/failover/election.h"
 
 #include <fmt/format.h>
@@ -7,7 +7,7 @@
 
 #include "models/node/failover/cluster_state.h"
 #include "models/node/failover/manual.h"
-#include "models/node/failover/peer_memory.h"
+#include "models/node/failover/peer_state.h"
 #include "models/node/heartbeat.h"
 #include "models/node/ownership/slot_table.h"
 #include "models/node/persistence/persistence.h"
@@ -21,9 +21,9 @@ namespace {
 using protocol::PacketType;
 using protocol::Rule;
 
-// Masters that have failed as well, and whose replicas go first.
+// Counts the other failed masters whose replicas hold their elections first.
 std::uint8_t failed_master_rank(const NodeState& state, const NodeSettings& settings) {
-  if (!settings.dialect.has(Rule::shard_ids)) return 0;  // the order is by shard id
+  if (!settings.dialect.has(Rule::shard_ids)) return 0;  // ranked by shard ID
   const auto& nodes = state.config.nodes;
   const NodeId my_shard = nodes.at(state.config.me).shard;
   std::uint8_t rank = 0;
@@ -38,7 +38,7 @@ std::uint8_t failed_master_rank(const NodeState& state, const NodeSettings& sett
   return rank;
 }
 
-// How many steps (see the timer) I wait for those ahead of me.
+// Returns the rank that enable_election_due() converts to a delay.
 std::uint8_t steps_to_wait(const NodeState& state, const NodeSettings& settings) {
   const std::uint8_t rank = election_rank(state, settings);
   if (!settings.dialect.has(Rule::failed_masters_ranked)) return rank;
@@ -49,17 +49,17 @@ bool manual_has_started(const NodeState& state) {
   return state.memory.manual.running && state.memory.manual.can_start;
 }
 
-// Empty: nothing stands in the way.
+// Returns the reason why no election is possible, or an empty string.
 std::string_view why_no_election(const NodeState& state, const NodeSettings& settings) {
   const NodeRecord& me = state.config.nodes.at(state.config.me);
-  if (!me.replica) return "no election: I am a master";
+  if (!me.replica) return "no election: this node is a master";
   const auto master = state.config.nodes.find(me.master);
-  if (master == state.config.nodes.end()) return "no election: my master is unknown";
+  if (master == state.config.nodes.end()) return "no election: the master is unknown";
   const bool manual = manual_has_started(state);
-  if (!master->second.fail && !manual) return "no election: my master has not failed";
-  if (me.no_failover && !manual) return "no election: not allowed to this replica";
+  if (!master->second.fail && !manual) return "no election: the master has not failed";
+  if (me.no_failover && !manual) return "no election: failover is disabled on this replica";
   if (!settings.dialect.has(Rule::slotless_master_failover) && !owns_slots(state, me.master)) {
-    return "no election: my master owns no slots";
+    return "no election: the master owns no slots";
   }
   return {};
 }
@@ -80,7 +80,7 @@ void schedule_election(Context& context) {
   broadcast_pong_to_local_replicas(context);
 }
 
-// A replica that learns that others are ahead of it waits longer.
+// Restarts the election delay if new offsets have changed this replica's rank.
 void recompute_rank(Context& context) {
   if (!context.settings.timed_guards || context.memory().manual.running) return;
   Election& election = context.memory().election;
@@ -89,7 +89,7 @@ void recompute_rank(Context& context) {
   if (rank > election.rank || (may_shrink && rank < election.rank)) {
     election.rank = rank;
     context.effects.rearm(make_step(StepKind::election_due));
-    context.effects.note(fmt::format("election: rank {} now", rank));
+    context.effects.note(fmt::format("election: rank changed to {}", rank));
   }
 }
 
@@ -99,7 +99,7 @@ void ask_for_votes(Context& context) {
   config.current_epoch += 1;
   election.epoch = config.current_epoch;
   election.sent = true;
-  context.effects.note(fmt::format("asks for votes in epoch {}", election.epoch));
+  context.effects.note(fmt::format("requests votes in epoch {}", election.epoch));
   protocol::Packet request = build_packet(context, PacketType::auth_request);
   request.header.force_ack =
       context.memory().manual.running || is_best_replica(context.state, context.settings);
@@ -109,16 +109,16 @@ void ask_for_votes(Context& context) {
   context.todo.fsync = true;
 }
 
-// Empty: the vote is granted.
+// Returns the reason to deny the vote, or an empty string. May send UPDATE to a stale candidate.
 std::string_view why_no_vote(Context& context, const protocol::Header& header) {
   const Durable& config = context.config();
-  if (!is_voter(context.state, context.me())) return "no vote: I am no master with slots";
+  if (!is_voter(context.state, context.me())) return "no vote: this node is not a master with slots";
   if (context.rule(Rule::no_vote_after_restart) && !context.memory().state_ok &&
       context.memory().rejoins == Rejoins::after_start) {
-    return "no vote: I have just started";
+    return "no vote: this node restarted recently";
   }
-  if (header.current_epoch < config.current_epoch) return "no vote: an epoch of the past";
-  if (config.last_vote_epoch == config.current_epoch) return "no vote: I voted in this epoch";
+  if (header.current_epoch < config.current_epoch) return "no vote: stale epoch";
+  if (config.last_vote_epoch == config.current_epoch) return "no vote: already voted in this epoch";
   const NodeRecord* candidate = context.find(header.sender);
   if (candidate == nullptr || candidate->handshake) return "no vote: unknown candidate";
   if (!candidate->replica) return "no vote: the candidate is a master";
@@ -126,7 +126,7 @@ std::string_view why_no_vote(Context& context, const protocol::Header& header) {
   if (master == nullptr) return "no vote: the candidate's master is unknown";
   if (!master->fail && !header.force_ack) return "no vote: its master has not failed";
   if (peer_memory(context.state, candidate->master).voted_recently) {
-    return "no vote: I voted for this master's slots lately";
+    return "no vote: recently voted for a replica of this master";
   }
   // SOURCE: Redis 7.0.15, the last check of clusterSendFailoverAuthIfNeeded.
   const NodeId newer = newer_owner(context.state, header.slots, header.config_epoch);
@@ -193,7 +193,7 @@ void election_due(Context& context) {
 void election_expires(Context& context) {
   Election& election = context.memory().election;
   election = Election{};
-  // Scheduled no more but still due: the pause before a new attempt.
+  // Due but not scheduled represents the retry delay.
   election.due = context.settings.timed_guards;
   context.effects.note("election expired");
 }
@@ -231,9 +231,9 @@ void on_auth_ack(Context& context, const protocol::Packet& packet) {
     return context.effects.note("vote ignored: not from a master with slots");
   }
   if (header.current_epoch < election.epoch) {
-    return context.effects.note("vote ignored: of an epoch of the past");
+    return context.effects.note("vote ignored: stale epoch");
   }
-  // Without a scheduled election the count is set to zero before it is next looked at.
+  // Scheduling an election resets the count, so an earlier vote has no effect.
   if (!election.scheduled) return context.effects.note("vote ignored: no election");
   ++election.votes;
   context.todo.handle_failover = true;
@@ -242,7 +242,7 @@ void on_auth_ack(Context& context, const protocol::Packet& packet) {
 void take_over(Context& context) {
   const NodeId old_master = context.my_record().master;
   if (!context.my_record().replica || old_master == kNoNode) {
-    return context.effects.note("no takeover: I am no replica of a known master");
+    return context.effects.note("no takeover: not a replica of a known master");
   }
   set_node_as_master(context, context.me());
   end_following(context);
@@ -253,7 +253,7 @@ void take_over(Context& context) {
   }
   context.look_at_jobs();
   update_state(context);
-  // The servers save at once; here the save ends the same atomic step.
+  // The server saves immediately. The model saves at the end of the same atomic step.
   context.todo.save = true;
   context.todo.fsync = true;
   announce(context);

@@ -1,6 +1,6 @@
-// How a replica takes the place of its master: it waits its turn, asks all masters for their vote
-// in a new epoch, and with a majority claims its master's slots at that epoch. Time is not in the
-// state: the waits are the armed steps of steps.h, and here is what happens when they come.
+// Replica election. After a rank-based delay, a replica requests votes from all masters in a new
+// epoch. With a majority it claims its master's slots at that epoch. The delays are timers in
+// steps.h; this file contains their handlers.
 #pragma once
 
 #include "models/node/context.h"
@@ -8,40 +8,43 @@
 
 namespace slotlab::node {
 
-// How many other replicas of my master are ahead of me; each makes me wait a second longer.
+// Returns the number of sibling replicas ranked ahead of this node. Each adds a second of delay.
 // SOURCE: Redis 7.0.15, clusterGetSlaveRank in src/cluster.c.
 std::uint8_t election_rank(const NodeState& state, const NodeSettings& settings);
 
-// An election may be scheduled, or go on, at all: I am a replica of a known master with slots that
-// is failed, or a manual failover has reached its start.
+// True if an election may start or continue: this node replicates a known master with slots, and
+// that master is flagged FAIL or a manual failover is ready to start.
 bool election_possible(const NodeState& state, const NodeSettings& settings);
 
-// In these elections nobody is ahead of me, so I need not wait. With further replicas of my master
-// a server waits until it has heard that they see the failure as well; here it then always waits.
+// True if this replica ranks first and may skip the election delay. A server with sibling replicas
+// skips it only after they report the failure too; the model never skips it in that case.
 // SOURCE: Valkey 9.1.0, myselfIsBestRankedReplica in src/cluster_legacy.c.
 bool is_best_replica(const NodeState& state, const NodeSettings& settings);
 
-// Does whatever the election asks for now: schedules it, asks for votes, or takes over. A server
-// does this every 100 ms and whenever a handler asks for it. We know no data age:
-// cluster-replica-validity-factor is 0 here.
+// Advances the election: schedules it, requests votes or takes over. A server does this every 100
+// ms and when a handler requests it. Data age is not modelled, which corresponds to
+// cluster-replica-validity-factor 0.
 // SOURCE: Redis 7.0.15, clusterHandleSlaveFailover.
 void election_step(Context& context);
 
-// The wait of a scheduled election is over. REQUIRES: it is scheduled and not due.
+// Ends the election delay.
+// REQUIRES: the election is scheduled and not yet due.
 void election_due(Context& context);
-// Votes no longer count. With timed guards a pause follows before the next attempt. REQUIRES: due.
+// Discards the election and its votes. With timed guards, a retry delay follows.
+// REQUIRES: the election is due.
 void election_expires(Context& context);
-// The pause after an attempt is over.
+// Ends the retry delay.
 void election_rests_no_longer(Context& context);
 
-// A replica asks for my vote. One vote for each epoch; a refusal is silent.
+// Handles a vote request. Grants at most one vote per epoch; a denial is not reported.
 // SOURCE: Redis 7.0.15, clusterSendFailoverAuthIfNeeded.
 void on_auth_request(Context& context, const protocol::Packet& packet);
-// A master has voted for me. SOURCE: Redis 7.0.15, clusterProcessPacket (FAILOVER_AUTH_ACK).
+// Counts a vote.
+// SOURCE: Redis 7.0.15, clusterProcessPacket (FAILOVER_AUTH_ACK).
 void on_auth_ack(Context& context, const protocol::Packet& packet);
 
-// Becomes master and claims every slot that the old master owns in this node's table, then tells
-// all.
+// Promotes this node, claims the slots that its old master owns in the local view, and broadcasts
+// the change.
 // SOURCE: Redis 7.0.15, clusterFailoverReplaceYourMaster.
 void take_over(Context& context);
 

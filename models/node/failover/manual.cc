@@ -1,8 +1,8 @@
-// Manual failover; node.md 4.7.
+// The master and replica sides of a manual failover.
 #include "models/node/failover/manual.h"
 
 #include "models/node/heartbeat.h"
-#include "models/node/migration/settle.h"
+#include "models/node/migration/reconcile.h"
 #include "models/node/replication.h"
 #include "models/node/step_codes.h"
 
@@ -20,21 +20,21 @@ void send_heartbeat_at_once(Context& context, NodeId to, std::uint8_t stream) {
 void reset_manual_failover(Context& context) { context.memory().manual = ManualFailover{}; }
 
 void on_mfstart(Context& context, NodeId sender) {
-  if (context.my_record().replica) return context.effects.note("MFSTART ignored: I am a replica");
+  if (context.my_record().replica) return context.effects.note("MFSTART ignored: this node is a replica");
   if (context.find(sender)->master != context.me()) {
-    return context.effects.note("MFSTART ignored: not from a replica of mine");
+    return context.effects.note("MFSTART ignored: not from a replica of this node");
   }
   reset_manual_failover(context);
   if (context.settings.migrations == Migrations::by_target) {
-    // First, since the replica is to have what this writes.
+    // Cancel jobs before pausing, so that the paused offset includes the resulting writes.
     settle_jobs(context, {.end_jobs = "manual failover"});
   }
   ManualFailover& manual = context.memory().manual;
   manual.running = true;
   manual.replica = sender;
   context.effects.rearm(make_step(StepKind::manual_ends));
-  context.effects.note("pauses its writers for a manual failover");
-  // It goes back on the connection on which the request came.
+  context.effects.note("pauses writes for a manual failover");
+  // Reply on the connection that delivered the request.
   const bool two = context.settings.streams > 1;
   send_heartbeat_at_once(context, sender, two ? protocol::kReplies : protocol::kOutbound);
 }
@@ -43,13 +43,13 @@ void on_paused_header(Context& context, NodeId sender, std::uint64_t offset) {
   ManualFailover& manual = context.memory().manual;
   const NodeRecord& me = context.my_record();
   if (!me.replica || me.master != sender) {
-    return context.effects.note("pause ignored: it is not my master");
+    return context.effects.note("pause ignored: not from this node's master");
   }
-  if (!manual.running) return context.effects.note("pause ignored: no manual failover of mine");
-  if (manual.offset_known) return context.effects.note("pause ignored: I know its offset already");
+  if (!manual.running) return context.effects.note("pause ignored: no manual failover in progress");
+  if (manual.offset_known) return context.effects.note("pause ignored: the offset is already known");
   manual.offset_known = true;
   manual.master_offset = offset;
-  context.effects.note("my master has paused");
+  context.effects.note("the master has paused writes");
   if (context.rule(protocol::Rule::manual_failover_at_once)) {
     context.todo.handle_manual_failover = true;
   }
@@ -59,14 +59,14 @@ void manual_failover_step(Context& context) {
   ManualFailover& manual = context.memory().manual;
   if (!manual.running || manual.can_start) return;
   if (!manual.offset_known) {
-    return context.effects.note("manual failover: my master has not paused");
+    return context.effects.note("manual failover: the master has not paused");
   }
   if (wants_copy(context.state) || context.memory().offset != manual.master_offset) {
-    return context.effects.note("manual failover: I lag behind my master");
+    return context.effects.note("manual failover: behind the master's offset");
   }
   manual.can_start = true;
   context.todo.handle_failover = true;
-  context.effects.note("manual failover: I have all that my master had");
+  context.effects.note("manual failover: caught up with the master");
 }
 
 void manual_failover_times_out(Context& context) {
@@ -82,7 +82,7 @@ void on_calm_header(Context& context, NodeId sender) {
   if (context.memory().manual.replica != sender) return;
   if (!context.settings.replica_tells_its_end()) return;
   reset_manual_failover(context);
-  context.effects.note("the manual failover is over: writers may go on");
+  context.effects.note("manual failover ended: writes resume");
 }
 
 bool writes_are_paused(const NodeState& state) {

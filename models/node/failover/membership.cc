@@ -1,9 +1,9 @@
-// Handshake, FORGET, and what gossip adds; node.md 2.8, 2.11 and 3.6.
+// Handshakes, FORGET and node discovery by gossip.
 #include "models/node/failover/membership.h"
 
 #include <fmt/format.h>
 
-#include "models/node/failover/peer_memory.h"
+#include "models/node/failover/peer_state.h"
 #include "models/node/heartbeat.h"
 #include "models/node/ownership/slot_table.h"
 #include "sim/base/assert.h"
@@ -15,12 +15,12 @@ namespace {
 using protocol::PacketType;
 using protocol::Rule;
 
-NodeId own_shard(NodeId node) { return node; }  // a new node founds a shard of its own
+NodeId own_shard(NodeId node) { return node; }  // a new node has its own shard
 
 }  // namespace
 
 void start_handshake(Context& context, NodeId node, Greeting greeting) {
-  if (node == context.me()) return context.effects.note("handshake: that is me");
+  if (node == context.me()) return context.effects.note("handshake: the peer is this node");
   if (const NodeRecord* record = context.find(node)) {
     return context.effects.note(record->handshake ? "handshake: already in progress"
                                                   : "handshake: already known");
@@ -64,17 +64,17 @@ void expire_handshake(Context& context, NodeId node) {
 }
 
 void gossip_about_unknown(Context& context, const protocol::GossipEntry& entry) {
-  if (entry.node == context.me()) return context.effects.note("gossip ignored: it is about me");
-  if (entry.no_addr) return context.effects.note("gossip ignored: a node without address");
+  if (entry.node == context.me()) return context.effects.note("gossip ignored: refers to this node");
+  if (entry.no_addr) return context.effects.note("gossip ignored: the node has no address");
   if (context.memory().blacklist.count(entry.node) != 0) {
-    return context.effects.note("gossip ignored: a forgotten node");
+    return context.effects.note("gossip ignored: the node is blacklisted");
   }
   if (!context.rule(Rule::gossip_adds_nodes)) {
     return start_handshake(context, entry.node, Greeting::meet);
   }
   if (context.find(entry.node) != nullptr) {
-    // A server would now hold the node twice, under its id and under the handshake's; the next
-    // answer removes the handshake. Here the record is one.
+    // A server would have two records, under the real and the handshake ID, until the next reply
+    // removes the second. The model keeps one.
     context.effects.note("gossip ends a handshake: the node is known now");
   }
   NodeRecord record;
@@ -84,7 +84,7 @@ void gossip_about_unknown(Context& context, const protocol::GossipEntry& entry) 
   record.shard = own_shard(entry.node);
   context.config().nodes[entry.node] = record;
   if (entry.fail) {
-    // The servers leave its time of failure at zero, which is long ago.
+    // The server leaves the failure time at zero, so the FAIL undo time has already elapsed.
     change_peer_memory(context, entry.node, [](PeerMemory& memory) { memory.fail_is_old = true; });
   }
   context.effects.note(
@@ -102,13 +102,13 @@ void process_forgotten(Context& context, const protocol::Packet& packet) {
   for (const NodeId node : packet.forgotten) {
     if (context.find(node) == nullptr) continue;
     if (node == context.me()) {
-      context.effects.note("forgotten node ignored: that is me");
+      context.effects.note("forgotten node ignored: refers to this node");
     } else if (node == context.my_record().master) {
-      context.effects.note("forgotten node ignored: it is my master");
+      context.effects.note("forgotten node ignored: refers to this node's master");
     } else {
       forget_node(context, node);
       context.effects.note(
-          fmt::format("forgets {} as told", context.settings.directory[node].name));
+          fmt::format("forgets {} through gossip", context.settings.directory[node].name));
     }
   }
 }

@@ -1,9 +1,8 @@
-// Who belongs to the cluster in this node's eyes: how a node gets to know another (MEET and the
-// handshake that follows, or gossip) and how it forgets one.
+// Cluster membership: adding nodes by MEET, handshake or gossip, and removing them by FORGET.
 //
-// A server gives a handshake a random id and renames it when the other side answers. Here the
-// record bears the identity that lives at the address, flagged as handshake, and until it is
-// answered it counts as unknown everywhere a server would not find its id.
+// A server assigns a random ID during a handshake and replaces it when the peer replies. The model
+// uses the peer's real identity with the handshake flag, and treats the node as unknown wherever a
+// server's lookup by ID would fail.
 #pragma once
 
 #include "models/node/context.h"
@@ -11,29 +10,32 @@
 
 namespace slotlab::node {
 
-// Which packet opens a handshake: MEET asks the other side to shake hands as well.
+// The packet that opens a handshake. MEET makes the peer start a handshake too.
 enum class Greeting : std::uint8_t { meet, ping };
 
-// Adds a record of `node` in handshake and greets it. Changes nothing if it is me, known already,
-// or in handshake. SOURCE: Redis 7.0.15, clusterStartHandshake in src/cluster.c.
+// Adds `node` with the handshake flag and sends the first packet. Does nothing if `node` is this
+// node, is already known or is in a handshake.
+// SOURCE: Redis 7.0.15, clusterStartHandshake in src/cluster.c.
 void start_handshake(Context& context, NodeId node, Greeting greeting);
 
-// Which identity to greet at an address: the first in the line of the process there that is not
-// known yet, since a hard reset changes the id but not the address. kNoNode: nobody lives there.
+// Returns the identity for a handshake with an address, or kNoNode if no node has that address. A
+// hard reset changes the ID but not the address, so this is the first identity of that process that
+// is not yet known, or its last one.
 NodeId identity_at(const NodeState& state, const NodeSettings& settings, std::string_view ip,
                    std::uint16_t port);
 
-// `node` knows me and I not it, and it has sent me MEET.
+// Handles a MEET from `node`, which knows this node but is unknown to it.
 void meet_stranger(Context& context, NodeId node);
 
-// Nobody answered in time: the record goes. SOURCE: Redis 7.0.15, clusterCron (handshake timeout).
+// Removes a node whose handshake timed out.
+// SOURCE: Redis 7.0.15, clusterCron (handshake timeout).
 void expire_handshake(Context& context, NodeId node);
 
-// A node that gossip mentions and that is not known: added as gossip describes it (before 7.0: a
-// handshake). SOURCE: Redis 7.0.15, clusterProcessGossipSection.
+// Adds an unknown node from a gossip entry. Before 7.0, starts a handshake instead.
+// SOURCE: Redis 7.0.15, clusterProcessGossipSection.
 void gossip_about_unknown(Context& context, const protocol::GossipEntry& entry);
 
-// Removes `node` and keeps gossip from bringing it back until the blacklist entry expires.
+// Removes `node` and blacklists it, so that gossip cannot add it until the entry expires.
 // SOURCE: Redis 7.0.15, clusterCommand (FORGET): clusterBlacklistAddNode and clusterDelNode.
 void forget_node(Context& context, NodeId node);
 

@@ -1,4 +1,4 @@
-// Replica migration; node.md 4.8.
+// Candidate and target selection for replica migration.
 #include "models/node/failover/replica_migration.h"
 
 #include <fmt/format.h>
@@ -7,7 +7,7 @@
 #include <array>
 
 #include "models/node/failover/cluster_state.h"
-#include "models/node/failover/peer_memory.h"
+#include "models/node/failover/peer_state.h"
 #include "models/node/ownership/slot_table.h"
 
 namespace slotlab::node {
@@ -24,7 +24,7 @@ std::vector<NodeId> replicas_of(const NodeState& state, NodeId master) {
   return replicas;
 }
 
-// How many replicas of each node, by NodeId, do not fail.
+// Counts the replicas that are neither PFAIL nor FAIL, indexed by their master's NodeId.
 std::array<std::size_t, 256> count_working_replicas(const NodeState& state) {
   std::array<std::size_t, 256> working{};
   for (const auto& [node, record] : state.config.nodes) {
@@ -33,7 +33,7 @@ std::array<std::size_t, 256> count_working_replicas(const NodeState& state) {
   return working;
 }
 
-// The replica with the smallest id among those of masters with `most` working replicas.
+// Returns the replica with the smallest ID among masters with `max_replicas` working replicas.
 NodeId candidate(const NodeState& state, const NodeSettings& settings,
                  const std::array<std::size_t, 256>& working, std::size_t most) {
   NodeId best = state.config.me;
@@ -46,7 +46,7 @@ NodeId candidate(const NodeState& state, const NodeSettings& settings,
   return best;
 }
 
-// MIGRATE_TO: a master that has replicas, though none may work, or that once could have had some.
+// The server's MIGRATE_TO flag: the master has replicas, working or not, or was flagged earlier.
 bool may_receive(const NodeState& state, NodeId master) {
   return !replicas_of(state, master).empty() || peer_memory(state, master).migrate_target;
 }
@@ -77,9 +77,9 @@ std::vector<NodeId> replica_migration_targets(const NodeState& state,
 
 void migrate_replica(Context& context, NodeId orphan) {
   context.effects.note(
-      fmt::format("migrates to the orphan {}", context.settings.directory[orphan].name));
+      fmt::format("migrates to orphaned master {}", context.settings.directory[orphan].name));
   set_my_master(context, {.master = orphan, .close_slots = true});
-  // Since 7.2 the change of the shard id raises a save; before, nothing does.
+  // Since 7.2, changing the shard ID schedules a save.
   if (context.rule(protocol::Rule::shard_ids)) context.todo.save = true;
 }
 

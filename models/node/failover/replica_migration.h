@@ -1,6 +1,6 @@
-// Replica migration: when a master is left without a working replica, the replica with the smallest
-// id among the masters that have most of them moves there. It changes who can be failed over to,
-// never who owns a slot.
+// Replica migration. When a master has no working replica, it receives the replica with the
+// smallest ID among the masters with the most replicas. This changes the failover candidates but
+// never slot ownership.
 #pragma once
 
 #include <vector>
@@ -9,13 +9,14 @@
 
 namespace slotlab::node {
 
-// The masters to which this node may move now, ascending; empty for all who may not.
-// cluster-migration-barrier is 1. SOURCE: Redis 7.0.15, clusterCron and
-// clusterHandleSlaveMigration.
+// Returns the orphaned masters to which this node may migrate, in ascending order. Assumes
+// cluster-migration-barrier 1.
+// SOURCE: Redis 7.0.15, clusterCron and clusterHandleSlaveMigration.
 std::vector<NodeId> replica_migration_targets(const NodeState& state, const NodeSettings& settings);
 
-// Becomes a replica of `orphan`. REQUIRES: it is among the targets. Raises no save before 7.2: a
-// restart before the next one goes back to the old master.
+// Makes this node a replica of `orphan`. Before 7.2 this does not save the configuration, so a
+// restart before the next save restores the old master.
+// REQUIRES: `orphan` is in replica_migration_targets().
 void migrate_replica(Context& context, NodeId orphan);
 
 }  // namespace slotlab::node

@@ -1,4 +1,4 @@
-// Which timer runs when, for how long, and what it does.
+// Enabling conditions, delays and handlers of the failover timers.
 #include "models/node/failover/steps.h"
 
 #include <fmt/format.h>
@@ -10,7 +10,7 @@
 #include "models/node/failover/election.h"
 #include "models/node/failover/manual.h"
 #include "models/node/failover/membership.h"
-#include "models/node/failover/peer_memory.h"
+#include "models/node/failover/peer_state.h"
 #include "models/node/failover/replica_migration.h"
 #include "models/node/ownership/slot_table.h"
 #include "models/node/replication.h"
@@ -24,13 +24,13 @@ using sim::EnabledStep;
 using sim::Guard;
 using sim::milliseconds;
 
-constexpr Duration kCron = milliseconds(100);         // the servers look at their timers this often
-constexpr Duration kLongestUnit = milliseconds(500);  // of the waits before an election
+constexpr Duration kCron = milliseconds(100);  // clusterCron period
+constexpr Duration kLongestUnit = milliseconds(500);
 
 Duration times(Duration duration, std::uint64_t n) { return Duration{duration.us * n}; }
 Duration half(Duration duration) { return Duration{duration.us / 2}; }
 
-// How long votes count, from the moment an election is due.
+// Returns the time for which votes are accepted once an election is due.
 Duration auth_timeout(const NodeSettings& settings) {
   return std::max(times(settings.node_timeout, 2), milliseconds(2000));
 }
@@ -39,7 +39,7 @@ Duration handshake_timeout(const NodeSettings& settings) {
   return std::max(settings.node_timeout, milliseconds(1000));
 }
 
-// How long a master stays in FAIL after a start or a minority.
+// Returns the time for which a master stays in FAIL after being in a minority.
 Duration rejoin_delay(const NodeSettings& settings) {
   return std::clamp(settings.node_timeout, milliseconds(2000), milliseconds(5000));
 }
@@ -53,14 +53,14 @@ EnabledStep timer(sim::StepCode code, Duration least, Duration greatest) {
 }
 EnabledStep timer(sim::StepCode code, Duration delay) { return timer(code, delay, delay + kCron); }
 
-// Arguments b of the steps that come in two kinds.
+// Values of step argument b, by StepKind.
 constexpr std::uint32_t kUnreachable = 0;  // suspect
 constexpr std::uint32_t kReachable = 1;
-constexpr std::uint32_t kElectionEnds = 0;  // election_expires
+constexpr std::uint32_t kElectionEnds = 0;  // election_timeout
 constexpr std::uint32_t kElectionRests = 1;
-constexpr std::uint32_t kMayLeave = 0;  // may_be_ok
+constexpr std::uint32_t kMayLeave = 0;  // update_cluster_state
 constexpr std::uint32_t kEvaluates = 1;
-constexpr std::uint32_t kBlacklist = 0;  // membership_expires
+constexpr std::uint32_t kBlacklist = 0;  // membership_timeout
 constexpr std::uint32_t kHandshake = 1;
 constexpr std::uint32_t kStranger = 2;
 
@@ -70,7 +70,8 @@ void offer_suspicions(const NodeState& state, const NodeSettings& settings, Enab
   for (const auto& [node, record] : state.config.nodes) {
     const sim::ActorId peer = settings.directory[node].actor;
     if (peer == own || record.handshake || record.no_addr || failing(record)) continue;
-    // A ping goes out at most half a timeout after the last answer, and is waited for a timeout.
+    // A PING is sent at most half a node timeout after the last reply and expires one timeout
+    // later.
     const Duration least = settings.node_timeout;
     EnabledStep dead = timer(make_step(StepKind::suspect, node, kUnreachable), least,
                              least + half(settings.node_timeout) + kCron);
@@ -94,8 +95,8 @@ void offer_ends_of_failure(const NodeState& state, const NodeSettings& settings,
     EnabledStep enabled =
         timer(make_step(StepKind::fail_gets_old, node), times(settings.node_timeout, 2));
     if (!settings.timed_guards) {
-      // It is asked for only when a master with slots answers, so without a clock it may as well
-      // come no earlier than that.
+      // The flag is read only when a master with slots replies, so without clocks the step can wait
+      // until that master is reachable.
       if (record.replica || !owns_slots(state, node)) continue;
       enabled.guard = Guard::reachable;
       enabled.peer = settings.directory[node].actor;
@@ -104,8 +105,8 @@ void offer_ends_of_failure(const NodeState& state, const NodeSettings& settings,
   }
 }
 
-// Where each heartbeat tells of all failures, a reporter that can be reached renews or withdraws
-// its report by the next one, so without a clock only the reports of others expire.
+// A merged heartbeat lists all failures, so a reachable reporter renews or withdraws its report
+// with the next one. Without clocks, only reports from unreachable nodes therefore expire.
 void offer_report_expiries(const NodeState& state, const NodeSettings& settings,
                            EnabledSteps& out) {
   if (!settings.failure_detection) return;
@@ -123,7 +124,7 @@ void offer_report_expiries(const NodeState& state, const NodeSettings& settings,
   }
 }
 
-// What the 100 ms timer would do for an election or a manual failover, if anything.
+// True if the 100 ms cron timer would advance an election or a manual failover.
 bool cron_has_work(const NodeState& state, const NodeSettings& settings) {
   const ManualFailover& manual = state.memory.manual;
   const Election& election = state.memory.election;
@@ -170,7 +171,7 @@ void offer_manual_end(const NodeState& state, const NodeSettings& settings, Enab
   if (!manual.running) return;
   EnabledStep enabled = timer(make_step(StepKind::manual_ends), sim::seconds(5));
   if (settings.replica_tells_its_end() && manual.replica != kNoNode) {
-    // The replica began earlier, so it gives up earlier, and says so as long as it can.
+    // The replica started first, so it times out first and signals that while it is reachable.
     enabled.guard = Guard::unreachable;
     enabled.peer = settings.directory[manual.replica].actor;
   }
@@ -195,14 +196,15 @@ void offer_cluster_state(const NodeState& state, const NodeSettings& settings, E
     const Duration delay = started ? sim::seconds(2) : rejoin_delay(settings);
     out.push_back(timer(make_step(StepKind::may_be_ok, std::uint32_t{0}, kMayLeave), delay));
   }
-  // In FAIL the servers evaluate again at every tick; that matters if something is different.
+  // In FAIL the server re-evaluates on every tick. Enable the step only if the result would change.
   if ((verdict.ok() && !must_wait) || verdict.size != state.memory.size) {
     out.push_back(
         timer(make_step(StepKind::may_be_ok, std::uint32_t{0}, kEvaluates), Duration{}, kCron));
   }
 }
 
-// A server that has a link to this node, and none back for this long, sends it MEET.
+// A peer with a link to this node but no inbound link from it sends MEET after the handshake
+// timeout.
 void offer_strangers(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
   for (const auto& [node, memory] : state.memory.peers) {
     if (!memory.no_link || state.config.nodes.contains(node)) continue;
@@ -225,7 +227,7 @@ void offer_membership(const NodeState& state, const NodeSettings& settings, Enab
     EnabledStep enabled = timer(make_step(StepKind::membership_expires, node, kHandshake),
                                 handshake_timeout(settings));
     if (!settings.timed_guards) {
-      // A peer that can be reached answers sooner than that.
+      // A reachable peer replies before the timeout.
       enabled.guard = Guard::unreachable;
       enabled.peer = settings.directory[node].actor;
     }
@@ -241,7 +243,7 @@ void offer_replica_migration(const NodeState& state, const NodeSettings& setting
   }
 }
 
-// Shorter words for the columns of the table.
+// Abbreviations for the handler table.
 using State = const NodeState&;
 using Fixed = const NodeSettings&;
 using Code = sim::StepCode;
@@ -258,7 +260,7 @@ std::span<const StepRow> failover_steps() {
        [](Context& context, Code code) { suspect(context, step_node(code)); },
        [](State, Fixed settings, Code code) {
          return fmt::format("suspects {}{}", name(settings, code),
-                            step_b(code) == kReachable ? ", though it can be reached" : "");
+                            step_b(code) == kReachable ? ", although it is reachable" : "");
        }},
       {StepKind::report_expires, offer_report_expiries,
        [](Context& context, Code code) {
@@ -267,7 +269,7 @@ std::span<const StepRow> failover_steps() {
          });
        },
        [](State, Fixed settings, Code code) {
-         return fmt::format("the report of {} about {} expires",
+         return fmt::format("failure report from {} about {} expires",
                             settings.directory[NodeId{step_b(code)}].name, name(settings, code));
        }},
       {StepKind::fail_gets_old, offer_ends_of_failure,
@@ -276,7 +278,7 @@ std::span<const StepRow> failover_steps() {
                             [](PeerMemory& memory) { memory.fail_is_old = true; });
        },
        [](State, Fixed settings, Code code) {
-         return fmt::format("the failure of {} gets old", name(settings, code));
+         return fmt::format("FAIL undo time for {} elapses", name(settings, code));
        }},
       {StepKind::vote_gets_old, offer_votes_forgotten,
        [](Context& context, Code code) {
@@ -284,7 +286,7 @@ std::span<const StepRow> failover_steps() {
                             [](PeerMemory& memory) { memory.voted_recently = false; });
        },
        [](State, Fixed settings, Code code) {
-         return fmt::format("the vote for {}'s slots gets old", name(settings, code));
+         return fmt::format("vote cooldown for replicas of {} ends", name(settings, code));
        }},
       {StepKind::election_scheduled, offer_election,
        [](Context& context, Code) {
@@ -292,7 +294,7 @@ std::span<const StepRow> failover_steps() {
          election_step(context);
        },
        [](State state, Fixed, Code) -> std::string {
-         return state.memory.election.scheduled ? "goes on with its election"
+         return state.memory.election.scheduled ? "continues its election"
                                                 : "begins an election";
        }},
       {StepKind::election_due, offer_election_due,
@@ -304,18 +306,18 @@ std::span<const StepRow> failover_steps() {
                                        : election_rests_no_longer(context);
        },
        [](State, Fixed, Code code) -> std::string {
-         return step_b(code) == kElectionEnds ? "its election expires" : "may try a new election";
+         return step_b(code) == kElectionEnds ? "its election expires" : "election retry delay elapses";
        }},
       {StepKind::manual_ends, offer_manual_end,
        [](Context& context, Code) { manual_failover_times_out(context); },
-       [](State, Fixed, Code) -> std::string { return "gives up the manual failover"; }},
+       [](State, Fixed, Code) -> std::string { return "manual failover times out"; }},
       {StepKind::may_be_ok, offer_cluster_state,
        [](Context& context, Code code) {
          if (step_b(code) == kMayLeave) context.memory().rejoins = Rejoins::at_once;
          context.todo.update_state = true;
        },
        [](State, Fixed, Code code) -> std::string {
-         return step_b(code) == kMayLeave ? "may leave cluster state fail"
+         return step_b(code) == kMayLeave ? "rejoin delay elapses"
                                           : "evaluates the cluster state";
        }},
       {StepKind::membership_expires, offer_membership,
@@ -326,14 +328,14 @@ std::span<const StepRow> failover_steps() {
        },
        [](State, Fixed settings, Code code) {
          const char* const text = step_b(code) == kHandshake  ? "the handshake with {} times out"
-                                  : step_b(code) == kStranger ? "is sent MEET by {}"
-                                                              : "may learn of {} again";
+                                  : step_b(code) == kStranger ? "receives MEET from {}"
+                                                              : "blacklist entry for {} expires";
          return fmt::format(fmt::runtime(text), name(settings, code));
        }},
       {StepKind::migrate_replica, offer_replica_migration,
        [](Context& context, Code code) { migrate_replica(context, step_node(code)); },
        [](State, Fixed settings, Code code) {
-         return fmt::format("migrates to the orphan {}", name(settings, code));
+         return fmt::format("migrates to orphaned master {}", name(settings, code));
        }}};
   return kRows;
 }

@@ -1,21 +1,20 @@
-// The timers of the failover room as own steps of the node. Time is never in the state: each timer
-// is an offer with the least and the greatest delay for the timed driver, and a free choice for the
-// others. A timer that could change nothing is not offered.
+// Failover timers. Time is not part of the state: each timer is an enabled step, with a delay range
+// for the timed driver and a nondeterministic choice otherwise. A timer that would have no effect
+// is not enabled.
 //
-// Two steps are rationed, since without a bound a search would never end: to suspect a peer that
-// can be reached, and (without timed guards) to begin one more election, which takes a new epoch.
-// An election that a handler begins in its own event (a manual failover that has caught up) is
-// free: it happens once for each command.
+// Two steps have budgets to keep the search finite: suspecting a reachable peer and, without timed
+// guards, starting an election, which increments the epoch. An election started directly by a
+// handler (a manual failover that has caught up) is not charged, as it occurs once per command.
 #pragma once
 
 #include <span>
 
-#include "models/node/rows.h"
+#include "models/node/handlers.h"
 
 namespace slotlab::node {
 
 inline constexpr std::uint8_t kSuspicionBudget = 0;  // index into SystemSpec::step_budgets
-inline constexpr std::uint8_t kElectionBudget = 1;   // likewise; used without timed guards only
+inline constexpr std::uint8_t kElectionBudget = 1;  // only used without timed guards
 
 std::span<const StepRow> failover_steps();
 

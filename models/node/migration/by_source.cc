@@ -1,5 +1,6 @@
-// CLUSTER MIGRATESLOTS, CANCELSLOTMIGRATIONS, GETSLOTMIGRATIONS, and what SYNCSLOTS answers to
-// clients. SOURCE: Valkey 9.1.0, src/cluster_migrateslots.c.
+// CLUSTER MIGRATESLOTS, CANCELSLOTMIGRATIONS and GETSLOTMIGRATIONS, and SYNCSLOTS when sent by an
+// ordinary client.
+// SOURCE: Valkey 9.1.0, src/cluster_migrateslots.c.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -16,7 +17,7 @@ namespace {
 using protocol::Slot;
 using protocol::SlotRange;
 
-// The words of a command, read one after the other. The first that is wrong is the error.
+// Parses command arguments from left to right and stops at the first error.
 struct Reader {
   const Context& context;
   const Words& words;
@@ -47,7 +48,7 @@ struct Reader {
     return true;
   }
 
-  // Ranges up to a word that is no number. False: there is an error.
+  // Parses ranges up to the first non-numeric argument. On failure, sets `error` and returns false.
   bool read_ranges(std::vector<SlotRange>& ranges, std::optional<NodeId>& owner) {
     for (; is_number(); at += 2) {
       const auto first = protocol::read_slot(words[at]);
@@ -160,7 +161,7 @@ Reply cancel_migrations(Context& context, const Words&) {
   return any ? Reply::ok() : err("No migrations ongoing");
 }
 
-// Times and sizes are not modelled, and 0.
+// Times and sizes are not modelled and are reported as 0.
 Reply list_migrations(Context& context, const Words&) {
   std::vector<Reply> jobs;
   for (const Job& job : context.state.jobs.list) {
@@ -188,8 +189,8 @@ Reply list_migrations(Context& context, const Words&) {
   return Reply::array(std::move(jobs));
 }
 
-// What a source says to its target. Here nodes speak to each other in messages, so that a client
-// can only be refused.
+// SYNCSLOTS ESTABLISH, which a real source sends to its target. Model nodes use JobMessage instead,
+// so this validates the arguments and always returns an error.
 Reply establish(Context& context, const Words& words) {
   Reader in{context, words, 3};
   std::optional<NodeId> source, owner;
@@ -214,7 +215,7 @@ Reply establish(Context& context, const Words& words) {
   }
   if (!source || !named || ranges.empty()) return err("syntax error");
   const std::string why = why_no_import(context, classes_of(context, ranges), *source);
-  return err(why.empty() ? "a client that plays the source is not modelled" : why);
+  return err(why.empty() ? "a client acting as the source is not modelled" : why);
 }
 
 Reply refuse_source(Context& context, const Words& words) {

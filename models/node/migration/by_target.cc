@@ -1,4 +1,5 @@
-// CLUSTER MIGRATION IMPORT, STATUS and CANCEL, TRIMSLOTS, and what SYNCSLOTS answers to clients.
+// CLUSTER MIGRATION IMPORT, STATUS and CANCEL, TRIMSLOTS, and SYNCSLOTS when sent by an ordinary
+// client.
 // SOURCE: Redis 8.6.2, src/cluster_asm.c.
 #include <fmt/format.h>
 
@@ -18,7 +19,8 @@ using protocol::SlotRange;
 
 Reply wrong_number() { return wrong_number_of_arguments("cluster|migration"); }
 
-// The ranges from word `at` on, ascending and none touching the next, or what is wrong with them.
+// Parses ranges starting at argument `at`, sorts them and merges adjacent ones. Returns an error
+// reply if they are invalid.
 std::optional<Reply> read_ranges(const Words& words, std::size_t at,
                                  std::vector<SlotRange>& ranges) {
   for (; at + 1 < words.size(); at += 2) {
@@ -88,7 +90,7 @@ Reply import(Context& context, const Words& words) {
     if (job.phase != JobPhase::broken) return err("another ASM task is already in progress");
     cancel(context, job, "new import requested");
   }
-  trim(context, slots);  // what is left of an earlier one
+  trim(context, slots);  // keys left by an earlier import
   const JobId id = next_job(context);
   list.insert(list.begin(), Job{.id = id,
                                 .imports = true,
@@ -100,7 +102,7 @@ Reply import(Context& context, const Words& words) {
   return Reply::bulk(protocol::job_name(id));
 }
 
-// Times are not modelled: 1 stands for one that has been, and -1 for one that has not.
+// Timestamps are not modelled: 1 means set and -1 means unset.
 Reply task_reply(const Context& context, const Job& job) {
   const bool begun = job.phase != JobPhase::waits || job.attempt != 0;
   const bool paused = !job.imports && job.phase == JobPhase::done;
@@ -125,8 +127,8 @@ Reply task_reply(const Context& context, const Job& job) {
   return Reply::array(std::move(fields));
 }
 
-// STATUS and CANCEL: ID id, or ALL. Of two with one id, one of which was given up, the newer
-// counts.
+// Runs STATUS or CANCEL with "ID id" or "ALL". If an ID was reused after a cancellation, selects
+// the newer task.
 Reply about_tasks(Context& context, const Words& words) {
   const bool all = same_word(words[3], "ALL");
   if (!all && !same_word(words[3], "ID")) return err("unknown argument");
@@ -151,7 +153,7 @@ Reply migration(Context& context, const Words& words) {
   return known ? about_tasks(context, words) : err("unknown argument");
 }
 
-// What a master tells its replicas; here they are told key by key.
+// A real master sends TRIMSLOTS to its replicas. The model replicates one deletion per key.
 Reply trim_slots(Context& context, const Words& words) {
   if (!same_word(words[1], "RANGES")) return err("missing ranges argument");
   const auto count = read_number<std::int64_t>(words[2]);

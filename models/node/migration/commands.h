@@ -1,15 +1,15 @@
-// How people ask for a server-driven migration, and what they are told of it.
+// Commands that start, cancel and list atomic slot migrations.
 #pragma once
 
 #include <vector>
 
-#include "models/node/rows.h"
+#include "models/node/handlers.h"
 
 namespace slotlab::node {
 
-std::vector<CommandRow> by_source_commands();  // Valkey 9: CLUSTER MIGRATESLOTS and its neighbours
+std::vector<CommandRow> by_source_commands();  // Valkey 9: CLUSTER MIGRATESLOTS and related
 std::vector<CommandRow> by_target_commands();  // Redis 8: CLUSTER MIGRATION
-// What only tests send: a migration can be held up at a point where it might be slow by chance.
+// DEBUG subcommands with which tests suspend a migration at points where it could be delayed.
 std::vector<CommandRow> test_commands();
 
 }  // namespace slotlab::node

@@ -1,5 +1,5 @@
-// Messages first, then what the node does of itself. SOURCE: Valkey 9.1.0,
-// src/cluster_migrateslots.c; Redis 8.6.2, src/cluster_asm.c.
+// Message and timer handlers for atomic slot migration.
+// SOURCE: Valkey 9.1.0, src/cluster_migrateslots.c; Redis 8.6.2, src/cluster_asm.c.
 #include "models/node/migration/exchange.h"
 
 #include <fmt/format.h>
@@ -19,7 +19,7 @@ namespace {
 using Kind = JobMessage::Kind;
 
 constexpr sim::Duration kCron = sim::milliseconds(100);
-constexpr std::uint8_t kAttempts = 3;  // then they are numbered anew
+constexpr std::uint8_t kAttempts = 3;  // attempt numbers wrap around
 
 std::string lost_connection(const Context& context, const Job& job) {
   if (!source_sends(context)) {
@@ -32,7 +32,7 @@ std::string lost_connection(const Context& context, const Job& job) {
       peer, peer);
 }
 
-// Who gave the slots away goes on waiting for news of the new owner.
+// Fails the job, except that a source that has granted the slots keeps waiting for the new owner.
 void lose_connection(Context& context, Job& job, const std::string& why = {}, bool told = false) {
   if (!job.imports && job.phase == JobPhase::granted) {
     job.deserted = true;
@@ -49,10 +49,10 @@ void grant(Context& context, Job& job) {
   job.phase = JobPhase::granted;
   context.look_at_jobs();
   tell(context, job, Kind::grant);
-  context.effects.note("gives the slots away; writers wait");
+  context.effects.note("grants the slot handoff; writes are paused");
 }
 
-// The next step that a test can hold up.
+// Pauses writes on the source or claims the slots on the target, unless a DEBUG flag prevents it.
 void go_on(Context& context, Job& job) {
   const Holds& holds = context.state.jobs.holds;
   if (job.imports) {
@@ -63,10 +63,10 @@ void go_on(Context& context, Job& job) {
   if (!source_sends(context)) return grant(context, job);
   job.phase = JobPhase::paused;
   tell(context, job, Kind::paused);
-  context.effects.note("writers wait for the hand-over");
+  context.effects.note("writes are paused for the slot handoff");
 }
 
-// --- messages
+// Message handlers.
 
 void answer_refusal(Context& context, Sender from, const JobMessage& message,
                     const std::string& why) {
@@ -86,7 +86,7 @@ bool holds_keys_of(const Context& context, const SlotSet& slots) {
   return false;
 }
 
-// Valkey: a source begins to send.
+// Valkey: handles the snapshot with which a source starts a migration.
 void accept_copy(Context& context, Sender from, const JobMessage& message) {
   const NodeId source = message.job.maker;
   const std::string why = why_no_import(context, message.slots, source);
@@ -98,7 +98,7 @@ void accept_copy(Context& context, Sender from, const JobMessage& message) {
           .slots = message.slots,
           .phase = JobPhase::streams};
   if (holds_keys_of(context, message.slots)) {
-    context.effects.note("keys of the slots are here already: the migration does not begin");
+    context.effects.note("migration rejected: the target already has keys in the slots");
     return tell(context, job, Kind::close);
   }
   tell_replicas(context, job);
@@ -107,7 +107,7 @@ void accept_copy(Context& context, Sender from, const JobMessage& message) {
   context.state.jobs.list.insert(context.state.jobs.list.begin(), std::move(job));
 }
 
-// Redis: empty if the source sends its keys.
+// Redis: returns the reason to reject an import request, or an empty string.
 std::string why_no_export(const Context& context, const JobMessage& message) {
   if (context.state.config.nodes.at(context.me()).replica) {
     return "slot migration not allowed on replica.";
@@ -124,7 +124,7 @@ std::string why_no_export(const Context& context, const JobMessage& message) {
   return busy ? "Another ASM task is already in progress" : "";
 }
 
-// Redis: a target asks for slots, for the first time or again.
+// Redis: handles a new or retried import request on the source.
 void answer_ask(Context& context, Sender from, const JobMessage& message) {
   const std::string why = why_no_export(context, message);
   if (!why.empty()) return answer_refusal(context, from, message, why);
@@ -155,14 +155,14 @@ void on_refusal(Context& context, Job& job, const std::string& text) {
   give_up(context, job, said + text, true);
 }
 
-// Redis: what the target has asked for.
+// Redis: handles the requested snapshot on the target.
 void on_copy(Context& context, Job& job, const JobMessage& message) {
   job.phase = JobPhase::streams;
   apply_writes(context, message.writes);
   tell(context, job, Kind::ready);
 }
 
-// The phase in which a message of this kind makes sense.
+// Returns the phase in which a message of this kind is valid.
 JobPhase awaited_in(const Context& context, Kind kind) {
   switch (kind) {
     case Kind::paused:
@@ -205,7 +205,7 @@ void advance(Context& context, Job& job, const JobMessage& message) {
       return go_on(context, job);
     case Kind::ask:
     case Kind::close:
-      break;  // seen to before
+      break;  // handled earlier
   }
 }
 
@@ -223,12 +223,13 @@ void on_job_message(Context& context, Sender from, const JobMessage& message) {
     return accept_copy(context, from, message);
   }
   if (job == nullptr || !job->active() || job->attempt != message.attempt) {
-    return context.effects.note("about a migration that is over");
+    return context.effects.note("message ignored: the migration has ended");
   }
   advance(context, *job, message);
 }
 
-// At a replica, which may have had a part in it before.
+// Creates or updates a replica's record of its master's job. The replica may also have an older
+// record from when it was a master.
 void on_replicated_job(Context& context, Sender, const protocol::ReplicatedJob& told) {
   if (!follows_on(context, told.master, told.offset)) return;
   std::vector<Job>& list = context.state.jobs.list;
@@ -244,7 +245,7 @@ void on_replicated_job(Context& context, Sender, const protocol::ReplicatedJob& 
   context.look_at_jobs();
 }
 
-// --- own steps. a: who began the job, b: its number.
+// Timer handlers. Step argument a is the job's initiator and b is the job number.
 
 Job& job_of(Context& context, sim::StepCode code) {
   return *find_job(context, {.maker = step_node(code), .number = step_b(code)});
@@ -272,7 +273,7 @@ void offer_going_on(const NodeState& state, const NodeSettings& settings, Enable
                  });
 }
 
-// Without a clock the source waits for as long as the target can be heard of.
+// Without clocks, the pause times out only if the target is unreachable or has disconnected.
 void offer_end_of_pause(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
   offer_for_jobs(
       state, settings, out, StepKind::job_pause_ends, [&](const Job& job, sim::EnabledStep& step) {
@@ -297,7 +298,7 @@ void offer_breaks(const NodeState& state, const NodeSettings& settings, EnabledS
   offer_for_jobs(state, settings, out, StepKind::job_breaks,
                  [&](const Job& job, sim::EnabledStep& step) {
                    step.guard = sim::Guard::dead;
-                   step.delay_min = sim::milliseconds(2);  // what was sent before is read before
+                   step.delay_min = sim::milliseconds(2);  // after in-flight messages
                    step.delay_max = sim::milliseconds(10);
                    return minds_connection(job);
                  });
@@ -336,7 +337,7 @@ void offer_trimming(const NodeState& state, const NodeSettings&, EnabledSteps& o
   out.push_back({.code = make_step(StepKind::trims_slots), .delay_max = kCron});
 }
 
-// The target may still take what it was given: it reads that first.
+// The target may still claim the slots, because it reads the grant before the connection closes.
 void end_pause(Context& context, sim::StepCode code) {
   Job& job = job_of(context, code);
   const bool granted = job.phase == JobPhase::granted;
@@ -361,13 +362,13 @@ std::string job_text(const NodeState& state, const NodeSettings& settings, sim::
   const std::string slots = protocol::slots_text(settings.slots, job->slots);
   switch (step_kind(code)) {
     case StepKind::job_goes_on:
-      return fmt::format("goes on with the migration of {}", slots);
+      return fmt::format("resumes the migration of {}", slots);
     case StepKind::job_pause_ends:
-      return fmt::format("no longer lets writers wait for the migration of {}", slots);
+      return fmt::format("write pause for the migration of {} times out", slots);
     case StepKind::job_breaks:
-      return fmt::format("finds the connection for the migration of {} closed", slots);
+      return fmt::format("loses the connection for the migration of {}", slots);
     case StepKind::job_falls_silent:
-      return fmt::format("hears nothing of the migration of {} for too long", slots);
+      return fmt::format("connection for the migration of {} times out", slots);
     default:
       return fmt::format("begins the import of {}", slots);
   }

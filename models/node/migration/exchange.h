@@ -1,10 +1,10 @@
-// The course of a server-driven migration, event by event, at both ends.
+// The atomic slot migration state machine, for both source and target.
 //
-// Valkey: the source copies its keys (copy), the target answers (ready), the source pauses its
-// writers (paused), the target asks (request), the source gives the slots away (grant), the target
-// takes them. Redis: the target asks (ask), the source copies, the target answers, the source
-// pauses and gives the slots away in one go. In both the source learns from the bus that they are
-// gone.
+// Valkey: the source sends a snapshot, the target confirms it, the source pauses writes, the target
+// requests the slots, the source grants them, and the target claims them.
+// Redis: the target requests the import, the source sends a snapshot, the target confirms it, and
+// the source pauses writes and grants the slots in one step.
+// In both, the source learns of the new owner through the cluster bus.
 #pragma once
 
 #include <span>
@@ -12,16 +12,16 @@
 #include <vector>
 
 #include "models/node/migration/jobs.h"
-#include "models/node/rows.h"
+#include "models/node/handlers.h"
 
 namespace slotlab::node {
 
 std::span<const StepRow> job_steps();
 std::vector<MessageRow> job_messages();
 
-// Valkey: why this node would not import the slots from `source`; empty: it would.
+// Valkey: returns the reason to reject an import of `slots` from `source`, or an empty string.
 std::string why_no_import(const Context& context, const SlotSet& slots, NodeId source);
-// Redis: an import begins, or begins again, by the slot table of this moment.
+// Redis: starts or restarts an import from the current owner in the local view.
 void begin_import(Context& context, Job& job);
 
 }  // namespace slotlab::node

@@ -1,5 +1,5 @@
-// The steps that both protocols are made of. SOURCE: Valkey 9.1.0, src/cluster_migrateslots.c;
-// Redis 8.6.2, src/cluster_asm.c.
+// Job operations shared by Redis and Valkey.
+// SOURCE: Valkey 9.1.0, src/cluster_migrateslots.c; Redis 8.6.2, src/cluster_asm.c.
 #include "models/node/migration/jobs.h"
 
 #include <fmt/format.h>
@@ -26,7 +26,7 @@ void for_each_slot(const Context& context, const SlotSet& slots, Do act) {
   }
 }
 
-// "(state: send-stream, rdb_channel_state: completed)", as Redis ends its reasons.
+// Formats the suffix of a Redis task error: "(state: send-stream, rdb_channel_state: completed)".
 std::string where(const Context& context, const Job& job) {
   const bool copied = !job.imports || job.phase > JobPhase::asks;
   const bool asked = job.imports && job.phase == JobPhase::asks;
@@ -188,7 +188,7 @@ void drop_keys(Context& context, const SlotSet& slots) {
 
 void trim(Context& context, const SlotSet& slots) {
   Jobs& jobs = context.state.jobs;
-  const bool held = jobs.holds.trim;  // the replicas are told all the same
+  const bool held = jobs.holds.trim;  // deletions are still replicated
   const bool waits = !source_sends(context) && (held || writes_are_paused(context.state));
   if (!waits) return drop_keys(context, slots);
   for_each_slot(context, slots, [&](SlotClass slot) {

@@ -1,7 +1,6 @@
-// What the two protocols of server-driven migration have in common: the connection between the
-// ends, the copy of the keys, the slots that change hands without anybody's vote, and how a job
-// ends. exchange.h has the course, settle.h what ends a job from outside, commands.h how one
-// begins.
+// Operations shared by the two atomic slot migration protocols: messaging, the snapshot, the
+// ownership change without consensus, and job termination. See exchange.h for the state machine,
+// reconcile.h for external changes and commands.h for starting a job.
 #pragma once
 
 #include <string>
@@ -14,42 +13,45 @@ namespace slotlab::node {
 
 using protocol::JobMessage;
 
-// Valkey 9: the source sends its slots. Otherwise, in Redis 8, the target fetches them.
+// True for Valkey 9, where the source pushes slots. In Redis 8 the target pulls them.
 inline bool source_sends(const Context& context) {
   return context.settings.migrations == Migrations::by_source;
 }
 
-// The owner of all these slots in the node's table; kNoNode: there is none, or there are several.
+// Returns the node that owns all of `slots` in the local view, or kNoNode if no single node does.
 NodeId owner_of_all(const NodeState& state, const SlotSet& slots);
-bool any_slot_open(const NodeState& state);  // marked as migrating or importing, by hand
+bool any_slot_open(const NodeState& state);  // in migrating or importing state
 
-// The classes in the ranges. REQUIRES: each lies in them whole, or not at all.
+// Returns the slot classes within `ranges`.
+// REQUIRES: no class is only partly covered.
 SlotSet classes_of(const Context& context, const std::vector<protocol::SlotRange>& ranges);
 std::string ranges_text(const Context& context, const SlotSet& slots);  // "0-10 200-200"
 
 JobId next_job(Context& context);
-// The unfinished one if there is one; nullptr: there is none at all.
+// Returns the job with this ID, preferring an unfinished one, or nullptr.
 Job* find_job(Context& context, const JobId& id);
 
-// Tells the other end.
+// Sends a message to the job's peer.
 void tell(Context& context, const Job& job, JobMessage::Kind kind, std::string text = {});
 void send_copy(Context& context, const Job& job);
 void apply_writes(Context& context, const std::vector<protocol::KeyWrite>& writes);
-// Tells the replicas what became of the job, if they have to know.
+// Replicates the job's status. Valkey replicates only imports.
 void tell_replicas(Context& context, const Job& job);
 
-// The target takes the slots, whoever has them by now, with an epoch that nobody agreed to.
+// Claims the slots for the target, regardless of their current owner, and bumps the config epoch
+// without consensus.
 void take_slots(Context& context, Job& job);
-// The job stops, in Redis only for now: the connection is closed, and a target deletes what it got.
-// `told`: the other end knows.
+// Fails the job: closes the connection and, on a target, deletes the imported keys. Redis retries
+// later. No close message is sent if `peer_notified` is set.
 void give_up(Context& context, Job& job, std::string_view why, bool told = false);
-// Redis: it stops for good, for this reason.
+// Cancels the job permanently. Redis also records `reason`.
 void cancel(Context& context, Job& job, std::string_view why);
-// Deletes the keys of slots that are not this node's, in Redis once nothing is in the way.
+// Deletes the keys of those `slots` that this node does not own. Redis defers this while writes are
+// paused or a DEBUG flag prevents it.
 void trim(Context& context, const SlotSet& slots);
 void drop_keys(Context& context, const SlotSet& slots);
 
-// What GETSLOTMIGRATIONS and STATUS call the state of a job.
+// Returns the job state as reported by GETSLOTMIGRATIONS or MIGRATION STATUS.
 std::string_view state_name(Migrations driven, const Job& job);
 
 }  // namespace slotlab::node

@@ -1,4 +1,4 @@
-// The three rules by which config epochs grow without an election.
+// Config epoch changes outside elections.
 #include "models/node/ownership/epochs.h"
 
 #include <algorithm>
@@ -35,11 +35,11 @@ void handle_config_epoch_collision(Context& context, NodeId sender) {
   if (!context.rule(Rule::epoch_collision_resolved)) return;
   if (mine.replica || other->replica || other->config_epoch != mine.config_epoch) return;
   if (!context.settings.directory.smaller(context.me(), sender)) {
-    context.effects.note("epoch collision left to the smaller id");
+    context.effects.note("epoch collision: the node with the smaller ID resolves it");
     return;
   }
   mine.config_epoch = ++context.config().current_epoch;
-  // The servers save this at once, synced; it is one atomic step with the packet here.
+  // The server saves and fsyncs immediately. The model does so within the same atomic step.
   context.todo.save = context.todo.fsync = true;
   context.todo.broadcast |= context.rule(Rule::epoch_change_broadcast);
   context.effects.note("epoch collision: moved to a new epoch");

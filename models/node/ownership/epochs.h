@@ -1,23 +1,24 @@
-// Config epochs: the number that decides between two claims on one slot. They grow in three ways:
-// elections (failover/), the unilateral bump of an operator's command, and the resolution of a
-// collision between two masters. Nothing but the last undoes two nodes choosing one number.
+// Config epochs, which resolve conflicting claims on a slot. An epoch increases through an election
+// (failover/), a bump without consensus, or collision resolution. Only the last separates two
+// masters that have chosen the same epoch.
 #pragma once
 
 #include "models/node/context.h"
 
 namespace slotlab::node {
 
-// The greatest config epoch of all known nodes, and the current epoch.
+// Returns the maximum of the current epoch and all known config epochs.
 // SOURCE: Redis 7.0.15, clusterGetMaxEpoch in src/cluster.c.
 Epoch max_epoch(const NodeState& state);
 
-// Takes a new config epoch without asking anybody, unless mine is set and already the greatest.
-// True: BUMPED, and a synced save is due; false: STILL, nothing changed.
+// Assigns a new config epoch unless this node's epoch is non-zero and already the greatest. Returns
+// true (BUMPED) after scheduling a save with fsync, or false (STILL) if nothing changed.
 // SOURCE: Redis 7.0.15, clusterBumpConfigEpochWithoutConsensus in src/cluster.c.
 bool bump_config_epoch_without_consensus(Context& context);
 
-// Two masters with one config epoch: the one with the smaller id moves on to a new one. `sender` is
-// the node whose header showed the collision. REQUIRES: `sender` is known.
+// If this node and `sender` are masters with equal config epochs, the one with the smaller ID takes
+// a new epoch.
+// REQUIRES: `sender` is known.
 // SOURCE: Redis 7.0.15, clusterHandleConfigEpochCollision in src/cluster.c.
 void handle_config_epoch_collision(Context& context, NodeId sender);
 

@@ -1,5 +1,5 @@
-// SETSLOT in all dialects. First everything is checked, then everything is done; between the two
-// Valkey lets the replicas execute the command, and looks at all guards again afterwards.
+// SETSLOT for all dialects: validation, then execution. Valkey replicates the command between the
+// two phases and then validates it again.
 #include "models/node/ownership/setslot.h"
 
 #include <fmt/format.h>
@@ -23,15 +23,15 @@ using protocol::Text;
 
 enum class Action : std::uint8_t { migrating, importing, stable, node };
 
-// A SETSLOT that has passed its guards.
+// A validated SETSLOT command.
 struct Request {
   SlotClass slot = 0;
   Action action = Action::stable;
-  NodeId node = kNoNode;  // all but stable
-  bool times_out = true;  // Valkey: the wait for the replicas ends at some time
+  NodeId node = kNoNode;  // unused for STABLE
+  bool times_out = true;  // Valkey: false for TIMEOUT 0
 };
 
-// Either the request, or the error that a guard answers.
+// A request or an error reply.
 struct Checked {
   Request request = {};
   std::optional<Reply> error = {};
@@ -39,8 +39,8 @@ struct Checked {
 
 Checked refuse(std::string text) { return {.error = Reply::error("ERR " + std::move(text))}; }
 
-// Which action the words name, by keyword and number of words; none if they do not fit together.
-// With a timeout the counts are minima.
+// Returns the action, or nullopt for an invalid keyword or argument count. Dialects that support
+// TIMEOUT accept extra arguments.
 std::optional<Action> action_of(const Context& context, const std::vector<std::string>& words) {
   const std::string keyword = lower(words[3]);
   const bool minima = context.rule(Rule::setslot_takes_timeout);
@@ -59,13 +59,14 @@ std::string unknown_node_text(const Context& context, Action action,
   return say(context, Text::unknown_source, {words[4], words[3]});
 }
 
-// The record that an id names; a handshake is not known by its id yet.
+// Returns the record for `id`, or nullptr if the node is unknown or still in a handshake.
 const NodeRecord* named_node(Context& context, const std::string& id) {
   const NodeRecord* record = context.find(context.settings.directory.by_id(id));
   return record == nullptr || record->handshake ? nullptr : record;
 }
 
-// TIMEOUT ms, which may follow the other words. SOURCE: Valkey 8.0.1, clusterParseSetSlotCommand.
+// Parses the optional trailing "TIMEOUT ms".
+// SOURCE: Valkey 8.0.1, clusterParseSetSlotCommand.
 std::optional<Reply> parse_timeout(const std::vector<std::string>& words, Request& request) {
   const std::size_t at = request.action == Action::stable ? 4 : 5;
   if (words.size() <= at || lower(words[at]) != "timeout") return std::nullopt;
@@ -109,15 +110,15 @@ std::optional<std::string> guard_target(Context& context, const Request& request
   return std::nullopt;
 }
 
-// The slot that the words name. The scenario told it apart from all others; if it did not, the
-// command cannot be carried out on a table of classes.
+// Returns the slot's class if the slot is modelled individually. SETSLOT cannot change part of a
+// class.
 std::optional<SlotClass> slot_of(const Context& context, protocol::Slot number) {
   const auto slot = context.settings.slots.of(number);
   if (!slot || context.settings.slots.size(*slot) != 1) return std::nullopt;
   return slot;
 }
 
-// Migrations that the servers drive. Valkey: any of them is in the way, whatever the slot.
+// In Valkey, any active atomic slot migration blocks SETSLOT on every slot.
 std::optional<std::string> guard_jobs(const Context& context) {
   if (context.settings.migrations != Migrations::by_source) return std::nullopt;
   for (const Job& job : context.state.jobs.list) {
@@ -156,7 +157,7 @@ Checked check(Context& context, const std::vector<std::string>& words) {
   const std::optional<protocol::Slot> number = protocol::read_slot(words[2]);
   if (!number) return refuse("Invalid or out of range slot");
   const std::optional<SlotClass> slot = slot_of(context, *number);
-  if (!slot) return refuse(fmt::format("slot {} is not told apart in this scenario", *number));
+  if (!slot) return refuse(fmt::format("slot {} is not modelled individually in this scenario", *number));
   if (const auto text = guard_tasks(context, *number, *slot)) return refuse(*text);
   const std::optional<Action> action = action_of(context, words);
   if (!action) return refuse(say(context, Text::setslot_action));
@@ -198,7 +199,7 @@ void assign(Context& context, const Request& request) {
   if (context.rule(Rule::last_slot_demotes_source) && context.settings.allow_replica_migration &&
       was_held && request.node != holder && request.node != context.me() &&
       !owns_slots(context.state, holder)) {
-    context.effects.note("gave the last slot away");
+    context.effects.note("released its last slot");
     set_my_master(context, {.master = request.node});
     context.todo.fsync = true;
   }
@@ -225,7 +226,7 @@ void execute(Context& context, const Request& request) {
   context.todo.save = context.todo.update_state = true;
 }
 
-// Puts the command into the replication stream and lets its caller wait. False: nobody to wait for.
+// Replicates the command and blocks its client. Returns false if there is no need to wait.
 bool replicate_first(Context& context, const std::vector<std::string>& words,
                      const Request& request) {
   if (!context.rule(Rule::setslot_replicated_first) || context.my_record().replica ||

@@ -1,6 +1,6 @@
-// CLUSTER SETSLOT, the operator's only tool to move a slot: the two marks (IMPORTING, MIGRATING),
-// their removal (STABLE) and the change of owner (NODE). Each node believes what it is told; the
-// guards here are the only checks between an operator and a wrong slot table.
+// CLUSTER SETSLOT: opens a slot (IMPORTING, MIGRATING), closes it (STABLE) or changes its owner
+// (NODE). A node applies the command without consulting other masters, so only these local checks
+// protect the slot table from operator errors.
 #pragma once
 
 #include <string>
@@ -11,19 +11,18 @@
 
 namespace slotlab::node {
 
-// Runs "CLUSTER SETSLOT slot MIGRATING id | IMPORTING id | STABLE | NODE id [TIMEOUT ms]".
-// `words` are the whole command, at least four. With setslot_replicated_first and
-// replicas attached it raises context.reply_later instead of answering: the command waits in
-// memory().pending until its replicas have executed it.
-// ERRORS: an error reply with the server's text; nothing has changed then.
+// Runs "CLUSTER SETSLOT slot MIGRATING id | IMPORTING id | STABLE | NODE id [TIMEOUT ms]". With
+// Rule::setslot_replicated_first and online replicas, sets context.reply_later and keeps the
+// command in memory().pending until the replicas have executed it.
+// REQUIRES: `args` is the whole command and has at least four elements.
+// ERRORS: returns the server's error reply and leaves the state unchanged.
 // SOURCE: Redis 7.0.15, clusterCommand (SETSLOT) in src/cluster.c; Valkey 8.0.1,
 // clusterCommandSetSlot in src/cluster_legacy.c.
 protocol::Reply setslot(Context& context, const std::vector<std::string>& words);
 
-// The same command as it arrives at a replica in its master's stream. Its reply goes nowhere.
+// Runs a SETSLOT from the replication stream. The reply is not sent to any client.
 protocol::Reply setslot_from_master(Context& context, const std::vector<std::string>& words);
-// The second pass at the master, when the replicas have acknowledged: all guards are looked at
-// again.
+// Runs a pending SETSLOT on the master after the replicas acknowledge it. Repeats all checks.
 protocol::Reply setslot_again(Context& context, const std::vector<std::string>& words);
 
 }  // namespace slotlab::node

@@ -1,5 +1,4 @@
-// The slot table and the roles: every binding of a slot to a node, and every change of who is whose
-// replica, ends in one of these functions.
+// Slot assignment and role changes.
 #include "models/node/ownership/slot_table.h"
 
 #include <algorithm>
@@ -24,7 +23,7 @@ bool any_master_has_replicas(const NodeState& state) {
   });
 }
 
-// MIGRATE_TO. Kept only where replicas may migrate at all, so that it splits no states elsewhere.
+// Sets MIGRATE_TO. Tracked only if replica migration is possible, to avoid redundant states.
 void mark_migrate_target(Context& context, NodeId node) {
   if (!context.settings.failure_detection || node == context.me()) return;
   context.memory().peers[node].migrate_target = true;
@@ -163,8 +162,7 @@ void del_node(Context& context, NodeId node) {
 }
 
 NodeId top_master(const NodeState& state, NodeId node) {
-  // Records may name each other in a ring while news is on its way; a chain is never longer than
-  // this.
+  // Stale records can form a cycle, so limit the traversal to the number of nodes.
   for (std::size_t steps = 0; steps < state.config.nodes.size(); ++steps) {
     const auto at = state.config.nodes.find(node);
     if (at == state.config.nodes.end() || at->second.master == kNoNode) return node;

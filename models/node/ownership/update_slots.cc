@@ -1,4 +1,4 @@
-// The slot-config update algorithm, slot by slot, then what follows for this node's own role.
+// Updates the owner of each slot, then this node's role and keys.
 #include "models/node/ownership/update_slots.h"
 
 #include <fmt/format.h>
@@ -14,18 +14,18 @@ namespace {
 
 using protocol::Rule;
 
-// One claim being applied, and what was seen so far.
+// A claim and the results accumulated while applying it.
 struct Update {
   Context& context;
   NodeId sender;
   Epoch epoch;
   const SlotSet& claimed;
-  NodeId current;     // who holds my slots: me, or my master if I am a replica
-  bool same = false;  // sender is in my shard, as of the entry
+  NodeId current;  // this node, or its master if it is a replica
+  bool same = false;  // the sender was in this shard before the update
   NodeId new_master = kNoNode;
-  std::vector<SlotClass> dirty;  // lost slots in which I still hold keys
-  SlotSet lost = {};             // all that were mine
-  std::size_t ours = 0;          // of the claimed, taken from `current`
+  std::vector<SlotClass> dirty;  // lost slots that still contain keys
+  SlotSet lost = {};  // slots taken from this node
+  std::size_t ours = 0;  // slot classes taken from current_master
 
   Durable& config() { return context.config(); }
 };
@@ -35,7 +35,7 @@ void raise_all(Context& context) {
   context.look_at_jobs();
 }
 
-// One message may claim several slots, and each has its own fate.
+// Adds a per-slot note, because the slots of one claim can have different outcomes.
 void note(Context& context, SlotClass slot, std::string_view reason) {
   if (!context.effects.wants_notes) return;
   SlotSet one;
@@ -48,7 +48,7 @@ void repair_marks_of_taken_slot(Update& update, SlotClass slot) {
   SlotMap::Place migrating_to = update.config().migrating_to[slot];
   if (update.context.rule(Rule::bus_clears_migrating) && migrating_to != kNoNode && !update.same) {
     migrating_to = kNoNode;
-    note(update.context, slot, "migrating mark cleared: another shard took it");
+    note(update.context, slot, "migrating state cleared: another shard took it");
   }
   SlotMap::Place importing_from = update.config().importing_from[slot];
   if (update.context.rule(Rule::marks_follow_failover) && importing_from != kNoNode &&
@@ -56,8 +56,8 @@ void repair_marks_of_taken_slot(Update& update, SlotClass slot) {
     const bool successor = same_shard(update.context, update.sender, importing_from);
     importing_from = successor ? update.sender : kNoNode;
     note(update.context, slot,
-         successor ? "importing mark follows the source's failover"
-                   : "importing mark cleared: another shard took it");
+         successor ? "importing state follows the source's failover"
+                   : "importing state cleared: another shard took it");
   }
 }
 
@@ -75,7 +75,7 @@ void take_slot(Update& update, SlotClass slot) {
   add_slot(context, update.sender, slot);
   context.memory().not_claiming.remove(slot);
   raise_all(context);
-  note(context, slot, "goes to the claimant");
+  note(context, slot, "assigned to the claimant");
 }
 
 void consider_claimed(Update& update, SlotClass slot) {
@@ -100,7 +100,7 @@ void consider_claimed(Update& update, SlotClass slot) {
   take_slot(update, slot);
 }
 
-// The mark follows a failover of the migration's target.
+// Retargets a migrating slot after a failover in the target's shard.
 void repoint_migrating(Update& update, SlotClass slot) {
   Context& context = update.context;
   SlotMap::Place target = update.config().migrating_to[slot];
@@ -112,7 +112,7 @@ void repoint_migrating(Update& update, SlotClass slot) {
   if (old_target->config_epoch >= update.epoch && !old_target->replica) return;
   target = update.sender;
   raise_all(context);
-  note(context, slot, "migrating mark follows the target's failover");
+  note(context, slot, "migrating state follows the target's failover");
 }
 
 void finalise_import(Update& update, SlotClass slot) {
@@ -142,8 +142,7 @@ void consider_unclaimed(Update& update, SlotClass slot) {
   finalise_import(update, slot);
 }
 
-// A master of my own shard without slots, with a greater epoch, is my new master if I have none
-// either.
+// A node without slots follows a slotless master in its own shard that has a greater epoch.
 void consider_slotless_successor(Update& update) {
   Context& context = update.context;
   if (!context.rule(Rule::slotless_master_failover) || update.new_master != kNoNode) return;
@@ -157,7 +156,8 @@ void consider_slotless_successor(Update& update) {
   }
 }
 
-// Rule 1. True: it applies, so the later rules do not.
+// Becomes a replica of the sender if it took this shard's last slot. Returns true if no further
+// role or key update applies.
 bool follow_claimant(Update& update) {
   Context& context = update.context;
   if (update.new_master == kNoNode || owns_slots(context.state, update.current)) {
@@ -178,7 +178,7 @@ bool follow_claimant(Update& update) {
   return true;
 }
 
-// Rule 2.
+// If this node's master has become a replica, follows that replica's master and returns true.
 bool follow_grand_master(Update& update) {
   Context& context = update.context;
   if (!context.rule(Rule::follow_grand_master)) return false;
@@ -192,8 +192,8 @@ bool follow_grand_master(Update& update) {
   return true;
 }
 
-// Redis 8: if just the slots of a migration went, its end deletes their keys; if it has failed,
-// nobody does.
+// Redis 8: if the lost slots are exactly those of a migration, their keys are deleted when it
+// completes. If it has failed, they are never deleted.
 bool left_to_migration(const Update& update) {
   const NodeState& state = update.context.state;
   return update.context.settings.migrations == Migrations::by_target &&
@@ -202,8 +202,8 @@ bool left_to_migration(const Update& update) {
          });
 }
 
-// All others are the sender's and claimed by it, or neither, and bear no mark: nothing comes of
-// them.
+// Returns the slots that the claim can change. The others are not open, and the claim agrees with
+// the local view about them.
 SlotSet slots_concerned(Context& context, NodeId sender, const SlotSet& claimed) {
   const Durable& config = context.config();
   SlotSet slots = config.owner.slots_of(sender);
@@ -230,7 +230,7 @@ void settle(Update& update) {
 
 void update_slots_config_with(Context& context, NodeId sender, Epoch epoch, const SlotSet& slots) {
   if (sender == context.me()) {
-    context.effects.note("claim ignored: it is about myself");
+    context.effects.note("claim ignored: refers to this node");
     return;
   }
   SIM_ASSERT(context.find(sender) != nullptr);

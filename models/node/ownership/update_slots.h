@@ -1,6 +1,6 @@
-// What a claim heard on the bus does to the slot table: the heart of slot ownership. A master's
-// header, or an UPDATE about a third node, says "node N serves these slots at epoch E"; here it is
-// decided slot by slot who keeps what, and whether this node has lost everything and must follow N.
+// Applies slot claims from the cluster bus. A master's header or an UPDATE states that node N
+// serves a set of slots at epoch E. This determines the owner of each slot, and whether the
+// receiver has lost all its slots and must become a replica of N.
 #pragma once
 
 #include "models/node/context.h"

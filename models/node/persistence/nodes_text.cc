@@ -1,4 +1,4 @@
-// Writing the text; reading is in nodes_text_read.cc.
+// Formats the node table. The parser is in nodes_text_read.cc.
 #include "models/node/persistence/nodes_text.h"
 
 #include <fmt/format.h>
@@ -55,7 +55,7 @@ Epoch shown_epoch(const Durable& config, const NodeSettings& settings, const Nod
   return master == config.nodes.end() ? record.config_epoch : master->second.config_epoch;
 }
 
-// " 0-5 9": the slots of `node`, adjacent classes joined.
+// Formats the slots of `node` as " 0-5 9", merging adjacent classes.
 std::string slots(const Durable& config, const NodeSettings& settings, NodeId node) {
   std::string text;
   std::optional<SlotRange> run;
@@ -79,7 +79,7 @@ std::string slots(const Durable& config, const NodeSettings& settings, NodeId no
   return text;
 }
 
-// Each slot is either migrating or importing in the text: the first hides the second.
+// A slot that is both migrating and importing is printed as migrating only.
 std::string open_slots(const Durable& config, const NodeSettings& settings) {
   std::string text;
   for (std::size_t c = 0; c < config.owner.size(); ++c) {

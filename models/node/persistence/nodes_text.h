@@ -1,11 +1,11 @@
-// The text in which a server shows and stores what it knows of the cluster: one line for each node.
-// CLUSTER NODES answers with it, nodes.conf is the same plus a last line with the two epochs.
-// Reading takes a text of any cluster apart: a field dump, or what a server answers.
+// Formats and parses the node table, one line per node. CLUSTER NODES returns this text; nodes.conf
+// adds a final line with two epochs. The parser accepts saved dumps and live replies from any
+// cluster.
 //
 //   bbbb... 127.0.0.1:7002@17002 myself,master - 0 0 2 connected 5461-10922 [7-<-aaaa...]
 //   vars currentEpoch 3 lastVoteEpoch 0
 //
-// There is no clock here, so the two columns with times are 0.
+// The model has no clock, so the ping-sent and pong-recv columns are 0.
 #pragma once
 
 #include <optional>
@@ -18,23 +18,25 @@
 
 namespace slotlab::node {
 
-// The reply of CLUSTER NODES: a line for each known node, ascending by NodeId.
+// Formats the CLUSTER NODES reply, ordered by NodeId.
 // SOURCE: Redis 7.0.15, clusterGenNodesDescription in src/cluster.c.
 std::string nodes_text(const Durable& config, const NodeSettings& settings);
-// One line of it, without the line end, as CLUSTER REPLICAS lists them. REQUIRES: `node` is known.
+// Formats one line without the newline, as in CLUSTER REPLICAS.
+// REQUIRES: `node` is known.
 std::string node_line(const Durable& config, const NodeSettings& settings, NodeId node);
-// nodes.conf. SOURCE: Redis 7.0.15, clusterSaveConfig.
+// Formats nodes.conf.
+// SOURCE: Redis 7.0.15, clusterSaveConfig.
 std::string nodes_conf_text(const Durable& config, const NodeSettings& settings);
 
 struct OpenSlot {
   protocol::Slot slot = 0;
-  std::string id;  // migrating to, importing from
+  std::string id;  // the target if migrating, the source if importing
   bool operator==(const OpenSlot&) const = default;
 };
 
-// One line, taken apart.
+// One parsed line.
 struct NodeLine {
-  std::size_t line = 0;  // from 1
+  std::size_t line = 0;  // 1-based
   std::string id;
   std::string ip;  // empty: no address
   std::uint16_t port = 0;
@@ -45,17 +47,17 @@ struct NodeLine {
   std::string master_id;  // empty: none
   std::uint64_t epoch = 0;
   bool connected = false;
-  std::vector<protocol::SlotRange> slots;  // in the order of the text
+  std::vector<protocol::SlotRange> slots;  // in input order
   std::vector<OpenSlot> migrating, importing;
 };
 
 struct NodesText {
   std::vector<NodeLine> nodes;
-  std::optional<std::uint64_t> current_epoch, last_vote_epoch;  // of the "vars" line
+  std::optional<std::uint64_t> current_epoch, last_vote_epoch;  // from the "vars" line
 };
 
-// Takes a text apart. Accepts every dialect's form, CLUSTER NODES and nodes.conf alike.
-// ERRORS: throws InputError with the line in `file` and what was expected.
+// Parses CLUSTER NODES output or nodes.conf of any dialect.
+// ERRORS: throws InputError with the line number in `file` and the expected syntax.
 NodesText parse_nodes_text(std::string_view text, const std::string& file);
 
 }  // namespace slotlab::node

@@ -1,4 +1,4 @@
-// Reading the text of nodes_text.h.
+// Parser for CLUSTER NODES output and nodes.conf.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -11,7 +11,7 @@ namespace slotlab::node {
 
 namespace {
 
-using Expectation = std::string;  // what was expected; empty: all is well
+using Expectation = std::string;  // the expected syntax; empty on success
 
 bool is_node_id(std::string_view text) {
   return text.size() == 40 && std::all_of(text.begin(), text.end(), [](char c) {
@@ -121,7 +121,7 @@ Expectation read_node_line(const std::vector<std::string_view>& words, NodeLine&
       return fmt::format("a time in milliseconds, found '{}'", words[column]);
     }
   }
-  const auto epoch = read_number<std::uint32_t>(words[6]);  // as scenarios have them
+  const auto epoch = read_number<std::uint32_t>(words[6]);  // scenario epochs are 32-bit
   if (!epoch) return fmt::format("a config epoch, found '{}'", words[6]);
   out.epoch = *epoch;
   out.connected = words[7] == "connected";

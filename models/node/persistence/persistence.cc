@@ -1,5 +1,5 @@
-// The file, the crash and the start. Handler and save are one atomic step, so a torn write cannot
-// be seen here: config_file_atomic makes no difference to the state.
+// Save, crash and restart. A handler and its save are one atomic step, so torn writes are not
+// modelled and config_file_atomic does not affect the state.
 #include "models/node/persistence/persistence.h"
 
 #include <algorithm>
@@ -19,14 +19,14 @@ Epoch greatest_config_epoch(const Durable& config) {
   return max;
 }
 
-// A replica's own epoch is not in the file (7.0 and later write its master's), nor read back.
+// A replica's own epoch is neither saved (7.0 and later write its master's) nor loaded.
 void forget_replica_epochs(Durable& config) {
   for (auto& [id, record] : config.nodes) {
     if (record.replica && config.nodes.contains(record.master)) record.config_epoch = 0;
   }
 }
 
-// Whoever waits for an answer, and will not get one.
+// Records the clients that were waiting for a reply at the time of the crash.
 void note_unanswered(NodeState& state) {
   const auto note = [&](const Caller& caller) {
     if (!caller.node) state.unanswered.insert(caller.actor);
@@ -38,7 +38,7 @@ void note_unanswered(NodeState& state) {
   if (state.memory.migration) note(state.memory.migration->caller);
 }
 
-// Only the imports of Valkey are in the append-only file, and what became of them; not from whom.
+// Only Valkey imports survive in the AOF, with their outcome but without their source.
 void lose_jobs(Jobs& jobs, const NodeSettings& settings) {
   const bool kept = settings.migrations == Migrations::by_source && settings.persist_keys;
   std::erase_if(jobs.list, [&](const Job& job) { return !kept || !job.imports; });
@@ -55,8 +55,8 @@ void put_back(NodeState& state, SlotClass slot, const std::string& key, const St
   if (stored.ttl_ms != 0) state.expires[key] = {.ttl_ms = stored.ttl_ms};
 }
 
-// What the append-only file has and the memory had no longer: keys that a MIGRATE under way has
-// deleted, and keys deleted with a lost slot.
+// Restores keys whose deletion did not reach the AOF: those deleted by an unfinished MIGRATE or
+// with a lost slot.
 void read_back_keys(NodeState& state) {
   if (state.memory.migration) {
     const Migration& migration = *state.memory.migration;
@@ -72,10 +72,10 @@ void read_back_keys(NodeState& state) {
 
 namespace {
 
-// What the file does not hold of a configuration, or holds otherwise.
+// In-place implementation of to_saved_config().
 void leave_out_unsaved(Durable& file, const NodeSettings& settings) {
   erase_if(file.nodes, [](const auto& entry) { return entry.second.handshake; });
-  // Asked for speed: this is done after each command.
+  // Skip the scan when possible, because this runs after each command.
   if (!file.migrating_to.is_all(kNoNode) && !file.importing_from.is_all(kNoNode)) {
     for (std::size_t i = 0; i < file.migrating_to.size(); ++i) {
       if (file.migrating_to[i] != kNoNode) file.importing_from[i] = kNoNode;
@@ -96,7 +96,7 @@ Durable as_saved(const Durable& config, const NodeSettings& settings) {
 void save_config(Context& context, bool fsync) {
   if (!context.settings.can_crash) return;
   NodeState& state = context.state;
-  state.written = state.config;  // in place, which takes no memory anew
+  state.written = state.config;  // reuses the existing allocation
   leave_out_unsaved(state.written, context.settings);
   if (fsync || !context.settings.power_loss) state.synced = state.written;
 }
@@ -136,7 +136,7 @@ void verify_config_with_data(Context& context) {
     changed = true;
     if (owner == kNoNode) {
       add_slot(context, context.me(), slot);
-      context.effects.note("keys of a slot without owner: claimed");
+      context.effects.note("keys in an unassigned slot: slot claimed");
     } else if (context.rule(Rule::foreign_keys_mark_importing)) {
       importing_from = owner;
       context.effects.note("keys of another node's slot: marked importing");

@@ -1,26 +1,28 @@
-// What reaches the disk and what comes back from it. nodes.conf keeps a part of what a node
-// believes; a crash loses the rest, and power loss also what was written but not synced. The text
-// of the file is written elsewhere; here the file is the value it would parse to.
+// Persistence and crash recovery. nodes.conf stores part of the local view. A crash loses the rest,
+// and a power loss also loses unsynced writes. The file is modelled as its parsed value; see
+// nodes_text.h for the text format.
 #pragma once
 
 #include "models/node/context.h"
 
 namespace slotlab::node {
 
-// What nodes.conf would hold of `config`, less what a restart cannot tell apart: handshakes, an
-// importing mark hidden by a migrating one, a current epoch that the config epochs imply.
+// Returns `config` as stored in nodes.conf, without data that cannot affect a restart: handshakes,
+// the importing state of a migrating slot, and a current epoch implied by the config epochs.
 Durable as_saved(const Durable& config, const NodeSettings& settings);
 
 // Writes nodes.conf. SOURCE: Redis 7.0.15, clusterSaveConfig in src/cluster.c.
 void save_config(Context& context, bool fsync);
 
-// The process ends: what is left is the file, the keys if they persist, and nothing else.
+// Applies a crash. Only nodes.conf and, with persist_keys, the contents of the AOF survive.
 void lose_volatile(NodeState& state, const NodeSettings& settings, sim::CrashKind kind);
 
-// Reads nodes.conf back. SOURCE: Redis 7.0.15, clusterLoadConfig in src/cluster.c.
+// Loads nodes.conf.
+// SOURCE: Redis 7.0.15, clusterLoadConfig in src/cluster.c.
 void load_config(Context& context);
 
-// Once after loading: slots that hold keys but are not mine are claimed, marked or emptied.
+// Handles slots that contain keys but are not owned by this node. Claims unassigned ones. Sets the
+// others to importing or deletes their keys, depending on the dialect.
 // SOURCE: Redis 7.0.15, verifyClusterConfigWithData in src/cluster.c.
 void verify_config_with_data(Context& context);
 

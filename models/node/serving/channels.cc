@@ -1,6 +1,6 @@
-// Publish and subscribe. A message on a channel goes to the subscribers at every node, one on a
-// sharded channel to those at the nodes of its shard. SOURCE: Redis 7.0.15, src/pubsub.c, and
-// clusterPropagatePublish in src/cluster.c.
+// Pub/Sub. A message reaches subscribers on all nodes or, for a sharded channel, on the nodes of
+// its shard.
+// SOURCE: Redis 7.0.15, src/pubsub.c, and clusterPropagatePublish in src/cluster.c.
 #include <fmt/format.h>
 #include <fnmatch.h>
 
@@ -17,7 +17,7 @@ namespace {
 
 using Kind = Subscription::Kind;
 
-// PUBLISH as it travels on the cluster bus.
+// A PUBLISH packet on the cluster bus.
 struct Published final : sim::Message {
   std::string channel, message;
   bool sharded = false;
@@ -61,7 +61,7 @@ Reply message_for(const Subscription& subscription, const Published& published) 
   return told({Reply::bulk("smessage"), channel, message});
 }
 
-// To the subscribers at this node. How many there are.
+// Delivers the message to local subscribers and returns their number.
 std::int64_t deliver(Context& context, const Published& published) {
   std::int64_t count = 0;
   for (const auto& [caller, connection] : context.memory().connections) {
@@ -105,14 +105,15 @@ constexpr Pair kPairs[] = {{"subscribe", "unsubscribe", Kind::channel},
                            {"psubscribe", "punsubscribe", Kind::pattern},
                            {"ssubscribe", "sunsubscribe", Kind::sharded}};
 
-// Those that the answer counts: sharded channels apart from all others.
+// Returns the count for a confirmation. Sharded channels are counted separately.
 std::int64_t counted(const Connection& connection, Kind kind) {
   return std::ranges::count_if(connection.subscriptions, [&](const Subscription& each) {
     return (each.kind == Kind::sharded) == (kind == Kind::sharded);
   });
 }
 
-// SUBSCRIBE, UNSUBSCRIBE and their kin: an answer for each channel, of which the last is the reply.
+// Runs any SUBSCRIBE or UNSUBSCRIBE variant. Each channel gets a confirmation; the last one is
+// returned as the reply and the others are pushed.
 Reply change(Context& context, const Words& words) {
   const std::string name = lower(words[0]);
   const auto of = std::ranges::find_if(

@@ -13,7 +13,7 @@ struct RestoreOptions {
   bool replace = false;
 };
 
-// IDLETIME and FREQ, whose numbers are checked and then forgotten: nothing is ever evicted here.
+// Validates an IDLETIME or FREQ value. It is otherwise unused, because eviction is not modelled.
 std::optional<Reply> check_number(const Words& words, std::size_t at, bool idle) {
   const auto number = read_number<std::int64_t>(words[at]);
   if (!number) return not_an_integer();

@@ -1,5 +1,5 @@
-// DUMP and RESTORE: how a key travels. The payload of a real server is a binary image with a
-// checksum; here it is the value with a mark in front, so that a payload that is none is refused.
+// DUMP and RESTORE. A real payload is binary and has a checksum. The model uses the value with a
+// fixed prefix, which is enough to reject invalid payloads.
 // SOURCE: Redis 7.0.15, dumpCommand and restoreCommand in src/cluster.c.
 #pragma once
 
@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "models/node/rows.h"
+#include "models/node/handlers.h"
 
 namespace slotlab::node {
 

@@ -1,5 +1,5 @@
-// Commands on keys of any type. Times do not run here (see Expiry): what is left of an expiry is
-// what it was set to.
+// Commands on keys of any type. TTLs do not count down (see Expiry), so TTL returns the value that
+// was set.
 #include <fmt/format.h>
 
 #include "models/node/replies.h"
@@ -11,9 +11,9 @@ namespace {
 
 using protocol::Rule;
 
-constexpr std::int64_t kDatabases = 16;  // unless a server is set up otherwise
+constexpr std::int64_t kDatabases = 16;  // the server's default
 
-// When a new expiry is set in view of the old one (7.0 and later).
+// The conditional options of EXPIRE (7.0 and later).
 struct ExpireWhen {
   bool nx = false, xx = false, gt = false, lt = false;
 };

@@ -1,4 +1,5 @@
-// Keys and what hangs on them. SOURCE: Redis 7.0.15, src/db.c and src/expire.c.
+// Key storage and expiry.
+// SOURCE: Redis 7.0.15, src/db.c and src/expire.c.
 #include "models/node/serving/keyspace.h"
 
 #include <fmt/format.h>
@@ -20,7 +21,7 @@ bool is_master(const Context& context) {
   return !context.state.config.nodes.at(context.state.config.me).replica;
 }
 
-// The file keeps what was deleted without a word to it, until a later write of that key.
+// True if unpropagated deletions must be tracked. Such a key stays in the AOF until its next write.
 bool keeps_unlogged(const Context& context) {
   return context.settings.persist_keys && context.settings.can_crash;
 }
@@ -30,7 +31,7 @@ bool has_passed(const NodeState& state, const std::string& key) {
   return at != state.expires.end() && at->second.passed;
 }
 
-// How a key lapses, as argument b of StepKind::lapses; a is its number in the order of names.
+// Values of argument b of StepKind::key_expiry. Argument a is the key's index in `expires`.
 constexpr std::uint32_t kKeyExpires = 0;
 constexpr std::uint32_t kKeyDeleted = 1;
 constexpr std::uint32_t kVolatileKeysMax = 256;
@@ -72,7 +73,7 @@ void lapse(Context& context, sim::StepCode code) {
 
 std::string lapse_text(const NodeState& state, const NodeSettings&, sim::StepCode code) {
   return fmt::format("key {} {}", lapsing_key(state, code),
-                     step_b(code) == kKeyExpires ? "expires" : "is found expired and deleted");
+                     step_b(code) == kKeyExpires ? "expires" : "is deleted by active expiry");
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-// The stages of a MIGRATE. See migrate.h.
+// The MIGRATE state machine.
 #include "models/node/serving/migrate.h"
 
 #include <fmt/format.h>
@@ -21,8 +21,8 @@ namespace {
 using protocol::Rule;
 using Phase = Migration::Phase;
 
-// Connections are told apart so that late answers of a closed one are not taken for those of the
-// next. A few numbers are enough: when one returns, the answers of its last use have been read.
+// Connection IDs distinguish late replies on a closed connection from replies on the current one. A
+// small range suffices: old replies have been consumed by the time an ID is reused.
 constexpr std::uint8_t kConnections = 8;
 
 constexpr sim::Duration kTick = sim::milliseconds(1);
@@ -31,7 +31,7 @@ struct Options {
   bool copy = false, replace = false;
   std::vector<std::string> keys;
   bool keyed = false;
-  Words auth;  // the words of the AUTH to send; empty: none
+  Words auth;  // the AUTH command to send, or empty
 };
 
 std::optional<Reply> read_options(const Context& context, const Words& words, Options& options) {
@@ -73,7 +73,7 @@ sim::ActorId actor_at(const NodeSettings& settings, const std::string& ip,
   return node == kNoNode ? sim::kNoActor : settings.directory[node].actor;
 }
 
-// The target as scenarios call it, else the address as typed.
+// Returns the target's scenario name, or host:port from the arguments if it has none.
 std::string name_at(const NodeSettings& settings, sim::ActorId actor, const Words& words) {
   for (const protocol::Identity& identity : settings.directory.identities) {
     if (identity.actor == actor) return identity.name;
@@ -104,7 +104,7 @@ void send_words(Context& context, const Migration& migration, Words words) {
   context.effects.send(migration.target, protocol::kData, std::move(message));
 }
 
-// Everything goes out in one write; the answers are read afterwards.
+// Pipelines all commands in one write.
 void send_all(Context& context) {
   Migration& migration = *context.memory().migration;
   migration.phase = Phase::reading;
@@ -121,7 +121,7 @@ void close_connection(Context& context) {
   number = static_cast<std::uint8_t>((number + 1) % kConnections);
 }
 
-// The deletions become known to replicas and file in one go, when the command ends.
+// Propagates all deletions to the replicas and the AOF together, at the end of the command.
 Reply end_with(Context& context, Reply reply) {
   Migration& migration = *context.memory().migration;
   for (const auto& [key, stored] : migration.gone) {
@@ -148,7 +148,7 @@ Reply io_error(Context& context, std::string_view doing) {
   return end_with(context, Reply::error(fmt::format("IOERR error or timeout {}", doing)));
 }
 
-// A connection that broke before any answer about a key is tried once more, with all keys.
+// Retries once, with all keys, if the connection was reset before the first reply for a key.
 std::optional<Reply> on_broken(Context& context) {
   Migration& migration = *context.memory().migration;
   if (migration.line_read || migration.retried) {
@@ -159,7 +159,7 @@ std::optional<Reply> on_broken(Context& context) {
   migration.phase = Phase::connecting;
   migration.error.clear();
   migration.greeting_failed = false;
-  context.effects.note("the connection broke; sends all once more");
+  context.effects.note("connection reset; resending all keys");
   return std::nullopt;
 }
 
@@ -170,7 +170,7 @@ void on_greeting_answer(Migration& migration, const Reply& reply) {
   if (migration.error.empty()) migration.error = reply.text;
 }
 
-// Acknowledged: the key is deleted here at once. An error: it stays.
+// Deletes an acknowledged key immediately. After an error reply the key is kept.
 void on_key_answer(Context& context, const Reply& reply) {
   Migration& migration = *context.memory().migration;
   migration.line_read = true;
@@ -186,8 +186,8 @@ void on_key_answer(Context& context, const Reply& reply) {
   }
 }
 
-// What a MIGRATE waits for. It ends with its timeout if it is sent to the node itself, which is
-// busy and cannot answer.
+// The condition on which a MIGRATE is blocked. A MIGRATE to the node itself always times out,
+// because the blocked node cannot reply.
 enum class Awaits : std::uint8_t { myself, nobody, connection, answers };
 
 Awaits awaits(const NodeState& state, const NodeSettings& settings) {
@@ -274,15 +274,15 @@ std::string migrate_text(const NodeState& state, const NodeSettings&, sim::StepC
     case StepKind::migrate_connects:
       return fmt::format("connects to {} and sends {} key(s)", target, migration.keys.size());
     case StepKind::migrate_is_refused:
-      return fmt::format("is refused a connection by {}", target);
+      return fmt::format("connection to {} is refused", target);
     case StepKind::migrate_finds_no_way:
       return fmt::format("cannot connect to {}", target);
     case StepKind::migrate_times_out:
-      return fmt::format("waits for {} in vain", target);
+      return fmt::format("times out waiting for {}", target);
     case StepKind::migrate_gives_up:
-      return fmt::format("gives up waiting for {}, though it can be reached", target);
+      return fmt::format("times out waiting for {}, although it is reachable", target);
     default:
-      return fmt::format("finds its connection to {} broken", target);
+      return fmt::format("loses its connection to {}", target);
   }
 }
 
@@ -290,7 +290,7 @@ void on_target_answer(Context& context, Sender from, const protocol::ReplyMessag
   std::optional<Migration>& migration = context.memory().migration;
   if (!migration || migration->target != from.actor || migration->phase != Phase::reading ||
       answer.connection != context.memory().data_connection) {
-    context.effects.note("the answer to a MIGRATE that is over");
+    context.effects.note("reply ignored: the MIGRATE has ended");
     return;
   }
   if (migration->greeted < migration->greeting.size()) {

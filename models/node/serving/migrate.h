@@ -1,21 +1,21 @@
-// MIGRATE as what it is: a connection to the target, one RESTORE-ASKING for each key, one answer
-// for each, and the deletion of a key as soon as its answer is read. The node is busy from the
-// command to its end and does nothing else. SOURCE: Redis 7.0.15, migrateCommand in src/cluster.c.
+// MIGRATE. The source connects to the target, sends one RESTORE-ASKING per key, and deletes each
+// key when it reads the successful reply. The source is blocked for the whole command.
+// SOURCE: Redis 7.0.15, migrateCommand in src/cluster.c.
 #pragma once
 
 #include <span>
 #include <vector>
 
-#include "models/node/rows.h"
+#include "models/node/handlers.h"
 
 namespace slotlab::node {
 
-// MIGRATE begins: raises reply_later and sets the node's migration, or answers at once (errors,
-// NOKEY).
+// The MIGRATE command. It replies immediately with an error or NOKEY, or else sets
+// VolatileState::migration and Context::reply_later.
 std::vector<CommandRow> migrate_commands();
 
-// What may come of it: steps that are possible only while there is one, and the target's messages.
-// Where these end it, they raise Context::migrated.
+// Timer and message handlers for a MIGRATE in progress. They set Context::migrate_reply when it
+// ends.
 std::span<const StepRow> migrate_steps();
 std::vector<MessageRow> migrate_messages();
 

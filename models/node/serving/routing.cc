@@ -1,4 +1,4 @@
-// The steps D1 to D15, each a line or two; see routing.h.
+// Request routing; see docs/reference/redirections.md.
 #include "models/node/serving/routing.h"
 
 #include <fmt/format.h>
@@ -14,13 +14,13 @@ namespace {
 
 using protocol::Rule;
 
-// What one pass over the keys finds out.
+// The slot state and key presence for one request.
 struct Seen {
   protocol::Slot slot = 0;
   NodeId owner = kNoNode;
   NodeId migrating_to = kNoNode;
   bool importing = false;
-  bool distinct = false;  // two different names
+  bool distinct = false;  // at least two different keys
   std::size_t existing = 0;
   std::size_t missing = 0;
 };
@@ -38,7 +38,7 @@ Reply try_again() {
   return Reply::error("TRYAGAIN Multiple keys request during rehashing of slot");
 }
 
-// Whose slots this node serves as its own: a replica of Valkey knows its master's open slots.
+// A Valkey replica knows its master's open slots but uses them only for READONLY connections.
 bool minds_open_slots(const Context& context, const Connection& connection) {
   if (!context.rule(Rule::replicas_know_open_slots)) return true;
   const NodeRecord& mine = context.state.config.nodes.at(context.me());
@@ -66,7 +66,8 @@ void look_at_open_slot(const Context& context, const RoutedRequest& request,
   }
 }
 
-// D2 and D3, which come before everything else. Nothing: the pass went through.
+// Fills `lookup`. Returns an error for an unassigned slot or cross-slot keys; these take precedence
+// over all other checks.
 std::optional<Reply> pass(const Context& context, const RoutedRequest& request,
                           const Connection& connection, Seen& seen) {
   seen.slot = protocol::key_slot(request.keys.front());
@@ -84,9 +85,9 @@ std::optional<Reply> pass(const Context& context, const RoutedRequest& request,
   return std::nullopt;
 }
 
-// D5 to D7.
+// Returns CLUSTERDOWN if the cluster state forbids the request.
 std::optional<Reply> refuse_when_down(const Context& context, const RoutedRequest& request) {
-  if (context.rule(Rule::cluster_down_checked_first)) return std::nullopt;  // made earlier
+  if (context.rule(Rule::cluster_down_checked_first)) return std::nullopt;  // see dispatch.cc
   if (context.state.memory.state_ok) return std::nullopt;
   if (request.pubsubshard) return std::nullopt;  // cluster-allow-pubsubshard-when-down yes
   if (!context.settings.reads_when_down) return cluster_down("The cluster is down");
@@ -94,7 +95,7 @@ std::optional<Reply> refuse_when_down(const Context& context, const RoutedReques
   return std::nullopt;
 }
 
-// D13.
+// True if this node replicates `owner` and may serve the request as a read.
 bool replica_serves(const Context& context, const RoutedRequest& request,
                     const Connection& connection, NodeId owner) {
   const NodeRecord& mine = context.state.config.nodes.at(context.me());
@@ -113,27 +114,27 @@ bool may_migrate_here(const Context& context) {
 
 std::optional<Reply> route(const Context& context, const RoutedRequest& request,
                            const Connection& connection) {
-  if (request.keys.empty()) return std::nullopt;  // D4
+  if (request.keys.empty()) return std::nullopt;
   Seen seen;
   if (auto refused = pass(context, request, connection, seen)) return refused;
   if (auto refused = refuse_when_down(context, request)) return refused;
   const bool migrating = seen.migrating_to != kNoNode;
   if ((migrating || seen.importing) && request.migrate && may_migrate_here(context)) {
-    return std::nullopt;  // D8
+    return std::nullopt;  // MIGRATE runs locally on an open slot
   }
-  if (migrating && seen.missing > 0) {  // D9, D10
+  if (migrating && seen.missing > 0) {
     const bool some = seen.existing > 0 && context.rule(Rule::ask_with_missing_keys_tryagain);
     if (some) return try_again();
-    if (seen.migrating_to == context.me()) return std::nullopt;  // marked as moving to itself
+    if (seen.migrating_to == context.me()) return std::nullopt;  // migrating to itself
     return redirect(context, "ASK", seen.slot, seen.migrating_to);
   }
-  if (seen.importing && (connection.asking || request.asking_flag)) {  // D11, D12
+  if (seen.importing && (connection.asking || request.asking_flag)) {
     if (seen.distinct && seen.missing > 0) return try_again();
     return std::nullopt;
   }
   if (replica_serves(context, request, connection, seen.owner)) return std::nullopt;
-  if (seen.owner == context.me()) return std::nullopt;       // D14
-  return redirect(context, "MOVED", seen.slot, seen.owner);  // D15
+  if (seen.owner == context.me()) return std::nullopt;
+  return redirect(context, "MOVED", seen.slot, seen.owner);
 }
 
 }  // namespace slotlab::node

@@ -1,5 +1,5 @@
-// What a node tells about itself and its data set as a whole. SOURCE: Redis 7.0.15, src/server.c,
-// src/db.c, src/config.c and src/replication.c.
+// Commands on the server and its whole data set.
+// SOURCE: Redis 7.0.15, src/server.c, src/db.c, src/config.c and src/replication.c.
 #include <fmt/format.h>
 #include <fnmatch.h>
 
@@ -40,7 +40,7 @@ Reply flush(Context& context, const Words& words) {
 struct ScanOptions {
   const std::string* pattern = nullptr;
   std::size_t count = 10;
-  bool strings = true;  // TYPE asks for them; there are no others
+  bool strings = true;  // false if TYPE selects another type, which matches no key
 };
 
 std::optional<Reply> read_options(const Words& words, ScanOptions& options) {
@@ -63,8 +63,7 @@ std::optional<Reply> read_options(const Words& words, ScanOptions& options) {
   return std::nullopt;
 }
 
-// The cursor is the slot class to go on from, so that a key that stays is met whatever else
-// changes.
+// The cursor is the next slot class, so a key that exists throughout the scan is always returned.
 Reply scan(Context& context, const Words& words) {
   const auto cursor = read_digits<std::uint64_t>(words[1]);
   if (!cursor) return err("invalid cursor");
@@ -121,7 +120,7 @@ std::string server_text(const Context& context) {
                      context.settings.directory[context.me()].port);
 }
 
-// The sections that tools and clients read something from.
+// An INFO section. Only those that tools and clients read are modelled.
 struct Section {
   std::string_view name;
   std::string (*text)(const Context&);
@@ -169,7 +168,7 @@ Reply role(Context& context, const Words&) {
       {Reply::bulk("master"), Reply::integer(offset), Reply::array(std::move(replicas))});
 }
 
-// The settings that a scenario has, and those by which tools tell whether anything is saved.
+// Reports the scenario's settings and those that tools use to detect persistence.
 Reply config_get(Context& context, const Words& words) {
   const NodeSettings& settings = context.settings;
   const auto yes_or_no = [](bool on) { return std::string(on ? "yes" : "no"); };
@@ -202,7 +201,7 @@ Reply blocking_pop(Context& context, const Words& words) {
     if (read_key(context, words[i]) == nullptr) continue;
     return Reply::error("WRONGTYPE Operation against a key holding the wrong kind of value");
   }
-  return err(fmt::format("{} would wait here, which is not modelled", words[0]));
+  return err(fmt::format("{} would block, which is not modelled", words[0]));
 }
 
 }  // namespace

@@ -1,5 +1,5 @@
-// Who is at the other end of a connection, and how the two talk. SOURCE: Redis 7.0.15,
-// src/networking.c, src/server.c and src/acl.c.
+// Connection setup: authentication, protocol version and client identity.
+// SOURCE: Redis 7.0.15, src/networking.c, src/server.c and src/acl.c.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -12,7 +12,7 @@ namespace {
 
 Connection& session_of(Context& context) { return context.memory().connections[context.caller]; }
 
-// A subscriber of version 2 is answered as if it were a message.
+// A RESP2 subscriber receives the reply in Pub/Sub message format.
 Reply ping(Context& context, const Words& words) {
   if (words.size() > 2) return wrong_number_of_arguments(lower(words[0]));
   const Connection& connection = session_of(context);
@@ -30,7 +30,7 @@ Reply select(Context& context, const Words& words) {
   return *number == 0 ? Reply::ok() : err(say(context, protocol::Text::other_database));
 }
 
-// No server here has a password, and none has a user besides the usual one.
+// Model nodes have only the default user, with no password.
 Reply log_in(std::string_view user) {
   if (user == "default") return Reply::ok();
   return Reply::error("WRONGPASS invalid username-password pair or user is disabled.");
@@ -105,7 +105,7 @@ Reply client_id(Context& context, const Words&) {
   return Reply::integer(context.caller.connection);
 }
 
-// What library it is: nobody here asks.
+// Accepts and discards the library name and version.
 Reply client_set_info(Context&, const Words& words) {
   if (same_word(words[2], "LIB-NAME") || same_word(words[2], "LIB-VER")) return Reply::ok();
   return err(fmt::format("Unrecognized option '{}'", words[2]));

@@ -1,4 +1,4 @@
-// Strings. A value is kept as its bytes; numbers are numbers only while a command counts with them.
+// String commands. Values are stored as bytes and parsed as integers on demand.
 #include <fmt/format.h>
 
 #include <limits>
@@ -20,13 +20,12 @@ Reply value_reply(const std::string* value) {
   return value == nullptr ? Reply::nil() : Reply::bulk(*value);
 }
 
-// What the words after key and value of a SET ask for.
 struct SetOptions {
   bool nx = false, xx = false, keep_ttl = false, get = false;
   std::optional<std::uint64_t> ttl_ms;
 };
 
-// The time of EX or PX in milliseconds, or the error.
+// Parses the EX or PX value into options.ttl_ms, or returns an error reply.
 std::optional<Reply> read_ttl(const Context& context, const std::string& word, bool seconds,
                               SetOptions& options) {
   const auto number = read_number<std::int64_t>(word);
@@ -64,7 +63,7 @@ std::optional<Reply> read_options(const Context& context, const Words& words, Se
   return ttl_at ? read_ttl(context, words[*ttl_at], seconds, options) : std::nullopt;
 }
 
-// The difference that INCR and its kin ask for, or the error.
+// Stores the signed increment of INCR, DECR, INCRBY or DECRBY in `out`, or returns an error reply.
 std::optional<Reply> read_difference(const Words& words, std::int64_t& out) {
   const std::string name = lower(words[0]);
   out = 1;

@@ -1,19 +1,19 @@
-title: A master dies and has a healthy replica
-teaches: A search bound must not be reported as a failover that never happens.
+title: A master with a healthy replica fails permanently
+description: An exhausted election bound must not be reported as a liveness violation.
 dialect: redis-7.2
 
 cluster:
-  A: {slots: [7, home]}
-  B: {slots: [home]}
-  C: {slots: [home]}
-  A1: {replica of: A}
+  A: {slots: [7, anchor]}
+  B: {slots: [anchor]}
+  C: {slots: [anchor]}
+  A1: {replica-of: A}
 
-servers: {failure detection: on}
+servers: {failure-detection: true}
 
 faults:
   - {crash: A, restart: never}
 
 check:
-  eventually always: [owned]
+  eventually-always: [slot-has-owner]
 
-expect: {owned: holds}
+expect: {slot-has-owner: holds}

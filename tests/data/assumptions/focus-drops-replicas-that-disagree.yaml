@@ -1,24 +1,24 @@
-title: A dead master's slot is reassigned at the masters only
-teaches: Replicas that are left out can disagree forever.
+title: A failed master's slot is reassigned on the masters only
+description: Replicas that bystander reduction would prune can disagree indefinitely.
 dialect: [redis-7.2, redis-8, valkey-9]
 
 cluster:
-  A: {slots: [home]}
-  B: {slots: [home]}
-  C: {slots: [7, home]}
-  A1: {replica of: A}
-  B1: {replica of: B}
+  A: {slots: [anchor]}
+  B: {slots: [anchor]}
+  C: {slots: [7, anchor]}
+  A1: {replica-of: A}
+  B1: {replica-of: B}
 
 operator:
-  fair: on
+  fair: true
   steps:
     - {step: 1, to: A, send: CLUSTER SETSLOT 7 NODE A}
     - {step: 2, to: B, send: CLUSTER SETSLOT 7 NODE A}
 
 faults:
-  - {crash: C, restart: never, before step: 1}
+  - {crash: C, restart: never, before-step: 1}
 
 check:
-  leads to: [{crashed: agreed}]
+  leads-to: [{crashed: views-agree}]
 
-expect: {crashed leads to agreed: violated}
+expect: {crashed leads to views-agree: violated}

@@ -1,11 +1,11 @@
-title: A takeover at a source with the greatest epoch
-teaches: The order of the initial epochs is an assumption too.
+title: Failover of a source that has the highest config epoch
+description: A verdict can depend on the order of the initial config epochs.
 dialect: redis-7.2
 
 cluster:
-  A: {epoch: 3, slots: [7, home]}
-  B: {epoch: 2, slots: [home]}
-  A1: {replica of: A}
+  A: {epoch: 3, slots: [7, anchor]}
+  B: {epoch: 2, slots: [anchor]}
+  A1: {replica-of: A}
 
 operator:
   steps:
@@ -14,7 +14,7 @@ operator:
     - {step: 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
     - {step: over, to: A1, send: CLUSTER FAILOVER TAKEOVER}
 
-network: {silent: [A1]}
+network: {suppress-heartbeats: [A1]}
 
 check:
   always: [one-owner]

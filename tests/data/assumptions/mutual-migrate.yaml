@@ -1,17 +1,17 @@
 title: Two nodes MIGRATE to each other
-teaches: Both block until MIGRATE times out, which real servers always do.
+description: Both nodes block until MIGRATE times out, as it always does on real servers.
 cluster:
-  A: {slots: [12182, home], keys: {12182: [foo]}}
-  B: {slots: [5061, home], keys: {5061: [bar]}}
+  A: {slots: [12182, anchor], keys: {12182: [foo]}}
+  B: {slots: [5061, anchor], keys: {5061: [bar]}}
 views:
   A: {migrating: {12182: B}, importing: {5061: B}}
   B: {migrating: {5061: A}, importing: {12182: A}}
 operators:
   first:
-    fair: on
-    steps: [{step: 1, move keys: 12182, from: A, to: B}]
+    fair: true
+    steps: [{step: 1, migrate-keys: 12182, from: A, to: B}]
   second:
-    fair: on
-    steps: [{step: 2, move keys: 5061, from: B, to: A}]
-check: {eventually always: [procedure-ends]}
-expect: {procedure-ends: holds}
+    fair: true
+    steps: [{step: 2, migrate-keys: 5061, from: B, to: A}]
+check: {eventually-always: [procedure-terminates]}
+expect: {procedure-terminates: holds}

@@ -1,11 +1,11 @@
-title: A takeover at the source, with nobody silent
-teaches: A restriction that decides the verdict belongs in the verdict.
+title: Failover of the source with all heartbeats enabled
+description: A verdict must state the restrictions that it depends on.
 dialect: redis-7.0
 
 cluster:
-  A: {epoch: 2, slots: [7, home]}
-  B: {epoch: 1, slots: [home]}
-  A1: {replica of: A}
+  A: {epoch: 2, slots: [7, anchor]}
+  B: {epoch: 1, slots: [anchor]}
+  A1: {replica-of: A}
 
 operator:
   steps:
@@ -14,6 +14,6 @@ operator:
     - {step: force, to: A1, send: CLUSTER FAILOVER TAKEOVER}
 
 check:
-  always: [owned]
+  always: [slot-has-owner]
 
-expect: {owned: violated}
+expect: {slot-has-owner: violated}

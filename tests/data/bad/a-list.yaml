@@ -1,2 +1,2 @@
 - title: x
-- teaches: y
+- description: y

@@ -1,9 +1,9 @@
 title: t
-teaches: t
+description: t
 cluster:
   A: {slots: [7, 1-3], keys: {7: ["k{41432}"]}}
   B: {}
 clients:
   sessions: {c: {program: [MSET k 1 l]}}
-check: {always: [owned]}
-expect: {owned: holds}
+check: {always: [slot-has-owner]}
+expect: {slot-has-owner: holds}

@@ -1,10 +1,10 @@
 title: t
-teaches: t
+description: t
 cluster:
   A: {slots: [7, 1-3], keys: {7: ["k{41432}"]}}
   B: {}
 clients:
-  redirects at most: 101
+  max-redirects: 101
   sessions: {c: {program: [GET k]}}
-check: {always: [owned]}
-expect: {owned: holds}
+check: {always: [slot-has-owner]}
+expect: {slot-has-owner: holds}

@@ -1,1 +1,1 @@
-{title: "Übel €", teaches: x, wat: 1}
+{title: "Übel €", description: x, wat: 1}

@@ -1,18 +1,18 @@
 title: A bad file
-teaches: What the error says.
+description: Invalid input for the loader tests.
 dialect: redis-7.0
 cluster:
-  A: {epoch: 1, slots: [7, home]}
-  B: {epoch: 2, slots: [home]}
-  C: {epoch: 3, slots: [home]}
+  A: {epoch: 1, slots: [7, anchor]}
+  B: {epoch: 2, slots: [anchor]}
+  C: {epoch: 3, slots: [anchor]}
 operator:
   steps:
     - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
     - {step: 2, to: A, send: CLUSTER SETSLOT 7 MIGRATING B}
-    - {step: 3, move keys: 7, from: A, to: B}
+    - {step: 3, migrate-keys: 7, from: A, to: B}
     - {step: 4, to: B, send: CLUSTR SETSLOT 7 NODE B}
 faults:
-  - {crash: B, restart: any time}
+  - {crash: B, restart: anytime}
 check:
-  always: [owned]
-expect: {owned: holds}
+  always: [slot-has-owner]
+expect: {slot-has-owner: holds}

@@ -1,8 +1,8 @@
 title: t
-teaches: t
+description: t
 cluster:
   A: {slots: [7, 1-3], keys: {7: ["k{41432}"]}}
   B: {}
 operator: {tool: fix 7.0, slots: 2}
-check: {always: [owned]}
-expect: {owned: holds}
+check: {always: [slot-has-owner]}
+expect: {slot-has-owner: holds}

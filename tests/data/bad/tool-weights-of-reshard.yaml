@@ -1,8 +1,8 @@
 title: t
-teaches: t
+description: t
 cluster:
   A: {slots: [7, 1-3], keys: {7: ["k{41432}"]}}
   B: {}
 operator: {tool: reshard 7.0, slot: 7, from: A, to: B, weights: {A: 1}}
-check: {always: [owned]}
-expect: {owned: holds}
+check: {always: [slot-has-owner]}
+expect: {slot-has-owner: holds}

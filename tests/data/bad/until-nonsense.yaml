@@ -1,10 +1,10 @@
 title: t
-teaches: t
+description: t
 cluster:
   A: {slots: [7, 1-3], keys: {7: ["k{41432}"]}}
   B: {}
 operator:
   steps:
     - {step: 1, to: A, send: CLUSTER COUNTKEYSINSLOT 7, until: it rains}
-check: {always: [owned]}
-expect: {owned: holds}
+check: {always: [slot-has-owner]}
+expect: {slot-has-owner: holds}

@@ -1,9 +1,9 @@
 title: Bad
-teaches: Nothing.
+description: Nothing.
 cluster:
-  A: {epoch: 1, slots: [7, home]}
-  B: {epoch: 2, slots: [home]}
+  A: {epoch: 1, slots: [7, anchor]}
+  B: {epoch: 2, slots: [anchor]}
 views:
   A: {epochs: {A: 3}}
-check: {always: [owned]}
-expect: {owned: holds}
+check: {always: [slot-has-owner]}
+expect: {slot-has-owner: holds}

@@ -1,12 +1,12 @@
 title: A bad file
-teaches: What the error says.
+description: Invalid input for the loader tests.
 dialect: redis-7.0
 cluster:
-  A: {epoch: 1, slots: [7, home]}
-  B: {epoch: 2, slots: [home]}
-  C: {epoch: 3, slots: [home]}
+  A: {epoch: 1, slots: [7, anchor]}
+  B: {epoch: 2, slots: [anchor]}
+  C: {epoch: 3, slots: [anchor]}
 faults:
-  - {crash: B, after step: 4}
+  - {crash: B, after-step: 4}
 check:
-  always: [owned]
-expect: {owned: holds}
+  always: [slot-has-owner]
+expect: {slot-has-owner: holds}

@@ -1,32 +1,32 @@
 title: One operator
-teaches: The keys of its steps, and what nodes and clients may have.
+description: Covers step, server and client options.
 cluster:
-  A: {slots: [7, home], keys: {7: 1}}
-  B: {slots: [home]}
-  C: {slots: [home]}
+  A: {slots: [7, anchor], keys: {7: 1}}
+  B: {slots: [anchor]}
+  C: {slots: [anchor]}
 views:
   A: {unknown: [C]}
-servers: {allow reads when down: on, slow targets: 1}
+servers: {allow-reads-when-down: true, max-migrate-timeouts: 1}
 operator:
-  may stop: on
-  fair: on
-  on no answer: retry
-  retries: any number
+  may-abort: true
+  fair: true
+  on-no-reply: retry
+  retries: unlimited
   steps:
-    - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A, on no answer: stop, retries: 2}
+    - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A, on-no-reply: stop, retries: 2}
     - {step: 2, to: B, send: CLUSTER INFO, until: "contains cluster_state:ok", if: 1 succeeded}
-    - {step: 3, move keys: 7, from: A, to: B, replace: on}
+    - {step: 3, migrate-keys: 7, from: A, to: B, replace: true}
 clients:
-  shared connection: on
-  redirects at most: 3
-  moved at most: 4
+  shared-connection: true
+  max-redirects: 3
+  max-moved: 4
   sessions:
     c:
-      policy: {like: careful, asking: on, asking together: on, map on ask: on, map on moved: on,
-               refresh on moved: on, sticky: on, follows unknown: on, resends: on, attempts: 2}
+      policy: {extends: careful, asking: true, pipeline-asking: true, map-on-ask: true, map-on-moved: true,
+               refresh-on-moved: true, sticky: true, follows-unknown: true, resends: true, attempts: 2}
       map: {7: A}
-      asks: [A, B]
-      reads from: C
+      seed-nodes: [A, B]
+      reads-from: C
       program: [GET k, [GET k, GET k], {transaction: [SET k 1]}, {batch: [GET k, GET m]}]
-check: {always: [owned]}
-expect: {owned: holds}
+check: {always: [slot-has-owner]}
+expect: {slot-has-owner: holds}

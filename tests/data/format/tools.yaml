@@ -1,12 +1,12 @@
 title: Tools that choose slots
-teaches: Their keys.
+description: Covers the options of each tool.
 cluster:
   A: {slots: [1-3]}
   B: {slots: [4]}
 operators:
-  spread: {tool: rebalance 7.0, weights: {A: 1, B: 2}, threshold: 5, use empty masters: on, replace: on}
+  spread: {tool: rebalance 7.0, weights: {A: 1, B: 2}, threshold: 5, use-empty-masters: true, replace: true}
   move: {tool: reshard 7.0, slots: 1, from: [A], to: B}
-  mend: {tool: fix 7.0, slot: 4, with unreachable masters: on, search multiple owners: on}
+  repair: {tool: fix 7.0, slot: 4, with-unreachable-masters: true, search-multiple-owners: true}
   control: {tool: controller 7.0, slot: 4, from: B, to: A}
-check: {always: [owned]}
-expect: {owned: holds}
+check: {always: [slot-has-owner]}
+expect: {slot-has-owner: holds}

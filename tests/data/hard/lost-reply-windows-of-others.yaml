@@ -1,6 +1,6 @@
-title: Answers lost while somebody else is at work
-teaches: nothing, the checker must not fail
-cluster: {A: {slots: [7, home]}, B: {slots: [3300, home]}}
+title: Dropped replies in the step windows of another operator
+description: Regression test. The checker must finish without an internal error.
+cluster: {A: {slots: [7, anchor]}, B: {slots: [3300, anchor]}}
 operators:
   first:
     steps:
@@ -13,8 +13,8 @@ clients:
   sessions:
     c: {map: {3300: B}, program: ["SET {b}1 x", "GET {b}1"]}
 faults:
-  - {lose reply: clients, between steps: [1, 2]}
-  - {lose reply: second, after step: 2}
-  - {lose reply: any, before step: 3}
-check: {always: [owned, keys-safe]}
-expect: {owned: holds, keys-safe: holds}
+  - {drop-reply: clients, between-steps: [1, 2]}
+  - {drop-reply: second, after-step: 2}
+  - {drop-reply: any, before-step: 3}
+check: {always: [slot-has-owner, no-lost-writes]}
+expect: {slot-has-owner: holds, no-lost-writes: holds}

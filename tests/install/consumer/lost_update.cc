@@ -1,5 +1,5 @@
-// Two processes count up one number without a lock: each reads it, adds one, and writes it back. A
-// model of one's own, searched with nothing but what was installed.
+// A custom model, checked using only the installed package. Two processes increment a shared
+// counter without a lock: each reads it, adds one and writes it back.
 #include <array>
 #include <cstdint>
 #include <cstdio>
@@ -29,7 +29,7 @@ class LostUpdate {
 
   std::vector<State> initial_states() const { return {State{first_, {}}}; }
 
-  // What can happen: either process takes its next step.
+  // Either process can take its next step.
   template <class Emit>
   void successors(const State& now, Emit&& emit) const {
     for (std::uint32_t i = 0; i < now.processes.size(); ++i) {
@@ -40,7 +40,7 @@ class LostUpdate {
         process = {has_read, now.number};
       } else {
         next.number = process.read + 1;
-        process = {is_done, 0};  // forget what is of no use: fewer states
+        process = {is_done, 0};  // reset the dead variable to reduce the state count
       }
       emit(sim::Action{i}, next);
     }

@@ -1,5 +1,5 @@
-// How a client of each policy goes on after each kind of answer. The nodes are the test: it sees
-// what is sent to whom, and answers.
+// Tests how each client policy handles each kind of reply. The test acts as the nodes: it inspects
+// the requests and supplies the replies.
 #include "models/client/client.h"
 
 #include <gtest/gtest.h>
@@ -24,7 +24,7 @@ Policy named(const std::string& name) { return policy_named(name).value(); }
 Item one(Words words) { return {.kind = Item::Kind::commands, .commands = {std::move(words)}}; }
 const Item kGet = one({"GET", "{b}1"});
 
-// One session against nodes A, B and C. Its map names A for the slot of {b}, unless told otherwise.
+// One session with nodes A, B and C. By default, its slot map assigns the slot of {b} to A.
 class Talk {
  public:
   explicit Talk(Policy policy, std::vector<Item> program = {kGet, kGet}, bool with_map = true,
@@ -47,7 +47,7 @@ class Talk {
     clients_ = std::make_unique<Clients>(std::make_shared<const ClientsSpec>(std::move(spec)));
   }
 
-  // Takes the step whose text begins so, and gives what goes out in that one event.
+  // Takes the step whose label starts with `prefix` and returns the requests sent in that event.
   std::vector<std::string> takes(const std::string& begins) {
     std::vector<sim::EnabledStep> enabled_steps;
     clients_->enabled_steps(enabled_steps);
@@ -64,7 +64,7 @@ class Talk {
   }
   std::vector<std::string> sends() { return takes("c -> "); }
 
-  // The first unanswered request is answered; what the client sends at once because of it.
+  // Replies to the oldest outstanding request and returns the requests sent in the same event.
   std::vector<std::string> answered(Reply reply) {
     const auto [node, connection] = open_.front();
     open_.pop_front();
@@ -87,7 +87,7 @@ class Talk {
     clients_->no_answer(node, request, effects);
   }
 
-  // On A's connection of that number, whatever it is asked now.
+  // Delivers a reply from A on the given connection, regardless of the outstanding requests.
   void comes_late(Reply reply, std::uint8_t connection) {
     protocol::ReplyMessage message;
     message.reply = std::move(reply);
@@ -118,7 +118,7 @@ const Sent kToA = {"A: GET {b}1"}, kToB = {"B: GET {b}1"}, kToC = {"C: GET {b}1"
 const Sent kAskingToB = {"B: ASKING", "B: GET {b}1"};
 const Reply kV0 = Reply::bulk("v0");
 
-TEST(Client, GoesWhereItsMapSaysAndEnds) {
+TEST(Client, RoutesBySlotMapAndFinishes) {
   Talk talk(named("careful"));
   EXPECT_EQ(talk.sends(), kToA);
   talk.answered(kV0);
@@ -130,7 +130,7 @@ TEST(Client, GoesWhereItsMapSaysAndEnds) {
   EXPECT_EQ(talk.session().most_redirects, 0);
 }
 
-TEST(Client, MovedChangesTheMap) {
+TEST(Client, MovedUpdatesSlotMap) {
   Talk talk(named("careful"));
   talk.sends();
   talk.fails(kMovedToB);
@@ -140,7 +140,7 @@ TEST(Client, MovedChangesTheMap) {
   EXPECT_EQ(talk.session().most_redirects, 1);
 }
 
-TEST(Client, AskIsForOneCommand) {
+TEST(Client, AskAppliesToOneCommand) {
   Talk talk(named("careful"));
   talk.sends();
   talk.fails(kAskB);
@@ -150,15 +150,15 @@ TEST(Client, AskIsForOneCommand) {
   EXPECT_EQ(talk.sends(), kToA);
 }
 
-TEST(Client, NoAskingLeavesItOut) {
+TEST(Client, NoAskingPolicyOmitsAsking) {
   Talk talk(named("no-asking"));
   talk.sends();
   talk.fails(kAskB);
   EXPECT_EQ(talk.sends(), kToB);
 }
 
-TEST(Client, AskingApartIsAnEventOfItsOwn) {
-  Talk talk(named("asking-apart"));
+TEST(Client, SendsUnpipelinedAskingInSeparateEvent) {
+  Talk talk(named("unpipelined-asking"));
   talk.sends();
   talk.fails(kAskB);
   EXPECT_EQ(talk.sends(), Sent{"B: ASKING"});
@@ -166,7 +166,7 @@ TEST(Client, AskingApartIsAnEventOfItsOwn) {
   EXPECT_EQ(talk.sends(), kToB);
 }
 
-TEST(Client, MapOnAskTakesItForMoved) {
+TEST(Client, MapOnAskPolicyTreatsAskAsMoved) {
   Talk talk(named("map-on-ask"));
   talk.sends();
   talk.fails(kAskB);
@@ -176,7 +176,7 @@ TEST(Client, MapOnAskTakesItForMoved) {
   EXPECT_EQ(talk.sends(), kToB);
 }
 
-TEST(Client, StickyStaysWhereItWasSent) {
+TEST(Client, StickyPolicyStaysOnRedirectionTarget) {
   for (const char* name : {"redisc", "redis-cli"}) {
     Talk talk(named(name));
     talk.sends();
@@ -188,7 +188,7 @@ TEST(Client, StickyStaysWhereItWasSent) {
   }
 }
 
-TEST(Client, RedisCliLearnsNothing) {
+TEST(Client, RedisCliDoesNotUpdateSlotMap) {
   Talk redis_cli(named("redis-cli"));
   redis_cli.sends();
   redis_cli.fails(kMovedToC);
@@ -200,19 +200,19 @@ TEST(Client, RedisCliLearnsNothing) {
   EXPECT_EQ(redisc.session().map.at(3300), 2);
 }
 
-TEST(Client, KnownNodesOnlyFollowsNobodyElse) {
+TEST(Client, KnownNodesOnlyPolicyIgnoresUnknownTarget) {
   Talk talk(named("known-nodes-only"));
   talk.sends();
   talk.fails(kMovedToB);
   EXPECT_EQ(talk.sends(), kToA);
 }
 
-// What CLUSTER SLOTS says.
+// A CLUSTER SLOTS reply that assigns all slots to C.
 const Reply kAllAtC = Reply::array({Reply::array(
     {Reply::integer(0), Reply::integer(16383),
      Reply::array({Reply::bulk("127.0.0.1"), Reply::integer(7003), Reply::bulk("id")})})});
 
-TEST(Client, RefreshingAsksForTheWholeMap) {
+TEST(Client, RefreshingPolicyReloadsSlotMap) {
   Talk talk(named("refreshing"));
   talk.sends();
   talk.fails(kMovedToB);
@@ -222,14 +222,14 @@ TEST(Client, RefreshingAsksForTheWholeMap) {
   EXPECT_FALSE(talk.session().refresh_due);
 }
 
-TEST(Client, WithoutAMapItAsksFirst) {
+TEST(Client, LoadsMissingSlotMapFirst) {
   Talk talk(named("careful"), {kGet}, false);
   EXPECT_EQ(talk.takes("c -> B: CLUSTER SLOTS"), Sent{"B: CLUSTER SLOTS"});
-  talk.answered(Reply::array({}));  // nothing is owned
+  talk.answered(Reply::array({}));  // No slot is assigned.
   EXPECT_TRUE(talk.session().map.empty());
 }
 
-TEST(Client, TryAgainStartsOverFromTheMap) {
+TEST(Client, RetriesFromSlotMapAfterTryAgain) {
   Talk talk(named("careful"), {one({"MGET", "{b}1", "{b}2"})});
   talk.sends();
   talk.fails(kAskB);
@@ -239,7 +239,7 @@ TEST(Client, TryAgainStartsOverFromTheMap) {
   EXPECT_EQ(talk.sends(), Sent{"A: MGET {b}1 {b}2"});
 }
 
-TEST(Client, GivesUpWhenItsAttemptsAreSpent) {
+TEST(Client, FailsAfterMaxAttempts) {
   Talk talk(named("careful"), {kGet});
   for (int i = 0; i < 5; ++i) {
     EXPECT_EQ(talk.sends(), kToA) << i;
@@ -249,7 +249,7 @@ TEST(Client, GivesUpWhenItsAttemptsAreSpent) {
   EXPECT_EQ(talk.session().errors, 1);
 }
 
-TEST(Client, WithAnyNumberOfAttemptsItNeverGivesUp) {
+TEST(Client, KeepsRetryingWithUnlimitedAttempts) {
   Policy patient = named("careful");
   patient.sends_max = 0;
   Talk talk(patient, {kGet});
@@ -257,10 +257,10 @@ TEST(Client, WithAnyNumberOfAttemptsItNeverGivesUp) {
     ASSERT_EQ(talk.sends(), i % 2 == 0 ? kToA : kToB) << i;
     talk.fails(i % 2 == 0 ? kMovedToB : "MOVED 3300 127.0.0.1:7001");
   }
-  EXPECT_EQ(talk.session().most_redirects, 101);  // one more than the bound, however many
+  EXPECT_EQ(talk.session().most_redirects, 101);  // Saturates at the bound + 1.
 }
 
-TEST(Client, OtherErrorsEndTheCommand) {
+TEST(Client, DoesNotRetryOtherErrors) {
   Talk talk(named("careful"), {kGet});
   talk.sends();
   talk.fails("ERR unknown");
@@ -268,13 +268,13 @@ TEST(Client, OtherErrorsEndTheCommand) {
   EXPECT_EQ(talk.session().errors, 1);
 }
 
-TEST(Client, ALostAnswerEndsTheCommandUnlessItResends) {
+TEST(Client, RetriesLostReplyOnlyWithResendingPolicy) {
   Talk careful(named("careful"), {one({"SET", "{b}1", "x"}), kGet});
   careful.sends();
   careful.is_lost();
   EXPECT_EQ(careful.session().errors, 1);
   EXPECT_EQ(careful.sends(), kToA);
-  careful.answered(Reply::bulk("x"));  // it may have been executed
+  careful.answered(Reply::bulk("x"));  // The SET may have been executed.
   EXPECT_FALSE(careful.broken());
   Talk resending(named("resending"), {one({"SET", "{b}1", "x"})});
   resending.sends();
@@ -282,19 +282,19 @@ TEST(Client, ALostAnswerEndsTheCommandUnlessItResends) {
   EXPECT_EQ(resending.sends(), Sent{"A: SET {b}1 x"});
 }
 
-TEST(Client, WhatComesLateOnABrokenConnectionIsNobodys) {
+TEST(Client, IgnoresLateReplyOnDroppedConnection) {
   Talk talk(named("resending"), {one({"SET", "{b}1", "x"})});
   talk.sends();
   talk.is_lost();
   EXPECT_EQ(talk.sends(), Sent{"A: SET {b}1 x"});
-  talk.comes_late(Reply::error("ERR of the first"), 0);
+  talk.comes_late(Reply::error("ERR late reply to the first attempt"), 0);
   EXPECT_FALSE(talk.ended());
   talk.answered(Reply::ok());
   EXPECT_TRUE(talk.ended());
   EXPECT_EQ(talk.session().errors, 0);
 }
 
-TEST(Client, ALostAnswerTakesThePipelineWithIt) {
+TEST(Client, LostReplyFailsWholePipeline) {
   Talk talk(
       named("careful"),
       {{.kind = Item::Kind::commands, .commands = {{"GET", "{b}1"}, {"SET", "{b}1", "x"}}}, kGet});
@@ -304,7 +304,7 @@ TEST(Client, ALostAnswerTakesThePipelineWithIt) {
   EXPECT_EQ(talk.session().item, 1);
 }
 
-TEST(Client, APipelineResendsOnlyWhatWasRedirected) {
+TEST(Client, PipelineRetriesOnlyRedirectedCommands) {
   Talk talk(named("careful"),
             {{.kind = Item::Kind::commands, .commands = {{"GET", "{b}1"}, {"SET", "{b}2", "x"}}}});
   EXPECT_EQ(talk.sends(), (Sent{"A: GET {b}1", "A: SET {b}2 x"}));
@@ -324,17 +324,18 @@ TEST(Client, ReadsGoToTheReplicaFirstAndWritesToTheMaster) {
   talk.answered(Reply::ok());
   EXPECT_EQ(talk.sends(), (Sent{"C: READONLY", "C: GET {b}1"}));
   talk.answered(Reply::ok());
-  talk.answered(kV0);  // which the replica still holds
+  talk.answered(kV0);  // The replica returns a stale value.
   EXPECT_TRUE(talk.broken());
 }
 
-TEST(Client, ABatchGoesToEachNodeWhatIsForIt) {
+TEST(Client, SplitsBatchByNode) {
   const std::vector<Words> commands = {{"GET", "{b}1"}, {"GET", "foo"}, {"SET", "{b}2", "x"}};
   Talk talk(named("careful"), {{.kind = Item::Kind::batch, .commands = commands}});
   EXPECT_EQ(talk.sends(), (Sent{"A: GET {b}1", "A: SET {b}2 x"}));
   talk.answered(kV0);
   talk.fails(kAskB);
-  EXPECT_EQ(talk.takes("c -> B: CLUSTER"), Sent{"B: CLUSTER SLOTS"});  // who has foo's?
+  // The slot of foo is not in the map.
+  EXPECT_EQ(talk.takes("c -> B: CLUSTER"), Sent{"B: CLUSTER SLOTS"});
   talk.answered(kAllAtC);
   EXPECT_EQ(talk.sends(), Sent{"C: GET foo"});
   talk.answered(Reply::nil());
@@ -344,7 +345,7 @@ TEST(Client, ABatchGoesToEachNodeWhatIsForIt) {
   EXPECT_TRUE(talk.ended());
 }
 
-TEST(Client, ATransactionIsSentAgainAsAWhole) {
+TEST(Client, RetriesWholeTransaction) {
   Talk talk(named("careful"),
             {{.kind = Item::Kind::transaction, .commands = {{"SET", "{b}1", "x"}}}});
   EXPECT_EQ(talk.sends(), Sent{"A: MULTI"});
@@ -362,7 +363,7 @@ TEST(Client, ATransactionIsSentAgainAsAWhole) {
   EXPECT_FALSE(talk.broken());
 }
 
-TEST(Client, AnAnswerThatNothingExplainsBreaksTheHistory) {
+TEST(Client, DetectsNonLinearizableReply) {
   Talk talk(named("careful"), {kGet});
   talk.sends();
   talk.answered(Reply::bulk("never written"));

@@ -1,4 +1,4 @@
-// The judge on short histories whose verdict is plain.
+// Tests the linearizability checker on histories with known verdicts.
 #include "models/client/history.h"
 
 #include <gtest/gtest.h>
@@ -10,14 +10,14 @@ Op write(const char* value) { return {.kind = OpKind::write, .value = value}; }
 Op read() { return {.kind = OpKind::read, .value = {}}; }
 Op remove() { return {.kind = OpKind::remove, .value = {}}; }
 
-TEST(Register, ReadsWhatWasWritten) {
+TEST(Register, AcceptsReadOfLastWrite) {
   Register reg("v0");
   EXPECT_TRUE(reg.answered(reg.begin(write("v1")), "OK"));
   EXPECT_TRUE(reg.answered(reg.begin(read()), "v1"));
   EXPECT_EQ(reg.acceptable(), (std::set<Held>{"v1"}));
 }
 
-TEST(Register, AStaleReadBreaksIt) {
+TEST(Register, DetectsStaleRead) {
   Register reg("v0");
   EXPECT_TRUE(reg.answered(reg.begin(write("v1")), "OK"));
   EXPECT_FALSE(reg.answered(reg.begin(read()), "v0"));
@@ -26,29 +26,29 @@ TEST(Register, AStaleReadBreaksIt) {
   EXPECT_EQ(reg.acceptable(), (std::set<Held>{"v1"}));
 }
 
-TEST(Register, ADeletedKeyDoesNotComeBack) {
+TEST(Register, DetectsReadOfDeletedValue) {
   Register reg("v0");
   EXPECT_TRUE(reg.answered(reg.begin(remove()), "1"));
   EXPECT_FALSE(reg.answered(reg.begin(read()), "v0"));
 }
 
-TEST(Register, AnUnansweredWriteMayHappenLater) {
+TEST(Register, PendingWriteMayTakeEffectLater) {
   Register reg("v0");
   const OpId lost = reg.begin(write("v1"));
   EXPECT_TRUE(reg.answered(reg.begin(read()), "v0"));
   EXPECT_TRUE(reg.answered(reg.begin(read()), "v1"));
-  EXPECT_FALSE(reg.answered(reg.begin(read()), "v0"));  // but not be undone
+  EXPECT_FALSE(reg.answered(reg.begin(read()), "v0"));  // The write cannot be undone.
   (void)lost;
 }
 
-TEST(Register, ARefusedWriteMustNotBeSeen) {
+TEST(Register, DetectsReadOfRejectedWrite) {
   Register reg("v0");
   const OpId id = reg.begin(write("v1"));
   EXPECT_TRUE(reg.refused(id));
   EXPECT_FALSE(reg.answered(reg.begin(read()), "v1"));
 }
 
-TEST(Register, RefusedAfterItWasSeen) {
+TEST(Register, DetectsRejectionOfObservedWrite) {
   Register reg("v0");
   const OpId id = reg.begin(write("v1"));
   EXPECT_TRUE(reg.answered(reg.begin(read()), "v1"));
@@ -56,7 +56,7 @@ TEST(Register, RefusedAfterItWasSeen) {
   EXPECT_FALSE(reg.bad_read());
 }
 
-TEST(Register, TwoOpenWritesInEitherOrder) {
+TEST(Register, AllowsConcurrentWritesInEitherOrder) {
   Register reg;
   const OpId a = reg.begin(write("a"));
   const OpId b = reg.begin(write("b"));
@@ -66,14 +66,14 @@ TEST(Register, TwoOpenWritesInEitherOrder) {
   EXPECT_EQ(reg.acceptable(), (std::set<Held>{"a", "b"}));
 }
 
-TEST(Register, ALostReadIsForgotten) {
+TEST(Register, DiscardsLostRead) {
   Register reg("v0");
   reg.lost(reg.begin(read()));
   EXPECT_EQ(reg, Register("v0"));
 }
 
-// Each open operation would double the work if the judge listed what may have taken effect.
-TEST(Register, HundredsOfOpenOperations) {
+// A checker that enumerates subsets of the pending operations would take exponential time here.
+TEST(Register, HandlesHundredsOfPendingOperations) {
   Register reg("v0");
   std::vector<OpId> writes;
   std::vector<OpId> reads;
@@ -90,8 +90,8 @@ TEST(Register, HundredsOfOpenOperations) {
   EXPECT_FALSE(reg.answered(reg.begin(read()), "8"));
 }
 
-// Every remove may have found what any of the writes left: more ways than anybody can list.
-TEST(Register, LeavesOpenWhatItCannotList) {
+// Each remove may have deleted any write, which gives too many mappings to enumerate.
+TEST(Register, OverApproximatesBeyondMappingLimit) {
   Register reg;
   std::vector<OpId> open;
   for (int i = 0; i < 100; ++i) {

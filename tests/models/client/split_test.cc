@@ -1,5 +1,5 @@
-// Grouping of keys: the worked examples of the proposal, its properties over drawn maps and keys,
-// and how many MOVED a group costs when its premises hold and when they do not.
+// Tests key grouping: worked examples, properties over random keys and slot maps, and the number of
+// MOVED redirections for groups with one owner and with several.
 #include "models/client/split.h"
 
 #include <gtest/gtest.h>
@@ -41,7 +41,7 @@ TEST(Split, WithACompleteMap) {
             (Groups{{"b", "bar", "hello", "b"}, {"abc"}, {"a", "foo", "ab", "123456789", "{a}x"}}));
 }
 
-TEST(Split, WithoutAMapOrClosedAsBySlot) { EXPECT_EQ(split_by_node(kKeys, {}), kBySlot); }
+TEST(Split, GroupsBySlotWithEmptyMap) { EXPECT_EQ(split_by_node(kKeys, {}), kBySlot); }
 
 TEST(Split, OneMappedSlotIsItsOwnGroup) { EXPECT_EQ(split_by_node(kKeys, {{3300, "A"}}), kBySlot); }
 
@@ -64,7 +64,7 @@ TEST(Split, AfterOneMoved) {
             (Groups{{"b", "foo", "bar", "hello", "b"}, {"abc"}, {"a", "ab", "123456789", "{a}x"}}));
 }
 
-// Keys from a small stock, so that slots repeat.
+// Generates keys from a small set, so that slots repeat.
 Keys drawn_keys() {
   const auto one = rc::gen::map(rc::gen::inRange(0, 60), [](int i) {
     return i % 3 == 0 ? "k{" + std::to_string(i % 10) + "}" + std::to_string(i) : std::to_string(i);
@@ -81,7 +81,7 @@ SlotMap drawn_map(const Keys& keys) {
   return map;
 }
 
-RC_GTEST_PROP(SplitByNode, UnionOfSlotGroups, ()) {  // (a), (d)
+RC_GTEST_PROP(SplitByNode, UnionOfSlotGroups, ()) {
   const Keys keys = drawn_keys();
   const SlotMap map = drawn_map(keys);
   std::map<Slot, std::size_t> group_of;
@@ -93,7 +93,7 @@ RC_GTEST_PROP(SplitByNode, UnionOfSlotGroups, ()) {  // (a), (d)
   }
 }
 
-RC_GTEST_PROP(SplitByNode, EachKeyExactlyOnceInOrder, ()) {  // (b)
+RC_GTEST_PROP(SplitByNode, EachKeyExactlyOnceInOrder, ()) {
   const Keys keys = drawn_keys();
   Keys joined;
   for (const Keys& group : split_by_node(keys, drawn_map(keys))) {
@@ -112,7 +112,7 @@ RC_GTEST_PROP(SplitByNode, EachKeyExactlyOnceInOrder, ()) {  // (b)
   RC_ASSERT(joined == expected);
 }
 
-RC_GTEST_PROP(SplitByNode, OneGroupPerNodeAndPerUnmappedSlot, ()) {  // (c)
+RC_GTEST_PROP(SplitByNode, OneGroupPerNodeAndPerUnmappedSlot, ()) {
   const Keys keys = drawn_keys();
   const SlotMap map = drawn_map(keys);
   std::set<std::string> nodes;
@@ -148,17 +148,17 @@ RC_GTEST_PROP(SplitByNode, OrderedBySmallestSlot, ()) {
   }
 }
 
-RC_GTEST_PROP(SplitByNode, EqualInputEqualOutput, ()) {  // (e)
+RC_GTEST_PROP(SplitByNode, IsDeterministic, ()) {
   const Keys keys = drawn_keys();
   const SlotMap map = drawn_map(keys);
   const Keys copied(keys.begin(), keys.end());
-  SlotMap rebuilt;  // the same content, inserted the other way round
+  SlotMap rebuilt;  // The same entries, inserted in reverse order.
   for (auto at = map.rbegin(); at != map.rend(); ++at) rebuilt[at->first] = at->second;
   RC_ASSERT(split_by_node(keys, map) == split_by_node(copied, rebuilt));
 }
 
-// MOVED that single-key commands in the order of `group` get on a connection that follows them,
-// where every node knows the true owners.
+// Counts the MOVED replies when a client sends one command per key, in order, and stays connected
+// to each redirection target. Assumes that every node knows the actual owners.
 int moved_count(const Keys& group, std::string connected, const SlotMap& truth) {
   int moved = 0;
   for (const std::string& key : group) {
@@ -174,7 +174,7 @@ RC_GTEST_PROP(SplitByNode, AtMostOneMovedPerGroupOfOneOwner, ()) {
   const SlotMap map = drawn_map(keys);
   const int new_owner = *rc::gen::inRange(0, 5);
   for (const Keys& group : split_by_node(keys, map)) {
-    SlotMap truth;  // the premise: one node owns all slots of the group
+    SlotMap truth;  // One node owns all slots of the group.
     for (const std::string& key : group) {
       truth[key_slot(key)] = std::string(1, static_cast<char>('A' + new_owner));
     }
@@ -185,7 +185,7 @@ RC_GTEST_PROP(SplitByNode, AtMostOneMovedPerGroupOfOneOwner, ()) {
   }
 }
 
-// The premise dropped: one slot of the group has moved, and its keys alternate with others.
+// One slot of the group has migrated, and its keys alternate with those of another slot.
 TEST(SplitByNode, AlternatingOwnersCostOneMovedEach) {
   const Keys keys = {"b", "bar", "{b}2", "{bar}2"};
   const SlotMap map = {{key_slot("b"), "A"}, {key_slot("bar"), "A"}};

@@ -1,17 +1,17 @@
 slotlab_test(conform_units_test
   SOURCES
     compare_test.cc
-    names_test.cc
+    name_map_test.cc
     resp_test.cc
     transcript_test.cc
-    virtual_cluster_test.cc
-  LINKS slotlab_live
+    simulated_target_test.cc
+  LINKS slotlab_conformance
   LABELS sanitize)
 slotlab_test(conform_transcripts_test
   SOURCES transcripts_test.cc
-  LINKS slotlab_live)
-# Starts real servers, which a busy machine can make suspect each other without cause: ./dev live.
+  LINKS slotlab_conformance)
+# Starts live servers, which can falsely suspect each other on a busy machine. Run with ./dev live.
 slotlab_test(conform_live_test
   SOURCES live_test.cc
-  LINKS slotlab_live
+  LINKS slotlab_conformance
   LABELS "slow;live")

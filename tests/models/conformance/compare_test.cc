@@ -1,4 +1,4 @@
-// That a difference is found, and told where it is: a check that never fails checks nothing.
+// Tests that the conformance check detects differences and reports their locations.
 #include <algorithm>
 
 #include <gtest/gtest.h>
@@ -14,14 +14,14 @@ Outcome outcome_of(const std::string& text) {
   return conform_one(parse_transcript(text, "small.json"), ConformOptions{});
 }
 
-TEST(Conform, PassesWhatIsRight) {
+TEST(Conform, PassesMatchingTranscript) {
   const Outcome outcome = outcome_of(small_transcript());
   EXPECT_EQ(outcome.verdict, Verdict::passed) << outcome_text(outcome);
   EXPECT_EQ(outcome.dialect, "redis-7.0");
   EXPECT_EQ(outcome.compared, 5u);  // two replies, one view, two final views
 }
 
-TEST(Conform, FindsAWrongReply) {
+TEST(Conform, DetectsReplyMismatch) {
   const Outcome outcome = outcome_of(small_with("\"value\": \"OK\"", "\"value\": \"KO\""));
   EXPECT_EQ(outcome.verdict, Verdict::differs);
   EXPECT_EQ(outcome_text(outcome),
@@ -33,7 +33,7 @@ TEST(Conform, FindsAWrongReply) {
             "      got       {\"type\": \"status\", \"value\": \"OK\"}\n");
 }
 
-TEST(Conform, FindsAWrongViewFieldByField) {
+TEST(Conform, ReportsViewMismatchPerField) {
   const Outcome outcome = outcome_of(small_with("\"currentEpoch\": 2", "\"currentEpoch\": 3"));
   ASSERT_EQ(outcome.differences.size(), 1u);
   EXPECT_EQ(outcome.differences[0].step, 3u);
@@ -42,7 +42,7 @@ TEST(Conform, FindsAWrongViewFieldByField) {
   EXPECT_EQ(outcome.differences[0].got, 2);
 }
 
-TEST(Conform, FindsAFieldThatIsMissingOrTooMany) {
+TEST(Conform, DetectsMissingAndExtraFields) {
   const Outcome missing = outcome_of(small_with("\"state\": \"ok\", ", ""));
   ASSERT_EQ(missing.differences.size(), 1u);
   EXPECT_TRUE(missing.differences[0].expected.is_null());
@@ -51,7 +51,7 @@ TEST(Conform, FindsAFieldThatIsMissingOrTooMany) {
   EXPECT_TRUE(too_many.differences[0].got.is_null());
 }
 
-TEST(Conform, FindsAWrongFinalView) {
+TEST(Conform, DetectsFinalViewMismatch) {
   std::string text = small_transcript();
   text.replace(text.rfind("{\"100\": \"A\"}"), 12, "{}");
   const Outcome outcome = outcome_of(text);
@@ -61,16 +61,16 @@ TEST(Conform, FindsAWrongFinalView) {
   EXPECT_EQ(report_json({{outcome}})["transcripts"][0]["differences"][0]["step"], "final");
 }
 
-TEST(Conform, FindsAWaitThatDoesNotEnd) {
+TEST(Conform, DetectsWaitTimeout) {
   const Outcome outcome = outcome_of(
       small_with("{\"wait\": \"converged\"}", "{\"wait\": \"A is down\", \"timeout_s\": 5}"));
   ASSERT_EQ(outcome.differences.size(), 1u);
   EXPECT_EQ(outcome.differences[0].step, 4u);
   EXPECT_EQ(outcome.differences[0].where, "wait");
-  EXPECT_EQ(outcome.differences[0].got, "waited 5 s of virtual time in vain");
+  EXPECT_EQ(outcome.differences[0].got, "timed out after 5 s of virtual time");
 }
 
-TEST(Conform, RunsInTheDialectAskedFor) {
+TEST(Conform, UsesRequestedDialect) {
   ConformOptions options;
   options.dialect = "redis-3.0";
   const Transcript transcript =
@@ -85,7 +85,7 @@ TEST(Conform, RunsInTheDialectAskedFor) {
   EXPECT_THROW(conform_one(transcript, options), InputError);
 }
 
-TEST(Conform, NamesCommandsThatNodesDoNotKnow) {
+TEST(Conform, ReportsUnimplementedCommands) {
   const std::string known_to_the_server =
       small_with("[\"CLUSTER\", \"MYID\"], \"reply\": {\"type\": \"bulk\", \"value\": \"@A\"}",
                  "[\"FROBNICATE\", \"k\"], \"reply\": {\"type\": \"status\", \"value\": \"OK\"}");
@@ -93,14 +93,14 @@ TEST(Conform, NamesCommandsThatNodesDoNotKnow) {
   EXPECT_EQ(outcome.verdict, Verdict::not_run);
   EXPECT_EQ(outcome.unknown_commands, std::vector<std::string>{"FROBNICATE"});
   EXPECT_EQ(report_json({{outcome}})["not_run"], 1);
-  // What the server did not know either is compared like any reply.
+  // If the server also rejects the command as unknown, the replies are compared as usual.
   const std::string unknown_to_the_server = small_with(
       "[\"CLUSTER\", \"MYID\"], \"reply\": {\"type\": \"bulk\", \"value\": \"@A\"}",
       "[\"FROBNICATE\"], \"reply\": {\"type\": \"error\", \"value\": \"ERR unknown command\"}");
   EXPECT_NE(outcome_of(unknown_to_the_server).verdict, Verdict::not_run);
 }
 
-TEST(Recorded, ReducesAReplyToWhatCounts) {
+TEST(ReduceReply, AppliesRecordMode) {
   const auto bulk = [](const char* text) { return protocol::Reply::bulk(text); };
   const Json reply = reply_json(protocol::Reply::array({bulk("b"), bulk("a")}));
   EXPECT_EQ(recorded(reply, Record::all), reply);

@@ -1,8 +1,8 @@
-// Real servers as a target. Skipped, with the reason, where no redis-server is installed.
+// Tests LiveTarget. Cases that need redis-server are skipped if it is not installed.
 #include <gtest/gtest.h>
 
 #include "models/analysis/conformance/conform.h"
-#include "models/analysis/conformance/real_target.h"
+#include "models/analysis/conformance/live_target.h"
 #include "tests/models/conformance/small_transcript.h"
 
 namespace slotlab::conform {
@@ -19,24 +19,24 @@ bool installed() {
   return true;
 }
 
-TEST(Live, RefusesWhatIsNoServer) {
+TEST(Live, RejectsNonServerBinary) {
   EXPECT_THROW(live::version_of("no-such-server"), InputError);
   EXPECT_THROW(live::version_of("true"), InputError);
 }
 
-TEST(Live, RangesAreWrittenAsTheServersDo) {
+TEST(Live, FormatsSlotRanges) {
   EXPECT_EQ(ranges_text({}), "");
   EXPECT_EQ(ranges_text({{0, 2}, {7, 7}, {16383, 16383}}), "0-2,7,16383");
 }
 
-TEST(Live, FreePortsDifferAndLeaveRoomForTheBus) {
+TEST(Live, FreePortsAreDistinctAndHaveValidBusPorts) {
   const std::vector<std::uint16_t> ports = live::free_ports(5);
   ASSERT_EQ(ports.size(), 5u);
   for (std::size_t i = 1; i < ports.size(); ++i) EXPECT_LT(ports[i - 1], ports[i]);
   EXPECT_LT(ports.back(), 65535 - 10000);
 }
 
-TEST(Live, ServersDoWhatTheTranscriptSays) {
+TEST(Live, ServersMatchTranscript) {
   if (!installed()) GTEST_SKIP() << "redis-server is not installed";
   const Transcript transcript = parse_transcript(small_transcript(), "small.json");
   Recording recording;
@@ -55,11 +55,11 @@ TEST(Live, ServersDoWhatTheTranscriptSays) {
   EXPECT_TRUE(differences(transcript, expected_of(transcript), recording).empty());
 }
 
-TEST(Live, AgreesWithVirtualNodes) {
+TEST(Live, ServersMatchSimulatedNodes) {
   if (!installed()) GTEST_SKIP() << "redis-server is not installed";
   ConformOptions options;
   options.live = kServer;
-  // What the file says does not count, only what the servers do: this reply in it is wrong.
+  // The recorded reply is deliberately wrong: a live run must use only the servers' replies.
   const Transcript transcript =
       parse_transcript(small_with("\"value\": \"OK\"", "\"value\": \"KO\""), "small.json");
   const Outcome outcome = conform_one(transcript, options);

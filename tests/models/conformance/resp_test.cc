@@ -1,4 +1,4 @@
-// Commands from bytes, however they are cut and whatever they are.
+// Tests RESP encoding and parsing, including fragmented and malformed input.
 #include "models/protocol/resp.h"
 
 #include <gtest/gtest.h>
@@ -17,7 +17,7 @@ struct Read {
   bool operator==(const Read&) const = default;
 };
 
-// `piece`: how many bytes come at a time.
+// Feeds `bytes` to a RequestReader in chunks of `chunk_size` bytes.
 Read read_all(std::string_view bytes, std::size_t piece) {
   RequestReader reader;
   Read read;
@@ -44,7 +44,7 @@ std::string reply(const Reply& reply, int version) {
   return bytes;
 }
 
-TEST(RequestReader, ReadsArraysAndTypedLines) {
+TEST(RequestReader, ParsesMultibulkAndInlineCommands) {
   const Read read =
       read_all("*2\r\n$3\r\nGET\r\n$2\r\n\r\n\r\n\r\nPING\nset \"a b\" '\\x41'\r\n", 7);
   EXPECT_EQ(read.error, "");
@@ -52,8 +52,8 @@ TEST(RequestReader, ReadsArraysAndTypedLines) {
             (std::vector<Words>{{"GET", "\r\n"}, {"PING"}, {"set", "a b", "\\x41"}}));
 }
 
-// As Redis 7.0.15 answers them.
-TEST(RequestReader, RefusesNonsenseInTheServersWords) {
+// The expected messages are those of Redis 7.0.15.
+TEST(RequestReader, RejectsMalformedInputWithServerMessages) {
   const std::vector<std::pair<std::string, std::string>> refused = {
       {"*x\r\n", "invalid multibulk length"},
       {"*1\n$4\nPING\r\n*1x\r\n", "invalid multibulk length"},
@@ -73,7 +73,7 @@ TEST(RequestReader, RefusesNonsenseInTheServersWords) {
   EXPECT_EQ(read_all("*0\r\n*-1\r\nPING\r\n", 4).commands, (std::vector<Words>{{"PING"}}));
 }
 
-RC_GTEST_PROP(RequestReader, DoesNotMindHowTheBytesAreCut, (std::vector<Words> commands)) {
+RC_GTEST_PROP(RequestReader, IsIndependentOfChunkSize, (std::vector<Words> commands)) {
   std::string bytes;
   for (const Words& words : commands) bytes += request(words);
   std::erase_if(commands, [](const Words& words) { return words.empty(); });
@@ -84,13 +84,13 @@ RC_GTEST_PROP(RequestReader, DoesNotMindHowTheBytesAreCut, (std::vector<Words> c
   RC_ASSERT(read_all(bytes, 501) == whole);
 }
 
-RC_GTEST_PROP(Quotes, AreReadBack, (const Words& words)) {
+RC_GTEST_PROP(Quoting, RoundTrips, (const Words& words)) {
   RC_ASSERT(split_quoted(quoted(words)) == words);
 }
 
-// Streams of real clients with bytes changed, taken out and doubled: each is read or refused, alike
-// in all pieces, and what is kept of it stays small.
-TEST(RequestReader, StandsMutatedStreams) {
+// Mutates a valid request stream by replacing, deleting and duplicating bytes. The parsed commands
+// and the error must not depend on the chunk size.
+TEST(RequestReader, HandlesMutatedStreams) {
   const std::string whole = request({"SET", "{b}1", "value"}) + "PING \"a\\x41\"\r\n" +
                             request({"MGET", "a", "b", ""}) + request({"HELLO", "3"});
   sim::Random random(1);
@@ -121,7 +121,7 @@ TEST(RequestReader, StandsMutatedStreams) {
   EXPECT_GT(refused, 1'000u);
 }
 
-TEST(Replies, HaveTheShapeOfTheVersion) {
+TEST(ReplyEncoding, FollowsProtocolVersion) {
   const Reply map = Reply::array({Reply::bulk("a"), Reply::nil()}).as(Reply::Shape::map);
   EXPECT_EQ(reply(map, 2), "*2\r\n$1\r\na\r\n$-1\r\n");
   EXPECT_EQ(reply(map, 3), "%1\r\n$1\r\na\r\n_\r\n");

@@ -1,6 +1,6 @@
-// A transcript of two nodes that tests take as it is, or change by one word to see what that word
-// does: tests/data/conform/small.json. Tests count its lines: the nodes are in lines 8 and 9, the
-// first step is in line 12.
+// A two-node transcript, tests/data/conform/small.json, that tests use unchanged or with one
+// substitution. Tests depend on its line numbers: the nodes are on lines 8 and 9, and the first
+// step is on line 12.
 #pragma once
 
 #include <fstream>
@@ -16,11 +16,11 @@ inline std::string small_transcript() {
   return text.str();
 }
 
-// The small transcript with the first `from` replaced by `to`.
+// Returns the small transcript with the first occurrence of `from` replaced by `to`.
 inline std::string small_with(std::string_view from, std::string_view to) {
   std::string text = small_transcript();
   const std::size_t at = text.find(from);
-  if (at == std::string::npos) return "the small transcript has no such part";
+  if (at == std::string::npos) return "substring not found in the small transcript";
   return text.replace(at, from.size(), to);
 }
 

@@ -1,4 +1,4 @@
-// The transcript parser: what it understands, and that everything else is refused with its place.
+// Tests that the transcript parser accepts valid input and reports errors with source locations.
 #include "models/analysis/conformance/transcript.h"
 
 #include <fmt/format.h>
@@ -22,7 +22,7 @@ std::string error_with(std::string_view from, std::string_view to) {
   return error_of(small_with(from, to));
 }
 
-TEST(TranscriptParser, ReadsEveryPart) {
+TEST(TranscriptParser, ParsesAllSections) {
   const Transcript t = parse_transcript(small_transcript(), "t.json");
   EXPECT_EQ(t.name, "small");
   EXPECT_EQ(t.server, "redis 7.0.15");
@@ -44,7 +44,7 @@ TEST(TranscriptParser, ReadsEveryPart) {
   EXPECT_EQ(t.final_views["A"]["configEpoch"], 1);
 }
 
-TEST(TranscriptParser, ReadsEveryWait) {
+TEST(TranscriptParser, ParsesWaitConditions) {
   using Kind = Condition::Kind;
   const auto wait = [](const std::string& text) {
     const Transcript t =
@@ -62,18 +62,18 @@ TEST(TranscriptParser, ReadsEveryWait) {
   EXPECT_EQ(wait("A sees 16383 at B").slot, 16383);
 }
 
-TEST(TranscriptParser, RefusesWhatIsNoTranscript) {
+TEST(TranscriptParser, RejectsMalformedDocuments) {
   EXPECT_EQ(error_of("{\n  \"name\": \"a\",\n  oops\n}").substr(0, 19), "t.json:3:3: a key m");
   EXPECT_EQ(error_of("").substr(0, 35), "t.json: a transcript: expected a ma");
   EXPECT_EQ(error_of("{\n\"name\": \"a\",\n\"name\": \"b\"}"),
-            "t.json:3:1: key 'name' is given twice; the first is in line 2");
+            "t.json:3:1: duplicate key 'name'; first defined on line 2");
   EXPECT_EQ(error_of("{\"name\": " + std::string(100, '[') + std::string(100, ']') + "}"),
             "t.json:1:25: nested more than 16 deep");
   EXPECT_EQ(error_of("[]"),
             "t.json:1:1: a transcript: expected a map with keys such as 'name', found a list of 0");
 }
 
-TEST(TranscriptParser, RefusesUnknownKeysWithTheirPlace) {
+TEST(TranscriptParser, RejectsUnknownKeysWithLocation) {
   EXPECT_EQ(error_with("\"watch\"", "\"wach\"").substr(0, 43),
             "t.json:6:3: a transcript: unknown key 'wach");
   EXPECT_EQ(error_with("\"epoch\": 1}", "\"epoch\": 1, \"port\": 2}").substr(0, 40),
@@ -85,32 +85,32 @@ TEST(TranscriptParser, RefusesUnknownKeysWithTheirPlace) {
             "t.json:15:173: 'B': unknown key 'broken");
 }
 
-TEST(TranscriptParser, RefusesNodesThatCannotBe) {
+TEST(TranscriptParser, RejectsInvalidNodes) {
   EXPECT_EQ(error_with("\"name\": \"A\"", "\"name\": \"a\""),
-            "t.json:8:14: 'name': expected a capital letter and digits, as A or B1, found 'a'");
+            "t.json:8:14: 'name': expected a capital letter and optional digits, such as A or B1, found 'a'");
   EXPECT_EQ(error_with("\"name\": \"B\"", "\"name\": \"A\""), "t.json:9:14: two nodes are named A");
   EXPECT_EQ(error_with("aaaa\"", "aaax\"").substr(0, 61),
             "t.json:8:25: 'id': expected 40 lower-case hexadecimal digits,");
   EXPECT_EQ(error_with("\"slots\": \"8192-16383\"", "\"slots\": \"8191-16383\""),
-            "t.json:9:96: slot 8191 is already a slot of 'A'");
+            "t.json:9:96: slot 8191 is already assigned to 'A'");
   EXPECT_EQ(error_with("\"slots\": \"0-8191\"", "\"slots\": \"0-16384\""),
-            "t.json:8:96: 'slots': expected slots from 0 to 16383, as '0-99,101', found '0-16384'");
+            "t.json:8:96: 'slots': expected slots from 0 to 16383, such as '0-99,101', found '0-16384'");
   const std::string_view master = "\"role\": \"master\", \"slots\": \"0-8191\", \"epoch\": 1";
   EXPECT_EQ(error_with(master, "\"role\": \"replica\", \"of\": \"C\""),
-            "t.json:8:94: no node is called 'C'; nodes are 'A' or 'B'");
+            "t.json:8:94: unknown node 'C'; expected 'A' or 'B'");
   std::string text = small_with(master, "\"role\": \"replica\", \"of\": \"B\"");
   text.replace(text.find("\"epoch\": 2}"), 11, "\"alone\": true}");
-  EXPECT_EQ(error_of(text), "t.json:8:94: a node that is alone has no replicas");
+  EXPECT_EQ(error_of(text), "t.json:8:94: a node with 'alone' cannot have replicas");
   for (const char* epoch : {"-1", "1.5", "\"1\""}) {
     EXPECT_EQ(error_with("\"epoch\": 1}", fmt::format("\"epoch\": {}}}", epoch)).substr(0, 48),
-              "t.json:8:115: 'epoch': expected a whole number f");
+              "t.json:8:115: 'epoch': expected an integer from ");
   }
 }
 
-TEST(TranscriptParser, RefusesStepsThatCannotBe) {
+TEST(TranscriptParser, RejectsInvalidSteps) {
   const std::string_view wait = "{\"wait\": \"converged\"}";
-  EXPECT_EQ(error_with("\"at\": \"B\"", "\"at\": \"C\""), "t.json:12:12: there is no node 'C'");
-  EXPECT_EQ(error_with(wait, "{\"kill\": \"C\"}"), "t.json:16:14: there is no node 'C'");
+  EXPECT_EQ(error_with("\"at\": \"B\"", "\"at\": \"C\""), "t.json:12:12: unknown node 'C'");
+  EXPECT_EQ(error_with(wait, "{\"kill\": \"C\"}"), "t.json:16:14: unknown node 'C'");
   EXPECT_EQ(error_with(wait, "{\"restart\": \"A\"}"), "t.json:16:5: A is not down");
   EXPECT_EQ(error_with(wait, "{\"kill\": \"A\"}, {\"pause\": \"A\"}"), "t.json:16:20: A is down");
   EXPECT_EQ(error_with(wait, "{\"sleep\": 3}"),
@@ -129,15 +129,15 @@ TEST(TranscriptParser, RefusesStepsThatCannotBe) {
   EXPECT_EQ(error_with("\"type\": \"bulk\"", "\"type\": \"map\"").substr(0, 40),
             "t.json:13:63: 'type': expected 'status',");
   EXPECT_EQ(error_with("\"value\": \"@A\"", "\"value\": 7"),
-            "t.json:13:80: 'value': expected a text in quotes, found '7'");
+            "t.json:13:80: 'value': expected a quoted string, found '7'");
 }
 
-TEST(TranscriptParser, RefusesUnknownSettingsAndMissingViews) {
+TEST(TranscriptParser, RejectsUnknownSettingsAndMissingViews) {
   EXPECT_EQ(
       error_with("\"watch\"", "\"config\": {\"maxmemory\": \"1\"},\n  \"watch\"").substr(0, 46),
       "t.json:6:14: 'config': unknown key 'maxmemory'");
   EXPECT_EQ(error_with("\"watch\": [100]", "\"watch\": [16384]"),
-            "t.json:6:13: a slot: expected a whole number from 0 to 16383, found '16384'");
+            "t.json:6:13: a slot: expected an integer from 0 to 16383, found '16384'");
   std::string text = small_transcript();
   const std::size_t last = text.rfind("    \"B\": {\"role\"");
   text.erase(last, text.find('\n', last) - last);
@@ -145,15 +145,15 @@ TEST(TranscriptParser, RefusesUnknownSettingsAndMissingViews) {
   EXPECT_EQ(error_of(text), "t.json:18:12: 'final': key 'B' is missing");
 }
 
-// A server may answer with what no scenario may say.
-TEST(TranscriptParser, TakesRepliesAsTheyAre) {
+// Replies may contain control characters, which scenarios reject.
+TEST(TranscriptParser, PreservesControlCharactersInReplies) {
   const Transcript t =
       parse_transcript(small_with("\"value\": \"OK\"", "\"value\": \"a\\r\\n\\u0001\\\"b\""), "t");
   EXPECT_EQ(std::get<CommandStep>(t.steps[0].what).reply["value"], "a\r\n\x01\"b");
 }
 
-// Two nodes that have not met may both think that they own a slot.
-TEST(TranscriptParser, PartsThoseWhoAreAlone) {
+// Two nodes that have not met may both claim the same slot.
+TEST(TranscriptParser, GivesIsolatedNodesSeparateViews) {
   std::string text = small_with("\"epoch\": 1}", "\"epoch\": 1, \"alone\": true}");
   text.replace(text.find("8192-16383"), 10, "8000-16383");
   const scenario::Scenario cluster = parse_transcript(text, "t").cluster;
@@ -166,13 +166,13 @@ TEST(TranscriptParser, PartsThoseWhoAreAlone) {
   EXPECT_EQ(cluster.views[1].current_epoch, 2u);
 }
 
-TEST(TranscriptParser, NamesTheDialectOfAServer) {
+TEST(TranscriptParser, DerivesDialectFromServerVersion) {
   EXPECT_EQ(dialect_of_server("redis 7.0.15"), "redis-7.0.15");
   EXPECT_EQ(dialect_of_server("redis 3.0.7"), "redis-3.0.7");
   EXPECT_EQ(dialect_of_server("valkey 8.0.1"), "valkey-8.0.1");
 }
 
-TEST(TranscriptParser, RefusesAFileThatCannotBeRead) {
+TEST(TranscriptParser, RejectsUnreadableFile) {
   EXPECT_THROW(load_transcript("no/such/file.json"), InputError);
 }
 

@@ -1,6 +1,5 @@
-// Every transcript recorded from real servers, run on virtual nodes in the dialect of its server:
-// one test for each file, and one for each folder that counts them, so that none is passed over
-// silently.
+// Runs every recorded transcript on simulated nodes in the dialect of its server, one test per
+// file. A further test checks the number of files per directory, so that none is skipped silently.
 #include <filesystem>
 #include <map>
 
@@ -35,7 +34,7 @@ std::string test_name(const testing::TestParamInfo<std::string>& info) {
 
 class Transcripts : public testing::TestWithParam<std::string> {};
 
-TEST_P(Transcripts, VirtualNodesAnswerAsTheServersDid) {
+TEST_P(Transcripts, SimulatedNodesMatchServers) {
   const Outcome outcome = conform_one(load_transcript(GetParam()), ConformOptions{});
   EXPECT_EQ(outcome.verdict, Verdict::passed)
       << outcome_text(outcome) << fmt::format("{}", fmt::join(outcome.unknown_commands, ", "));
@@ -61,10 +60,10 @@ INSTANTIATE_TEST_SUITE_P(Redis7_4_7, Transcripts, testing::ValuesIn(files_in("re
                          test_name);
 INSTANTIATE_TEST_SUITE_P(Valkey9_0_3, Transcripts, testing::ValuesIn(files_in("valkey-9.0.3")),
                          test_name);
-// What `slotlab conform --random` found, and what was mended since.
-INSTANTIATE_TEST_SUITE_P(Drawn, Transcripts, testing::ValuesIn(files_in("drawn")), test_name);
+// Regression tests for differences found by `slotlab conform --random`.
+INSTANTIATE_TEST_SUITE_P(Random, Transcripts, testing::ValuesIn(files_in("drawn")), test_name);
 
-TEST(TranscriptFolders, HoldAllTakesOfTheServersTheyName) {
+TEST(TranscriptDirectories, HaveExpectedCountsAndServerVersions) {
   const std::map<std::string, std::pair<std::string, std::size_t>> folders = {
       {"transcripts", {"redis 7.0.15", 128}}, {"redis-7.2.6", {"redis 7.2.6", 113}},
       {"redis-3.0.7", {"redis 3.0.7", 113}},  {"valkey-8.0.1", {"valkey 8.0.1", 112}},

@@ -1,8 +1,7 @@
-// What a node says about the cluster, in the servers' formats: NODES, SLOTS, SHARDS, INFO and the
-// like.
+// Tests the reply formats of CLUSTER NODES, SLOTS, SHARDS, INFO and related commands.
 #include <gtest/gtest.h>
 
-#include "tests/models/node/failover_bench.h"
+#include "tests/models/node/harness.h"
 
 namespace slotlab::node {
 namespace {
@@ -14,7 +13,7 @@ Reply entry_of(NodeId node, std::int64_t port) {
       {Reply::bulk("127.0.0.1"), Reply::integer(port), Reply::bulk(id_of(node)), Reply::array({})});
 }
 
-TEST(Slots, AreRunsOfOneOwnerWithItsReplicas) {
+TEST(Slots, ListsRangesWithOwnerAndReplicas) {
   Bench a(A);
   const Reply slots = a.run("CLUSTER SLOTS");
   ASSERT_EQ(slots.items.size(), 5u);
@@ -30,11 +29,11 @@ TEST(Slots, AreRunsOfOneOwnerWithItsReplicas) {
             Reply::array({Reply::integer(1), Reply::integer(2), entry_of(A, 7001)}));
 }
 
-TEST(Slots, AreGroupedByNodeAndShorterInRedis30) {
+TEST(Slots, GroupsByNodeAndOmitsIdsInRedis30) {
   LabOptions options = failing_lab("redis-3.0");
   options.replicas = false;
   Bench a(A, options);
-  a.record(B).replica = true;  // its slots are not shown then
+  a.record(B).replica = true;  // slots of a replica are not listed
   const Reply slots = a.run("CLUSTER SLOTS");
   ASSERT_EQ(slots.items.size(), 4u);
   EXPECT_EQ(slots.items[1],
@@ -42,7 +41,7 @@ TEST(Slots, AreGroupedByNodeAndShorterInRedis30) {
                           Reply::array({Reply::bulk("127.0.0.1"), Reply::integer(7001)})}));
 }
 
-TEST(Shards, ListAMasterAndItsReplicas) {
+TEST(Shards, ListsMasterAndReplicas) {
   for (const std::string dialect : {"redis-7.0", "redis-7.2"}) {
     Bench a(A, failing_lab(dialect));
     a.record(B).fail = true;
@@ -63,7 +62,7 @@ TEST(Shards, ListAMasterAndItsReplicas) {
   }
 }
 
-TEST(Shards, ShowMyOffsetAndNoHandshakes) {
+TEST(Shards, ShowsOwnOffsetAndOmitsHandshakeNodes) {
   Bench a(A, failing_lab("redis-7.2"));
   a.state.memory.offset = 5;
   a.record(C).handshake = true;
@@ -73,7 +72,7 @@ TEST(Shards, ShowMyOffsetAndNoHandshakes) {
   EXPECT_EQ(shards.items[0].items[3].items[1].items.at(11), Reply::integer(0));
 }
 
-TEST(Shards, SayThatAReplicaIsLoading) {
+TEST(Shards, ReportsLoadingReplica) {
   for (const bool copied : {true, false}) {
     Bench a1(A1);
     a1.state.memory.replicating_from = copied ? A : kNoNode;
@@ -87,7 +86,7 @@ TEST(Shards, SayThatAReplicaIsLoading) {
   }
 }
 
-TEST(Info, CountsSlotsByTheStateOfTheirOwner) {
+TEST(Info, CountsSlotsByOwnerState) {
   Bench a(A);
   a.record(B).pfail = true;
   a.record(C).fail = true;
@@ -100,14 +99,14 @@ TEST(Info, CountsSlotsByTheStateOfTheirOwner) {
             "total_cluster_links_buffer_limit_exceeded:0\r\n");
 }
 
-TEST(Info, OfAReplicaShowsItsMastersEpoch) {
+TEST(Info, ShowsMasterEpochOnReplica) {
   Bench b1(B1, failing_lab("redis-3.0"));
   const std::string text = b1.answer("CLUSTER INFO");
   EXPECT_NE(text.find("cluster_my_epoch:2\r\n"), std::string::npos);
   EXPECT_EQ(text.find("buffer_limit"), std::string::npos);
 }
 
-TEST(Replicas, AreLinesOfNodes) {
+TEST(Replicas, ReturnsClusterNodesLines) {
   Bench a(A);
   EXPECT_EQ(a.run("CLUSTER REPLICAS A"),
             Reply::array({Reply::bulk(id_of(A1) + " 127.0.0.1:7004@17004 slave " + id_of(A) +
@@ -117,7 +116,7 @@ TEST(Replicas, AreLinesOfNodes) {
   EXPECT_EQ(a.answer("CLUSTER REPLICAS D"), "ERR Unknown node " + id_of(D));
 }
 
-TEST(Nodes, AnswersInOneText) {
+TEST(Nodes, ReturnsOneBulkString) {
   Bench a(A);
   const Reply reply = a.run("CLUSTER NODES");
   EXPECT_EQ(reply.type, Reply::Type::bulk);
@@ -125,7 +124,7 @@ TEST(Nodes, AnswersInOneText) {
             id_of(A) + " 127.0.0.1:7001@17001 myself,master - 0 0 1 connected 1 7");
 }
 
-TEST(Ids, OfANodeAndItsShard) {
+TEST(Ids, ReturnsNodeIdAndShardId) {
   Bench a1(A1, failing_lab("redis-7.2"));
   EXPECT_EQ(a1.run("CLUSTER MYID"), Reply::bulk(id_of(A1)));
   EXPECT_EQ(a1.run("CLUSTER MYSHARDID"), Reply::bulk(id_of(A)));

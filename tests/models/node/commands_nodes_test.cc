@@ -1,7 +1,7 @@
-// The CLUSTER commands about nodes, and the dispatch of all of them.
+// Tests CLUSTER subcommand dispatch and the subcommands that manage cluster membership.
 #include <gtest/gtest.h>
 
-#include "tests/models/node/failover_bench.h"
+#include "tests/models/node/harness.h"
 
 namespace slotlab::node {
 namespace {
@@ -9,7 +9,7 @@ namespace {
 using protocol::PacketType;
 using protocol::Reply;
 
-TEST(Dispatch, KnowsTheNumberOfWordsOfEachSubcommand) {
+TEST(Dispatch, ChecksSubcommandArity) {
   Bench a(A);
   const auto wrong = [](const std::string& name) {
     return "ERR wrong number of arguments for 'cluster|" + name + "' command";
@@ -26,7 +26,7 @@ TEST(Dispatch, KnowsTheNumberOfWordsOfEachSubcommand) {
   EXPECT_EQ(a.answer("CLUSTER"), "ERR wrong number of arguments for 'cluster' command");
 }
 
-TEST(Dispatch, RefusesWhatItDoesNotKnow) {
+TEST(Dispatch, RejectsUnknownCommands) {
   Bench a(A);
   EXPECT_EQ(a.answer("CLUSTER Bogus 1"), "ERR unknown subcommand 'Bogus'. Try CLUSTER HELP.");
   EXPECT_EQ(a.answer("CLUSTER MYSHARDID"), "ERR unknown subcommand 'MYSHARDID'. Try CLUSTER HELP.");
@@ -36,7 +36,7 @@ TEST(Dispatch, RefusesWhatItDoesNotKnow) {
             "ERR unknown command 'FOO', with args beginning with: 'bar' '1' ");
 }
 
-TEST(Dispatch, HasOneErrorForAllOfThisInRedis30) {
+TEST(Dispatch, UsesOneGenericErrorInRedis30) {
   Bench a(A, failing_lab("redis-3.0"));
   for (const char* text : {"CLUSTER ADDSLOTS", "CLUSTER BOGUS", "CLUSTER SHARDS",
                            "CLUSTER REPLICAS A", "CLUSTER BUMPEPOCH x"}) {
@@ -44,14 +44,14 @@ TEST(Dispatch, HasOneErrorForAllOfThisInRedis30) {
   }
 }
 
-TEST(Forget, RefusesInTheServersWords) {
+TEST(Forget, MatchesServerErrors) {
   Bench a1(A1);
   EXPECT_EQ(a1.answer("CLUSTER FORGET D"), "ERR Unknown node " + id_of(D));
   EXPECT_EQ(a1.answer("CLUSTER FORGET A1"), "ERR I tried hard but I can't forget myself...");
   EXPECT_EQ(a1.answer("CLUSTER FORGET A"), "ERR Can't forget my master!");
 }
 
-TEST(Forget, UnbindsTheSlotsOfTheNodeHere) {
+TEST(Forget, UnassignsSlotsOfForgottenNode) {
   Bench a(A);
   ASSERT_EQ(a.setslot("7 MIGRATING B").text, "OK");
   EXPECT_EQ(a.answer("CLUSTER FORGET B"), "OK");
@@ -62,7 +62,7 @@ TEST(Forget, UnbindsTheSlotsOfTheNodeHere) {
   EXPECT_EQ(a.answer("CLUSTER FORGET B"), "ERR Unknown node " + id_of(B));
 }
 
-TEST(Forget, IsOkAgainSinceRedis72) {
+TEST(Forget, IsIdempotentSinceRedis72) {
   Bench a(A, failing_lab("redis-7.2"));
   EXPECT_EQ(a.answer("CLUSTER FORGET B"), "OK");
   EXPECT_EQ(a.answer("CLUSTER FORGET B"), "OK");
@@ -75,14 +75,14 @@ TEST(Forget, SpreadsByGossipSinceRedis72) {
   packet.forgotten = {A, B};
   a.hears(packet);
   EXPECT_EQ(a.config().nodes.count(B), 0u);
-  EXPECT_TRUE(a.noted("forgotten node ignored: that is me"));
+  EXPECT_TRUE(a.noted("forgotten node ignored: refers to this node"));
   EXPECT_EQ(a.state.memory.blacklist, NodeSet{B});
   Bench b1(B1, failing_lab("redis-7.2"));
   b1.hears(packet);
-  EXPECT_TRUE(b1.noted("forgotten node ignored: it is my master"));
+  EXPECT_TRUE(b1.noted("forgotten node ignored: refers to this node's master"));
 }
 
-TEST(Replicate, RefusesInTheServersWords) {
+TEST(Replicate, MatchesServerErrors) {
   Bench c(C);
   EXPECT_EQ(c.answer("CLUSTER REPLICATE D"), "ERR Unknown node " + id_of(D));
   EXPECT_EQ(c.answer("CLUSTER REPLICATE C"), "ERR Can't replicate myself");
@@ -97,15 +97,15 @@ TEST(Replicate, RefusesInTheServersWords) {
   EXPECT_EQ(old.answer("CLUSTER REPLICATE B1"), "ERR I can only replicate a master, not a slave.");
 }
 
-TEST(Replicate, MakesAReplicaFollowAnotherMaster) {
+TEST(Replicate, SwitchesReplicaToAnotherMaster) {
   Bench a1(A1);
   EXPECT_EQ(a1.answer("CLUSTER REPLICATE C"), "OK");
   EXPECT_EQ(a1.mine().master, C);
-  EXPECT_NE(a1.state.memory.replicating_from, C);  // its data set is still to be copied
+  EXPECT_NE(a1.state.memory.replicating_from, C);  // the full sync is still pending
   EXPECT_TRUE(a1.asked.save && a1.asked.update_state);
 }
 
-TEST(Replicate, OfTheOwnMasterDoesNothingInValkey) {
+TEST(Replicate, IsNoOpForCurrentMasterInValkey) {
   for (const std::string dialect : {"redis-7.2", "valkey-8.0"}) {
     Bench a1(A1, failing_lab(dialect));
     EXPECT_EQ(a1.answer("CLUSTER REPLICATE A"), "OK");
@@ -115,7 +115,7 @@ TEST(Replicate, OfTheOwnMasterDoesNothingInValkey) {
   }
 }
 
-TEST(Reset, RefusesInTheServersWords) {
+TEST(Reset, MatchesServerErrors) {
   Bench a(A);
   a.put_key(kSeven);
   EXPECT_EQ(a.answer("CLUSTER RESET BOGUS"), "ERR syntax error");
@@ -140,7 +140,7 @@ TEST(Reset, SoftKeepsIdAndEpochs) {
   EXPECT_TRUE(a.asked.fsync);
 }
 
-TEST(Reset, HardTakesANewIdAndNoEpochs) {
+TEST(Reset, HardAssignsNewIdAndClearsEpochs) {
   Bench c(C);
   c.config().last_vote_epoch = 2;
   EXPECT_EQ(c.answer("CLUSTER RESET HARD"), "OK");
@@ -158,7 +158,7 @@ TEST(Reset, HardTakesANewIdAndNoEpochs) {
   EXPECT_EQ(later.answer("CLUSTER MYSHARDID"), id_of(D));
 }
 
-TEST(Reset, MakesAReplicaAnEmptyMasterEvenWithKeys) {
+TEST(Reset, TurnsReplicaWithKeysIntoEmptyMaster) {
   Bench a1(A1);
   a1.put_key(kSeven);
   EXPECT_EQ(a1.answer("CLUSTER RESET"), "OK");
@@ -167,7 +167,7 @@ TEST(Reset, MakesAReplicaAnEmptyMasterEvenWithKeys) {
   EXPECT_EQ(a1.config().nodes.size(), 1u);
 }
 
-TEST(Meet, RefusesInTheWordsOfEachVersion) {
+TEST(Meet, MatchesServerErrorsPerVersion) {
   const std::vector<std::pair<std::string, std::string>> words = {
       {"redis-3.0", "ERR Invalid TCP port specified: x"},
       {"redis-7.0", "ERR Invalid TCP base port specified: x"},
@@ -192,7 +192,7 @@ TEST(Meet, RefusesInTheWordsOfEachVersion) {
             "ERR Invalid node address specified: 127.0.0.1:65530");
 }
 
-TEST(Meet, GreetsAndShakesHands) {
+TEST(Meet, SendsMeetAndStartsHandshake) {
   Bench a(A);
   EXPECT_EQ(a.answer("CLUSTER MEET 127.0.0.1 7006"), "OK");
   EXPECT_TRUE(a.record(D).handshake);
@@ -206,19 +206,19 @@ TEST(Meet, GreetsAndShakesHands) {
   EXPECT_EQ(a.config().nodes.count(D), 0u);
 }
 
-TEST(Meet, OfAKnownNodeChangesNothing) {
+TEST(Meet, IsNoOpForKnownNodeOrUnusedAddress) {
   Bench a(A);
   const Durable before = a.config();
   EXPECT_EQ(a.answer("CLUSTER MEET 127.0.0.1 7002"), "OK");
   EXPECT_TRUE(a.noted("handshake: already known"));
   EXPECT_EQ(a.answer("CLUSTER MEET 127.0.0.1 7001"), "OK");
-  EXPECT_TRUE(a.noted("handshake: that is me"));
+  EXPECT_TRUE(a.noted("handshake: the peer is this node"));
   EXPECT_EQ(a.answer("CLUSTER MEET 127.0.0.1 9999"), "OK");
-  EXPECT_TRUE(a.noted("MEET: nobody lives at this address"));
+  EXPECT_TRUE(a.noted("MEET: no node has this address"));
   EXPECT_EQ(a.config(), before);
 }
 
-TEST(CountFailureReports, CountsWhoReports) {
+TEST(CountFailureReports, CountsReporters) {
   Bench a(A);
   EXPECT_EQ(a.answer("CLUSTER COUNT-FAILURE-REPORTS D"), "ERR Unknown node " + id_of(D));
   EXPECT_EQ(a.run("CLUSTER COUNT-FAILURE-REPORTS B"), Reply::integer(0));
@@ -226,7 +226,7 @@ TEST(CountFailureReports, CountsWhoReports) {
   EXPECT_EQ(a.run("CLUSTER COUNT-FAILURE-REPORTS B"), Reply::integer(1));
 }
 
-TEST(Saveconfig, SyncsTheFile) {
+TEST(Saveconfig, FsyncsNodesConf) {
   Bench a(A);
   a.config().current_epoch = 9;
   EXPECT_EQ(a.answer("CLUSTER SAVECONFIG"), "OK");
@@ -234,7 +234,7 @@ TEST(Saveconfig, SyncsTheFile) {
   EXPECT_TRUE(a.asked.fsync);
 }
 
-TEST(Reset, EndsAManualFailover) {
+TEST(Reset, AbortsManualFailover) {
   Bench a1(A1);
   ASSERT_EQ(a1.answer("CLUSTER FAILOVER"), "OK");
   ASSERT_EQ(a1.answer("CLUSTER RESET"), "OK");

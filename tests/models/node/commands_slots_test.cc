@@ -1,16 +1,16 @@
-// The CLUSTER commands about slots and epochs: guards in their order, the servers' words, and what
-// is left behind. Slots 1, 2, 3, 7 and 8 exist; 7 is A's.
+// Tests the CLUSTER subcommands for slots and epochs: validation order, error messages and
+// resulting state. Slots 1, 2, 3, 7 and 8 exist, and A owns slot 7.
 #include <gtest/gtest.h>
 
 #include "models/protocol/key_slot.h"
-#include "tests/models/node/failover_bench.h"
+#include "tests/models/node/harness.h"
 
 namespace slotlab::node {
 namespace {
 
 using protocol::Reply;
 
-TEST(Addslots, BindsAnUnassignedSlotWithoutAnEpochOrABroadcast) {
+TEST(Addslots, AssignsSlotWithoutEpochBumpOrBroadcast) {
   Bench b(B);
   b.config().owner[kSeven] = kNoNode;
   b.config().importing_from[kSeven] = A;
@@ -23,7 +23,7 @@ TEST(Addslots, BindsAnUnassignedSlotWithoutAnEpochOrABroadcast) {
   EXPECT_TRUE(b.effects.outputs.empty());
 }
 
-TEST(Addslots, RefusesInTheServersWords) {
+TEST(Addslots, MatchesServerErrors) {
   Bench a(A);
   a.config().owner[kEight] = kNoNode;
   EXPECT_EQ(a.answer("CLUSTER ADDSLOTS 7"), "ERR Slot 7 is already busy");
@@ -35,7 +35,7 @@ TEST(Addslots, RefusesInTheServersWords) {
   EXPECT_EQ(a.owner(kEight), kNoNode);
 }
 
-TEST(Addslots, Redis30ChecksOneSlotAfterTheOther) {
+TEST(Addslots, ValidatesSlotBySlotInRedis30) {
   for (const std::string dialect : {"redis-3.0", "redis-7.0"}) {
     Bench a(A, failing_lab(dialect));
     EXPECT_EQ(a.answer("CLUSTER ADDSLOTS 7 x"), dialect == "redis-3.0"
@@ -44,7 +44,7 @@ TEST(Addslots, Redis30ChecksOneSlotAfterTheOther) {
   }
 }
 
-TEST(Delslots, UnbindsASlotWhoeverOwnsIt) {
+TEST(Delslots, UnassignsSlotRegardlessOfOwner) {
   Bench a(A);
   a.put_key(kSeven);
   EXPECT_EQ(a.answer("CLUSTER DELSLOTS 7 2"), "OK");
@@ -56,7 +56,7 @@ TEST(Delslots, UnbindsASlotWhoeverOwnsIt) {
   EXPECT_EQ(a.answer("CLUSTER DELSLOTS 100"), "ERR Slot 100 is already unassigned");
 }
 
-TEST(Ranges, AreCheckedBoundByBoundThenSlotBySlot) {
+TEST(Ranges, ValidatesBoundsBeforeSlots) {
   Bench a(A);
   EXPECT_EQ(a.answer("CLUSTER DELSLOTSRANGE 7 8"), "OK");
   EXPECT_EQ(a.answer("CLUSTER ADDSLOTSRANGE 8 7"),
@@ -71,13 +71,13 @@ TEST(Ranges, AreCheckedBoundByBoundThenSlotBySlot) {
   EXPECT_EQ(a.owner(kEight), A);
 }
 
-TEST(Ranges, DoNotExistInRedis30) {
+TEST(Ranges, AreUnsupportedInRedis30) {
   Bench a(A, failing_lab("redis-3.0"));
   EXPECT_EQ(a.answer("CLUSTER DELSLOTSRANGE 7 8"),
             "ERR Wrong CLUSTER subcommand or number of arguments");
 }
 
-TEST(Delslots, TakesSlotsTogetherThatTheScenarioDoesNotTellApart) {
+TEST(Delslots, RejectsPartOfSlotClass) {
   Bench a(A);
   auto changed = std::make_shared<NodeSettings>(*a.settings);
   const std::vector<protocol::SlotRange> slots = {{1, 2}, {3, 3}, {5, 5}, {7, 7}, {8, 8}};
@@ -88,7 +88,7 @@ TEST(Delslots, TakesSlotsTogetherThatTheScenarioDoesNotTellApart) {
   EXPECT_EQ(a.answer("CLUSTER DELSLOTS 1 2"), "OK");
 }
 
-TEST(Flushslots, NeedsAnEmptyDatabaseAndKeepsTheMarks) {
+TEST(Flushslots, RequiresEmptyDatabaseAndKeepsOpenSlots) {
   Bench a(A);
   ASSERT_EQ(a.setslot("7 MIGRATING B").text, "OK");
   a.put_key(kHomeA);
@@ -100,7 +100,7 @@ TEST(Flushslots, NeedsAnEmptyDatabaseAndKeepsTheMarks) {
   EXPECT_EQ(a.config().migrating_to[kSeven], B);
 }
 
-TEST(KeysInSlot, AreCountedWhoeverOwnsTheSlot) {
+TEST(KeysInSlot, CountsKeysRegardlessOfOwner) {
   Bench b(B);
   b.put_key(kSeven, "k1");
   b.put_key(kSeven, "k2");
@@ -117,19 +117,19 @@ TEST(KeysInSlot, AreCountedWhoeverOwnsTheSlot) {
   EXPECT_EQ(b.answer("CLUSTER GETKEYSINSLOT 7 x"), "ERR value is not an integer or out of range");
 }
 
-TEST(KeysInSlot, AreToldApartByTheirHashWhereTheScenarioTellsNoSlotsApart) {
+TEST(KeysInSlot, FiltersByHashWithinSlotClass) {
   Bench b(B);
   const std::vector<protocol::SlotRange> slots = {{1, 1}, {2, 2}, {3, 3}, {7, 8}, {9, 9}};
   auto settings = std::make_shared<NodeSettings>(*b.settings);
   settings->slots = protocol::SlotClasses::cut(slots, slots);
   b.settings = settings;
   b.put_key(kSeven, "41432");
-  b.put_key(kSeven, "46920");  // of slot 8
+  b.put_key(kSeven, "46920");  // hashes to slot 8
   EXPECT_EQ(b.run("CLUSTER COUNTKEYSINSLOT 7"), Reply::integer(1));
   EXPECT_EQ(b.run("CLUSTER GETKEYSINSLOT 8 10"), Reply::array({Reply::bulk("46920")}));
 }
 
-TEST(Keyslot, IsTheHashOfTheTag) {
+TEST(Keyslot, HonorsHashTags) {
   Bench a(A);
   const std::vector<std::pair<std::string, std::int64_t>> known = {
       {"foo", 12182},   {"{foo}", 12182},     {"x{foo}y", 12182},   {"{foo}{bar}", 12182},
@@ -144,7 +144,7 @@ TEST(Keyslot, IsTheHashOfTheTag) {
   EXPECT_EQ(protocol::key_slot("\xff\xfe"), 3374);
 }
 
-TEST(Bumpepoch, BumpsUnlessTheEpochIsTheGreatest) {
+TEST(Bumpepoch, BumpsUnlessEpochIsGreatest) {
   Bench a(A);
   EXPECT_EQ(a.run("CLUSTER BUMPEPOCH"), Reply::status("BUMPED 4"));
   EXPECT_TRUE(a.asked.fsync);
@@ -156,7 +156,7 @@ TEST(Bumpepoch, BumpsUnlessTheEpochIsTheGreatest) {
             "ERR wrong number of arguments for 'cluster|setslot' command");
 }
 
-TEST(SetConfigEpoch, IsForAFreshNodeAlone) {
+TEST(SetConfigEpoch, RequiresFreshIsolatedNode) {
   Bench a(A);
   EXPECT_EQ(a.answer("CLUSTER SET-CONFIG-EPOCH x"), "ERR value is not an integer or out of range");
   EXPECT_EQ(a.answer("CLUSTER SET-CONFIG-EPOCH -9"), "ERR Invalid config epoch specified: -9");
@@ -173,7 +173,7 @@ TEST(SetConfigEpoch, IsForAFreshNodeAlone) {
   EXPECT_EQ(a.state.written.nodes.at(A).config_epoch, 7u);
 }
 
-TEST(Expiry, IsLeftToItsMasterByAReplica) {
+TEST(Expiry, ReplicaDoesNotDeleteExpiredKey) {
   for (const NodeId node : {A, A1}) {
     Bench bench(node);
     bench.put_key(kSeven, "41432");
@@ -184,13 +184,13 @@ TEST(Expiry, IsLeftToItsMasterByAReplica) {
   }
 }
 
-TEST(Expiry, OfOneMillisecondIsOne) {
+TEST(Expiry, KeepsOneMillisecondTtl) {
   Bench a(A);
   EXPECT_EQ(a.answer("SET 41432 new PX 1"), "OK");
   EXPECT_EQ(a.run("PTTL 41432").number, 1);
 }
 
-TEST(ResetCommand, EndsTheTransaction) {
+TEST(ResetCommand, DiscardsTransaction) {
   Bench a(A);
   EXPECT_EQ(a.answer("MULTI"), "OK");
   EXPECT_EQ(a.answer("DBSIZE"), "QUEUED");
@@ -198,7 +198,7 @@ TEST(ResetCommand, EndsTheTransaction) {
   EXPECT_EQ(a.run("DBSIZE"), protocol::Reply::integer(0));
 }
 
-TEST(Auth, OfRedis30KnowsNoNames) {
+TEST(Auth, RejectsUsernameInRedis30) {
   Bench a(A, failing_lab("redis-3.0"));
   EXPECT_EQ(a.answer("AUTH x"), "ERR Client sent AUTH, but no password is set");
   EXPECT_EQ(a.answer("AUTH default x"), "ERR wrong number of arguments for 'auth' command");

@@ -1,5 +1,5 @@
-// Who waits for whom before an election, and how that changes while he waits; what stands in the
-// way of an election or a vote only at its very bound. A1 and D are replicas of A.
+// Tests replica ranks, which determine the election delay, and edge cases of elections and voting.
+// A1 and D are replicas of A.
 #include <gtest/gtest.h>
 
 #include <functional>
@@ -9,7 +9,7 @@
 #include "models/node/failover/election.h"
 #include "models/node/failover/manual.h"
 #include "models/node/failover/replica_migration.h"
-#include "tests/models/node/failover_bench.h"
+#include "tests/models/node/harness.h"
 
 namespace slotlab::node {
 namespace {
@@ -32,11 +32,11 @@ class Candidate : public Bench {
   }
 };
 
-TEST(Rank, GrowsWhenAnotherTurnsOutToBeAhead) {
+TEST(Rank, IncreasesWhenAnotherReplicaIsAhead) {
   Candidate a1;
   a1.take(kBegin);
   EXPECT_EQ(a1.rank(), 0);
-  EXPECT_EQ(a1.packets_of(PacketType::heartbeat), 1u);  // D hears how far A1 is, nobody else
+  EXPECT_EQ(a1.packets_of(PacketType::heartbeat), 1u);  // A1 sends its offset only to D
   a1.looks_again();
   EXPECT_TRUE(a1.effects.rearmed.empty());
   a1.offset_of_d_is(6);
@@ -45,21 +45,21 @@ TEST(Rank, GrowsWhenAnotherTurnsOutToBeAhead) {
   EXPECT_EQ(a1.effects.rearmed, std::vector<sim::StepCode>{kDue});
   a1.offset_of_d_is(5);
   a1.looks_again();
-  EXPECT_EQ(a1.rank(), 1);  // it never shrinks before Valkey
+  EXPECT_EQ(a1.rank(), 1);  // only Valkey lowers the rank
 }
 
-TEST(Rank, ShrinksAsWellInValkey) {
+TEST(Rank, AlsoDecreasesInValkey) {
   Candidate a1("valkey-8.0");
   a1.offset_of_d_is(6);
   a1.take(kBegin);
   EXPECT_EQ(a1.rank(), 1);
-  a1.offset_of_d_is(5);  // A1's id is the smaller one
+  a1.offset_of_d_is(5);  // A1 has the smaller id
   a1.looks_again();
   EXPECT_EQ(a1.rank(), 0);
   EXPECT_EQ(a1.effects.rearmed, std::vector<sim::StepCode>{kDue});
 }
 
-TEST(Rank, IsLeftAloneOnceVotesAreAskedFor) {
+TEST(Rank, IsFixedAfterVoteRequest) {
   Candidate a1;
   a1.take(kBegin);
   a1.take(kDue);
@@ -68,7 +68,7 @@ TEST(Rank, IsLeftAloneOnceVotesAreAskedFor) {
   EXPECT_EQ(a1.rank(), 0);
 }
 
-TEST(Rank, CountsOnlyReplicasThatMayTakeOver) {
+TEST(Rank, CountsOnlyEligibleReplicas) {
   Candidate a1;
   a1.offset_of_d_is(6);
   EXPECT_EQ(election_rank(a1.state, *a1.settings), 1);
@@ -78,7 +78,7 @@ TEST(Rank, CountsOnlyReplicasThatMayTakeOver) {
   EXPECT_EQ(election_rank(a1.state, *a1.settings), 0);
 }
 
-TEST(Rank, IsNoMatterInAManualFailover) {
+TEST(Rank, IsIgnoredInManualFailover) {
   Candidate a1;
   a1.offset_of_d_is(6);
   a1.state.memory.manual = {.running = true, .can_start = true};
@@ -87,8 +87,9 @@ TEST(Rank, IsNoMatterInAManualFailover) {
   EXPECT_TRUE(a1.state.memory.election.sent);
 }
 
-// Masters without replicas or without slots, and those of later shards, hold nobody up.
-TEST(Rank, OfFailedMastersCountsThoseWhoseReplicasGoFirst) {
+// A failed master does not delay the election if it has no replicas, no slots or a greater shard
+// id.
+TEST(Rank, CountsFailedMastersWithHigherPriority) {
   LabOptions options = failing_lab("valkey-9");
   options.rules = {{Rule::best_replica_at_once, false}};
   const auto rank_of_b1 = [&](const std::function<void(Bench&)>& change) {
@@ -103,14 +104,14 @@ TEST(Rank, OfFailedMastersCountsThoseWhoseReplicasGoFirst) {
   EXPECT_EQ(rank_of_b1([](Bench& b1) { b1.record(A).fail = false; }), 0);
   EXPECT_EQ(rank_of_b1([](Bench& b1) { b1.record(A1).master = C; }), 0);
   EXPECT_EQ(rank_of_b1([](Bench& b1) { b1.config().owner.replace(A, C); }), 0);
-  EXPECT_EQ(rank_of_b1([](Bench& b1) {  // one replica ahead counts double
+  EXPECT_EQ(rank_of_b1([](Bench& b1) {  // a replica with a greater offset adds 2
               b1.config().nodes[D] = {.replica = true, .master = B};
               b1.state.memory.peers[D].offset = 9;
             }),
             3);
 }
 
-TEST(Election, KeepsTheEpochOfTheLastOneUntilItAsks) {
+TEST(Election, KeepsPreviousEpochUntilVoteRequest) {
   Candidate a1;
   a1.state.memory.election.epoch = 2;
   a1.take(kBegin);
@@ -121,7 +122,7 @@ TEST(Election, KeepsTheEpochOfTheLastOneUntilItAsks) {
   EXPECT_EQ(a1.state.synced.current_epoch, a1.state.written.current_epoch);
 }
 
-TEST(Election, OfAReplicaWithoutLeaveNeedsAManualFailover) {
+TEST(Election, NoFailoverReplicaRequiresManualFailover) {
   Candidate a1;
   a1.mine().no_failover = true;
   EXPECT_FALSE(election_possible(a1.state, *a1.settings));
@@ -131,11 +132,11 @@ TEST(Election, OfAReplicaWithoutLeaveNeedsAManualFailover) {
   EXPECT_TRUE(election_possible(a1.state, *a1.settings));
   a1.record(A).fail = false;
   EXPECT_TRUE(election_possible(a1.state, *a1.settings));
-  a1.state.memory.manual.running = false;  // can_start alone is left from nothing
+  a1.state.memory.manual.running = false;  // can_start alone is not sufficient
   EXPECT_FALSE(election_possible(a1.state, *a1.settings));
 }
 
-TEST(Vote, NeedsAnEpochThatIsNotPast) {
+TEST(Vote, RejectsStaleEpoch) {
   Bench b(B);
   master_fails(b);
   b.config().current_epoch = 4;
@@ -149,7 +150,7 @@ TEST(Vote, NeedsAnEpochThatIsNotPast) {
   EXPECT_EQ(ask(4), 1u);
 }
 
-TEST(Vote, OfAMasterThatHasJustStartedIsWithheldInValkey9) {
+TEST(Vote, IsDeniedRightAfterStartupInValkey9) {
   for (const Rejoins rejoins : {Rejoins::after_start, Rejoins::after_minority}) {
     for (const bool ok : {true, false}) {
       Bench b(B, failing_lab("valkey-9"), true);
@@ -164,7 +165,7 @@ TEST(Vote, OfAMasterThatHasJustStartedIsWithheldInValkey9) {
   }
 }
 
-TEST(Vote, IsToldToTheClockThatForgetsIt) {
+TEST(Vote, RearmsVoteExpiryTimer) {
   Bench b(B, failing_lab(), true);
   master_fails(b);
   b.config().current_epoch = 4;
@@ -174,8 +175,8 @@ TEST(Vote, IsToldToTheClockThatForgetsIt) {
   EXPECT_TRUE(b.remembers(A).voted_recently);
 }
 
-// A vote of a later epoch counts as well; one of an earlier does not.
-TEST(VoteCount, TakesVotesOfItsEpochOrLater) {
+// A vote counts if its epoch is at least the election's epoch.
+TEST(VoteCount, AcceptsVoteForElectionEpoch) {
   Candidate a1;
   a1.take(kBegin);
   a1.take(kDue);
@@ -185,17 +186,17 @@ TEST(VoteCount, TakesVotesOfItsEpochOrLater) {
   EXPECT_EQ(a1.state.memory.election.votes, 1);
 }
 
-TEST(Takeover, NeedsAMasterToReplace) {
+TEST(Takeover, RequiresKnownMaster) {
   Bench a(A);
   a.act([](Context& context) { take_over(context); });
-  EXPECT_TRUE(a.noted("no takeover: I am no replica of a known master"));
+  EXPECT_TRUE(a.noted("no takeover: not a replica of a known master"));
   Bench a1(A1);
   a1.mine().master = kNoNode;
   a1.act([](Context& context) { take_over(context); });
   EXPECT_TRUE(a1.mine().replica);
 }
 
-TEST(Takeover, IsWrittenAndEndsTheManualFailover) {
+TEST(Takeover, SavesConfigAndEndsManualFailover) {
   Bench a1(A1);
   a1.state.memory.manual = {.running = true, .can_start = true};
   a1.act([](Context& context) { take_over(context); });
@@ -205,7 +206,7 @@ TEST(Takeover, IsWrittenAndEndsTheManualFailover) {
   EXPECT_FALSE(a1.state.written.nodes.at(A1).replica);
 }
 
-TEST(ClusterVerdict, CountsMastersWithSlotsAndWhoReachesThem) {
+TEST(ClusterHealth, ComputesSizeCoverageAndMajority) {
   Bench a(A);
   const auto verdict = [&] { return judge_cluster(a.state, *a.settings); };
   EXPECT_TRUE(verdict().covered && verdict().majority);
@@ -221,13 +222,13 @@ TEST(ClusterVerdict, CountsMastersWithSlotsAndWhoReachesThem) {
   a.config().owner.replace(C, B);
   EXPECT_TRUE(verdict().covered && verdict().majority);
   EXPECT_EQ(verdict().size, 2);
-  a.record(B).pfail = true;  // one of two is none
+  a.record(B).pfail = true;  // one of two is not a majority
   EXPECT_FALSE(verdict().majority);
   a.config().owner.assign(a.config().owner.size(), kNoNode);
   EXPECT_EQ(verdict().size, 0);
 }
 
-TEST(ClusterState, OfAReplicaNeedsNoDelay) {
+TEST(ClusterState, ReplicaHasNoRejoinDelay) {
   Bench a1(A1, failing_lab(), true);
   a1.state.memory.state_ok = false;
   a1.state.memory.rejoins = Rejoins::after_minority;
@@ -236,20 +237,20 @@ TEST(ClusterState, OfAReplicaNeedsNoDelay) {
   EXPECT_EQ(a1.state.memory.rejoins, Rejoins::at_once);
 }
 
-TEST(ManualFailover, EndsForTheReplicaThatAskedOnly) {
+TEST(ManualFailover, OnlyRequestingReplicaEndsPause) {
   Bench a(A);
   a.state.memory.manual = {.running = true, .replica = A1};
   a.act([](Context& context) { on_calm_header(context, B1); });
   EXPECT_TRUE(writes_are_paused(a.state));
   a.act([](Context& context) { on_calm_header(context, A1); });
   EXPECT_FALSE(writes_are_paused(a.state));
-  Bench timed(A, failing_lab(), true);  // by the clock there
+  Bench timed(A, failing_lab(), true);  // with timed guards, a timeout ends the pause
   timed.state.memory.manual = {.running = true, .replica = A1};
   timed.act([](Context& context) { on_calm_header(context, A1); });
   EXPECT_TRUE(writes_are_paused(timed.state));
 }
 
-TEST(ManualFailover, RepliesOnTheConnectionThatAsked) {
+TEST(ManualFailover, RepliesOnRequestConnection) {
   for (const std::uint8_t streams : {std::uint8_t{1}, std::uint8_t{2}}) {
     LabOptions options = failing_lab();
     options.streams = streams;
@@ -263,8 +264,8 @@ TEST(ManualFailover, RepliesOnTheConnectionThatAsked) {
   }
 }
 
-// Three masters; A has two replicas, and all of B's are gone.
-TEST(ReplicaMigration, NeedsAnOrphanWithSlotsThatWorks) {
+// There are three masters. A has two replicas, and B has lost its only replica.
+TEST(ReplicaMigration, RequiresHealthyOrphanedMasterWithSlots) {
   const auto moves = [](const std::function<void(Bench&)>& change) {
     Bench a1(A1);
     a1.record(B1).master = A;
@@ -278,7 +279,7 @@ TEST(ReplicaMigration, NeedsAnOrphanWithSlotsThatWorks) {
   EXPECT_FALSE(moves([](Bench& a1) { a1.record(B).handshake = true; }));
   EXPECT_FALSE(moves([](Bench& a1) { a1.record(B1).pfail = true; }));
   EXPECT_FALSE(moves([](Bench& a1) { a1.config().owner.replace(B, C); }));
-  EXPECT_FALSE(moves([](Bench& a1) {  // C has more to give
+  EXPECT_FALSE(moves([](Bench& a1) {  // C has more replicas than A
     for (const NodeId node : {D, NodeId{6}, NodeId{7}}) {
       a1.config().nodes[node] = {.replica = true, .master = C};
     }

@@ -1,9 +1,9 @@
-// The unilateral bump and the resolution of collisions.
+// Tests the config epoch bump without consensus and epoch collision resolution.
 #include "models/node/ownership/epochs.h"
 
 #include <gtest/gtest.h>
 
-#include "tests/models/node/lab.h"
+#include "tests/models/node/test_node.h"
 
 namespace slotlab::node {
 namespace {
@@ -16,39 +16,39 @@ bool bump(Lab& lab) {
   return bump_config_epoch_without_consensus(context);
 }
 
-TEST(Bump, ANodeWithoutTheGreatestEpochTakesANewOne) {
+TEST(Bump, BumpsEpochThatIsNotGreatest) {
   Lab b(B);
   EXPECT_TRUE(bump(b));
   EXPECT_EQ(b.mine().config_epoch, 4u);
   EXPECT_EQ(b.config().current_epoch, 4u);
 }
 
-TEST(Bump, TheGreatestEpochIsKept) {
+TEST(Bump, KeepsGreatestEpoch) {
   Lab c(C);
   EXPECT_FALSE(bump(c));
   EXPECT_EQ(c.mine().config_epoch, 3u);
 }
 
-TEST(Bump, TheCurrentEpochCountsAsWell) {
+TEST(Bump, ComparesWithCurrentEpoch) {
   Lab c(C, {.current_epoch = 7});
   EXPECT_TRUE(bump(c));
   EXPECT_EQ(c.mine().config_epoch, 8u);
 }
 
-TEST(Bump, SoDoTheConfigEpochsOfOthers) {
+TEST(Bump, ComparesWithOtherConfigEpochs) {
   Lab c(C);
   c.record(A).config_epoch = 9;
   EXPECT_TRUE(bump(c));
-  EXPECT_EQ(c.mine().config_epoch, 4u);  // the next of the current epoch all the same
+  EXPECT_EQ(c.mine().config_epoch, 4u);  // still currentEpoch + 1
 }
 
-TEST(Bump, EpochZeroIsNeverTheGreatest) {
+TEST(Bump, AlwaysBumpsEpochZero) {
   Lab a(A, {.epoch_a = 0, .epoch_b = 0, .epoch_c = 0});
   EXPECT_TRUE(bump(a));
   EXPECT_EQ(a.mine().config_epoch, 1u);
 }
 
-TEST(Collision, TheSmallerIdMovesOnAndTellsNobody) {
+TEST(Collision, SmallerIdBumpsWithoutBroadcast) {
   Lab a(A, {.epoch_b = 1});
   a.hears(a.header_of(B));
   EXPECT_EQ(a.mine().config_epoch, 4u);
@@ -57,26 +57,26 @@ TEST(Collision, TheSmallerIdMovesOnAndTellsNobody) {
   EXPECT_TRUE(a.effects.outputs.empty());
 }
 
-TEST(Collision, TheGreaterIdWaits) {
+TEST(Collision, GreaterIdKeepsEpoch) {
   Lab b(B, {.epoch_b = 1});
   b.hears(b.header_of(A));
   EXPECT_EQ(b.mine().config_epoch, 1u);
-  EXPECT_TRUE(b.noted("epoch collision left to the smaller id"));
+  EXPECT_TRUE(b.noted("epoch collision: the node with the smaller ID resolves it"));
 }
 
-TEST(Collision, MastersWithoutSlotsCollideAsWell) {
+TEST(Collision, AppliesToMastersWithoutSlots) {
   Lab a(A, {.epoch_b = 1, .of_b = {}});
   a.hears(a.header_of(B));
   EXPECT_EQ(a.mine().config_epoch, 4u);
 }
 
-TEST(Collision, AReplicaThatSpeaksForItsMasterDoesNotCollide) {
+TEST(Collision, IgnoresReplicaHeader) {
   Lab b(B, {.epoch_a = 2, .replicas = true});
   b.hears(b.header_of(A1));
   EXPECT_EQ(b.mine().config_epoch, 2u);
 }
 
-TEST(Collision, TheResolutionCanBeSwitchedOff) {
+TEST(Collision, ResolutionCanBeDisabled) {
   Lab a(A, {.rules = {{Rule::epoch_collision_resolved, false}}, .epoch_b = 1});
   a.hears(a.header_of(B));
   EXPECT_EQ(a.mine().config_epoch, 1u);

@@ -1,12 +1,11 @@
-// Whole clusters in virtual time: what the rules of the failover room come to when they work
-// together. Three masters A, B and C, a replica each of A and B, and D, whom nobody knows; node
-// timeout 1 s; each seed draws other latencies.
+// Tests failover in a whole cluster in simulated time. A, B and C are masters, A1 and B1 are
+// replicas, and D has not joined. The node timeout is 1 s. Each seed produces different latencies.
 #include <gtest/gtest.h>
 
 #include "models/node/node.h"
 #include "sim/drive/timed.h"
 #include "sim/system/world.h"
-#include "tests/models/node/failover_bench.h"
+#include "tests/models/node/harness.h"
 
 namespace slotlab::node {
 namespace {
@@ -14,7 +13,7 @@ namespace {
 constexpr std::uint8_t kNodes = 6;
 constexpr std::uint64_t kSeeds = 3;
 
-// Types one command at one node, once.
+// A client that sends one command to one node after 2 s.
 class Typist final : public sim::Actor {
  public:
   Typist(NodeId at, std::vector<std::string> words) : at_(at), words_(std::move(words)) {}
@@ -47,10 +46,10 @@ class Typist final : public sim::Actor {
 
 struct ClusterOptions {
   std::string dialect = "redis-7.0";
-  std::vector<NodeId> crashes;  // may crash, once each
+  std::vector<NodeId> crashes;  // nodes that may crash, once each
   bool restarts = false;
-  NodeId at = A1;                    // where the command is typed
-  std::vector<std::string> command;  // none if empty
+  NodeId at = A1;  // the node that receives `command`
+  std::vector<std::string> command;  // empty for no command
 };
 
 sim::World cluster(const ClusterOptions& options) {
@@ -122,11 +121,11 @@ INSTANTIATE_TEST_SUITE_P(Dialects, FailoverInEachDialect,
                            return name;
                          });
 
-TEST_P(FailoverInEachDialect, TheReplicaOfADeadMasterTakesItsPlace) {
+TEST_P(FailoverInEachDialect, PromotesReplicaOfCrashedMaster) {
   for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
     sim::World world = cluster({.dialect = GetParam(), .crashes = {A}, .command = {}});
     sim::TimedOptions options = timed(seed, 30);
-    options.plan = {after_one_second("A crashes for good")};
+    options.plan = {after_one_second("A crashes permanently")};
     const sim::RunResult result = run_timed(world, options);
     ASSERT_TRUE(result.unused.empty());
     for (const NodeId at : {B, C, A1}) {
@@ -140,7 +139,7 @@ TEST_P(FailoverInEachDialect, TheReplicaOfADeadMasterTakesItsPlace) {
   }
 }
 
-TEST_P(FailoverInEachDialect, AnOldMasterThatReturnsFollowsItsSuccessor) {
+TEST_P(FailoverInEachDialect, RestartedMasterBecomesReplicaOfSuccessor) {
   for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
     sim::World world =
         cluster({.dialect = GetParam(), .crashes = {A}, .restarts = true, .command = {}});
@@ -158,11 +157,11 @@ TEST_P(FailoverInEachDialect, AnOldMasterThatReturnsFollowsItsSuccessor) {
   }
 }
 
-TEST_P(FailoverInEachDialect, WithoutAMajorityNobodyIsPromoted) {
+TEST_P(FailoverInEachDialect, DoesNotPromoteWithoutMajority) {
   for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
     sim::World world = cluster({.dialect = GetParam(), .crashes = {A, C}, .command = {}});
     sim::TimedOptions options = timed(seed, 60);
-    options.plan = {after_one_second("A crashes for good"), after_one_second("C crashes for good")};
+    options.plan = {after_one_second("A crashes permanently"), after_one_second("C crashes permanently")};
     const sim::RunResult result = run_timed(world, options);
     ASSERT_TRUE(result.unused.empty());
     EXPECT_TRUE(record_at(world, A1, A1).replica) << "seed " << seed;
@@ -172,7 +171,7 @@ TEST_P(FailoverInEachDialect, WithoutAMajorityNobodyIsPromoted) {
   }
 }
 
-TEST_P(FailoverInEachDialect, AManualFailoverSwapsTheRolesAndTakesOneEpoch) {
+TEST_P(FailoverInEachDialect, ManualFailoverSwapsRolesAndUsesOneEpoch) {
   for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
     sim::World world =
         cluster({.dialect = GetParam(), .crashes = {}, .command = {"CLUSTER", "FAILOVER"}});
@@ -187,7 +186,7 @@ TEST_P(FailoverInEachDialect, AManualFailoverSwapsTheRolesAndTakesOneEpoch) {
   }
 }
 
-TEST_P(FailoverInEachDialect, OneMeetMakesAStrangerKnownToAll) {
+TEST_P(FailoverInEachDialect, OneMeetIntroducesNodeToWholeCluster) {
   for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
     sim::World world = cluster({.dialect = GetParam(),
                                 .crashes = {},
@@ -205,22 +204,22 @@ TEST_P(FailoverInEachDialect, OneMeetMakesAStrangerKnownToAll) {
   }
 }
 
-TEST_P(FailoverInEachDialect, AReplicaThatIsResetIsAnEmptyMasterThatKnowsNobody) {
+TEST_P(FailoverInEachDialect, ResetReplicaBecomesEmptyMaster) {
   sim::World world =
       cluster({.dialect = GetParam(), .crashes = {}, .command = {"CLUSTER", "RESET"}});
   run_timed(world, timed(1, 30));
-  // Valkey 9 takes it back: those that know it still are met again.
+  // In Valkey 9 the node rejoins, because the peers that still know it repeat the handshake.
   const std::size_t known = GetParam() == "valkey-9" ? 5u : 1u;
   EXPECT_EQ(node_of(world, A1).state().config.nodes.size(), known);
   EXPECT_FALSE(record_at(world, A1, A1).replica);
   for (const NodeId at : {A, B, C, B1}) {
     EXPECT_FALSE(record_at(world, at, A1).replica);
-    // Before Valkey, what the replica's headers said of its master's epoch stays.
+    // Redis keeps the master's config epoch that the replica advertised in its headers.
     EXPECT_EQ(record_at(world, at, A1).config_epoch, GetParam().starts_with("valkey") ? 0u : 1u);
   }
 }
 
-TEST_P(FailoverInEachDialect, NobodyIsSuspectedWithoutCause) {
+TEST_P(FailoverInEachDialect, HealthyClusterHasNoSuspicions) {
   for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
     sim::World world = cluster({.dialect = GetParam(), .crashes = {}, .command = {}});
     run_timed(world, timed(seed, 60));

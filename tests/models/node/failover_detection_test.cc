@@ -1,11 +1,11 @@
-// From suspicion to FAIL and back, seen from one node: A, B and C are masters with slots, so a
-// majority is two.
+// Tests how one node sets and clears PFAIL and FAIL. A, B and C are masters with slots, so the
+// quorum is two.
 #include "models/node/failover/detection.h"
 
 #include <gtest/gtest.h>
 
 #include "models/node/failover/cluster_state.h"
-#include "tests/models/node/failover_bench.h"
+#include "tests/models/node/harness.h"
 
 namespace slotlab::node {
 namespace {
@@ -13,7 +13,7 @@ namespace {
 using protocol::PacketType;
 using protocol::Rule;
 
-// `node` at `bench` has been suspected.
+// Makes the node under test mark `node` as PFAIL.
 void suspects(Bench& bench, NodeId node) {
   bench.act([&](Context& context) { suspect(context, node); });
 }
@@ -30,7 +30,7 @@ protocol::Packet gossip_about(Bench& bench, NodeId sender, protocol::GossipEntry
   return packet;
 }
 
-TEST(Suspicion, IsPfailAndNotSaved) {
+TEST(Suspicion, SetsPfailWithoutSaving) {
   Bench a(A);
   suspects(a, B);
   EXPECT_TRUE(a.record(B).pfail);
@@ -40,7 +40,7 @@ TEST(Suspicion, IsPfailAndNotSaved) {
   EXPECT_TRUE(a.effects.outputs.empty());
 }
 
-TEST(Suspicion, OfOneOfThreeMastersLeavesTheStateOk) {
+TEST(Suspicion, ClusterStateStaysOkUntilMajorityIsLost) {
   Bench a(A);
   suspects(a, B);
   EXPECT_TRUE(a.state.memory.state_ok);
@@ -49,27 +49,27 @@ TEST(Suspicion, OfOneOfThreeMastersLeavesTheStateOk) {
   EXPECT_TRUE(a.noted("cluster state fail: in a minority"));
 }
 
-TEST(FailReport, BecomesFailWithAMajority) {
+TEST(FailReport, MarksFailWithQuorum) {
   Bench a(A);
   suspects(a, B);
   is_told(a, B, C);
   EXPECT_TRUE(a.record(B).fail);
   EXPECT_FALSE(a.record(B).pfail);
-  EXPECT_TRUE(a.noted("B is failed: a majority says so"));
+  EXPECT_TRUE(a.noted("marks B FAIL: quorum reached"));
   EXPECT_EQ(a.packets_of(PacketType::fail), 4u);  // B, C, A1 and B1
   EXPECT_EQ(a.sent_to(C).front().subject, B);
   EXPECT_TRUE(a.state.written.nodes.at(B).fail);
 }
 
-TEST(FailReport, DoesNothingWhileIReachTheNodeMyself) {
+TEST(FailReport, DoesNotFailReachableNode) {
   Bench a(A);
   is_told(a, B, C);
   EXPECT_FALSE(a.record(B).fail);
-  EXPECT_TRUE(a.noted("fail report: I can reach it"));
+  EXPECT_TRUE(a.noted("fail report: not flagged PFAIL locally"));
   EXPECT_EQ(a.remembers(B).fail_reports.count(C), 1u);
 }
 
-TEST(FailReport, OfAReplicaCountsOnlyTheMasters) {
+TEST(FailReport, ReplicaDoesNotCountItself) {
   Bench a1(A1);
   suspects(a1, A);
   is_told(a1, A, B);
@@ -80,7 +80,7 @@ TEST(FailReport, OfAReplicaCountsOnlyTheMasters) {
   EXPECT_GT(a1.packets_of(PacketType::fail), 0u);
 }
 
-TEST(FailReport, AReplicaOfRedis30DoesNotBroadcastFail) {
+TEST(FailReport, ReplicaDoesNotBroadcastFailInRedis30) {
   Bench a1(A1, failing_lab("redis-3.0"));
   suspects(a1, A);
   is_told(a1, A, B);
@@ -89,7 +89,7 @@ TEST(FailReport, AReplicaOfRedis30DoesNotBroadcastFail) {
   EXPECT_EQ(a1.packets_of(PacketType::fail), 0u);
 }
 
-TEST(FailReport, AFailedNodeStaysAsItIs) {
+TEST(FailReport, IsNoOpForFailedNode) {
   Bench a(A);
   suspects(a, B);
   is_told(a, B, C);
@@ -98,7 +98,7 @@ TEST(FailReport, AFailedNodeStaysAsItIs) {
   EXPECT_TRUE(a.effects.outputs.empty());
 }
 
-TEST(Suspicion, ALoneMasterOfRedis72DecidesAlone) {
+TEST(Suspicion, SoleMasterMarksFailInRedis72) {
   for (const bool alone : {false, true}) {
     LabOptions options = failing_lab(alone ? "redis-7.2" : "redis-7.0");
     options.of_a = {kHomeA, kSeven};
@@ -111,7 +111,7 @@ TEST(Suspicion, ALoneMasterOfRedis72DecidesAlone) {
   }
 }
 
-TEST(FailPacket, IsBelievedWithoutQuorum) {
+TEST(FailPacket, IsAcceptedWithoutQuorum) {
   Bench a(A);
   a.act([](Context& context) { on_fail_packet(context, C, B); });
   EXPECT_TRUE(a.record(B).fail);
@@ -120,13 +120,13 @@ TEST(FailPacket, IsBelievedWithoutQuorum) {
   EXPECT_FALSE(a.state.memory.state_ok);  // B's slots are not served
 }
 
-TEST(FailPacket, IsIgnoredForANamedReason) {
+TEST(FailPacket, RecordsReasonWhenIgnored) {
   Bench a(A);
   const auto told = [&](NodeId sender, NodeId failed) {
     a.act([&](Context& context) { on_fail_packet(context, sender, failed); });
   };
   told(C, A);
-  EXPECT_TRUE(a.noted("FAIL ignored: it is about me"));
+  EXPECT_TRUE(a.noted("FAIL ignored: refers to this node"));
   told(C, D);
   EXPECT_TRUE(a.noted("FAIL ignored: unknown node"));
   told(C, B);
@@ -134,7 +134,7 @@ TEST(FailPacket, IsIgnoredForANamedReason) {
   EXPECT_TRUE(a.noted("FAIL ignored: already failed"));
 }
 
-TEST(Answer, EndsASuspicion) {
+TEST(ClearFailure, ClearsPfail) {
   Bench a(A);
   suspects(a, B);
   answers(a, B);
@@ -143,12 +143,12 @@ TEST(Answer, EndsASuspicion) {
   EXPECT_TRUE(a.noted("B is no longer suspected"));
 }
 
-TEST(Answer, OfAFailedMasterWithSlotsIsBelievedOnlyLater) {
+TEST(ClearFailure, IsDelayedForMasterWithSlots) {
   Bench a(A);
   a.act([](Context& context) { on_fail_packet(context, C, B); });
   answers(a, B);
   EXPECT_TRUE(a.record(B).fail);
-  EXPECT_TRUE(a.noted("stays failed: a master with slots that failed lately"));
+  EXPECT_TRUE(a.noted("FAIL kept: the master owns slots and failed recently"));
   a.take(make_step(StepKind::fail_gets_old, B));
   answers(a, B);
   EXPECT_FALSE(a.record(B).fail);
@@ -156,7 +156,7 @@ TEST(Answer, OfAFailedMasterWithSlotsIsBelievedOnlyLater) {
   EXPECT_TRUE(a.state.memory.state_ok);
 }
 
-TEST(Answer, OfAFailedReplicaOrEmptyMasterIsBelievedAtOnce) {
+TEST(ClearFailure, IsImmediateForReplicaOrEmptyMaster) {
   Bench a(A);
   a.act([](Context& context) { on_fail_packet(context, C, B1); });
   answers(a, B1);
@@ -167,7 +167,7 @@ TEST(Answer, OfAFailedReplicaOrEmptyMasterIsBelievedAtOnce) {
   EXPECT_FALSE(a.record(B).fail);
 }
 
-TEST(Gossip, OfAMasterMakesAndWithdrawsReports) {
+TEST(Gossip, MasterAddsAndWithdrawsReports) {
   Bench a(A);
   const auto hears = [&](protocol::GossipEntry entry) {
     const auto packet = gossip_about(a, C, entry);
@@ -181,10 +181,10 @@ TEST(Gossip, OfAMasterMakesAndWithdrawsReports) {
   EXPECT_TRUE(a.noted("C no longer reports B"));
   hears({.node = A, .fail = true});
   EXPECT_FALSE(a.mine().fail);
-  EXPECT_TRUE(a.noted("fail report ignored: it is about me"));
+  EXPECT_TRUE(a.noted("fail report ignored: refers to this node"));
 }
 
-TEST(Gossip, OfAMergedHeartbeatWithdrawsTheReportsItLeavesOut) {
+TEST(Gossip, MergedHeartbeatWithdrawsOmittedReports) {
   Bench a(A);
   protocol::Packet packet = gossip_about(a, C, {.node = B, .pfail = true});
   a.hears(packet);
@@ -195,7 +195,7 @@ TEST(Gossip, OfAMergedHeartbeatWithdrawsTheReportsItLeavesOut) {
   EXPECT_TRUE(a.noted("C no longer reports B"));
 }
 
-TEST(Gossip, OfAReplicaIsNoReport) {
+TEST(Gossip, IgnoresReportFromReplica) {
   Bench a(A);
   const auto packet = gossip_about(a, B1, {.node = B, .pfail = true});
   a.act([&](Context& context) { process_gossip(context, B1, packet); });
@@ -203,7 +203,7 @@ TEST(Gossip, OfAReplicaIsNoReport) {
   EXPECT_TRUE(a.noted("fail report ignored: not from a voter"));
 }
 
-TEST(Gossip, OfAnEmptyMasterCountsUntilValkey8) {
+TEST(Gossip, CountsReportFromEmptyMasterBeforeValkey8) {
   for (const std::string dialect : {"redis-7.0", "valkey-8.0"}) {
     LabOptions options = failing_lab(dialect);
     options.of_a = {kHomeA, kSeven, kHomeB};
@@ -215,7 +215,7 @@ TEST(Gossip, OfAnEmptyMasterCountsUntilValkey8) {
   }
 }
 
-TEST(Gossip, AddsAnUnknownNodeWithItsFlags) {
+TEST(Gossip, AddsUnknownNodeWithFlags) {
   Bench a(A);
   const auto packet = gossip_about(a, B, {.node = D, .replica = true, .fail = true});
   a.act([&](Context& context) { process_gossip(context, B, packet); });
@@ -227,7 +227,7 @@ TEST(Gossip, AddsAnUnknownNodeWithItsFlags) {
   EXPECT_FALSE(a.asked.save);
 }
 
-TEST(Gossip, ShakesHandsWithAnUnknownNodeInRedis30) {
+TEST(Gossip, StartsHandshakeWithUnknownNodeInRedis30) {
   Bench a(A, failing_lab("redis-3.0"));
   const auto packet = gossip_about(a, B, {.node = D});
   a.act([&](Context& context) { process_gossip(context, B, packet); });
@@ -236,19 +236,19 @@ TEST(Gossip, ShakesHandsWithAnUnknownNodeInRedis30) {
   EXPECT_EQ(a.sent_to(D).front().header.type, PacketType::meet);
 }
 
-TEST(Gossip, DoesNotBringBackWhoWasForgotten) {
+TEST(Gossip, DoesNotAddBlacklistedNode) {
   Bench a(A);
   ASSERT_EQ(a.answer("CLUSTER FORGET B1"), "OK");
   const auto packet = gossip_about(a, C, {.node = B1, .replica = true});
   a.act([&](Context& context) { process_gossip(context, C, packet); });
   EXPECT_EQ(a.config().nodes.count(B1), 0u);
-  EXPECT_TRUE(a.noted("gossip ignored: a forgotten node"));
+  EXPECT_TRUE(a.noted("gossip ignored: the node is blacklisted"));
   a.take(make_step(StepKind::membership_expires, B1, 0));
   a.act([&](Context& context) { process_gossip(context, C, packet); });
   EXPECT_EQ(a.config().nodes.count(B1), 1u);
 }
 
-TEST(Gossip, OfAnUnknownSenderTeachesNothing) {
+TEST(Gossip, IgnoresUnknownSender) {
   Bench a(A);
   protocol::Packet packet = a.header_of(B);
   packet.header.sender = D;
@@ -258,12 +258,12 @@ TEST(Gossip, OfAnUnknownSenderTeachesNothing) {
   EXPECT_TRUE(a.remembers(B).fail_reports.empty());
 }
 
-TEST(Gossip, OfANodeWithoutAddressTeachesNothing) {
+TEST(Gossip, IgnoresNodeWithoutAddress) {
   Bench a(A);
   const auto packet = gossip_about(a, B, {.node = D, .no_addr = true});
   a.act([&](Context& context) { process_gossip(context, B, packet); });
   EXPECT_EQ(a.config().nodes.count(D), 0u);
-  EXPECT_TRUE(a.noted("gossip ignored: a node without address"));
+  EXPECT_TRUE(a.noted("gossip ignored: the node has no address"));
 }
 
 }  // namespace

@@ -1,10 +1,10 @@
-// Elections and takeovers, from the candidate's side (A1, replica of A) and from the voters'.
+// Tests elections and promotion on the candidate (A1, a replica of A) and on the voters.
 #include "models/node/failover/election.h"
 
 #include <gtest/gtest.h>
 
 #include "models/node/failover/detection.h"
-#include "tests/models/node/failover_bench.h"
+#include "tests/models/node/harness.h"
 
 namespace slotlab::node {
 namespace {
@@ -28,7 +28,7 @@ protocol::Packet vote_of(Bench& bench, NodeId voter) {
 constexpr sim::StepCode kExpires = make_step(StepKind::election_expires, std::uint32_t{0}, 0);
 constexpr sim::StepCode kRested = make_step(StepKind::election_expires, std::uint32_t{0}, 1);
 
-TEST(Election, BeginsWhenTheMasterHasFailed) {
+TEST(Election, StartsWhenMasterFails) {
   Bench a1(A1);
   EXPECT_EQ(a1.offered(kBegin), nullptr);
   master_fails(a1);
@@ -41,12 +41,12 @@ TEST(Election, BeginsWhenTheMasterHasFailed) {
   a1.take(kDue);
   EXPECT_EQ(a1.config().current_epoch, 4u);
   EXPECT_EQ(a1.state.written.current_epoch, 4u);
-  EXPECT_EQ(a1.packets_of(PacketType::auth_request), 4u);  // masters and replicas alike
+  EXPECT_EQ(a1.packets_of(PacketType::auth_request), 4u);  // to masters and replicas
   EXPECT_FALSE(a1.sent_to(B).front().header.force_ack);
   EXPECT_EQ(a1.sent_to(B).front().header.current_epoch, 4u);
 }
 
-TEST(Election, IsWonWithAMajorityAndTakesTheMastersSlots) {
+TEST(Election, WinsWithMajorityAndClaimsMasterSlots) {
   Bench a1(A1);
   master_fails(a1);
   a1.take(kBegin);
@@ -67,9 +67,9 @@ TEST(Election, IsWonWithAMajorityAndTakesTheMastersSlots) {
   EXPECT_TRUE(a1.state.memory.state_ok);
 }
 
-TEST(Election, TakesNoSlotThatLeftTheMaster) {
+TEST(Election, DoesNotClaimMigratedSlot) {
   Bench a1(A1);
-  a1.config().owner[kSeven] = B;  // heard of before the failure
+  a1.config().owner[kSeven] = B;  // A1 learned this before the failure
   master_fails(a1);
   a1.take(kBegin);
   a1.take(kDue);
@@ -79,25 +79,25 @@ TEST(Election, TakesNoSlotThatLeftTheMaster) {
   EXPECT_EQ(a1.owner(kSeven), B);
 }
 
-TEST(Election, IsImpossibleForANamedReason) {
+TEST(Election, RecordsReasonWhenNotStarted) {
   Bench a(A);
   const auto step = [](Bench& bench) { bench.act([](Context& c) { election_step(c); }); };
   step(a);
-  EXPECT_TRUE(a.noted("no election: I am a master"));
+  EXPECT_TRUE(a.noted("no election: this node is a master"));
   Bench a1(A1);
   step(a1);
-  EXPECT_TRUE(a1.noted("no election: my master has not failed"));
+  EXPECT_TRUE(a1.noted("no election: the master has not failed"));
   master_fails(a1);
   a1.mine().no_failover = true;
   step(a1);
-  EXPECT_TRUE(a1.noted("no election: not allowed to this replica"));
+  EXPECT_TRUE(a1.noted("no election: failover is disabled on this replica"));
   a1.mine().no_failover = false;
   a1.mine().master = kNoNode;
   step(a1);
-  EXPECT_TRUE(a1.noted("no election: my master is unknown"));
+  EXPECT_TRUE(a1.noted("no election: the master is unknown"));
 }
 
-TEST(Election, ForAnEmptyMasterIsAValkeyRule) {
+TEST(Election, ReplacesEmptyMasterOnlyInValkey) {
   for (const std::string dialect : {"redis-7.2", "valkey-8.0"}) {
     Bench a1(A1, failing_lab(dialect));
     a1.config().owner.replace(A, B);
@@ -106,7 +106,7 @@ TEST(Election, ForAnEmptyMasterIsAValkeyRule) {
   }
 }
 
-TEST(Election, ExpiresAndMayBeTriedAgain) {
+TEST(Election, ExpiresAndCanBeRetried) {
   Bench a1(A1);
   master_fails(a1);
   a1.take(kBegin);
@@ -120,7 +120,7 @@ TEST(Election, ExpiresAndMayBeTriedAgain) {
   ASSERT_NE(a1.offered(kBegin), nullptr);
 }
 
-TEST(Election, RestsAfterAnAttemptWithTimedGuards) {
+TEST(Election, DelaysRetryWithTimedGuards) {
   Bench a1(A1, failing_lab(), true);
   master_fails(a1);
   EXPECT_EQ(a1.offered(kBegin)->budget, sim::kNoBudget);
@@ -135,7 +135,7 @@ TEST(Election, RestsAfterAnAttemptWithTimedGuards) {
   EXPECT_NE(a1.offered(kBegin), nullptr);
 }
 
-TEST(Election, WaitsASecondForEachReplicaThatIsAhead) {
+TEST(Election, WaitsOneSecondPerRank) {
   Bench a1(A1, failing_lab(), true);
   a1.record(B1).master = A;
   a1.state.memory.peers[B1].offset = 5;
@@ -150,12 +150,12 @@ TEST(Election, WaitsASecondForEachReplicaThatIsAhead) {
 TEST(Election, EqualOffsetsAreRankedByIdInValkey) {
   for (const std::string dialect : {"redis-7.0", "valkey-8.0"}) {
     Bench b1(B1, failing_lab(dialect), true);
-    b1.record(A1).master = B;  // A1's id is the smaller one
+    b1.record(A1).master = B;  // A1 has the smaller id
     EXPECT_EQ(election_rank(b1.state, *b1.settings), dialect == "valkey-8.0" ? 1 : 0) << dialect;
   }
 }
 
-TEST(Vote, IsGrantedOncePerEpochAndOnDiskBeforeItIsSent) {
+TEST(Vote, IsGrantedOncePerEpochAndPersisted) {
   Bench b(B);
   master_fails(b);
   b.config().current_epoch = 4;
@@ -166,14 +166,14 @@ TEST(Vote, IsGrantedOncePerEpochAndOnDiskBeforeItIsSent) {
   EXPECT_TRUE(b.asked.fsync);
   EXPECT_EQ(b.state.written.last_vote_epoch, 4u);
   b.hears(request_of(b, A1));
-  EXPECT_TRUE(b.noted("no vote: I voted in this epoch"));
+  EXPECT_TRUE(b.noted("no vote: already voted in this epoch"));
   EXPECT_TRUE(b.effects.outputs.empty());
 }
 
-TEST(Vote, IsNotOnDiskInRedis30) {
+TEST(Vote, IsNotPersistedInRedis30) {
   Bench b(B, failing_lab("redis-3.0"));
   master_fails(b);
-  b.record(A1).config_epoch = 1;  // so that the header has nothing new, which would be saved
+  b.record(A1).config_epoch = 1;  // otherwise the header itself would trigger a save
   b.config().current_epoch = 4;
   b.hears(request_of(b, A1));
   EXPECT_EQ(b.config().last_vote_epoch, 4u);
@@ -181,10 +181,10 @@ TEST(Vote, IsNotOnDiskInRedis30) {
   EXPECT_EQ(b.packets_of(PacketType::auth_ack), 1u);
 }
 
-TEST(Vote, IsRefusedForANamedReason) {
+TEST(Vote, RecordsReasonWhenDenied) {
   Bench a1(A1);
   a1.hears(request_of(a1, B1));
-  EXPECT_TRUE(a1.noted("no vote: I am no master with slots"));
+  EXPECT_TRUE(a1.noted("no vote: this node is not a master with slots"));
   Bench b(B);
   b.hears(request_of(b, A1));
   EXPECT_TRUE(b.noted("no vote: its master has not failed"));
@@ -193,13 +193,13 @@ TEST(Vote, IsRefusedForANamedReason) {
   protocol::Packet old = request_of(b, A1);
   old.header.current_epoch = 2;
   b.hears(old);
-  EXPECT_TRUE(b.noted("no vote: an epoch of the past"));
+  EXPECT_TRUE(b.noted("no vote: stale epoch"));
   b.record(A1).master = kNoNode;
   b.hears(request_of(b, A1));
   EXPECT_TRUE(b.noted("no vote: the candidate's master is unknown"));
 }
 
-TEST(Vote, IsGivenToAForcedRequestWhileTheMasterLives) {
+TEST(Vote, IsGrantedToForcedRequestWhileMasterIsUp) {
   Bench b(B);
   protocol::Packet request = request_of(b, A1);
   request.header.force_ack = true;
@@ -207,34 +207,34 @@ TEST(Vote, IsGivenToAForcedRequestWhileTheMasterLives) {
   EXPECT_EQ(b.packets_of(PacketType::auth_ack), 1u);
 }
 
-TEST(Vote, IsRefusedToACandidateWithAStaleSlot) {
+TEST(Vote, IsDeniedForStaleSlotClaim) {
   Bench b(B);
   master_fails(b);
   b.config().owner[kSeven] = B;
   protocol::Packet request = request_of(b, A1);
   request.header.slots.add(kSeven);
-  request.header.config_epoch = 1;  // B holds slot 7 at epoch 2
+  request.header.config_epoch = 1;  // B owns slot 7 at epoch 2
   b.hears(request);
   EXPECT_TRUE(b.noted("no vote: a slot is claimed at a greater epoch"));
-  b.state.memory.not_claiming.add(kSeven);  // the guard looks away then (H11)
+  b.state.memory.not_claiming.add(kSeven);  // the epoch check skips unclaimed slots
   b.hears(request);
   EXPECT_EQ(b.packets_of(PacketType::auth_ack), 1u);
 }
 
-TEST(Vote, ForTheSameSlotsNeedsAPauseWithTimedGuards) {
+TEST(Vote, IsRateLimitedPerMasterWithTimedGuards) {
   Bench b(B, failing_lab(), true);
   master_fails(b);
   b.config().current_epoch = 4;
   b.hears(request_of(b, A1));
   b.config().current_epoch = 5;
   b.hears(request_of(b, A1));
-  EXPECT_TRUE(b.noted("no vote: I voted for this master's slots lately"));
+  EXPECT_TRUE(b.noted("no vote: recently voted for a replica of this master"));
   b.take(make_step(StepKind::vote_gets_old, A));
   b.hears(request_of(b, A1));
   EXPECT_EQ(b.packets_of(PacketType::auth_ack), 1u);
 }
 
-TEST(VoteCount, IgnoresReplicasAndPastEpochs) {
+TEST(VoteCount, IgnoresReplicasAndStaleEpochs) {
   Bench a1(A1);
   master_fails(a1);
   a1.take(kBegin);
@@ -244,11 +244,11 @@ TEST(VoteCount, IgnoresReplicasAndPastEpochs) {
   protocol::Packet old = vote_of(a1, B);
   old.header.current_epoch = 3;
   a1.hears(old);
-  EXPECT_TRUE(a1.noted("vote ignored: of an epoch of the past"));
+  EXPECT_TRUE(a1.noted("vote ignored: stale epoch"));
   EXPECT_EQ(a1.state.memory.election.votes, 0);
 }
 
-TEST(VoteCount, DoesNotAskWhetherItIsTheSameVoter) {
+TEST(VoteCount, DoesNotDeduplicateVoters) {
   Bench a1(A1);
   master_fails(a1);
   a1.take(kBegin);
@@ -258,7 +258,7 @@ TEST(VoteCount, DoesNotAskWhetherItIsTheSameVoter) {
   EXPECT_FALSE(a1.mine().replica);
 }
 
-TEST(Election, KeepsAGreaterEpochThatAnOperatorGaveMeanwhile) {
+TEST(Election, KeepsGreaterEpochFromConcurrentBumpepoch) {
   Bench a1(A1);
   master_fails(a1);
   a1.take(kBegin);

@@ -1,11 +1,11 @@
-// Manual failover, step by step: the operator's command at A1, MFSTART at A, the paused header at
-// A1.
+// Tests each stage of a manual failover: A1 runs CLUSTER FAILOVER, A receives MFSTART, and A1
+// receives a header with the PAUSED flag.
 #include "models/node/failover/manual.h"
 
 #include <gtest/gtest.h>
 
 #include "models/node/failover/detection.h"
-#include "tests/models/node/failover_bench.h"
+#include "tests/models/node/harness.h"
 
 namespace slotlab::node {
 namespace {
@@ -18,7 +18,7 @@ protocol::Packet mfstart_of(Bench& bench, NodeId replica) {
   return packet;
 }
 
-TEST(FailoverCommand, AsksTheMasterToPause) {
+TEST(FailoverCommand, SendsMfstartToMaster) {
   Bench a1(A1);
   EXPECT_EQ(a1.answer("CLUSTER FAILOVER"), "OK");
   ASSERT_EQ(a1.sent_to(A).size(), 1u);
@@ -27,14 +27,14 @@ TEST(FailoverCommand, AsksTheMasterToPause) {
   EXPECT_FALSE(a1.state.memory.manual.can_start);
 }
 
-TEST(FailoverCommand, BeginsAnewWhenAskedAgain) {
+TEST(FailoverCommand, RestartsTimeoutWhenRepeated) {
   Bench a1(A1);
   a1.run("CLUSTER FAILOVER");
   a1.run("CLUSTER FAILOVER");
   EXPECT_EQ(a1.effects.rearmed, std::vector<sim::StepCode>{make_step(StepKind::manual_ends)});
 }
 
-TEST(FailoverCommand, IsRefusedInTheServersWords) {
+TEST(FailoverCommand, MatchesServerErrors) {
   Bench a(A);
   EXPECT_EQ(a.answer("CLUSTER FAILOVER"), "ERR You should send CLUSTER FAILOVER to a replica");
   EXPECT_EQ(a.answer("CLUSTER FAILOVER BOGUS"), "ERR syntax error");
@@ -48,7 +48,7 @@ TEST(FailoverCommand, IsRefusedInTheServersWords) {
   EXPECT_EQ(a1.answer("CLUSTER FAILOVER"), "ERR I'm a replica but my master is unknown to me");
 }
 
-TEST(Mfstart, PausesTheMasterAndIsAnsweredWithTheOffset) {
+TEST(Mfstart, PausesMasterAndRepliesWithOffset) {
   Bench a(A);
   a.state.memory.offset = 9;
   a.hears(mfstart_of(a, A1));
@@ -60,16 +60,16 @@ TEST(Mfstart, PausesTheMasterAndIsAnsweredWithTheOffset) {
   EXPECT_EQ(a.sent_to(A1).front().header.offset, 9u);
 }
 
-TEST(Mfstart, IsIgnoredForANamedReason) {
+TEST(Mfstart, RecordsReasonWhenIgnored) {
   Bench a(A);
   a.hears(mfstart_of(a, B1));
-  EXPECT_TRUE(a.noted("MFSTART ignored: not from a replica of mine"));
+  EXPECT_TRUE(a.noted("MFSTART ignored: not from a replica of this node"));
   Bench b1(B1);
   b1.hears(mfstart_of(b1, A1));
-  EXPECT_TRUE(b1.noted("MFSTART ignored: I am a replica"));
+  EXPECT_TRUE(b1.noted("MFSTART ignored: this node is a replica"));
 }
 
-TEST(ManualFailover, StartsAnElectionAtOnceWhenCaughtUp) {
+TEST(ManualFailover, StartsElectionImmediatelyWhenCaughtUp) {
   Bench a1(A1);
   a1.state.memory.offset = 9;
   ASSERT_EQ(a1.answer("CLUSTER FAILOVER"), "OK");
@@ -84,7 +84,7 @@ TEST(ManualFailover, StartsAnElectionAtOnceWhenCaughtUp) {
   EXPECT_EQ(a1.config().current_epoch, 4u);
 }
 
-TEST(ManualFailover, WaitsWhileTheReplicaLags) {
+TEST(ManualFailover, WaitsWhileReplicaLags) {
   Bench a1(A1);
   a1.state.memory.offset = 8;
   ASSERT_EQ(a1.answer("CLUSTER FAILOVER"), "OK");
@@ -92,7 +92,7 @@ TEST(ManualFailover, WaitsWhileTheReplicaLags) {
   paused.header.paused = true;
   paused.header.offset = 9;
   a1.hears(paused);
-  EXPECT_TRUE(a1.noted("manual failover: I lag behind my master"));
+  EXPECT_TRUE(a1.noted("manual failover: behind the master's offset"));
   EXPECT_EQ(a1.offered(make_step(StepKind::election_scheduled)), nullptr);
   a1.state.memory.offset = 9;
   ASSERT_NE(a1.offered(make_step(StepKind::election_scheduled)), nullptr);
@@ -100,34 +100,34 @@ TEST(ManualFailover, WaitsWhileTheReplicaLags) {
   EXPECT_EQ(a1.packets_of(PacketType::auth_request), 4u);
 }
 
-TEST(PausedHeader, IsIgnoredForANamedReason) {
+TEST(PausedHeader, RecordsReasonWhenIgnored) {
   Bench a1(A1);
   protocol::Packet paused = a1.header_of(A);
   paused.header.paused = true;
   a1.hears(paused);
-  EXPECT_TRUE(a1.noted("pause ignored: no manual failover of mine"));
+  EXPECT_TRUE(a1.noted("pause ignored: no manual failover in progress"));
   ASSERT_EQ(a1.answer("CLUSTER FAILOVER"), "OK");
   protocol::Packet other = a1.header_of(B);
   other.header.paused = true;
   a1.hears(other);
-  EXPECT_TRUE(a1.noted("pause ignored: it is not my master"));
+  EXPECT_TRUE(a1.noted("pause ignored: not from this node's master"));
   paused.header.offset = 9;
   a1.hears(paused);
   a1.hears(paused);
-  EXPECT_TRUE(a1.noted("pause ignored: I know its offset already"));
+  EXPECT_TRUE(a1.noted("pause ignored: the offset is already known"));
 }
 
-TEST(ManualFailover, NeedsACopyOfTheMastersData) {
+TEST(ManualFailover, RequiresCompletedFullSync) {
   Bench a1(A1);
   a1.state.memory.replicating_from = kNoNode;
   ASSERT_EQ(a1.answer("CLUSTER FAILOVER"), "OK");
   protocol::Packet paused = a1.header_of(A);
   paused.header.paused = true;
   a1.hears(paused);
-  EXPECT_TRUE(a1.noted("manual failover: I lag behind my master"));
+  EXPECT_TRUE(a1.noted("manual failover: behind the master's offset"));
 }
 
-TEST(ManualFailover, GoesOnAtTheNextTimerInRedis30) {
+TEST(ManualFailover, ContinuesOnNextTimerInRedis30) {
   Bench a1(A1, failing_lab("redis-3.0"));
   ASSERT_EQ(a1.answer("CLUSTER FAILOVER"), "OK");
   protocol::Packet paused = a1.header_of(A);
@@ -143,7 +143,7 @@ TEST(ManualFailover, GoesOnAtTheNextTimerInRedis30) {
   }
 }
 
-TEST(ManualFailover, TimesOutOnBothSides) {
+TEST(ManualFailover, TimeoutUnpausesMaster) {
   Bench a(A);
   a.hears(mfstart_of(a, A1));
   ASSERT_NE(a.offered(make_step(StepKind::manual_ends)), nullptr);
@@ -153,7 +153,7 @@ TEST(ManualFailover, TimesOutOnBothSides) {
   EXPECT_EQ(a.state.memory.manual, ManualFailover{});
 }
 
-TEST(Pause, MakesWritersWaitAndReadersNot) {
+TEST(Pause, BlocksWritesButNotReads) {
   Bench a(A);
   a.hears(mfstart_of(a, A1));
   const auto run = [&](Context& context, const char* text) {
@@ -171,7 +171,7 @@ TEST(Pause, MakesWritersWaitAndReadersNot) {
   EXPECT_EQ(replies(), 1);
   a.act([&](Context& context) { run(context, "SET 41432 new"); });
   EXPECT_EQ(replies(), 0);
-  a.act([&](Context& context) { run(context, "DBSIZE"); });  // behind the SET
+  a.act([&](Context& context) { run(context, "DBSIZE"); });  // queued behind the SET
   EXPECT_EQ(replies(), 0);
   ASSERT_EQ(a.state.memory.waiting.size(), 2u);
   a.act([&](Context& context) {
@@ -182,8 +182,9 @@ TEST(Pause, MakesWritersWaitAndReadersNot) {
   EXPECT_TRUE(a.state.memory.waiting.empty());
 }
 
-// Without clocks the master cannot know that the replica's time is over: it is told.
-TEST(Pause, EndsWhenTheReplicaGivesUp) {
+// Without timed guards the master cannot infer that the replica has timed out, so the replica
+// notifies it.
+TEST(Pause, EndsWhenReplicaAborts) {
   Bench a1(A1);
   ASSERT_EQ(a1.answer("CLUSTER FAILOVER"), "OK");
   EXPECT_TRUE(a1.sent_to(A).front().header.force_ack);
@@ -208,7 +209,7 @@ TEST(Force, NeedsVotesButNoPause) {
   EXPECT_TRUE(a1.mine().replica);
 }
 
-TEST(Takeover, AsksNobody) {
+TEST(Takeover, RequiresNoVotes) {
   Bench a1(A1);
   ASSERT_EQ(a1.answer("CLUSTER FAILOVER TAKEOVER"), "OK");
   EXPECT_FALSE(a1.mine().replica);

@@ -1,4 +1,4 @@
-// Which timers run when, and that a timer that could change nothing is not offered.
+// Tests when each failover timer is enabled. A timer that would have no effect must be disabled.
 #include "models/node/failover/steps.h"
 
 #include <gtest/gtest.h>
@@ -8,14 +8,14 @@
 #include "models/node/failover/cluster_state.h"
 #include "models/node/failover/detection.h"
 #include "models/node/failover/replica_migration.h"
-#include "tests/models/node/failover_bench.h"
+#include "tests/models/node/harness.h"
 
 namespace slotlab::node {
 namespace {
 
 using sim::Guard;
 
-TEST(Timers, AHealthyClusterOnlySuspects) {
+TEST(Timers, HealthyClusterEnablesOnlySuspicions) {
   Bench a(A);
   for (const sim::EnabledStep& enabled : a.enabled_steps()) {
     EXPECT_EQ(step_kind(enabled.code), StepKind::suspect);
@@ -26,7 +26,7 @@ TEST(Timers, AHealthyClusterOnlySuspects) {
   EXPECT_TRUE(Bench(A, quiet).enabled_steps().empty());
 }
 
-TEST(Timers, ToSuspectAPeerThatCanBeReachedIsRationed) {
+TEST(Timers, FalseSuspicionUsesBudget) {
   Bench a(A);
   const sim::EnabledStep* dead = a.offered(make_step(StepKind::suspect, B, 0));
   ASSERT_NE(dead, nullptr);
@@ -41,7 +41,7 @@ TEST(Timers, ToSuspectAPeerThatCanBeReachedIsRationed) {
   EXPECT_FALSE(slow->fair);
 }
 
-TEST(Timers, OffersHaveDistinctCodesAndTexts) {
+TEST(Timers, EnabledStepsHaveDistinctCodesAndLabels) {
   Bench a1(A1);
   a1.act([](Context& context) { on_fail_packet(context, C, A); });
   a1.act([](Context& context) { suspect(context, B); });
@@ -60,7 +60,7 @@ TEST(Timers, OffersHaveDistinctCodesAndTexts) {
   EXPECT_EQ(texts.size(), a1.enabled_steps().size());
 }
 
-TEST(Timers, AReportExpiresOnceItsReporterIsGone) {
+TEST(Timers, ReportExpiresWhenReporterIsUnreachable) {
   Bench a(A);
   a.act([](Context& context) { on_fail_report(context, B, C); });
   const sim::StepCode expiry = make_step(StepKind::report_expires, B, 2);
@@ -72,19 +72,19 @@ TEST(Timers, AReportExpiresOnceItsReporterIsGone) {
   EXPECT_TRUE(a.state.memory.peers.empty());
 }
 
-TEST(Timers, AFailureGetsOldFromItsBeginningIfThereIsAClock) {
+TEST(Timers, FailFlagOfEmptyMasterAgesOnlyWithTimedGuards) {
   for (const bool timed_guards : {false, true}) {
     Bench a(A, failing_lab(), timed_guards);
     a.config().owner.replace(B, B1);  // B was failed over
     a.act([](Context& context) { on_fail_packet(context, C, B); });
-    // B may own a slot again when it returns; its failure is old then.
+    // B may own a slot again when it returns, and then the age of its FAIL flag matters.
     EXPECT_EQ(a.offered(make_step(StepKind::fail_gets_old, B)) != nullptr, timed_guards);
     a.config().owner[kHomeB] = B;
     EXPECT_NE(a.offered(make_step(StepKind::fail_gets_old, B)), nullptr);
   }
 }
 
-TEST(Timers, AReportExpiresByTheClockIfThereIsOne) {
+TEST(Timers, ReportExpiresByTimeoutWithTimedGuards) {
   Bench a(A, failing_lab(), true);
   a.act([](Context& context) { on_fail_report(context, B, C); });
   const sim::StepCode expiry = make_step(StepKind::report_expires, B, 2);
@@ -94,7 +94,7 @@ TEST(Timers, AReportExpiresByTheClockIfThereIsOne) {
   EXPECT_EQ(a.effects.rearmed, std::vector<sim::StepCode>{expiry});
 }
 
-TEST(ClusterState, AMasterWaitsBeforeItIsOkAgainWithTimedGuards) {
+TEST(ClusterState, MasterHasRejoinDelayWithTimedGuards) {
   Bench a(A, failing_lab(), true);
   a.act([](Context& context) { suspect(context, B); });
   a.act([](Context& context) { suspect(context, C); });
@@ -103,14 +103,14 @@ TEST(ClusterState, AMasterWaitsBeforeItIsOkAgainWithTimedGuards) {
   EXPECT_EQ(a.offered(may), nullptr);  // still in a minority
   a.act([](Context& context) { clear_failure_if_needed(context, B); });
   EXPECT_FALSE(a.state.memory.state_ok);
-  EXPECT_TRUE(a.noted("cluster state stays fail: too early for a master"));
+  EXPECT_TRUE(a.noted("cluster state stays fail: the rejoin delay has not elapsed"));
   ASSERT_NE(a.offered(may), nullptr);
   EXPECT_EQ(a.offered(make_step(StepKind::may_be_ok, std::uint32_t{0}, 1)), nullptr);
   a.take(may);
   EXPECT_TRUE(a.state.memory.state_ok);
 }
 
-TEST(ClusterState, AMasterWaitsAfterItsStartWithTimedGuards) {
+TEST(ClusterState, MasterHasStartupDelayWithTimedGuards) {
   for (const bool timed_guards : {false, true}) {
     Bench a(A, failing_lab(), timed_guards);
     a.dies();
@@ -119,7 +119,7 @@ TEST(ClusterState, AMasterWaitsAfterItsStartWithTimedGuards) {
   }
 }
 
-TEST(ClusterState, AnUnassignedSlotCountsOnlyWithFullCoverage) {
+TEST(ClusterState, UnassignedSlotMattersOnlyWithFullCoverage) {
   for (const bool full : {true, false}) {
     Bench a(A);
     auto changed = std::make_shared<NodeSettings>(*a.settings);
@@ -131,14 +131,14 @@ TEST(ClusterState, AnUnassignedSlotCountsOnlyWithFullCoverage) {
   }
 }
 
-TEST(ClusterState, ASlotThatNobodyClaimsIsCovered) {
+TEST(ClusterState, UnclaimedSlotCountsAsCovered) {
   Bench a(A);
   a.state.memory.not_claiming.add(kHomeB);
   a.act([](Context& context) { update_state(context); });
   EXPECT_TRUE(a.state.memory.state_ok);
 }
 
-TEST(ClusterState, IsEvaluatedAgainWhenOnlyTheTimerWouldNotice) {
+TEST(ClusterState, TimerRecomputesStaleState) {
   Bench a(A);
   a.state.memory.state_ok = false;
   const sim::StepCode again = make_step(StepKind::may_be_ok, std::uint32_t{0}, 1);
@@ -148,7 +148,7 @@ TEST(ClusterState, IsEvaluatedAgainWhenOnlyTheTimerWouldNotice) {
   EXPECT_EQ(a.offered(again), nullptr);
 }
 
-TEST(ReplicaMigration, TheReplicaWithTheSmallestIdMovesToAnOrphan) {
+TEST(ReplicaMigration, MovesReplicaWithSmallestIdToOrphanedMaster) {
   Bench a1(A1);
   a1.record(B1).master = A;  // A has two replicas, B none
   a1.state.memory.peers[B].migrate_target = true;
@@ -164,21 +164,21 @@ TEST(ReplicaMigration, TheReplicaWithTheSmallestIdMovesToAnOrphan) {
   EXPECT_FALSE(a1.asked.save);
 }
 
-TEST(ReplicaMigration, LeavesAMasterNoWorseThanOneReplica) {
+TEST(ReplicaMigration, KeepsLastReplicaOfMaster) {
   Bench a1(A1);
   a1.state.memory.peers[B].migrate_target = true;
   a1.record(B1).master = C;
   EXPECT_TRUE(replica_migration_targets(a1.state, *a1.settings).empty());
 }
 
-TEST(Timers, AHeartbeatPutsBothSuspicionsOfItsSenderOff) {
+TEST(Timers, HeartbeatRearmsBothSuspicionTimers) {
   Bench a(A);
   a.hears(a.header_of(B));
   EXPECT_EQ(a.effects.rearmed, (std::vector<sim::StepCode>{make_step(StepKind::suspect, B, 0),
                                                            make_step(StepKind::suspect, B, 1)}));
 }
 
-TEST(ReplicaMigration, IsForOrphansOnly) {
+TEST(ReplicaMigration, TargetsOnlyOrphanedMasters) {
   Bench a1(A1);
   a1.config().nodes[D] = {.replica = true, .master = A};  // A has two replicas, B has one
   EXPECT_TRUE(replica_migration_targets(a1.state, *a1.settings).empty());
@@ -188,7 +188,7 @@ TEST(ReplicaMigration, IsForOrphansOnly) {
   EXPECT_TRUE(replica_migration_targets(a1.state, *a1.settings).empty());
 }
 
-TEST(ReplicaMigration, IsSavedWhereItChangesTheShard) {
+TEST(ReplicaMigration, SavesConfigWhenShardChanges) {
   Bench a1(A1, failing_lab("redis-7.2"));
   a1.act([](Context& context) { migrate_replica(context, B); });
   EXPECT_TRUE(a1.asked.save);

@@ -1,9 +1,9 @@
-// What a node's packets say: whose slots and epoch, and which other nodes the gossip mentions.
+// Tests the header, gossip section and recipients of outgoing cluster bus packets.
 #include "models/node/heartbeat.h"
 
 #include <gtest/gtest.h>
 
-#include "tests/models/node/lab.h"
+#include "tests/models/node/test_node.h"
 
 namespace slotlab::node {
 namespace {
@@ -24,7 +24,7 @@ std::vector<NodeId> mentioned(const Packet& packet) {
   return nodes;
 }
 
-TEST(PacketHeader, OfAMasterClaimsItsOwnSlots) {
+TEST(PacketHeader, MasterAdvertisesOwnSlots) {
   Lab a(A);
   const Packet packet = built(a, PacketType::heartbeat);
   EXPECT_EQ(packet.header.sender, A);
@@ -35,7 +35,7 @@ TEST(PacketHeader, OfAMasterClaimsItsOwnSlots) {
   EXPECT_EQ(packet.header.master_of, kNoNode);
 }
 
-TEST(PacketHeader, OfAReplicaTellsItsViewOfItsMaster) {
+TEST(PacketHeader, ReplicaAdvertisesLocalViewOfMaster) {
   Lab a1(A1, {.replicas = true});
   a1.config().owner[kSeven] = B;
   EXPECT_FALSE(built(a1, PacketType::heartbeat).header.no_failover);
@@ -48,7 +48,7 @@ TEST(PacketHeader, OfAReplicaTellsItsViewOfItsMaster) {
   EXPECT_TRUE(packet.header.slots.has(kHomeA));
 }
 
-TEST(PacketHeader, OfAReplicaWithoutKnownMasterTellsItsOwn) {
+TEST(PacketHeader, ReplicaWithUnknownMasterAdvertisesNoSlots) {
   Lab a1(A1, {.replicas = true});
   a1.mine().master = kNoNode;
   const Packet packet = built(a1, PacketType::heartbeat);
@@ -56,7 +56,7 @@ TEST(PacketHeader, OfAReplicaWithoutKnownMasterTellsItsOwn) {
   EXPECT_TRUE(packet.header.slots.empty());
 }
 
-TEST(PacketHeader, OffsetsAreToldOnlyWhereSomebodyComparesThem) {
+TEST(PacketHeader, IncludesOffsetOnlyWhenNeeded) {
   Lab a(A);
   a.state.memory.offset = 5;
   EXPECT_EQ(built(a, PacketType::heartbeat).header.offset, 0u);
@@ -65,18 +65,18 @@ TEST(PacketHeader, OffsetsAreToldOnlyWhereSomebodyComparesThem) {
   EXPECT_TRUE(built(a, PacketType::heartbeat).header.paused);
 }
 
-TEST(Gossip, OfMergedHeartbeatsTellsOfFailuresOnly) {
+TEST(Gossip, MergedHeartbeatListsOnlyFailingNodes) {
   Lab a(A, {.failure_detection = true});
   EXPECT_TRUE(built(a, PacketType::heartbeat, B).gossip.empty());
   a.record(C).pfail = true;
   EXPECT_EQ(mentioned(built(a, PacketType::heartbeat, B)), std::vector<NodeId>{C});
-  EXPECT_TRUE(built(a, PacketType::heartbeat, C).gossip.empty());  // not of the receiver itself
+  EXPECT_TRUE(built(a, PacketType::heartbeat, C).gossip.empty());  // omits the receiver
   Lab quiet(A);
   quiet.record(C).pfail = true;
   EXPECT_TRUE(built(quiet, PacketType::heartbeat, B).gossip.empty());
 }
 
-TEST(Gossip, OfMergedHeartbeatsTellsNewcomersOfEverybody) {
+TEST(Gossip, MergedHeartbeatListsAllNodesWhenNodesCanJoin) {
   Lab a(A);
   auto settings = std::make_shared<NodeSettings>(*a.settings);
   settings->newcomers = true;
@@ -85,7 +85,7 @@ TEST(Gossip, OfMergedHeartbeatsTellsNewcomersOfEverybody) {
   EXPECT_EQ(mentioned(built(a, PacketType::meet, D)), (std::vector<NodeId>{B, C}));
 }
 
-TEST(Gossip, OfPingsTellsOfTheNextNodesAndOfAllSuspects) {
+TEST(Gossip, PingOmitsReceiverHandshakeAndNoaddrNodes) {
   Lab a(A, {.replicas = true, .heartbeats = Heartbeats::ping_pong});
   EXPECT_EQ(mentioned(built(a, PacketType::ping, B)), (std::vector<NodeId>{C, A1, B1}));
   EXPECT_EQ(mentioned(built(a, PacketType::ping, A1)), (std::vector<NodeId>{B, C, B1}));
@@ -101,7 +101,7 @@ TEST(Gossip, IsOnlyInHeartbeats) {
   EXPECT_TRUE(built(a, PacketType::auth_request, B).gossip.empty());
 }
 
-TEST(Extensions, ShardAndForgottenNodesAreToldFrom72On) {
+TEST(Extensions, IncludeShardAndForgottenNodesSinceRedis72) {
   for (const auto& [dialect, told] :
        {std::pair{"redis-7.0", false}, std::pair{"redis-7.2", true}}) {
     Lab a1(A1, {.dialect = dialect, .replicas = true});
@@ -112,7 +112,7 @@ TEST(Extensions, ShardAndForgottenNodesAreToldFrom72On) {
   }
 }
 
-TEST(Broadcast, ReachesAllKnownNodesButThoseInHandshakeOrWithoutAddress) {
+TEST(Broadcast, SkipsNodesInHandshakeOrWithoutAddressOrLink) {
   Lab a(A, {.replicas = true});
   a.config().nodes[D].handshake = true;
   a.record(C).no_addr = true;
@@ -133,8 +133,8 @@ TEST(Broadcast, ReachesAllKnownNodesButThoseInHandshakeOrWithoutAddress) {
   EXPECT_EQ(effects.outputs[0].to, actor_of(A1));
 }
 
-TEST(Header, OfAReplicaWithoutMasterClaimsNothing) {
-  Lab a1(A1, {.replicas = true, .of_a = {kHomeA}});  // slot 7 is nobody's
+TEST(Header, ReplicaWithoutMasterDoesNotClaimUnassignedSlots) {
+  Lab a1(A1, {.replicas = true, .of_a = {kHomeA}});  // slot 7 is unassigned
   a1.mine().master = kNoNode;
   sim::Effects effects;
   const Context context{a1.state, *a1.settings, effects};

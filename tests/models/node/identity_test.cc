@@ -1,7 +1,7 @@
-// Handshakes, and identities that move from one process to another.
+// Tests handshakes, and a node id that changes at a known address.
 #include <gtest/gtest.h>
 
-#include "tests/models/node/lab.h"
+#include "tests/models/node/test_node.h"
 
 namespace slotlab::node {
 namespace {
@@ -9,7 +9,7 @@ namespace {
 using protocol::Packet;
 using protocol::PacketType;
 
-TEST(Meet, OfAStrangerStartsAHandshake) {
+TEST(Meet, StartsHandshakeWithUnknownSender) {
   Lab a(A);
   Packet meet = with_type(a.header_of(B), PacketType::meet);
   meet.header.sender = D;
@@ -18,10 +18,10 @@ TEST(Meet, OfAStrangerStartsAHandshake) {
   EXPECT_TRUE(a.record(D).handshake);
   ASSERT_EQ(a.sent_to(D).size(), 1u);
   EXPECT_EQ(a.sent_to(D)[0].header.type, PacketType::heartbeat);
-  EXPECT_EQ(a.owner(kHomeB), B);  // what it claims has no effect yet
+  EXPECT_EQ(a.owner(kHomeB), B);  // D's slot claims have no effect yet
 }
 
-TEST(Handshake, IsCompletedByAnAnswerAndTheRoleComesWithTheNext) {
+TEST(Handshake, CompletesOnReplyAndAppliesNextHeader) {
   Lab a(A);
   Packet meet = with_type(a.header_of(B), PacketType::meet);
   meet.header.sender = D;
@@ -37,7 +37,7 @@ TEST(Handshake, IsCompletedByAnAnswerAndTheRoleComesWithTheNext) {
   EXPECT_EQ(a.record(D).config_epoch, 5u);
 }
 
-TEST(Handshake, OfAReplicaKnowsItForOne) {
+TEST(Handshake, RecordsReplicaRole) {
   Lab a(A);
   a.config().nodes[D].handshake = true;
   Packet answer = a.header_of(B);
@@ -47,7 +47,7 @@ TEST(Handshake, OfAReplicaKnowsItForOne) {
   EXPECT_TRUE(a.record(D).replica);
 }
 
-TEST(Handshake, OfTwoNodesThatBothSayMeetEndsWhereHeartbeatsAreMerged) {
+TEST(Handshake, SimultaneousMeetCompletesWithMergedHeartbeats) {
   Lab a(A);
   a.config().nodes[D].handshake = true;
   Packet meet = with_type(a.header_of(B), PacketType::meet);
@@ -60,7 +60,7 @@ TEST(Handshake, OfTwoNodesThatBothSayMeetEndsWhereHeartbeatsAreMerged) {
   EXPECT_TRUE(servers.record(D).handshake);  // it waits for the PONG
 }
 
-TEST(Identity, AnotherNodeAtTheSameAddressTakesItAway) {
+TEST(Identity, NewIdAtSameAddressSetsNoaddrOnOldNode) {
   Lab a(A);
   auto settings = std::make_shared<NodeSettings>(*a.settings);
   settings->directory.identities[protocol::index(D)].actor = actor_of(B);  // B was reset to D
@@ -70,12 +70,12 @@ TEST(Identity, AnotherNodeAtTheSameAddressTakesItAway) {
   answer.header.slots = {};
   a.hears_from(actor_of(B), answer);
   EXPECT_TRUE(a.record(B).no_addr);
-  EXPECT_TRUE(a.noted("another node answers at this address: the old one lost its address"));
+  EXPECT_TRUE(a.noted("another node replies at this address: the old node is flagged noaddr"));
   EXPECT_EQ(a.owner(kHomeB), B);
   EXPECT_EQ(a.config().nodes.count(D), 0u);
 }
 
-TEST(Handshake, IsCompletedByWhoeverAnswers) {
+TEST(Handshake, AdoptsIdOfReplyingNode) {
   Lab a(A);
   auto settings = std::make_shared<NodeSettings>(*a.settings);
   settings->directory.identities[protocol::index(D)].actor = actor_of(B);  // B was reset to D

@@ -1,16 +1,16 @@
-// The commands about migrations that the servers drive: what they refuse, begin, end and tell.
+// Tests the commands that start, cancel and list atomic slot migrations.
 #include <gtest/gtest.h>
 
 #include "models/node/migration/jobs.h"
-#include "tests/models/node/migration_bench.h"
+#include "tests/models/node/migration_harness.h"
 
 namespace slotlab::node {
 namespace {
 
 using Kind = JobMessage::Kind;
 
-// What the servers call each phase, at the source and at the target.
-TEST(MigrationCommands, TellHowFarItIs) {
+// Each row gives the server's state names for a phase on the source and on the target.
+TEST(MigrationCommands, ReportsServerStateNames) {
   struct Row {
     JobPhase phase;
     std::string source, target;
@@ -43,8 +43,8 @@ TEST(MigrationCommands, TellHowFarItIs) {
             "send-syncslots");
 }
 
-// ID names one task, of which a finished one cannot be cancelled any more.
-TEST(MigrationCommands, OfRedisAreAboutOneTaskOrAll) {
+// ID selects one task. A finished task cannot be cancelled.
+TEST(MigrationCommands, SelectsOneTaskOrAllInRedis) {
   Mover b(B, "redis-8");
   b.is_in(JobPhase::streams);
   const std::string id = protocol::job_name(kJob), other = protocol::job_name({.maker = C});
@@ -58,7 +58,7 @@ TEST(MigrationCommands, OfRedisAreAboutOneTaskOrAll) {
   EXPECT_EQ(b.run("CLUSTER MIGRATION STATUS ALL").items.size(), 1u);
 }
 
-TEST(MigrationCommands, OfRedisTellWhetherItHasBegun) {
+TEST(MigrationCommands, ReportsWhetherTaskStartedInRedis) {
   for (const std::uint8_t attempt : {std::uint8_t{0}, std::uint8_t{1}}) {
     Mover b(B, "redis-8");
     b.is_in(JobPhase::waits).attempt = attempt;
@@ -67,7 +67,7 @@ TEST(MigrationCommands, OfRedisTellWhetherItHasBegun) {
   }
 }
 
-TEST(MigrationCommands, ANewImportEndsOneThatBroke) {
+TEST(MigrationCommands, NewImportCancelsFailedImport) {
   Mover b(B, "redis-8");
   b.is_in(JobPhase::broken);
   EXPECT_EQ(b.answer("CLUSTER MIGRATION IMPORT 1 1"),
@@ -78,17 +78,17 @@ TEST(MigrationCommands, ANewImportEndsOneThatBroke) {
             "Cancelled due to new import requested (state: failed, rdb_channel_state: completed)");
 }
 
-TEST(MigrationCommands, OfServersNeedTheirWords) {
+TEST(MigrationCommands, SyncslotsValidatesArguments) {
   Mover b(B, "valkey-9");
   for (const char* const words : {"SOURCE", "SOURCE A NAME", "NAME n SLOTSRANGE 7 7"}) {
     EXPECT_EQ(b.answer(std::string("CLUSTER SYNCSLOTS ESTABLISH ") + words), "ERR syntax error");
   }
   EXPECT_EQ(b.answer("CLUSTER SYNCSLOTS ESTABLISH SOURCE B"),
             "ERR Source node is target node itself");
-  EXPECT_EQ(b.answer("CLUSTER SYNCSLOTS CAPA any"), "OK");  // and is not looked at
+  EXPECT_EQ(b.answer("CLUSTER SYNCSLOTS CAPA any"), "OK");  // the argument is ignored
 }
 
-TEST(MigrationCommands, OfValkeyNameWhatIsKnown) {
+TEST(MigrationCommands, ListsJobFieldsInValkey) {
   Mover a(A, "valkey-9");
   a.is_in(JobPhase::streams);
   std::string names;
@@ -100,7 +100,7 @@ TEST(MigrationCommands, OfValkeyNameWhatIsKnown) {
             "last_ack_time state message cow_size remaining_repl_size ");
 }
 
-TEST(MigrationCommands, TrimOnlyWhatIsNotServedHere) {
+TEST(MigrationCommands, TrimslotsDeletesOnlyUnownedSlots) {
   Mover b(B, "redis-8");
   b.put_key(kSeven);
   const std::pair<std::string, std::string> cases[] = {
@@ -115,7 +115,7 @@ TEST(MigrationCommands, TrimOnlyWhatIsNotServedHere) {
   EXPECT_TRUE(b.state.keys[kSeven].empty());
 }
 
-TEST(MigrationCommands, OfTestsAreRefusedIfShort) {
+TEST(MigrationCommands, DebugValidatesArguments) {
   Mover a(A, "redis-8");
   for (const char* const word : {"SLOTMIGRATION", "DROP-CLUSTER-PACKET-FILTER"}) {
     EXPECT_EQ(a.answer(std::string("DEBUG ") + word),
@@ -124,7 +124,7 @@ TEST(MigrationCommands, OfTestsAreRefusedIfShort) {
   EXPECT_EQ(a.answer("DEBUG DROP-CLUSTER-PACKET-FILTER 5"), "ERR only -1 and -2 are modelled");
 }
 
-TEST(MigrationCommands, AreRefusedForWhatIsWrongFirst) {
+TEST(MigrationCommands, MigrateslotsReportsFirstError) {
   Mover a(A, "valkey-9");
   const std::string ask = "CLUSTER MIGRATESLOTS SLOTSRANGE ";
   const std::pair<std::string, std::string> cases[] = {

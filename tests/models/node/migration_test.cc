@@ -1,27 +1,27 @@
-// Migrations that the servers drive, at one of their ends: what is waited for in each phase, what
-// ends them, and who is told. The course of whole migrations is in the recordings (asm-*).
+// Tests one side of an atomic slot migration: the timers of each phase, the ways a job ends, and
+// the messages it sends. The asm-* transcripts cover complete migrations.
 #include <gtest/gtest.h>
 
 #include "models/node/failover/manual.h"
-#include "models/node/migration/settle.h"
-#include "tests/models/node/migration_bench.h"
+#include "models/node/migration/reconcile.h"
+#include "tests/models/node/migration_harness.h"
 
 namespace slotlab::node {
 namespace {
 
 using Kind = JobMessage::Kind;
 
-const std::string kGoesOn = "goes on with the migration of 7: 0 to 100 ms";
-const std::string kPauseEnds = "no longer lets writers wait for the migration of 7: ";
+const std::string kGoesOn = "resumes the migration of 7: 0 to 100 ms";
+const std::string kPauseEnds = "write pause for the migration of 7 times out: ";
 std::string closed(const std::string& peer) {
-  return "finds the connection for the migration of 7 closed: 2 to 10 ms, " + peer + " dead";
+  return "loses the connection for the migration of 7: 2 to 10 ms, " + peer + " dead";
 }
 std::string silent(const std::string& peer) {
-  return "hears nothing of the migration of 7 for too long: 60000 to 61000 ms, " + peer +
-         " cut off";
+  return "connection for the migration of 7 times out: 60000 to 61000 ms, " + peer +
+         " partitioned";
 }
 
-TEST(MigrationTimers, OfASourceByPhase) {
+TEST(MigrationTimers, SourceTimersPerPhase) {
   Mover a(A, "valkey-9");
   a.is_in(JobPhase::asks);
   EXPECT_EQ(a.waits_for(), (Lines{closed("B"), silent("B")}));
@@ -42,22 +42,22 @@ TEST(MigrationTimers, OfASourceByPhase) {
   }
 }
 
-TEST(MigrationTimers, OfASourceWithAClock) {
+TEST(MigrationTimers, SourceTimersWithTimedGuards) {
   Mover a(A, "valkey-9", true);
   a.change([](NodeSettings& settings) { settings.writers_wait = sim::seconds(1); });
-  a.is_in(JobPhase::granted);  // two seconds at least
+  a.is_in(JobPhase::granted);  // the timeout is at least 2 s in this phase
   EXPECT_EQ(a.waits_for(), Lines{kPauseEnds + "2000 to 2100 ms"});
   a.is_in(JobPhase::paused);
   EXPECT_EQ(a.waits_for().front(), kPauseEnds + "1000 to 1100 ms");
 }
 
-TEST(MigrationTimers, OfATargetByPhase) {
+TEST(MigrationTimers, TargetTimersPerPhase) {
   Mover b(B, "redis-8");
   b.is_in(JobPhase::waits);
   EXPECT_EQ(b.waits_for(), Lines{"begins the import of 7: 0 to 1000 ms, A reachable"});
   b.is_in(JobPhase::broken);
   EXPECT_EQ(b.waits_for(), Lines{"begins the import of 7: 900 to 1000 ms, A reachable"});
-  b.config().owner[kSeven] = B;  // to find out that there is nothing to import
+  b.config().owner[kSeven] = B;  // the step still runs and finds nothing to import
   EXPECT_EQ(b.waits_for(), Lines{"begins the import of 7: 900 to 1000 ms"});
   b.config().owner[kSeven] = A;
   b.state.jobs.trims.add(kHomeC);
@@ -73,7 +73,7 @@ TEST(MigrationTimers, OfATargetByPhase) {
   EXPECT_EQ(b.waits_for(), (Lines{closed("A"), silent("A")}));
 }
 
-TEST(MigrationTimers, NothingBeginsWhileWritersWait) {
+TEST(MigrationTimers, NothingStartsWhileWritesArePaused) {
   Mover b(B, "redis-8");
   b.is_in(JobPhase::waits);
   b.state.jobs.trims.add(kHomeC);
@@ -83,8 +83,8 @@ TEST(MigrationTimers, NothingBeginsWhileWritersWait) {
   EXPECT_EQ(b.waits_for(), Lines{});
 }
 
-// Valkey: PAUSED, then the request, then the grant.
-TEST(Migration, IsHandedOverStepByStep) {
+// In Valkey the source sends PAUSED, the target requests the slots, and the source grants them.
+TEST(Migration, ValkeyPausesRequestsAndGrants) {
   Mover a(A, "valkey-9");
   a.is_in(JobPhase::asks);
   a.hears_of_job(Kind::ready, B);
@@ -94,7 +94,7 @@ TEST(Migration, IsHandedOverStepByStep) {
   a.hears_of_job(Kind::request, B);
   EXPECT_EQ(a.job().phase, JobPhase::granted);
   EXPECT_EQ(a.told(B), std::vector{Kind::grant});
-  EXPECT_EQ(a.owner(kSeven), A);  // until it hears of the new owner
+  EXPECT_EQ(a.owner(kSeven), A);  // until A receives the new owner's claim
 
   Mover b(B, "valkey-9");
   b.is_in(JobPhase::streams);
@@ -109,7 +109,7 @@ TEST(Migration, IsHandedOverStepByStep) {
   EXPECT_EQ(b.packets_of(protocol::PacketType::heartbeat), 4u);
 }
 
-TEST(Migration, RedisGrantsAtOnce) {
+TEST(Migration, RedisGrantsImmediately) {
   Mover a(A, "redis-8");
   a.is_in(JobPhase::asks);
   a.hears_of_job(Kind::ready, B);
@@ -131,7 +131,7 @@ TEST(Migration, RedisGrantsAtOnce) {
   EXPECT_EQ(b.owner(kSeven), B);
 }
 
-TEST(Migration, IsGivenUpIfAMessageComesOutOfTurn) {
+TEST(Migration, FailsOnUnexpectedMessage) {
   for (const Kind kind : {Kind::request, Kind::paused, Kind::write, Kind::ready, Kind::refuse}) {
     Mover a(A, "valkey-9");
     a.is_in(JobPhase::granted);
@@ -142,18 +142,18 @@ TEST(Migration, IsGivenUpIfAMessageComesOutOfTurn) {
   }
 }
 
-TEST(Migration, IsNotMovedByWhatIsOver) {
+TEST(Migration, IgnoresMessagesForFinishedJobOrOtherAttempt) {
   Mover a(A, "valkey-9");
   a.is_in(JobPhase::cancelled);
   a.hears_of_job(Kind::ready, B);
-  EXPECT_TRUE(a.noted("about a migration that is over"));
+  EXPECT_TRUE(a.noted("message ignored: the migration has ended"));
   a.is_in(JobPhase::asks);
   a.hears_of_job(Kind::ready, B, [](JobMessage& message) { message.attempt = 2; });
-  EXPECT_TRUE(a.noted("about a migration that is over"));
+  EXPECT_TRUE(a.noted("message ignored: the migration has ended"));
   EXPECT_EQ(a.job().phase, JobPhase::asks);
 }
 
-TEST(Migration, ASourceThatGaveTheSlotsAwayOutlivesItsConnection) {
+TEST(Migration, SourceSurvivesDisconnectAfterGrant) {
   Mover a(A, "valkey-9");
   a.is_in(JobPhase::granted);
   a.hears_of_job(Kind::close, B);
@@ -165,10 +165,10 @@ TEST(Migration, ASourceThatGaveTheSlotsAwayOutlivesItsConnection) {
   EXPECT_EQ(a.job().why,
             "Connection lost to target. Check CLUSTER GETSLOTMIGRATIONS on the target node for "
             "more information.");
-  EXPECT_EQ(a.told(B), std::vector<Kind>{});  // who closed it knows
+  EXPECT_EQ(a.told(B), std::vector<Kind>{});  // the peer closed it and needs no notice
 }
 
-TEST(Migration, FailsForALostConnectionInItsServersWords) {
+TEST(Migration, MatchesServerErrorsOnDisconnect) {
   const std::string valkey =
       "Connection lost to {0}. Check CLUSTER GETSLOTMIGRATIONS on the {0} "
       "node for more information.";
@@ -185,7 +185,7 @@ TEST(Migration, FailsForALostConnectionInItsServersWords) {
   EXPECT_EQ(why(B, "redis-8"), "Main channel - Connection is closed");
 }
 
-TEST(Migration, FailsForSilenceAndSaysSo) {
+TEST(Migration, FailsOnIdleTimeout) {
   Mover b(B, "valkey-9");
   b.is_in(JobPhase::streams);
   b.take(make_step(StepKind::job_falls_silent, kJob.maker, kJob.number));
@@ -194,7 +194,7 @@ TEST(Migration, FailsForSilenceAndSaysSo) {
   EXPECT_EQ(b.told(A), std::vector{Kind::close});
 }
 
-TEST(Migration, OfARestartedPeerIsGivenUp) {
+TEST(Migration, FailsWhenPeerRestarts) {
   const auto restarts = [](Mover& node, NodeId peer) {
     node.hears_of_job(Kind::close, peer, [](JobMessage& message) { message.job = {}; });
   };
@@ -206,8 +206,8 @@ TEST(Migration, OfARestartedPeerIsGivenUp) {
   EXPECT_EQ(b.job().phase, JobPhase::failed);
 }
 
-// Who takes the slots meanwhile decides what becomes of a migration.
-TEST(Migration, IsSettledByTheOwnerOfItsSlots) {
+// If the slot changes owner during a migration, the new owner determines the outcome.
+TEST(Migration, OutcomeDependsOnSlotOwner) {
   const auto settles = [](NodeId me, const std::string& dialect, JobPhase phase, NodeId owner) {
     Mover node(me, dialect);
     node.is_in(phase);
@@ -228,7 +228,7 @@ TEST(Migration, IsSettledByTheOwnerOfItsSlots) {
   EXPECT_EQ(settles(B, "redis-8", JobPhase::streams, B), JobPhase::cancelled);
 }
 
-TEST(Migration, EndsWhereTheTargetBecomesAReplica) {
+TEST(Migration, EndsWhenTargetBecomesReplica) {
   Mover b(B, "valkey-9");
   b.is_in(JobPhase::streams);
   b.mine().replica = true;
@@ -237,12 +237,12 @@ TEST(Migration, EndsWhereTheTargetBecomesAReplica) {
   EXPECT_EQ(b.job().phase, JobPhase::followed);
   EXPECT_EQ(b.job().peer(), kNoNode);
   EXPECT_EQ(b.told(A), std::vector{Kind::close});
-  b.mine().replica = false;  // and its master is replaced by it
+  b.mine().replica = false;  // B is promoted again
   b.act([](Context& context) { context.look_at_jobs(); });
   EXPECT_TRUE(b.state.jobs.list.empty() || b.job().phase == JobPhase::failed);
 }
 
-TEST(Migration, FailsIfWritersWaitedTooLong) {
+TEST(Migration, FailsOnWritePauseTimeout) {
   const auto why = [](const std::string& dialect, JobPhase phase) {
     Mover a(A, dialect);
     a.is_in(phase);
@@ -255,8 +255,8 @@ TEST(Migration, FailsIfWritersWaitedTooLong) {
   EXPECT_EQ(why("redis-8", JobPhase::granted), "Server paused timeout");
 }
 
-// What the target says to the source, by what is the case there.
-TEST(Migration, IsRefusedByATargetThatCannotTakePart) {
+// Each case pairs a state of the target with the error that it returns to the source.
+TEST(Migration, TargetRejectsWhenPreconditionFails) {
   using Change = std::function<void(Mover&)>;
   const std::pair<Change, std::string> cases[] = {
       {[](Mover& b) { b.mine().replica = true; },
@@ -277,7 +277,7 @@ TEST(Migration, IsRefusedByATargetThatCannotTakePart) {
   }
 }
 
-TEST(Migration, IsFollowedByReplicasOneByOne) {
+TEST(Migration, ReplicaTracksEachJobSeparately) {
   Mover b1(B1, "valkey-9");
   const auto hears = [&](std::uint8_t number, JobPhase phase) {
     protocol::ReplicatedJob told;
@@ -296,7 +296,7 @@ TEST(Migration, IsFollowedByReplicasOneByOne) {
   EXPECT_EQ(b1.state.jobs.list[1].phase, JobPhase::done);
 }
 
-TEST(Migration, OfAProcessThatStartsAgainHasFailed) {
+TEST(Migration, FailsAfterRestart) {
   Mover b(B, "valkey-9");
   b.is_in(JobPhase::followed);
   b.act([](Context& context) { revive_jobs(context); });
@@ -306,8 +306,9 @@ TEST(Migration, OfAProcessThatStartsAgainHasFailed) {
   EXPECT_EQ(b.told(B), std::vector<Kind>{});
 }
 
-// Redis: the keys of an import that failed go at once, unless writers wait or a test holds it up.
-TEST(Migration, LeavesNoKeysBehind) {
+// Redis deletes the keys of a failed import immediately, unless writes are paused or a debug
+// setting delays the trim.
+TEST(Migration, TrimsKeysOfFailedImport) {
   Mover b(B, "redis-8");
   b.is_in(JobPhase::streams);
   b.put_key(kSeven);
@@ -326,8 +327,8 @@ TEST(Migration, LeavesNoKeysBehind) {
   EXPECT_FALSE(b.state.jobs.trims.has(kSeven));
 }
 
-// Redis: the replica that takes over is to have what the end of a migration writes.
-TEST(Migration, EndsForAManualFailoverInRedisOnly) {
+// In Redis, the replica that is promoted must not miss the writes that end a migration.
+TEST(Migration, ManualFailoverCancelsOnlyInRedis) {
   for (const std::string dialect : {"redis-8", "valkey-9"}) {
     Mover a(A, dialect);
     a.is_in(JobPhase::streams);
@@ -338,7 +339,7 @@ TEST(Migration, EndsForAManualFailoverInRedisOnly) {
   }
 }
 
-TEST(Migration, MakesWritersWaitWhileSlotsChangeHands) {
+TEST(Migration, PausesSourceWritesDuringHandover) {
   for (const JobPhase phase : {JobPhase::streams, JobPhase::paused, JobPhase::granted}) {
     Mover a(A, "valkey-9");
     a.is_in(phase);
@@ -349,8 +350,8 @@ TEST(Migration, MakesWritersWaitWhileSlotsChangeHands) {
   }
 }
 
-// DELSLOTS and ADDSLOTS.
-TEST(Migration, EndsWithItsSlotsAtOnceInRedisOnly) {
+// This applies to CLUSTER DELSLOTS and ADDSLOTS.
+TEST(Migration, DelslotsCancelsImmediatelyOnlyInRedis) {
   for (const std::string dialect : {"redis-8", "valkey-9"}) {
     Mover a(A, dialect);
     a.is_in(JobPhase::streams);
@@ -359,7 +360,7 @@ TEST(Migration, EndsWithItsSlotsAtOnceInRedisOnly) {
   }
 }
 
-TEST(Migration, DoesNotBeginWhereKeysAreAlready) {
+TEST(Migration, DoesNotStartIfTargetHasKeys) {
   for (const bool any : {false, true}) {
     Mover b(B, "valkey-9");
     if (any) b.put_key(kSeven);
@@ -368,8 +369,8 @@ TEST(Migration, DoesNotBeginWhereKeysAreAlready) {
   }
 }
 
-// One at a time; the same may be asked for again.
-TEST(Migration, IsRefusedByASourceThatDoesNotServeTheSlotsOrIsBusy) {
+// A source runs one migration at a time, but accepts a repeated request for the same job.
+TEST(Migration, SourceRejectsIfBusyOrNotOwner) {
   const auto answer = [](const std::function<void(Mover&)>& change) {
     Mover a(A, "redis-8");
     change(a);
@@ -390,7 +391,7 @@ TEST(Migration, IsRefusedByASourceThatDoesNotServeTheSlotsOrIsBusy) {
   EXPECT_EQ(answer([](Mover& a) { a.config().owner[kSeven] = C; }), std::vector{Kind::refuse});
 }
 
-TEST(Import, BeginsOnlyIfAnotherMasterHasAllItsSlots) {
+TEST(Import, StartsOnlyIfAnotherMasterOwnsAllSlots) {
   for (const auto& [owner, phase] :
        {std::pair(A, JobPhase::asks), std::pair(B, JobPhase::cancelled),
         std::pair(kNoNode, JobPhase::cancelled)}) {

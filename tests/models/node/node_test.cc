@@ -1,5 +1,5 @@
-// The node as an actor: what it offers, answers and says; and whole clusters of nodes, run event by
-// event, that tell the first stories of the manual's warning.
+// Tests the node's Actor interface, and steps small clusters through slot migrations, including the
+// wrong order that the CLUSTER SETSLOT documentation warns about.
 #include "models/node/node.h"
 
 #include <gtest/gtest.h>
@@ -9,7 +9,7 @@
 #include "models/node/ownership/setslot.h"
 #include "models/node/step_codes.h"
 #include "sim/system/world.h"
-#include "tests/models/node/lab.h"
+#include "tests/models/node/test_node.h"
 
 namespace slotlab::node {
 namespace {
@@ -38,7 +38,7 @@ bool says(const Node& node, const std::string& line) {
   return std::find(lines.begin(), lines.end(), line) != lines.end();
 }
 
-// Somebody who sends commands and keeps the answers.
+// A client that sends queued commands and keeps the last reply.
 class Caller final : public sim::Actor {
  public:
   std::unique_ptr<sim::Actor> clone() const override { return std::make_unique<Caller>(*this); }
@@ -56,19 +56,19 @@ class Caller final : public sim::Actor {
   void receive(sim::ActorId, std::uint8_t, const sim::Message& message, sim::Effects&) override {
     last = protocol::text(dynamic_cast<const protocol::ReplyMessage&>(message).reply);
   }
-  void no_answer(sim::ActorId, const sim::Message&, sim::Effects&) override { last = "no answer"; }
-  sim::Sentence step_text(sim::StepCode) const override { return {.what = "says"}; }
+  void no_answer(sim::ActorId, const sim::Message&, sim::Effects&) override { last = "no reply"; }
+  sim::Sentence step_text(sim::StepCode) const override { return {.what = "sends"}; }
 
   std::vector<std::pair<sim::ActorId, std::vector<std::string>>> to_say;
   std::string last;
 };
 
-// A cluster of the lab's nodes and one caller, driven by hand.
+// A cluster with one client. The test chooses every event.
 class Cluster {
  public:
   using Lines = std::vector<std::pair<NodeId, std::vector<std::string>>>;
 
-  // `script`: what the caller says, in order.
+  // `script` lists the client's commands in order, each with its target node.
   Cluster(const LabOptions& options, const Lines& script)
       : directory_(lab_settings(options)->directory) {
     sim::SystemSpec spec;
@@ -104,12 +104,12 @@ class Cluster {
     world_.emplace(std::make_shared<const sim::System>(std::move(spec)));
   }
 
-  // The next line of the script; its answer.
+  // Sends the next command of the script and returns the latest reply.
   std::string say() {
     world_->take(Action::make(ActionKind::step, static_cast<std::uint32_t>(caller_), 0));
     return answer();
   }
-  // How long at most the steps of this kind that are possible at the node may take.
+  // Returns the maximum delay of each enabled step of `kind` on node `at`.
   std::vector<sim::Duration> waits(NodeId at, StepKind kind) const {
     std::vector<sim::EnabledStep> enabled_steps;
     world_->actor(actor_of(at)).enabled_steps(enabled_steps);
@@ -122,7 +122,7 @@ class Cluster {
   }
   std::string answer() const { return dynamic_cast<const Caller&>(world_->actor(caller_)).last; }
 
-  // `from` sends a heartbeat to `to`, and everything between them arrives.
+  // Sends a heartbeat from `from` to `to` and delivers all packets on that link.
   void tells(NodeId from, NodeId to) {
     deliver(from, to, protocol::kOutbound);
     world_->take(Action::make(ActionKind::step, static_cast<std::uint32_t>(actor_of(from)),
@@ -144,7 +144,7 @@ class Cluster {
     world_->take(
         Action::mending(sim::FaultKind::crash, 0, static_cast<std::uint32_t>(actor_of(who))));
   }
-  // Everybody who is up tells everybody else, twice.
+  // Runs two rounds of heartbeats between all running nodes.
   void settle() {
     const std::size_t count = world_->system().actor_count() - 1;
     for (std::size_t i = 0; i < 2 * count * count; ++i) {
@@ -181,18 +181,18 @@ const std::vector<std::string> kImporting = setslot({"IMPORTING", "A"});
 const std::vector<std::string> kMigrating = setslot({"MIGRATING", "B"});
 const std::vector<std::string> kToB = setslot({"NODE", "B"});
 
-// --- The actor ---
+// --- Actor interface ---
 
-TEST(NodeActor, OffersAHeartbeatToEachPeerOnEachStream) {
+TEST(NodeActor, EnablesHeartbeatPerPeerAndStream) {
   EXPECT_EQ(offered(node_of(A)), (std::vector<std::string>{"heartbeat to B", "heartbeat to C"}));
   EXPECT_EQ(offered(node_of(A, {.streams = 2})),
-            (std::vector<std::string>{"heartbeat to B", "heartbeat to B as an answer",
-                                      "heartbeat to C", "heartbeat to C as an answer"}));
+            (std::vector<std::string>{"heartbeat to B", "heartbeat to B as a reply",
+                                      "heartbeat to C", "heartbeat to C as a reply"}));
   EXPECT_EQ(offered(node_of(A, {.heartbeats = Heartbeats::ping_pong})),
             (std::vector<std::string>{"PING to B", "PING to C"}));
 }
 
-TEST(NodeActor, EqualStatesHaveEqualBytes) {
+TEST(NodeActor, EqualStatesEncodeEqually) {
   EXPECT_EQ(sim::canonical_bytes(node_of(A).state()), sim::canonical_bytes(node_of(A).state()));
   sim::Encoder one, other;
   Node node = node_of(A);
@@ -210,7 +210,7 @@ TEST(NodeActor, EqualStatesHaveEqualBytes) {
   EXPECT_EQ(one.str(), other.str());
 }
 
-TEST(NodeActor, WhatASyncKeptIsPartOfItOnlyWhereThePowerMayFail) {
+TEST(NodeActor, EncodesSyncedConfigOnlyWithPowerLoss) {
   for (const bool power_loss : {false, true}) {
     const Settings settings = lab_settings({.power_loss = power_loss});
     const NodeState state = initial_state(*settings, A, lab_cluster({}));
@@ -223,7 +223,7 @@ TEST(NodeActor, WhatASyncKeptIsPartOfItOnlyWhereThePowerMayFail) {
   }
 }
 
-TEST(NodeActor, ARepeatedHeartbeatChangesNothing) {
+TEST(NodeActor, RepeatedHeartbeatIsNoOp) {
   Lab c(C);
   const NodeState before = c.state;
   c.hears(c.header_of(A));
@@ -232,7 +232,7 @@ TEST(NodeActor, ARepeatedHeartbeatChangesNothing) {
   EXPECT_TRUE(c.effects.outputs.empty());
 }
 
-TEST(NodeActor, SaysWhatItBelieves) {
+TEST(NodeActor, ReportsLocalView) {
   Lab lab(B, {.replicas = true});
   lab.setslot("7 IMPORTING A");
   lab.record(C).pfail = true;
@@ -246,8 +246,8 @@ TEST(NodeActor, SaysWhatItBelieves) {
   EXPECT_TRUE(says(node_of(B1, {.replicas = true}), "role: replica of B"));
 }
 
-// Tables put what nodes believe of one subject side by side.
-TEST(NodeActor, TellsOfItselfWhatOthersTellOfIt) {
+// Reports compare local views by subject, so all nodes must use the same subjects.
+TEST(NodeActor, UsesSameFactSubjectsOnAllNodes) {
   const auto subjects = [](NodeId me) {
     std::vector<std::string> found;
     for (const sim::Fact& fact : node_of(me, {.replicas = true}).beliefs()) {
@@ -264,15 +264,15 @@ TEST(NodeActor, TellsOfItselfWhatOthersTellOfIt) {
   }
 }
 
-TEST(NodeActor, NamesItsMessages) {
+TEST(NodeActor, FormatsMessages) {
   const Lab lab(A);
   EXPECT_EQ(node_of(B).message_text(lab.header_of(A)),
             "HEARTBEAT currentEpoch 3 configEpoch 1 slots {1,7}");
 }
 
-// --- Stories ---
+// --- Slot migration in a cluster ---
 
-TEST(Story, TheManualsOrderEndsWithAllNodesAgreed) {
+TEST(ClusterRun, DocumentedOrderConverges) {
   for (const std::string& dialect : protocol::dialect_names()) {
     Cluster cluster({.dialect = dialect},
                     {{B, kImporting}, {A, kMigrating}, {B, kToB}, {A, kToB}, {C, kToB}});
@@ -283,9 +283,8 @@ TEST(Story, TheManualsOrderEndsWithAllNodesAgreed) {
   }
 }
 
-// The manual's warning: the source is told first, then the destination dies, then nobody owns
-// slot 7.
-TEST(Story, TheSourceToldFirstAndTheDestinationDead) {
+// The documented hazard: the source gets SETSLOT NODE first, and then the destination crashes.
+TEST(ClusterRun, SourceFirstAndDestinationCrashLeavesSlotUnowned) {
   Cluster cluster({}, {{B, kImporting}, {A, kMigrating}, {A, kToB}});
   for (int i = 0; i < 3; ++i) ASSERT_EQ(cluster.say(), "+OK");
   cluster.crash(B);
@@ -293,30 +292,30 @@ TEST(Story, TheSourceToldFirstAndTheDestinationDead) {
   EXPECT_EQ(cluster.owner(A), B);
   cluster.restart(B);
   cluster.settle();
-  // B says A, A says B: nobody claims it.
+  // A and B each see the other as the owner, so no node claims the slot.
   EXPECT_EQ(cluster.owner(A), B);
   EXPECT_EQ(cluster.owner(B), A);
   EXPECT_EQ(cluster.owner(C), A);
   EXPECT_TRUE(cluster.state(C).memory.not_claiming.has(kSeven));
-  EXPECT_TRUE(cluster.state(C).memory.state_ok);  // and every node reports that all is well
+  EXPECT_TRUE(cluster.state(C).memory.state_ok);  // yet the cluster state is ok
 }
 
-TEST(Story, InValkeyTheImportingDestinationTakesTheSlotByItself) {
+TEST(ClusterRun, ImportingDestinationClaimsSlotInValkey) {
   Cluster cluster({.dialect = "valkey-8.0"}, {{B, kImporting}, {A, kMigrating}, {A, kToB}});
   for (int i = 0; i < 3; ++i) ASSERT_EQ(cluster.say(), "+OK");
   cluster.settle();
   for (const NodeId who : {A, B, C}) EXPECT_EQ(cluster.owner(who), B);
 }
 
-TEST(Story, TheDestinationsClaimReachesTheSourceThoughStep5NeverHappens) {
+TEST(ClusterRun, DestinationClaimReachesSourceWithoutStep5) {
   Cluster cluster({}, {{B, kImporting}, {A, kMigrating}, {B, kToB}});
   for (int i = 0; i < 3; ++i) cluster.say();
   cluster.settle();
   EXPECT_EQ(cluster.owner(A), B);
-  EXPECT_EQ(cluster.state(A).config.migrating_to[kSeven], B);  // hazard H3
+  EXPECT_EQ(cluster.state(A).config.migrating_to[kSeven], B);  // the slot stays open
 }
 
-TEST(Story, ADestinationThatNoLongerImportsLosesTheSlotToTheSourcesEpoch) {  // hazard H7
+TEST(ClusterRun, NonImportingDestinationLosesSlotToGreaterEpoch) {
   Cluster cluster({.epoch_a = 3, .epoch_c = 1}, {{B, kToB}});
   cluster.say();
   EXPECT_EQ(cluster.owner(B), B);
@@ -324,7 +323,7 @@ TEST(Story, ADestinationThatNoLongerImportsLosesTheSlotToTheSourcesEpoch) {  // 
   EXPECT_EQ(cluster.owner(B), A);
 }
 
-TEST(Story, TwoMastersWithOneEpochEndWithTwo) {
+TEST(ClusterRun, ResolvesEpochCollision) {
   Cluster cluster({.epoch_b = 1}, {});
   cluster.settle();
   EXPECT_EQ(cluster.state(A).config.nodes.at(A).config_epoch, 4u);
@@ -332,7 +331,7 @@ TEST(Story, TwoMastersWithOneEpochEndWithTwo) {
   EXPECT_EQ(cluster.state(B).config.nodes.at(A).config_epoch, 4u);
 }
 
-TEST(Story, AStaleOwnerIsUpdatedByAThirdNode) {
+TEST(ClusterRun, ThirdNodeUpdatesStaleOwner) {
   Cluster cluster({}, {{B, kImporting}, {B, kToB}});
   cluster.say();
   cluster.say();
@@ -347,9 +346,9 @@ TEST(Story, AStaleOwnerIsUpdatedByAThirdNode) {
 
 const LabOptions kReplicated{.dialect = "valkey-8.0", .replicas = true};
 
-TEST(ReplicatedSetslot, ChangesTheReplicaFirstThenTheMaster) {
+TEST(ReplicatedSetslot, AppliesOnReplicaBeforeMaster) {
   Cluster cluster(kReplicated, {{B, kImporting}});
-  EXPECT_EQ(cluster.say(), "");  // it waits
+  EXPECT_EQ(cluster.say(), "");  // blocked, no reply yet
   EXPECT_EQ(cluster.state(B).config.importing_from[kSeven], kNoNode);
   cluster.deliver(B, B1, protocol::kReplication);
   EXPECT_EQ(cluster.state(B1).config.importing_from[kSeven], A);
@@ -359,7 +358,7 @@ TEST(ReplicatedSetslot, ChangesTheReplicaFirstThenTheMaster) {
   EXPECT_EQ(cluster.answer(), "+OK");
 }
 
-TEST(ReplicatedSetslot, ClosesTheImportOnTheReplicaAsWell) {
+TEST(ReplicatedSetslot, ClearsImportingStateOnReplica) {
   Cluster cluster(kReplicated, {{B, kImporting}, {B, kToB}});
   for (int i = 0; i < 2; ++i) {
     cluster.say();
@@ -373,7 +372,7 @@ TEST(ReplicatedSetslot, ClosesTheImportOnTheReplicaAsWell) {
   EXPECT_EQ(cluster.state(B).config.nodes.at(B).config_epoch, 4u);
 }
 
-TEST(ReplicatedSetslot, OfAnotherMasterLeavesTheReplicasImportOpen) {
+TEST(ReplicatedSetslot, AssigningThirdMasterKeepsReplicaImporting) {
   Lab b1(B1, {.dialect = "valkey-8.0", .replicas = true});
   b1.config().importing_from[kSeven] = A;
   sim::Effects effects;
@@ -383,16 +382,16 @@ TEST(ReplicatedSetslot, OfAnotherMasterLeavesTheReplicasImportOpen) {
   EXPECT_EQ(b1.config().importing_from[kSeven], A);
 }
 
-TEST(ReplicatedSetslot, WithTimeout0WaitsForEver) {
+TEST(ReplicatedSetslot, TimeoutZeroWaitsIndefinitely) {
   for (const auto& [ms, timeouts] : {std::pair{"0", 0}, std::pair{"5", 1}}) {
     Lab b(B, kReplicated);
     b.setslot(std::string("7 IMPORTING A TIMEOUT ") + ms);
     const std::vector<std::string> steps = offered(Node(b.settings, b.state));
-    EXPECT_EQ(std::count(steps.begin(), steps.end(), "waiting SETSLOT 1 times out"), timeouts);
+    EXPECT_EQ(std::count(steps.begin(), steps.end(), "pending SETSLOT 1 times out"), timeouts);
   }
 }
 
-TEST(ReplicatedSetslot, TimesOutThoughTheReplicaChanged) {  // hazard H17
+TEST(ReplicatedSetslot, CanTimeOutAfterReplicaAppliedIt) {
   Cluster cluster(kReplicated, {{B, kImporting}});
   cluster.say();
   cluster.deliver(B, B1, protocol::kReplication);
@@ -404,33 +403,33 @@ TEST(ReplicatedSetslot, TimesOutThoughTheReplicaChanged) {  // hazard H17
   EXPECT_EQ(cluster.state(B).config.importing_from[kSeven], kNoNode);
 }
 
-TEST(ReplicatedSetslot, GuardsAreLookedAtAgain) {
+TEST(ReplicatedSetslot, RechecksPreconditionsAfterAck) {
   Cluster cluster(kReplicated, {{A, kMigrating}, {B, kToB}});
   cluster.say();
   cluster.say();
   cluster.deliver(B, B1, protocol::kReplication);
   cluster.deliver(B1, B, protocol::kReplication);
-  cluster.tells(B, A);  // no bump: 7 stays A's in A's eyes, but B claims it with epoch 2 > 1
+  cluster.tells(B, A);  // B did not bump, but its claim wins with epoch 2 > 1
   ASSERT_EQ(cluster.owner(A), B);
   cluster.deliver(A, A1, protocol::kReplication);
   cluster.deliver(A1, A, protocol::kReplication);
   EXPECT_EQ(cluster.answer(), "-ERR I'm not the owner of hash slot 7");
 }
 
-TEST(ReplicatedSetslot, ADeadReplicaIsNotWaitedForOnceItsConnectionIsFoundBroken) {
+TEST(ReplicatedSetslot, DoesNotWaitForDisconnectedReplica) {
   Cluster cluster(kReplicated, {{B, kImporting}});
   cluster.crash(B1);
   cluster.step(B, make_step(StepKind::detached, B1, kProcessEnded));
   EXPECT_EQ(cluster.say(), "+OK");
 }
 
-TEST(ReplicatedSetslot, TheEndOfAReplicasProcessIsNoticedAtOnce) {
+TEST(ReplicatedSetslot, DetectsReplicaCrashImmediately) {
   Cluster cluster(kReplicated, {{B, kImporting}});
   cluster.crash(B1);
   EXPECT_EQ(cluster.waits(B, StepKind::detached), std::vector<sim::Duration>{sim::milliseconds(1)});
 }
 
-TEST(ReplicatedSetslot, AReplicaThatComesBackCopiesTheMarks) {
+TEST(ReplicatedSetslot, RestartedReplicaSyncsOpenSlots) {
   Cluster cluster(kReplicated, {{B, kImporting}});
   cluster.crash(B1);
   cluster.step(B, make_step(StepKind::detached, B1, kProcessEnded));
@@ -443,7 +442,7 @@ TEST(ReplicatedSetslot, AReplicaThatComesBackCopiesTheMarks) {
   EXPECT_EQ(cluster.state(B).memory.attached, NodeSet{B1});
 }
 
-TEST(ReplicatedSetslot, IsNotReplicatedWhereTheRuleIsOff) {
+TEST(ReplicatedSetslot, IsNotReplicatedWhenRuleIsDisabled) {
   LabOptions options = kReplicated;
   options.rules = {{Rule::setslot_replicated_first, false}};
   Cluster cluster(options, {{B, kImporting}});
@@ -451,7 +450,7 @@ TEST(ReplicatedSetslot, IsNotReplicatedWhereTheRuleIsOff) {
   EXPECT_EQ(cluster.state(B1).config.importing_from[kSeven], kNoNode);
 }
 
-TEST(NodeActor, BeginsWithAViewOfItsOwnIfItHasOne) {
+TEST(NodeActor, StartsFromConfiguredLocalView) {
   const LabOptions options{.dialect = "valkey-8.0", .replicas = true};
   InitialCluster cluster = lab_cluster(options);
   cluster.views[C].masters_of = {{A1, B}, {B1, kNoNode}};

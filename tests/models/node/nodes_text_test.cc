@@ -1,10 +1,11 @@
-// The text of CLUSTER NODES and nodes.conf: each column, each dialect's form, each error.
+// Tests formatting and parsing of CLUSTER NODES and nodes.conf, including version differences and
+// parse errors.
 #include "models/node/persistence/nodes_text.h"
 
 #include <gtest/gtest.h>
 
 #include "sim/base/input_error.h"
-#include "tests/models/node/failover_bench.h"
+#include "tests/models/node/harness.h"
 
 namespace slotlab::node {
 namespace {
@@ -13,10 +14,10 @@ std::string line_of(const Bench& bench, NodeId node) {
   return node_line(bench.state.config, *bench.settings, node);
 }
 
-TEST(NodeLine, HasTheColumnsOfAServer) {
+TEST(NodeLine, MatchesServerColumns) {
   Bench a(A);
   EXPECT_EQ(line_of(a, A), id_of(A) + " 127.0.0.1:7001@17001 myself,master - 0 0 1 connected 1 7");
-  a.record(B1).config_epoch = 0;  // its master's is shown
+  a.record(B1).config_epoch = 0;  // the master's epoch is shown instead
   EXPECT_EQ(line_of(a, B1),
             id_of(B1) + " 127.0.0.1:7005@17005 slave " + id_of(B) + " 0 0 2 connected");
   a.record(B1).fail = true;
@@ -28,13 +29,13 @@ TEST(NodeLine, HasTheColumnsOfAServer) {
   EXPECT_EQ(line_of(a, C), id_of(C) + " :0@0 master,fail?,noaddr - 0 0 3 disconnected 3 8");
 }
 
-TEST(NodeLine, OfRedis30HasNoBusPortAndTheReplicasOwnEpoch) {
+TEST(NodeLine, OmitsBusPortAndShowsReplicaEpochInRedis30) {
   Bench a(A, failing_lab("redis-3.0"));
   a.record(B1).config_epoch = 0;
   EXPECT_EQ(line_of(a, B1), id_of(B1) + " 127.0.0.1:7005 slave " + id_of(B) + " 0 0 0 connected");
 }
 
-TEST(NodeLine, ShowsOpenSlotsOfMyselfAndMigratingHidesImporting) {
+TEST(NodeLine, ShowsOwnOpenSlotsAndPrefersMigrating) {
   Bench a(A);
   a.config().migrating_to[kSeven] = B;
   a.config().importing_from[kSeven] = C;
@@ -50,7 +51,7 @@ TEST(NodeLine, JoinsAdjacentSlots) {
   EXPECT_TRUE(line_of(a, A).ends_with("connected 1-3 7-8"));
 }
 
-TEST(NodesConf, EndsWithTheEpochsAndLeavesHandshakesOut) {
+TEST(NodesConf, EndsWithEpochsAndOmitsHandshakeNodes) {
   Bench a(A);
   ASSERT_EQ(a.answer("CLUSTER MEET 127.0.0.1 7006"), "OK");
   EXPECT_NE(nodes_text(a.state.config, *a.settings).find(" handshake "), std::string::npos);
@@ -59,7 +60,7 @@ TEST(NodesConf, EndsWithTheEpochsAndLeavesHandshakesOut) {
   EXPECT_TRUE(file.ends_with("vars currentEpoch 3 lastVoteEpoch 0\n"));
 }
 
-TEST(NodesConf, NamesTheShardSinceRedis72) {
+TEST(NodesConf, IncludesShardIdSinceRedis72) {
   for (const std::string dialect : {"redis-7.0", "redis-7.2"}) {
     Bench a(A, failing_lab(dialect));
     const std::string shard = dialect == "redis-7.0" ? "" : ",,tls-port=0,shard-id=" + id_of(B);
@@ -78,7 +79,7 @@ std::string error_of(const std::string& text) {
   return "read without error";
 }
 
-TEST(NodesText, SaysWhatIsWrongWithIt) {
+TEST(NodesText, ReportsParseErrors) {
   const std::string id(40, 'a'),
       good = id + " 127.0.0.1:7001@17001 myself,master - 0 0 1 connected";
   EXPECT_EQ(error_of(good + " 1 7\r\nvars currentEpoch 3 lastVoteEpoch 2\r\n"),
@@ -109,7 +110,7 @@ TEST(NodesText, SaysWhatIsWrongWithIt) {
             "f:2:1: expected a number after 'currentEpoch'");
 }
 
-TEST(NodesText, OfAnyClusterIsTakenApart) {
+TEST(NodesText, ParsesArbitraryCluster) {
   const NodesText text = parse_nodes_text(
       "07c37dfeb235213a872192d90877d0cd55635b91 10.0.0.1:30004@31004,host-1 slave "
       "e7d1eecce10fd6bb5eb35b9f99a514335d9ba9ca 0 1426238317239 4 connected\n"
@@ -129,7 +130,7 @@ TEST(NodesText, OfAnyClusterIsTakenApart) {
   EXPECT_FALSE(text.current_epoch.has_value());
 }
 
-TEST(NodesText, ReadsBothOpenSlotsAndImpliesTheBusPortWhereThereIsRoom) {
+TEST(NodesText, ParsesOpenSlotsAndDerivesBusPortIfInRange) {
   const std::string id(40, 'a');
   const auto read = [&](const std::string& address, const std::string& slots) {
     return parse_nodes_text(id + " " + address + " myself,master - 0 0 1 connected " + slots, "f")
@@ -152,14 +153,14 @@ TEST(NodesText, ReadsBothOpenSlotsAndImpliesTheBusPortWhereThereIsRoom) {
   }
 }
 
-TEST(NodesText, ReadsEachFlagAsItself) {
+TEST(NodesText, ParsesEachFlag) {
   const std::string id(40, '0');
   const std::pair<const char*, bool NodeLine::*> flags[] = {
       {"myself", &NodeLine::myself},    {"master", &NodeLine::master},
       {"slave", &NodeLine::replica},    {"fail?", &NodeLine::pfail},
       {"fail", &NodeLine::fail},        {"handshake", &NodeLine::handshake},
       {"noaddr", &NodeLine::no_addr},   {"nofailover", &NodeLine::no_failover},
-      {"noflags", &NodeLine::connected}};  // which is read from another column
+      {"noflags", &NodeLine::connected}};  // `connected` comes from another column
   for (const auto& [word, flag] : flags) {
     const NodeLine line =
         parse_nodes_text(id + " h:1 " + word + " - 0 0 1 connected", "f").nodes.at(0);
@@ -170,7 +171,7 @@ TEST(NodesText, ReadsEachFlagAsItself) {
   }
 }
 
-TEST(NodesText, NamesTheColumnThatIsWrong) {
+TEST(NodesText, ReportsInvalidColumn) {
   const std::string id(40, 'z');
   const auto error = [](const std::string& line) { return error_of(line).substr(16); };
   EXPECT_EQ(error(id + " h:1@x master - 0 0 1 connected"), "a bus port after '@', found 'h:1@x'");
@@ -187,7 +188,7 @@ TEST(NodesText, NamesTheColumnThatIsWrong) {
   EXPECT_EQ(error(id + "z h:1 master - 0 0 1 connected").substr(0, 9), "a node id");
 }
 
-TEST(NodesText, ReadsTheEpochsAndCountsLines) {
+TEST(NodesText, ParsesEpochsAndLineNumbers) {
   const std::string id(40, '9');
   const NodesText text = parse_nodes_text(
       "\n" + id +
@@ -202,14 +203,14 @@ TEST(NodesText, ReadsTheEpochsAndCountsLines) {
   EXPECT_EQ(text.nodes.at(0).master_id, "");
 }
 
-TEST(NodesFile, NamesAShardForEveryNode) {
+TEST(NodesConf, IncludesShardIdForEveryNode) {
   Bench a(A, failing_lab("redis-7.2"));
-  a.record(C).shard = kNoNode;  // not heard yet
+  a.record(C).shard = kNoNode;  // the shard id has not been received yet
   const std::string text = nodes_conf_text(a.config(), *a.settings);
   EXPECT_NE(text.find("shard-id=" + id_of(C)), std::string::npos);
 }
 
-TEST(NodesFile, KeepsItsEpochsApart) {
+TEST(NodesConf, ParsesEpochsInAnyOrder) {
   const NodesText text =
       parse_nodes_text(id_of(A) +
                            " 127.0.0.1:7001@17001 myself,master - 0 0 1 connected\n"

@@ -1,9 +1,10 @@
-// What a crash loses, what a restart reads back, and what start-up does with keys of foreign slots.
+// Tests which state survives a crash or power loss, and how startup handles keys in slots that the
+// node does not own.
 #include "models/node/persistence/persistence.h"
 
 #include <gtest/gtest.h>
 
-#include "tests/models/node/lab.h"
+#include "tests/models/node/test_node.h"
 
 namespace slotlab::node {
 namespace {
@@ -11,7 +12,7 @@ namespace {
 using protocol::Rule;
 using sim::CrashKind;
 
-TEST(ProcessKill, KeepsWhatACommandWrote) {
+TEST(ProcessKill, KeepsSavedConfig) {
   Lab b(B);
   b.setslot("7 IMPORTING A");
   b.dies();
@@ -20,7 +21,7 @@ TEST(ProcessKill, KeepsWhatACommandWrote) {
   EXPECT_EQ(b.mine().config_epoch, 2u);
 }
 
-TEST(ProcessKill, LosesACurrentEpochThatWasOnlyHeard) {
+TEST(ProcessKill, LosesCurrentEpochLearnedFromGossip) {
   Lab c(C);
   protocol::Packet packet = c.header_of(A);
   packet.header.current_epoch = 8;
@@ -31,7 +32,7 @@ TEST(ProcessKill, LosesACurrentEpochThatWasOnlyHeard) {
   EXPECT_EQ(c.config().current_epoch, 3u);  // the greatest config epoch in the file
 }
 
-TEST(ProcessKill, LosesAllMemory) {
+TEST(ProcessKill, LosesVolatileState) {
   Lab c(C);
   c.state.memory.not_claiming.add(kSeven);
   c.state.memory.blacklist.insert(D);
@@ -39,7 +40,7 @@ TEST(ProcessKill, LosesAllMemory) {
   EXPECT_EQ(c.state.memory, Volatile{});
 }
 
-TEST(ProcessKill, OfANodeThatHasNotCountedMastersDependsOnTheDialect) {
+TEST(ProcessKill, InitialClusterSizeDependsOnDialect) {
   Lab old(C);
   old.dies();
   EXPECT_EQ(old.state.memory.size, 1u);
@@ -48,32 +49,32 @@ TEST(ProcessKill, OfANodeThatHasNotCountedMastersDependsOnTheDialect) {
   EXPECT_EQ(recent.state.memory.size, 0u);
 }
 
-TEST(PowerLoss, TakesBackWhatWasNotSynced) {
+TEST(PowerLoss, DiscardsUnsyncedConfig) {
   Lab b(B, {.power_loss = true});
-  b.setslot("7 IMPORTING A");  // saved, not synced
+  b.setslot("7 IMPORTING A");  // saved without fsync
   b.dies(CrashKind::power_loss);
   b.starts();
   EXPECT_EQ(b.config().importing_from[kSeven], kNoNode);
 }
 
-TEST(ProcessKill, LeavesNothingToASecondLossOfPower) {
+TEST(ProcessKill, TreatsWrittenConfigAsSynced) {
   Lab b(B, {.power_loss = true});
-  b.setslot("7 IMPORTING A");  // saved, not synced
+  b.setslot("7 IMPORTING A");  // saved without fsync
   b.dies();
   EXPECT_EQ(b.state.synced, b.state.written);
 }
 
-TEST(PowerLoss, KeepsWhatWasSynced) {
+TEST(PowerLoss, KeepsSyncedConfig) {
   Lab b(B, {.power_loss = true});
   b.setslot("7 IMPORTING A");
-  b.setslot("7 NODE B");  // takes a new epoch: synced
+  b.setslot("7 NODE B");  // bumps the epoch, which requires fsync
   b.dies(CrashKind::power_loss);
   b.starts();
   EXPECT_EQ(b.owner(kSeven), B);
   EXPECT_EQ(b.mine().config_epoch, 4u);
 }
 
-TEST(File, AMigratingMarkHidesAnImportingOne) {
+TEST(SavedConfig, MigratingStateHidesImportingState) {
   Lab a(A);
   a.config().importing_from[kSeven] = a.config().importing_from[kEight] = C;
   a.setslot("7 MIGRATING B");
@@ -81,21 +82,21 @@ TEST(File, AMigratingMarkHidesAnImportingOne) {
   a.starts();
   EXPECT_EQ(a.config().migrating_to[kSeven], B);
   EXPECT_EQ(a.config().importing_from[kSeven], kNoNode);
-  EXPECT_EQ(a.config().importing_from[kEight], C);  // of another slot
+  EXPECT_EQ(a.config().importing_from[kEight], C);  // other slots are unaffected
 }
 
-TEST(File, AReplicasEpochIsReadBackOnlyIn30) {
+TEST(SavedConfig, RestoresReplicaEpochOnlyInRedis30) {
   for (const auto& [dialect, epoch] : {std::pair{"redis-3.0", 7u}, std::pair{"redis-7.0", 0u}}) {
     Lab c(C, {.dialect = dialect, .replicas = true});
     c.record(A1).config_epoch = 7;
-    c.setslot("7 IMPORTING A");  // any save
+    c.setslot("7 IMPORTING A");  // triggers a save
     c.dies();
     c.starts();
     EXPECT_EQ(c.record(A1).config_epoch, epoch) << dialect;
   }
 }
 
-TEST(File, HoldsNoHandshakes) {
+TEST(SavedConfig, OmitsHandshakeNodes) {
   Lab c(C);
   c.config().nodes[D].handshake = true;
   c.setslot("7 IMPORTING A");
@@ -103,14 +104,14 @@ TEST(File, HoldsNoHandshakes) {
   EXPECT_EQ(c.config().nodes.count(D), 0u);
 }
 
-TEST(File, HoldsNoCurrentEpochThatItsConfigEpochsImply) {
+TEST(SavedConfig, OmitsCurrentEpochImpliedByConfigEpochs) {
   Lab c(C);
   EXPECT_EQ(as_saved(c.state.config, *c.settings).current_epoch, 0u);
   c.config().current_epoch = 9;
   EXPECT_EQ(as_saved(c.state.config, *c.settings).current_epoch, 9u);
 }
 
-TEST(Vote, IsOnDiskBeforeItIsSentExceptIn30) {
+TEST(Vote, SurvivesRestartExceptInRedis30) {
   for (const auto& [dialect, voted] : {std::pair{"redis-3.0", 0u}, std::pair{"redis-7.0", 4u}}) {
     Lab c(C, {.dialect = dialect, .replicas = true, .failure_detection = true});
     c.record(A).fail = true;
@@ -125,7 +126,7 @@ TEST(Vote, IsOnDiskBeforeItIsSentExceptIn30) {
   }
 }
 
-TEST(Start, KeysOfAForeignSlotMarkItImporting) {
+TEST(Startup, SetsImportingForKeysInUnownedSlot) {
   Lab b(B);
   b.put_key(kSeven);
   b.dies();
@@ -133,10 +134,10 @@ TEST(Start, KeysOfAForeignSlotMarkItImporting) {
   EXPECT_EQ(b.config().importing_from[kSeven], A);
   EXPECT_FALSE(b.state.keys[kSeven].empty());
   EXPECT_TRUE(b.noted("keys of another node's slot: marked importing"));
-  EXPECT_EQ(b.state.written.importing_from[kSeven], A);  // saved at once
+  EXPECT_EQ(b.state.written.importing_from[kSeven], A);  // saved immediately
 }
 
-TEST(Start, KeysOfAForeignSlotAreDeletedInValkey) {  // hazard H16
+TEST(Startup, DeletesKeysInUnownedSlotInValkey) {
   Lab b(B, {.dialect = "valkey-8.0"});
   b.put_key(kSeven);
   b.dies();
@@ -146,7 +147,7 @@ TEST(Start, KeysOfAForeignSlotAreDeletedInValkey) {  // hazard H16
   EXPECT_TRUE(b.noted("keys of another node's slot: deleted"));
 }
 
-TEST(Start, AnImportingSlotKeepsItsKeysInAllDialects) {
+TEST(Startup, KeepsKeysInImportingSlot) {
   for (const char* dialect : {"redis-7.0", "valkey-8.0"}) {
     Lab b(B, {.dialect = dialect});
     b.setslot("7 IMPORTING A");
@@ -157,17 +158,17 @@ TEST(Start, AnImportingSlotKeepsItsKeysInAllDialects) {
   }
 }
 
-TEST(Start, KeysOfAFreeSlotClaimItWithoutANewEpoch) {  // hazard H22
+TEST(Startup, ClaimsUnassignedSlotWithKeysWithoutEpochBump) {
   Lab a(A, {.of_a = {kHomeA}});
   a.put_key(kSeven);
   a.dies();
   a.starts();
   EXPECT_EQ(a.owner(kSeven), A);
   EXPECT_EQ(a.mine().config_epoch, 1u);
-  EXPECT_TRUE(a.noted("keys of a slot without owner: claimed"));
+  EXPECT_TRUE(a.noted("keys in an unassigned slot: slot claimed"));
 }
 
-TEST(Start, AReplicaLeavesItsKeysAlone) {
+TEST(Startup, ReplicaKeepsKeys) {
   Lab b1(B1, {.replicas = true});
   b1.put_key(kSeven);
   b1.dies();
@@ -176,14 +177,14 @@ TEST(Start, AReplicaLeavesItsKeysAlone) {
   EXPECT_FALSE(b1.state.keys[kSeven].empty());
 }
 
-TEST(Start, WithoutAnAppendOnlyFileThereAreNoKeys) {
+TEST(Startup, LosesKeysWithoutAof) {
   Lab a(A, {.persist_keys = false});
   a.put_key(kSeven);
   a.dies();
   EXPECT_TRUE(a.state.keys[kSeven].empty());
 }
 
-TEST(ProcessKill, LeavesEveryoneWithoutAnAnswerWhoWaitsForOne) {
+TEST(ProcessKill, FailsAllPendingClientCalls) {
   Lab a(A);
   const std::set<sim::ActorId> clients = {sim::ActorId{100}, sim::ActorId{101}, sim::ActorId{102}};
   a.state.memory.pending.emplace_back().caller = sim::ActorId{100};
@@ -194,7 +195,7 @@ TEST(ProcessKill, LeavesEveryoneWithoutAnAnswerWhoWaitsForOne) {
   EXPECT_EQ(a.state.unanswered, clients);
 }
 
-TEST(ProcessKill, BringsBackKeysWhoseDeletionIsNotInTheFile) {
+TEST(ProcessKill, RestoresKeysWhoseDeletionIsNotInAof) {
   for (const bool kept : {true, false}) {
     Lab a(A, {.persist_keys = kept});
     a.state.unlogged["lost"] = {.slot = kSeven, .stored = {.value = "v", .ttl_ms = 1}};
@@ -204,12 +205,12 @@ TEST(ProcessKill, BringsBackKeysWhoseDeletionIsNotInTheFile) {
     a.dies();
     EXPECT_EQ(a.state.keys[kSeven].count("lost"), kept ? 1u : 0u);
     EXPECT_EQ(a.state.keys[kHomeA].count("sent"), kept ? 1u : 0u);
-    EXPECT_EQ(a.state.expires.size(), kept ? 1u : 0u);  // only one has an expiry
+    EXPECT_EQ(a.state.expires.size(), kept ? 1u : 0u);  // only one key has a TTL
     EXPECT_EQ(a.state.unlogged.empty(), kept);
   }
 }
 
-TEST(ProcessKill, KeepsOnlyImportsOfValkeyAndForgetsFromWhom) {
+TEST(ProcessKill, KeepsOnlyValkeyImportsAndClearsTheirEndpoints) {
   for (const Migrations driven : {Migrations::by_source, Migrations::by_target}) {
     for (const bool persist : {true, false}) {
       Lab b(B, {.persist_keys = persist});
@@ -240,7 +241,7 @@ TEST(ProcessKill, KeepsOnlyImportsOfValkeyAndForgetsFromWhom) {
   }
 }
 
-TEST(File, IsNotKeptWhereNothingCrashes) {
+TEST(SavedConfig, IsNotModelledWithoutCrashes) {
   Lab b(B);
   auto settings = std::make_shared<NodeSettings>(*b.settings);
   settings->can_crash = false;
@@ -250,7 +251,7 @@ TEST(File, IsNotKeptWhereNothingCrashes) {
   EXPECT_EQ(b.state.written, before);
 }
 
-TEST(File, IsSyncedOnlyWhenAskedWherePowerMayFail) {
+TEST(SavedConfig, RequiresFsyncOnlyWithPowerLoss) {
   for (const bool power_loss : {true, false}) {
     Lab b(B, {.power_loss = power_loss});
     b.setslot("7 IMPORTING A");
@@ -259,8 +260,8 @@ TEST(File, IsSyncedOnlyWhenAskedWherePowerMayFail) {
   }
 }
 
-// A replica's epoch is its master's in the file, unless the master is not there.
-TEST(File, KeepsTheEpochOfAReplicaWithoutKnownMaster) {
+// nodes.conf stores the master's epoch on a replica's line, unless the master is unknown.
+TEST(SavedConfig, KeepsEpochOfReplicaWithUnknownMaster) {
   Lab c(C, {.replicas = true});
   c.record(A1).config_epoch = c.record(B1).config_epoch = 7;
   c.record(B1).master = kNoNode;

@@ -1,8 +1,8 @@
-// A packet at one node: what its header does, in which order its parts are applied, and why a
-// packet is ignored. Epochs are A 1, B 2, C 3, and slot 7 is A's, unless said otherwise.
+// Tests packet processing on one node: header effects, processing order and ignored packets. By
+// default, A, B and C have config epochs 1, 2 and 3, and A owns slot 7.
 #include <gtest/gtest.h>
 
-#include "tests/models/node/lab.h"
+#include "tests/models/node/test_node.h"
 
 namespace slotlab::node {
 namespace {
@@ -29,7 +29,7 @@ Packet replica_header(const Lab& lab, NodeId sender, NodeId master) {
 
 // --- Headers ---
 
-TEST(Header, RaisesTheCurrentEpochWithoutAskingForASave) {
+TEST(Header, RaisesCurrentEpochWithoutSaving) {
   Lab c(C);
   Packet packet = c.header_of(A);
   packet.header.current_epoch = 8;
@@ -41,7 +41,7 @@ TEST(Header, RaisesTheCurrentEpochWithoutAskingForASave) {
   EXPECT_EQ(c.config().current_epoch, 8u);
 }
 
-TEST(Header, OfEveryTypeIsApplied) {
+TEST(Header, IsAppliedForEveryPacketType) {
   for (const PacketType type : {PacketType::update, PacketType::auth_request, PacketType::fail,
                                 PacketType::mfstart, PacketType::auth_ack}) {
     Lab c(C);
@@ -55,7 +55,7 @@ TEST(Header, OfEveryTypeIsApplied) {
   }
 }
 
-TEST(Header, OfAReplicaRaisesItsRecordsEpochBeforeValkey) {
+TEST(Header, RaisesReplicaConfigEpochBeforeValkey) {
   for (const auto& [dialect, epoch] : {std::pair{"redis-7.2", 9u}, std::pair{"valkey-8.0", 0u}}) {
     Lab c(C, {.dialect = dialect, .replicas = true});
     Packet packet = c.header_of(A1);
@@ -66,7 +66,7 @@ TEST(Header, OfAReplicaRaisesItsRecordsEpochBeforeValkey) {
   }
 }
 
-TEST(Header, TellsWhetherAReplicaMayTakeOver) {
+TEST(Header, UpdatesNoFailoverFlag) {
   Lab c(C, {.replicas = true});
   Packet packet = c.header_of(A1);
   for (const bool never : {true, false}) {
@@ -76,7 +76,7 @@ TEST(Header, TellsWhetherAReplicaMayTakeOver) {
   }
 }
 
-TEST(Header, OfAStrangerChangesNothing) {
+TEST(Header, IgnoresUnknownSender) {
   Lab c(C);
   Packet packet = c.header_of(A);
   packet.header.sender = D;
@@ -88,18 +88,18 @@ TEST(Header, OfAStrangerChangesNothing) {
   EXPECT_TRUE(c.noted("packet ignored: the sender is not known"));
 }
 
-TEST(Header, FromMyOwnIdIsIgnored) {
+TEST(Header, IgnoresOwnId) {
   Lab c(C);
   Packet packet = c.header_of(C);
   packet.header.current_epoch = 9;
   c.hears(packet);
   EXPECT_EQ(c.config().current_epoch, 3u);
-  EXPECT_TRUE(c.noted("packet ignored: the sender claims to be me"));
+  EXPECT_TRUE(c.noted("packet ignored: the sender has this node's ID"));
 }
 
-// --- Answers ---
+// --- Replies ---
 
-TEST(Ping, IsAnsweredBeforeItChangesWhoOwnsWhat) {
+TEST(Ping, RepliesBeforeUpdatingSlots) {
   Lab a(A, {.heartbeats = Heartbeats::ping_pong, .streams = 2});
   Packet ping = with_type(a.header_of(B), PacketType::ping);
   ping.header.slots.add(kSeven);
@@ -109,12 +109,12 @@ TEST(Ping, IsAnsweredBeforeItChangesWhoOwnsWhat) {
   ASSERT_EQ(a.sent_to(B).size(), 1u);
   const Packet pong = a.sent_to(B)[0];
   EXPECT_EQ(pong.header.type, PacketType::pong);
-  EXPECT_TRUE(pong.header.slots.has(kSeven));  // as before the PING
-  EXPECT_EQ(pong.header.current_epoch, 4u);    // the header comes first
+  EXPECT_TRUE(pong.header.slots.has(kSeven));  // the slots from before the PING
+  EXPECT_EQ(pong.header.current_epoch, 4u);  // epochs are updated before the reply
   EXPECT_EQ(a.effects.outputs[0].stream, kReplies);
 }
 
-TEST(Ping, OfAStrangerIsAnsweredAndDoesNothingElse) {
+TEST(Ping, OnlyRepliesToUnknownSender) {
   Lab a(A, {.heartbeats = Heartbeats::ping_pong});
   Packet ping = with_type(a.header_of(B), PacketType::ping);
   ping.header.sender = D;
@@ -123,13 +123,13 @@ TEST(Ping, OfAStrangerIsAnsweredAndDoesNothingElse) {
   EXPECT_EQ(a.config().nodes.count(D), 0u);
 }
 
-TEST(Heartbeat, IsNeverAnswered) {
+TEST(Heartbeat, GetsNoReply) {
   Lab a(A);
   a.hears(a.header_of(B));
   EXPECT_TRUE(a.effects.outputs.empty());
 }
 
-TEST(Pong, OverMyOwnConnectionEndsASuspicion) {
+TEST(Pong, ClearsPfailOnlyOnReplyStream) {
   Lab a(A, {.failure_detection = true, .heartbeats = Heartbeats::ping_pong, .streams = 2});
   a.record(B).pfail = true;
   const Packet pong = with_type(a.header_of(B), PacketType::pong);
@@ -139,7 +139,7 @@ TEST(Pong, OverMyOwnConnectionEndsASuspicion) {
   EXPECT_FALSE(a.record(B).pfail);
 }
 
-TEST(Heartbeat, CountsAsAnAnswerOnTheReplyStreamOrWhereThereIsOnlyOne) {
+TEST(Heartbeat, CountsAsPongOnReplyStreamOrSingleStream) {
   Lab two(A, {.failure_detection = true, .streams = 2});
   two.record(B).pfail = true;
   two.hears(two.header_of(B), protocol::kOutbound);
@@ -154,7 +154,7 @@ TEST(Heartbeat, CountsAsAnAnswerOnTheReplyStreamOrWhereThereIsOnlyOne) {
 
 // --- Roles ---
 
-TEST(Role, AMasterThatTurnsReplicaLosesItsSlotsHere) {
+TEST(Role, DemotedMasterLosesSlots) {
   Lab c(C);
   c.hears(replica_header(c, A, B));
   EXPECT_TRUE(c.record(A).replica);
@@ -165,7 +165,7 @@ TEST(Role, AMasterThatTurnsReplicaLosesItsSlotsHere) {
   EXPECT_TRUE(c.asked.save && c.asked.update_state);
 }
 
-TEST(Role, AnUnknownMasterIsNotRecorded) {
+TEST(Role, DoesNotRecordUnknownMaster) {
   for (const std::string dialect : {"redis-7.0", "valkey-8.0"}) {
     Lab c(C, {.dialect = dialect});
     c.hears(replica_header(c, A, D));
@@ -176,7 +176,7 @@ TEST(Role, AnUnknownMasterIsNotRecorded) {
   }
 }
 
-TEST(Role, AReplicaThatTurnsMasterIsOne) {
+TEST(Role, RecordsPromotion) {
   Lab c(C, {.replicas = true});
   Packet packet = c.header_of(A1);
   packet.header.replica = false;
@@ -187,7 +187,7 @@ TEST(Role, AReplicaThatTurnsMasterIsOne) {
   EXPECT_EQ(c.record(A1).master, kNoNode);
 }
 
-TEST(RoleValkey, AMasterThatFollowsItsShardKeepsItsSlotsUntilTheSuccessorClaims) {
+TEST(RoleValkey, MasterDemotedWithinShardKeepsSlotsUntilSuccessorClaims) {
   Lab c(C, {.dialect = "valkey-8.0", .replicas = true});
   Packet packet = replica_header(c, A, A1);
   packet.header.config_epoch = packet.header.current_epoch = 4;
@@ -195,7 +195,7 @@ TEST(RoleValkey, AMasterThatFollowsItsShardKeepsItsSlotsUntilTheSuccessorClaims)
   EXPECT_EQ(c.owner(kSeven), A);
   EXPECT_FALSE(c.record(A1).replica);
   EXPECT_EQ(c.record(A1).config_epoch, 4u);
-  EXPECT_TRUE(c.noted("successor of a demoted master learned from it"));
+  EXPECT_TRUE(c.noted("learned the new master from the demoted master's header"));
 
   Lab without(C, {.dialect = "valkey-8.0",
                   .rules = {{Rule::same_shard_keeps_slots, false}},
@@ -204,7 +204,7 @@ TEST(RoleValkey, AMasterThatFollowsItsShardKeepsItsSlotsUntilTheSuccessorClaims)
   EXPECT_EQ(without.owner(kSeven), kNoNode);
 }
 
-TEST(RoleValkey, AStaleHeaderOfADemotedMasterStillMakesItAReplica) {
+TEST(RoleValkey, StaleHeaderStillDemotesMaster) {
   Lab c(C, {.dialect = "valkey-8.0", .epoch_a = 5, .replicas = true});
   Packet packet = replica_header(c, A, A1);
   packet.header.config_epoch = 4;
@@ -214,29 +214,29 @@ TEST(RoleValkey, AStaleHeaderOfADemotedMasterStillMakesItAReplica) {
   EXPECT_TRUE(c.noted("stale header of a demoted master"));
 }
 
-TEST(RoleValkey, AnotherShardsDemotedMasterLosesItsSlots) {
+TEST(RoleValkey, MasterDemotedIntoAnotherShardLosesSlots) {
   Lab c(C, {.dialect = "valkey-8.0"});
   c.hears(replica_header(c, A, B));
   EXPECT_EQ(c.owner(kSeven), kNoNode);
 }
 
-TEST(RoleValkey, ShardsAreAdoptedWithTheMasterAndLearnedFromTheSender) {
+TEST(RoleValkey, AdvertisedShardOverridesMasterShard) {
   Lab c(C, {.dialect = "valkey-8.0", .replicas = true});
   Packet packet = replica_header(c, A1, B);  // A1 has moved to B
-  packet.shard = A;                          // but does not say so yet
+  packet.shard = A;  // but still advertises its old shard
   c.hears(packet);
   EXPECT_EQ(c.record(A1).master, B);
-  EXPECT_EQ(c.record(A1).shard, A);  // what the sender says of itself comes last
+  EXPECT_EQ(c.record(A1).shard, A);  // the advertised shard id is applied last
   packet.shard = B;
   c.hears(packet);
   EXPECT_EQ(c.record(A1).shard, B);
-  packet.shard = kNoNode;  // a node of a version without shards
+  packet.shard = kNoNode;  // the sender's version has no shard ids
   packet.header.master_of = A;
   c.hears(packet);
   EXPECT_EQ(c.record(A1).shard, A);
 }
 
-TEST(RoleValkey, AReplicaMovesOnAtOnceWhenItsMasterTurnsReplica) {
+TEST(RoleValkey, ReplicaSwitchesMasterWhenMasterIsDemoted) {
   for (const auto& [dialect, master] : {std::pair{"valkey-8.0", B}, std::pair{"redis-3.0", A}}) {
     Lab a1(A1, {.dialect = dialect, .replicas = true, .of_a = {}});
     a1.hears(replica_header(a1, A, B));
@@ -244,7 +244,7 @@ TEST(RoleValkey, AReplicaMovesOnAtOnceWhenItsMasterTurnsReplica) {
   }
 }
 
-TEST(RoleValkey, ItMovesOnOnlyInTheEventInWhichItsMasterTurns) {
+TEST(RoleValkey, ReplicaSwitchesMasterOnlyAtDemotion) {
   Lab a1(A1, {.dialect = "valkey-8.0", .replicas = true, .of_a = {}});
   a1.record(A).replica = true;
   a1.record(A).master = B;
@@ -254,8 +254,8 @@ TEST(RoleValkey, ItMovesOnOnlyInTheEventInWhichItsMasterTurns) {
 
 // --- Slots and UPDATE ---
 
-TEST(StaleSender, IsToldOnceAboutTheOwner) {
-  Lab c(C);  // in C's view 7 and home A are B's at epoch 9; A has not heard of it
+TEST(StaleSender, ReceivesOneUpdate) {
+  Lab c(C);  // in C's view, B owns all of A's slots at epoch 9; A's view is stale
   c.record(B).config_epoch = c.config().current_epoch = 9;
   const Packet old = c.header_of(A);
   c.config().owner[kSeven] = c.config().owner[kHomeA] = B;
@@ -269,16 +269,16 @@ TEST(StaleSender, IsToldOnceAboutTheOwner) {
   EXPECT_EQ(c.owner(kSeven), B);
 }
 
-TEST(StaleSender, WithTheOwnersEpochIsNotStale) {
+TEST(StaleSender, EqualEpochIsNotStale) {
   Lab c(C);
-  c.record(B).config_epoch = 1;  // as A's
+  c.record(B).config_epoch = 1;  // equal to A's epoch
   const Packet same = c.header_of(A);
   c.config().owner[kSeven] = B;
   c.hears(same);
   EXPECT_TRUE(c.effects.outputs.empty());
 }
 
-TEST(StaleSender, IsNotToldWhereTheRuleIsOff) {
+TEST(StaleSender, ReceivesNoUpdateWhenRuleIsDisabled) {
   Lab c(C, {.rules = {{Rule::update_to_stale_sender, false}}});
   c.record(B).config_epoch = 9;
   const Packet old = c.header_of(A);
@@ -287,7 +287,7 @@ TEST(StaleSender, IsNotToldWhereTheRuleIsOff) {
   EXPECT_TRUE(c.effects.outputs.empty());
 }
 
-TEST(StaleSender, LearnsNothingOfSlotsTheirOwnerStoppedClaiming) {
+TEST(StaleSender, ReceivesNoUpdateForUnclaimedSlot) {
   Lab c(C);
   c.record(B).config_epoch = 9;
   const Packet old = c.header_of(A);
@@ -301,7 +301,7 @@ TEST(StaleSender, LearnsNothingOfSlotsTheirOwnerStoppedClaiming) {
   EXPECT_TRUE(c.effects.outputs.empty());
 }
 
-TEST(StaleSender, TheUpdateIsMaskedFrom70On) {
+TEST(StaleSender, UpdateOmitsUnclaimedSlotsSinceRedis70) {
   for (const auto& [masked, has] : {std::pair{true, false}, std::pair{false, true}}) {
     Lab c(C, {.rules = {{Rule::update_masks_not_claiming, masked}}});
     c.record(B).config_epoch = 9;
@@ -314,7 +314,7 @@ TEST(StaleSender, TheUpdateIsMaskedFrom70On) {
   }
 }
 
-TEST(StaleSender, ReplicasAreToldBeforeValkey) {
+TEST(StaleSender, ReplicaReceivesUpdateBeforeValkey) {
   for (const auto& [dialect, updates] : {std::pair{"redis-7.0", 1u}, std::pair{"valkey-8.0", 0u}}) {
     Lab c(C, {.dialect = dialect, .replicas = true});
     c.record(B).config_epoch = 9;
@@ -325,7 +325,7 @@ TEST(StaleSender, ReplicasAreToldBeforeValkey) {
   }
 }
 
-TEST(StaleSender, AReplicaWhoseMasterIsNotKnownIsNotTold) {
+TEST(StaleSender, ReplicaOfUnknownMasterReceivesNoUpdate) {
   Lab c(C, {.replicas = true});
   c.record(B).config_epoch = 9;
   Packet old = c.header_of(A1);
@@ -336,7 +336,7 @@ TEST(StaleSender, AReplicaWhoseMasterIsNotKnownIsNotTold) {
   EXPECT_TRUE(c.sent_to(A1).empty());
 }
 
-TEST(StaleSender, AReplicaWithAnOldEpochButTheRightSlotsIsNotTold) {
+TEST(StaleSender, ReplicaWithOldEpochAndCorrectSlotsReceivesNoUpdate) {
   Lab c(C, {.replicas = true});
   Packet packet = c.header_of(A1);
   c.record(A).config_epoch = 9;
@@ -344,7 +344,7 @@ TEST(StaleSender, AReplicaWithAnOldEpochButTheRightSlotsIsNotTold) {
   EXPECT_TRUE(c.effects.outputs.empty());
 }
 
-TEST(Slots, AReplicasHeaderNeverRebinds) {
+TEST(Slots, ReplicaHeaderNeverReassignsSlots) {
   Lab c(C, {.replicas = true, .of_a = {kHomeA}});
   Packet packet = c.header_of(A1);
   packet.header.slots.add(kSeven);
@@ -353,12 +353,13 @@ TEST(Slots, AReplicasHeaderNeverRebinds) {
   EXPECT_EQ(c.owner(kSeven), kNoNode);
 }
 
-TEST(Slots, ThePromotedNodesFirstHeaderAlwaysRunsTheUpdateInValkey) {
+TEST(Slots, PromotionAlwaysTriggersSlotUpdateInValkey) {
   for (const auto& [rule, noted] : {std::pair{true, true}, std::pair{false, false}}) {
     Lab c(C, {.dialect = "valkey-8.0",
               .rules = {{Rule::promotion_always_updates, rule}},
               .replicas = true});
-    c.config().importing_from[kSeven] = A1;  // A1 claims nothing: only the update can notice
+    // A1 claims no slots, so only the rule triggers an update
+    c.config().importing_from[kSeven] = A1;
     Packet packet = c.header_of(A1);
     packet.header.replica = false;
     packet.header.master_of = kNoNode;
@@ -368,7 +369,7 @@ TEST(Slots, ThePromotedNodesFirstHeaderAlwaysRunsTheUpdateInValkey) {
   }
 }
 
-TEST(Update, AboutAThirdNodeRebindsItsSlots) {
+TEST(Update, ReassignsSlotsToThirdNode) {
   Lab a(A);
   Packet update = update_about(a, C, B, 9);
   update.subject_slots.add(kSeven);
@@ -378,16 +379,16 @@ TEST(Update, AboutAThirdNodeRebindsItsSlots) {
   EXPECT_TRUE(a.asked.save && a.asked.fsync);
 }
 
-TEST(Update, WithNothingNewIsIgnoredEvenIfItsSlotsDiffer) {
+TEST(Update, IsIgnoredWithoutGreaterEpoch) {
   Lab a(A);
   Packet update = update_about(a, C, B, 2);  // B has epoch 2 already
   update.subject_slots.add(kSeven);
   a.hears(update);
   EXPECT_EQ(a.owner(kSeven), A);
-  EXPECT_TRUE(a.noted("UPDATE ignored: nothing new"));
+  EXPECT_TRUE(a.noted("UPDATE ignored: the epoch is not newer"));
 }
 
-TEST(Update, AboutAStrangerIsIgnored) {
+TEST(Update, IsIgnoredForUnknownNode) {
   Lab a(A);
   Packet update = with_type(a.header_of(C), PacketType::update);
   update.subject = D;
@@ -396,7 +397,7 @@ TEST(Update, AboutAStrangerIsIgnored) {
   EXPECT_TRUE(a.noted("UPDATE ignored: about an unknown node"));
 }
 
-TEST(Update, MakesAReplicaAMaster) {
+TEST(Update, MarksReplicaAsMaster) {
   Lab a(A, {.replicas = true});
   Packet update = with_type(a.header_of(C), PacketType::update);
   update.subject = B1;
@@ -405,7 +406,7 @@ TEST(Update, MakesAReplicaAMaster) {
   EXPECT_FALSE(a.record(B1).replica);
 }
 
-TEST(Update, AboutANodeInHandshakeIsIgnored) {
+TEST(Update, IsIgnoredForNodeInHandshake) {
   Lab c(C);
   const Packet update = update_about(c, A, B, 9);
   c.record(B).handshake = true;

@@ -1,18 +1,18 @@
-// A replica's copy: what it follows, what it ignores, and how it notices that it missed something.
+// Tests the replication stream, gap detection and full synchronization.
 #include "models/node/replication.h"
 
 #include <gtest/gtest.h>
 
 #include "models/node/ownership/slot_table.h"
-#include "models/node/rooms.h"
-#include "tests/models/node/lab.h"
+#include "models/node/modules.h"
+#include "tests/models/node/test_node.h"
 
 namespace slotlab::node {
 namespace {
 
 using protocol::Replicated;
 
-// Runs `handler` at the lab's node; what it did is in lab.effects.
+// Runs `handler` on the node and stores its effects in `test_node.effects`.
 template <class Handler>
 auto at(Lab& lab, Handler handler) {
   lab.effects = {};
@@ -43,7 +43,7 @@ Replicated write(const std::string& key, std::uint64_t offset, NodeId master = A
   return command;
 }
 
-TEST(Replication, AWriteGoesToEveryAttachedReplicaWithTheNextOffset) {
+TEST(Replication, PropagatesWriteWithNextOffset) {
   Lab a(A, {.replicas = true});
   at(a, [](Context& context) { propagate_set(context, kSeven, "apple", {.value = "red"}); });
   ASSERT_EQ(a.effects.outputs.size(), 1u);
@@ -52,7 +52,7 @@ TEST(Replication, AWriteGoesToEveryAttachedReplicaWithTheNextOffset) {
   EXPECT_EQ(a.state.memory.offset, 1u);
 }
 
-TEST(Replication, WithoutReplicasAWriteLeavesNoTrace) {
+TEST(Replication, PropagationIsNoOpWithoutReplicas) {
   Lab a(A);
   const NodeState before = a.state;
   at(a, [](Context& context) { propagate_set(context, kSeven, "apple", {.value = "red"}); });
@@ -60,7 +60,7 @@ TEST(Replication, WithoutReplicasAWriteLeavesNoTrace) {
   EXPECT_EQ(a.state, before);
 }
 
-TEST(Replication, AReplicaAppliesWritesInOrder) {
+TEST(Replication, AppliesWritesInOrder) {
   Lab a1(A1, {.replicas = true});
   EXPECT_EQ(at(a1, [](Context& c) { return follow(c, write("apple", 1)); }), Arrival::applied);
   EXPECT_EQ(a1.state.keys[kSeven].count("apple"), 1u);
@@ -71,7 +71,7 @@ TEST(Replication, AReplicaAppliesWritesInOrder) {
   EXPECT_EQ(a1.state.memory.offset, 2u);
 }
 
-TEST(Replication, AMissingCommandBreaksIt) {
+TEST(Replication, OffsetGapRequiresFullSync) {
   Lab a1(A1, {.replicas = true});
   EXPECT_EQ(at(a1, [](Context& c) { return follow(c, write("apple", 2)); }), Arrival::ignored);
   EXPECT_TRUE(a1.noted("replication broken: a command is missing"));
@@ -79,15 +79,15 @@ TEST(Replication, AMissingCommandBreaksIt) {
   EXPECT_TRUE(a1.state.keys[kSeven].empty());
 }
 
-TEST(Replication, AFormerMasterIsIgnoredAndTold) {
+TEST(Replication, IgnoresAndNotifiesFormerMaster) {
   Lab a1(A1, {.replicas = true});
   EXPECT_EQ(at(a1, [](Context& c) { return follow(c, write("apple", 1, B)); }), Arrival::ignored);
-  EXPECT_TRUE(a1.noted("replicated command ignored: not from my master"));
+  EXPECT_TRUE(a1.noted("replicated command ignored: not from this node's master"));
   ASSERT_EQ(a1.effects.outputs.size(), 1u);
   EXPECT_EQ(a1.effects.outputs[0].to, actor_of(B));
 }
 
-TEST(Replication, AReplicaThatChangesItsMasterTellsTheFormerOne) {
+TEST(Replication, NotifiesFormerMasterOnSwitch) {
   Lab a1(A1, {.replicas = true});
   at(a1, [](Context& context) { set_my_master(context, {.master = B}); });
   ASSERT_EQ(a1.effects.outputs.size(), 1u);
@@ -100,16 +100,16 @@ TEST(Replication, AReplicaThatChangesItsMasterTellsTheFormerOne) {
   detached.replica = A1;
   hears(a, A1, detached);
   EXPECT_TRUE(a.state.memory.attached.empty());
-  EXPECT_TRUE(a.noted("a replica has left"));
+  EXPECT_TRUE(a.noted("a replica disconnected"));
 }
 
-TEST(Replication, ADemotedMasterHasNoReplicasToWriteTo) {
+TEST(Replication, DemotedMasterDetachesReplicas) {
   Lab a(A, {.replicas = true, .of_a = {}});
   at(a, [](Context& context) { set_my_master(context, {.master = B}); });
   EXPECT_TRUE(a.state.memory.attached.empty());
 }
 
-TEST(Copy, ReplacesTheReplicasKeys) {
+TEST(FullSync, ReplacesReplicaKeys) {
   Lab a(A, {.replicas = true});
   a.put_key(kSeven, "apple");
   a.state.memory.offset = 4;
@@ -124,7 +124,7 @@ TEST(Copy, ReplacesTheReplicasKeys) {
   Lab a1(A1, {.replicas = true});
   a1.put_key(kSeven, "41432");
   a1.state.expires["apple"] = {.ttl_ms = 5};
-  a1.state.unlogged["gone"] = {.slot = kSeven, .stored = {}};  // the file is written anew as well
+  a1.state.unlogged["gone"] = {.slot = kSeven, .stored = {}};  // a full sync rewrites the AOF
   a1.state.memory.replicating_from = kNoNode;
   Connection& client = a1.state.memory.connections[{.actor = sim::ActorId{100}}];
   client.watched = {"41432"};
@@ -136,25 +136,25 @@ TEST(Copy, ReplacesTheReplicasKeys) {
   EXPECT_FALSE(wants_copy(a1.state));
 }
 
-TEST(Copy, IsRefusedByANodeThatIsNoMaster) {
+TEST(FullSync, IsRejectedByReplica) {
   Lab a1(A1, {.replicas = true});
   asks_for_copy(a1, B1);
-  EXPECT_TRUE(a1.noted("copy refused: not a master"));
+  EXPECT_TRUE(a1.noted("full sync refused: not a master"));
   EXPECT_TRUE(a1.effects.outputs.empty());
 }
 
-TEST(Copy, ThatComesTooLateIsIgnored) {
+TEST(FullSync, IgnoresSnapshotFromFormerMaster) {
   Lab a1(A1, {.replicas = true});
   protocol::SyncData data;
   data.master = B;
   data.keys.resize(a1.state.keys.size());
   hears(a1, B, data);
-  EXPECT_TRUE(a1.noted("copy ignored: no longer its replica"));
+  EXPECT_TRUE(a1.noted("snapshot ignored: no longer a replica of the sender"));
   EXPECT_EQ(a1.state.memory.replicating_from, A);
 }
 
-// Valkey's SETSLOT waits for replicas that are online; loading the copy takes time.
-TEST(Copy, AReplicaIsOnlineOnlyWhenItHasLoadedIt) {
+// Valkey's SETSLOT waits only for online replicas, and loading the snapshot takes time.
+TEST(FullSync, ReplicaIsOnlineOnlyAfterLoading) {
   for (const auto& [dialect, matters] :
        {std::pair{"redis-7.2", false}, std::pair{"valkey-8.0", true}}) {
     Lab a(A, {.dialect = dialect, .replicas = true});
@@ -175,7 +175,7 @@ TEST(Copy, AReplicaIsOnlineOnlyWhenItHasLoadedIt) {
   }
 }
 
-TEST(Copy, MarksTravelOnlyWhereReplicasHaveThem) {
+TEST(FullSync, TransfersOpenSlotsOnlyInValkey) {
   for (const auto& [dialect, travels] :
        {std::pair{"redis-7.2", false}, std::pair{"valkey-8.0", true}}) {
     Lab a(A, {.dialect = dialect, .replicas = true});
@@ -185,22 +185,22 @@ TEST(Copy, MarksTravelOnlyWhereReplicasHaveThem) {
     const auto data =
         std::dynamic_pointer_cast<const protocol::SyncData>(a.effects.outputs[0].message);
     hears(a1, A, *data);
-    EXPECT_EQ(a1.config().migrating_to[kSeven], kNoNode);  // it takes a while to load
+    EXPECT_EQ(a1.config().migrating_to[kSeven], kNoNode);  // the snapshot is not loaded yet
     at(a1, [](Context& context) { follow(context, write("apple", 1)); });
     EXPECT_EQ(a1.config().migrating_to[kSeven] == B, travels) << dialect;
   }
 }
 
-TEST(Copy, IsRefusedToWhoeverAsksForAFormerIdentity) {
+TEST(FullSync, RejectsRequestForFormerNodeId) {
   Lab a(A, {.replicas = true});
   protocol::SyncRequest request;
   request.replica = A1;
   request.master = D;
   hears(a, A1, request);
-  EXPECT_TRUE(a.noted("copy refused: not a master"));
+  EXPECT_TRUE(a.noted("full sync refused: not a master"));
 }
 
-TEST(Copy, IsWantedOnlyOfAMaster) {
+TEST(FullSync, RequiresKnownMaster) {
   Lab a1(A1, {.replicas = true});
   a1.state.memory.replicating_from = C;
   EXPECT_TRUE(wants_copy(a1.state));
@@ -208,7 +208,7 @@ TEST(Copy, IsWantedOnlyOfAMaster) {
   EXPECT_FALSE(wants_copy(a1.state));
 }
 
-TEST(Copy, IsKeptByWhoIsPromotedWhileLoadingIt) {
+TEST(FullSync, PromotionDuringLoadKeepsOpenSlots) {
   for (const bool promoted : {true, false}) {
     Lab a1(A1, {.dialect = "valkey-8.0", .replicas = true});
     protocol::SlotMap marks = a1.config().migrating_to;

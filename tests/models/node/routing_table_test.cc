@@ -1,7 +1,6 @@
-// The decision table of routing, row by row, with the replies that a real Redis 7.0.15 cluster
-// gave. Names: A owns slot 3300 (the slot of every key with the tag {b}), B is where it may be
-// migrated to, C is a third master, R a replica of A. Scripts are not modelled, so their rows are
-// left out.
+// Tests command routing against replies recorded from Redis 7.0.15. A owns slot 3300 (hash tag
+// {b}), B is the migration destination, C is a third master and R is a replica of A. Scripts are
+// not modelled and have no rows.
 #include <gtest/gtest.h>
 
 #include <sstream>
@@ -24,7 +23,7 @@ enum class Situation { stable, open, down, down_reads, part_unassigned };
 struct Row {
   NodeId at;
   Situation situation;
-  std::vector<std::string> keys;                              // held at the start
+  std::vector<std::string> keys;  // initial keys
   std::vector<std::pair<std::string, std::string>> exchange;  // command, reply
 };
 
@@ -72,7 +71,7 @@ NodeState state_for(const Row& row, const NodeSettings& settings) {
     state.config.importing_from[slot(866)] = kA;
   }
   for (const std::string& key : row.keys) {
-    // "1": {b}1 with value v1; "-1": the same, past its time and not yet deleted.
+    // "1" creates {b}1 with value v1. "-1" creates the same key, expired but not yet deleted.
     const bool passed = key.starts_with('-');
     const std::string number = key.substr(passed ? 1 : 0);
     state.keys[slot(3300)]["{b}" + number] = "v" + number;
@@ -101,13 +100,13 @@ std::string shown(const Reply& reply) {
   return out + "]";
 }
 
-// A node, and clients that talk to it; MIGRATE's targets store whatever they are sent.
+// One node with two clients. The target of a MIGRATE accepts every key.
 class Bench {
  public:
   explicit Bench(const Row& row)
       : settings_(settings_for(row)), node_(settings_, state_for(row, *settings_)) {}
 
-  // A command that begins with "other: " comes over another connection.
+  // Returns the formatted reply. The prefix "other: " selects the second client.
   std::string run(std::string text) {
     const std::string other = "other: ";
     const bool is_other = text.starts_with(other);
@@ -145,7 +144,7 @@ class Bench {
 
 class RoutingTable : public testing::TestWithParam<Row> {};
 
-TEST_P(RoutingTable, AnswersAsTheServersDo) {
+TEST_P(RoutingTable, MatchesServerReplies) {
   Bench bench(GetParam());
   for (const auto& [command, reply] : GetParam().exchange) {
     EXPECT_EQ(bench.run(command), reply) << command;

@@ -1,8 +1,8 @@
-// CLUSTER SETSLOT at one node: what each guard refuses, in the servers' words, and what each
-// accepted command changes. Slot 7 is A's.
+// Tests CLUSTER SETSLOT on one node: preconditions, error messages and state changes. A owns slot
+// 7.
 #include <gtest/gtest.h>
 
-#include "tests/models/node/lab.h"
+#include "tests/models/node/test_node.h"
 
 namespace slotlab::node {
 namespace {
@@ -10,7 +10,7 @@ namespace {
 using protocol::PacketType;
 using protocol::Rule;
 
-TEST(SetslotMigrating, MarksTheSlotAndTellsNobody) {
+TEST(SetslotMigrating, SetsStateWithoutBroadcast) {
   Lab a(A);
   EXPECT_EQ(a.setslot("7 MIGRATING B").text, "OK");
   EXPECT_EQ(a.config().migrating_to[kSeven], B);
@@ -19,43 +19,43 @@ TEST(SetslotMigrating, MarksTheSlotAndTellsNobody) {
   EXPECT_FALSE(a.asked.fsync);
 }
 
-TEST(SetslotMigrating, OnlyTheOwnerMigrates) {
+TEST(SetslotMigrating, RequiresOwnership) {
   Lab b(B);
   EXPECT_EQ(b.setslot("7 MIGRATING C").text, "ERR I'm not the owner of hash slot 7");
   EXPECT_EQ(b.config().migrating_to[kSeven], kNoNode);
 }
 
-TEST(SetslotMigrating, TheTargetMustBeKnown) {
+TEST(SetslotMigrating, RejectsUnknownTarget) {
   Lab a(A);
   EXPECT_EQ(a.setslot("7 MIGRATING D").text, "ERR I don't know about node " + id_of(D));
   EXPECT_EQ(a.setslot("7 MIGRATING x").text, "ERR I don't know about node x");
 }
 
-TEST(SetslotMigrating, ToItselfIsAccepted) {
+TEST(SetslotMigrating, AcceptsSelfAsTarget) {
   Lab a(A);
   EXPECT_EQ(a.setslot("7 migrating A").text, "OK");
   EXPECT_EQ(a.config().migrating_to[kSeven], A);
 }
 
-TEST(SetslotImporting, MarksTheSlotWhoeverOwnsIt) {
+TEST(SetslotImporting, AcceptsSourceThatIsNotOwner) {
   Lab b(B);
-  EXPECT_EQ(b.setslot("7 IMPORTING C").text, "OK");  // 7 is A's; nobody checks
+  EXPECT_EQ(b.setslot("7 IMPORTING C").text, "OK");  // A owns slot 7, but that is not checked
   EXPECT_EQ(b.config().importing_from[kSeven], C);
   EXPECT_EQ(b.owner(kSeven), A);
 }
 
-TEST(SetslotImporting, TheOwnerDoesNotImport) {
+TEST(SetslotImporting, IsRejectedByOwner) {
   Lab a(A);
   EXPECT_EQ(a.setslot("7 IMPORTING B").text, "ERR I'm already the owner of hash slot 7");
 }
 
-TEST(SetslotImporting, UnknownSourceIsNamedByIdAndIn30ByTheKeyword) {
-  EXPECT_EQ(Lab(B).setslot("7 Importing nobody").text, "ERR I don't know about node nobody");
-  EXPECT_EQ(Lab(B, {.dialect = "redis-3.0"}).setslot("7 Importing nobody").text,
+TEST(SetslotImporting, UnknownSourceErrorQuotesIdOrKeywordInRedis30) {
+  EXPECT_EQ(Lab(B).setslot("7 Importing bogus").text, "ERR I don't know about node bogus");
+  EXPECT_EQ(Lab(B, {.dialect = "redis-3.0"}).setslot("7 Importing bogus").text,
             "ERR I don't know about node Importing");
 }
 
-TEST(Setslot, ReplicaTargetsAreRefusedWhereTheDialectChecksThem) {
+TEST(Setslot, RejectsReplicaTargetExceptInRedis30) {
   const LabOptions with_replicas{.replicas = true};
   EXPECT_EQ(Lab(A, with_replicas).setslot("7 MIGRATING B1").text,
             "ERR Target node is not a master");
@@ -67,13 +67,13 @@ TEST(Setslot, ReplicaTargetsAreRefusedWhereTheDialectChecksThem) {
   EXPECT_EQ(old.owner(kSeven), B1);
 }
 
-TEST(Setslot, ReplicasRefuseBeforeTheyLookAtTheSlot) {
+TEST(Setslot, ReplicaRejectsBeforeParsingSlot) {
   Lab a1(A1, {.replicas = true});
   EXPECT_EQ(a1.setslot("99999 STABLE").text, "ERR Please use SETSLOT only with masters.");
 }
 
-TEST(Setslot, BadSlots) {
-  // 0100: Redis 7.0.15 takes no leading zeros, in any of its commands.
+TEST(Setslot, RejectsInvalidSlots) {
+  // Redis 7.0.15 rejects leading zeros, as in 0100, in all commands.
   for (const char* slot : {"16384", "-1", "x", "7x", "+7", "07", "0100", "-0"}) {
     EXPECT_EQ(Lab(A).setslot(std::string(slot) + " STABLE").text,
               "ERR Invalid or out of range slot")
@@ -81,7 +81,7 @@ TEST(Setslot, BadSlots) {
   }
 }
 
-TEST(Setslot, KeywordAndNumberOfWordsMustFit) {
+TEST(Setslot, RejectsInvalidActionOrArity) {
   const std::string text =
       "ERR Invalid CLUSTER SETSLOT action or number of arguments. Try CLUSTER HELP";
   for (const char* words : {"7 MOVING B", "7 MIGRATING", "7 IMPORTING", "7 IMPORTING B C",
@@ -92,11 +92,11 @@ TEST(Setslot, KeywordAndNumberOfWordsMustFit) {
             "ERR Invalid CLUSTER SETSLOT action or number of arguments");
 }
 
-TEST(Setslot, ASlotThatTheScenarioDoesNotTellApartIsNotGuessed) {
-  EXPECT_EQ(Lab(A).setslot("9 STABLE").text, "ERR slot 9 is not told apart in this scenario");
+TEST(Setslot, RejectsSlotNotModelledIndividually) {
+  EXPECT_EQ(Lab(A).setslot("9 STABLE").text, "ERR slot 9 is not modelled individually in this scenario");
 }
 
-TEST(SetslotStable, ClearsBothMarksAndKeepsTheOwner) {
+TEST(SetslotStable, ClearsMigratingAndImportingAndKeepsOwner) {
   Lab b(B);
   b.setslot("7 IMPORTING A");
   b.config().migrating_to[kSeven] = C;
@@ -106,27 +106,27 @@ TEST(SetslotStable, ClearsBothMarksAndKeepsTheOwner) {
   EXPECT_EQ(b.owner(kSeven), A);
 }
 
-TEST(SetslotNode, UnknownNode) {
+TEST(SetslotNode, RejectsUnknownNode) {
   EXPECT_EQ(Lab(A).setslot("7 NODE D").text, "ERR Unknown node " + id_of(D));
 }
 
-TEST(SetslotNode, AHandshakeIsNotKnownByItsId) {
+TEST(SetslotNode, RejectsNodeInHandshake) {
   Lab a(A);
   a.record(C).handshake = true;
   EXPECT_EQ(a.setslot("7 NODE C").text, "ERR Unknown node " + id_of(C));
 }
 
-TEST(SetslotNode, ASourceThatHoldsKeysRefuses) {
+TEST(SetslotNode, IsRejectedBySourceWithKeys) {
   Lab a(A);
   a.put_key(kSeven);
   EXPECT_EQ(a.setslot("7 NODE B").text,
             "ERR Can't assign hashslot 7 to a different node while I still hold keys for this hash "
             "slot.");
-  EXPECT_EQ(a.setslot("7 NODE A").text, "OK");  // to itself it may
+  EXPECT_EQ(a.setslot("7 NODE A").text, "OK");  // assigning the slot to itself is allowed
 }
 
-TEST(SetslotNode, AtTheDestinationTakesANewEpochAndTellsAll) {
-  Lab b(B);  // epoch 2, C has 3
+TEST(SetslotNode, DestinationBumpsEpochAndBroadcasts) {
+  Lab b(B);  // B has epoch 2, C has epoch 3
   b.setslot("7 IMPORTING A");
   EXPECT_EQ(b.setslot("7 NODE B").text, "OK");
   EXPECT_EQ(b.owner(kSeven), B);
@@ -141,7 +141,7 @@ TEST(SetslotNode, AtTheDestinationTakesANewEpochAndTellsAll) {
   EXPECT_EQ(b.sent_to(C).size(), 1u);
 }
 
-TEST(SetslotNode, ADestinationWithTheGreatestEpochKeepsItAndDoesNotSync) {
+TEST(SetslotNode, DestinationWithGreatestEpochSkipsBumpAndFsync) {
   Lab b(B, {.epoch_b = 9});
   b.setslot("7 IMPORTING A");
   b.setslot("7 NODE B");
@@ -151,7 +151,7 @@ TEST(SetslotNode, ADestinationWithTheGreatestEpochKeepsItAndDoesNotSync) {
   EXPECT_FALSE(b.asked.fsync);
 }
 
-TEST(SetslotNode, ADestinationThatDoesNotImportNeitherBumpsNorTells) {  // hazard H7
+TEST(SetslotNode, NonImportingDestinationSkipsBumpAndBroadcast) {
   Lab b(B);
   b.setslot("7 NODE B");
   EXPECT_EQ(b.owner(kSeven), B);
@@ -159,7 +159,7 @@ TEST(SetslotNode, ADestinationThatDoesNotImportNeitherBumpsNorTells) {  // hazar
   EXPECT_TRUE(b.effects.outputs.empty());
 }
 
-TEST(SetslotNode, ToAnotherNodeKeepsTheImportingMark) {
+TEST(SetslotNode, AssigningThirdNodeKeepsImportingState) {
   Lab b(B);
   b.setslot("7 IMPORTING A");
   b.setslot("7 NODE C");
@@ -167,16 +167,16 @@ TEST(SetslotNode, ToAnotherNodeKeepsTheImportingMark) {
   EXPECT_EQ(b.owner(kSeven), C);
 }
 
-TEST(SetslotNode, AtTheSourceClearsTheMigratingMark) {
+TEST(SetslotNode, SourceClearsMigratingState) {
   Lab a(A);
   a.setslot("7 MIGRATING B");
   EXPECT_EQ(a.setslot("7 NODE B").text, "OK");
   EXPECT_EQ(a.config().migrating_to[kSeven], kNoNode);
   EXPECT_EQ(a.owner(kSeven), B);
-  EXPECT_FALSE(a.mine().replica);  // it keeps its home slot
+  EXPECT_FALSE(a.mine().replica);  // A still owns its anchor slot
 }
 
-TEST(SetslotNode, KeysKeepAnOldMigratingMarkAlive) {  // hazard H3
+TEST(SetslotNode, KeepsMigratingStateWhileKeysRemain) {
   Lab a(A);
   a.setslot("7 MIGRATING B");
   a.put_key(kSeven);
@@ -184,7 +184,7 @@ TEST(SetslotNode, KeysKeepAnOldMigratingMarkAlive) {  // hazard H3
   EXPECT_EQ(a.config().migrating_to[kSeven], B);
 }
 
-TEST(SetslotNode, TheLastSlotMakesTheSourceAReplica) {
+TEST(SetslotNode, LosingLastSlotDemotesSource) {
   Lab a(A, {.of_a = {kSeven}});
   a.config().importing_from[kHomeC] = C;
   EXPECT_EQ(a.setslot("7 NODE B").text, "OK");
@@ -194,7 +194,7 @@ TEST(SetslotNode, TheLastSlotMakesTheSourceAReplica) {
   EXPECT_TRUE(a.asked.fsync);
 }
 
-TEST(SetslotNode, TheLastSlotLeavesAnEmptyMasterIn30OrWithoutReplicaMigration) {
+TEST(SetslotNode, EmptySourceStaysMasterInRedis30OrWithoutReplicaMigration) {
   Lab old(A, {.dialect = "redis-3.0", .of_a = {kSeven}});
   old.setslot("7 NODE B");
   EXPECT_FALSE(old.mine().replica);
@@ -203,7 +203,7 @@ TEST(SetslotNode, TheLastSlotLeavesAnEmptyMasterIn30OrWithoutReplicaMigration) {
   EXPECT_FALSE(off.mine().replica);
 }
 
-TEST(SetslotNode, RulesOfTheImportCanBeSwitchedOff) {
+TEST(SetslotNode, BumpAndBroadcastCanBeDisabled) {
   Lab silent(B, {.rules = {{Rule::broadcast_after_import, false}}});
   silent.setslot("7 IMPORTING A");
   silent.setslot("7 NODE B");
@@ -217,7 +217,7 @@ TEST(SetslotNode, RulesOfTheImportCanBeSwitchedOff) {
   EXPECT_EQ(humble.sent_to(A).size(), 1u);
 }
 
-TEST(SetslotNode, PingPongSystemsBroadcastAPong) {
+TEST(SetslotNode, BroadcastsPongInPingPongMode) {
   Lab b(B, {.heartbeats = Heartbeats::ping_pong});
   b.setslot("7 IMPORTING A");
   b.setslot("7 NODE B");
@@ -225,7 +225,7 @@ TEST(SetslotNode, PingPongSystemsBroadcastAPong) {
   EXPECT_EQ(b.sent_to(A)[0].header.type, PacketType::pong);
 }
 
-TEST(SetslotNode, RebindingForgetsThatTheOwnerStoppedClaimingFrom72On) {
+TEST(SetslotNode, ClearsNotClaimingFlagSinceRedis72) {
   for (const auto& [dialect, remembered] :
        {std::pair{"redis-7.0", true}, std::pair{"redis-7.2", false}}) {
     Lab c(C, {.dialect = dialect});
@@ -235,7 +235,7 @@ TEST(SetslotNode, RebindingForgetsThatTheOwnerStoppedClaimingFrom72On) {
   }
 }
 
-TEST(SetslotValkey, ExtraWordsAreIgnoredAndTimeoutIsRead) {
+TEST(SetslotValkey, IgnoresExtraArgumentsAndParsesTimeout) {
   const LabOptions valkey{.dialect = "valkey-8.0"};
   EXPECT_EQ(Lab(A, valkey).setslot("7 STABLE please").text, "OK");
   EXPECT_EQ(Lab(A, valkey).setslot("7 MIGRATING B TIMEOUT 100").text, "OK");
@@ -246,7 +246,7 @@ TEST(SetslotValkey, ExtraWordsAreIgnoredAndTimeoutIsRead) {
   EXPECT_EQ(Lab(A, valkey).setslot("7 STABLE TIMEOUT 9223372036854775807").text,
             "ERR timeout is out of range");
   EXPECT_EQ(Lab(A, valkey).setslot("7 MIGRATING D TIMEOUT").text,
-            "ERR I don't know about node " + id_of(D));  // the node is looked at first
+            "ERR I don't know about node " + id_of(D));  // the node is validated first
 }
 
 }  // namespace

@@ -1,9 +1,9 @@
-// The primitive operations on the slot table and on roles.
+// Tests the primitive operations on the slot table and node roles.
 #include "models/node/ownership/slot_table.h"
 
 #include <gtest/gtest.h>
 
-#include "tests/models/node/lab.h"
+#include "tests/models/node/test_node.h"
 
 namespace slotlab::node {
 namespace {
@@ -15,7 +15,7 @@ auto at(Lab& lab, Handler handler) {
   return handler(context);
 }
 
-TEST(SlotTable, ABoundSlotIsNotBoundAgainAndAFreeOneNotFreed) {
+TEST(SlotTable, RejectsDuplicateAddAndDelete) {
   Lab c(C);
   EXPECT_FALSE(at(c, [](Context& context) { return add_slot(context, B, kSeven); }));
   EXPECT_EQ(c.owner(kSeven), A);
@@ -25,7 +25,7 @@ TEST(SlotTable, ABoundSlotIsNotBoundAgainAndAFreeOneNotFreed) {
   EXPECT_EQ(c.owner(kSeven), B);
 }
 
-TEST(SlotTable, BindingForgetsThatAnOwnerStoppedClaimingInValkeyOnly) {
+TEST(SlotTable, AddSlotClearsNotClaimingFlagOnlyInValkey) {
   for (const auto& [dialect, kept] :
        {std::pair{"redis-7.2", true}, std::pair{"valkey-8.0", false}}) {
     Lab c(C, {.dialect = dialect, .of_a = {}});
@@ -35,7 +35,7 @@ TEST(SlotTable, BindingForgetsThatAnOwnerStoppedClaimingInValkeyOnly) {
   }
 }
 
-TEST(SlotTable, AForgottenNodeLeavesNoTrace) {
+TEST(SlotTable, DeletingNodeRemovesAllReferences) {
   Lab c(C, {.replicas = true});
   c.config().migrating_to[kEight] = A;
   c.config().importing_from[kSeven] = A;
@@ -50,14 +50,14 @@ TEST(SlotTable, AForgottenNodeLeavesNoTrace) {
   EXPECT_TRUE(c.state.memory.peers.empty());
 }
 
-TEST(SlotTable, ANodeWithSlotsDoesNotBecomeAReplica) {
+TEST(SlotTable, NodeWithSlotsCannotBecomeReplica) {
   Lab a(A);
   at(a, [](Context& context) { set_my_master(context, {.master = B}); });
   EXPECT_FALSE(a.mine().replica);
   EXPECT_TRUE(a.noted("the server would abort here: a replica must not own slots"));
 }
 
-TEST(SlotTable, ANewMasterEndsAnElectionInValkeyOnly) {
+TEST(SlotTable, NewMasterCancelsElectionOnlyInValkey) {
   for (const auto& [dialect, goes_on] :
        {std::pair{"redis-7.2", true}, std::pair{"valkey-8.0", false}}) {
     Lab a1(A1, {.dialect = dialect, .replicas = true});
@@ -68,16 +68,16 @@ TEST(SlotTable, ANewMasterEndsAnElectionInValkeyOnly) {
   }
 }
 
-TEST(SlotTable, TheTopOfAShardIsFoundAlsoInARingOfRecords) {
+TEST(SlotTable, RootMasterLookupTerminatesOnCycle) {
   Lab c(C, {.replicas = true});
   EXPECT_EQ(top_master(c.state, A1), A);
   EXPECT_EQ(top_master(c.state, B), B);
   c.record(A).master = A1;
   c.record(A).replica = true;
-  (void)top_master(c.state, A);  // comes back
+  (void)top_master(c.state, A);  // must terminate
 }
 
-TEST(SlotTable, WithoutShardIdsAShardIsAMasterAndItsReplicas) {
+TEST(SlotTable, ShardIsMasterAndReplicasWithoutShardIds) {
   Lab c(C, {.replicas = true});
   at(c, [](Context& context) {
     EXPECT_TRUE(same_shard(context, A, A1));
@@ -85,7 +85,7 @@ TEST(SlotTable, WithoutShardIdsAShardIsAMasterAndItsReplicas) {
   });
 }
 
-TEST(SlotTable, TheFirstSlotMakesAMasterATargetForReplicasThatMigrate) {
+TEST(SlotTable, FirstSlotMakesMasterReplicaMigrationTarget) {
   for (const bool replicas : {false, true}) {
     Lab c(C, {.replicas = replicas, .of_a = {}, .of_b = {}, .failure_detection = true});
     at(c, [](Context& context) { return add_slot(context, B, kHomeB); });

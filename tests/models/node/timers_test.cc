@@ -1,5 +1,4 @@
-// Every timer with its bounds, as one reads them in node.md: what is waited for how long, and what
-// must be the case meanwhile. Node timeout 15 s unless a test says otherwise.
+// Tests the delay bounds and guard of every timer. The node timeout is 15 s by default.
 #include <gtest/gtest.h>
 
 #include <fmt/format.h>
@@ -23,7 +22,7 @@ void change(Bench& bench, const std::function<void(NodeSettings&)>& how) {
   bench.settings = changed;
 }
 
-// B has failed and C is suspected, A1 asked for a manual failover, B1 does not answer a MEET.
+// B is FAIL, C is PFAIL, A1 has requested a manual failover, and B1 has not replied to a MEET.
 void much_happens(Bench& a) {
   a.record(B).fail = true;
   a.record(C).pfail = true;
@@ -36,60 +35,60 @@ void much_happens(Bench& a) {
   a.state.memory.state_ok = false;
 }
 
-TEST(TimerBounds, OfAMasterWithAClock) {
+TEST(TimerBounds, MasterWithTimedGuards) {
   Bench a(A, failing_lab(), true);
   much_happens(a);
   EXPECT_EQ(timers_of(a),
             (Lines{"suspects A1: 15000 to 22600 ms, A1 unreachable",
-                   "suspects A1, though it can be reached: 15000 to 150000 ms, A1 reachable, "
-                   "unfair, rationed",
-                   "the report of B about C expires: 30000 to 30100 ms",
-                   "the failure of B gets old: 30000 to 30100 ms",
-                   "the vote for B's slots gets old: 30000 to 30100 ms",
-                   "gives up the manual failover: 5000 to 5100 ms",
-                   "may learn of D again: 60000 to 60100 ms",
+                   "suspects A1, although it is reachable: 15000 to 150000 ms, A1 reachable, "
+                   "unfair, budgeted",
+                   "failure report from B about C expires: 30000 to 30100 ms",
+                   "FAIL undo time for B elapses: 30000 to 30100 ms",
+                   "vote cooldown for replicas of B ends: 30000 to 30100 ms",
+                   "manual failover times out: 5000 to 5100 ms",
+                   "blacklist entry for D expires: 60000 to 60100 ms",
                    "the handshake with B1 times out: 15000 to 15100 ms",
-                   "is sent MEET by D: 15000 to 15100 ms, D reachable"}));
+                   "receives MEET from D: 15000 to 15100 ms, D reachable"}));
 }
 
-TEST(TimerBounds, AForgottenNodeStaysOutForAsLongAsIsSet) {
+TEST(TimerBounds, BlacklistUsesConfiguredTtl) {
   Bench a(A);
   a.state.memory.blacklist = {D};
   change(a, [](NodeSettings& settings) {
     settings.failure_detection = false;
     settings.blacklist_ttl = sim::seconds(7);
   });
-  EXPECT_EQ(timers_of(a), (Lines{"may learn of D again: 7000 to 7100 ms"}));
+  EXPECT_EQ(timers_of(a), (Lines{"blacklist entry for D expires: 7000 to 7100 ms"}));
   change(a, [](NodeSettings& settings) { settings.blacklist_ttl.reset(); });
   EXPECT_TRUE(timers_of(a).empty());
 }
 
-// What a clock would rule out is ruled out by who can be reached.
-TEST(TimerBounds, OfAMasterWithoutClocks) {
+// Without timed guards, reachability guards exclude the behaviour that timing would exclude.
+TEST(TimerBounds, MasterWithoutTimedGuards) {
   Bench a(A);
   much_happens(a);
   EXPECT_EQ(timers_of(a),
             (Lines{"suspects A1: 15000 to 22600 ms, A1 unreachable",
-                   "suspects A1, though it can be reached: 15000 to 150000 ms, A1 reachable, "
-                   "unfair, rationed",
-                   "the report of B about C expires: 30000 to 30100 ms, B unreachable",
-                   "the failure of B gets old: 30000 to 30100 ms, B reachable",
-                   "the vote for B's slots gets old: 30000 to 30100 ms",
-                   "gives up the manual failover: 5000 to 5100 ms, A1 unreachable",
-                   "may learn of D again: 60000 to 60100 ms",
+                   "suspects A1, although it is reachable: 15000 to 150000 ms, A1 reachable, "
+                   "unfair, budgeted",
+                   "failure report from B about C expires: 30000 to 30100 ms, B unreachable",
+                   "FAIL undo time for B elapses: 30000 to 30100 ms, B reachable",
+                   "vote cooldown for replicas of B ends: 30000 to 30100 ms",
+                   "manual failover times out: 5000 to 5100 ms, A1 unreachable",
+                   "blacklist entry for D expires: 60000 to 60100 ms",
                    "the handshake with B1 times out: 15000 to 15100 ms, B1 unreachable",
-                   "is sent MEET by D: 15000 to 15100 ms, D reachable"}));
-  change(a, [](NodeSettings& settings) { settings.writers = false; });  // nobody tells it then
+                   "receives MEET from D: 15000 to 15100 ms, D reachable"}));
+  change(a, [](NodeSettings& settings) { settings.writers = false; });  // A1 sends no abort
   a.state.memory.peers.clear();
   a.state.memory.blacklist.clear();
   a.record(B1).handshake = false;
   a.record(B1).no_addr = true;
-  a.record(A1).fail = true;  // of a replica that answers it is never asked for how long
-  EXPECT_EQ(timers_of(a), (Lines{"the failure of B gets old: 30000 to 30100 ms, B reachable",
-                                 "gives up the manual failover: 5000 to 5100 ms"}));
+  a.record(A1).fail = true;  // the age of a replica's FAIL flag is never checked
+  EXPECT_EQ(timers_of(a), (Lines{"FAIL undo time for B elapses: 30000 to 30100 ms, B reachable",
+                                 "manual failover times out: 5000 to 5100 ms"}));
 }
 
-TEST(TimerBounds, HaveALeastValueForShortNodeTimeouts) {
+TEST(TimerBounds, HaveMinimumForShortNodeTimeouts) {
   Bench a1(A1, failing_lab(), true);
   change(a1, [](NodeSettings& settings) { settings.node_timeout = sim::milliseconds(300); });
   for (const NodeId node : {B, C, B1}) a1.config().nodes.erase(node);
@@ -100,15 +99,16 @@ TEST(TimerBounds, HaveALeastValueForShortNodeTimeouts) {
   EXPECT_EQ(timers_of(a1), (Lines{"its election expires: 2000 to 2100 ms",
                                   "the handshake with D times out: 1000 to 1100 ms"}));
   a1.state.memory.election.scheduled = false;
-  EXPECT_EQ(timers_of(a1), (Lines{"may try a new election: 2000 to 2100 ms",
+  EXPECT_EQ(timers_of(a1), (Lines{"election retry delay elapses: 2000 to 2100 ms",
                                   "the handshake with D times out: 1000 to 1100 ms"}));
 }
 
-TEST(TimerBounds, OfAnElectionGoByRankAndDialect) {
+TEST(TimerBounds, ElectionDelayDependsOnRankAndDialect) {
   const auto wait = [](const std::string& dialect, std::uint8_t rank, std::uint64_t timeout_ms) {
     Bench a1(A1, failing_lab(dialect), true);
     change(a1, [&](NodeSettings& s) { s.node_timeout = sim::milliseconds(timeout_ms); });
-    a1.config().nodes[D] = {.replica = true, .master = A};  // or A1 would not wait in Valkey 9
+    // a sole replica has no delay in Valkey 9
+    a1.config().nodes[D] = {.replica = true, .master = A};
     a1.state.memory.election = {.scheduled = true, .rank = rank};
     const sim::EnabledStep* due = a1.offered(kDue);
     return due == nullptr
@@ -118,17 +118,17 @@ TEST(TimerBounds, OfAnElectionGoByRankAndDialect) {
   EXPECT_EQ(wait("redis-7.0", 0, 15000), "500 to 1099");
   EXPECT_EQ(wait("redis-7.0", 2, 15000), "2500 to 3099");
   EXPECT_EQ(wait("redis-7.0", 2, 6000), "2500 to 3099");
-  EXPECT_EQ(wait("valkey-9", 2, 30000), "1500 to 2099");  // a rank counts double there
+  EXPECT_EQ(wait("valkey-9", 2, 30000), "1500 to 2099");  // Valkey 9 counts ranks in half steps
   EXPECT_EQ(wait("valkey-9", 2, 6000), "600 to 899");
 }
 
-TEST(TimerBounds, TheBestReplicaOfValkey9DoesNotWait) {
+TEST(TimerBounds, BestReplicaHasNoDelayInValkey9) {
   Bench a1(A1, failing_lab("valkey-9"), true);
   a1.state.memory.election = {.scheduled = true};
   ASSERT_NE(a1.offered(kDue), nullptr);
   EXPECT_EQ(a1.offered(kDue)->delay_min, sim::milliseconds(0));
   EXPECT_EQ(a1.offered(kDue)->delay_max, sim::milliseconds(100));
-  // B failed as well, and has a replica; but its shard comes after A's.
+  // B has also failed and has a replica, but its shard id is greater than A's.
   a1.record(B).fail = true;
   EXPECT_EQ(a1.offered(kDue)->delay_min, sim::milliseconds(0));
   Bench b1(B1, failing_lab("valkey-9"), true);
@@ -137,7 +137,7 @@ TEST(TimerBounds, TheBestReplicaOfValkey9DoesNotWait) {
   EXPECT_EQ(b1.offered(kDue)->delay_min, sim::milliseconds(500));
 }
 
-TEST(TimerBounds, OfAMasterThatMayBeOkAgain) {
+TEST(TimerBounds, MasterRejoinDelay) {
   const auto timers = [](Rejoins rejoins, std::uint64_t timeout_ms) {
     Bench a(A, failing_lab(), true);
     change(a, [&](NodeSettings& s) { s.node_timeout = sim::milliseconds(timeout_ms); });
@@ -150,22 +150,21 @@ TEST(TimerBounds, OfAMasterThatMayBeOkAgain) {
   };
   EXPECT_EQ(timers(Rejoins::at_once, 15000), Lines{"evaluates the cluster state: 0 to 100 ms"});
   EXPECT_EQ(timers(Rejoins::after_start, 15000),
-            Lines{"may leave cluster state fail: 2000 to 2100 ms"});
+            Lines{"rejoin delay elapses: 2000 to 2100 ms"});
   EXPECT_EQ(timers(Rejoins::after_minority, 15000),
-            Lines{"may leave cluster state fail: 5000 to 5100 ms"});
+            Lines{"rejoin delay elapses: 5000 to 5100 ms"});
   EXPECT_EQ(timers(Rejoins::after_minority, 3000),
-            Lines{"may leave cluster state fail: 3000 to 3100 ms"});
+            Lines{"rejoin delay elapses: 3000 to 3100 ms"});
   EXPECT_EQ(timers(Rejoins::after_minority, 1000),
-            Lines{"may leave cluster state fail: 2000 to 2100 ms"});
+            Lines{"rejoin delay elapses: 2000 to 2100 ms"});
 }
 
-// A replica's failover timer, by what it would find to do.
 TEST(FailoverTimer, RunsOnlyIfItHasWork) {
   const auto runs = [](const Bench& bench) { return bench.offered(kBegin) != nullptr; };
   Bench a1(A1, failing_lab(), true);
   EXPECT_FALSE(runs(a1));
   a1.state.memory.manual = {.running = true, .offset_known = true, .master_offset = 3};
-  EXPECT_FALSE(runs(a1));  // it lags
+  EXPECT_FALSE(runs(a1));  // the replica lags
   a1.state.memory.offset = 3;
   EXPECT_TRUE(runs(a1));
   EXPECT_EQ(a1.offered(kBegin)->delay_max, sim::milliseconds(100));
@@ -173,7 +172,7 @@ TEST(FailoverTimer, RunsOnlyIfItHasWork) {
   EXPECT_FALSE(runs(a1));
   a1.state.memory.manual = {.running = true, .offset_known = true, .master_offset = 3};
   a1.state.memory.replicating_from = kNoNode;
-  EXPECT_FALSE(runs(a1));  // it has no copy
+  EXPECT_FALSE(runs(a1));  // the replica has not synchronized
   a1.state.memory.manual = {};
   a1.record(A).fail = true;
   EXPECT_TRUE(runs(a1));
@@ -193,45 +192,45 @@ TEST(FailoverTimer, RunsOnlyIfItHasWork) {
   EXPECT_FALSE(runs(a));
 }
 
-TEST(TimerBounds, OfHeartbeats) {
+TEST(TimerBounds, HeartbeatIntervals) {
   LabOptions options;
   options.replicas = true;
   Bench a(A, options);
   a.record(C).no_addr = true;
   a.config().nodes.erase(B1);
-  EXPECT_EQ(lines_of(heartbeat_steps(), a), (Lines{"heartbeat to B: 500 to 1500 ms, B room",
+  EXPECT_EQ(lines_of(heartbeat_steps(), a), (Lines{"heartbeat to B: 500 to 1500 ms, B has capacity",
                                                    "heartbeat to A1: 500 to 1500 ms, "
-                                                   "A1 room"}));
+                                                   "A1 has capacity"}));
   change(a, [](NodeSettings& settings) { settings.streams = 2; });
   EXPECT_EQ(lines_of(heartbeat_steps(), a).size(), 4u);
   change(a, [](NodeSettings& settings) { settings.heartbeats = Heartbeats::ping_pong; });
   a.state.memory.peers[B].no_link = true;
   EXPECT_EQ(lines_of(heartbeat_steps(), a),
-            (Lines{"PING to B: 0 to 100 ms, B room", "PING to A1: 3600 to 4400 ms, A1 room"}));
+            (Lines{"PING to B: 0 to 100 ms, B has capacity", "PING to A1: 3600 to 4400 ms, A1 has capacity"}));
   change(a, [](NodeSettings& settings) { settings.node_timeout = sim::seconds(2); });
-  EXPECT_EQ(lines_of(heartbeat_steps(), a).back(), "PING to A1: 900 to 1100 ms, A1 room");
+  EXPECT_EQ(lines_of(heartbeat_steps(), a).back(), "PING to A1: 900 to 1100 ms, A1 has capacity");
 }
 
-TEST(TimerBounds, OfReplication) {
+TEST(TimerBounds, ReplicationDelays) {
   Bench a1(A1);
   EXPECT_EQ(lines_of(replication_steps(), a1), Lines{});
   a1.state.memory.replicating_from = kNoNode;
   EXPECT_EQ(lines_of(replication_steps(), a1),
-            Lines{"copies the data set of A: 100 to 1100 ms, A reachable"});
+            Lines{"requests a full sync from A: 100 to 1100 ms, A reachable"});
   a1.state.memory.replicating_from = A;
   a1.state.memory.loading = OpenSlots{};
   EXPECT_EQ(lines_of(replication_steps(), a1),
-            Lines{"has loaded the data set of A: 100 to 1100 ms"});
+            Lines{"loads the snapshot from A: 100 to 1100 ms"});
   for (const std::string dialect : {"redis-7.0", "valkey-8.0"}) {
     Bench a(A, failing_lab(dialect));
     a.state.memory.attached = {A1};
-    const Lines wanted = {"finds the connection of replica A1 broken: 0 to 60000 ms, A1 cut off",
-                          "finds that the process of replica A1 ended: 0 to 1 ms, A1 dead"};
+    const Lines wanted = {"connection to replica A1 times out: 0 to 60000 ms, A1 partitioned",
+                          "detects that replica A1 crashed: 0 to 1 ms, A1 dead"};
     EXPECT_EQ(lines_of(replication_steps(), a), dialect == "valkey-8.0" ? wanted : Lines{});
   }
 }
 
-// Where the basis is as it was, the timed driver asks for no steps anew.
+// The timed driver recomputes the enabled steps only if the cache key changes or is empty.
 using Changes = std::vector<std::function<void(Bench&)>>;
 
 std::vector<std::uint64_t> basis_after(const std::function<void(Bench&)>& change) {
@@ -242,7 +241,7 @@ std::vector<std::uint64_t> basis_after(const std::function<void(Bench&)>& change
   return out;
 }
 
-TEST(BasisOfSteps, TellsApartWhatTimersDependOn) {
+TEST(EnabledCacheKey, ChangesWithEveryTimerInput) {
   const Changes changes = {[](Bench&) {},
                            [](Bench& a) { a.record(C).pfail = true; },
                            [](Bench& a) { a.record(C).fail = true; },
@@ -271,7 +270,7 @@ TEST(BasisOfSteps, TellsApartWhatTimersDependOn) {
   EXPECT_EQ(different.size(), changes.size());
 }
 
-TEST(BasisOfSteps, IsNoneWhereThereIsTooMuchToTell) {
+TEST(EnabledCacheKey, IsEmptyForUncacheableStates) {
   const Changes changes = {[](Bench& a) { a.state.memory.state_ok = false; },
                            [](Bench& a) { a.state.memory.election.scheduled = true; },
                            [](Bench& a) { a.state.memory.election.due = true; },
@@ -283,11 +282,11 @@ TEST(BasisOfSteps, IsNoneWhereThereIsTooMuchToTell) {
                            [](Bench& a) { a.state.jobs.list.emplace_back(); },
                            [](Bench& a) { a.state.jobs.trims.add(kSeven); }};
   for (const auto& change : changes) EXPECT_TRUE(basis_after(change).empty());
-  EXPECT_TRUE(basis_after([](Bench& a) { a = Bench(A, failing_lab()); }).empty());  // no clock
+  EXPECT_TRUE(basis_after([](Bench& a) { a = Bench(A, failing_lab()); }).empty());  // untimed
 }
 
-// For the ranks of replicas.
-TEST(Heartbeats, TellOffsetsToThoseWithAClock) {
+// Replica ranks are computed from these offsets.
+TEST(Heartbeats, RecordsPeerOffsetWithTimedGuards) {
   Bench a1(A1, failing_lab(), true);
   protocol::Packet packet = a1.header_of(B1);
   packet.header.offset = 7;

@@ -1,8 +1,8 @@
-// What a claim heard on the bus does to one node's slot table, rule by rule. Unless said otherwise
-// the epochs are A 1, B 2, C 3, and slot 7 is A's.
+// Tests how slot claims from the cluster bus update one node's slot table. By default, A, B and C
+// have config epochs 1, 2 and 3, and A owns slot 7.
 #include <gtest/gtest.h>
 
-#include "tests/models/node/lab.h"
+#include "tests/models/node/test_node.h"
 
 namespace slotlab::node {
 namespace {
@@ -10,7 +10,7 @@ namespace {
 using protocol::Packet;
 using protocol::Rule;
 
-// `node` claims slot 7 on top of what it has, at `epoch`.
+// Returns a heartbeat in which `node` claims `slot` in addition to its own slots, at `epoch`.
 Packet claim(const Lab& lab, NodeId node, Epoch epoch, SlotClass slot = kSeven) {
   Packet packet = lab.header_of(node);
   packet.header.slots.add(slot);
@@ -25,15 +25,15 @@ Packet drop(const Lab& lab, NodeId node, SlotClass slot = kSeven) {
   return packet;
 }
 
-TEST(UpdateSlots, AGreaterEpochTakesTheSlot) {
+TEST(UpdateSlots, GreaterEpochWinsSlot) {
   Lab c(C);
   c.hears(claim(c, B, 4));
   EXPECT_EQ(c.owner(kSeven), B);
   EXPECT_TRUE(c.asked.save && c.asked.fsync && c.asked.update_state);
 }
 
-// Up to 7.0 the file does not hear of the deletion, and brings the keys back.
-TEST(UpdateSlots, DeletesTheKeysOfALostSlot) {
+// Up to Redis 7.0 the deletion is not written to the AOF, so a restart restores the keys.
+TEST(UpdateSlots, KeyDeletionSurvivesCrashSinceRedis72) {
   for (const std::string dialect : {"redis-7.0", "redis-7.2"}) {
     Lab a(A, {.dialect = dialect});
     a.put_key(kSeven);
@@ -44,21 +44,21 @@ TEST(UpdateSlots, DeletesTheKeysOfALostSlot) {
   }
 }
 
-TEST(UpdateSlots, AnEqualEpochDoesNotTakeIt) {
+TEST(UpdateSlots, EqualEpochDoesNotWinSlot) {
   Lab c(C, {.epoch_a = 2});
   c.hears(claim(c, B, 2));
   EXPECT_EQ(c.owner(kSeven), A);
   EXPECT_TRUE(c.noted("slot 7: claim ignored: the owner's epoch is not smaller"));
 }
 
-TEST(UpdateSlots, AFreeSlotGoesToAnyClaimant) {
+TEST(UpdateSlots, AnyClaimWinsUnassignedSlot) {
   Lab c(C, {.of_a = {kHomeA}});
   ASSERT_EQ(c.owner(kSeven), kNoNode);
   c.hears(claim(c, A, 1));
   EXPECT_EQ(c.owner(kSeven), A);
 }
 
-TEST(UpdateSlots, AnOwnerThatStopsClaimingIsRememberedAndThenAnyClaimWins) {
+TEST(UpdateSlots, AnyClaimWinsAfterOwnerStopsClaiming) {
   Lab c(C, {.epoch_a = 5});
   c.hears(drop(c, A));
   EXPECT_EQ(c.owner(kSeven), A);
@@ -69,7 +69,7 @@ TEST(UpdateSlots, AnOwnerThatStopsClaimingIsRememberedAndThenAnyClaimWins) {
   EXPECT_FALSE(c.state.memory.not_claiming.has(kSeven));
 }
 
-TEST(UpdateSlots, WithoutTheMemoryOnlyTheEpochCounts) {  // 3.0
+TEST(UpdateSlots, OnlyEpochDecidesInRedis30) {
   Lab c(C, {.dialect = "redis-3.0", .epoch_a = 5});
   c.hears(drop(c, A));
   EXPECT_FALSE(c.state.memory.not_claiming.has(kSeven));
@@ -77,7 +77,7 @@ TEST(UpdateSlots, WithoutTheMemoryOnlyTheEpochCounts) {  // 3.0
   EXPECT_EQ(c.owner(kSeven), A);
 }
 
-TEST(UpdateSlots, AnOwnerThatClaimsAgainIsForgivenWithTheNextUpdate) {
+TEST(UpdateSlots, RenewedClaimClearsNotClaimingFlagOnUpdate) {
   Lab c(C);
   c.hears(drop(c, A));
   c.state.config.owner[kHomeA] = kNoNode;  // so that A's bitmap differs and the update runs
@@ -87,14 +87,14 @@ TEST(UpdateSlots, AnOwnerThatClaimsAgainIsForgivenWithTheNextUpdate) {
   EXPECT_FALSE(c.state.memory.not_claiming.has(kSeven));
 }
 
-TEST(UpdateSlots, TheMemoryGoesStaleWhenTheOwnerClaimsAgainUnchanged) {  // hazard H11
+TEST(UpdateSlots, UnchangedClaimLeavesStaleNotClaimingFlag) {
   Lab c(C);
   c.hears(drop(c, A));
-  c.hears(c.header_of(A));  // claims all that C has as A's: the update does not run
+  c.hears(c.header_of(A));  // the claim matches C's view, so the update does not run
   EXPECT_TRUE(c.state.memory.not_claiming.has(kSeven));
 }
 
-TEST(UpdateSlots, AnImportingSlotIsPinned) {
+TEST(UpdateSlots, IgnoresClaimForImportingSlot) {
   Lab b(B);
   b.setslot("7 IMPORTING A");
   b.hears(claim(b, C, 9));
@@ -107,7 +107,7 @@ TEST(UpdateSlots, AnImportingSlotIsPinned) {
   EXPECT_EQ(free.owner(kSeven), C);
 }
 
-TEST(UpdateSlots, TheMigratingMarkSurvivesTheLossOfTheSlot) {  // hazard H3
+TEST(UpdateSlots, MigratingStateSurvivesSlotLoss) {
   Lab a(A);
   a.setslot("7 MIGRATING B");
   a.hears(claim(a, B, 4));
@@ -115,15 +115,15 @@ TEST(UpdateSlots, TheMigratingMarkSurvivesTheLossOfTheSlot) {  // hazard H3
   EXPECT_EQ(a.config().migrating_to[kSeven], B);
 }
 
-TEST(UpdateSlots, ValkeyClearsTheMigratingMark) {
+TEST(UpdateSlots, SlotLossClearsMigratingStateInValkey) {
   Lab a(A, {.dialect = "valkey-8.0"});
   a.setslot("7 MIGRATING B");
   a.hears(claim(a, B, 4));
   EXPECT_EQ(a.config().migrating_to[kSeven], kNoNode);
-  EXPECT_TRUE(a.noted("slot 7: migrating mark cleared: another shard took it"));
+  EXPECT_TRUE(a.noted("slot 7: migrating state cleared: another shard took it"));
 }
 
-TEST(UpdateSlots, KeysOfALostSlotAreDeleted) {  // hazard H2
+TEST(UpdateSlots, DeletesKeysOfLostSlot) {
   Lab a(A);
   a.put_key(kSeven);
   a.put_key(kHomeA);
@@ -133,28 +133,28 @@ TEST(UpdateSlots, KeysOfALostSlotAreDeleted) {  // hazard H2
   EXPECT_TRUE(a.noted("keys of a lost slot deleted"));
 }
 
-TEST(UpdateSlots, KeysOfASlotThatWasAnothersAreLeftAlone) {
+TEST(UpdateSlots, KeepsKeysOfSlotLostByAnotherNode) {
   Lab c(C);
   c.put_key(kSeven);
   c.hears(claim(c, B, 4));
   EXPECT_FALSE(c.state.keys[kSeven].empty());
 }
 
-TEST(UpdateSlots, AnEmptiedMasterFollowsTheWinner) {
+TEST(UpdateSlots, EmptiedMasterBecomesReplicaOfNewOwner) {
   Lab a(A, {.of_a = {kSeven}});
   a.put_key(kSeven);
   a.hears(claim(a, B, 4));
   EXPECT_TRUE(a.mine().replica);
   EXPECT_EQ(a.mine().master, B);
-  EXPECT_FALSE(a.state.keys[kSeven].empty());  // left to the copy of B's data set
+  EXPECT_FALSE(a.state.keys[kSeven].empty());  // kept until the full sync from B
   EXPECT_TRUE(a.noted("became a replica"));
 }
 
-TEST(UpdateSlots, WithoutReplicaMigrationItFollowsOnlyANodeThatClaimsNothingElse) {
+TEST(UpdateSlots, DemotionWithoutReplicaMigrationDependsOnClaimAndDialect) {
   const LabOptions off{.of_a = {kSeven}, .replica_migration = false};
   Lab a(A, off);
   a.put_key(kSeven);
-  a.hears(claim(a, B, 4));  // B also has its home slot
+  a.hears(claim(a, B, 4));  // B also claims its anchor slot
   EXPECT_FALSE(a.mine().replica);
   EXPECT_TRUE(a.state.keys[kSeven].empty());
 
@@ -177,16 +177,16 @@ TEST(UpdateSlots, WithoutReplicaMigrationItFollowsOnlyANodeThatClaimsNothingElse
   stays.hears(claim(stays, B, 4));
   EXPECT_FALSE(stays.mine().replica);
   EXPECT_TRUE(stays.noted("stays an empty master: replica migration is off"));
-  EXPECT_FALSE(stays.state.keys[kSeven].empty());  // nor are the keys deleted
+  EXPECT_FALSE(stays.state.keys[kSeven].empty());  // the keys are kept too
 }
 
-TEST(UpdateSlots, AReplicaFollowsWhenItsMasterHasLostEverything) {
+TEST(UpdateSlots, ReplicaFollowsNewOwnerWhenMasterLosesAllSlots) {
   Lab a1(A1, {.replicas = true, .of_a = {kSeven}});
   a1.hears(claim(a1, B, 4));
   EXPECT_EQ(a1.mine().master, B);
 }
 
-TEST(UpdateSlots, AReplicaOfAReplicaMovesToTheGrandMaster) {
+TEST(UpdateSlots, SubReplicaSwitchesToRootMaster) {
   Lab a1(A1, {.replicas = true});
   a1.record(A).replica = true;
   a1.record(A).master = B;
@@ -200,7 +200,7 @@ TEST(UpdateSlots, AReplicaOfAReplicaMovesToTheGrandMaster) {
   EXPECT_EQ(old.mine().master, A);
 }
 
-TEST(UpdateSlots, AClaimAboutMyselfIsIgnored) {
+TEST(UpdateSlots, IgnoresUpdateAboutSelf) {
   Lab a(A);
   Packet update = a.header_of(C);
   update.header.type = protocol::PacketType::update;
@@ -208,18 +208,19 @@ TEST(UpdateSlots, AClaimAboutMyselfIsIgnored) {
   update.subject_epoch = 9;
   a.hears(update);
   EXPECT_EQ(a.owner(kSeven), A);
-  EXPECT_TRUE(a.noted("claim ignored: it is about myself"));
+  EXPECT_TRUE(a.noted("claim ignored: refers to this node"));
 }
 
-// Valkey 8.0: an importing node finishes by itself.
-TEST(UpdateSlotsValkey, TheImportIsFinalisedWhenTheSourceDropsTheSlot) {  // heals H1
+// In Valkey 8.0 an importing node completes the migration without SETSLOT NODE. This repairs a slot
+// that the source gave up first.
+TEST(UpdateSlotsValkey, CompletesImportWhenSourceDropsSlot) {
   Lab b(B, {.dialect = "valkey-8.0"});
   b.setslot("7 IMPORTING A");
   b.hears(drop(b, A));
   EXPECT_EQ(b.owner(kSeven), B);
   EXPECT_EQ(b.mine().config_epoch, 4u);
   EXPECT_EQ(b.config().importing_from[kSeven], kNoNode);
-  EXPECT_TRUE(b.effects.outputs.empty());  // it tells nobody
+  EXPECT_TRUE(b.effects.outputs.empty());  // no broadcast
 
   Lab redis(B);
   redis.setslot("7 IMPORTING A");
@@ -227,7 +228,7 @@ TEST(UpdateSlotsValkey, TheImportIsFinalisedWhenTheSourceDropsTheSlot) {  // hea
   EXPECT_EQ(redis.owner(kSeven), A);
 }
 
-TEST(UpdateSlotsValkey, AReplicaDoesNotFinalise) {
+TEST(UpdateSlotsValkey, ReplicaDoesNotCompleteImport) {
   Lab b1(B1, {.dialect = "valkey-8.0", .replicas = true});
   b1.config().importing_from[kSeven] = A;
   b1.hears(drop(b1, A));
@@ -235,7 +236,7 @@ TEST(UpdateSlotsValkey, AReplicaDoesNotFinalise) {
   EXPECT_EQ(b1.config().importing_from[kSeven], A);
 }
 
-TEST(UpdateSlotsValkey, TheMigratingMarkFollowsTheTargetsFailover) {
+TEST(UpdateSlotsValkey, MigratingStateFollowsTargetFailover) {
   Lab a(A, {.dialect = "valkey-8.0", .replicas = true});
   a.config().migrating_to[kSeven] = B;
   Packet promoted = a.header_of(B1);
@@ -246,10 +247,10 @@ TEST(UpdateSlotsValkey, TheMigratingMarkFollowsTheTargetsFailover) {
   promoted.header.config_epoch = promoted.header.current_epoch = 4;
   a.hears(promoted);
   EXPECT_EQ(a.config().migrating_to[kSeven], B1);
-  EXPECT_TRUE(a.noted("slot 7: migrating mark follows the target's failover"));
+  EXPECT_TRUE(a.noted("slot 7: migrating state follows the target's failover"));
 }
 
-TEST(UpdateSlotsValkey, TheMigratingMarkFollowsADemotedTargetWhateverItsEpoch) {
+TEST(UpdateSlotsValkey, MigratingStateFollowsDemotedTargetRegardlessOfEpoch) {
   for (const bool demoted : {true, false}) {
     Lab a(A, {.dialect = "valkey-8.0", .epoch_b = 9, .replicas = true});
     a.config().migrating_to[kSeven] = B;
@@ -265,7 +266,7 @@ TEST(UpdateSlotsValkey, TheMigratingMarkFollowsADemotedTargetWhateverItsEpoch) {
   }
 }
 
-TEST(UpdateSlotsValkey, TheImportingMarkFollowsTheSourcesFailover) {
+TEST(UpdateSlotsValkey, ImportingStateFollowsSourceFailover) {
   Lab b(B, {.dialect = "valkey-8.0", .replicas = true});
   b.config().importing_from[kSeven] = A;
   Packet promoted = b.header_of(A1);
@@ -277,7 +278,7 @@ TEST(UpdateSlotsValkey, TheImportingMarkFollowsTheSourcesFailover) {
   EXPECT_EQ(b.config().importing_from[kSeven], A1);
 }
 
-TEST(UpdateSlotsValkey, AnImportingMarkIsClearedWhenAThirdShardTakesTheSlot) {
+TEST(UpdateSlotsValkey, ClearsImportingStateWhenThirdShardWinsSlot) {
   Lab b(B, {.dialect = "valkey-8.0"});
   b.setslot("7 IMPORTING A");
   b.hears(claim(b, C, 9));
@@ -285,7 +286,7 @@ TEST(UpdateSlotsValkey, AnImportingMarkIsClearedWhenAThirdShardTakesTheSlot) {
   EXPECT_EQ(b.config().importing_from[kSeven], kNoNode);
 }
 
-TEST(UpdateSlotsValkey, AMasterKeepsItsMarksWhenItFollowsItsShardsNewMaster) {
+TEST(UpdateSlotsValkey, MasterDemotedWithinShardKeepsOpenSlots) {
   for (const auto& [dialect, kept] :
        {std::pair{"valkey-8.0", true}, std::pair{"redis-7.2", false}}) {
     Lab a(A, {.dialect = dialect, .replicas = true});
@@ -300,7 +301,7 @@ TEST(UpdateSlotsValkey, AMasterKeepsItsMarksWhenItFollowsItsShardsNewMaster) {
   }
 }
 
-TEST(UpdateSlotsValkey, AnEmptyMasterFollowsASlotlessSuccessorInItsShard) {
+TEST(UpdateSlotsValkey, EmptyMasterFollowsSlotlessSuccessorInShard) {
   LabOptions options{.dialect = "valkey-8.0", .replicas = true, .of_a = {}};
   Lab a(A, options);
   Packet promoted = a.header_of(A1);
@@ -311,7 +312,7 @@ TEST(UpdateSlotsValkey, AnEmptyMasterFollowsASlotlessSuccessorInItsShard) {
   EXPECT_EQ(a.mine().master, A1);
 
   Packet equal = promoted;
-  equal.header.config_epoch = 1;  // as A's own
+  equal.header.config_epoch = 1;  // equal to A's epoch
   Lab waits(A, options);
   waits.hears(equal);
   EXPECT_FALSE(waits.mine().replica);
@@ -322,7 +323,7 @@ TEST(UpdateSlotsValkey, AnEmptyMasterFollowsASlotlessSuccessorInItsShard) {
   EXPECT_FALSE(stays.mine().replica);
 }
 
-TEST(UpdateSlots, DeletionsReachTheReplicasFrom72On) {
+TEST(UpdateSlots, ReplicatesDeletionsSinceRedis72) {
   for (const auto& [dialect, count] : {std::pair{"redis-7.0", 0u}, std::pair{"redis-7.2", 1u}}) {
     Lab a(A, {.dialect = dialect, .replicas = true});
     a.put_key(kSeven);

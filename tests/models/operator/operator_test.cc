@@ -1,5 +1,4 @@
-// How an operator works through a procedure, alone and in a small world with a toy node that
-// answers what the test tells it to.
+// Tests plan execution, both in isolation and in a small system whose nodes send fixed replies.
 #include "models/operator/operator.h"
 
 #include <gtest/gtest.h>
@@ -66,7 +65,7 @@ std::vector<sim::EnabledStep> enabled_steps_of(const Operator& op) {
   return out;
 }
 
-// Sends the next command and has it answered; gives the words that were sent.
+// Sends the next command and delivers `reply`. Returns the arguments that were sent.
 std::vector<std::string> step(Operator& op, const Reply& reply) {
   sim::Effects effects;
   op.take(Operator::kNextCommand, effects);
@@ -76,7 +75,7 @@ std::vector<std::string> step(Operator& op, const Reply& reply) {
   return command.words;
 }
 
-// Asks the other operator once and is told.
+// Polls the other operator once and delivers its reply.
 void look(Operator& op, Operator& other) {
   sim::Effects question, answered;
   ASSERT_EQ(enabled_steps_of(op).at(0).code, Operator::kLookAtOther);
@@ -87,25 +86,25 @@ void look(Operator& op, Operator& other) {
   op.receive(ActorId{3}, 0, *answered.outputs[0].message, question);
 }
 
-TEST(Operator, WaitsForAStepOfAnotherOrForHisEnd) {
+TEST(Operator, WaitsForProgressOfAnotherOperator) {
   for (const std::uint16_t awaited : {std::uint16_t{1}, std::uint16_t{0}}) {
     Step held = send_step("late", kA);
-    held.after = Awaited{.who = ActorId{3}, .finished = awaited, .text = "the other is so far"};
+    held.after = Awaited{.who = ActorId{3}, .finished = awaited, .text = "the dependency is met"};
     Operator op(procedure({held}));
     Operator other(procedure({send_step("4", kB), send_step("5", kB)}));
     look(op, other);
-    EXPECT_EQ(enabled_steps_of(op).at(0).code, Operator::kLookAtOther) << "nothing has happened";
+    EXPECT_EQ(enabled_steps_of(op).at(0).code, Operator::kLookAtOther) << "dependency not met yet";
     step(other, Reply::ok());
     look(op, other);
     EXPECT_EQ(enabled_steps_of(op).at(0).code == Operator::kNextCommand, awaited == 1);
     if (awaited == 1) continue;
-    other.stop();  // he has ended, though not as he should
+    other.stop();  // aborting also counts as ending
     look(op, other);
     EXPECT_EQ(enabled_steps_of(op).at(0).code, Operator::kNextCommand);
   }
 }
 
-TEST(Operator, SendsItsCommandsInOrderAndIsDone) {
+TEST(Operator, SendsCommandsInOrder) {
   Operator op(procedure({send_step("4", kB), send_step("5", kA)}));
   EXPECT_EQ(op.phase(), 0u);
   EXPECT_EQ(told(op.beliefs()), std::vector<std::string>{"step 4 next"});
@@ -125,12 +124,12 @@ TEST(Operator, SendsItsCommandsInOrderAndIsDone) {
   EXPECT_EQ(told(op.beliefs()), std::vector<std::string>{"done"});
 }
 
-TEST(Operator, FairnessIsThatOfTheProcedure) {
+TEST(Operator, InheritsFairnessFromPlan) {
   Operator op(procedure({send_step("4", kB)}, true));
   EXPECT_TRUE(enabled_steps_of(op)[0].fair);
 }
 
-TEST(Operator, StopsAtAnErrorAndReportsItWithNames) {
+TEST(Operator, StopsOnErrorAndReportsNodeNames) {
   Operator op(procedure({send_step("4", kB), send_step("5", kA)}));
   step(op, Reply::ok());
   step(op, Reply::error("ERR Unknown node " + kIdOfB));
@@ -141,43 +140,43 @@ TEST(Operator, StopsAtAnErrorAndReportsItWithNames) {
   EXPECT_TRUE(enabled_steps_of(op).empty());
 }
 
-TEST(Operator, CarriesOnAfterAnErrorIfToldTo) {
+TEST(Operator, ContinuesAfterErrorIfConfigured) {
   Operator op(procedure({send_step("4", kB, {.on_error = OnError::carry_on})}));
   step(op, Reply::error("ERR no"));
   EXPECT_TRUE(op.done());
 }
 
-TEST(Operator, RetriesAfterErrorsAsOftenAsToldTo) {
+TEST(Operator, RetriesErrorsUpToLimit) {
   Operator op(procedure({send_step("4", kB, {.on_error = OnError::retry, .retries_max = 2})}));
   step(op, Reply::error("ERR no"));
   step(op, Reply::error("ERR no"));
   EXPECT_TRUE(op.working());
-  EXPECT_EQ(told(op.beliefs()), (std::vector<std::string>{"step 4 next", "failed tries: 2"}));
+  EXPECT_EQ(told(op.beliefs()), (std::vector<std::string>{"step 4 next", "failed attempts: 2"}));
   step(op, Reply::error("ERR still no"));
   EXPECT_TRUE(op.refused());
   EXPECT_EQ(op.error_text(), "ERR still no");
 }
 
-TEST(Operator, TriesAreForgottenWhenAStepSucceeds) {
+TEST(Operator, ResetsAttemptCountOnSuccess) {
   Operator op(procedure({send_step("4", kB, {.on_error = OnError::retry}), send_step("5", kA)}));
   step(op, Reply::error("ERR no"));
   step(op, Reply::ok());
   EXPECT_EQ(op.state().tries, 0);
 }
 
-TEST(Operator, WaitingMeansThatTheSameCommandIsSentAgain) {
+TEST(Operator, WaitPolicyResendsCommand) {
   Operator op(procedure({send_step("4", kB)}));
   OperatorState before = op.state();
   sim::Effects effects;
   op.take(Operator::kNextCommand, effects);
   op.no_answer(kB, *effects.outputs[0].message, effects);
-  before.connection = 1;  // the old one may still bring the answer
+  before.connection = 1;  // the reply may still arrive on the old connection
   EXPECT_TRUE(op.state() == before);
-  EXPECT_EQ(effects.notes, std::vector<std::string>{"no answer; will send the command again"});
-  EXPECT_EQ(enabled_steps_of(op).size(), 1u);  // waits for ever: giving up is not offered
+  EXPECT_EQ(effects.notes, std::vector<std::string>{"no reply; will resend the command"});
+  EXPECT_EQ(enabled_steps_of(op).size(), 1u);  // giving up is not enabled
 }
 
-TEST(Operator, AnAnswerThatCameTooLateIsNobodys) {
+TEST(Operator, IgnoresLateReply) {
   Operator op(procedure({send_step("4", kB), send_step("5", kB)}));
   sim::Effects effects;
   op.take(Operator::kNextCommand, effects);
@@ -185,7 +184,7 @@ TEST(Operator, AnAnswerThatCameTooLateIsNobodys) {
   op.take(Operator::kNextCommand, effects);
   ReplyMessage late = answer(Reply::error("ERR no"));
   op.receive(kB, 0, late, effects);
-  EXPECT_EQ(effects.notes.back(), "an answer that nobody waits for");
+  EXPECT_EQ(effects.notes.back(), "unexpected reply ignored");
   EXPECT_TRUE(op.state().waiting);
   ReplyMessage now = answer(Reply::ok());
   now.connection = 1;
@@ -193,7 +192,7 @@ TEST(Operator, AnAnswerThatCameTooLateIsNobodys) {
   EXPECT_EQ(op.phase(), 1u);
 }
 
-TEST(Operator, OthersMayGiveUpWaitingForANodeThatCannotBeReached) {
+TEST(Operator, OtherPoliciesTimeOutOnUnreachableNode) {
   for (OnNoAnswer how : {OnNoAnswer::stop, OnNoAnswer::skip, OnNoAnswer::retry}) {
     Operator op(procedure({send_step("4", kB, {.on_no_answer = how, .retries_max = 1})}));
     const std::vector<sim::EnabledStep> enabled_steps = enabled_steps_of(op);
@@ -209,29 +208,29 @@ TEST(Operator, OthersMayGiveUpWaitingForANodeThatCannotBeReached) {
     if (how != OnNoAnswer::retry) continue;
     op.take(Operator::kGiveUpWaiting, effects);
     EXPECT_TRUE(op.stopped());
-    EXPECT_EQ(told(op.beliefs()), std::vector<std::string>{"stopped before the first step"});
+    EXPECT_EQ(told(op.beliefs()), std::vector<std::string>{"aborted before the first step"});
   }
 }
 
-TEST(Operator, StoppingIsForEverAndLeavesOneStatePerStep) {
+TEST(Operator, AbortIsFinalAndClearsTransientState) {
   Operator a(procedure({send_step("1", kB), move_step("3")}));
   step(a, Reply::ok());
   Operator b = a;
-  step(b, Reply::array({Reply::bulk("k1")}));  // has keys in hand
+  step(b, Reply::array({Reply::bulk("k1")}));  // b now has a pending batch of keys
   a.stop();
   b.stop();
   EXPECT_EQ(a.state(), b.state());
   EXPECT_EQ(sim::canonical_bytes(a.state()), sim::canonical_bytes(b.state()));
   EXPECT_TRUE(a.stopped());
-  EXPECT_EQ(told(a.beliefs()), std::vector<std::string>{"stopped after step 1"});
+  EXPECT_EQ(told(a.beliefs()), std::vector<std::string>{"aborted after step 1"});
   EXPECT_TRUE(enabled_steps_of(a).empty());
   EXPECT_FALSE(a.can_stop());
 }
 
-TEST(Operator, MovesKeysUntilNoneIsListed) {
+TEST(Operator, MigratesKeysUntilSlotIsEmpty) {
   Operator op(procedure({move_step("3")}));
   EXPECT_EQ(enabled_steps_of(op)[0].peer, kA);
-  EXPECT_EQ(enabled_steps_of(op)[0].also_reachable, sim::kNoActor);  // the list is asked of A alone
+  EXPECT_EQ(enabled_steps_of(op)[0].also_reachable, sim::kNoActor);  // only A is queried
   EXPECT_EQ(op.step_text(Operator::kNextCommand).what, "CLUSTER GETKEYSINSLOT 7 10");
   EXPECT_EQ(step(op, Reply::array({Reply::bulk("k1"), Reply::bulk("k2")})),
             (std::vector<std::string>{"CLUSTER", "GETKEYSINSLOT", "7", "10"}));
@@ -244,7 +243,7 @@ TEST(Operator, MovesKeysUntilNoneIsListed) {
   EXPECT_TRUE(op.done());
 }
 
-TEST(Operator, ListsAgainAfterAMigrateThatFailed) {
+TEST(Operator, ListsKeysAgainAfterFailedMigrate) {
   Operator op(procedure({move_step("3", {.on_error = OnError::retry, .retries_max = 1})}));
   step(op, Reply::array({Reply::bulk("k1")}));
   step(op, Reply::error("IOERR error or timeout writing to target instance"));
@@ -253,19 +252,19 @@ TEST(Operator, ListsAgainAfterAMigrateThatFailed) {
   EXPECT_EQ(op.step_text(Operator::kNextCommand).what, "CLUSTER GETKEYSINSLOT 7 10");
 }
 
-TEST(Operator, IgnoresAnswersThatNobodyWaitsFor) {
+TEST(Operator, IgnoresUnexpectedReplies) {
   Operator op(procedure({send_step("4", kB)}));
   const OperatorState before = op.state();
   sim::Effects effects;
   op.receive(kB, 0, answer(Reply::ok()), effects);
   EXPECT_EQ(op.state(), before);
-  EXPECT_EQ(effects.notes, std::vector<std::string>{"an answer that nobody waits for"});
+  EXPECT_EQ(effects.notes, std::vector<std::string>{"unexpected reply ignored"});
   op.take(Operator::kNextCommand, effects);
   op.receive(kA, 0, answer(Reply::ok()), effects);  // from another node
   EXPECT_TRUE(op.state().waiting);
 }
 
-TEST(Operator, RefusesProceduresThatAreNone) {
+TEST(Operator, RejectsInvalidPlans) {
   EXPECT_THROW(Operator(nullptr), std::invalid_argument);
   EXPECT_THROW(Operator(procedure({send_step("1", kA), send_step("1", kB)})),
                std::invalid_argument);
@@ -277,7 +276,7 @@ TEST(Operator, RefusesProceduresThatAreNone) {
   EXPECT_TRUE(Operator(procedure({})).done());
 }
 
-// Answers every command with the text it was made with, and counts them in its state.
+// Records every command and sends a fixed reply.
 class ToyNode final : public sim::Actor {
  public:
   explicit ToyNode(Reply reply) : reply_(std::move(reply)) {}
@@ -315,7 +314,7 @@ const Operator& operator_in(const sim::World& world) {
   return dynamic_cast<const Operator&>(world.actor(kOperator));
 }
 
-TEST(OperatorInAWorld, ACommandAndItsAnswerAreOneEvent) {
+TEST(OperatorInSystem, CommandAndReplyAreOneEvent) {
   sim::World world(std::make_shared<const sim::System>(
       toy_system(procedure({send_step("4", kB), move_step("3")}))));
   ASSERT_EQ(world.possible().size(), 1u);
@@ -330,7 +329,7 @@ TEST(OperatorInAWorld, ACommandAndItsAnswerAreOneEvent) {
   EXPECT_TRUE(world.possible().empty());
 }
 
-TEST(OperatorInAWorld, WaitsWhileANodeIsDownAndStopsWhenToldTo) {
+TEST(OperatorInSystem, StopPolicyAbortsWhenNodeIsDown) {
   sim::SystemSpec spec =
       toy_system(procedure({send_step("4", kB, {.on_no_answer = OnNoAnswer::stop})}));
   sim::FaultRule crash;
@@ -351,11 +350,11 @@ TEST(OperatorInAWorld, WaitsWhileANodeIsDownAndStopsWhenToldTo) {
   EXPECT_TRUE(operator_in(world).stopped());
 }
 
-TEST(OperatorInAWorld, SendsAgainWhenAnAnswerWasLost) {
+TEST(OperatorInSystem, ResendsAfterDroppedReply) {
   sim::SystemSpec spec = toy_system(procedure({send_step("4", kB)}));
   sim::FaultRule lost;
   lost.kind = sim::FaultKind::lose_reply;
-  lost.name = "lost answer";
+  lost.name = "dropped reply";
   lost.actors = {kOperator};
   spec.faults = {lost};
   sim::World world(std::make_shared<const sim::System>(std::move(spec)));
@@ -378,7 +377,7 @@ Step if_step(const std::string& label, std::uint16_t step, const char* text) {
   return out;
 }
 
-TEST(Condition, IsReadAndWritten) {
+TEST(Condition, ParsesAndFormats) {
   for (const char* text : {"is 0", "is not 0", "contains a b", "lacks x", "begins with ERR",
                            "failed", "succeeded", "is not", "is  x"}) {
     EXPECT_EQ(condition_text(condition(text)), text);
@@ -390,7 +389,7 @@ TEST(Condition, IsReadAndWritten) {
   }
 }
 
-TEST(Condition, IsAboutOneAnswer) {
+TEST(Condition, MatchesStepResults) {
   using How = Answered::How;
   const Answered zero{.how = How::well, .text = "0"}, error{.how = How::error, .text = "ERR no"};
   const Answered none;
@@ -406,7 +405,7 @@ TEST(Condition, IsAboutOneAnswer) {
   EXPECT_TRUE(meets(none, condition("failed")));
 }
 
-TEST(Operator, LeavesOutStepsWhoseConditionIsNotMet) {
+TEST(Operator, SkipsStepsWithUnmetCondition) {
   const auto steps = [] {
     return std::vector<Step>{send_step("count", kA), if_step("4", 0, "is 0"),
                              if_step("5", 1, "succeeded"), if_step("undo", 0, "is not 0"),
@@ -419,19 +418,19 @@ TEST(Operator, LeavesOutStepsWhoseConditionIsNotMet) {
   step(empty, Reply::ok());
   EXPECT_EQ(empty.phase(), 2u);
   step(empty, Reply::ok());
-  EXPECT_TRUE(empty.done());  // undo is not wanted, and 4 has not failed
+  EXPECT_TRUE(empty.done());  // "undo" is skipped, and step 4 did not fail
   Operator full(procedure(steps()));
   step(full, Reply::integer(2));
   EXPECT_EQ(full.phase(), 3u);
   step(full, Reply::ok());
-  EXPECT_EQ(full.phase(), 4u);  // 4 was left out, which is a failure
+  EXPECT_EQ(full.phase(), 4u);  // step 4 was skipped, which counts as failed
   step(full, Reply::ok());
   EXPECT_TRUE(full.done());
   EXPECT_TRUE(full.state().wanted.empty());
 }
 
-TEST(Operator, AConditionSeesNamesAndErrorsThatWereGoneOver) {
-  Operator named(procedure({send_step("look", kA), if_step("then", 0, "contains at B")}));
+TEST(Operator, ConditionsMatchNodeNamesAndToleratedErrors) {
+  Operator named(procedure({send_step("query", kA), if_step("then", 0, "contains at B")}));
   step(named, Reply::bulk("slot at " + kIdOfB));
   EXPECT_TRUE(named.working());
   Operator carried(procedure({send_step("try", kA, {.on_error = OnError::carry_on}),
@@ -444,7 +443,7 @@ TEST(Operator, AConditionSeesNamesAndErrorsThatWereGoneOver) {
   EXPECT_TRUE(other.done());
 }
 
-TEST(Operator, SendsAgainUntilTheAnswerIsSo) {
+TEST(Operator, PollsUntilReplyMatches) {
   Step wait = send_step("wait", kA, {.retries_max = 2});
   wait.until = condition("is 0");
   Operator op(procedure({wait, send_step("4", kB)}));
@@ -460,7 +459,7 @@ TEST(Operator, SendsAgainUntilTheAnswerIsSo) {
   Operator patient(procedure({wait}));
   const Operator at_first = patient;
   for (int i = 0; i < 1000; ++i) step(patient, Reply::integer(2));
-  EXPECT_TRUE(patient.state() == at_first.state());  // tries are not counted
+  EXPECT_TRUE(patient.state() == at_first.state());  // attempts are not counted
 }
 
 }  // namespace

@@ -1,5 +1,6 @@
-// What fix and reshard plan for the states in which a move can be left. The expected orders are
-// those that redis-cli 7.0.15 was seen to send; A is the source, B the destination, C a third.
+// Tests the plans that tools compute, mainly for interrupted migrations. The expected command
+// sequences were observed with redis-cli 7.0.15. A is the source, B the target and C a third
+// master.
 #include "models/operator/tool.h"
 
 #include <gtest/gtest.h>
@@ -8,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "models/operator/shares.h"
+#include "models/operator/slot_selection.h"
 
 namespace slotlab::oper {
 namespace {
@@ -31,7 +32,7 @@ Tool tool_of(ToolKind kind, Flavour flavour = Flavour::redis_cli_7_0) {
   return tool;
 }
 
-// A owns the slot and is moving it to B; both ends are open.
+// A owns the slot and is migrating it to B, which is importing it.
 std::vector<Seen> open_slot(std::uint16_t keys_a, std::uint16_t keys_b) {
   std::vector<Seen> seen(3, kHealthy);
   seen[kA].owns = true;
@@ -56,49 +57,49 @@ std::vector<std::string> texts(const ToolPlan& plan) {
 
 using Texts = std::vector<std::string>;
 
-TEST(Fix, ContinuesWhileTheDestinationHasNoKey) {
+TEST(Fix, ResumesMigrationIfTargetHasNoKeys) {
   EXPECT_EQ(texts(plan_of(tool_of(ToolKind::fix), open_slot(3, 0))),
             (Texts{"B IMPORTING A", "A MIGRATING B", "A MIGRATE to B", "B NODE B", "A NODE B",
                    "C NODE B"}));
 }
 
-TEST(Fix, GoesBackToTheSourceIfItHasMoreKeys) {
+TEST(Fix, RollsBackIfSourceHasMoreKeys) {
   EXPECT_EQ(texts(plan_of(tool_of(ToolKind::fix), open_slot(2, 1))),
             (Texts{"A STABLE", "A MULTI", "A DELSLOTS 3300", "A ADDSLOTS 3300", "A BUMPEPOCH",
                    "A EXEC", "B DELSLOTS 3300", "B NODE A", "B IMPORTING A", "B MIGRATE to A",
                    "B STABLE", "B NODE A", "C NODE A"}));
 }
 
-TEST(Fix, GoesToTheDestinationIfItHasMoreKeys) {
+TEST(Fix, ChoosesTargetIfItHasMoreKeys) {
   const Texts steps = texts(plan_of(tool_of(ToolKind::fix), open_slot(1, 2)));
   EXPECT_EQ(steps.front(), "B STABLE");
   EXPECT_NE(std::find(steps.begin(), steps.end(), "A MIGRATE to B"), steps.end());
 }
 
-TEST(Fix, ATieGoesToTheFirstOfTheList) {
+TEST(Fix, BreaksTiesByListOrder) {
   EXPECT_EQ(texts(plan_of(tool_of(ToolKind::fix), open_slot(1, 1))).front(), "A STABLE");
 }
 
-TEST(Fix, TheOldToolKeepsTheDirection) {
+TEST(Fix, RedisTribKeepsMigrationDirection) {
   EXPECT_EQ(texts(plan_of(tool_of(ToolKind::fix, Flavour::redis_trib_3_0), open_slot(2, 1))),
             (Texts{"B IMPORTING A", "A MIGRATING B", "A MIGRATE to B", "A NODE B", "B NODE B",
                    "C NODE B"}));
 }
 
-TEST(Fix, ClosesAMarkAtTheOwner) {
+TEST(Fix, ClearsMigratingStateOnOwner) {
   std::vector<Seen> seen = open_slot(2, 0);
   seen[kB].importing_from = kNobody;
   EXPECT_EQ(texts(plan_of(tool_of(ToolKind::fix), seen)), (Texts{"A STABLE"}));
 }
 
-TEST(Fix, ClosesAnImportThatNobodyBegan) {
+TEST(Fix, ClearsUnmatchedImportingState) {
   std::vector<Seen> seen = open_slot(0, 0);
   seen[kA].migrating_to = kNobody;
   EXPECT_EQ(texts(plan_of(tool_of(ToolKind::fix), seen)),
             (Texts{"B MIGRATE to A", "B STABLE", "B NODE A", "C NODE A"}));
 }
 
-TEST(Fix, HasNothingToDoInAHealthySlot) {
+TEST(Fix, LeavesHealthySlotUnchanged) {
   std::vector<Seen> seen(3, kHealthy);
   seen[kA].owns = true;
   const ToolPlan plan = plan_of(tool_of(ToolKind::fix), seen);
@@ -106,8 +107,8 @@ TEST(Fix, HasNothingToDoInAHealthySlot) {
   EXPECT_TRUE(plan.complaint.empty());
 }
 
-// redis-cli 7.0.15, cut off where COUNTKEYSINSLOT was due, says so and touches nothing.
-TEST(Fix, StopsWhereTheCountOfKeysIsNotAnswered) {
+// If COUNTKEYSINSLOT gets no reply, redis-cli 7.0.15 reports an error and changes nothing.
+TEST(Fix, FailsIfKeyCountIsMissing) {
   for (const std::uint8_t silent : {kA, kB}) {
     std::vector<Seen> seen = open_slot(1, 1);
     seen[silent].keys.reset();
@@ -115,19 +116,19 @@ TEST(Fix, StopsWhereTheCountOfKeysIsNotAnswered) {
     EXPECT_EQ(plan.complaint, "Can't select a slot owner. Impossible to fix.");
     EXPECT_TRUE(plan.steps.empty());
   }
-  // Where it has no need to ask, it does not matter.
+  // A missing count is harmless if the tool does not need it.
   std::vector<Seen> seen = open_slot(2, 0);
   seen[kB].importing_from = kNobody;
   seen[kA].keys.reset();
   EXPECT_EQ(texts(plan_of(tool_of(ToolKind::fix), seen)), (Texts{"A STABLE"}));
 }
 
-TEST(Fix, WillNotWorkWhileAMasterThatIsListedDoesNotAnswer) {
+TEST(Fix, FailsIfListedMasterIsUnreachable) {
   Tool tool = tool_of(ToolKind::fix);
   std::vector<Seen> seen = open_slot(2, 0);
   for (Seen& each : seen) each.listed = true;
   seen[2].answered = false;
-  EXPECT_NE(plan_of(tool, seen).complaint.find("cannot be reached"), std::string::npos);
+  EXPECT_NE(plan_of(tool, seen).complaint.find("a master is unreachable"), std::string::npos);
   EXPECT_TRUE(plan_of(tool, seen).steps.empty());
   tool.unreachable_masters = true;
   EXPECT_EQ(texts(plan_of(tool, seen)),
@@ -140,8 +141,8 @@ TEST(Fix, WillNotWorkWhileAMasterThatIsListedDoesNotAnswer) {
   EXPECT_EQ(plan_of(tool, seen).complaint, "");
 }
 
-// redis-cli asks for the keys of owners that do not import the slot.
-TEST(Fix, GivesASlotOfSeveralOwnersToTheOneWithMostKeys) {
+// redis-cli sends MIGRATE to the other owners without setting them to importing.
+TEST(Fix, ResolvesMultipleOwnersByKeyCount) {
   Tool tool = tool_of(ToolKind::fix);
   std::vector<Seen> seen(3, kHealthy);
   seen[kA].owns = true;
@@ -157,9 +158,9 @@ TEST(Fix, GivesASlotOfSeveralOwnersToTheOneWithMostKeys) {
   EXPECT_TRUE(plan_of(tool, seen).steps.empty());
 }
 
-// The only node with keys is taken for the owner and told nothing by case 2; the coverage that is
-// checked afterwards finds the slot unowned and gives it to that node.
-TEST(Fix, CoversASlotWhoseOwnerIsGone) {
+// Case 2 treats the only node with keys as the owner and sends it no command. The subsequent
+// coverage check finds the slot unassigned and assigns it to that node.
+TEST(Fix, CoversSlotOfUnreachableOwner) {
   Tool tool = tool_of(ToolKind::fix);
   tool.unreachable_masters = true;
   std::vector<Seen> seen(3, kHealthy);
@@ -173,11 +174,11 @@ TEST(Fix, CoversASlotWhoseOwnerIsGone) {
   EXPECT_EQ(texts(plan_of(tool, seen)), (Texts{"B ADDSLOTS 3300"}));
 }
 
-TEST(Reshard, RefusesAnOpenSlot) {
+TEST(Reshard, RejectsOpenSlot) {
   EXPECT_FALSE(plan_of(tool_of(ToolKind::reshard), open_slot(1, 0)).complaint.empty());
 }
 
-TEST(Controller, DoesOneStepAtATime) {
+TEST(Controller, PlansOneStepAtATime) {
   std::vector<Seen> seen(3, kHealthy);
   seen[kA].owns = true;
   seen[kA].keys = 1;
@@ -187,7 +188,7 @@ TEST(Controller, DoesOneStepAtATime) {
   EXPECT_EQ(texts(plan_of(tool, open_slot(0, 1))), (Texts{"B NODE B"}));
 }
 
-TEST(Look, ReadsANodesOwnLine) {
+TEST(Probe, ParsesMyselfLine) {
   const Tool tool = tool_of(ToolKind::fix);
   std::vector<Seen> seen;
   const std::string b(40, 'b');
@@ -206,7 +207,7 @@ TEST(Look, ReadsANodesOwnLine) {
                             .slots = {}}));
   EXPECT_FALSE(seen[kB].answered);
   EXPECT_TRUE(seen[kB].listed);
-  // What the second node says of others does not count.
+  // The second node's view of other nodes is ignored.
   read_answer(tool, 2,
               b + " 127.0.0.1:7002@17002 myself,master - 0 0 2 connected 5461-10922\n" +
                   std::string(40, 'c') + " 127.0.0.1:7003@17003 master - 0 0 3 connected\n",
@@ -223,7 +224,7 @@ Share share(std::uint8_t node, protocol::Slot first, std::size_t count, std::uin
   return out;
 }
 
-// "7:0>1 8:0>1"
+// Formats moves as "7:0>1 8:0>1" (slot:from>to).
 std::string text(const std::vector<SlotMove>& moves) {
   std::string out;
   for (const SlotMove& move : moves) {
@@ -233,35 +234,35 @@ std::string text(const std::vector<SlotMove>& moves) {
   return out;
 }
 
-TEST(Shares, ReshardTakesTheLowestOfEachAndRoundsDownButForTheFirst) {
-  // Three equal sources, 5 asked: 2 + 1 + 1.
+TEST(SlotSelection, ReshardTakesLowestSlotsProportionally) {
+  // Requesting 5 slots from three equal sources yields 2 + 1 + 1.
   EXPECT_EQ(text(reshard_moves({share(0, 0, 9), share(1, 10, 9), share(2, 20, 9)}, 3, 5)),
             "0:0>3 1:0>3 10:1>3 20:2>3");
-  // The one with most slots is the first, whatever the order of the list.
+  // The largest source goes first, regardless of list order.
   EXPECT_EQ(text(reshard_moves({share(0, 0, 2), share(1, 10, 6)}, 2, 3)), "10:1>2 11:1>2 12:1>2");
   EXPECT_EQ(text(reshard_moves({share(0, 0, 2)}, 1, 9)), "0:0>1 1:0>1");
   EXPECT_EQ(text(reshard_moves({share(0, 0, 0)}, 1, 9)), "");
   EXPECT_EQ(text(reshard_moves({}, 1, 9)), "");
 }
 
-TEST(Shares, RebalanceEvensOut) {
+TEST(SlotSelection, RebalanceDistributesByWeight) {
   EXPECT_EQ(text(rebalance_moves({share(0, 0, 4), share(1, 10, 0)}, 2)), "0:0>1 1:0>1");
   EXPECT_EQ(text(rebalance_moves({share(0, 0, 2), share(1, 10, 2)}, 2)), "");
-  // A weight of 3 is worth three quarters.
+  // With weights 1 and 3, the second node gets three quarters.
   EXPECT_EQ(text(rebalance_moves({share(0, 0, 4), share(1, 10, 4, 3)}, 2)), "0:0>1 1:0>1");
-  // A weight of nothing empties a node; what does not divide is given to those that lack something.
+  // Weight 0 drains a node. The remainder goes to the nodes with a deficit.
   EXPECT_EQ(text(rebalance_moves({share(0, 0, 3, 0), share(1, 10, 1), share(2, 20, 1)}, 2)),
             "0:0>1 1:0>1 2:0>2");
   EXPECT_EQ(text(rebalance_moves({share(0, 0, 3, 0)}, 2)), "");
 }
 
-TEST(Shares, RebalanceMindsItsThreshold) {
+TEST(SlotSelection, RebalanceRespectsThreshold) {
   const std::vector<Share> uneven = {share(0, 0, 52), share(1, 100, 48)};
   EXPECT_EQ(rebalance_moves(uneven, 5).size(), 0u);
   EXPECT_EQ(rebalance_moves(uneven, 3).size(), 2u);
 }
 
-TEST(Shares, RebalanceLeavesEverybodyWithTheirShareWhateverTheyHad) {
+TEST(SlotSelection, RebalanceReachesTargetsFromAnyDistribution) {
   for (std::size_t a = 0; a < 12; ++a) {
     for (std::size_t b = 0; b < 12; ++b) {
       for (const unsigned each : {1u, 2u, 5u}) {
@@ -287,7 +288,7 @@ TEST(Shares, RebalanceLeavesEverybodyWithTheirShareWhateverTheyHad) {
   }
 }
 
-TEST(Rebalance, MovesSlotAfterSlotAndRefusesOpenOnes) {
+TEST(Rebalance, MovesSlotsSequentiallyAndRejectsOpenSlots) {
   Tool tool = tool_of(ToolKind::rebalance);
   tool.use_empty = true;
   std::vector<Seen> seen(3, kHealthy);
@@ -309,7 +310,7 @@ TEST(Rebalance, MovesSlotAfterSlotAndRefusesOpenOnes) {
   EXPECT_EQ(plan_of(tool, seen).complaint, "Please fix your cluster problems before rebalancing");
 }
 
-TEST(Reshard, OfANumberTakesFromTheSourcesOnly) {
+TEST(Reshard, SelectsSlotsOnlyFromSources) {
   Tool tool = tool_of(ToolKind::reshard);
   tool.count = 1;
   tool.sources = {2};
@@ -321,7 +322,7 @@ TEST(Reshard, OfANumberTakesFromTheSourcesOnly) {
   EXPECT_EQ(plan_of(tool, seen).complaint, "The specified node is not known or not a master");
 }
 
-TEST(Look, OfAToolThatChoosesReadsAllSlots) {
+TEST(Probe, RecordsAllSlotsForRebalance) {
   Tool tool = tool_of(ToolKind::rebalance);
   EXPECT_EQ(look_steps(tool).size(), 3u);
   std::vector<Seen> seen;

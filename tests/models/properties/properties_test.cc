@@ -1,20 +1,20 @@
-// Each property on hand-made states: where it holds, where it does not, and what it says then.
+// Tests the result and explanation of each property on manually constructed states.
 #include <set>
 
-#include "tests/models/properties/by_hand.h"
+#include "tests/models/properties/fixture.h"
 
 namespace slotlab::properties {
 namespace {
 
-TEST_F(Properties, AllRequirementsButTheProceduresEndHoldAtTheStart) {
-  for (const char* name : {"owned", "one-owner", "unique-epochs", "agreed", "closed"}) {
+TEST_F(Properties, InitialStateSatisfiesAllButTermination) {
+  for (const char* name : {"slot-has-owner", "one-owner", "unique-epochs", "views-agree", "no-open-slots"}) {
     EXPECT_EQ(ask(name), "holds") << name;
   }
-  EXPECT_EQ(ask("procedure-ends"),
-            "operator is still at step 1, where it may idle ('fair: on' forbids it)");
+  EXPECT_EQ(ask("procedure-terminates"),
+            "operator is still at step 1, where it may idle ('fair: true' forbids it)");
 }
 
-TEST_F(Properties, NoSituationIsReachedAtTheStart) {
+TEST_F(Properties, InitialStateReachesNoGoal) {
   for (const Entry& entry : registry()) {
     if (entry.modality == sim::Modality::sometimes) {
       EXPECT_NE(ask(std::string(entry.name)), "holds") << entry.name;
@@ -22,58 +22,58 @@ TEST_F(Properties, NoSituationIsReachedAtTheStart) {
   }
 }
 
-TEST_F(Properties, OwnedNeedsSomebodyWhoClaimsTheSlotForItself) {
-  config(kA).owner[kSlot7] = kB;  // step 5 before step 4: A says B, B says A
-  EXPECT_EQ(ask("owned"), "slot 7 has no owner");
+TEST_F(Properties, SlotHasOwnerRequiresSelfClaim) {
+  config(kA).owner[kSlot7] = kB;  // step 5 before step 4: the owner is B on A and A on B
+  EXPECT_EQ(ask("slot-has-owner"), "slot 7 has no owner");
   EXPECT_EQ(ask("unowned"), "holds");
   config(kB).owner[kSlot7] = kB;
-  EXPECT_EQ(ask("owned"), "holds");
+  EXPECT_EQ(ask("slot-has-owner"), "holds");
 }
 
-TEST_F(Properties, OwnedCountsADownNodeByItsFileIfItCanComeBack) {
+TEST_F(Properties, SlotHasOwnerUsesPersistedConfigOfDownNode) {
   set(kA, Status::down);
-  EXPECT_EQ(ask("owned"), "holds");
-  states[0].written.owner[kSlot7] = kB;  // whatever it believed, this is what it will read back
-  EXPECT_EQ(ask("owned"), "slot 7 has no owner");
+  EXPECT_EQ(ask("slot-has-owner"), "holds");
+  states[0].written.owner[kSlot7] = kB;  // a restart loads this, not the in-memory view
+  EXPECT_EQ(ask("slot-has-owner"), "slot 7 has no owner");
   states[0].written.owner[kSlot7] = kA;
   set(kA, Status::gone);
-  EXPECT_EQ(ask("owned"), "slot 7 has no owner");
+  EXPECT_EQ(ask("slot-has-owner"), "slot 7 has no owner");
 }
 
-// B is gone for good. C becomes its replica, which A alone may vote for.
-TEST_F(Properties, ReplaceableNeedsVotersThatKnowNoNewerClaim) {
+// B is permanently down. C becomes its replica, and A is the only voter.
+TEST_F(Properties, FailoverIsImpossibleWithStaleConfigEpoch) {
   set(kB, Status::gone);
-  EXPECT_EQ(ask("replaceable"), "holds");  // B has no replica, so nobody is kept from anything
+  EXPECT_EQ(ask("failover-possible"), "holds");  // holds trivially: B has no replica
   node::NodeRecord& me = config(kC).nodes.at(kC);
   me.replica = true;
   me.master = kB;
   config(kC).owner.replace(kC, kA);
   states[2].memory.size = 1;
-  EXPECT_EQ(ask("replaceable"), "holds");
-  EXPECT_NE(ask("irreplaceable"), "holds");
-  ++config(kA).nodes.at(kB).config_epoch;  // A has heard of an epoch that C has not
-  EXPECT_EQ(ask("replaceable"),
-            "B is gone for good, and of 1 voters 1 would refuse C, which claims the slots at an "
-            "epoch of the past");
-  EXPECT_EQ(ask("irreplaceable"), "holds");
+  EXPECT_EQ(ask("failover-possible"), "holds");
+  EXPECT_NE(ask("failover-impossible"), "holds");
+  ++config(kA).nodes.at(kB).config_epoch;  // A knows a newer epoch than C does
+  EXPECT_EQ(ask("failover-possible"),
+            "B is permanently down, and 1 of 1 voters would reject C, which claims its slots with"
+       " a stale config epoch");
+  EXPECT_EQ(ask("failover-impossible"), "holds");
   config(kC).nodes.at(kB).config_epoch = config(kA).nodes.at(kB).config_epoch;
-  EXPECT_EQ(ask("replaceable"), "holds");
+  EXPECT_EQ(ask("failover-possible"), "holds");
 }
 
-TEST_F(Properties, HomesAreExcusedOnlyWhileTheirNodeIsGone) {
+TEST_F(Properties, AnchorSlotIsExemptOnlyIfNodeIsPermanentlyDown) {
   set(kB, Status::gone);
-  EXPECT_EQ(ask("owned"), "holds");
-  EXPECT_EQ(ask("agreed"), "holds");
+  EXPECT_EQ(ask("slot-has-owner"), "holds");
+  EXPECT_EQ(ask("views-agree"), "holds");
   set(kB, Status::up);
   everybody_says(kHomeOfB, kA);
   config(kA).owner[kHomeOfB] = kB;
-  EXPECT_EQ(ask("owned"), "slot 16382 has no owner");
+  EXPECT_EQ(ask("slot-has-owner"), "slot 16382 has no owner");
 }
 
 TEST_F(Properties, OneOwnerAllowsTwoClaimsWithDifferentEpochsOnly) {
   config(kB).owner[kSlot7] = kB;
   EXPECT_EQ(ask("one-owner"), "holds");
-  EXPECT_EQ(ask("two-claim"), "holds");
+  EXPECT_EQ(ask("conflicting-claims"), "holds");
   config(kB).nodes.at(kB).config_epoch = 1;
   EXPECT_EQ(ask("one-owner"), "slot 7 is claimed by A and B with config epoch 1");
   set(kA, Status::paused);
@@ -86,65 +86,65 @@ TEST_F(Properties, OneOwnerAllowsTwoClaimsWithDifferentEpochsOnly) {
 }
 
 TEST_F(Properties, UniqueEpochsComparesOwnEpochsOfLiveMasters) {
-  config(kA).nodes.at(kC).config_epoch = 1;  // what A thinks of C does not matter
+  config(kA).nodes.at(kC).config_epoch = 1;  // A's view of C is irrelevant
   EXPECT_EQ(ask("unique-epochs"), "holds");
   config(kC).nodes.at(kC).config_epoch = 2;
   EXPECT_EQ(ask("unique-epochs"), "B and C both have config epoch 2");
-  EXPECT_EQ(ask("collision"), "holds");
+  EXPECT_EQ(ask("epoch-collision"), "holds");
   set(kB, Status::down);
   EXPECT_EQ(ask("unique-epochs"), "holds");
 }
 
-TEST_F(Properties, AgreedNeedsOneNameFromAllLiveNodes) {
+TEST_F(Properties, ViewsAgreeComparesAllLiveNodes) {
   config(kC).owner[kSlot7] = kB;
-  EXPECT_EQ(ask("agreed"), "slot 7: A says A, C says B");
+  EXPECT_EQ(ask("views-agree"), "slot 7: owner is A on A, B on C");
   set(kC, Status::down);
-  EXPECT_EQ(ask("agreed"), "holds");
+  EXPECT_EQ(ask("views-agree"), "holds");
   set(kC, Status::up);
   config(kC).owner[kSlot7] = kNoNode;
-  EXPECT_EQ(ask("agreed"), "slot 7: C knows no owner");
+  EXPECT_EQ(ask("views-agree"), "slot 7: unassigned on C");
 }
 
-TEST_F(Properties, AgreedNeedsTheNamedOwnerToClaimTheSlot) {
+TEST_F(Properties, ViewsAgreeRequiresOwnerToClaimSlot) {
   everybody_says(kSlot7, kB);
-  EXPECT_EQ(ask("agreed"), "holds");
+  EXPECT_EQ(ask("views-agree"), "holds");
   set(kB, Status::down);
   states[1].written.owner[kSlot7] = kA;
-  EXPECT_EQ(ask("agreed"), "slot 7: all say B, which does not claim it");
+  EXPECT_EQ(ask("views-agree"), "slot 7: assigned to B, which does not claim it");
   states[1].written.owner[kSlot7] = kB;
-  EXPECT_EQ(ask("agreed"), "holds");
+  EXPECT_EQ(ask("views-agree"), "holds");
   set(kB, Status::gone);
-  EXPECT_EQ(ask("agreed"), "slot 7: all say B, which never comes back");
+  EXPECT_EQ(ask("views-agree"), "slot 7: assigned to B, which is permanently down");
 }
 
-TEST_F(Properties, ClosedSeesMarksOfLiveAndReturningNodes) {
+TEST_F(Properties, NoOpenSlotsChecksLiveAndRestartableNodes) {
   config(kA).migrating_to[kSlot7] = kB;
-  EXPECT_EQ(ask("closed"), "slot 7 is still marked at A: migrating to B");
+  EXPECT_EQ(ask("no-open-slots"), "slot 7 is still open on A: migrating to B");
   set(kA, Status::down);
-  EXPECT_EQ(ask("closed"), "holds");  // the mark is not in its file
+  EXPECT_EQ(ask("no-open-slots"), "holds");  // the migrating state was not persisted
   set(kA, Status::up);
   config(kA).migrating_to[kSlot7] = kNoNode;
   config(kB).importing_from[kSlot7] = kA;
-  EXPECT_EQ(ask("closed"), "slot 7 is still marked at B: importing from A");
+  EXPECT_EQ(ask("no-open-slots"), "slot 7 is still open on B: importing from A");
   set(kB, Status::gone);
-  EXPECT_EQ(ask("closed"), "holds");
+  EXPECT_EQ(ask("no-open-slots"), "holds");
 }
 
-TEST_F(Properties, ProcedureEndsHoweverItEnds) {
+TEST_F(Properties, AbortCountsAsTermination) {
   op->stop();
-  EXPECT_EQ(ask("procedure-ends"), "holds");
-  EXPECT_EQ(ask("operator-stopped"), "holds");
+  EXPECT_EQ(ask("procedure-terminates"), "holds");
+  EXPECT_EQ(ask("operator-aborted"), "holds");
   EXPECT_NE(ask("procedure-done"), "holds");
 }
 
-TEST_F(Properties, SituationsAreReached) {
+TEST_F(Properties, DetectsReachabilityGoals) {
   set(kC, Status::down);
   EXPECT_EQ(ask("crashed"), "holds");
   set(kC, Status::paused);
   EXPECT_EQ(ask("paused"), "holds");
   EXPECT_NE(ask("crashed"), "holds");
   env_.cut[1] = sim::Cut::severed;
-  EXPECT_EQ(ask("link-cut"), "holds");
+  EXPECT_EQ(ask("partitioned"), "holds");
   config(kB).owner[kSlot7] = kB;
   EXPECT_EQ(ask("owner-changed"), "holds");
   set(kB, Status::down);
@@ -153,143 +153,143 @@ TEST_F(Properties, SituationsAreReached) {
   EXPECT_EQ(ask("demoted"), "holds");
 }
 
-TEST_F(Properties, NoStrayKeySeesKeysAtLiveMastersThatDoNotOwnTheirSlot) {
+TEST_F(Properties, NoOrphanedKeysChecksOnlyLiveMasters) {
   begin_with_a_key();
-  EXPECT_EQ(ask("no-stray-key"), "holds");
+  EXPECT_EQ(ask("no-orphaned-keys"), "holds");
   put_key(kB, "v0");
-  EXPECT_EQ(ask("no-stray-key"), "B holds k{41432} of slot 7, which is not its own");
+  EXPECT_EQ(ask("no-orphaned-keys"), "B stores k{41432} but does not own slot 7");
   set(kB, Status::down);
-  EXPECT_EQ(ask("no-stray-key"), "holds");
+  EXPECT_EQ(ask("no-orphaned-keys"), "holds");
   set(kB, Status::up);
   config(kB).nodes.at(kB).replica = true;
-  EXPECT_EQ(ask("no-stray-key"), "holds");
+  EXPECT_EQ(ask("no-orphaned-keys"), "holds");
 }
 
-TEST_F(Properties, KeysKeptLooksForTheKeysOfTheStartAnywhere) {
+TEST_F(Properties, NoKeyLossAcceptsCopyOnAnyNode) {
   begin_with_a_key();
-  EXPECT_EQ(ask("keys-kept"), "holds");
+  EXPECT_EQ(ask("no-key-loss"), "holds");
   take_key(kA);
-  EXPECT_EQ(ask("keys-kept"), "k{41432} is nowhere any more");
+  EXPECT_EQ(ask("no-key-loss"), "k{41432} is lost");
   put_key(kC, "another value");
-  EXPECT_EQ(ask("keys-kept"), "holds");
+  EXPECT_EQ(ask("no-key-loss"), "holds");
   set(kC, Status::down);
-  EXPECT_EQ(ask("keys-kept"), "holds");
+  EXPECT_EQ(ask("no-key-loss"), "holds");
   set(kC, Status::gone);
-  EXPECT_EQ(ask("keys-kept"), "k{41432} is nowhere any more");
+  EXPECT_EQ(ask("no-key-loss"), "k{41432} is lost");
 }
 
-TEST_F(Properties, KeysSafeFollowsTheOwnerAndItsAsk) {
+TEST_F(Properties, NoLostWritesFollowsAskRedirection) {
   begin_with_a_key();
-  EXPECT_EQ(ask("keys-safe"), "holds");
+  EXPECT_EQ(ask("no-lost-writes"), "holds");
   take_key(kA);
-  put_key(kB, "v0");  // nobody is led there
-  EXPECT_EQ(ask("keys-safe"), "k{41432} should hold v0; there is v0 at B");
+  put_key(kB, "v0");  // no redirection leads to B
+  EXPECT_EQ(ask("no-lost-writes"), "k{41432}: expected v0 to be readable, found v0 on B");
   config(kA).migrating_to[kSlot7] = kB;
-  EXPECT_NE(ask("keys-safe"), "holds");  // B does not let anybody in
+  EXPECT_NE(ask("no-lost-writes"), "holds");  // B is not importing, so it redirects
   config(kB).importing_from[kSlot7] = kA;
-  EXPECT_EQ(ask("keys-safe"), "holds");
+  EXPECT_EQ(ask("no-lost-writes"), "holds");
   put_key(kB, "older");
-  EXPECT_EQ(ask("keys-safe"), "k{41432} should hold v0; there is older at B");
+  EXPECT_EQ(ask("no-lost-writes"), "k{41432}: expected v0 to be readable, found older on B");
 }
 
-TEST_F(Properties, KeysSafeExcusesWhatDiedWithItsNode) {
+TEST_F(Properties, NoLostWritesExemptsPermanentlyDownNodes) {
   begin_with_a_key();
   set(kA, Status::gone);
-  EXPECT_EQ(ask("keys-safe"), "holds");
-  EXPECT_EQ(ask("keys-kept"), "k{41432} is nowhere any more");
+  EXPECT_EQ(ask("no-lost-writes"), "holds");
+  EXPECT_EQ(ask("no-key-loss"), "k{41432} is lost");
 }
 
-TEST_F(Properties, TwoCopiesCountsMasters) {
+TEST_F(Properties, DuplicateKeyCountsOnlyMasters) {
   begin_with_a_key();
-  EXPECT_NE(ask("two-copies"), "holds");
+  EXPECT_NE(ask("duplicate-key"), "holds");
   put_key(kB, "older");
-  EXPECT_EQ(ask("two-copies"), "holds");
+  EXPECT_EQ(ask("duplicate-key"), "holds");
   config(kB).nodes.at(kB).replica = true;
   states[1].written.nodes.at(kB).replica = true;
-  EXPECT_NE(ask("two-copies"), "holds");
+  EXPECT_NE(ask("duplicate-key"), "holds");
 }
 
-TEST_F(Properties, StateOkAsksLiveNodes) {
+TEST_F(Properties, StateOkChecksOnlyLiveNodes) {
   states[2].memory.state_ok = false;
   EXPECT_EQ(ask("state-ok"), "C is in cluster state fail");
   set(kC, Status::down);
   EXPECT_EQ(ask("state-ok"), "holds");
 }
 
-TEST_F(Properties, MarksNameMastersSeesReplicasAndStrangers) {
+TEST_F(Properties, MigrationPeerMustBeKnownMaster) {
   config(kA).migrating_to[kSlot7] = kB;
-  EXPECT_EQ(ask("marks-name-masters"), "holds");
+  EXPECT_EQ(ask("migration-peers-are-masters"), "holds");
   config(kA).nodes.at(kB).replica = true;
-  EXPECT_EQ(ask("marks-name-masters"), "slot 7 is marked at A: migrating to B, which is no master");
+  EXPECT_EQ(ask("migration-peers-are-masters"), "slot 7 is open on A: migrating to B, which is not a master");
   config(kA).nodes.erase(kB);
-  EXPECT_NE(ask("marks-name-masters"), "holds");
+  EXPECT_NE(ask("migration-peers-are-masters"), "holds");
   config(kA).migrating_to[kSlot7] = kNoNode;
-  EXPECT_EQ(ask("marks-name-masters"), "holds");
+  EXPECT_EQ(ask("migration-peers-are-masters"), "holds");
 }
 
-TEST_F(Properties, WithoutClientsAllTheirPropertiesHold) {
-  for (const char* name : {"linearizable", "bounded-redirects", "clients-end", "keys-safe"}) {
+TEST_F(Properties, ClientPropertiesHoldWithoutClients) {
+  for (const char* name : {"linearizable", "bounded-redirects", "clients-terminate", "no-lost-writes"}) {
     EXPECT_EQ(ask(name), "holds") << name;
   }
 }
 
-TEST_F(Properties, ClientsEndWhenTheirProgramsDo) {
+TEST_F(Properties, ClientsTerminateWhenProgramsFinish) {
   begin_with_a_client({{"GET", kKey}});
-  EXPECT_EQ(ask("clients-end"), "c has not come to the end of its program");
+  EXPECT_EQ(ask("clients-terminate"), "c has not finished its program");
   client_is_told(protocol::Reply::bulk("v0"));
-  EXPECT_EQ(ask("clients-end"), "holds");
+  EXPECT_EQ(ask("clients-terminate"), "holds");
   EXPECT_NE(ask("client-error"), "holds");
 }
 
-TEST_F(Properties, BoundedRedirectsCountsOneCommandAndOneSession) {
+TEST_F(Properties, BoundedRedirectsCountsPerCommand) {
   begin_with_a_client({{"GET", kKey}, {"GET", kKey}});
   client_is_told(protocol::Reply::error("ASK 7 127.0.0.1:7002"));
   client_is_told(protocol::Reply::bulk("v0"));
   EXPECT_EQ(ask("bounded-redirects"), "holds");
   client_is_told(protocol::Reply::error("ASK 7 127.0.0.1:7002"));
   client_is_told(protocol::Reply::error("MOVED 7 127.0.0.1:7001"));
-  EXPECT_EQ(ask("bounded-redirects"), "a command of c is redirected more than 1 time(s)");
+  EXPECT_EQ(ask("bounded-redirects"), "a command from c exceeded the redirection limit of 1");
 }
 
-TEST_F(Properties, BoundedRedirectsCountsMovedOfASession) {
+TEST_F(Properties, BoundedRedirectsCountsMovedPerSession) {
   begin_with_a_client({{"GET", kKey}, {"GET", kKey}});
   client_is_told(protocol::Reply::error("MOVED 7 127.0.0.1:7002"));
   client_is_told(protocol::Reply::bulk("v0"));
   client_is_told(protocol::Reply::error("MOVED 7 127.0.0.1:7001"));
-  EXPECT_EQ(ask("bounded-redirects"), "c is answered MOVED more than 1 time(s)");
+  EXPECT_EQ(ask("bounded-redirects"), "c exceeded the MOVED limit of 1");
 }
 
-TEST_F(Properties, LinearizableAndKeysSafeJudgeWhatClientsWereTold) {
+TEST_F(Properties, LostWriteViolatesLinearizabilityOnlyAfterRead) {
   begin_with_a_key();
   begin_with_a_client({{"SET", kKey, "v1"}, {"GET", kKey}});
   put_key(kA, "v1");
   client_is_told(protocol::Reply::ok());
   EXPECT_EQ(ask("linearizable"), "holds");
-  EXPECT_EQ(ask("keys-safe"), "holds");
-  put_key(kA, "v0");  // the acknowledged write is gone
-  EXPECT_EQ(ask("keys-safe"), "k{41432} should hold v1; there is v0 at A");
-  EXPECT_EQ(ask("linearizable"), "holds");  // nobody has been told yet
+  EXPECT_EQ(ask("no-lost-writes"), "holds");
+  put_key(kA, "v0");  // the acknowledged write is lost
+  EXPECT_EQ(ask("no-lost-writes"), "k{41432}: expected v1 to be readable, found v0 on A");
+  EXPECT_EQ(ask("linearizable"), "holds");  // no client has read the stale value yet
   client_is_told(protocol::Reply::bulk("v0"));
-  EXPECT_EQ(ask("linearizable"), "GET of k{41432} told c v0, though it holds v1");
+  EXPECT_EQ(ask("linearizable"), "GET k{41432} by c returned v0, expected v1");
 }
 
-TEST_F(Properties, ACommandThatEndsWithoutAResultIsAClientError) {
+TEST_F(Properties, FailedCommandIsClientError) {
   begin_with_a_client({{"GET", kKey}});
   client_is_told(protocol::Reply::error("ERR no"));
   EXPECT_EQ(ask("client-error"), "holds");
   EXPECT_EQ(ask("linearizable"), "holds");
 }
 
-TEST_F(Properties, APictureHasOwnersMarksAndKeys) {
+TEST_F(Properties, SummaryListsOwnersOpenSlotsAndKeys) {
   begin_with_a_key();
-  EXPECT_EQ(picture_text(picture()), "7: all say A; k{41432} at A");
+  EXPECT_EQ(picture_text(picture()), "7: owner is A on all live nodes; k{41432} on A");
   config(kA).migrating_to[kSlot7] = kB;
   config(kB).owner[kSlot7] = kB;
   put_key(kB, "older");
   const Picture two = picture();
   EXPECT_EQ(picture_text(two),
-            "7: A and C say A, B says B; A migrating 7 to B; k{41432} at A and B");
-  ASSERT_EQ(two.slots.size(), 1u);  // homes are left out
+            "7: owner is A on A and C, B on B; A migrating 7 to B; k{41432} on A and B");
+  ASSERT_EQ(two.slots.size(), 1u);  // anchor slots are omitted
   EXPECT_EQ(owner_text(two.slots[0]), "split");
   EXPECT_TRUE(two.slots[0].owned);
   EXPECT_EQ(two.operators,
@@ -299,25 +299,25 @@ TEST_F(Properties, APictureHasOwnersMarksAndKeys) {
   take_key(kB);
   states[1].written.owner[kSlot7] = kA;
   const Picture lost = picture();
-  EXPECT_EQ(picture_text(lost), "7: all say A; k{41432} nowhere; B down; A gone");
+  EXPECT_EQ(picture_text(lost), "7: owner is A on all live nodes; k{41432} on no node; B down; A permanently down");
   EXPECT_FALSE(lost.slots[0].owned);
 }
 
-TEST_F(Properties, LeadsToJoinsTwo) {
-  const sim::Property property = make_leads_to("crashed", "owned", std::make_shared<const Cast>());
-  EXPECT_EQ(property.name, "crashed leads to owned");
+TEST_F(Properties, LeadsToCombinesTwoProperties) {
+  const sim::Property property = make_leads_to("crashed", "slot-has-owner", std::make_shared<const Cast>());
+  EXPECT_EQ(property.name, "crashed leads to slot-has-owner");
   EXPECT_EQ(property.modality, sim::Modality::leads_to);
-  EXPECT_TRUE(property.then(*this));  // no slots in this cast
+  EXPECT_TRUE(property.then(*this));  // holds trivially without slots
 }
 
-TEST(Registry, NamesAreUniqueAndEachHasASentence) {
+TEST(Registry, EntriesHaveUniqueNamesAndDescriptions) {
   std::set<std::string_view> names;
   for (const Entry& entry : registry()) {
     EXPECT_TRUE(names.insert(entry.name).second) << entry.name;
     EXPECT_TRUE(entry.sentence.ends_with('.')) << entry.name;
     EXPECT_EQ(find(entry.name), &entry);
   }
-  EXPECT_EQ(find("nothing-of-the-kind"), nullptr);
+  EXPECT_EQ(find("no-such-property"), nullptr);
 }
 
 }  // namespace

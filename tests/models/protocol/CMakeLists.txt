@@ -1,4 +1,4 @@
-# Tests of the protocol's words.
+# Tests of the protocol types and message formatting.
 slotlab_test(protocol_test
   SOURCES
     dialect_test.cc

@@ -1,4 +1,4 @@
-// The dialects: the version matrix of what changes who owns a slot, and rules by name.
+// Tests the version matrix of ownership rules, and dialect and rule lookup by name.
 #include "models/protocol/dialect.h"
 
 #include <gtest/gtest.h>
@@ -8,7 +8,7 @@
 namespace slotlab::protocol {
 namespace {
 
-// Which of redis-3.0, redis-7.0, redis-7.2, valkey-8.0, redis-8, valkey-9 have the rule.
+// Returns one character per release: 'y' if it has the rule, otherwise '-'.
 std::string versions(Rule rule) {
   std::string found;
   for (const char* name :
@@ -18,13 +18,13 @@ std::string versions(Rule rule) {
   return found;
 }
 
-TEST(Dialects, TheBaselineComesFirst) {
+TEST(Dialects, ListBaselineFirst) {
   EXPECT_EQ(dialect_names(), (std::vector<std::string>{"redis-7.0", "redis-3.0", "redis-7.2",
                                                        "valkey-8.0", "redis-8", "valkey-9"}));
   EXPECT_EQ(dialect_named("valkey-8.0")->release, Release::valkey_8_0);
 }
 
-TEST(Dialects, DifferInWhatChangesWhoOwnsASlot) {
+TEST(Dialects, MatchOwnershipRuleMatrix) {
   const std::vector<std::pair<Rule, std::string>> matrix = {
       {Rule::setslot_checks_replica_target, "-yyyyy"},
       {Rule::broadcast_after_import, "-yyyyy"},
@@ -55,7 +55,7 @@ TEST(Dialects, DifferInWhatChangesWhoOwnsASlot) {
     EXPECT_EQ(versions(rule), expected) << rule_name(rule);
 }
 
-TEST(Dialects, KnowWhatTheyWereMadeFrom) {
+TEST(Dialects, TrackReleaseAncestry) {
   const Dialect redis = dialect_named("redis-7.2-bump-on-import").value();
   EXPECT_TRUE(redis.descends_from(Release::redis_7_2));
   EXPECT_TRUE(redis.descends_from(Release::redis_3_0));
@@ -112,10 +112,11 @@ TEST(Dialects, ReportApproximatedVersions) {
   }
 }
 
-TEST(Dialects, SayEveryText) {
+TEST(Dialects, DefineEveryServerString) {
   for (const std::string& name : dialect_names()) {
     const Dialect dialect = dialect_named(name).value();
-    for (std::size_t i = 0; i < kTexts; ++i) dialect.text(static_cast<Text>(i));  // asserts
+    // asserts if missing
+    for (std::size_t i = 0; i < kTexts; ++i) dialect.text(static_cast<Text>(i));
   }
   EXPECT_EQ(dialect_named("redis-7.2")->text(Text::invalid_port),
             "Invalid {0} port specified: {1}");
@@ -123,7 +124,7 @@ TEST(Dialects, SayEveryText) {
             dialect_named("redis-7.2")->text(Text::invalid_port));
 }
 
-TEST(Rules, HaveDistinctNamesAndASentence) {
+TEST(Rules, HaveUniqueNamesAndDescriptions) {
   std::set<std::string_view> names;
   for (std::size_t i = 0; i < kRules; ++i) {
     const auto rule = static_cast<Rule>(i);

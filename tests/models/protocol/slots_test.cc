@@ -1,4 +1,4 @@
-// Slots by class, sets of them, and the directory.
+// Tests slot classes, slot sets, slot maps and the directory.
 #include "models/protocol/slots.h"
 #include "models/protocol/directory.h"
 #include "models/protocol/slot_map.h"
@@ -21,14 +21,14 @@ std::vector<SlotRange> ranges(const SlotClasses& classes) {
   return all;
 }
 
-TEST(SlotClasses, NothingToldApartIsOneClass) {
+TEST(SlotClasses, DefaultsToSingleClass) {
   const SlotClasses classes = SlotClasses::cut({});
   EXPECT_EQ(ranges(classes), (std::vector<SlotRange>{{0, 16383}}));
   EXPECT_EQ(classes.size(0), 16384u);
   EXPECT_EQ(classes.of(16383), SlotClass{0});
 }
 
-TEST(SlotClasses, RangesAreCutWhereOneOfThemBeginsOrEnds) {
+TEST(SlotClasses, SplitsAtRangeBoundaries) {
   const SlotClasses classes = SlotClasses::cut({{0, 5460}, {7, 7}, {5000, 6000}});
   EXPECT_EQ(ranges(classes),
             (std::vector<SlotRange>{
@@ -43,7 +43,7 @@ TEST(SlotClasses, OnlyCoveredSlotsHaveAClass) {
   EXPECT_EQ(classes.of(2), std::nullopt);
 }
 
-RC_GTEST_PROP(SlotClasses, EachToldApartRangeIsAUnionOfClasses, ()) {
+RC_GTEST_PROP(SlotClasses, EachDistinguishedRangeIsUnionOfClasses, ()) {
   std::vector<SlotRange> told_apart;
   for (int i = 0; i < 4; ++i) {
     const auto a = *rc::gen::inRange<int>(0, kSlots);
@@ -67,7 +67,7 @@ RC_GTEST_PROP(SlotClasses, EachToldApartRangeIsAUnionOfClasses, ()) {
   RC_ASSERT(total == kSlots);
 }
 
-RC_GTEST_PROP(SlotSet, IsASetAndEqualSetsAreEqualValues, ()) {
+RC_GTEST_PROP(SlotSet, MatchesStdSetAndIsCanonical, ()) {
   SlotSet set(*rc::gen::inRange<std::size_t>(0, 200));
   std::set<SlotClass> expected;
   for (int i = 0; i < 40; ++i) {
@@ -88,7 +88,7 @@ RC_GTEST_PROP(SlotSet, IsASetAndEqualSetsAreEqualValues, ()) {
   RC_ASSERT(set == again);
 }
 
-RC_GTEST_PROP(SlotSet, WholeSetsAndRangesAreAsMemberByMember, ()) {
+RC_GTEST_PROP(SlotSet, BulkOperationsMatchElementwiseOperations, ()) {
   const auto any_set = [] {
     SlotSet set;
     const auto first = *rc::gen::inRange<std::size_t>(0, 200);
@@ -115,7 +115,7 @@ RC_GTEST_PROP(SlotSet, WholeSetsAndRangesAreAsMemberByMember, ()) {
   RC_ASSERT(either == one);
 }
 
-RC_GTEST_PROP(SlotMap, IsATableAndEqualTablesAreEqualValues, ()) {
+RC_GTEST_PROP(SlotMap, MatchesVectorAndIsCanonical, ()) {
   const auto any_node = [] { return NodeId{*rc::gen::inRange<std::uint8_t>(0, 3)}; };
   SlotMap map;
   map.assign(12, kNoNode);
@@ -145,7 +145,7 @@ RC_GTEST_PROP(SlotMap, IsATableAndEqualTablesAreEqualValues, ()) {
   }
 }
 
-TEST(SlotsText, JoinsNeighbours) {
+TEST(SlotsText, MergesAdjacentRanges) {
   const SlotClasses classes = SlotClasses::cut({{0, 9}, {10, 10}, {20, 29}});
   SlotSet set;
   set.add(*classes.of(0));

@@ -1,4 +1,4 @@
-// Commands, replies and packets as one line that a person reads.
+// Tests one-line formatting of commands, replies and packets.
 #include <gtest/gtest.h>
 
 #include "models/protocol/command.h"
@@ -26,7 +26,7 @@ class Texts : public testing::Test {
   Packet packet;
 };
 
-TEST(ReplyText, ShowsEachKindAsATerminalClientWould) {
+TEST(ReplyText, FormatsEveryReplyType) {
   EXPECT_EQ(text(Reply::ok()), "+OK");
   EXPECT_EQ(text(Reply::error("MOVED 7 127.0.0.1:7001")), "-MOVED 7 127.0.0.1:7001");
   EXPECT_EQ(text(Reply::integer(3)), "(integer) 3");
@@ -36,33 +36,33 @@ TEST(ReplyText, ShowsEachKindAsATerminalClientWould) {
   EXPECT_EQ(text(Reply::array({})), "[]");
 }
 
-TEST(CommandText, JoinsItsWords) {
+TEST(CommandText, JoinsArguments) {
   Command command;
   command.words = {"CLUSTER", "SETSLOT", "7", "STABLE"};
   EXPECT_EQ(text(command), "CLUSTER SETSLOT 7 STABLE");
 }
 
-TEST_F(Texts, APingShowsEpochsAndSlots) {
+TEST_F(Texts, PingShowsEpochsAndSlots) {
   packet.header.type = PacketType::ping;
   packet.header.slots.add(0);
   EXPECT_EQ(shown(), "PING currentEpoch 4 configEpoch 3 slots {1,7}");
 }
 
-TEST_F(Texts, AReplicaNamesItsMaster) {
+TEST_F(Texts, ReplicaHeaderShowsMaster) {
   packet.header.replica = true;
   packet.header.master_of = NodeId{1};
   EXPECT_EQ(shown(), "HEARTBEAT currentEpoch 4 configEpoch 3 slots {7} replica of B");
   packet.header.master_of = kNoNode;
-  EXPECT_EQ(shown(), "HEARTBEAT currentEpoch 4 configEpoch 3 slots {7} replica of nobody known");
+  EXPECT_EQ(shown(), "HEARTBEAT currentEpoch 4 configEpoch 3 slots {7} replica of unknown master");
 }
 
-TEST_F(Texts, GossipShowsOnlyWhoIsInTrouble) {
+TEST_F(Texts, GossipOmitsHealthyNodes) {
   packet.gossip = {{.node = NodeId{1}, .pfail = true}, {.node = NodeId{2}}};
   packet.forgotten = {NodeId{2}};
   EXPECT_EQ(shown(), "HEARTBEAT currentEpoch 4 configEpoch 3 slots {7} B fail? forgets C");
 }
 
-TEST_F(Texts, AnUpdateShowsWhomItIsAbout) {
+TEST_F(Texts, UpdateShowsSubject) {
   packet.header.type = PacketType::update;
   packet.subject = NodeId{1};
   packet.subject_epoch = 9;
@@ -71,7 +71,7 @@ TEST_F(Texts, AnUpdateShowsWhomItIsAbout) {
             "UPDATE about B configEpoch 9 slots {7}, currentEpoch 4 configEpoch 3 slots {7}");
 }
 
-TEST_F(Texts, FlagsOfAFailoverAreShown) {
+TEST_F(Texts, ShowsFailoverFlags) {
   packet.header.type = PacketType::auth_request;
   packet.header.force_ack = true;
   EXPECT_EQ(shown(), "AUTH_REQUEST currentEpoch 4 configEpoch 3 slots {7} forceack");
@@ -80,7 +80,7 @@ TEST_F(Texts, FlagsOfAFailoverAreShown) {
   EXPECT_EQ(shown(), "FAIL of C, currentEpoch 0 configEpoch 0 slots {}");
 }
 
-TEST_F(Texts, ReplicationIsShownByCommand) {
+TEST_F(Texts, ShowsReplicationMessages) {
   Replicated command;
   command.kind = Replicated::Kind::setslot;
   command.words = {"CLUSTER", "SETSLOT", "7", "STABLE"};

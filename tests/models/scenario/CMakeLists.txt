@@ -1,5 +1,5 @@
 slotlab_test(scenario_load_test
-  SOURCES bad_files_test.cc load_test.cc tree_test.cc
+  SOURCES aliases_test.cc bad_files_test.cc load_test.cc tree_test.cc
   LINKS slotlab_scenario
   LABELS sanitize)
 slotlab_test(scenario_schema_test

@@ -1,4 +1,4 @@
-// From a scenario to its system: who is there, which links, which faults when, which slots.
+// Tests the actors, links, faults and slot classes of compiled scenarios.
 #include "models/scenario/build.h"
 
 #include <gtest/gtest.h>
@@ -24,21 +24,21 @@ namespace {
 Built build_with(const std::string& extra, const std::string& cluster = "",
                  BuildOptions options = {}) {
   const std::string nodes = cluster.empty() ? R"(
-  A: {epoch: 1, slots: [7, home]}
-  B: {epoch: 2, slots: [home]}
-  C: {epoch: 3, slots: [home]})"
+  A: {epoch: 1, slots: [7, anchor]}
+  B: {epoch: 2, slots: [anchor]}
+  C: {epoch: 3, slots: [anchor]})"
                                             : cluster;
-  const std::string text = "title: t\nteaches: t\ncluster:" + nodes + "\n" + extra +
-                           "check:\n  always: [owned]\nexpect: {owned: holds}\n";
+  const std::string text = "title: t\ndescription: t\ncluster:" + nodes + "\n" + extra +
+                           "check:\n  always: [slot-has-owner]\nexpect: {slot-has-owner: holds}\n";
   return build(load_text(text, "test"), options);
 }
 
 const std::string kSteps = R"(operator:
-  may stop: on
+  may-abort: true
   steps:
     - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
     - {step: 2, to: A, send: CLUSTER SETSLOT 7 MIGRATING B}
-    - {step: 3, move keys: 7, from: A, to: B}
+    - {step: 3, migrate-keys: 7, from: A, to: B}
     - {step: 5, to: A, send: CLUSTER SETSLOT 7 NODE B}
     - {step: 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
 )";
@@ -56,7 +56,7 @@ TEST(ScenarioBuild, NodesComeFirstThenOperators) {
 TEST(ScenarioBuild, OneLinkPerOrderedPairOfNodesAndStream) {
   for (const std::uint8_t streams : {std::uint8_t{1}, std::uint8_t{2}}) {
     const Built built =
-        build_with(kSteps + "network: {heartbeats in flight: 2, messages in flight: 6, streams: " +
+        build_with(kSteps + "network: {max-heartbeats-in-flight: 2, max-messages-in-flight: 6, streams: " +
                    std::to_string(streams) + "}\n");
     EXPECT_EQ(built.system->link_count(), std::size_t{6} * streams);
     const auto last = static_cast<std::uint8_t>(streams - 1);
@@ -69,8 +69,8 @@ TEST(ScenarioBuild, OneLinkPerOrderedPairOfNodesAndStream) {
   }
 }
 
-TEST(ScenarioBuild, SilentNodesHaveNoRoomForFreeHeartbeats) {
-  const Built built = build_with("network: {silent: [A, [B, C]]}\n");
+TEST(ScenarioBuild, SuppressedLinksHaveNoHeartbeatCapacity) {
+  const Built built = build_with("network: {suppress-heartbeats: [A, [B, C]]}\n");
   for (const sim::LinkSpec& link : built.system->spec().links) {
     const std::size_t from = sim::index(link.from);
     const bool silent = from == 0 || (from == 1 && sim::index(link.to) == 2);
@@ -79,10 +79,10 @@ TEST(ScenarioBuild, SilentNodesHaveNoRoomForFreeHeartbeats) {
   }
 }
 
-TEST(ScenarioBuild, OnlyNamedSlotsAndHomesExist) {
+TEST(ScenarioBuild, ModelsOnlyNamedAndAnchorSlots) {
   const Built built = build_with(kSteps);
   const auto& slots = built.node_settings->slots;
-  EXPECT_EQ(slots.count(), 4u);  // 7 and three homes
+  EXPECT_EQ(slots.count(), 4u);  // slot 7 and three anchor slots
   EXPECT_EQ(slots.of(8), std::nullopt);
   const node::NodeState& a = state_of(built, 0);
   EXPECT_EQ(a.config.owner[*slots.of(7)], protocol::NodeId{0});
@@ -93,17 +93,17 @@ TEST(ScenarioBuild, OnlyNamedSlotsAndHomesExist) {
   EXPECT_EQ(built.cast->home_of[*slots.of(16382)], sim::ActorId{1});
 }
 
-TEST(ScenarioBuild, HomesKeepOutOfNamedSlots) {
+TEST(ScenarioBuild, AnchorSlotsAvoidNamedSlots) {
   const Built built = build_with("", R"(
-  A: {slots: [16380-16382, home]}
-  B: {slots: [home]})");
+  A: {slots: [16380-16382, anchor]}
+  B: {slots: [anchor]})");
   const auto& slots = built.node_settings->slots;
   EXPECT_EQ(built.cast->home_of[*slots.of(16383)], sim::ActorId{0});
   EXPECT_EQ(built.cast->home_of[*slots.of(16379)], sim::ActorId{1});
   EXPECT_EQ(slots.size(*slots.of(16381)), 3u);  // one class for the range
 }
 
-TEST(ScenarioBuild, SlotsNamedByCommandsAreApart) {
+TEST(ScenarioBuild, ModelsCommandSlotsIndividually) {
   const Built built = build_with(
       "operator: {steps: [{step: 1, to: A, send: CLUSTER SETSLOT 50 MIGRATING B}]}\n", R"(
   A: {slots: [0-100]}
@@ -114,12 +114,12 @@ TEST(ScenarioBuild, SlotsNamedByCommandsAreApart) {
   EXPECT_EQ(state_of(built, 1).config.owner[*slots.of(99)], protocol::NodeId{0});
 }
 
-TEST(ScenarioBuild, EpochsCountMastersUnlessSaid) {
-  const Built built = build_with("current epoch: 9\n", R"(
-  A: {slots: [home]}
-  A1: {replica of: A}
-  B: {slots: [home]}
-  C: {epoch: 7, slots: [home]})");
+TEST(ScenarioBuild, DefaultEpochsFollowMasterOrder) {
+  const Built built = build_with("current-epoch: 9\n", R"(
+  A: {slots: [anchor]}
+  A1: {replica-of: A}
+  B: {slots: [anchor]}
+  C: {epoch: 7, slots: [anchor]})");
   const node::NodeState& a = state_of(built, 0);
   EXPECT_EQ(a.config.nodes.at(protocol::NodeId{0}).config_epoch, 1u);
   EXPECT_EQ(a.config.nodes.at(protocol::NodeId{2}).config_epoch, 2u);
@@ -129,7 +129,7 @@ TEST(ScenarioBuild, EpochsCountMastersUnlessSaid) {
   EXPECT_EQ(a.config.nodes.at(protocol::NodeId{1}).master, protocol::NodeId{0});
 }
 
-TEST(ScenarioBuild, IdsRiseInTheOrderOfTheFileUnlessSaid) {
+TEST(ScenarioBuild, DefaultIdsAscendInFileOrder) {
   const Built built = build_with("", R"(
   A: {}
   B: {id: "0000000000000000000000000000000000000001"}
@@ -143,17 +143,17 @@ TEST(ScenarioBuild, IdsRiseInTheOrderOfTheFileUnlessSaid) {
   EXPECT_TRUE(rising.smaller(protocol::NodeId{1}, protocol::NodeId{2}));
 }
 
-TEST(ScenarioBuild, KeysLieAtTheirNodeAndItsReplicas) {
+TEST(ScenarioBuild, CopiesInitialKeysToReplicas) {
   const Built built = build_with("", R"(
   A: {slots: [7], keys: {7: 2}}
-  A1: {replica of: A}
+  A1: {replica-of: A}
   B: {})");
   EXPECT_EQ(state_of(built, 0).keys[0].size(), 2u);
   EXPECT_EQ(state_of(built, 1).keys[0].size(), 2u);
   EXPECT_EQ(state_of(built, 2).keys[0].size(), 0u);
 }
 
-TEST(ScenarioBuild, WordsOfNodesBecomeIdsAndAddresses) {
+TEST(ScenarioBuild, ReplacesNodeNamesWithIdsAndAddresses) {
   const Built built = build_with(R"(operator:
   steps:
     - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
@@ -168,21 +168,21 @@ TEST(ScenarioBuild, WordsOfNodesBecomeIdsAndAddresses) {
             (std::vector<std::string>{"CLUSTER", "MEET", "127.0.0.1", "7002"}));
 }
 
-TEST(ScenarioBuild, WindowsOpenWhenOneStepIsDoneAndCloseWhenTheOtherIs) {
+TEST(ScenarioBuild, BoundsFaultWindowsByCompletedSteps) {
   const Built built = build_with(kSteps + R"(faults:
-  - {crash: B, between steps: [5, 4], restart: never}
-  - {crash: any, at most: 2}
-  - {cut: [A, B], both ways: off, after step: 1}
-  - {cut: any}
-  - {cut: any, both ways: off, heals: never}
-  - {pause: A, before step: 2}
-  - {lose reply: operator}
+  - {crash: B, between-steps: [5, 4], restart: never}
+  - {crash: any, max: 2}
+  - {partition: [A, B], symmetric: false, after-step: 1}
+  - {partition: any}
+  - {partition: any, symmetric: false, heals: never}
+  - {pause: A, before-step: 2}
+  - {drop-reply: operator}
 )");
   const std::vector<sim::FaultRule>& faults = built.system->spec().faults;
   ASSERT_EQ(faults.size(), 8u);
-  EXPECT_EQ(faults[0].kind, sim::FaultKind::stop);  // from 'may stop'
-  EXPECT_EQ(faults[0].name, "stop of operator");
-  EXPECT_EQ(faults[1].name, "crash of B for good between steps 5 and 4");
+  EXPECT_EQ(faults[0].kind, sim::FaultKind::stop);  // from 'may-abort'
+  EXPECT_EQ(faults[0].name, "abort of operator");
+  EXPECT_EQ(faults[1].name, "permanent crash of B between steps 5 and 4");
   EXPECT_FALSE(faults[1].mends);
   ASSERT_TRUE(faults[1].window.has_value());
   EXPECT_EQ(faults[1].window->actor, sim::ActorId{3});
@@ -191,7 +191,7 @@ TEST(ScenarioBuild, WindowsOpenWhenOneStepIsDoneAndCloseWhenTheOtherIs) {
   EXPECT_EQ(faults[2].actors.size(), 3u);
   EXPECT_EQ(faults[2].name, "crash of any node");
   EXPECT_FALSE(faults[2].window.has_value());
-  EXPECT_EQ(faults[3].name, "one-way cut from A to B after step 1");
+  EXPECT_EQ(faults[3].name, "one-way partition from A to B after step 1");
   EXPECT_EQ(faults[3].pairs.size(), 1u);
   EXPECT_EQ(faults[3].window->first, 1u);
   EXPECT_EQ(faults[3].window->last, UINT32_MAX);
@@ -202,10 +202,10 @@ TEST(ScenarioBuild, WindowsOpenWhenOneStepIsDoneAndCloseWhenTheOtherIs) {
   EXPECT_EQ(faults[7].kind, sim::FaultKind::lose_reply);
 }
 
-TEST(ScenarioBuild, ASplitIsOneFaultOfAllLinksBetweenTwoSides) {
-  const Built built = build_with(kSteps + "faults: [{cut: [[A, operator], [B, C]]}]\n");
+TEST(ScenarioBuild, PartitionBlocksAllLinksBetweenSides) {
+  const Built built = build_with(kSteps + "faults: [{partition: [[A, operator], [B, C]]}]\n");
   const sim::System& system = *built.system;
-  EXPECT_EQ(system.spec().faults[1].name, "cut between A+operator and B+C");
+  EXPECT_EQ(system.spec().faults[1].name, "partition between A+operator and B+C");
   ASSERT_EQ(system.spec().faults[1].targets(), 1u);
   sim::Environment now = system.initial_environment();
   const auto links_open = [&] {
@@ -216,39 +216,39 @@ TEST(ScenarioBuild, ASplitIsOneFaultOfAllLinksBetweenTwoSides) {
     return open;
   };
   const sim::Action split = sim::Action::fault(sim::FaultKind::cut, 1, 0);
-  EXPECT_EQ(system.describe_fault(split).text(), "the links between A+operator and B+C are cut");
+  EXPECT_EQ(system.describe_fault(split).text(), "the links between A+operator and B+C are partitioned");
   system.apply_fault(now, split);
   EXPECT_EQ(links_open(), "000011");
   system.apply_fault(now, sim::Action::mending(sim::FaultKind::cut, 1, 0));
   EXPECT_EQ(links_open(), "111111");
 }
 
-TEST(ScenarioBuild, KeepsFileImagesOnlyIfSomethingCanCrash) {
+TEST(ScenarioBuild, ModelsPersistenceOnlyWithCrashFaults) {
   EXPECT_FALSE(build_with(kSteps).node_settings->can_crash);
   const Built crash = build_with("faults: [{crash: A}]\n");
   EXPECT_TRUE(crash.node_settings->can_crash);
   EXPECT_FALSE(crash.node_settings->power_loss);
-  EXPECT_TRUE(build_with("faults: [{crash: A, power loss: on}]\n").node_settings->power_loss);
+  EXPECT_TRUE(build_with("faults: [{crash: A, power-loss: true}]\n").node_settings->power_loss);
 }
 
 TEST(ScenarioBuild, RulesChangeTheDialectAndItsName) {
   const Built plain = build_with("");
-  const Built changed = build_with("rules: {bump-on-import: off}\n");
+  const Built changed = build_with("rules: {bump-on-import: false}\n");
   EXPECT_TRUE(plain.node_settings->dialect.has(protocol::Rule::bump_on_import));
   EXPECT_FALSE(changed.node_settings->dialect.has(protocol::Rule::bump_on_import));
   EXPECT_NE(changed.node_settings->dialect.name, plain.node_settings->dialect.name);
   EXPECT_EQ(changed.settings[0].second, changed.node_settings->dialect.name);
-  EXPECT_EQ(build_with("rules: {bump-on-import: on}\n").node_settings->dialect.name,
+  EXPECT_EQ(build_with("rules: {bump-on-import: true}\n").node_settings->dialect.name,
             plain.node_settings->dialect.name);
 }
 
-TEST(ScenarioBuild, AnotherDialectCanBeAskedFor) {
+TEST(ScenarioBuild, AcceptsDialectOverride) {
   EXPECT_EQ(build_with("", "", {.dialect = "redis-7.2"}).dialect, "redis-7.2");
   EXPECT_THROW(build_with("", "", {.dialect = "redis-9.9"}), InputError);
 }
 
-// The manual's procedure, played to the end without any heartbeat.
-TEST(ScenarioBuild, TheManualsStepsMoveTheSlot) {
+// Runs the procedure from the Redis manual to completion without heartbeats.
+TEST(ScenarioBuild, DocumentedProcedureMigratesSlot) {
   const Built built = build(load_file(std::string(SLOTLAB_SOURCE_DIR) +
                                       "/scenarios/manual/right-order-without-faults.yaml"));
   sim::World world(built.system);
@@ -273,8 +273,8 @@ TEST(ScenarioBuild, TheManualsStepsMoveTheSlot) {
   }
 }
 
-// Whatever is shipped becomes a system in which something can happen.
-TEST(ShippedScenarios, BuildInEachOfTheirDialects) {
+// Every built-in scenario compiles to a system with at least one enabled action.
+TEST(BuiltinScenarios, BuildInEachOfTheirDialects) {
   const auto folder = std::filesystem::path(SLOTLAB_SOURCE_DIR) / "scenarios";
   for (const auto& entry : std::filesystem::recursive_directory_iterator(folder)) {
     if (entry.path().extension() != ".yaml") continue;
@@ -287,14 +287,14 @@ TEST(ShippedScenarios, BuildInEachOfTheirDialects) {
   }
 }
 
-// Cuts a piece out of a good file, doubles one, or puts in a word, at drawn places: what comes out
-// is either refused with a place in the file, or a scenario that can be built.
-RC_GTEST_PROP(DamagedScenarios, AreRefusedOrBuilt, ()) {
+// Randomly deletes, duplicates or replaces parts of a valid file. The result must either be
+// rejected with an InputError or compile and round-trip.
+RC_GTEST_PROP(CorruptedScenarios, AreRejectedOrCompiled, ()) {
   static const std::string kGood =
       read_file(std::string(SLOTLAB_SOURCE_DIR) + "/scenarios/manual/wrong-order.yaml");
-  static const std::vector<std::string> kWords = {"any", "home", "0",  "16384", "-1",
+  static const std::vector<std::string> kWords = {"any", "anchor", "0",  "16384", "-1",
                                                   "[",   "}",    ":",  "never", "operator",
-                                                  "A",   "on",   "\n", "\"",    "'"};
+                                                  "A",   "true",   "\n", "\"",    "'"};
   std::string text = kGood;
   const int changes = *rc::gen::inRange(1, 4);
   for (int i = 0; i < changes; ++i) {

@@ -1,6 +1,5 @@
-// CLUSTER NODES texts of an incident become a scenario that starts where the cluster stands: what
-// nodes say of themselves is the cluster, what they believe otherwise their views, what the texts
-// cannot tell is listed.
+// Tests the import of CLUSTER NODES dumps: the cluster, each node's view and the listed
+// assumptions.
 #include "models/scenario/import.h"
 
 #include <gtest/gtest.h>
@@ -24,7 +23,7 @@ std::string line(const std::string& id, const std::string& flags, const std::str
          " connected" + (slots.empty() ? "" : " ") + slots + "\n";
 }
 
-// The manual's warning as it looks from outside: A was told that 100 is B's, B was not.
+// The state that the Redis manual warns about: A has received SETSLOT 100 NODE B, but B has not.
 std::vector<NodesDump> hand_over_half_done() {
   return {{"a.txt", line(kA, "myself,master", "-", 1, "0-99 101-5460") +
                         line(kB, "master", "-", 2, "100 5461-10922") +
@@ -40,7 +39,7 @@ Scenario imported(const std::vector<NodesDump>& dumps, const ImportChoices& choi
   return load_text(imported_text(import_dumps(dumps, choices)), "imported.yaml");
 }
 
-TEST(Import, StartsWhereTheClusterStands) {
+TEST(Import, ReproducesClusterState) {
   const Scenario scenario = imported(hand_over_half_done(), {.dialect = "redis-7.0"});
   EXPECT_EQ(scenario.node_names(), (std::vector<std::string>{"A", "A1", "B", "C"}));
   EXPECT_EQ(scenario.node("A1")->replica_of->value, "A");
@@ -60,13 +59,13 @@ TEST(Import, StartsWhereTheClusterStands) {
   EXPECT_EQ(at_b.current_epoch, 7u);
   EXPECT_EQ(at_b.last_vote_epoch, 5u);
   EXPECT_EQ(at_a.current_epoch, 3u);
-  // C gave no text: it is given A's beliefs, the first text's. A1 has its master's.
+  // C has no dump and takes its view from the first one, A's. A1 takes its master's view.
   EXPECT_EQ(state_of(built, 3).config.owner[*slot], b);
   EXPECT_EQ(state_of(built, 3).config.last_vote_epoch, 0u);
   EXPECT_EQ(state_of(built, 1).config.owner[*slot], b);
 }
 
-// As chats break lines: at the last blank before the width.
+// Wraps lines at the last space before `width`, as a chat client does.
 std::string broken_at(std::size_t width, std::string text) {
   for (std::size_t begin = 0, blank = 0, i = 0; i < text.size(); ++i) {
     if (text[i] == '\n') begin = blank = i + 1;
@@ -78,7 +77,7 @@ std::string broken_at(std::size_t width, std::string text) {
   return text;
 }
 
-TEST(Import, LinesThatAChatHasBrokenAreWhole) {
+TEST(Import, RejoinsWrappedLines) {
   const std::string whole = hand_over_half_done()[0].text + hand_over_half_done()[1].text;
   const auto expected = import_dumps(dumps_in("chat", whole), {.dialect = "redis-7.0"});
   for (const std::size_t width : {72u, 80u, 100u}) {
@@ -87,13 +86,12 @@ TEST(Import, LinesThatAChatHasBrokenAreWhole) {
     const auto read = import_dumps(dumps_in("chat", broken), {.dialect = "redis-7.0"});
     EXPECT_EQ(read.scenario, expected.scenario) << broken;
   }
-  const std::string answered = whole + "12\n";  // to COUNTKEYSINSLOT: no slot
+  const std::string answered = whole + "12\n";  // a COUNTKEYSINSLOT reply, not a slot
   EXPECT_EQ(import_dumps(dumps_in("chat", answered), {.dialect = "redis-7.0"}).scenario,
             expected.scenario);
 }
 
-// What a virtual node prints of itself is imported as what it is.
-TEST(Import, WhatVirtualNodesPrintComesBack) {
+TEST(Import, RoundTripsNodesConf) {
   const Scenario once = imported(hand_over_half_done(), {.dialect = "redis-7.2"});
   const Built built = build(once, {});
   std::vector<NodesDump> printed;
@@ -109,11 +107,11 @@ TEST(Import, WhatVirtualNodesPrintComesBack) {
   }
 }
 
-// What the import writes can be loaded, whoever knows whom.
-TEST(Import, TakesTextsOfNodesThatDoNotKnowEachOther) {
+// The imported scenario must load even if membership differs between dumps.
+TEST(Import, AcceptsInconsistentMembership) {
   const std::string stranger = line(kC, "myself,master", "-", 1, "0-99 101-5460");
   const std::vector<std::vector<NodesDump>> all = {
-      // A1 and its master A are known to B alone, whose text is the second.
+      // A1 and its master A appear only in the second dump.
       {{"c.txt", stranger},
        {"b.txt", line(kA, "master", "-", 1, "0-5460") +
                      line(kB, "myself,master", "-", 3, "5461-10922 [100-<-" + kA + "]") +
@@ -130,30 +128,30 @@ TEST(Import, TakesTextsOfNodesThatDoNotKnowEachOther) {
   }
 }
 
-// A slot that is stuck half-way is a finding.
-TEST(Import, ChecksThatSlotsAreClosed) {
+// An unfinished migration must be reported.
+TEST(Import, ChecksForOpenSlots) {
   const Scenario scenario = imported(hand_over_half_done(), {.dialect = "redis-7.0"});
   EXPECT_TRUE(std::ranges::any_of(scenario.checks, [](const CheckSpec& check) {
-    return check.property.value == "closed" && check.modality == sim::Modality::eventually_always;
+    return check.property.value == "no-open-slots" && check.modality == sim::Modality::eventually_always;
   }));
 }
 
-TEST(Import, ListsWhatItFilledIn) {
+TEST(Import, ListsAssumptions) {
   const Imported out = import_dumps(hand_over_half_done(), {.dialect = "redis-7.0"});
   const auto says = [&](const std::string& part) {
     return std::any_of(out.filled_in.begin(), out.filled_in.end(), [&](const std::string& each) {
       return each.find(part) != std::string::npos;
     });
   };
-  EXPECT_TRUE(says("No text of C"));
-  EXPECT_TRUE(says("No text of A1"));
-  EXPECT_FALSE(says("No text of B"));
-  EXPECT_TRUE(says("current epoch of A is not in its text: 3"));
+  EXPECT_TRUE(says("No dump from C"));
+  EXPECT_TRUE(says("No dump from A1"));
+  EXPECT_FALSE(says("No dump from B"));
+  EXPECT_TRUE(says("current epoch of A is not in its dump; assuming 3"));
   EXPECT_FALSE(says("current epoch of B"));
   EXPECT_TRUE(says("16383 slots are not open"));
 }
 
-TEST(Import, TellsChosenSlotsApart) {
+TEST(Import, ModelsRequestedSlotsIndividually) {
   const Scenario scenario =
       imported(hand_over_half_done(), {.dialect = "redis-7.0", .slots = {{200, 203}}});
   const auto& slots = scenario.node("A")->slots;
@@ -166,17 +164,17 @@ struct BadDump {
   std::string text, says;
 };
 
-TEST(Import, RefusesWhatItCannotUse) {
+TEST(Import, RejectsInvalidDumps) {
   const std::string good = line(kA, "myself,master", "-", 1, "0-5460");
   const std::vector<BadDump> bad = {
       {"", "expected at least one node, found none"},
       {line(kA, "master", "-", 1, ""), "no line has the flag 'myself'"},
       {good + line(kB, "myself,master", "-", 1, ""), "x.txt:2:1: a second line with the flag"},
-      {good + good, "x.txt:2:1: the id '" + kA + "' is on an earlier line"},
+      {good + good, "x.txt:2:1: the id '" + kA + "' already appears on an earlier line"},
       {"abc\n" + good, "x.txt:1:1: "},
       {line(std::string(40, 'z'), "myself,master", "-", 1, ""), "40 hexadecimal digits"},
       {line(kA, "myself,slave", kB, 1, ""), "its master '" + kB + "'"},
-      {line(kA, "myself,master", "-", 1, "[5->-" + kB + "]"), "the mark of slot 5 names"}};
+      {line(kA, "myself,master", "-", 1, "[5->-" + kB + "]"), "open slot 5 refers to"}};
   for (const BadDump& each : bad) {
     try {
       import_dumps({{"x.txt", each.text}}, {.dialect = "redis-7.0"});
@@ -188,21 +186,21 @@ TEST(Import, RefusesWhatItCannotUse) {
   EXPECT_THROW(import_dumps({{"x", good}, {"y", good}}, {.dialect = "redis-7.0"}), InputError);
 }
 
-// The section by itself: every key arrives at the node's state, and comes back when written.
-TEST(Views, SetWhatANodeBelieves) {
+// Every key under 'views' reaches the node's initial state.
+TEST(Views, InitializeLocalView) {
   const std::string text = R"(title: Views
-teaches: Nothing.
+description: Nothing.
 cluster:
-  A: {epoch: 1, slots: [7, home]}
-  B: {epoch: 2, slots: [100-200, home]}
-  A1: {replica of: A}
+  A: {epoch: 1, slots: [7, anchor]}
+  B: {epoch: 2, slots: [100-200, anchor]}
+  A1: {replica-of: A}
   C: {epoch: 3}
 views:
   B:
-    current epoch: 9
-    last vote epoch: 4
+    current-epoch: 9
+    last-vote-epoch: 4
     epochs: {A: 5}
-    owners: {7: nobody, 100-150: A}
+    owners: {7: none, 100-150: A}
     migrating: {151-200: A}
     importing: {7: A}
     masters: [A1]
@@ -210,8 +208,8 @@ views:
     suspects: [A]
     unknown: [C]
   A: {replicas: {B: A1}}
-check: {always: [owned]}
-expect: {owned: violated}
+check: {always: [slot-has-owner]}
+expect: {slot-has-owner: violated}
 )";
   const Scenario scenario = load_text(text, "views.yaml");
   const Built built = build(scenario, {});

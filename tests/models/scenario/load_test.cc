@@ -1,5 +1,5 @@
-// What a good file says, key by key: every value arrives where it belongs, every default is what
-// the reference promises, and what was read can be written and read again.
+// Tests loading of valid scenarios: parsed values, documented defaults and round trips through the
+// writer.
 #include "models/scenario/load.h"
 
 #include <gtest/gtest.h>
@@ -9,30 +9,29 @@
 #include <string>
 #include <vector>
 
-#include "models/node/rooms.h"
+#include "models/node/modules.h"
 #include "models/scenario/tree.h"
 #include "models/scenario/write.h"
 
 namespace slotlab::scenario {
 namespace {
 
-// The least that a scenario must say.
-const std::string kLeast = R"(title: Least
-teaches: Nothing.
+// Contains only the required keys.
+const std::string kLeast = R"(title: Minimal
 cluster:
   A: {}
 check:
-  always: [owned]
-expect: {owned: holds}
+  always: [slot-has-owner]
+expect: {slot-has-owner: holds}
 )";
 
-// Something of everything.
+// Uses most keys of the format.
 const std::string kFull =
     read_file(std::string(SLOTLAB_SOURCE_DIR) + "/tests/data/format/everything.yaml");
 
-TEST(ScenarioLoad, DefaultsAreThoseOfTheReference) {
-  const Scenario s = load_text(kLeast, "least");
-  EXPECT_EQ(s.file, "least");
+TEST(ScenarioLoad, UsesDocumentedDefaults) {
+  const Scenario s = load_text(kLeast, "minimal");
+  EXPECT_EQ(s.file, "minimal");
   ASSERT_EQ(s.dialects.size(), 1u);
   EXPECT_EQ(s.dialects[0].value, "redis-7.0");
   ASSERT_EQ(s.nodes.size(), 1u);
@@ -46,25 +45,25 @@ TEST(ScenarioLoad, DefaultsAreThoseOfTheReference) {
   EXPECT_TRUE(s.network.merged_heartbeats);
   EXPECT_FALSE(s.servers.failure_detection);
   EXPECT_EQ(s.servers.node_timeout_ms, 15000u);
-  EXPECT_EQ(s.expected("owned", "redis-7.0"), Expectation::holds);
+  EXPECT_EQ(s.expected("slot-has-owner", "redis-7.0"), Expectation::holds);
 }
 
-TEST(ScenarioLoad, ReadsSilencesAndWritesThem) {
-  const std::string text = R"(title: Silent
-teaches: Who says nothing.
+TEST(ScenarioLoad, RoundTripsSuppressedHeartbeats) {
+  const std::string text = R"(title: Suppressed heartbeats
+description: Covers both forms of suppression.
 dialect: [redis-7.0, redis-7.0-bump-on-import]
 cluster: {A: {}, B: {}}
-network: {silent: [A, [B, A]]}
-check: {always: [owned]}
-expect: {owned: holds, redis-7.0-bump-on-import: {owned: violated}}
+network: {suppress-heartbeats: [A, [B, A]]}
+check: {always: [slot-has-owner]}
+expect: {slot-has-owner: holds, redis-7.0-bump-on-import: {slot-has-owner: violated}}
 )";
-  const Scenario s = load_text(text, "silent");
+  const Scenario s = load_text(text, "suppress-heartbeats");
   ASSERT_EQ(s.network.silent.size(), 2u);
   EXPECT_EQ(s.network.silent[0].from.value, "A");
   EXPECT_FALSE(s.network.silent[0].to.has_value());
   EXPECT_EQ(s.network.silent[1].from.value, "B");
   EXPECT_EQ(s.network.silent[1].to->value, "A");
-  EXPECT_EQ(s.expected("owned", "redis-7.0-bump-on-import"), Expectation::violated);
+  EXPECT_EQ(s.expected("slot-has-owner", "redis-7.0-bump-on-import"), Expectation::violated);
   EXPECT_EQ(load_text(to_yaml(s), "again"), s);
 }
 
@@ -87,7 +86,7 @@ TEST(ScenarioLoad, ReadsNodes) {
   EXPECT_EQ(s.current_epoch->value, 9u);
 }
 
-TEST(ScenarioLoad, ReadsOperatorsAndTheirReactions) {
+TEST(ScenarioLoad, ReadsOperatorsAndErrorPolicies) {
   const Scenario s = load_text(kFull, "full");
   ASSERT_EQ(s.operators.size(), 2u);
   const OperatorSpec& first = s.operators[0];
@@ -104,7 +103,7 @@ TEST(ScenarioLoad, ReadsOperatorsAndTheirReactions) {
   EXPECT_FALSE(s.operators[1].may_stop);
 }
 
-TEST(ScenarioLoad, TakesCommandsApart) {
+TEST(ScenarioLoad, ParsesCommandArguments) {
   const Scenario s = load_text(kFull, "full");
   const CommandSpec& importing = *s.operators[0].steps[0].send;
   ASSERT_EQ(importing.words.size(), 5u);
@@ -112,7 +111,7 @@ TEST(ScenarioLoad, TakesCommandsApart) {
   EXPECT_EQ(importing.words[4].text, "A");
   EXPECT_EQ(importing.slots, (std::vector<protocol::SlotRange>{{7, 7}}));
   const CommandSpec& bad = *s.operators[0].steps[2].send;
-  EXPECT_EQ(bad.words[2].text, "16384");  // meant, as the single quotes say
+  EXPECT_EQ(bad.words[2].text, "16384");  // single quotes skip validation
   EXPECT_TRUE(bad.slots.empty());
   EXPECT_EQ(s.operators[1].steps[0].send->words[2].kind, CommandWord::Kind::node_address);
   const CommandSpec& migrate = *s.operators[1].steps[1].send;
@@ -143,17 +142,17 @@ TEST(ScenarioLoad, ReadsFaultsAndWindows) {
   EXPECT_EQ(s.faults[6].kind, sim::FaultKind::lose_reply);
 }
 
-TEST(ScenarioLoad, ExpectationsOfOneDialectGoBeforeThoseOfAll) {
+TEST(ScenarioLoad, DialectExpectationsOverrideDefaults) {
   const Scenario s = load_text(kFull, "full");
   ASSERT_EQ(s.checks.size(), 5u);
-  EXPECT_EQ(s.checks[3].name(), "crashed leads to owned");
-  EXPECT_EQ(s.expected("owned", "redis-7.0"), Expectation::violated);
-  EXPECT_EQ(s.expected("owned", "valkey-8.0"), Expectation::holds);
-  EXPECT_EQ(s.expected("agreed", "valkey-8.0"), Expectation::violated);
+  EXPECT_EQ(s.checks[3].name(), "crashed leads to slot-has-owner");
+  EXPECT_EQ(s.expected("slot-has-owner", "redis-7.0"), Expectation::violated);
+  EXPECT_EQ(s.expected("slot-has-owner", "valkey-8.0"), Expectation::holds);
+  EXPECT_EQ(s.expected("views-agree", "valkey-8.0"), Expectation::violated);
   EXPECT_EQ(s.expected("owner-changed", "valkey-8.0"), Expectation::not_reached);
 }
 
-TEST(ScenarioLoad, WrittenAndReadAgainItSaysTheSame) {
+TEST(ScenarioLoad, RoundTripsThroughYaml) {
   for (const std::string& text : {kLeast, kFull}) {
     const Scenario once = load_text(text, "once");
     const std::string written = to_yaml(once);
@@ -163,16 +162,16 @@ TEST(ScenarioLoad, WrittenAndReadAgainItSaysTheSame) {
   }
 }
 
-TEST(ScenarioLoad, ScenariosDifferIfAnythingIsSaidDifferently) {
+TEST(ScenarioLoad, EqualityDetectsChangedValues) {
   const Scenario full = load_text(kFull, "full");
   const std::vector<std::pair<std::string, std::string>> changes = {
       {"epoch: 5", "epoch: 6"},
       {"IMPORTING", "MIGRATING"},
-      {"at most: 2", "at most: 3"},
+      {"max: 2", "max: 3"},
       {"streams: 2", "streams: 1"},
-      {"elections: 2", "elections: 1"},
+      {"max-elections: 2", "max-elections: 1"},
       {"one-owner: holds", "one-owner: violated"},
-      {"bump-on-import: off", "bump-on-import: on"}};
+      {"bump-on-import: false", "bump-on-import: true"}};
   for (const auto& [from, to] : changes) {
     std::string text = kFull;
     text.replace(text.find(from), from.size(), to);
@@ -180,8 +179,8 @@ TEST(ScenarioLoad, ScenariosDifferIfAnythingIsSaidDifferently) {
   }
 }
 
-// A scenario may send whatever a node answers.
-TEST(ScenarioLoad, KnowsEveryCommandOfTheNode) {
+// A step may send any command that the node model implements.
+TEST(ScenarioLoad, AcceptsEveryModelledCommand) {
   std::size_t commands = 0;
   for (const node::CommandRow& row : node::command_rows()) {
     std::string words(row.name);
@@ -200,8 +199,7 @@ TEST(ScenarioLoad, KnowsEveryCommandOfTheNode) {
   EXPECT_GE(commands, 70u);
 }
 
-// All files that we ship.
-TEST(ShippedScenarios, LoadAndSurviveWriting) {
+TEST(BuiltinScenarios, LoadAndRoundTrip) {
   std::size_t files = 0;
   const auto folder = std::filesystem::path(SLOTLAB_SOURCE_DIR) / "scenarios";
   for (const auto& entry : std::filesystem::recursive_directory_iterator(folder)) {
@@ -216,13 +214,13 @@ TEST(ShippedScenarios, LoadAndSurviveWriting) {
 
 TEST(LoadKeys, CountedKeysOfTwoMastersHaveDifferentNames) {
   const Scenario scenario = load_text(R"(title: Keys
-teaches: Nothing.
+description: Nothing.
 cluster:
   A: {slots: [38], keys: {38: 2}}
-  A1: {replica of: A, keys: {38: 1}}
-  B: {slots: [home], keys: {38: 1}}
-check: {always: [owned]}
-expect: {owned: holds}
+  A1: {replica-of: A, keys: {38: 1}}
+  B: {slots: [anchor], keys: {38: 1}}
+check: {always: [slot-has-owner]}
+expect: {slot-has-owner: holds}
 )",
                                       "keys.yaml");
   const auto names = [&](const char* node) {

@@ -1,12 +1,13 @@
-// What MIGRATE answers and leaves behind when something goes wrong on its way, row by row as a real
-// Redis 7.0.15 was seen to do it. Each test plays one run: it names the events in their order.
+// Tests the reply of MIGRATE and the location of the keys under faults. Each test runs one explicit
+// sequence of events.
+// SOURCE: behaviour observed on Redis 7.0.15.
 #include <gtest/gtest.h>
 
 #include <algorithm>
 #include <string>
 #include <vector>
 
-#include "models/properties/picture.h"
+#include "models/properties/cluster_summary.h"
 #include "models/scenario/build.h"
 #include "models/scenario/load.h"
 #include "sim/system/world.h"
@@ -14,27 +15,27 @@
 namespace slotlab::scenario {
 namespace {
 
-// A moves k1, k2 and k3 of slot 7 to B, as far as they are there.
+// Returns a scenario in which slot 7 is migrating from A to B, with the given keys on each node.
 std::string cluster(const std::string& at_a, const std::string& at_b, const std::string& migrate) {
   const auto keys = [](const std::string& names) {
     return names.empty() ? std::string() : ", keys: {7: [" + names + "]}";
   };
-  return "title: t\nteaches: t\ncluster:\n"
-         "  A: {slots: [7, home]" +
+  return "title: t\ndescription: t\ncluster:\n"
+         "  A: {slots: [7, anchor]" +
          keys(at_a) +
          "}\n"
-         "  B: {slots: [home]" +
+         "  B: {slots: [anchor]" +
          keys(at_b) +
          "}\n"
          "views: {A: {migrating: {7: B}}, B: {importing: {7: A}}}\n"
          "operator: {steps: [{step: m, to: A, send: '" +
          migrate +
          "'}]}\n"
-         "faults: [{cut: [A, B], at most: 2}, {crash: B, at most: 2}, "
-         "{lose reply: operator}]\n"
-         "servers: {slow targets: 1}\n"
-         "network: {silent: [A, B]}\n"
-         "check: {always: [owned]}\nexpect: {owned: holds}\n";
+         "faults: [{partition: [A, B], max: 2}, {crash: B, max: 2}, "
+         "{drop-reply: operator}]\n"
+         "servers: {max-migrate-timeouts: 1}\n"
+         "network: {suppress-heartbeats: [A, B]}\n"
+         "check: {always: [slot-has-owner]}\nexpect: {slot-has-owner: holds}\n";
 }
 
 const std::string kK1 = "\"a{41432}\"", kK2 = "\"b{41432}\"", kK3 = "\"c{41432}\"";
@@ -57,17 +58,17 @@ class Play {
     takes(first);
   }
 
-  // Takes the one possible event whose sentence has all of this in it.
+  // Takes the first enabled action whose label contains `part`.
   void takes(const std::string& part) {
     const std::vector<sim::Action> possible = world_.possible();
     const auto at = std::find_if(possible.begin(), possible.end(), [&](sim::Action action) {
       return world_.describe(action).text().find(part) != std::string::npos;
     });
-    ASSERT_NE(at, possible.end()) << "nothing like '" << part << "' is possible; there are:\n"
+    ASSERT_NE(at, possible.end()) << "no action matches '" << part << "'; enabled:\n"
                                   << sentences(possible);
     note(world_.take(*at));
   }
-  // Delivers what is on its way until nothing is, or the MIGRATE is answered.
+  // Delivers messages until none is in flight or MIGRATE has replied.
   void goes_on() {
     for (int i = 0; i < 100 && answer_.empty(); ++i) {
       const std::vector<sim::Action> possible = world_.possible();
@@ -85,7 +86,7 @@ class Play {
   std::string operator_says() const {
     return properties::picture_of(*built_.cast, world_).operators.front().second;
   }
-  // "a:AB b:B", without the tags.
+  // Lists the nodes that hold each key, without hash tags: "a:AB b:B".
   std::string keys() const {
     std::string out;
     for (const auto& key : properties::picture_of(*built_.cast, world_).keys) {
@@ -112,32 +113,32 @@ class Play {
   std::string answer_;
 };
 
-TEST(Migrate, MovesAndAnswersOk) {
+TEST(Migrate, MovesKeysAndRepliesOk) {
   Play play(kAll, "", kThree);
   play.goes_on();
   EXPECT_EQ(play.answer(), "+OK");
   EXPECT_EQ(play.keys(), "a:B b:B c:B");
 }
 
-TEST(Migrate, NothingToMove) {
+TEST(Migrate, RepliesNokeyForMissingKey) {
   Play play("", kK1, kOne);
   EXPECT_EQ(play.answer(), "+NOKEY");
 }
 
-TEST(Migrate, AStalledTargetGetsTheKeyLaterThanTheError) {
+TEST(Migrate, StalledTargetRestoresKeyAfterTimeout) {
   Play play(kK1, "", kOne);
   play.takes("connects to B");
-  play.takes("gives up waiting for B");
+  play.takes("times out waiting for B, although it is reachable");
   EXPECT_EQ(play.answer(), kReading);
   EXPECT_EQ(play.keys(), "a:A");
   play.takes("RESTORE-ASKING");
   EXPECT_EQ(play.keys(), "a:AB");
 }
 
-// The connection breaks with what B had been sent carried out, and B is there again for a retry.
+// Breaks the connection by crashing B, then restarts B so that the retry can connect.
 void breaks_and_is_there_again(Play& play) {
   play.takes("B crashes");
-  play.takes("finds its connection to B broken");
+  play.takes("loses its connection to B");
   play.takes("B restarts");
 }
 
@@ -148,7 +149,7 @@ void stores_all(Play& play) {
   }
 }
 
-TEST(Migrate, ARetryFindsWhatTheFirstTryStored) {
+TEST(Migrate, RetryFailsWithBusykey) {
   Play play(kK1, "", kOne);
   play.takes("connects to B");
   play.takes("RESTORE-ASKING a");
@@ -158,7 +159,7 @@ TEST(Migrate, ARetryFindsWhatTheFirstTryStored) {
   EXPECT_EQ(play.keys(), "a:AB");
 }
 
-TEST(Migrate, ARetryWithReplaceGoesOverIt) {
+TEST(Migrate, RetryWithReplaceOverwritesKey) {
   Play play(kK1, "", kOneReplaced);
   play.takes("connects to B");
   play.takes("RESTORE-ASKING a");
@@ -168,7 +169,7 @@ TEST(Migrate, ARetryWithReplaceGoesOverIt) {
   EXPECT_EQ(play.keys(), "a:B");
 }
 
-TEST(Migrate, ASecondBreakEndsIt) {
+TEST(Migrate, FailsAfterSecondDisconnect) {
   Play play(kK1, "", kOne);
   play.takes("connects to B");
   play.takes("RESTORE-ASKING a");
@@ -176,22 +177,22 @@ TEST(Migrate, ASecondBreakEndsIt) {
   play.takes("connects to B");
   play.takes("RESTORE-ASKING a");
   play.takes("B crashes");
-  play.takes("finds its connection to B broken");
+  play.takes("loses its connection to B");
   EXPECT_EQ(play.answer(), kReading);
   EXPECT_EQ(play.keys(), "a:AB");
 }
 
-TEST(Migrate, ABreakAfterTheFirstAcknowledgementIsNotRetried) {
+TEST(Migrate, DoesNotRetryAfterFirstAck) {
   Play play(kAll, "", kThree);
   stores_all(play);
   play.takes("B -> A: +OK");
   play.takes("B crashes");
-  play.takes("finds its connection to B broken");
+  play.takes("loses its connection to B");
   EXPECT_EQ(play.answer(), kReading);
   EXPECT_EQ(play.keys(), "a:B b:AB c:AB");
 }
 
-TEST(Migrate, ABreakBeforeAnyAcknowledgementLeavesAllAtBothEnds) {
+TEST(Migrate, DisconnectBeforeAckDuplicatesKeys) {
   Play play(kAll, "", kThree);
   stores_all(play);
   breaks_and_is_there_again(play);
@@ -200,7 +201,7 @@ TEST(Migrate, ABreakBeforeAnyAcknowledgementLeavesAllAtBothEnds) {
   EXPECT_EQ(play.keys(), "a:AB b:AB c:AB");
 }
 
-TEST(Migrate, TheSameWithReplaceMovesAll) {
+TEST(Migrate, DisconnectBeforeAckSucceedsWithReplace) {
   Play play(kAll, "", kThreeReplaced);
   stores_all(play);
   breaks_and_is_there_again(play);
@@ -209,55 +210,55 @@ TEST(Migrate, TheSameWithReplaceMovesAll) {
   EXPECT_EQ(play.keys(), "a:B b:B c:B");
 }
 
-TEST(Migrate, AnErrorForOneKeyLeavesTheOthersMoved) {
+TEST(Migrate, MovesOtherKeysWhenOneFails) {
   Play play(kAll, kK2, kThree);
   play.goes_on();
   EXPECT_EQ(play.answer(), kBusy);
   EXPECT_EQ(play.keys(), "a:B b:AB c:B");
 }
 
-TEST(Migrate, ATargetThatIsGoneIsNoticedWhileWriting) {
+TEST(Migrate, CrashedTargetCausesWriteError) {
   Play play(kAll, "", kThree);
   play.takes("B crashes");
-  play.takes("A ");  // it has nothing else to do than to notice
+  play.takes("A ");  // A's only enabled action is to detect the failure
   EXPECT_EQ(play.answer(), kWriting);
   EXPECT_EQ(play.keys(), "a:A b:A c:A");
 }
 
-// MIGRATE answers in a later event than it is sent in; its answer can be lost all the same.
-TEST(Migrate, TheAnswerToTheOperatorMayBeLost) {
+// The reply to MIGRATE can be dropped even though it is sent in a later event than the request.
+TEST(Migrate, ReplyToOperatorCanBeDropped) {
   Play play(kK1, "", kOne, "(the reply is lost)");
   play.goes_on();
-  EXPECT_EQ(play.answer(), "+OK");  // it comes, and nobody takes it for an answer
+  EXPECT_EQ(play.answer(), "+OK");  // sent, but the operator does not receive it
   EXPECT_EQ(play.operator_says(), "step m next");
   EXPECT_EQ(play.keys(), "a:B");
-  play.takes("operator -> A");  // who waits sends it again
+  play.takes("operator -> A");  // the operator resends the command
   EXPECT_EQ(play.answer(), "+NOKEY");
   EXPECT_EQ(play.operator_says(), "done");
 }
 
 TEST(Migrate, ToItselfTimesOut) {
   Play play(kK1, "", "MIGRATE A \"\" 0 200 KEYS a{41432}");
-  play.takes("waits for A in vain");
+  play.takes("times out waiting for A");
   EXPECT_EQ(play.answer(), kReading);
   EXPECT_EQ(play.keys(), "a:A");
 }
 
-TEST(Migrate, ACutThatLastsIsATimeOutAndIsNotRetried) {
+TEST(Migrate, TimesOutDuringPartitionWithoutRetry) {
   Play play(kK1, "", kOne);
   play.takes("connects to B");
   play.takes("RESTORE-ASKING a");
-  play.takes("the links between A and B are cut");
-  play.takes("waits for B in vain");
+  play.takes("the links between A and B are partitioned");
+  play.takes("times out waiting for B");
   EXPECT_EQ(play.answer(), kReading);
   EXPECT_EQ(play.keys(), "a:AB");
 }
 
 // As TCP does: what was sent waits for the link.
-TEST(Migrate, ACutThatHealsOnlyDelaysIt) {
+TEST(Migrate, SucceedsAfterPartitionHeals) {
   Play play(kK1, "", kOne);
   play.takes("connects to B");
-  play.takes("the links between A and B are cut");
+  play.takes("the links between A and B are partitioned");
   play.takes("the links between A and B heal");
   play.goes_on();
   EXPECT_EQ(play.answer(), "+OK");

@@ -1,4 +1,4 @@
-// What a node of a built scenario starts with, for tests that look into it.
+// Gives tests access to the initial node states of a compiled scenario.
 #pragma once
 
 #include "models/node/node.h"

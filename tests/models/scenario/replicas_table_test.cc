@@ -1,5 +1,5 @@
-// The table in docs/replicas.md says what the files in scenarios/replicas expect, no more and no
-// less; `slotlab check scenarios` holds the files to what the checker finds.
+// The table in docs/reference/replicas.md must match the expectations in scenarios/replicas.
+// `slotlab check scenarios` verifies the expectations themselves.
 #include <gtest/gtest.h>
 
 #include <filesystem>
@@ -35,7 +35,7 @@ std::vector<std::string> words_in_backticks(const std::string& text) {
   return words;
 }
 
-TEST(TableOfReplicas, SaysWhatTheScenariosExpect) {
+TEST(ReplicasTable, MatchesScenarioExpectations) {
   std::ifstream document(kRoot / "docs/replicas.md");
   std::set<std::string> said;
   std::string file;

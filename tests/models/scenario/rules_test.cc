@@ -1,6 +1,5 @@
-// Each rule that decides who owns a slot has a scenario that shows what it is good for: one file
-// that is checked in some dialect and in the same dialect with that rule switched, and expects
-// something else of the two. `slotlab check scenarios` holds the files to what they expect.
+// Every rule that affects slot ownership needs a scenario whose expected verdict changes when the
+// rule is toggled. `slotlab check scenarios` verifies the expectations themselves.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -22,7 +21,8 @@ std::string switched(const std::string& dialect, Rule rule) {
   return base->with(rule, !base->has(rule)).name;
 }
 
-// The rules that tell two dialects of the scenario apart, with something else expected of each.
+// Returns each rule that is the only difference between two of the scenario's dialects and changes
+// an expected verdict.
 std::set<Rule> shown_by(const Scenario& scenario) {
   std::set<Rule> shown;
   const auto& own = scenario.dialects;
@@ -43,7 +43,7 @@ std::set<Rule> shown_by(const Scenario& scenario) {
   return shown;
 }
 
-TEST(Rules, ThatDecideOwnershipHaveAScenarioThatShowsWhatBreaks) {
+TEST(Rules, EveryOwnershipRuleHasScenario) {
   std::set<Rule> shown;
   const auto folder = std::filesystem::path(SLOTLAB_SOURCE_DIR) / "scenarios/rules";
   for (const auto& file : std::filesystem::directory_iterator(folder)) {
@@ -56,7 +56,7 @@ TEST(Rules, ThatDecideOwnershipHaveAScenarioThatShowsWhatBreaks) {
   }
 }
 
-TEST(Rules, MostThatDifferBetweenVersionsDecideOwnership) {
+TEST(Rules, AtLeastTwentyAffectOwnership) {
   std::size_t count = 0;
   for (std::size_t i = 0; i < protocol::kRules; ++i) {
     if (protocol::rule_decides_ownership(rule_number(i))) ++count;

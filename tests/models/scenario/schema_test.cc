@@ -1,5 +1,5 @@
-// docs/scenario.schema.json is what the loader asks for, no more and no less, with the meanings of
-// docs/scenario-format.md.
+// Generates the JSON Schema from the loader and the descriptions in
+// docs/reference/scenario-format.md, and compares it with docs/scenario.schema.json.
 #include <gtest/gtest.h>
 
 #include <filesystem>
@@ -17,7 +17,7 @@ using Json = nlohmann::ordered_json;
 
 const std::filesystem::path kRoot = SLOTLAB_SOURCE_DIR;
 
-// The rows of the document's tables that are about keys: by section and key.
+// Returns the key descriptions from the tables of the reference, by section and key.
 std::map<std::pair<std::string, std::string>, std::string> meanings() {
   std::map<std::pair<std::string, std::string>, std::string> out;
   const std::string text = read_file((kRoot / "docs/scenario-format.md").string());
@@ -38,7 +38,7 @@ std::map<std::pair<std::string, std::string>, std::string> meanings() {
   return out;
 }
 
-// What was asked at either place may stand at `to`.
+// Extends `to` to accept everything that `from` accepts.
 void merge(Shape& to, const Shape& from) {
   to.text |= from.text;
   to.flag |= from.flag;
@@ -57,13 +57,13 @@ class Schema {
  public:
   Json of(const Shape& shape, const std::string& section) {
     Json kinds = Json::array();
-    if (shape.flag) kinds.push_back({{"enum", {true, false, "on", "off"}}});
+    if (shape.flag) kinds.push_back({{"type", "boolean"}});
     if (shape.number) {
       const auto [min, max] = *shape.number;
       kinds.push_back({{"type", "integer"}, {"minimum", min}, {"maximum", max}});
     }
     if (!shape.words.empty()) kinds.push_back({{"enum", shape.words}});
-    // What the loader takes for text may be a number to an editor.
+    // An editor may parse an unquoted string as a number.
     if (shape.text && (shape.words.empty() || shape.other_words)) {
       kinds.push_back({{"type", {"string", "number"}}});
     }
@@ -72,7 +72,7 @@ class Schema {
       kinds.push_back({{"type", "object"}, {"additionalProperties", of(*shape.named, section)}});
     }
     if (!shape.keys.empty()) kinds.push_back(map_of(shape, section));
-    EXPECT_FALSE(kinds.empty()) << "no scenario says what may stand at a key of '" << section
+    EXPECT_FALSE(kinds.empty()) << "no scenario uses this key of section '" << section
                                 << "'";
     return kinds.size() == 1 ? kinds[0] : Json{{"anyOf", kinds}};
   }
@@ -94,7 +94,7 @@ class Schema {
   const std::map<std::pair<std::string, std::string>, std::string> meanings_ = meanings();
 };
 
-TEST(ScenarioSchema, IsWhatTheLoaderAsksFor) {
+TEST(ScenarioSchema, MatchesLoader) {
   Shape shape;
   for (const char* folder : {"scenarios", "tests/data/format"}) {
     for (const auto& entry : std::filesystem::recursive_directory_iterator(kRoot / folder)) {
@@ -102,12 +102,12 @@ TEST(ScenarioSchema, IsWhatTheLoaderAsksFor) {
       load_text(read_file(entry.path().string()), entry.path().string(), &shape);
     }
   }
-  // One operator, or each of several.
+  // 'operator' and the entries of 'operators' share one schema.
   merge(shape.keys["operator"], *shape.keys["operators"].named);
   shape.keys["operators"] = Shape();
   shape.keys["operators"].flag = true;  // replaced below
   Json schema = {{"$schema", "http://json-schema.org/draft-07/schema#"},
-                 {"title", "A scenario of Slotlab"}};
+                 {"title", "Slotlab scenario"}};
   schema.update(Schema().of(shape, ""));
   schema["properties"]["operators"] = {
       {"type", "object"}, {"additionalProperties", {{"$ref", "#/properties/operator"}}}};
@@ -115,8 +115,8 @@ TEST(ScenarioSchema, IsWhatTheLoaderAsksFor) {
   const auto committed = kRoot / "docs/scenario.schema.json";
   if (std::filesystem::exists(committed) && read_file(committed.string()) == now) return;
   std::ofstream("scenario.schema.json") << now;
-  FAIL() << "out of date; the right one is " << std::filesystem::absolute("scenario.schema.json")
-         << ", to be copied to docs/";
+  FAIL() << "the schema is out of date; copy " << std::filesystem::absolute("scenario.schema.json")
+         << " to docs/";
 }
 
 }  // namespace

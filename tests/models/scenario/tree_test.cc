@@ -1,5 +1,4 @@
-// What the YAML layer refuses before anything is read from it, with files too large to keep in the
-// repository made here.
+// Tests the limits and source positions of the YAML parser. Large inputs are generated at run time.
 #include "models/scenario/tree.h"
 
 #include <gtest/gtest.h>
@@ -13,7 +12,7 @@
 namespace slotlab::scenario {
 namespace {
 
-// A folder of this test's own, removed at its end.
+// Provides a temporary directory for each test.
 class TreeFiles : public ::testing::Test {
  protected:
   void SetUp() override { std::filesystem::create_directories(folder_); }
@@ -33,7 +32,7 @@ class TreeFiles : public ::testing::Test {
       std::filesystem::path(::testing::TempDir()) / "slotlab_tree_files_test";
 };
 
-TEST_F(TreeFiles, RefusesFileOf50MegabytesWithoutReadingItAll) {
+TEST_F(TreeFiles, RejectsOversizedFile) {
   const std::string file = path("large.yaml");
   {
     std::ofstream out(file, std::ios::binary);
@@ -44,7 +43,7 @@ TEST_F(TreeFiles, RefusesFileOf50MegabytesWithoutReadingItAll) {
   EXPECT_EQ(error_of(file), file + ": larger than 1048576 bytes (1 MiB)");
 }
 
-TEST_F(TreeFiles, RefusesBombOfAliasesBeforeItExpands) {
+TEST_F(TreeFiles, RejectsAliasBombBeforeExpansion) {
   const std::string file = path("bomb.yaml");
   {
     std::ofstream out(file);
@@ -60,14 +59,14 @@ TEST_F(TreeFiles, RefusesBombOfAliasesBeforeItExpands) {
                                 "the value out");
 }
 
-TEST_F(TreeFiles, NamesWhyAFileCannotBeRead) {
+TEST_F(TreeFiles, ReportsCauseOfReadFailure) {
   EXPECT_EQ(error_of(path("nothing.yaml")),
             path("nothing.yaml") + ": cannot be read: No such file or directory");
-  std::filesystem::create_directories(path("folder.yaml"));
-  EXPECT_EQ(error_of(path("folder.yaml")).find(path("folder.yaml") + ": cannot be read"), 0u);
+  std::filesystem::create_directories(path("directory.yaml"));
+  EXPECT_EQ(error_of(path("directory.yaml")).find(path("directory.yaml") + ": cannot be read"), 0u);
 }
 
-TEST(Tree, RefusesTooManyValues) {
+TEST(Tree, RejectsTooManyValues) {
   std::string text = "[";
   for (std::size_t i = 0; i <= kValuesMax; ++i) text += "1,";
   try {
@@ -78,7 +77,7 @@ TEST(Tree, RefusesTooManyValues) {
   }
 }
 
-TEST(Tree, RefusesTooManyKeysInOneMap) {
+TEST(Tree, RejectsTooManyKeysInOneMap) {
   std::string text;
   for (std::size_t i = 0; i <= kKeysMax; ++i) text += "k" + std::to_string(i) + ": 1\n";
   try {
@@ -89,7 +88,7 @@ TEST(Tree, RefusesTooManyKeysInOneMap) {
   }
 }
 
-TEST(Tree, KeepsPlacesOfKeysAndValues) {
+TEST(Tree, RecordsSourcePositions) {
   const Tree tree = parse_tree("a: 1\n'é': [x,\n  y]\n", "t");
   ASSERT_EQ(tree.kind, Tree::Kind::map);
   ASSERT_EQ(tree.keys.size(), 2u);

@@ -1,6 +1,7 @@
-// Fault schedules drawn at random against the manual's two orders. In the right order no slot is
-// ever ownerless. The same property must fail in the wrong order, and RapidCheck must shrink what
-// it found to the known story: the source is told before the destination.
+// Runs random fault schedules against the two SETSLOT NODE orders in scenarios/manual. With the
+// correct order, every slot always has an owner. With the wrong order this invariant must fail, and
+// RapidCheck must shrink to the known counterexample, in which the source receives SETSLOT NODE
+// before the destination.
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
 
@@ -23,14 +24,14 @@ scenario::Built built_from(const std::string& file) {
   return scenario::build(scenario::load_text(text.str(), file));
 }
 
-// Runs a schedule: each number chooses the next event, 0 the operator's next command if that is
-// possible. Returns the sentences up to the first state in which a slot has no owner; empty if
-// there is none.
+// Runs a schedule. Each element selects an enabled action; 0 selects the operator's next command if
+// it is enabled. Returns the event labels up to the first state in which a slot has no owner, or an
+// empty list if no such state is reached.
 std::vector<std::string> ownerless_story(const scenario::Built& built,
                                          const std::vector<std::uint8_t>& schedule) {
   const sim::ActorId op{static_cast<std::uint8_t>(built.system->actor_count() - 1)};
   const auto owned = std::find_if(built.properties.begin(), built.properties.end(),
-                                  [](const sim::Property& p) { return p.name == "owned"; });
+                                  [](const sim::Property& p) { return p.name == "slot-has-owner"; });
   sim::World world(built.system);
   std::vector<std::string> story;
   for (const std::uint8_t choice : schedule) {
@@ -45,22 +46,22 @@ std::vector<std::string> ownerless_story(const scenario::Built& built,
   return {};
 }
 
-// Long enough for the whole procedure with faults and heartbeats between the steps; half of all
-// choices are the operator's, so that schedules get far.
+// Generates schedules long enough for the whole procedure with interleaved faults and heartbeats.
+// Half of the choices select the operator, so that the procedure makes progress.
 rc::Gen<std::vector<std::uint8_t>> schedules() {
   return rc::gen::resize(
       60, rc::gen::container<std::vector<std::uint8_t>>(rc::gen::weightedOneOf<std::uint8_t>(
               {{1, rc::gen::just<std::uint8_t>(0)}, {1, rc::gen::arbitrary<std::uint8_t>()}})));
 }
 
-RC_GTEST_PROP(RightOrder, NoScheduleOfFaultsLeavesASlotWithoutOwner, ()) {
+RC_GTEST_PROP(RightOrder, SlotHasOwnerUnderRandomFaults, ()) {
   static const scenario::Built built = built_from("right-order.yaml");
   for (int i = 0; i < 20; ++i) RC_ASSERT(ownerless_story(built, *schedules()).empty());
 }
 
-TEST(WrongOrder, ASchedulesLeavesTheSlotWithoutOwnerAndShrinksToTheKnownStory) {
+TEST(WrongOrder, ShrinksToKnownCounterexample) {
   const scenario::Built built = built_from("wrong-order.yaml");
-  std::vector<std::string> last;  // the last failing story is the one that shrinking ended with
+  std::vector<std::string> last;  // the last counterexample is the fully shrunk one
   const bool held = rc::check("the wrong order keeps the slot owned (must fail)", [&] {
     const std::vector<std::string> story = ownerless_story(built, *schedules());
     if (!story.empty()) last = story;

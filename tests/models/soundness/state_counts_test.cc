@@ -12,7 +12,7 @@
 #include "models/scenario/load.h"
 #include "sim/behaviour/system_space.h"
 #include "sim/explorer.h"
-#include "tests/models/listed.h"
+#include "tests/models/golden_file.h"
 
 namespace slotlab {
 namespace {
@@ -34,7 +34,7 @@ std::vector<std::string> scenarios() {
 
 constexpr std::uint64_t kStatesMax = 2000;
 
-// Of a large scenario, those around the start.
+// Returns the formatted counts. The search is truncated at kMaxStates.
 std::string count(const scenario::Built& built) {
   sim::SystemSpace space(built.system, built.properties);
   const sim::ExploreResult seen =
@@ -45,7 +45,7 @@ std::string count(const scenario::Built& built) {
 
 class StateCounts : public testing::TestWithParam<std::string> {};
 
-TEST_P(StateCounts, AreAsListed) {
+TEST_P(StateCounts, MatchGoldenFile) {
   static Listed listed("state_counts.txt");
   const scenario::Scenario scenario = scenario::load_file((kRoot / GetParam()).string());
   for (const auto& dialect : scenario.dialects) {
@@ -54,7 +54,7 @@ TEST_P(StateCounts, AreAsListed) {
   }
 }
 
-// "scenarios/atomic/one-command.yaml" is atomic_one_command.
+// Maps "scenarios/atomic/one-command.yaml" to "atomic_one_command".
 std::string test_name(const testing::TestParamInfo<std::string>& info) {
   std::string name = info.param.substr(10, info.param.size() - 15);
   for (char& c : name) {

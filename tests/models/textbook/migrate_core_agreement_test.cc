@@ -1,6 +1,6 @@
-// MigrateCore's liveness, `eventually always all agree`, against what TLC and a search of the whole
-// graph by strongly connected components found: with the admin fair or not, in both orders, from
-// all starting epochs, with each rule off; and the same with inert messages dropped.
+// Compares the verdicts for MigrateCore's liveness property with reference results from TLC and an
+// SCC-based search of the full graph. Covers a fair and an unfair admin, both step orders, all
+// initial epochs and each rule disabled, with and without dropping inert messages.
 #include <gtest/gtest.h>
 
 #include "models/textbook/migrate_core.h"
@@ -9,7 +9,7 @@
 namespace slotlab::textbook {
 namespace {
 
-// '+' holds, '-' violated: for an admin that is not fair, and for one that is.
+// Each string has two verdicts, for an unfair and a fair admin: '+' holds, '-' violated.
 struct Row {
   bool right_order;
   InitialEpochs epochs;
@@ -77,7 +77,7 @@ void expect_table(bool drop_inert) {
 TEST(MigrateCoreAgreement, FullSearch) { expect_table(false); }
 TEST(MigrateCoreAgreement, WithInertMessagesDropped) { expect_table(true); }
 
-TEST(MigrateCoreAgreement, FaultsChangeNothing) {
+TEST(MigrateCoreAgreement, MatchesExpectedVerdictsUnderFaults) {
   for (const bool right : {true, false}) {
     for (const std::uint8_t crashes : {std::uint8_t{0}, std::uint8_t{1}}) {
       for (const std::uint8_t stops : {std::uint8_t{0}, std::uint8_t{1}}) {

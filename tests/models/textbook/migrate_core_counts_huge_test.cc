@@ -1,4 +1,4 @@
-// The rows with four masters: 16 to 75 million states each.
+// MigrateCore reference counts with four masters: 16 to 75 million states each.
 #include "tests/models/textbook/migrate_core_rows.h"
 
 namespace slotlab::textbook {
@@ -6,7 +6,7 @@ namespace {
 
 class MigrateCoreCountsHuge : public testing::TestWithParam<MigrateCoreRow> {};
 
-TEST_P(MigrateCoreCountsHuge, CountsWhatOtherCheckersCount) { expect_row(GetParam(), 2); }
+TEST_P(MigrateCoreCountsHuge, MatchesReferenceCounts) { expect_row(GetParam(), 2); }
 
 constexpr MigrateCoreRow kRows[] = {
     {"4-right-0-0-safety", 25579012, 325050137, 27, 0, 0, 0, 0},

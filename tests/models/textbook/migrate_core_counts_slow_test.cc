@@ -1,4 +1,4 @@
-// The larger rows with three masters.
+// MigrateCore reference counts for the larger configurations with three masters.
 #include "tests/models/textbook/migrate_core_rows.h"
 
 namespace slotlab::textbook {
@@ -6,7 +6,7 @@ namespace {
 
 class MigrateCoreCountsSlow : public testing::TestWithParam<MigrateCoreRow> {};
 
-TEST_P(MigrateCoreCountsSlow, CountsWhatOtherCheckersCount) { expect_row(GetParam(), 2); }
+TEST_P(MigrateCoreCountsSlow, MatchesReferenceCounts) { expect_row(GetParam(), 2); }
 
 constexpr MigrateCoreRow kRows[] = {
     {"3-right-0-0-ab-equal-safety", 248314, 1629583, 26, 39164, 11, 3240, 6},

@@ -1,4 +1,4 @@
-// The rows that take no time.
+// MigrateCore reference counts for the small configurations.
 #include "tests/models/textbook/migrate_core_rows.h"
 
 namespace slotlab::textbook {
@@ -6,7 +6,7 @@ namespace {
 
 class MigrateCoreCounts : public testing::TestWithParam<MigrateCoreRow> {};
 
-TEST_P(MigrateCoreCounts, CountsWhatOtherCheckersCount) { expect_row(GetParam(), 1); }
+TEST_P(MigrateCoreCounts, MatchesReferenceCounts) { expect_row(GetParam(), 1); }
 
 constexpr MigrateCoreRow kRows[] = {
     {"3-right-0-0-safety", 8368, 55379, 18, 0, 0, 0, 0},

@@ -1,5 +1,5 @@
-// MigrateCore with inert messages dropped: the same verdicts as the full search, and as few states
-// as the reduction's first prototype needed.
+// Dropping inert messages must preserve MigrateCore's verdicts. The state counts must not exceed
+// those of the reduction's prototype.
 #include <gtest/gtest.h>
 
 #include "models/textbook/migrate_core.h"
@@ -14,7 +14,7 @@ struct SmallEnough {
   std::uint64_t not_owned;
 };
 
-TEST(MigrateCoreInert, IsAsSmallAsExpected) {
+TEST(MigrateCoreInert, StaysWithinExpectedStateCounts) {
   const SmallEnough searches[] = {{"3-right-1-1", 309, 0},
                                   {"3-wrong-1-1", 225, 10},
                                   {"3-right-1-1-ab-equal", 11913, 955},
@@ -30,7 +30,7 @@ TEST(MigrateCoreInert, IsAsSmallAsExpected) {
   }
 }
 
-TEST(MigrateCoreInert, FindsTheSameVerdictsFromAllStartingEpochs) {
+TEST(MigrateCoreInert, PreservesVerdictsForAllInitialEpochs) {
   for (const bool right : {true, false}) {
     for (const InitialEpochs epochs : {InitialEpochs::distinct, InitialEpochs::ab_equal,
                                        InitialEpochs::bc_equal, InitialEpochs::all_equal}) {

@@ -1,4 +1,4 @@
-// Counts of MigrateCore that three independent checkers agree on: what a full search must find.
+// Compares a full search of MigrateCore with counts on which three independent checkers agree.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -17,7 +17,7 @@ struct MigrateCoreRow {
   std::uint64_t transitions;  // the initial state counts as one
   std::uint32_t depth;
   std::uint64_t not_owned;
-  std::uint32_t not_owned_at;  // steps to the nearest; 0 if there is none
+  std::uint32_t not_owned_at;  // depth of the nearest such state; 0 if there is none
   std::uint64_t two_owners;
   std::uint32_t two_owners_at;
 };

@@ -1,4 +1,4 @@
-// Numbers, words, letter case and UTF-8; and how errors name what they found.
+// Tests the string helpers and the formatting of input errors.
 #include "sim/base/text.h"
 
 #include <gtest/gtest.h>
@@ -12,7 +12,7 @@ namespace {
 
 using Words = std::vector<std::string_view>;
 
-TEST(Numbers, FillTheTextAndAreWrittenAsAProgramPrintsThem) {
+TEST(Text, ParsesOnlyCanonicalIntegers) {
   EXPECT_EQ(read_number<std::uint16_t>("65535"), 65535);
   EXPECT_EQ(read_number<std::int64_t>("-7"), -7);
   EXPECT_EQ(read_number<std::int64_t>("0"), 0);
@@ -25,7 +25,7 @@ TEST(Numbers, FillTheTextAndAreWrittenAsAProgramPrintsThem) {
   EXPECT_EQ(read_digits<std::uint16_t>("-1"), std::nullopt);
 }
 
-TEST(Words, AreFoundBetweenSeparatorsAndBlanks) {
+TEST(Text, SplitsAndConvertsCase) {
   EXPECT_EQ(split("a,,b,", ','), (Words{"a", "", "b", ""}));
   EXPECT_EQ(split("", ','), (Words{""}));
   EXPECT_EQ(split_words(" a\t bc\r\n"), (Words{"a", "bc"}));
@@ -35,7 +35,7 @@ TEST(Words, AreFoundBetweenSeparatorsAndBlanks) {
   EXPECT_TRUE(same_word("Force", "FORCE"));
 }
 
-TEST(Utf8, AcceptsWellFormedTextAndFindsTheFirstByteThatIsNot) {
+TEST(Utf8, FindsFirstInvalidByte) {
   const std::string good = "slot \xc3\xa9 \xe2\x82\xac \xf0\x9f\x8e\xb0";
   EXPECT_EQ(first_invalid_utf8(good), good.size());
   EXPECT_EQ(first_invalid_utf8(""), 0u);
@@ -57,13 +57,13 @@ TEST(Utf8, AcceptsWellFormedTextAndFindsTheFirstByteThatIsNot) {
   }
 }
 
-TEST(Errors, BeginWithTheirPlace) {
+TEST(Errors, PrefixesMessageWithLocation) {
   EXPECT_STREQ(InputError("f.yaml", {3, 7}, "bad").what(), "f.yaml:3:7: bad");
   EXPECT_STREQ(InputError("f.yaml", {}, "bad").what(), "f.yaml: bad");
   EXPECT_EQ(InputError("f.yaml", {3, 7}, "bad").message(), "bad");
 }
 
-TEST(Errors, SuggestsTheNearestWordOnly) {
+TEST(Errors, SuggestsOnlyCloseMatches) {
   const std::vector<std::string> words = {"may stop", "steps", "on error"};
   EXPECT_EQ(did_you_mean("may_stop", words), "; did you mean 'may stop'?");
   EXPECT_EQ(did_you_mean("step", words), "; did you mean 'steps'?");
@@ -73,7 +73,7 @@ TEST(Errors, SuggestsTheNearestWordOnly) {
   EXPECT_EQ(did_you_mean("a1", {"A1", "B1"}), "; did you mean 'A1'?");
 }
 
-TEST(Errors, QuotesWithoutControlCharactersAndShortens) {
+TEST(Errors, SanitizesAndTruncatesQuotedInput) {
   EXPECT_EQ(in_quotes("a\nb"), "'a.b'");
   EXPECT_EQ(in_quotes(std::string(50, 'x')), "'" + std::string(40, 'x') + "...'");
   EXPECT_EQ(in_quotes(std::string(39, 'x') + "é"), "'" + std::string(39, 'x') + "...'");

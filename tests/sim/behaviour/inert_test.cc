@@ -1,10 +1,10 @@
-// Tries to refute the dropping of inert messages: over random systems the reachable combinations of
-// local states and environments must be the same with and without it.
+// Soundness test of the inert-message reduction on random systems: it must preserve the reachable
+// combinations of local states and process statuses.
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
 
 #include "tests/sim/behaviour/random_system.h"
-#include "tests/sim/behaviour/reached.h"
+#include "tests/sim/behaviour/reference_search.h"
 
 namespace slotlab::sim {
 namespace {
@@ -12,10 +12,10 @@ namespace {
 using testing::explore_all;
 using testing::Reached;
 
-RC_GTEST_PROP(InertMessages, ReachTheSameCombinationsOfLocalStates, ()) {
+RC_GTEST_PROP(InertMessages, PreservesReachableLocalStates, ()) {
   const std::shared_ptr<const System> system = testing::random_system();
   const Reached full = explore_all(system, {});
-  // A message lost at a full link is where the argument stops (docs/reductions.md).
+  // The soundness argument assumes that no link overflows (docs/internals/reductions.md).
   RC_PRE(!full.capacity_hit);
   const Reached dropped = explore_all(system, {.drop_inert = true});
   RC_ASSERT(dropped.combinations == full.combinations);

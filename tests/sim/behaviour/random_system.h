@@ -1,5 +1,5 @@
-// Small systems drawn at random: actors whose handlers are tables of numbers. They know no protocol
-// and no decency, which is what makes them good opponents for a reduction.
+// Generates small systems whose actors have random transition tables. They follow no protocol, so
+// they expose reductions that rely on protocol-specific assumptions.
 #pragma once
 
 #include <rapidcheck.h>
@@ -12,9 +12,9 @@
 
 namespace slotlab::sim::testing {
 
-// What an actor does on one input in one state.
+// The transition for one (state, input).
 struct Move {
-  std::uint8_t next = 0;     // the state after
+  std::uint8_t next = 0;  // next state
   std::int8_t send_to = -1;  // -1: no output
   std::uint8_t message = 0;
 };
@@ -23,7 +23,7 @@ struct Table {
   std::uint8_t states = 2;
   std::uint8_t messages = 2;
   std::vector<Move> on_message;           // by state * messages + message
-  std::vector<Move> on_step;              // by state; a free message to each peer if send_to >= 0
+  std::vector<Move> on_step;  // by state; needs link capacity if send_to >= 0
   std::vector<std::uint8_t> after_crash;  // by state
 };
 
@@ -60,7 +60,7 @@ class TableActor final : public Actor {
     return {.what = "step " + std::to_string(code)};
   }
   std::vector<Fact> beliefs() const override {
-    return {plain("state " + std::to_string(state_) + (stopped_ ? ", stopped" : ""))};
+    return {plain("state " + std::to_string(state_) + (stopped_ ? ", aborted" : ""))};
   }
   std::uint8_t state() const { return state_; }
   bool stopped() const { return stopped_; }
@@ -80,11 +80,11 @@ class TableActor final : public Actor {
   bool stopped_ = false;
 };
 
-// Two or three actors, all linked, one in flight, with a crash and a cut allowed now and then. With
-// `twins`, every state has one that does the same (state s and s + half), or almost, and the last
-// actor may stop, mostly without ever being told anything.
+// Generates two or three fully connected actors with max_in_flight 1, at most one crash and at most
+// one partition. With `duplicate_states`, state s + half is an equivalent or nearly equivalent copy
+// of state s, and the last actor may abort, in which case it usually has no incoming links.
 inline std::shared_ptr<const System> random_system(bool twins = false) {
-  // At full size from the first test on: small sizes would draw systems in which nothing happens.
+  // Always use RapidCheck's full size: small sizes generate trivial systems.
   const auto below = [](int n) { return *rc::gen::resize(100, rc::gen::inRange(0, n)); };
   SystemSpec spec;
   const int actors = 2 + below(2);
@@ -96,7 +96,7 @@ inline std::shared_ptr<const System> random_system(bool twins = false) {
     table->messages = 2;
     const auto move = [&](std::uint8_t state, int silent_percent) {
       Move m;
-      // Most deliveries change nothing, as in a protocol that repeats itself.
+      // Most deliveries are no-ops, as in a gossip protocol.
       m.next =
           below(100) < silent_percent ? state : static_cast<std::uint8_t>(below(table->states));
       if (below(100) >= silent_percent) {
@@ -136,7 +136,7 @@ inline std::shared_ptr<const System> random_system(bool twins = false) {
           table->after_crash[s] = static_cast<std::uint8_t>(
               table->after_crash[s] + (table->after_crash[s] < half ? half : 0));
       }
-      if (below(2) == 0) {  // one of a pair is another after all
+      if (below(2) == 0) {  // make one state differ from its copy
         const auto odd = static_cast<std::uint8_t>(below(table->states));
         table->on_message[std::size_t{odd} * 2].message ^= 1;
         table->on_message[std::size_t{odd} * 2].next =
@@ -166,7 +166,7 @@ inline std::shared_ptr<const System> random_system(bool twins = false) {
   crash.mends = below(2) == 0;
   FaultRule cut;
   cut.kind = FaultKind::cut;
-  cut.name = "cut(s)";
+  cut.name = "partition(s)";
   cut.pairs = {{actor(0), actor(1)}};
   cut.both_ways = below(2) == 0;
   cut.at_most = static_cast<std::uint8_t>(below(2));
@@ -174,7 +174,7 @@ inline std::shared_ptr<const System> random_system(bool twins = false) {
   if (stops) {
     FaultRule stop;
     stop.kind = FaultKind::stop;
-    stop.name = "stop(s)";
+    stop.name = "abort(s)";
     stop.actors = {actor(actors - 1)};
     stop.at_most = 1;
     spec.faults.push_back(stop);
@@ -182,7 +182,7 @@ inline std::shared_ptr<const System> random_system(bool twins = false) {
   return std::make_shared<const System>(std::move(spec));
 }
 
-// The system in words, for a test that fails.
+// Formats the system for a test failure message.
 inline std::string described(const System& system) {
   std::string text;
   const auto move = [&](const Move& m) {
@@ -211,8 +211,8 @@ inline std::string described(const System& system) {
             (link.persistent ? " persistent" : " in order");
   }
   for (const FaultRule& rule : system.spec().faults) {
-    text += "\n" + std::to_string(rule.at_most) + " " + rule.name + (rule.mends ? " mends" : "") +
-            (rule.both_ways ? " both ways" : "");
+    text += "\n" + std::to_string(rule.at_most) + " " + rule.name + (rule.mends ? " recovers" : "") +
+            (rule.both_ways ? " symmetric" : "");
   }
   return text;
 }

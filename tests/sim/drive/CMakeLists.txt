@@ -1,4 +1,5 @@
 slotlab_test(sim_drive_test
-  SOURCES hunt_test.cc random_driver_test.cc replay_test.cc timed_faults_test.cc timed_test.cc
+  SOURCES random_search_test.cc random_driver_test.cc replay_test.cc timed_faults_test.cc
+    timed_test.cc
   LINKS slotlab_sim LABELS sanitize)
-slotlab_test(sim_law_test SOURCES law_test.cc LINKS slotlab_sim LABELS sanitize)
+slotlab_test(sim_drive_soundness_test SOURCES soundness_test.cc LINKS slotlab_sim LABELS sanitize)

@@ -1,5 +1,5 @@
-// The random driver and its choosers: what a seed decides, and how often each choice is made. The
-// systems are toys, so that frequencies and interleavings can be worked out.
+// Tests the determinism and distributions of the random driver and its choosers, on toy systems
+// whose frequencies and interleavings can be computed by hand.
 #include "sim/drive/random.h"
 
 #include <gtest/gtest.h>
@@ -33,12 +33,12 @@ RunResult run_drawn(SystemSpec spec, const RandomOptions& options) {
   return run_random(world, options);
 }
 
-TEST(RandomDriver, SystemWithOneRunGivesThatRunWhateverTheSeedAndChoice) {
+TEST(RandomDriver, SequentialSystemIsIndependentOfSeedAndChooser) {
   std::set<std::uint64_t> fingerprints;
   for (const Choice choice : kChoices) {
     for (std::uint64_t seed = 0; seed < 10; ++seed) {
       const RunResult result = run_drawn(ring_spec(), {.seed = seed, .choice = choice});
-      // Three actors pass twice each; each pass is a step and a delivery.
+      // Three actors each pass the token twice. A pass is one step and one delivery.
       EXPECT_EQ(result.steps.size(), 12u);
       EXPECT_EQ(result.stopped, StopReason::nothing_possible);
       EXPECT_EQ(result.steps[0].event.sentence.text(), "A passes the token");
@@ -49,7 +49,7 @@ TEST(RandomDriver, SystemWithOneRunGivesThatRunWhateverTheSeedAndChoice) {
   EXPECT_EQ(fingerprints.size(), 1u);
 }
 
-TEST(RandomDriver, TwoRunsOfOneSeedAgreeStepByStepAndSeedsDiffer) {
+TEST(RandomDriver, RunsAreReproducibleAndVaryBySeed) {
   for (const Choice choice : kChoices) {
     std::set<std::uint64_t> fingerprints;
     for (std::uint64_t seed = 0; seed < 20; ++seed) {
@@ -68,8 +68,8 @@ TEST(RandomDriver, TwoRunsOfOneSeedAgreeStepByStepAndSeedsDiffer) {
   }
 }
 
-TEST(RandomDriver, UniformChoiceTakesEachPossibleActionAlike) {
-  // At the start: 6 heartbeats and 3 crashes.
+TEST(RandomDriver, UniformChooserSelectsActionsEqually) {
+  // Initially, 6 heartbeats and 3 crashes are enabled.
   std::map<std::uint64_t, int> first;
   for (std::uint64_t seed = 0; seed < 4500; ++seed) {
     const RunResult result = run_drawn(beaters_spec({.faults = {crash_of({id(0), id(1), id(2)})}}),
@@ -83,7 +83,7 @@ TEST(RandomDriver, UniformChoiceTakesEachPossibleActionAlike) {
   }
 }
 
-TEST(RandomDriver, KindIsChosenByWeightHoweverManyActionsItHas) {
+TEST(RandomDriver, SelectsKindByWeightRegardlessOfActionCount) {
   RandomOptions options{.steps_max = 1};
   options.weights.step = 3;
   options.weights.fault = 1;
@@ -96,7 +96,7 @@ TEST(RandomDriver, KindIsChosenByWeightHoweverManyActionsItHas) {
   EXPECT_LT(crashes, 1100);
 }
 
-TEST(RandomDriver, KindOfWeightZeroIsTakenOnlyIfNothingElseIsPossible) {
+TEST(RandomDriver, SelectsZeroWeightKindOnlyAsLastResort) {
   RandomOptions options;
   options.weights.fault = 0;
   options.weights.mending = 0;
@@ -119,7 +119,7 @@ TEST(RandomDriver, StopsWhenTheConditionHolds) {
   EXPECT_EQ(result.steps[2].event.notes, std::vector<std::string>{"A: caught"});
 }
 
-TEST(PctChooser, LetsEverybodyRunInTheEndThoughHeartbeatsGoOnForEver) {
+TEST(PctChooser, HeartbeatsDoNotStarveOtherThreads) {
   for (std::uint64_t seed = 0; seed < 8; ++seed) {
     World world(make_system(beaters_spec({.actors = 4})));
     run_random(world, {.seed = seed, .steps_max = 2000, .choice = Choice::pct});
@@ -127,7 +127,7 @@ TEST(PctChooser, LetsEverybodyRunInTheEndThoughHeartbeatsGoOnForEver) {
   }
 }
 
-// How often another actor than before had the turn.
+// Counts the context switches between actors.
 std::size_t switches_in(const RunResult& run) {
   std::size_t switches = 0;
   for (std::size_t i = 1; i < run.steps.size(); ++i) {
@@ -136,8 +136,8 @@ std::size_t switches_in(const RunResult& run) {
   return switches;
 }
 
-TEST(PctChooser, WithoutChangesTheThreadOfHighestPriorityRunsOnUntilItCannot) {
-  // A counter that is first counts to its end before it saves or the other moves.
+TEST(PctChooser, DoesNotPreemptWithoutChangePoints) {
+  // The counter with the higher priority runs to completion before the other starts.
   SystemSpec spec;
   spec.names = letters(2);
   const auto counter = std::make_shared<Counter>(3, Times{}, Times{});
@@ -150,7 +150,7 @@ TEST(PctChooser, WithoutChangesTheThreadOfHighestPriorityRunsOnUntilItCannot) {
   }
 }
 
-TEST(PctChooser, ChangeOfPriorityInterruptsTheRunningThread) {
+TEST(PctChooser, ChangePointPreemptsRunningThread) {
   SystemSpec spec;
   spec.names = letters(2);
   const auto counter = std::make_shared<Counter>(10, Times{}, Times{});
@@ -168,7 +168,7 @@ TEST(PctChooser, ChangeOfPriorityInterruptsTheRunningThread) {
   EXPECT_GT(interrupted, 25u);
 }
 
-TEST(PctChooser, OptionsOutsideTheirRangesAreRefused) {
+TEST(PctChooser, RejectsOutOfRangeOptions) {
   EXPECT_THROW(PctChooser(1, {.depth = 0}), std::invalid_argument);
   EXPECT_THROW(PctChooser(1, {.steps_expected = 0}), std::invalid_argument);
   EXPECT_THROW(PctChooser(1, {.patience = 0}), std::invalid_argument);

@@ -1,5 +1,5 @@
-// Replay: the same sentences give the same run, and a sentence that is not possible is refused with
-// a list of what was. Runs of the other drivers are replayed to the state in which they ended.
+// Tests that replay reproduces runs, including those of the other drivers, and that it rejects a
+// disabled event with a list of the enabled ones.
 #include "sim/drive/replay.h"
 
 #include <gtest/gtest.h>
@@ -24,13 +24,13 @@ SystemSpec beaters_that_crash_and_lose_links() {
   crash.at_most = 2;
   FaultRule cut;
   cut.kind = FaultKind::cut;
-  cut.name = "cut";
+  cut.name = "partition";
   cut.pairs = {{id(0), id(1)}, {id(1), id(2)}};
   cut.at_most = 2;
   return beaters_spec({.faults = {crash, cut}});
 }
 
-TEST(Replay, TakesTheEventsThatTheSentencesName) {
+TEST(Replay, ExecutesListedEvents) {
   World world(make_system(ping_pong_spec()));
   const ReplayResult result =
       replay(world, {"A serves ball 3", "A -> B: ball 3", "B -> A: ball 3"});
@@ -40,7 +40,7 @@ TEST(Replay, TakesTheEventsThatTheSentencesName) {
   EXPECT_EQ(as<Player>(world, 0).returned(), 1u);
 }
 
-TEST(Replay, RefusesAnEventThatIsNotPossibleAndListsWhatWas) {
+TEST(Replay, RejectsDisabledEventAndListsAlternatives) {
   World world(make_system(ping_pong_spec()));
   const ReplayResult result = replay(world, {"A serves ball 3", "B -> A: ball 3"});
   ASSERT_TRUE(result.error);
@@ -48,12 +48,12 @@ TEST(Replay, RefusesAnEventThatIsNotPossibleAndListsWhatWas) {
   EXPECT_EQ(result.run.steps.size(), 1u);
   EXPECT_EQ(result.error->step, 1u);
   EXPECT_EQ(result.error->text(),
-            "event 2 is not possible: B -> A: ball 3\n"
-            "possible was there:\n"
+            "event 2 is not enabled: B -> A: ball 3\n"
+            "enabled event:\n"
             "  A -> B: ball 3\n");
 }
 
-TEST(Replay, ListsTenOfManyPossibleEventsInTheFixedOrder) {
+TEST(Replay, ListsFirstTenEnabledEvents) {
   World world(make_system(beaters_spec({.actors = 4})));
   const ReplayResult result = replay(world, {"n9 sends its heartbeat 0"});
   ASSERT_TRUE(result.error);
@@ -63,12 +63,12 @@ TEST(Replay, ListsTenOfManyPossibleEventsInTheFixedOrder) {
   EXPECT_NE(result.error->text().find("  and 2 more\n"), std::string::npos);
 }
 
-TEST(Replay, SaysWhenNothingWasPossible) {
+TEST(Replay, ReportsThatNoEventIsEnabled) {
   World world(make_system(ring_spec({.rounds = 0})));
   const ReplayResult result = replay(world, {"A passes the token"});
   ASSERT_TRUE(result.error);
   EXPECT_EQ(result.error->text(),
-            "event 1 is not possible: A passes the token\nnothing was possible there\n");
+            "event 1 is not enabled: A passes the token\nno event is enabled in this state\n");
 }
 
 TEST(Replay, StopsEarlyWhenTheConditionHolds) {
@@ -80,7 +80,7 @@ TEST(Replay, StopsEarlyWhenTheConditionHolds) {
   EXPECT_EQ(result.run.steps.size(), 1u);
 }
 
-TEST(Replay, OfATimedOrRandomRunEndsInTheSameState) {
+TEST(Replay, ReproducesFinalStateOfTimedAndRandomRuns) {
   const auto system = make_system(beaters_that_crash_and_lose_links());
   for (std::uint64_t seed = 0; seed < 20; ++seed) {
     World timed(system), random(system);
@@ -99,7 +99,7 @@ TEST(Replay, OfATimedOrRandomRunEndsInTheSameState) {
   }
 }
 
-TEST(Follow, TakesActionsAndGivesTheirSentences) {
+TEST(ExecuteActions, ReturnsLabelledEvents) {
   World world(make_system(ping_pong_spec()));
   const std::vector<Action> actions = {Action::make(ActionKind::step, 0, 0),
                                        Action::make(ActionKind::deliver, 0)};
@@ -109,7 +109,7 @@ TEST(Follow, TakesActionsAndGivesTheirSentences) {
   EXPECT_EQ(steps[1].event.sentence.text(), "A -> B: ball 3");
 }
 
-TEST(TraceEvents, HaveTimesOnlyIfAsked) {
+TEST(TraceEvents, IncludeTimesOnlyWithVirtualClock) {
   World world(make_system(ping_pong_spec({.serves = 1})));
   TimedOptions options;
   options.latency_min = options.latency_max = microseconds(200);

@@ -1,5 +1,5 @@
-// Faults in timed runs: planned and drawn ones, what they cancel and lose, and the mendings after
-// them. Nothing mends by itself unless a test is about that.
+// Tests planned and random faults in timed runs: cancelled timers, lost messages and recovery.
+// Automatic recovery is disabled unless a test needs it.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -15,7 +15,7 @@ namespace {
 
 using namespace toys;
 
-TEST(TimedFaults, CrashCancelsTheTimersAndARestartDrawsThemAnew) {
+TEST(TimedFaults, CrashCancelsTimersAndRestartRearmsThem) {
   TimedOptions options = fixed_latency(milliseconds(1));
   options.plan = {{Instant{50'000}, "A restarts"}, {Instant{20'000}, "A crashes"}};
   const RunResult result =
@@ -28,10 +28,10 @@ TEST(TimedFaults, CrashCancelsTheTimersAndARestartDrawsThemAnew) {
   EXPECT_TRUE(result.unused.empty());
 }
 
-TEST(TimedFaults, MessageSentAfterALossDoesNotArriveWhenTheLostOneWouldHave) {
+TEST(TimedFaults, DoesNotReuseArrivalTimeOfLostMessage) {
   TimedOptions options = fixed_latency(milliseconds(5));
   options.horizon = milliseconds(8);
-  options.plan = {{Instant{1500}, "the links between n0 and n1 are cut"},
+  options.plan = {{Instant{1500}, "the links between n0 and n1 are partitioned"},
                   {Instant{1600}, "the links between n0 and n1 heal"}};
   SystemSpec spec = beaters_spec({.actors = 2, .delay = {milliseconds(1), milliseconds(1)}});
   spec.faults = {cut_of_a_and_b()};
@@ -40,7 +40,7 @@ TEST(TimedFaults, MessageSentAfterALossDoesNotArriveWhenTheLostOneWouldHave) {
       result.steps.begin(), result.steps.end(),
       [](const RunStep& step) { return step.event.sentence.text() == "n0 -> n1: heartbeat"; });
   ASSERT_NE(arrival, result.steps.end());
-  // Sent at 1 ms and lost at 1.5 ms; the timers start anew at 1.6 ms, the next is sent at 2.6 ms.
+  // Sent at 1 ms and lost at 1.5 ms. Timers restart at 1.6 ms, so the next is sent at 2.6 ms.
   EXPECT_EQ(arrival->at, Instant{7600});
 }
 
@@ -54,8 +54,8 @@ TEST(TimedFaults, MessagesToAPausedActorWaitUntilItResumes) {
                    "+5.000ms A -> B: ball 1", "+5.200ms B -> A: ball 1"}));
 }
 
-// A process that is stopped does nothing, but its clock goes on.
-TEST(TimedFaults, CountdownsOfAPausedActorGoOn) {
+// A paused process takes no steps, but its clock keeps running.
+TEST(TimedFaults, TimersKeepRunningWhileActorIsPaused) {
   for (const std::uint64_t resumes : {4'000u, 50'000u}) {
     TimedOptions options = fixed_latency(milliseconds(1));
     options.horizon = milliseconds(55);
@@ -69,28 +69,28 @@ TEST(TimedFaults, CountdownsOfAPausedActorGoOn) {
   }
 }
 
-TEST(TimedFaults, CutLosesWhatIsInTheLinkAndTheNextMessageTakesItsOwnTime) {
+TEST(TimedFaults, PartitionDropsInFlightMessagesAndDelaysSends) {
   TimedOptions options = fixed_latency(microseconds(200));
-  options.plan = {{Instant{1100}, "the links between A and B are cut"}};
+  options.plan = {{Instant{1100}, "the links between A and B are partitioned"}};
   const RunResult lost = run(ping_pong_spec({.faults = {cut_of_a_and_b()}}), options);
   EXPECT_EQ(lines(lost),
-            (Lines{"+1.000ms A serves ball 3", "+1.100ms the links between A and B are cut"}));
+            (Lines{"+1.000ms A serves ball 3", "+1.100ms the links between A and B are partitioned"}));
   EXPECT_EQ(lost.stopped, StopReason::nothing_possible);
 
-  options.plan = {{Instant{500}, "the links between A and B are cut"},
+  options.plan = {{Instant{500}, "the links between A and B are partitioned"},
                   {Instant{900}, "the links between A and B heal"}};
   const RunResult healed =
       run(ping_pong_spec({.serves = 1, .faults = {cut_of_a_and_b()}}), options);
-  // Without a link the serve is not possible; its countdown starts when the link heals.
+  // The serve is disabled during the partition, so its timer starts when the partition heals.
   EXPECT_EQ(lines(healed),
-            (Lines{"+0.500ms the links between A and B are cut",
+            (Lines{"+0.500ms the links between A and B are partitioned",
                    "+0.900ms the links between A and B heal", "+1.900ms A serves ball 1",
                    "+2.100ms A -> B: ball 1", "+2.300ms B -> A: ball 1"}));
 }
 
-TEST(TimedFaults, WhatALinkRetransmitsArrivesOnceTheCutHasHealed) {
+TEST(TimedFaults, RetransmitsAfterPartitionHeals) {
   TimedOptions options = fixed_latency(microseconds(200));
-  options.plan = {{Instant{1100}, "the links between A and B are cut"},
+  options.plan = {{Instant{1100}, "the links between A and B are partitioned"},
                   {Instant{5000}, "the links between A and B heal"}};
   SystemSpec spec = ping_pong_spec({.faults = {cut_of_a_and_b()}});
   for (LinkSpec& link : spec.links) {
@@ -103,7 +103,7 @@ TEST(TimedFaults, WhatALinkRetransmitsArrivesOnceTheCutHasHealed) {
   EXPECT_EQ(all[3], "+5.000ms A -> B: ball 3");
 }
 
-TEST(TimedFaults, MendingThatSomebodyElseDidIsNotDueAnyMore) {
+TEST(TimedFaults, PlannedRecoveryCancelsAutomaticRecovery) {
   FaultRule crash = fault(FaultKind::crash, {id(0)});
   crash.at_most = 2;
   TimedOptions options = fixed_latency(milliseconds(1));
@@ -119,7 +119,7 @@ TEST(TimedFaults, MendingThatSomebodyElseDidIsNotDueAnyMore) {
                                   "+15.000ms A crashes", "+115.000ms A restarts"}));
 }
 
-TEST(TimedFaults, MendingComesAfterADrawnDelayUnlessTheOptionsForbidIt) {
+TEST(TimedFaults, RecoversAfterRandomDelay) {
   std::set<Instant> instants;
   for (std::uint64_t seed = 0; seed < 50; ++seed) {
     TimedOptions options = fixed_latency(microseconds(200));
@@ -127,7 +127,7 @@ TEST(TimedFaults, MendingComesAfterADrawnDelayUnlessTheOptionsForbidIt) {
     options.mend = true;
     options.mend_min = milliseconds(100);
     options.mend_max = milliseconds(300);
-    options.plan = {{Instant{500}, "the links between A and B are cut"}};
+    options.plan = {{Instant{500}, "the links between A and B are partitioned"}};
     const RunResult result = run(ping_pong_spec({.faults = {cut_of_a_and_b()}}), options);
     ASSERT_GE(result.steps.size(), 2u);
     EXPECT_EQ(result.steps[1].event.sentence.text(), "the links between A and B heal");
@@ -138,18 +138,18 @@ TEST(TimedFaults, MendingComesAfterADrawnDelayUnlessTheOptionsForbidIt) {
   EXPECT_GT(instants.size(), 40u);
 }
 
-TEST(TimedFaults, PlannedEventComesFirstAtItsInstantAndIsNamedIfItWasNotPossible) {
+TEST(TimedFaults, PlannedEventsWinTiesAndAreReportedIfSkipped) {
   TimedOptions options = fixed_latency(microseconds(200));
   options.plan = {{Instant{1200}, "B crashes"},
                   {Instant{1300}, "B crashes"},
-                  {Instant{1300}, "the moon falls down"}};
+                  {Instant{1300}, "no such event"}};
   const RunResult result =
       run(ping_pong_spec({.faults = {fault(FaultKind::crash, {id(1)})}}), options);
   EXPECT_EQ(lines(result), (Lines{"+1.000ms A serves ball 3", "+1.200ms B crashes"}));
-  EXPECT_EQ(result.unused, (Lines{"B crashes", "the moon falls down"}));
+  EXPECT_EQ(result.unused, (Lines{"B crashes", "no such event"}));
 }
 
-TEST(TimedFaults, PlannedStepStandsForTheOneWhoseTimerWasArmed) {
+TEST(TimedFaults, PlannedStepReplacesArmedTimer) {
   TimedOptions options = fixed_latency(microseconds(200));
   options.plan = {{Instant{300}, "A serves ball 1"}, {Instant{400}, "A -> B: ball 1"}};
   const RunResult result = run(ping_pong_spec({.serves = 1}), options);
@@ -157,20 +157,20 @@ TEST(TimedFaults, PlannedStepStandsForTheOneWhoseTimerWasArmed) {
                                   "+0.600ms B -> A: ball 1"}));
 }
 
-TEST(TimedFaults, LostReplyIsAskedForAgain) {
+TEST(TimedFaults, CallerRetriesAfterDroppedReply) {
   FaultRule rule = fault(FaultKind::lose_reply, {id(0)});
   TimedOptions options = fixed_latency(microseconds(200));
-  options.plan = {{Instant{3000}, "client asks (the reply is lost)"}};
+  options.plan = {{Instant{3000}, "client calls (the reply is lost)"}};
   World world(make_system(caller_spec({.faults = {rule}})));
   const RunResult result = run_timed(world, options);
-  EXPECT_EQ(lines(result), (Lines{"+3.000ms client asks (the reply is lost)",
-                                  "+8.000ms client asks", "+13.000ms client asks"}));
+  EXPECT_EQ(lines(result), (Lines{"+3.000ms client calls (the reply is lost)",
+                                  "+8.000ms client calls", "+13.000ms client calls"}));
   EXPECT_EQ(as<Caller>(world, 0).answers(), 2u);
   EXPECT_EQ(as<Caller>(world, 0).failures(), 1u);
   EXPECT_EQ(as<Server>(world, 1).served(), 3u);
 }
 
-TEST(TimedFaults, DrawnLossOfAReplyBefallsACall) {
+TEST(TimedFaults, RandomFaultsDropReplies) {
   FaultRule rule = fault(FaultKind::lose_reply, {id(0)});
   rule.at_most = 2;
   std::map<std::uint32_t, std::size_t> runs_by_losses;
@@ -189,7 +189,7 @@ TEST(TimedFaults, DrawnLossOfAReplyBefallsACall) {
   EXPECT_EQ(runs_by_losses.size(), 3u);
 }
 
-TEST(TimedFaults, DrawnFaultsKeepTheirBudgetAndTheirWindow) {
+TEST(TimedFaults, RandomFaultsRespectBudgetAndWindow) {
   FaultRule rule = fault(FaultKind::crash, {id(0)});
   rule.at_most = 2;
   rule.window = Window{id(0), 2, 3};
@@ -210,7 +210,7 @@ TEST(TimedFaults, DrawnFaultsKeepTheirBudgetAndTheirWindow) {
       value = as<Counter>(now, 0).value();
     };
     run_timed(world, options);
-    EXPECT_EQ(value, 5u);  // every crash was mended, and the count went on
+    EXPECT_EQ(value, 5u);  // The counter restarted after every crash and finished.
     ++runs_by_crashes[crashes];
   }
   EXPECT_GT(runs_by_crashes[0], 50u);
@@ -219,7 +219,7 @@ TEST(TimedFaults, DrawnFaultsKeepTheirBudgetAndTheirWindow) {
   EXPECT_EQ(runs_by_crashes.size(), 3u);
 }
 
-TEST(TimedFaults, DrawnFaultsComeEarlyAndLateAndBefallEveryTarget) {
+TEST(TimedFaults, RandomFaultsCoverAllTargetsAndTimeScales) {
   std::map<std::string, std::size_t> victims;
   std::size_t within_a_millisecond = 0, after_a_second = 0;
   for (std::uint64_t seed = 0; seed < 200; ++seed) {

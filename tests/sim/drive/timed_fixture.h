@@ -1,5 +1,4 @@
-// What the tests of the timed driver share: runs as lines of time and sentence, options in which
-// nothing is left to chance, and faults on the toys.
+// Helpers for the timed driver tests: run formatting, fixed-latency options and fault rules.
 #pragma once
 
 #include <memory>
@@ -15,7 +14,7 @@ namespace slotlab::sim::toys {
 
 using Lines = std::vector<std::string>;
 
-// "+1.200ms A -> B: ball 2"
+// Formats each event like "+1.200ms A -> B: ball 2".
 inline Lines lines(const RunResult& run) {
   Lines out;
   for (const RunStep& step : run.steps)
@@ -41,7 +40,7 @@ inline FaultRule fault(FaultKind kind, std::vector<ActorId> actors) {
 inline FaultRule cut_of_a_and_b() {
   FaultRule rule;
   rule.kind = FaultKind::cut;
-  rule.name = "cut";
+  rule.name = "partition";
   rule.pairs = {{id(0), id(1)}};
   return rule;
 }

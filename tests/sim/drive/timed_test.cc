@@ -1,5 +1,5 @@
-// Timed runs of systems whose every instant can be worked out by hand. Latencies are fixed unless a
-// test is about how they are drawn; faults have a file of their own.
+// Tests the timed driver on systems whose event times can be computed by hand. Latency is fixed
+// unless a test needs it to vary. Faults are covered in timed_faults_test.cc.
 #include "sim/drive/timed.h"
 
 #include <gtest/gtest.h>
@@ -17,7 +17,7 @@ namespace {
 
 using namespace toys;
 
-TEST(TimedDriver, EachEventHappensAtTheInstantWorkedOutByHand) {
+TEST(TimedDriver, EventsOccurAtExpectedTimes) {
   const RunResult result = run(ping_pong_spec({.serves = 2}), fixed_latency(microseconds(200)));
   EXPECT_EQ(lines(result), (Lines{"+1.000ms A serves ball 2", "+1.200ms A -> B: ball 2",
                                   "+1.400ms B -> A: ball 2", "+2.400ms A serves ball 1",
@@ -27,7 +27,7 @@ TEST(TimedDriver, EachEventHappensAtTheInstantWorkedOutByHand) {
   EXPECT_EQ(result.events, 6u);
 }
 
-TEST(TimedDriver, AtOneInstantDeliveriesComeBeforeStepsAndEqualsInOrderOfScheduling) {
+TEST(TimedDriver, BreaksTiesByKindThenSchedulingOrder) {
   TimedOptions options = fixed_latency(milliseconds(1));
   options.horizon = milliseconds(2);
   const RunResult result =
@@ -40,7 +40,7 @@ TEST(TimedDriver, AtOneInstantDeliveriesComeBeforeStepsAndEqualsInOrderOfSchedul
   EXPECT_EQ(result.end, Instant{2000});
 }
 
-TEST(TimedDriver, MessageIsNeitherFasterThanItsLatencyNorThanTheOneBeforeIt) {
+TEST(TimedDriver, DeliveryRespectsLatencyAndFifoOrder) {
   TimedOptions options;
   options.latency_min = microseconds(100);
   options.latency_max = milliseconds(5);
@@ -67,10 +67,10 @@ TEST(TimedDriver, MessageIsNeitherFasterThanItsLatencyNorThanTheOneBeforeIt) {
       before = arrivals[i];
     }
   }
-  EXPECT_GT(held_up, 10u);  // otherwise this test says nothing about FIFO
+  EXPECT_GT(held_up, 10u);  // Ensures that the test exercises FIFO order.
 }
 
-TEST(TimedDriver, StepWhoseLinkHasNoRoomIsDrawnAnewUntilItHas) {
+TEST(TimedDriver, RetriesStepWhileLinkIsFull) {
   TimedOptions options = fixed_latency(milliseconds(10));
   options.horizon = milliseconds(33);
   const RunResult result =
@@ -79,12 +79,12 @@ TEST(TimedDriver, StepWhoseLinkHasNoRoomIsDrawnAnewUntilItHas) {
   for (const RunStep& step : result.steps) {
     if (step.event.sentence.text() == "n0 sends its heartbeat 1") sends.push_back(step.at.us);
   }
-  // Sent at 1 ms, it is in the link until 11 ms; the attempts from 2 ms on wait 10 ms each, which
-  // is the least that a link of this latency needs to make room.
+  // The message sent at 1 ms fills the link until 11 ms. The attempt at 2 ms is retried after the
+  // minimum latency of 10 ms.
   EXPECT_EQ(sends, (std::vector<std::uint64_t>{1000, 12000, 23000}));
 }
 
-TEST(TimedDriver, RearmRestartsTheCountdownOfAStep) {
+TEST(TimedDriver, RearmRestartsStepTimer) {
   for (const bool rearms : {false, true}) {
     TimedOptions options = fixed_latency(milliseconds(1));
     options.horizon = milliseconds(210);
@@ -97,8 +97,8 @@ TEST(TimedDriver, RearmRestartsTheCountdownOfAStep) {
   }
 }
 
-TEST(TimedDriver, ARunInStretchesIsTheRunInOnePiece) {
-  // Each stretch is shorter than any timer: timers that began anew with each would never fire.
+TEST(TimedDriver, SlicedRunEqualsContinuousRun) {
+  // Each slice is shorter than any timer, so timers would never fire if run() restarted them.
   TimedOptions options = fixed_latency(milliseconds(1));
   options.horizon = milliseconds(300);
   const RunResult whole = run(beaters_spec({.actors = 3}), options);
@@ -113,27 +113,27 @@ TEST(TimedDriver, ARunInStretchesIsTheRunInOnePiece) {
   EXPECT_GT(pieces.size(), 10u);
 }
 
-TEST(TimedDriver, WhatTheCallerDoesBetweenStretchesCounts) {
+TEST(TimedDriver, AppliesCallerActionsBetweenSlices) {
   TimedOptions options = fixed_latency(milliseconds(1));
   World world(make_system(counter_spec({.faults = {fault(FaultKind::stop, {id(0)})}})));
   class TimedDriver driver(world, options);
   Lines seen = lines(driver.run(milliseconds(15), {}));
-  driver.take(*find_action(world, "A stops"));
+  driver.take(*find_action(world, "A aborts"));
   for (const std::string& line : lines(driver.run(milliseconds(100), {}))) seen.push_back(line);
   EXPECT_EQ(seen, (Lines{"+10.000ms A counts to 1", "+35.000ms A saves 1"}));
 }
 
-TEST(TimedDriver, StepThatIsNotOfferedAnyMoreIsCancelled) {
-  // The counter that stopped counts no further; what it counted it still saves.
+TEST(TimedDriver, CancelsTimerOfDisabledStep) {
+  // The counter no longer increments after the fault, but it still saves its value.
   TimedOptions options = fixed_latency(milliseconds(1));
-  options.plan = {{Instant{15'000}, "A stops"}};
+  options.plan = {{Instant{15'000}, "A aborts"}};
   const RunResult result =
       run(counter_spec({.faults = {fault(FaultKind::stop, {id(0)})}}), options);
   EXPECT_EQ(lines(result),
-            (Lines{"+10.000ms A counts to 1", "+15.000ms A stops", "+35.000ms A saves 1"}));
+            (Lines{"+10.000ms A counts to 1", "+15.000ms A aborts", "+35.000ms A saves 1"}));
 }
 
-TEST(TimedDriver, StepWhoseDelayRangeChangesIsDrawnAnew) {
+TEST(TimedDriver, RestartsTimerWhenDelayRangeChanges) {
   SystemSpec spec;
   spec.names = letters(2);
   spec.actors = {std::make_shared<Player>(id(1), 1, Times{milliseconds(5), milliseconds(5)}),
@@ -141,30 +141,30 @@ TEST(TimedDriver, StepWhoseDelayRangeChangesIsDrawnAnew) {
   spec.links = {{.from = id(0), .to = id(1)}};
   EXPECT_EQ(
       lines(run(spec, fixed_latency(milliseconds(1)))),
-      (Lines{"+5.000ms A serves ball 1", "+6.000ms A -> B: a message", "+16.000ms B leaves"}));
+      (Lines{"+5.000ms A serves ball 1", "+6.000ms A -> B: a message", "+16.000ms B fires"}));
 }
 
-TEST(TimedDriver, StepWhoseBudgetSomebodyElseSpentIsCancelled) {
+TEST(TimedDriver, CancelsStepWhenSharedBudgetIsExhausted) {
   SystemSpec spec;
   spec.names = letters(2);
   spec.actors = {std::make_shared<Guest>(seconds(1), seconds(1), std::uint8_t{0}),
                  std::make_shared<Guest>(seconds(2), seconds(2), std::uint8_t{0})};
   spec.step_budgets = {{.name = "seats", .at_most = 1}};
   const RunResult result = run(std::move(spec), fixed_latency(milliseconds(1)));
-  EXPECT_EQ(lines(result), Lines{"+1000.000ms A leaves"});
+  EXPECT_EQ(lines(result), Lines{"+1000.000ms A fires"});
   EXPECT_EQ(result.stopped, StopReason::nothing_possible);
 }
 
-TEST(TimedDriver, QuietOnceEveryHeartbeatHadItsTurnAndNothingChangedForTheLengthAskedFor) {
+TEST(TimedDriver, QuiescencePeriodStartsAfterAllFairTimersFire) {
   TimedOptions options = fixed_latency(milliseconds(1));
   options.quiet_for = seconds(1);
-  // All are heard at 101 ms, all heartbeats armed before that have been sent at 200 ms.
+  // The last state change is at 101 ms. All timers armed before then have fired by 200 ms.
   const RunResult result = run(beaters_spec(), options);
   EXPECT_EQ(result.stopped, StopReason::quiet);
   EXPECT_EQ(result.end, Instant{1'200'000});
 }
 
-TEST(TimedDriver, NotQuietWhileAPlannedEventOrAMendingIsDue) {
+TEST(TimedDriver, NotQuiescentWhilePlannedEventOrRecoveryIsPending) {
   TimedOptions options = fixed_latency(milliseconds(1));
   options.quiet_for = seconds(1);
   options.mend = true;
@@ -177,7 +177,7 @@ TEST(TimedDriver, NotQuietWhileAPlannedEventOrAMendingIsDue) {
   EXPECT_LE(result.end, Instant{8'300'000});
 }
 
-TEST(TimedDriver, NotQuietBeforeASlowButFairStepWasTaken) {
+TEST(TimedDriver, NotQuiescentBeforeSlowFairStep) {
   SystemSpec spec = counter_spec(
       {.count_max = 2, .count = {seconds(10), seconds(10)}, .save = {seconds(5), seconds(5)}});
   TimedOptions options;
@@ -188,16 +188,16 @@ TEST(TimedDriver, NotQuietBeforeASlowButFairStepWasTaken) {
   EXPECT_EQ(result.stopped, StopReason::nothing_possible);
 }
 
-TEST(TimedDriver, NotQuietBeyondTheHorizon) {
+TEST(TimedDriver, StopsAtHorizonBeforeQuiescence) {
   TimedOptions options = fixed_latency(milliseconds(1));
-  options.quiet_for = milliseconds(1050);  // it would be quiet at 1250 ms
+  options.quiet_for = milliseconds(1050);  // The run would be quiescent at 1250 ms.
   options.horizon = milliseconds(1220);
   const RunResult result = run(beaters_spec(), options);
   EXPECT_EQ(result.stopped, StopReason::horizon);
   EXPECT_EQ(result.end, Instant{1'220'000});
 }
 
-TEST(TimedDriver, AnotherLatencyLeavesTheDelaysOfStepsAsTheyWere) {
+TEST(TimedDriver, LatencyDoesNotAffectStepDelays) {
   const auto sends = [](Duration latency_max) {
     TimedOptions options;
     options.latency_min = microseconds(10);
@@ -222,7 +222,7 @@ SystemSpec faulty_beaters() {
       {.delay = {milliseconds(5), milliseconds(50)}, .faults = {crash, pause, cut_of_a_and_b()}});
 }
 
-TEST(TimedDriver, TwoRunsOfOneSeedAgreeStepByStep) {
+TEST(TimedDriver, SameSeedGivesSameRun) {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     TimedOptions options;
     options.seed = seed;
@@ -243,7 +243,7 @@ TEST(TimedDriver, TwoRunsOfOneSeedAgreeStepByStep) {
   }
 }
 
-TEST(TimedDriver, StepsThatAreNotKeptStillCountAndAreSeen) {
+TEST(TimedDriver, DiscardedStepsAreCountedAndObserved) {
   TimedOptions options;
   options.draw_faults = true;
   options.horizon = seconds(2);
@@ -258,7 +258,7 @@ TEST(TimedDriver, StepsThatAreNotKeptStillCountAndAreSeen) {
   EXPECT_EQ(seen, kept.steps.size());
 }
 
-TEST(TimedDriver, StopsAtTheNumberOfEventsOrWhenTheConditionHolds) {
+TEST(TimedDriver, StopsAtEventLimitOrStopCondition) {
   TimedOptions options;
   options.events_max = 4;
   const RunResult four = run(ping_pong_spec(), options);
@@ -271,7 +271,7 @@ TEST(TimedDriver, StopsAtTheNumberOfEventsOrWhenTheConditionHolds) {
   EXPECT_EQ(two.steps.size(), 6u);
 }
 
-TEST(TimedDriver, OptionsOutsideTheirRangesAreRefused) {
+TEST(TimedDriver, RejectsOutOfRangeOptions) {
   World world(make_system(ping_pong_spec()));
   TimedOptions latency, mending, span;
   latency.latency_min = latency.latency_max + microseconds(1);

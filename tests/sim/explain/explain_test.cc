@@ -1,5 +1,5 @@
-// Every sentence of an explanation against brute force: all complete runs of small graphs are
-// listed one by one, and what the explanation says is looked up in the list.
+// Checks every claim of an explanation against a brute-force enumeration of all complete runs of
+// small graphs.
 #include "sim/explain/explain.h"
 
 #include <gtest/gtest.h>
@@ -24,12 +24,12 @@ std::ostream& operator<<(std::ostream& out, const ListedEdge& edge) {
 
 namespace {
 
-// Edges whose sentences repeat, some of them faults.
+// A graph whose edges are labelled with letters. Labels repeat, and some of them are faults.
 class LetterSpace : public GraphSpace {
  public:
-  std::vector<std::uint8_t> letters;  // by edge
+  std::vector<std::uint8_t> letters;  // Indexed by edge.
   static constexpr std::size_t kSubjects = 4;
-  std::vector<std::array<std::uint8_t, kSubjects>> opinions;  // by node, by subject; 0: none
+  std::vector<std::array<std::uint8_t, kSubjects>> opinions;  // [node][subject]; 0: no fact.
   static constexpr std::uint8_t kFirstFault = 4;
 
   void expand(std::span<const std::uint32_t> state, const Fingerprint& fingerprint,
@@ -62,13 +62,14 @@ struct CompleteRun {
   bool bad = false;
 };
 
-// All complete runs of an acyclic graph. A run at rest may end there, or go on by a fault.
+// Enumerates the complete runs of an acyclic graph. In a quiescent state, a run may either end or
+// continue with a fault.
 class Lister {
  public:
   Lister(const EventGraph& graph, std::size_t property, Question question)
       : graph_(graph), property_(property), question_(question) {}
 
-  // None if there are more than `most`.
+  // Returns nullopt if there are more than `max_runs`.
   std::optional<std::vector<CompleteRun>> list(std::size_t most) {
     most_ = most;
     for (std::uint32_t s = 0; s < graph_.initial_count; ++s) visit(s);
@@ -134,7 +135,7 @@ bool begins_with(const CompleteRun& run, const std::vector<std::uint32_t>& edges
                     run.edges.begin());
 }
 
-// One thing that the explanation says and the list denies; empty if there is none.
+// Describes the first claim of the explanation that the runs refute, or returns an empty string.
 std::string contradiction(const EventGraph& graph, const Explanation& why,
                           const std::vector<CompleteRun>& runs) {
   for (const FaultCase& one : why.cases) {
@@ -145,9 +146,9 @@ std::string contradiction(const EventGraph& graph, const Explanation& why,
       const bool said = all_true(one.orderings, run);
       if (run.bad && !said) return "a violating run without the necessary orderings";
       if (one.exact && said && !run.bad) return "a safe run with the deciding orderings";
-      if (run.bad && !all_true(one.around, run)) return "a violating run, otherwise around";
+      if (run.bad && !all_true(one.around, run)) return "a violating run outside the fault window";
       for (const Ordering& each : one.single) {
-        if (is_true(each, run) != run.bad) return "a single ordering that does not decide";
+        if (is_true(each, run) != run.bad) return "a decisive ordering misclassifies a run";
       }
     }
     if (!some_bad) return "a set of faults without a violating run";
@@ -156,13 +157,13 @@ std::string contradiction(const EventGraph& graph, const Explanation& why,
   bool safe_extension_before = why.no_return == 0;
   for (const CompleteRun& run : runs) {
     if (why.exact.value_or(false)) {
-      const bool said = std::any_of(why.cases.begin(), why.cases.end(), [&](const auto& one) {
+      const bool said = std::any_of(why.cases.begin(), why.cases.end(), [&](const FaultCase& one) {
         return all_true(one.orderings, run) && all_true(one.around, run);
       });
-      const bool shorter = std::any_of(why.cases.begin(), why.cases.end(), [&](const auto& one) {
+      const bool shorter = std::any_of(why.cases.begin(), why.cases.end(), [&](const FaultCase& one) {
         return all_true(one.orderings, run);
       });
-      if (said != run.bad && shorter != run.bad) return "together the cases are not exact";
+      if (said != run.bad && shorter != run.bad) return "the combined cases are not exact";
     }
     if (run.bad) {
       for (const Label label : why.unavoidable) {
@@ -183,7 +184,7 @@ std::string contradiction(const EventGraph& graph, const Explanation& why,
     const auto same = [&](const CompleteRun& run) { return run.edges == *why.safe_run; };
     const auto at = std::find_if(runs.begin(), runs.end(), same);
     if (at == runs.end() || at->bad) return "the nearest safe run is not a safe complete run";
-    if (!begins_with(*at, why.run, why.no_return - 1)) return "it differs too early";
+    if (!begins_with(*at, why.run, why.no_return - 1)) return "the safe run diverges too early";
   }
   return "";
 }
@@ -216,7 +217,7 @@ LetterSpace random_space() {
   return space;
 }
 
-RC_GTEST_PROP(Explain, EverySentenceIsTrueOfAllRuns, (bool for_good)) {
+RC_GTEST_PROP(Explain, MatchesBruteForce, (bool for_good)) {
   LetterSpace space = random_space();
   const EventGraph graph = graph_of(space);
   const Question question = for_good ? Question::for_good : Question::at_any_moment;
@@ -231,7 +232,8 @@ RC_GTEST_PROP(Explain, EverySentenceIsTrueOfAllRuns, (bool for_good)) {
   RC_ASSERT(contradiction(graph, *why, *runs) == std::string());
 }
 
-// The smallest sets of subjects on which no harmless place of the event agrees with this one.
+// Finds the smallest sets of subjects that distinguish `from` from every state in which the same
+// event is safe.
 std::set<std::set<std::string>> reasons_by_trying(const LetterSpace& space, const EventGraph& graph,
                                                   const Outcome& outcome, std::uint32_t from,
                                                   std::uint32_t edge) {
@@ -264,7 +266,7 @@ std::set<std::set<std::string>> reasons_by_trying(const LetterSpace& space, cons
   return found;
 }
 
-RC_GTEST_PROP(Reasons, AreTheSmallestSetsThatTellThePlacesApart, ()) {
+RC_GTEST_PROP(Reasons, AreSmallestDistinguishingSets, ()) {
   LetterSpace space = random_space();
   const auto opinion = rc::gen::inRange<std::uint8_t>(0, 3);
   space.opinions.resize(10);
@@ -291,7 +293,7 @@ RC_GTEST_PROP(Reasons, AreTheSmallestSetsThatTellThePlacesApart, ()) {
 
 class OnTextbook : public testing::TestWithParam<std::string> {};
 
-TEST_P(OnTextbook, EverySentenceIsTrueOfAllRuns) {
+TEST_P(OnTextbook, MatchesBruteForce) {
   const auto space = textbook::make_textbook_space(GetParam(), true);
   const EventGraph graph = graph_of(*space);
   const Question question = question_of(graph, 0, Modality::always);

@@ -1,5 +1,5 @@
-// What shrink promises, over runs of drawn systems: still violating, never larger, the same each
-// time, and nothing left that could be left out alone.
+// Checks the guarantees of shrink() on random scenarios: the result is still a counterexample, is
+// no larger than the input, is deterministic, and has no single removable event.
 #include "sim/explain/shrink.h"
 
 #include <gtest/gtest.h>
@@ -8,17 +8,17 @@
 #include "models/scenario/build.h"
 #include "models/scenario/load.h"
 #include "sim/behaviour/system_space.h"
-#include "sim/drive/hunt.h"
+#include "sim/drive/random_search.h"
 #include "sim/search/run_path.h"
-#include "tests/fuzz/drawn_scenarios.h"
+#include "tests/fuzz/random_scenarios.h"
 
 namespace slotlab::sim {
 namespace {
 
-RC_GTEST_PROP(Shrink, GivesASmallerRunThatViolatesTheSame, ()) {
-  const std::string text = laws::drawn_scenario();
+RC_GTEST_PROP(Shrink, ProducesLocallyMinimalCounterexample, ()) {
+  const std::string text = generators::drawn_scenario();
   RC_LOG() << text;
-  const scenario::Built built = scenario::build(scenario::load_text(text, "drawn"));
+  const scenario::Built built = scenario::build(scenario::load_text(text, "random"));
   HuntOptions hunt{.seed = *rc::gen::arbitrary<std::uint64_t>(), .events_max = 80};
   hunt.choice = *rc::gen::element(Choice::uniform, Choice::pct);
   hunt.violated = [&](const World& world) { return !built.properties[0].holds(world); };
@@ -42,13 +42,13 @@ RC_GTEST_PROP(Shrink, GivesASmallerRunThatViolatesTheSame, ()) {
     try {
       part = violating_part(space, without, 0);
     } catch (const std::invalid_argument&) {
-      continue;  // what follows needs the event
+      continue;  // A later event depends on the removed one.
     }
     RC_ASSERT(!part);
   }
 }
 
-TEST(Shrink, KeepsALassoALasso) {
+TEST(Shrink, PreservesLasso) {
   const scenario::Built built = scenario::build(
       scenario::load_file(std::string(SLOTLAB_SOURCE_DIR) + "/scenarios/manual/wrong-order.yaml"));
   const SystemSpace space(built.system, built.properties);

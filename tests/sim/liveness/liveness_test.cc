@@ -1,5 +1,5 @@
-// What happens in the long run, on graphs small enough to see by eye. Most graphs are used twice,
-// so that the one thing that matters (a loop, a fairness class, an exit) is the only difference.
+// Tests liveness checking on graphs small enough to verify by hand. Most graphs come in pairs that
+// differ in a single loop, fairness class or exit edge.
 #include "sim/liveness/liveness.h"
 
 #include <gtest/gtest.h>
@@ -23,7 +23,7 @@ std::vector<std::uint32_t> nodes_along(const Space& space, const Run& run) {
 PropertyResult settles(std::vector<ListedEdge> edges, std::vector<std::uint32_t> holds_in) {
   GraphSpace space;
   space.edges = std::move(edges);
-  space.properties = {{.name = "settles",
+  space.properties = {{.name = "converges",
                        .modality = Modality::eventually_always,
                        .holds_in = std::move(holds_in),
                        .then_in = {}}};
@@ -41,11 +41,11 @@ PropertyResult leads_to(std::vector<ListedEdge> edges, std::vector<std::uint32_t
   return explore(space, {}).properties[0];
 }
 
-TEST(EventuallyAlways, HoldsWhenTheOnlyEndHolds) {
+TEST(EventuallyAlways, HoldsIfTerminalStateSatisfiesP) {
   EXPECT_EQ(settles({{0, 1}, {1, 2}}, {2}).verdict, Verdict::holds);
 }
 
-TEST(EventuallyAlways, IsViolatedByAnEndThatDoesNotHold) {
+TEST(EventuallyAlways, IsViolatedByTerminalStateWithoutP) {
   const PropertyResult result = settles({{0, 1}, {1, 2}, {1, 3}}, {2});
   EXPECT_EQ(result.verdict, Verdict::violated);
   EXPECT_EQ(result.states, 1u);
@@ -56,11 +56,11 @@ TEST(EventuallyAlways, IsViolatedByAnEndThatDoesNotHold) {
   EXPECT_EQ(result.explanation, "at node 3");
 }
 
-TEST(EventuallyAlways, PassingThroughAStateWithoutLoopDoesNotCount) {
+TEST(EventuallyAlways, IgnoresTransientStates) {
   EXPECT_EQ(settles({{0, 1, kA}, {1, 2, kA}}, {2}).verdict, Verdict::holds);
 }
 
-TEST(EventuallyAlways, ASelfLoopIsACycle) {
+TEST(EventuallyAlways, TreatsSelfLoopAsCycle) {
   const PropertyResult result = settles({{0, 1}, {1, 1}, {1, 2}}, {0, 2});
   EXPECT_EQ(result.verdict, Verdict::violated);
   ASSERT_TRUE(result.run);
@@ -68,38 +68,38 @@ TEST(EventuallyAlways, ASelfLoopIsACycle) {
   EXPECT_EQ(result.run->cycle_start, 1u);
 }
 
-TEST(EventuallyAlways, FairnessForcesTheWayOutOfASelfLoop) {
+TEST(EventuallyAlways, FairnessForcesExitFromSelfLoop) {
   EXPECT_EQ(settles({{0, 1}, {1, 1, kA}, {1, 2, kB}}, {0, 2}).verdict, Verdict::holds);
 }
 
-TEST(EventuallyAlways, AnExitOfTheClassThatTheLoopTakesIsNotForced) {
+TEST(EventuallyAlways, DoesNotForceExitInSameClassAsLoop) {
   EXPECT_EQ(settles({{0, 1}, {1, 1, kA}, {1, 2, kA}}, {0, 2}).verdict, Verdict::violated);
 }
 
-TEST(EventuallyAlways, WeakFairnessDoesNotForceAnExitThatIsNotAlwaysPossible) {
-  // Between 1 and 2 for ever: class B is possible at 1 only.
+TEST(EventuallyAlways, DoesNotForceIntermittentlyEnabledExit) {
+  // The cycle between 1 and 2 is fair, because class B is enabled only in 1.
   const PropertyResult result = settles({{0, 1}, {1, 2, kA}, {2, 1, kA}, {1, 3, kB}}, {0, 2, 3});
   EXPECT_EQ(result.verdict, Verdict::violated);
   EXPECT_EQ(result.states, 1u);
-  // Possible at both, it is forced.
+  // If B is enabled in both states, fairness forces the exit.
   EXPECT_EQ(settles({{0, 1}, {1, 2, kA}, {2, 1, kA}, {1, 3, kB}, {2, 3, kB}}, {0, 2, 3}).verdict,
             Verdict::holds);
 }
 
-TEST(EventuallyAlways, AStateThatIsPassedThroughDoesNotCountForTheComponentJudgedAfterIt) {
+TEST(EventuallyAlways, TransientStateDoesNotAffectNextComponent) {
   EXPECT_EQ(settles({{0, 0, kB}, {0, 1, kA}, {1, 2, kA}}, {2}).verdict, Verdict::holds);
 }
 
-TEST(EventuallyAlways, TheCyclePaysEveryClassAndVisitsAStateThatFails) {
+TEST(EventuallyAlways, LassoCycleVisitsViolatingState) {
   GraphSpace space;
-  // A ring 1 2 3 4 with a class of its own on each edge, and a short cut back from 2 to 1.
+  // A ring 1 2 3 4 with a distinct class on each edge, and a shortcut from 2 back to 1.
   space.edges = {{0, 1},
                  {1, 2, 0},
                  {2, 3, 1},
                  {3, 4, 2},
                  {4, 1, 3},
                  {2, 1, 4},
-                 // Each class is possible everywhere, by loops, so that all must be taken.
+                 // Self-loops enable class 0 in every state of the ring, and class 1 in two.
                  {1, 1, 1},
                  {2, 2, 0},
                  {3, 3, 0},
@@ -117,27 +117,27 @@ TEST(EventuallyAlways, TheCyclePaysEveryClassAndVisitsAStateThatFails) {
   EXPECT_NE(std::find(nodes.begin() + 1, nodes.end(), 3u), nodes.end());
 }
 
-TEST(EventuallyAlways, ACycleInsideWhatHoldsIsNoViolation) {
+TEST(EventuallyAlways, HoldsIfWholeCycleSatisfiesP) {
   EXPECT_EQ(settles({{0, 1}, {1, 2}, {2, 1}}, {1, 2}).verdict, Verdict::holds);
 }
 
-TEST(LeadsTo, HoldsWhenEveryWayMeetsQ) {
+TEST(LeadsTo, HoldsIfEveryPathReachesQ) {
   EXPECT_EQ(leads_to({{0, 1}, {1, 2}, {1, 3}, {2, 4}, {3, 4}}, {1}, {4}).verdict, Verdict::holds);
 }
 
-TEST(LeadsTo, HoldsWhenPNeverHappens) {
+TEST(LeadsTo, HoldsVacuouslyIfPIsUnreachable) {
   const PropertyResult result = leads_to({{0, 1}, {1, 1}}, {7}, {8});
   EXPECT_EQ(result.verdict, Verdict::holds);
-  EXPECT_EQ(result.explanation, "but what should lead to it is never reached");
+  EXPECT_EQ(result.explanation, "vacuously: its premise is never reached");
 }
 
-TEST(LeadsTo, HoldsAtOnceWherePAndQHoldTogether) {
+TEST(LeadsTo, HoldsIfPAndQHoldInSameState) {
   const PropertyResult result = leads_to({{0, 1}, {1, 2}}, {1}, {1});
   EXPECT_EQ(result.verdict, Verdict::holds);
   EXPECT_EQ(result.explanation, "");
 }
 
-TEST(LeadsTo, IsViolatedByAnEndBeforeQ) {
+TEST(LeadsTo, IsViolatedByTerminalStateBeforeQ) {
   const PropertyResult result = leads_to({{0, 1}, {1, 2}, {1, 3}}, {1}, {2});
   EXPECT_EQ(result.verdict, Verdict::violated);
   EXPECT_EQ(result.states, 1u);
@@ -157,13 +157,13 @@ TEST(LeadsTo, FairnessForcesQ) {
   EXPECT_EQ(leads_to({{0, 1}, {1, 2}, {2, 2, kA}, {2, 3, kB}}, {1}, {3}).verdict, Verdict::holds);
 }
 
-TEST(LeadsTo, ALoopThroughQIsNoViolationButLeavesPToBeAnsweredAgain) {
+TEST(LeadsTo, IsViolatedOnlyByCyclesThatAvoidQ) {
   EXPECT_EQ(leads_to({{0, 1}, {1, 2}, {2, 0}}, {0}, {2}).verdict, Verdict::holds);
   EXPECT_EQ(leads_to({{0, 1}, {1, 2}, {2, 0}, {1, 1}}, {0}, {2}).verdict, Verdict::violated);
 }
 
-TEST(LeadsTo, PossibleIsJudgedByWhatLeadsToQToo) {
-  // At 1 and 2 class B leads to Q; a run between them that never takes it is not fair.
+TEST(LeadsTo, CountsEdgesIntoQAsEnabled) {
+  // Class B is enabled in 1 and 2 and leads to Q, so cycling between them forever is unfair.
   const std::vector<ListedEdge> edges = {{0, 1}, {1, 2, kA}, {2, 1, kA}, {1, 3, kB}, {2, 3, kB}};
   EXPECT_EQ(leads_to(edges, {0}, {3}).verdict, Verdict::holds);
   auto once = edges;
@@ -171,10 +171,10 @@ TEST(LeadsTo, PossibleIsJudgedByWhatLeadsToQToo) {
   EXPECT_EQ(leads_to(once, {0}, {3}).verdict, Verdict::violated);
 }
 
-TEST(LongRun, AGraphThatDoesNotFitIsInconclusive) {
+TEST(Liveness, ReportsGraphExceedingMemoryBudget) {
   GraphSpace space;
   for (std::uint32_t i = 0; i < 2000; ++i) space.edges.push_back({i, i + 1});
-  space.properties = {{.name = "settles",
+  space.properties = {{.name = "converges",
                        .modality = Modality::eventually_always,
                        .holds_in = {2000},
                        .then_in = {}}};
@@ -182,7 +182,7 @@ TEST(LongRun, AGraphThatDoesNotFitIsInconclusive) {
   EXPECT_EQ(whole.properties[0].verdict, Verdict::holds);
   StateGraph graph;
   EXPECT_EQ(build_state_graph(space, {.memory_max_bytes = 20'000}, graph),
-            "its graph does not fit the memory budget");
+            "the state graph exceeds the memory budget");
 }
 
 }  // namespace

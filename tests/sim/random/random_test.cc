@@ -1,4 +1,4 @@
-// The generator's numbers are part of every recorded run: these tests pin them.
+// Pins the generator's output, because every seeded run depends on it.
 #include "sim/random/random.h"
 
 #include <gtest/gtest.h>
@@ -15,7 +15,7 @@ namespace {
 
 using Numbers = std::vector<std::uint64_t>;
 
-TEST(Xoshiro256, GivesTheOutputsOfTheReferenceImplementation) {
+TEST(Xoshiro256, MatchesReferenceImplementation) {
   Xoshiro256 engine{{1, 2, 3, 4}};
   Numbers outputs;
   for (int i = 0; i < 6; ++i) outputs.push_back(engine());
@@ -23,7 +23,7 @@ TEST(Xoshiro256, GivesTheOutputsOfTheReferenceImplementation) {
                               607988272756665600}));
 }
 
-TEST(Splitmix64, GivesTheOutputsOfTheReferenceImplementation) {
+TEST(Splitmix64, MatchesReferenceImplementation) {
   std::uint64_t state = 1234567;
   Numbers outputs;
   for (int i = 0; i < 5; ++i) outputs.push_back(splitmix64(state));
@@ -31,7 +31,7 @@ TEST(Splitmix64, GivesTheOutputsOfTheReferenceImplementation) {
                               4593380528125082431u, 16408922859458223821u}));
 }
 
-TEST(Random, FirstDrawsOfASeedNeverChange) {
+TEST(Random, SeedProducesPinnedValues) {
   Random random(1);
   Numbers bits, below, between;
   for (int i = 0; i < 3; ++i) bits.push_back(random.bits());
@@ -42,14 +42,14 @@ TEST(Random, FirstDrawsOfASeedNeverChange) {
   EXPECT_EQ(between, (Numbers{1923, 1879, 1405, 1280}));
 }
 
-TEST(Random, FirstDrawsOfAStreamNeverChange) {
+TEST(Random, NamedStreamProducesPinnedValues) {
   Random latency = Random(1).stream("latency");
   Numbers bits;
   for (int i = 0; i < 3; ++i) bits.push_back(latency.bits());
   EXPECT_EQ(bits, (Numbers{5344789706455059161u, 4566501021419299368u, 6510215526151756229u}));
 }
 
-TEST(Random, StreamDependsOnSeedAndNameButNotOnEarlierDraws) {
+TEST(Random, StreamDependsOnlyOnSeedAndName) {
   Random fresh(7), used(7);
   for (int i = 0; i < 100; ++i) used.bits();
   EXPECT_EQ(fresh.stream("faults").bits(), used.stream("faults").bits());
@@ -58,7 +58,7 @@ TEST(Random, StreamDependsOnSeedAndNameButNotOnEarlierDraws) {
   EXPECT_NE(fresh.stream("ab").stream("c").bits(), fresh.stream("a").stream("bc").bits());
 }
 
-TEST(Random, NamesThatLookAlikeGiveDifferentStreams) {
+TEST(Random, SimilarNamesGiveDifferentStreams) {
   std::set<std::uint64_t> first;
   for (const char* name : {"", "a", "aa", "aaa", "b", "ab", "ba", "a b", "1", "01", "10"}) {
     first.insert(Random(0).stream(name).bits());
@@ -66,7 +66,7 @@ TEST(Random, NamesThatLookAlikeGiveDifferentStreams) {
   EXPECT_EQ(first.size(), 11u);
 }
 
-TEST(Random, BelowCoversItsRangeEvenly) {
+TEST(Random, BelowIsUniform) {
   Random random(3);
   std::array<int, 6> count{};
   for (int i = 0; i < 60'000; ++i) ++count[random.below(6)];
@@ -76,7 +76,7 @@ TEST(Random, BelowCoversItsRangeEvenly) {
   }
 }
 
-TEST(Random, BetweenIncludesBothEndsAndTheWholeRange) {
+TEST(Random, BetweenCoversInclusiveRange) {
   Random random(4);
   std::set<std::uint64_t> seen;
   for (int i = 0; i < 200; ++i) seen.insert(random.between(5, 7));
@@ -87,7 +87,7 @@ TEST(Random, BetweenIncludesBothEndsAndTheWholeRange) {
   EXPECT_EQ(high_bits, UINT64_MAX);
 }
 
-TEST(Random, ChanceHoldsItsRatio) {
+TEST(Random, BernoulliMatchesProbability) {
   Random random(5);
   int hits = 0;
   for (int i = 0; i < 30'000; ++i) hits += random.chance(1, 3) ? 1 : 0;
@@ -99,7 +99,7 @@ TEST(Random, ChanceHoldsItsRatio) {
   }
 }
 
-TEST(Random, ImpossibleRangesAreAsserts) {
+TEST(Random, AssertsOnInvalidRange) {
   Random random(6);
   EXPECT_THROW(random.below(0), InternalError);
   EXPECT_THROW(random.between(2, 1), InternalError);
@@ -107,7 +107,7 @@ TEST(Random, ImpossibleRangesAreAsserts) {
   EXPECT_THROW(random.chance(4, 3), InternalError);
 }
 
-RC_GTEST_PROP(Random, DrawsStayWithinTheirRange,
+RC_GTEST_PROP(Random, SamplesStayInRange,
               (std::uint64_t seed, std::uint64_t a, std::uint64_t b)) {
   Random random(seed);
   const std::uint64_t low = std::min(a, b), high = std::max(a, b);

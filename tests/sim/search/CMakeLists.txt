@@ -1,4 +1,4 @@
-# The search: its parts, searches against known answers, and the textbook models.
+# Tests of the search's data structures, of searches with known results, and of the textbook models.
 slotlab_test(sim_search_test
   SOURCES
     explorer_test.cc
@@ -7,7 +7,7 @@ slotlab_test(sim_search_test
     packed_states_test.cc
     peterson_test.cc
     random_graphs_test.cc
-    ranks_test.cc
+    distributed_search_test.cc
     textbook_test.cc
     two_phase_commit_test.cc
   LINKS slotlab_textbook

@@ -1,5 +1,5 @@
-// The search against graphs whose every count was made by hand: states, transitions, depth, the
-// verdicts of always and sometimes, and what each bound does to them.
+// Tests the search on hand-counted graphs: states, transitions, depth, the verdicts of always and
+// sometimes properties, and the effect of each limit.
 #include "sim/explorer.h"
 
 #include <gtest/gtest.h>
@@ -12,7 +12,7 @@
 namespace slotlab::sim {
 namespace {
 
-// 0 -> 1 -> 3 -> 4, 0 -> 2 -> 3, a loop at 2, and 5, which nothing leads to.
+// 0 -> 1 -> 3 -> 4 and 0 -> 2 -> 3, with a self-loop at 2. Node 5 is unreachable.
 GraphSpace diamond() {
   GraphSpace space;
   space.edges = {{0, 1}, {0, 2}, {1, 3}, {2, 3}, {2, 2}, {3, 4}, {5, 0}};
@@ -38,7 +38,7 @@ TEST(Explorer, CountsStatesTransitionsAndDepth) {
   EXPECT_TRUE(result.complete);
   EXPECT_EQ(result.stopped_by, "");
   EXPECT_EQ(result.states, 5u);
-  EXPECT_EQ(result.transitions, 6u);  // the self-loop is one of them, the edge from 5 is not
+  EXPECT_EQ(result.transitions, 6u);  // includes the self-loop but not the edge from 5
   EXPECT_EQ(result.depth, 3u);
   EXPECT_EQ(result.rounds, 1u);
   ASSERT_EQ(result.bounds.size(), 1u);
@@ -73,7 +73,7 @@ TEST(Explorer, AlwaysHoldsWhenNoReachableStateViolatesIt) {
   EXPECT_FALSE(property.run);
 }
 
-TEST(Explorer, AlwaysIsViolatedByAShortestRun) {
+TEST(Explorer, ReportsShortestCounterexample) {
   GraphSpace space = diamond();
   space.properties = {{.name = "neither 3 nor 4", .holds_in = {0, 1, 2}, .then_in = {}}};
   const PropertyResult property = explore(space, {}).properties[0];
@@ -86,7 +86,7 @@ TEST(Explorer, AlwaysIsViolatedByAShortestRun) {
   EXPECT_EQ(property.explanation, "at node 3");
 }
 
-TEST(Explorer, AViolatedInitialStateHasAnEmptyRun) {
+TEST(Explorer, ReportsEmptyRunForViolatingInitialState) {
   GraphSpace space = diamond();
   space.properties = {{.name = "never", .holds_in = {}, .then_in = {}}};
   const PropertyResult property = explore(space, {}).properties[0];
@@ -95,7 +95,7 @@ TEST(Explorer, AViolatedInitialStateHasAnEmptyRun) {
   EXPECT_EQ(property.run, sim::Run{});
 }
 
-TEST(Explorer, OfParallelActionsTheFirstIsReported) {
+TEST(Explorer, ReportsFirstOfParallelActions) {
   GraphSpace space;
   space.edges = {{0, 0}, {0, 1}, {0, 1}};
   space.properties = {{.name = "not 1", .holds_in = {0}, .then_in = {}}};
@@ -121,7 +121,7 @@ TEST(Explorer, DepthBoundMakesVerdictsInconclusive) {
       {.name = "not 7", .holds_in = {0, 1, 2, 3, 4, 5, 6, 8, 9, 10}, .then_in = {}},
       {.name = "at 9", .modality = Modality::sometimes, .holds_in = {9}, .then_in = {}},
       {.name = "at 2", .modality = Modality::sometimes, .holds_in = {2}, .then_in = {}},
-      {.name = "settles",
+      {.name = "converges",
        .modality = Modality::eventually_always,
        .holds_in = {10},
        .then_in = {}}};
@@ -138,7 +138,7 @@ TEST(Explorer, DepthBoundMakesVerdictsInconclusive) {
   EXPECT_EQ(result.properties[3].verdict, Verdict::inconclusive);
 }
 
-TEST(Explorer, AViolationFoundWithinABoundIsAViolation) {
+TEST(Explorer, ReportsViolationFromIncompleteSearch) {
   GraphSpace space = chain(10);
   space.properties = {{.name = "not 3", .holds_in = {0, 1, 2}, .then_in = {}}};
   const ExploreResult result = explore(space, {.depth_max = 3});
@@ -147,7 +147,7 @@ TEST(Explorer, AViolationFoundWithinABoundIsAViolation) {
   EXPECT_EQ(result.properties[0].depth, 3u);
 }
 
-TEST(Explorer, BoundThatIsNotMetDoesNotMatter) {
+TEST(Explorer, CompletesIfNoLimitIsReached) {
   GraphSpace space = diamond();
   EXPECT_TRUE(explore(space, {.depth_max = 4}).complete);
   EXPECT_TRUE(explore(space, {.states_max = 6}).complete);
@@ -155,7 +155,7 @@ TEST(Explorer, BoundThatIsNotMetDoesNotMatter) {
   EXPECT_TRUE(explore(space, {.budget = {.seconds_max = 600}}).complete);
 }
 
-TEST(Explorer, StatesBoundEndsTheSearch) {
+TEST(Explorer, StopsAtStateLimit) {
   GraphSpace space = chain(50);
   space.properties = {{.name = "not 50", .holds_in = {}, .then_in = {}}};
   space.properties[0].holds_in.resize(50);
@@ -167,7 +167,7 @@ TEST(Explorer, StatesBoundEndsTheSearch) {
   EXPECT_EQ(result.properties[0].verdict, Verdict::inconclusive);
 }
 
-TEST(Explorer, MemoryBudgetEndsTheSearch) {
+TEST(Explorer, StopsAtMemoryBudget) {
   GraphSpace space = chain(50);
   const ExploreResult result = explore(space, {.budget = {.memory_max_bytes = 1000}});
   EXPECT_FALSE(result.complete);
@@ -175,14 +175,14 @@ TEST(Explorer, MemoryBudgetEndsTheSearch) {
   EXPECT_LT(result.states, 51u);
 }
 
-TEST(Explorer, TimeBudgetEndsTheSearch) {
+TEST(Explorer, StopsAtTimeBudget) {
   GraphSpace space = chain(50);
   const ExploreResult result = explore(space, {.budget = {.seconds_max = 1e-9}});
   EXPECT_FALSE(result.complete);
   EXPECT_EQ(result.stopped_by, "time");
 }
 
-TEST(Explorer, InterruptEndsTheSearchAndKeepsWhatIsKnown) {
+TEST(Explorer, KeepsPartialResultsOnInterrupt) {
   GraphSpace space = chain(50);
   space.properties = {{.name = "not 0", .holds_in = {}, .then_in = {}}};
   const std::atomic<bool> interrupt = true;
@@ -203,7 +203,7 @@ TEST(Explorer, StopsWhenDecidedAtTheEndOfALevel) {
   EXPECT_EQ(early.depth, 5u);
   EXPECT_EQ(early.properties[0].verdict, Verdict::violated);
   EXPECT_EQ(early.properties[1].verdict, Verdict::holds);
-  space.properties.push_back({.name = "settles",
+  space.properties.push_back({.name = "converges",
                               .modality = Modality::eventually_always,
                               .holds_in = {50},
                               .then_in = {}});
@@ -212,19 +212,19 @@ TEST(Explorer, StopsWhenDecidedAtTheEndOfALevel) {
   EXPECT_EQ(whole.properties[2].verdict, Verdict::holds);
 }
 
-TEST(Explorer, LeavesOutTheLongRunWhenAsked) {
+TEST(Explorer, SkipsLivenessOnRequest) {
   GraphSpace space = chain(50);
   space.properties = {
-      {.name = "settles", .modality = Modality::eventually_always, .holds_in = {50}, .then_in = {}},
+      {.name = "converges", .modality = Modality::eventually_always, .holds_in = {50}, .then_in = {}},
       {.name = "at 5", .modality = Modality::sometimes, .holds_in = {5}, .then_in = {}}};
   const ExploreResult result = explore(space, {.stop_when_decided = true, .skip_long_run = true});
   EXPECT_EQ(result.stopped_by, "decided");
   EXPECT_EQ(result.properties[0].verdict, Verdict::inconclusive);
   EXPECT_EQ(result.properties[0].explanation,
-            "what was left out of this search may matter in the long run");
+            "liveness was not checked in this search");
 }
 
-TEST(Explorer, RepeatsAsLongAsTheSpaceNeedsAnotherRound) {
+TEST(Explorer, RestartsUntilSpaceConfirms) {
   GraphSpace space = diamond();
   space.rounds_needed = 3;
   const ExploreResult result = explore(space, {});
@@ -238,7 +238,7 @@ TEST(Explorer, CollisionProbabilityIsTheBirthdayBound) {
   EXPECT_EQ(explore(space, {}).collision_probability, 0x1p-45);  // (2^10)^2 / 2^65
 }
 
-TEST(Explorer, RefusesOptionsOutsideTheirRanges) {
+TEST(Explorer, RejectsOutOfRangeOptions) {
   GraphSpace space = diamond();
   EXPECT_THROW(explore(space, {.threads = 0}), std::invalid_argument);
   EXPECT_THROW(explore(space, {.threads = 65}), std::invalid_argument);
@@ -246,7 +246,7 @@ TEST(Explorer, RefusesOptionsOutsideTheirRanges) {
   EXPECT_THROW(explore(space, {.states_max = 0}), std::invalid_argument);
 }
 
-TEST(StatesAlong, RefusesARunThatIsNotPossible) {
+TEST(StatesAlong, RejectsInvalidRun) {
   GraphSpace space = diamond();
   EXPECT_THROW(states_along(space, sim::Run{.initial = 1, .actions = {}}), std::invalid_argument);
   EXPECT_THROW(states_along(space, sim::Run{.actions = {Action{0}, Action{0}}}),

@@ -1,6 +1,5 @@
-// A Space made of a listed graph, for tests of searches whose answer is known: nodes are numbers
-// from 0, edges are listed in the order of actions, and predicates are listed as the nodes where
-// they hold.
+// A Space defined by an edge list, for tests with known results. Nodes are numbered from 0, edges
+// are in action order, and each predicate is the list of nodes in which it holds.
 #pragma once
 
 #include <cstdint>
@@ -24,7 +23,6 @@ struct ListedProperty {
   std::vector<std::uint32_t> then_in;   // Q
 };
 
-// Whether a property's list names this node.
 bool lists(const std::vector<std::uint32_t>& nodes, std::uint32_t node);
 
 class GraphSpace : public Space {
@@ -37,7 +35,7 @@ class GraphSpace : public Space {
   std::size_t width() const override { return 1; }
   std::vector<std::vector<std::uint32_t>> initial() const override;
   Fingerprint fingerprint(std::span<const std::uint32_t> state) const override;
-  // The action of an edge is its place in `edges`.
+  // An edge's action is its index in `edges`.
   void expand(std::span<const std::uint32_t> state, const Fingerprint& fingerprint,
               Successors& out) const override;
   PropertyBits check(std::span<const std::uint32_t> state) const override;
@@ -47,10 +45,10 @@ class GraphSpace : public Space {
   std::string explain(std::size_t p, std::span<const std::uint32_t> state) const override;
   Sentence describe(std::span<const std::uint32_t> state, Action action) const override;
   std::vector<Fact> beliefs(std::span<const std::uint32_t>) const override { return {}; }
-  std::vector<Bound> bounds() const override { return {{.name = "a listed bound", .hit = true}}; }
+  std::vector<Bound> bounds() const override { return {{.name = "test bound", .hit = true}}; }
   bool confirm(std::uint64_t, bool all) override { return !all || --rounds_needed <= 0; }
   std::vector<Figure> figures() const override {
-    return {{.name = "listed edges", .value = edges.size()}};
+    return {{.name = "edges", .value = edges.size()}};
   }
 };
 

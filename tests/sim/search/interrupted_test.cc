@@ -1,5 +1,5 @@
-// Runs that are interrupted at any moment, within a step too, and go on: at once, or in another
-// process from what was saved. They must tell the same as one that was left alone.
+// Interrupts searches at arbitrary points, including during an expansion, and continues them in
+// place or from a checkpoint. The results must equal those of an uninterrupted search.
 #include <gtest/gtest.h>
 
 #include <atomic>
@@ -24,20 +24,20 @@ Property heard(const char* name, Modality modality, std::size_t p, std::size_t q
   return {.name = name, .modality = modality, .holds = by(p), .then = by(q), .explain = nullptr};
 }
 
-// Three that tell each other that they live, one of which may forget: 5,000 states, of each kind of
-// property one that holds and one that does not.
+// Three actors exchange heartbeats, and one may crash and lose its state (about 5,000 states). For
+// each modality, one property holds and one is violated.
 class Interrupted : public SystemSpace {
  public:
-  // `interrupt` is called before each expansion that a budget could end.
+  // `interrupt` is called before each expansion that is subject to a budget.
   explicit Interrupted(std::function<void()> interrupt = nullptr)
       : SystemSpace(
             make_system(beaters_spec({.faults = {crash()}})),
             {heard("never 5", Modality::always, 0), heard("always 1", Modality::always, 1),
              heard("once 4", Modality::sometimes, 4), heard("once 5", Modality::sometimes, 5),
-             heard("settles", Modality::eventually_always, 2),
-             heard("settles at 4", Modality::eventually_always, 4),
-             heard("comes to 4", Modality::leads_to, 1, 4),
-             heard("comes to 5", Modality::leads_to, 1, 5)}),
+             heard("converges", Modality::eventually_always, 2),
+             heard("converges to 4", Modality::eventually_always, 4),
+             heard("leads to 4", Modality::leads_to, 1, 4),
+             heard("leads to 5", Modality::leads_to, 1, 5)}),
         interrupt_(std::move(interrupt)) {}
   void expand(std::span<const std::uint32_t> state, const Fingerprint& fingerprint,
               Successors& out) const override {
@@ -55,7 +55,7 @@ class Interrupted : public SystemSpace {
   std::function<void()> interrupt_;
 };
 
-TEST(AnInterruptedSearch, GoesOnWhereItWasWithAnyNumberOfThreads) {
+TEST(InterruptedSearch, ContinuesWithAnyThreadCount) {
   Interrupted left_alone;
   const ExploreResult whole = explore(left_alone, {.skip_long_run = true});
   EXPECT_TRUE(whole.complete);
@@ -64,7 +64,7 @@ TEST(AnInterruptedSearch, GoesOnWhereItWasWithAnyNumberOfThreads) {
     for (const int every : {301, 1013, 2500}) {
       std::atomic<int> count = 0;
       Interrupted space([&] {
-        if (++count % every == 0) throw Spent{"nothing, in truth"};
+        if (++count % every == 0) throw Spent{"injected by the test"};
       });
       const ExploreResult result =
           explore(space, {.threads = threads, .alone_below = 100, .skip_long_run = true});
@@ -81,7 +81,7 @@ struct Killed : std::runtime_error {
   Killed() : std::runtime_error("killed") {}
 };
 
-TEST(AThreadThatFails, EndsTheSearchOfAll) {
+TEST(InterruptedSearch, ExceptionInOneThreadStopsAll) {
   for (const int after : {1, 1000, 4000}) {
     std::atomic<int> count = 0;
     Interrupted killed([&] {
@@ -91,11 +91,11 @@ TEST(AThreadThatFails, EndsTheSearchOfAll) {
   }
 }
 
-TEST(AKilledRun, GoesOnFromItsLastCheckpointInEachOfItsParts) {
+TEST(InterruptedSearch, ResumesFromLastCheckpointInEveryPhase) {
   int expansions = 0;
   Interrupted left_alone([&] { ++expansions; });
   const ExploreResult whole = explore(left_alone, {});
-  EXPECT_GT(expansions, 2 * static_cast<int>(whole.states) - 1) << "the long run is a second pass";
+  EXPECT_GT(expansions, 2 * static_cast<int>(whole.states) - 1) << "liveness checking needs a second pass";
   const std::string file = ::testing::TempDir() + "killed.checkpoint";
   for (int part = 1; part < 10; ++part) {
     SCOPED_TRACE(part);
@@ -103,7 +103,7 @@ TEST(AKilledRun, GoesOnFromItsLastCheckpointInEachOfItsParts) {
     const int until = expansions * part / 10;
     int count = 0;
     ExploreOptions options;
-    options.checkpoint = {.file = file, .seconds = 0, .resume = {}, .subject = "beaters"};
+    options.checkpoint = {.file = file, .seconds = 0, .resume = {}, .subject = "heartbeats"};
     Interrupted killed([&] {
       if (++count == until) throw Killed();
     });
@@ -112,13 +112,13 @@ TEST(AKilledRun, GoesOnFromItsLastCheckpointInEachOfItsParts) {
     Interrupted again([&] { ++count; });
     options.checkpoint.resume = file;
     expect_same_result(explore(again, options), whole);
-    // A look comes after so many expansions at most.
+    // At most 4096 expansions are repeated since the last checkpoint.
     EXPECT_LE(count, expansions - until + 4096);
   }
   std::remove(file.c_str());
 }
 
-TEST(AFullDisk, CostsTheCheckpointAndNotTheSearch) {
+TEST(Checkpoint, WriteFailureWarnsWithoutStoppingSearch) {
   Interrupted left_alone, space;
   std::vector<std::string> warnings;
   ExploreOptions options;

@@ -1,4 +1,4 @@
-// Packed queues, the visited set and the other parts of the search by themselves.
+// Unit tests of the search's data structures and its worker pool.
 #include "sim/search/packed_states.h"
 
 #include <gtest/gtest.h>
@@ -27,7 +27,7 @@ std::vector<std::vector<std::uint32_t>> contents(const PackedQueue& queue, std::
   return states;
 }
 
-RC_GTEST_PROP(PackedQueue, GivesBackWhatWasPutIn, ()) {
+RC_GTEST_PROP(PackedQueue, RoundTripsStates, ()) {
   const auto width = *rc::gen::inRange<std::size_t>(1, 20);
   const auto value = rc::gen::element<std::uint32_t>(0, 1, 255, 256, 65535, 65536, UINT32_MAX);
   const auto states = *rc::gen::container<std::vector<std::vector<std::uint32_t>>>(
@@ -38,7 +38,7 @@ RC_GTEST_PROP(PackedQueue, GivesBackWhatWasPutIn, ()) {
   RC_ASSERT(contents(queue, width) == states);
 }
 
-TEST(PackedQueue, TakesAsFewBytesAsTheValuesNeed) {
+TEST(PackedQueue, UsesMinimalComponentWidths) {
   PackedQueue queue(18);
   std::vector<std::uint32_t> state(18, 19);
   for (int i = 0; i < 100'000; ++i) queue.append(state.data());
@@ -49,7 +49,7 @@ TEST(PackedQueue, TakesAsFewBytesAsTheValuesNeed) {
   EXPECT_EQ(contents(queue, 18).back(), state);
 }
 
-TEST(PackedQueue, GetsNarrowAgainAfterLargeValues) {
+TEST(PackedQueue, NarrowsLayoutAfterLargeValues) {
   PackedQueue queue(4);
   const std::vector<std::uint32_t> large(4, 1u << 20);
   const std::vector<std::uint32_t> small(4, 1);
@@ -58,7 +58,7 @@ TEST(PackedQueue, GetsNarrowAgainAfterLargeValues) {
   EXPECT_LT(queue.bytes(), 100'000u * 5);
 }
 
-TEST(VisitedSet, FindsWhatWasInsertedWhileGrowing) {
+TEST(VisitedSet, KeepsEntriesAcrossGrowth) {
   VisitedSet visited;
   constexpr std::uint32_t kCount = 300'000;
   for (std::uint32_t i = 0; i < kCount; ++i) {
@@ -79,7 +79,7 @@ TEST(VisitedSet, FindsWhatWasInsertedWhileGrowing) {
   EXPECT_TRUE(visited.insert(component_fingerprint(1, 0)));
 }
 
-TEST(VisitedSet, HoldZero) {
+TEST(VisitedSet, StoresFingerprintZero) {
   VisitedSet visited;
   EXPECT_TRUE(visited.insert(0));
   EXPECT_FALSE(visited.insert(0));
@@ -87,14 +87,14 @@ TEST(VisitedSet, HoldZero) {
 
 TEST(VisitedSet, OverflowsFromFullLinesIntoTheNext) {
   VisitedSet visited;
-  // Neighbouring numbers belong to one line, and the top ones to the last, which wraps around.
+  // Adjacent keys map to one line. The largest keys map to the last line, which wraps around.
   for (std::uint64_t i = 0; i < 20; ++i) EXPECT_TRUE(visited.insert(1000 + i));
   for (std::uint64_t i = 0; i < 20; ++i) EXPECT_TRUE(visited.insert(UINT64_MAX - i));
   for (std::uint64_t i = 0; i < 20; ++i) EXPECT_FALSE(visited.insert(1000 + i));
   for (std::uint64_t i = 0; i < 20; ++i) EXPECT_FALSE(visited.insert(UINT64_MAX - i));
 }
 
-TEST(Fingerprint, FollowsChangesOfComponents) {
+TEST(Fingerprint, UpdatesIncrementally) {
   const std::vector<std::uint32_t> before = {3, 1, 4};
   const std::vector<std::uint32_t> after = {3, 5, 4};
   EXPECT_EQ(tuple_fingerprint(before) - component_fingerprint(1, 1) + component_fingerprint(1, 5),
@@ -105,14 +105,14 @@ TEST(Fingerprint, FollowsChangesOfComponents) {
   EXPECT_EQ(tuple_fingerprint(before), 0xd8a8f6d15bc79c7cu);
 }
 
-TEST(RecentSet, RemembersUntilAnotherTakesThePlace) {
+TEST(RecentSet, EvictsEntryOnCollision) {
   RecentSet recent;
   EXPECT_FALSE(recent.meet(0));
   EXPECT_TRUE(recent.meet(0));
   EXPECT_FALSE(recent.meet(5));
   const std::uint64_t beside = 5 + RecentSet::bytes() / sizeof(std::uint64_t);
   EXPECT_FALSE(recent.meet(beside));
-  EXPECT_FALSE(recent.meet(5)) << "forgotten, and never taken for the other";
+  EXPECT_FALSE(recent.meet(5)) << "an evicted key must not match its replacement";
   for (unsigned bit = 15; bit < 64; ++bit) {
     const std::uint64_t other = 5 ^ std::uint64_t{1} << bit;
     EXPECT_FALSE(recent.meet(other)) << "differs in bit " << bit;
@@ -120,7 +120,7 @@ TEST(RecentSet, RemembersUntilAnotherTakesThePlace) {
   }
 }
 
-TEST(RecentSet, IsEmptyAtFirstInEveryPlace) {
+TEST(RecentSet, StartsEmpty) {
   RecentSet recent;
   for (std::uint64_t key = 2; key < RecentSet::bytes(); ++key) ASSERT_FALSE(recent.meet(key));
 }
@@ -137,7 +137,7 @@ TEST(WorkerPool, RunsEveryTaskOnceWithAnyNumberOfThreads) {
   }
 }
 
-TEST(WorkerPool, PassesOnAnExceptionAndGoesOnWorking) {
+TEST(WorkerPool, RethrowsExceptionAndRemainsUsable) {
   for (const unsigned threads : {1u, 3u}) {
     WorkerPool pool(threads);
     EXPECT_THROW(pool.run(10,

@@ -1,4 +1,4 @@
-// Peterson's lock, in every modality; and what the engine says of a lock that has been spoilt.
+// Tests all modalities through ModelSpace, using Peterson's lock and a coin-toss model.
 #include "models/textbook/peterson.h"
 
 #include <gtest/gtest.h>
@@ -13,7 +13,7 @@
 namespace slotlab::sim {
 namespace {
 
-TEST(Peterson, ExcludesEachOtherAndLetsEveryoneIn) {
+TEST(Peterson, IsMutuallyExclusiveAndStarvationFree) {
   const auto space = textbook::make_peterson_space();
   const ExploreResult result = explore(*space, {});
   EXPECT_TRUE(result.complete);
@@ -28,8 +28,7 @@ TEST(Peterson, ExcludesEachOtherAndLetsEveryoneIn) {
   }
 }
 
-// One process that tosses a coin for ever: heads and tails are of one fairness class, so neither is
-// ever forced.
+// Tosses a coin forever. Heads and tails share a fairness class, so fairness forces neither.
 class Coin {
  public:
   struct State {
@@ -49,13 +48,13 @@ class Coin {
   std::vector<StateProperty<State>> properties() const {
     const auto tails = [](const State& s) { return s.face == 1; };
     return {sim::leads_to<State>(
-                "tails comes", [](const State&) { return true; }, tails),
-            sim::eventually_always<State>("tails stays", tails),
+                "eventually tails", [](const State&) { return true; }, tails),
+            sim::eventually_always<State>("converges to tails", tails),
             sim::always<State>("tails", tails, [](const State&) { return "it shows heads"; })};
   }
 };
 
-TEST(ModelSpace, PresentsAModelWithSeveralInitialStatesAndFairness) {
+TEST(ModelSpace, SupportsMultipleInitialStatesAndFairness) {
   ModelSpace<Coin> space(Coin{});
   const ExploreResult result = explore(space, {});
   EXPECT_EQ(result.states, 2u);

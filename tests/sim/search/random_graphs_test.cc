@@ -1,5 +1,5 @@
-// The search and the long run against their own definitions, spelled out naively over random small
-// graphs: breadth first with std::map, and components by who reaches whom.
+// Compares the search and the liveness checks with naive reference implementations on small random
+// graphs: breadth-first search with std::map, and components computed by mutual reachability.
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
 
@@ -24,7 +24,7 @@ constexpr std::uint32_t kNodesMax = 10;
 
 GraphSpace random_graph(Modality modality) {
   GraphSpace space;
-  // Several graphs' worth of nodes in each: the sizes that RapidCheck starts with are too small.
+  // Override the generator size, because RapidCheck's initial sizes give too few distinct nodes.
   const auto node = rc::gen::noShrink(
       rc::gen::resize(100, rc::gen::inRange<std::uint32_t>(0, *rc::gen::inRange(2u, kNodesMax))));
   const auto edge =
@@ -38,7 +38,7 @@ GraphSpace random_graph(Modality modality) {
   return space;
 }
 
-// Steps to each reachable node.
+// Returns the depth of each reachable node.
 std::map<std::uint32_t, std::uint32_t> naive_depths(const GraphSpace& space) {
   std::map<std::uint32_t, std::uint32_t> depth;
   std::vector<std::uint32_t> queue = space.start;
@@ -70,7 +70,7 @@ Nodes naive_reach(const GraphSpace& space, std::uint32_t from, const Nodes& insi
   return reached;
 }
 
-// The nodes of the component of `node` within `inside` if a fair run can stay there, else none.
+// Returns the component of `node` within `inside` if it is fair, otherwise an empty set.
 Nodes naive_fair_component(const GraphSpace& space, std::uint32_t node, const Nodes& inside) {
   const auto possible = [&](std::uint32_t at, std::uint16_t name) {
     return std::any_of(space.edges.begin(), space.edges.end(), [&](const ListedEdge& edge) {
@@ -96,7 +96,7 @@ Nodes naive_fair_component(const GraphSpace& space, std::uint32_t node, const No
   return component;
 }
 
-// The run follows the graph, ends in a cycle or in an end, and its cycle is fair.
+// Checks that the run is a valid path that ends in a terminal state or a fair cycle.
 void check_lasso(const GraphSpace& space, const Run& run) {
   const auto states = states_along(space, run);
   if (run.cycle_start == SIZE_MAX) {
@@ -121,7 +121,7 @@ void check_lasso(const GraphSpace& space, const Run& run) {
   }
 }
 
-RC_GTEST_PROP(RandomGraphs, SearchAgreesWithANaiveOne, ()) {
+RC_GTEST_PROP(RandomGraphs, SearchMatchesNaiveImplementation, ()) {
   GraphSpace space = random_graph(Modality::always);
   const auto depth = naive_depths(space);
   const ExploreResult result = explore(
@@ -193,7 +193,7 @@ RC_GTEST_PROP(RandomGraphs, LeadsToAgreesWithItsDefinition, ()) {
   RC_ASSERT((property.verdict == Verdict::violated) == (violating != 0));
   if (violating == 0) return;
   check_lasso(space, *property.run);
-  // From some state with P on, no state of the run has Q.
+  // The run must contain a state with P after which Q never holds.
   bool open = false;
   for (const auto& state : states_along(space, *property.run)) {
     if (lists(q, state[0])) {

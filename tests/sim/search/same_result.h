@@ -1,4 +1,4 @@
-// Two results that must not differ in anything but time and memory.
+// Compares two search results, ignoring time and memory usage.
 #pragma once
 
 #include <gtest/gtest.h>

@@ -1,5 +1,4 @@
-// The registry of textbook models: every listed model can be made, and what cannot be made is
-// refused with what was expected.
+// Tests the textbook model registry: lookup by name, and the errors for invalid specifications.
 #include "models/textbook/textbook.h"
 
 #include <gtest/gtest.h>
@@ -25,9 +24,9 @@ TEST(Textbook, MakesModelsByName) {
   EXPECT_NE(make_textbook_space("migrate-core/3-right-0-0"), nullptr);
 }
 
-TEST(Textbook, RefusesWithWhatWasExpected) {
+TEST(Textbook, RejectsInvalidSpecifications) {
   EXPECT_EQ(refusal("paxos"),
-            "'paxos' is no textbook model; expected one of migrate-core, peterson, "
+            "unknown textbook model 'paxos'; expected one of migrate-core, peterson, "
             "two-phase-commit");
   EXPECT_EQ(refusal("two-phase-commit"),
             "two-phase-commit/: expected a number of resource managers, 1 to 12, as in "
@@ -38,10 +37,10 @@ TEST(Textbook, RefusesWithWhatWasExpected) {
   EXPECT_EQ(refusal("peterson/2"), "peterson/2: peterson has no parameters");
 }
 
-TEST(Textbook, ListsEachModelWithALine) {
+TEST(Textbook, ListsEachModelWithDescription) {
   for (const auto& model : textbook_models()) {
     EXPECT_FALSE(model.description.empty()) << model.name;
-    EXPECT_EQ(refusal(model.name).find("is no textbook model"), std::string::npos) << model.name;
+    EXPECT_EQ(refusal(model.name).find("unknown textbook model"), std::string::npos) << model.name;
   }
 }
 

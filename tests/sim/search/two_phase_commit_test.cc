@@ -1,5 +1,5 @@
-// Two-phase commit has its counts in closed form, so each instance checks the whole engine: counts,
-// depth, verdicts, widths of fingerprints, and that threads change nothing but the time.
+// End-to-end tests of the checker on two-phase commit, whose counts are known in closed form. They
+// cover counts, depth, verdicts, fingerprints and independence of the thread count.
 #include <gtest/gtest.h>
 
 #include "models/textbook/two_phase_commit.h"
@@ -17,7 +17,7 @@ TEST_P(TwoPhaseCommit, HasTheKnownCounts) { expect_two_phase_counts(GetParam(), 
 
 INSTANTIATE_TEST_SUITE_P(Small, TwoPhaseCommit, testing::Range(1u, 7u));
 
-TEST(TwoPhaseCommitSearch, ReportsTheSameWithAnyNumberOfThreads) {
+TEST(TwoPhaseCommitSearch, ResultIsIndependentOfThreadCount) {
   const auto space = textbook::make_two_phase_commit_space(5);
   const ExploreResult alone = explore(*space, {.threads = 1});
   for (const unsigned threads : {2u, 5u}) {
@@ -26,7 +26,7 @@ TEST(TwoPhaseCommitSearch, ReportsTheSameWithAnyNumberOfThreads) {
   }
 }
 
-TEST(TwoPhaseCommitSearch, StopsAtTheSamePlaceWithAnyNumberOfThreads) {
+TEST(TwoPhaseCommitSearch, StateLimitIsIndependentOfThreadCount) {
   const auto space = textbook::make_two_phase_commit_space(6);
   const ExploreResult alone = explore(*space, {.threads = 1, .states_max = 30'000});
   EXPECT_EQ(alone.stopped_by, "states");
@@ -53,7 +53,7 @@ TEST(TwoPhaseCommitSearch, WitnessReplaysToAStateInWhichAllCommitted) {
             "resource manager");
 }
 
-TEST(TwoPhaseCommitSearch, FingerprintsOfSuccessorsAreThoseOfTheirStates) {
+TEST(TwoPhaseCommitSearch, IncrementalFingerprintsMatchFullFingerprints) {
   const auto space = textbook::make_two_phase_commit_space(3);
   const auto from = states_along(*space, *explore(*space, {}).properties[1].run);
   for (const auto& state : from) {
@@ -76,7 +76,7 @@ TEST(TwoPhaseCommitSearch, ReportsProgressFromTheCallingThreadOnly) {
   EXPECT_TRUE(explore(*space, options).complete);
 }
 
-TEST(TwoPhaseCommitSpace, RefusesNumbersOutsideItsRange) {
+TEST(TwoPhaseCommitSpace, RejectsOutOfRangeManagerCount) {
   EXPECT_THROW(textbook::make_two_phase_commit_space(0), InputError);
   EXPECT_THROW(textbook::make_two_phase_commit_space(13), InputError);
 }

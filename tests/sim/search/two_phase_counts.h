@@ -1,4 +1,4 @@
-// The closed forms of two-phase commit's counts, for the quick and the slow test.
+// Closed-form counts for two-phase commit, shared by the fast and slow tests.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -21,7 +21,7 @@ inline void expect_two_phase_counts(unsigned n, const ExploreOptions& options) {
   EXPECT_EQ(result.states, power(2, n) + power(4, n) + power(6, n));
   EXPECT_EQ(result.transitions + 1,
             2 + (n + 1) * power(4, n) + n * power(2, n) + 4 * n * power(6, n) / 3);
-  EXPECT_EQ(result.depth, 3 * n + 1);  // steps; 3n + 2 states lie on the way
+  EXPECT_EQ(result.depth, 3 * n + 1);  // in steps; the path has 3n + 2 states
   EXPECT_EQ(result.properties[0].verdict, Verdict::holds);
   EXPECT_EQ(result.properties[1].verdict, Verdict::holds);
   EXPECT_EQ(result.properties[1].states, 1u);

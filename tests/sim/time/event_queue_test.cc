@@ -1,5 +1,5 @@
-// The order of the event queue is what makes ties in virtual time the same in every run. The last
-// test holds it against a stable sort of whatever was pushed and not cancelled.
+// Tests the event queue's order, which makes ties in virtual time deterministic. The last test
+// compares it with a stable sort of the entries that were not cancelled.
 #include "sim/time/event_queue.h"
 
 #include <gtest/gtest.h>
@@ -19,7 +19,7 @@ std::string drain(EventQueue<char>& queue) {
   return order;
 }
 
-TEST(EventQueue, EarlierFirstThenSmallerPriorityThenWhoWasPushedFirst) {
+TEST(EventQueue, OrdersByTimeThenPriorityThenInsertion) {
   EventQueue<char> queue;
   queue.push(Instant{5}, 1, 'd');
   queue.push(Instant{5}, 0, 'b');
@@ -31,7 +31,7 @@ TEST(EventQueue, EarlierFirstThenSmallerPriorityThenWhoWasPushedFirst) {
   EXPECT_EQ(drain(queue), "abcdef");
 }
 
-TEST(EventQueue, CancelledEntryNeverLeaves) {
+TEST(EventQueue, NeverPopsCancelledEntry) {
   EventQueue<char> queue;
   queue.push(Instant{1}, 0, 'a');
   const Ticket b = queue.push(Instant{1}, 0, 'b');
@@ -43,7 +43,7 @@ TEST(EventQueue, CancelledEntryNeverLeaves) {
   EXPECT_EQ(drain(queue), "ac");
 }
 
-TEST(EventQueue, TicketOfWhatLeftOrOfNothingCancelsNothing) {
+TEST(EventQueue, CancelIgnoresStaleAndNullHandles) {
   EventQueue<char> queue;
   const Ticket a = queue.push(Instant{0}, 0, 'a');
   EXPECT_EQ(queue.pop().first, a);
@@ -54,14 +54,14 @@ TEST(EventQueue, TicketOfWhatLeftOrOfNothingCancelsNothing) {
   EXPECT_EQ(drain(queue), "b");
 }
 
-TEST(EventQueue, LookingIntoAnEmptyQueueIsAnAssert) {
+TEST(EventQueue, AssertsOnAccessWhenEmpty) {
   EventQueue<char> queue;
   EXPECT_THROW(queue.next_time(), InternalError);
   EXPECT_THROW(queue.pop(), InternalError);
 }
 
-// Two queues, one of which cancels and pushes where the other moves.
-RC_GTEST_PROP(EventQueue, MovingIsCancellingAndPushingAnew, ()) {
+// One queue uses reschedule() wherever the other uses cancel() and push().
+RC_GTEST_PROP(EventQueue, RescheduleEqualsCancelAndPush, ()) {
   EventQueue<int> moving, pushing;
   std::vector<std::tuple<Ticket, Ticket, int>> tickets;
   for (int i = 0; i < 60; ++i) {
@@ -87,7 +87,7 @@ RC_GTEST_PROP(EventQueue, MovingIsCancellingAndPushingAnew, ()) {
   RC_ASSERT(moving.empty());
 }
 
-RC_GTEST_PROP(EventQueue, LeavesInStableSortedOrderWithoutTheCancelled,
+RC_GTEST_PROP(EventQueue, PopsLiveEntriesInStableSortedOrder,
               (std::vector<std::tuple<std::uint8_t, std::uint8_t, bool>> entries)) {
   EventQueue<std::size_t> queue;
   std::vector<std::size_t> expected;

@@ -1,5 +1,5 @@
-// Traces as text: what is printed parses to the same, what was damaged is refused at its place, and
-// no bytes whatever break the parser. The example in docs/trace-format.md is read as well.
+// Tests the trace format: round trips, error locations, robustness against arbitrary input, and the
+// example in docs/reference/trace-format.md.
 #include "sim/trace/trace.h"
 #include "sim/base/text.h"
 
@@ -18,7 +18,7 @@
 
 namespace slotlab::sim {
 
-// For the messages of RapidCheck and GoogleTest.
+// Prints a trace in RapidCheck failure messages.
 void showValue(const Trace& trace, std::ostream& out) { out << print_trace(trace); }
 
 namespace {
@@ -44,8 +44,8 @@ Trace timed_trace() {
   return trace;
 }
 
-TEST(PrintTrace, GivesTheExampleInTheDocuments) {
-  std::ifstream file(SLOTLAB_SOURCE_DIR "/docs/trace-format.md");
+TEST(FormatTrace, ReproducesDocumentedExample) {
+  std::ifstream file(SLOTLAB_SOURCE_DIR "/docs/reference/trace-format.md");
   std::stringstream document;
   document << file.rdbuf();
   const std::string text = document.str();
@@ -53,10 +53,10 @@ TEST(PrintTrace, GivesTheExampleInTheDocuments) {
   const std::size_t end = text.find("```", begin);
   ASSERT_NE(end, std::string::npos);
   const std::string example = text.substr(begin, end - begin);
-  EXPECT_EQ(print_trace(parse_trace(example, "docs/trace-format.md")), example);
+  EXPECT_EQ(print_trace(parse_trace(example, "trace-format.md")), example);
 }
 
-TEST(PrintTrace, HasHeadersThenEventsThenTheScenario) {
+TEST(FormatTrace, WritesHeadersEventsAndScenarioInOrder) {
   EXPECT_EQ(print_trace(small_trace()),
             "slotlab-trace 1\n"
             "scenario: scenarios/wrong-order.yaml\n"
@@ -75,7 +75,7 @@ TEST(PrintTrace, HasHeadersThenEventsThenTheScenario) {
                 "title: The manual's wrong order\n");
 }
 
-TEST(PrintTrace, TimedTraceHasItsSeedSettingsAndTimes) {
+TEST(FormatTrace, WritesSeedSettingsAndTimestamps) {
   const std::string text = print_trace(timed_trace());
   EXPECT_NE(text.find("driver: timed\n"
                       "seed: 42\n"
@@ -92,21 +92,21 @@ TEST(PrintTrace, TimedTraceHasItsSeedSettingsAndTimes) {
       << text;
 }
 
-TEST(PrintTrace, LassoHasItsMark) {
+TEST(FormatTrace, WritesCycleMarkerForLasso) {
   Trace trace = small_trace();
   trace.cycle_start = 1;
-  EXPECT_NE(print_trace(trace).find("IMPORTING A\n-- from here for ever --\n  2  A -> C"),
+  EXPECT_NE(print_trace(trace).find("IMPORTING A\n-- cycle starts here --\n  2  A -> C"),
             std::string::npos);
 }
 
-TEST(PrintTrace, WhatIsNoPlainLineIsEscaped) {
+TEST(FormatTrace, EscapesSpecialBytes) {
   Trace trace = small_trace();
   trace.events[0].sentence = "client 1 -> A: GET a\nb\\c\xff";
   EXPECT_NE(print_trace(trace).find("  1  client 1 -> A: GET a\\x0ab\\\\c\\xff\n"),
             std::string::npos);
 }
 
-TEST(PrintTrace, MistakesOfTheCallerAreRefused) {
+TEST(FormatTrace, RejectsInvalidTrace) {
   const auto refuses = [](const std::function<void(Trace&)>& spoil) {
     Trace trace = timed_trace();
     spoil(trace);
@@ -121,7 +121,7 @@ TEST(PrintTrace, MistakesOfTheCallerAreRefused) {
   refuses([](Trace& t) { t.settings.push_back({"", "2ms"}); });
 }
 
-// Any bytes, with the letters that could break a line or an escape made likely.
+// Generates arbitrary bytes, biased towards characters that are special in lines and escapes.
 rc::Gen<std::string> any_line() {
   return rc::gen::container<std::string>(
       rc::gen::oneOf(rc::gen::arbitrary<char>(), rc::gen::inRange(' ', '~'),
@@ -166,95 +166,95 @@ std::string error_of(const std::string& text) {
   return "no error";
 }
 
-RC_GTEST_PROP(Trace, PrintsAndParsesToTheSame, ()) {
+RC_GTEST_PROP(Trace, RoundTrips, ()) {
   const Trace trace = draw_trace();
-  RC_ASSERT(parse_trace(print_trace(trace), "drawn.trace") == trace);
+  RC_ASSERT(parse_trace(print_trace(trace), "random.trace") == trace);
 }
 
-RC_GTEST_PROP(Trace, WithOneByteChangedIsRefusedOrReadDifferentlyButNeverBreaksTheParser, ()) {
+RC_GTEST_PROP(Trace, ParserSurvivesSingleByteCorruption, ()) {
   std::string text = print_trace(draw_trace());
   const auto at = *rc::gen::inRange<std::size_t>(0, text.size());
   text[at] = *rc::gen::arbitrary<char>();
   error_of(text);
 }
 
-RC_GTEST_PROP(Trace, CutShortIsRefused, ()) {
+RC_GTEST_PROP(Trace, RejectsTruncatedFile, ()) {
   const std::string text = print_trace(draw_trace());
   const auto length = *rc::gen::inRange<std::size_t>(0, text.size());
   RC_ASSERT(error_of(text.substr(0, length)) != "no error");
 }
 
-RC_GTEST_PROP(ParseTrace, TakesAnyBytesWithoutBreaking, (const std::string& junk)) {
+RC_GTEST_PROP(ParseTrace, SurvivesArbitraryBytes, (const std::string& junk)) {
   RC_ASSERT(error_of(junk) != "no error");
   error_of("slotlab-trace 1\n" + junk);
   error_of("slotlab-trace 1\n\n" + junk);
 }
 
-// A trace without seals, into which the parts under test are put.
+// Returns a trace file without checksums that contains the given headers and events.
 std::string trace_with(const std::string& headers, const std::string& events) {
   return "slotlab-trace 1\n" + headers + "\n" + events + "--- scenario\ntitle: T\n";
 }
 
-TEST(ParseTrace, SealsMayBeLeftOutOfATraceWrittenByHand) {
+TEST(ParseTrace, AcceptsMissingChecksums) {
   EXPECT_EQ(error_of(trace_with("", "1  A crashes\n")), "no error");
   EXPECT_EQ(error_of(trace_with("property:\n", "")), "no error");
 }
 
-TEST(ParseTrace, ErrorsNameThePlaceAndWhatWasExpected) {
+TEST(ParseTrace, ReportsLocationAndExpectedInput) {
   const std::pair<std::string, std::string> cases[] = {
       {"", "t:1:1: expected `slotlab-trace 1`; this is not a trace"},
       {std::string("\x7f"
                    "ELF\0\1",
                    6),
        "t:1:1: expected `slotlab-trace 1`; this is not a trace"},
-      {"slotlab-trace 2\n", "t:1:15: version `2`; expected version 1"},
-      {"slotlab-trace 1", "t:2:1: the file ends; expected a header or an empty line"},
+      {"slotlab-trace 2\n", "t:1:15: unsupported version `2`; expected version 1"},
+      {"slotlab-trace 1", "t:2:1: unexpected end of file; expected a header or an empty line"},
       {"slotlab-trace 1\nseed 4\n", "t:2:1: expected a header, `key: value`"},
       {"slotlab-trace 1\nseed:4\n", "t:2:6: expected a space after the colon"},
       {"slotlab-trace 1\nsede: 4\n",
        "t:2:1: unknown key `sede`; expected scenario, scenario-hash, driver, seed, property, "
        "clock, setting NAME or fingerprint"},
-      {"slotlab-trace 1\nseed: 4\nseed: 4\n", "t:3:1: `seed` occurs twice; expected it once"},
-      {"slotlab-trace 1\nseed: -4\n", "t:2:7: expected a whole number, 0 to 2^64-1"},
+      {"slotlab-trace 1\nseed: 4\nseed: 4\n", "t:3:1: duplicate header `seed`"},
+      {"slotlab-trace 1\nseed: -4\n", "t:2:7: expected an integer from 0 to 2^64-1"},
       {"slotlab-trace 1\nseed: 18446744073709551616\n",
-       "t:2:7: expected a whole number, 0 to 2^64-1"},
+       "t:2:7: expected an integer from 0 to 2^64-1"},
       {"slotlab-trace 1\nclock: wall\n", "t:2:8: expected `virtual`"},
       {"slotlab-trace 1\nfingerprint: 12AB\n",
        "t:2:14: expected sixteen lower-case hexadecimal digits"},
       {"slotlab-trace 1\nsetting Big: 1\n",
-       "t:2:9: `Big` is no name of a setting; expected lower-case letters, digits and hyphens"},
+       "t:2:9: invalid setting name `Big`; expected lower-case letters, digits and hyphens"},
       {"slotlab-trace 1\ndriver: a\\q\n",
        "t:2:10: expected `\\\\` or `\\x` and two hexadecimal digits"},
       {"slotlab-trace 1\r\n",
-       "t:1:16: control character 0x0d; expected plain text, lines ended by a line feed alone"},
+       "t:1:16: control character 0x0d; expected plain text with LF line endings"},
       {"slotlab-trace 1\ndriver: \xc3\x28\n", "t:2:9: byte 0xc3 is not UTF-8; expected UTF-8 text"},
       {"slotlab-trace 1\n\n  1  A crashes\n",
-       "t:4:1: the file ends; expected event 2 or `--- scenario`"},
+       "t:4:1: unexpected end of file; expected event 2 or `--- scenario`"},
       {trace_with("", "  2  A crashes\n"),
-       "t:3:3: expected event number 1, the mark of a cycle or `--- scenario`"},
+       "t:3:3: expected event number 1, a cycle marker or `--- scenario`"},
       {trace_with("", "  1  A crashes\n  1  A restarts\n"),
-       "t:4:3: expected event number 2, the mark of a cycle or `--- scenario`"},
+       "t:4:3: expected event number 2, a cycle marker or `--- scenario`"},
       {trace_with("", "A crashes\n"),
-       "t:3:1: expected event number 1, the mark of a cycle or `--- scenario`"},
+       "t:3:1: expected event number 1, a cycle marker or `--- scenario`"},
       {trace_with("", "  1 A crashes\n"), "t:3:4: expected two spaces after the number"},
-      {trace_with("", "  1  \n"), "t:3:6: expected a sentence"},
+      {trace_with("", "  1  \n"), "t:3:6: expected an event label"},
       {trace_with("", "  1  A \\x4\n"),
        "t:3:8: expected `\\\\` or `\\x` and two hexadecimal digits"},
       {trace_with("clock: virtual\n", "  1  A crashes\n"),
        "t:4:6: expected a time such as `+1.204ms`, since the clock is virtual"},
       {trace_with("clock: virtual\n", "  1  +2.000ms  A crashes\n  2  +1.999ms  A restarts\n"),
-       "t:5:6: expected +2.000ms or later; time never goes back"},
+       "t:5:6: expected +2.000ms or later; timestamps must not decrease"},
       {trace_with("clock: virtual\n", "  1  +2.000ms A crashes\n"),
        "t:4:14: expected two spaces after the time"},
-      {trace_with("", "  1  A crashes\n-- from here for ever --\n"),
-       "t:5:1: expected at least one event after the mark of the cycle"},
-      {trace_with("", "-- from here for ever --\n  1  A\n-- from here for ever --\n"),
-       "t:5:1: a second cycle; expected at most one"},
+      {trace_with("", "  1  A crashes\n-- cycle starts here --\n"),
+       "t:5:1: expected at least one event after the cycle marker"},
+      {trace_with("", "-- cycle starts here --\n  1  A\n-- cycle starts here --\n"),
+       "t:5:1: duplicate cycle marker; expected at most one"},
   };
   for (const auto& [text, error] : cases) EXPECT_EQ(error_of(text), error) << text;
 }
 
-TEST(ParseTrace, EditedEventsOrScenarioAreRefusedByTheirSeals) {
+TEST(ParseTrace, ChecksumsDetectEditedEventsAndScenario) {
   std::string events = print_trace(small_trace());
   events.replace(events.find("IMPORTING A"), 11, "IMPORTING C");
   EXPECT_NE(error_of(events).find("t:6:14: the events below were changed: expected "),
@@ -267,7 +267,7 @@ TEST(ParseTrace, EditedEventsOrScenarioAreRefusedByTheirSeals) {
       << error_of(scenario);
 }
 
-TEST(ParseTrace, FileBeyondTheLimitIsRefused) {
+TEST(ParseTrace, RejectsOversizedFile) {
   const std::string text = "slotlab-trace 1\n" + std::string(kTraceBytesMax, 'x');
   EXPECT_EQ(error_of(text), "t: the file is larger than 64 MiB; expected a trace");
 }
@@ -278,21 +278,21 @@ class TraceFile : public testing::Test {
   std::string path_ = testing::TempDir() + "slotlab_trace_test.trace";
 };
 
-TEST_F(TraceFile, IsReadBackAsItWasWritten) {
+TEST_F(TraceFile, RoundTrips) {
   write_trace(timed_trace(), path_);
   EXPECT_EQ(read_trace(path_), timed_trace());
 }
 
-TEST_F(TraceFile, ThatCannotBeWrittenLeavesWhatWasThere) {
+TEST_F(TraceFile, FailedWritePreservesExistingFile) {
   write_trace(timed_trace(), path_);
   Trace bad = small_trace();
   bad.scenario_text = "title: \xff\n";
   EXPECT_THROW(write_trace(bad, path_), InputError);
   EXPECT_EQ(read_trace(path_), timed_trace());
-  EXPECT_THROW(write_trace(small_trace(), path_ + "/no/such/folder"), InputError);
+  EXPECT_THROW(write_trace(small_trace(), path_ + "/no/such/directory"), InputError);
 }
 
-TEST_F(TraceFile, ThatDoesNotExistOrIsAFolderIsAnError) {
+TEST_F(TraceFile, RejectsMissingFileAndDirectory) {
   try {
     read_trace(path_ + "x");
     FAIL();

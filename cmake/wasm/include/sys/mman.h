@@ -1,4 +1,4 @@
-// Areas of memory as the set of visited states asks for them; see cli/web/wasm/memory.cc.
+// The subset of <sys/mman.h> that the visited set uses. Implemented in cli/web/wasm/memory.cc.
 #pragma once
 
 #include <stddef.h>
@@ -16,10 +16,10 @@
 #ifdef __cplusplus
 extern "C" {
 #endif
-void* mmap(void* where, size_t bytes, int protection, int flags, int file, off_t from);
-int munmap(void* area, size_t bytes);
-static inline int madvise(void* area, size_t bytes, int advice) {
-  (void)area;
+void* mmap(void* address, size_t bytes, int protection, int flags, int fd, off_t offset);
+int munmap(void* address, size_t bytes);
+static inline int madvise(void* address, size_t bytes, int advice) {
+  (void)address;
   (void)bytes;
   (void)advice;
   return 0;

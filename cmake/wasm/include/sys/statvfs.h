@@ -1,4 +1,4 @@
-// Room on disks, which a page has none of.
+// statvfs() always fails, since the browser provides no file system.
 #pragma once
 
 #include <errno.h>
@@ -6,9 +6,9 @@
 struct statvfs {
   unsigned long f_frsize, f_blocks, f_bfree, f_bavail;
 };
-static inline int statvfs(const char* path, struct statvfs* room) {
+static inline int statvfs(const char* path, struct statvfs* stats) {
   (void)path;
-  (void)room;
+  (void)stats;
   errno = ENOSYS;
   return -1;
 }

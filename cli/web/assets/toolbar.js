@@ -1,0 +1,218 @@
+// The playground toolbar: counterexample search, scenario and dialect selection, the scenario
+// editor, and saving and loading traces.
+
+import { initComparison } from "./comparison.js";
+import { byId, makeElement, pluralize } from "./dom.js";
+import { Engine } from "./engine.js";
+import { engine, formatParams, extractParams, loadError } from "./playground.js";
+import { page, nav, showTrace, source, resetPlayground } from "./navigation.js";
+import { selectDefaultSlot } from "./state_view.js";
+
+function showStatus(text, isError) {
+  byId("status").textContent = text;
+  byId("status").className = isError ? "false" : "";
+}
+
+// Changes the URL fragment. The hashchange listener reloads the page if the scenario differs.
+async function openScenario(playground, run) {
+  const params = await formatParams(playground, page.scenarios);
+  const hash = run && run.length > 0 ? `#${run.length}/0~${run.join(".")}` : "#0";
+  location.hash = hash + params;
+  if (params === page.playground.params) resetPlayground();
+}
+
+// Counterexample search. It uses a separate engine so that the playground stays responsive.
+
+let searchEngine = null;
+function stopSearch() {
+  if (searchEngine) searchEngine.terminate();
+  searchEngine = null;
+  byId("search").hidden = false;
+  byId("stop").hidden = true;
+}
+
+function formatSearchResult(events, hasPrefix) {
+  if (events === 0)
+    return "The property is already violated. Use the arrows below to see the rest of the trace.";
+  const count = pluralize(events, hasPrefix ? "more event" : "event");
+  return `Counterexample found (${count}). Use the arrows below to step through it.`;
+}
+
+async function searchCounterexample() {
+  const current = (searchEngine = new Engine());
+  const past = nav.path.slice(0, nav.position).map(({ event }) => event);
+  byId("search").hidden = true;
+  byId("stop").hidden = false;
+  showStatus("Exploring all interleavings…");
+  current.progress = (output) => {
+    const states = /^[\d,]+ states/.exec(output);
+    if (states && searchEngine === current) showStatus(`Searching: ${states[0]} so far`);
+  };
+  try {
+    const found = await current.send({
+      op: "search",
+      ...page.playground,
+      run: past.map(({ index }) => index),
+    });
+    if (searchEngine !== current) return;
+    if (found.holds) {
+      showStatus(
+        `No checked property is violated${past.length > 0 ? " from this state" : ""} ` +
+          "under the faults that the scenario allows. Assumptions: " +
+          `${Object.values(found.assumptions).join("; ")}.`,
+      );
+    } else if (!found.violated) {
+      showStatus(`The result is ${found.origin.split(";")[0]}. Run slotlab check for details.`);
+    } else {
+      const labels = past.map(({ label }) => label).concat(found.labels);
+      const { run, ...delta } = await engine.send({ op: "replay", labels });
+      source.add(delta);
+      const { explanation } = found;
+      if (explanation?.no_return) explanation.no_return += past.length;
+      else if (explanation && past.length > 0) explanation.no_return = null; // already passed
+      Object.assign(page, { run, explanation, property: found.property });
+      selectDefaultSlot();
+      await showTrace(past.length);
+      showStatus(formatSearchResult(nav.position - past.length, past.length > 0));
+    }
+  } catch (error) {
+    if (searchEngine === current) showStatus(error.text || String(error), true);
+  }
+  if (searchEngine === current) stopSearch();
+}
+
+// Scenario editor.
+
+function formatLocation({ line, column }) {
+  return line > 0 ? `Line ${line}, column ${column}: ` : "";
+}
+
+function showValidationResult(error) {
+  const box = byId("validation");
+  box.replaceChildren();
+  byId("editor-run").disabled = error !== null;
+  if (error === null) {
+    box.append(makeElement("span", "The scenario is valid.", "true"));
+    return;
+  }
+  box.append(makeElement("span", `${formatLocation(error)}${error.text}`, "false"));
+  if (error.line === 0) return;
+  const button = makeElement("button", "Go to line");
+  button.type = "button";
+  button.addEventListener("click", () => {
+    const area = byId("editor-text");
+    const lines = area.value.split("\n");
+    const begin = lines.slice(0, error.line - 1).join("\n").length + (error.line > 1 ? 1 : 0);
+    area.focus();
+    area.setSelectionRange(begin, begin + lines[error.line - 1].length);
+    area.scrollTop = ((error.line - 4) * area.scrollHeight) / lines.length;
+  });
+  box.append(" ", button);
+}
+
+let validationCount = 0;
+async function validateEditor() {
+  const current = ++validationCount;
+  try {
+    await engine.send({ op: "validate", name: "custom.yaml", text: byId("editor-text").value });
+    if (current === validationCount) showValidationResult(null);
+  } catch (error) {
+    if (current === validationCount) showValidationResult(error);
+  }
+}
+
+function initEditor() {
+  let debounceTimer = null;
+  byId("edit").addEventListener("click", () => {
+    byId("editor-text").value = page.playground.text;
+    byId("editor").showModal();
+    validateEditor();
+  });
+  byId("editor-text").addEventListener("input", () => {
+    clearTimeout(debounceTimer);
+    byId("editor-run").disabled = true;
+    debounceTimer = setTimeout(validateEditor, 300);
+  });
+  byId("editor-run").addEventListener("click", () => {
+    byId("editor").close();
+    openScenario({ name: "custom.yaml", text: byId("editor-text").value, dialect: "" });
+  });
+}
+
+// Trace files, in the format that `slotlab show` reads.
+
+async function saveTrace() {
+  const run = nav.path.map(({ event }) => event.index);
+  const { text } = await engine.send({ op: "save", run });
+  const link = makeElement("a");
+  link.href = URL.createObjectURL(new Blob([text], { type: "text/plain" }));
+  link.download = "run.trace";
+  link.click();
+  showStatus("Saved as run.trace: slotlab show run.trace");
+}
+
+async function loadTrace() {
+  const [file] = byId("trace-file").files;
+  byId("trace-file").value = "";
+  if (!file) return;
+  try {
+    const { run, ...playground } = await engine.send({
+      op: "load",
+      name: file.name,
+      text: await file.text(),
+    });
+    await openScenario(playground, run);
+  } catch (error) {
+    showStatus(`${file.name}: ${formatLocation(error)}${error.text}`, true);
+  }
+}
+
+function initSelectors() {
+  const scenarios = byId("scenarios");
+  page.scenarios.forEach(({ title }, i) => scenarios.append(new Option(title, i)));
+  const selectedIndex = page.scenarios.findIndex(({ text }) => text === page.playground.text);
+  if (selectedIndex < 0) scenarios.append(new Option(page.title, -1));
+  scenarios.value = selectedIndex;
+  scenarios.addEventListener("change", () => {
+    const { name, text } = page.scenarios[scenarios.value];
+    openScenario({ name, text, dialect: "" });
+  });
+  const dialects = byId("dialects");
+  dialects.append(...page.dialects.map((name) => new Option(name)));
+  dialects.value = page.dialect;
+  dialects.addEventListener("change", () =>
+    openScenario({ ...page.playground, dialect: dialects.value }),
+  );
+}
+
+// Event indices in a link from another Slotlab version may not match this page.
+export function warnIfLinkTruncated() {
+  const requested = /~([\d.]+)/.exec(location.hash);
+  if (!page.playground || !requested || requested[1].split(".").length <= nav.path.length) return;
+  showStatus("Only part of this link could be replayed. It may be from another version.", true);
+}
+
+export function initToolbar() {
+  if (!page.playground) return;
+  byId("toolbar").hidden = false;
+  initSelectors();
+  initComparison();
+  initEditor();
+  byId("search").addEventListener("click", searchCounterexample);
+  byId("stop").addEventListener("click", () => {
+    stopSearch();
+    showStatus("Stopped.");
+  });
+  byId("reset").addEventListener("click", () => {
+    stopSearch();
+    showStatus("");
+    resetPlayground();
+  });
+  byId("save").addEventListener("click", saveTrace);
+  byId("load").addEventListener("click", () => byId("trace-file").click());
+  byId("trace-file").addEventListener("change", loadTrace);
+  addEventListener("hashchange", () => {
+    if (extractParams(location.hash) !== page.playground.params) location.reload();
+  });
+  if (loadError) showStatus(`Cannot load the scenario in this link: ${loadError.text}`, true);
+}

@@ -1,0 +1,30 @@
+// Replaces the features that WebAssembly lacks: signal handling (the page terminates its worker
+// instead) and the commands that need sockets, subprocesses or a terminal.
+#include "cli/interrupt.h"
+#include "cli/commands/command.h"
+
+namespace slotlab::cli {
+namespace {
+
+std::atomic<bool> never{false};
+
+}  // namespace
+
+Interrupt::Interrupt() = default;
+Interrupt::~Interrupt() = default;
+const std::atomic<bool>& Interrupt::flag() { return never; }
+
+void add_conform(Program& /*program*/) {}
+void add_diagnose(Program& /*program*/) {}
+void add_find(Program& /*program*/) {}
+void add_list(Program& /*program*/) {}
+void add_play(Program& /*program*/) {}
+void add_route(Program& /*program*/) {}
+void add_serve(Program& /*program*/) {}
+void add_show(Program& /*program*/) {}
+void add_step(Program& /*program*/) {}
+void add_survey(Program& /*program*/) {}
+void add_table(Program& /*program*/) {}
+void add_test(Program& /*program*/) {}
+
+}  // namespace slotlab::cli

@@ -1,0 +1,32 @@
+// The inputs and the result that all analyses have in common. An analysis never prints and reads no
+// global state: its caller supplies the callbacks, and cancels it through sim::Budget.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string>
+
+#include "sim/explorer.h"
+
+namespace slotlab {
+
+// The overall result of an analysis, relative to what the user expects.
+enum class Status : std::uint8_t {
+  passed,
+  failed,        // A violation, or a verdict other than the expected one.
+  inconclusive,  // A budget was exhausted, a query failed, or the analysis was cancelled.
+};
+
+// The callbacks run on the calling thread and must not be empty.
+struct AnalysisContext {
+  // Receives the statistics of a running state-space search.
+  std::function<void(const sim::Progress&)> on_search_progress = [](const sim::Progress&) {};
+  // Receives a one-line description of any other work in progress, such as "run 12 of 40".
+  std::function<void(const std::string&)> on_progress = [](const std::string&) {};
+  // Receives problems that do not affect the result, such as an unwritable checkpoint.
+  std::function<void(const std::string&)> on_warning = [](const std::string&) {};
+  // The processes that share the work; all must make the same call. Null for a single process.
+  sim::Ranks* communicator = nullptr;
+};
+
+}  // namespace slotlab

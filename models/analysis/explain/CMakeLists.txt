@@ -1,0 +1,8 @@
+slotlab_library(slotlab_explain COLD
+  SOURCES
+    cause.cc
+    event_clause.cc
+    event_summary.cc
+    explanation.cc
+    reordering.cc
+  LINKS slotlab_check)

@@ -1,0 +1,16 @@
+// Converts a test run into a scenario. The program's commands become operator steps, so that
+// `slotlab check` can explore and explain all their interleavings with cluster events.
+#pragma once
+
+#include <string>
+
+#include "models/analysis/tool_test/test_runner.h"
+
+namespace slotlab::cli {
+
+// Returns the scenario as YAML. Read-only commands are omitted, and the MIGRATE commands of a slot
+// become one step that migrates all its keys.
+// ERRORS: throws InputError if no step remains or the scenario format cannot express a command.
+std::string recorded_scenario(const TrialOptions& options, const Trial& trial);
+
+}  // namespace slotlab::cli

@@ -1,0 +1,25 @@
+// Accessors for volatile per-peer state. The map stores only non-default entries, so that equal
+// states have equal encodings. update_peer_state() maintains this invariant.
+#pragma once
+
+#include "models/node/context.h"
+
+namespace slotlab::node {
+
+inline const PeerMemory kNothingRemembered;
+
+// Returns the state for `node`, or the default if it has no entry.
+inline const PeerMemory& peer_memory(const NodeState& state, NodeId node) {
+  const auto at = state.memory.peers.find(node);
+  return at == state.memory.peers.end() ? kNothingRemembered : at->second;
+}
+
+// Calls `change` on the state for `node`, then erases the entry if it equals the default.
+template <class Change>
+void change_peer_memory(Context& context, NodeId node, Change change) {
+  PeerMemory& memory = context.memory().peers[node];
+  change(memory);
+  if (memory == kNothingRemembered) context.memory().peers.erase(node);
+}
+
+}  // namespace slotlab::node

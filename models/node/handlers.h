@@ -1,0 +1,112 @@
+// The entries that a node module registers: a TimerHandler per step kind, a MessageHandler per
+// message type and a CommandSpec per command. All dispatch uses the tables in modules.cc.
+#pragma once
+
+#include <span>
+#include <string>
+#include <string_view>
+#include <typeinfo>
+#include <vector>
+
+#include "models/node/context.h"
+#include "models/node/step_codes.h"
+
+namespace slotlab::node {
+
+using EnabledSteps = std::vector<sim::EnabledStep>;
+
+struct StepRow {
+  StepKind kind;
+  // Appends the enabled steps of this kind in a fixed order, for example one per peer or key. A
+  // timer that would have no effect is not enabled.
+  void (*offer)(const NodeState&, const NodeSettings&, EnabledSteps&);
+  // Executes an enabled step. The caller runs before_sleep() afterwards.
+  void (*take)(Context&, sim::StepCode);
+  // Returns the event label, such as "suspects B". Labels must be unique within a state.
+  std::string (*text)(const NodeState&, const NodeSettings&, sim::StepCode);
+  bool while_busy = false;  // true: enabled only during MIGRATE; false: only outside it
+};
+
+// The origin of a message.
+struct Sender {
+  sim::ActorId actor = sim::kNoActor;
+  std::uint8_t stream = 0;
+};
+
+struct MessageRow {
+  const std::type_info* type;
+  void (*receive)(Context&, Sender, const sim::Message&);
+  std::string (*text)(const NodeSettings&, const sim::Message&);
+};
+
+// Creates the handler for message type M. The formatter is found by argument-dependent lookup and
+// receives the directory and slot classes if it accepts them.
+template <class M, void (*kReceive)(Context&, Sender, const M&)>
+MessageRow message_row() {
+  return {.type = &typeid(M),
+          .receive =
+              [](Context& context, Sender from, const sim::Message& message) {
+                kReceive(context, from, static_cast<const M&>(message));
+              },
+          .text =
+              [](const NodeSettings& settings, const sim::Message& any) {
+                const M& message = static_cast<const M&>(any);
+                if constexpr (requires { text(message, settings.directory, settings.slots); }) {
+                  return text(message, settings.directory, settings.slots);
+                } else if constexpr (requires { text(message, settings.directory); }) {
+                  return text(message, settings.directory);
+                } else {
+                  return text(message);
+                }
+              }};
+}
+
+// A command or subcommand. Subcommands are named as in the server's table: "cluster|nodes".
+// SOURCE: Redis 7.0.15, src/commands/*.json; 3.0.7, redisCommandTable in src/redis.c.
+struct CommandRow {
+  // The meaning of the arguments from `first` to `last` with stride `step`. A negative `last`
+  // counts from the end.
+  enum class Names : std::uint8_t {
+    nothing,
+    keys,
+    slots,
+    ranges,  // slot ranges, two arguments each
+    nodes,  // node IDs
+    address,  // host and port
+    migrate,  // an address and keys, in MIGRATE syntax
+    setslot,  // a slot and an optional node ID
+    migration,  // slot ranges, and a node ID after each NODE keyword
+  };
+  std::string_view name = {};
+  int arity = 0;  // argument count including the name; -N means at least N
+  // w: write, r: readonly, a: asking, c: Pub/Sub, p: sharded Pub/Sub, m: not queued by MULTI, s:
+  // allowed for RESP2 subscribers, o: has subcommands, ?: recognized but not modelled.
+  std::string_view flags = {};
+  Reply (*run)(Context&, const Words&) = nullptr;
+  Names names = Names::nothing;
+  int first = 0, last = 0, step = 1;
+  // Maximum argument count, or 0 for none. The server checks it in the subcommand, not the table.
+  int most = 0;
+  protocol::Release since = protocol::Release::redis_3_0;
+
+  bool has(char flag) const { return flags.find(flag) != std::string_view::npos; }
+};
+
+constexpr CommandRow naming(CommandRow row, CommandRow::Names what, int first, int last,
+                            int step = 1) {
+  row.names = what;
+  row.first = first;
+  row.last = last;
+  row.step = step;
+  return row;
+}
+constexpr CommandRow one_key(CommandRow row) { return naming(row, CommandRow::Names::keys, 1, 1); }
+constexpr CommandRow many_keys(CommandRow row, int last = -1, int step = 1) {
+  return naming(row, CommandRow::Names::keys, 1, last, step);
+}
+constexpr CommandRow since(protocol::Release release, CommandRow row) {
+  row.since = release;
+  return row;
+}
+
+}  // namespace slotlab::node

@@ -1,0 +1,169 @@
+// The module list and the handler tables built from it.
+#include "models/node/modules.h"
+
+#include <algorithm>
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <cstring>
+#include <utility>
+
+#include "models/node/commands/cluster_commands.h"
+#include "models/node/commands/command_table.h"
+#include "models/node/commands/dispatch.h"
+#include "models/node/commands/replicated_setslot.h"
+#include "models/node/failover/steps.h"
+#include "models/node/heartbeat_timers.h"
+#include "models/node/migration/commands.h"
+#include "models/node/migration/exchange.h"
+#include "models/node/receive.h"
+#include "models/node/replication.h"
+#include "models/node/serving/commands.h"
+#include "models/node/serving/dump.h"
+#include "models/node/serving/keyspace.h"
+#include "models/node/serving/migrate.h"
+#include "sim/base/assert.h"
+
+namespace slotlab::node {
+namespace {
+
+struct Room {
+  std::span<const StepRow> (*steps)() = nullptr;
+  std::vector<MessageRow> (*messages)() = nullptr;
+  std::vector<CommandRow> (*commands)() = nullptr;
+};
+
+constexpr Room kRooms[] = {
+    {.steps = heartbeat_steps, .messages = bus_messages},
+    {.steps = failover_steps},
+    {.steps = replication_steps, .messages = replication_messages},
+    {.steps = replicated_setslot_steps, .messages = replicated_setslot_messages},
+    {.messages = client_messages, .commands = connection_commands},
+    {.steps = expiry_steps, .commands = key_commands},
+    {.commands = string_commands},
+    {.commands = dump_commands},
+    {.steps = migrate_steps, .messages = migrate_messages, .commands = migrate_commands},
+    {.commands = server_commands},
+    {.commands = session_commands},
+    {.messages = channel_messages, .commands = channel_commands},
+    {.commands = table_commands},
+    {.commands = slot_commands},
+    {.commands = epoch_commands},
+    {.commands = node_commands},
+    {.commands = info_commands},
+    {.steps = job_steps, .messages = job_messages},
+    {.commands = by_source_commands},
+    {.commands = by_target_commands},
+    {.commands = test_commands},
+};
+
+// Packs node IDs and flags into 64-bit integers.
+class Bits {
+ public:
+  explicit Bits(std::vector<std::uint64_t>& out) : out_(out) {}
+  Bits& add(NodeId id) {
+    bits_ = bits_ << 8 | protocol::index(id);
+    return *this;
+  }
+  Bits& flag(bool set) {
+    bits_ = bits_ << 1 | (set ? 1u : 0u);
+    return *this;
+  }
+  void end() { out_.push_back(std::exchange(bits_, 1)); }
+
+ private:
+  std::vector<std::uint64_t>& out_;
+  std::uint64_t bits_ = 1;  // sentinel bit that preserves leading zeros
+};
+
+using StepRows = std::array<StepRow, kStepKinds>;
+
+// Returns the handlers indexed by StepKind. Each kind has exactly one.
+const StepRows& step_rows() {
+  static const StepRows kRows = [] {
+    StepRows rows{};
+    for (const Room& room : kRooms) {
+      if (room.steps == nullptr) continue;
+      for (const StepRow& row : room.steps()) {
+        StepRow& place = rows.at(static_cast<std::size_t>(row.kind));
+        SIM_ASSERT(place.take == nullptr, std::string("two modules handle the same step kind"));
+        place = row;
+      }
+    }
+    SIM_ASSERT(std::ranges::none_of(rows, [](const StepRow& row) { return row.take == nullptr; }),
+               std::string("a step kind has no handler"));
+    return rows;
+  }();
+  return kRows;
+}
+
+// Concatenates the message handlers or the commands of all modules.
+template <class Row>
+std::vector<Row> all_rows(std::vector<Row> (*Room::*sort)()) {
+  std::vector<Row> all;
+  for (const Room& room : kRooms) {
+    if (room.*sort == nullptr) continue;
+    for (const Row& row : (room.*sort)()) all.push_back(row);
+  }
+  return all;
+}
+
+}  // namespace
+
+void offer_steps(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
+  const bool busy = state.memory.migration.has_value();
+  for (const StepRow& row : step_rows()) {
+    if (row.while_busy == busy) row.offer(state, settings, out);
+  }
+}
+
+void append_basis_of_steps(const NodeState& state, const NodeSettings& settings,
+                           std::vector<std::uint64_t>& out) {
+  const Volatile& memory = state.memory;
+  const bool little = settings.timed_guards && memory.state_ok && !memory.election.scheduled &&
+                      !memory.election.due && !memory.manual.running && !memory.migration &&
+                      !memory.loading && memory.blacklist.empty() && state.expires.empty() &&
+                      state.jobs.list.empty() && state.jobs.trims.empty();
+  if (!little) return;
+  // This runs after each event, on hundreds of records. The first eight bytes of a record contain
+  // every field except the epoch, so copy them directly.
+  static_assert(offsetof(NodeRecord, config_epoch) == sizeof(std::uint64_t));
+  const auto& nodes = state.config.nodes;
+  std::array<bool, 256> owners{};  // indexed by NodeId
+  const std::size_t before = out.size();
+  out.resize(before + 2 * nodes.size() + sizeof owners / sizeof(std::uint64_t));
+  std::uint64_t* next = out.data() + before;
+  for (const auto& [id, record] : nodes) {
+    *next++ = protocol::index(id);
+    std::memcpy(next++, &record, sizeof(std::uint64_t));
+  }
+  for (const auto& [first, node] : state.config.owner.runs()) owners[protocol::index(node)] = true;
+  std::memcpy(next, owners.data(), sizeof owners);
+  Bits bits(out);
+  bits.add(state.config.me).add(memory.replicating_from).end();
+  for (const auto& [id, peer] : memory.peers) {
+    bits.add(id).flag(peer.fail_is_old).flag(peer.voted_recently);
+    bits.flag(peer.migrate_target).flag(peer.no_link).end();
+    for (const NodeId reporter : peer.fail_reports) bits.add(reporter).end();
+  }
+  for (const NodeId replica : memory.attached) bits.add(replica).end();
+  for (const PendingSetslot& pending : memory.pending) bits.flag(pending.times_out).end();
+}
+
+const StepRow& row_of(sim::StepCode code) {
+  return step_rows().at(static_cast<std::size_t>(step_kind(code)));
+}
+
+const MessageRow& row_of(const sim::Message& message) {
+  static const std::vector<MessageRow> rows = all_rows(&Room::messages);
+  const auto at = std::ranges::find(rows, &typeid(message), &MessageRow::type);
+  SIM_ASSERT(at != rows.end(), std::string("no handler for this message type"));
+  return *at;
+}
+
+const std::vector<CommandRow>& command_rows() {
+  static const std::vector<CommandRow> kRows = all_rows(&Room::commands);
+  return kRows;
+}
+
+}  // namespace slotlab::node

@@ -1,0 +1,22 @@
+// Parses and validates the command of an operator step. Unknown commands, invalid slots and unknown
+// nodes are rejected at load time because they are usually typos. A single-quoted argument skips
+// validation, so a scenario can provoke the server's error reply deliberately.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "models/scenario/reader.h"
+#include "models/scenario/scenario.h"
+
+namespace slotlab::scenario {
+
+// `nodes` lists the valid node names.
+// ERRORS: throws InputError at the position of `value`.
+CommandSpec parse_command(const Value& value, const std::vector<std::string>& nodes);
+
+// Parses a slot number, 0..16383.
+// ERRORS: throws InputError at the position of `value`.
+protocol::Slot parse_slot(const Value& value, const std::string& word);
+
+}  // namespace slotlab::scenario

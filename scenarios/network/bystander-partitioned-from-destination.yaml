@@ -1,0 +1,30 @@
+# B and C may be permanently partitioned from each other before step 1. Without step 6, C would map
+# the slot to A indefinitely (see bystander-partitioned-without-step-6.yaml).
+title: A bystander is partitioned from the destination
+description: Step 6 updates nodes that cannot receive the destination's heartbeats.
+dialect: redis-7.0
+
+cluster:
+  A: {epoch: 1, slots: [7, anchor]}    # the source
+  B: {epoch: 2, slots: [anchor]}       # the destination
+  C: {epoch: 3, slots: [anchor]}       # a bystander
+
+operator:
+  fair: true
+  steps:
+    - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
+    - {step: 2, to: A, send: CLUSTER SETSLOT 7 MIGRATING B}
+    - {step: 3, migrate-keys: 7, from: A, to: B}
+    - {step: 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
+    - {step: 5, to: A, send: CLUSTER SETSLOT 7 NODE B}
+    - {step: 6, to: C, send: CLUSTER SETSLOT 7 NODE B}
+
+faults:
+  - {partition: [B, C], before-step: 1, heals: never}
+
+check:
+  always: [slot-has-owner]
+  eventually-always: [views-agree]
+  sometimes: [partitioned]
+
+expect: {slot-has-owner: holds, views-agree: holds, partitioned: reached}

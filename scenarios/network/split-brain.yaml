@@ -1,0 +1,30 @@
+# A is partitioned from both B and C, so it cannot learn that B owns its slot. In
+# permanent-link-failure.yaml, only one link fails and C relays the change.
+title: The cluster is partitioned into two groups
+description: One node on each side of the partition serves the same slot.
+dialect: redis-7.0
+
+cluster:
+  A: {epoch: 1, slots: [7, anchor]}    # the source
+  B: {epoch: 2, slots: [anchor]}       # the destination
+  C: {epoch: 3, slots: [anchor]}       # a bystander
+
+operator:
+  fair: true
+  steps:
+    - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
+    - {step: 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
+
+faults:
+  - {partition: [A, [B, C]], heals: never}
+
+check:
+  always: [slot-has-owner, one-owner]
+  eventually-always: [views-agree]
+  sometimes: [conflicting-claims]
+
+expect:
+  slot-has-owner: holds
+  one-owner: holds
+  views-agree: violated
+  conflicting-claims: reached

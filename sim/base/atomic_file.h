@@ -1,0 +1,21 @@
+// Atomic file replacement. Data is written to a temporary file in the same directory and renamed
+// over the target, so a full disk or a killed process never leaves the target partially written.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace slotlab::sim {
+
+// Writes `text` to `path`, replacing an existing regular file. Follows symbolic links. Returns
+// nullopt on success, or an error such as "cannot be written: No space left on device".
+// ERRORS: rejects a target that is not a regular file (a device, FIFO or directory), because the
+// rename would replace it.
+std::optional<std::string> write_whole_file(const std::string& path, std::string_view text);
+
+// Checks, without writing, whether write_file_atomically() can write `path`. Returns the reason if
+// it cannot, otherwise nullopt.
+std::optional<std::string> cannot_write(const std::string& path);
+
+}  // namespace slotlab::sim

@@ -1,0 +1,106 @@
+// Memoizes the local transitions of a system's actors. A handler is a function of the local state
+// and the input, so its result is computed once per pair. SystemSpace (system_space.h) composes
+// these transitions into the global state graph.
+//
+//   LocalState       a state of one actor, with its enabled steps
+//   Input            a delivery, call, reply, failed call, internal step, crash, restart or abort
+//   LocalTransition  the next state and the outputs for one (local state, input)
+//
+// States, inputs and messages are interned and referred to by Id. Const member functions may run
+// concurrently; all others require exclusive access.
+#pragma once
+
+#include <deque>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "sim/behaviour/ids.h"
+#include "sim/system/system.h"
+
+namespace slotlab::sim {
+
+struct Input {
+  enum class Kind : std::uint8_t { delivery, call, reply, no_answer, step, crash, restart, stop };
+  Kind kind = Kind::delivery;
+  std::uint32_t source = 0;  // link, actor, step code or CrashKind
+  Id message = kUnknown;
+  auto operator<=>(const Input&) const = default;
+};
+
+struct LocalState {
+  std::unique_ptr<const Actor> actor;
+  std::string bytes;  // canonical encoding
+  std::vector<EnabledStep> steps;
+  std::vector<Id> step_inputs;  // parallel to steps
+  std::uint32_t phase = 0;
+  bool can_stop = false;
+  bool busy = false;
+  std::vector<LinkId> heard;  // links that still deliver while `blocked`
+};
+
+// An Output in terms of Ids. Sends for which no link exists are omitted.
+struct NumberedOutput {
+  Output::Kind kind = Output::Kind::send;
+  ActorId to = kNoActor;
+  LinkId link = kNoLink;  // for a send
+  Id input = kUnknown;  // the message as an input of `to`
+  Id no_answer = kUnknown;  // for a call: the caller's input if the call fails
+  bool operator==(const NumberedOutput&) const = default;
+};
+
+struct Reaction {
+  Id state = 0;  // the next local state
+  std::vector<NumberedOutput> outputs;
+};
+
+class Behaviour {
+ public:
+  explicit Behaviour(std::shared_ptr<const System> system);
+
+  // Returns the Id of a local state, input or message, allocating one if the value is new.
+  Id number(ActorId actor, std::unique_ptr<const Actor> value);
+  Id number(ActorId actor, const Input& input);
+  Id number(const MessagePtr& message);
+
+  // Returns the transition, running the handler on first use. This may intern new values; existing
+  // references to states, inputs and transitions stay valid.
+  // ERRORS: propagates the handler's exception if the input is invalid in this state.
+  const Reaction& reaction(ActorId actor, Id state, Id input);
+  // Returns true if the input causes no state change and no output. Does not intern the result,
+  // because the pair may be unreachable.
+  bool changes_nothing(ActorId actor, Id state, Id input) const;
+
+  const System& system() const { return *system_; }
+  const std::shared_ptr<const System>& system_ptr() const { return system_; }
+  std::size_t state_count(ActorId actor) const { return actors_[index(actor)].states.size(); }
+  std::size_t input_count(ActorId actor) const { return actors_[index(actor)].inputs.size(); }
+  std::size_t message_count() const { return messages_.size(); }
+  std::uint64_t memory_bytes() const;
+  const LocalState& state(ActorId actor, Id id) const { return actors_[index(actor)].states[id]; }
+  const Input& input(ActorId actor, Id id) const { return actors_[index(actor)].inputs[id]; }
+  const MessagePtr& message(Id id) const { return messages_[id]; }
+  // Returns the message of an input. REQUIRES: the input has a message.
+  const Message& message_in(ActorId actor, Id input) const {
+    return *messages_[actors_[index(actor)].inputs[input].message];
+  }
+
+ private:
+  struct PerActor {
+    std::deque<LocalState> states;
+    BytesMap state_ids;
+    std::deque<Input> inputs;
+    std::map<Input, Id> input_ids;
+    std::deque<Reaction> reactions;
+    NumberMap reaction_ids;  // (state, input) -> index into transitions
+  };
+  std::unique_ptr<Actor> run(ActorId actor, Id state, Id input, Effects& effects) const;
+
+  std::shared_ptr<const System> system_;
+  std::vector<PerActor> actors_;
+  std::vector<MessagePtr> messages_;
+  BytesMap message_ids_;
+};
+
+}  // namespace slotlab::sim

@@ -1,0 +1,6 @@
+title: t
+cluster: {A: {}, B: {}}
+check: {always: [slot-has-owner]}
+expect:
+  owned: holds
+  slot-has-owner: violated

@@ -1,0 +1,9 @@
+title: t
+description: t
+cluster:
+  A: {slots: [7, 1-3], keys: {7: ["k{41432}"]}}
+  B: {}
+clients:
+  sessions: {c: {seed-nodes: [A, D], program: [GET k]}}
+check: {always: [slot-has-owner]}
+expect: {slot-has-owner: holds}

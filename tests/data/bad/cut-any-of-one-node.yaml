@@ -1,7 +1,0 @@
-title: t
-teaches: t
-cluster: {A: {}}
-faults:
-  - {cut: any}
-check: {always: [owned]}
-expect: {owned: holds}

@@ -1,0 +1,4 @@
+title: t
+cluster: {none: {}}
+check: {always: [slot-has-owner]}
+expect: {slot-has-owner: holds}

@@ -1,0 +1,7 @@
+title: t
+description: t
+cluster: {A: {}}
+faults:
+  - {partition: any}
+check: {always: [slot-has-owner]}
+expect: {slot-has-owner: holds}

@@ -1,8 +1,0 @@
-title: t
-teaches: t
-cluster:
-  A: {slots: [7, 1-3], keys: {7: ["k{41432}"]}}
-  B: {slots: [home]}
-operator: {tool: rebalance 7.0}
-check: {always: [owned]}
-expect: {owned: holds}

@@ -1,9 +1,0 @@
-title: Bad
-teaches: Nothing.
-cluster:
-  A: {epoch: 1, slots: [7, home]}
-  B: {epoch: 2, slots: [home]}
-views:
-  A: {migrating: {7: nobody}}
-check: {always: [owned]}
-expect: {owned: holds}

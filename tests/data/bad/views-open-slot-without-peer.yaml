@@ -1,0 +1,9 @@
+title: Bad
+description: Nothing.
+cluster:
+  A: {epoch: 1, slots: [7, anchor]}
+  B: {epoch: 2, slots: [anchor]}
+views:
+  A: {migrating: {7: none}}
+check: {always: [slot-has-owner]}
+expect: {slot-has-owner: holds}

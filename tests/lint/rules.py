@@ -1,0 +1,112 @@
+"""The tables that lint.py enforces: layers, restricted interfaces and vocabulary."""
+
+import collections
+
+# Directory -> its entries (subdirectories, or files without their extension), lowest layer first.
+# A file may include its own layer and those below it.
+LAYERS = {
+    "": ["sim", "models", "cli", "tests"],
+    "sim": ["base", "time random", "os", "system property model", "trace", "search", "liveness",
+            "explorer", "drive behaviour", "explain export"],
+    "models": ["protocol textbook", "node operator client", "properties", "scenario", "backend",
+               "analysis", "repair", "slotlab"],
+    "models/node": [
+        "client_state job_state state config context step_codes handlers replies",
+        "ownership serving persistence heartbeat replication", "failover migration",
+        "receive heartbeat_timers commands modules before_sleep local_view initial", "node"],
+    "models/backend": ["cluster", "simulated live", "serve"],
+    "models/analysis": ["context", "check", "explain", "crash_points",
+                        "fuzz tool_test conformance"],
+    "cli": ["exit_status interrupt mpi_context completion", "report", "web", "commands", "program",
+            "main wasm"],
+}
+# In these directories, entries of the same layer may not include each other either.
+STRICT = ("models", "models/backend", "models/analysis")
+
+# `pattern` is an error in sim/, models/ and cli/, except in paths that start with one of `allowed`.
+Ban = collections.namedtuple("Ban", "pattern name advice allowed", defaults=[()])
+BANS = [
+    # Determinism.
+    Ban(r"\bstd::unordered_\w+|<unordered_(?:map|set)>", "std::unordered_*",
+        "use std::map or std::set"),
+    Ban(r"\bboost::unordered_\w+|<boost/unordered", "a hash container", "use std::map",
+        ("sim/search/", "sim/liveness/", "sim/behaviour/")),
+    Ban(r"<random>|\bstd::(?:mt19937\w*|random_device|\w+_distribution)\b|(?<![\w.>])s?rand\s*\(",
+        "a library random generator", "use sim/random"),
+    Ban(r"<(?:chrono|ctime|time\.h|sys/time\.h)>|\bstd::chrono\b|\bclock_gettime\b", "a wall clock",
+        "use sim/time or sim/os", ("sim/os/", "cli/wasm/")),
+    Ban(r"\b(?:sleep|usleep|nanosleep|sleep_for|sleep_until)\s*\(", "sleeping", "use virtual time",
+        ("sim/os/",)),
+    Ban(r"<thread>|<future>|\bstd::(?:jthread|thread|async)\b|\bthread_local\b", "a thread",
+        "use the workers of sim/search", ("sim/search/", "sim/os/")),
+    Ban(r"\b(?:secure_)?getenv\b", "getenv", "add an option",
+        ("cli/report/colour", "cli/commands/password", "cli/mpi_context")),
+    Ban(r"\bsetlocale\b|\bstd::locale\b", "a locale", "use sim/base/text"),
+    Ban(r"\bu?intptr_t\b", "an address as a number", "use an index",
+        ("sim/search/", "sim/os/", "cli/wasm/")),
+    Ban(r"\bcurrent_path\s*\(", "the working directory", "take a path parameter", ("cli/",)),
+    # Robustness and portability.
+    Ban(r"<regex>|\bstd::regex\b", "std::regex", "it overflows the stack on long input"),
+    Ban(r"<(?:linux/\w+|malloc|sys/(?:prctl|syscall|epoll|eventfd|signalfd))\.h>|\bMADV_\w+"
+        r"|\b(?:malloc_trim|mremap|prctl|pipe2|accept4|close_range|memfd_create|fallocate)\b"
+        r"|\b(?:O_TMPFILE|SOCK_CLOEXEC|SOCK_NONBLOCK|RUSAGE_THREAD)\b",
+        "a Linux-only call", "wrap it in sim/os", ("sim/os/",)),
+    # The library takes values and returns values.
+    Ban(r"<CLI/|\bCLI::", "CLI11", "take an options struct", ("cli/",)),
+    Ban(r"<iostream>|\bstd::(?:cin|cout|cerr|clog)\b|\bfmt::print\b|(?<![\w.>])(?:f?printf|puts)\("
+        r"|\bisatty\b|\bstd(?:in|out|err)\b", "terminal I/O", "return a value", ("cli/",)),
+    Ban(r"\bSTD(?:IN|OUT|ERR)_FILENO\b", "a standard descriptor", "take it as a parameter",
+        ("cli/", "sim/os/")),
+    Ban(r"\bExitStatus\b|\bEXIT_(?:SUCCESS|FAILURE)\b|(?<![\w.>])exit\(", "an exit status",
+        "return a slotlab::Status", ("cli/",)),
+    Ban(r"<yaml-cpp/", "yaml-cpp", "use a scenario::Scenario", ("models/scenario/",)),
+    Ban(r"<boost/graph/", "Boost.Graph", "use sim/liveness or sim/explain",
+        ("sim/liveness/", "sim/explain/", "sim/export/")),
+]
+
+# Nonstandard term -> the term to use. Identifiers and file names are split into words first.
+VOCABULARY = {
+    r"mend(?:s|ed|ings?)?": "repair, recover or fix",
+    r"bends?|bent": "mutate",
+    r"for good": "permanently",
+    r"for ever": "forever",
+    r"by chance": "randomly",
+    r"he|him|his|himself": "it",
+    r"anew|afresh": "again",
+    r"tell(?:s|ing)? apart": "distinguish",
+    r"told": "sent, reported or formatted",
+    r"eyes|beliefs?": "view",
+    r"story|stories": "counterexample or trace",
+    r"the long run": "liveness",
+    r"at rest": "quiescent",
+    r"deaths?": "crash",
+    r"stands? still": "is paused",
+    r"call(?:s|ed)? off": "cancel",
+    r"on (?:its|their) way|under way": "in flight",
+    r"ends well": "succeeds",
+    r"spoil(?:s|t|ed)?": "corrupt",
+    r"befalls?|strikes?": "is injected",
+    r"temptations?": "unsafe action",
+    r"remed(?:y|ies)": "repair plan",
+    r"fates?": "status",
+    r"deeds?": "event summary",
+    r"strangers?": "unknown node",
+    r"news": "update",
+    r"laws?": "property test",
+    r"hunt(?:s|ed|er|ing)?": "random search",
+    r"verbs?": "command",
+    r"floors": "layers",
+    r"rooms": "modules",
+    r"waist": "core interface",
+    r"doors?": "port",
+    r"folders?": "directory",
+    r"whoever|somebody|anybody|nobody": "the name of the role",
+    r"processor time": "CPU time",
+    r"build servers?": "CI",
+    r"engine for browsers": "WebAssembly module",
+    r"server driven": "atomic slot migration",
+}
+# Files that have to quote such terms. Elsewhere, a line can be exempted with this marker.
+VOCABULARY_EXEMPT = ("tests/lint/", "models/scenario/aliases", "tests/models/scenario/aliases",
+                     "docs/reference/aliases.md", "CHANGELOG.md", "CONTRIBUTING.md", "LICENSE")
+VOCABULARY_MARKER = "NOLINT(vocabulary)"

@@ -9,6 +9,6 @@ namespace slotlab::cli {
 
 // Returns one line "CANDIDATE\tDESCRIPTION" per completion of the last element of `args`, which may
 // be an empty string. Returns no lines where a file name is expected.
-std::string completions(const CLI::App& program, const std::vector<std::string>& words);
+std::string format_completions(const CLI::App& program, const std::vector<std::string>& args);
 
 }  // namespace slotlab::cli

@@ -6,16 +6,16 @@
 namespace slotlab::cli {
 
 enum class ExitStatus : int {
-  as_expected = 0,  // All properties hold, or match the scenario's expectations.
-  violated = 1,  // A property is violated, or does not match its expectation.
+  success = 0,  // All properties hold, or match the scenario's expectations.
+  failure = 1,  // A property is violated, or does not match its expectation.
   bad_input = 2,  // Invalid file, trace or option, or unwritable output.
   inconclusive = 3,  // No verdict, for example because the search hit a limit.
   internal = 70,  // A bug in Slotlab.
 };
 
 constexpr ExitStatus to_exit_status(Status status) {
-  if (status == Status::passed) return ExitStatus::as_expected;
-  return status == Status::failed ? ExitStatus::violated : ExitStatus::inconclusive;
+  if (status == Status::passed) return ExitStatus::success;
+  return status == Status::failed ? ExitStatus::failure : ExitStatus::inconclusive;
 }
 
 }  // namespace slotlab::cli

@@ -9,7 +9,7 @@ namespace {
 std::atomic<bool> was_interrupted{false};
 static_assert(std::atomic<bool>::is_always_lock_free, "the flag must be async-signal-safe");
 
-void handle(int signal) {
+void handle_interrupt(int signal) {
   if (was_interrupted.exchange(true)) {
     std::signal(signal, SIG_DFL);
     std::raise(signal);
@@ -20,7 +20,7 @@ void handle(int signal) {
 
 Interrupt::Interrupt() {
   struct sigaction action {};
-  action.sa_handler = handle;
+  action.sa_handler = handle_interrupt;
   sigemptyset(&action.sa_mask);
   sigaction(SIGINT, &action, nullptr);
   sigaction(SIGTERM, &action, nullptr);

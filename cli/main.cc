@@ -2,6 +2,6 @@
 #include "cli/program.h"
 
 int main(int argc, char** argv) {
-  const std::vector<std::string> words(argv + (argc > 0 ? 1 : 0), argv + argc);
-  return static_cast<int>(slotlab::cli::program(words));
+  const std::vector<std::string> args(argv + (argc > 0 ? 1 : 0), argv + argc);
+  return static_cast<int>(slotlab::cli::run_program(args));
 }

@@ -25,10 +25,10 @@
 namespace slotlab::cli {
 namespace {
 
-std::unique_ptr<sim::Ranks> others;
+std::unique_ptr<sim::Communicator> world_communicator;
 
 // Reads the process count that Open MPI, MPICH or Slurm sets in the environment.
-bool is_one_of_several() {
+bool is_parallel_launch() {
   for (const char* const name : {"OMPI_COMM_WORLD_SIZE", "PMI_SIZE", "SLURM_STEP_NUM_TASKS"}) {
     const char* const size = std::getenv(name);
     if (size != nullptr && std::atoi(size) > 1) return true;
@@ -37,69 +37,69 @@ bool is_one_of_several() {
 }
 
 #ifdef SLOTLAB_MPI
-class MpiRanks final : public sim::Ranks {
+class MpiCommunicator final : public sim::Communicator {
  public:
-  MpiRanks() : Ranks(number(MPI_Comm_rank), number(MPI_Comm_size)) {}
-  ~MpiRanks() override { MPI_Finalize(); }
+  MpiCommunicator() : Communicator(query_world(MPI_Comm_rank), query_world(MPI_Comm_size)) {}
+  ~MpiCommunicator() override { MPI_Finalize(); }
 
  private:
-  static unsigned number(int (*ask)(MPI_Comm, int*)) {
-    int answer = 0;
-    ask(MPI_COMM_WORLD, &answer);
-    return static_cast<unsigned>(answer);
+  static unsigned query_world(int (*query)(MPI_Comm, int*)) {
+    int value = 0;
+    query(MPI_COMM_WORLD, &value);
+    return static_cast<unsigned>(value);
   }
-  std::vector<std::string_view> carry(std::vector<sim::Letter>& to) override {
-    said_.swap(to);
+  std::vector<std::string_view> transfer(std::vector<sim::SendBuffer>& to) override {
+    outgoing_.swap(to);
     to.resize(size());
-    std::vector<std::uint64_t> sizes, theirs(size());
-    for (const sim::Letter& letter : said_) sizes.push_back(letter.size());
-    MPI_Alltoall(sizes.data(), 1, MPI_UINT64_T, theirs.data(), 1, MPI_UINT64_T, MPI_COMM_WORLD);
-    heard_.clear();
-    heard_.room(std::accumulate(theirs.begin(), theirs.end(), std::uint64_t{0}) - theirs[rank()]);
-    std::vector<std::string_view> heard;
+    std::vector<std::uint64_t> send_sizes, receive_sizes(size());
+    for (const sim::SendBuffer& buffer : outgoing_) send_sizes.push_back(buffer.size());
+    MPI_Alltoall(send_sizes.data(), 1, MPI_UINT64_T, receive_sizes.data(), 1, MPI_UINT64_T, MPI_COMM_WORLD);
+    incoming_.clear();
+    incoming_.prepare(std::accumulate(receive_sizes.begin(), receive_sizes.end(), std::uint64_t{0}) - receive_sizes[rank()]);
+    std::vector<std::string_view> received;
     std::vector<MPI_Request> requests;
     for (unsigned r = 0; r < size(); ++r) {
       if (r == rank()) {
-        heard.emplace_back(said_[r].begin(), said_[r].size());
+        received.emplace_back(outgoing_[r].begin(), outgoing_[r].size());
         continue;
       }
-      heard.emplace_back(heard_.end(), theirs[r]);
-      if (theirs[r] != 0) {
-        MPI_Irecv(heard_.end(), count(theirs[r]), MPI_BYTE, static_cast<int>(r), 0, MPI_COMM_WORLD,
+      received.emplace_back(incoming_.end(), receive_sizes[r]);
+      if (receive_sizes[r] != 0) {
+        MPI_Irecv(incoming_.end(), to_mpi_count(receive_sizes[r]), MPI_BYTE, static_cast<int>(r), 0, MPI_COMM_WORLD,
                   &requests.emplace_back());
       }
-      heard_.grow_by(theirs[r]);
+      incoming_.commit(receive_sizes[r]);
     }
     for (unsigned r = 0; r < size(); ++r) {
-      if (r == rank() || sizes[r] == 0) continue;
-      MPI_Isend(said_[r].begin(), count(sizes[r]), MPI_BYTE, static_cast<int>(r), 0, MPI_COMM_WORLD,
+      if (r == rank() || send_sizes[r] == 0) continue;
+      MPI_Isend(outgoing_[r].begin(), to_mpi_count(send_sizes[r]), MPI_BYTE, static_cast<int>(r), 0, MPI_COMM_WORLD,
                 &requests.emplace_back());
     }
     MPI_Waitall(static_cast<int>(requests.size()), requests.data(), MPI_STATUSES_IGNORE);
-    return heard;
+    return received;
   }
-  static int count(std::uint64_t bytes) {
+  static int to_mpi_count(std::uint64_t bytes) {
     SIM_ASSERT(bytes <= INT_MAX, "message exceeds the MPI size limit");
     return static_cast<int>(bytes);
   }
 
-  std::vector<sim::Letter> said_;
-  sim::Letter heard_;
+  std::vector<sim::SendBuffer> outgoing_;
+  sim::SendBuffer incoming_;
 };
 #endif
 
 }  // namespace
 
-Together::Together() {
-  if (!is_one_of_several()) return;
+MpiContext::MpiContext() {
+  if (!is_parallel_launch()) return;
 #ifdef SLOTLAB_MPI
   MPI_Init(nullptr, nullptr);
-  others = std::make_unique<MpiRanks>();
+  world_communicator = std::make_unique<MpiCommunicator>();
   setenv("NO_COLOR", "1", 1);  // mpirun provides a pty even if its own output is redirected.
-  if (tells()) return;
-  const int nowhere = open("/dev/null", O_WRONLY);
-  dup2(nowhere, STDOUT_FILENO);
-  dup2(nowhere, STDERR_FILENO);
+  if (is_root_rank()) return;
+  const int dev_null = open("/dev/null", O_WRONLY);
+  dup2(dev_null, STDOUT_FILENO);
+  dup2(dev_null, STDERR_FILENO);
 #else
   throw InputError(
       "launched with multiple ranks, but this program was built without MPI; "
@@ -107,10 +107,10 @@ Together::Together() {
 #endif
 }
 
-Together::~Together() { others.reset(); }
+MpiContext::~MpiContext() { world_communicator.reset(); }
 
-sim::Ranks* together() { return others.get(); }
+sim::Communicator* mpi_communicator() { return world_communicator.get(); }
 
-bool tells() { return others == nullptr || others->rank() == 0; }
+bool is_root_rank() { return world_communicator == nullptr || world_communicator->rank() == 0; }
 
 }  // namespace slotlab::cli

@@ -7,18 +7,18 @@ namespace slotlab::cli {
 
 // Initializes MPI if the process was launched as one of several ranks, and finalizes it on
 // destruction. Must outlive all searches.
-class Together {
+class MpiContext {
  public:
   // ERRORS: throws InputError if there are several ranks but the build has no MPI support.
-  Together();
-  ~Together();
-  Together(const Together&) = delete;
-  Together& operator=(const Together&) = delete;
+  MpiContext();
+  ~MpiContext();
+  MpiContext(const MpiContext&) = delete;
+  MpiContext& operator=(const MpiContext&) = delete;
 };
 
 // Returns the communicator of all ranks, or null in a single-process run.
-sim::Ranks* together();
+sim::Communicator* mpi_communicator();
 // Returns true on rank 0 and in a single-process run.
-bool tells();
+bool is_root_rank();
 
 }  // namespace slotlab::cli

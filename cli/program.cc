@@ -35,12 +35,12 @@ constexpr const char* kFooter =
     "  3   inconclusive: a limit or Ctrl-C stopped the search before a verdict\n"
     "  70  internal error\n";
 
-ExitStatus bad_input(const std::string& text) {
+ExitStatus report_bad_input(const std::string& text) {
   write_err(fmt::format("slotlab: error: {}\n", text));
   return ExitStatus::bad_input;
 }
 
-std::vector<std::string> options_of(const CLI::App& app) {
+std::vector<std::string> list_long_options(const CLI::App& app) {
   std::vector<std::string> names;
   for (const CLI::Option* option : app.get_options()) {
     for (const std::string& name : option->get_lnames()) names.push_back("--" + name);
@@ -50,69 +50,69 @@ std::vector<std::string> options_of(const CLI::App& app) {
 
 // Formats a CLI11 error. An unknown argument takes precedence and gets a spelling hint, because a
 // required argument that appears to be missing is often just misspelled.
-std::string complaint(const CLI::App& app, const CLI::ParseError& error) {
-  const auto verbs = app.get_subcommands();
-  const std::string where = verbs.empty() ? "" : verbs.front()->get_name() + ": ";
-  const std::vector<std::string> strangers = app.remaining(true);
-  if (strangers.empty()) return where + error.what();
-  const std::string& word = strangers.front();
-  if (word.starts_with("-")) {
-    const std::string option = word.substr(0, word.find('='));
-    return fmt::format("{}unknown option '{}'{}", where, option,
-                       suggestion(option, options_of(verbs.empty() ? app : *verbs.front())));
+std::string format_parse_error(const CLI::App& app, const CLI::ParseError& error) {
+  const auto commands = app.get_subcommands();
+  const std::string prefix = commands.empty() ? "" : commands.front()->get_name() + ": ";
+  const std::vector<std::string> unknown_args = app.remaining(true);
+  if (unknown_args.empty()) return prefix + error.what();
+  const std::string& arg = unknown_args.front();
+  if (arg.starts_with("-")) {
+    const std::string option = arg.substr(0, arg.find('='));
+    return fmt::format("{}unknown option '{}'{}", prefix, option,
+                       format_name_hint(option, list_long_options(commands.empty() ? app : *commands.front())));
   }
-  if (!verbs.empty()) return fmt::format("{}unexpected argument '{}'", where, word);
+  if (!commands.empty()) return fmt::format("{}unexpected argument '{}'", prefix, arg);
   std::vector<std::string> names;
-  for (const CLI::App* each : app.get_subcommands({})) names.push_back(each->get_name());
-  return fmt::format("unknown command '{}'{}", word, suggestion(word, names));
+  for (const CLI::App* command : app.get_subcommands({})) names.push_back(command->get_name());
+  return fmt::format("unknown command '{}'{}", arg, format_name_hint(arg, names));
 }
 
-ExitStatus run_verb(const std::vector<std::string>& words) {
+ExitStatus dispatch_command(const std::vector<std::string>& args) {
   CLI::App app(kAbout, "slotlab");
-  app.formatter(std::make_shared<HelpPage>());
+  app.formatter(std::make_shared<HelpFormatter>());
   app.set_version_flag("--version", kVersion, "Print the version");
   app.set_help_flag("-h,--help", "Print this help");
   app.get_formatter()->label("SUBCOMMAND", "COMMAND");
   app.footer(kFooter);
   Program program(app);
   for (const auto add :
-       {add_diagnose, add_route, add_check, add_explain, add_find, add_table, add_survey, add_test,
+       {add_diagnose, add_route, add_check, add_explain, add_find, add_crash_points, add_survey, add_test,
         add_show, add_play, add_step, add_serve, add_list, add_conform}) {
     add(program);
   }
-  if (!words.empty() && words.front() == "--complete") {
-    write_out(completions(app, {words.begin() + 1, words.end()}));
-    return ExitStatus::as_expected;
+  if (!args.empty() && args.front() == "--complete") {
+    write_out(format_completions(app, {args.begin() + 1, args.end()}));
+    return ExitStatus::success;
   }
   // Runs after parsing and before the command.
   app.parse_complete_callback([&app] {
-    for (const CLI::App* verb : app.get_subcommands()) require_apart(*verb);
+    for (const CLI::App* command : app.get_subcommands()) require_distinct_files(*command);
   });
   try {
     app.require_subcommand(1);
-    app.parse(std::vector<std::string>(words.rbegin(), words.rend()));
+    app.parse(std::vector<std::string>(args.rbegin(), args.rend()));
   } catch (const CLI::CallForVersion&) {
     write_out(fmt::format("{}\n", kVersion));
   } catch (const CLI::CallForHelp&) {
     write_out(app.help());
   } catch (const CLI::ParseError& error) {
-    return bad_input(complaint(app, error));
+    return report_bad_input(format_parse_error(app, error));
   }
   return program.status();
 }
 
 }  // namespace
 
-ExitStatus program(const std::vector<std::string>& words) {
+ExitStatus run_program(const std::vector<std::string>& args) {
   // Turn a closed pipe into EPIPE, which write_out() handles.
   std::signal(SIGPIPE, SIG_IGN);
   try {
-    const Together others;
-    return run_verb(words);
+    const MpiContext mpi;
+    return dispatch_command(args);
   } catch (const InputError& error) {
-    return bad_input(error.what());
-  } catch (const sim::Spent& spent) {
-    write_err(fmt::format("slotlab: stopped before any result was available (reason: {})\n", spent.what));
+    return report_bad_input(error.what());
+  } catch (const sim::BudgetExceeded& exceeded) {
+    write_err(fmt::format("slotlab: stopped before any result was available (reason: {})\n", exceeded.reason));
     return ExitStatus::inconclusive;
   } catch (const std::bad_alloc&) {
     write_err("slotlab: out of memory; set --max-memory to stop earlier with partial results\n");

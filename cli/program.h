@@ -9,6 +9,6 @@
 namespace slotlab::cli {
 
 // Runs the command in `args`, which excludes the program name. Never throws.
-ExitStatus program(const std::vector<std::string>& words);
+ExitStatus run_program(const std::vector<std::string>& args);
 
 }  // namespace slotlab::cli

@@ -20,24 +20,24 @@ namespace slotlab::sim {
 
 namespace {
 
-constexpr unsigned kThreadsMax = 64;
+constexpr unsigned kMaxSearchThreads = 64;
 
 void require_in_range(const ExploreOptions& options) {
-  if (options.threads < 1 || options.threads > kThreadsMax) {
+  if (options.threads < 1 || options.threads > kMaxSearchThreads) {
     throw std::invalid_argument(
-        fmt::format("{} threads, expected 1 to {}", options.threads, kThreadsMax));
+        fmt::format("{} threads, expected 1 to {}", options.threads, kMaxSearchThreads));
   }
-  if (!(options.budget.seconds_max >= 0)) {
+  if (!(options.budget.max_seconds >= 0)) {
     throw std::invalid_argument(
-        fmt::format("a time budget of {} seconds, expected 0 or more", options.budget.seconds_max));
+        fmt::format("a time budget of {} seconds, expected 0 or more", options.budget.max_seconds));
   }
-  if (options.states_max == 0) {
+  if (options.max_states == 0) {
     throw std::invalid_argument("a bound of 0 states, expected 1 or more");
   }
 }
 
 // Returns a phrase that completes "the search stopped ...".
-std::string ended_how(const std::string& stopped_by) {
+std::string describe_search_stop(const std::string& stopped_by) {
   if (stopped_by == "memory") return "at its memory budget";
   if (stopped_by == "time") return "at its time budget";
   if (stopped_by == "depth") return "at its depth bound";
@@ -52,7 +52,7 @@ double collision_probability(std::uint64_t states) {
   return std::min(1.0, std::ldexp(n * n, -65));
 }
 
-bool in_the_long_run(Modality modality) {
+bool is_liveness_modality(Modality modality) {
   return modality == Modality::eventually_always || modality == Modality::leads_to;
 }
 
@@ -114,14 +114,14 @@ std::string explain_lasso(const Space& space, std::size_t property, const StateG
       break;
     }
   }
-  const std::string what = eventually ? "the condition never holds permanently" : "the goal is never reached";
+  const std::string consequence = eventually ? "the condition never holds permanently" : "the goal is never reached";
   if (run.cycle_start == SIZE_MAX) {
     return fmt::format("no action is enabled after step {}, and {}", run.actions.size(),
-                       what);
+                       consequence);
   }
   const std::size_t length = run.actions.size() - run.cycle_start;
   return fmt::format("the last {} can repeat forever, and {}",
-                     length == 1 ? std::string("step") : fmt::format("{} steps", length), what);
+                     length == 1 ? std::string("step") : fmt::format("{} steps", length), consequence);
 }
 
 class Exploration {
@@ -135,18 +135,18 @@ class Exploration {
       PropertyResult property;
       property.name = space_.property_name(p);
       property.modality = space_.property_modality(p);
-      if (!in_the_long_run(property.modality)) judge_states(p, property);
+      if (!is_liveness_modality(property.modality)) decide_state_property(p, property);
       result_.properties.push_back(std::move(property));
     }
-    keep_search();
+    checkpoint_finished_search();
     // Free the search's memory before building the state graph.
     searches_.clear();
     // Liveness is checked on rank 0 only.
-    if (options_.ranks == nullptr || options_.ranks->rank() == 0) judge_long_run();
+    if (options_.communicator == nullptr || options_.communicator->rank() == 0) check_liveness();
     result_.bounds = space_.bounds();
-    if (options_.ranks != nullptr) share_result(*options_.ranks);
-    result_.seconds = watch_.seconds();
-    result_.cpu_seconds = watch_.cpu_seconds();
+    if (options_.communicator != nullptr) share_result(*options_.communicator);
+    result_.seconds = stopwatch_.seconds();
+    result_.cpu_seconds = stopwatch_.cpu_seconds();
     result_.peak_memory_bytes = peak_memory_bytes();
     return std::move(result_);
   }
@@ -157,40 +157,40 @@ class Exploration {
   std::unique_ptr<CheckpointReader> open_checkpoint(bool restored) {
     const CheckpointOptions& checkpoint = options_.checkpoint;
     auto in = std::make_unique<CheckpointReader>(checkpoint.resume);
-    const std::string subject = in->text();
-    if (subject != checkpoint.subject) {
-      in->refuse(fmt::format("it was written for {}, but this search is for {}", subject, checkpoint.subject));
+    const std::string model_id = in->read_string();
+    if (model_id != checkpoint.model_id) {
+      in->reject(fmt::format("it was written for {}, but this search is for {}", model_id, checkpoint.model_id));
     }
-    const auto round = static_cast<std::uint32_t>(in->number_below(UINT32_MAX));
-    if (in->number() != space_.width()) in->refuse("its states have a different number of components");
-    const std::string tables = in->text();
+    const auto round = static_cast<std::uint32_t>(in->read_number_below(UINT32_MAX));
+    if (in->read_number() != space_.width()) in->reject("its states have a different number of components");
+    const std::string tables = in->read_string();
     if (restored) return in;
     saved_round_ = round;
     (void)space_.initial();  // required before Space::restore()
     if (!space_.restore(tables)) {
-      in->refuse("it was written for a different version of Slotlab or of the model");
+      in->reject("it was written for a different version of Slotlab or of the model");
     }
     return in;
   }
 
   // Runs one round with `threads` threads, or as one of several processes. Continues from `serial`
   // if it is not null. Each thread allocates its own Search to avoid false sharing.
-  void search_with(unsigned threads, std::uint32_t round, const Search* alone) {
-    const bool restores = searched_ != nullptr;
+  void run_round(unsigned threads, std::uint32_t round, const Search* serial) {
+    const bool resuming = saved_search_ != nullptr;
     searches_.clear();
-    threads_ = std::make_unique<ThreadRanks>(threads);
+    threads_ = std::make_unique<ThreadGroup>(threads);
     searches_.resize(threads);
     threads_->run([&](unsigned rank) {
-      Ranks& ranks = options_.ranks != nullptr ? *options_.ranks : threads_->rank(rank);
-      searches_[rank] = std::make_unique<Search>(space_, options_, ranks, checkpoints_, round);
+      Communicator& communicator = options_.communicator != nullptr ? *options_.communicator : threads_->rank(rank);
+      searches_[rank] = std::make_unique<Search>(space_, options_, communicator, checkpoints_, round);
       Search& search = *searches_[rank];
-      if (alone != nullptr) {
-        search.take_over(*alone);
-      } else if (!restores) {
+      if (serial != nullptr) {
+        search.continue_from(*serial);
+      } else if (!resuming) {
         search.begin();
       } else if (rank == 0) {
-        search.restore(*searched_);
-        if (search.waiting() != 0) searched_.reset();
+        search.restore(*saved_search_);
+        if (search.frontier_size() != 0) saved_search_.reset();
       } else {
         search.restore(*open_checkpoint(true));
       }
@@ -199,25 +199,25 @@ class Exploration {
   }
   const Search& search() const { return *searches_[0]; }  // holds the totals of all ranks
   // Runs a collective operation on every thread's Search.
-  template <class Act>
-  void together(const Act& act) {
-    threads_->run([&](unsigned rank) { act(*searches_[rank]); });
+  template <class Operation>
+  void run_collective(const Operation& operation) {
+    threads_->run([&](unsigned rank) { operation(*searches_[rank]); });
   }
 
   void search_in_rounds() {
-    if (!options_.checkpoint.resume.empty()) searched_ = open_checkpoint(false);
-    for (std::uint32_t round = searched_ ? saved_round_ : 1;; ++round) {
-      search_with(searched_ ? options_.threads : 1, round, nullptr);
-      if (search().asks_for_help()) {
-        const auto alone = std::move(searches_);
-        search_with(options_.threads, round, alone[0].get());
+    if (!options_.checkpoint.resume.empty()) saved_search_ = open_checkpoint(false);
+    for (std::uint32_t round = saved_search_ ? saved_round_ : 1;; ++round) {
+      run_round(saved_search_ ? options_.threads : 1, round, nullptr);
+      if (search().needs_workers()) {
+        const auto serial = std::move(searches_);
+        run_round(options_.threads, round, serial[0].get());
       }
       result_.rounds = round;
       if (!search().refuted() &&
           (!search().complete() || space_.confirm(search().states(), true))) {
         break;
       }
-      searched_.reset();
+      saved_search_.reset();
     }
     result_.complete = search().complete();
     result_.stopped_by = search().stopped_by();
@@ -229,28 +229,28 @@ class Exploration {
     result_.tables_bytes = space_.memory_bytes();
     result_.sent_bytes = search().sent_bytes();
     result_.spilled_bytes = search().spilled_bytes();
-    result_.figures = space_.figures();
+    result_.statistics = space_.statistics();
     if (search().lookups() != 0) {
-      result_.figures.push_back({"transition cache lookups", search().lookups()});
+      result_.statistics.push_back({"transition cache lookups", search().lookups()});
     }
     if (!result_.complete) {
-      result_.waiting = search().waiting();
-      result_.states_left = search().states_left();
+      result_.frontier_size = search().frontier_size();
+      result_.estimated_states_left = search().estimate_states_left();
     }
     result_.collision_probability = collision_probability(result_.states);
   }
 
   // Decides an always or sometimes property, for which a single state is sufficient evidence.
-  void judge_states(std::size_t p, PropertyResult& property) {
-    const LevelSearch::Tally tally = search().tally(p);
-    property.states = tally.states;
+  void decide_state_property(std::size_t p, PropertyResult& property) {
+    const LevelSearch::HitCount hits = search().hit_count(p);
+    property.states = hits.states;
     const bool always = property.modality == Modality::always;
-    if (tally.states != 0) {
+    if (hits.states != 0) {
       property.verdict = always ? Verdict::violated : Verdict::holds;
-      property.depth = tally.depth;
+      property.depth = hits.depth;
       std::vector<Fingerprint> chain;
-      together([&](const Search& search) {
-        auto found = search.chain(tally.first);
+      run_collective([&](const Search& search) {
+        auto found = search.trace_parents(hits.first);
         if (&search == &this->search()) chain = std::move(found);
       });
       property.run = rebuild_run(space_, chain);
@@ -263,50 +263,50 @@ class Exploration {
     } else {
       property.explanation =
           fmt::format("{} in the explored states; the search stopped {}",
-                      always ? "not violated" : "not reached", ended_how(result_.stopped_by));
+                      always ? "not violated" : "not reached", describe_search_stop(result_.stopped_by));
     }
   }
 
-  bool asks_for_long_run() const {
+  bool has_liveness_property() const {
     for (std::size_t p = 0; p < space_.property_count(); ++p) {
-      if (in_the_long_run(space_.property_modality(p))) return true;
+      if (is_liveness_modality(space_.property_modality(p))) return true;
     }
     return false;
   }
 
   // Checkpoints the finished search, so that it survives an interruption of the liveness check.
-  void keep_search() {
-    const bool wanted = checkpoints_.wanted() && result_.complete && !options_.skip_long_run &&
-                        options_.ranks == nullptr;
-    if (!wanted || searched_ || !asks_for_long_run()) return;
+  void checkpoint_finished_search() {
+    const bool enabled = checkpoints_.is_enabled() && result_.complete && !options_.skip_liveness &&
+                        options_.communicator == nullptr;
+    if (!enabled || saved_search_ || !has_liveness_property()) return;
     bool saved = false;
-    together([&](Search& search) {
-      const bool here = search.save_checkpoint();
-      if (&search == &this->search()) saved = here;
+    run_collective([&](Search& search) {
+      const bool succeeded = search.save_checkpoint();
+      if (&search == &this->search()) saved = succeeded;
     });
     if (saved) {
-      searched_ = std::make_unique<CheckpointReader>(options_.checkpoint.file);
-      searched_->skip();
+      saved_search_ = std::make_unique<CheckpointReader>(options_.checkpoint.file);
+      saved_search_->skip_to_end();
     }
   }
 
-  void judge_long_run() {
-    if (!asks_for_long_run()) return;
+  void check_liveness() {
+    if (!has_liveness_property()) return;
     StateGraph graph;
     std::string reason;
-    if (options_.skip_long_run) {
+    if (options_.skip_liveness) {
       reason = "liveness was not checked in this search";
     } else if (!result_.complete) {
-      reason = "the search stopped " + ended_how(result_.stopped_by) +
+      reason = "the search stopped " + describe_search_stop(result_.stopped_by) +
                ", and this property needs the complete state graph";
     } else {
-      reason = build_state_graph(space_, options_.budget, graph, {&checkpoints_, searched_.get()});
+      reason = build_state_graph(space_, options_.budget, graph, {&checkpoints_, saved_search_.get()});
     }
     for (std::size_t p = 0; p < result_.properties.size(); ++p) {
       PropertyResult& property = result_.properties[p];
-      if (!in_the_long_run(property.modality)) continue;
+      if (!is_liveness_modality(property.modality)) continue;
       if (reason.empty()) {
-        settle(graph, p, property);
+        decide_liveness_property(graph, p, property);
       } else {
         property.explanation = reason;
       }
@@ -314,67 +314,67 @@ class Exploration {
   }
 
   // Gives all ranks the same result: rank 0's verdicts, and the union of the bounds that were hit.
-  void share_result(Ranks& ranks) {
-    Letter said;
-    for (const Bound& bound : result_.bounds) put(said, bound.hit);
+  void share_result(Communicator& communicator) {
+    SendBuffer outgoing;
+    for (const Bound& bound : result_.bounds) put(outgoing, bound.hit);
     for (const PropertyResult& property : result_.properties) {
-      put(said, property.verdict);
-      put(said, property.states);
-      put(said, property.depth);
-      put_text(said, property.explanation);
-      put(said, property.run.has_value());
+      put(outgoing, property.verdict);
+      put(outgoing, property.states);
+      put(outgoing, property.depth);
+      put_string(outgoing, property.explanation);
+      put(outgoing, property.run.has_value());
       if (!property.run) continue;
-      put(said, property.run->initial);
-      put(said, property.run->cycle_start);
-      put_all(said, property.run->actions);
+      put(outgoing, property.run->initial);
+      put(outgoing, property.run->cycle_start);
+      put_vector(outgoing, property.run->actions);
     }
-    const std::vector<std::string_view> all = ranks.gather(said);
-    for (const std::string_view text : all) {
-      Heard heard(text);
-      for (Bound& bound : result_.bounds) bound.hit = heard.take<bool>() || bound.hit;
+    const std::vector<std::string_view> received = communicator.all_gather(outgoing);
+    for (const std::string_view buffer : received) {
+      BufferReader reader(buffer);
+      for (Bound& bound : result_.bounds) bound.hit = reader.take<bool>() || bound.hit;
     }
-    Heard heard(all[0]);
-    for (std::size_t i = 0; i < result_.bounds.size(); ++i) heard.take<bool>();
+    BufferReader reader(received[0]);
+    for (std::size_t i = 0; i < result_.bounds.size(); ++i) reader.take<bool>();
     for (PropertyResult& property : result_.properties) {
-      property.verdict = heard.take<Verdict>();
-      property.states = heard.take<std::uint64_t>();
-      property.depth = heard.take<std::optional<std::uint32_t>>();
-      property.explanation = heard.take_text();
+      property.verdict = reader.take<Verdict>();
+      property.states = reader.take<std::uint64_t>();
+      property.depth = reader.take<std::optional<std::uint32_t>>();
+      property.explanation = reader.take_string();
       property.run.reset();
-      if (!heard.take<bool>()) continue;
+      if (!reader.take<bool>()) continue;
       Run& run = property.run.emplace();
-      run.initial = heard.take<std::size_t>();
-      run.cycle_start = heard.take<std::size_t>();
-      heard.take_all(run.actions);
+      run.initial = reader.take<std::size_t>();
+      run.cycle_start = reader.take<std::size_t>();
+      reader.take_vector(run.actions);
     }
   }
 
-  void settle(const StateGraph& graph, std::size_t p, PropertyResult& property) {
-    const LongRun settled = property.modality == Modality::leads_to
+  void decide_liveness_property(const StateGraph& graph, std::size_t p, PropertyResult& property) {
+    const LivenessResult liveness = property.modality == Modality::leads_to
                                 ? check_leads_to(graph, p)
                                 : check_eventually_always(graph, p);
-    property.states = settled.states;
-    property.verdict = settled.counterexample ? Verdict::violated : Verdict::holds;
-    if (settled.vacuous) property.explanation = "vacuously: its premise is never reached";
-    if (!settled.counterexample && graph.blocking_bounds.contains(p)) {
+    property.states = liveness.states;
+    property.verdict = liveness.counterexample ? Verdict::violated : Verdict::holds;
+    if (liveness.vacuous) property.explanation = "vacuously: its premise is never reached";
+    if (!liveness.counterexample && graph.blocking_bounds.contains(p)) {
       property.verdict = Verdict::inconclusive;
       property.explanation = fmt::format("no counterexample, but some runs need more than {}",
                                          graph.blocking_bounds.at(p));
     }
-    if (!settled.counterexample) return;
-    property.depth = settled.depth;
-    property.run = rebuild_lasso(space_, graph, *settled.counterexample);
-    property.explanation = explain_lasso(space_, p, graph, *settled.counterexample, *property.run);
+    if (!liveness.counterexample) return;
+    property.depth = liveness.depth;
+    property.run = rebuild_lasso(space_, graph, *liveness.counterexample);
+    property.explanation = explain_lasso(space_, p, graph, *liveness.counterexample, *property.run);
   }
 
   Space& space_;
   const ExploreOptions& options_;
-  const Stopwatch watch_;
-  Checkpoints checkpoints_;
+  const Stopwatch stopwatch_;
+  Checkpointer checkpoints_;
   // The checkpoint to resume from. After the search it is set only if it holds the complete search,
   // and is positioned at the end of the search data.
-  std::unique_ptr<CheckpointReader> searched_;
-  std::unique_ptr<ThreadRanks> threads_;
+  std::unique_ptr<CheckpointReader> saved_search_;
+  std::unique_ptr<ThreadGroup> threads_;
   std::vector<std::unique_ptr<Search>> searches_;  // by thread
   std::uint32_t saved_round_ = 1;
   ExploreResult result_;

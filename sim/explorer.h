@@ -45,10 +45,10 @@ struct ExploreResult {
   double cpu_seconds = 0;
   std::uint64_t peak_memory_bytes = 0;  // of the whole process
   std::uint64_t spilled_bytes = 0;      // on disk
-  std::uint64_t waiting = 0;            // states found but not expanded
+  std::uint64_t frontier_size = 0;            // states found but not expanded
   // Estimated number of undiscovered states, extrapolated from the sizes of the last levels. Unset
   // if the search is complete or the levels are not shrinking.
-  std::optional<std::uint64_t> states_left;
+  std::optional<std::uint64_t> estimated_states_left;
   std::uint64_t visited_bytes = 0;  // size of the visited set
   // Peak combined size of the visited set, parent log and frontier. With several processes, the
   // maximum over all processes.
@@ -58,7 +58,7 @@ struct ExploreResult {
   double collision_probability = 0;  // upper bound for an undetected fingerprint collision
   std::vector<PropertyResult> properties;
   std::vector<Bound> bounds;
-  std::vector<Space::Figure> figures;
+  std::vector<Space::Statistic> statistics;
 };
 
 // Explores `space` and checks all its properties.

@@ -18,17 +18,17 @@ namespace slotlab::cli {
 namespace {
 
 // Larger than the limit for scenario files: the output grows with the square of the node count.
-constexpr std::size_t kPastedBytesMax = 16u << 20;
+constexpr std::size_t kMaxPastedBytes = 16u << 20;
 
 // CLUSTER NODES lacks the current epoch. Appends the value from CLUSTER INFO in nodes.conf syntax.
 void add_epoch(const std::map<std::string, std::string>& epochs, scenario::NodesDump& dump) {
   if (epochs.empty()) return;
   const node::NodesText text = node::parse_nodes_text(dump.text, dump.file);
   for (const node::NodeLine& line : text.nodes) {
-    const auto at = epochs.find(fmt::format("{}:{}", line.ip, line.port));
-    if (!line.myself || at == epochs.end() || text.current_epoch) continue;
-    if (!read_digits<std::uint64_t>(at->second)) continue;
-    dump.text += fmt::format("vars currentEpoch {} lastVoteEpoch 0\n", at->second);
+    const auto it = epochs.find(fmt::format("{}:{}", line.ip, line.port));
+    if (!line.myself || it == epochs.end() || text.current_epoch) continue;
+    if (!read_digits<std::uint64_t>(it->second)) continue;
+    dump.text += fmt::format("vars currentEpoch {} lastVoteEpoch 0\n", it->second);
   }
 }
 
@@ -37,62 +37,62 @@ Evidence read_files(const std::vector<std::string>& paths) {
   for (const std::string& path : paths) {
     const scenario::NodesDump file{
         printable(path), path == "-" ? std::string(std::istreambuf_iterator<char>(std::cin), {})
-                                     : scenario::read_file(path, kPastedBytesMax)};
-    if (split_words(file.text).empty()) throw InputError(file.file, {}, "the file is empty");
-    read_pasted(file, evidence.pasted);
-    evidence.versions.merge(versions_in(file.text));
-    for (scenario::NodesDump& dump : scenario::dumps_in(file.file, file.text)) {
-      if (!dump.text.empty()) evidence.texts.push_back(std::move(dump));
+                                     : scenario::read_file(path, kMaxPastedBytes)};
+    if (split_whitespace(file.text).empty()) throw InputError(file.file, {}, "the file is empty");
+    parse_pasted_output(file, evidence.pasted);
+    evidence.versions.merge(parse_versions(file.text));
+    for (scenario::NodesDump& dump : scenario::split_dumps(file.file, file.text)) {
+      if (!dump.text.empty()) evidence.dumps.push_back(std::move(dump));
     }
   }
-  const Pasted& pasted = evidence.pasted;
-  if (evidence.texts.empty() && pasted.refusing.empty()) {
+  const PastedOutput& pasted = evidence.pasted;
+  if (evidence.dumps.empty() && pasted.cluster_down.empty()) {
     throw InputError(paths.front(), {},
                      "no CLUSTER NODES output found; collect it from every master, one node per "
                      "line, or use --from HOST:PORT");
   }
-  evidence.refusing = pasted.refusing;
-  evidence.jobs = jobs_in(pasted.texts);
+  evidence.cluster_down = pasted.cluster_down;
+  evidence.jobs = parse_jobs(pasted.values);
   if (!evidence.versions.empty()) {
-    evidence.dialect = nearest_dialect(*evidence.versions.rbegin());
+    evidence.dialect = find_nearest_dialect(*evidence.versions.rbegin());
   } else if (!evidence.jobs.empty()) {
-    evidence.dialect = evidence.jobs.front().by_target ? "redis-8" : "valkey-9";
+    evidence.dialect = evidence.jobs.front().target_driven ? "redis-8" : "valkey-9";
   }
-  for (const TellsOfKeys& each : pasted.keys) {
-    if (each.count > 0) evidence.suspected.push_back({each.slot, each.slot});
+  for (const KeyCountReply& each : pasted.keys) {
+    if (each.count > 0) evidence.suspect_slots.push_back({each.slot, each.slot});
   }
-  for (scenario::NodesDump& dump : evidence.texts) add_epoch(pasted.epochs, dump);
+  for (scenario::NodesDump& dump : evidence.dumps) add_epoch(pasted.epochs, dump);
   return evidence;
 }
 
 }  // namespace
 
-void add_source(CLI::App& verb, ClusterSource& source, const std::string& files,
+void add_source_options(CLI::App& command, ClusterSource& source, const std::string& files_option,
                 const std::string& help) {
-  verb.add_option(files, source.files, help);
-  verb.add_option("--from", source.from, "Query this node and all nodes that it lists (read-only)")
+  command.add_option(files_option, source.files, help);
+  command.add_option("--from", source.from, "Query this node and all nodes that it lists (read-only)")
       ->type_name("HOST:PORT");
-  verb.add_option("--user", source.user, "ACL user name (password: REDISCLI_AUTH)")
+  command.add_option("--user", source.user, "ACL user name (password: REDISCLI_AUTH)")
       ->type_name("NAME");
-  verb.add_flag("--askpass", source.ask_password, "Prompt for the password");
-  verb.add_flag("--tls", source.tls, "Connect with TLS");
-  const auto add_file = [&](const char* flag, std::string& file, const char* what) {
-    verb.add_option(flag, file, what)->type_name("FILE")->needs("--tls");
+  command.add_flag("--askpass", source.prompt_password, "Prompt for the password");
+  command.add_flag("--tls", source.tls, "Connect with TLS");
+  const auto add_file = [&](const char* flag, std::string& file, const char* description) {
+    command.add_option(flag, file, description)->type_name("FILE")->needs("--tls");
   };
-  add_file("--cacert", source.tls_files.authorities,
+  add_file("--cacert", source.tls_files.ca_bundle,
            "CA certificate bundle (default: system trust store)");
   add_file("--cert", source.tls_files.certificate, "Client certificate for mutual TLS");
   add_file("--key", source.tls_files.key, "Private key of the client certificate");
-  add_dialect(verb, source.dialect);
-  verb.get_option("--dialect")
+  add_dialect(command, source.dialect);
+  command.get_option("--dialect")
       ->description("Server version (default: as reported, else redis-7.0)");
 }
 
-void require_source(const ClusterSource& source) {
+void validate_source(const ClusterSource& source) {
   if (source.from.has_value() == !source.files.empty()) {
     throw InputError("expected either files with CLUSTER NODES output, or --from HOST:PORT");
   }
-  if (source.dialect && !protocol::dialect_named(*source.dialect)) {
+  if (source.dialect && !protocol::find_dialect(*source.dialect)) {
     throw InputError(fmt::format("--dialect: unknown dialect '{}'; see `slotlab list dialects`",
                                  *source.dialect));
   }
@@ -101,8 +101,8 @@ void require_source(const ClusterSource& source) {
 Evidence collect_evidence(const ClusterSource& source, ProbeScope scope) {
   Evidence evidence;
   if (source.from) {
-    const Login login{.user = source.user.value_or(""),
-                      .password = read_password(source.ask_password),
+    const Credentials login{.user = source.user.value_or(""),
+                      .password = read_password(source.prompt_password),
                       .tls = source.tls ? std::optional(source.tls_files) : std::nullopt};
     if (source.user && login.password.empty()) {
       throw InputError("--user: no password; set REDISCLI_AUTH, or use --askpass");

@@ -15,18 +15,18 @@ struct ClusterSource {
   // each holds the output of one or more nodes; "-" is standard input
   std::vector<std::string> files;
   std::optional<std::string> from, dialect, user;
-  bool ask_password = false;
+  bool prompt_password = false;
   bool tls = false;
   live::TlsFiles tls_files = {};
 };
 
 // Declares the input options. `files_option` and `help` are the name and the description of the
 // option that takes the files.
-void add_source(CLI::App& verb, ClusterSource& source, const std::string& files,
+void add_source_options(CLI::App& command, ClusterSource& source, const std::string& files_option,
                 const std::string& help);
 // ERRORS: throws InputError if both or neither of files and an address are given, or if the dialect
 // is unknown.
-void require_source(const ClusterSource& source);
+void validate_source(const ClusterSource& source);
 // Reads the files, or queries the cluster with the password from the environment or the terminal.
 // ERRORS: throws InputError for an unreadable or empty file, for input that has neither CLUSTER
 // NODES output nor a failed cluster state, and as probe_cluster().

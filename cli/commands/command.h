@@ -12,14 +12,14 @@
 namespace slotlab::cli {
 
 // Section headings of `slotlab --help`.
-inline constexpr const char* kAsk = "Analysis";
-inline constexpr const char* kLook = "Inspection";
-inline constexpr const char* kDevelopers = "Development";
+inline constexpr const char* kAnalysisGroup = "Analysis";
+inline constexpr const char* kInspectionGroup = "Inspection";
+inline constexpr const char* kDevelopmentGroup = "Development";
 
-struct VerbHelp {
+struct CommandHelp {
   std::string name;
   std::string group;  // One of the headings above.
-  std::string question;  // One line, in the imperative.
+  std::string description;  // One line, in the imperative.
   std::string examples;  // One or more runnable command lines.
 };
 
@@ -30,19 +30,19 @@ class Program {
 
   // Adds a command. `declare` binds flags to its options; `run` is called after parsing.
   template <class Options>
-  void add(const VerbHelp& help, void (*declare)(CLI::App&, std::type_identity_t<Options>&),
+  void add(const CommandHelp& help, void (*declare)(CLI::App&, std::type_identity_t<Options>&),
            ExitStatus (*run)(const Options&)) {
     const auto options = std::make_shared<Options>();
-    CLI::App& verb = *app_.add_subcommand(help.name, help.question);
-    verb.group(help.group)->footer("Examples:\n" + help.examples);
-    declare(verb, *options);
-    verb.final_callback([this, options, run] { status_ = run(*options); });
+    CLI::App& command = *app_.add_subcommand(help.name, help.description);
+    command.group(help.group)->footer("Examples:\n" + help.examples);
+    declare(command, *options);
+    command.final_callback([this, options, run] { status_ = run(*options); });
   }
   ExitStatus status() const { return status_; }
 
  private:
   CLI::App& app_;
-  ExitStatus status_ = ExitStatus::as_expected;
+  ExitStatus status_ = ExitStatus::success;
 };
 
 // Each function is defined in its command's file.
@@ -58,7 +58,7 @@ void add_serve(Program& program);
 void add_show(Program& program);
 void add_step(Program& program);
 void add_survey(Program& program);
-void add_table(Program& program);
+void add_crash_points(Program& program);
 void add_test(Program& program);
 
 }  // namespace slotlab::cli

@@ -15,7 +15,7 @@ namespace slotlab::cli {
 namespace {
 
 struct ExplainOptions {
-  std::string subject;  // A trace, a scenario file or textbook:SPEC.
+  std::string path;  // A trace, a scenario file or textbook:SPEC.
   std::optional<std::string> property;  // Default: the trace's, or the first violated.
   std::optional<std::string> dialect;
   SearchOptions search;
@@ -23,53 +23,53 @@ struct ExplainOptions {
 };
 
 // Returns the property given by --property, or else the one that the trace violates.
-std::string shown_by(const sim::Trace& trace, const ExplainOptions& options) {
+std::string select_trace_property(const sim::Trace& trace, const ExplainOptions& options) {
   if (options.property) return *options.property;
-  const Subject full = slotlab::subject_of(trace, SearchKind::full);
-  const sim::Run run = run_of(*full.space, trace, options.subject);
-  return full.space->property_name(property_of(*full.space, run, trace, options.subject));
+  const CheckTarget full = slotlab::load_trace_target(trace, SearchKind::full);
+  const sim::Run run = resolve_trace_actions(*full.space, trace, options.path);
+  return full.space->property_name(find_violated_property(*full.space, run, trace, options.path));
 }
 
 ExitStatus explain(const ExplainOptions& options) {
   std::optional<sim::Trace> trace;
   std::optional<std::string> property = options.property;
-  if (is_trace_file(options.subject)) {
+  if (is_trace_file(options.path)) {
     if (options.dialect) {
       throw InputError("--dialect: a trace records its dialect; omit the option");
     }
-    trace = read_trace_file(options.subject);
-    property = shown_by(*trace, options);
+    trace = read_trace_file(options.path);
+    property = select_trace_property(*trace, options);
   }
-  const Subject subject = trace ? slotlab::subject_of(*trace, SearchKind::exact)
-                                : load_subject(options.subject, options.dialect, SearchKind::exact);
-  ExplanationReport explained;
+  const CheckTarget target = trace ? slotlab::load_trace_target(*trace, SearchKind::exact)
+                                : load_target(options.path, options.dialect, SearchKind::exact);
+  ExplanationReport report;
   {
     const Interrupt interrupt;
-    ProgressLine line(true);
-    explained = explain_subject(subject, trace ? &*trace : nullptr, property, options.search, line);
+    ProgressLine progress(true);
+    report = explain_target(target, trace ? &*trace : nullptr, property, options.search, progress);
   }
-  write_out(options.json ? json_text(explanation_json(subject, explained))
-                         : explanation_text(subject, explained));
-  return explained.gave_up.empty() ? ExitStatus::as_expected : ExitStatus::inconclusive;
+  write_out(options.json ? format_json(explanation_to_json(target, report))
+                         : format_explanation(target, report));
+  return report.inconclusive_reason.empty() ? ExitStatus::success : ExitStatus::inconclusive;
 }
 
-void declare(CLI::App& verb, ExplainOptions& options) {
-  verb.add_option("FILE", options.subject, "Scenario file, trace file or textbook:SPEC")
+void declare(CLI::App& command, ExplainOptions& options) {
+  command.add_option("FILE", options.path, "Scenario file, trace file or textbook:SPEC")
       ->required();
-  add_property(verb, "--property", options.property,
+  add_property(command, "--property", options.property,
                "Property to explain (default: the trace's property, or the first violated)");
-  add_dialect(verb, options.dialect);
-  add_json(verb, options.json);
-  add_threads(verb, options.search.threads);
-  add_limits(verb, options.search);
+  add_dialect(command, options.dialect);
+  add_json(command, options.json);
+  add_threads(command, options.search.threads);
+  add_limits(command, options.search);
 }
 
 }  // namespace
 
 void add_explain(Program& program) {
   program.add({.name = "explain",
-               .group = kAsk,
-               .question = "Explain the cause of a violation",
+               .group = kAnalysisGroup,
+               .description = "Explain the cause of a violation",
                .examples = "  slotlab explain scenarios/manual/wrong-order.yaml"},
               declare, explain);
 }

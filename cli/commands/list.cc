@@ -29,14 +29,14 @@ struct ListOptions {
 
 struct Item {
   std::string name;
-  std::string line;
+  std::string description;
 };
 using Items = std::vector<Item>;
 
 // Returns the paths of the built-in scenarios and of those under ./scenarios, if it exists.
-std::set<std::string> files_that_come_along() {
-  const std::vector<std::string> shipped = scenario::shipped_folder("scenarios");
-  std::set<std::string> files(shipped.begin(), shipped.end());
+std::set<std::string> find_available_scenarios() {
+  const std::vector<std::string> builtin = scenario::list_builtins("scenarios");
+  std::set<std::string> files(builtin.begin(), builtin.end());
   std::error_code error;
   std::filesystem::recursive_directory_iterator it("scenarios", error);
   for (; !error && it != std::filesystem::recursive_directory_iterator(); it.increment(error)) {
@@ -45,37 +45,37 @@ std::set<std::string> files_that_come_along() {
   return files;
 }
 
-Items scenarios() {
+Items list_scenarios() {
   Items items;
-  for (const std::string& file : files_that_come_along()) {
+  for (const std::string& file : find_available_scenarios()) {
     try {
       items.push_back({file, scenario::load_file(file).title});
-    } catch (const InputError& broken) {
-      items.push_back({file, fmt::format("(cannot be read: {})", broken.what())});
+    } catch (const InputError& error) {
+      items.push_back({file, fmt::format("(cannot be read: {})", error.what())});
     }
   }
   return items;
 }
 
-Items properties() {
+Items list_properties() {
   Items items;
-  for (const properties::Entry& entry : properties::registry()) {
-    items.push_back({std::string(entry.name), fmt::format("{} (typically checked as: {})", entry.sentence,
-                                                          modality_word(entry.modality))});
+  for (const properties::PropertyInfo& entry : properties::registry()) {
+    items.push_back({std::string(entry.name), fmt::format("{} (typically checked as: {})", entry.description,
+                                                          modality_name(entry.modality))});
   }
   return items;
 }
 
 // Lists faults by their scenario key; see docs/reference/scenario-format.md.
-Items faults() {
+Items list_faults() {
   Items items;
-  for (const scenario::FaultTerms& terms : scenario::all_fault_terms()) {
-    items.push_back({std::string(terms.key), std::string(terms.meaning)});
+  for (const scenario::FaultSyntax& syntax : scenario::fault_syntax_table()) {
+    items.push_back({std::string(syntax.key), std::string(syntax.description)});
   }
   return items;
 }
 
-Items textbook_models() {
+Items list_textbook_models() {
   Items items;
   for (const textbook::TextbookModel& model : textbook::textbook_models()) {
     const std::string parameters = model.parameters.empty() ? "" : "/" + model.parameters;
@@ -84,60 +84,60 @@ Items textbook_models() {
   return items;
 }
 
-std::string items_text(const std::string& title, const Items& items) {
+std::string format_items(const std::string& title, const Items& items) {
   std::size_t columns = 0;
   for (const Item& item : items) columns = std::max(columns, item.name.size());
   std::string text = title + "\n";
   for (const Item& item : items) {
-    text += fmt::format("  {:<{}}  {}\n", item.name, columns, item.line);
+    text += fmt::format("  {:<{}}  {}\n", item.name, columns, item.description);
   }
   return text;
 }
 
-Json items_json(const Items& items) {
+Json items_to_json(const Items& items) {
   Json json = Json::array();
-  for (const Item& item : items) json.push_back({{"name", item.name}, {"description", item.line}});
+  for (const Item& item : items) json.push_back({{"name", item.name}, {"description", item.description}});
   return json;
 }
 
-std::vector<protocol::Dialect> dialects() {
-  std::vector<protocol::Dialect> all;
+std::vector<protocol::Dialect> list_dialects() {
+  std::vector<protocol::Dialect> dialects;
   for (const std::string& name : protocol::dialect_names()) {
-    all.push_back(*protocol::dialect_named(name));
+    dialects.push_back(*protocol::find_dialect(name));
   }
-  return all;
+  return dialects;
 }
 
-protocol::Rule rule(std::size_t index) { return static_cast<protocol::Rule>(index); }
+protocol::Rule rule_at(std::size_t index) { return static_cast<protocol::Rule>(index); }
 
 // Formats one row per version rule and one column per dialect, followed by the description.
-std::string dialects_text() {
-  const std::vector<protocol::Dialect> all = dialects();
+std::string format_dialect_matrix() {
+  const std::vector<protocol::Dialect> dialects = list_dialects();
   std::size_t columns = 0;
-  for (std::size_t r = 0; r < protocol::kRules; ++r) {
-    columns = std::max(columns, protocol::rule_name(rule(r)).size());
+  for (std::size_t r = 0; r < protocol::kRuleCount; ++r) {
+    columns = std::max(columns, protocol::rule_name(rule_at(r)).size());
   }
   std::string text = fmt::format("rules by dialect\n  {:<{}}", "", columns);
-  for (const protocol::Dialect& dialect : all) text += "  " + dialect.name;
+  for (const protocol::Dialect& dialect : dialects) text += "  " + dialect.name;
   text += "\n";
-  for (std::size_t r = 0; r < protocol::kRules; ++r) {
-    text += fmt::format("  {:<{}}", protocol::rule_name(rule(r)), columns);
-    for (const protocol::Dialect& dialect : all) {
-      text += fmt::format("  {:^{}}", dialect.has(rule(r)) ? "x" : "-", dialect.name.size());
+  for (std::size_t r = 0; r < protocol::kRuleCount; ++r) {
+    text += fmt::format("  {:<{}}", protocol::rule_name(rule_at(r)), columns);
+    for (const protocol::Dialect& dialect : dialects) {
+      text += fmt::format("  {:^{}}", dialect.has(rule_at(r)) ? "x" : "-", dialect.name.size());
     }
-    text += fmt::format("  {}\n", protocol::rule_sentence(rule(r)));
+    text += fmt::format("  {}\n", protocol::rule_description(rule_at(r)));
   }
   return text;
 }
 
-Json dialects_json() {
-  const std::vector<protocol::Dialect> all = dialects();
+Json dialects_to_json() {
+  const std::vector<protocol::Dialect> dialects = list_dialects();
   Json json = Json::array();
-  for (std::size_t r = 0; r < protocol::kRules; ++r) {
-    Json row{{"rule", protocol::rule_name(rule(r))},
-             {"description", protocol::rule_sentence(rule(r))},
-             {"decides_ownership", protocol::rule_decides_ownership(rule(r))}};
-    for (const protocol::Dialect& dialect : all) row["dialects"][dialect.name] = dialect.has(rule(r));
+  for (std::size_t r = 0; r < protocol::kRuleCount; ++r) {
+    Json row{{"rule", protocol::rule_name(rule_at(r))},
+             {"description", protocol::rule_description(rule_at(r))},
+             {"decides_ownership", protocol::rule_affects_ownership(rule_at(r))}};
+    for (const protocol::Dialect& dialect : dialects) row["dialects"][dialect.name] = dialect.has(rule_at(r));
     json.push_back(row);
   }
   return json;
@@ -149,46 +149,46 @@ struct Topic {
   Items (*items)();
 };
 
-constexpr Topic kListed[] = {{"scenarios", "scenarios", scenarios},
-                             {"properties", "properties", properties},
-                             {"faults", "faults", faults},
-                             {"textbook", "textbook models", textbook_models}};
+constexpr Topic kTopics[] = {{"scenarios", "scenarios", list_scenarios},
+                             {"properties", "properties", list_properties},
+                             {"faults", "faults", list_faults},
+                             {"textbook", "textbook models", list_textbook_models}};
 
 ExitStatus list(const ListOptions& options) {
-  const auto wanted = [&](const char* topic) { return !options.topic || options.topic == topic; };
+  const auto is_selected = [&](const char* topic) { return !options.topic || options.topic == topic; };
   Json json;
   json["format"] = "slotlab-list/2";
-  std::vector<std::string> pages;
-  for (const Topic& topic : kListed) {
-    if (!wanted(topic.name)) continue;
+  std::vector<std::string> sections;
+  for (const Topic& topic : kTopics) {
+    if (!is_selected(topic.name)) continue;
     const Items items = topic.items();
-    json[topic.name] = items_json(items);
-    pages.push_back(items_text(topic.title, items));
+    json[topic.name] = items_to_json(items);
+    sections.push_back(format_items(topic.title, items));
   }
-  if (wanted("dialects")) {
-    json["dialects"] = dialects_json();
+  if (is_selected("dialects")) {
+    json["dialects"] = dialects_to_json();
     // The matrix is wide, so the overview lists only the names.
-    pages.push_back(!options.topic
+    sections.push_back(!options.topic
                         ? fmt::format("dialects (slotlab list dialects shows their rules)\n  {}\n",
                                       fmt::join(protocol::dialect_names(), ", "))
-                        : dialects_text());
+                        : format_dialect_matrix());
   }
-  write_out(options.json ? json_text(json) : fmt::format("{}", fmt::join(pages, "\n")));
-  return ExitStatus::as_expected;
+  write_out(options.json ? format_json(json) : fmt::format("{}", fmt::join(sections, "\n")));
+  return ExitStatus::success;
 }
 
-void declare(CLI::App& verb, ListOptions& options) {
-  verb.add_option("TOPIC", options.topic, "Topic to list (default: all)")
+void declare(CLI::App& command, ListOptions& options) {
+  command.add_option("TOPIC", options.topic, "Topic to list (default: all)")
       ->check(CLI::IsMember({"scenarios", "properties", "faults", "dialects", "textbook"}));
-  add_json(verb, options.json);
+  add_json(command, options.json);
 }
 
 }  // namespace
 
 void add_list(Program& program) {
   program.add({.name = "list",
-               .group = kLook,
-               .question = "List scenarios, properties, faults, dialects and models",
+               .group = kInspectionGroup,
+               .description = "List scenarios, properties, faults, dialects and models",
                .examples = "  slotlab list properties"},
               declare, list);
 }

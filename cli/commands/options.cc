@@ -18,24 +18,24 @@
 namespace slotlab::cli {
 namespace {
 
-constexpr const char* kLarge = "Large searches";
+constexpr const char* kLargeSearchGroup = "Large searches";
 
 // Wraps a CLI11 number parser. CLI11 wraps "-1" around and reads "010" as octal, so both are
 // rejected here. The error message gives the invalid value and the expected form.
-CLI::Validator number(const CLI::Validator& reader, const std::string& expected) {
-  const auto read = [reader, expected](std::string& text) -> std::string {
-    const std::string typed = text;
-    const bool plain = typed == "0" || (typed[0] >= '1' && typed[0] <= '9');
+CLI::Validator make_number_validator(const CLI::Validator& parser, const std::string& expected) {
+  const auto parse = [parser, expected](std::string& text) -> std::string {
+    const std::string input = text;
+    const bool is_decimal = input == "0" || (input[0] >= '1' && input[0] <= '9');
     try {
-      if (plain && reader(text).empty()) return "";
+      if (is_decimal && parser(text).empty()) return "";
     } catch (const CLI::ValidationError&) {
     }
-    return fmt::format("invalid value '{}'; expected {}", typed, expected);
+    return fmt::format("invalid value '{}'; expected {}", input, expected);
   };
-  return CLI::Validator(read, "");
+  return CLI::Validator(parse, "");
 }
 
-unsigned processors() {
+unsigned default_thread_count() {
   return static_cast<unsigned>(std::clamp(::sysconf(_SC_NPROCESSORS_ONLN), 1L, 64L));
 }
 
@@ -48,155 +48,155 @@ bool is_same_file(const std::string& a, const std::string& b) {
 
 }  // namespace
 
-CLI::Validator count_from(std::uint64_t low, std::uint64_t high) {
+CLI::Validator count_validator(std::uint64_t low, std::uint64_t high) {
   const std::map<std::string, std::uint64_t> units = {
       {"K", 1'000}, {"M", 1'000'000}, {"G", 1'000'000'000}};
-  return number(CLI::AsNumberWithUnit(units) & CLI::Range(low, high),
+  return make_number_validator(CLI::AsNumberWithUnit(units) & CLI::Range(low, high),
                 fmt::format("an integer from {} to {}", low, high));
 }
 
-CLI::Validator size_in_bytes() {
-  return number(CLI::AsSizeValue(false) & CLI::Range(std::uint64_t{1}, std::uint64_t{1} << 60),
+CLI::Validator size_validator() {
+  return make_number_validator(CLI::AsSizeValue(false) & CLI::Range(std::uint64_t{1}, std::uint64_t{1} << 60),
                 "a size such as 512M or 4G");
 }
 
-CLI::Validator time_in_seconds() {
+CLI::Validator duration_validator() {
   const std::map<std::string, double> units = {
       {"ms", 0.001}, {"s", 1}, {"m", 60}, {"min", 60}, {"h", 3600}};
-  return number(
+  return make_number_validator(
       CLI::AsNumberWithUnit(units, CLI::AsNumberWithUnit::UNIT_REQUIRED) & CLI::Range(0.001, 1e9),
       "a duration such as 200ms, 90s, 5m or 2h");
 }
 
-CLI::Validator such_as(const std::vector<std::string>& words) {
+CLI::Validator suggest_choices(const std::vector<std::string>& choices) {
   return CLI::Validator([](std::string&) { return std::string(); },
-                        CLI::detail::generate_set(words));
+                        CLI::detail::generate_set(choices));
 }
 
-void add_threads(CLI::App& verb, unsigned& threads) {
-  threads = processors();
-  verb.add_option("--threads", threads,
+void add_threads(CLI::App& command, unsigned& threads) {
+  threads = default_thread_count();
+  command.add_option("--threads", threads,
                   "Number of search threads, 1 to 64; does not affect results "
                   "(default: one per CPU)")
       ->type_name("N")
-      ->transform(count_from(1, 64))
-      ->group(kLarge);
+      ->transform(count_validator(1, 64))
+      ->group(kLargeSearchGroup);
 }
 
-void add_search_kind(CLI::App& verb, SearchOptions& search) {
-  const auto take = [&search](const std::string& typed) {
-    const auto at = std::ranges::find(kSearchKinds, typed);
-    search.kind = static_cast<SearchKind>(at - kSearchKinds.begin());
+void add_search_kind(CLI::App& command, SearchOptions& search) {
+  const auto store = [&search](const std::string& input) {
+    const auto it = std::ranges::find(kSearchKinds, input);
+    search.kind = static_cast<SearchKind>(it - kSearchKinds.begin());
   };
-  verb.add_option_function<std::string>(
-          "--search", take,
+  command.add_option_function<std::string>(
+          "--search", store,
           "Search with state-space reductions (exact) or without (full); verdicts are equal "
           "(default: exact, full for textbook models)")
       ->type_name("KIND")
       ->check(CLI::IsMember(std::vector<std::string>(kSearchKinds.begin(), kSearchKinds.end())))
-      ->group(kLarge);
+      ->group(kLargeSearchGroup);
 }
 
-void add_limits(CLI::App& verb, SearchOptions& search) {
-  verb.add_option("--max-depth", search.max_depth, "Limit the search depth to N events")
+void add_limits(CLI::App& command, SearchOptions& search) {
+  command.add_option("--max-depth", search.max_depth, "Limit the search depth to N events")
       ->type_name("N")
-      ->transform(count_from(0, UINT32_MAX - 1))
-      ->group(kLarge);
-  verb.add_option("--max-states", search.max_states, "Stop after N distinct states")
+      ->transform(count_validator(0, UINT32_MAX - 1))
+      ->group(kLargeSearchGroup);
+  command.add_option("--max-states", search.max_states, "Stop after N distinct states")
       ->type_name("N")
-      ->transform(count_from(1))
-      ->group(kLarge);
-  verb.add_option("--max-memory", search.budget.memory_max_bytes,
+      ->transform(count_validator(1))
+      ->group(kLargeSearchGroup);
+  command.add_option("--max-memory", search.budget.max_memory_bytes,
                   "Memory limit, such as 512M or 4G")
       ->type_name("SIZE")
-      ->transform(size_in_bytes())
-      ->group(kLarge);
-  add_time(verb, search.budget);
+      ->transform(size_validator())
+      ->group(kLargeSearchGroup);
+  add_time(command, search.budget);
 }
 
-void add_time(CLI::App& verb, sim::Budget& budget) {
+void add_time(CLI::App& command, sim::Budget& budget) {
   budget.interrupt = &Interrupt::flag();
-  verb.add_option("--max-time", budget.seconds_max, "Time limit, such as 60s, 5m or 2h")
+  command.add_option("--max-time", budget.max_seconds, "Time limit, such as 60s, 5m or 2h")
       ->type_name("TIME")
-      ->transform(time_in_seconds())
-      ->group(kLarge);
+      ->transform(duration_validator())
+      ->group(kLargeSearchGroup);
 }
 
-void add_checkpoints(CLI::App& verb, SearchOptions& search) {
-  verb.add_option("--spill", search.spill,
+void add_checkpoints(CLI::App& command, SearchOptions& search) {
+  command.add_option("--spill", search.spill,
                   "Spill the search frontier to a temporary file in DIR when memory is low")
       ->type_name("DIR")
       ->needs("--max-memory")
-      ->group(kLarge);
-  verb.add_option("--resume", search.resume,
+      ->group(kLargeSearchGroup);
+  command.add_option("--resume", search.resume,
                   "Resume from a checkpoint, and update it unless --checkpoint is given")
       ->type_name("FILE")
-      ->group(kLarge);
-  verb.add_option("--checkpoint", search.checkpoint,
+      ->group(kLargeSearchGroup);
+  command.add_option("--checkpoint", search.checkpoint,
                   "Save the search to FILE periodically, at a limit and on Ctrl-C")
       ->type_name("FILE")
-      ->group(kLarge);
-  verb.add_option("--checkpoint-every", search.checkpoint_seconds,
+      ->group(kLargeSearchGroup);
+  command.add_option("--checkpoint-every", search.checkpoint_seconds,
                   "Checkpoint interval (default: 60s)")
       ->type_name("TIME")
-      ->transform(time_in_seconds())
+      ->transform(duration_validator())
       ->needs("--checkpoint")
-      ->group(kLarge);
+      ->group(kLargeSearchGroup);
 }
 
-void add_dialect(CLI::App& verb, std::optional<std::string>& dialect) {
+void add_dialect(CLI::App& command, std::optional<std::string>& dialect) {
   const auto store = [&dialect](const std::string& name) {
     dialect = scenario::resolve_dialect_name(name);
   };
-  verb.add_option_function<std::string>("--dialect", store, "Server version to model (default: from the scenario)")
+  command.add_option_function<std::string>("--dialect", store, "Server version to model (default: from the scenario)")
       ->type_name("NAME")
-      ->check(such_as(protocol::version_names()));
+      ->check(suggest_choices(protocol::version_names()));
 }
 
-void add_property(CLI::App& verb, const std::string& flag, std::optional<std::string>& property,
-                  const std::string& what) {
+void add_property(CLI::App& command, const std::string& flag, std::optional<std::string>& property,
+                  const std::string& description) {
   std::vector<std::string> names;
-  for (const properties::Entry& entry : properties::registry()) names.emplace_back(entry.name);
-  verb.add_option(flag, property, what)->type_name("PROPERTY")->check(such_as(names));
+  for (const properties::PropertyInfo& entry : properties::registry()) names.emplace_back(entry.name);
+  command.add_option(flag, property, description)->type_name("PROPERTY")->check(suggest_choices(names));
 }
 
-void add_trace(CLI::App& verb, std::optional<std::string>& trace) {
-  verb.add_option("--trace", trace, "Save the trace to FILE, for replay with slotlab show")
+void add_trace(CLI::App& command, std::optional<std::string>& trace) {
+  command.add_option("--trace", trace, "Save the trace to FILE, for replay with slotlab show")
       ->type_name("FILE");
 }
 
-void add_out(CLI::App& verb, std::optional<std::string>& out) {
-  verb.add_option("-o,--out", out, "Write to FILE instead of standard output")->type_name("FILE");
+void add_out(CLI::App& command, std::optional<std::string>& out) {
+  command.add_option("-o,--out", out, "Write to FILE instead of standard output")->type_name("FILE");
 }
 
-void add_json(CLI::App& verb, bool& json) {
-  verb.add_flag("--json", json, "Print the result as JSON (docs/reference/json.md)");
+void add_json(CLI::App& command, bool& json) {
+  command.add_flag("--json", json, "Print the result as JSON (docs/reference/json.md)");
 }
 
-void require_apart(const CLI::App& verb) {
-  std::vector<std::pair<std::string, std::string>> known;  // (usage, path)
-  for (const CLI::Option* option : verb.get_options()) {
+void require_distinct_files(const CLI::App& command) {
+  std::vector<std::pair<std::string, std::string>> used_paths;  // (usage, path)
+  for (const CLI::Option* option : command.get_options()) {
     if (!option->get_positional()) continue;
-    for (const std::string& path : option->results()) known.emplace_back("is also an input", path);
+    for (const std::string& path : option->results()) used_paths.emplace_back("is also an input", path);
   }
   for (const char* flag : {"--trace", "--checkpoint", "--out", "--junit", "--sarif"}) {
-    const CLI::Option* const option = verb.get_option_no_throw(flag);
+    const CLI::Option* const option = command.get_option_no_throw(flag);
     if (option == nullptr || option->count() == 0) continue;
     const std::string path = option->results().front();
-    for (const auto& [what, other] : known) {
+    for (const auto& [description, other] : used_paths) {
       if (!is_same_file(path, other)) continue;
-      throw InputError(fmt::format("{}: {}: this file {}; choose another path", flag, path, what));
+      throw InputError(fmt::format("{}: {}: this file {}; choose another path", flag, path, description));
     }
-    known.emplace_back(fmt::format("is also written by {}", flag), path);
+    used_paths.emplace_back(fmt::format("is also written by {}", flag), path);
   }
 }
 
-std::string shell_word(const std::string& word) {
-  constexpr std::string_view kPlain =
+std::string shell_quote(const std::string& arg) {
+  constexpr std::string_view kSafeCharacters =
       "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789@%+=:,./-_";
-  if (!word.empty() && word.find_first_not_of(kPlain) == std::string::npos) return word;
+  if (!arg.empty() && arg.find_first_not_of(kSafeCharacters) == std::string::npos) return arg;
   std::string quoted = "'";
-  for (const char c : word) {
+  for (const char c : arg) {
     if (c == '\'') {
       quoted += "'\\''";
     } else {

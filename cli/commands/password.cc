@@ -6,8 +6,8 @@
 
 namespace slotlab::cli {
 
-std::string read_password(bool ask) {
-  const char* found = ask ? getpass("Password: ") : std::getenv("REDISCLI_AUTH");
+std::string read_password(bool prompt) {
+  const char* found = prompt ? getpass("Password: ") : std::getenv("REDISCLI_AUTH");
   return found == nullptr ? "" : found;
 }
 

@@ -8,6 +8,6 @@ namespace slotlab::cli {
 
 // Prompts on the terminal if `prompt` is set; otherwise reads REDISCLI_AUTH, as redis-cli does.
 // Returns an empty string if there is no password.
-std::string read_password(bool ask);
+std::string read_password(bool prompt);
 
 }  // namespace slotlab::cli

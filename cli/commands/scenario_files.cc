@@ -18,28 +18,28 @@ bool is_scenario_file(const std::filesystem::path& path) {
 
 bool is_builtin_large(const std::filesystem::path& file) {
   return file.parent_path().filename() == "large" &&
-         scenario::shipped_file("scenarios/large/" + file.filename().string()) != nullptr;
+         scenario::find_builtin("scenarios/large/" + file.filename().string()) != nullptr;
 }
 
 }  // namespace
 
-bool is_folder(const std::string& path) {
-  std::error_code none;
-  if (std::filesystem::exists(path, none)) return std::filesystem::is_directory(path, none);
-  return !scenario::shipped_folder(path).empty();
+bool is_scenario_directory(const std::string& path) {
+  std::error_code ignored;
+  if (std::filesystem::exists(path, ignored)) return std::filesystem::is_directory(path, ignored);
+  return !scenario::list_builtins(path).empty();
 }
 
-std::vector<std::string> scenario_files(const std::string& verb,
+std::vector<std::string> find_scenario_files(const std::string& command,
                                         const std::vector<std::string>& paths,
                                         std::vector<std::string>* omitted) {
   std::vector<std::string> files;
   for (const std::string& path : paths) {
     std::error_code error;
     const bool on_disk = std::filesystem::exists(path, error);
-    if (!is_folder(path)) {
-      if (!is_textbook(path) && !on_disk && !scenario::shipped_file(path)) {
+    if (!is_scenario_directory(path)) {
+      if (!is_textbook(path) && !on_disk && !scenario::find_builtin(path)) {
         throw InputError(
-            fmt::format("{}: '{}' not found; expected a scenario file or a directory", verb, path));
+            fmt::format("{}: '{}' not found; expected a scenario file or a directory", command, path));
       }
       files.push_back(path);
       continue;
@@ -52,12 +52,12 @@ std::vector<std::string> scenario_files(const std::string& verb,
         if (is_scenario_file(it->path())) found.push_back(it->path().lexically_normal().string());
       }
     } else {
-      found = scenario::shipped_folder(path);
+      found = scenario::list_builtins(path);
     }
-    if (error) throw InputError(fmt::format("{}: '{}': {}", verb, path, error.message()));
+    if (error) throw InputError(fmt::format("{}: '{}': {}", command, path, error.message()));
     if (found.empty()) {
       throw InputError(
-          fmt::format("{}: no scenario files in '{}'; expected *.yaml or *.yml", verb, path));
+          fmt::format("{}: no scenario files in '{}'; expected *.yaml or *.yml", command, path));
     }
     std::sort(found.begin(), found.end());
     const bool named = std::ranges::all_of(found, is_builtin_large);

@@ -7,12 +7,12 @@
 namespace slotlab::cli {
 
 // Returns true for a directory on disk or a directory of built-in scenarios.
-bool is_folder(const std::string& path);
+bool is_scenario_directory(const std::string& path);
 // Returns the named files and the contents of directories, recursively and sorted. The built-in
 // scenarios/large, which takes hours, is included only when named; otherwise its files are appended
 // to `omitted`. `command` prefixes error messages.
 // ERRORS: throws InputError for a path that does not exist or a directory without scenarios.
-std::vector<std::string> scenario_files(const std::string& verb,
+std::vector<std::string> find_scenario_files(const std::string& command,
                                         const std::vector<std::string>& paths,
                                         std::vector<std::string>* omitted = nullptr);
 

@@ -22,92 +22,92 @@ struct ServeOptions {
   std::uint16_t control = 0;  // control port; 0 selects a free port
   std::string bind = "127.0.0.1";
   std::uint64_t seed = 1;
-  bool hold = false;
+  bool manual_clock = false;
   std::optional<std::string> dialect;
   std::optional<std::string> trace;
 };
 
-std::string address(std::uint16_t port) { return fmt::format("127.0.0.1:{}", port); }
+std::string format_loopback_address(std::uint16_t port) { return fmt::format("127.0.0.1:{}", port); }
 
 // Returns two lines: the master addresses as a comma-separated seed list, and a JSON object with
 // all addresses and the dialect.
-std::string greeting(const serve::Front& front, const serve::ServedOptions& options) {
+std::string format_startup_info(const serve::SocketFrontend& frontend, const serve::ClusterServerOptions& options) {
   std::vector<std::string> seeds;
   serve::Json nodes = serve::Json::object();
   const auto& specs = options.scenario.nodes;
   for (std::size_t i = 0; i < specs.size(); ++i) {
-    const node::Node& node = front.served().node(i);
-    const std::string at = address(node.settings().directory[node.me()].port);
-    nodes[specs[i].name.value] = at;
-    if (!specs[i].replica_of) seeds.push_back(at);
+    const node::Node& node = frontend.server().node(i);
+    const std::string node_address = format_loopback_address(node.settings().directory[node.me()].port);
+    nodes[specs[i].name.value] = node_address;
+    if (!specs[i].replica_of) seeds.push_back(node_address);
   }
-  const serve::Json all = {{"format", "slotlab-serve/1"},
+  const serve::Json info = {{"format", "slotlab-serve/1"},
                            {"seeds", seeds},
                            {"nodes", std::move(nodes)},
-                           {"control", address(front.control_port())},
+                           {"control", format_loopback_address(frontend.control_port())},
                            {"dialect", options.dialect}};
-  return fmt::format("{}\n{}\n", fmt::join(seeds, ","), all.dump());
+  return fmt::format("{}\n{}\n", fmt::join(seeds, ","), info.dump());
 }
 
-ExitStatus serve(const ServeOptions& typed) {
-  if (typed.bind != "127.0.0.1") {
+ExitStatus serve(const ServeOptions& args) {
+  if (args.bind != "127.0.0.1") {
     throw InputError(fmt::format(
         "--bind: '{}' is not supported because the ports have no authentication; "
         "use 127.0.0.1",
-        typed.bind));
+        args.bind));
   }
-  if (typed.trace) require_writable("--trace", *typed.trace);
-  const std::string text = scenario::read_file(typed.file);
-  scenario::Scenario scenario = scenario::load_text(text, typed.file);
-  serve::ServedOptions options{.scenario = {},
-                               .dialect = typed.dialect.value_or(scenario.dialects.front().value),
-                               .seed = typed.seed,
-                               .record = typed.trace.has_value()};
-  options.scenario = serve::whole_cluster(std::move(scenario));
-  serve::Front front(options, {.first_port = typed.port,
-                               .control_port = typed.control,
-                               .held = typed.hold,
-                               .say = [](const std::string& line) { write_out(line); }});
-  write_out(greeting(front, options));
-  front.run();
-  if (typed.trace) sim::write_trace(serve::session_trace(front.served(), text), *typed.trace);
+  if (args.trace) require_writable("--trace", *args.trace);
+  const std::string text = scenario::read_file(args.file);
+  scenario::Scenario scenario = scenario::load_text(text, args.file);
+  serve::ClusterServerOptions options{.scenario = {},
+                               .dialect = args.dialect.value_or(scenario.dialects.front().value),
+                               .seed = args.seed,
+                               .record = args.trace.has_value()};
+  options.scenario = serve::prepare_for_serving(std::move(scenario));
+  serve::SocketFrontend frontend(options, {.first_port = args.port,
+                               .control_port = args.control,
+                               .manual_clock = args.manual_clock,
+                               .print = [](const std::string& line) { write_out(line); }});
+  write_out(format_startup_info(frontend, options));
+  frontend.run();
+  if (args.trace) sim::write_trace(serve::make_session_trace(frontend.server(), text), *args.trace);
   std::string problems;
-  for (const serve::UnfiredFault& fault : front.served().unfired_faults()) {
+  for (const serve::UnfiredFault& fault : frontend.server().unfired_faults()) {
     problems += fmt::format("slotlab: fault never fired: {}\n", fault.text);
   }
-  if (front.served().session_truncated()) {
+  if (frontend.server().session_truncated()) {
     problems += "slotlab: the trace is incomplete: recording stopped at 48 MiB\n";
   }
   write_err(problems);
-  return problems.empty() ? ExitStatus::as_expected : ExitStatus::inconclusive;
+  return problems.empty() ? ExitStatus::success : ExitStatus::inconclusive;
 }
 
-void declare(CLI::App& verb, ServeOptions& options) {
-  verb.add_option("FILE", options.file, "Scenario file that defines the nodes")
+void declare(CLI::App& command, ServeOptions& options) {
+  command.add_option("FILE", options.file, "Scenario file that defines the nodes")
       ->required();
-  verb.add_option("--port", options.port,
+  command.add_option("--port", options.port,
                   "First of the nodes' consecutive ports (default: any free ports)")
       ->type_name("N")
-      ->transform(count_from(1024, 55000));
-  verb.add_option("--control", options.control, "Control port (default: any free port)")
+      ->transform(count_validator(1024, 55000));
+  command.add_option("--control", options.control, "Control port (default: any free port)")
       ->type_name("N")
-      ->transform(count_from(1024, 65535));
-  verb.add_option("--bind", options.bind, "Listen address; must be 127.0.0.1")->type_name("ADDRESS");
-  verb.add_flag("--hold", options.hold,
+      ->transform(count_validator(1024, 65535));
+  command.add_option("--bind", options.bind, "Listen address; must be 127.0.0.1")->type_name("ADDRESS");
+  command.add_flag("--hold", options.manual_clock,
                 "Suspend heartbeats and timers until the 'release' control command");
-  verb.add_option("--seed", options.seed, "Seed for latencies and timers (default: 1)")
+  command.add_option("--seed", options.seed, "Seed for latencies and timers (default: 1)")
       ->type_name("N")
-      ->transform(count_from(0));
-  add_dialect(verb, options.dialect);
-  add_trace(verb, options.trace);
+      ->transform(count_validator(0));
+  add_dialect(command, options.dialect);
+  add_trace(command, options.trace);
 }
 
 }  // namespace
 
 void add_serve(Program& program) {
   program.add({.name = "serve",
-               .group = kLook,
-               .question = "Serve a simulated cluster to real clients and tools",
+               .group = kInspectionGroup,
+               .description = "Serve a simulated cluster to real clients and tools",
                .examples = "  slotlab serve scenarios/serve/six-nodes.yaml\n"
                            "  slotlab serve scenarios/serve/three-nodes.yaml --hold --port 7000"},
               declare, serve);

@@ -25,206 +25,206 @@
 namespace slotlab::cli {
 namespace {
 
-struct SurveyVerbOptions {
-  SurveyOptions survey;
+struct SurveyCommandOptions {
+  ScenarioFuzzOptions fuzz;
   std::optional<std::string> dialect;
   std::vector<std::string> known;  // Scenario files and directories.
   std::optional<std::string> out;  // Output directory.
   bool json = false;
 };
 
-std::string name_of(std::size_t number) { return fmt::format("cause-{}", number); }
+std::string format_cause_name(std::size_t number) { return fmt::format("cause-{}", number); }
 
 // Writes cause-N.yaml, a scenario that expects the violation, and cause-N.trace, its
 // counterexample.
-void write_cause(const SurveyVerbOptions& options, const SurveyedCause& cause, std::size_t number) {
-  const std::string path = fmt::format("{}/{}", *options.out, name_of(number));
-  const std::string& dialect = options.survey.dialect;
-  const Harm& harm = cause.harm;
-  write_file("--out", path + ".yaml", scenario_text(cause.situation, dialect, harm.property));
-  const Subject subject = scenario_subject(path + ".yaml", scenario_text(cause.situation, dialect),
+void write_cause(const SurveyCommandOptions& options, const FailureGroup& cause, std::size_t number) {
+  const std::string path = fmt::format("{}/{}", *options.out, format_cause_name(number));
+  const std::string& dialect = options.fuzz.dialect;
+  const FailureSignature& signature = cause.signature;
+  write_file("--out", path + ".yaml", format_generated_scenario(cause.generated, dialect, signature.property));
+  const CheckTarget target = parse_target(path + ".yaml", format_generated_scenario(cause.generated, dialect),
                                            std::nullopt, SearchKind::exact);
-  sim::Trace trace = trace_of(subject, "replay", harm.timeline);
-  trace.property = harm.property;
+  sim::Trace trace = make_trace(target, "replay", signature.timeline);
+  trace.property = signature.property;
   sim::write_trace(trace, path + ".trace");
 }
 
 // Counts the failing scenarios for each combination of procedure kinds.
-std::map<std::string, std::uint64_t> ways_of(const SurveyedCause& cause) {
-  std::map<std::string, std::uint64_t> ways;
-  for (const auto& [seed, kinds] : cause.led) ++ways[kinds];
-  return ways;
+std::map<std::string, std::uint64_t> count_combinations(const FailureGroup& cause) {
+  std::map<std::string, std::uint64_t> combinations;
+  for (const auto& [seed, kinds] : cause.occurrences) ++combinations[kinds];
+  return combinations;
 }
 
 // Formats the most frequent combinations with their counts.
-std::vector<std::string> ways_told(const SurveyedCause& cause) {
-  constexpr std::size_t kMost = 8;
-  const auto all = ways_of(cause);
-  std::vector<std::pair<std::string, std::uint64_t>> ways(all.begin(), all.end());
-  std::ranges::stable_sort(ways, std::ranges::greater(),
+std::vector<std::string> format_top_combinations(const FailureGroup& cause) {
+  constexpr std::size_t kMaxShown = 8;
+  const auto counts = count_combinations(cause);
+  std::vector<std::pair<std::string, std::uint64_t>> combinations(counts.begin(), counts.end());
+  std::ranges::stable_sort(combinations, std::ranges::greater(),
                            &std::pair<std::string, std::uint64_t>::second);
-  std::vector<std::string> told;
-  for (const auto& [way, count] : ways | std::views::take(kMost)) {
-    told.push_back(fmt::format("{} ({})", way, count));
+  std::vector<std::string> parts;
+  for (const auto& [combination, count] : combinations | std::views::take(kMaxShown)) {
+    parts.push_back(fmt::format("{} ({})", combination, count));
   }
-  if (ways.size() > kMost) told.push_back(fmt::format("{} more", ways.size() - kMost));
-  return told;
+  if (combinations.size() > kMaxShown) parts.push_back(fmt::format("{} more", combinations.size() - kMaxShown));
+  return parts;
 }
 
-std::string again(const SurveyVerbOptions& options, const SurveyedCause& cause) {
-  const SurveyOptions& survey = options.survey;
+std::string format_survey_command(const SurveyCommandOptions& options, const FailureGroup& cause) {
+  const ScenarioFuzzOptions& fuzz = options.fuzz;
   return fmt::format(
       "slotlab survey --dialect {} --seed {} --count 1 --runs {} --steps {} --out DIR",
-      survey.dialect, cause.seed, survey.runs, survey.steps);
+      fuzz.dialect, cause.seed, fuzz.runs, fuzz.max_events);
 }
 
-std::string cause_text(const SurveyVerbOptions& options, const SurveyedCause& cause,
+std::string format_failure_group(const SurveyCommandOptions& options, const FailureGroup& cause,
                        std::size_t number) {
-  const Harm& harm = cause.harm;
+  const FailureSignature& signature = cause.signature;
   std::string text = fmt::format(
-      "{}  '{}' is violated {}, in {}\n", red(fmt::format("Cause {}", number)), harm.property,
-      harm.cost.faults == 0 ? "without faults" : "with a fault (" + cause.situation.fault + ")",
-      counted(cause.led.size(), "scenario"));
-  text += wrapped("  Example:    ", told(cause.situation));
-  text += wrapped_list("  Signature:  ", {harm.reasons.begin(), harm.reasons.end()});
-  text += wrapped_list("  Operations: ", ways_told(cause));
+      "{}  '{}' is violated {}, in {}\n", red(fmt::format("Cause {}", number)), signature.property,
+      signature.cost.faults == 0 ? "without faults" : "with a fault (" + cause.generated.fault + ")",
+      format_count(cause.occurrences.size(), "scenario"));
+  text += wrap_text("  Example:    ", describe_procedures(cause.generated));
+  text += wrap_list("  Signature:  ", {signature.reasons.begin(), signature.reasons.end()});
+  text += wrap_list("  Operations: ", format_top_combinations(cause));
   text += options.out
               ? fmt::format("  Replay:     slotlab show {}\n",
-                            shell_word(fmt::format("{}/{}.trace", *options.out, name_of(number))))
-              : wrapped("  Reproduce:  ", again(options, cause));
+                            shell_quote(fmt::format("{}/{}.trace", *options.out, format_cause_name(number))))
+              : wrap_text("  Reproduce:  ", format_survey_command(options, cause));
   return text + "\n";
 }
 
 // The assumptions that all generated scenarios share; their epochs and nodes vary.
-std::vector<scenario::Assumption> list_assumptions(const SurveyOptions& options) {
-  const Situation sample{.procedures = {{.from = "A", .to = "B"}}, .fault = {}};
-  auto list = scenario_subject("survey", scenario_text(sample, options.dialect), std::nullopt,
+std::vector<scenario::Assumption> list_fuzz_assumptions(const ScenarioFuzzOptions& options) {
+  const GeneratedScenario sample{.procedures = {{.from = "A", .to = "B"}}, .fault = {}};
+  auto list = parse_target("survey", format_generated_scenario(sample, options.dialect), std::nullopt,
                                SearchKind::exact)
                   .assumptions;
-  std::erase_if(list, [](const auto& each) { return each.name == "initial-order"; });
+  std::erase_if(list, [](const auto& assumption) { return assumption.name == "initial-order"; });
   list.push_back(
       {"sampled", fmt::format("sampled runs (not exhaustive) of at most {} and one fault",
-                              counted(options.steps, "random event"))});
+                              format_count(options.max_events, "random event"))});
   return list;
 }
 
-std::string text_of(const SurveyVerbOptions& options, const Survey& survey) {
-  std::string text = fmt::format("Random combinations of cluster operations, {}\n\n", options.survey.dialect);
+std::string format_survey_report(const SurveyCommandOptions& options, const ScenarioFuzzResult& result) {
+  std::string text = fmt::format("Random combinations of cluster operations, {}\n\n", options.fuzz.dialect);
   std::string known;
   std::size_t number = 0;
-  for (const SurveyedCause& cause : survey.causes) {
-    if (cause.known.empty()) {
-      text += cause_text(options, cause, ++number);
+  for (const FailureGroup& cause : result.causes) {
+    if (cause.known_file.empty()) {
+      text += format_failure_group(options, cause, ++number);
     } else {
       known +=
-          fmt::format("Known:      {}, in {}\n", cause.known, counted(cause.led.size(), "scenario"));
+          fmt::format("Known:      {}, in {}\n", cause.known_file, format_count(cause.occurrences.size(), "scenario"));
     }
   }
   if (number == 0) {
     text += fmt::format("{}no {}violation in {} ({} injected)\n\n",
-                        survey.stopped_by == "scenarios" ? "" : yellow("INCONCLUSIVE") + ": ",
-                        known.empty() ? "" : "new ", counted(survey.runs, "run"),
-                        counted(survey.faults, "fault"));
+                        result.stopped_by == "scenarios" ? "" : yellow("INCONCLUSIVE") + ": ",
+                        known.empty() ? "" : "new ", format_count(result.runs, "run"),
+                        format_count(result.faults, "fault"));
   }
   text += known;
   text += fmt::format("Explored:   {}, {} with violations; {}, {}{}\n",
-                      counted(survey.situations, "scenario"), grouped(survey.harmful),
-                      counted(survey.runs, "run"), counted(survey.events, "event"),
-                      survey.stopped_by == "scenarios" ? "" : "; stopped early: " + survey.stopped_by);
-  return text + format_assumptions(list_assumptions(options.survey));
+                      format_count(result.scenario_count, "scenario"), format_number(result.failing_scenarios),
+                      format_count(result.runs, "run"), format_count(result.events, "event"),
+                      result.stopped_by == "scenarios" ? "" : "; stopped early: " + result.stopped_by);
+  return text + format_assumptions(list_fuzz_assumptions(options.fuzz));
 }
 
-Json json_of(const SurveyVerbOptions& options, const Survey& survey) {
-  Json json{{"format", "slotlab-survey/2"}, {"dialect", options.survey.dialect},
-            {"seed", options.survey.seed},  {"scenarios", survey.situations},
-            {"failing_scenarios", survey.harmful},    {"runs", survey.runs},
-            {"events", survey.events},      {"stopped_by", survey.stopped_by},
+Json survey_to_json(const SurveyCommandOptions& options, const ScenarioFuzzResult& result) {
+  Json json{{"format", "slotlab-survey/2"}, {"dialect", options.fuzz.dialect},
+            {"seed", options.fuzz.seed},  {"scenarios", result.scenario_count},
+            {"failing_scenarios", result.failing_scenarios},    {"runs", result.runs},
+            {"events", result.events},      {"stopped_by", result.stopped_by},
             {"causes", Json::array()}};
-  json["faults_injected"] = survey.faults;
-  json["assumptions"] = assumptions_to_json(list_assumptions(options.survey));
-  for (const SurveyedCause& cause : survey.causes) {
+  json["faults_injected"] = result.faults;
+  json["assumptions"] = assumptions_to_json(list_fuzz_assumptions(options.fuzz));
+  for (const FailureGroup& cause : result.causes) {
     json["causes"].push_back(
-        {{"known", cause.known.empty() ? Json() : Json(cause.known)},
-         {"property", cause.harm.property},
-         {"reasons", cause.harm.reasons},
-         {"faults", cause.harm.cost.faults},
-         {"example", told(cause.situation)},
-         {"scenarios", cause.led.size()},
-         {"combinations", ways_of(cause)},
+        {{"known", cause.known_file.empty() ? Json() : Json(cause.known_file)},
+         {"property", cause.signature.property},
+         {"reasons", cause.signature.reasons},
+         {"faults", cause.signature.cost.faults},
+         {"example", describe_procedures(cause.generated)},
+         {"scenarios", cause.occurrences.size()},
+         {"combinations", count_combinations(cause)},
          {"seed", cause.seed},
-         {"scenario", scenario_text(cause.situation, options.survey.dialect, cause.harm.property)},
-         {"events", timeline_json(cause.harm.timeline)}});
+         {"scenario", format_generated_scenario(cause.generated, options.fuzz.dialect, cause.signature.property)},
+         {"events", timeline_to_json(cause.signature.timeline)}});
   }
   return json;
 }
 
-void make_folder(const std::string& folder) {
+void create_output_directory(const std::string& directory) {
   std::error_code error;
-  std::filesystem::create_directories(folder, error);
+  std::filesystem::create_directories(directory, error);
   if (error) {
-    throw InputError(fmt::format("--out: cannot create '{}': {}; expected a writable directory", folder, error.message()));
+    throw InputError(fmt::format("--out: cannot create '{}': {}; expected a writable directory", directory, error.message()));
   }
 }
 
-ExitStatus run_survey(const SurveyVerbOptions& given) {
-  SurveyVerbOptions options = given;
-  options.survey.budget.interrupt = &Interrupt::flag();
-  options.survey.dialect = options.dialect.value_or(options.survey.dialect);
-  require_dialect(options.survey.dialect);
-  if (!options.known.empty()) options.survey.known = scenario_files("survey", options.known);
-  if (options.out) make_folder(*options.out);
-  Survey found;
+ExitStatus run_survey(const SurveyCommandOptions& parsed_options) {
+  SurveyCommandOptions options = parsed_options;
+  options.fuzz.budget.interrupt = &Interrupt::flag();
+  options.fuzz.dialect = options.dialect.value_or(options.fuzz.dialect);
+  require_dialect(options.fuzz.dialect);
+  if (!options.known.empty()) options.fuzz.known_files = find_scenario_files("survey", options.known);
+  if (options.out) create_output_directory(*options.out);
+  ScenarioFuzzResult result;
   {
     const Interrupt interrupt;
-    ProgressLine line(true);
-    found = survey(options.survey, line);
+    ProgressLine progress_line(true);
+    result = fuzz_scenarios(options.fuzz, progress_line);
   }
   std::size_t number = 0;
-  for (const SurveyedCause& cause : found.causes) {
-    if (!cause.known.empty()) continue;
+  for (const FailureGroup& cause : result.causes) {
+    if (!cause.known_file.empty()) continue;
     ++number;
     if (options.out) write_cause(options, cause, number);
   }
-  write_out(options.json ? json_text(json_of(options, found)) : text_of(options, found));
-  if (number > 0) return ExitStatus::violated;
-  return found.stopped_by == "scenarios" ? ExitStatus::as_expected : ExitStatus::inconclusive;
+  write_out(options.json ? format_json(survey_to_json(options, result)) : format_survey_report(options, result));
+  if (number > 0) return ExitStatus::failure;
+  return result.stopped_by == "scenarios" ? ExitStatus::success : ExitStatus::inconclusive;
 }
 
-void declare(CLI::App& verb, SurveyVerbOptions& options) {
-  SurveyOptions& survey = options.survey;
-  add_dialect(verb, options.dialect);
-  verb.get_option("--dialect")->description("Server version to model (default: redis-7.0)");
-  verb.add_option("--count", survey.situations, "Number of scenarios to generate (default: 300)")
+void declare_survey_options(CLI::App& command, SurveyCommandOptions& options) {
+  ScenarioFuzzOptions& fuzz = options.fuzz;
+  add_dialect(command, options.dialect);
+  command.get_option("--dialect")->description("Server version to model (default: redis-7.0)");
+  command.add_option("--count", fuzz.scenario_count, "Number of scenarios to generate (default: 300)")
       ->type_name("N")
-      ->transform(count_from(1, 1'000'000'000));
-  verb.add_option("--seed", survey.seed, "Seed of the first generated scenario (default: 1)")
+      ->transform(count_validator(1, 1'000'000'000));
+  command.add_option("--seed", fuzz.seed, "Seed of the first generated scenario (default: 1)")
       ->type_name("N")
-      ->transform(count_from(0));
-  verb.add_option("--runs", survey.runs, "Runs per scenario, repeated with a fault if all pass (default: 64)")
+      ->transform(count_validator(0));
+  command.add_option("--runs", fuzz.runs, "Runs per scenario, repeated with a fault if all pass (default: 64)")
       ->type_name("N")
-      ->transform(count_from(1, 1'000'000'000));
-  verb.add_option("--steps", survey.steps, "Maximum events per run (default: 200)")
+      ->transform(count_validator(1, 1'000'000'000));
+  command.add_option("--steps", fuzz.max_events, "Maximum events per run (default: 200)")
       ->type_name("N")
-      ->transform(count_from(1, 1'000'000));
-  verb.add_option("--known", options.known,
+      ->transform(count_validator(1, 1'000'000));
+  command.add_option("--known", options.known,
                   "Scenario files or directories of known violations; matches are only counted")
       ->type_name("PATH");
-  verb.add_option("--out", options.out, "Write a scenario and a trace for each cause to DIR")
+  command.add_option("--out", options.out, "Write a scenario and a trace for each cause to DIR")
       ->type_name("DIR");
-  add_json(verb, options.json);
-  add_threads(verb, survey.threads);
-  add_time(verb, survey.budget);
+  add_json(command, options.json);
+  add_threads(command, fuzz.threads);
+  add_time(command, fuzz.budget);
 }
 
 }  // namespace
 
 void add_survey(Program& program) {
   program.add({.name = "survey",
-               .group = kAsk,
-               .question = "Search random combinations of cluster operations for violations",
+               .group = kAnalysisGroup,
+               .description = "Search random combinations of cluster operations for violations",
                .examples = "  slotlab survey --dialect redis-8 --out causes\n"
                            "  slotlab survey --known scenarios/findings --count 100000"},
-              declare, run_survey);
+              declare_survey_options, run_survey);
 }
 
 }  // namespace slotlab::cli

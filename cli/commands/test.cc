@@ -15,82 +15,82 @@ namespace slotlab::cli {
 namespace {
 
 struct TestOptions {
-  TrialOptions trial;
-  std::vector<std::string> at;  // --inject arguments
+  ToolTestOptions tool_test;
+  std::vector<std::string> injected;  // --inject arguments
   std::optional<std::string> record, junit, sarif;
   unsigned threads = 1;
   bool json = false;
 };
 
 // Parses an --inject argument such as "5 crash B". TestRunner validates the part after the number.
-TrialFault typed_fault(const std::string& typed) {
-  const auto words = split_words(typed);
-  const auto number = words.empty() ? std::nullopt : read_number<std::uint64_t>(words.front());
+TestFault parse_injected_fault(const std::string& arg) {
+  const auto tokens = split_whitespace(arg);
+  const auto number = tokens.empty() ? std::nullopt : read_number<std::uint64_t>(tokens.front());
   if (!number || *number == 0) {
     throw InputError(fmt::format(
-        "--inject: expected a command number and a fault, such as '5 crash B', found '{}'", typed));
+        "--inject: expected a command number and a fault, such as '5 crash B', found '{}'", arg));
   }
-  return {.command = *number, .text = typed, .lines = {"at " + typed}};
+  return {.command = *number, .text = arg, .control_commands = {"at " + arg}};
 }
 
 ExitStatus test(const TestOptions& options) {
   if (options.record) require_writable("--record", *options.record);
   if (options.junit) require_writable("--junit", *options.junit);
   if (options.sarif) require_writable("--sarif", *options.sarif);
-  TrialOptions trial = options.trial;
-  for (const std::string& typed : options.at) trial.requested.push_back(typed_fault(typed));
-  const CampaignResult result = Campaign(trial, options.threads).run_all();
-  const std::vector<TestedCase> cases = tested(trial, result);
-  if (options.junit) write_file("--junit", *options.junit, junit_xml(cases));
-  if (options.sarif) write_file("--sarif", *options.sarif, json_text(sarif_json(cases)));
-  write_out(options.json ? json_text(trials_json(trial, result)) : trials_text(trial, result));
+  ToolTestOptions tool_test = options.tool_test;
+  for (const std::string& arg : options.injected) tool_test.requested.push_back(parse_injected_fault(arg));
+  const CampaignResult result = Campaign(tool_test, options.threads).run_all();
+  const std::vector<TestReportCase> cases = make_test_cases(tool_test, result);
+  if (options.junit) write_file("--junit", *options.junit, format_junit_xml(cases));
+  if (options.sarif) write_file("--sarif", *options.sarif, format_json(make_sarif_report(cases)));
+  write_out(options.json ? format_json(campaign_to_json(tool_test, result)) : format_campaign(tool_test, result));
   if (options.record && result.runs.front().commands.empty()) {
     write_err("slotlab: --record: no commands were logged, so no scenario was written\n");
   } else if (options.record) {
-    write_file("--record", *options.record, recorded_scenario(trial, result.runs.front()));
+    write_file("--record", *options.record, export_scenario(tool_test, result.runs.front()));
   }
-  return status_of(trial, result);
+  return compute_exit_status(tool_test, result);
 }
 
-void declare(CLI::App& verb, TestOptions& options) {
-  verb.add_option("FILE", options.trial.file, "Scenario file that defines the nodes and keys")
+void declare(CLI::App& command, TestOptions& options) {
+  command.add_option("FILE", options.tool_test.file, "Scenario file that defines the nodes and keys")
       ->required();
-  verb.add_option("PROGRAM", options.trial.program,
+  command.add_option("PROGRAM", options.tool_test.program,
                   "Program and arguments, after '--'. Placeholders: {A} (address of node A), "
                   "{A.id} (its id), {seeds} (master addresses), {directory} (a temporary " "directory, emptied before each run)")
       ->required();
-  verb.add_option("--faults", options.trial.faults, "Maximum number of faults per run, 0 to 2 (default: 1)")
+  command.add_option("--faults", options.tool_test.max_faults, "Maximum number of faults per run, 0 to 2 (default: 1)")
       ->type_name("N")
-      ->transform(count_from(0, 2));
-  verb.add_option("--goal", options.trial.goal,
+      ->transform(count_validator(0, 2));
+  command.add_option("--goal", options.tool_test.goal,
                   "Required state after the fault-free run, such as 'B.owner(0) = B'")
       ->type_name("GOAL");
-  verb.add_option("--max-states", options.trial.states_max,
+  command.add_option("--max-states", options.tool_test.max_states,
                   "State limit for each search of gossip interleavings (default: 50000)")
       ->type_name("N")
-      ->transform(count_from(1));
-  verb.add_flag("--rerun", options.trial.again,
+      ->transform(count_validator(1));
+  command.add_flag("--rerun", options.tool_test.rerun,
                 "Restart the program after each run and require it to close all open slots");
-  verb.add_option("--inject", options.at, "Inject only this fault: '5 crash B' crashes B at command 5 (repeatable)")
+  command.add_option("--inject", options.injected, "Inject only this fault: '5 crash B' crashes B at command 5 (repeatable)")
       ->type_name("FAULT")
       ->allow_extra_args(false);
-  verb.add_option("--timeout", options.trial.limit_seconds,
+  command.add_option("--timeout", options.tool_test.timeout_seconds,
                   "Wall-clock limit for each invocation of the program (default: 10s)")
       ->type_name("TIME")
-      ->transform(time_in_seconds());
-  verb.add_flag("--inject-hangs", options.trial.silence,
+      ->transform(duration_validator());
+  command.add_flag("--inject-hangs", options.tool_test.inject_hangs,
                 "Also inject hangs: a node executes a command but never replies. Each such run "
                 "lasts until the program times out");
-  verb.add_option("--record", options.record,
+  command.add_option("--record", options.record,
                   "Write the program's commands to FILE as a scenario for 'slotlab check'")
       ->type_name("FILE");
-  add_threads(verb, options.threads);
-  verb.add_option("--junit", options.junit, "Write the results to FILE as JUnit XML")
+  add_threads(command, options.threads);
+  command.add_option("--junit", options.junit, "Write the results to FILE as JUnit XML")
       ->type_name("FILE");
-  verb.add_option("--sarif", options.sarif, "Write the violations to FILE as SARIF")
+  command.add_option("--sarif", options.sarif, "Write the violations to FILE as SARIF")
       ->type_name("FILE");
-  add_dialect(verb, options.trial.dialect);
-  add_json(verb, options.json);
+  add_dialect(command, options.tool_test.dialect);
+  add_json(command, options.json);
 }
 
 }  // namespace
@@ -98,8 +98,8 @@ void declare(CLI::App& verb, TestOptions& options) {
 void add_test(Program& program) {
   program.add(
       {.name = "test",
-       .group = kAsk,
-       .question = "Test a resharding tool against a simulated cluster with injected faults",
+       .group = kAnalysisGroup,
+       .description = "Test a resharding tool against a simulated cluster with injected faults",
        .examples = "  slotlab test scenarios/serve/three-nodes.yaml --goal 'B.owner(0) = B' -- \\\n"
                    "    redis-cli --cluster reshard {A} \\\n"
                    "    --cluster-from {A.id} --cluster-to {B.id} --cluster-slots 1 "

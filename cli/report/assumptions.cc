@@ -7,13 +7,13 @@ namespace slotlab::cli {
 
 std::string format_assumptions(const std::vector<scenario::Assumption>& assumptions) {
   std::string text;
-  for (const auto& each : assumptions) text += (text.empty() ? "" : "; ") + each.text;
-  return text.empty() ? text : wrapped("Assumes:    ", text);
+  for (const auto& assumption : assumptions) text += (text.empty() ? "" : "; ") + assumption.text;
+  return text.empty() ? text : wrap_text("Assumes:    ", text);
 }
 
 nlohmann::ordered_json assumptions_to_json(const std::vector<scenario::Assumption>& assumptions) {
   auto json = nlohmann::ordered_json::object();
-  for (const auto& each : assumptions) json[each.name] = each.text;
+  for (const auto& assumption : assumptions) json[assumption.name] = assumption.text;
   return json;
 }
 

@@ -9,18 +9,18 @@
 namespace slotlab::cli {
 
 struct ReportParts {
-  std::string because;  // Formatted explanation of the violation; may be empty.
-  std::string why;  // Suggested if `cause` is empty.
-  std::string again;  // Replays the reported trace.
-  std::string farther;  // Repeats the search with a higher limit.
+  std::string cause;  // Formatted explanation of the violation; may be empty.
+  std::string explain_command;  // Suggested if `cause` is empty.
+  std::string replay_command;  // Replays the reported trace.
+  std::string retry_command;  // Repeats the search with a higher limit.
   bool verbose = false;  // Include bounds, settings and resource usage.
 };
 
-std::string report_text(const Subject& subject, const Judgement& judgement,
+std::string format_check_report(const CheckTarget& target, const CheckResult& result,
                         const ReportParts& parts);
 // Formats one line per property, followed by the assumptions.
-std::string verdicts_text(const Subject& subject, const Judgement& judgement);
+std::string format_verdicts(const CheckTarget& target, const CheckResult& result);
 // Formats the counterexample or witness of find_reported_property(); empty if there is none.
-std::string violation_text(const Judgement& judgement);
+std::string format_counterexample(const CheckResult& result);
 
 }  // namespace slotlab::cli

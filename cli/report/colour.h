@@ -12,9 +12,9 @@ std::string green(std::string_view text);
 std::string yellow(std::string_view text);
 
 // Removes ANSI colour sequences.
-std::string without_colours(std::string_view text);
+std::string strip_colours(std::string_view text);
 // Returns true if standard output is a terminal, TERM is not "dumb" and NO_COLOR
 // (https://no-color.org) is unset or empty.
-bool shows_colours();
+bool should_use_colour();
 
 }  // namespace slotlab::cli

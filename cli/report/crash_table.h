@@ -11,7 +11,7 @@
 
 namespace slotlab::cli {
 
-struct TableOptions {
+struct CrashPointsOptions {
   std::string file;
   std::optional<std::string> dialect;
   SearchOptions search;  // The depth and state limits apply to each search separately.
@@ -19,12 +19,12 @@ struct TableOptions {
   std::string repair = "fix";  // One of kRepairKinds.
   std::optional<std::string> process;  // The process to crash; if unset, each in turn.
   bool orders = false;  // Check step orders instead of crashes.
-  std::vector<std::string> keep;  // Ordering constraints, such as "1<2<4,3<5".
+  std::vector<std::string> constraints;  // Ordering constraints, such as "1<2<4,3<5".
 };
 
-constexpr std::uint64_t kTableStatesMax = 1'000'000;  // Default for --max-states.
+constexpr std::uint64_t kMaxStatesPerSearch = 1'000'000;  // Default for --max-states.
 
-ExitStatus crash_table(const TableOptions& options);
-ExitStatus orders_table(const TableOptions& options);
+ExitStatus report_crash_points(const CrashPointsOptions& options);
+ExitStatus report_step_orders(const CrashPointsOptions& options);
 
 }  // namespace slotlab::cli

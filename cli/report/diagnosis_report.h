@@ -9,8 +9,8 @@
 namespace slotlab::cli {
 
 // `explain`: include a shortest counterexample for each unsafe action.
-std::string diagnosis_text(const Evidence& evidence, const Diagnosis& diagnosis, bool why);
+std::string format_diagnosis(const Evidence& evidence, const Diagnosis& diagnosis, bool explain);
 // docs/reference/json.md describes the object.
-Json diagnosis_json(const Evidence& evidence, const Diagnosis& diagnosis, bool why);
+Json diagnosis_to_json(const Evidence& evidence, const Diagnosis& diagnosis, bool explain);
 
 }  // namespace slotlab::cli

@@ -15,322 +15,322 @@
 namespace slotlab::cli {
 namespace {
 
-constexpr std::ptrdiff_t kOrderingsMax = 2;  // Longer conditions are too hard to read.
+constexpr std::ptrdiff_t kMaxOrderings = 2;  // Longer conditions are too hard to read.
 
-std::string paragraph(const std::string& label, const std::string& words) {
-  return wrapped(fmt::format("{:<12}", label), words);
+std::string format_labelled_paragraph(const std::string& label, const std::string& text) {
+  return wrap_text(fmt::format("{:<12}", label), text);
 }
 
-struct Teller {
-  const ExplanationReport& explained;
+struct ExplanationFormatter {
+  const ExplanationReport& report;
 
-  std::string clause(sim::Label label) const {
-    return cli::clause(explained.graph.sentences[label], explained.graph.kind[label]);
+  std::string format_event(sim::LabelId label) const {
+    return cli::format_event_clause(report.graph.event_labels[label], report.graph.kind[label]);
   }
-  std::string command(sim::Label label) const {
-    return clause_with_command(explained.graph.sentences[label], explained.graph.kind[label]);
+  std::string format_event_with_command(sim::LabelId label) const {
+    return format_event_clause_with_command(report.graph.event_labels[label], report.graph.kind[label]);
   }
-  sim::Label label_at(const std::vector<std::uint32_t>& run, std::size_t event) const {
-    return explained.graph.label[run[event]];
+  sim::LabelId label_at(const std::vector<std::uint32_t>& run, std::size_t event) const {
+    return report.graph.label[run[event]];
   }
-  std::string ordering(const sim::Ordering& o) const {
-    if (o.after == sim::kNoLabel) return clause(o.before);
-    return fmt::format("{} before {}", clause(o.before), clause(o.after));
+  std::string format_ordering(const sim::Ordering& ordering) const {
+    if (ordering.after == sim::kNoLabel) return format_event(ordering.before);
+    return fmt::format("{} before {}", format_event(ordering.before), format_event(ordering.after));
   }
 };
 
 // Names an event of the safe run that avoids the violation. Prefers the first view-changing event
 // at the receiver of the decisive event, and falls back to the first one at any actor.
-std::string instead_text(const ExplanationReport& explained, const Teller& tell) {
-  const sim::Explanation& why = *explained.why;
-  if (!why.safe_run) return "";
-  const std::size_t fork = why.no_return - 1;
-  const std::string& actor = explained.run.events[fork].sentence.to;
+std::string format_safe_alternative(const ExplanationReport& report, const ExplanationFormatter& formatter) {
+  const sim::Explanation& explanation = *report.explanation;
+  if (!explanation.safe_run) return "";
+  const std::size_t fork = explanation.point_of_no_return - 1;
+  const std::string& actor = report.run.events[fork].label.to;
   std::optional<std::size_t> first;
-  for (std::size_t i = fork; i < why.safe_run->size(); ++i) {
-    const TimelineEvent& event = explained.safe_run.events[i];
-    if (change_lines(event).empty()) continue;
-    if (!first || (event.sentence.to == actor && !actor.empty())) first = i;
-    if (event.sentence.to == actor) break;
+  for (std::size_t i = fork; i < explanation.safe_run->size(); ++i) {
+    const TimelineEvent& event = report.safe_run.events[i];
+    if (format_event_changes(event).empty()) continue;
+    if (!first || (event.label.to == actor && !actor.empty())) first = i;
+    if (event.label.to == actor) break;
   }
-  return first ? ", for example if " + tell.command(tell.label_at(*why.safe_run, *first)) : "";
+  return first ? ", for example if " + formatter.format_event_with_command(formatter.label_at(*explanation.safe_run, *first)) : "";
 }
 
-std::string no_return_text(const ExplanationReport& explained, const Teller& tell) {
-  const sim::Explanation& why = *explained.why;
-  if (why.no_return == 0) return "the initial state: no run is safe";
-  std::string text = fmt::format("event {}: {}", why.no_return,
-                                 tell.command(tell.label_at(why.run, why.no_return - 1)));
-  text += "; before it, the violation is avoidable" + instead_text(explained, tell);
-  if (!why.is_final) text += "; after it, only a further fault could make the run safe";
+std::string format_point_of_no_return(const ExplanationReport& report, const ExplanationFormatter& formatter) {
+  const sim::Explanation& explanation = *report.explanation;
+  if (explanation.point_of_no_return == 0) return "the initial state: no run is safe";
+  std::string text = fmt::format("event {}: {}", explanation.point_of_no_return,
+                                 formatter.format_event_with_command(formatter.label_at(explanation.run, explanation.point_of_no_return - 1)));
+  text += "; before it, the violation is avoidable" + format_safe_alternative(report, formatter);
+  if (!explanation.is_final) text += "; after it, only a further fault could make the run safe";
   return text;
 }
 
-std::string first_text(const ExplanationReport& explained) {
-  const sim::Explanation& why = *explained.why;
-  if (why.question == sim::Question::at_any_moment || !why.first_without) return "";
-  if (*why.first_without >= why.no_return) return "";
-  const std::string when = *why.first_without == 0
+std::string format_first_violation(const ExplanationReport& report) {
+  const sim::Explanation& explanation = *report.explanation;
+  if (explanation.violation_kind == sim::ViolationKind::any_state || !explanation.first_violation) return "";
+  if (*explanation.first_violation >= explanation.point_of_no_return) return "";
+  const std::string when = *explanation.first_violation == 0
                                ? std::string("in the initial state")
-                               : fmt::format("after event {}", *why.first_without);
-  return fmt::format("{} {}, but recovery is still possible", explained.what, when);
+                               : fmt::format("after event {}", *explanation.first_violation);
+  return fmt::format("{} {}, but recovery is still possible", report.violation, when);
 }
 
-std::string safe_text(const ExplanationReport& explained, const Teller& tell) {
-  const sim::Explanation& why = *explained.why;
-  if (!why.safe_run) return "none";
-  const std::size_t at = why.no_return - 1;
-  if (why.safe_run->size() <= at) {
-    return fmt::format("identical up to event {}, where it ends", at);
+std::string format_safe_run(const ExplanationReport& report, const ExplanationFormatter& formatter) {
+  const sim::Explanation& explanation = *report.explanation;
+  if (!explanation.safe_run) return "none";
+  const std::size_t fork = explanation.point_of_no_return - 1;
+  if (explanation.safe_run->size() <= fork) {
+    return fmt::format("identical up to event {}, where it ends", fork);
   }
-  std::string text = fmt::format("identical up to event {}, then", at);
-  for (std::size_t i = at; i < why.safe_run->size(); ++i) {
-    text += fmt::format("{} {}", i == at ? "" : ";", tell.clause(tell.label_at(*why.safe_run, i)));
+  std::string text = fmt::format("identical up to event {}, then", fork);
+  for (std::size_t i = fork; i < explanation.safe_run->size(); ++i) {
+    text += fmt::format("{} {}", i == fork ? "" : ";", formatter.format_event(formatter.label_at(*explanation.safe_run, i)));
   }
   return text;
 }
 
-Json label_json(const Teller& tell, sim::Label label) {
-  return {{"event", tell.explained.graph.sentences[label].text()}, {"text", tell.clause(label)}};
+Json event_to_json(const ExplanationFormatter& formatter, sim::LabelId label) {
+  return {{"event", formatter.report.graph.event_labels[label].text()}, {"text", formatter.format_event(label)}};
 }
 
-Json orderings_json(const Teller& tell, const std::vector<sim::Ordering>& orderings) {
+Json orderings_to_json(const ExplanationFormatter& formatter, const std::vector<sim::Ordering>& orderings) {
   Json json = Json::array();
-  for (const sim::Ordering& each : orderings) {
-    json.push_back({{"before", tell.explained.graph.sentences[each.before].text()},
-                    {"after", each.after == sim::kNoLabel
+  for (const sim::Ordering& ordering : orderings) {
+    json.push_back({{"before", formatter.report.graph.event_labels[ordering.before].text()},
+                    {"after", ordering.after == sim::kNoLabel
                                   ? Json()
-                                  : Json(tell.explained.graph.sentences[each.after].text())},
-                    {"text", tell.ordering(each)}});
+                                  : Json(formatter.report.graph.event_labels[ordering.after].text())},
+                    {"text", formatter.format_ordering(ordering)}});
   }
   return json;
 }
 
-Json cases_json(const ExplanationReport& explained, const Teller& tell) {
+Json fault_cases_to_json(const ExplanationReport& report, const ExplanationFormatter& formatter) {
   Json json = Json::array();
-  for (const sim::FaultCase& one : explained.why->cases) {
+  for (const sim::FaultCase& fault_case : report.explanation->cases) {
     Json faults = Json::array();
-    for (const sim::Label fault : one.faults) {
-      faults.push_back(explained.graph.sentences[fault].text());
+    for (const sim::LabelId fault : fault_case.faults) {
+      faults.push_back(report.graph.event_labels[fault].text());
     }
     json.push_back({{"faults", faults},
-                    {"exact", one.exact},
-                    {"orderings", orderings_json(tell, one.orderings)},
-                    {"also_in_every_violating_run", orderings_json(tell, one.around)},
-                    {"individually_decisive", orderings_json(tell, one.single)},
-                    {"text", case_text(explained, one)}});
+                    {"exact", fault_case.exact},
+                    {"orderings", orderings_to_json(formatter, fault_case.orderings)},
+                    {"also_in_every_violating_run", orderings_to_json(formatter, fault_case.fault_window)},
+                    {"individually_decisive", orderings_to_json(formatter, fault_case.decisive)},
+                    {"text", format_fault_case(report, fault_case)}});
   }
   return json;
 }
 
-Json no_return_json(const ExplanationReport& explained, const Teller& tell) {
-  const sim::Explanation& why = *explained.why;
+Json point_of_no_return_to_json(const ExplanationReport& report, const ExplanationFormatter& formatter) {
+  const sim::Explanation& explanation = *report.explanation;
   Json json;
-  json["event"] = why.no_return;
+  json["event"] = explanation.point_of_no_return;
   json["label"] =
-      why.no_return == 0
+      explanation.point_of_no_return == 0
           ? Json()
-          : Json(explained.graph.sentences[tell.label_at(why.run, why.no_return - 1)].text());
-  json["text"] = no_return_text(explained, tell);
+          : Json(report.graph.event_labels[formatter.label_at(explanation.run, explanation.point_of_no_return - 1)].text());
+  json["text"] = format_point_of_no_return(report, formatter);
   return json;
 }
 
-Json safe_json(const ExplanationReport& explained, const Teller& tell) {
-  const sim::Explanation& why = *explained.why;
-  if (!why.safe_run) return Json();
-  const std::size_t at = why.no_return - 1;
+Json safe_run_to_json(const ExplanationReport& report, const ExplanationFormatter& formatter) {
+  const sim::Explanation& explanation = *report.explanation;
+  if (!explanation.safe_run) return Json();
+  const std::size_t fork = explanation.point_of_no_return - 1;
   Json json;
-  json["first_difference"] = why.no_return;
-  json["instead_of"] = label_json(tell, tell.label_at(why.run, at));
+  json["first_difference"] = explanation.point_of_no_return;
+  json["instead_of"] = event_to_json(formatter, formatter.label_at(explanation.run, fork));
   json["alternative"] =
-      why.safe_run->size() > at ? label_json(tell, tell.label_at(*why.safe_run, at)) : Json();
-  json["text"] = safe_text(explained, tell);
-  json["events"] = timeline_json(explained.safe_run);
+      explanation.safe_run->size() > fork ? event_to_json(formatter, formatter.label_at(*explanation.safe_run, fork)) : Json();
+  json["text"] = format_safe_run(report, formatter);
+  json["events"] = timeline_to_json(report.safe_run);
   return json;
 }
 
-const char* question_word(sim::Question question) {
-  switch (question) {
-    case sim::Question::for_good:
+const char* violation_kind_name(sim::ViolationKind kind) {
+  switch (kind) {
+    case sim::ViolationKind::permanent:
       return "permanent";
-    case sim::Question::at_any_moment:
+    case sim::ViolationKind::any_state:
       return "any-state";
-    case sim::Question::staying:
+    case sim::ViolationKind::fair_cycle:
       return "fair-cycle";
   }
   return "";
 }
 
-std::string head(const Subject& subject) {
-  return fmt::format("{}{}\n", subject.title,
-                     subject.dialect.empty() ? "" : ", " + subject.dialect);
+std::string format_explanation_title(const CheckTarget& target) {
+  return fmt::format("{}{}\n", target.title,
+                     target.dialect.empty() ? "" : ", " + target.dialect);
 }
 
-std::string searched_text(const ExplanationReport& explained) {
+std::string format_explanation_scope(const ExplanationReport& report) {
   std::vector<std::string> bounds;
-  for (const sim::Bound& bound : explained.search.bounds) bounds.push_back(bound.name);
+  for (const sim::Bound& bound : report.search.bounds) bounds.push_back(bound.name);
   std::string text =
-      fmt::format("all complete runs through {}, {}", counted(explained.search.states, "state"),
-                  counted(explained.search.transitions, "transition"));
+      fmt::format("all complete runs through {}, {}", format_count(report.search.states, "state"),
+                  format_count(report.search.transitions, "transition"));
   if (!bounds.empty()) text += fmt::format(", within {}", fmt::join(bounds, ", "));
   return text;
 }
 
 // For example "slot 7 has no owner (permanent)".
-std::string violation_clause(const ExplanationReport& explained) {
-  switch (explained.why->question) {
-    case sim::Question::for_good:
-      return explained.what + " (permanent)";
-    case sim::Question::at_any_moment:
-      return explained.what + " in a reachable state";
-    case sim::Question::staying:
-      return explained.what + " (can persist forever)";
+std::string format_violation_clause(const ExplanationReport& report) {
+  switch (report.explanation->violation_kind) {
+    case sim::ViolationKind::permanent:
+      return report.violation + " (permanent)";
+    case sim::ViolationKind::any_state:
+      return report.violation + " in a reachable state";
+    case sim::ViolationKind::fair_cycle:
+      return report.violation + " (can persist forever)";
   }
-  return explained.what;
+  return report.violation;
 }
 
 // Formats the necessary and sufficient condition for the violation. Returns an empty string if no
 // concise condition is known.
-std::string exactly_text(const ExplanationReport& explained) {
-  const sim::Explanation& why = *explained.why;
-  const bool each = std::all_of(why.cases.begin(), why.cases.end(), [](const sim::FaultCase& one) {
-    const auto is_fault = [&](sim::Label label) {
-      return std::find(one.faults.begin(), one.faults.end(), label) != one.faults.end();
+std::string format_exact_condition(const ExplanationReport& report) {
+  const sim::Explanation& explanation = *report.explanation;
+  const bool all_concise = std::all_of(explanation.cases.begin(), explanation.cases.end(), [](const sim::FaultCase& fault_case) {
+    const auto is_fault = [&](sim::LabelId label) {
+      return std::find(fault_case.faults.begin(), fault_case.faults.end(), label) != fault_case.faults.end();
     };
     const auto others = std::count_if(
-        one.orderings.begin(), one.orderings.end(),
-        [&](const sim::Ordering& o) { return !is_fault(o.before) && !is_fault(o.after); });
-    return one.exact && !(one.faults.empty() && one.orderings.empty()) && others <= kOrderingsMax;
+        fault_case.orderings.begin(), fault_case.orderings.end(),
+        [&](const sim::Ordering& ordering) { return !is_fault(ordering.before) && !is_fault(ordering.after); });
+    return fault_case.exact && !(fault_case.faults.empty() && fault_case.orderings.empty()) && others <= kMaxOrderings;
   });
-  if (!each) return "";
-  const bool all = why.exact.value_or(why.cases.size() == 1);
-  std::string text = all ? "violated exactly when" : "without other faults, violated exactly when";
-  for (std::size_t i = 0; i < why.cases.size(); ++i) {
-    text += fmt::format("{}{}", i == 0 ? "\n" : "\nor ", case_text(explained, why.cases[i]));
+  if (!all_concise) return "";
+  const bool is_exact = explanation.exact.value_or(explanation.cases.size() == 1);
+  std::string text = is_exact ? "violated exactly when" : "without other faults, violated exactly when";
+  for (std::size_t i = 0; i < explanation.cases.size(); ++i) {
+    text += fmt::format("{}{}", i == 0 ? "\n" : "\nor ", format_fault_case(report, explanation.cases[i]));
   }
   return text;
 }
 
 }  // namespace
 
-std::string answer_text(const ExplanationReport& explained) {
-  return fmt::format("{}, because {}", violation_clause(explained), explained.cause.text);
+std::string summarize_explanation(const ExplanationReport& report) {
+  return fmt::format("{}, because {}", format_violation_clause(report), report.cause.text);
 }
 
-std::string case_text(const ExplanationReport& explained, const sim::FaultCase& one) {
-  const Teller tell{explained};
-  std::vector<sim::Ordering> all = one.orderings;
-  all.insert(all.end(), one.around.begin(), one.around.end());
+std::string format_fault_case(const ExplanationReport& report, const sim::FaultCase& fault_case) {
+  const ExplanationFormatter formatter{report};
+  std::vector<sim::Ordering> orderings = fault_case.orderings;
+  orderings.insert(orderings.end(), fault_case.fault_window.begin(), fault_case.fault_window.end());
   std::vector<std::string> parts;
-  for (const sim::Label fault : one.faults) {
-    std::string text = tell.clause(fault);
-    std::vector<std::string> sides;
-    for (const sim::Ordering& o : all) {
-      if (o.after == fault) sides.push_back("after " + tell.clause(o.before));
+  for (const sim::LabelId fault : fault_case.faults) {
+    std::string text = formatter.format_event(fault);
+    std::vector<std::string> constraints;
+    for (const sim::Ordering& ordering : orderings) {
+      if (ordering.after == fault) constraints.push_back("after " + formatter.format_event(ordering.before));
     }
-    for (const sim::Ordering& o : all) {
-      if (o.before == fault && o.after != sim::kNoLabel)
-        sides.push_back("before " + tell.clause(o.after));
+    for (const sim::Ordering& ordering : orderings) {
+      if (ordering.before == fault && ordering.after != sim::kNoLabel)
+        constraints.push_back("before " + formatter.format_event(ordering.after));
     }
-    parts.push_back(sides.empty() ? text : fmt::format("{} {}", text, fmt::join(sides, " and ")));
+    parts.push_back(constraints.empty() ? text : fmt::format("{} {}", text, fmt::join(constraints, " and ")));
   }
-  const auto is_fault = [&](sim::Label label) {
-    return std::find(one.faults.begin(), one.faults.end(), label) != one.faults.end();
+  const auto is_fault = [&](sim::LabelId label) {
+    return std::find(fault_case.faults.begin(), fault_case.faults.end(), label) != fault_case.faults.end();
   };
-  for (const sim::Ordering& o : all) {
-    if (!is_fault(o.before) && (o.after == sim::kNoLabel || !is_fault(o.after)))
-      parts.push_back(tell.ordering(o));
+  for (const sim::Ordering& ordering : orderings) {
+    if (!is_fault(ordering.before) && (ordering.after == sim::kNoLabel || !is_fault(ordering.after)))
+      parts.push_back(formatter.format_ordering(ordering));
   }
   if (parts.empty()) parts.push_back("any interleaving: no run is safe");
-  return fmt::format("{}{}", fmt::join(parts, ", and "), one.exact ? "" : " *");
+  return fmt::format("{}{}", fmt::join(parts, ", and "), fault_case.exact ? "" : " *");
 }
 
-std::string because_text(const Subject& subject, const ExplanationReport& explained) {
-  std::string text = paragraph("Cause:", explained.cause.text);
-  if (!explained.remedy.empty()) text += paragraph("Suggestion:", explained.remedy);
-  std::vector<std::string> places;
-  for (const auto& [step, line] : explained.steps) {
-    places.push_back(fmt::format("{}:{} step {}", subject.name, line, step));
+std::string format_cause_section(const CheckTarget& target, const ExplanationReport& report) {
+  std::string text = format_labelled_paragraph("Cause:", report.cause.text);
+  if (!report.suggestion.empty()) text += format_labelled_paragraph("Suggestion:", report.suggestion);
+  std::vector<std::string> locations;
+  for (const auto& [step, line] : report.steps) {
+    locations.push_back(fmt::format("{}:{} step {}", target.name, line, step));
   }
-  return places.empty() ? text : text + wrapped_list(fmt::format("{:<12}", "Location:"), places);
+  return locations.empty() ? text : text + wrap_list(fmt::format("{:<12}", "Location:"), locations);
 }
 
-std::string explanation_text(const Subject& subject, const ExplanationReport& explained) {
-  std::string text = head(subject);
-  if (!explained.gave_up.empty()) {
-    return text + fmt::format("\nNo explanation: {}{}\n", explained.gave_up,
-                              explained.search.complete
+std::string format_explanation(const CheckTarget& target, const ExplanationReport& report) {
+  std::string text = format_explanation_title(target);
+  if (!report.inconclusive_reason.empty()) {
+    return text + fmt::format("\nNo explanation: {}{}\n", report.inconclusive_reason,
+                              report.search.complete
                                   ? ""
                                   : "; raise --max-states or --max-memory");
   }
-  if (!explained.property || !explained.why) {
+  if (!report.property || !report.explanation) {
     return text +
            fmt::format("\nNothing to explain: {} in {}\n",
-                       explained.property
+                       report.property
                            ? fmt::format("'{}' is not violated",
-                                         subject.space->property_name(*explained.property))
+                                         target.space->property_name(*report.property))
                            : std::string("no property is violated"),
-                       counted(explained.search.states, "state")) +
-           format_assumptions(subject.assumptions);
+                       format_count(report.search.states, "state")) +
+           format_assumptions(target.assumptions);
   }
-  const Teller tell{explained};
-  const sim::Explanation& why = *explained.why;
-  text += fmt::format("{}: {}\n", subject.space->property_name(*explained.property),
-                      violation_clause(explained));
-  text += because_text(subject, explained);
-  text += fmt::format("\n{}\n", timeline_text(explained.run));
-  if (why.given > 0 && why.given < why.run.size()) {
-    text += paragraph("Extended:", fmt::format("events from {} on were appended, because recovery is "
+  const ExplanationFormatter formatter{report};
+  const sim::Explanation& explanation = *report.explanation;
+  text += fmt::format("{}: {}\n", target.space->property_name(*report.property),
+                      format_violation_clause(report));
+  text += format_cause_section(target, report);
+  text += fmt::format("\n{}\n", format_timeline(report.run));
+  if (explanation.given_length > 0 && explanation.given_length < explanation.run.size()) {
+    text += format_labelled_paragraph("Extended:", fmt::format("events from {} on were appended, because recovery is "
                                            "still possible at the end of the trace",
-                                           why.given + 1));
+                                           explanation.given_length + 1));
   }
-  if (const std::string first = first_text(explained); !first.empty()) {
-    text += paragraph("Onset:", first);
+  if (const std::string first = format_first_violation(report); !first.empty()) {
+    text += format_labelled_paragraph("Onset:", first);
   }
-  text += paragraph("Trigger:", no_return_text(explained, tell));
-  if (const std::string when = exactly_text(explained); !when.empty()) {
-    text += paragraph("Condition:", when);
+  text += format_labelled_paragraph("Trigger:", format_point_of_no_return(report, formatter));
+  if (const std::string when = format_exact_condition(report); !when.empty()) {
+    text += format_labelled_paragraph("Condition:", when);
   }
-  return text + paragraph("Explored:", searched_text(explained)) +
-         format_assumptions(subject.assumptions);
+  return text + format_labelled_paragraph("Explored:", format_explanation_scope(report)) +
+         format_assumptions(target.assumptions);
 }
 
-Json explanation_json(const Subject& subject, const ExplanationReport& explained) {
-  Json json = json_about(subject, "slotlab-explain/2");
+Json explanation_to_json(const CheckTarget& target, const ExplanationReport& report) {
+  Json json = make_json_header(target, "slotlab-explain/2");
   json["property"] =
-      explained.property ? Json(subject.space->property_name(*explained.property)) : Json();
-  json["inconclusive_reason"] = explained.gave_up.empty() ? Json() : Json(explained.gave_up);
-  json["assumptions"] = assumptions_to_json(subject.assumptions);
-  json["states"] = explained.search.states;
-  json["transitions"] = explained.search.transitions;
-  if (!explained.why) {
+      report.property ? Json(target.space->property_name(*report.property)) : Json();
+  json["inconclusive_reason"] = report.inconclusive_reason.empty() ? Json() : Json(report.inconclusive_reason);
+  json["assumptions"] = assumptions_to_json(target.assumptions);
+  json["states"] = report.search.states;
+  json["transitions"] = report.search.transitions;
+  if (!report.explanation) {
     for (const char* key : {"violation_kind", "violation", "summary", "events", "point_of_no_return",
                             "deciding_orderings", "unavoidable_steps", "nearest_safe_run"}) {
       json[key] = Json();
     }
     return json;
   }
-  const Teller tell{explained};
-  const sim::Explanation& why = *explained.why;
-  json["violation_kind"] = question_word(why.question);
-  json["violation"] = explained.what;
-  json["summary"] = answer_text(explained);
-  json["cause"] = explained.cause.text;
-  json["suggestion"] = explained.remedy.empty() ? Json() : Json(explained.remedy);
+  const ExplanationFormatter formatter{report};
+  const sim::Explanation& explanation = *report.explanation;
+  json["violation_kind"] = violation_kind_name(explanation.violation_kind);
+  json["violation"] = report.violation;
+  json["summary"] = summarize_explanation(report);
+  json["cause"] = report.cause.text;
+  json["suggestion"] = report.suggestion.empty() ? Json() : Json(report.suggestion);
   json["steps"] = Json::array();
-  for (const auto& [step, line] : explained.steps) {
+  for (const auto& [step, line] : report.steps) {
     json["steps"].push_back({{"step", step}, {"line", line}});
   }
-  json["exact"] = why.exact ? Json(*why.exact) : Json();
-  json["all_fault_sets_tried"] = why.cases_complete;
-  json["events"] = timeline_json(explained.run);
-  json["point_of_no_return"] = no_return_json(explained, tell);
-  json["deciding_orderings"] = cases_json(explained, tell);
+  json["exact"] = explanation.exact ? Json(*explanation.exact) : Json();
+  json["all_fault_sets_tried"] = explanation.cases_complete;
+  json["events"] = timeline_to_json(report.run);
+  json["point_of_no_return"] = point_of_no_return_to_json(report, formatter);
+  json["deciding_orderings"] = fault_cases_to_json(report, formatter);
   json["unavoidable_steps"] = Json::array();
-  for (const sim::Label label : why.unavoidable) {
-    json["unavoidable_steps"].push_back(label_json(tell, label));
+  for (const sim::LabelId label : explanation.unavoidable) {
+    json["unavoidable_steps"].push_back(event_to_json(formatter, label));
   }
-  json["nearest_safe_run"] = safe_json(explained, tell);
+  json["nearest_safe_run"] = safe_run_to_json(report, formatter);
   return json;
 }
 

@@ -7,13 +7,13 @@
 
 namespace slotlab::cli {
 
-class HelpPage : public CLI::Formatter {
+class HelpFormatter : public CLI::Formatter {
  public:
   std::string make_option(const CLI::Option* option, bool positional) const override;
-  std::string make_subcommand(const CLI::App* verb) const override;
+  std::string make_subcommand(const CLI::App* command) const override;
 };
 
 // Returns the values declared with CLI::IsMember or suggest_choices(); empty if there are none.
-std::vector<std::string> words_of(const CLI::Option& option);
+std::vector<std::string> list_option_choices(const CLI::Option& option);
 
 }  // namespace slotlab::cli

@@ -10,24 +10,24 @@
 namespace slotlab::cli {
 namespace {
 
-constexpr const char* kDescription = "https://apalache.informal.systems/docs/adr/015adr-trace.html";
+constexpr const char* kItfSpecUrl = "https://apalache.informal.systems/docs/adr/015adr-trace.html";
 constexpr const char* kEvent = "event";
 
-Json settings_json(const sim::Trace& trace) {
+Json make_itf_settings(const sim::Trace& trace) {
   Json settings = Json::object();
   for (const auto& [name, value] : trace.settings) settings[name] = value;
   return settings;
 }
 
-Json state_json(const sim::AnnotatedRun& run, std::size_t number) {
+Json make_itf_state(const sim::AnnotatedRun& run, std::size_t index) {
   Json state;
-  state["#meta"] = {{"index", number}};
-  state[kEvent] = number == 0 ? "initial state" : run.events[number - 1].sentence;
+  state["#meta"] = {{"index", index}};
+  state[kEvent] = index == 0 ? "initial state" : run.events[index - 1].label;
   for (std::size_t a = 0; a < run.actors.size(); ++a) {
     if (a + 1 == run.actors.size()) continue;  // The environment has no local view.
     Json lines = Json::array();
-    for (const sim::Fact& fact : run.beliefs[number]) {
-      if (fact.who == run.actors[a]) lines.push_back(fact.text);
+    for (const sim::Fact& fact : run.local_views[index]) {
+      if (fact.actor == run.actors[a]) lines.push_back(fact.text);
     }
     state[run.actors[a]] = lines;
   }
@@ -80,7 +80,7 @@ void read_states(const Json& json, const std::string& file, sim::Trace& trace) {
       throw InputError(
           fmt::format("{}: /states/{}/{}: expected the sentence of an event", file, i, kEvent));
     }
-    sim::TraceEvent event{.at = {}, .sentence = state.at(kEvent).get<std::string>()};
+    sim::TraceEvent event{.at = {}, .label = state.at(kEvent).get<std::string>()};
     const Json meta = state.value("#meta", Json::object());
     if (meta.is_object() && meta.contains("at_us") && meta.at("at_us").is_number_unsigned()) {
       event.at = sim::Instant{meta.at("at_us").get<std::uint64_t>()};
@@ -91,25 +91,25 @@ void read_states(const Json& json, const std::string& file, sim::Trace& trace) {
 
 }  // namespace
 
-Json itf_of(const sim::Trace& trace, const sim::AnnotatedRun& run) {
+Json trace_to_itf(const sim::Trace& trace, const sim::AnnotatedRun& run) {
   Json json;
-  Json own;
-  own["scenario_path"] = trace.scenario_path;
-  own["driver"] = trace.driver;
-  if (trace.seed) own["seed"] = std::to_string(*trace.seed);
-  own["property"] = trace.property;
-  own["settings"] = settings_json(trace);
-  own["scenario_text"] = trace.scenario_text;
+  Json metadata;
+  metadata["scenario_path"] = trace.scenario_path;
+  metadata["driver"] = trace.driver;
+  if (trace.seed) metadata["seed"] = std::to_string(*trace.seed);
+  metadata["property"] = trace.property;
+  metadata["settings"] = make_itf_settings(trace);
+  metadata["scenario_text"] = trace.scenario_text;
   json["#meta"] = {{"format", "ITF"},
-                   {"format-description", kDescription},
+                   {"format-description", kItfSpecUrl},
                    {"description", "Slotlab trace"},
-                   {"slotlab", own}};
+                   {"slotlab", metadata}};
   json["vars"] = Json::array({kEvent});
   for (std::size_t a = 0; a + 1 < run.actors.size(); ++a) json["vars"].push_back(run.actors[a]);
   if (trace.cycle_start) json["loop"] = *trace.cycle_start;
   json["states"] = Json::array();
-  for (std::size_t i = 0; i < run.beliefs.size(); ++i) {
-    json["states"].push_back(state_json(run, i));
+  for (std::size_t i = 0; i < run.local_views.size(); ++i) {
+    json["states"].push_back(make_itf_state(run, i));
     if (i > 0 && run.events[i - 1].at) {
       json["states"].back()["#meta"]["at_us"] = run.events[i - 1].at->us;
     }
@@ -117,23 +117,23 @@ Json itf_of(const sim::Trace& trace, const sim::AnnotatedRun& run) {
   return json;
 }
 
-sim::Trace trace_of_itf(std::string_view text, const std::string& file) {
+sim::Trace parse_itf(std::string_view text, const std::string& file) {
   const Json json = parsed(text, file);
   sim::Trace trace;
   trace.scenario_path = text_at(json, {"#meta", "slotlab", "scenario_path"}, file);
   trace.driver = text_at(json, {"#meta", "slotlab", "driver"}, file);
   trace.property = text_at(json, {"#meta", "slotlab", "property"}, file);
   trace.scenario_text = text_at(json, {"#meta", "slotlab", "scenario_text"}, file);
-  const Json& own = json.at("#meta").at("slotlab");
-  if (own.contains("seed")) {
+  const Json& metadata = json.at("#meta").at("slotlab");
+  if (metadata.contains("seed")) {
     const std::string seed = text_at(json, {"#meta", "slotlab", "seed"}, file);
     trace.seed = read_number<std::uint64_t>(seed);
     if (!trace.seed) {
       throw InputError(fmt::format("{}: /#meta/slotlab/seed: expected a whole number", file));
     }
   }
-  if (own.contains("settings") && own.at("settings").is_object()) {
-    for (const auto& [name, value] : own.at("settings").items()) {
+  if (metadata.contains("settings") && metadata.at("settings").is_object()) {
+    for (const auto& [name, value] : metadata.at("settings").items()) {
       trace.settings.emplace_back(name,
                                   text_at(json, {"#meta", "slotlab", "settings", name}, file));
     }
@@ -147,7 +147,7 @@ sim::Trace trace_of_itf(std::string_view text, const std::string& file) {
     }
     trace.cycle_start = loop.get<std::size_t>();
   }
-  const std::string fault = sim::fault_in(trace);
+  const std::string fault = sim::find_trace_error(trace);
   if (!fault.empty()) throw InputError(fmt::format("{}: {}", file, fault));
   return trace;
 }

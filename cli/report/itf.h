@@ -12,8 +12,8 @@
 
 namespace slotlab::cli {
 
-Json itf_of(const sim::Trace& trace, const sim::AnnotatedRun& run);
+Json trace_to_itf(const sim::Trace& trace, const sim::AnnotatedRun& run);
 // ERRORS: throws InputError with a location in `file`.
-sim::Trace trace_of_itf(std::string_view text, const std::string& file);
+sim::Trace parse_itf(std::string_view text, const std::string& file);
 
 }  // namespace slotlab::cli

@@ -11,13 +11,13 @@ namespace slotlab::cli {
 using Json = nlohmann::ordered_json;
 
 // Returns an object with the common keys: format, target, title and dialect.
-Json json_about(const Subject& subject, const char* format);
+Json make_json_header(const CheckTarget& target, const char* format);
 // Returns a "slotlab-check/3" object.
-Json check_json(const Subject& subject, const Judgement& judgement);
+Json check_result_to_json(const CheckTarget& target, const CheckResult& result);
 // Returns one object per event, with the key `text` and, where present, `at_us`, `gained`, `lost`,
 // `notes` and `replies`.
-Json timeline_json(const Timeline& timeline);
+Json timeline_to_json(const Timeline& timeline);
 // Serializes `json` with indentation and a final newline. Invalid UTF-8 is replaced.
-std::string json_text(const Json& json);
+std::string format_json(const Json& json);
 
 }  // namespace slotlab::cli

@@ -28,59 +28,59 @@
 namespace slotlab::cli {
 namespace {
 
-constexpr std::size_t kOrdersMax = 5040;
-constexpr std::size_t kOrdersShownMax = 6;  // Per group in the text report.
-constexpr std::size_t kAtOnce = 16;  // Orders checked between two budget checks.
+constexpr std::size_t kMaxOrders = 5040;
+constexpr std::size_t kMaxOrdersShown = 6;  // Per group in the text report.
+constexpr std::size_t kOrderBatchSize = 16;  // Orders checked between two budget checks.
 
-using Order = std::vector<std::size_t>;  // Step indices in execution order.
+using StepOrder = std::vector<std::size_t>;  // Step indices in execution order.
 
-struct Ordered {
-  Order order;
+struct OrderResult {
+  StepOrder order;
   std::vector<sim::Verdict> verdicts;  // Indexed by property.
-  std::set<std::string> ends, ends_with_faults;
+  std::set<std::string> end_states, end_states_with_faults;
   std::uint64_t states = 0;
   bool complete = false;
-  std::set<std::string> unfired = {};  // Faults that no run of this order injects.
+  std::set<std::string> unreachable_faults = {};  // Faults that no run of this order injects.
 };
 
-enum class Safety : std::uint8_t { safe, unsafe, unknown };
+enum class OrderSafety : std::uint8_t { safe, unsafe, unknown };
 
-struct Procedure {
+struct OrderTarget {
   scenario::Scenario scenario;
-  std::size_t which = 0;
+  std::size_t operator_index = 0;
   // Pairs of step indices; the first must precede the second.
-  std::vector<std::pair<std::size_t, std::size_t>> keep;
+  std::vector<std::pair<std::size_t, std::size_t>> constraints;
   std::vector<scenario::Assumption> assumptions = {};
 
-  const std::vector<scenario::StepSpec>& steps() const { return scenario.operators[which].steps; }
+  const std::vector<scenario::StepSpec>& steps() const { return scenario.operators[operator_index].steps; }
   const std::string& label(std::size_t step) const { return steps()[step].label.value; }
-  std::string text(const Order& order) const {
+  std::string format_order(const StepOrder& order) const {
     std::vector<std::string> labels;
     for (const std::size_t step : order) labels.push_back(label(step));
     return fmt::format("{}", fmt::join(labels, " "));
   }
 };
 
-std::size_t step_named(const Procedure& procedure, const std::string& label) {
+std::size_t find_step_by_label(const OrderTarget& procedure, const std::string& label) {
   std::vector<std::string> labels;
   for (std::size_t i = 0; i < procedure.steps().size(); ++i) {
     if (procedure.label(i) == label) return i;
     labels.push_back(procedure.label(i));
   }
   throw InputError(
-      fmt::format("--keep: unknown step '{}'{}", label, suggestion(label, labels)));
+      fmt::format("--keep: unknown step '{}'{}", label, format_name_hint(label, labels)));
 }
 
 // Parses constraints such as "1<2<4,3<5" and appends them to procedure.constraints.
-void add_keep(const std::string& text, Procedure& procedure) {
+void parse_order_constraints(const std::string& text, OrderTarget& procedure) {
   std::size_t begin = 0;
   std::optional<std::size_t> before;
   std::size_t pairs = 0;
   while (begin <= text.size()) {
     const std::size_t end = std::min(text.find_first_of("<,", begin), text.size());
-    const std::size_t step = step_named(procedure, text.substr(begin, end - begin));
+    const std::size_t step = find_step_by_label(procedure, text.substr(begin, end - begin));
     if (before) {
-      procedure.keep.emplace_back(*before, step);
+      procedure.constraints.emplace_back(*before, step);
       ++pairs;
     }
     before = end < text.size() && text[end] == '<' ? std::optional(step) : std::nullopt;
@@ -94,13 +94,13 @@ void add_keep(const std::string& text, Procedure& procedure) {
   }
 }
 
-Procedure load_procedure(const TableOptions& options) {
-  Procedure procedure{.scenario = scenario::load_file(options.file), .which = 0, .keep = {}};
+OrderTarget load_procedure(const CrashPointsOptions& options) {
+  OrderTarget procedure{.scenario = scenario::load_file(options.file), .operator_index = 0, .constraints = {}};
   const auto& operators = procedure.scenario.operators;
-  while (procedure.which < operators.size() && operators[procedure.which].steps.size() < 2) {
-    ++procedure.which;
+  while (procedure.operator_index < operators.size() && operators[procedure.operator_index].steps.size() < 2) {
+    ++procedure.operator_index;
   }
-  if (procedure.which == operators.size()) {
+  if (procedure.operator_index == operators.size()) {
     throw InputError(options.file, operators.empty() ? Position{1, 1} : operators.front().name.at,
                      "no steps to reorder, expected an operator with at least two steps");
   }
@@ -112,88 +112,88 @@ Procedure load_procedure(const TableOptions& options) {
                      "'eventually-always' or 'leads-to' check");
   }
   procedure.assumptions = scenario::assumptions(procedure.scenario, options.dialect.value_or(""));
-  for (const std::string& keep : options.keep) add_keep(keep, procedure);
+  for (const std::string& constraint : options.constraints) parse_order_constraints(constraint, procedure);
   return procedure;
 }
 
-std::vector<Order> orders_of(const Procedure& procedure, const std::string& file) {
-  const Position at = procedure.steps().front().label.at;
-  Order order(procedure.steps().size());
+std::vector<StepOrder> enumerate_orders(const OrderTarget& procedure, const std::string& file) {
+  const Position location = procedure.steps().front().label.at;
+  StepOrder order(procedure.steps().size());
   for (std::size_t i = 0; i < order.size(); ++i) order[i] = i;
   if (order.size() > 10) {
     throw InputError(
-        file, at,
+        file, location,
         fmt::format("{} steps have too many orders, expected at most 10 steps", order.size()));
   }
-  std::vector<Order> all;
+  std::vector<StepOrder> orders;
   do {
-    std::vector<std::size_t> place(order.size());
-    for (std::size_t i = 0; i < order.size(); ++i) place[order[i]] = i;
-    const bool kept = std::all_of(procedure.keep.begin(), procedure.keep.end(),
-                                  [&](const auto& k) { return place[k.first] < place[k.second]; });
-    if (kept) all.push_back(order);
-    if (all.size() > kOrdersMax) {
-      throw InputError(file, at,
+    std::vector<std::size_t> position(order.size());
+    for (std::size_t i = 0; i < order.size(); ++i) position[order[i]] = i;
+    const bool allowed = std::all_of(procedure.constraints.begin(), procedure.constraints.end(),
+                                  [&](const auto& constraint) { return position[constraint.first] < position[constraint.second]; });
+    if (allowed) orders.push_back(order);
+    if (orders.size() > kMaxOrders) {
+      throw InputError(file, location,
                        fmt::format("the steps have more than {} orders; add constraints "
                                    "such as --keep '1<2'",
-                                   kOrdersMax));
+                                   kMaxOrders));
     }
   } while (std::next_permutation(order.begin(), order.end()));
-  if (all.empty()) throw InputError("--keep: no order satisfies all constraints; remove the cycle");
-  return all;
+  if (orders.empty()) throw InputError("--keep: no order satisfies all constraints; remove the cycle");
+  return orders;
 }
 
-Ordered check_order(const Procedure& procedure, const Order& order, const TableOptions& options) {
+OrderResult check_order(const OrderTarget& procedure, const StepOrder& order, const CrashPointsOptions& options) {
   scenario::Scenario permuted = procedure.scenario;
-  auto& steps = permuted.operators[procedure.which].steps;
+  auto& steps = permuted.operators[procedure.operator_index].steps;
   for (std::size_t i = 0; i < order.size(); ++i) steps[i] = procedure.steps()[order[i]];
-  const scenario::Built built =
+  const scenario::CompiledScenario compiled =
       scenario::build(permuted, {.dialect = options.dialect.value_or("")});
-  sim::SystemSpace space(built.system, built.properties, {.drop_inert = true});
-  sim::ExploreOptions how = explore_options(options.search, kTableStatesMax);
-  how.threads = 1;  // The orders are checked in parallel, one per thread.
-  const sim::ExploreResult result = sim::explore(space, how);
-  Ordered ordered{.order = order, .verdicts = {}, .ends = {}, .ends_with_faults = {}};
-  for (const auto& property : result.properties) ordered.verdicts.push_back(property.verdict);
-  ordered.states = result.states;
-  ordered.complete = result.complete;
-  if (!result.complete) return ordered;
-  const std::vector<sim::FaultRule>& faults = built.system->spec().faults;
+  sim::SystemSpace space(compiled.system, compiled.properties, {.drop_inert = true});
+  sim::ExploreOptions search_options = make_explore_options(options.search, kMaxStatesPerSearch);
+  search_options.threads = 1;  // The orders are checked in parallel, one per thread.
+  const sim::ExploreResult search = sim::explore(space, search_options);
+  OrderResult result{.order = order, .verdicts = {}, .end_states = {}, .end_states_with_faults = {}};
+  for (const auto& property : search.properties) result.verdicts.push_back(property.verdict);
+  result.states = search.states;
+  result.complete = search.complete;
+  if (!search.complete) return result;
+  const std::vector<sim::FaultRule>& faults = compiled.system->spec().faults;
   for (std::size_t rule = 0; rule < faults.size(); ++rule) {
-    if (!space.was_injected(rule)) ordered.unfired.insert(faults[rule].name);
+    if (!space.was_injected(rule)) result.unreachable_faults.insert(faults[rule].name);
   }
-  const EndStates ends = end_states(space, *built.cast, how.budget);
-  ordered.complete = ends.complete;
-  ordered.ends = ends.without_faults;
-  ordered.ends_with_faults = ends.with_faults;
-  return ordered;
+  const EndStates ends = collect_end_states(space, *compiled.roles, search_options.budget);
+  result.complete = ends.complete;
+  result.end_states = ends.without_faults;
+  result.end_states_with_faults = ends.with_faults;
+  return result;
 }
 
 // Reordering can make a fault unreachable, which the report notes for that order. A fault that is
 // unreachable in every order was never tested, so every "holds" becomes inconclusive.
-void require_reachable_faults(std::vector<Ordered>& all) {
-  const auto never_fires = [&](const std::string& fault) {
-    return std::ranges::all_of(all,
-                               [&](const Ordered& one) { return one.unfired.contains(fault); });
+void require_reachable_faults(std::vector<OrderResult>& results) {
+  const auto is_never_injected = [&](const std::string& fault) {
+    return std::ranges::all_of(results,
+                               [&](const OrderResult& result) { return result.unreachable_faults.contains(fault); });
   };
-  if (all.empty() || std::ranges::none_of(all.front().unfired, never_fires)) return;
-  for (Ordered& one : all)
-    std::ranges::replace(one.verdicts, sim::Verdict::holds, sim::Verdict::inconclusive);
+  if (results.empty() || std::ranges::none_of(results.front().unreachable_faults, is_never_injected)) return;
+  for (OrderResult& result : results)
+    std::ranges::replace(result.verdicts, sim::Verdict::holds, sim::Verdict::inconclusive);
 }
 
-Safety safety(const Procedure& procedure, const Ordered& ordered) {
-  bool open = ordered.verdicts.empty();
-  for (std::size_t i = 0; i < ordered.verdicts.size(); ++i) {
+OrderSafety classify_order(const OrderTarget& procedure, const OrderResult& result) {
+  bool undecided = result.verdicts.empty();
+  for (std::size_t i = 0; i < result.verdicts.size(); ++i) {
     if (procedure.scenario.checks[i].modality == sim::Modality::sometimes) continue;
-    if (ordered.verdicts[i] == sim::Verdict::violated) return Safety::unsafe;
-    open = open || ordered.verdicts[i] == sim::Verdict::inconclusive;
+    if (result.verdicts[i] == sim::Verdict::violated) return OrderSafety::unsafe;
+    undecided = undecided || result.verdicts[i] == sim::Verdict::inconclusive;
   }
-  return open ? Safety::unknown : Safety::safe;
+  return undecided ? OrderSafety::unknown : OrderSafety::safe;
 }
 
 // Returns the pairs (a, b) for which "a before b" is necessary and sufficient for safety.
-std::vector<std::pair<std::size_t, std::size_t>> deciding(const Procedure& procedure,
-                                                          const std::vector<Ordered>& all) {
+std::vector<std::pair<std::size_t, std::size_t>> find_decisive_pairs(const OrderTarget& procedure,
+                                                          const std::vector<OrderResult>& results) {
   std::vector<std::pair<std::size_t, std::size_t>> pairs;
   const std::size_t steps = procedure.steps().size();
   for (std::size_t a = 0; a < steps; ++a) {
@@ -201,15 +201,15 @@ std::vector<std::pair<std::size_t, std::size_t>> deciding(const Procedure& proce
       bool separates = a != b;
       bool any_safe = false;
       bool any_unsafe = false;
-      for (const Ordered& one : all) {
-        const auto place = [&](std::size_t step) {
-          return std::find(one.order.begin(), one.order.end(), step);
+      for (const OrderResult& result : results) {
+        const auto position = [&](std::size_t step) {
+          return std::find(result.order.begin(), result.order.end(), step);
         };
-        const Safety is = safety(procedure, one);
-        if (is == Safety::unknown) continue;
-        any_safe = any_safe || is == Safety::safe;
-        any_unsafe = any_unsafe || is == Safety::unsafe;
-        separates = separates && (place(a) < place(b)) == (is == Safety::safe);
+        const OrderSafety safety = classify_order(procedure, result);
+        if (safety == OrderSafety::unknown) continue;
+        any_safe = any_safe || safety == OrderSafety::safe;
+        any_unsafe = any_unsafe || safety == OrderSafety::unsafe;
+        separates = separates && (position(a) < position(b)) == (safety == OrderSafety::safe);
       }
       if (separates && any_safe && any_unsafe) pairs.emplace_back(a, b);
     }
@@ -219,59 +219,59 @@ std::vector<std::pair<std::size_t, std::size_t>> deciding(const Procedure& proce
 
 // Returns the pairs (a, b) for which "a before b" holds in every safe order, but not in every
 // checked order.
-std::vector<std::pair<std::size_t, std::size_t>> needed(const Procedure& procedure,
-                                                        const std::vector<Ordered>& all) {
+std::vector<std::pair<std::size_t, std::size_t>> find_necessary_pairs(const OrderTarget& procedure,
+                                                        const std::vector<OrderResult>& results) {
   std::vector<std::pair<std::size_t, std::size_t>> pairs;
   const std::size_t steps = procedure.steps().size();
   for (std::size_t a = 0; a < steps; ++a) {
     for (std::size_t b = 0; b < steps; ++b) {
       bool in_all_safe = a != b;
       bool any_safe = false;
-      bool otherwise = false;
-      for (const Ordered& one : all) {
-        const auto place = [&](std::size_t step) {
-          return std::find(one.order.begin(), one.order.end(), step);
+      bool any_reversed = false;
+      for (const OrderResult& result : results) {
+        const auto position = [&](std::size_t step) {
+          return std::find(result.order.begin(), result.order.end(), step);
         };
-        const bool first = place(a) < place(b);
-        otherwise = otherwise || !first;
-        if (safety(procedure, one) != Safety::safe) continue;
+        const bool a_precedes_b = position(a) < position(b);
+        any_reversed = any_reversed || !a_precedes_b;
+        if (classify_order(procedure, result) != OrderSafety::safe) continue;
         any_safe = true;
-        in_all_safe = in_all_safe && first;
+        in_all_safe = in_all_safe && a_precedes_b;
       }
-      if (in_all_safe && any_safe && otherwise) pairs.emplace_back(a, b);
+      if (in_all_safe && any_safe && any_reversed) pairs.emplace_back(a, b);
     }
   }
   return pairs;
 }
 
-const char* word(Safety safety) {
+const char* format_safety(OrderSafety safety) {
   switch (safety) {
-    case Safety::safe:
+    case OrderSafety::safe:
       return "safe";
-    case Safety::unsafe:
+    case OrderSafety::unsafe:
       return "UNSAFE";
-    case Safety::unknown:
+    case OrderSafety::unknown:
       return "inconclusive";
   }
   return "";
 }
 
-std::string coloured_word(Safety safety) {
-  const std::string text = fmt::format("{:<13}", word(safety));
-  return safety == Safety::safe ? green(text) : safety == Safety::unsafe ? red(text) : yellow(text);
+std::string format_coloured_safety(OrderSafety safety) {
+  const std::string text = fmt::format("{:<13}", format_safety(safety));
+  return safety == OrderSafety::safe ? green(text) : safety == OrderSafety::unsafe ? red(text) : yellow(text);
 }
 
-std::string verdicts_text(const Procedure& procedure, const Ordered& ordered) {
+std::string format_order_verdicts(const OrderTarget& procedure, const OrderResult& result) {
   std::vector<std::string> parts;
-  for (std::size_t i = 0; i < ordered.verdicts.size(); ++i) {
+  for (std::size_t i = 0; i < result.verdicts.size(); ++i) {
     const scenario::CheckSpec& check = procedure.scenario.checks[i];
     if (check.modality == sim::Modality::sometimes) continue;
-    parts.push_back(fmt::format("{} {}", check.name(), verdict_word(ordered.verdicts[i])));
+    parts.push_back(fmt::format("{} {}", check.name(), verdict_name(result.verdicts[i])));
   }
   return fmt::format("{}", fmt::join(parts, ", "));
 }
 
-std::string pairs_text(const Procedure& procedure,
+std::string format_step_pairs(const OrderTarget& procedure,
                        const std::vector<std::pair<std::size_t, std::size_t>>& pairs) {
   std::vector<std::string> parts;
   for (const auto& [a, b] : pairs) {
@@ -280,120 +280,120 @@ std::string pairs_text(const Procedure& procedure,
   return fmt::format("{}", fmt::join(parts, ", "));
 }
 
-bool is_complete(const Procedure& procedure, const std::vector<Ordered>& all, std::size_t orders) {
-  return all.size() == orders && std::ranges::all_of(all, [&](const Ordered& one) {
-           return one.complete && safety(procedure, one) != Safety::unknown;
+bool is_complete(const OrderTarget& procedure, const std::vector<OrderResult>& results, std::size_t order_count) {
+  return results.size() == order_count && std::ranges::all_of(results, [&](const OrderResult& result) {
+           return result.complete && classify_order(procedure, result) != OrderSafety::unknown;
          });
 }
 
-std::string conclusion(const Procedure& procedure, const std::vector<Ordered>& all,
-                       std::size_t orders) {
-  if (!is_complete(procedure, all, orders))
+std::string format_order_conclusion(const OrderTarget& procedure, const std::vector<OrderResult>& results,
+                       std::size_t order_count) {
+  if (!is_complete(procedure, results, order_count))
     return "inconclusive: not every order was fully checked";
-  const auto decides = deciding(procedure, all);
-  if (!decides.empty()) return "Necessary and sufficient for safety: " + pairs_text(procedure, decides);
-  const auto needs = needed(procedure, all);
-  if (!needs.empty()) return "Necessary for safety: " + pairs_text(procedure, needs);
+  const auto decisive = find_decisive_pairs(procedure, results);
+  if (!decisive.empty()) return "Necessary and sufficient for safety: " + format_step_pairs(procedure, decisive);
+  const auto necessary = find_necessary_pairs(procedure, results);
+  if (!necessary.empty()) return "Necessary for safety: " + format_step_pairs(procedure, necessary);
   return "";
 }
 
-std::string text_of(const Procedure& procedure, const std::vector<Ordered>& all,
-                    std::size_t orders) {
-  std::map<std::string, std::vector<const Ordered*>> groups;
-  std::vector<std::string> names;
-  for (const Ordered& one : all) {
-    std::string name = fmt::format("{} {}\n", coloured_word(safety(procedure, one)),
-                                   verdicts_text(procedure, one));
-    for (const std::string& fault : one.unfired) {
-      name += fmt::format("    Fault:     {} (never injected)\n", fault);
+std::string format_order_report(const OrderTarget& procedure, const std::vector<OrderResult>& results,
+                    std::size_t order_count) {
+  std::map<std::string, std::vector<const OrderResult*>> groups;
+  std::vector<std::string> headings;
+  for (const OrderResult& result : results) {
+    std::string heading = fmt::format("{} {}\n", format_coloured_safety(classify_order(procedure, result)),
+                                   format_order_verdicts(procedure, result));
+    for (const std::string& fault : result.unreachable_faults) {
+      heading += fmt::format("    Fault:     {} (never injected)\n", fault);
     }
-    for (const std::string& end : one.ends) name += fmt::format("    End state: {}\n", end);
-    for (const std::string& end : one.ends_with_faults) {
-      if (!one.ends.contains(end)) name += fmt::format("    End state: {} (with faults)\n", end);
+    for (const std::string& end : result.end_states) heading += fmt::format("    End state: {}\n", end);
+    for (const std::string& end : result.end_states_with_faults) {
+      if (!result.end_states.contains(end)) heading += fmt::format("    End state: {} (with faults)\n", end);
     }
-    auto& group = groups[name];
-    if (group.empty()) names.push_back(name);
-    group.push_back(&one);
+    auto& group = groups[heading];
+    if (group.empty()) headings.push_back(heading);
+    group.push_back(&result);
   }
   std::string text = fmt::format("{}\n{} of {} checked\n\n", procedure.scenario.title,
-                                 counted(all.size(), "order"), orders);
-  for (const std::string& name : names) {
-    const auto& group = groups[name];
-    text += fmt::format("{}", name);
-    for (std::size_t i = 0; i < group.size() && i < kOrdersShownMax; ++i) {
+                                 format_count(results.size(), "order"), order_count);
+  for (const std::string& heading : headings) {
+    const auto& group = groups[heading];
+    text += fmt::format("{}", heading);
+    for (std::size_t i = 0; i < group.size() && i < kMaxOrdersShown; ++i) {
       text +=
-          fmt::format("    {:<10} {}\n", i == 0 ? "Orders:" : "", procedure.text(group[i]->order));
+          fmt::format("    {:<10} {}\n", i == 0 ? "Orders:" : "", procedure.format_order(group[i]->order));
     }
-    if (group.size() > kOrdersShownMax) {
-      text += fmt::format("               and {} more\n", group.size() - kOrdersShownMax);
+    if (group.size() > kMaxOrdersShown) {
+      text += fmt::format("               and {} more\n", group.size() - kMaxOrdersShown);
     }
     text += "\n";
   }
-  const std::string end = conclusion(procedure, all, orders);
+  const std::string end = format_order_conclusion(procedure, results, order_count);
   return text + (end.empty() ? "" : end + "\n") + format_assumptions(procedure.assumptions);
 }
 
-Json json_of(const Procedure& procedure, const std::vector<Ordered>& all, std::size_t orders) {
+Json order_results_to_json(const OrderTarget& procedure, const std::vector<OrderResult>& results, std::size_t order_count) {
   Json json;
   json["format"] = "slotlab-orders/2";
   json["target"] = procedure.scenario.file;
   json["title"] = procedure.scenario.title;
-  json["total_orders"] = orders;
-  json["complete"] = is_complete(procedure, all, orders);
+  json["total_orders"] = order_count;
+  json["complete"] = is_complete(procedure, results, order_count);
   json["assumptions"] = assumptions_to_json(procedure.assumptions);
-  json["conclusion"] = conclusion(procedure, all, orders);
+  json["conclusion"] = format_order_conclusion(procedure, results, order_count);
   json["orders"] = Json::array();
-  for (const Ordered& one : all) {
+  for (const OrderResult& result : results) {
     Json steps = Json::array();
-    for (const std::size_t step : one.order) steps.push_back(procedure.label(step));
+    for (const std::size_t step : result.order) steps.push_back(procedure.label(step));
     Json verdicts = Json::object();
-    for (std::size_t i = 0; i < one.verdicts.size(); ++i) {
-      verdicts[procedure.scenario.checks[i].name()] = verdict_word(one.verdicts[i]);
+    for (std::size_t i = 0; i < result.verdicts.size(); ++i) {
+      verdicts[procedure.scenario.checks[i].name()] = verdict_name(result.verdicts[i]);
     }
     json["orders"].push_back({{"steps", steps},
-                              {"safety", word(safety(procedure, one))},
+                              {"safety", format_safety(classify_order(procedure, result))},
                               {"verdicts", verdicts},
-                              {"unreachable_faults", one.unfired},
-                              {"end_states", one.ends},
-                              {"end_states_with_faults", one.ends_with_faults},
-                              {"states", one.states}});
+                              {"unreachable_faults", result.unreachable_faults},
+                              {"end_states", result.end_states},
+                              {"end_states_with_faults", result.end_states_with_faults},
+                              {"states", result.states}});
   }
   return json;
 }
 
 }  // namespace
 
-ExitStatus orders_table(const TableOptions& options) {
+ExitStatus report_step_orders(const CrashPointsOptions& options) {
   if (is_textbook(options.file)) {
     throw InputError(
         fmt::format("crash-points: '{}' is a textbook model, expected a scenario file", options.file));
   }
   static_cast<void>(
-      load_subject(options.file, options.dialect, SearchKind::exact));  // Validates the dialect.
-  const Procedure procedure = load_procedure(options);
-  const std::vector<Order> wanted = orders_of(procedure, options.file);
-  std::vector<Ordered> all;
+      load_target(options.file, options.dialect, SearchKind::exact));  // Validates the dialect.
+  const OrderTarget procedure = load_procedure(options);
+  const std::vector<StepOrder> orders = enumerate_orders(procedure, options.file);
+  std::vector<OrderResult> results;
   {
     const Interrupt interrupt;
-    ProgressLine line(true);
+    ProgressLine progress_line(true);
     sim::WorkerPool pool(options.search.threads);
-    for (std::size_t first = 0; first < wanted.size() && options.search.budget.spent() == nullptr;
-         first += kAtOnce) {
-      std::vector<Ordered> block(std::min(kAtOnce, wanted.size() - first));
-      pool.run(block.size(), [&](std::size_t i) {
-        block[i] = check_order(procedure, wanted[first + i], options);
+    for (std::size_t first = 0; first < orders.size() && options.search.budget.exhausted() == nullptr;
+         first += kOrderBatchSize) {
+      std::vector<OrderResult> batch(std::min(kOrderBatchSize, orders.size() - first));
+      pool.run(batch.size(), [&](std::size_t i) {
+        batch[i] = check_order(procedure, orders[first + i], options);
       });
       // If the budget is exhausted, keep only the orders whose search completed.
-      const bool in_time = options.search.budget.spent() == nullptr;
-      std::copy_if(block.begin(), block.end(), std::back_inserter(all),
-                   [&](const Ordered& one) { return in_time || one.complete; });
-      line.show_text(fmt::format("{} of {}", counted(all.size(), "order"), wanted.size()));
+      const bool within_budget = options.search.budget.exhausted() == nullptr;
+      std::copy_if(batch.begin(), batch.end(), std::back_inserter(results),
+                   [&](const OrderResult& result) { return within_budget || result.complete; });
+      progress_line.show_text(fmt::format("{} of {}", format_count(results.size(), "order"), orders.size()));
     }
   }
-  require_reachable_faults(all);
-  write_out(options.json ? json_text(json_of(procedure, all, wanted.size()))
-                         : text_of(procedure, all, wanted.size()));
-  return is_complete(procedure, all, wanted.size()) ? ExitStatus::as_expected
+  require_reachable_faults(results);
+  write_out(options.json ? format_json(order_results_to_json(procedure, results, orders.size()))
+                         : format_order_report(procedure, results, orders.size()));
+  return is_complete(procedure, results, orders.size()) ? ExitStatus::success
                                                     : ExitStatus::inconclusive;
 }
 

@@ -32,8 +32,8 @@ int write_all(int descriptor, std::string_view text) {
 }  // namespace
 
 void write_out(std::string_view text) {
-  static const bool colours = shows_colours();
-  const int error = write_all(STDOUT_FILENO, colours ? std::string(text) : without_colours(text));
+  static const bool colours = should_use_colour();
+  const int error = write_all(STDOUT_FILENO, colours ? std::string(text) : strip_colours(text));
   if (error != 0 && error != EPIPE) {
     throw InputError(fmt::format("cannot write to standard output: {}", std::strerror(error)));
   }
@@ -42,13 +42,13 @@ void write_out(std::string_view text) {
 void write_err(std::string_view text) { write_all(STDERR_FILENO, text); }
 
 void require_writable(std::string_view flag, const std::string& path) {
-  const auto reason = sim::cannot_write(path);
+  const auto reason = sim::find_write_error(path);
   if (reason) throw InputError(fmt::format("{}: cannot write '{}': {}", flag, path, *reason));
 }
 
 void write_file(std::string_view flag, const std::string& path, std::string_view text) {
-  if (!tells()) return;
-  const auto reason = sim::write_whole_file(path, without_colours(text));
+  if (!is_root_rank()) return;
+  const auto reason = sim::write_file_atomically(path, strip_colours(text));
   if (reason) throw InputError(fmt::format("{}: '{}' {}", flag, path, *reason));
 }
 

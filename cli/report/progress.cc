@@ -9,18 +9,18 @@
 
 namespace slotlab::cli {
 
-std::string progress_text(const sim::Progress& progress) {
+std::string format_search_progress(const sim::Progress& progress) {
   const double rate =
       progress.seconds > 0 ? static_cast<double>(progress.states) / progress.seconds : 0;
   std::string text = fmt::format(
-      "{}, {}/s, depth {}, frontier {}, {}, {}", counted(progress.states, "state"),
-      grouped(static_cast<std::uint64_t>(rate)), progress.depth, grouped(progress.frontier),
-      bytes_text(progress.memory_bytes), seconds_text(progress.seconds));
+      "{}, {}/s, depth {}, frontier {}, {}, {}", format_count(progress.states, "state"),
+      format_number(static_cast<std::uint64_t>(rate)), progress.depth, format_number(progress.frontier),
+      format_bytes(progress.memory_bytes), format_seconds(progress.seconds));
   if (progress.round > 1) text += fmt::format(", round {}", progress.round);
   return text;
 }
 
-ProgressLine::ProgressLine(bool wanted) : active_(wanted && ::isatty(STDERR_FILENO) == 1) {}
+ProgressLine::ProgressLine(bool enabled) : active_(enabled && ::isatty(STDERR_FILENO) == 1) {}
 
 ProgressLine::~ProgressLine() {
   if (shown_) write_err("\r\x1b[K");
@@ -28,14 +28,14 @@ ProgressLine::~ProgressLine() {
 
 AnalysisContext ProgressLine::make_context(const std::string& prefix) {
   const auto update = [this, prefix](const std::string& text) { show_text(prefix + text); };
-  return {.on_search_progress = [update](const auto& progress) { update(progress_text(progress)); },
+  return {.on_search_progress = [update](const auto& progress) { update(format_search_progress(progress)); },
           .on_progress = update,
           .on_warning = [](const auto& text) { write_err("slotlab: warning: " + text + "\n"); },
-          .communicator = together()};
+          .communicator = mpi_communicator()};
 }
 
 void ProgressLine::show(const sim::Progress& progress) {
-  if (active_) show_text(progress_text(progress));
+  if (active_) show_text(format_search_progress(progress));
 }
 
 void ProgressLine::show_text(const std::string& text) {

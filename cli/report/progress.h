@@ -11,7 +11,7 @@ namespace slotlab::cli {
 class ProgressLine {
  public:
   // Shows nothing unless `enabled` is true and standard error is a terminal.
-  explicit ProgressLine(bool wanted);
+  explicit ProgressLine(bool enabled);
   ~ProgressLine();  // Clears the line.
   ProgressLine(const ProgressLine&) = delete;
   ProgressLine& operator=(const ProgressLine&) = delete;
@@ -28,6 +28,6 @@ class ProgressLine {
 };
 
 // For example "1,234,567 states, 2,000,000/s, depth 17, frontier 30,000, 1.2 GB, 0.6 s".
-std::string progress_text(const sim::Progress& progress);
+std::string format_search_progress(const sim::Progress& progress);
 
 }  // namespace slotlab::cli

@@ -9,7 +9,7 @@
 namespace slotlab::cli {
 namespace {
 
-const char* rule_of(ExitStatus status) {
+const char* sarif_rule_id(ExitStatus status) {
   switch (status) {
     case ExitStatus::bad_input:
       return "bad-input";
@@ -20,56 +20,56 @@ const char* rule_of(ExitStatus status) {
   }
 }
 
-std::string name_of(const TestedCase& one) {
-  return one.dialect.empty() ? one.file : fmt::format("{} ({})", one.file, one.dialect);
+std::string format_test_case_name(const TestReportCase& test_case) {
+  return test_case.dialect.empty() ? test_case.file : fmt::format("{} ({})", test_case.file, test_case.dialect);
 }
 
 }  // namespace
 
-std::string junit_xml(const std::vector<TestedCase>& cases) {
+std::string format_junit_xml(const std::vector<TestReportCase>& cases) {
   const auto count = [&](ExitStatus status) {
     return std::count_if(cases.begin(), cases.end(),
-                         [&](const TestedCase& one) { return one.status == status; });
+                         [&](const TestReportCase& test_case) { return test_case.status == status; });
   };
   std::string text = fmt::format(
       "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n"
       "<testsuites>\n  <testsuite name=\"slotlab\" tests=\"{}\" failures=\"{}\" errors=\"{}\" "
       "skipped=\"0\">\n",
-      cases.size(), count(ExitStatus::violated),
+      cases.size(), count(ExitStatus::failure),
       count(ExitStatus::bad_input) + count(ExitStatus::inconclusive));
-  for (const TestedCase& one : cases) {
-    text += fmt::format("    <testcase classname=\"{}\" name=\"{}\"", sim::xml_escaped(one.file),
-                        sim::xml_escaped(name_of(one)));
-    if (one.status == ExitStatus::as_expected) {
+  for (const TestReportCase& test_case : cases) {
+    text += fmt::format("    <testcase classname=\"{}\" name=\"{}\"", sim::escape_xml(test_case.file),
+                        sim::escape_xml(format_test_case_name(test_case)));
+    if (test_case.status == ExitStatus::success) {
       text += "/>\n";
       continue;
     }
     // Inconclusive is an error: CI systems show a skipped case as a pass.
-    const char* element = one.status == ExitStatus::violated ? "failure" : "error";
+    const char* element = test_case.status == ExitStatus::failure ? "failure" : "error";
     text += fmt::format(">\n      <{0} message=\"{1}\">{2}</{0}>\n    </testcase>\n", element,
-                        sim::xml_escaped(one.summary), sim::xml_escaped(one.text));
+                        sim::escape_xml(test_case.summary), sim::escape_xml(test_case.text));
   }
   return text + "  </testsuite>\n</testsuites>\n";
 }
 
-Json sarif_json(const std::vector<TestedCase>& cases) {
+Json make_sarif_report(const std::vector<TestReportCase>& cases) {
   Json rules = Json::array();
-  const auto add_rule = [&](const char* id, const char* sentence) {
-    rules.push_back({{"id", id}, {"shortDescription", {{"text", sentence}}}});
+  const auto add_rule = [&](const char* id, const char* description) {
+    rules.push_back({{"id", id}, {"shortDescription", {{"text", description}}}});
   };
   add_rule("unexpected-verdict", "A property's verdict differs from the scenario's expectation.");
   add_rule("bad-input", "The scenario file is invalid.");
   add_rule("inconclusive", "The search ended without a verdict.");
   Json results = Json::array();
-  for (const TestedCase& one : cases) {
-    if (one.status == ExitStatus::as_expected) continue;
-    Json place;
-    place["physicalLocation"] = {{"artifactLocation", {{"uri", one.file}}},
-                                 {"region", {{"startLine", std::max(one.line, 1u)}}}};
-    results.push_back({{"ruleId", rule_of(one.status)},
-                       {"level", one.status == ExitStatus::inconclusive ? "warning" : "error"},
-                       {"message", {{"text", fmt::format("{}: {}", name_of(one), one.summary)}}},
-                       {"locations", Json::array({place})}});
+  for (const TestReportCase& test_case : cases) {
+    if (test_case.status == ExitStatus::success) continue;
+    Json location;
+    location["physicalLocation"] = {{"artifactLocation", {{"uri", test_case.file}}},
+                                 {"region", {{"startLine", std::max(test_case.line, 1u)}}}};
+    results.push_back({{"ruleId", sarif_rule_id(test_case.status)},
+                       {"level", test_case.status == ExitStatus::inconclusive ? "warning" : "error"},
+                       {"message", {{"text", fmt::format("{}: {}", format_test_case_name(test_case), test_case.summary)}}},
+                       {"locations", Json::array({location})}});
   }
   Json run;
   run["tool"] = {{"driver", {{"name", "slotlab"}, {"rules", rules}}}};

@@ -10,17 +10,17 @@
 
 namespace slotlab::cli {
 
-struct TestedCase {
+struct TestReportCase {
   std::string file;
   std::string dialect;
-  ExitStatus status = ExitStatus::as_expected;
+  ExitStatus status = ExitStatus::success;
   std::string summary;  // One-line description of the failure, if any.
   std::string text;  // The full report.
   std::uint32_t line = 0;  // Source line of the failure; 0 if unknown.
 };
 
 // Omits timings so that the output is deterministic.
-std::string junit_xml(const std::vector<TestedCase>& cases);
-Json sarif_json(const std::vector<TestedCase>& cases);
+std::string format_junit_xml(const std::vector<TestReportCase>& cases);
+Json make_sarif_report(const std::vector<TestReportCase>& cases);
 
 }  // namespace slotlab::cli

@@ -13,12 +13,12 @@
 namespace slotlab::cli {
 
 // The verdict that all report formats share. A violation takes precedence over inconclusive.
-ExitStatus status_of(const TrialOptions& options, const CampaignResult& result);
+ExitStatus compute_exit_status(const ToolTestOptions& options, const CampaignResult& result);
 
-std::string trials_text(const TrialOptions& options, const CampaignResult& result);
-Json trials_json(const TrialOptions& options, const CampaignResult& result);
+std::string format_campaign(const ToolTestOptions& options, const CampaignResult& result);
+Json campaign_to_json(const ToolTestOptions& options, const CampaignResult& result);
 // Returns one case per run, except passing runs with an inapplicable fault, and one for an
 // interrupt.
-std::vector<TestedCase> tested(const TrialOptions& options, const CampaignResult& result);
+std::vector<TestReportCase> make_test_cases(const ToolTestOptions& options, const CampaignResult& result);
 
 }  // namespace slotlab::cli

@@ -10,20 +10,20 @@ namespace slotlab::cli {
 namespace {
 
 // Returns the text that follows the property name.
-std::string seen_text(const RunVerdict& observed) {
+std::string format_run_verdict(const RunVerdict& verdict) {
   const std::string when =
-      observed.event ? (*observed.event == 0 ? std::string("in the initial state")
-                                             : fmt::format("after event {}", *observed.event))
+      verdict.event ? (*verdict.event == 0 ? std::string("in the initial state")
+                                             : fmt::format("after event {}", *verdict.event))
                      : std::string();
-  const std::string why = observed.explanation.empty() ? "" : ": " + observed.explanation;
-  switch (observed.modality) {
+  const std::string detail = verdict.explanation.empty() ? "" : ": " + verdict.explanation;
+  switch (verdict.modality) {
     case sim::Modality::always:
-      return observed.event ? red("VIOLATED") + " " + when + why : "not violated in this run";
+      return verdict.event ? red("VIOLATED") + " " + when + detail : "not violated in this run";
     case sim::Modality::sometimes:
-      return observed.event ? green("reached") + " " + when : "not reached in this run";
+      return verdict.event ? green("reached") + " " + when : "not reached in this run";
     case sim::Modality::eventually_always:
-      if (observed.violated) return red("VIOLATED") + ": the run repeats forever" + why;
-      return observed.holds_at_end ? "true at the end" : "false at the end" + why;
+      if (verdict.violated) return red("VIOLATED") + ": the run repeats forever" + detail;
+      return verdict.holds_at_end ? "true at the end" : "false at the end" + detail;
     case sim::Modality::leads_to:
       return "not evaluated on a single run";
   }
@@ -32,7 +32,7 @@ std::string seen_text(const RunVerdict& observed) {
 
 }  // namespace
 
-std::string coloured(sim::Verdict verdict, std::string_view text) {
+std::string colour_by_verdict(sim::Verdict verdict, std::string_view text) {
   switch (verdict) {
     case sim::Verdict::holds:
       return green(text);
@@ -44,7 +44,7 @@ std::string coloured(sim::Verdict verdict, std::string_view text) {
   return std::string(text);
 }
 
-const char* verdict_shown(sim::Modality modality, sim::Verdict verdict) {
+const char* verdict_label(sim::Modality modality, sim::Verdict verdict) {
   const bool sometimes = modality == sim::Modality::sometimes;
   switch (verdict) {
     case sim::Verdict::holds:
@@ -57,25 +57,25 @@ const char* verdict_shown(sim::Modality modality, sim::Verdict verdict) {
   return "";
 }
 
-Json run_verdicts_json(const std::vector<RunVerdict>& observed) {
+Json run_verdicts_to_json(const std::vector<RunVerdict>& verdicts) {
   Json json = Json::array();
-  for (const RunVerdict& each : observed) {
-    json.push_back({{"name", each.name},
-                    {"modality", modality_word(each.modality)},
-                    {"violated", each.violated},
-                    {"event", each.event ? Json(*each.event) : Json()},
-                    {"holds_at_end", each.holds_at_end},
-                    {"explanation", each.explanation}});
+  for (const RunVerdict& verdict : verdicts) {
+    json.push_back({{"name", verdict.name},
+                    {"modality", modality_name(verdict.modality)},
+                    {"violated", verdict.violated},
+                    {"event", verdict.event ? Json(*verdict.event) : Json()},
+                    {"holds_at_end", verdict.holds_at_end},
+                    {"explanation", verdict.explanation}});
   }
   return json;
 }
 
-std::string run_verdicts_text(const std::vector<RunVerdict>& observed) {
+std::string format_run_verdicts(const std::vector<RunVerdict>& verdicts) {
   std::size_t columns = 0;
-  for (const RunVerdict& each : observed) columns = std::max(columns, each.name.size());
+  for (const RunVerdict& verdict : verdicts) columns = std::max(columns, verdict.name.size());
   std::string text;
-  for (const RunVerdict& each : observed) {
-    text += fmt::format("{:<{}}  {}\n", each.name, columns, seen_text(each));
+  for (const RunVerdict& verdict : verdicts) {
+    text += fmt::format("{:<{}}  {}\n", verdict.name, columns, format_run_verdict(verdict));
   }
   return text;
 }

@@ -10,12 +10,12 @@
 namespace slotlab::cli {
 
 // Returns "holds", "VIOLATED", "reached", "NOT REACHED" or "inconclusive".
-const char* verdict_shown(sim::Modality modality, sim::Verdict verdict);
+const char* verdict_label(sim::Modality modality, sim::Verdict verdict);
 // Colours `text` green (holds), red (violated) or yellow (inconclusive).
-std::string coloured(sim::Verdict verdict, std::string_view text);
+std::string colour_by_verdict(sim::Verdict verdict, std::string_view text);
 
 // Formats one line per property.
-std::string run_verdicts_text(const std::vector<RunVerdict>& observed);
-Json run_verdicts_json(const std::vector<RunVerdict>& observed);
+std::string format_run_verdicts(const std::vector<RunVerdict>& verdicts);
+Json run_verdicts_to_json(const std::vector<RunVerdict>& verdicts);
 
 }  // namespace slotlab::cli

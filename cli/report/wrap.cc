@@ -8,10 +8,10 @@ namespace slotlab::cli {
 namespace {
 
 // Fills lines with unbreakable pieces. Trailing spaces do not count towards the width.
-class Lines {
+class LineWrapper {
  public:
-  Lines(const std::string& head, std::size_t columns)
-      : indent_(head.size(), ' '), line_(head), columns_(columns) {}
+  LineWrapper(const std::string& prefix, std::size_t columns)
+      : indent_(prefix.size(), ' '), line_(prefix), columns_(columns) {}
 
   void add(const std::string& piece) {
     const std::size_t size = piece.find_last_not_of(' ') + 1;
@@ -19,23 +19,23 @@ class Lines {
     line_ += piece;
   }
   void end_line() {
-    done_ += line_.substr(0, line_.find_last_not_of(' ') + 1) + "\n";
+    output_ += line_.substr(0, line_.find_last_not_of(' ') + 1) + "\n";
     line_ = indent_;
   }
   std::string finish() {
     end_line();
-    return std::move(done_);
+    return std::move(output_);
   }
 
  private:
-  std::string indent_, done_, line_;
+  std::string indent_, output_, line_;
   std::size_t columns_;
 };
 
 }  // namespace
 
-std::string wrapped(const std::string& head, const std::string& text, std::size_t columns) {
-  Lines lines(head, columns);
+std::string wrap_text(const std::string& prefix, const std::string& text, std::size_t columns) {
+  LineWrapper lines(prefix, columns);
   for (std::size_t begin = 0; begin < text.size();) {
     const std::size_t end = std::min(text.find_first_of(" \n", begin), text.size());
     lines.add(text.substr(begin, end - begin) + " ");
@@ -45,9 +45,9 @@ std::string wrapped(const std::string& head, const std::string& text, std::size_
   return lines.finish();
 }
 
-std::string wrapped_list(const std::string& head, const std::vector<std::string>& parts,
+std::string wrap_list(const std::string& prefix, const std::vector<std::string>& parts,
                          std::size_t columns) {
-  Lines lines(head, columns);
+  LineWrapper lines(prefix, columns);
   for (std::size_t i = 0; i < parts.size(); ++i) {
     lines.add(parts[i] + (i + 1 < parts.size() ? ", " : ""));
   }

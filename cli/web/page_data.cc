@@ -10,28 +10,28 @@ namespace slotlab::cli {
 namespace {
 
 // Lists the scenario's slots. Anchor slots are omitted unless there are no others.
-Json slots_of(const properties::Cast& cast) {
-  const auto is_private = [](sim::ActorId node) { return node != sim::kNoActor; };
-  const bool all = std::all_of(cast.home_of.begin(), cast.home_of.end(), is_private);
+Json list_page_slots(const properties::ActorRoles& roles) {
+  const auto is_anchor = [](sim::ActorId node) { return node != sim::kNoActor; };
+  const bool only_anchors = std::all_of(roles.anchor_owner.begin(), roles.anchor_owner.end(), is_anchor);
   Json slots = Json::array();
-  for (std::size_t i = 0; i < cast.slots.count(); ++i) {
-    if (!all && is_private(cast.home_of[i])) continue;
-    protocol::SlotSet one;
-    one.add(static_cast<protocol::SlotClass>(i));
-    slots.push_back(protocol::slots_text(cast.slots, one));
+  for (std::size_t i = 0; i < roles.slots.count(); ++i) {
+    if (!only_anchors && is_anchor(roles.anchor_owner[i])) continue;
+    protocol::SlotSet slot_set;
+    slot_set.add(static_cast<protocol::SlotClass>(i));
+    slots.push_back(protocol::format_slots(roles.slots, slot_set));
   }
   return slots;
 }
 
-Json properties_of(const Subject& subject) {
-  Json all = Json::array();
-  for (const sim::Property& property : subject.properties) {
-    const properties::Entry* const entry = properties::find(property.name);
-    all.push_back({{"name", property.name},
-                   {"modality", modality_word(property.modality)},
-                   {"description", entry == nullptr ? "" : entry->sentence}});
+Json list_page_properties(const CheckTarget& target) {
+  Json list = Json::array();
+  for (const sim::Property& property : target.properties) {
+    const properties::PropertyInfo* const entry = properties::find_property(property.name);
+    list.push_back({{"name", property.name},
+                   {"modality", modality_name(property.modality)},
+                   {"description", entry == nullptr ? "" : entry->description}});
   }
-  return all;
+  return list;
 }
 
 std::string actor_kind(const sim::Actor& actor) {
@@ -42,43 +42,43 @@ std::string actor_kind(const sim::Actor& actor) {
 
 }  // namespace
 
-Json explanation_json(const std::optional<PageExplanation>& explanation) {
+Json page_explanation_to_json(const std::optional<PageExplanation>& explanation) {
   if (!explanation) return Json();
   Json orderings = Json::array();
-  for (const PageExplanation::Ordering& each : explanation->orderings) {
-    orderings.push_back({{"before", each.before}, {"after", each.after}, {"text", each.text}});
+  for (const PageExplanation::Ordering& ordering : explanation->orderings) {
+    orderings.push_back({{"before", ordering.before}, {"after", ordering.after}, {"text", ordering.text}});
   }
   return {{"property", explanation->property},
           {"violation", explanation->violation},
-          {"cause", explanation->why},
-          {"suggestion", explanation->remedy},
+          {"cause", explanation->cause},
+          {"suggestion", explanation->suggestion},
           {"no_return", explanation->no_return ? Json(*explanation->no_return) : Json()},
           {"orderings", std::move(orderings)}};
 }
 
-Json page_data(const Subject& subject, const std::vector<sim::Action>& run,
+Json make_page_data(const CheckTarget& target, const std::vector<sim::Action>& run,
                const PageOptions& options) {
-  PageGraph graph(subject);
-  std::size_t state = graph.start();
+  PageGraph graph(target);
+  std::size_t state = graph.initial_state();
   std::vector<std::size_t> path;
   for (const sim::Action action : run) {
-    path.push_back(graph.event_of(state, action));
+    path.push_back(graph.event_index(state, action));
     state = graph.follow(state, path.back());
   }
-  graph.grow(options.branch_states_max);
-  return page_data(subject, graph, path, options);
+  graph.grow(options.max_branch_states);
+  return make_page_data(target, graph, path, options);
 }
 
-Json page_data(const Subject& subject, PageGraph& graph, const std::vector<std::size_t>& run,
+Json make_page_data(const CheckTarget& target, PageGraph& graph, const std::vector<std::size_t>& run,
                const PageOptions& options) {
   Json data;
   data["format"] = "slotlab-page/4";
-  data["title"] = subject.title;
-  data["target"] = subject.name;
-  data["dialect"] = subject.dialect;
+  data["title"] = target.title;
+  data["target"] = target.name;
+  data["dialect"] = target.dialect;
   data["origin"] = options.origin;
   data["actors"] = Json::array();
-  const sim::SystemSpec& spec = subject.system->spec();
+  const sim::SystemSpec& spec = target.system->spec();
   for (std::size_t i = 0; i < spec.actors.size(); ++i) {
     data["actors"].push_back({{"name", spec.names[i]}, {"kind", actor_kind(*spec.actors[i])}});
   }
@@ -86,12 +86,12 @@ Json page_data(const Subject& subject, PageGraph& graph, const std::vector<std::
   for (const sim::LinkSpec& link : spec.links) {
     data["links"].push_back({sim::index(link.from), sim::index(link.to)});
   }
-  data["slots"] = slots_of(*subject.cast);
-  data["properties"] = properties_of(subject);
-  data["property"] = options.about;
+  data["slots"] = list_page_slots(*target.roles);
+  data["properties"] = list_page_properties(target);
+  data["property"] = options.property;
   data["run"] = run;
-  data["explanation"] = explanation_json(options.explanation);
-  data.update(graph.news());
+  data["explanation"] = page_explanation_to_json(options.explanation);
+  data.update(graph.take_delta());
   return data;
 }
 

@@ -19,8 +19,8 @@ namespace slotlab::cli {
 struct PageExplanation {
   std::string property;
   std::string violation;  // e.g. "slot 7 has no owner"
-  std::string why;
-  std::string remedy;  // a safe order of steps; empty if none was found
+  std::string cause;
+  std::string suggestion;  // a safe order of steps; empty if none was found
   std::optional<std::size_t> no_return;  // events until the violation is inevitable
   struct Ordering {
     std::string before, after;  // event labels
@@ -31,24 +31,24 @@ struct PageExplanation {
 
 struct PageOptions {
   // Number of states to include in addition to the trace, so that the user can explore branches.
-  std::size_t branch_states_max = 700;
+  std::size_t max_branch_states = 700;
   std::optional<PageExplanation> explanation;
   std::string origin;  // e.g. "a counterexample for 'slot-has-owner'"
-  std::string about;  // the property that the trace violates or reaches, or empty
+  std::string property;  // the property that the trace violates or reaches, or empty
 };
 
 // REQUIRES: `target` has a system, and each action of `run` is enabled in turn.
-Json page_data(const Subject& subject, const std::vector<sim::Action>& run,
+Json make_page_data(const CheckTarget& target, const std::vector<sim::Action>& run,
                const PageOptions& options);
 // Overload for a graph that already contains `run`, given as event indices. Adds no states.
 // REQUIRES: graph.take_delta() has not been called.
-Json page_data(const Subject& subject, PageGraph& graph, const std::vector<std::size_t>& run,
+Json make_page_data(const CheckTarget& target, PageGraph& graph, const std::vector<std::size_t>& run,
                const PageOptions& options);
 
-Json explanation_json(const std::optional<PageExplanation>& explanation);
+Json page_explanation_to_json(const std::optional<PageExplanation>& explanation);
 
 // Returns a self-contained HTML page. For a playground, `engine` is the gzip-compressed WebAssembly
 // module in base64.
-std::string page_text(const Json& data, std::string_view engine = {});
+std::string render_page(const Json& data, std::string_view engine = {});
 
 }  // namespace slotlab::cli

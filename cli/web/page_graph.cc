@@ -15,32 +15,32 @@ namespace {
 bool is_node(const sim::Actor& actor) { return dynamic_cast<const node::Node*>(&actor) != nullptr; }
 
 // Examples: "CLUSTER SETSLOT 7 NODE B", "client 1: GET k", "B's heartbeat reaches A".
-std::string label_of(const sim::Sentence& sentence, sim::ActionKind kind) {
+std::string format_caption(const sim::EventLabel& label, sim::ActionKind kind) {
   if (kind == sim::ActionKind::deliver) {
-    std::string word = sentence.what.substr(0, sentence.what.find(' '));
-    if (word == "HEARTBEAT") word = "heartbeat";
-    return fmt::format("{}'s {} reaches {}", sentence.from, word, sentence.to);
+    std::string message_type = label.description.substr(0, label.description.find(' '));
+    if (message_type == "HEARTBEAT") message_type = "heartbeat";
+    return fmt::format("{}'s {} reaches {}", label.from, message_type, label.to);
   }
-  if (sentence.to.empty()) return clause(sentence, kind);
-  return sentence.part.empty() ? sentence.what : sentence.part + ": " + sentence.what;
+  if (label.to.empty()) return format_event_clause(label, kind);
+  return label.instance.empty() ? label.description : label.instance + ": " + label.description;
 }
 
 // Returns "step 4" for a numbered step, or the name of a named one.
-std::string step_of(const sim::Sentence& sentence) {
-  const bool counted = sentence.step.find_first_of("0123456789") == 0;
-  return counted ? "step " + sentence.step : sentence.step;
+std::string format_step_caption(const sim::EventLabel& label) {
+  const bool is_numbered = label.step.find_first_of("0123456789") == 0;
+  return is_numbered ? "step " + label.step : label.step;
 }
 
-const char* kind_word(const sim::System& system, sim::Action action) {
+const char* page_event_kind(const sim::System& system, sim::Action action) {
   switch (action.kind()) {
     case sim::ActionKind::deliver:
       return "message";
     case sim::ActionKind::step:
-    case sim::ActionKind::lose_reply:
+    case sim::ActionKind::drop_reply:
       return is_node(*system.spec().actors[action.a()]) ? "internal" : "step";
     case sim::ActionKind::fault:
       return "fault";
-    case sim::ActionKind::mending:
+    case sim::ActionKind::recovery:
       return "recovery";
   }
   return "";
@@ -48,127 +48,127 @@ const char* kind_word(const sim::System& system, sim::Action action) {
 
 }  // namespace
 
-PageGraph::PageGraph(const Subject& subject) : subject_(subject) {
-  strings_.number("");
-  add(sim::World(subject.system));
+PageGraph::PageGraph(const CheckTarget& target) : target_(target) {
+  strings_.intern("");
+  add(sim::World(target.system));
 }
 
 std::size_t PageGraph::add(const sim::World& world) {
-  const auto [at, fresh] = numbers_.try_emplace(world.canonical(), states_.size());
-  if (fresh) states_.push_back(look_at(world));
-  return at->second;
+  const auto [it, inserted] = ids_.try_emplace(world.encode_state(), states_.size());
+  if (inserted) states_.push_back(make_state(world));
+  return it->second;
 }
 
-PageGraph::State PageGraph::look_at(const sim::World& world) {
+PageGraph::State PageGraph::make_state(const sim::World& world) {
   State state{.world = world,
-              .beliefs = facts_.numbers(sim::beliefs_of(world)),
+              .facts = facts_.intern_all(sim::collect_local_views(world)),
               .events = {},
-              .truths = 0,
-              .wrongs = {}};
-  for (std::size_t i = 0; i < subject_.properties.size(); ++i) {
-    const sim::Property& property = subject_.properties[i];
+              .truth_mask = 0,
+              .violations = {}};
+  for (std::size_t i = 0; i < target_.properties.size(); ++i) {
+    const sim::Property& property = target_.properties[i];
     const bool holds = property.holds(world);
-    if (holds) state.truths |= std::uint64_t{1} << i;
-    state.wrongs.push_back(
-        strings_.number(!holds && property.explain ? property.explain(world) : ""));
+    if (holds) state.truth_mask |= std::uint64_t{1} << i;
+    state.violations.push_back(
+        strings_.intern(!holds && property.explain ? property.explain(world) : ""));
   }
-  for (const sim::Action action : world.possible()) {
-    const sim::Sentence sentence = world.describe(action);
+  for (const sim::Action action : world.enabled_actions()) {
+    const sim::EventLabel event_label = world.describe(action);
     Event event;
     event.action = action;
-    event.sentence = strings_.number(sentence.text());
-    event.label = label_of(sentence, action.kind());
-    event.step = strings_.number(step_of(sentence));
-    event.to = strings_.number(sentence.to);
+    event.label = strings_.intern(event_label.text());
+    event.caption = format_caption(event_label, action.kind());
+    event.step = strings_.intern(format_step_caption(event_label));
+    event.to = strings_.intern(event_label.to);
     state.events.push_back(std::move(event));
   }
   return state;
 }
 
-std::size_t PageGraph::event_of(std::size_t state, sim::Action action) const {
+std::size_t PageGraph::event_index(std::size_t state, sim::Action action) const {
   const std::vector<Event>& events = states_[state].events;
   const auto found = std::ranges::find(events, action, &Event::action);
   SIM_ASSERT(found != events.end(), std::string("a trace event is not enabled"));
   return static_cast<std::size_t>(found - events.begin());
 }
 
-std::optional<std::size_t> PageGraph::event_saying(std::size_t state,
-                                                   const std::string& said) const {
+std::optional<std::size_t> PageGraph::find_event(std::size_t state,
+                                                   const std::string& text) const {
   for (std::size_t event = 0; event < event_count(state); ++event) {
-    if (sentence(state, event) == said) return event;
+    if (label(state, event) == text) return event;
   }
   return std::nullopt;
 }
 
-std::optional<std::size_t> PageGraph::message_like(std::size_t state,
-                                                   const std::string& said) const {
-  const std::size_t what = said.find(": ");
-  if (what == std::string::npos) return std::nullopt;
-  const std::string begin = said.substr(0, said.find(' ', what + 2));
+std::optional<std::size_t> PageGraph::find_similar_delivery(std::size_t state,
+                                                   const std::string& text) const {
+  const std::size_t separator = text.find(": ");
+  if (separator == std::string::npos) return std::nullopt;
+  const std::string prefix = text.substr(0, text.find(' ', separator + 2));
   for (std::size_t event = 0; event < event_count(state); ++event) {
-    const bool arrives = states_[state].events[event].action.kind() == sim::ActionKind::deliver;
-    if (arrives && sentence(state, event).starts_with(begin)) return event;
+    const bool is_delivery = states_[state].events[event].action.kind() == sim::ActionKind::deliver;
+    if (is_delivery && label(state, event).starts_with(prefix)) return event;
   }
   return std::nullopt;
 }
 
-const std::string& PageGraph::sentence(std::size_t state, std::size_t event) const {
-  return strings_.values()[states_[state].events[event].sentence];
+const std::string& PageGraph::label(std::size_t state, std::size_t event) const {
+  return strings_.values()[states_[state].events[event].label];
 }
 
-std::size_t PageGraph::follow(std::size_t state, std::size_t number) {
+std::size_t PageGraph::follow(std::size_t state, std::size_t index) {
   // A trace may traverse the same edge more than once.
-  const std::int64_t known = states_[state].events[number].target;
-  if (known != kBeyond) return static_cast<std::size_t>(known);
+  const std::int64_t cached = states_[state].events[index].target;
+  if (cached != kUnexplored) return static_cast<std::size_t>(cached);
   const sim::World before = states_[state].world;
   sim::World after = before;
-  const sim::Action action = states_[state].events[number].action;
-  const sim::World::Event happened = after.take(action, sim::Telling::beliefs);
+  const sim::Action action = states_[state].events[index].action;
+  const sim::World::Event executed = after.take(action, sim::TraceLevel::local_views);
   const std::size_t target = add(after);
-  states_[state].told = false;
-  Event& event = states_[state].events[number];
+  states_[state].serialized = false;
+  Event& event = states_[state].events[index];
   event.target = static_cast<std::int64_t>(target);
-  tell_links(event, before, after);
-  event.actors = actors_of(action, happened);
-  const TimelineEvent told = make_timeline_event(*subject_.system, happened);
-  event.changes = strings_.numbers(change_lines(told));
-  const std::vector<TimelineEvent::Reply> replies = replies_worth_telling(told);
+  record_link_changes(event, before, after);
+  event.actors = find_participants(action, executed);
+  const TimelineEvent timeline_event = make_timeline_event(*target_.system, executed);
+  event.changes = strings_.intern_all(format_event_changes(timeline_event));
+  const std::vector<TimelineEvent::Reply> replies = select_notable_replies(timeline_event);
   for (std::size_t i = 0; i < replies.size(); ++i) {
-    event.notes.push_back(strings_.number(reply_text(replies[i])));
-    event.label += (i == 0 ? " \u2192 " : ", ") + replies[i].what;
+    event.notes.push_back(strings_.intern(format_timeline_reply(replies[i])));
+    event.caption += (i == 0 ? " \u2192 " : ", ") + replies[i].text;
   }
-  for (const std::string& note : happened.notes) event.notes.push_back(strings_.number(note));
+  for (const std::string& note : executed.notes) event.notes.push_back(strings_.intern(note));
   return target;
 }
 
-void PageGraph::look_around(std::size_t state) {
+void PageGraph::expand(std::size_t state) {
   for (std::size_t event = 0; event < event_count(state); ++event) follow(state, event);
 }
 
-void PageGraph::grow(std::size_t more) {
-  const std::size_t states_max = states_.size() + more;
+void PageGraph::grow(std::size_t max_new_states) {
+  const std::size_t max_states = states_.size() + max_new_states;
   for (std::size_t state = 0; state < states_.size(); ++state) {
     for (std::size_t event = 0; event < event_count(state); ++event) {
-      if (states_.size() >= states_max) return;
+      if (states_.size() >= max_states) return;
       follow(state, event);
     }
   }
 }
 
 // Records the link of each sent message, and the links that lost their queued messages.
-void PageGraph::tell_links(Event& event, const sim::World& before, const sim::World& after) const {
-  for (sim::LinkId link = 0; link < subject_.system->link_count(); ++link) {
-    std::size_t was = before.link(link).size();
-    if (event.action == sim::Action::make(sim::ActionKind::deliver, link)) --was;
-    const std::size_t now = after.link(link).size();
-    if (now < was) event.lost.push_back(link);
-    for (std::size_t i = was; i < now; ++i) event.sent.push_back(link);
+void PageGraph::record_link_changes(Event& event, const sim::World& before, const sim::World& after) const {
+  for (sim::LinkId link = 0; link < target_.system->link_count(); ++link) {
+    std::size_t old_size = before.link(link).size();
+    if (event.action == sim::Action::make(sim::ActionKind::deliver, link)) --old_size;
+    const std::size_t new_size = after.link(link).size();
+    if (new_size < old_size) event.lost.push_back(link);
+    for (std::size_t i = old_size; i < new_size; ++i) event.sent.push_back(link);
   }
 }
 
-std::vector<std::size_t> PageGraph::actors_of(sim::Action action,
+std::vector<std::size_t> PageGraph::find_participants(sim::Action action,
                                               const sim::World::Event& event) const {
-  const sim::SystemSpec& spec = subject_.system->spec();
+  const sim::SystemSpec& spec = target_.system->spec();
   std::vector<std::size_t> actors;
   const auto add_actor = [&](sim::ActorId id) {
     if (std::ranges::find(actors, sim::index(id)) == actors.end()) actors.push_back(sim::index(id));
@@ -179,12 +179,12 @@ std::vector<std::size_t> PageGraph::actors_of(sim::Action action,
       add_actor(spec.links[action.a()].to);
       break;
     case sim::ActionKind::fault:
-    case sim::ActionKind::mending:
-      for (const sim::ActorId id : subject_.system->struck(action)) add_actor(id);
+    case sim::ActionKind::recovery:
+      for (const sim::ActorId id : target_.system->find_affected_actors(action)) add_actor(id);
       for (const sim::ActorId id : event.touched) add_actor(id);
       break;
     case sim::ActionKind::step:
-    case sim::ActionKind::lose_reply:
+    case sim::ActionKind::drop_reply:
       add_actor(sim::ActorId{static_cast<std::uint8_t>(action.a())});
       for (const sim::ActorId id : event.touched) add_actor(id);
       break;
@@ -192,44 +192,44 @@ std::vector<std::size_t> PageGraph::actors_of(sim::Action action,
   return actors;
 }
 
-Json PageGraph::json_of(const State& state) const {
+Json PageGraph::state_to_json(const State& state) const {
   Json events = Json::array();
   for (const Event& event : state.events) {
-    Json one = {event.sentence, event.label,
-                event.target,   kind_word(*subject_.system, event.action),
+    Json fields = {event.label, event.caption,
+                event.target,   page_event_kind(*target_.system, event.action),
                 event.step,     event.to};
-    if (event.target != kBeyond) {
+    if (event.target != kUnexplored) {
       const bool delivery = event.action.kind() == sim::ActionKind::deliver;
-      one.push_back(event.actors);
-      one.push_back(delivery ? static_cast<std::int64_t>(event.action.a()) : kBeyond);
-      one.push_back(event.sent);
-      one.push_back(event.lost);
-      one.push_back(event.changes);
-      one.push_back(event.notes);
+      fields.push_back(event.actors);
+      fields.push_back(delivery ? static_cast<std::int64_t>(event.action.a()) : kUnexplored);
+      fields.push_back(event.sent);
+      fields.push_back(event.lost);
+      fields.push_back(event.changes);
+      fields.push_back(event.notes);
     }
-    events.push_back(std::move(one));
+    events.push_back(std::move(fields));
   }
-  return {{"facts", state.beliefs},
-          {"truth_mask", state.truths},
-          {"violations", state.wrongs},
+  return {{"facts", state.facts},
+          {"truth_mask", state.truth_mask},
+          {"violations", state.violations},
           {"edges", std::move(events)}};
 }
 
-Json PageGraph::news() {
+Json PageGraph::take_delta() {
   Json states = Json::array();
-  for (std::size_t number = 0; number < states_.size(); ++number) {
-    if (std::exchange(states_[number].told, true)) continue;
-    states.push_back({number, json_of(states_[number])});
+  for (std::size_t index = 0; index < states_.size(); ++index) {
+    if (std::exchange(states_[index].serialized, true)) continue;
+    states.push_back({index, state_to_json(states_[index])});
   }
   Json facts = Json::array();
-  for (; facts_told_ < facts_.values().size(); ++facts_told_) {
-    const sim::Fact& fact = facts_.values()[facts_told_];
+  for (; facts_serialized_ < facts_.values().size(); ++facts_serialized_) {
+    const sim::Fact& fact = facts_.values()[facts_serialized_];
     facts.push_back(
-        {{"actor", fact.who}, {"subject", fact.subject}, {"value", fact.value}, {"text", fact.text}});
+        {{"actor", fact.actor}, {"subject", fact.subject}, {"value", fact.value}, {"text", fact.text}});
   }
   Json strings = Json::array();
-  for (; strings_told_ < strings_.values().size(); ++strings_told_) {
-    strings.push_back(strings_.values()[strings_told_]);
+  for (; strings_serialized_ < strings_.values().size(); ++strings_serialized_) {
+    strings.push_back(strings_.values()[strings_serialized_]);
   }
   return {
       {"states", std::move(states)}, {"facts", std::move(facts)}, {"strings", std::move(strings)}};

@@ -18,242 +18,242 @@
 namespace slotlab::cli {
 namespace {
 
-constexpr std::uint8_t kOftenEnough = 99;  // effectively unlimited for interactive use
+constexpr std::uint8_t kPlaygroundFaultBudget = 99;  // effectively unlimited for interactive use
 // Keeps a search in the browser to a few seconds and about 500 MB.
-constexpr std::uint64_t kFoundStatesMax = 2'000'000;
+constexpr std::uint64_t kMaxPlaygroundStates = 2'000'000;
 
 // Returns whether the faults that the playground adds subsume `fault`.
-bool is_covered(const scenario::FaultSpec& fault) {
-  const bool is_split = fault.kind == sim::FaultKind::cut && fault.actors.size() > 2;
-  return !is_split && fault.kind != sim::FaultKind::lose_reply && fault.mends && fault.both_ways &&
+bool is_subsumed_fault(const scenario::FaultSpec& fault) {
+  const bool is_split = fault.kind == sim::FaultKind::partition && fault.actors.size() > 2;
+  return !is_split && fault.kind != sim::FaultKind::drop_reply && fault.recovers && fault.symmetric &&
          !fault.power_loss;
 }
 
 // Returns the scenario as YAML, with crashes, partitions, pauses and aborts enabled everywhere.
-std::string with_all_faults(const std::string& text, const std::string& name) {
+std::string enable_all_faults(const std::string& text, const std::string& name) {
   scenario::Scenario scenario = scenario::load_text(text, name);
-  std::erase_if(scenario.faults, is_covered);
-  for (scenario::OperatorSpec& op : scenario.operators) op.may_stop = false;
+  std::erase_if(scenario.faults, is_subsumed_fault);
+  for (scenario::OperatorSpec& op : scenario.operators) op.may_abort = false;
   const auto allow = [&](sim::FaultKind kind) {
     scenario::FaultSpec fault;
     fault.kind = kind;
     fault.any = true;
-    fault.at_most = kOftenEnough;
+    fault.max_count = kPlaygroundFaultBudget;
     scenario.faults.push_back(fault);
   };
   allow(sim::FaultKind::crash);
-  if (scenario.nodes.size() > 1) allow(sim::FaultKind::cut);
+  if (scenario.nodes.size() > 1) allow(sim::FaultKind::partition);
   allow(sim::FaultKind::pause);
-  if (!scenario.operators.empty()) allow(sim::FaultKind::stop);
+  if (!scenario.operators.empty()) allow(sim::FaultKind::abort);
   return scenario::to_yaml(scenario);
 }
 
 // Removes the " (fault N)" suffixes that distinguish overlapping fault rules in event labels. The
 // playground merges such rules into one.
-std::string without_rules(std::string text) {
+std::string strip_rule_suffixes(std::string text) {
   constexpr std::string_view kPrefix = " (fault ";
-  for (std::size_t at = 0; (at = text.find(kPrefix, at)) != std::string::npos;) {
-    const std::size_t digits = at + kPrefix.size();
+  for (std::size_t position = 0; (position = text.find(kPrefix, position)) != std::string::npos;) {
+    const std::size_t digits = position + kPrefix.size();
     const std::size_t end = text.find_first_not_of("0123456789", digits);
     if (end != std::string::npos && end > digits && text[end] == ')') {
-      text.erase(at, end + 1 - at);
+      text.erase(position, end + 1 - position);
     } else {
-      at = digits;
+      position = digits;
     }
   }
   return text;
 }
 
 // The state space of a system, starting from a given state.
-class SpaceAhead : public sim::SystemSpace {
+class ContinuationSpace : public sim::SystemSpace {
  public:
-  SpaceAhead(const sim::World& present, std::shared_ptr<const sim::System> system,
+  ContinuationSpace(const sim::World& current, std::shared_ptr<const sim::System> system,
              const std::vector<sim::Property>& properties, bool drop_inert)
-      : SystemSpace(std::move(system), properties, {.drop_inert = drop_inert}), present_(present) {}
-  std::vector<std::vector<std::uint32_t>> initial() const override { return {state_of(present_)}; }
+      : SystemSpace(std::move(system), properties, {.drop_inert = drop_inert}), start_(current) {}
+  std::vector<std::vector<std::uint32_t>> initial() const override { return {intern_state(start_)}; }
 
  private:
-  sim::World present_;
+  sim::World start_;
 };
 
-Json error_json(const std::string& text, Position at = {}) {
-  return {{"error", {{"text", text}, {"line", at.line}, {"column", at.column}}}};
+Json make_error_response(const std::string& text, Position position = {}) {
+  return {{"error", {{"text", text}, {"line", position.line}, {"column", position.column}}}};
 }
 
 }  // namespace
 
-Game::Game(const std::string& name, const std::string& text,
+Playground::Playground(const std::string& name, const std::string& text,
            const std::optional<std::string>& dialect)
-    : written_(scenario_subject(name, text, dialect, SearchKind::exact)),
-      played_(
-          scenario_subject(name, with_all_faults(text, name), written_.dialect, SearchKind::exact)),
-      graph_(played_) {}
+    : original_(parse_target(name, text, dialect, SearchKind::exact)),
+      extended_(
+          parse_target(name, enable_all_faults(text, name), original_.dialect, SearchKind::exact)),
+      graph_(extended_) {}
 
-Json Game::opened() {
-  graph_.look_around(graph_.start());
-  Json data = page_data(played_, graph_, {}, {});
+Json Playground::initial_data() {
+  graph_.expand(graph_.initial_state());
+  Json data = make_page_data(extended_, graph_, {}, {});
   data["dialects"] = protocol::dialect_names();
   return data;
 }
 
-Json Game::arrive(std::size_t state) {
+Json Playground::expand(std::size_t state) {
   if (state >= graph_.size()) throw InputError(fmt::format("unknown state {}", state));
-  graph_.look_around(state);
-  return graph_.news();
+  graph_.expand(state);
+  return graph_.take_delta();
 }
 
-std::vector<std::string> Game::sentences_of(const std::vector<std::size_t>& run) {
-  std::vector<std::string> sentences;
-  std::size_t state = graph_.start();
+std::vector<std::string> Playground::collect_labels(const std::vector<std::size_t>& run) {
+  std::vector<std::string> labels;
+  std::size_t state = graph_.initial_state();
   for (const std::size_t event : run) {
     if (event >= graph_.event_count(state)) throw InputError("event index out of range");
-    sentences.push_back(graph_.sentence(state, event));
+    labels.push_back(graph_.label(state, event));
     state = graph_.follow(state, event);
   }
-  return sentences;
+  return labels;
 }
 
-sim::Trace Game::saved(const std::vector<std::size_t>& run) {
-  const std::vector<std::string> sentences = sentences_of(run);
-  sim::World world(written_.system);
-  const bool is_written = !sim::replay(world, sentences).error;
-  sim::Trace trace = empty_trace(is_written ? written_ : played_, "replay");
-  for (const std::string& sentence : sentences)
-    trace.events.push_back({.at = {}, .sentence = sentence});
+sim::Trace Playground::to_trace(const std::vector<std::size_t>& run) {
+  const std::vector<std::string> labels = collect_labels(run);
+  sim::World world(original_.system);
+  const bool fits_original = !sim::replay(world, labels).error;
+  sim::Trace trace = make_empty_trace(fits_original ? original_ : extended_, "replay");
+  for (const std::string& label : labels)
+    trace.events.push_back({.at = {}, .label = label});
   return trace;
 }
 
-Json Game::follow(const std::vector<std::string>& sentences, bool alike) {
-  Json told;
+Json Playground::replay(const std::vector<std::string>& labels, bool ignore_payload) {
+  Json response;
   std::vector<std::size_t> run;
-  std::size_t state = graph_.start();
-  for (const std::string& sentence : sentences) {
-    auto number = graph_.event_saying(state, sentence);
-    if (!number) number = graph_.event_saying(state, without_rules(sentence));
-    if (!number && alike) number = graph_.message_like(state, sentence);
-    if (!number) {
-      told["not_enabled"] = sentence;
+  std::size_t state = graph_.initial_state();
+  for (const std::string& label : labels) {
+    auto event = graph_.find_event(state, label);
+    if (!event) event = graph_.find_event(state, strip_rule_suffixes(label));
+    if (!event && ignore_payload) event = graph_.find_similar_delivery(state, label);
+    if (!event) {
+      response["not_enabled"] = label;
       break;
     }
-    run.push_back(*number);
-    state = graph_.follow(state, *number);
-    graph_.look_around(state);
+    run.push_back(*event);
+    state = graph_.follow(state, *event);
+    graph_.expand(state);
   }
-  told["run"] = run;
-  told.update(graph_.news());
-  return told;
+  response["run"] = run;
+  response.update(graph_.take_delta());
+  return response;
 }
 
 // Uses the original scenario. Faults that the user injected can recover, but cannot recur.
-Subject Game::ahead(const std::vector<std::size_t>& run) {
-  const std::vector<std::string> past = sentences_of(run);
-  sim::World played(played_.system);
-  sim::replay(played, past);
-  Subject subject =
-      scenario_subject(written_.name, written_.scenario_text, written_.dialect, SearchKind::exact);
-  sim::SystemSpec spec = subject.system->spec();
-  for (std::size_t rule = 0; rule < played.environment().spent.size(); ++rule) {
-    const std::uint8_t times = played.environment().spent[rule];
-    if (times == 0) continue;
-    spec.faults.push_back(played_.system->spec().faults[rule]);
-    spec.faults.back().at_most = times;
+CheckTarget Playground::make_continuation(const std::vector<std::size_t>& run) {
+  const std::vector<std::string> prefix = collect_labels(run);
+  sim::World extended_world(extended_.system);
+  sim::replay(extended_world, prefix);
+  CheckTarget target =
+      parse_target(original_.name, original_.scenario_text, original_.dialect, SearchKind::exact);
+  sim::SystemSpec spec = target.system->spec();
+  for (std::size_t rule = 0; rule < extended_world.environment().faults_used.size(); ++rule) {
+    const std::uint8_t uses = extended_world.environment().faults_used[rule];
+    if (uses == 0) continue;
+    spec.faults.push_back(extended_.system->spec().faults[rule]);
+    spec.faults.back().max_count = uses;
   }
-  subject.system = std::make_shared<const sim::System>(std::move(spec));
+  target.system = std::make_shared<const sim::System>(std::move(spec));
 
-  sim::World present(subject.system);
-  for (const std::string& sentence : past) {
-    std::vector<sim::Action> possible = present.possible();
-    std::ranges::reverse(possible);  // Prefer the rules appended above.
-    const auto same = std::ranges::find_if(possible, [&](sim::Action action) {
-      return without_rules(present.describe(action).text()) == without_rules(sentence);
+  sim::World current(target.system);
+  for (const std::string& label : prefix) {
+    std::vector<sim::Action> enabled = current.enabled_actions();
+    std::ranges::reverse(enabled);  // Prefer the rules appended above.
+    const auto match = std::ranges::find_if(enabled, [&](sim::Action action) {
+      return strip_rule_suffixes(current.describe(action).text()) == strip_rule_suffixes(label);
     });
-    SIM_ASSERT(same != possible.end(), sentence);
-    present.take(*same, sim::Telling::nothing);
+    SIM_ASSERT(match != enabled.end(), label);
+    current.take(*match, sim::TraceLevel::none);
   }
-  const auto space = [present, system = subject.system,
-                      properties = subject.properties](bool drop_inert) {
-    return std::make_unique<SpaceAhead>(present, system, properties, drop_inert);
+  const auto space = [current, system = target.system,
+                      properties = target.properties](bool drop_inert) {
+    return std::make_unique<ContinuationSpace>(current, system, properties, drop_inert);
   };
-  subject.full_space = [space] { return space(false); };
-  subject.space = space(true);
-  return subject;
+  target.full_space = [space] { return space(false); };
+  target.space = space(true);
+  return target;
 }
 
-Json Game::find(const std::vector<std::size_t>& run) {
+Json Playground::find_counterexample(const std::vector<std::size_t>& run) {
   SearchOptions search;
-  search.max_states = kFoundStatesMax;
-  const ChosenRun found = telling_run(ahead(run), std::nullopt, search);
-  const Json told = {{"labels", sim::sentences_of(found.trace)},
-                     {"explanation", explanation_json(found.explanation)},
-                     {"property", found.about},
+  search.max_states = kMaxPlaygroundStates;
+  const SelectedRun found = select_run(make_continuation(run), std::nullopt, search);
+  const Json response = {{"labels", sim::extract_labels(found.trace)},
+                     {"explanation", page_explanation_to_json(found.explanation)},
+                     {"property", found.property},
                      {"origin", found.origin},
                      {"holds", found.verdict == sim::Verdict::holds},
                      {"violated", found.verdict == sim::Verdict::violated},
-                     {"assumptions", assumptions_to_json(written_.assumptions)}};
-  return Json::parse(without_rules(told.dump()));
+                     {"assumptions", assumptions_to_json(original_.assumptions)}};
+  return Json::parse(strip_rule_suffixes(response.dump()));
 }
 
-Json GameTable::answer_to(const Json& request) {
-  const std::string what = request.at("op").get<std::string>();
-  const auto text_of = [&](const char* key) { return request.value(key, std::string()); };
-  const auto named = [&](const char* key) {
-    return text_of(key).empty() ? std::nullopt : std::optional(text_of(key));
+Json PlaygroundApi::dispatch(const Json& request) {
+  const std::string op = request.at("op").get<std::string>();
+  const auto get_string = [&](const char* key) { return request.value(key, std::string()); };
+  const auto get_optional = [&](const char* key) {
+    return get_string(key).empty() ? std::nullopt : std::optional(get_string(key));
   };
-  const auto made = [&] {
-    return std::make_unique<Game>(text_of("name"), text_of("text"), named("dialect"));
+  const auto make_playground = [&] {
+    return std::make_unique<Playground>(get_string("name"), get_string("text"), get_optional("dialect"));
   };
-  if (what == "open") {
-    game_ = made();
-    return game_->opened();
+  if (op == "open") {
+    playground_ = make_playground();
+    return playground_->initial_data();
   }
-  if (what == "validate") {
-    made();
+  if (op == "validate") {
+    make_playground();
     return Json::object();
   }
-  if (what == "search") {
-    return made()->find(request.value("run", std::vector<std::size_t>()));
+  if (op == "search") {
+    return make_playground()->find_counterexample(request.value("run", std::vector<std::size_t>()));
   }
-  if (what == "load") {  // Returns a trace's scenario and event indices.
-    const sim::Trace trace = sim::parse_trace(text_of("text"), text_of("name"));
+  if (op == "load") {  // Returns a trace's scenario and event indices.
+    const sim::Trace trace = sim::parse_trace(get_string("text"), get_string("name"));
     std::string dialect;
     for (const auto& [name, value] : trace.settings) {
       if (name == "dialect") dialect = value;
     }
-    Game game(trace.scenario_path, trace.scenario_text,
+    Playground playground(trace.scenario_path, trace.scenario_text,
               dialect.empty() ? std::nullopt : std::optional(dialect));
-    const Json followed = game.follow(sim::sentences_of(trace));
-    if (followed.contains("not_enabled")) {
-      throw InputError(fmt::format("event {} is not enabled: {}", followed.at("run").size() + 1,
-                                   followed.at("not_enabled").get<std::string>()));
+    const Json replayed = playground.replay(sim::extract_labels(trace));
+    if (replayed.contains("not_enabled")) {
+      throw InputError(fmt::format("event {} is not enabled: {}", replayed.at("run").size() + 1,
+                                   replayed.at("not_enabled").get<std::string>()));
     }
     return {{"name", trace.scenario_path},
             {"text", trace.scenario_text},
             {"dialect", dialect},
-            {"run", followed.at("run")}};
+            {"run", replayed.at("run")}};
   }
-  if (!game_) throw InputError("no scenario has been opened");
-  if (what == "expand") return game_->arrive(request.at("state").get<std::size_t>());
-  if (what == "replay") {
-    return game_->follow(request.at("labels").get<std::vector<std::string>>(),
+  if (!playground_) throw InputError("no scenario has been opened");
+  if (op == "expand") return playground_->expand(request.at("state").get<std::size_t>());
+  if (op == "replay") {
+    return playground_->replay(request.at("labels").get<std::vector<std::string>>(),
                          request.value("ignore_payload", false));
   }
-  if (what == "save") {
-    const sim::Trace trace = game_->saved(request.at("run").get<std::vector<std::size_t>>());
-    return {{"text", sim::print_trace(trace)}};
+  if (op == "save") {
+    const sim::Trace trace = playground_->to_trace(request.at("run").get<std::vector<std::size_t>>());
+    return {{"text", sim::format_trace(trace)}};
   }
-  throw InputError(fmt::format("unknown operation '{}'", what));
+  throw InputError(fmt::format("unknown operation '{}'", op));
 }
 
-std::string GameTable::answer(const std::string& request) {
-  Json told;
+std::string PlaygroundApi::handle(const std::string& request) {
+  Json response;
   try {
-    told = answer_to(Json::parse(request));
+    response = dispatch(Json::parse(request));
   } catch (const InputError& error) {
-    told = error_json(error.message(), error.at());
+    response = make_error_response(error.message(), error.at());
   } catch (const std::exception& error) {
-    told = error_json(error.what());
+    response = make_error_response(error.what());
   }
-  return told.dump(-1, ' ', false, Json::error_handler_t::replace);
+  return response.dump(-1, ' ', false, Json::error_handler_t::replace);
 }
 
 }  // namespace slotlab::cli

@@ -26,7 +26,7 @@ struct AnalysisContext {
   // Receives problems that do not affect the result, such as an unwritable checkpoint.
   std::function<void(const std::string&)> on_warning = [](const std::string&) {};
   // The processes that share the work; all must make the same call. Null for a single process.
-  sim::Ranks* communicator = nullptr;
+  sim::Communicator* communicator = nullptr;
 };
 
 }  // namespace slotlab

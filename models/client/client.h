@@ -21,65 +21,65 @@
 
 namespace slotlab::client {
 
-inline constexpr std::uint8_t kNowhere = 255;
+inline constexpr std::uint8_t kUnknownNode = 255;
 // A step code holds the session in its upper bits and the action in its low eight bits. Action
 // kRefresh + i requests the slot map from node i.
 inline constexpr sim::StepCode kRefresh = 16;
 
 // An unfinished command of the current program item. A transaction has a single entry.
-struct Todo {
+struct PendingCommand {
   std::uint8_t command = 0;  // Index into ProgramItem::commands.
-  std::uint8_t node = kNowhere;  // Redirection target; kUnknownNode: use the slot map.
+  std::uint8_t node = kUnknownNode;  // Redirection target; kUnknownNode: use the slot map.
   bool ask = false;  // The redirection was an ASK.
   bool asking_sent = false;  // ASKING was sent in a separate event.
-  bool at_master = false;  // The read replica has already been tried.
+  bool use_master = false;  // The read replica has already been tried.
   std::uint8_t stage = 0;  // Transaction requests acknowledged, including MULTI.
-  std::uint8_t sends = 0;
+  std::uint8_t attempts = 0;
   std::uint8_t redirects = 0;  // Saturates at max_redirects + 1.
   // History operations by key, ordered by command and then by key position.
   std::vector<std::pair<std::string, OpId>> ops;
   auto members() const {
-    return std::tie(command, node, ask, asking_sent, at_master, stage, sends, redirects, ops);
+    return std::tie(command, node, ask, asking_sent, use_master, stage, attempts, redirects, ops);
   }
-  bool operator==(const Todo&) const = default;
+  bool operator==(const PendingCommand&) const = default;
 };
 
 struct Session {
   std::uint16_t item = 0;  // Number of finished program items.
-  std::vector<Todo> todo;  // Empty until the current item starts.
-  std::map<protocol::Slot, std::uint8_t> map;  // Slot to node index.
-  std::set<std::uint8_t> known;  // Unused if Policy::follows_unknown.
-  std::uint8_t at = kNowhere;  // Used only by sticky sessions.
+  std::vector<PendingCommand> pending;  // Empty until the current item starts.
+  std::map<protocol::Slot, std::uint8_t> slot_map;  // Slot to node index.
+  std::set<std::uint8_t> known_nodes;  // Unused if Policy::follows_unknown.
+  std::uint8_t connected_node = kUnknownNode;  // Used only by sticky sessions.
   bool refresh_due = false;
-  std::uint8_t most_redirects = 0;  // Per command; saturates at max_redirects + 1.
+  std::uint8_t peak_redirects = 0;  // Per command; saturates at max_redirects + 1.
   std::uint8_t moved = 0;  // MOVED replies; saturates at max_moved + 1.
   std::uint8_t errors = 0;  // Commands that ended without a result; 0..254.
   auto members() const {
-    return std::tie(item, todo, map, known, at, refresh_due, most_redirects, moved, errors);
+    return std::tie(item, pending, slot_map, known_nodes, connected_node, refresh_due, peak_redirects, moved, errors);
   }
   bool operator==(const Session&) const = default;
 };
 
 // A request that awaits its reply.
 struct Request {
-  enum class What : std::uint8_t { command, part, ignored, slots };
+  enum class Kind : std::uint8_t { command, queued, ignored, slots };
   std::uint8_t session = 0;
   std::uint8_t node = 0;
   std::uint8_t command = 0;  // Index into ProgramItem::commands.
-  What what = What::command;
-  auto members() const { return std::tie(session, node, command, what); }
+  Kind kind = Kind::command;
+  auto members() const { return std::tie(session, node, command, kind); }
   bool operator==(const Request&) const = default;
 };
 
 struct ClientsState {
   std::vector<Session> sessions;
-  std::vector<Request> unanswered;  // In send order.
+  std::vector<Request> outstanding;  // In send order.
   // Counts, modulo 16, how often each connection was dropped with a reply outstanding, so that a
   // late reply can be recognized. Keyed by the connection's first session and its node index.
-  std::map<std::pair<std::uint8_t, std::uint8_t>, std::uint8_t> broken;
+  std::map<std::pair<std::uint8_t, std::uint8_t>, std::uint8_t> generations;
   std::map<std::string, Register> registers;  // The history of each key.
-  std::string first_break;  // The first non-linearizable reply, as text.
-  auto members() const { return std::tie(sessions, unanswered, broken, registers, first_break); }
+  std::string first_violation;  // The first non-linearizable reply, as text.
+  auto members() const { return std::tie(sessions, outstanding, generations, registers, first_violation); }
   bool operator==(const ClientsState&) const = default;
 };
 
@@ -90,7 +90,7 @@ class Clients final : public sim::Actor {
 
   const ClientsSpec& spec() const { return *spec_; }
   const ClientsState& state() const { return state_; }
-  bool ended(std::size_t session) const;
+  bool is_finished(std::size_t session) const;
 
   std::unique_ptr<sim::Actor> clone() const override;
   void encode(sim::Encoder& out) const override;
@@ -98,49 +98,49 @@ class Clients final : public sim::Actor {
   void take(sim::StepCode code, sim::Effects& effects) override;
   void receive(sim::ActorId from, std::uint8_t stream, const sim::Message& message,
                sim::Effects& effects) override;
-  void no_answer(sim::ActorId to, const sim::Message& request, sim::Effects& effects) override;
-  sim::Sentence step_text(sim::StepCode code) const override;
-  std::string message_text(const sim::Message& message) const override;
-  std::vector<sim::Fact> beliefs() const override;
+  void on_call_failed(sim::ActorId to, const sim::Message& request, sim::Effects& effects) override;
+  sim::EventLabel describe_step(sim::StepCode code) const override;
+  std::string describe_message(const sim::Message& message) const override;
+  std::vector<sim::Fact> local_view() const override;
 
  private:
-  const Item& item(std::size_t session) const;
-  std::vector<Todo> todo_of(std::size_t session) const;
-  bool only_reads(std::size_t session) const;  // Applies to the current item.
-  std::uint8_t target(std::size_t session, const Todo& todo) const;
-  std::vector<Todo> going_out(std::size_t session) const;
-  const Request* waits_for(std::size_t session) const;
-  std::uint8_t connection_of(std::size_t session, std::uint8_t node) const;
+  const ProgramItem& item(std::size_t session) const;
+  std::vector<PendingCommand> remaining_commands(std::size_t session) const;
+  bool is_read_only(std::size_t session) const;  // Applies to the current item.
+  std::uint8_t target(std::size_t session, const PendingCommand& pending) const;
+  std::vector<PendingCommand> select_outgoing(std::size_t session) const;
+  const Request* find_outstanding(std::size_t session) const;
+  std::uint8_t connection_id(std::size_t session, std::uint8_t node) const;
   // Treats the outstanding requests on the connection as lost. Late replies to them are ignored.
-  void break_connection(std::size_t session, std::uint8_t node, sim::Effects& effects);
-  std::vector<Words> next_words(std::size_t session, const Todo& todo) const;
+  void drop_connection(std::size_t session, std::uint8_t node, sim::Effects& effects);
+  std::vector<Args> next_requests(std::size_t session, const PendingCommand& pending) const;
 
   void begin_item(std::size_t session);
-  void begin_ops(std::size_t session, Todo& todo);
-  void send(std::size_t session, std::uint8_t node, std::uint8_t command, Request::What what,
-            Words words, sim::Effects& effects);
-  void send_todo(std::size_t session, Todo todo, sim::Effects& effects);
+  void begin_ops(std::size_t session, PendingCommand& pending);
+  void send(std::size_t session, std::uint8_t node, std::uint8_t command, Request::Kind kind,
+            Args args, sim::Effects& effects);
+  void send_pending(std::size_t session, PendingCommand pending, sim::Effects& effects);
   void send_commands(std::size_t session, sim::Effects& effects);
-  void cannot_reach(std::size_t session, sim::Effects& effects);
+  void on_unreachable(std::size_t session, sim::Effects& effects);
 
-  void on_answer(const Request& request, const protocol::Reply& reply, sim::Effects& effects);
-  void on_command_answer(const Request& request, const protocol::Reply& reply,
+  void on_reply(const Request& request, const protocol::Reply& reply, sim::Effects& effects);
+  void on_command_reply(const Request& request, const protocol::Reply& reply,
                          sim::Effects& effects);
-  void on_part_answer(const Request& request, const protocol::Reply& reply, sim::Effects& effects);
+  void on_queued_reply(const Request& request, const protocol::Reply& reply, sim::Effects& effects);
   void on_slots(std::size_t session, const protocol::Reply& reply);
-  bool follow(std::size_t session, Todo& todo, std::uint8_t from, const std::string& error);
-  void try_later(std::size_t session, Todo& todo);
-  void on_error(const Request& request, Todo& todo, const std::string& error,
+  bool follow_redirect(std::size_t session, PendingCommand& pending, std::uint8_t from, const std::string& error);
+  void prepare_retry(std::size_t session, PendingCommand& pending);
+  void on_error(const Request& request, PendingCommand& pending, const std::string& error,
                 sim::Effects& effects);
-  void on_lost(const Request& request, sim::Effects& effects);
+  void on_reply_lost(const Request& request, sim::Effects& effects);
   void finish(std::size_t session, std::uint8_t command);
-  void give_up(std::size_t session, Todo& todo, const std::string& why, sim::Effects& effects);
-  void judge(std::size_t session, Todo& todo, const protocol::Reply& reply);
-  void judge_one(std::size_t session, const std::string& key, OpId id, const Held& seen,
-                 const std::string& told);
-  Todo* find_todo(std::size_t session, std::uint8_t command);
-  void count_redirect(std::size_t session, Todo& todo, bool moved);
-  std::string with_names(std::string_view text) const;
+  void fail_command(std::size_t session, PendingCommand& pending, const std::string& reason, sim::Effects& effects);
+  void check_reply(std::size_t session, PendingCommand& pending, const protocol::Reply& reply);
+  void check_result(std::size_t session, const std::string& key, OpId id, const RegisterValue& observed,
+                 const std::string& command_name);
+  PendingCommand* find_pending(std::size_t session, std::uint8_t command);
+  void count_redirect(std::size_t session, PendingCommand& pending, bool moved);
+  std::string replace_addresses(std::string_view text) const;
 
   ClientsSpecPtr spec_;
   ClientsState state_;

@@ -10,67 +10,67 @@ namespace slotlab::client {
 
 OpId Register::begin(Op op) {
   OpId id = 0;
-  while (open_.contains(id)) ++id;
-  if (broken()) return id;
-  std::set<ReadMapping> begun;
+  while (pending_.contains(id)) ++id;
+  if (is_violated()) return id;
+  std::set<ReadMapping> updated;
   for (ReadMapping each : mappings_) {
     each.begin(id, op);
-    begun.insert(std::move(each));
+    updated.insert(std::move(each));
   }
-  mappings_ = std::move(begun);
-  open_[id] = std::move(op);
+  mappings_ = std::move(updated);
+  pending_[id] = std::move(op);
   return id;
 }
 
-bool Register::answered(OpId id, const Held& seen) {
-  if (broken()) return false;
-  const auto open = open_.find(id);
-  SIM_ASSERT(open != open_.end());
-  const std::size_t most = std::max<std::size_t>(1, kMappings / mappings_.size());
-  std::set<ReadMapping> left;
-  for (const ReadMapping& each : mappings_) each.answered(id, open->second, seen, most, left);
-  bad_read_ = left.empty() && open->second.kind == OpKind::read;
-  return close(id, std::move(left));
+bool Register::complete(OpId id, const RegisterValue& observed) {
+  if (is_violated()) return false;
+  const auto pending = pending_.find(id);
+  SIM_ASSERT(pending != pending_.end());
+  const std::size_t max_mappings = std::max<std::size_t>(1, kMaxMappings / mappings_.size());
+  std::set<ReadMapping> remaining;
+  for (const ReadMapping& each : mappings_) each.complete(id, pending->second, observed, max_mappings, remaining);
+  invalid_read_ = remaining.empty() && pending->second.kind == OpKind::read;
+  return retire(id, std::move(remaining));
 }
 
-bool Register::refused(OpId id) {
-  if (broken()) return false;
-  std::set<ReadMapping> left;
-  for (const ReadMapping& each : mappings_) each.refused(id, left);
-  return close(id, std::move(left));
+bool Register::reject(OpId id) {
+  if (is_violated()) return false;
+  std::set<ReadMapping> remaining;
+  for (const ReadMapping& each : mappings_) each.reject(id, remaining);
+  return retire(id, std::move(remaining));
 }
 
 // A read without a reply constrains nothing, so it is dropped.
-void Register::lost(OpId id) {
-  const auto open = open_.find(id);
-  if (open != open_.end() && open->second.kind == OpKind::read) refused(id);
+void Register::mark_lost(OpId id) {
+  const auto pending = pending_.find(id);
+  if (pending != pending_.end() && pending->second.kind == OpKind::read) reject(id);
 }
 
 // Operations after a violation are not recorded, so that they do not multiply states.
-bool Register::close(OpId id, std::set<ReadMapping> left) {
-  if (left.empty()) {
-    last_acceptable_ = acceptable();
-    open_.clear();
+bool Register::retire(OpId id, std::set<ReadMapping> remaining) {
+  if (remaining.empty()) {
+    values_at_violation_ = possible_values();
+    pending_.clear();
   }
-  open_.erase(id);
-  mappings_ = std::move(left);
+  pending_.erase(id);
+  mappings_ = std::move(remaining);
   // Without pending operations, the possible values summarize the whole history.
-  if (open_.empty() && !broken()) mappings_ = {ReadMapping(acceptable())};
-  return !broken();
+  if (pending_.empty() && !is_violated()) mappings_ = {ReadMapping(possible_values())};
+  return !is_violated();
 }
 
-std::set<Held> Register::acceptable() const {
-  if (broken()) return last_acceptable_;
-  std::set<Held> out;
-  for (const ReadMapping& each : mappings_) each.add_acceptable(out);
+std::set<RegisterValue> Register::possible_values() const {
+  if (is_violated()) return values_at_violation_;
+  std::set<RegisterValue> out;
+  for (const ReadMapping& each : mappings_) each.add_possible_values(out);
   return out;
 }
 
-std::string held_text(const Held& held) { return held ? *held : "nothing"; }
+std::string format_value(const RegisterValue& value) { return value ? *value : "nothing"; }
 
-std::string held_text(const std::set<Held>& held) {
+std::string format_value(const std::set<RegisterValue>& value) {
   std::string out;
-  for (const Held& each : held) out += (out.empty() ? "" : " or ") + held_text(each);
+  for (const RegisterValue& each : value) out += (out.empty() ? "" : " or ") + format_value(each);
   return out;
 }
 

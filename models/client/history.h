@@ -20,44 +20,44 @@ namespace slotlab::client {
 
 class Register {
  public:
-  static constexpr std::size_t kMappings = 64;
+  static constexpr std::size_t kMaxMappings = 64;
 
-  explicit Register(const Held& held = {}) : mappings_{ReadMapping({held})} {}
+  explicit Register(const RegisterValue& value = {}) : mappings_{ReadMapping({value})} {}
 
   // Records an invocation. The operation is pending until it completes or is rejected.
   OpId begin(Op op);
   // Records a reply. For a read, `observed` is the value returned. For a remove, it holds any
   // string if the key existed. For a write, it is ignored. Returns false if the history is not
   // linearizable.
-  bool answered(OpId id, const Held& seen);
+  bool complete(OpId id, const RegisterValue& observed);
   // Records that the operation was not executed. Returns false if the history is not linearizable,
   // for example because another operation has observed this one.
-  bool refused(OpId id);
+  bool reject(OpId id);
   // Records that the reply was lost. A write may still take effect at any time.
-  void lost(OpId id);
+  void mark_lost(OpId id);
 
   // Returns the values that the key may hold now, taking pending operations into account.
-  std::set<Held> acceptable() const;
+  std::set<RegisterValue> possible_values() const;
   // True if a read returned a value that the key could not hold.
-  bool bad_read() const { return bad_read_; }
+  bool has_invalid_read() const { return invalid_read_; }
   // True if the history is not linearizable.
-  bool broken() const { return mappings_.empty(); }
+  bool is_violated() const { return mappings_.empty(); }
   bool operator==(const Register&) const = default;
-  auto members() const { return std::tie(mappings_, open_, bad_read_, last_acceptable_); }
+  auto members() const { return std::tie(mappings_, pending_, invalid_read_, values_at_violation_); }
   // The possible values at the time of the violation.
-  const std::set<Held>& last_acceptable() const { return last_acceptable_; }
+  const std::set<RegisterValue>& values_at_violation() const { return values_at_violation_; }
 
  private:
-  bool close(OpId id, std::set<ReadMapping> left);
+  bool retire(OpId id, std::set<ReadMapping> remaining);
 
   std::set<ReadMapping> mappings_;
-  std::map<OpId, Op> open_;
-  bool bad_read_ = false;
-  std::set<Held> last_acceptable_;
+  std::map<OpId, Op> pending_;
+  bool invalid_read_ = false;
+  std::set<RegisterValue> values_at_violation_;
 };
 
 // Examples: "v1", "nothing", "v1 or v2".
-std::string held_text(const Held& held);
-std::string held_text(const std::set<Held>& held);
+std::string format_value(const RegisterValue& value);
+std::string format_value(const std::set<RegisterValue>& value);
 
 }  // namespace slotlab::client

@@ -8,20 +8,20 @@ namespace slotlab::client {
 namespace {
 
 std::vector<Policy> make_policies() {
-  const Policy careful;
-  std::vector<Policy> all = {careful};
+  const Policy defaults;
+  std::vector<Policy> all = {defaults};
   const auto add = [&](std::string_view name, auto change) {
-    Policy policy = careful;
+    Policy policy = defaults;
     policy.name = name;
     change(policy);
     all.push_back(std::move(policy));
   };
   add("no-asking", [](Policy& p) { p.asking = false; });
-  add("unpipelined-asking", [](Policy& p) { p.asking_together = false; });
+  add("unpipelined-asking", [](Policy& p) { p.pipeline_asking = false; });
   add("map-on-ask", [](Policy& p) { p.map_on_ask = true; });
   add("known-nodes-only", [](Policy& p) { p.follows_unknown = false; });
   add("refreshing", [](Policy& p) { p.refresh_on_moved = true; });
-  add("resending", [](Policy& p) { p.resends_unknown = true; });
+  add("resending", [](Policy& p) { p.retries_lost_reply = true; });
   add("redisc", [](Policy& p) { p.sticky = true; });
   add("redis-cli", [](Policy& p) {
     p.sticky = true;
@@ -37,7 +37,7 @@ const std::vector<Policy>& policies() {
 
 }  // namespace
 
-std::optional<Policy> policy_named(std::string_view name) {
+std::optional<Policy> find_policy(std::string_view name) {
   const auto at = std::find_if(policies().begin(), policies().end(),
                                [&](const Policy& policy) { return policy.name == name; });
   if (at == policies().end()) return std::nullopt;
@@ -50,7 +50,7 @@ std::vector<std::string> policy_names() {
   return names;
 }
 
-std::vector<std::string> keys_of(const Words& command) {
+std::vector<std::string> extract_keys(const Args& command) {
   const std::size_t step = command[0] == "MSET" ? 2 : 1;
   const std::size_t end = command[0] == "SET" ? 2 : command.size();
   std::vector<std::string> keys;
@@ -58,15 +58,15 @@ std::vector<std::string> keys_of(const Words& command) {
   return keys;
 }
 
-bool is_read(const Words& command) { return command[0] == "GET" || command[0] == "MGET"; }
+bool is_read(const Args& command) { return command[0] == "GET" || command[0] == "MGET"; }
 
-std::string complaint(const Words& command) {
+std::string validate_command(const Args& command) {
   const std::string& name = command.front();
-  const std::size_t words = command.size();
-  if (name == "GET" || name == "DEL") return words == 2 ? "" : name + " takes one key";
-  if (name == "SET") return words == 3 ? "" : "SET takes a key and a value";
-  if (name == "MGET") return words >= 2 ? "" : "MGET takes one or more keys";
-  if (name == "MSET") return words >= 3 && words % 2 == 1 ? "" : "MSET takes key-value pairs";
+  const std::size_t argc = command.size();
+  if (name == "GET" || name == "DEL") return argc == 2 ? "" : name + " takes one key";
+  if (name == "SET") return argc == 3 ? "" : "SET takes a key and a value";
+  if (name == "MGET") return argc >= 2 ? "" : "MGET takes one or more keys";
+  if (name == "MSET") return argc >= 3 && argc % 2 == 1 ? "" : "MSET takes key-value pairs";
   return "clients support only GET, SET, DEL, MGET and MSET";
 }
 

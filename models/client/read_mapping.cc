@@ -6,64 +6,64 @@
 
 namespace slotlab::client {
 
-ReadMapping::ReadMapping(const std::set<Held>& held) {
-  for (const Held& each : held) clusters_.push_back({.value = each, .first_answer = 0});
+ReadMapping::ReadMapping(const std::set<RegisterValue>& values) {
+  for (const RegisterValue& each : values) clusters_.push_back({.value = each, .first_reply = 0});
 }
 
 void ReadMapping::begin(OpId id, const Op& op) {
   if (op.kind == OpKind::read) reads_[id] = now_;
   if (op.kind == OpKind::remove) removes_[id] = now_;
   if (op.kind != OpKind::write) return;
-  const Cluster own{.value = op.value, .writer = id, .writer_began = now_};
-  clusters_.insert(std::upper_bound(clusters_.begin(), clusters_.end(), own), own);
+  const OpCluster created{.value = op.value, .writer = id, .writer_began = now_};
+  clusters_.insert(std::upper_bound(clusters_.begin(), clusters_.end(), created), created);
 }
 
-void ReadMapping::answered(OpId id, const Op& op, const Held& seen, std::size_t most,
+void ReadMapping::complete(OpId id, const Op& op, const RegisterValue& observed, std::size_t max_mappings,
                            std::set<ReadMapping>& out) const {
-  const bool removed = op.kind == OpKind::remove && seen;
+  const bool removed = op.kind == OpKind::remove && observed;
   if (effective_.contains(id)) {
     // A remove whose effect was observed must report that the key existed.
-    if (op.kind == OpKind::write || removed) out.insert(closed(*this, id));
+    if (op.kind == OpKind::write || removed) out.insert(retire(*this, id));
     return;
   }
-  const std::vector<Join> all = joins(id, op, seen);
-  const auto is_free = [&](const Join& each) { return demands_nothing(each); };
-  if (std::any_of(all.begin(), all.end(), is_free)) {
-    out.insert(closed(*this, id));  // This mapping subsumes the other candidates.
+  const std::vector<Join> candidates = find_joins(id, op, observed);
+  const auto is_free = [&](const Join& each) { return is_unconstrained(each); };
+  if (std::any_of(candidates.begin(), candidates.end(), is_free)) {
+    out.insert(retire(*this, id));  // This mapping subsumes the other candidates.
     return;
   }
-  if (all.size() <= most) {
-    for (const Join& each : all) {
+  if (candidates.size() <= max_mappings) {
+    for (const Join& each : candidates) {
       ReadMapping next = *this;
       next.join(each);
-      out.insert(closed(std::move(next), id));
+      out.insert(retire(std::move(next), id));
     }
     return;
   }
   ReadMapping next = *this;
   if (removed) {  // The deleted value is unknown, but the key is now absent.
     next.clusters_.push_back({.value = std::nullopt});
-    next.come_after(next.clusters_.back(), removes_.at(id));
+    next.update_precedence(next.clusters_.back(), removes_.at(id));
   }
-  out.insert(closed(std::move(next), id));
+  out.insert(retire(std::move(next), id));
 }
 
 // Returns every cluster assignment that could explain the reply.
-std::vector<ReadMapping::Join> ReadMapping::joins(OpId id, const Op& op, const Held& seen) const {
+std::vector<ReadMapping::Join> ReadMapping::find_joins(OpId id, const Op& op, const RegisterValue& observed) const {
   std::vector<Join> out;
   for (std::size_t i = 0; i < clusters_.size(); ++i) {
-    const Cluster& each = clusters_[i];
+    const OpCluster& each = clusters_[i];
     if (op.kind == OpKind::write) {
       if (each.writer == id) out.push_back({.cluster = i, .begin = each.writer_began});
       continue;
     }
-    const Moment begin = op.kind == OpKind::read ? reads_.at(id) : removes_.at(id);
+    const LogicalTime begin = op.kind == OpKind::read ? reads_.at(id) : removes_.at(id);
     if (begin > each.last_begin) continue;
     const bool removable = each.value && each.removed == kNever;
-    if (op.kind == OpKind::remove && seen) {  // The key existed, with any value.
+    if (op.kind == OpKind::remove && observed) {  // The key existed, with any value.
       if (removable) out.push_back({.cluster = i, .begin = begin, .removes = true});
-    } else if (seen) {
-      if (each.value == seen && begin <= each.removed) {
+    } else if (observed) {
+      if (each.value == observed && begin <= each.removed) {
         out.push_back({.cluster = i, .begin = begin});
       }
     } else if (!removable) {
@@ -79,72 +79,72 @@ std::vector<ReadMapping::Join> ReadMapping::joins(OpId id, const Op& op, const H
 }
 
 // True if the join would leave every cluster unchanged.
-bool ReadMapping::demands_nothing(const Join& how) const {
-  const Cluster& cluster = clusters_[how.cluster];
-  if (cluster.writer != kNobody || how.removes) return false;
-  return std::none_of(clusters_.begin(), clusters_.end(), [&](const Cluster& other) {
-    return &other != &cluster && other.first_answer < how.begin &&
-           other.last_begin > cluster.first_answer;
+bool ReadMapping::is_unconstrained(const Join& candidate) const {
+  const OpCluster& cluster = clusters_[candidate.cluster];
+  if (cluster.writer != kNoOpId || candidate.removes) return false;
+  return std::none_of(clusters_.begin(), clusters_.end(), [&](const OpCluster& other) {
+    return &other != &cluster && other.first_reply < candidate.begin &&
+           other.last_begin > cluster.first_reply;
   });
 }
 
-void ReadMapping::join(const Join& how) {
-  Cluster& cluster = clusters_[how.cluster];
-  Moment begin = how.begin;
-  if (cluster.writer != kNobody) {
+void ReadMapping::join(const Join& candidate) {
+  OpCluster& cluster = clusters_[candidate.cluster];
+  LogicalTime begin = candidate.begin;
+  if (cluster.writer != kNoOpId) {
     begin = std::max(begin, cluster.writer_began);
     effective_.insert(cluster.writer);
-    cluster.writer = kNobody;
+    cluster.writer = kNoOpId;
     cluster.writer_began = 0;
   }
-  if (how.removes) cluster.removed = now_;
-  if (how.remover != kNobody) {
-    effective_.insert(how.remover);
-    removes_.erase(how.remover);
+  if (candidate.removes) cluster.removed = now_;
+  if (candidate.remover != kNoOpId) {
+    effective_.insert(candidate.remover);
+    removes_.erase(candidate.remover);
   }
-  come_after(cluster, begin);
+  update_precedence(cluster, begin);
 }
 
 // Updates the precedence when an operation of `cluster` that began at `begin` completes now.
-void ReadMapping::come_after(Cluster& cluster, Moment begin) {
-  cluster.first_answer = std::min(cluster.first_answer, now_);
-  for (Cluster& other : clusters_) {
-    if (&other == &cluster || other.first_answer >= begin) continue;
-    other.last_begin = std::min(other.last_begin, cluster.first_answer);
+void ReadMapping::update_precedence(OpCluster& cluster, LogicalTime begin) {
+  cluster.first_reply = std::min(cluster.first_reply, now_);
+  for (OpCluster& other : clusters_) {
+    if (&other == &cluster || other.first_reply >= begin) continue;
+    other.last_begin = std::min(other.last_begin, cluster.first_reply);
   }
 }
 
-void ReadMapping::refused(OpId id, std::set<ReadMapping>& out) const {
-  if (!effective_.contains(id)) out.insert(closed(*this, id));
+void ReadMapping::reject(OpId id, std::set<ReadMapping>& out) const {
+  if (!effective_.contains(id)) out.insert(retire(*this, id));
 }
 
-void ReadMapping::add_acceptable(std::set<Held>& out) const {
+void ReadMapping::add_possible_values(std::set<RegisterValue>& out) const {
   if (!removes_.empty()) out.insert(std::nullopt);
-  for (const Cluster& each : clusters_) {
+  for (const OpCluster& each : clusters_) {
     if (each.last_begin == kNever) out.insert(each.removed == kNever ? each.value : std::nullopt);
   }
 }
 
 // Removes an operation that is no longer pending. The constraints that it imposed remain.
-ReadMapping ReadMapping::closed(ReadMapping mapping, OpId id) {
+ReadMapping ReadMapping::retire(ReadMapping mapping, OpId id) {
   mapping.effective_.erase(id);
   mapping.reads_.erase(id);
   mapping.removes_.erase(id);
-  std::erase_if(mapping.clusters_, [&](const Cluster& each) { return each.writer == id; });
-  mapping.forget_unreadable();
+  std::erase_if(mapping.clusters_, [&](const OpCluster& each) { return each.writer == id; });
+  mapping.prune_unobservable();
   mapping.renumber();
   return mapping;
 }
 
 // Drops the clusters and values that can no longer be observed. Their constraints on other clusters
 // were already applied by join().
-void ReadMapping::forget_unreadable() {
-  Moment first_read = kNever;
+void ReadMapping::prune_unobservable() {
+  LogicalTime first_read = kNever;
   for (const auto& [id, began] : reads_) first_read = std::min(first_read, began);
-  Moment first = first_read;
+  LogicalTime first = first_read;
   for (const auto& [id, began] : removes_) first = std::min(first, began);
-  std::erase_if(clusters_, [&](const Cluster& each) { return each.last_begin < first; });
-  for (Cluster& each : clusters_) {
+  std::erase_if(clusters_, [&](const OpCluster& each) { return each.last_begin < first; });
+  for (OpCluster& each : clusters_) {
     if (each.removed >= first_read) continue;
     each.value.reset();
     each.removed = kNever;
@@ -154,37 +154,37 @@ void ReadMapping::forget_unreadable() {
 // Canonicalizes logical times to the smallest numbers that preserve the order between replies and
 // invocations, so that equivalent histories compare equal.
 void ReadMapping::renumber() {
-  const auto each_begin = [&](const auto& visit) {
-    for (auto* open : {&reads_, &removes_}) {
-      for (auto& [id, began] : *open) visit(began);
+  const auto for_each_begin = [&](const auto& visit) {
+    for (auto* pending : {&reads_, &removes_}) {
+      for (auto& [id, began] : *pending) visit(began);
     }
-    for (Cluster& each : clusters_) {
-      if (each.writer != kNobody) visit(each.writer_began);
+    for (OpCluster& each : clusters_) {
+      if (each.writer != kNoOpId) visit(each.writer_began);
     }
   };
-  const auto each_answer = [&](const auto& visit) {
-    for (Cluster& each : clusters_) {
-      for (Moment* answer : {&each.first_answer, &each.last_begin, &each.removed}) {
-        if (*answer != kNever) visit(*answer);
+  const auto for_each_reply = [&](const auto& visit) {
+    for (OpCluster& each : clusters_) {
+      for (LogicalTime* reply : {&each.first_reply, &each.last_begin, &each.removed}) {
+        if (*reply != kNever) visit(*reply);
       }
     }
   };
-  const auto number_before = [](const std::set<Moment>& all, int than) {
-    return static_cast<Moment>(
-        std::count_if(all.begin(), all.end(), [&](Moment each) { return each < than; }));
+  const auto count_below = [](const std::set<LogicalTime>& times, int limit) {
+    return static_cast<LogicalTime>(
+        std::count_if(times.begin(), times.end(), [&](LogicalTime each) { return each < limit; }));
   };
-  std::set<Moment> begins;
-  std::set<Moment> answers;
-  each_begin([&](Moment& begin) { begins.insert(begin); });
+  std::set<LogicalTime> begins;
+  std::set<LogicalTime> replies;
+  for_each_begin([&](LogicalTime& begin) { begins.insert(begin); });
   // Merge the times of adjacent replies, then those of adjacent invocations.
-  each_answer([&](Moment& answer) {
-    answer = number_before(begins, answer + 1);
-    answers.insert(answer);
+  for_each_reply([&](LogicalTime& reply) {
+    reply = count_below(begins, reply + 1);
+    replies.insert(reply);
   });
-  each_begin(
-      [&](Moment& begin) { begin = number_before(answers, number_before(begins, begin) + 1); });
-  each_answer([&](Moment& answer) { answer = number_before(answers, answer); });
-  now_ = static_cast<Moment>(answers.size());
+  for_each_begin(
+      [&](LogicalTime& begin) { begin = count_below(replies, count_below(begins, begin) + 1); });
+  for_each_reply([&](LogicalTime& reply) { reply = count_below(replies, reply); });
+  now_ = static_cast<LogicalTime>(replies.size());
   std::sort(clusters_.begin(), clusters_.end());
 }
 

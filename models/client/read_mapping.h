@@ -19,7 +19,7 @@
 namespace slotlab::client {
 
 // The value of a key, or nullopt if the key does not exist.
-using Held = std::optional<std::string>;
+using RegisterValue = std::optional<std::string>;
 
 enum class OpKind : std::uint8_t { read, write, remove };
 
@@ -32,41 +32,41 @@ struct Op {
 
 // Identifies a pending operation among those on the same key.
 using OpId = std::uint16_t;
-inline constexpr OpId kNobody = 65535;
+inline constexpr OpId kNoOpId = 65535;
 
 // Only the comparison `reply < begin` is meaningful: it is true if the reply came first.
-using Moment = std::uint16_t;
-inline constexpr Moment kNever = 65535;
+using LogicalTime = std::uint16_t;
+inline constexpr LogicalTime kNever = 65535;
 
-struct Cluster {
-  Held value;
-  OpId writer = kNobody;  // Set while the write is pending and unobserved.
-  Moment writer_began = 0;  // 0 if there is no writer.
-  Moment first_answer = kNever;
-  Moment last_begin = kNever;  // Operations that begin later cannot join.
+struct OpCluster {
+  RegisterValue value;
+  OpId writer = kNoOpId;  // Set while the write is pending and unobserved.
+  LogicalTime writer_began = 0;  // 0 if there is no writer.
+  LogicalTime first_reply = kNever;
+  LogicalTime last_begin = kNever;  // Operations that begin later cannot join.
   // Time of the first reply that implies deletion. Reads that begin later cannot return the value.
-  Moment removed = kNever;
+  LogicalTime removed = kNever;
   auto members() const {
-    return std::tie(value, writer, writer_began, first_answer, last_begin, removed);
+    return std::tie(value, writer, writer_began, first_reply, last_begin, removed);
   }
-  auto operator<=>(const Cluster&) const = default;
+  auto operator<=>(const OpCluster&) const = default;
 };
 
 class ReadMapping {
  public:
   // Starts with no pending operations and a key that holds one of the given values.
-  explicit ReadMapping(const std::set<Held>& held);
+  explicit ReadMapping(const std::set<RegisterValue>& values);
 
   void begin(OpId id, const Op& op);
   // Adds one mapping to `out` for each way to explain the reply, and none if it is inconsistent. If
   // there are more than `max_mappings` ways, the reply is left unmapped, which over-approximates
   // the valid histories.
-  void answered(OpId id, const Op& op, const Held& seen, std::size_t most,
+  void complete(OpId id, const Op& op, const RegisterValue& observed, std::size_t max_mappings,
                 std::set<ReadMapping>& out) const;
   // Adds the mapping without the operation to `out`, unless its effect has been observed.
-  void refused(OpId id, std::set<ReadMapping>& out) const;
+  void reject(OpId id, std::set<ReadMapping>& out) const;
   // Adds the values that the key may hold now to `out`.
-  void add_acceptable(std::set<Held>& out) const;
+  void add_possible_values(std::set<RegisterValue>& out) const;
 
   auto members() const { return std::tie(clusters_, reads_, removes_, effective_, now_); }
   auto operator<=>(const ReadMapping&) const = default;
@@ -75,24 +75,24 @@ class ReadMapping {
   // A candidate assignment of a completed operation to a cluster.
   struct Join {
     std::size_t cluster = 0;
-    Moment begin = 0;
+    LogicalTime begin = 0;
     bool removes = false;  // The reply implies that the value was deleted.
-    OpId remover = kNobody;  // Another pending operation that deleted it, if any.
+    OpId remover = kNoOpId;  // Another pending operation that deleted it, if any.
   };
 
-  std::vector<Join> joins(OpId id, const Op& op, const Held& seen) const;
-  bool demands_nothing(const Join& how) const;
-  void join(const Join& how);
-  void come_after(Cluster& cluster, Moment begin);
-  static ReadMapping closed(ReadMapping mapping, OpId id);
-  void forget_unreadable();
+  std::vector<Join> find_joins(OpId id, const Op& op, const RegisterValue& observed) const;
+  bool is_unconstrained(const Join& candidate) const;
+  void join(const Join& candidate);
+  void update_precedence(OpCluster& cluster, LogicalTime begin);
+  static ReadMapping retire(ReadMapping mapping, OpId id);
+  void prune_unobservable();
   void renumber();
 
-  std::vector<Cluster> clusters_;  // Sorted.
-  std::map<OpId, Moment> reads_;  // Start times of pending reads.
-  std::map<OpId, Moment> removes_;  // Start times of pending removes not yet in a cluster.
+  std::vector<OpCluster> clusters_;  // Sorted.
+  std::map<OpId, LogicalTime> reads_;  // Start times of pending reads.
+  std::map<OpId, LogicalTime> removes_;  // Start times of pending removes not yet in a cluster.
   std::set<OpId> effective_;  // Pending writes and removes that have been observed.
-  Moment now_ = 1;
+  LogicalTime now_ = 1;
 };
 
 }  // namespace slotlab::client

@@ -19,9 +19,9 @@ struct Group {
 };
 
 // Identifies a group by its node, or by its slot if the slot is unmapped.
-using Label = std::pair<std::optional<std::string>, protocol::Slot>;
+using GroupKey = std::pair<std::optional<std::string>, protocol::Slot>;
 
-Label label_of(protocol::Slot slot, const SlotMap& map) {
+GroupKey make_group_key(protocol::Slot slot, const SlotMap& map) {
   const auto at = map.find(slot);
   if (at == map.end()) return {std::nullopt, slot};
   return {at->second, 0};
@@ -30,15 +30,15 @@ Label label_of(protocol::Slot slot, const SlotMap& map) {
 }  // namespace
 
 std::vector<Keys> split_by_node(const Keys& keys, const SlotMap& map) {
-  std::map<Label, Group> groups;
+  std::map<GroupKey, Group> groups;
   for (const std::string& key : keys) {
     const protocol::Slot slot = protocol::key_slot(key);
-    Group& group = groups.try_emplace(label_of(slot, map), Group{slot, {}}).first->second;
+    Group& group = groups.try_emplace(make_group_key(slot, map), Group{slot, {}}).first->second;
     group.smallest = std::min(group.smallest, slot);
     group.keys.push_back(key);
   }
   std::vector<Group> ordered;
-  for (auto& [label, group] : groups) ordered.push_back(std::move(group));
+  for (auto& [group_key, group] : groups) ordered.push_back(std::move(group));
   // Groups have disjoint slots, so there are no ties.
   std::sort(ordered.begin(), ordered.end(),
             [](const Group& a, const Group& b) { return a.smallest < b.smallest; });

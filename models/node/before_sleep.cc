@@ -15,12 +15,12 @@ namespace {
 
 using protocol::Rule;
 
-bool any(const Todo& todo) {
+bool has_work(const Todo& todo) {
   return todo.save || todo.update_state || todo.broadcast || todo.handle_failover ||
-         todo.handle_manual_failover || todo.settle_jobs || !todo.end_jobs.empty();
+         todo.handle_manual_failover || todo.reconcile_jobs || !todo.cancel_jobs_reason.empty();
 }
 
-void run(Context& context, const Todo& todo) {
+void run_failover_work(Context& context, const Todo& todo) {
   if (todo.handle_manual_failover) {
     manual_failover_step(context);
     election_step(context);
@@ -30,8 +30,8 @@ void run(Context& context, const Todo& todo) {
 }
 
 // Redis 3.0 reads each flag just before the corresponding work and clears all flags at the end.
-void finish_live(Context& context) {
-  run(context, context.todo);
+void before_sleep_single_pass(Context& context) {
+  run_failover_work(context, context.todo);
   if (context.todo.update_state) update_state(context);
   if (context.todo.save) save_config(context, context.todo.fsync);
   context.todo = {};
@@ -39,18 +39,18 @@ void finish_live(Context& context) {
 
 }  // namespace
 
-void finish(Context& context) {
+void before_sleep(Context& context) {
   if (context.rule(Rule::todo_read_live)) {
-    finish_live(context);
+    before_sleep_single_pass(context);
     return;
   }
   // Flags set during a pass are handled by the next pass. Each election action runs only once; the
   // bound is needed for a manual failover, which requests a retry on every pass.
-  constexpr int kPasses = 8;
-  for (int pass = 0; pass < kPasses && any(context.todo); ++pass) {
+  constexpr int kMaxPasses = 8;
+  for (int pass = 0; pass < kMaxPasses && has_work(context.todo); ++pass) {
     const Todo todo = std::exchange(context.todo, Todo{});
-    run(context, todo);
-    if (todo.settle_jobs || !todo.end_jobs.empty()) settle_jobs(context, todo);
+    run_failover_work(context, todo);
+    if (todo.reconcile_jobs || !todo.cancel_jobs_reason.empty()) reconcile_jobs(context, todo);
     if (todo.update_state) update_state(context);
     if (todo.save) save_config(context, todo.fsync);
     if (todo.broadcast) broadcast_pong(context);

@@ -10,6 +10,6 @@ namespace slotlab::node {
 // Runs the work in context.todo: manual failover, election, job reconciliation, cluster state
 // update, save and broadcast. Repeats while that work sets further flags.
 // SOURCE: Redis 7.0.15, clusterBeforeSleep in src/cluster.c.
-void finish(Context& context);
+void before_sleep(Context& context);
 
 }  // namespace slotlab::node

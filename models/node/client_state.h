@@ -16,15 +16,15 @@
 
 namespace slotlab::node {
 
-using Words = std::vector<std::string>;  // the command name, then its arguments
+using Args = std::vector<std::string>;  // the command name, then its arguments
 using protocol::Reply;
 
 // Identifies the connection that sent a command.
 struct Caller {
   sim::ActorId actor = sim::kNoActor;
   std::uint32_t connection = 0;
-  bool node = false;  // a MIGRATE source; the reply uses a link instead of the same event
-  auto members() const { return std::tie(actor, connection, node); }
+  bool is_node = false;  // a MIGRATE source; the reply uses a link instead of the same event
+  auto members() const { return std::tie(actor, connection, is_node); }
   auto operator<=>(const Caller&) const = default;
 };
 
@@ -45,7 +45,7 @@ struct Connection {
   bool in_multi = false;
   bool dirty_exec = false;  // a command was rejected while queueing
   bool dirty_cas = false;   // a watched key was changed
-  std::vector<Words> queue;
+  std::vector<Args> queue;
   std::set<std::string> watched;
   std::uint8_t protocol = 2;  // RESP version, 2 or 3
   std::string name;  // set by CLIENT SETNAME
@@ -57,11 +57,11 @@ struct Connection {
   bool operator==(const Connection&) const = default;
 };
 
-struct Stored {
+struct StoredValue {
   std::string value;
   std::uint64_t ttl_ms = 0;  // 0: no expiry
   auto members() const { return std::tie(value, ttl_ms); }
-  bool operator==(const Stored&) const = default;
+  bool operator==(const StoredValue&) const = default;
 };
 
 // A MIGRATE in progress. The node is blocked until it ends.
@@ -76,34 +76,34 @@ struct Migration {
   sim::ActorId target = sim::kNoActor;  // kNoActor: no node has that address
   protocol::SlotClass slot = 0;
   std::vector<std::string> keys;  // awaiting a reply, in order; may contain duplicates
-  std::vector<Words> greeting;    // AUTH and SELECT, sent before the keys
-  std::uint8_t greeted = 0;  // number of preamble replies received
-  bool keyed = false;  // the command uses the KEYS option
+  std::vector<Args> preamble;    // AUTH and SELECT, sent before the keys
+  std::uint8_t preamble_replies = 0;  // number of preamble replies received
+  bool has_keys_option = false;  // the command uses the KEYS option
   bool copy = false;
   bool replace = false;
   bool retried = false;  // all commands were resent after a connection reset
-  bool line_read = false;  // at least one RESTORE-ASKING reply was read
-  bool greeting_failed = false;
+  bool key_reply_received = false;  // at least one RESTORE-ASKING reply was read
+  bool preamble_failed = false;
   std::uint64_t timeout_ms = 0;
   std::string error;  // first error reply from the target
   // Keys that were acknowledged and deleted, but not yet propagated to the replicas or the AOF.
-  std::map<std::string, Stored> gone;
+  std::map<std::string, StoredValue> deleted_keys;
   // The enclosing transaction, if any.
   bool in_exec = false;
-  std::vector<Words> rest;  // queued after the MIGRATE
+  std::vector<Args> remaining_commands;  // queued after the MIGRATE
   std::vector<Reply> replies;  // replies to the commands before the MIGRATE
   auto members() const {
-    return std::tie(caller, phase, address, target, slot, keys, greeting, greeted, keyed, copy,
-                    replace, retried, line_read, greeting_failed, timeout_ms, error, gone, in_exec,
-                    rest, replies);
+    return std::tie(caller, phase, address, target, slot, keys, preamble, preamble_replies, has_keys_option, copy,
+                    replace, retried, key_reply_received, preamble_failed, timeout_ms, error, deleted_keys, in_exec,
+                    remaining_commands, replies);
   }
   bool operator==(const Migration&) const = default;
 };
 
 struct WaitingCommand {
   Caller caller;
-  Words words;
-  auto members() const { return std::tie(caller, words); }
+  Args args;
+  auto members() const { return std::tie(caller, args); }
   bool operator==(const WaitingCommand&) const = default;
 };
 
@@ -111,8 +111,8 @@ struct WaitingCommand {
 // timed driver, and at any point in the exhaustive search.
 struct Expiry {
   std::uint64_t ttl_ms = 0;
-  bool passed = false;  // logically expired, not yet deleted
-  auto members() const { return std::tie(ttl_ms, passed); }
+  bool expired = false;  // logically expired, not yet deleted
+  auto members() const { return std::tie(ttl_ms, expired); }
   bool operator==(const Expiry&) const = default;
 };
 

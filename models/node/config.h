@@ -21,7 +21,7 @@ enum class Heartbeats : std::uint8_t {
 };
 
 // The side that initiates atomic slot migration, or `none` if the run does not use it.
-enum class Migrations : std::uint8_t {
+enum class AtomicMigration : std::uint8_t {
   none,
   by_source,  // Valkey 9
   by_target,  // Redis 8
@@ -33,9 +33,9 @@ struct NodeSettings {
   protocol::SlotClasses slots;
   Heartbeats heartbeats = Heartbeats::merged;
   // Clients may write, so the length of a master's pause in a manual failover matters.
-  bool writers = true;
+  bool has_writers = true;
   // Some nodes do not know each other, so merged heartbeats must gossip about all nodes.
-  bool newcomers = false;
+  bool partial_membership = false;
   std::uint8_t streams = 1;             // 1 or 2 FIFO streams per ordered pair of nodes
   bool failure_detection = false;  // enables PFAIL, FAIL and automatic elections
   bool timed_guards = false;  // model checks that compare clocks (timed driver)
@@ -51,17 +51,17 @@ struct NodeSettings {
   bool data_links = false;       // MIGRATE can connect to other nodes
   // The step budget charged when a MIGRATE to a reachable target times out. sim::kNoBudget disables
   // such timeouts.
-  std::uint8_t slow_target_budget = sim::kNoBudget;
+  std::uint8_t migrate_timeout_budget = sim::kNoBudget;
 
-  Migrations migrations = Migrations::none;
-  bool lists_migrations = false;  // set if the run queries the migration status
-  sim::Duration writers_wait = sim::seconds(10);  // during slot handoff
+  AtomicMigration migrations = AtomicMigration::none;
+  bool keep_finished_jobs = false;  // set if the run queries the migration status
+  sim::Duration write_pause_timeout = sim::seconds(10);  // during slot handoff
   sim::Duration replication_timeout = sim::seconds(60);  // repl-timeout
 
   // A master must stay paused for as long as its replica attempts a manual failover. Without
   // clocks, the replica sets force_ack in every header during the attempt, and the master resumes
   // writes on the first header without it.
-  bool replica_tells_its_end() const { return writers && !timed_guards; }
+  bool replica_signals_failover_end() const { return has_writers && !timed_guards; }
 };
 using Settings = std::shared_ptr<const NodeSettings>;
 

@@ -22,10 +22,10 @@ struct Todo {
   bool handle_failover = false;
   bool handle_manual_failover = false;
   // Atomic slot migration:
-  bool settle_jobs = false;  // slot ownership or the node's role changed
+  bool reconcile_jobs = false;  // slot ownership or the node's role changed
   bool demoted = false;  // the node changed from master to replica
   bool left_shard = false;  // the node's new master is in another shard
-  std::string end_jobs = {};  // if not empty, all jobs are cancelled
+  std::string cancel_jobs_reason = {};  // if not empty, all jobs are cancelled
 };
 
 struct Context {
@@ -36,10 +36,10 @@ struct Context {
   Caller caller = {};  // sender of the current command
   bool in_exec = false;  // the current command is part of a transaction
   bool reply_later = false;  // set by a command that replies in a later event
-  std::optional<Reply> migrated = {};  // set when a MIGRATE ends in this event
+  std::optional<Reply> migrate_reply = {};  // set when a MIGRATE ends in this event
 
-  Durable& config() { return state.config; }
-  Volatile& memory() { return state.memory; }
+  DurableState& config() { return state.config; }
+  VolatileState& memory() { return state.memory; }
   NodeId me() const { return state.config.me; }
   NodeRecord& my_record() { return state.config.nodes.at(state.config.me); }
   NodeRecord* find(NodeId id) {
@@ -47,7 +47,7 @@ struct Context {
     return at == state.config.nodes.end() ? nullptr : &at->second;
   }
   // Call after a change that may invalidate migration jobs.
-  void look_at_jobs() { todo.settle_jobs |= !state.jobs.list.empty(); }
+  void schedule_job_reconciliation() { todo.reconcile_jobs |= !state.jobs.list.empty(); }
   bool rule(protocol::Rule r) const { return settings.dialect.has(r); }
   sim::ActorId actor_of(NodeId id) const { return settings.directory[id].actor; }
   std::size_t slot_classes() const { return settings.slots.count(); }

@@ -15,13 +15,13 @@ namespace slotlab::node {
 
 using EnabledSteps = std::vector<sim::EnabledStep>;
 
-struct StepRow {
+struct TimerHandler {
   StepKind kind;
   // Appends the enabled steps of this kind in a fixed order, for example one per peer or key. A
   // timer that would have no effect is not enabled.
-  void (*offer)(const NodeState&, const NodeSettings&, EnabledSteps&);
+  void (*append_enabled)(const NodeState&, const NodeSettings&, EnabledSteps&);
   // Executes an enabled step. The caller runs before_sleep() afterwards.
-  void (*take)(Context&, sim::StepCode);
+  void (*fire)(Context&, sim::StepCode);
   // Returns the event label, such as "suspects B". Labels must be unique within a state.
   std::string (*text)(const NodeState&, const NodeSettings&, sim::StepCode);
   bool while_busy = false;  // true: enabled only during MIGRATE; false: only outside it
@@ -33,7 +33,7 @@ struct Sender {
   std::uint8_t stream = 0;
 };
 
-struct MessageRow {
+struct MessageHandler {
   const std::type_info* type;
   void (*receive)(Context&, Sender, const sim::Message&);
   std::string (*text)(const NodeSettings&, const sim::Message&);
@@ -42,15 +42,15 @@ struct MessageRow {
 // Creates the handler for message type M. The formatter is found by argument-dependent lookup and
 // receives the directory and slot classes if it accepts them.
 template <class M, void (*kReceive)(Context&, Sender, const M&)>
-MessageRow message_row() {
+MessageHandler make_message_handler() {
   return {.type = &typeid(M),
           .receive =
               [](Context& context, Sender from, const sim::Message& message) {
                 kReceive(context, from, static_cast<const M&>(message));
               },
           .text =
-              [](const NodeSettings& settings, const sim::Message& any) {
-                const M& message = static_cast<const M&>(any);
+              [](const NodeSettings& settings, const sim::Message& base) {
+                const M& message = static_cast<const M&>(base);
                 if constexpr (requires { text(message, settings.directory, settings.slots); }) {
                   return text(message, settings.directory, settings.slots);
                 } else if constexpr (requires { text(message, settings.directory); }) {
@@ -63,11 +63,11 @@ MessageRow message_row() {
 
 // A command or subcommand. Subcommands are named as in the server's table: "cluster|nodes".
 // SOURCE: Redis 7.0.15, src/commands/*.json; 3.0.7, redisCommandTable in src/redis.c.
-struct CommandRow {
+struct CommandSpec {
   // The meaning of the arguments from `first` to `last` with stride `step`. A negative `last`
   // counts from the end.
-  enum class Names : std::uint8_t {
-    nothing,
+  enum class ArgKind : std::uint8_t {
+    none,
     keys,
     slots,
     ranges,  // slot ranges, two arguments each
@@ -82,31 +82,31 @@ struct CommandRow {
   // w: write, r: readonly, a: asking, c: Pub/Sub, p: sharded Pub/Sub, m: not queued by MULTI, s:
   // allowed for RESP2 subscribers, o: has subcommands, ?: recognized but not modelled.
   std::string_view flags = {};
-  Reply (*run)(Context&, const Words&) = nullptr;
-  Names names = Names::nothing;
+  Reply (*run)(Context&, const Args&) = nullptr;
+  ArgKind arg_kind = ArgKind::none;
   int first = 0, last = 0, step = 1;
   // Maximum argument count, or 0 for none. The server checks it in the subcommand, not the table.
-  int most = 0;
+  int max_args = 0;
   protocol::Release since = protocol::Release::redis_3_0;
 
   bool has(char flag) const { return flags.find(flag) != std::string_view::npos; }
 };
 
-constexpr CommandRow naming(CommandRow row, CommandRow::Names what, int first, int last,
+constexpr CommandSpec with_args(CommandSpec spec, CommandSpec::ArgKind kind, int first, int last,
                             int step = 1) {
-  row.names = what;
-  row.first = first;
-  row.last = last;
-  row.step = step;
-  return row;
+  spec.arg_kind = kind;
+  spec.first = first;
+  spec.last = last;
+  spec.step = step;
+  return spec;
 }
-constexpr CommandRow one_key(CommandRow row) { return naming(row, CommandRow::Names::keys, 1, 1); }
-constexpr CommandRow many_keys(CommandRow row, int last = -1, int step = 1) {
-  return naming(row, CommandRow::Names::keys, 1, last, step);
+constexpr CommandSpec one_key(CommandSpec spec) { return with_args(spec, CommandSpec::ArgKind::keys, 1, 1); }
+constexpr CommandSpec many_keys(CommandSpec spec, int last = -1, int step = 1) {
+  return with_args(spec, CommandSpec::ArgKind::keys, 1, last, step);
 }
-constexpr CommandRow since(protocol::Release release, CommandRow row) {
-  row.since = release;
-  return row;
+constexpr CommandSpec since(protocol::Release release, CommandSpec spec) {
+  spec.since = release;
+  return spec;
 }
 
 }  // namespace slotlab::node

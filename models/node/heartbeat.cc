@@ -21,7 +21,7 @@ bool has_gossip(PacketType type) {
 }
 
 // Returns 0 unless the receiver uses the offset, because each distinct value adds states.
-std::uint64_t told_offset(const Context& context, bool paused) {
+std::uint64_t advertised_offset(const Context& context, bool paused) {
   if (!paused && !context.settings.timed_guards) return 0;
   return context.state.memory.offset;
 }
@@ -30,21 +30,21 @@ Header build_header(const Context& context, PacketType type) {
   const NodeState& state = context.state;
   const NodeRecord& mine = state.config.nodes.at(state.config.me);
   const auto master = state.config.nodes.find(mine.master);
-  const bool speaks_for_master = mine.replica && master != state.config.nodes.end();
-  const NodeId claimant = speaks_for_master ? mine.master : state.config.me;
+  const bool advertises_master = mine.replica && master != state.config.nodes.end();
+  const NodeId claimant = advertises_master ? mine.master : state.config.me;
   Header header;
   header.type = type;
   header.sender = state.config.me;
   header.current_epoch = state.config.current_epoch;
-  header.config_epoch = speaks_for_master ? master->second.config_epoch : mine.config_epoch;
+  header.config_epoch = advertises_master ? master->second.config_epoch : mine.config_epoch;
   header.slots = state.config.owner.slots_of(claimant);
-  header.master_of = mine.replica ? mine.master : kNoNode;
+  header.replica_of = mine.replica ? mine.master : kNoNode;
   header.replica = mine.replica;
   header.no_failover = mine.no_failover;
   header.paused = !mine.replica && state.memory.manual.running;
   header.force_ack = state.memory.manual.running && mine.replica &&
-                     (type == PacketType::auth_request || context.settings.replica_tells_its_end());
-  header.offset = told_offset(context, header.paused);
+                     (type == PacketType::auth_request || context.settings.replica_signals_failover_end());
+  header.offset = advertised_offset(context, header.paused);
   return header;
 }
 
@@ -57,11 +57,11 @@ GossipEntry gossip_entry(NodeId id, const NodeRecord& record) {
 }
 
 // Adds up to `wanted` nodes that follow `from` in the node table, wrapping around at the end.
-void choose_behind(NodeId from, std::size_t wanted, const Context& context, NodeId to,
+void choose_successors(NodeId from, std::size_t wanted, const Context& context, NodeId to,
                    NodeSet& chosen) {
   const auto& nodes = context.state.config.nodes;
   auto at = nodes.upper_bound(from);
-  for (std::size_t seen = 0; seen < nodes.size() && wanted > 0; ++seen) {
+  for (std::size_t visited = 0; visited < nodes.size() && wanted > 0; ++visited) {
     if (at == nodes.end()) at = nodes.begin();
     const auto& [id, record] = *at++;
     if (id == context.state.config.me || id == to || record.handshake || record.no_addr) continue;
@@ -78,17 +78,17 @@ std::vector<GossipEntry> build_gossip(const Context& context, NodeId to) {
   const auto& nodes = context.state.config.nodes;
   const bool merged = context.settings.heartbeats == Heartbeats::merged;
   std::vector<GossipEntry> gossip;
-  if (merged && !context.settings.failure_detection && !context.settings.newcomers) return gossip;
+  if (merged && !context.settings.failure_detection && !context.settings.partial_membership) return gossip;
   NodeSet chosen;
   for (const auto& [id, record] : nodes) {
     if (record.pfail || record.fail) chosen.insert(id);
   }
-  if (merged && context.settings.newcomers) {
-    choose_behind(context.state.config.me, nodes.size(), context, to, chosen);
+  if (merged && context.settings.partial_membership) {
+    choose_successors(context.state.config.me, nodes.size(), context, to, chosen);
   } else if (!merged) {
     const std::size_t wanted = std::max<std::size_t>(3, nodes.size() / 10);
-    choose_behind(context.state.config.me, wanted - 1, context, to, chosen);
-    choose_behind(to, 1, context, to, chosen);
+    choose_successors(context.state.config.me, wanted - 1, context, to, chosen);
+    choose_successors(to, 1, context, to, chosen);
   }
   chosen.erase(context.state.config.me);
   chosen.erase(to);
@@ -100,9 +100,9 @@ std::vector<GossipEntry> build_gossip(const Context& context, NodeId to) {
   return gossip;
 }
 
-void address(const Context& context, Packet& packet, NodeId to) {
+void set_receiver_fields(const Context& context, Packet& packet, NodeId to) {
   packet.gossip = build_gossip(context, to);
-  if (context.rule(Rule::stranger_meets)) packet.subject = to;
+  if (context.rule(Rule::meet_without_inbound_link)) packet.subject = to;
 }
 
 }  // namespace
@@ -111,8 +111,8 @@ Packet build_packet(const Context& context, PacketType type, NodeId to) {
   Packet packet;
   packet.header = build_header(context, type);
   if (!has_gossip(type)) return packet;
-  address(context, packet, to);
-  const Durable& config = context.state.config;
+  set_receiver_fields(context, packet, to);
+  const DurableState& config = context.state.config;
   if (context.rule(Rule::shard_ids)) packet.shard = config.nodes.at(config.me).shard;
   if (context.rule(Rule::forget_gossiped)) {
     packet.forgotten.assign(context.state.memory.blacklist.begin(),
@@ -135,7 +135,7 @@ void send_packet(Context& context, NodeId to, Packet packet, std::uint8_t stream
                        std::make_shared<const Packet>(std::move(packet)));
 }
 
-void answer_packet(Context& context, sim::ActorId to, Packet packet) {
+void send_reply_packet(Context& context, sim::ActorId to, Packet packet) {
   const std::uint8_t stream =
       context.settings.streams == 1 ? protocol::kOutbound : protocol::kReplies;
   context.effects.send(to, stream, std::make_shared<const Packet>(std::move(packet)));
@@ -163,7 +163,7 @@ void broadcast_pong(Context& context) {
   Packet pong = build_packet(context, pong_type(context));
   for (const auto& [id, record] : context.config().nodes) {
     if (id == context.me() || record.handshake || record.no_addr) continue;
-    address(context, pong, id);
+    set_receiver_fields(context, pong, id);
     send_packet(context, id, pong);
   }
 }

@@ -21,7 +21,7 @@ bool has_link(const NodeState& state, NodeId to);
 void send_packet(Context& context, NodeId to, protocol::Packet packet,
                  std::uint8_t stream = protocol::kOutbound);
 // Sends a reply to an actor whose node may be unknown, such as the sender of a MEET.
-void answer_packet(Context& context, sim::ActorId to, protocol::Packet packet);
+void send_reply_packet(Context& context, sim::ActorId to, protocol::Packet packet);
 
 // Sends `packet` to every connected peer that has completed its handshake.
 void broadcast_packet(Context& context, const protocol::Packet& packet);

@@ -20,15 +20,15 @@ bool is_peer(const NodeState& state, NodeId id, const NodeRecord& record) {
 
 // A server pings one random peer per second, and any peer that has been silent for half the node
 // timeout. The model combines both rules into one timer per peer.
-void offer_pings(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
+void enable_pings(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
   if (settings.heartbeats != Heartbeats::ping_pong) return;
-  const sim::Duration turn = sim::seconds(state.config.nodes.size());
+  const sim::Duration round_time = sim::seconds(state.config.nodes.size());
   const sim::Duration half{settings.node_timeout.us / 2};
-  const sim::Duration period = std::min(turn, half);
+  const sim::Duration period = std::min(round_time, half);
   for (const auto& [peer, record] : state.config.nodes) {
     if (!is_peer(state, peer, record)) continue;
     sim::EnabledStep ping{.code = make_step(StepKind::ping, peer),
-                          .guard = sim::Guard::room,
+                          .guard = sim::Guard::can_send,
                           .peer = settings.directory[peer].actor,
                           .stream = protocol::kOutbound,
                           .delay_min = sim::Duration{period.us / 10 * 9},
@@ -41,13 +41,13 @@ void offer_pings(const NodeState& state, const NodeSettings& settings, EnabledSt
   }
 }
 
-void offer_heartbeats(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
+void enable_heartbeats(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
   if (settings.heartbeats == Heartbeats::ping_pong) return;
   for (const auto& [peer, record] : state.config.nodes) {
     if (!is_peer(state, peer, record)) continue;
     for (std::uint8_t stream = 0; stream < settings.streams; ++stream) {
       out.push_back({.code = make_step(StepKind::heartbeat, peer, stream),
-                     .guard = sim::Guard::room,
+                     .guard = sim::Guard::can_send,
                      .peer = settings.directory[peer].actor,
                      .stream = stream,
                      .delay_min = sim::milliseconds(500),
@@ -59,17 +59,17 @@ void offer_heartbeats(const NodeState& state, const NodeSettings& settings, Enab
 // Sends MEET instead of the heartbeat until the peer completes the handshake.
 void send_heartbeat(Context& context, sim::StepCode code) {
   const NodeId peer = step_node(code);
-  const bool greets = context.find(peer)->handshake;
+  const bool in_handshake = context.find(peer)->handshake;
   if (!has_link(context.state, peer)) {
-    change_peer_memory(context, peer, [](PeerMemory& memory) { memory.no_link = false; });
+    update_peer_state(context, peer, [](PeerState& memory) { memory.no_link = false; });
   }
-  const PacketType usual =
+  const PacketType default_type =
       step_kind(code) == StepKind::ping ? PacketType::ping : PacketType::heartbeat;
-  const PacketType type = greets ? PacketType::meet : usual;
+  const PacketType type = in_handshake ? PacketType::meet : default_type;
   send_packet(context, peer, build_packet(context, type, peer), step_b(code));
 }
 
-std::string heartbeat_text(const NodeState&, const NodeSettings& settings, sim::StepCode code) {
+std::string format_heartbeat_step(const NodeState&, const NodeSettings& settings, sim::StepCode code) {
   return fmt::format("{} to {}{}", step_kind(code) == StepKind::ping ? "PING" : "heartbeat",
                      settings.directory[step_node(code)].name,
                      step_b(code) == protocol::kOutbound ? "" : " as a reply");
@@ -77,18 +77,18 @@ std::string heartbeat_text(const NodeState&, const NodeSettings& settings, sim::
 
 }  // namespace
 
-std::span<const StepRow> heartbeat_steps() {
-  static constexpr StepRow kRows[] = {
-      {StepKind::heartbeat, offer_heartbeats, send_heartbeat, heartbeat_text},
-      {StepKind::ping, offer_pings, send_heartbeat, heartbeat_text}};
-  return kRows;
+std::span<const TimerHandler> heartbeat_steps() {
+  static constexpr TimerHandler kHandlers[] = {
+      {StepKind::heartbeat, enable_heartbeats, send_heartbeat, format_heartbeat_step},
+      {StepKind::ping, enable_pings, send_heartbeat, format_heartbeat_step}};
+  return kHandlers;
 }
 
-void greet_all(Context& context) {
+void ping_all_peers(Context& context) {
   for (const auto& [id, record] : context.config().nodes) {
     if (!is_peer(context.state, id, record)) continue;
     protocol::Packet ping = build_packet(context, PacketType::ping, id);
-    ping.header.fresh = context.settings.timed_guards;
+    ping.header.first_after_start = context.settings.timed_guards;
     send_packet(context, id, std::move(ping));
   }
 }

@@ -7,11 +7,11 @@
 
 namespace slotlab::node {
 
-std::span<const StepRow> heartbeat_steps();
+std::span<const TimerHandler> heartbeat_steps();
 
 // Sends PING to every known peer. A server does this on its first cron tick, before its peers
 // detect that it has restarted.
 // SOURCE: Redis 7.0.15, clusterCron and clusterLinkConnectHandler in src/cluster.c.
-void greet_all(Context& context);
+void ping_all_peers(Context& context);
 
 }  // namespace slotlab::node

@@ -20,7 +20,7 @@ Epoch recorded_epoch(const NodeSettings& settings, NodeId me, NodeId id,
   return raised ? cluster.nodes.at(node.master).config_epoch : node.config_epoch;
 }
 
-NodeRecord record_of(const NodeSettings& settings, NodeId id, const InitialNode& node) {
+NodeRecord make_record(const NodeSettings& settings, NodeId id, const InitialNode& node) {
   NodeRecord record;
   record.replica = node.master != kNoNode;
   record.master = node.master;
@@ -40,7 +40,7 @@ void add_node(NodeState& state, const NodeSettings& settings, NodeId id,
               const InitialCluster& cluster) {
   const InitialNode& node = cluster.nodes.at(id);
   NodeRecord& record = state.config.nodes[id];
-  record = record_of(settings, id, node);
+  record = make_record(settings, id, node);
   record.config_epoch = recorded_epoch(settings, state.config.me, id, cluster);
   for (const SlotClass slot : node.owned) {
     SIM_ASSERT(slot < state.config.owner.size() && state.config.owner[slot] == kNoNode);
@@ -51,7 +51,7 @@ void add_node(NodeState& state, const NodeSettings& settings, NodeId id,
 
 // Applies the overrides. An unknown node is removed along with its slots and its replicas' links.
 void apply_view(NodeState& state, const InitialView& view) {
-  Durable& config = state.config;
+  DurableState& config = state.config;
   if (view.current_epoch) config.current_epoch = *view.current_epoch;
   if (view.last_vote_epoch) config.last_vote_epoch = *view.last_vote_epoch;
   for (const auto& [id, epoch] : view.config_epochs) config.nodes.at(id).config_epoch = epoch;
@@ -91,11 +91,11 @@ NodeState initial_state(const NodeSettings& settings, NodeId me, const InitialCl
   state.memory.replicating_from = mine.master;
   const auto view = cluster.views.find(me);
   if (view != cluster.views.end()) apply_view(state, view->second);
-  const ClusterVerdict verdict = judge_cluster(state, settings);
-  state.memory.size = verdict.size;
-  state.memory.state_ok = verdict.ok();
+  const ClusterHealth status = evaluate_cluster(state, settings);
+  state.memory.size = status.size;
+  state.memory.state_ok = status.ok();
   if (settings.can_crash) {
-    state.written = as_saved(state.config, settings);
+    state.written = to_saved_config(state.config, settings);
     state.synced = state.written;
   }
   return state;

@@ -11,7 +11,7 @@ namespace slotlab::node {
 namespace {
 
 // Collects facts and formats node and slot names.
-struct Writer {
+struct FactWriter {
   const NodeState& state;
   const NodeSettings& settings;
   std::vector<sim::Fact> facts = {};
@@ -22,61 +22,61 @@ struct Writer {
   std::string slot(std::size_t c) const {
     SlotSet one;
     one.add(static_cast<SlotClass>(c));
-    return protocol::slots_text(settings.slots, one);
+    return protocol::format_slots(settings.slots, one);
   }
   void label(std::string subject, std::string value) {
-    facts.push_back(sim::labelled(std::move(subject), std::move(value)));
+    facts.push_back(sim::make_labelled_fact(std::move(subject), std::move(value)));
   }
   void phrase(std::string subject, std::string value) {
-    facts.push_back(sim::phrase(std::move(subject), std::move(value)));
+    facts.push_back(sim::make_phrase_fact(std::move(subject), std::move(value)));
   }
-  void plain(std::string text) { facts.push_back(sim::plain(std::move(text))); }
+  void plain(std::string text) { facts.push_back(sim::make_flag_fact(std::move(text))); }
 };
 
-void write_myself(Writer& out) {
-  const Durable& config = out.state.config;
+void write_myself(FactWriter& out) {
+  const DurableState& config = out.state.config;
   const NodeRecord& mine = config.nodes.at(config.me);
   out.label("role", mine.replica ? "replica of " + out.name(mine.master) : "master");
   const std::string epoch = std::to_string(mine.config_epoch);
   out.facts.push_back({.subject = "config epoch of " + out.name(config.me),
                        .value = epoch,
                        .text = "config epoch " + epoch,
-                       .news = true});
+                       .gossiped = true});
   out.phrase("current epoch", std::to_string(config.current_epoch));
-  out.facts.back().news = true;
+  out.facts.back().gossiped = true;
   if (config.last_vote_epoch != 0) {
     out.phrase("voted in epoch", std::to_string(config.last_vote_epoch));
   }
   out.phrase("cluster state", out.state.memory.state_ok ? "ok" : "fail");
 }
 
-void write_slots(Writer& out) {
-  const Durable& config = out.state.config;
+void write_slots(FactWriter& out) {
+  const DurableState& config = out.state.config;
   for (std::size_t i = 0; i < config.owner.size(); ++i) {
     const std::string slot = out.slot(i);
     out.label("owner of " + slot, out.name(config.owner[i]));
-    out.facts.back().news = true;
+    out.facts.back().gossiped = true;
     if (config.owner[i] == config.me) {
-      out.facts.back().begins = fmt::format("takes slot {}", slot);
-      out.facts.back().ends = fmt::format("releases slot {}", slot);
+      out.facts.back().gained_text = fmt::format("takes slot {}", slot);
+      out.facts.back().lost_text = fmt::format("releases slot {}", slot);
     }
     if (out.state.memory.not_claiming.has(static_cast<SlotClass>(i))) {
       out.plain(fmt::format("knows that the owner of {} no longer claims it", slot));
     }
     if (config.migrating_to[i] != kNoNode) {
       out.phrase("migrating " + slot, "to " + out.name(config.migrating_to[i]));
-      out.facts.back().begins = "begins " + out.facts.back().text;
-      out.facts.back().ends = "ends " + out.facts.back().text;
+      out.facts.back().gained_text = "begins " + out.facts.back().text;
+      out.facts.back().lost_text = "ends " + out.facts.back().text;
     }
     if (config.importing_from[i] != kNoNode) {
       out.phrase("importing " + slot, "from " + out.name(config.importing_from[i]));
-      out.facts.back().begins = "begins " + out.facts.back().text;
-      out.facts.back().ends = "ends " + out.facts.back().text;
+      out.facts.back().gained_text = "begins " + out.facts.back().text;
+      out.facts.back().lost_text = "ends " + out.facts.back().text;
     }
   }
 }
 
-void write_peer(Writer& out, NodeId id, const NodeRecord& record) {
+void write_peer(FactWriter& out, NodeId id, const NodeRecord& record) {
   const std::string& name = out.settings.directory[id].name;
   if (record.handshake) {
     out.phrase(name, "in handshake");
@@ -88,13 +88,13 @@ void write_peer(Writer& out, NodeId id, const NodeRecord& record) {
         {.subject = "role of " + name, .value = role, .text = "knows " + name + " as a " + role});
   }
   out.label("config epoch of " + name, std::to_string(record.config_epoch));
-  out.facts.back().news = true;
+  out.facts.back().gossiped = true;
   if (record.fail || record.pfail) out.phrase(name, record.fail ? "fail" : "fail?");
   if (record.no_addr) out.plain(name + " has no address");
   if (record.no_failover) out.plain(name + " has the nofailover flag");
 }
 
-void write_peers(Writer& out) {
+void write_peers(FactWriter& out) {
   const NodeState& state = out.state;
   for (const auto& [id, record] : state.config.nodes) {
     if (id != state.config.me) write_peer(out, id, record);
@@ -105,15 +105,15 @@ void write_peers(Writer& out) {
       reporters.push_back(out.name(reporter));
     }
     if (!reporters.empty()) {
-      out.phrase(out.name(id) + " reported failed by", joined(reporters));
+      out.phrase(out.name(id) + " reported failed by", join_with_spaces(reporters));
     }
-    if (memory->second.fail_is_old) out.plain(out.name(id) + " is past the FAIL undo time");
+    if (memory->second.fail_undo_elapsed) out.plain(out.name(id) + " is past the FAIL undo time");
     if (memory->second.voted_recently) out.plain("recently voted for a replica of " + out.name(id));
   }
   for (const NodeId id : state.memory.blacklist) out.plain(out.name(id) + " forgotten");
 }
 
-void write_failover(Writer& out) {
+void write_failover(FactWriter& out) {
   const Election& election = out.state.memory.election;
   if (election.sent) {
     out.label("election", fmt::format("epoch {}, {} votes", election.epoch, election.votes));
@@ -128,20 +128,20 @@ void write_failover(Writer& out) {
                                                          : "waiting for the master");
 }
 
-void write_jobs(Writer& out) {
+void write_jobs(FactWriter& out) {
   for (const Job& job : out.state.jobs.list) {
-    if (is_over(job.phase)) continue;
-    const std::string way = job.peer() == kNoNode ? ""
-                            : job.imports         ? " from " + out.name(job.source)
+    if (is_finished(job.phase)) continue;
+    const std::string direction = job.peer() == kNoNode ? ""
+                            : job.is_import         ? " from " + out.name(job.source)
                                                   : " to " + out.name(job.target);
-    out.label(fmt::format("{} of {}{}", job.imports ? "import" : "export",
-                          protocol::slots_text(out.settings.slots, job.slots), way),
+    out.label(fmt::format("{} of {}{}", job.is_import ? "import" : "export",
+                          protocol::format_slots(out.settings.slots, job.slots), direction),
               std::string(state_name(out.settings.migrations, job)));
-    out.facts.back().news = true;
+    out.facts.back().gossiped = true;
   }
 }
 
-void write_data(Writer& out) {
+void write_data(FactWriter& out) {
   const NodeState& state = out.state;
   const NodeRecord& mine = state.config.nodes.at(state.config.me);
   if (mine.replica && mine.master != kNoNode) {
@@ -152,26 +152,26 @@ void write_data(Writer& out) {
     if (state.keys[i].empty()) continue;
     std::vector<std::string> names;
     for (const auto& [key, value] : state.keys[i]) names.push_back(key);
-    out.label("keys of " + out.slot(i), joined(names));
+    out.label("keys of " + out.slot(i), join_with_spaces(names));
   }
   if (state.memory.migration) {
     const Migration& migration = *state.memory.migration;
     out.label("blocked in MIGRATE to " + migration.address,
               fmt::format("{} key(s) awaiting a reply", migration.keys.size()));
-    out.facts.back().begins = "begins a MIGRATE to " + migration.address;
+    out.facts.back().gained_text = "begins a MIGRATE to " + migration.address;
   }
   for (const auto& [key, expiry] : state.expires) {
-    out.phrase("key " + key, expiry.passed ? "has expired" : "will expire");
+    out.phrase("key " + key, expiry.expired ? "has expired" : "will expire");
   }
   for (const PendingSetslot& pending : state.memory.pending) {
-    out.plain("waiting for replicas: " + joined(pending.words));
+    out.plain("waiting for replicas: " + join_with_spaces(pending.args));
   }
 }
 
 }  // namespace
 
-std::vector<sim::Fact> beliefs(const NodeState& state, const NodeSettings& settings) {
-  Writer out{state, settings};
+std::vector<sim::Fact> local_view(const NodeState& state, const NodeSettings& settings) {
+  FactWriter out{state, settings};
   write_myself(out);
   write_slots(out);
   write_peers(out);

@@ -11,6 +11,6 @@ namespace slotlab::node {
 
 // Returns the facts in a fixed order: role, epochs, slots, peers, failover, migrations, keys.
 // Default conditions, such as a healthy peer or no election, are omitted.
-std::vector<sim::Fact> beliefs(const NodeState& state, const NodeSettings& settings);
+std::vector<sim::Fact> local_view(const NodeState& state, const NodeSettings& settings);
 
 }  // namespace slotlab::node

@@ -27,13 +27,13 @@
 namespace slotlab::node {
 namespace {
 
-struct Room {
-  std::span<const StepRow> (*steps)() = nullptr;
-  std::vector<MessageRow> (*messages)() = nullptr;
-  std::vector<CommandRow> (*commands)() = nullptr;
+struct Module {
+  std::span<const TimerHandler> (*steps)() = nullptr;
+  std::vector<MessageHandler> (*messages)() = nullptr;
+  std::vector<CommandSpec> (*commands)() = nullptr;
 };
 
-constexpr Room kRooms[] = {
+constexpr Module kModules[] = {
     {.steps = heartbeat_steps, .messages = bus_messages},
     {.steps = failover_steps},
     {.steps = replication_steps, .messages = replication_messages},
@@ -54,18 +54,18 @@ constexpr Room kRooms[] = {
     {.steps = job_steps, .messages = job_messages},
     {.commands = by_source_commands},
     {.commands = by_target_commands},
-    {.commands = test_commands},
+    {.commands = debug_commands},
 };
 
 // Packs node IDs and flags into 64-bit integers.
-class Bits {
+class BitPacker {
  public:
-  explicit Bits(std::vector<std::uint64_t>& out) : out_(out) {}
-  Bits& add(NodeId id) {
+  explicit BitPacker(std::vector<std::uint64_t>& out) : out_(out) {}
+  BitPacker& add(NodeId id) {
     bits_ = bits_ << 8 | protocol::index(id);
     return *this;
   }
-  Bits& flag(bool set) {
+  BitPacker& flag(bool set) {
     bits_ = bits_ << 1 | (set ? 1u : 0u);
     return *this;
   }
@@ -76,55 +76,55 @@ class Bits {
   std::uint64_t bits_ = 1;  // sentinel bit that preserves leading zeros
 };
 
-using StepRows = std::array<StepRow, kStepKinds>;
+using TimerHandlers = std::array<TimerHandler, kStepKinds>;
 
 // Returns the handlers indexed by StepKind. Each kind has exactly one.
-const StepRows& step_rows() {
-  static const StepRows kRows = [] {
-    StepRows rows{};
-    for (const Room& room : kRooms) {
-      if (room.steps == nullptr) continue;
-      for (const StepRow& row : room.steps()) {
-        StepRow& place = rows.at(static_cast<std::size_t>(row.kind));
-        SIM_ASSERT(place.take == nullptr, std::string("two modules handle the same step kind"));
-        place = row;
+const TimerHandlers& timer_handlers() {
+  static const TimerHandlers kHandlers = [] {
+    TimerHandlers handlers{};
+    for (const Module& entry : kModules) {
+      if (entry.steps == nullptr) continue;
+      for (const TimerHandler& handler : entry.steps()) {
+        TimerHandler& registered = handlers.at(static_cast<std::size_t>(handler.kind));
+        SIM_ASSERT(registered.fire == nullptr, std::string("two modules handle the same step kind"));
+        registered = handler;
       }
     }
-    SIM_ASSERT(std::ranges::none_of(rows, [](const StepRow& row) { return row.take == nullptr; }),
+    SIM_ASSERT(std::ranges::none_of(handlers, [](const TimerHandler& handler) { return handler.fire == nullptr; }),
                std::string("a step kind has no handler"));
-    return rows;
+    return handlers;
   }();
-  return kRows;
+  return kHandlers;
 }
 
 // Concatenates the message handlers or the commands of all modules.
-template <class Row>
-std::vector<Row> all_rows(std::vector<Row> (*Room::*sort)()) {
-  std::vector<Row> all;
-  for (const Room& room : kRooms) {
-    if (room.*sort == nullptr) continue;
-    for (const Row& row : (room.*sort)()) all.push_back(row);
+template <class Handler>
+std::vector<Handler> collect_handlers(std::vector<Handler> (*Module::*member)()) {
+  std::vector<Handler> all;
+  for (const Module& entry : kModules) {
+    if (entry.*member == nullptr) continue;
+    for (const Handler& handler : (entry.*member)()) all.push_back(handler);
   }
   return all;
 }
 
 }  // namespace
 
-void offer_steps(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
+void append_enabled_steps(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
   const bool busy = state.memory.migration.has_value();
-  for (const StepRow& row : step_rows()) {
-    if (row.while_busy == busy) row.offer(state, settings, out);
+  for (const TimerHandler& handler : timer_handlers()) {
+    if (handler.while_busy == busy) handler.append_enabled(state, settings, out);
   }
 }
 
-void append_basis_of_steps(const NodeState& state, const NodeSettings& settings,
+void append_enabled_cache_key(const NodeState& state, const NodeSettings& settings,
                            std::vector<std::uint64_t>& out) {
-  const Volatile& memory = state.memory;
-  const bool little = settings.timed_guards && memory.state_ok && !memory.election.scheduled &&
+  const VolatileState& memory = state.memory;
+  const bool cacheable = settings.timed_guards && memory.state_ok && !memory.election.scheduled &&
                       !memory.election.due && !memory.manual.running && !memory.migration &&
                       !memory.loading && memory.blacklist.empty() && state.expires.empty() &&
-                      state.jobs.list.empty() && state.jobs.trims.empty();
-  if (!little) return;
+                      state.jobs.list.empty() && state.jobs.pending_trims.empty();
+  if (!cacheable) return;
   // This runs after each event, on hundreds of records. The first eight bytes of a record contain
   // every field except the epoch, so copy them directly.
   static_assert(offsetof(NodeRecord, config_epoch) == sizeof(std::uint64_t));
@@ -139,10 +139,10 @@ void append_basis_of_steps(const NodeState& state, const NodeSettings& settings,
   }
   for (const auto& [first, node] : state.config.owner.runs()) owners[protocol::index(node)] = true;
   std::memcpy(next, owners.data(), sizeof owners);
-  Bits bits(out);
+  BitPacker bits(out);
   bits.add(state.config.me).add(memory.replicating_from).end();
   for (const auto& [id, peer] : memory.peers) {
-    bits.add(id).flag(peer.fail_is_old).flag(peer.voted_recently);
+    bits.add(id).flag(peer.fail_undo_elapsed).flag(peer.voted_recently);
     bits.flag(peer.migrate_target).flag(peer.no_link).end();
     for (const NodeId reporter : peer.fail_reports) bits.add(reporter).end();
   }
@@ -150,20 +150,20 @@ void append_basis_of_steps(const NodeState& state, const NodeSettings& settings,
   for (const PendingSetslot& pending : memory.pending) bits.flag(pending.times_out).end();
 }
 
-const StepRow& row_of(sim::StepCode code) {
-  return step_rows().at(static_cast<std::size_t>(step_kind(code)));
+const TimerHandler& find_handler(sim::StepCode code) {
+  return timer_handlers().at(static_cast<std::size_t>(step_kind(code)));
 }
 
-const MessageRow& row_of(const sim::Message& message) {
-  static const std::vector<MessageRow> rows = all_rows(&Room::messages);
-  const auto at = std::ranges::find(rows, &typeid(message), &MessageRow::type);
-  SIM_ASSERT(at != rows.end(), std::string("no handler for this message type"));
+const MessageHandler& find_handler(const sim::Message& message) {
+  static const std::vector<MessageHandler> handlers = collect_handlers(&Module::messages);
+  const auto at = std::ranges::find(handlers, &typeid(message), &MessageHandler::type);
+  SIM_ASSERT(at != handlers.end(), std::string("no handler for this message type"));
   return *at;
 }
 
-const std::vector<CommandRow>& command_rows() {
-  static const std::vector<CommandRow> kRows = all_rows(&Room::commands);
-  return kRows;
+const std::vector<CommandSpec>& command_specs() {
+  static const std::vector<CommandSpec> kHandlers = collect_handlers(&Module::commands);
+  return kHandlers;
 }
 
 }  // namespace slotlab::node

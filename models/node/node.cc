@@ -22,10 +22,10 @@ namespace {
 
 // Reports a closed connection to clients whose commands a crash interrupted, and to any node with a
 // MIGRATE to this node in progress.
-void tell_disconnected(Context& context) {
+void notify_disconnected(Context& context) {
   const auto message = std::make_shared<const protocol::Disconnected>();
-  for (const sim::ActorId caller : context.state.unanswered) context.effects.reply(caller, message);
-  context.state.unanswered.clear();
+  for (const sim::ActorId caller : context.state.interrupted_clients) context.effects.reply(caller, message);
+  context.state.interrupted_clients.clear();
   if (!context.settings.data_links) return;
   for (const auto& [id, record] : context.config().nodes) {
     if (id != context.me()) context.effects.reply(context.actor_of(id), message);
@@ -33,9 +33,9 @@ void tell_disconnected(Context& context) {
 }
 
 void end_event(Context& context) {
-  after_migrate(context);
-  finish(context);
-  run_waiting(context);
+  resume_after_migrate(context);
+  before_sleep(context);
+  run_postponed_commands(context);
 }
 
 }  // namespace
@@ -51,66 +51,66 @@ std::unique_ptr<sim::Actor> Node::clone() const { return std::make_unique<Node>(
 
 void Node::encode(sim::Encoder& out) const {
   sim::encode(out, std::tie(state_.config, state_.memory, state_.keys, state_.expires,
-                            state_.unlogged, state_.unanswered));
-  if (settings_->migrations != Migrations::none) sim::encode(out, state_.jobs);
+                            state_.unlogged, state_.interrupted_clients));
+  if (settings_->migrations != AtomicMigration::none) sim::encode(out, state_.jobs);
   if (settings_->can_crash) sim::encode(out, state_.written);
   if (settings_->power_loss) sim::encode(out, state_.synced);
 }
 
 void Node::enabled_steps(std::vector<sim::EnabledStep>& out) const {
-  offer_steps(state_, *settings_, out);
+  append_enabled_steps(state_, *settings_, out);
 }
 
-void Node::append_basis_of_steps(std::vector<std::uint64_t>& out) const {
-  node::append_basis_of_steps(state_, *settings_, out);
+void Node::append_enabled_cache_key(std::vector<std::uint64_t>& out) const {
+  node::append_enabled_cache_key(state_, *settings_, out);
 }
 
 void Node::take(sim::StepCode code, sim::Effects& effects) {
-  Context now = context(effects);
-  row_of(code).take(now, code);
-  end_event(now);
+  Context ctx = context(effects);
+  find_handler(code).fire(ctx, code);
+  end_event(ctx);
 }
 
 void Node::receive(sim::ActorId from, std::uint8_t stream, const sim::Message& message,
                    sim::Effects& effects) {
-  Context now = context(effects);
-  row_of(message).receive(now, {from, stream}, message);
-  end_event(now);
+  Context ctx = context(effects);
+  find_handler(message).receive(ctx, {from, stream}, message);
+  end_event(ctx);
 }
 
-void Node::no_answer(sim::ActorId, const sim::Message&, sim::Effects& effects) {
+void Node::on_call_failed(sim::ActorId, const sim::Message&, sim::Effects& effects) {
   effects.note("no reply; the full sync will be retried");
 }
 
-void Node::crash(sim::CrashKind kind) { lose_volatile(state_, *settings_, kind); }
+void Node::crash(sim::CrashKind kind) { discard_volatile_state(state_, *settings_, kind); }
 
 void Node::restart(sim::Effects& effects) {
-  Context now = context(effects);
-  load_config(now);
-  verify_config_with_data(now);
-  revive_jobs(now);
-  now.todo.update_state = true;
-  finish(now);
-  if (settings_->heartbeats == Heartbeats::ping_pong) greet_all(now);
-  tell_disconnected(now);
+  Context ctx = context(effects);
+  load_config(ctx);
+  verify_config_with_data(ctx);
+  recover_jobs(ctx);
+  ctx.todo.update_state = true;
+  before_sleep(ctx);
+  if (settings_->heartbeats == Heartbeats::ping_pong) ping_all_peers(ctx);
+  notify_disconnected(ctx);
 }
 
-sim::Sentence Node::step_text(sim::StepCode code) const {
-  sim::Sentence sentence{.what = row_of(code).text(state_, *settings_, code)};
+sim::EventLabel Node::describe_step(sim::StepCode code) const {
+  sim::EventLabel label{.description = find_handler(code).text(state_, *settings_, code)};
   if (step_kind(code) == StepKind::heartbeat) {
-    sentence.does = "sends " + settings_->directory[step_node(code)].name + " a heartbeat";
+    label.summary = "sends " + settings_->directory[step_node(code)].name + " a heartbeat";
   }
-  return sentence;
+  return label;
 }
 
-bool Node::hears_while_busy(sim::ActorId, std::uint8_t stream) const {
+bool Node::accepts_while_blocked(sim::ActorId, std::uint8_t stream) const {
   return stream == protocol::kDataReplies;
 }
 
-std::string Node::message_text(const sim::Message& message) const {
-  return row_of(message).text(*settings_, message);
+std::string Node::describe_message(const sim::Message& message) const {
+  return find_handler(message).text(*settings_, message);
 }
 
-std::vector<sim::Fact> Node::beliefs() const { return node::beliefs(state_, *settings_); }
+std::vector<sim::Fact> Node::local_view() const { return node::local_view(state_, *settings_); }
 
 }  // namespace slotlab::node

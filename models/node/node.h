@@ -28,18 +28,18 @@ class Node final : public sim::Actor {
   std::unique_ptr<sim::Actor> clone() const override;
   void encode(sim::Encoder& out) const override;
   void enabled_steps(std::vector<sim::EnabledStep>& out) const override;
-  void append_basis_of_steps(std::vector<std::uint64_t>& out) const override;
+  void append_enabled_cache_key(std::vector<std::uint64_t>& out) const override;
   void take(sim::StepCode code, sim::Effects& effects) override;
-  bool busy() const override { return state_.memory.migration.has_value(); }
-  bool hears_while_busy(sim::ActorId from, std::uint8_t stream) const override;
+  bool is_blocked() const override { return state_.memory.migration.has_value(); }
+  bool accepts_while_blocked(sim::ActorId from, std::uint8_t stream) const override;
   void receive(sim::ActorId from, std::uint8_t stream, const sim::Message& message,
                sim::Effects& effects) override;
-  void no_answer(sim::ActorId to, const sim::Message& request, sim::Effects& effects) override;
+  void on_call_failed(sim::ActorId to, const sim::Message& request, sim::Effects& effects) override;
   void crash(sim::CrashKind kind) override;
   void restart(sim::Effects& effects) override;
-  sim::Sentence step_text(sim::StepCode code) const override;
-  std::string message_text(const sim::Message& message) const override;
-  std::vector<sim::Fact> beliefs() const override;
+  sim::EventLabel describe_step(sim::StepCode code) const override;
+  std::string describe_message(const sim::Message& message) const override;
+  std::vector<sim::Fact> local_view() const override;
 
  private:
   Context context(sim::Effects& effects) { return {state_, *settings_, effects}; }

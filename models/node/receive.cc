@@ -21,12 +21,12 @@ using protocol::PacketType;
 using protocol::Rule;
 
 // The packet being processed.
-struct Arrived {
+struct IncomingPacket {
   Context& context;
   const Packet& packet;
   sim::ActorId from;
   NodeId sender = kNoNode;  // kNoNode while unknown or in handshake
-  bool answer = false;  // received on this node's outbound link
+  bool is_reply = false;  // received on this node's outbound link
 
   const Header& header() const { return packet.header; }
   NodeRecord& record() const { return *context.find(sender); }
@@ -39,17 +39,17 @@ bool is_heartbeat(PacketType type) {
 
 // With a single stream, only the packet type identifies a reply. With merged heartbeats both sides
 // of a handshake may keep sending MEET, so a MEET from a recorded node also counts.
-bool is_answer(Context& context, const Packet& packet, std::uint8_t stream) {
+bool is_reply_packet(Context& context, const Packet& packet, std::uint8_t stream) {
   const PacketType type = packet.header.type;
-  const bool meets_again = type == PacketType::meet &&
+  const bool repeated_meet = type == PacketType::meet &&
                            context.settings.heartbeats == Heartbeats::merged &&
                            context.find(packet.header.sender) != nullptr;
-  if (type != PacketType::pong && type != PacketType::heartbeat && !meets_again) return false;
+  if (type != PacketType::pong && type != PacketType::heartbeat && !repeated_meet) return false;
   return context.settings.streams == 1 || stream == protocol::kReplies;
 }
 
 // Applies the header fields common to all packet types.
-void apply_header(const Arrived& in) {
+void apply_header(const IncomingPacket& in) {
   Context& context = in.context;
   const Header& header = in.header();
   if (header.current_epoch > context.config().current_epoch) {
@@ -57,25 +57,25 @@ void apply_header(const Arrived& in) {
   }
   NodeRecord& record = in.record();
   const bool may_raise =
-      header.master_of == kNoNode || context.rule(Rule::replica_header_raises_epoch);
+      header.replica_of == kNoNode || context.rule(Rule::replica_header_raises_epoch);
   if (header.config_epoch > record.config_epoch && may_raise) {
     record.config_epoch = header.config_epoch;
     context.todo.save = context.todo.fsync = true;
   }
   if (context.settings.timed_guards &&
-      peer_memory(context.state, in.sender).offset != header.offset) {
-    change_peer_memory(context, in.sender,
-                       [&](PeerMemory& memory) { memory.offset = header.offset; });
+      peer_state(context.state, in.sender).offset != header.offset) {
+    update_peer_state(context, in.sender,
+                       [&](PeerState& memory) { memory.offset = header.offset; });
   }
   if (header.paused) on_paused_header(context, in.sender, header.offset);
   // Replies use a separate connection, so they can arrive after newer packets.
-  const bool in_order = context.settings.streams == 1 || !in.answer;
-  if (!header.force_ack && in_order) on_calm_header(context, in.sender);
+  const bool in_order = context.settings.streams == 1 || !in.is_reply;
+  if (!header.force_ack && in_order) on_header_without_force_ack(context, in.sender);
 }
 
 // Renames the handshake record when an unexpected identity replies from its address. Returns
 // nullptr if no handshake with that address is in progress.
-NodeRecord* rename_handshake(const Arrived& in) {
+NodeRecord* rename_handshake(const IncomingPacket& in) {
   auto& nodes = in.context.config().nodes;
   for (auto at = nodes.begin(); at != nodes.end(); ++at) {
     if (!at->second.handshake || in.context.actor_of(at->first) != in.from) continue;
@@ -89,13 +89,13 @@ NodeRecord* rename_handshake(const Arrived& in) {
 
 // Completes a handshake, or flags an old identity NOADDR if its process now replies with a new ID.
 // Returns false if the rest of the packet must be ignored.
-bool apply_identity(const Arrived& in) {
+bool apply_identity(const IncomingPacket& in) {
   Context& context = in.context;
-  NodeRecord* bearer = context.find(in.header().sender);
-  if (bearer == nullptr) bearer = rename_handshake(in);
-  if (bearer != nullptr && bearer->handshake) {
-    bearer->handshake = false;
-    bearer->replica = in.header().replica;
+  NodeRecord* sender_record = context.find(in.header().sender);
+  if (sender_record == nullptr) sender_record = rename_handshake(in);
+  if (sender_record != nullptr && sender_record->handshake) {
+    sender_record->handshake = false;
+    sender_record->replica = in.header().replica;
     context.todo.save = true;
     context.effects.note("handshake completed");
     return false;  // role and slots are learned from the next packet
@@ -109,15 +109,15 @@ bool apply_identity(const Arrived& in) {
     context.todo.save = true;
     context.effects.note("another node replies at this address: the old node is flagged noaddr");
   }
-  if (bearer != nullptr) return true;
+  if (sender_record != nullptr) return true;
   context.effects.note("heartbeat ignored: the sender is not known");
   return false;
 }
 
-void apply_liveness(const Arrived& in) {
+void apply_liveness(const IncomingPacket& in) {
   NodeRecord& record = in.record();
   record.no_failover = in.header().no_failover;
-  if (!in.answer || (!record.pfail && !record.fail)) return;
+  if (!in.is_reply || (!record.pfail && !record.fail)) return;
   clear_failure_if_needed(in.context, in.sender);
 }
 
@@ -134,7 +134,7 @@ void start_following(Context& context, NodeId sender, NodeId master) {
 }
 
 // Valkey 8.0: if this node's master has become a replica, follows its new master immediately.
-void follow_grand_master_at_once(const Arrived& in) {
+void follow_grand_master_on_role_change(const IncomingPacket& in) {
   Context& context = in.context;
   const NodeRecord* master = context.find(context.my_record().master);
   if (!context.rule(Rule::grand_master_at_role_change) || master == nullptr ||
@@ -148,17 +148,17 @@ void follow_grand_master_at_once(const Arrived& in) {
 }
 
 // True if a demoted master's header is older than the recorded epoch of it or its successor.
-bool is_old_role(const Arrived& in, NodeId successor) {
-  const Epoch said = in.header().config_epoch;
-  if (in.record().config_epoch > said) return true;
-  return in.context.rule(Rule::old_role_dropped) &&
-         in.context.find(top_master(in.context.state, successor))->config_epoch > said;
+bool is_stale_role(const IncomingPacket& in, NodeId successor) {
+  const Epoch header_epoch = in.header().config_epoch;
+  if (in.record().config_epoch > header_epoch) return true;
+  return in.context.rule(Rule::stale_role_ignored) &&
+         in.context.find(top_master(in.context.state, successor))->config_epoch > header_epoch;
 }
 
 // The successor may be this node. It then adopts the header's epoch, even a lower one.
-void learn_successor(const Arrived& in, NodeId successor) {
+void learn_successor(const IncomingPacket& in, NodeId successor) {
   Context& context = in.context;
-  if (context.rule(Rule::old_role_dropped) && !context.find(successor)->replica) return;
+  if (context.rule(Rule::stale_role_ignored) && !context.find(successor)->replica) return;
   if (context.rule(Rule::failover_moves_slots)) move_node_slots(context, in.sender, successor);
   set_node_as_master(context, successor);
   context.find(successor)->config_epoch = in.header().config_epoch;
@@ -167,20 +167,20 @@ void learn_successor(const Arrived& in, NodeId successor) {
 
 // Handles the first header in which a recorded master reports that it is a replica. Returns false
 // if the header is stale and must be ignored.
-bool demote_sender(const Arrived& in) {
+bool demote_sender(const IncomingPacket& in) {
   Context& context = in.context;
-  const NodeId master = in.header().master_of;
+  const NodeId master = in.header().replica_of;
   const bool stays_in_shard = context.rule(Rule::same_shard_keeps_slots) &&
                               context.find(master) != nullptr &&
                               same_shard(context, master, in.sender);
   if (!stays_in_shard) {
     del_node_slots(context, in.sender);
     context.effects.note("a demoted master lost its slots");
-  } else if (!is_old_role(in, master)) {
+  } else if (!is_stale_role(in, master)) {
     learn_successor(in, master);
   } else {
     context.effects.note("stale header of a demoted master");
-    if (context.rule(Rule::old_role_dropped)) return false;
+    if (context.rule(Rule::stale_role_ignored)) return false;
   }
   in.record().replica = true;
   context.todo.save = context.todo.update_state = true;
@@ -188,34 +188,34 @@ bool demote_sender(const Arrived& in) {
 }
 
 // Returns false if the rest of the header must be ignored.
-bool apply_role(const Arrived& in) {
+bool apply_role(const IncomingPacket& in) {
   Context& context = in.context;
-  if (in.header().master_of == kNoNode) {
+  if (in.header().replica_of == kNoNode) {
     set_node_as_master(context, in.sender);
     return true;
   }
   if (!in.record().replica && !demote_sender(in)) return false;
   const NodeId before = in.record().master;
-  start_following(context, in.sender, in.header().master_of);
-  if (in.record().master != before) follow_grand_master_at_once(in);
+  start_following(context, in.sender, in.header().replica_of);
+  if (in.record().master != before) follow_grand_master_on_role_change(in);
   return true;
 }
 
 // Sends one UPDATE if the sender claims a slot whose owner has a greater epoch.
-void update_stale_sender(const Arrived& in) {
+void update_stale_sender(const IncomingPacket& in) {
   Context& context = in.context;
   if (!context.rule(Rule::update_to_stale_sender)) return;
   const NodeId newer =
-      newer_owner(context.state, in.header().slots, in.header().config_epoch, in.sender);
+      find_newer_owner(context.state, in.header().slots, in.header().config_epoch, in.sender);
   if (newer != kNoNode) send_update(context, in.sender, newer);
 }
 
-void apply_slots(const Arrived& in, bool was_replica) {
+void apply_slots(const IncomingPacket& in, bool was_replica) {
   Context& context = in.context;
   const NodeRecord& record = in.record();
   const NodeId claimant = record.replica ? record.master : in.sender;
   const bool known = context.find(claimant) != nullptr;
-  const bool dirty = known && !context.config().owner.gives(claimant, in.header().slots);
+  const bool dirty = known && !context.config().owner.has_exact_slots(claimant, in.header().slots);
   const bool promoted = context.rule(Rule::promotion_always_updates) && was_replica;
   const bool replica = record.replica;
   if (!replica && (dirty || promoted)) {
@@ -226,40 +226,40 @@ void apply_slots(const Arrived& in, bool was_replica) {
   }
 }
 
-void apply_collision(const Arrived& in) {
+void apply_collision(const IncomingPacket& in) {
   if (in.header().config_epoch != in.context.my_record().config_epoch) return;
   handle_config_epoch_collision(in.context, in.sender);
 }
 
-void apply_shard(const Arrived& in) {
+void apply_shard(const IncomingPacket& in) {
   if (in.context.rule(Rule::shard_ids) && in.packet.shard != kNoNode) {
     in.record().shard = in.packet.shard;
   }
 }
 
-void greet(const Arrived& in) {
+void handle_ping_or_meet(const IncomingPacket& in) {
   Context& context = in.context;
   const PacketType type = in.header().type;
   if (type == PacketType::meet && in.sender == kNoNode) {
-    start_handshake(context, in.header().sender, Greeting::ping);
+    start_handshake(context, in.header().sender, HandshakeType::ping);
     context.todo.save = true;
-  } else if (context.rule(Rule::stranger_meets) && in.packet.subject == context.me() &&
+  } else if (context.rule(Rule::meet_without_inbound_link) && in.packet.subject == context.me() &&
              context.find(in.header().sender) == nullptr) {
     // The sender will detect the missing inbound link and send MEET.
-    change_peer_memory(context, in.header().sender,
-                       [](PeerMemory& memory) { memory.no_link = true; });
+    update_peer_state(context, in.header().sender,
+                       [](PeerState& memory) { memory.no_link = true; });
   }
-  const bool asks = type == PacketType::ping || type == PacketType::meet;
-  if (asks && context.settings.heartbeats == Heartbeats::ping_pong) {
-    answer_packet(context, in.from, build_packet(context, PacketType::pong, in.header().sender));
+  const bool expects_pong = type == PacketType::ping || type == PacketType::meet;
+  if (expects_pong && context.settings.heartbeats == Heartbeats::ping_pong) {
+    send_reply_packet(context, in.from, build_packet(context, PacketType::pong, in.header().sender));
   }
 }
 
 // Processes PING, PONG, MEET or a merged heartbeat in this order: reply, identity, failure flags,
 // role, slots, epoch collision, gossip.
-void apply_heartbeat(const Arrived& in) {
-  greet(in);
-  if (in.answer && !apply_identity(in)) return;
+void apply_heartbeat(const IncomingPacket& in) {
+  handle_ping_or_meet(in);
+  if (in.is_reply && !apply_identity(in)) return;
   if (in.sender == kNoNode) {
     in.context.effects.note("heartbeat ignored: the sender is not known");
     return;
@@ -274,7 +274,7 @@ void apply_heartbeat(const Arrived& in) {
   process_forgotten(in.context, in.packet);
 }
 
-void apply_update(const Arrived& in) {
+void apply_update(const IncomingPacket& in) {
   Context& context = in.context;
   NodeRecord* subject = context.find(in.packet.subject);
   if (subject == nullptr || subject->handshake) {
@@ -292,7 +292,7 @@ void apply_update(const Arrived& in) {
                            in.packet.subject_slots);
 }
 
-void apply_other(const Arrived& in) {
+void apply_other(const IncomingPacket& in) {
   if (in.sender == kNoNode) {
     in.context.effects.note("packet ignored: the sender is not known");
     return;
@@ -323,28 +323,28 @@ void apply_other(const Arrived& in) {
 
 }  // namespace
 
-std::vector<MessageRow> bus_messages() { return {message_row<Packet, receive_packet>()}; }
+std::vector<MessageHandler> bus_messages() { return {make_message_handler<Packet, receive_packet>()}; }
 
 void receive_packet(Context& context, Sender from, const Packet& packet) {
-  if (context.state.jobs.holds.bus) return context.effects.note("packet dropped by the DEBUG filter");
+  if (context.state.jobs.debug_flags.drop_packets) return context.effects.note("packet dropped by the DEBUG filter");
   const NodeRecord* record = context.find(packet.header.sender);
   const bool known = record != nullptr && !record->handshake;
   if (packet.header.sender == context.me()) {
     context.effects.note("packet ignored: the sender has this node's ID");
     return;
   }
-  const Arrived in{.context = context,
+  const IncomingPacket in{.context = context,
                    .packet = packet,
                    .from = from.actor,
                    .sender = known ? packet.header.sender : kNoNode,
-                   .answer = is_answer(context, packet, from.stream)};
+                   .is_reply = is_reply_packet(context, packet, from.stream)};
   if (known) {
     if (context.settings.failure_detection) {
       context.effects.rearm(make_step(StepKind::suspect, in.sender, 0));
       context.effects.rearm(make_step(StepKind::suspect, in.sender, 1));
     }
-    if (packet.header.fresh) {
-      change_peer_memory(context, in.sender, [](PeerMemory& memory) { memory.no_link = true; });
+    if (packet.header.first_after_start) {
+      update_peer_state(context, in.sender, [](PeerState& memory) { memory.no_link = true; });
     }
     apply_header(in);
   }

@@ -12,6 +12,6 @@ namespace slotlab::node {
 
 // SOURCE: Redis 7.0.15, clusterProcessPacket in src/cluster.c.
 void receive_packet(Context& context, Sender from, const protocol::Packet& packet);
-std::vector<MessageRow> bus_messages();
+std::vector<MessageHandler> bus_messages();
 
 }  // namespace slotlab::node

@@ -15,14 +15,14 @@
 namespace slotlab::node {
 namespace {
 
-using protocol::Replicated;
+using protocol::ReplicatedCommand;
 using protocol::Rule;
 
 // Forwards a write to the target of each export that covers its slot.
 void feed_exports(Context& context, const protocol::KeyWrite& write) {
   for (const Job& job : context.state.jobs.list) {
-    const bool copies = job.phase == JobPhase::asks || job.phase == JobPhase::streams;
-    if (job.imports || !copies || !job.slots.has(write.slot)) continue;
+    const bool streaming = job.phase == JobPhase::handshake || job.phase == JobPhase::streaming;
+    if (job.is_import || !streaming || !job.slots.has(write.slot)) continue;
     auto message = std::make_shared<protocol::JobMessage>();
     message->kind = protocol::JobMessage::Kind::write;
     message->job = job.id;
@@ -34,7 +34,7 @@ void feed_exports(Context& context, const protocol::KeyWrite& write) {
 
 template <class Message>  // ReplicatedCommand or ReplicatedJob
 void propagate(Context& context, Message command) {
-  Volatile& memory = context.memory();
+  VolatileState& memory = context.memory();
   command.master = context.me();
   command.offset = ++memory.offset;
   const auto message = std::make_shared<const Message>(std::move(command));
@@ -44,22 +44,22 @@ void propagate(Context& context, Message command) {
 }
 
 void detach_from(Context& context, NodeId master) {
-  auto message = std::make_shared<protocol::Detached>();
+  auto message = std::make_shared<protocol::ReplicaDetach>();
   message->replica = context.me();
   context.effects.send(context.actor_of(master), protocol::kReplication, std::move(message));
 }
 
-void offer_copy(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
-  if (!wants_copy(state)) return;
+void enable_full_sync(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
+  if (!needs_full_sync(state)) return;
   const NodeId master = state.config.nodes.at(state.config.me).master;
-  out.push_back({.code = make_step(StepKind::copies, master),
+  out.push_back({.code = make_step(StepKind::full_sync, master),
                  .guard = sim::Guard::reachable,
                  .peer = settings.directory[master].actor,
                  .delay_min = sim::milliseconds(100),
                  .delay_max = sim::milliseconds(1100)});
 }
 
-void request_copy(Context& context, sim::StepCode) {
+void request_full_sync(Context& context, sim::StepCode) {
   auto request = std::make_shared<protocol::SyncRequest>();
   request->replica = context.me();
   request->master = context.my_record().master;
@@ -67,9 +67,9 @@ void request_copy(Context& context, sim::StepCode) {
   context.effects.call(master, std::move(request));
 }
 
-void offer_loading(const NodeState& state, const NodeSettings&, EnabledSteps& out) {
+void enable_loading(const NodeState& state, const NodeSettings&, EnabledSteps& out) {
   if (!state.memory.loading) return;
-  out.push_back({.code = make_step(StepKind::loads),
+  out.push_back({.code = make_step(StepKind::load_snapshot),
                  .delay_min = sim::milliseconds(100),
                  .delay_max = sim::milliseconds(1100)});
 }
@@ -77,11 +77,11 @@ void offer_loading(const NodeState& state, const NodeSettings&, EnabledSteps& ou
 // Applies the open slots from the snapshot. Slots that are already open are never closed.
 void finish_loading(Context& context) {
   if (!context.memory().loading) return;
-  const OpenSlots marks = *std::exchange(context.memory().loading, std::nullopt);
+  const OpenSlots loaded = *std::exchange(context.memory().loading, std::nullopt);
   for (std::size_t i = 0; i < context.slot_classes(); ++i) {
-    if (marks.migrating_to[i] != kNoNode) context.config().migrating_to[i] = marks.migrating_to[i];
-    if (marks.importing_from[i] != kNoNode) {
-      context.config().importing_from[i] = marks.importing_from[i];
+    if (loaded.migrating_to[i] != kNoNode) context.config().migrating_to[i] = loaded.migrating_to[i];
+    if (loaded.importing_from[i] != kNoNode) {
+      context.config().importing_from[i] = loaded.importing_from[i];
     }
   }
 }
@@ -91,41 +91,41 @@ void load(Context& context, sim::StepCode) {
   acknowledge(context, context.memory().replicating_from, context.memory().offset);
 }
 
-std::string loading_text(const NodeState& state, const NodeSettings& settings, sim::StepCode) {
+std::string format_loading_step(const NodeState& state, const NodeSettings& settings, sim::StepCode) {
   return fmt::format("loads the snapshot from {}",
                      settings.directory[state.memory.replicating_from].name);
 }
 
-std::string copy_text(const NodeState&, const NodeSettings& settings, sim::StepCode code) {
+std::string format_full_sync_step(const NodeState&, const NodeSettings& settings, sim::StepCode code) {
   return fmt::format("requests a full sync from {}", settings.directory[step_node(code)].name);
 }
 
-constexpr sim::Duration kResetNoticed = sim::milliseconds(1);
+constexpr sim::Duration kResetDetectionDelay = sim::milliseconds(1);
 
 // Enabled only in dialects where SETSLOT waits for the attached replicas.
-void offer_detached(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
+void enable_detach(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
   if (!settings.dialect.has(Rule::setslot_replicated_first)) return;
   for (const NodeId replica : state.memory.attached) {
     // A crash closes the connection and is detected immediately. A partition needs a timeout.
     const sim::ActorId peer = settings.directory[replica].actor;
-    out.push_back({.code = make_step(StepKind::detached, replica, kBroken),
-                   .guard = sim::Guard::cut_off,
+    out.push_back({.code = make_step(StepKind::detached, replica, kLinkTimeout),
+                   .guard = sim::Guard::unresponsive,
                    .peer = peer,
                    .delay_max = settings.replication_timeout});
     out.push_back({.code = make_step(StepKind::detached, replica, kProcessEnded),
                    .guard = sim::Guard::dead,
                    .peer = peer,
-                   .delay_max = kResetNoticed});
+                   .delay_max = kResetDetectionDelay});
   }
 }
 
 void detach(Context& context, NodeId replica) {
   context.memory().attached.erase(replica);
-  context.memory().copying.erase(replica);
+  context.memory().syncing.erase(replica);
   context.effects.note("a replica disconnected");
 }
 
-std::string detached_text(const NodeState&, const NodeSettings& settings, sim::StepCode code) {
+std::string format_detach_step(const NodeState&, const NodeSettings& settings, sim::StepCode code) {
   const std::string& name = settings.directory[step_node(code)].name;
   return step_b(code) == kProcessEnded
              ? fmt::format("detects that replica {} crashed", name)
@@ -149,13 +149,13 @@ void on_sync_request(Context& context, Sender from, const protocol::SyncRequest&
   data->keys = context.state.keys;
   for (const auto& [key, expiry] : context.state.expires) data->ttl_ms[key] = expiry.ttl_ms;
   if (context.rule(Rule::setslot_replicated_first)) {
-    context.memory().copying.insert(request.replica);
+    context.memory().syncing.insert(request.replica);
     data->migrating_to = context.config().migrating_to;
     data->importing_from = context.config().importing_from;
   }
   context.effects.reply(from.actor, std::move(data));
   for (const Job& job : context.state.jobs.list) {  // the snapshot includes active imports
-    if (job.imports && !is_over(job.phase)) propagate_job(context, job);
+    if (job.is_import && !is_finished(job.phase)) propagate_job(context, job);
   }
 }
 
@@ -172,19 +172,19 @@ void on_sync_data(Context& context, Sender, const protocol::SyncData& data) {
   context.state.expires.clear();
   for (const auto& [key, ttl_ms] : data.ttl_ms) context.state.expires[key] = {.ttl_ms = ttl_ms};
   context.state.unlogged.clear();  // a full sync rewrites the AOF
-  std::erase_if(context.state.jobs.list, [](const Job& job) { return !is_over(job.phase); });
+  std::erase_if(context.state.jobs.list, [](const Job& job) { return !is_finished(job.phase); });
   if (context.rule(Rule::setslot_replicated_first)) {
     context.memory().loading = {data.migrating_to, data.importing_from};
   }
 }
 
-void on_detached(Context& context, Sender, const protocol::Detached& message) {
+void on_detached(Context& context, Sender, const protocol::ReplicaDetach& message) {
   detach(context, message.replica);
 }
 
 }  // namespace
 
-void end_following(Context& context) {
+void close_master_link(Context& context) {
   // A replica finishes loading its snapshot before it is promoted.
   if (!context.my_record().replica) finish_loading(context);
   context.memory().loading.reset();
@@ -194,15 +194,15 @@ void end_following(Context& context) {
 void leave_replication(Context& context) {
   const NodeId master = context.memory().replicating_from;
   if (master != kNoNode) detach_from(context, master);
-  end_following(context);
+  close_master_link(context);
   context.memory().attached.clear();
-  context.memory().copying.clear();
+  context.memory().syncing.clear();
 }
 
-void propagate_set(Context& context, SlotClass slot, const std::string& key, const Stored& stored) {
+void propagate_set(Context& context, SlotClass slot, const std::string& key, const StoredValue& stored) {
   feed_exports(context, {.slot = slot, .key = key, .value = stored.value, .ttl_ms = stored.ttl_ms});
   if (context.memory().attached.empty()) return;
-  Replicated command;
+  ReplicatedCommand command;
   command.slot = slot;
   command.key = key;
   command.value = stored.value;
@@ -213,8 +213,8 @@ void propagate_set(Context& context, SlotClass slot, const std::string& key, con
 void propagate_delete(Context& context, SlotClass slot, const std::string& key) {
   feed_exports(context, {.slot = slot, .removed = true, .key = key});
   if (context.memory().attached.empty()) return;
-  Replicated command;
-  command.kind = Replicated::Kind::remove;
+  ReplicatedCommand command;
+  command.kind = ReplicatedCommand::Kind::remove;
   command.slot = slot;
   command.key = key;
   propagate(context, std::move(command));
@@ -222,59 +222,59 @@ void propagate_delete(Context& context, SlotClass slot, const std::string& key) 
 
 void propagate_job(Context& context, const Job& job) {
   if (context.memory().attached.empty()) return;
-  protocol::ReplicatedJob told;
-  told.job = job.id;
-  told.slots = job.slots;
-  told.imports = job.imports;
-  told.phase = static_cast<std::uint8_t>(is_over(job.phase) ? job.phase : JobPhase::followed);
-  told.why = job.why;
-  propagate(context, std::move(told));
+  protocol::ReplicatedJob message;
+  message.job = job.id;
+  message.slots = job.slots;
+  message.imports = job.is_import;
+  message.phase = static_cast<std::uint8_t>(is_finished(job.phase) ? job.phase : JobPhase::replicated);
+  message.reason = job.last_error;
+  propagate(context, std::move(message));
 }
 
-std::uint64_t propagate_setslot(Context& context, const std::vector<std::string>& words) {
+std::uint64_t propagate_setslot(Context& context, const std::vector<std::string>& args) {
   if (!context.memory().attached.empty()) {
-    Replicated command;
-    command.kind = Replicated::Kind::setslot;
-    command.words = words;
+    ReplicatedCommand command;
+    command.kind = ReplicatedCommand::Kind::setslot;
+    command.args = args;
     propagate(context, std::move(command));
   }
   return context.memory().offset;
 }
 
-bool wants_copy(const NodeState& state) {
+bool needs_full_sync(const NodeState& state) {
   const NodeRecord& mine = state.config.nodes.at(state.config.me);
   return mine.replica && mine.master != kNoNode && state.memory.replicating_from != mine.master;
 }
 
 std::size_t online_replicas(const NodeState& state) {
-  return state.memory.attached.size() - state.memory.copying.size();
+  return state.memory.attached.size() - state.memory.syncing.size();
 }
 
-std::span<const StepRow> replication_steps() {
-  static constexpr StepRow kRows[] = {
-      {StepKind::copies, offer_copy, request_copy, copy_text},
-      {StepKind::loads, offer_loading, load, loading_text},
-      {StepKind::detached, offer_detached,
+std::span<const TimerHandler> replication_steps() {
+  static constexpr TimerHandler kHandlers[] = {
+      {StepKind::full_sync, enable_full_sync, request_full_sync, format_full_sync_step},
+      {StepKind::load_snapshot, enable_loading, load, format_loading_step},
+      {StepKind::detached, enable_detach,
        [](Context& context, sim::StepCode code) { detach(context, step_node(code)); },
-       detached_text}};
-  return kRows;
+       format_detach_step}};
+  return kHandlers;
 }
 
-std::vector<MessageRow> replication_messages() {
-  return {message_row<protocol::SyncRequest, on_sync_request>(),
-          message_row<protocol::SyncData, on_sync_data>(),
-          message_row<protocol::Detached, on_detached>()};
+std::vector<MessageHandler> replication_messages() {
+  return {make_message_handler<protocol::SyncRequest, on_sync_request>(),
+          make_message_handler<protocol::SyncData, on_sync_data>(),
+          make_message_handler<protocol::ReplicaDetach, on_detached>()};
 }
 
-bool follows_on(Context& context, NodeId master, std::uint64_t offset) {
-  Volatile& memory = context.memory();
+bool advance_replication_offset(Context& context, NodeId master, std::uint64_t offset) {
+  VolatileState& memory = context.memory();
   if (memory.replicating_from != master) {
     context.effects.note("replicated command ignored: not from this node's master");
     detach_from(context, master);
     return false;
   }
   if (offset != memory.offset + 1) {
-    end_following(context);
+    close_master_link(context);
     detach_from(context, master);
     context.effects.note("replication broken: a command is missing");
     return false;
@@ -284,24 +284,24 @@ bool follows_on(Context& context, NodeId master, std::uint64_t offset) {
   return true;
 }
 
-Arrival follow(Context& context, const protocol::Replicated& command) {
-  if (!follows_on(context, command.master, command.offset)) return Arrival::ignored;
+ApplyResult apply_replicated(Context& context, const protocol::ReplicatedCommand& command) {
+  if (!advance_replication_offset(context, command.master, command.offset)) return ApplyResult::ignored;
   switch (command.kind) {
-    case Replicated::Kind::set:
+    case ReplicatedCommand::Kind::set:
       store_key_in(context, command.slot, command.key,
                    {.value = command.value, .ttl_ms = command.ttl_ms});
-      return Arrival::applied;
-    case Replicated::Kind::remove:
+      return ApplyResult::applied;
+    case ReplicatedCommand::Kind::remove:
       remove_key_from(context, command.slot, command.key);
-      return Arrival::applied;
-    case Replicated::Kind::setslot:
+      return ApplyResult::applied;
+    case ReplicatedCommand::Kind::setslot:
       break;
   }
-  return Arrival::run_setslot;
+  return ApplyResult::run_setslot;
 }
 
 void acknowledge(Context& context, NodeId master, std::uint64_t offset) {
-  auto ack = std::make_shared<protocol::Acknowledged>();
+  auto ack = std::make_shared<protocol::ReplicationAck>();
   ack->replica = context.me();
   ack->offset = offset;
   context.effects.send(context.actor_of(master), protocol::kReplication, std::move(ack));

@@ -17,35 +17,35 @@ namespace slotlab::node {
 void leave_replication(Context& context);
 
 // Propagates a write to the attached replicas and to the target of any export of the slot.
-void propagate_set(Context& context, SlotClass slot, const std::string& key, const Stored& stored);
+void propagate_set(Context& context, SlotClass slot, const std::string& key, const StoredValue& stored);
 void propagate_delete(Context& context, SlotClass slot, const std::string& key);
 // Replicates a SETSLOT. Returns the offset that the replicas must acknowledge.
-std::uint64_t propagate_setslot(Context& context, const std::vector<std::string>& words);
+std::uint64_t propagate_setslot(Context& context, const std::vector<std::string>& args);
 
 // Replicates the status of a migration job.
 void propagate_job(Context& context, const Job& job);
 
 // Closes the link to the master. A snapshot that is still loading is discarded, unless this node
 // has been promoted.
-void end_following(Context& context);
+void close_master_link(Context& context);
 
 // True for a replica that has not yet synchronized with its master.
-bool wants_copy(const NodeState& state);
+bool needs_full_sync(const NodeState& state);
 
 // Returns the number of replicas that must acknowledge a SETSLOT.
 std::size_t online_replicas(const NodeState& state);
 
 // Handlers for full sync and disconnection. commands/replicated_setslot.h receives the stream.
-std::span<const StepRow> replication_steps();
-std::vector<MessageRow> replication_messages();
+std::span<const TimerHandler> replication_steps();
+std::vector<MessageHandler> replication_messages();
 
 // The result of apply_replicated(). For `run_setslot`, the caller must run and acknowledge the
 // command.
-enum class Arrival : std::uint8_t { ignored, applied, run_setslot };
+enum class ApplyResult : std::uint8_t { ignored, applied, run_setslot };
 // Accepts a stream message if it comes from the current master and has the next offset. Otherwise
 // detaches from `master` and returns false.
-bool follows_on(Context& context, NodeId master, std::uint64_t offset);
-Arrival follow(Context& context, const protocol::Replicated& command);
+bool advance_replication_offset(Context& context, NodeId master, std::uint64_t offset);
+ApplyResult apply_replicated(Context& context, const protocol::ReplicatedCommand& command);
 void acknowledge(Context& context, NodeId master, std::uint64_t offset);
 
 }  // namespace slotlab::node

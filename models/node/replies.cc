@@ -12,11 +12,11 @@
 
 namespace slotlab::node {
 
-void answer(Context& context, const Caller& caller, Reply reply) {
+void send_reply(Context& context, const Caller& caller, Reply reply) {
   auto message = std::make_shared<protocol::ReplyMessage>();
   message->reply = std::move(reply);
   message->connection = caller.connection;
-  if (caller.node) {
+  if (caller.is_node) {
     context.effects.send(caller.actor, protocol::kDataReplies, std::move(message));
   } else {
     context.effects.reply(caller.actor, std::move(message));
@@ -32,7 +32,7 @@ Reply not_an_integer() { return err("value is not an integer or out of range"); 
 Reply invalid_slot() { return err("Invalid or out of range slot"); }
 Reply unknown_node(std::string_view id) { return err(fmt::format("Unknown node {}", id)); }
 
-NodeId known_node(const NodeState& state, const NodeSettings& settings, std::string_view id) {
+NodeId find_known_node(const NodeState& state, const NodeSettings& settings, std::string_view id) {
   const NodeId node = settings.directory.by_id(id);
   const auto at = state.config.nodes.find(node);
   if (node == kNoNode || at == state.config.nodes.end() || at->second.handshake) return kNoNode;
@@ -44,7 +44,7 @@ bool has_any_keys(const NodeState& state) {
                      [](const Keys& keys) { return !keys.empty(); });
 }
 
-std::string say(const Context& context, protocol::Text text,
+std::string format_dialect_text(const Context& context, protocol::ServerString text,
                 std::initializer_list<std::string_view> arguments) {
   fmt::dynamic_format_arg_store<fmt::format_context> store;
   for (const std::string_view argument : arguments) store.push_back(argument);

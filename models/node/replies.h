@@ -16,10 +16,10 @@ namespace slotlab::node {
 
 // The maximum duration argument. The server adds the current time, which cannot overflow with this
 // limit before the year 2100.
-inline constexpr std::int64_t kMillisecondsMax = INT64_MAX - 4'102'444'800'000;
+inline constexpr std::int64_t kMaxMilliseconds = INT64_MAX - 4'102'444'800'000;
 
 // Sends the reply within the event to a client, or over the data link to a MIGRATE source.
-void answer(Context& context, const Caller& caller, Reply reply);
+void send_reply(Context& context, const Caller& caller, Reply reply);
 
 // Returns an error reply with the prefix ERR.
 Reply err(std::string_view text);
@@ -31,12 +31,12 @@ Reply unknown_node(std::string_view id);
 
 // Returns the node with this ID in the local view, or kNoNode. A node in a handshake is not found,
 // because a server stores it under a random ID.
-NodeId known_node(const NodeState& state, const NodeSettings& settings, std::string_view id);
+NodeId find_known_node(const NodeState& state, const NodeSettings& settings, std::string_view id);
 
 bool has_any_keys(const NodeState& state);
 
 // Formats the modelled release's version of `text` with `arguments`.
-std::string say(const Context& context, protocol::Text text,
+std::string format_dialect_text(const Context& context, protocol::ServerString text,
                 std::initializer_list<std::string_view> arguments = {});
 
 }  // namespace slotlab::node

@@ -54,7 +54,7 @@ struct NodeRecord {
 };
 
 // The contents of nodes.conf.
-struct Durable {
+struct DurableState {
   NodeId me = kNoNode;
   Epoch current_epoch = 0;
   Epoch last_vote_epoch = 0;
@@ -64,21 +64,21 @@ struct Durable {
   auto members() const {
     return std::tie(me, current_epoch, last_vote_epoch, nodes, owner, migrating_to, importing_from);
   }
-  bool operator==(const Durable&) const = default;
+  bool operator==(const DurableState&) const = default;
 };
 
 // Volatile per-peer state.
-struct PeerMemory {
+struct PeerState {
   NodeSet fail_reports;  // nodes that report this peer as failing
-  bool fail_is_old = false;     // FAIL for longer than twice the node timeout
+  bool fail_undo_elapsed = false;     // FAIL for longer than twice the node timeout
   bool voted_recently = false;  // this node recently voted for a replica of this peer
   bool migrate_target = false;  // eligible for replica migration (MIGRATE_TO)
   bool no_link = false;  // no outbound link, for example after the peer restarted
   std::uint64_t offset = 0;  // last advertised replication offset
   auto members() const {
-    return std::tie(fail_reports, fail_is_old, voted_recently, migrate_target, no_link, offset);
+    return std::tie(fail_reports, fail_undo_elapsed, voted_recently, migrate_target, no_link, offset);
   }
-  bool operator==(const PeerMemory&) const = default;
+  bool operator==(const PeerState&) const = default;
 };
 
 // A replica's election. SOURCE: failover_auth_* in clusterState.
@@ -107,7 +107,7 @@ struct ManualFailover {
 
 // A SETSLOT whose client is blocked until the replicas have executed it (Valkey 8.0).
 struct PendingSetslot {
-  std::vector<std::string> words;
+  std::vector<std::string> args;
   sim::ActorId caller = sim::kNoActor;
   std::uint32_t connection = 0;
   bool times_out = true;     // false: TIMEOUT 0
@@ -115,7 +115,7 @@ struct PendingSetslot {
   std::uint8_t needed = 0;  // number of acknowledgements required
   NodeSet acknowledged;
   auto members() const {
-    return std::tie(words, caller, connection, times_out, offset, needed, acknowledged);
+    return std::tie(args, caller, connection, times_out, offset, needed, acknowledged);
   }
   bool operator==(const PendingSetslot&) const = default;
 };
@@ -125,7 +125,7 @@ using Keys = std::map<std::string, std::string>;
 
 struct UnloggedDeletion {
   SlotClass slot = 0;
-  Stored stored;
+  StoredValue stored;
   auto members() const { return std::tie(slot, stored); }
   bool operator==(const UnloggedDeletion&) const = default;
 };
@@ -139,21 +139,21 @@ struct OpenSlots {
 
 // The delay before a master may leave cluster state FAIL. The values are part of the state
 // encoding.
-enum class Rejoins : std::uint8_t { after_minority = 0, at_once = 1, after_start = 2 };
+enum class RejoinDelay : std::uint8_t { after_minority = 0, none = 1, after_start = 2 };
 
-struct Volatile {
-  sim::FlatMap<NodeId, PeerMemory> peers;  // non-default entries only
+struct VolatileState {
+  sim::FlatMap<NodeId, PeerState> peers;  // non-default entries only
   SlotSet not_claiming;  // slots missing from their owner's last header
   NodeSet blacklist;  // forgotten nodes that gossip must not add again
   bool state_ok = false;                   // cluster state
   std::uint8_t size = 1;                   // masters with slots, as of the last evaluation
-  Rejoins rejoins = Rejoins::at_once;
+  RejoinDelay rejoin_delay = RejoinDelay::none;
   Election election;
   ManualFailover manual;
   NodeId replicating_from = kNoNode;  // the master, while the link is up and in sync
   std::optional<OpenSlots> loading;  // set while the master's snapshot is loading
   NodeSet attached;  // connected replicas
-  NodeSet copying;  // attached replicas that are still loading the snapshot
+  NodeSet syncing;  // attached replicas that are still loading the snapshot
   std::uint64_t offset = 0;             // own replication offset, produced or processed
   std::vector<PendingSetslot> pending;  // in arrival order
   std::map<Caller, Connection> connections;  // non-default entries only
@@ -161,28 +161,28 @@ struct Volatile {
   std::vector<WaitingCommand> waiting;  // postponed commands, in arrival order
   std::uint8_t data_connection = 0;  // ID of the current MIGRATE connection
   auto members() const {
-    return std::tie(peers, not_claiming, blacklist, state_ok, size, rejoins, election, manual,
-                    replicating_from, loading, attached, copying, offset, pending, connections,
+    return std::tie(peers, not_claiming, blacklist, state_ok, size, rejoin_delay, election, manual,
+                    replicating_from, loading, attached, syncing, offset, pending, connections,
                     migration, waiting, data_connection);
   }
-  bool operator==(const Volatile&) const = default;
+  bool operator==(const VolatileState&) const = default;
 };
 
 struct NodeState {
-  Durable config;  // the in-memory cluster configuration
-  Volatile memory;
+  DurableState config;  // the in-memory cluster configuration
+  VolatileState memory;
   std::vector<Keys> keys;  // indexed by slot class
   std::map<std::string, Expiry> expires;  // keys with a TTL
   // Keys deleted in memory but not in the AOF. A restart restores them.
   std::map<std::string, UnloggedDeletion> unlogged;
   // Clients that were waiting for a reply at a crash. The restart resets their connections.
-  std::set<sim::ActorId> unanswered;
+  std::set<sim::ActorId> interrupted_clients;
   Jobs jobs;  // empty unless the run uses atomic slot migration
-  Durable written;  // nodes.conf in the operating system's page cache
+  DurableState written;  // nodes.conf in the operating system's page cache
   // nodes.conf as of the last fsync. Equals `written` unless power loss faults are enabled.
-  Durable synced;
+  DurableState synced;
   auto members() const {
-    return std::tie(config, memory, keys, expires, unlogged, unanswered, jobs, written, synced);
+    return std::tie(config, memory, keys, expires, unlogged, interrupted_clients, jobs, written, synced);
   }
   bool operator==(const NodeState&) const = default;
 };

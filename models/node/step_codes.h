@@ -15,45 +15,45 @@ enum class StepKind : std::uint8_t {
   heartbeat,  // a: peer, b: stream. A merged heartbeat
   ping,       // a: peer. The timer that sends the next PING
   // replication.cc
-  copies,  // a: master. The replica requests a snapshot
-  loads,  // the replica finishes loading the snapshot
+  full_sync,  // a: master. The replica requests a snapshot
+  load_snapshot,  // the replica finishes loading the snapshot
   // commands/replicated_setslot.cc
-  setslot_times_out,  // b: index of the pending command
+  setslot_timeout,  // b: index of the pending command
   // replication.cc
   detached,  // a: replica, b: kLinkTimeout or kProcessEnded
   // serving/keyspace.cc
-  lapses,  // a: index in NodeState::expires, b: logical expiry or deletion
+  key_expiry,  // a: index in NodeState::expires, b: logical expiry or deletion
   // failover/steps.cc
   suspect,  // a: peer, b: whether it is reachable. Sets PFAIL
-  report_expires,  // a: failing node, b: reporter
-  fail_gets_old,   // a: peer. FAIL for longer than twice the node timeout
-  vote_gets_old,  // a: master. Clears voted_recently
+  report_timeout,  // a: failing node, b: reporter
+  fail_undo_timeout,   // a: peer. FAIL for longer than twice the node timeout
+  vote_cooldown,  // a: master. Clears voted_recently
   election_scheduled,
   election_due,
-  election_expires,
-  manual_ends,
-  may_be_ok,  // b: end of the rejoin delay, or periodic re-evaluation
-  membership_expires,  // a: node, b: blacklist expiry, handshake timeout or incoming MEET
+  election_timeout,
+  manual_failover_timeout,
+  update_cluster_state,  // b: end of the rejoin delay, or periodic re-evaluation
+  membership_timeout,  // a: node, b: blacklist expiry, handshake timeout or incoming MEET
   migrate_replica,     // a: orphaned master
   // serving/migrate.cc
-  migrate_connects,  // connects and sends all commands
-  migrate_is_refused,  // no process is listening
-  migrate_finds_no_way,  // a partition prevents the connection
-  migrate_times_out,  // no reply from an unreachable target
-  migrate_gives_up,  // a reachable target does not reply in time
-  migrate_breaks,  // the target crashed
+  migrate_connect,  // connects and sends all commands
+  migrate_refused,  // no process is listening
+  migrate_connect_timeout,  // a partition prevents the connection
+  migrate_read_timeout,  // no reply from an unreachable target
+  migrate_slow_target,  // a reachable target does not reply in time
+  migrate_reset,  // the target crashed
   // migration/exchange.cc. a: the job's initiator, b: the job number
-  job_goes_on,  // continues after a DEBUG flag is cleared
-  job_pause_ends,  // the write pause expires
-  job_breaks,  // the peer crashed
-  job_falls_silent,  // no traffic from the peer within repl-timeout
-  job_begins,  // Redis: starts or retries an import
-  trims_slots,  // Redis: deletes the keys of migrated slots
+  job_resume,  // continues after a DEBUG flag is cleared
+  job_pause_timeout,  // the write pause expires
+  job_disconnect,  // the peer crashed
+  job_timeout,  // no traffic from the peer within repl-timeout
+  job_start,  // Redis: starts or retries an import
+  trim_slots,  // Redis: deletes the keys of migrated slots
 };
 // trim_slots must remain the last enumerator.
-inline constexpr std::size_t kStepKinds = static_cast<std::size_t>(StepKind::trims_slots) + 1;
+inline constexpr std::size_t kStepKinds = static_cast<std::size_t>(StepKind::trim_slots) + 1;
 
-inline constexpr std::uint32_t kBroken = 0;  // StepKind::detached
+inline constexpr std::uint32_t kLinkTimeout = 0;  // StepKind::detached
 inline constexpr std::uint32_t kProcessEnded = 1;
 
 constexpr sim::StepCode make_step(StepKind kind, std::uint32_t a = 0, std::uint32_t b = 0) {

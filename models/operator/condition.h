@@ -26,17 +26,17 @@ struct Condition {
 };
 
 // The result of executing or skipping one step.
-struct Answered {
-  enum class How : std::uint8_t { not_at_all, error, well };
-  How how = How::not_at_all;
+struct StepResult {
+  enum class Status : std::uint8_t { no_reply, error, ok };
+  Status status = Status::no_reply;
   // Errors have no leading '-', integers are decimal, and arrays are joined with spaces.
   std::string text;
 };
 
-bool meets(const Answered& answered, const Condition& condition);
+bool matches(const StepResult& result, const Condition& condition);
 
 // Parses a condition such as "is not 0" or "failed". Returns nullopt on invalid syntax.
-std::optional<Condition> condition_of(std::string_view text);
-std::string condition_text(const Condition& condition);
+std::optional<Condition> parse_condition(std::string_view text);
+std::string format_condition(const Condition& condition);
 
 }  // namespace slotlab::oper

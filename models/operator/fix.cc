@@ -11,144 +11,144 @@ namespace slotlab::oper {
 namespace {
 
 // The masters, classified by their role for the slot. Values are indices into Tool::nodes.
-struct Slots {
+struct SlotRoles {
   std::optional<std::size_t> owner;
   std::vector<std::size_t> owners, migrating, importing;
 };
 
-void drop(std::vector<std::size_t>& list, std::size_t each) {
-  list.erase(std::remove(list.begin(), list.end(), each), list.end());
+void remove_node(std::vector<std::size_t>& list, std::size_t node) {
+  list.erase(std::remove(list.begin(), list.end(), node), list.end());
 }
 
 // Returns the masters that claim the slot or, since 5.0, have keys in it.
-std::vector<std::size_t> owners_of(Planner& planner, const std::vector<Seen>& seen) {
+std::vector<std::size_t> find_owners(Planner& planner, const std::vector<NodeSnapshot>& snapshots) {
   std::vector<std::size_t> owners = planner.masters();
-  std::erase_if(owners, [&](std::size_t each) {
-    return !seen[each].owns && (planner.old() || planner.keys(each) == 0);
+  std::erase_if(owners, [&](std::size_t node) {
+    return !snapshots[node].owns && (planner.is_redis_trib() || planner.key_count(node) == 0);
   });
   return owners;
 }
 
-Slots sort_out(Planner& planner, const std::vector<Seen>& seen) {
-  Slots out;
-  out.owners = owners_of(planner, seen);
+SlotRoles classify_masters(Planner& planner, const std::vector<NodeSnapshot>& snapshots) {
+  SlotRoles out;
+  out.owners = find_owners(planner, snapshots);
   if (out.owners.size() == 1) out.owner = out.owners.front();
-  for (const std::size_t each : planner.masters()) {
-    if (seen[each].migrating_to != kNobody) {
-      out.migrating.push_back(each);
-    } else if (seen[each].importing_from != kNobody) {
-      out.importing.push_back(each);
-    } else if (out.owner != each && planner.keys(each) > 0) {
-      out.importing.push_back(each);
+  for (const std::size_t node : planner.masters()) {
+    if (snapshots[node].migrating_to != kNoNodeIndex) {
+      out.migrating.push_back(node);
+    } else if (snapshots[node].importing_from != kNoNodeIndex) {
+      out.importing.push_back(node);
+    } else if (out.owner != node && planner.key_count(node) > 0) {
+      out.importing.push_back(node);
     }
   }
   return out;
 }
 
 // Ties go to the first node in `nodes`.
-std::size_t with_most_keys(Planner& planner, const std::vector<std::size_t>& nodes) {
-  std::size_t most = nodes.front();
-  for (const std::size_t each : nodes) {
-    if (planner.keys(each) > planner.keys(most)) most = each;
+std::size_t find_node_with_most_keys(Planner& planner, const std::vector<std::size_t>& nodes) {
+  std::size_t best = nodes.front();
+  for (const std::size_t node : nodes) {
+    if (planner.key_count(node) > planner.key_count(best)) best = node;
   }
-  return most;
+  return best;
 }
 
 // Handles a slot without a unique owner. The master with the most keys becomes the owner, and the
 // other owners are set to importing.
-void choose_owner(Planner& planner, Slots& slots) {
-  const std::size_t owner = with_most_keys(planner, planner.masters());
-  slots.owner = owner;
-  if (!planner.old()) planner.stable(owner);
+void choose_owner(Planner& planner, SlotRoles& roles) {
+  const std::size_t owner = find_node_with_most_keys(planner, planner.masters());
+  roles.owner = owner;
+  if (!planner.is_redis_trib()) planner.set_stable(owner);
   planner.set_owner(owner);
-  drop(slots.migrating, owner);
-  drop(slots.importing, owner);
-  for (const std::size_t each : slots.owners) {
-    if (each == owner) continue;
-    planner.unassign(each);
-    planner.setslot(each, "NODE", owner, planner.old() ? OnError::carry_on : OnError::stop);
-    planner.setslot(each, "IMPORTING", owner);
-    drop(slots.migrating, each);
-    drop(slots.importing, each);
-    slots.importing.push_back(each);
+  remove_node(roles.migrating, owner);
+  remove_node(roles.importing, owner);
+  for (const std::size_t node : roles.owners) {
+    if (node == owner) continue;
+    planner.unassign(node);
+    planner.setslot(node, "NODE", owner, planner.is_redis_trib() ? OnError::proceed : OnError::stop);
+    planner.setslot(node, "IMPORTING", owner);
+    remove_node(roles.migrating, node);
+    remove_node(roles.importing, node);
+    roles.importing.push_back(node);
   }
 }
 
-bool any_keys(Planner& planner, const std::vector<std::size_t>& nodes) {
+bool has_any_keys(Planner& planner, const std::vector<std::size_t>& nodes) {
   return std::any_of(nodes.begin(), nodes.end(),
-                     [&](std::size_t each) { return planner.keys(each) > 0; });
+                     [&](std::size_t node) { return planner.key_count(node) > 0; });
 }
 
 // Case 2: migrates the keys of all importing nodes to the owner and closes the slot everywhere.
-void fix_importing(const Tool& tool, Planner& planner, const Slots& slots) {
-  for (const std::size_t each : slots.importing) {
-    if (each == *slots.owner) continue;
-    planner.move_keys(each, *slots.owner, tool.replace || planner.old());
-    planner.stable(each);
+void fix_importing(const Tool& tool, Planner& planner, const SlotRoles& roles) {
+  for (const std::size_t node : roles.importing) {
+    if (node == *roles.owner) continue;
+    planner.migrate_keys(node, *roles.owner, tool.replace || planner.is_redis_trib());
+    planner.set_stable(node);
   }
-  if (planner.old()) return;
-  for (const std::size_t each : planner.masters()) {
-    if (each != *slots.owner) planner.setslot(each, "NODE", *slots.owner);
+  if (planner.is_redis_trib()) return;
+  for (const std::size_t node : planner.masters()) {
+    if (node != *roles.owner) planner.setslot(node, "NODE", *roles.owner);
   }
 }
 
 // Case 3: several nodes are importing the slot and none of them has keys.
-void fix_several(Planner& planner, const std::vector<Seen>& seen, const Slots& slots) {
-  const std::size_t from = slots.migrating.front();
-  const std::size_t target = seen[from].migrating_to;
-  const bool named =
-      std::find(slots.importing.begin(), slots.importing.end(), target) != slots.importing.end();
-  if (named) {
+void fix_multiple_importers(Planner& planner, const std::vector<NodeSnapshot>& snapshots, const SlotRoles& roles) {
+  const std::size_t from = roles.migrating.front();
+  const std::size_t target = snapshots[from].migrating_to;
+  const bool target_is_importing =
+      std::find(roles.importing.begin(), roles.importing.end(), target) != roles.importing.end();
+  if (target_is_importing) {
     planner.move_slot(from, target, true);
   } else {
-    planner.stable(from);
+    planner.set_stable(from);
   }
-  for (const std::size_t each : slots.importing) {
-    if (!named || each != target) planner.stable(each);
+  for (const std::size_t node : roles.importing) {
+    if (!target_is_importing || node != target) planner.set_stable(node);
   }
 }
 
 // Assigns a slot that no reachable node claims (clusterManagerFixSlotsCoverage).
 void fix_coverage(const Tool& tool, Planner& planner) {
-  const std::size_t owner = with_most_keys(planner, planner.masters());
+  const std::size_t owner = find_node_with_most_keys(planner, planner.masters());
   planner.cover(owner);
-  for (const std::size_t each : planner.masters()) {
-    if (each == owner || planner.keys(each) == 0) continue;
-    planner.setslot(each, "NODE", owner);
-    planner.setslot(each, "IMPORTING", owner);
-    planner.move_keys(each, owner, tool.replace);
-    planner.stable(each);
+  for (const std::size_t node : planner.masters()) {
+    if (node == owner || planner.key_count(node) == 0) continue;
+    planner.setslot(node, "NODE", owner);
+    planner.setslot(node, "IMPORTING", owner);
+    planner.migrate_keys(node, owner, tool.replace);
+    planner.set_stable(node);
   }
 }
 
 // Applies cases 1 to 4 of clusterManagerFixOpenSlot, then fixes coverage if the slot would still be
 // unassigned.
-void fix_open_slot(const Tool& tool, Planner& planner, const std::vector<Seen>& seen) {
-  Slots slots = sort_out(planner, seen);
-  bool covered = std::any_of(seen.begin(), seen.end(), [](const Seen& each) { return each.owns; });
-  if (!slots.owner) {
-    choose_owner(planner, slots);
+void fix_open_slot(const Tool& tool, Planner& planner, const std::vector<NodeSnapshot>& snapshots) {
+  SlotRoles roles = classify_masters(planner, snapshots);
+  bool covered = std::any_of(snapshots.begin(), snapshots.end(), [](const NodeSnapshot& node) { return node.owns; });
+  if (!roles.owner) {
+    choose_owner(planner, roles);
     covered = true;
   }
-  const std::size_t migrating = slots.migrating.size(), importing = slots.importing.size();
-  const bool alone = migrating == 1 && importing == 0;
-  const bool may_close = alone && ((!planner.old() && slots.migrating[0] == *slots.owner) ||
-                                   planner.keys(slots.migrating[0]) == 0);
+  const std::size_t migrating = roles.migrating.size(), importing = roles.importing.size();
+  const bool only_migrating = migrating == 1 && importing == 0;
+  const bool may_close = only_migrating && ((!planner.is_redis_trib() && roles.migrating[0] == *roles.owner) ||
+                                   planner.key_count(roles.migrating[0]) == 0);
   if (migrating == 1 && importing == 1) {
-    planner.move_slot(slots.migrating[0], slots.importing[0], true);
+    planner.move_slot(roles.migrating[0], roles.importing[0], true);
     return;
   }
   if (migrating == 0 && importing > 0) {
-    fix_importing(tool, planner, slots);
-    if (!covered) planner.cover(*slots.owner);  // the owner has all keys at this point
+    fix_importing(tool, planner, roles);
+    if (!covered) planner.cover(*roles.owner);  // the owner has all keys at this point
     return;
   }
-  if (migrating == 1 && importing > 1 && !planner.old() && !any_keys(planner, slots.importing)) {
-    fix_several(planner, seen, slots);
+  if (migrating == 1 && importing > 1 && !planner.is_redis_trib() && !has_any_keys(planner, roles.importing)) {
+    fix_multiple_importers(planner, snapshots, roles);
   } else if (may_close) {
-    planner.stable(slots.migrating[0]);
+    planner.set_stable(roles.migrating[0]);
   } else if (planner.empty() && covered) {
-    planner.complain("Sorry, redis-cli can't fix this slot yet (work in progress)");
+    planner.fail("Sorry, redis-cli can't fix this slot yet (work in progress)");
   }
   if (!covered) fix_coverage(tool, planner);
 }
@@ -156,47 +156,47 @@ void fix_open_slot(const Tool& tool, Planner& planner, const std::vector<Seen>& 
 // Implements --cluster-search-multiple-owners. Only closed slots need it, because fixing an open
 // slot leaves one owner. The other owners are not set to importing before their keys are moved, so
 // they reject MIGRATE.
-void fix_several_owners(const Tool& tool, Planner& planner, const std::vector<Seen>& seen) {
-  const std::vector<std::size_t> owners = owners_of(planner, seen);
+void fix_multiple_owners(const Tool& tool, Planner& planner, const std::vector<NodeSnapshot>& snapshots) {
+  const std::vector<std::size_t> owners = find_owners(planner, snapshots);
   if (owners.size() < 2) return;
-  const std::size_t owner = with_most_keys(planner, owners);
+  const std::size_t owner = find_node_with_most_keys(planner, owners);
   planner.set_owner(owner);
-  for (const std::size_t each : planner.masters()) {
-    if (each == owner) continue;
-    planner.unassign(each);
-    planner.setslot(each, "NODE", owner);
-    if (planner.keys(each) > 0) planner.move_keys(each, owner, tool.replace);
+  for (const std::size_t node : planner.masters()) {
+    if (node == owner) continue;
+    planner.unassign(node);
+    planner.setslot(node, "NODE", owner);
+    if (planner.key_count(node) > 0) planner.migrate_keys(node, owner, tool.replace);
   }
 }
 
 }  // namespace
 
-ToolPlan plan_fix(const Tool& tool, const std::vector<Seen>& seen) {
-  Planner planner(tool, seen);
+ToolPlan plan_fix(const Tool& tool, const std::vector<NodeSnapshot>& snapshots) {
+  Planner planner(tool, snapshots);
   if (planner.masters().empty()) {
-    planner.complain("no master is reachable");
-    return planner.take();
+    planner.fail("no master is reachable");
+    return planner.finish();
   }
-  const auto any = [&](auto is) { return std::any_of(seen.begin(), seen.end(), is); };
-  const bool open = any([](const Seen& each) {
-    return each.answered && (each.migrating_to != kNobody || each.importing_from != kNobody);
+  const auto any = [&](auto predicate) { return std::any_of(snapshots.begin(), snapshots.end(), predicate); };
+  const bool open = any([](const NodeSnapshot& node) {
+    return node.replied && (node.migrating_to != kNoNodeIndex || node.importing_from != kNoNodeIndex);
   });
-  const bool owned = any([](const Seen& each) { return each.owns; });
+  const bool owned = any([](const NodeSnapshot& node) { return node.owns; });
   if (!open && owned) {
-    if (tool.several_owners) fix_several_owners(tool, planner, seen);
-    return planner.take();
+    if (tool.search_multiple_owners) fix_multiple_owners(tool, planner, snapshots);
+    return planner.finish();
   }
-  const bool missing = any([](const Seen& each) { return each.listed && !each.answered; });
-  if (missing && !planner.old() && !tool.unreachable_masters) {
-    planner.complain("a master is unreachable, so fixing is unsafe");
-    return planner.take();
+  const bool has_unreachable_master = any([](const NodeSnapshot& node) { return node.listed && !node.replied; });
+  if (has_unreachable_master && !planner.is_redis_trib() && !tool.unreachable_masters) {
+    planner.fail("a master is unreachable, so fixing is unsafe");
+    return planner.finish();
   }
   if (!open) {
     fix_coverage(tool, planner);
-    return planner.take();
+    return planner.finish();
   }
-  fix_open_slot(tool, planner, seen);
-  return planner.take();
+  fix_open_slot(tool, planner, snapshots);
+  return planner.finish();
 }
 
 }  // namespace slotlab::oper

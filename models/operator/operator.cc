@@ -20,13 +20,13 @@ using protocol::Reply;
 using protocol::ReplyMessage;
 
 void check_step(const Step& step) {
-  const bool sends = !step.words.empty();
+  const bool sends = !step.args.empty();
   if (sends == step.move.has_value()) {
     throw std::invalid_argument("step " + step.label + " must either send a command or migrate keys");
   }
   if (step.target == sim::kNoActor)
     throw std::invalid_argument("step " + step.label + ": no target");
-  if (step.reaction.retries_max > 254) {
+  if (step.policy.max_retries > 254) {
     throw std::invalid_argument("step " + step.label + ": retries must be 0..254");
   }
   if (step.until && step.move) {
@@ -37,12 +37,12 @@ void check_step(const Step& step) {
   }
 }
 
-std::vector<std::string> list_words(const MoveKeys& move) {
+std::vector<std::string> make_getkeys_args(const MigrateKeys& move) {
   return {"CLUSTER", "GETKEYSINSLOT", std::to_string(move.slot), std::to_string(move.batch)};
 }
 
 // Converts a reply to the text on which conditions are evaluated.
-std::string plain_text(const Reply& reply) {
+std::string flatten_reply(const Reply& reply) {
   switch (reply.type) {
     case Reply::Type::integer:
       return std::to_string(reply.number);
@@ -50,7 +50,7 @@ std::string plain_text(const Reply& reply) {
       return "nil";
     case Reply::Type::array: {
       std::string out;
-      for (const Reply& item : reply.items) out += (out.empty() ? "" : " ") + plain_text(item);
+      for (const Reply& item : reply.items) out += (out.empty() ? "" : " ") + flatten_reply(item);
       return out;
     }
     case Reply::Type::status:
@@ -61,52 +61,52 @@ std::string plain_text(const Reply& reply) {
   return {};
 }
 
-const Answered kNoAnswer;
-const Answered kDone{.how = Answered::How::well, .text = {}};
+const StepResult kNoReply;
+const StepResult kSuccess{.status = StepResult::Status::ok, .text = {}};
 
 // Builds a MIGRATE command. `address` is the target's host and port when the command is sent, and
 // its name when the command is displayed.
-std::vector<std::string> migrate_words(const MoveKeys& move, std::vector<std::string> address,
-                                       std::string no_key, const std::vector<std::string>& keys) {
-  std::vector<std::string> words = {"MIGRATE"};
-  words.insert(words.end(), address.begin(), address.end());
-  words.insert(words.end(), {std::move(no_key), "0", std::to_string(move.timeout_ms)});
-  if (move.replace) words.push_back("REPLACE");
-  words.push_back("KEYS");
-  words.insert(words.end(), keys.begin(), keys.end());
-  return words;
+std::vector<std::string> make_migrate_args(const MigrateKeys& move, std::vector<std::string> address,
+                                       std::string empty_key, const std::vector<std::string>& keys) {
+  std::vector<std::string> args = {"MIGRATE"};
+  args.insert(args.end(), address.begin(), address.end());
+  args.insert(args.end(), {std::move(empty_key), "0", std::to_string(move.timeout_ms)});
+  if (move.replace) args.push_back("REPLACE");
+  args.push_back("KEYS");
+  args.insert(args.end(), keys.begin(), keys.end());
+  return args;
 }
 
 }  // namespace
 
-Operator::Operator(ProcedurePtr procedure) {
-  if (procedure == nullptr) throw std::invalid_argument("an operator requires a plan");
-  follow(std::move(procedure));
-  if (procedure_->steps.size() > 20000) throw std::invalid_argument("more than 20000 steps");
+Operator::Operator(PlanPtr plan) {
+  if (plan == nullptr) throw std::invalid_argument("an operator requires a plan");
+  set_plan(std::move(plan));
+  if (plan_->steps.size() > 20000) throw std::invalid_argument("more than 20000 steps");
   std::set<std::string> labels;
-  for (const Step& step : procedure_->steps) {
+  for (const Step& step : plan_->steps) {
     check_step(step);
-    if (step.only_if && step.only_if->step >= procedure_->steps.size()) {
+    if (step.only_if && step.only_if->step >= plan_->steps.size()) {
       throw std::invalid_argument("step " + step.label + " depends on a step that does not exist");
     }
     if (!labels.insert(step.label).second) {
       throw std::invalid_argument("duplicate step label " + step.label);
     }
   }
-  if (procedure_->tool) looks_ = procedure_;
-  while (state_.finished < procedure_->steps.size() && present().only_if) ++state_.finished;
-  if (state_.finished == procedure_->steps.size()) state_.progress = Progress::done;
+  if (plan_->tool) probe_plan_ = plan_;
+  while (state_.finished < plan_->steps.size() && current_step().only_if) ++state_.finished;
+  if (state_.finished == plan_->steps.size()) state_.progress = Progress::done;
 }
 
-void Operator::follow(ProcedurePtr procedure) {
-  Waiting waiting;
-  for (std::size_t later = 0; later < procedure->steps.size(); ++later) {
-    const std::optional<OnlyIf>& only_if = procedure->steps[later].only_if;
-    if (only_if) waiting.emplace_back(only_if->step, static_cast<std::uint16_t>(later));
+void Operator::set_plan(PlanPtr plan) {
+  Dependents dependents;
+  for (std::size_t later = 0; later < plan->steps.size(); ++later) {
+    const std::optional<OnlyIf>& only_if = plan->steps[later].only_if;
+    if (only_if) dependents.emplace_back(only_if->step, static_cast<std::uint16_t>(later));
   }
-  std::ranges::sort(waiting);
-  waiting_ = std::make_shared<const Waiting>(std::move(waiting));
-  procedure_ = std::move(procedure);
+  std::ranges::sort(dependents);
+  dependents_ = std::make_shared<const Dependents>(std::move(dependents));
+  plan_ = std::move(plan);
 }
 
 std::unique_ptr<sim::Actor> Operator::clone() const { return std::make_unique<Operator>(*this); }
@@ -114,54 +114,54 @@ std::unique_ptr<sim::Actor> Operator::clone() const { return std::make_unique<Op
 void Operator::encode(sim::Encoder& out) const { sim::encode(out, state_); }
 
 void Operator::enabled_steps(std::vector<sim::EnabledStep>& out) const {
-  if (!working()) return;
-  const Step& step = present();
+  if (!is_running()) return;
+  const Step& step = current_step();
   sim::EnabledStep next{.code = kNextCommand, .guard = sim::Guard::reachable, .peer = step.target};
-  next.fair = procedure_->fair;
-  next.delay_min = procedure_->pause_min;
-  next.delay_max = procedure_->pause_max;
-  if (held_back()) {
-    next.code = kLookAtOther;
-    next.peer = step.after->who;
+  next.fair = plan_->fair;
+  next.delay_min = plan_->min_pause;
+  next.delay_max = plan_->max_pause;
+  if (is_blocked_on_dependency()) {
+    next.code = kPollDependency;
+    next.peer = step.after->actor;
     out.push_back(next);
     return;
   }
   if (!state_.waiting) out.push_back(next);
-  const bool patient = step.reaction.on_no_answer == OnNoAnswer::wait;
-  if (patient && !state_.waiting) return;
+  const bool waits_indefinitely = step.policy.on_no_reply == OnNoReply::wait;
+  if (waits_indefinitely && !state_.waiting) return;
   sim::EnabledStep give_up = next;
   give_up.code = kGiveUpWaiting;
   // With OnNoReply::wait, the command is resent only if it was certainly lost.
-  give_up.guard = patient ? sim::Guard::dead : sim::Guard::unreachable;
+  give_up.guard = waits_indefinitely ? sim::Guard::dead : sim::Guard::unreachable;
   out.push_back(give_up);
 }
 
 void Operator::take(sim::StepCode code, sim::Effects& effects) {
-  SIM_ASSERT(working());
-  if (code == kLookAtOther) {
-    auto question = std::make_shared<Command>();
-    question->words = {"FINISHED", std::to_string(present().after->finished)};
-    effects.call(present().after->who, std::move(question));
+  SIM_ASSERT(is_running());
+  if (code == kPollDependency) {
+    auto query = std::make_shared<Command>();
+    query->args = {"FINISHED", std::to_string(current_step().after->finished)};
+    effects.call(current_step().after->actor, std::move(query));
   } else if (code == kNextCommand) {
     SIM_ASSERT(!state_.waiting);
     send(effects);
   } else {
     SIM_ASSERT(code == kGiveUpWaiting);
-    const bool patient = present().reaction.on_no_answer == OnNoAnswer::wait;
-    if (state_.waiting && !patient) ++state_.connection;  // the reply may still arrive
-    unanswered(effects);
+    const bool waits_indefinitely = current_step().policy.on_no_reply == OnNoReply::wait;
+    if (state_.waiting && !waits_indefinitely) ++state_.connection;  // the reply may still arrive
+    on_missing_reply(effects);
   }
 }
 
 void Operator::send(sim::Effects& effects) {
-  const Step& step = present();
+  const Step& step = current_step();
   auto command = std::make_shared<Command>();
   if (!step.move) {
-    command->words = step.words;
+    command->args = step.args;
   } else if (state_.keys.empty()) {
-    command->words = list_words(*step.move);
+    command->args = make_getkeys_args(*step.move);
   } else {
-    command->words = migrate_words(*step.move, {step.move->host, std::to_string(step.move->port)},
+    command->args = make_migrate_args(*step.move, {step.move->host, std::to_string(step.move->port)},
                                    "", state_.keys);
   }
   command->connection = state_.connection;
@@ -171,77 +171,77 @@ void Operator::send(sim::Effects& effects) {
 
 void Operator::receive(sim::ActorId from, std::uint8_t, const sim::Message& message,
                        sim::Effects& effects) {
-  if (const auto* question = dynamic_cast<const Command*>(&message)) {
-    const auto steps = read_number<std::uint16_t>(question->words.at(1));
-    const bool yes = *steps == 0 ? !working() : state_.finished >= *steps;
-    auto answer = std::make_shared<ReplyMessage>();
-    answer->reply = yes ? Reply::ok() : Reply::nil();
-    effects.reply(from, std::move(answer));
+  if (const auto* query = dynamic_cast<const Command*>(&message)) {
+    const auto steps = read_number<std::uint16_t>(query->args.at(1));
+    const bool satisfied = *steps == 0 ? !is_running() : state_.finished >= *steps;
+    auto response = std::make_shared<ReplyMessage>();
+    response->reply = satisfied ? Reply::ok() : Reply::nil();
+    effects.reply(from, std::move(response));
     return;
   }
-  if (working() && held_back()) {
-    const auto* seen = dynamic_cast<const ReplyMessage*>(&message);
-    state_.cleared = seen != nullptr && seen->reply.type == Reply::Type::status;
+  if (is_running() && is_blocked_on_dependency()) {
+    const auto* poll_reply = dynamic_cast<const ReplyMessage*>(&message);
+    state_.dependency_met = poll_reply != nullptr && poll_reply->reply.type == Reply::Type::status;
     return;
   }
-  const bool expected = working() && state_.waiting && from == present().target;
+  const bool expected = is_running() && state_.waiting && from == current_step().target;
   if (expected && dynamic_cast<const protocol::Disconnected*>(&message) != nullptr) {
-    unanswered(effects);
+    on_missing_reply(effects);
     return;
   }
-  const auto* answer = dynamic_cast<const ReplyMessage*>(&message);
-  if (answer == nullptr || !working() || !state_.waiting || from != present().target ||
-      answer->connection != state_.connection) {
+  const auto* response = dynamic_cast<const ReplyMessage*>(&message);
+  if (response == nullptr || !is_running() || !state_.waiting || from != current_step().target ||
+      response->connection != state_.connection) {
     effects.note("unexpected reply ignored");
     return;
   }
   state_.waiting = false;
-  if (answer->reply.is_error()) {
-    on_reply_error(answer->reply.text, effects);
-  } else if (present().move) {
+  if (response->reply.is_error()) {
+    on_reply_error(response->reply.text, effects);
+  } else if (current_step().move) {
     on_keys_reply(message);
   } else {
-    if (looks_ && !state_.planned) {
-      read_answer(*looks_->tool, state_.finished, answer->reply.text, answer->reply.number,
-                  state_.seen);
+    if (probe_plan_ && !state_.planned) {
+      record_probe_reply(*probe_plan_->tool, state_.finished, response->reply.text, response->reply.number,
+                  state_.snapshots);
     }
-    on_command_reply(answer->reply, effects);
+    on_command_reply(response->reply, effects);
   }
 }
 
 void Operator::on_command_reply(const Reply& reply, sim::Effects& effects) {
-  const bool heeded = present().until || !waiting_->empty();
-  const Answered answered{.how = Answered::How::well,
-                          .text = heeded ? with_names(plain_text(reply)) : std::string()};
-  if (present().until && !meets(answered, *present().until)) {
-    try_again_or_stop("condition not met: " + condition_text(*present().until), effects);
+  const bool needs_text = current_step().until || !dependents_->empty();
+  const StepResult result{.status = StepResult::Status::ok,
+                          .text = needs_text ? replace_ids_with_names(flatten_reply(reply)) : std::string()};
+  if (current_step().until && !matches(result, *current_step().until)) {
+    retry_or_abort("condition not met: " + format_condition(*current_step().until), effects);
   } else {
-    finish_step(answered);
+    finish_step(result);
   }
 }
 
 // Computes the tool's plan from the completed probes and starts it.
-void Operator::plan() {
-  const std::shared_ptr<const Tool>& tool = looks_->tool;
-  ToolPlan plan = plan_of(*tool, state_.seen);
+void Operator::start_tool_plan() {
+  const std::shared_ptr<const Tool>& tool = probe_plan_->tool;
+  ToolPlan tool_plan = compute_plan(*tool, state_.snapshots);
   state_.finished = 0;
   state_.planned = true;
-  if (!plan.complaint.empty()) {
-    state_.error = plan.complaint;
+  if (!tool_plan.error.empty()) {
+    state_.error = tool_plan.error;
     end(Progress::refused);
     return;
   }
-  Procedure procedure = *looks_;
-  procedure.steps = std::move(plan.steps);
-  follow(std::make_shared<const Procedure>(std::move(procedure)));
-  if (procedure_->steps.empty()) end(Progress::done);
+  Plan next_plan = *probe_plan_;
+  next_plan.steps = std::move(tool_plan.steps);
+  set_plan(std::make_shared<const Plan>(std::move(next_plan)));
+  if (plan_->steps.empty()) end(Progress::done);
 }
 
 // A controller probes again after every step, successful or not, until no work is left. Returns
 // false if this operator is not a controller or is still probing.
-bool Operator::look_again() {
-  if (!looks_ || looks_->tool->kind != ToolKind::controller || !state_.planned) return false;
-  follow(looks_);
+bool Operator::restart_probing() {
+  if (!probe_plan_ || probe_plan_->tool->kind != ToolKind::controller || !state_.planned) return false;
+  set_plan(probe_plan_);
   state_ = OperatorState{};
   return true;
 }
@@ -250,36 +250,36 @@ bool Operator::look_again() {
 // (OK or NOKEY) leads to another GETKEYSINSLOT.
 void Operator::on_keys_reply(const sim::Message& message) {
   const Reply& reply = static_cast<const ReplyMessage&>(message).reply;
-  const bool listed = state_.keys.empty();
+  const bool is_key_list = state_.keys.empty();
   state_.keys.clear();
-  if (!listed) return;
+  if (!is_key_list) return;
   for (const Reply& item : reply.items) state_.keys.push_back(item.text);
-  if (state_.keys.empty()) finish_step(kDone);
+  if (state_.keys.empty()) finish_step(kSuccess);
 }
 
 void Operator::on_reply_error(const std::string& error, sim::Effects& effects) {
   state_.keys.clear();
-  for (const std::string& prefix : present().ignores) {
+  for (const std::string& prefix : current_step().ignored_errors) {
     if (error.rfind(prefix, 0) != 0) continue;
     effects.note("the tool ignores this error");
-    finish_step(kDone);
+    finish_step(kSuccess);
     return;
   }
-  switch (present().reaction.on_error) {
+  switch (current_step().policy.on_error) {
     case OnError::stop:
       break;
-    case OnError::carry_on:
+    case OnError::proceed:
       effects.note("continues after an error");
-      finish_step({.how = Answered::How::error, .text = with_names(error)});
+      finish_step({.status = StepResult::Status::error, .text = replace_ids_with_names(error)});
       return;
     case OnError::retry:
-      if (may_try_again()) {
+      if (consume_retry()) {
         effects.note("will retry");
         return;
       }
       break;
   }
-  if (look_again()) {
+  if (restart_probing()) {
     effects.note("probes the cluster again");
     return;
   }
@@ -287,172 +287,172 @@ void Operator::on_reply_error(const std::string& error, sim::Effects& effects) {
   end(Progress::refused);
 }
 
-void Operator::no_answer(sim::ActorId, const sim::Message&, sim::Effects& effects) {
-  if (held_back()) return;
+void Operator::on_call_failed(sim::ActorId, const sim::Message&, sim::Effects& effects) {
+  if (is_blocked_on_dependency()) return;
   ++state_.connection;
-  unanswered(effects);
+  on_missing_reply(effects);
 }
 
-void Operator::unanswered(sim::Effects& effects) {
-  SIM_ASSERT(working());
+void Operator::on_missing_reply(sim::Effects& effects) {
+  SIM_ASSERT(is_running());
   state_.waiting = false;
   state_.keys.clear();
-  switch (present().reaction.on_no_answer) {
-    case OnNoAnswer::wait:
+  switch (current_step().policy.on_no_reply) {
+    case OnNoReply::wait:
       effects.note("no reply; will resend the command");
       return;
-    case OnNoAnswer::stop:
-      if (look_again()) {
+    case OnNoReply::stop:
+      if (restart_probing()) {
         effects.note("no reply; probes the cluster again");
         return;
       }
       effects.note("no reply; aborts");
-      end(Progress::stopped);
+      end(Progress::aborted);
       return;
-    case OnNoAnswer::skip:
+    case OnNoReply::skip:
       effects.note("no reply; skips to the next step");
-      finish_step(kNoAnswer);
+      finish_step(kNoReply);
       return;
-    case OnNoAnswer::retry:
-      try_again_or_stop("no reply", effects);
+    case OnNoReply::retry:
+      retry_or_abort("no reply", effects);
       return;
   }
 }
 
-void Operator::try_again_or_stop(const std::string& why, sim::Effects& effects) {
-  if (may_try_again()) {
-    effects.note(why + "; will retry");
+void Operator::retry_or_abort(const std::string& reason, sim::Effects& effects) {
+  if (consume_retry()) {
+    effects.note(reason + "; will retry");
   } else {
-    effects.note(why + "; retry limit reached, aborts");
-    end(Progress::stopped);
+    effects.note(reason + "; retry limit reached, aborts");
+    end(Progress::aborted);
   }
 }
 
-bool Operator::may_try_again() {
-  const std::uint8_t most = present().reaction.retries_max;
-  if (most == 0) return true;
-  if (state_.tries >= most) return false;
-  ++state_.tries;
+bool Operator::consume_retry() {
+  const std::uint8_t limit = current_step().policy.max_retries;
+  if (limit == 0) return true;
+  if (state_.failed_attempts >= limit) return false;
+  ++state_.failed_attempts;
   return true;
 }
 
 // Enables the later steps whose `only_if` condition matches the current step's result.
-void Operator::note_outcome(const Answered& answered) {
+void Operator::record_result(const StepResult& result) {
   const auto [first, last] =
-      std::ranges::equal_range(*waiting_, state_.finished, {}, &Waiting::value_type::first);
-  for (auto at = first; at != last; ++at) {
-    const std::uint16_t later = at->second;
-    if (later > state_.finished && meets(answered, procedure_->steps[later].only_if->condition)) {
-      state_.wanted.insert(later);
+      std::ranges::equal_range(*dependents_, state_.finished, {}, &Dependents::value_type::first);
+  for (auto pos = first; pos != last; ++pos) {
+    const std::uint16_t later = pos->second;
+    if (later > state_.finished && matches(result, plan_->steps[later].only_if->condition)) {
+      state_.enabled_conditionals.insert(later);
     }
   }
 }
 
-void Operator::finish_step(const Answered& answered) {
-  note_outcome(answered);
-  state_.wanted.erase(state_.finished);
+void Operator::finish_step(const StepResult& result) {
+  record_result(result);
+  state_.enabled_conditionals.erase(state_.finished);
   ++state_.finished;
-  while (state_.finished < procedure_->steps.size() && present().only_if &&
-         !state_.wanted.contains(state_.finished)) {
-    note_outcome(kNoAnswer);
+  while (state_.finished < plan_->steps.size() && current_step().only_if &&
+         !state_.enabled_conditionals.contains(state_.finished)) {
+    record_result(kNoReply);
     ++state_.finished;
   }
-  state_.tries = 0;
-  state_.cleared = false;
+  state_.failed_attempts = 0;
+  state_.dependency_met = false;
   state_.keys.clear();
-  if (state_.finished < procedure_->steps.size()) return;
-  if (looks_ && !state_.planned) {
-    plan();
-  } else if (!look_again()) {
+  if (state_.finished < plan_->steps.size()) return;
+  if (probe_plan_ && !state_.planned) {
+    start_tool_plan();
+  } else if (!restart_probing()) {
     end(Progress::done);
   }
 }
 
 // Clears transient state, so that all executions that end at the same step share one state.
-void Operator::end(Progress how) {
-  state_.progress = how;
-  state_.waiting = state_.cleared = false;
-  state_.tries = state_.connection = 0;
+void Operator::end(Progress outcome) {
+  state_.progress = outcome;
+  state_.waiting = state_.dependency_met = false;
+  state_.failed_attempts = state_.connection = 0;
   state_.keys.clear();
-  state_.wanted.clear();
-  if (how == Progress::done) state_.seen.clear();
+  state_.enabled_conditionals.clear();
+  if (outcome == Progress::done) state_.snapshots.clear();
 }
 
-void Operator::stop() {
-  SIM_ASSERT(can_stop());
-  end(Progress::stopped);
+void Operator::abort() {
+  SIM_ASSERT(can_abort());
+  end(Progress::aborted);
 }
 
-sim::Sentence Operator::step_text(sim::StepCode code) const {
-  const Step& step = present();
-  if (code == kLookAtOther) return {.what = "checks whether " + step.after->text};
+sim::EventLabel Operator::describe_step(sim::StepCode code) const {
+  const Step& step = current_step();
+  if (code == kPollDependency) return {.description = "checks whether " + step.after->description};
   if (code == kGiveUpWaiting) {
-    return {.what = fmt::format("gives up waiting for {}", step.target_name)};
+    return {.description = fmt::format("gives up waiting for {}", step.target_name)};
   }
-  std::string typed = step.typed;
+  std::string display_text = step.display_text;
   if (step.move && state_.keys.empty()) {
-    typed = joined(list_words(*step.move));
+    display_text = join_with_spaces(make_getkeys_args(*step.move));
   } else if (step.move) {
-    typed = joined(migrate_words(*step.move, {step.move->to_name}, "\"\"", state_.keys));
+    display_text = join_with_spaces(make_migrate_args(*step.move, {step.move->to_name}, "\"\"", state_.keys));
   }
   // In a key migration step, GETKEYSINSLOT carries the step label and MIGRATE does not.
   return {.to = step.target_name,
-          .what = typed,
+          .description = display_text,
           .step = state_.keys.empty() ? step.label : std::string()};
 }
 
-std::string Operator::message_text(const sim::Message& message) const {
+std::string Operator::describe_message(const sim::Message& message) const {
   if (dynamic_cast<const protocol::Disconnected*>(&message) != nullptr) return "connection closed";
-  const auto* answer = dynamic_cast<const ReplyMessage*>(&message);
-  return answer == nullptr ? Actor::message_text(message)
-                           : with_names(protocol::text(answer->reply));
+  const auto* response = dynamic_cast<const ReplyMessage*>(&message);
+  return response == nullptr ? Actor::describe_message(message)
+                           : replace_ids_with_names(protocol::text(response->reply));
 }
 
-std::string Operator::error_text() const { return with_names(state_.error); }
+std::string Operator::format_error() const { return replace_ids_with_names(state_.error); }
 
-std::string Operator::with_names(std::string_view text) const {
+std::string Operator::replace_ids_with_names(std::string_view text) const {
   std::string out(text);
-  for (const auto& [id, name] : procedure_->names) {
-    for (std::size_t at = out.find(id); at != std::string::npos; at = out.find(id, at)) {
-      out.replace(at, id.size(), name);
-      at += name.size();
+  for (const auto& [id, name] : plan_->names) {
+    for (std::size_t pos = out.find(id); pos != std::string::npos; pos = out.find(id, pos)) {
+      out.replace(pos, id.size(), name);
+      pos += name.size();
     }
   }
   return out;
 }
 
-sim::Fact Operator::progress() const {
-  const auto is = [](std::string value, std::string text) {
+sim::Fact Operator::make_progress_fact() const {
+  const auto make_fact = [](std::string value, std::string text) {
     return sim::Fact{.subject = "progress", .value = std::move(value), .text = std::move(text)};
   };
   switch (state_.progress) {
     case Progress::done:
-      return is("done", "done");
-    case Progress::stopped:
-      if (state_.finished == 0) return is("aborted", "aborted before the first step");
-      return is("aborted", fmt::format("aborted after step {}",
-                                       procedure_->steps[state_.finished - 1u].label));
+      return make_fact("done", "done");
+    case Progress::aborted:
+      if (state_.finished == 0) return make_fact("aborted", "aborted before the first step");
+      return make_fact("aborted", fmt::format("aborted after step {}",
+                                       plan_->steps[state_.finished - 1u].label));
     case Progress::refused:
-      if (looks_ == procedure_ && state_.planned) return is("refused", "refused to run: " + error_text());
-      return is("refused", fmt::format("step {} refused: {}", present().label, error_text()));
-    case Progress::working:
+      if (probe_plan_ == plan_ && state_.planned) return make_fact("refused", "refused to run: " + format_error());
+      return make_fact("refused", fmt::format("step {} refused: {}", current_step().label, format_error()));
+    case Progress::running:
       break;
   }
-  sim::Fact working = is(present().label, fmt::format("step {} next", present().label));
-  working.routine = true;
-  return working;
+  sim::Fact fact = make_fact(current_step().label, fmt::format("step {} next", current_step().label));
+  fact.routine = true;
+  return fact;
 }
 
-std::vector<sim::Fact> Operator::beliefs() const {
-  std::vector<sim::Fact> facts = {progress()};
-  if (state_.progress != Progress::working) return facts;
+std::vector<sim::Fact> Operator::local_view() const {
+  std::vector<sim::Fact> facts = {make_progress_fact()};
+  if (state_.progress != Progress::running) return facts;
   if (!state_.keys.empty()) {
-    facts.push_back(sim::labelled("keys to migrate", joined(state_.keys)));
+    facts.push_back(sim::make_labelled_fact("keys to migrate", join_with_spaces(state_.keys)));
   }
-  if (state_.waiting) facts.push_back(sim::phrase("waits for", present().target_name));
-  if (held_back()) facts.push_back(sim::phrase("waits until", present().after->text));
-  if (state_.tries > 0)
-    facts.push_back(sim::labelled("failed attempts", std::to_string(state_.tries)));
+  if (state_.waiting) facts.push_back(sim::make_phrase_fact("waits for", current_step().target_name));
+  if (is_blocked_on_dependency()) facts.push_back(sim::make_phrase_fact("waits until", current_step().after->description));
+  if (state_.failed_attempts > 0)
+    facts.push_back(sim::make_labelled_fact("failed attempts", std::to_string(state_.failed_attempts)));
   return facts;
 }
 

@@ -19,24 +19,24 @@ namespace slotlab::oper {
 
 enum class OnError : std::uint8_t {
   stop,  // end the plan and report the error
-  carry_on,  // record the error and continue with the next step
+  proceed,  // record the error and continue with the next step
   retry,  // resend the command up to `max_retries` times, then end the plan
 };
 
-enum class OnNoAnswer : std::uint8_t {
+enum class OnNoReply : std::uint8_t {
   wait,  // wait indefinitely; resend the command if its reply was lost
   stop,  // end the plan
   skip,  // continue with the next step
   retry,  // resend the command up to `max_retries` times, then end the plan
 };
 
-struct Reaction {
+struct ErrorPolicy {
   OnError on_error = OnError::stop;
-  OnNoAnswer on_no_answer = OnNoAnswer::wait;
+  OnNoReply on_no_reply = OnNoReply::wait;
   // Retries per step: 1..254, or 0 for unlimited. Errors, missing replies and replies that do not
   // match Step::until all count.
-  std::uint8_t retries_max = 3;
-  bool operator==(const Reaction&) const = default;
+  std::uint8_t max_retries = 3;
+  bool operator==(const ErrorPolicy&) const = default;
 };
 
 // Makes a step conditional on the result of another step.
@@ -48,7 +48,7 @@ struct OnlyIf {
 // Step 3 of the documented migration procedure, as tools implement it: repeat CLUSTER GETKEYSINSLOT
 // and MIGRATE on the source until no keys are returned.
 // SOURCE: Redis 7.0.15, clusterManagerMigrateKeysInSlot in src/redis-cli.c.
-struct MoveKeys {
+struct MigrateKeys {
   protocol::Slot slot = 0;
   sim::ActorId to = sim::kNoActor;
   std::string to_name;
@@ -60,40 +60,40 @@ struct MoveKeys {
 };
 
 // The progress that another operator must make before a step starts.
-struct Awaited {
-  sim::ActorId who = sim::kNoActor;
+struct Dependency {
+  sim::ActorId actor = sim::kNoActor;
   std::uint16_t finished = 0;  // required number of finished steps; 0: ended with any outcome
-  std::string text;  // description, such as "second has ended"
+  std::string description;  // description, such as "second has ended"
 };
 
 struct Step {
   std::string label;  // step number from the Redis manual, or a name; unique in the plan
   sim::ActorId target = sim::kNoActor;
   std::string target_name;
-  std::vector<std::string> words;  // the command to send; empty if `move` is set
-  std::string typed;  // the command with node ids replaced by names
-  std::optional<MoveKeys> move;
-  std::vector<std::string> ignores;  // errors with these prefixes count as success
+  std::vector<std::string> args;  // the command to send; empty if `move` is set
+  std::string display_text;  // the command with node ids replaced by names
+  std::optional<MigrateKeys> move;
+  std::vector<std::string> ignored_errors;  // errors with these prefixes count as success
   std::optional<OnlyIf> only_if;  // the step is skipped unless this matches
-  std::optional<Awaited> after;  // the step is blocked until this is satisfied
+  std::optional<Dependency> after;  // the step is blocked until this is satisfied
   std::optional<Condition> until;  // resend until the reply matches; invalid with `move`
-  Reaction reaction;
+  ErrorPolicy policy;
 };
 
 struct Tool;  // defined in tool.h
 
-struct Procedure {
+struct Plan {
   std::vector<Step> steps;
   // If true, an enabled command is eventually sent in every fair execution. If false, the operator
   // may idle indefinitely between any two commands, as a person might.
   bool fair = false;
-  sim::Duration pause_min = sim::milliseconds(10);  // between commands; timed runs only
-  sim::Duration pause_max = sim::milliseconds(1000);
+  sim::Duration min_pause = sim::milliseconds(10);  // between commands; timed runs only
+  sim::Duration max_pause = sim::milliseconds(1000);
   // Pairs of node id and display name, used to replace ids in replies.
   std::vector<std::pair<std::string, std::string>> names;
   // If set, `steps` are the tool's probes, and it computes the remaining steps from their replies.
   std::shared_ptr<const Tool> tool;
 };
-using ProcedurePtr = std::shared_ptr<const Procedure>;
+using PlanPtr = std::shared_ptr<const Plan>;
 
 }  // namespace slotlab::oper

@@ -4,30 +4,30 @@
 
 namespace slotlab::oper {
 
-void Planner::send(std::size_t node, std::vector<std::string> words, OnError on_error,
-                   std::vector<std::string> ignores) {
-  Step step = begin(node);
-  for (const std::string& word : words) {
-    step.typed += (step.typed.empty() ? "" : " ") + name_of(word);
+void Planner::send(std::size_t node, std::vector<std::string> args, OnError on_error,
+                   std::vector<std::string> ignored_errors) {
+  Step step = make_step(node);
+  for (const std::string& arg : args) {
+    step.display_text += (step.display_text.empty() ? "" : " ") + format_arg(arg);
   }
-  step.words = std::move(words);
-  step.reaction.on_error = on_error;
-  step.ignores = std::move(ignores);
+  step.args = std::move(args);
+  step.policy.on_error = on_error;
+  step.ignored_errors = std::move(ignored_errors);
   plan_.steps.push_back(std::move(step));
 }
 
-void Planner::setslot(std::size_t node, const char* what, std::size_t other, OnError on_error,
-                      std::vector<std::string> ignores) {
-  send(node, {"CLUSTER", "SETSLOT", slot(), what, tool_.nodes[other].id}, on_error,
-       std::move(ignores));
+void Planner::setslot(std::size_t node, const char* action, std::size_t other, OnError on_error,
+                      std::vector<std::string> ignored_errors) {
+  send(node, {"CLUSTER", "SETSLOT", slot(), action, tool_.nodes[other].id}, on_error,
+       std::move(ignored_errors));
 }
 
-void Planner::stable(std::size_t node) { send(node, {"CLUSTER", "SETSLOT", slot(), "STABLE"}); }
+void Planner::set_stable(std::size_t node) { send(node, {"CLUSTER", "SETSLOT", slot(), "STABLE"}); }
 
-void Planner::move_keys(std::size_t from, std::size_t to, bool replace) {
-  Step step = begin(from);
+void Planner::migrate_keys(std::size_t from, std::size_t to, bool replace) {
+  Step step = make_step(from);
   const ToolNode& target = tool_.nodes[to];
-  step.move = MoveKeys{.slot = slot_,
+  step.move = MigrateKeys{.slot = slot_,
                        .to = target.actor,
                        .to_name = target.name,
                        .host = target.ip,
@@ -37,7 +37,7 @@ void Planner::move_keys(std::size_t from, std::size_t to, bool replace) {
 }
 
 void Planner::unassign(std::size_t node) {
-  send(node, {"CLUSTER", "DELSLOTS", slot()}, OnError::carry_on);
+  send(node, {"CLUSTER", "DELSLOTS", slot()}, OnError::proceed);
 }
 
 void Planner::set_owner(std::size_t node) {
@@ -49,7 +49,7 @@ void Planner::set_owner(std::size_t node) {
 }
 
 void Planner::cover(std::size_t node) {
-  if (old()) {
+  if (is_redis_trib()) {
     send(node, {"CLUSTER", "ADDSLOTS", slot()});
   } else {
     set_owner(node);
@@ -59,57 +59,57 @@ void Planner::cover(std::size_t node) {
 void Planner::move_slot(std::size_t from, std::size_t to, bool fixing) {
   setslot(to, "IMPORTING", from);
   setslot(from, "MIGRATING", to);
-  move_keys(from, to, tool_.replace || (fixing && old()));
-  if (old()) {  // notifies every master, in list order
-    for (const std::size_t each : masters()) setslot(each, "NODE", to);
+  migrate_keys(from, to, tool_.replace || (fixing && is_redis_trib()));
+  if (is_redis_trib()) {  // notifies every master, in list order
+    for (const std::size_t master : masters()) setslot(master, "NODE", to);
     return;
   }
-  std::vector<std::string> ignores = {"ERR Please use SETSLOT only with masters."};
-  if (tool_.flavour == Flavour::valkey_cli_8_0) {
-    ignores.insert(ignores.end(),
+  std::vector<std::string> ignored_errors = {"ERR Please use SETSLOT only with masters."};
+  if (tool_.version == ToolVersion::valkey_cli_8_0) {
+    ignored_errors.insert(ignored_errors.end(),
                    {"ERR Please use SETSLOT only with primaries.", "UNBLOCKED", "NOREPLICAS"});
   }
   setslot(to, "NODE", to);
-  setslot(from, "NODE", to, fixing ? OnError::carry_on : OnError::stop, ignores);
-  for (const std::size_t each : masters()) {
-    if (each != from && each != to) setslot(each, "NODE", to);
+  setslot(from, "NODE", to, fixing ? OnError::proceed : OnError::stop, ignored_errors);
+  for (const std::size_t master : masters()) {
+    if (master != from && master != to) setslot(master, "NODE", to);
   }
 }
 
 std::vector<std::size_t> Planner::masters() const {
   std::vector<std::size_t> out;
-  for (std::size_t i = 0; i < seen_.size(); ++i) {
-    if (seen_[i].answered && seen_[i].master) out.push_back(i);
+  for (std::size_t i = 0; i < snapshots_.size(); ++i) {
+    if (snapshots_[i].replied && snapshots_[i].master) out.push_back(i);
   }
   return out;
 }
 
-std::uint16_t Planner::keys(std::size_t node) {
-  if (!seen_[node].keys) uncounted_ = true;
-  return seen_[node].keys.value_or(0);
+std::uint16_t Planner::key_count(std::size_t node) {
+  if (!snapshots_[node].keys) key_count_missing_ = true;
+  return snapshots_[node].keys.value_or(0);
 }
 
-ToolPlan Planner::take() {
-  if (uncounted_) {
-    plan_ = {.steps = {}, .complaint = "Can't select a slot owner. Impossible to fix."};
+ToolPlan Planner::finish() {
+  if (key_count_missing_) {
+    plan_ = {.steps = {}, .error = "Can't select a slot owner. Impossible to fix."};
   }
   return std::move(plan_);
 }
 
-Step Planner::begin(std::size_t node) const {
+Step Planner::make_step(std::size_t node) const {
   Step step;
   step.label = fmt::format("{}", plan_.steps.size() + 1);
   step.target = tool_.nodes[node].actor;
   step.target_name = tool_.nodes[node].name;
-  step.reaction.on_no_answer = OnNoAnswer::stop;
+  step.policy.on_no_reply = OnNoReply::stop;
   return step;
 }
 
-std::string Planner::name_of(const std::string& word) const {
+std::string Planner::format_arg(const std::string& arg) const {
   for (const ToolNode& node : tool_.nodes) {
-    if (node.id == word) return node.name;
+    if (node.id == arg) return node.name;
   }
-  return word;
+  return arg;
 }
 
 }  // namespace slotlab::oper

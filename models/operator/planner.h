@@ -13,18 +13,18 @@ namespace slotlab::oper {
 
 class Planner {
  public:
-  Planner(const Tool& tool, const std::vector<Seen>& seen)
-      : tool_(tool), seen_(seen), slot_(tool.slot) {}
+  Planner(const Tool& tool, const std::vector<NodeSnapshot>& snapshots)
+      : tool_(tool), snapshots_(snapshots), slot_(tool.slot) {}
 
   // Selects the slot for subsequent steps. The default is Tool::slot.
-  void work_on(protocol::Slot slot) { slot_ = slot; }
+  void select_slot(protocol::Slot slot) { slot_ = slot; }
 
-  void send(std::size_t node, std::vector<std::string> words, OnError on_error = OnError::stop,
-            std::vector<std::string> ignores = {});
-  void setslot(std::size_t node, const char* what, std::size_t other,
-               OnError on_error = OnError::stop, std::vector<std::string> ignores = {});
-  void stable(std::size_t node);
-  void move_keys(std::size_t from, std::size_t to, bool replace);
+  void send(std::size_t node, std::vector<std::string> args, OnError on_error = OnError::stop,
+            std::vector<std::string> ignored_errors = {});
+  void setslot(std::size_t node, const char* action, std::size_t other,
+               OnError on_error = OnError::stop, std::vector<std::string> ignored_errors = {});
+  void set_stable(std::size_t node);
+  void migrate_keys(std::size_t from, std::size_t to, bool replace);
   void unassign(std::size_t node);
   // Appends MULTI, DELSLOTS, ADDSLOTS, BUMPEPOCH, EXEC. Succeeds even if the slot is unassigned.
   void set_owner(std::size_t node);
@@ -37,27 +37,27 @@ class Planner {
   std::vector<std::size_t> masters() const;  // only those that replied
   // Returns the node's number of keys in the slot. If that query got no reply, the real tool exits
   // before changing anything, so finish() then returns its error and no steps.
-  std::uint16_t keys(std::size_t node);
-  bool old() const { return tool_.flavour == Flavour::redis_trib_3_0; }
+  std::uint16_t key_count(std::size_t node);
+  bool is_redis_trib() const { return tool_.version == ToolVersion::redis_trib_3_0; }
   bool empty() const { return plan_.steps.empty(); }
-  void complain(std::string why) { plan_.complaint = std::move(why); }
-  ToolPlan take();
+  void fail(std::string message) { plan_.error = std::move(message); }
+  ToolPlan finish();
 
  private:
-  Step begin(std::size_t node) const;
+  Step make_step(std::size_t node) const;
   std::string slot() const { return std::to_string(slot_); }
-  std::string name_of(const std::string& word) const;
+  std::string format_arg(const std::string& arg) const;
 
   const Tool& tool_;
-  const std::vector<Seen>& seen_;
+  const std::vector<NodeSnapshot>& snapshots_;
   protocol::Slot slot_;
-  bool uncounted_ = false;  // key_count() was called for a node that did not reply
+  bool key_count_missing_ = false;  // key_count() was called for a node that did not reply
   ToolPlan plan_;
 };
 
 // Plans `--cluster fix`. Defined in fix.cc.
-ToolPlan plan_fix(const Tool& tool, const std::vector<Seen>& seen);
+ToolPlan plan_fix(const Tool& tool, const std::vector<NodeSnapshot>& snapshots);
 // Plans a rebalance, or a reshard of a given number of slots. Defined in slot_selection.cc.
-ToolPlan plan_shares(const Tool& tool, const std::vector<Seen>& seen);
+ToolPlan plan_multi_slot(const Tool& tool, const std::vector<NodeSnapshot>& snapshots);
 
 }  // namespace slotlab::oper

@@ -14,73 +14,73 @@ namespace slotlab::oper {
 namespace {
 
 struct Balance {
-  Share share;
-  std::int64_t more = 0;  // current slot count minus target; negative for a deficit
+  NodeSlots allocation;
+  std::int64_t surplus = 0;  // current slot count minus target; negative for a deficit
 };
 
-std::int64_t slots_in(const std::vector<Share>& shares) {
-  return std::accumulate(shares.begin(), shares.end(), std::int64_t{0},
-                         [](std::int64_t sum, const Share& each) {
-                           return sum + static_cast<std::int64_t>(each.slots.size());
+std::int64_t count_slots(const std::vector<NodeSlots>& allocations) {
+  return std::accumulate(allocations.begin(), allocations.end(), std::int64_t{0},
+                         [](std::int64_t sum, const NodeSlots& entry) {
+                           return sum + static_cast<std::int64_t>(entry.slots.size());
                          });
 }
 
-bool over_threshold(const Balance& each, std::int64_t should, std::uint8_t threshold) {
-  const auto has = static_cast<std::int64_t>(each.share.slots.size());
-  if (has == 0) return should > 1;
-  return std::abs(100 * has - 100 * should) > threshold * has;
+bool exceeds_threshold(const Balance& entry, std::int64_t expected, std::uint8_t threshold) {
+  const auto actual = static_cast<std::int64_t>(entry.allocation.slots.size());
+  if (actual == 0) return expected > 1;
+  return std::abs(100 * actual - 100 * expected) > threshold * actual;
 }
 
 // Distributes the rounding remainder round-robin over the nodes that have no surplus.
-void hand_out_rest(std::vector<Balance>& nodes) {
-  std::int64_t rest = 0;
-  for (const Balance& each : nodes) rest += each.more;
-  while (rest > 0) {
-    for (Balance& each : nodes) {
-      if (each.more > 0 || rest == 0) continue;
-      --each.more;
-      --rest;
+void distribute_remainder(std::vector<Balance>& nodes) {
+  std::int64_t remainder = 0;
+  for (const Balance& entry : nodes) remainder += entry.surplus;
+  while (remainder > 0) {
+    for (Balance& entry : nodes) {
+      if (entry.surplus > 0 || remainder == 0) continue;
+      --entry.surplus;
+      --remainder;
     }
   }
 }
 
 // Moves the lowest `count` slots of `source` to `target`.
-void give(Balance& giver, Balance& taker, std::int64_t count, std::vector<SlotMove>& moves) {
-  std::vector<protocol::Slot>& slots = giver.share.slots;
+void transfer_slots(Balance& source, Balance& target, std::int64_t count, std::vector<SlotMove>& moves) {
+  std::vector<protocol::Slot>& slots = source.allocation.slots;
   for (std::int64_t i = 0; i < count; ++i) {
     moves.push_back({.slot = slots[static_cast<std::size_t>(i)],
-                     .from = giver.share.node,
-                     .to = taker.share.node});
+                     .from = source.allocation.node,
+                     .to = target.allocation.node});
   }
   slots.erase(slots.begin(), slots.begin() + static_cast<std::ptrdiff_t>(count));
-  giver.more -= count;
-  taker.more += count;
+  source.surplus -= count;
+  target.surplus += count;
 }
 
-std::vector<Share> shares_of(const Tool& tool, const std::vector<Seen>& seen) {
-  std::vector<Share> shares;
-  for (std::size_t i = 0; i < seen.size(); ++i) {
-    if (!seen[i].answered || !seen[i].master) continue;
-    Share share{.node = static_cast<std::uint8_t>(i), .slots = seen[i].slots};
-    if (i < tool.weights.size()) share.weight = tool.weights[i];
-    if (share.slots.empty() && !tool.use_empty) share.weight = 0;
-    shares.push_back(std::move(share));
+std::vector<NodeSlots> collect_allocations(const Tool& tool, const std::vector<NodeSnapshot>& snapshots) {
+  std::vector<NodeSlots> allocations;
+  for (std::size_t i = 0; i < snapshots.size(); ++i) {
+    if (!snapshots[i].replied || !snapshots[i].master) continue;
+    NodeSlots allocation{.node = static_cast<std::uint8_t>(i), .slots = snapshots[i].slots};
+    if (i < tool.weights.size()) allocation.weight = tool.weights[i];
+    if (allocation.slots.empty() && !tool.use_empty_masters) allocation.weight = 0;
+    allocations.push_back(std::move(allocation));
   }
-  return shares;
+  return allocations;
 }
 
 }  // namespace
 
-std::vector<SlotMove> reshard_moves(std::vector<Share> sources, std::uint8_t to,
+std::vector<SlotMove> compute_reshard_moves(std::vector<NodeSlots> sources, std::uint8_t to,
                                     std::uint32_t count) {
   std::stable_sort(sources.begin(), sources.end(),
-                   [](const Share& a, const Share& b) { return a.slots.size() > b.slots.size(); });
-  const std::int64_t all = slots_in(sources);
+                   [](const NodeSlots& a, const NodeSlots& b) { return a.slots.size() > b.slots.size(); });
+  const std::int64_t total = count_slots(sources);
   std::vector<SlotMove> moves;
-  for (std::size_t i = 0; i < sources.size() && all > 0; ++i) {
+  for (std::size_t i = 0; i < sources.size() && total > 0; ++i) {
     const std::int64_t part = count * static_cast<std::int64_t>(sources[i].slots.size());
-    const std::int64_t gives = i == 0 ? (part + all - 1) / all : part / all;
-    for (std::int64_t n = 0; n < gives && moves.size() < count; ++n) {
+    const std::int64_t quota = i == 0 ? (part + total - 1) / total : part / total;
+    for (std::int64_t n = 0; n < quota && moves.size() < count; ++n) {
       if (n >= static_cast<std::int64_t>(sources[i].slots.size())) break;
       moves.push_back({.slot = sources[i].slots[static_cast<std::size_t>(n)],
                        .from = sources[i].node,
@@ -90,64 +90,64 @@ std::vector<SlotMove> reshard_moves(std::vector<Share> sources, std::uint8_t to,
   return moves;
 }
 
-std::vector<SlotMove> rebalance_moves(std::vector<Share> nodes, std::uint8_t threshold) {
+std::vector<SlotMove> compute_rebalance_moves(std::vector<NodeSlots> nodes, std::uint8_t threshold) {
   std::int64_t weight = 0;
-  for (const Share& each : nodes) weight += each.weight;
+  for (const NodeSlots& entry : nodes) weight += entry.weight;
   std::vector<SlotMove> moves;
   if (weight == 0) return moves;
-  const std::int64_t all = slots_in(nodes);
+  const std::int64_t total = count_slots(nodes);
   std::vector<Balance> balances;
-  bool any_over = false;
-  for (Share& each : nodes) {
-    Balance balance{.share = std::move(each)};
-    const std::int64_t should = all * balance.share.weight / weight;
-    any_over = any_over || over_threshold(balance, should, threshold);
-    balance.more = static_cast<std::int64_t>(balance.share.slots.size()) - should;
+  bool unbalanced = false;
+  for (NodeSlots& entry : nodes) {
+    Balance balance{.allocation = std::move(entry)};
+    const std::int64_t expected = total * balance.allocation.weight / weight;
+    unbalanced = unbalanced || exceeds_threshold(balance, expected, threshold);
+    balance.surplus = static_cast<std::int64_t>(balance.allocation.slots.size()) - expected;
     balances.push_back(std::move(balance));
   }
-  if (!any_over) return moves;
-  hand_out_rest(balances);
+  if (!unbalanced) return moves;
+  distribute_remainder(balances);
   std::stable_sort(balances.begin(), balances.end(),
-                   [](const Balance& a, const Balance& b) { return a.more < b.more; });
-  std::size_t taker = 0, giver = balances.size() - 1;
-  while (taker < giver) {
+                   [](const Balance& a, const Balance& b) { return a.surplus < b.surplus; });
+  std::size_t target = 0, source = balances.size() - 1;
+  while (target < source) {
     const std::int64_t count =
-        std::min(std::abs(balances[taker].more), std::abs(balances[giver].more));
-    give(balances[giver], balances[taker], count, moves);
-    if (balances[taker].more == 0) ++taker;
-    if (balances[giver].more == 0) --giver;
+        std::min(std::abs(balances[target].surplus), std::abs(balances[source].surplus));
+    transfer_slots(balances[source], balances[target], count, moves);
+    if (balances[target].surplus == 0) ++target;
+    if (balances[source].surplus == 0) --source;
   }
   return moves;
 }
 
-ToolPlan plan_shares(const Tool& tool, const std::vector<Seen>& seen) {
-  Planner planner(tool, seen);
-  const bool open = std::any_of(seen.begin(), seen.end(),
-                                [](const Seen& each) { return each.answered && each.open; });
+ToolPlan plan_multi_slot(const Tool& tool, const std::vector<NodeSnapshot>& snapshots) {
+  Planner planner(tool, snapshots);
+  const bool open = std::any_of(snapshots.begin(), snapshots.end(),
+                                [](const NodeSnapshot& entry) { return entry.replied && entry.open; });
   if (open) {
-    planner.complain(fmt::format("Please fix your cluster problems before {}",
+    planner.fail(fmt::format("Please fix your cluster problems before {}",
                                  tool.kind == ToolKind::rebalance ? "rebalancing" : "resharding"));
-    return planner.take();
+    return planner.finish();
   }
-  std::vector<Share> shares = shares_of(tool, seen);
+  std::vector<NodeSlots> allocations = collect_allocations(tool, snapshots);
   std::vector<SlotMove> moves;
   if (tool.kind == ToolKind::rebalance) {
-    moves = rebalance_moves(std::move(shares), tool.threshold);
-  } else if (!seen[tool.to].answered || !seen[tool.to].master) {
-    planner.complain("The specified node is not known or not a master");
-    return planner.take();
+    moves = compute_rebalance_moves(std::move(allocations), tool.threshold);
+  } else if (!snapshots[tool.to].replied || !snapshots[tool.to].master) {
+    planner.fail("The specified node is not known or not a master");
+    return planner.finish();
   } else {
-    std::erase_if(shares, [&](const Share& each) {
-      return each.node == tool.to ||
-             std::find(tool.sources.begin(), tool.sources.end(), each.node) == tool.sources.end();
+    std::erase_if(allocations, [&](const NodeSlots& entry) {
+      return entry.node == tool.to ||
+             std::find(tool.sources.begin(), tool.sources.end(), entry.node) == tool.sources.end();
     });
-    moves = reshard_moves(std::move(shares), tool.to, tool.count);
+    moves = compute_reshard_moves(std::move(allocations), tool.to, tool.count);
   }
   for (const SlotMove& move : moves) {
-    planner.work_on(move.slot);
+    planner.select_slot(move.slot);
     planner.move_slot(move.from, move.to, false);
   }
-  return planner.take();
+  return planner.finish();
 }
 
 }  // namespace slotlab::oper

@@ -17,7 +17,7 @@ struct SlotMove {
 };
 
 // A node's current slots and its rebalance weight.
-struct Share {
+struct NodeSlots {
   std::uint8_t node = 0;
   std::vector<protocol::Slot> slots;  // ascending
   std::uint16_t weight = 1;  // rebalance only; 0 drains the node
@@ -27,12 +27,12 @@ struct Share {
 // proportion to its size, rounded up for the largest source and down for the others. Rounding can
 // yield fewer than `count` moves.
 // SOURCE: redis-cli 7.0.15, clusterManagerComputeReshardTable in src/redis-cli.c.
-std::vector<SlotMove> reshard_moves(std::vector<Share> sources, std::uint8_t to,
+std::vector<SlotMove> compute_reshard_moves(std::vector<NodeSlots> sources, std::uint8_t to,
                                     std::uint32_t count);
 
 // Returns the moves that make each node's slot count proportional to its weight, or no moves if
 // every node is within `threshold` percent of its target.
 // SOURCE: redis-cli 7.0.15, clusterManagerCommandRebalance in src/redis-cli.c.
-std::vector<SlotMove> rebalance_moves(std::vector<Share> nodes, std::uint8_t threshold);
+std::vector<SlotMove> compute_rebalance_moves(std::vector<NodeSlots> nodes, std::uint8_t threshold);
 
 }  // namespace slotlab::oper

@@ -12,140 +12,140 @@ namespace slotlab::oper {
 
 namespace {
 
-constexpr std::size_t kSlotsFrom = 8;  // zero-based, in a CLUSTER NODES line
+constexpr std::size_t kFirstSlotField = 8;  // zero-based, in a CLUSTER NODES line
 
-std::uint8_t node_with(const Tool& tool, std::string_view id) {
+std::uint8_t find_node_index(const Tool& tool, std::string_view id) {
   for (std::size_t i = 0; i < tool.nodes.size(); ++i) {
     if (tool.nodes[i].id == id) return static_cast<std::uint8_t>(i);
   }
-  return kNobody;
+  return kNoNodeIndex;
 }
 
 // Parses one slot field of a node's own line: "0-5460", "7", "[7->-ID]" or "[7-<-ID]".
-void read_slot_word(const Tool& tool, std::string_view word, Seen& seen) {
-  if (word.front() == '[') {
-    const std::size_t mark = word.find_first_of("><");
-    if (mark == std::string_view::npos || mark < 2 || word.size() < mark + 3) return;
-    seen.open = true;
-    if (protocol::read_slot(word.substr(1, word.find('-') - 1)) != tool.slot) return;
-    const std::uint8_t other = node_with(tool, word.substr(mark + 2, word.size() - mark - 3));
-    (word[mark] == '>' ? seen.migrating_to : seen.importing_from) = other;
+void parse_slot_field(const Tool& tool, std::string_view field, NodeSnapshot& snapshot) {
+  if (field.front() == '[') {
+    const std::size_t arrow = field.find_first_of("><");
+    if (arrow == std::string_view::npos || arrow < 2 || field.size() < arrow + 3) return;
+    snapshot.open = true;
+    if (protocol::parse_slot(field.substr(1, field.find('-') - 1)) != tool.slot) return;
+    const std::uint8_t other = find_node_index(tool, field.substr(arrow + 2, field.size() - arrow - 3));
+    (field[arrow] == '>' ? snapshot.migrating_to : snapshot.importing_from) = other;
     return;
   }
-  const auto range = protocol::read_slots(word);
+  const auto range = protocol::parse_slot_range(field);
   if (!range) return;
-  if (range->first <= tool.slot && tool.slot <= range->last) seen.owns = true;
-  for (protocol::Slot slot = range->first; tool.chooses() && slot <= range->last; ++slot) {
-    seen.slots.push_back(slot);
+  if (range->first <= tool.slot && tool.slot <= range->last) snapshot.owns = true;
+  for (protocol::Slot slot = range->first; tool.selects_slots() && slot <= range->last; ++slot) {
+    snapshot.slots.push_back(slot);
   }
 }
 
 // Parses the "myself" line of a CLUSTER NODES reply. The first reply also supplies the list of
 // other masters.
-void read_nodes(const Tool& tool, std::size_t node, const std::string& text,
-                std::vector<Seen>& seen) {
+void parse_cluster_nodes(const Tool& tool, std::size_t node, const std::string& text,
+                std::vector<NodeSnapshot>& snapshots) {
   const bool first =
-      std::none_of(seen.begin(), seen.end(), [](const Seen& each) { return each.answered; });
+      std::none_of(snapshots.begin(), snapshots.end(), [](const NodeSnapshot& each) { return each.replied; });
   for (const std::string_view line : split(text, '\n')) {
-    const std::vector<std::string_view> words = split_words(line);
-    if (words.size() < kSlotsFrom) continue;
-    const std::string_view flags = words[2];
+    const std::vector<std::string_view> fields = split_whitespace(line);
+    if (fields.size() < kFirstSlotField) continue;
+    const std::string_view flags = fields[2];
     const bool master = flags.find("master") != std::string_view::npos;
     if (flags.find("myself") == std::string_view::npos) {
-      const std::uint8_t other = first ? node_with(tool, words[0]) : kNobody;
-      if (other != kNobody) seen[other].listed = master;
+      const std::uint8_t other = first ? find_node_index(tool, fields[0]) : kNoNodeIndex;
+      if (other != kNoNodeIndex) snapshots[other].listed = master;
       continue;
     }
-    seen[node].answered = true;
-    seen[node].master = master;
-    for (std::size_t i = kSlotsFrom; i < words.size(); ++i) {
-      read_slot_word(tool, words[i], seen[node]);
+    snapshots[node].replied = true;
+    snapshots[node].master = master;
+    for (std::size_t i = kFirstSlotField; i < fields.size(); ++i) {
+      parse_slot_field(tool, fields[i], snapshots[node]);
     }
   }
 }
 
-ToolPlan plan_reshard(const Tool& tool, const std::vector<Seen>& seen) {
-  Planner planner(tool, seen);
-  for (const Seen& each : seen) {
-    if (each.answered && (each.migrating_to != kNobody || each.importing_from != kNobody)) {
-      planner.complain("Please fix your cluster problems before resharding");
-      return planner.take();
+ToolPlan plan_reshard(const Tool& tool, const std::vector<NodeSnapshot>& snapshots) {
+  Planner planner(tool, snapshots);
+  for (const NodeSnapshot& each : snapshots) {
+    if (each.replied && (each.migrating_to != kNoNodeIndex || each.importing_from != kNoNodeIndex)) {
+      planner.fail("Please fix your cluster problems before resharding");
+      return planner.finish();
     }
   }
-  if (seen[tool.to].owns) return planner.take();
-  if (!seen[tool.from].owns || !seen[tool.to].answered || !seen[tool.to].master) {
-    planner.complain("the source does not own the slot, or the target is not a reachable master");
-    return planner.take();
+  if (snapshots[tool.to].owns) return planner.finish();
+  if (!snapshots[tool.from].owns || !snapshots[tool.to].replied || !snapshots[tool.to].master) {
+    planner.fail("the source does not own the slot, or the target is not a reachable master");
+    return planner.finish();
   }
   planner.move_slot(tool.from, tool.to, false);
-  return planner.take();
+  return planner.finish();
 }
 
-ToolPlan plan_controller(const Tool& tool, const std::vector<Seen>& seen) {
-  Planner planner(tool, seen);
+ToolPlan plan_controller(const Tool& tool, const std::vector<NodeSnapshot>& snapshots) {
+  Planner planner(tool, snapshots);
   const std::size_t to = tool.to, from = tool.from;
-  if (!seen[to].answered || !seen[to].master) {
-    planner.complain("the target is unreachable or not a master");
-    return planner.take();
+  if (!snapshots[to].replied || !snapshots[to].master) {
+    planner.fail("the target is unreachable or not a master");
+    return planner.finish();
   }
-  if (seen[to].owns) {
+  if (snapshots[to].owns) {
     for (const std::size_t each : planner.masters()) {
-      const Seen& other = seen[each];
-      const bool marked = other.migrating_to != kNobody || other.importing_from != kNobody;
-      if (!planner.empty() || (!marked && (each == to || !other.owns))) continue;
+      const NodeSnapshot& other = snapshots[each];
+      const bool is_open = other.migrating_to != kNoNodeIndex || other.importing_from != kNoNodeIndex;
+      if (!planner.empty() || (!is_open && (each == to || !other.owns))) continue;
       planner.setslot(each, "NODE", to);
     }
-  } else if (seen[to].importing_from == kNobody) {
+  } else if (snapshots[to].importing_from == kNoNodeIndex) {
     planner.setslot(to, "IMPORTING", from);
-  } else if (seen[from].answered && seen[from].owns && seen[from].migrating_to == kNobody) {
+  } else if (snapshots[from].replied && snapshots[from].owns && snapshots[from].migrating_to == kNoNodeIndex) {
     planner.setslot(from, "MIGRATING", to);
-  } else if (seen[from].answered && seen[from].keys.value_or(0) > 0) {
-    planner.move_keys(from, to, tool.replace);
+  } else if (snapshots[from].replied && snapshots[from].keys.value_or(0) > 0) {
+    planner.migrate_keys(from, to, tool.replace);
   } else {
     planner.setslot(to, "NODE", to);
   }
-  return planner.take();
+  return planner.finish();
 }
 
 }  // namespace
 
-std::vector<Step> look_steps(const Tool& tool) {
+std::vector<Step> make_probe_steps(const Tool& tool) {
   std::vector<Step> steps;
   for (const ToolNode& node : tool.nodes) {
     for (const bool count : {false, true}) {
-      if (count && tool.chooses()) continue;  // key counts are not needed
+      if (count && tool.selects_slots()) continue;  // key counts are not needed
       Step step;
       step.label = fmt::format("{} of {}", count ? "keys" : "view", node.name);
       step.target = node.actor;
       step.target_name = node.name;
-      step.words = {"CLUSTER", "NODES"};
-      if (count) step.words = {"CLUSTER", "COUNTKEYSINSLOT", std::to_string(tool.slot)};
-      for (const std::string& word : step.words) {
-        step.typed += (step.typed.empty() ? "" : " ") + word;
+      step.args = {"CLUSTER", "NODES"};
+      if (count) step.args = {"CLUSTER", "COUNTKEYSINSLOT", std::to_string(tool.slot)};
+      for (const std::string& arg : step.args) {
+        step.display_text += (step.display_text.empty() ? "" : " ") + arg;
       }
-      step.reaction = {.on_error = OnError::carry_on, .on_no_answer = OnNoAnswer::skip};
+      step.policy = {.on_error = OnError::proceed, .on_no_reply = OnNoReply::skip};
       steps.push_back(std::move(step));
     }
   }
   return steps;
 }
 
-void read_answer(const Tool& tool, std::size_t question, const std::string& text,
-                 std::int64_t number, std::vector<Seen>& seen) {
-  seen.resize(tool.nodes.size());
-  if (tool.chooses()) {
-    read_nodes(tool, question, text, seen);
-  } else if (question % 2 == 0) {
-    read_nodes(tool, question / 2, text, seen);
+void record_probe_reply(const Tool& tool, std::size_t probe, const std::string& text,
+                 std::int64_t number, std::vector<NodeSnapshot>& snapshots) {
+  snapshots.resize(tool.nodes.size());
+  if (tool.selects_slots()) {
+    parse_cluster_nodes(tool, probe, text, snapshots);
+  } else if (probe % 2 == 0) {
+    parse_cluster_nodes(tool, probe / 2, text, snapshots);
   } else {
-    seen[question / 2].keys = static_cast<std::uint16_t>(std::clamp<std::int64_t>(number, 0, 1000));
+    snapshots[probe / 2].keys = static_cast<std::uint16_t>(std::clamp<std::int64_t>(number, 0, 1000));
   }
 }
 
-ToolPlan plan_of(const Tool& tool, const std::vector<Seen>& seen) {
-  std::vector<Seen> all = seen;
+ToolPlan compute_plan(const Tool& tool, const std::vector<NodeSnapshot>& snapshots) {
+  std::vector<NodeSnapshot> all = snapshots;
   all.resize(tool.nodes.size());
-  if (tool.chooses()) return plan_shares(tool, all);
+  if (tool.selects_slots()) return plan_multi_slot(tool, all);
   switch (tool.kind) {
     case ToolKind::reshard:
       return plan_reshard(tool, all);

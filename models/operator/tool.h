@@ -23,7 +23,7 @@ enum class ToolKind : std::uint8_t {
 };
 
 // The implementation to model. They differ in command order and in how fix repairs a slot.
-enum class Flavour : std::uint8_t { redis_trib_3_0, redis_cli_7_0, valkey_cli_8_0 };
+enum class ToolVersion : std::uint8_t { redis_trib_3_0, redis_cli_7_0, valkey_cli_8_0 };
 
 struct ToolNode {
   std::string name;
@@ -35,58 +35,58 @@ struct ToolNode {
 
 struct Tool {
   ToolKind kind = ToolKind::fix;
-  Flavour flavour = Flavour::redis_cli_7_0;
+  ToolVersion version = ToolVersion::redis_cli_7_0;
   protocol::Slot slot = 0;
   std::uint8_t from = 0, to = 0;  // reshard and controller: indices into `nodes`
   bool replace = false;              // --cluster-replace
   bool unreachable_masters = false;  // fix: --cluster-fix-with-unreachable-masters
-  bool several_owners = false;       // fix: --cluster-search-multiple-owners
+  bool search_multiple_owners = false;       // fix: --cluster-search-multiple-owners
   std::vector<ToolNode> nodes;  // in the order in which the tool visits them
   // The remaining fields apply to tools that select slots themselves.
   std::uint16_t count = 0;  // reshard: number of slots to move; 0 moves only `slot`
   std::vector<std::uint8_t> sources;  // reshard with `count`: indices into `nodes`
   std::vector<std::uint16_t> weights;  // rebalance: indexed by node; defaults to 1
   std::uint8_t threshold = 2;  // rebalance: tolerated imbalance in percent
-  bool use_empty = false;  // rebalance: include masters without slots
+  bool use_empty_masters = false;  // rebalance: include masters without slots
 
-  bool chooses() const { return kind == ToolKind::rebalance || count > 0; }
+  bool selects_slots() const { return kind == ToolKind::rebalance || count > 0; }
 };
 
 // Sentinel for an absent index into Tool::nodes.
-inline constexpr std::uint8_t kNobody = 255;
+inline constexpr std::uint8_t kNoNodeIndex = 255;
 
 // The state that one node reported about itself. Peers are indices into Tool::nodes.
-struct Seen {
-  bool answered = false;
+struct NodeSnapshot {
+  bool replied = false;
   bool master = false;
   bool owns = false;
-  std::uint8_t migrating_to = kNobody;
-  std::uint8_t importing_from = kNobody;
+  std::uint8_t migrating_to = kNoNodeIndex;
+  std::uint8_t importing_from = kNoNodeIndex;
   std::optional<std::uint16_t> keys;  // nullopt if COUNTKEYSINSLOT was not sent or failed
   bool listed = false;  // the first node that replied lists this node as a master
   bool open = false;  // at least one slot is migrating or importing
   std::vector<protocol::Slot> slots;  // owned slots, ascending; only if Tool::selects_slots()
   auto members() const {
-    return std::tie(answered, master, owns, migrating_to, importing_from, keys, listed, open,
+    return std::tie(replied, master, owns, migrating_to, importing_from, keys, listed, open,
                     slots);
   }
-  bool operator==(const Seen&) const = default;
+  bool operator==(const NodeSnapshot&) const = default;
 };
 
 // Returns the probe steps: CLUSTER NODES for each node in order, each followed by COUNTKEYSINSLOT
 // unless the tool selects slots itself.
-std::vector<Step> look_steps(const Tool& tool);
+std::vector<Step> make_probe_steps(const Tool& tool);
 // Records the reply to the probe step with index `probe` in `snapshots`.
-void read_answer(const Tool& tool, std::size_t question, const std::string& text,
-                 std::int64_t number, std::vector<Seen>& seen);
+void record_probe_reply(const Tool& tool, std::size_t probe, const std::string& text,
+                 std::int64_t number, std::vector<NodeSnapshot>& snapshots);
 
 struct ToolPlan {
   std::vector<Step> steps;  // empty if there is nothing to do
-  std::string complaint;  // non-empty if the tool declines to run
+  std::string error;  // non-empty if the tool declines to run
 };
 // Computes the tool's next steps from the probe results.
 // SOURCE: redis-cli 7.0.15, clusterManagerMoveSlot and clusterManagerFixOpenSlot in
 // src/redis-cli.c; redis-trib.rb 3.0.7, move_slot and fix_open_slot.
-ToolPlan plan_of(const Tool& tool, const std::vector<Seen>& seen);
+ToolPlan compute_plan(const Tool& tool, const std::vector<NodeSnapshot>& snapshots);
 
 }  // namespace slotlab::oper

@@ -16,187 +16,187 @@ namespace slotlab::properties {
 
 namespace {
 
-using client::Held;
-using node::Durable;
+using client::RegisterValue;
+using node::DurableState;
 using protocol::kNoNode;
 using protocol::SlotClass;
 
-const client::Clients* clients_of(const Cast& cast, const sim::SystemView& view) {
-  if (cast.clients == sim::kNoActor) return nullptr;
-  const auto* clients = dynamic_cast<const client::Clients*>(&view.actor(cast.clients));
+const client::Clients* find_clients(const ActorRoles& roles, const sim::SystemView& view) {
+  if (roles.clients == sim::kNoActor) return nullptr;
+  const auto* clients = dynamic_cast<const client::Clients*>(&view.actor(roles.clients));
   SIM_ASSERT(clients != nullptr);
   return clients;
 }
 
-Held held_at(const sim::SystemView& view, sim::ActorId id, SlotClass slot, const std::string& key) {
+RegisterValue find_stored_value(const sim::SystemView& view, sim::ActorId id, SlotClass slot, const std::string& key) {
   const auto& keys = node_state(view, id).keys[slot];
-  const auto at = keys.find(key);
-  return at == keys.end() ? std::nullopt : Held(at->second);
+  const auto it = keys.find(key);
+  return it == keys.end() ? std::nullopt : RegisterValue(it->second);
 }
 
 // A key and the values that are consistent with the client history.
-struct Expected {
+struct KeyExpectation {
   SlotClass slot = 0;
   std::string key;
-  std::set<Held> held;
+  std::set<RegisterValue> acceptable;
   bool bad_read = false;
 };
 
-std::vector<Expected> expected(const Cast& cast, const sim::SystemView& view) {
-  std::vector<Expected> out;
-  const client::Clients* clients = clients_of(cast, view);
+std::vector<KeyExpectation> collect_expectations(const ActorRoles& roles, const sim::SystemView& view) {
+  std::vector<KeyExpectation> out;
+  const client::Clients* clients = find_clients(roles, view);
   if (clients == nullptr) {
-    for (const auto& [slot, key] : cast.first_keys) {
-      out.push_back({slot, key, {Held(client::kFirstValue)}, false});
+    for (const auto& [slot, key] : roles.initial_keys) {
+      out.push_back({slot, key, {RegisterValue(client::kInitialValue)}, false});
     }
     return out;
   }
   for (const auto& [key, reg] : clients->state().registers) {
-    const auto slot = cast.slots.of(protocol::key_slot(key));
-    if (slot) out.push_back({*slot, key, reg.acceptable(), reg.bad_read()});
+    const auto slot = roles.slots.find_class(protocol::key_slot(key));
+    if (slot) out.push_back({*slot, key, reg.possible_values(), reg.has_invalid_read()});
   }
   return out;
 }
 
 // Returns true if some node stores an acceptable value. Considers only permanently down nodes if
 // `permanently_down` is set, and only the other nodes otherwise.
-bool lies_at_any(const Cast& cast, const sim::SystemView& view, const Expected& want, bool gone) {
-  return std::any_of(cast.nodes.begin(), cast.nodes.end(), [&](sim::ActorId id) {
-    if ((status(view, id) == sim::Status::gone) != gone) return false;
-    const Held held = held_at(view, id, want.slot, want.key);
-    return held.has_value() && want.held.contains(held);
+bool is_stored_on_any(const ActorRoles& roles, const sim::SystemView& view, const KeyExpectation& expectation, bool permanently_down) {
+  return std::any_of(roles.nodes.begin(), roles.nodes.end(), [&](sim::ActorId id) {
+    if ((status(view, id) == sim::Status::permanently_down) != permanently_down) return false;
+    const RegisterValue value = find_stored_value(view, id, expectation.slot, expectation.key);
+    return value.has_value() && expectation.acceptable.contains(value);
   });
 }
 
 // Returns the value that a client reads if it starts at `owner` and follows an ASK redirection.
 // REQUIRES: `owner` claims the slot.
-Held served_by(const Cast& cast, const sim::SystemView& view, sim::ActorId owner,
-               const Durable& config, const Expected& want) {
-  const Held own = held_at(view, owner, want.slot, want.key);
-  const protocol::NodeId to = config.migrating_to[want.slot];
-  if (own || to == kNoNode) return own;
-  const sim::ActorId target = cast.directory[to].actor;
-  const Durable* there = lasting(view, target);
-  if (there == nullptr) return std::nullopt;
-  const bool lets_in = claims(*there, want.slot) || there->importing_from[want.slot] != kNoNode;
-  return lets_in ? held_at(view, target, want.slot, want.key) : std::nullopt;
+RegisterValue simulate_read(const ActorRoles& roles, const sim::SystemView& view, sim::ActorId owner,
+               const DurableState& config, const KeyExpectation& expectation) {
+  const RegisterValue local = find_stored_value(view, owner, expectation.slot, expectation.key);
+  const protocol::NodeId to = config.migrating_to[expectation.slot];
+  if (local || to == kNoNode) return local;
+  const sim::ActorId target = roles.directory[to].actor;
+  const DurableState* target_config = effective_config(view, target);
+  if (target_config == nullptr) return std::nullopt;
+  const bool accepts_asking = claims(*target_config, expectation.slot) || target_config->importing_from[expectation.slot] != kNoNode;
+  return accepts_asking ? find_stored_value(view, target, expectation.slot, expectation.key) : std::nullopt;
 }
 
-bool can_be_had(const Cast& cast, const sim::SystemView& view, const Expected& want) {
+bool is_readable(const ActorRoles& roles, const sim::SystemView& view, const KeyExpectation& expectation) {
   bool claimed = false;
-  for (const sim::ActorId id : cast.nodes) {
-    const Durable* config = lasting(view, id);
-    if (config == nullptr || !is_master(*config) || !claims(*config, want.slot)) continue;
+  for (const sim::ActorId id : roles.nodes) {
+    const DurableState* config = effective_config(view, id);
+    if (config == nullptr || !is_master(*config) || !claims(*config, expectation.slot)) continue;
     claimed = true;
-    if (want.held.contains(served_by(cast, view, id, *config, want))) return true;
+    if (expectation.acceptable.contains(simulate_read(roles, view, id, *config, expectation))) return true;
   }
   if (claimed) return false;
   // A slot without an owner serves nothing, which slot-has-owner reports. Here it is enough that
   // the data still exists.
-  return want.held.contains(std::nullopt) || lies_at_any(cast, view, want, false);
+  return expectation.acceptable.contains(std::nullopt) || is_stored_on_any(roles, view, expectation, false);
 }
 
 // Returns true if only permanently down nodes store the acknowledged value. Replication lag or the
 // absence of a replica explains such a loss.
-bool died_with_its_node(const Cast& cast, const sim::SystemView& view, const Expected& want) {
-  return !lies_at_any(cast, view, want, false) && lies_at_any(cast, view, want, true);
+bool is_lost_with_node(const ActorRoles& roles, const sim::SystemView& view, const KeyExpectation& expectation) {
+  return !is_stored_on_any(roles, view, expectation, false) && is_stored_on_any(roles, view, expectation, true);
 }
 
-std::optional<Expected> first_unsafe(const Cast& cast, const sim::SystemView& view) {
-  for (Expected& want : expected(cast, view)) {
-    const bool bad = want.bad_read || !can_be_had(cast, view, want);
-    if (bad && !died_with_its_node(cast, view, want)) return std::move(want);
+std::optional<KeyExpectation> find_lost_write(const ActorRoles& roles, const sim::SystemView& view) {
+  for (KeyExpectation& expectation : collect_expectations(roles, view)) {
+    const bool bad = expectation.bad_read || !is_readable(roles, view, expectation);
+    if (bad && !is_lost_with_node(roles, view, expectation)) return std::move(expectation);
   }
   return std::nullopt;
 }
 
-std::string where_it_lies(const Cast& cast, const sim::SystemView& view, const Expected& want) {
+std::string format_copies(const ActorRoles& roles, const sim::SystemView& view, const KeyExpectation& expectation) {
   std::string out;
-  for (const sim::ActorId id : cast.nodes) {
-    const Held held = held_at(view, id, want.slot, want.key);
-    if (!held) continue;
-    const char* gone = status(view, id) == sim::Status::gone ? " (permanently down)" : "";
+  for (const sim::ActorId id : roles.nodes) {
+    const RegisterValue value = find_stored_value(view, id, expectation.slot, expectation.key);
+    if (!value) continue;
+    const char* suffix = status(view, id) == sim::Status::permanently_down ? " (permanently down)" : "";
     out +=
-        fmt::format("{}{} on {}{}", out.empty() ? "" : ", ", *held, view.system().name(id), gone);
+        fmt::format("{}{} on {}{}", out.empty() ? "" : ", ", *value, view.system().name(id), suffix);
   }
   return out.empty() ? "no copy" : out;
 }
 
 }  // namespace
 
-bool keys_safe(const Cast& cast, const sim::SystemView& view) {
-  return !first_unsafe(cast, view).has_value();
+bool no_lost_writes(const ActorRoles& roles, const sim::SystemView& view) {
+  return !find_lost_write(roles, view).has_value();
 }
 
-std::string explain_keys_safe(const Cast& cast, const sim::SystemView& view) {
-  const auto unsafe = first_unsafe(cast, view);
-  if (!unsafe) return {};
-  const std::string should = client::held_text(unsafe->held);
-  if (unsafe->bad_read) return clients_of(cast, view)->state().first_break;
-  return fmt::format("{}: expected {} to be readable, found {}", unsafe->key, should,
-                     where_it_lies(cast, view, *unsafe));
+std::string explain_no_lost_writes(const ActorRoles& roles, const sim::SystemView& view) {
+  const auto lost = find_lost_write(roles, view);
+  if (!lost) return {};
+  const std::string expected_values = client::format_value(lost->acceptable);
+  if (lost->bad_read) return find_clients(roles, view)->state().first_violation;
+  return fmt::format("{}: expected {} to be readable, found {}", lost->key, expected_values,
+                     format_copies(roles, view, *lost));
 }
 
-bool linearizable(const Cast& cast, const sim::SystemView& view) {
-  const client::Clients* clients = clients_of(cast, view);
+bool linearizable(const ActorRoles& roles, const sim::SystemView& view) {
+  const client::Clients* clients = find_clients(roles, view);
   return clients == nullptr ||
          std::none_of(clients->state().registers.begin(), clients->state().registers.end(),
-                      [](const auto& each) { return each.second.broken(); });
+                      [](const auto& each) { return each.second.is_violated(); });
 }
 
-std::string explain_linearizable(const Cast& cast, const sim::SystemView& view) {
-  return linearizable(cast, view) ? "" : clients_of(cast, view)->state().first_break;
+std::string explain_linearizable(const ActorRoles& roles, const sim::SystemView& view) {
+  return linearizable(roles, view) ? "" : find_clients(roles, view)->state().first_violation;
 }
 
-bool bounded_redirects(const Cast& cast, const sim::SystemView& view) {
-  return explain_bounded_redirects(cast, view).empty();
+bool bounded_redirects(const ActorRoles& roles, const sim::SystemView& view) {
+  return explain_bounded_redirects(roles, view).empty();
 }
 
-std::string explain_bounded_redirects(const Cast& cast, const sim::SystemView& view) {
-  const client::Clients* clients = clients_of(cast, view);
+std::string explain_bounded_redirects(const ActorRoles& roles, const sim::SystemView& view) {
+  const client::Clients* clients = find_clients(roles, view);
   if (clients == nullptr) return {};
   const client::ClientsSpec& spec = clients->spec();
   for (std::size_t i = 0; i < spec.sessions.size(); ++i) {
     const client::Session& session = clients->state().sessions[i];
-    if (session.most_redirects > spec.redirects_max) {
+    if (session.peak_redirects > spec.max_redirects) {
       return fmt::format("a command from {} exceeded the redirection limit of {}",
-                         spec.sessions[i].name, spec.redirects_max);
+                         spec.sessions[i].name, spec.max_redirects);
     }
-    if (spec.moved_max < 255 && session.moved > spec.moved_max) {
+    if (spec.max_moved < 255 && session.moved > spec.max_moved) {
       return fmt::format("{} exceeded the MOVED limit of {}", spec.sessions[i].name,
-                         spec.moved_max);
+                         spec.max_moved);
     }
   }
   return {};
 }
 
-bool clients_end(const Cast& cast, const sim::SystemView& view) {
-  return explain_clients_end(cast, view).empty();
+bool clients_terminate(const ActorRoles& roles, const sim::SystemView& view) {
+  return explain_clients_terminate(roles, view).empty();
 }
 
-std::string explain_clients_end(const Cast& cast, const sim::SystemView& view) {
-  const client::Clients* clients = clients_of(cast, view);
+std::string explain_clients_terminate(const ActorRoles& roles, const sim::SystemView& view) {
+  const client::Clients* clients = find_clients(roles, view);
   for (std::size_t i = 0; clients != nullptr && i < clients->spec().sessions.size(); ++i) {
-    if (!clients->ended(i)) {
+    if (!clients->is_finished(i)) {
       return clients->spec().sessions[i].name + " has not finished its program";
     }
   }
   return {};
 }
 
-bool client_error(const Cast& cast, const sim::SystemView& view) {
-  const client::Clients* clients = clients_of(cast, view);
+bool client_error(const ActorRoles& roles, const sim::SystemView& view) {
+  const client::Clients* clients = find_clients(roles, view);
   return clients != nullptr &&
          std::any_of(clients->state().sessions.begin(), clients->state().sessions.end(),
                      [](const client::Session& session) { return session.errors > 0; });
 }
 
-bool two_copies(const Cast& cast, const sim::SystemView& view) {
-  for (const Expected& want : expected(cast, view)) {
-    const auto copies = std::count_if(cast.nodes.begin(), cast.nodes.end(), [&](sim::ActorId id) {
-      const Durable* config = lasting(view, id);
+bool duplicate_key(const ActorRoles& roles, const sim::SystemView& view) {
+  for (const KeyExpectation& expectation : collect_expectations(roles, view)) {
+    const auto copies = std::count_if(roles.nodes.begin(), roles.nodes.end(), [&](sim::ActorId id) {
+      const DurableState* config = effective_config(view, id);
       return config != nullptr && is_master(*config) &&
-             held_at(view, id, want.slot, want.key).has_value();
+             find_stored_value(view, id, expectation.slot, expectation.key).has_value();
     });
     if (copies > 1) return true;
   }

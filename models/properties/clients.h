@@ -9,15 +9,15 @@
 namespace slotlab::properties {
 
 // See docs/decisions/0010-lost-keys.md for the losses that count as violations.
-bool keys_safe(const Cast& cast, const sim::SystemView& view);
-std::string explain_keys_safe(const Cast& cast, const sim::SystemView& view);
-bool linearizable(const Cast& cast, const sim::SystemView& view);
-std::string explain_linearizable(const Cast& cast, const sim::SystemView& view);
-bool bounded_redirects(const Cast& cast, const sim::SystemView& view);
-std::string explain_bounded_redirects(const Cast& cast, const sim::SystemView& view);
-bool clients_end(const Cast& cast, const sim::SystemView& view);
-std::string explain_clients_end(const Cast& cast, const sim::SystemView& view);
-bool client_error(const Cast& cast, const sim::SystemView& view);
-bool two_copies(const Cast& cast, const sim::SystemView& view);
+bool no_lost_writes(const ActorRoles& roles, const sim::SystemView& view);
+std::string explain_no_lost_writes(const ActorRoles& roles, const sim::SystemView& view);
+bool linearizable(const ActorRoles& roles, const sim::SystemView& view);
+std::string explain_linearizable(const ActorRoles& roles, const sim::SystemView& view);
+bool bounded_redirects(const ActorRoles& roles, const sim::SystemView& view);
+std::string explain_bounded_redirects(const ActorRoles& roles, const sim::SystemView& view);
+bool clients_terminate(const ActorRoles& roles, const sim::SystemView& view);
+std::string explain_clients_terminate(const ActorRoles& roles, const sim::SystemView& view);
+bool client_error(const ActorRoles& roles, const sim::SystemView& view);
+bool duplicate_key(const ActorRoles& roles, const sim::SystemView& view);
 
 }  // namespace slotlab::properties

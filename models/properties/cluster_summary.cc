@@ -12,136 +12,136 @@ namespace slotlab::properties {
 
 namespace {
 
-using node::Durable;
+using node::DurableState;
 using protocol::NodeId;
 using protocol::SlotClass;
 
-std::string node_or_nobody(const Cast& cast, NodeId id) {
-  return id == protocol::kNoNode ? "none" : cast.directory[id].name;
+std::string format_node(const ActorRoles& roles, NodeId id) {
+  return id == protocol::kNoNode ? "none" : roles.directory[id].name;
 }
 
-std::string range_text(const Cast& cast, SlotClass slot) {
-  const protocol::SlotRange range = cast.slots.range(slot);
+std::string format_range(const ActorRoles& roles, SlotClass slot) {
+  const protocol::SlotRange range = roles.slots.range(slot);
   return range.first == range.last ? fmt::format("{}", range.first)
                                    : fmt::format("{}-{}", range.first, range.last);
 }
 
-Picture::Ownership ownership_of(const Cast& cast, const sim::SystemView& view, SlotClass slot) {
-  Picture::Ownership out{.slot = range_text(cast, slot), .says = {}, .owned = false};
-  for (const sim::ActorId id : cast.nodes) {
-    const Durable* config = lasting(view, id);
+ClusterSummary::Ownership summarize_ownership(const ActorRoles& roles, const sim::SystemView& view, SlotClass slot) {
+  ClusterSummary::Ownership out{.slot = format_range(roles, slot), .views = {}, .owned = false};
+  for (const sim::ActorId id : roles.nodes) {
+    const DurableState* config = effective_config(view, id);
     out.owned = out.owned || (config != nullptr && claims(*config, slot));
-    if (!alive(view, id)) continue;
-    const Durable& own = node_state(view, id).config;
-    out.says.emplace_back(view.system().name(id), node_or_nobody(cast, own.owner[slot]));
+    if (!is_live(view, id)) continue;
+    const DurableState& own = node_state(view, id).config;
+    out.views.emplace_back(view.system().name(id), format_node(roles, own.owner[slot]));
   }
   return out;
 }
 
-void add_marks(const Cast& cast, const sim::SystemView& view, SlotClass slot, Picture& picture) {
-  for (const sim::ActorId id : cast.nodes) {
-    const Durable* config = lasting(view, id);
+void add_open_slots(const ActorRoles& roles, const sim::SystemView& view, SlotClass slot, ClusterSummary& summary) {
+  for (const sim::ActorId id : roles.nodes) {
+    const DurableState* config = effective_config(view, id);
     if (config == nullptr) continue;
     for (const bool migrating : {true, false}) {
       const NodeId peer = (migrating ? config->migrating_to : config->importing_from)[slot];
       if (peer == protocol::kNoNode) continue;
-      picture.marks.push_back({.node = view.system().name(id),
-                               .slot = range_text(cast, slot),
-                               .peer = node_or_nobody(cast, peer),
+      summary.open_slots.push_back({.node = view.system().name(id),
+                               .slot = format_range(roles, slot),
+                               .peer = format_node(roles, peer),
                                .migrating = migrating});
     }
   }
 }
 
-void add_keys(const Cast& cast, const sim::SystemView& view, SlotClass slot, Picture& picture) {
-  std::map<std::string, std::vector<std::string>> at;
-  for (const auto& [of, key] : cast.first_keys) {
-    if (of == slot) at[key];
+void add_keys(const ActorRoles& roles, const sim::SystemView& view, SlotClass slot, ClusterSummary& summary) {
+  std::map<std::string, std::vector<std::string>> locations;
+  for (const auto& [key_slot, key] : roles.initial_keys) {
+    if (key_slot == slot) locations[key];
   }
-  for (const sim::ActorId id : cast.nodes) {
-    if (status(view, id) == sim::Status::gone) continue;
+  for (const sim::ActorId id : roles.nodes) {
+    if (status(view, id) == sim::Status::permanently_down) continue;
     for (const auto& [key, value] : node_state(view, id).keys[slot]) {
-      at[key].push_back(view.system().name(id));
+      locations[key].push_back(view.system().name(id));
     }
   }
-  for (auto& [key, nodes] : at) {
-    picture.keys.push_back({.key = key, .slot = range_text(cast, slot), .at = std::move(nodes)});
+  for (auto& [key, nodes] : locations) {
+    summary.keys.push_back({.key = key, .slot = format_range(roles, slot), .nodes = std::move(nodes)});
   }
 }
 
-std::string slot_part(const Picture::Ownership& slot) {
-  const std::string owner = owner_text(slot);
-  if (slot.says.empty()) return fmt::format("{}: no live nodes", slot.slot);
+std::string format_ownership(const ClusterSummary::Ownership& slot) {
+  const std::string owner = format_owner(slot);
+  if (slot.views.empty()) return fmt::format("{}: no live nodes", slot.slot);
   if (owner != "split") return fmt::format("{}: owner is {} on all live nodes", slot.slot, owner);
   std::map<std::string, std::vector<std::string>> by_owner;
-  for (const auto& [who, says] : slot.says) by_owner[says].push_back(who);
+  for (const auto& [observer, local_owner] : slot.views) by_owner[local_owner].push_back(observer);
   std::vector<std::string> views;
-  for (const auto& [says, who] : by_owner) {
+  for (const auto& [local_owner, observer] : by_owner) {
     views.push_back(
-        fmt::format("{} on {}", says, fmt::join(who, " and ")));
+        fmt::format("{} on {}", local_owner, fmt::join(observer, " and ")));
   }
   return fmt::format("{}: owner is {}", slot.slot, fmt::join(views, ", "));
 }
 
 // Groups the keys that are stored on the same set of nodes.
-void add_key_parts(const Picture& picture, std::vector<std::string>& parts) {
-  std::map<std::vector<std::string>, std::vector<std::string>> by_place;
-  for (const Picture::Key& key : picture.keys) by_place[key.at].push_back(key.key);
-  for (const auto& [at, keys] : by_place) {
+void add_key_parts(const ClusterSummary& summary, std::vector<std::string>& parts) {
+  std::map<std::vector<std::string>, std::vector<std::string>> by_location;
+  for (const ClusterSummary::Key& key : summary.keys) by_location[key.nodes].push_back(key.key);
+  for (const auto& [locations, keys] : by_location) {
     const std::string where =
-        at.empty() ? std::string("on no node") : fmt::format("on {}", fmt::join(at, " and "));
+        locations.empty() ? std::string("on no node") : fmt::format("on {}", fmt::join(locations, " and "));
     parts.push_back(fmt::format("{} {}", fmt::join(keys, " and "), where));
   }
 }
 
 }  // namespace
 
-Picture picture_of(const Cast& cast, const sim::SystemView& view) {
-  Picture picture;
-  for (std::size_t i = 0; i < cast.slots.count(); ++i) {
+ClusterSummary summarize_cluster(const ActorRoles& roles, const sim::SystemView& view) {
+  ClusterSummary summary;
+  for (std::size_t i = 0; i < roles.slots.count(); ++i) {
     const auto slot = static_cast<SlotClass>(i);
-    if (cast.home_of[i] == sim::kNoActor) {
-      picture.slots.push_back(ownership_of(cast, view, slot));
+    if (roles.anchor_owner[i] == sim::kNoActor) {
+      summary.slots.push_back(summarize_ownership(roles, view, slot));
     }
-    add_marks(cast, view, slot, picture);
-    add_keys(cast, view, slot, picture);
+    add_open_slots(roles, view, slot, summary);
+    add_keys(roles, view, slot, summary);
   }
-  for (const sim::ActorId id : cast.nodes) {
-    if (status(view, id) == sim::Status::down) picture.down.push_back(view.system().name(id));
-    if (status(view, id) == sim::Status::gone) picture.gone.push_back(view.system().name(id));
+  for (const sim::ActorId id : roles.nodes) {
+    if (status(view, id) == sim::Status::down) summary.down.push_back(view.system().name(id));
+    if (status(view, id) == sim::Status::permanently_down) summary.permanently_down.push_back(view.system().name(id));
   }
-  for (const sim::ActorId id : cast.operators) {
-    picture.operators.emplace_back(
+  for (const sim::ActorId id : roles.operators) {
+    summary.operators.emplace_back(
         view.system().name(id),
-        fmt::format("{}", fmt::join(sim::told(operator_of(view, id).beliefs()), ", ")));
+        fmt::format("{}", fmt::join(sim::format_fact(get_operator(view, id).local_view()), ", ")));
   }
-  return picture;
+  return summary;
 }
 
-std::string owner_text(const Picture::Ownership& slot) {
-  std::set<std::string> named;
-  for (const auto& [who, owner] : slot.says) named.insert(owner);
-  if (named.empty()) return "no live nodes";
-  return named.size() == 1 ? *named.begin() : "split";
+std::string format_owner(const ClusterSummary::Ownership& slot) {
+  std::set<std::string> owners;
+  for (const auto& [observer, owner] : slot.views) owners.insert(owner);
+  if (owners.empty()) return "no live nodes";
+  return owners.size() == 1 ? *owners.begin() : "split";
 }
 
-std::string mark_text(const Picture::Mark& mark) {
-  return fmt::format("{} {} {} {} {}", mark.node, mark.migrating ? "migrating" : "importing",
-                     mark.slot, mark.migrating ? "to" : "from", mark.peer);
+std::string format_open_slot(const ClusterSummary::OpenSlot& open_slot) {
+  return fmt::format("{} {} {} {} {}", open_slot.node, open_slot.migrating ? "migrating" : "importing",
+                     open_slot.slot, open_slot.migrating ? "to" : "from", open_slot.peer);
 }
 
-std::string picture_text(const Picture& picture) {
+std::string format_summary(const ClusterSummary& summary) {
   std::vector<std::string> parts;
-  for (const Picture::Ownership& slot : picture.slots) parts.push_back(slot_part(slot));
-  for (const Picture::Mark& mark : picture.marks) {
-    parts.push_back(mark_text(mark));
+  for (const ClusterSummary::Ownership& slot : summary.slots) parts.push_back(format_ownership(slot));
+  for (const ClusterSummary::OpenSlot& open_slot : summary.open_slots) {
+    parts.push_back(format_open_slot(open_slot));
   }
-  add_key_parts(picture, parts);
-  if (!picture.down.empty()) {
-    parts.push_back(fmt::format("{} down", fmt::join(picture.down, " and ")));
+  add_key_parts(summary, parts);
+  if (!summary.down.empty()) {
+    parts.push_back(fmt::format("{} down", fmt::join(summary.down, " and ")));
   }
-  if (!picture.gone.empty()) {
-    parts.push_back(fmt::format("{} permanently down", fmt::join(picture.gone, " and ")));
+  if (!summary.permanently_down.empty()) {
+    parts.push_back(fmt::format("{} permanently down", fmt::join(summary.permanently_down, " and ")));
   }
   return fmt::format("{}", fmt::join(parts, "; "));
 }

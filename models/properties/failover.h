@@ -7,12 +7,12 @@
 
 namespace slotlab::properties {
 
-bool replaceable(const Cast& cast, const sim::SystemView& view);
-bool irreplaceable(const Cast& cast, const sim::SystemView& view);
-std::string explain_replaceable(const Cast& cast, const sim::SystemView& view);
+bool failover_possible(const ActorRoles& roles, const sim::SystemView& view);
+bool failover_impossible(const ActorRoles& roles, const sim::SystemView& view);
+std::string explain_failover_possible(const ActorRoles& roles, const sim::SystemView& view);
 
 // Every live replica replicates a master. This must eventually hold after a failover.
-bool replicas_follow(const Cast& cast, const sim::SystemView& view);
-std::string explain_replicas_follow(const Cast& cast, const sim::SystemView& view);
+bool replicas_have_master(const ActorRoles& roles, const sim::SystemView& view);
+std::string explain_replicas_have_master(const ActorRoles& roles, const sim::SystemView& view);
 
 }  // namespace slotlab::properties

@@ -19,12 +19,12 @@ using sim::ActorId;
 using sim::Predicate;
 using sim::SystemView;
 
-constexpr std::size_t kGoalBytesMax = 4096;
+constexpr std::size_t kMaxGoalBytes = 4096;
 constexpr const char* kGoal = "--goal";  // source name in error messages
 
 struct Token {
   std::string text;  // empty at the end of input
-  Position at;
+  Position position;
 };
 
 bool is_word_char(char c) {
@@ -32,27 +32,27 @@ bool is_word_char(char c) {
          c == '-' || c == '\'' || c == ':' || c == '{' || c == '}';
 }
 
-std::vector<Token> tokens_of(std::string_view text) {
+std::vector<Token> tokenize(std::string_view text) {
   std::vector<Token> tokens;
-  std::size_t at = 0;
-  while (at < text.size()) {
-    if (text[at] == ' ' || text[at] == '\t') {
-      ++at;
+  std::size_t pos = 0;
+  while (pos < text.size()) {
+    if (text[pos] == ' ' || text[pos] == '\t') {
+      ++pos;
       continue;
     }
-    const std::size_t begin = at;
-    if (is_word_char(text[at])) {
-      while (at < text.size() && is_word_char(text[at])) ++at;
+    const std::size_t begin = pos;
+    if (is_word_char(text[pos])) {
+      while (pos < text.size() && is_word_char(text[pos])) ++pos;
     } else {
-      ++at;
-      while (at < text.size() && (text[at] & 0xc0) == 0x80) ++at;  // UTF-8 continuation bytes
-      const bool two = at < text.size() && text[at] == '=' &&
+      ++pos;
+      while (pos < text.size() && (text[pos] & 0xc0) == 0x80) ++pos;  // UTF-8 continuation bytes
+      const bool is_two_char_operator = pos < text.size() && text[pos] == '=' &&
                        (text[begin] == '!' || text[begin] == '<' || text[begin] == '>');
-      if (two) ++at;
+      if (is_two_char_operator) ++pos;
     }
-    tokens.push_back({std::string(text.substr(begin, at - begin)), place_in(text, begin)});
+    tokens.push_back({std::string(text.substr(begin, pos - begin)), position_at_offset(text, begin)});
   }
-  tokens.push_back({"", place_in(text, text.size())});
+  tokens.push_back({"", position_at_offset(text, text.size())});
   return tokens;
 }
 
@@ -62,7 +62,7 @@ struct Comparison {
   Order order = Order::equal;
   std::uint64_t value = 0;
 
-  bool fits(std::uint64_t number) const {
+  bool matches(std::uint64_t number) const {
     switch (order) {
       case Order::equal:
         return number == value;
@@ -83,21 +83,21 @@ struct Comparison {
 
 class Parser {
  public:
-  Parser(std::string_view text, CastPtr cast, const std::vector<std::string>& names, AliasResolver resolver)
-      : tokens_(tokens_of(text)), cast_(std::move(cast)), names_(names), resolver_(resolver) {}
+  Parser(std::string_view text, ActorRolesPtr roles, const std::vector<std::string>& names, AliasResolver resolver)
+      : tokens_(tokenize(text)), roles_(std::move(roles)), names_(names), resolver_(resolver) {}
 
   Predicate parse() {
-    Predicate goal = any_of();
-    if (!now().text.empty()) fail("expected 'and', 'or' or end of input");
+    Predicate goal = parse_or();
+    if (!peek().text.empty()) fail("expected 'and', 'or' or end of input");
     return goal;
   }
 
  private:
-  const Token& now() const { return tokens_[at_]; }
-  Token take() { return tokens_[at_ + 1 < tokens_.size() ? at_++ : at_]; }
+  const Token& peek() const { return tokens_[index_]; }
+  Token consume() { return tokens_[index_ + 1 < tokens_.size() ? index_++ : index_]; }
   bool accept(std::string_view text) {
-    if (now().text != text) return false;
-    ++at_;
+    if (peek().text != text) return false;
+    ++index_;
     return true;
   }
   [[noreturn]] void fail_at(const Token& token, const std::string& message) const {
@@ -106,93 +106,93 @@ class Parser {
                               : control          ? fmt::format("the control character {:#04x}",
                                                                static_cast<unsigned>(token.text[0]))
                                                  : "'" + token.text + "'";
-    throw InputError(kGoal, token.at, fmt::format("{}, found {}", message, found));
+    throw InputError(kGoal, token.position, fmt::format("{}, found {}", message, found));
   }
-  [[noreturn]] void fail(const std::string& message) const { fail_at(now(), message); }
-  void need(std::string_view text) {
+  [[noreturn]] void fail(const std::string& message) const { fail_at(peek(), message); }
+  void expect(std::string_view text) {
     if (!accept(text)) fail(fmt::format("expected '{}'", text));
   }
 
-  Predicate any_of() {
-    Predicate goal = all_of();
+  Predicate parse_or() {
+    Predicate goal = parse_and();
     while (accept("or")) {
-      goal = [a = std::move(goal), b = all_of()](const SystemView& v) { return a(v) || b(v); };
+      goal = [a = std::move(goal), b = parse_and()](const SystemView& v) { return a(v) || b(v); };
     }
     return goal;
   }
 
-  Predicate all_of() {
-    Predicate goal = one();
+  Predicate parse_and() {
+    Predicate goal = parse_unary();
     while (accept("and") || accept(",")) {
-      goal = [a = std::move(goal), b = one()](const SystemView& v) { return a(v) && b(v); };
+      goal = [a = std::move(goal), b = parse_unary()](const SystemView& v) { return a(v) && b(v); };
     }
     return goal;
   }
 
-  Predicate one() {
+  Predicate parse_unary() {
     if (accept("not")) {
-      return [a = one()](const SystemView& v) { return !a(v); };
+      return [a = parse_unary()](const SystemView& v) { return !a(v); };
     }
     if (accept("(")) {
-      Predicate goal = any_of();
-      need(")");
+      Predicate goal = parse_or();
+      expect(")");
       return goal;
     }
-    const Token subject = take();
-    if (accept(".")) return fact(subject);
-    const Entry* entry = find(resolver_(subject.text));
+    const Token subject = consume();
+    if (accept(".")) return parse_actor_test(subject);
+    const PropertyInfo* entry = find_property(resolver_(subject.text));
     if (entry == nullptr) {
       fail_at(subject,
               "expected a condition such as 'A.owner(7) = B', or a property from "
               "slotlab list properties");
     }
-    return [cast = cast_, holds = entry->holds](const SystemView& v) { return holds(*cast, v); };
+    return [cast = roles_, holds = entry->holds](const SystemView& v) { return holds(*cast, v); };
   }
 
-  Predicate fact(const Token& subject) {
-    const auto at = std::find(names_.begin(), names_.end(), subject.text);
-    if (at == names_.end()) fail_at(subject, "expected the name of a node or of an operator");
-    const ActorId actor{static_cast<std::uint8_t>(at - names_.begin())};
-    const auto& nodes = cast_->nodes;
+  Predicate parse_actor_test(const Token& subject) {
+    const auto it = std::find(names_.begin(), names_.end(), subject.text);
+    if (it == names_.end()) fail_at(subject, "expected the name of a node or of an operator");
+    const ActorId actor{static_cast<std::uint8_t>(it - names_.begin())};
+    const auto& nodes = roles_->nodes;
     const bool is_node = std::find(nodes.begin(), nodes.end(), actor) != nodes.end();
-    return is_node ? node_fact(actor) : operator_fact(actor);
+    return is_node ? parse_node_test(actor) : parse_operator_test(actor);
   }
 
-  Predicate node_fact(ActorId actor) {
-    const Token field = take();
-    if (field.text == "owner") return slot_fact(actor, &node::Durable::owner);
-    if (field.text == "migrating") return slot_fact(actor, &node::Durable::migrating_to);
-    if (field.text == "importing") return slot_fact(actor, &node::Durable::importing_from);
-    if (field.text == "epoch") return epoch_fact(actor);
+  Predicate parse_node_test(ActorId actor) {
+    const Token field = consume();
+    if (field.text == "owner") return parse_slot_test(actor, &node::DurableState::owner);
+    if (field.text == "migrating") return parse_slot_test(actor, &node::DurableState::migrating_to);
+    if (field.text == "importing") return parse_slot_test(actor, &node::DurableState::importing_from);
+    if (field.text == "epoch") return parse_epoch_test(actor);
     if (resolver_(field.text) == "current-epoch") {
-      const Comparison wanted = comparison();
+      const Comparison expected = parse_comparison();
       return [=](const SystemView& v) {
-        return wanted.fits(node_state(v, actor).config.current_epoch);
+        return expected.matches(node_state(v, actor).config.current_epoch);
       };
     }
     if (field.text == "role") {
-      const std::optional<NodeId> of = optional_node();
-      const bool replica = word_value({"master", "replica"}) == 1;
-      return record_fact(actor, of, [=](const auto& record) { return record.replica == replica; });
+      const std::optional<NodeId> peer = parse_optional_node();
+      const bool replica = parse_keyword_value({"master", "replica"}) == 1;
+      return make_record_test(actor, peer, [=](const auto& record) { return record.replica == replica; });
     }
     if (field.text == "master") {
-      const std::optional<NodeId> of = optional_node();
-      need("=");
-      const NodeId master = node_value();
-      return record_fact(actor, of, [=](const auto& record) { return record.master == master; });
+      const std::optional<NodeId> peer = parse_optional_node();
+      expect("=");
+      const NodeId master = parse_node_value();
+      return make_record_test(actor, peer, [=](const auto& record) { return record.master == master; });
     }
     if (field.text == "state") {
-      const auto wanted = static_cast<sim::Status>(word_value({"up", "paused", "down", "permanently-down"}));
-      return [=](const SystemView& v) { return status(v, actor) == wanted; };
+      const auto expected = static_cast<sim::Status>(parse_keyword_value({"up", "paused", "down", "permanently-down"}));
+      return [=](const SystemView& v) { return status(v, actor) == expected; };
     }
     if (field.text == "cluster") {
-      const std::size_t wanted = word_value({"ok", "fail"});
+      const std::size_t expected = parse_keyword_value({"ok", "fail"});
       return [=](const SystemView& v) {
-        return node_state(v, actor).memory.state_ok == (wanted == 0);
+        return node_state(v, actor).memory.state_ok == (expected == 0);
       };
     }
     if (field.text == "failed") {
-      const NodeId other = node_argument();
+      const NodeId other = parse_node_argument();
       return [=](const SystemView& v) {
         const auto& records = node_state(v, actor).config.nodes;
         const auto record = records.find(other);
@@ -200,16 +200,16 @@ class Parser {
       };
     }
     if (field.text == "key") {
-      need("(");
-      const std::string key = take().text;
-      need(")");
+      expect("(");
+      const std::string key = consume().text;
+      expect(")");
       const std::optional<std::string> value =
-          accept("=") ? std::optional(take().text) : std::nullopt;
+          accept("=") ? std::optional(consume().text) : std::nullopt;
       return [=](const SystemView& v) {
         const auto& keys = node_state(v, actor).keys;
         return std::any_of(keys.begin(), keys.end(), [&](const node::Keys& slot) {
-          const auto held = slot.find(key);
-          return held != slot.end() && (!value || held->second == *value);
+          const auto stored = slot.find(key);
+          return stored != slot.end() && (!value || stored->second == *value);
         });
       };
     }
@@ -218,120 +218,120 @@ class Parser {
             "cluster, failed or key");
   }
 
-  Predicate slot_fact(ActorId actor, protocol::SlotMap node::Durable::*field) {
-    need("(");
-    const Token slot = take();
-    const std::uint64_t number = number_of(slot);
+  Predicate parse_slot_test(ActorId actor, protocol::SlotMap node::DurableState::*field) {
+    expect("(");
+    const Token slot = consume();
+    const std::uint64_t number = parse_number(slot);
     const auto known = number < protocol::kSlots
-                           ? cast_->slots.of(static_cast<protocol::Slot>(number))
+                           ? roles_->slots.find_class(static_cast<protocol::Slot>(number))
                            : std::nullopt;
     if (!known) fail_at(slot, "expected a slot used in the scenario");
-    need(")");
+    expect(")");
     const bool equal = !accept("!=");
-    if (equal) need("=");
-    const NodeId wanted = node_value();
+    if (equal) expect("=");
+    const NodeId expected = parse_node_value();
     return [=, slot_class = *known](const SystemView& v) {
-      return ((node_state(v, actor).config.*field)[slot_class] == wanted) == equal;
+      return ((node_state(v, actor).config.*field)[slot_class] == expected) == equal;
     };
   }
 
-  Predicate epoch_fact(ActorId actor) {
-    const std::optional<NodeId> of = optional_node();
-    const Comparison wanted = comparison();
-    return record_fact(actor, of,
-                       [=](const auto& record) { return wanted.fits(record.config_epoch); });
+  Predicate parse_epoch_test(ActorId actor) {
+    const std::optional<NodeId> peer = parse_optional_node();
+    const Comparison expected = parse_comparison();
+    return make_record_test(actor, peer,
+                       [=](const auto& record) { return expected.matches(record.config_epoch); });
   }
 
   // Applies `test` to the actor's record of `peer`, or of itself by default. The predicate is false
   // if the actor does not know that node.
   template <class Test>
-  static Predicate record_fact(ActorId actor, std::optional<NodeId> of, Test test) {
+  static Predicate make_record_test(ActorId actor, std::optional<NodeId> peer, Test test) {
     return [=](const SystemView& v) {
-      const node::Durable& config = node_state(v, actor).config;
-      const auto record = config.nodes.find(of.value_or(config.me));
+      const node::DurableState& config = node_state(v, actor).config;
+      const auto record = config.nodes.find(peer.value_or(config.me));
       return record != config.nodes.end() && test(record->second);
     };
   }
-  std::optional<NodeId> optional_node() {
-    return now().text == "(" ? std::optional(node_argument()) : std::nullopt;
+  std::optional<NodeId> parse_optional_node() {
+    return peek().text == "(" ? std::optional(parse_node_argument()) : std::nullopt;
   }
 
-  Predicate operator_fact(ActorId actor) {
-    const Token field = take();
+  Predicate parse_operator_test(ActorId actor) {
+    const Token field = consume();
     if (field.text == "state") {
-      const auto wanted =
-          static_cast<oper::Progress>(word_value({"running", "done", "aborted", "refused"}));
-      return [=](const SystemView& v) { return operator_of(v, actor).state().progress == wanted; };
+      const auto expected =
+          static_cast<oper::Progress>(parse_keyword_value({"running", "done", "aborted", "refused"}));
+      return [=](const SystemView& v) { return get_operator(v, actor).state().progress == expected; };
     }
     if (field.text == "finished") {
-      const Comparison wanted = comparison();
+      const Comparison expected = parse_comparison();
       return
-          [=](const SystemView& v) { return wanted.fits(operator_of(v, actor).state().finished); };
+          [=](const SystemView& v) { return expected.matches(get_operator(v, actor).state().finished); };
     }
     fail_at(field, "expected an operator field: state or finished");
   }
 
-  std::uint64_t number_of(const Token& token) const {
+  std::uint64_t parse_number(const Token& token) const {
     const auto value = read_number<std::uint64_t>(token.text);
     if (!value) fail_at(token, "expected a non-negative integer");
     return *value;
   }
 
-  Comparison comparison() {
-    static constexpr std::string_view kSigns[] = {"=", "!=", "<", "<=", ">", ">="};
-    for (std::size_t i = 0; i < std::size(kSigns); ++i) {
-      if (!accept(kSigns[i])) continue;
-      return {static_cast<Comparison::Order>(i), number_of(take())};
+  Comparison parse_comparison() {
+    static constexpr std::string_view kOperators[] = {"=", "!=", "<", "<=", ">", ">="};
+    for (std::size_t i = 0; i < std::size(kOperators); ++i) {
+      if (!accept(kOperators[i])) continue;
+      return {static_cast<Comparison::Order>(i), parse_number(consume())};
     }
     fail("expected =, !=, <, <=, > or >=");
   }
 
-  std::size_t word_value(const std::vector<std::string>& words) {
-    need("=");
-    const Token word = take();
-    const auto at = std::find(words.begin(), words.end(), resolver_(word.text));
-    if (at == words.end()) {
+  std::size_t parse_keyword_value(const std::vector<std::string>& keywords) {
+    expect("=");
+    const Token word = consume();
+    const auto it = std::find(keywords.begin(), keywords.end(), resolver_(word.text));
+    if (it == keywords.end()) {
       std::string list;
-      for (const std::string& each : words) list += (list.empty() ? "" : ", ") + each;
+      for (const std::string& each : keywords) list += (list.empty() ? "" : ", ") + each;
       fail_at(word, "expected one of " + list);
     }
-    return static_cast<std::size_t>(at - words.begin());
+    return static_cast<std::size_t>(it - keywords.begin());
   }
 
-  NodeId node_value() {
-    const Token name = take();
-    const NodeId id = cast_->directory.by_name(name.text);
+  NodeId parse_node_value() {
+    const Token name = consume();
+    const NodeId id = roles_->directory.by_name(name.text);
     if (id == protocol::kNoNode && resolver_(name.text) != "none") {
       fail_at(name, "expected a node or 'none'");
     }
     return id;
   }
-  NodeId node_argument() {
-    need("(");
-    const Token name = now();
-    const NodeId id = node_value();
+  NodeId parse_node_argument() {
+    expect("(");
+    const Token name = peek();
+    const NodeId id = parse_node_value();
     if (id == protocol::kNoNode) fail_at(name, "expected a node");
-    need(")");
+    expect(")");
     return id;
   }
 
   std::vector<Token> tokens_;
-  std::size_t at_ = 0;
-  CastPtr cast_;
+  std::size_t index_ = 0;
+  ActorRolesPtr roles_;
   const std::vector<std::string>& names_;
   AliasResolver resolver_;
 };
 
 }  // namespace
 
-Predicate parse_goal(std::string_view text, const CastPtr& cast,
+Predicate parse_goal(std::string_view text, const ActorRolesPtr& roles,
                      const std::vector<std::string>& names, AliasResolver resolver) {
   // The length limit bounds the recursion depth of the parser and of the predicate.
-  if (text.size() > kGoalBytesMax) {
-    throw InputError(kGoal, place_in(text, kGoalBytesMax),
-                     fmt::format("longer than {} bytes", kGoalBytesMax));
+  if (text.size() > kMaxGoalBytes) {
+    throw InputError(kGoal, position_at_offset(text, kMaxGoalBytes),
+                     fmt::format("longer than {} bytes", kMaxGoalBytes));
   }
-  return Parser(text, cast, names, resolver).parse();
+  return Parser(text, roles, names, resolver).parse();
 }
 
 }  // namespace slotlab::properties

@@ -29,7 +29,7 @@ using AliasResolver = std::string (*)(std::string_view);
 // Compiles a goal expression. `names` holds the actor names, indexed by ActorId.
 // `resolver` must not be null. It is not applied to actor names, keys or key values.
 // ERRORS: throws InputError with the column and the expected token.
-sim::Predicate parse_goal(std::string_view text, const CastPtr& cast,
+sim::Predicate parse_goal(std::string_view text, const ActorRolesPtr& roles,
                           const std::vector<std::string>& names, AliasResolver resolver);
 
 }  // namespace slotlab::properties

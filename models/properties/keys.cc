@@ -17,52 +17,52 @@ using protocol::SlotClass;
 
 // Describes the first key on a live master that does not own the key's slot. Returns an empty
 // string if there is none.
-std::string stray_key(const Cast& cast, const sim::SystemView& view) {
-  for (const sim::ActorId id : cast.nodes) {
-    if (!alive(view, id)) continue;
+std::string describe_orphaned_key(const ActorRoles& roles, const sim::SystemView& view) {
+  for (const sim::ActorId id : roles.nodes) {
+    if (!is_live(view, id)) continue;
     const node::NodeState& state = node_state(view, id);
     if (!is_master(state.config)) continue;
-    for (std::size_t i = 0; i < cast.slots.count(); ++i) {
+    for (std::size_t i = 0; i < roles.slots.count(); ++i) {
       const auto slot = static_cast<SlotClass>(i);
       if (state.keys[i].empty() || claims(state.config, slot)) continue;
       return fmt::format("{} stores {} but does not own {}",
-                         cast.directory[state.config.me].name, state.keys[i].begin()->first,
-                         slot_text(cast, slot));
+                         roles.directory[state.config.me].name, state.keys[i].begin()->first,
+                         format_slot_class(roles, slot));
     }
   }
   return {};
 }
 
-bool lies_somewhere(const Cast& cast, const sim::SystemView& view, SlotClass slot,
+bool key_exists(const ActorRoles& roles, const sim::SystemView& view, SlotClass slot,
                     const std::string& key) {
-  return std::any_of(cast.nodes.begin(), cast.nodes.end(), [&](sim::ActorId id) {
-    return status(view, id) != sim::Status::gone && node_state(view, id).keys[slot].contains(key);
+  return std::any_of(roles.nodes.begin(), roles.nodes.end(), [&](sim::ActorId id) {
+    return status(view, id) != sim::Status::permanently_down && node_state(view, id).keys[slot].contains(key);
   });
 }
 
-std::optional<std::string> lost_key(const Cast& cast, const sim::SystemView& view) {
-  for (const auto& [slot, key] : cast.first_keys) {
-    if (!lies_somewhere(cast, view, slot, key)) return key;
+std::optional<std::string> find_lost_key(const ActorRoles& roles, const sim::SystemView& view) {
+  for (const auto& [slot, key] : roles.initial_keys) {
+    if (!key_exists(roles, view, slot, key)) return key;
   }
   return std::nullopt;
 }
 
 }  // namespace
 
-bool no_stray_key(const Cast& cast, const sim::SystemView& view) {
-  return stray_key(cast, view).empty();
+bool no_orphaned_keys(const ActorRoles& roles, const sim::SystemView& view) {
+  return describe_orphaned_key(roles, view).empty();
 }
 
-std::string explain_no_stray_key(const Cast& cast, const sim::SystemView& view) {
-  return stray_key(cast, view);
+std::string explain_no_orphaned_keys(const ActorRoles& roles, const sim::SystemView& view) {
+  return describe_orphaned_key(roles, view);
 }
 
-bool keys_kept(const Cast& cast, const sim::SystemView& view) {
-  return !lost_key(cast, view).has_value();
+bool no_key_loss(const ActorRoles& roles, const sim::SystemView& view) {
+  return !find_lost_key(roles, view).has_value();
 }
 
-std::string explain_keys_kept(const Cast& cast, const sim::SystemView& view) {
-  const auto key = lost_key(cast, view);
+std::string explain_no_key_loss(const ActorRoles& roles, const sim::SystemView& view) {
+  const auto key = find_lost_key(roles, view);
   return key ? *key + " is lost" : "";
 }
 

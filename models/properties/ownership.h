@@ -8,19 +8,19 @@
 
 namespace slotlab::properties {
 
-bool owned(const Cast& cast, const sim::SystemView& view);
-std::string explain_owned(const Cast& cast, const sim::SystemView& view);
-bool one_owner(const Cast& cast, const sim::SystemView& view);
-std::string explain_one_owner(const Cast& cast, const sim::SystemView& view);
-bool unique_epochs(const Cast& cast, const sim::SystemView& view);
-std::string explain_unique_epochs(const Cast& cast, const sim::SystemView& view);
-bool agreed(const Cast& cast, const sim::SystemView& view);
-std::string explain_agreed(const Cast& cast, const sim::SystemView& view);
-bool closed(const Cast& cast, const sim::SystemView& view);
-std::string explain_closed(const Cast& cast, const sim::SystemView& view);
-bool marks_name_masters(const Cast& cast, const sim::SystemView& view);
-std::string explain_marks_name_masters(const Cast& cast, const sim::SystemView& view);
-bool state_ok(const Cast& cast, const sim::SystemView& view);
-std::string explain_state_ok(const Cast& cast, const sim::SystemView& view);
+bool slot_has_owner(const ActorRoles& roles, const sim::SystemView& view);
+std::string explain_slot_has_owner(const ActorRoles& roles, const sim::SystemView& view);
+bool one_owner(const ActorRoles& roles, const sim::SystemView& view);
+std::string explain_one_owner(const ActorRoles& roles, const sim::SystemView& view);
+bool unique_epochs(const ActorRoles& roles, const sim::SystemView& view);
+std::string explain_unique_epochs(const ActorRoles& roles, const sim::SystemView& view);
+bool views_agree(const ActorRoles& roles, const sim::SystemView& view);
+std::string explain_views_agree(const ActorRoles& roles, const sim::SystemView& view);
+bool no_open_slots(const ActorRoles& roles, const sim::SystemView& view);
+std::string explain_no_open_slots(const ActorRoles& roles, const sim::SystemView& view);
+bool migration_peers_are_masters(const ActorRoles& roles, const sim::SystemView& view);
+std::string explain_migration_peers_are_masters(const ActorRoles& roles, const sim::SystemView& view);
+bool state_ok(const ActorRoles& roles, const sim::SystemView& view);
+std::string explain_state_ok(const ActorRoles& roles, const sim::SystemView& view);
 
 }  // namespace slotlab::properties

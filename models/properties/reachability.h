@@ -9,25 +9,25 @@
 
 namespace slotlab::properties {
 
-bool procedure_ends(const Cast& cast, const sim::SystemView& view);
-std::string explain_procedure_ends(const Cast& cast, const sim::SystemView& view);
+bool procedure_terminates(const ActorRoles& roles, const sim::SystemView& view);
+std::string explain_procedure_terminates(const ActorRoles& roles, const sim::SystemView& view);
 
-bool procedure_done(const Cast& cast, const sim::SystemView& view);
-bool operator_stopped(const Cast& cast, const sim::SystemView& view);
-bool command_refused(const Cast& cast, const sim::SystemView& view);
-bool crashed(const Cast& cast, const sim::SystemView& view);
-bool paused(const Cast& cast, const sim::SystemView& view);
-bool link_cut(const Cast& cast, const sim::SystemView& view);
-bool owner_changed(const Cast& cast, const sim::SystemView& view);
-bool unowned(const Cast& cast, const sim::SystemView& view);
-bool two_claim(const Cast& cast, const sim::SystemView& view);
-bool collision(const Cast& cast, const sim::SystemView& view);
-bool marked_failed(const Cast& cast, const sim::SystemView& view);
-bool promoted(const Cast& cast, const sim::SystemView& view);
-bool promoted_and_unowned(const Cast& cast, const sim::SystemView& view);
-bool demoted(const Cast& cast, const sim::SystemView& view);
-bool writers_wait(const Cast& cast, const sim::SystemView& view);
+bool procedure_done(const ActorRoles& roles, const sim::SystemView& view);
+bool operator_aborted(const ActorRoles& roles, const sim::SystemView& view);
+bool command_refused(const ActorRoles& roles, const sim::SystemView& view);
+bool crashed(const ActorRoles& roles, const sim::SystemView& view);
+bool paused(const ActorRoles& roles, const sim::SystemView& view);
+bool partitioned(const ActorRoles& roles, const sim::SystemView& view);
+bool owner_changed(const ActorRoles& roles, const sim::SystemView& view);
+bool unowned(const ActorRoles& roles, const sim::SystemView& view);
+bool conflicting_claims(const ActorRoles& roles, const sim::SystemView& view);
+bool epoch_collision(const ActorRoles& roles, const sim::SystemView& view);
+bool marked_failed(const ActorRoles& roles, const sim::SystemView& view);
+bool promoted(const ActorRoles& roles, const sim::SystemView& view);
+bool promoted_and_unowned(const ActorRoles& roles, const sim::SystemView& view);
+bool demoted(const ActorRoles& roles, const sim::SystemView& view);
+bool writes_paused(const ActorRoles& roles, const sim::SystemView& view);
 
-std::string explain_nothing(const Cast& cast, const sim::SystemView& view);
+std::string no_explanation(const ActorRoles& roles, const sim::SystemView& view);
 
 }  // namespace slotlab::properties

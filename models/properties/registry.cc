@@ -19,96 +19,96 @@ namespace {
 
 using sim::Modality;
 
-std::vector<Entry> make_registry() {
+std::vector<PropertyInfo> make_registry() {
   return {
       {"slot-has-owner",
        "Every slot is claimed by a node that is live or can restart.",
-       Modality::always, owned, explain_owned, Sees::claims},
+       Modality::always, slot_has_owner, explain_slot_has_owner, ObservedState::claims},
       {"one-owner",
        "No two live masters claim the same slot with the same config epoch.",
-       Modality::always, one_owner, explain_one_owner, Sees::claims},
+       Modality::always, one_owner, explain_one_owner, ObservedState::claims},
       {"unique-epochs", "No two live masters have the same config epoch.", Modality::eventually_always,
-       unique_epochs, explain_unique_epochs, Sees::claims},
+       unique_epochs, explain_unique_epochs, ObservedState::claims},
       {"views-agree", "All live nodes agree on the owner of each slot, and that owner claims it.",
-       Modality::eventually_always, agreed, explain_agreed},
-      {"no-open-slots", "No slot is in migrating or importing state.", Modality::eventually_always, closed,
-       explain_closed},
+       Modality::eventually_always, views_agree, explain_views_agree},
+      {"no-open-slots", "No slot is in migrating or importing state.", Modality::eventually_always, no_open_slots,
+       explain_no_open_slots},
       {"no-orphaned-keys", "No live master stores a key in a slot that it does not own.",
-       Modality::eventually_always, no_stray_key, explain_no_stray_key},
+       Modality::eventually_always, no_orphaned_keys, explain_no_orphaned_keys},
       {"no-key-loss", "Every initial key is stored on a node that is live or can restart.",
-       Modality::always, keys_kept, explain_keys_kept},
+       Modality::always, no_key_loss, explain_no_key_loss},
       {"state-ok", "Every live node's cluster state is ok.", Modality::eventually_always, state_ok,
        explain_state_ok},
       {"migration-peers-are-masters",
        "Each node's open slots refer only to peers that are masters in its view.",
-       Modality::eventually_always, marks_name_masters, explain_marks_name_masters},
+       Modality::eventually_always, migration_peers_are_masters, explain_migration_peers_are_masters},
       {"failover-possible",
        "Every permanently down master has been replaced, has no live replica, or has a "
        "replica that can win an election.",
-       Modality::eventually_always, replaceable, explain_replaceable},
+       Modality::eventually_always, failover_possible, explain_failover_possible},
       {"replicas-have-master",
        "Every live replica replicates a master that is live or can restart.",
-       Modality::eventually_always, replicas_follow, explain_replicas_follow},
+       Modality::eventually_always, replicas_have_master, explain_replicas_have_master},
       {"no-lost-writes",
        "No acknowledged write is lost, no read returns an invalid value, and no deleted key "
        "reappears. Data stored only on permanently down nodes is exempt.",
-       Modality::always, keys_safe, explain_keys_safe},
+       Modality::always, no_lost_writes, explain_no_lost_writes},
       {"linearizable", "The client history of each key is linearizable.",
        Modality::always, linearizable, explain_linearizable},
       {"bounded-redirects",
        "No client command exceeds the scenario's redirection limits.",
        Modality::always, bounded_redirects, explain_bounded_redirects},
       {"clients-terminate", "Every client has finished its program.",
-       Modality::eventually_always, clients_end, explain_clients_end},
+       Modality::eventually_always, clients_terminate, explain_clients_terminate},
       {"procedure-terminates", "Every operator's procedure has terminated: done, aborted or refused.",
-       Modality::eventually_always, procedure_ends, explain_procedure_ends, Sees::operators},
+       Modality::eventually_always, procedure_terminates, explain_procedure_terminates, ObservedState::operators},
       {"procedure-done", "Every operator has finished every step.", Modality::sometimes,
-       procedure_done, explain_nothing, Sees::done},
+       procedure_done, no_explanation, ObservedState::done},
       {"operator-aborted", "An operator has aborted with steps remaining.", Modality::sometimes,
-       operator_stopped, explain_nothing, Sees::stopped},
+       operator_aborted, no_explanation, ObservedState::aborted},
       {"command-refused", "An operator has ended with an error from a node.", Modality::sometimes,
-       command_refused, explain_nothing, Sees::refused},
+       command_refused, no_explanation, ObservedState::refused},
       {"client-error", "A client command has failed without a result.", Modality::sometimes,
-       client_error, explain_nothing},
+       client_error, no_explanation},
       {"duplicate-key", "Two masters that are live or can restart store the same key.",
-       Modality::sometimes, two_copies, explain_nothing},
-      {"crashed", "A node is down.", Modality::sometimes, crashed, explain_nothing, Sees::statuses},
-      {"paused", "A node is paused.", Modality::sometimes, paused, explain_nothing, Sees::statuses},
-      {"partitioned", "A network partition is active.", Modality::sometimes, link_cut, explain_nothing, Sees::cuts},
+       Modality::sometimes, duplicate_key, no_explanation},
+      {"crashed", "A node is down.", Modality::sometimes, crashed, no_explanation, ObservedState::statuses},
+      {"paused", "A node is paused.", Modality::sometimes, paused, no_explanation, ObservedState::statuses},
+      {"partitioned", "A network partition is active.", Modality::sometimes, partitioned, no_explanation, ObservedState::partitions},
       {"owner-changed", "A live node claims a slot that it did not own initially.",
-       Modality::sometimes, owner_changed, explain_nothing, Sees::claims},
+       Modality::sometimes, owner_changed, no_explanation, ObservedState::claims},
       {"unowned", "Some slot is not claimed by any node that is live or can restart.", Modality::sometimes,
-       unowned, explain_nothing, Sees::claims},
-      {"failover-impossible", "The negation of failover-possible.", Modality::sometimes, irreplaceable,
-       explain_nothing},
+       unowned, no_explanation, ObservedState::claims},
+      {"failover-impossible", "The negation of failover-possible.", Modality::sometimes, failover_impossible,
+       no_explanation},
       {"conflicting-claims", "Two live masters claim the same slot, with any config epochs.", Modality::sometimes,
-       two_claim, explain_nothing, Sees::claims},
-      {"epoch-collision", "Two live masters have the same config epoch.", Modality::sometimes, collision,
-       explain_nothing, Sees::claims},
+       conflicting_claims, no_explanation, ObservedState::claims},
+      {"epoch-collision", "Two live masters have the same config epoch.", Modality::sometimes, epoch_collision,
+       no_explanation, ObservedState::claims},
       {"marked-failed", "A live node has marked another node FAIL.", Modality::sometimes, marked_failed,
-       explain_nothing},
+       no_explanation},
       {"promoted", "A node has replaced another master and serves its anchor slot.",
-       Modality::sometimes, promoted, explain_nothing, Sees::claims},
+       Modality::sometimes, promoted, no_explanation, ObservedState::claims},
       {"promoted-and-unowned", "A node has replaced a master, and some slot has no owner.",
-       Modality::sometimes, promoted_and_unowned, explain_nothing, Sees::claims},
+       Modality::sometimes, promoted_and_unowned, no_explanation, ObservedState::claims},
       {"demoted", "A node that initially owned slots is now a replica.", Modality::sometimes,
-       demoted, explain_nothing, Sees::claims},
+       demoted, no_explanation, ObservedState::claims},
       {"writes-paused", "A node has paused writes for an atomic slot migration.",
-       Modality::sometimes, writers_wait, explain_nothing},
+       Modality::sometimes, writes_paused, no_explanation},
   };
 }
 
 // Encodes the part of the actor's state that `observed` selects.
-void look(Sees sees, const sim::Actor& actor, sim::Encoder& out) {
+void encode_observed_state(ObservedState observed, const sim::Actor& actor, sim::Encoder& out) {
   const auto* node = dynamic_cast<const node::Node*>(&actor);
   const auto* op = dynamic_cast<const oper::Operator*>(&actor);
-  switch (sees) {
-    case Sees::anything:
+  switch (observed) {
+    case ObservedState::all_state:
       actor.encode(out);
       break;
-    case Sees::claims:
+    case ObservedState::claims:
       if (node == nullptr) break;
-      for (const node::Durable* config : {&node->state().config, &node->state().written}) {
+      for (const node::DurableState* config : {&node->state().config, &node->state().written}) {
         if (!config->nodes.contains(config->me)) continue;  // no configuration is persisted
         for (std::size_t slot = 0; slot < config->owner.size(); ++slot) {
           sim::encode(out, claims(*config, static_cast<protocol::SlotClass>(slot)));
@@ -116,70 +116,70 @@ void look(Sees sees, const sim::Actor& actor, sim::Encoder& out) {
         sim::encode(out, std::pair(is_master(*config), own_epoch(*config)));
       }
       break;
-    case Sees::operators:
+    case ObservedState::operators:
       if (op != nullptr) actor.encode(out);
       break;
-    case Sees::done:
-      if (op != nullptr) sim::encode(out, op->done());
+    case ObservedState::done:
+      if (op != nullptr) sim::encode(out, op->is_done());
       break;
-    case Sees::stopped:
-      if (op != nullptr) sim::encode(out, op->stopped());
+    case ObservedState::aborted:
+      if (op != nullptr) sim::encode(out, op->is_aborted());
       break;
-    case Sees::refused:
-      if (op != nullptr) sim::encode(out, op->refused());
+    case ObservedState::refused:
+      if (op != nullptr) sim::encode(out, op->is_refused());
       break;
-    case Sees::statuses:
-    case Sees::cuts:
+    case ObservedState::statuses:
+    case ObservedState::partitions:
       break;
   }
 }
 
 }  // namespace
 
-const std::vector<Entry>& registry() {
-  static const std::vector<Entry> kRegistry = make_registry();
+const std::vector<PropertyInfo>& registry() {
+  static const std::vector<PropertyInfo> kRegistry = make_registry();
   return kRegistry;
 }
 
-const Entry* find(std::string_view name) {
-  const std::vector<Entry>& all = registry();
-  const auto at =
-      std::find_if(all.begin(), all.end(), [&](const Entry& e) { return e.name == name; });
-  return at == all.end() ? nullptr : &*at;
+const PropertyInfo* find_property(std::string_view name) {
+  const std::vector<PropertyInfo>& all = registry();
+  const auto it =
+      std::find_if(all.begin(), all.end(), [&](const PropertyInfo& e) { return e.name == name; });
+  return it == all.end() ? nullptr : &*it;
 }
 
-sim::Property make(std::string_view name, sim::Modality modality, CastPtr cast) {
-  const Entry* entry = find(name);
+sim::Property make_property(std::string_view name, sim::Modality modality, ActorRolesPtr roles) {
+  const PropertyInfo* entry = find_property(name);
   SIM_ASSERT(entry != nullptr, std::string(name));
   SIM_ASSERT(modality != Modality::leads_to);
   sim::Property property;
   property.name = name;
   property.modality = modality;
-  property.holds = [cast, holds = entry->holds](const sim::SystemView& view) {
-    return holds(*cast, view);
+  property.holds = [roles, holds = entry->holds](const sim::SystemView& view) {
+    return holds(*roles, view);
   };
-  property.explain = [cast, explain = entry->explain](const sim::SystemView& view) {
-    return explain(*cast, view);
+  property.explain = [roles, explain = entry->explain](const sim::SystemView& view) {
+    return explain(*roles, view);
   };
-  property.observes_cuts = entry->sees == Sees::cuts || entry->sees == Sees::anything;
-  property.observe = [sees = entry->sees](sim::ActorId, const sim::Actor& actor,
-                                          sim::Encoder& out) { look(sees, actor, out); };
+  property.observes_partitions = entry->observed == ObservedState::partitions || entry->observed == ObservedState::all_state;
+  property.observe = [sees = entry->observed](sim::ActorId, const sim::Actor& actor,
+                                          sim::Encoder& out) { encode_observed_state(sees, actor, out); };
   return property;
 }
 
-sim::Property make_leads_to(std::string_view from, std::string_view to, CastPtr cast) {
-  const Entry* then = find(to);
+sim::Property make_leads_to(std::string_view from, std::string_view to, ActorRolesPtr roles) {
+  const PropertyInfo* then = find_property(to);
   SIM_ASSERT(then != nullptr, std::string(to));
-  sim::Property property = make(from, Modality::always, cast);
+  sim::Property property = make_property(from, Modality::always, roles);
   property.name = std::string(from) + " leads to " + std::string(to);
   property.modality = Modality::leads_to;
   property.observe = nullptr;
-  property.observes_cuts = true;
-  property.then = [cast, holds = then->holds](const sim::SystemView& view) {
-    return holds(*cast, view);
+  property.observes_partitions = true;
+  property.then = [roles, holds = then->holds](const sim::SystemView& view) {
+    return holds(*roles, view);
   };
-  property.explain = [cast, explain = then->explain](const sim::SystemView& view) {
-    return explain(*cast, view);
+  property.explain = [roles, explain = then->explain](const sim::SystemView& view) {
+    return explain(*roles, view);
   };
   return property;
 }
@@ -190,27 +190,27 @@ const node::NodeState& node_state(const sim::SystemView& view, sim::ActorId id) 
   return node->state();
 }
 
-const oper::Operator& operator_of(const sim::SystemView& view, sim::ActorId id) {
+const oper::Operator& get_operator(const sim::SystemView& view, sim::ActorId id) {
   const auto* op = dynamic_cast<const oper::Operator*>(&view.actor(id));
   SIM_ASSERT(op != nullptr);
   return *op;
 }
 
-const node::Durable* lasting(const sim::SystemView& view, sim::ActorId id) {
+const node::DurableState* effective_config(const sim::SystemView& view, sim::ActorId id) {
   switch (status(view, id)) {
     case sim::Status::up:
     case sim::Status::paused:
       return &node_state(view, id).config;
     case sim::Status::down:
       return &node_state(view, id).written;
-    case sim::Status::gone:
+    case sim::Status::permanently_down:
       break;
   }
   return nullptr;
 }
 
-std::string slot_text(const Cast& cast, protocol::SlotClass slot) {
-  const protocol::SlotRange range = cast.slots.range(slot);
+std::string format_slot_class(const ActorRoles& roles, protocol::SlotClass slot) {
+  const protocol::SlotRange range = roles.slots.range(slot);
   return range.first == range.last
              ? "slot " + std::to_string(range.first)
              : "slots " + std::to_string(range.first) + "-" + std::to_string(range.last);

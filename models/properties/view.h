@@ -12,45 +12,45 @@
 namespace slotlab::properties {
 
 const node::NodeState& node_state(const sim::SystemView& view, sim::ActorId id);
-const oper::Operator& operator_of(const sim::SystemView& view, sim::ActorId id);
+const oper::Operator& get_operator(const sim::SystemView& view, sim::ActorId id);
 
 inline sim::Status status(const sim::SystemView& view, sim::ActorId id) {
   return view.environment().status[sim::index(id)];
 }
 // A node is live if it is up or paused, and so retains its in-memory state.
-inline bool alive(const sim::SystemView& view, sim::ActorId id) {
+inline bool is_live(const sim::SystemView& view, sim::ActorId id) {
   return status(view, id) <= sim::Status::paused;
 }
 
 // Returns the in-memory configuration of a live node, the persisted configuration of a node that
 // can restart, or nullptr for a permanently down node.
-const node::Durable* lasting(const sim::SystemView& view, sim::ActorId id);
+const node::DurableState* effective_config(const sim::SystemView& view, sim::ActorId id);
 
-inline bool claims(const node::Durable& config, protocol::SlotClass slot) {
+inline bool claims(const node::DurableState& config, protocol::SlotClass slot) {
   return config.owner[slot] == config.me;
 }
-inline bool is_master(const node::Durable& config) { return !config.nodes.at(config.me).replica; }
-inline protocol::Epoch own_epoch(const node::Durable& config) {
+inline bool is_master(const node::DurableState& config) { return !config.nodes.at(config.me).replica; }
+inline protocol::Epoch own_epoch(const node::DurableState& config) {
   return config.nodes.at(config.me).config_epoch;
 }
 
 // Examples: "slot 7", "slots 0-5460".
-std::string slot_text(const Cast& cast, protocol::SlotClass slot);
+std::string format_slot_class(const ActorRoles& roles, protocol::SlotClass slot);
 
 // Returns the first pair of live masters, in the order of `roles.nodes`, for which `conflict` is
 // true, or two null pointers.
-template <class Clash>
-std::pair<const node::Durable*, const node::Durable*> clashing_pair(const Cast& cast,
+template <class Conflict>
+std::pair<const node::DurableState*, const node::DurableState*> find_conflicting_masters(const ActorRoles& roles,
                                                                     const sim::SystemView& view,
-                                                                    Clash clash) {
-  for (std::size_t i = 0; i < cast.nodes.size(); ++i) {
-    if (!alive(view, cast.nodes[i])) continue;
-    const node::Durable& a = node_state(view, cast.nodes[i]).config;
+                                                                    Conflict conflict) {
+  for (std::size_t i = 0; i < roles.nodes.size(); ++i) {
+    if (!is_live(view, roles.nodes[i])) continue;
+    const node::DurableState& a = node_state(view, roles.nodes[i]).config;
     if (!is_master(a)) continue;
-    for (std::size_t j = i + 1; j < cast.nodes.size(); ++j) {
-      if (!alive(view, cast.nodes[j])) continue;
-      const node::Durable& b = node_state(view, cast.nodes[j]).config;
-      if (is_master(b) && clash(a, b)) return {&a, &b};
+    for (std::size_t j = i + 1; j < roles.nodes.size(); ++j) {
+      if (!is_live(view, roles.nodes[j])) continue;
+      const node::DurableState& b = node_state(view, roles.nodes[j]).config;
+      if (is_master(b) && conflict(a, b)) return {&a, &b};
     }
   }
   return {nullptr, nullptr};

@@ -9,31 +9,31 @@ namespace slotlab::protocol {
 
 namespace {
 
-Reply of_type(Reply::Type type) {
+Reply make_reply(Reply::Type type) {
   Reply reply;
   reply.type = type;
   return reply;
 }
 
-Reply with_text(Reply::Type type, std::string text) {
-  Reply reply = of_type(type);
+Reply make_text_reply(Reply::Type type, std::string text) {
+  Reply reply = make_reply(type);
   reply.text = std::move(text);
   return reply;
 }
 
 }  // namespace
 
-Reply Reply::status(std::string text) { return with_text(Type::status, std::move(text)); }
-Reply Reply::error(std::string text) { return with_text(Type::error, std::move(text)); }
-Reply Reply::bulk(std::string text) { return with_text(Type::bulk, std::move(text)); }
-Reply Reply::nil() { return of_type(Type::nil); }
+Reply Reply::status(std::string text) { return make_text_reply(Type::status, std::move(text)); }
+Reply Reply::error(std::string text) { return make_text_reply(Type::error, std::move(text)); }
+Reply Reply::bulk(std::string text) { return make_text_reply(Type::bulk, std::move(text)); }
+Reply Reply::nil() { return make_reply(Type::nil); }
 Reply Reply::integer(std::int64_t n) {
-  Reply reply = of_type(Type::integer);
+  Reply reply = make_reply(Type::integer);
   reply.number = n;
   return reply;
 }
 Reply Reply::array(std::vector<Reply> items) {
-  Reply reply = of_type(Type::array);
+  Reply reply = make_reply(Type::array);
   reply.items = std::move(items);
   return reply;
 }
@@ -61,14 +61,14 @@ std::string text(const Reply& reply) {
   return out + "]";
 }
 
-std::string text(const ReplyMessage& answer) { return text(answer.reply); }
+std::string text(const ReplyMessage& message) { return text(message.reply); }
 
-std::string text(const HungUp& end) {
-  return fmt::format("connection {} is closed", end.connection);
+std::string text(const ConnectionClosed& closed) {
+  return fmt::format("connection {} is closed", closed.connection);
 }
 
 std::string text(const Disconnected&) { return {}; }
 
-std::string text(const Command& command) { return joined(command.words); }
+std::string text(const Command& command) { return join_with_spaces(command.args); }
 
 }  // namespace slotlab::protocol

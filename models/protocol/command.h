@@ -15,9 +15,9 @@ namespace slotlab::protocol {
 // Node ids in commands and replies are the 40-digit ids from the Directory. They are replaced by
 // names for display.
 struct Command final : sim::Message {
-  std::vector<std::string> words;
+  std::vector<std::string> args;
   std::uint32_t connection = 0;  // identifies one of the caller's connections
-  auto members() const { return std::tie(words, connection); }
+  auto members() const { return std::tie(args, connection); }
   void encode(sim::Encoder& out) const override { sim::encode(out, members()); }
 };
 
@@ -25,25 +25,25 @@ struct Reply {
   enum class Type : std::uint8_t { status, error, integer, bulk, array, nil };
   // Refines `type` for serialization, mainly to select a RESP3 type. The command determines it, so
   // comparisons ignore it.
-  enum class Shape : std::uint8_t {
+  enum class WireType : std::uint8_t {
     plain,
     map,  // array of alternating keys and values
     set,       // array
     push,      // array
     verbatim,  // bulk
-    items,  // nil that replaces an array; distinct from a null bulk string only in RESP2
+    null_array,  // nil that replaces an array; distinct from a null bulk string only in RESP2
   };
   Type type = Type::status;
   std::string text;          // status, error (with its prefix: "ERR ...", "MOVED ..."), bulk
   std::int64_t number = 0;   // integer
   std::vector<Reply> items;  // array
-  Shape shape = Shape::plain;
+  WireType wire_type = WireType::plain;
 
   auto members() const { return std::tie(type, text, number, items); }
   bool operator==(const Reply& other) const { return members() == other.members(); }
   bool is_error() const { return type == Type::error; }
-  Reply as(Shape written) && {
-    shape = written;
+  Reply as(WireType encoding) && {
+    wire_type = encoding;
     return std::move(*this);
   }
   static Reply ok() { return status("OK"); }
@@ -58,8 +58,8 @@ struct Reply {
 struct ReplyMessage final : sim::Message {
   Reply reply;
   std::uint32_t connection = 0;
-  bool asked = true;  // false for a Pub/Sub message pushed to a subscriber
-  auto members() const { return std::tie(reply, connection, asked); }
+  bool solicited = true;  // false for a Pub/Sub message pushed to a subscriber
+  auto members() const { return std::tie(reply, connection, solicited); }
   void encode(sim::Encoder& out) const override { sim::encode(out, members()); }
 };
 
@@ -69,7 +69,7 @@ struct Disconnected final : sim::Message {
 };
 
 // The caller has closed one of its connections.
-struct HungUp final : sim::Message {
+struct ConnectionClosed final : sim::Message {
   std::uint32_t connection = 0;
   auto members() const { return std::tie(connection); }
   void encode(sim::Encoder& out) const override { sim::encode(out, members()); }
@@ -77,10 +77,10 @@ struct HungUp final : sim::Message {
 
 // Formats a reply on one line, such as "-MOVED 7 127.0.0.1:7001", "+OK" or "(integer) 3".
 std::string text(const Reply& reply);
-std::string text(const ReplyMessage& answer);
+std::string text(const ReplyMessage& message);
 // Joins the arguments with spaces.
 std::string text(const Command& command);
-std::string text(const HungUp& end);
+std::string text(const ConnectionClosed& closed);
 std::string text(const Disconnected&);  // empty: the receiver supplies the description
 
 }  // namespace slotlab::protocol

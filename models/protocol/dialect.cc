@@ -10,7 +10,7 @@
 namespace slotlab::protocol {
 namespace {
 
-constexpr RuleSet set_of(std::initializer_list<Rule> rules) {
+constexpr RuleSet make_rule_set(std::initializer_list<Rule> rules) {
   RuleSet set{};
   for (const Rule rule : rules) set[static_cast<std::size_t>(rule)] = true;
   return set;
@@ -20,8 +20,8 @@ struct ReleaseRow {
   Release release;
   std::string_view name;
   std::optional<Release> parent;
-  RuleSet begins;  // rules added since the parent
-  RuleSet ends;  // rules removed since the parent
+  RuleSet added;  // rules added since the parent
+  RuleSet removed;  // rules removed since the parent
 };
 
 // Indexed by Release. Parents precede their children.
@@ -29,14 +29,14 @@ constexpr std::array<ReleaseRow, 6> kReleases = {{
     {Release::redis_3_0,
      "redis-3.0",
      std::nullopt,
-     set_of({Rule::importing_slot_pinned, Rule::bump_on_import, Rule::epoch_collision_resolved,
+     make_rule_set({Rule::importing_slot_pinned, Rule::bump_on_import, Rule::epoch_collision_resolved,
              Rule::update_to_stale_sender, Rule::update_to_replicas,
              Rule::foreign_keys_mark_importing, Rule::replica_header_raises_epoch,
-             Rule::votes_survive_reparenting, Rule::votes_spaced, Rule::cluster_down_checked_first,
+             Rule::votes_survive_reparenting, Rule::votes_rate_limited, Rule::cluster_down_checked_first,
              Rule::replica_reads_by_flag, Rule::todo_read_live}),
      {}},
     {Release::redis_7_0, "redis-7.0", Release::redis_3_0,
-     set_of({Rule::not_claiming_remembered,
+     make_rule_set({Rule::not_claiming_remembered,
              Rule::update_masks_not_claiming,
              Rule::broadcast_after_import,
              Rule::setslot_checks_replica_target,
@@ -48,74 +48,74 @@ constexpr std::array<ReleaseRow, 6> kReleases = {{
              Rule::replica_epoch_is_masters,
              Rule::ask_with_missing_keys_tryagain,
              Rule::exec_reroutes,
-             Rule::manual_failover_at_once,
+             Rule::immediate_manual_failover,
              Rule::gossip_adds_nodes,
              Rule::migrate_ttl_per_key,
              Rule::subcommands_in_table,
-             Rule::later_options,
-             Rule::slots_read_first,
+             Rule::extended_command_options,
+             Rule::slots_parsed_first,
              Rule::slots_listed_in_order,
              Rule::longer_strings_embedded}),
-     set_of({Rule::cluster_down_checked_first, Rule::replica_reads_by_flag, Rule::todo_read_live})},
+     make_rule_set({Rule::cluster_down_checked_first, Rule::replica_reads_by_flag, Rule::todo_read_live})},
     {Release::redis_7_2,
      "redis-7.2",
      Release::redis_7_0,
-     set_of({Rule::delslot_clears_not_claiming, Rule::dirty_deletion_propagated,
-             Rule::forget_gossiped, Rule::config_file_atomic, Rule::lone_master_fails_alone,
+     make_rule_set({Rule::delslot_clears_not_claiming, Rule::dirty_deletion_propagated,
+             Rule::forget_gossiped, Rule::config_file_atomic, Rule::single_master_marks_fail,
              Rule::first_eval_counts_zero_masters, Rule::shard_ids}),
      {}},
     {Release::valkey_8_0, "valkey-8.0", Release::redis_7_2,
-     set_of({Rule::addslot_clears_not_claiming, Rule::bus_clears_migrating,
-             Rule::marks_follow_failover, Rule::auto_finalise_import,
+     make_rule_set({Rule::addslot_clears_not_claiming, Rule::bus_clears_migrating,
+             Rule::open_slots_follow_failover, Rule::auto_finalise_import,
              Rule::setslot_replicated_first, Rule::same_shard_keeps_slots,
              Rule::slotless_master_failover, Rule::equal_offsets_ranked_by_id,
-             Rule::reports_need_slots, Rule::shard_mates_keep_marks, Rule::demote_within_shard,
+             Rule::reports_need_slots, Rule::same_shard_keeps_open_slots, Rule::demote_within_shard,
              Rule::grand_master_at_role_change, Rule::promotion_always_updates,
              Rule::replicate_broadcasts, Rule::replicas_know_open_slots,
              Rule::setslot_takes_timeout}),
-     set_of({Rule::importing_slot_pinned, Rule::update_to_replicas,
+     make_rule_set({Rule::importing_slot_pinned, Rule::update_to_replicas,
              Rule::demote_only_if_all_claimed, Rule::follow_grand_master,
              Rule::foreign_keys_mark_importing, Rule::replica_header_raises_epoch,
              Rule::votes_survive_reparenting})},
     {Release::redis_8, "redis-8", Release::redis_7_2,
-     set_of({Rule::addslot_clears_not_claiming, Rule::same_shard_keeps_slots,
+     make_rule_set({Rule::addslot_clears_not_claiming, Rule::same_shard_keeps_slots,
              Rule::failover_moves_slots, Rule::epoch_change_broadcast, Rule::crossslot_first,
              Rule::unowned_keys_hidden}),
-     set_of({Rule::foreign_keys_mark_importing})},
+     make_rule_set({Rule::foreign_keys_mark_importing})},
     {Release::valkey_9, "valkey-9", Release::valkey_8_0,
-     set_of({Rule::failover_moves_slots, Rule::old_role_dropped, Rule::epoch_change_broadcast,
+     make_rule_set({Rule::failover_moves_slots, Rule::stale_role_ignored, Rule::epoch_change_broadcast,
              Rule::denied_vote_updates, Rule::no_vote_after_restart, Rule::failed_masters_ranked,
-             Rule::short_election_delay, Rule::best_replica_at_once, Rule::promotion_checks_keys,
-             Rule::stranger_meets, Rule::setslot_not_to_self, Rule::crossslot_first,
-             Rule::presence_seen_by_exec, Rule::granted_slot_is_anybodys}),
-     set_of({Rule::votes_spaced})},
+             Rule::short_election_delay, Rule::best_replica_skips_delay, Rule::promotion_checks_keys,
+             Rule::meet_without_inbound_link, Rule::setslot_not_to_self, Rule::crossslot_first,
+             Rule::exec_checks_key_presence, Rule::granted_slot_accepts_any_claim}),
+     make_rule_set({Rule::votes_rate_limited})},
 }};
 
 constexpr const ReleaseRow& row(Release release) {
   return kReleases[static_cast<std::size_t>(release)];
 }
 
-constexpr RuleSet rules_of(const ReleaseRow& release) {
-  if (!release.parent) return release.begins;
-  RuleSet rules = rules_of(row(*release.parent));
-  for (std::size_t i = 0; i < kRules; ++i)
-    rules[i] = (rules[i] && !release.ends[i]) || release.begins[i];
+constexpr RuleSet compute_rules(const ReleaseRow& release) {
+  if (!release.parent) return release.added;
+  RuleSet rules = compute_rules(row(*release.parent));
+  for (std::size_t i = 0; i < kRuleCount; ++i)
+    rules[i] = (rules[i] && !release.removed[i]) || release.added[i];
   return rules;
 }
 
-constexpr bool releases_are_right() {
+constexpr bool is_release_table_valid() {
   for (std::size_t r = 0; r < kReleases.size(); ++r) {
     const ReleaseRow& release = kReleases[r];
     if (static_cast<std::size_t>(release.release) != r) return false;
     if (release.parent && *release.parent >= release.release) return false;
-    const RuleSet before = release.parent ? rules_of(row(*release.parent)) : RuleSet{};
-    for (std::size_t i = 0; i < kRules; ++i) {
-      if ((release.begins[i] && before[i]) || (release.ends[i] && !before[i])) return false;
+    const RuleSet before = release.parent ? compute_rules(row(*release.parent)) : RuleSet{};
+    for (std::size_t i = 0; i < kRuleCount; ++i) {
+      if ((release.added[i] && before[i]) || (release.removed[i] && !before[i])) return false;
     }
   }
   return true;
 }
-static_assert(releases_are_right(),
+static_assert(is_release_table_valid(),
               "a release may only add rules that its parent lacks and remove rules that it has");
 
 using Version = std::array<std::uint32_t, 3>;  // major, minor, patch
@@ -130,25 +130,25 @@ struct VersionRow {
   std::string_view caveat = {};  // a known limit of the model of `modelled`
 };
 
-constexpr RuleSet plus(RuleSet set, std::initializer_list<Rule> rules) {
+constexpr RuleSet add_rules(RuleSet set, std::initializer_list<Rule> rules) {
   for (const Rule rule : rules) set[static_cast<std::size_t>(rule)] = true;
   return set;
 }
 
 // SOURCE: src/cluster.c at the Redis tags from 6.0.0 to 7.2.6.
 constexpr RuleSet kAddedAfter7_0_12 =
-    set_of({Rule::not_claiming_remembered, Rule::update_masks_not_claiming});
+    make_rule_set({Rule::not_claiming_remembered, Rule::update_masks_not_claiming});
 constexpr RuleSet kAddedAfter7_0_2 =
-    plus(kAddedAfter7_0_12, {Rule::ask_with_missing_keys_tryagain});
+    add_rules(kAddedAfter7_0_12, {Rule::ask_with_missing_keys_tryagain});
 constexpr RuleSet kAddedAfter6_2 =
-    plus(kAddedAfter7_0_2,
+    add_rules(kAddedAfter7_0_2,
          {Rule::setslot_checks_replica_target, Rule::last_slot_demotes_source,
-          Rule::follow_grand_master, Rule::subcommands_in_table, Rule::slots_read_first});
+          Rule::follow_grand_master, Rule::subcommands_in_table, Rule::slots_parsed_first});
 constexpr RuleSet kAddedAfter6_0 =
-    plus(kAddedAfter6_2, {Rule::broadcast_after_import, Rule::manual_failover_at_once});
+    add_rules(kAddedAfter6_2, {Rule::broadcast_after_import, Rule::immediate_manual_failover});
 // SOURCE: transcripts of Redis 7.2.11 and 7.4.7.
 constexpr RuleSet kFailoverInShard =
-    set_of({Rule::same_shard_keeps_slots, Rule::failover_moves_slots});
+    make_rule_set({Rule::same_shard_keeps_slots, Rule::failover_moves_slots});
 
 constexpr std::string_view kUntested = "not conformance-tested";
 
@@ -169,7 +169,7 @@ constexpr VersionRow kVersions[] = {
      {7, 2, 0},
      "7.2.3",
      Release::redis_7_2,
-     set_of({Rule::delslot_clears_not_claiming}),
+     make_rule_set({Rule::delslot_clears_not_claiming}),
      kUntested},
     {"redis-7.2", {7, 2, 4}, "7.2.6", Release::redis_7_2},
     // It is not known which release after 7.2.6 brought these rules. They can lose a slot, so the
@@ -181,13 +181,13 @@ constexpr VersionRow kVersions[] = {
      {8, 2, 0},
      "8.2.0",
      Release::redis_7_2,
-     plus(kFailoverInShard, {Rule::addslot_clears_not_claiming}),
+     add_rules(kFailoverInShard, {Rule::addslot_clears_not_claiming}),
      kUntested},
     {"redis-8.4",
      {8, 4, 0},
      "8.4.0",
      Release::redis_8,
-     set_of({Rule::epoch_change_broadcast}),
+     make_rule_set({Rule::epoch_change_broadcast}),
      kUntested},
     {"redis-8", {8, 6, 0}, "8.6.2", Release::redis_8},
     {"valkey-7.2", {7, 2, 0}, "7.2.6", Release::redis_7_2, {}, kUntested},
@@ -196,73 +196,73 @@ constexpr VersionRow kVersions[] = {
      {8, 1, 0},
      "8.1.0",
      Release::valkey_8_0,
-     set_of({Rule::old_role_dropped, Rule::epoch_change_broadcast, Rule::denied_vote_updates,
-             Rule::failed_masters_ranked, Rule::stranger_meets, Rule::votes_spaced}),
+     make_rule_set({Rule::stale_role_ignored, Rule::epoch_change_broadcast, Rule::denied_vote_updates,
+             Rule::failed_masters_ranked, Rule::meet_without_inbound_link, Rule::votes_rate_limited}),
      kUntested},
     {"valkey-9.0",
      {9, 0, 0},
      "9.0.3",
      Release::valkey_9,
-     set_of({Rule::no_vote_after_restart, Rule::best_replica_at_once, Rule::setslot_not_to_self})},
+     make_rule_set({Rule::no_vote_after_restart, Rule::best_replica_skips_delay, Rule::setslot_not_to_self})},
     {"valkey-9", {9, 1, 0}, "9.1.0", Release::valkey_9},
 };
 
 // The wording of a server string from release `since` onwards. Braces are format placeholders.
 struct TextRow {
-  Text text;
+  ServerString text;
   Release since;
-  std::string_view words;
+  std::string_view wording;
 };
 
 constexpr TextRow kTextRows[] = {
-    {Text::replica, Release::redis_3_0, "slave"},
-    {Text::replica, Release::redis_7_0, "replica"},
-    {Text::node_address, Release::redis_3_0, "{0}:{1}"},
-    {Text::node_address, Release::redis_7_0, "{0}:{1}@{2}"},
-    {Text::unknown_command, Release::redis_3_0, "unknown command '{0}'"},
-    {Text::unknown_command, Release::redis_7_0,
+    {ServerString::replica, Release::redis_3_0, "slave"},
+    {ServerString::replica, Release::redis_7_0, "replica"},
+    {ServerString::node_address, Release::redis_3_0, "{0}:{1}"},
+    {ServerString::node_address, Release::redis_7_0, "{0}:{1}@{2}"},
+    {ServerString::unknown_command, Release::redis_3_0, "unknown command '{0}'"},
+    {ServerString::unknown_command, Release::redis_7_0,
      "unknown command '{0}', with args beginning with: {1}"},
-    {Text::unknown_lone_command, Release::redis_3_0, "unknown command '{0}'"},
-    {Text::unknown_lone_command, Release::redis_7_0,
+    {ServerString::unknown_command_no_args, Release::redis_3_0, "unknown command '{0}'"},
+    {ServerString::unknown_command_no_args, Release::redis_7_0,
      "unknown command '{0}', with args beginning with: "},
-    {Text::unknown_lone_command, Release::redis_8, "unknown command '{0}'"},
-    {Text::unknown_subcommand, Release::redis_3_0,
+    {ServerString::unknown_command_no_args, Release::redis_8, "unknown command '{0}'"},
+    {ServerString::unknown_subcommand, Release::redis_3_0,
      "Wrong CLUSTER subcommand or number of arguments"},
-    {Text::unknown_subcommand, Release::redis_7_0, "unknown subcommand '{0}'. Try {1} HELP."},
-    {Text::setslot_action, Release::redis_3_0,
+    {ServerString::unknown_subcommand, Release::redis_7_0, "unknown subcommand '{0}'. Try {1} HELP."},
+    {ServerString::setslot_action, Release::redis_3_0,
      "Invalid CLUSTER SETSLOT action or number of arguments"},
-    {Text::setslot_action, Release::redis_7_0,
+    {ServerString::setslot_action, Release::redis_7_0,
      "Invalid CLUSTER SETSLOT action or number of arguments. Try CLUSTER HELP"},
     // Redis 3.0 prints the wrong argument here.
-    {Text::unknown_source, Release::redis_3_0, "I don't know about node {1}"},
-    {Text::unknown_source, Release::redis_7_0, "I don't know about node {0}"},
-    {Text::invalid_port, Release::redis_3_0, "Invalid TCP port specified: {1}"},
-    {Text::invalid_port, Release::redis_7_0, "Invalid TCP {0} port specified: {1}"},
-    {Text::invalid_port, Release::redis_7_2, "Invalid {0} port specified: {1}"},
-    {Text::port_out_of_range, Release::redis_3_0, "Invalid node address specified: {0}:{1}"},
-    {Text::port_out_of_range, Release::valkey_9, "Port number is out of range"},
-    {Text::invalid_expiry, Release::redis_3_0, "invalid expire time in SET"},
-    {Text::invalid_expiry, Release::redis_7_0, "invalid expire time in 'set' command"},
-    {Text::odd_mset, Release::redis_3_0, "wrong number of arguments for MSET"},
-    {Text::odd_mset, Release::redis_7_0, "wrong number of arguments for '{0}' command"},
-    {Text::invalid_database, Release::redis_3_0, "invalid DB index"},
-    {Text::invalid_database, Release::redis_7_0, "value is not an integer or out of range"},
-    {Text::other_database, Release::redis_3_0, "SELECT is not allowed in cluster mode"},
-    {Text::other_database, Release::valkey_9, "DB index is out of range"},
-    {Text::end_of_info, Release::redis_3_0, ""},
-    {Text::end_of_info, Release::redis_7_0, "total_cluster_links_buffer_limit_exceeded:0\r\n"},
-    {Text::server, Release::redis_3_0, "redis"},
-    {Text::server, Release::valkey_8_0, "valkey"},
-    {Text::versions, Release::redis_3_0, "redis_version:{0}\r\n"},
-    {Text::versions, Release::valkey_8_0,
+    {ServerString::unknown_source, Release::redis_3_0, "I don't know about node {1}"},
+    {ServerString::unknown_source, Release::redis_7_0, "I don't know about node {0}"},
+    {ServerString::invalid_port, Release::redis_3_0, "Invalid TCP port specified: {1}"},
+    {ServerString::invalid_port, Release::redis_7_0, "Invalid TCP {0} port specified: {1}"},
+    {ServerString::invalid_port, Release::redis_7_2, "Invalid {0} port specified: {1}"},
+    {ServerString::port_out_of_range, Release::redis_3_0, "Invalid node address specified: {0}:{1}"},
+    {ServerString::port_out_of_range, Release::valkey_9, "Port number is out of range"},
+    {ServerString::invalid_expiry, Release::redis_3_0, "invalid expire time in SET"},
+    {ServerString::invalid_expiry, Release::redis_7_0, "invalid expire time in 'set' command"},
+    {ServerString::odd_mset, Release::redis_3_0, "wrong number of arguments for MSET"},
+    {ServerString::odd_mset, Release::redis_7_0, "wrong number of arguments for '{0}' command"},
+    {ServerString::invalid_database, Release::redis_3_0, "invalid DB index"},
+    {ServerString::invalid_database, Release::redis_7_0, "value is not an integer or out of range"},
+    {ServerString::other_database, Release::redis_3_0, "SELECT is not allowed in cluster mode"},
+    {ServerString::other_database, Release::valkey_9, "DB index is out of range"},
+    {ServerString::end_of_info, Release::redis_3_0, ""},
+    {ServerString::end_of_info, Release::redis_7_0, "total_cluster_links_buffer_limit_exceeded:0\r\n"},
+    {ServerString::server, Release::redis_3_0, "redis"},
+    {ServerString::server, Release::valkey_8_0, "valkey"},
+    {ServerString::versions, Release::redis_3_0, "redis_version:{0}\r\n"},
+    {ServerString::versions, Release::valkey_8_0,
      "redis_version:7.2.4\r\nserver_name:valkey\r\nvalkey_version:{0}\r\n"},
 };
 
 // Returns the rule with the longest name that is a prefix of `text` and is followed by '+', '-' or
 // the end.
-std::optional<Rule> leading_rule(std::string_view text) {
+std::optional<Rule> match_rule_prefix(std::string_view text) {
   std::optional<Rule> best;
-  for (std::size_t i = 0; i < kRules; ++i) {
+  for (std::size_t i = 0; i < kRuleCount; ++i) {
     const auto rule = static_cast<Rule>(i);
     const std::string_view name = rule_name(rule);
     if (!text.starts_with(name)) continue;
@@ -275,11 +275,11 @@ std::optional<Rule> leading_rule(std::string_view text) {
 
 // Applies suffixes such as "+rule-a-rule-b" to `base`. Returns nullopt if a suffix is unknown or
 // has no effect.
-std::optional<Dialect> switched(Dialect base, std::string_view switches) {
+std::optional<Dialect> apply_switches(Dialect base, std::string_view switches) {
   while (!switches.empty()) {
     const bool on = switches[0] == '+';
     if (!on && switches[0] != '-') return std::nullopt;
-    const auto rule = leading_rule(switches.substr(1));
+    const auto rule = match_rule_prefix(switches.substr(1));
     if (!rule || base.has(*rule) == on) return std::nullopt;
     base = base.with(*rule, on);
     switches.remove_prefix(1 + rule_name(*rule).size());
@@ -331,43 +331,43 @@ Dialect Dialect::with(Rule rule, bool on) const {
 }
 
 bool Dialect::descends_from(Release ancestor) const {
-  std::optional<Release> at = release;
-  while (at && *at != ancestor) at = row(*at).parent;
-  return at.has_value();
+  std::optional<Release> current = release;
+  while (current && *current != ancestor) current = row(*current).parent;
+  return current.has_value();
 }
 
-std::string_view Dialect::text(Text wanted) const {
-  if (wanted == Text::server_version) {
+std::string_view Dialect::text(ServerString id) const {
+  if (id == ServerString::server_version) {
     const VersionRow* version = parse_name(name).row;
     SIM_ASSERT(version != nullptr, name);
     return version->modelled;
   }
-  if (wanted == Text::unknown_subcommand && name.starts_with("redis-6.")) {
+  if (id == ServerString::unknown_subcommand && name.starts_with("redis-6.")) {
     return "Unknown subcommand or wrong number of arguments for '{0}'. Try {1} HELP.";
   }
-  for (std::optional<Release> at = release; at; at = row(*at).parent) {
+  for (std::optional<Release> current = release; current; current = row(*current).parent) {
     for (const TextRow& each : kTextRows) {
-      if (each.text == wanted && each.since == *at) return each.words;
+      if (each.text == id && each.since == *current) return each.wording;
     }
   }
   SIM_ASSERT(false, std::string("server string is not defined for this release"));
 }
 
-std::optional<Dialect> dialect_named(std::string_view name) {
+std::optional<Dialect> find_dialect(std::string_view name) {
   const ParsedName parsed = parse_name(name);
   if (parsed.row == nullptr) return std::nullopt;
-  RuleSet rules = rules_of(row(parsed.row->base));
-  for (std::size_t i = 0; i < kRules; ++i) rules[i] = rules[i] != parsed.row->flipped[i];
-  return switched({std::string(parsed.row->name), parsed.row->base, rules}, parsed.switches);
+  RuleSet rules = compute_rules(row(parsed.row->base));
+  for (std::size_t i = 0; i < kRuleCount; ++i) rules[i] = rules[i] != parsed.row->flipped[i];
+  return apply_switches({std::string(parsed.row->name), parsed.row->base, rules}, parsed.switches);
 }
 
-bool same_dialect(std::string_view a, std::string_view b) {
-  const auto first = dialect_named(a);
-  const auto second = dialect_named(b);
+bool is_same_dialect(std::string_view a, std::string_view b) {
+  const auto first = find_dialect(a);
+  const auto second = find_dialect(b);
   return first && second && first->name == second->name;
 }
 
-std::string checked_as(std::string_view name) {
+std::string describe_approximation(std::string_view name) {
   const ParsedName parsed = parse_name(name);
   if (parsed.row == nullptr) return {};
   const std::string number(parsed.number), modelled(parsed.row->modelled);

@@ -30,7 +30,7 @@ enum class Rule : std::uint8_t {
   demote_only_if_all_claimed,  // restricts demotion when replica migration is off
   follow_grand_master,  // a sub-replica switches to its master's master
   bus_clears_migrating,  // losing a slot to another shard clears its migrating state
-  marks_follow_failover,  // open slots are retargeted to the peer's promoted replica
+  open_slots_follow_failover,  // open slots are retargeted to the peer's promoted replica
   auto_finalise_import,           // an importing node takes the slot when its source drops it
   setslot_replicated_first,       // SETSLOT runs on the replicas before it runs on the master
   foreign_keys_mark_importing,  // at startup, keys in an unowned slot set it to importing
@@ -41,7 +41,7 @@ enum class Rule : std::uint8_t {
   votes_survive_reparenting,  // an election continues when the replica changes master
   forget_gossiped,  // FORGET propagates by gossip
   config_file_atomic,             // nodes.conf is replaced, never overwritten in place
-  lone_master_fails_alone,        // a single voting master promotes PFAIL to FAIL by itself
+  single_master_marks_fail,        // a single voting master promotes PFAIL to FAIL by itself
   slotless_master_failover,       // a replica of a master without slots may fail it over
   equal_offsets_ranked_by_id,     // elections: replicas with equal offsets are ranked by id
   reports_need_slots,             // only masters with slots report failures
@@ -52,44 +52,44 @@ enum class Rule : std::uint8_t {
   cluster_down_checked_first,  // the CLUSTERDOWN check precedes slot lookup
   exec_reroutes,                   // EXEC checks the slots of the queued commands again
   shard_ids,  // nodes announce their shard id on the bus
-  shard_mates_keep_marks,  // open slots survive demotion within a shard
+  same_shard_keeps_open_slots,  // open slots survive demotion within a shard
   demote_within_shard,  // a master that loses all slots within its shard is demoted
   grand_master_at_role_change,  // a replica switches as soon as its master is demoted
   promotion_always_updates,        // the first header of a promoted replica is applied in full
-  manual_failover_at_once,  // a manual failover proceeds without waiting for a timer
+  immediate_manual_failover,  // a manual failover proceeds without waiting for a timer
   gossip_adds_nodes,  // nodes learned by gossip are added without a handshake
   replicate_broadcasts,  // REPLICATE is broadcast, or ignored if the master is unchanged
   replicas_know_open_slots,  // replicas reply ASK and TRYAGAIN on READONLY connections
   replica_reads_by_flag,     // a READONLY replica serves only commands with the readonly flag
   migrate_ttl_per_key,       // MIGRATE restores each key with its own expiry
   subcommands_in_table,  // an unknown subcommand is rejected before other checks
-  later_options,  // options added after 3.0: SET GET, EXPIRE NX, MIGRATE AUTH ...
+  extended_command_options,  // options added after 3.0: SET GET, EXPIRE NX, MIGRATE AUTH ...
   setslot_takes_timeout,     // SETSLOT ... TIMEOUT ms
-  slots_read_first,  // ADDSLOTS parses all slots before checking ownership
+  slots_parsed_first,  // ADDSLOTS parses all slots before checking ownership
   slots_listed_in_order,  // CLUSTER SLOTS is sorted by slot and includes node ids
   longer_strings_embedded,   // embstr up to 44 bytes instead of 39
   failover_moves_slots,  // a demoted master's header moves its slots to the new master
-  old_role_dropped,  // a stale header from a demoted master is discarded
+  stale_role_ignored,  // a stale header from a demoted master is discarded
   epoch_change_broadcast,  // unilateral epoch bumps and demotions are broadcast
-  votes_spaced,              // one vote for a master's slots within twice the node timeout
+  votes_rate_limited,              // one vote for a master's slots within twice the node timeout
   denied_vote_updates,  // a candidate denied for a stale claim receives an UPDATE
   no_vote_after_restart,  // a restarted master does not vote in cluster state FAIL
   failed_masters_ranked,  // elections for different failed masters are staggered
   short_election_delay,  // election delays scale with the node timeout
-  best_replica_at_once,  // the best-ranked replica starts its election immediately
+  best_replica_skips_delay,  // the best-ranked replica starts its election immediately
   promotion_checks_keys,  // a promoted replica runs the startup key check
-  stranger_meets,  // a node sends MEET to a peer that has no link back to it
+  meet_without_inbound_link,  // a node sends MEET to a peer that has no link back to it
   setslot_not_to_self,  // SETSLOT rejects migrating to or importing from myself
   crossslot_first,  // the CROSSSLOT check precedes the unassigned-slot check
-  presence_seen_by_exec,  // in MULTI, only EXEC checks for missing keys of an open slot
+  exec_checks_key_presence,  // in MULTI, only EXEC checks for missing keys of an open slot
   unowned_keys_hidden,  // keys in unowned slots are neither counted nor listed
-  granted_slot_is_anybodys,  // after handoff, the source accepts a claim with any epoch
+  granted_slot_accepts_any_claim,  // after handoff, the source accepts a claim with any epoch
   todo_read_live,  // 3.0: flags set during clusterBeforeSleep apply immediately
 };
 // Must refer to the last enumerator.
-inline constexpr std::size_t kRules = static_cast<std::size_t>(Rule::todo_read_live) + 1;
+inline constexpr std::size_t kRuleCount = static_cast<std::size_t>(Rule::todo_read_live) + 1;
 
-using RuleSet = std::array<bool, kRules>;
+using RuleSet = std::array<bool, kRuleCount>;
 
 // The modelled server releases. They form a tree: each inherits its parent's rules, with the
 // differences listed in dialect.cc.
@@ -104,11 +104,11 @@ enum class Release : std::uint8_t {
 inline constexpr Release kBaseline = Release::redis_7_0;
 
 // Server strings whose wording differs between releases. Numbers identify format arguments.
-enum class Text : std::uint8_t {
+enum class ServerString : std::uint8_t {
   replica,  // "slave" or "replica"
   node_address,          // 0: ip, 1: port, 2: bus port
   unknown_command,       // 0: name, 1: arguments
-  unknown_lone_command,  // for a command without arguments. 0: name
+  unknown_command_no_args,  // for a command without arguments. 0: name
   unknown_subcommand,  // 0: name, 1: parent command
   setslot_action,
   unknown_source,  // SETSLOT IMPORTING. 0: node id, 1: the preceding argument
@@ -124,7 +124,7 @@ enum class Text : std::uint8_t {
   versions,  // the version lines of INFO
 };
 // Must refer to the last enumerator.
-inline constexpr std::size_t kTexts = static_cast<std::size_t>(Text::versions) + 1;
+inline constexpr std::size_t kServerStringCount = static_cast<std::size_t>(ServerString::versions) + 1;
 
 struct Dialect {
   std::string name;
@@ -135,25 +135,25 @@ struct Dialect {
   // Returns true if the release is `ancestor` or derives from it. Intended for tables that record
   // the release that introduced a feature. Handlers should test rules instead.
   bool descends_from(Release ancestor) const;
-  std::string_view text(Text wanted) const;  // a format string with {0}, {1} ... placeholders
+  std::string_view text(ServerString id) const;  // a format string with {0}, {1} ... placeholders
 };
 
 // Looks up a dialect such as "redis-7.0". Suffixes "+RULE" and "-RULE" enable and disable rules, as
 // in "redis-7.0-bump-on-import". A server version ("redis-6.2", "redis-7.2.11") gets all rule
 // differences that are known for it. Returns nullopt if the name is unknown or a suffix has no
 // effect.
-std::optional<Dialect> dialect_named(std::string_view name);
-bool same_dialect(std::string_view a, std::string_view b);  // compares canonical names
+std::optional<Dialect> find_dialect(std::string_view name);
+bool is_same_dialect(std::string_view a, std::string_view b);  // compares canonical names
 // Returns a short clause if the model only approximates the named version, such as
 // "redis-8.8 modelled as Redis 8.6.2"; otherwise an empty string.
-std::string checked_as(std::string_view name);
+std::string describe_approximation(std::string_view name);
 std::vector<std::string> dialect_names();  // baseline first
 std::vector<std::string> version_names();  // dialect_names(), then the intermediate versions
 std::string_view rule_name(Rule rule);  // such as "bump-on-import"
-std::string_view rule_sentence(Rule rule);
-std::optional<Rule> rule_named(std::string_view name);
+std::string_view rule_description(Rule rule);
+std::optional<Rule> find_rule(std::string_view name);
 // Returns true if the rule affects slot ownership. scenarios/rules has a scenario for each such
 // rule.
-bool rule_decides_ownership(Rule rule);
+bool rule_affects_ownership(Rule rule);
 
 }  // namespace slotlab::protocol

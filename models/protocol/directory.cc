@@ -7,24 +7,24 @@ namespace slotlab::protocol {
 namespace {
 
 template <class Match>
-NodeId first_identity(const Directory& directory, Match match) {
-  const auto at = std::find_if(directory.identities.begin(), directory.identities.end(), match);
-  if (at == directory.identities.end()) return kNoNode;
-  return NodeId{static_cast<std::uint8_t>(at - directory.identities.begin())};
+NodeId find_identity(const Directory& directory, Match match) {
+  const auto it = std::find_if(directory.identities.begin(), directory.identities.end(), match);
+  if (it == directory.identities.end()) return kNoNode;
+  return NodeId{static_cast<std::uint8_t>(it - directory.identities.begin())};
 }
 
 }  // namespace
 
 NodeId Directory::by_id(std::string_view id) const {
-  return first_identity(*this, [&](const Identity& identity) { return identity.id == id; });
+  return find_identity(*this, [&](const Identity& identity) { return identity.id == id; });
 }
 
 NodeId Directory::by_name(std::string_view name) const {
-  return first_identity(*this, [&](const Identity& identity) { return identity.name == name; });
+  return find_identity(*this, [&](const Identity& identity) { return identity.name == name; });
 }
 
 NodeId Directory::by_address(std::string_view ip, std::uint16_t port) const {
-  return first_identity(
+  return find_identity(
       *this, [&](const Identity& identity) { return identity.ip == ip && identity.port == port; });
 }
 

@@ -38,7 +38,7 @@ struct Directory {
   // ERRORS: std::out_of_range for kNoNode.
   const Identity& operator[](NodeId id) const { return identities.at(index(id)); }
   std::size_t count() const { return identities.size(); }
-  bool smaller(NodeId a, NodeId b) const { return (*this)[a].id < (*this)[b].id; }
+  bool has_smaller_id(NodeId a, NodeId b) const { return (*this)[a].id < (*this)[b].id; }
   NodeId by_id(std::string_view id) const;  // kNoNode if unknown
   NodeId by_name(std::string_view name) const;
   NodeId by_address(std::string_view ip, std::uint16_t port) const;

@@ -23,10 +23,10 @@ class NodeSet {
     using pointer = const NodeId*;
     using reference = NodeId;
     const_iterator() = default;
-    const_iterator(const NodeSet& set, std::size_t at) : set_(&set), at_(set.next(at)) {}
-    NodeId operator*() const { return NodeId{static_cast<std::uint8_t>(at_)}; }
+    const_iterator(const NodeSet& set, std::size_t pos) : set_(&set), pos_(set.next(pos)) {}
+    NodeId operator*() const { return NodeId{static_cast<std::uint8_t>(pos_)}; }
     const_iterator& operator++() {
-      at_ = set_->next(at_ + 1);
+      pos_ = set_->next(pos_ + 1);
       return *this;
     }
     const_iterator operator++(int) {
@@ -34,11 +34,11 @@ class NodeSet {
       ++*this;
       return before;
     }
-    bool operator==(const const_iterator& other) const { return at_ == other.at_; }
+    bool operator==(const const_iterator& other) const { return pos_ == other.pos_; }
 
    private:
     const NodeSet* set_ = nullptr;
-    std::size_t at_ = 0;
+    std::size_t pos_ = 0;
   };
 
   NodeSet() = default;
@@ -63,11 +63,11 @@ class NodeSet {
  private:
   static constexpr std::size_t kEnd = 256;
   static std::uint64_t bit(NodeId node) { return 1ull << (index(node) % 64); }
-  std::size_t next(std::size_t at) const {
-    while (at < kEnd) {
-      const std::uint64_t rest = words_[at / 64] >> (at % 64);
-      if (rest != 0) return at + static_cast<std::size_t>(std::countr_zero(rest));
-      at = (at / 64 + 1) * 64;
+  std::size_t next(std::size_t pos) const {
+    while (pos < kEnd) {
+      const std::uint64_t rest = words_[pos / 64] >> (pos % 64);
+      if (rest != 0) return pos + static_cast<std::size_t>(std::countr_zero(rest));
+      pos = (pos / 64 + 1) * 64;
     }
     return kEnd;
   }

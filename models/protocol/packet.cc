@@ -6,7 +6,7 @@
 namespace slotlab::protocol {
 namespace {
 
-std::string_view name_of(const Directory& directory, NodeId node) {
+std::string_view node_name(const Directory& directory, NodeId node) {
   return index(node) < directory.count() ? std::string_view(directory[node].name) : "?";
 }
 
@@ -19,7 +19,7 @@ void append_header(std::string& out, const Header& header, const Directory& dire
   out += '}';
   if (header.replica) {
     out += " replica of ";
-    out += header.master_of == kNoNode ? "unknown master" : name_of(directory, header.master_of);
+    out += header.replica_of == kNoNode ? "unknown master" : node_name(directory, header.replica_of);
   }
   if (header.no_failover) out += " nofailover";
   if (header.paused) append_number(out += " paused at offset ", header.offset);
@@ -30,7 +30,7 @@ void append_gossip(std::string& out, const std::vector<GossipEntry>& gossip,
                    const Directory& directory) {
   for (const GossipEntry& entry : gossip) {
     if (!entry.pfail && !entry.fail) continue;
-    ((out += ' ') += name_of(directory, entry.node)) += entry.fail ? " fail" : " fail?";
+    ((out += ' ') += node_name(directory, entry.node)) += entry.fail ? " fail" : " fail?";
   }
 }
 
@@ -65,18 +65,18 @@ std::string text(const Packet& packet, const Directory& directory, const SlotCla
   out.reserve(120);
   (out += packet_name(packet.header.type)) += ' ';
   if (packet.header.type == PacketType::update) {
-    (out += "about ") += name_of(directory, packet.subject);
+    (out += "about ") += node_name(directory, packet.subject);
     append_number(out += " configEpoch ", packet.subject_epoch);
     append_slots(out += " slots {", classes, packet.subject_slots);
     out += "}, ";
   }
   if (packet.header.type == PacketType::fail) {
-    ((out += "of ") += name_of(directory, packet.subject)) += ", ";
+    ((out += "of ") += node_name(directory, packet.subject)) += ", ";
   }
   append_header(out, packet.header, directory, classes);
   append_gossip(out, packet.gossip, directory);
   for (const NodeId node : packet.forgotten) {
-    (out += " forgets ") += name_of(directory, node);
+    (out += " forgets ") += node_name(directory, node);
   }
   return out;
 }

@@ -50,16 +50,16 @@ struct Header {
   Epoch current_epoch = 0;
   Epoch config_epoch = 0;  // the sender's, or its master's if the sender is a replica
   SlotSet slots = {};  // the sender's, or its master's if the sender is a replica
-  NodeId master_of = kNoNode;  // the sender's master, or kNoNode
+  NodeId replica_of = kNoNode;  // the sender's master, or kNoNode
   bool replica = false;        // the sender's role flag
   bool no_failover = false;
   bool paused = false;       // a master in a manual failover
   bool force_ack = false;    // AUTH_REQUEST of a manual failover
-  bool fresh = false;  // the first packet after a process starts; models a new TCP connection
+  bool first_after_start = false;  // the first packet after a process starts; models a new TCP connection
   std::uint64_t offset = 0;  // replication offset
   auto members() const {
-    return std::tie(type, sender, current_epoch, config_epoch, slots, master_of, replica,
-                    no_failover, paused, force_ack, fresh, offset);
+    return std::tie(type, sender, current_epoch, config_epoch, slots, replica_of, replica,
+                    no_failover, paused, force_ack, first_after_start, offset);
   }
   bool operator==(const Header&) const = default;
 };
@@ -89,7 +89,7 @@ struct Packet final : sim::Message {
   void encode(sim::Encoder& out) const override { sim::encode(out, members()); }
   // Only spontaneous heartbeats count against link capacity. Packets that the protocol triggers
   // neither block them nor are blocked by them.
-  bool takes_room() const override {
+  bool uses_capacity() const override {
     return header.type == PacketType::heartbeat || header.type == PacketType::ping;
   }
 };

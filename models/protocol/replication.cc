@@ -8,16 +8,16 @@
 namespace slotlab::protocol {
 namespace {
 
-std::string command_text(const Replicated& command) {
+std::string format_replicated_command(const ReplicatedCommand& command) {
   switch (command.kind) {
-    case Replicated::Kind::set:
+    case ReplicatedCommand::Kind::set:
       return fmt::format("SET {} {}", command.key, command.value);
-    case Replicated::Kind::remove:
+    case ReplicatedCommand::Kind::remove:
       return fmt::format("DEL {}", command.key);
-    case Replicated::Kind::setslot:
+    case ReplicatedCommand::Kind::setslot:
       break;
   }
-  return joined(command.words);
+  return join_with_spaces(command.args);
 }
 
 }  // namespace
@@ -31,16 +31,16 @@ std::string text(const SyncData& data, const Directory& directory) {
                      data.offset);
 }
 
-std::string text(const Replicated& command, const Directory&) {
-  std::string out = "replicated " + command_text(command);
+std::string text(const ReplicatedCommand& command, const Directory&) {
+  std::string out = "replicated " + format_replicated_command(command);
   return append_number(out += " (offset ", command.offset) += ')';
 }
 
-std::string text(const Acknowledged& ack, const Directory& directory) {
+std::string text(const ReplicationAck& ack, const Directory& directory) {
   return fmt::format("{} acknowledges offset {}", directory[ack.replica].name, ack.offset);
 }
 
-std::string text(const Detached& detached, const Directory& directory) {
+std::string text(const ReplicaDetach& detached, const Directory& directory) {
   return fmt::format("{} stops replicating", directory[detached.replica].name);
 }
 

@@ -38,7 +38,7 @@ struct SyncData final : sim::Message {
 };
 
 // One complete command in the replication stream.
-struct Replicated final : sim::Message {
+struct ReplicatedCommand final : sim::Message {
   enum class Kind : std::uint8_t { set, remove, setslot };
   Kind kind = Kind::set;
   NodeId master = kNoNode;
@@ -46,13 +46,13 @@ struct Replicated final : sim::Message {
   SlotClass slot = 0;              // set, remove
   std::string key, value;          // set, remove
   std::uint64_t ttl_ms = 0;        // set; 0: no expiry
-  std::vector<std::string> words;  // setslot
-  auto members() const { return std::tie(kind, master, offset, slot, key, value, ttl_ms, words); }
+  std::vector<std::string> args;  // setslot
+  auto members() const { return std::tie(kind, master, offset, slot, key, value, ttl_ms, args); }
   void encode(sim::Encoder& out) const override { sim::encode(out, members()); }
 };
 
 // A replica has processed the stream up to `offset`.
-struct Acknowledged final : sim::Message {
+struct ReplicationAck final : sim::Message {
   NodeId replica = kNoNode;
   std::uint64_t offset = 0;
   auto members() const { return std::tie(replica, offset); }
@@ -60,7 +60,7 @@ struct Acknowledged final : sim::Message {
 };
 
 // The replica closes the connection because it no longer replicates this master.
-struct Detached final : sim::Message {
+struct ReplicaDetach final : sim::Message {
   NodeId replica = kNoNode;
   auto members() const { return std::tie(replica); }
   void encode(sim::Encoder& out) const override { sim::encode(out, members()); }
@@ -69,8 +69,8 @@ struct Detached final : sim::Message {
 // Each overload formats a message on one line.
 std::string text(const SyncRequest& request, const Directory& directory);
 std::string text(const SyncData& data, const Directory& directory);
-std::string text(const Replicated& command, const Directory& directory);
-std::string text(const Acknowledged& ack, const Directory& directory);
-std::string text(const Detached& detached, const Directory& directory);
+std::string text(const ReplicatedCommand& command, const Directory& directory);
+std::string text(const ReplicationAck& ack, const Directory& directory);
+std::string text(const ReplicaDetach& detached, const Directory& directory);
 
 }  // namespace slotlab::protocol

@@ -13,17 +13,17 @@ namespace {
 
 using protocol::Reply;
 
-constexpr std::size_t kLineMax = std::size_t{64} << 10;
-constexpr std::size_t kKeptMax = std::size_t{64} << 10;  // capacity of an empty buffer
+constexpr std::size_t kMaxInlineBytes = std::size_t{64} << 10;
+constexpr std::size_t kMaxRetainedBytes = std::size_t{64} << 10;  // capacity of an empty buffer
 
-bool is_blank(char letter) {
-  return letter == ' ' || letter == '\t' || letter == '\r' || letter == '\n';
+bool is_blank(char c) {
+  return c == ' ' || c == '\t' || c == '\r' || c == '\n';
 }
 
-std::optional<int> hex_digit(char letter) {
-  if (letter >= '0' && letter <= '9') return letter - '0';
-  if (letter >= 'a' && letter <= 'f') return letter - 'a' + 10;
-  if (letter >= 'A' && letter <= 'F') return letter - 'A' + 10;
+std::optional<int> hex_digit(char c) {
+  if (c >= '0' && c <= '9') return c - '0';
+  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
+  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
   return std::nullopt;
 }
 
@@ -31,53 +31,53 @@ constexpr std::pair<char, char> kEscapes[] = {
     {'n', '\n'}, {'r', '\r'}, {'t', '\t'}, {'b', '\b'}, {'a', '\a'}};
 
 // Decodes the escape sequence at `pos`, which follows a backslash, and advances `pos` past it.
-char unescaped(std::string_view line, std::size_t& at) {
-  const char letter = line[at++];
-  if (letter == 'x' && at + 1 < line.size()) {
-    const auto high = hex_digit(line[at]), low = hex_digit(line[at + 1]);
+char decode_escape(std::string_view line, std::size_t& pos) {
+  const char c = line[pos++];
+  if (c == 'x' && pos + 1 < line.size()) {
+    const auto high = hex_digit(line[pos]), low = hex_digit(line[pos + 1]);
     if (high && low) {
-      at += 2;
+      pos += 2;
       return static_cast<char>(*high * 16 + *low);
     }
   }
-  for (const auto& [name, meant] : kEscapes) {
-    if (name == letter) return meant;
+  for (const auto& [name, decoded] : kEscapes) {
+    if (name == c) return decoded;
   }
-  return letter;
+  return c;
 }
 
 // Appends the quoted string at `pos` to `arg`. Returns false if the closing quote is missing or is
 // followed by a non-space character.
-bool read_quotes(std::string_view line, std::size_t& at, std::string& word) {
-  const char quote = line[at++];
-  while (at < line.size() && line[at] != quote) {
-    if (line[at] != '\\' || at + 1 == line.size()) {
-      word += line[at++];
+bool read_quoted(std::string_view line, std::size_t& pos, std::string& arg) {
+  const char quote = line[pos++];
+  while (pos < line.size() && line[pos] != quote) {
+    if (line[pos] != '\\' || pos + 1 == line.size()) {
+      arg += line[pos++];
     } else if (quote == '"') {
-      word += unescaped(line, ++at);
+      arg += decode_escape(line, ++pos);
     } else {
-      if (line[at + 1] == '\'') ++at;
-      word += line[at++];
+      if (line[pos + 1] == '\'') ++pos;
+      arg += line[pos++];
     }
   }
-  if (at == line.size()) return false;
-  ++at;
-  return at == line.size() || is_blank(line[at]);
+  if (pos == line.size()) return false;
+  ++pos;
+  return pos == line.size() || is_blank(line[pos]);
 }
 
-std::string quoted(std::string_view word) {
-  const auto is_plain = [](char letter) {
-    return letter > ' ' && letter <= '~' && letter != '"' && letter != '\'' && letter != '\\';
+std::string format_quoted(std::string_view arg) {
+  const auto is_plain = [](char c) {
+    return c > ' ' && c <= '~' && c != '"' && c != '\'' && c != '\\';
   };
-  if (!word.empty() && std::ranges::all_of(word, is_plain)) return std::string(word);
+  if (!arg.empty() && std::ranges::all_of(arg, is_plain)) return std::string(arg);
   std::string out = "\"";
-  for (const char letter : word) {
-    if (is_plain(letter) || letter == ' ' || letter == '\'') {
-      out += letter;
-    } else if (letter == '"' || letter == '\\') {
-      out += {'\\', letter};
+  for (const char c : arg) {
+    if (is_plain(c) || c == ' ' || c == '\'') {
+      out += c;
+    } else if (c == '"' || c == '\\') {
+      out += {'\\', c};
     } else {
-      fmt::format_to(std::back_inserter(out), "\\x{:02x}", static_cast<unsigned char>(letter));
+      fmt::format_to(std::back_inserter(out), "\\x{:02x}", static_cast<unsigned char>(c));
     }
   }
   return out + '"';
@@ -86,7 +86,7 @@ std::string quoted(std::string_view word) {
 void append_line(std::string& out, char type, std::string_view text) {
   out += type;
   // An embedded line break would terminate the reply.
-  for (const char letter : text) out += letter == '\r' || letter == '\n' ? ' ' : letter;
+  for (const char c : text) out += c == '\r' || c == '\n' ? ' ' : c;
   out += "\r\n";
 }
 
@@ -106,15 +106,15 @@ void append_bulk(std::string& out, char type, std::string_view prefix, std::stri
 
 void append_items(std::string& out, const Reply& reply, int version) {
   const auto size = static_cast<std::int64_t>(reply.items.size());
-  const Reply::Shape shape = version == 2 ? Reply::Shape::plain : reply.shape;
+  const Reply::WireType shape = version == 2 ? Reply::WireType::plain : reply.wire_type;
   switch (shape) {
-    case Reply::Shape::map:
+    case Reply::WireType::map:
       append_size(out, '%', size / 2);
       break;
-    case Reply::Shape::set:
+    case Reply::WireType::set:
       append_size(out, '~', size);
       break;
-    case Reply::Shape::push:
+    case Reply::WireType::push:
       append_size(out, '>', size);
       break;
     default:
@@ -126,120 +126,120 @@ void append_items(std::string& out, const Reply& reply, int version) {
 }  // namespace
 
 void RequestReader::feed(std::string_view bytes) {
-  if (at_ > buffer_.size() / 2) buffer_.erase(0, std::exchange(at_, 0));
+  if (pos_ > buffer_.size() / 2) buffer_.erase(0, std::exchange(pos_, 0));
   buffer_ += bytes;
 }
 
 // REQUIRES: all buffered input has been parsed.
-void RequestReader::forget_buffer() {
+void RequestReader::reset_buffer() {
   buffer_.clear();
-  at_ = 0;
-  if (buffer_.capacity() > kKeptMax) buffer_.shrink_to_fit();
+  pos_ = 0;
+  if (buffer_.capacity() > kMaxRetainedBytes) buffer_.shrink_to_fit();
 }
 
 // Returns the next line without its terminator, or nullopt if it is incomplete.
-std::optional<std::string_view> RequestReader::line(std::string_view too_long) {
-  const std::size_t end = buffer_.find('\n', at_);
-  if (end == std::string::npos || end - at_ > kLineMax) {
-    if (waiting() > kLineMax) throw ProtocolError(std::string(too_long));
+std::optional<std::string_view> RequestReader::read_line(std::string_view overflow_error) {
+  const std::size_t end = buffer_.find('\n', pos_);
+  if (end == std::string::npos || end - pos_ > kMaxInlineBytes) {
+    if (pending_bytes() > kMaxInlineBytes) throw ProtocolError(std::string(overflow_error));
     return std::nullopt;
   }
-  std::string_view found = std::string_view(buffer_).substr(at_, end - at_);
-  at_ = end + 1;
+  std::string_view found = std::string_view(buffer_).substr(pos_, end - pos_);
+  pos_ = end + 1;
   if (found.ends_with('\r')) found.remove_suffix(1);
   return found;
 }
 
-std::optional<Words> RequestReader::typed_line() {
-  const auto typed = line("too big inline request");
-  if (!typed) return std::nullopt;
-  auto words = split_quoted(*typed);
-  if (!words) throw ProtocolError("unbalanced quotes in request");
-  return words;
+std::optional<Args> RequestReader::read_inline_command() {
+  const auto text = read_line("too big inline request");
+  if (!text) return std::nullopt;
+  auto args = split_quoted(*text);
+  if (!args) throw ProtocolError("unbalanced quotes in request");
+  return args;
 }
 
-bool RequestReader::read_head() {
-  const auto head = line("too big mbulk count string");
-  if (!head) return false;
-  const auto count = read_number<std::int64_t>(head->substr(1));
-  if (!count || *count > static_cast<std::int64_t>(kWordsMax)) {
+bool RequestReader::read_multibulk_header() {
+  const auto header = read_line("too big mbulk count string");
+  if (!header) return false;
+  const auto count = read_number<std::int64_t>(header->substr(1));
+  if (!count || *count > static_cast<std::int64_t>(kMaxRequestArgs)) {
     throw ProtocolError("invalid multibulk length");
   }
-  words_left_ = *count > 0 ? static_cast<std::size_t>(*count) : 0;
+  args_left_ = *count > 0 ? static_cast<std::size_t>(*count) : 0;
   bytes_ = 0;
   return true;
 }
 
-bool RequestReader::read_word() {
-  if (!word_size_) {
-    const auto head = line("too big bulk count string");
-    if (!head) return false;
-    if (!head->starts_with('$')) {
+bool RequestReader::read_bulk() {
+  if (!bulk_length_) {
+    const auto header = read_line("too big bulk count string");
+    if (!header) return false;
+    if (!header->starts_with('$')) {
       throw ProtocolError(
-          fmt::format("expected '$', got '{}'", head->empty() ? ' ' : head->front()));
+          fmt::format("expected '$', got '{}'", header->empty() ? ' ' : header->front()));
     }
-    const auto size = read_number<std::int64_t>(head->substr(1));
-    if (!size || *size < 0 || *size > static_cast<std::int64_t>(kRequestMax - bytes_)) {
+    const auto size = read_number<std::int64_t>(header->substr(1));
+    if (!size || *size < 0 || *size > static_cast<std::int64_t>(kMaxRequestBytes - bytes_)) {
       throw ProtocolError("invalid bulk length");
     }
-    word_size_ = static_cast<std::size_t>(*size);
+    bulk_length_ = static_cast<std::size_t>(*size);
   }
-  if (waiting() < *word_size_ + 2) return false;
-  words_.emplace_back(buffer_, at_, *word_size_);
-  at_ += *word_size_ + 2;
-  bytes_ += *word_size_;
-  word_size_.reset();
-  --words_left_;
+  if (pending_bytes() < *bulk_length_ + 2) return false;
+  args_.emplace_back(buffer_, pos_, *bulk_length_);
+  pos_ += *bulk_length_ + 2;
+  bytes_ += *bulk_length_;
+  bulk_length_.reset();
+  --args_left_;
   return true;
 }
 
-std::optional<Words> RequestReader::next() {
-  while (words_left_ == 0) {
-    if (waiting() == 0) {
-      forget_buffer();
+std::optional<Args> RequestReader::next() {
+  while (args_left_ == 0) {
+    if (pending_bytes() == 0) {
+      reset_buffer();
       return std::nullopt;
     }
-    if (buffer_[at_] == '*') {
-      if (!read_head()) return std::nullopt;
+    if (buffer_[pos_] == '*') {
+      if (!read_multibulk_header()) return std::nullopt;
       continue;
     }
-    auto words = typed_line();
-    if (!words || !words->empty()) return words;
+    auto args = read_inline_command();
+    if (!args || !args->empty()) return args;
   }
-  while (words_left_ > 0) {
-    if (!read_word()) return std::nullopt;
+  while (args_left_ > 0) {
+    if (!read_bulk()) return std::nullopt;
   }
-  return std::exchange(words_, {});
+  return std::exchange(args_, {});
 }
 
-std::optional<Words> split_quoted(std::string_view line) {
-  Words words;
-  for (std::size_t at = 0;;) {
-    while (at < line.size() && is_blank(line[at])) ++at;
-    if (at == line.size()) return words;
-    std::string& word = words.emplace_back();
-    while (at < line.size() && !is_blank(line[at])) {
-      if (line[at] != '"' && line[at] != '\'') {
-        word += line[at++];
-      } else if (!read_quotes(line, at, word)) {
+std::optional<Args> split_quoted(std::string_view line) {
+  Args args;
+  for (std::size_t pos = 0;;) {
+    while (pos < line.size() && is_blank(line[pos])) ++pos;
+    if (pos == line.size()) return args;
+    std::string& arg = args.emplace_back();
+    while (pos < line.size() && !is_blank(line[pos])) {
+      if (line[pos] != '"' && line[pos] != '\'') {
+        arg += line[pos++];
+      } else if (!read_quoted(line, pos, arg)) {
         return std::nullopt;
       }
     }
   }
 }
 
-std::string quoted(const Words& words) {
+std::string format_quoted(const Args& args) {
   std::string out;
-  for (const std::string& word : words) {
-    if (&word != &words.front()) out += ' ';
-    out += quoted(std::string_view(word));
+  for (const std::string& arg : args) {
+    if (&arg != &args.front()) out += ' ';
+    out += format_quoted(std::string_view(arg));
   }
   return out;
 }
 
-void append_request(std::string& out, const Words& words) {
-  append_size(out, '*', static_cast<std::int64_t>(words.size()));
-  for (const std::string& word : words) append_bulk(out, '$', "", word);
+void append_request(std::string& out, const Args& args) {
+  append_size(out, '*', static_cast<std::int64_t>(args.size()));
+  for (const std::string& arg : args) append_bulk(out, '$', "", arg);
 }
 
 void append_reply(std::string& out, const Reply& reply, int version) {
@@ -251,7 +251,7 @@ void append_reply(std::string& out, const Reply& reply, int version) {
     case Reply::Type::integer:
       return append_size(out, ':', reply.number);
     case Reply::Type::bulk: {
-      const bool verbatim = version > 2 && reply.shape == Reply::Shape::verbatim;
+      const bool verbatim = version > 2 && reply.wire_type == Reply::WireType::verbatim;
       return append_bulk(out, verbatim ? '=' : '$', verbatim ? "txt:" : "", reply.text);
     }
     case Reply::Type::array:
@@ -259,7 +259,7 @@ void append_reply(std::string& out, const Reply& reply, int version) {
     case Reply::Type::nil:
       break;
   }
-  out += version > 2 ? "_\r\n" : reply.shape == Reply::Shape::items ? "*-1\r\n" : "$-1\r\n";
+  out += version > 2 ? "_\r\n" : reply.wire_type == Reply::WireType::null_array ? "*-1\r\n" : "$-1\r\n";
 }
 
 }  // namespace slotlab::live

@@ -15,15 +15,15 @@
 
 namespace slotlab::live {
 
-using Words = std::vector<std::string>;  // a command name followed by its arguments
+using Args = std::vector<std::string>;  // a command name followed by its arguments
 
 // A malformed request. what() is the error that a server sends before closing the connection.
 class ProtocolError : public std::runtime_error {
   using std::runtime_error::runtime_error;
 };
 
-inline constexpr std::size_t kRequestMax = std::size_t{16} << 20;  // per command
-inline constexpr std::size_t kWordsMax = std::size_t{1} << 20;  // per command
+inline constexpr std::size_t kMaxRequestBytes = std::size_t{16} << 20;  // per command
+inline constexpr std::size_t kMaxRequestArgs = std::size_t{1} << 20;  // per command
 
 // Incremental parser for multibulk and inline commands.
 class RequestReader {
@@ -31,32 +31,32 @@ class RequestReader {
   void feed(std::string_view bytes);
   // Returns the next complete command, or nullopt if more input is needed.
   // ERRORS: throws ProtocolError, after which the reader must not be used.
-  std::optional<Words> next();
+  std::optional<Args> next();
   // Returns the number of buffered bytes that have not been parsed yet.
-  std::size_t waiting() const { return buffer_.size() - at_; }
+  std::size_t pending_bytes() const { return buffer_.size() - pos_; }
 
  private:
-  std::optional<std::string_view> line(std::string_view too_long);
-  std::optional<Words> typed_line();
-  void forget_buffer();
-  bool read_head();  // returns false if more input is needed
-  bool read_word();
+  std::optional<std::string_view> read_line(std::string_view overflow_error);
+  std::optional<Args> read_inline_command();
+  void reset_buffer();
+  bool read_multibulk_header();  // returns false if more input is needed
+  bool read_bulk();
 
   std::string buffer_;
-  std::size_t at_ = 0;  // offset of the first unparsed byte
-  Words words_;  // arguments of the current command parsed so far
-  std::size_t words_left_ = 0;
+  std::size_t pos_ = 0;  // offset of the first unparsed byte
+  Args args_;  // arguments of the current command parsed so far
+  std::size_t args_left_ = 0;
   std::size_t bytes_ = 0;  // total size of `args_`
-  std::optional<std::size_t> word_size_;  // length of the current bulk string, once known
+  std::optional<std::size_t> bulk_length_;  // length of the current bulk string, once known
 };
 
 // Splits a line at whitespace, respecting quotes. Escapes such as \n and \x41 are decoded inside
 // double quotes. Returns nullopt if the quotes are unbalanced.
-std::optional<Words> split_quoted(std::string_view line);
+std::optional<Args> split_quoted(std::string_view line);
 // The inverse of split_quoted(). The result contains only printable ASCII.
-std::string quoted(const Words& words);
+std::string format_quoted(const Args& args);
 
-void append_request(std::string& out, const Words& words);
+void append_request(std::string& out, const Args& args);
 // `version` is the RESP version, 2 or 3.
 void append_reply(std::string& out, const protocol::Reply& reply, int version);
 

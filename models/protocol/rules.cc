@@ -7,19 +7,19 @@ namespace slotlab::protocol {
 namespace {
 
 // Whether a rule affects slot ownership.
-enum class Decides : std::uint8_t { owner, other };
-constexpr Decides kOwner = Decides::owner;
-constexpr Decides kOther = Decides::other;
+enum class RuleCategory : std::uint8_t { owner, other };
+constexpr RuleCategory kOwner = RuleCategory::owner;
+constexpr RuleCategory kOther = RuleCategory::other;
 
 struct RuleRow {
   Rule rule;
   std::string_view name;
-  Decides decides;
-  std::string_view sentence;
+  RuleCategory category;
+  std::string_view description;
 };
 
 // Indexed by Rule.
-constexpr std::array<RuleRow, kRules> kRuleRows = {{
+constexpr std::array<RuleRow, kRuleCount> kRuleRows = {{
     {Rule::importing_slot_pinned, "importing-slot-pinned", kOwner,
      "Bus messages never reassign an importing slot; only SETSLOT does."},
     {Rule::bump_on_import, "bump-on-import", kOwner,
@@ -55,7 +55,7 @@ constexpr std::array<RuleRow, kRules> kRuleRows = {{
      "A sub-replica switches to its master's master at the end of every slot update."},
     {Rule::bus_clears_migrating, "bus-clears-migrating", kOwner,
      "A slot's migrating state is cleared when a node in another shard takes the slot."},
-    {Rule::marks_follow_failover, "open-slots-follow-failover", kOwner,
+    {Rule::open_slots_follow_failover, "open-slots-follow-failover", kOwner,
      "After a migration peer fails over, open slots refer to its promoted replica."},
     {Rule::auto_finalise_import, "auto-finalise-import", kOwner,
      "An importing master takes the slot automatically when the source stops claiming it."},
@@ -79,7 +79,7 @@ constexpr std::array<RuleRow, kRules> kRuleRows = {{
      "CLUSTER FORGET propagates to all nodes by gossip."},
     {Rule::config_file_atomic, "config-file-atomic", kOther,
      "nodes.conf is replaced by a new file, never overwritten in place."},
-    {Rule::lone_master_fails_alone, "single-master-marks-fail", kOwner,
+    {Rule::single_master_marks_fail, "single-master-marks-fail", kOwner,
      "If only one master has slots, it promotes PFAIL to FAIL without other failure "
        "reports."},
     {Rule::slotless_master_failover, "slotless-master-failover", kOwner,
@@ -102,7 +102,7 @@ constexpr std::array<RuleRow, kRules> kRuleRows = {{
      "EXEC checks the slots of the queued commands again."},
     {Rule::shard_ids, "shard-ids", kOther,
      "Each node has a shard id and announces it on the cluster bus."},
-    {Rule::shard_mates_keep_marks, "same-shard-keeps-open-slots", kOther,
+    {Rule::same_shard_keeps_open_slots, "same-shard-keeps-open-slots", kOther,
      "A master that becomes a replica within its shard keeps its open slots and its data."},
     {Rule::demote_within_shard, "demote-within-shard", kOther,
      "With replica migration off, a master that loses all its slots replicates the new "
@@ -111,7 +111,7 @@ constexpr std::array<RuleRow, kRules> kRuleRows = {{
      "A replica whose master is demoted switches to the new master immediately."},
     {Rule::promotion_always_updates, "promotion-always-updates", kOther,
      "The first header of a promoted replica runs the slot update even if it claims nothing new."},
-    {Rule::manual_failover_at_once, "immediate-manual-failover", kOther,
+    {Rule::immediate_manual_failover, "immediate-manual-failover", kOther,
      "A manual failover proceeds as soon as it can, without waiting for the next timer."},
     {Rule::gossip_adds_nodes, "gossip-adds-nodes", kOther,
      "A node learned by gossip is added directly. Without this rule, a handshake starts."},
@@ -128,11 +128,11 @@ constexpr std::array<RuleRow, kRules> kRuleRows = {{
     {Rule::subcommands_in_table, "subcommands-in-table", kOther,
      "The command table includes subcommands, so an unknown one is rejected before any "
        "other check."},
-    {Rule::later_options, "extended-command-options", kOther,
+    {Rule::extended_command_options, "extended-command-options", kOther,
      "SET, EXPIRE, RESTORE, MIGRATE and AUTH accept the options added after Redis 3.0."},
     {Rule::setslot_takes_timeout, "setslot-takes-timeout", kOther,
      "SETSLOT accepts a TIMEOUT option that limits the wait for replicas."},
-    {Rule::slots_read_first, "slots-parsed-first", kOther,
+    {Rule::slots_parsed_first, "slots-parsed-first", kOther,
      "ADDSLOTS and DELSLOTS parse all slot arguments before checking ownership."},
     {Rule::slots_listed_in_order, "slots-listed-in-order", kOther,
      "CLUSTER SLOTS is sorted by slot and includes node ids. Without this rule, it is "
@@ -142,12 +142,12 @@ constexpr std::array<RuleRow, kRules> kRuleRows = {{
     {Rule::failover_moves_slots, "failover-moves-slots", kOwner,
      "When a demoted master announces its new master, the receiver reassigns the slots to "
        "that node immediately."},
-    {Rule::old_role_dropped, "stale-role-ignored", kOther,
+    {Rule::stale_role_ignored, "stale-role-ignored", kOther,
      "A header from a demoted master is discarded if it is older than the receiver's view "
        "of that node or of its new master."},
     {Rule::epoch_change_broadcast, "epoch-change-broadcast", kOther,
      "Config epoch bumps without an election, and demotions, are broadcast immediately."},
-    {Rule::votes_spaced, "votes-rate-limited", kOther,
+    {Rule::votes_rate_limited, "votes-rate-limited", kOther,
      "A master votes only once for the slots of one master within twice the node timeout."},
     {Rule::denied_vote_updates, "denied-vote-updates", kOwner,
      "A candidate that is denied a vote because a slot has a newer owner receives an "
@@ -158,12 +158,12 @@ constexpr std::array<RuleRow, kRules> kRuleRows = {{
      "When several masters have failed, their replicas' elections are staggered."},
     {Rule::short_election_delay, "short-election-delay", kOther,
      "Election delays scale with the node timeout: 1/30 of it, at most 500 ms."},
-    {Rule::best_replica_at_once, "best-replica-skips-delay", kOther,
+    {Rule::best_replica_skips_delay, "best-replica-skips-delay", kOther,
      "The best-ranked replica requests votes without delay, including from masters that "
        "have not detected the failure."},
     {Rule::promotion_checks_keys, "promotion-checks-keys", kOther,
      "A promoted replica deletes keys in other nodes' slots, as a master does at startup."},
-    {Rule::stranger_meets, "meet-without-inbound-link", kOther,
+    {Rule::meet_without_inbound_link, "meet-without-inbound-link", kOther,
      "A node sends MEET to a peer that has no link back to it, so a reset or forgotten "
        "node rejoins the cluster."},
     {Rule::setslot_not_to_self, "setslot-not-to-self", kOther,
@@ -171,39 +171,39 @@ constexpr std::array<RuleRow, kRules> kRuleRows = {{
     {Rule::crossslot_first, "crossslot-first", kOther,
      "A command with keys in different slots gets CROSSSLOT even if the first slot is "
        "unassigned."},
-    {Rule::presence_seen_by_exec, "exec-checks-key-presence", kOther,
+    {Rule::exec_checks_key_presence, "exec-checks-key-presence", kOther,
      "In a transaction, only EXEC checks whether the keys of an open slot are present."},
     {Rule::unowned_keys_hidden, "unowned-keys-hidden", kOther,
      "COUNTKEYSINSLOT and GETKEYSINSLOT ignore slots that the node neither owns nor "
        "imports."},
-    {Rule::granted_slot_is_anybodys, "granted-slot-accepts-any-claim", kOther,
+    {Rule::granted_slot_accepts_any_claim, "granted-slot-accepts-any-claim", kOther,
      "After handing off a slot, the source of an atomic slot migration accepts a claim on "
        "it with any config epoch."},
     {Rule::todo_read_live, "todo-read-live", kOther,
      "Flags set during clusterBeforeSleep take effect in the same call or are lost."},
 }};
 
-constexpr bool in_order() {
-  for (std::size_t i = 0; i < kRules; ++i) {
+constexpr bool is_rule_table_ordered() {
+  for (std::size_t i = 0; i < kRuleCount; ++i) {
     if (static_cast<std::size_t>(kRuleRows[i].rule) != i) return false;
   }
   return true;
 }
-static_assert(in_order(), "kRuleRows must list every rule once, in the order of Rule");
+static_assert(is_rule_table_ordered(), "kRuleRows must list every rule once, in the order of Rule");
 
 const RuleRow& row(Rule rule) { return kRuleRows[static_cast<std::size_t>(rule)]; }
 
 }  // namespace
 
 std::string_view rule_name(Rule rule) { return row(rule).name; }
-std::string_view rule_sentence(Rule rule) { return row(rule).sentence; }
+std::string_view rule_description(Rule rule) { return row(rule).description; }
 
-bool rule_decides_ownership(Rule rule) { return row(rule).decides == Decides::owner; }
+bool rule_affects_ownership(Rule rule) { return row(rule).category == RuleCategory::owner; }
 
-std::optional<Rule> rule_named(std::string_view name) {
-  const auto at = std::find_if(kRuleRows.begin(), kRuleRows.end(),
+std::optional<Rule> find_rule(std::string_view name) {
+  const auto it = std::find_if(kRuleRows.begin(), kRuleRows.end(),
                                [&](const RuleRow& each) { return each.name == name; });
-  return at == kRuleRows.end() ? std::nullopt : std::optional<Rule>(at->rule);
+  return it == kRuleRows.end() ? std::nullopt : std::optional<Rule>(it->rule);
 }
 
 }  // namespace slotlab::protocol

@@ -13,7 +13,7 @@ void SlotMap::assign(std::size_t classes, NodeId node) {
   if (classes > 0) runs_.push_back({0, node});
 }
 
-std::size_t SlotMap::run_of(std::size_t slot) const {
+std::size_t SlotMap::find_run(std::size_t slot) const {
   SIM_ASSERT(slot < size_);
   std::size_t low = 0, high = runs_.size();
   while (high - low > 1) {
@@ -24,12 +24,12 @@ std::size_t SlotMap::run_of(std::size_t slot) const {
 }
 
 void SlotMap::set(std::size_t slot, NodeId node) {
-  const std::size_t run = run_of(slot);
+  const std::size_t run = find_run(slot);
   const NodeId before = runs_[run].node;
   if (before == node) return;
   const auto first = static_cast<SlotClass>(slot);
   const auto next = static_cast<SlotClass>(slot + 1);
-  const auto at = runs_.begin() + static_cast<std::ptrdiff_t>(run);
+  const auto it = runs_.begin() + static_cast<std::ptrdiff_t>(run);
   const bool begins = runs_[run].first == first;
   const bool ends = end_of(run) == slot + 1;
   const bool joins_left = begins && run > 0 && runs_[run - 1].node == node;
@@ -37,19 +37,19 @@ void SlotMap::set(std::size_t slot, NodeId node) {
   if (begins && ends) {
     if (joins_right) runs_[run + 1].first = first;
     if (joins_left || joins_right) {
-      runs_.erase(at, at + (joins_left && joins_right ? 2 : 1));
+      runs_.erase(it, it + (joins_left && joins_right ? 2 : 1));
     } else {
       runs_[run].node = node;
     }
   } else if (begins) {
     runs_[run].first = next;
-    if (!joins_left) runs_.insert(at, {first, node});
+    if (!joins_left) runs_.insert(it, {first, node});
   } else if (joins_right) {
     runs_[run + 1].first = first;
   } else if (ends) {
-    runs_.insert(at + 1, {first, node});
+    runs_.insert(it + 1, {first, node});
   } else {
-    runs_.insert(at + 1, {{first, node}, {next, before}});
+    runs_.insert(it + 1, {{first, node}, {next, before}});
   }
 }
 
@@ -73,7 +73,7 @@ SlotSet SlotMap::slots_of(NodeId node) const {
   return set;
 }
 
-bool SlotMap::gives(NodeId node, const SlotSet& slots) const {
+bool SlotMap::has_exact_slots(NodeId node, const SlotSet& slots) const {
   std::size_t end = 0;
   for (std::size_t i = 0; i < runs_.size(); ++i) {
     if (runs_[i].node != node) continue;

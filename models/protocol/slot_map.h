@@ -22,16 +22,16 @@ class SlotMap {
     bool operator==(const Run&) const = default;
   };
   // Assignable proxy returned by `map[slot]`.
-  class Place {
+  class Reference {
    public:
-    Place(SlotMap& map, std::size_t slot) : map_(map), slot_(slot) {}
-    Place(const Place&) = default;
+    Reference(SlotMap& map, std::size_t slot) : map_(map), slot_(slot) {}
+    Reference(const Reference&) = default;
     operator NodeId() const { return std::as_const(map_)[slot_]; }
-    Place& operator=(NodeId node) {
+    Reference& operator=(NodeId node) {
       map_.set(slot_, node);
       return *this;
     }
-    Place& operator=(const Place& other) { return *this = NodeId{other}; }
+    Reference& operator=(const Reference& other) { return *this = NodeId{other}; }
 
    private:
     SlotMap& map_;
@@ -65,8 +65,8 @@ class SlotMap {
 
   void assign(std::size_t classes, NodeId node);
   std::size_t size() const { return size_; }
-  NodeId operator[](std::size_t slot) const { return runs_[run_of(slot)].node; }
-  Place operator[](std::size_t slot) { return {*this, slot}; }
+  NodeId operator[](std::size_t slot) const { return runs_[find_run(slot)].node; }
+  Reference operator[](std::size_t slot) { return {*this, slot}; }
   void set(std::size_t slot, NodeId node);
   void replace(NodeId from, NodeId to);
   const_iterator begin() const { return {*this, 0}; }
@@ -82,11 +82,11 @@ class SlotMap {
   }
   bool has(NodeId node) const;
   SlotSet slots_of(NodeId node) const;
-  bool gives(NodeId node, const SlotSet& slots) const;  // slots_of(node) == slots
+  bool has_exact_slots(NodeId node, const SlotSet& slots) const;  // slots_of(node) == slots
   bool operator==(const SlotMap&) const = default;
 
  private:
-  std::size_t run_of(std::size_t slot) const;
+  std::size_t find_run(std::size_t slot) const;
 
   std::vector<Run> runs_;  // adjacent runs have different nodes
   std::size_t size_ = 0;

@@ -6,15 +6,15 @@
 namespace slotlab::protocol {
 namespace {
 
-std::string_view name_of(JobMessage::Kind kind) {
+std::string_view describe_job_message(JobMessage::Kind kind) {
   switch (kind) {
-    case JobMessage::Kind::ask:
+    case JobMessage::Kind::start:
       return "requests migration of slots";
     case JobMessage::Kind::wait:
       return "not ready, retry later";
-    case JobMessage::Kind::copy:
+    case JobMessage::Kind::snapshot:
       return "snapshot of slots";
-    case JobMessage::Kind::refuse:
+    case JobMessage::Kind::reject:
       return "rejects the migration:";
     case JobMessage::Kind::ready:
       return "snapshot loaded";
@@ -34,14 +34,14 @@ std::string_view name_of(JobMessage::Kind kind) {
 
 }  // namespace
 
-std::string job_name(const JobId& job) {
-  return fmt::format("{:036x}{:02x}{:02x}", 0, index(job.maker), job.number);
+std::string format_job_id(const JobId& job) {
+  return fmt::format("{:036x}{:02x}{:02x}", 0, index(job.initiator), job.number);
 }
 
 std::string text(const JobMessage& message, const Directory&, const SlotClasses& slots) {
-  std::string out(name_of(message.kind));
-  if (!message.slots.empty()) out += " " + slots_text(slots, message.slots);
-  if (message.kind == JobMessage::Kind::refuse) out += " " + message.text;
+  std::string out(describe_job_message(message.kind));
+  if (!message.slots.empty()) out += " " + format_slots(slots, message.slots);
+  if (message.kind == JobMessage::Kind::reject) out += " " + message.text;
   if (message.kind != JobMessage::Kind::write) return out;
   for (const KeyWrite& write : message.writes) {
     out += write.removed ? " DEL " + write.key : fmt::format(" SET {} {}", write.key, write.value);
@@ -50,7 +50,7 @@ std::string text(const JobMessage& message, const Directory&, const SlotClasses&
 }
 
 std::string text(const ReplicatedJob& job, const Directory&, const SlotClasses& slots) {
-  return fmt::format("migration status of slots {} (offset {})", slots_text(slots, job.slots),
+  return fmt::format("migration status of slots {} (offset {})", format_slots(slots, job.slots),
                      job.offset);
 }
 

@@ -17,12 +17,12 @@ namespace slotlab::protocol {
 // Identifies a migration on both nodes. Real servers generate 40 random digits; the model uses the
 // initiating node and its sequence number.
 struct JobId {
-  NodeId maker = kNoNode;
+  NodeId initiator = kNoNode;
   std::uint8_t number = 0;
-  auto members() const { return std::tie(maker, number); }
+  auto members() const { return std::tie(initiator, number); }
   auto operator<=>(const JobId&) const = default;
 };
-std::string job_name(const JobId& job);  // 40 hexadecimal digits
+std::string format_job_id(const JobId& job);  // 40 hexadecimal digits
 
 // The new value of a key, or its deletion.
 struct KeyWrite {
@@ -35,10 +35,10 @@ struct KeyWrite {
 
 struct JobMessage final : sim::Message {
   enum class Kind : std::uint8_t {
-    ask,  // Redis: the target requests the migration
+    start,  // Redis: the target requests the migration
     wait,  // Redis: the source is not ready; retry
-    copy,  // the source's keys; in Valkey this also starts the migration
-    refuse,  // sent to the initiator; `text` is the error
+    snapshot,  // the source's keys; in Valkey this also starts the migration
+    reject,  // sent to the initiator; `text` is the error
     ready,  // the target has loaded the snapshot
     write,  // a write made after the snapshot
     paused,  // Valkey: the source has paused writes
@@ -54,7 +54,7 @@ struct JobMessage final : sim::Message {
   std::string text;  // reject: the error; close: the reason, if it applies to both nodes
   auto members() const { return std::tie(kind, job, attempt, slots, writes, text); }
   void encode(sim::Encoder& out) const override { sim::encode(out, members()); }
-  bool takes_room() const override { return false; }
+  bool uses_capacity() const override { return false; }
 };
 
 // A migration status update in the replication stream.
@@ -65,8 +65,8 @@ struct ReplicatedJob final : sim::Message {
   SlotSet slots;
   bool imports = true;
   std::uint8_t phase = 0;
-  std::string why;
-  auto members() const { return std::tie(master, offset, job, slots, imports, phase, why); }
+  std::string reason;
+  auto members() const { return std::tie(master, offset, job, slots, imports, phase, reason); }
   void encode(sim::Encoder& out) const override { sim::encode(out, members()); }
 };
 

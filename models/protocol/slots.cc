@@ -13,45 +13,45 @@ namespace {
 constexpr std::uint16_t kNotCovered = 0xffff;
 
 std::vector<bool> covered_slots(const std::optional<std::vector<SlotRange>>& covered) {
-  std::vector<bool> in(kSlots, !covered.has_value());
-  if (!covered) return in;
+  std::vector<bool> is_covered(kSlots, !covered.has_value());
+  if (!covered) return is_covered;
   for (const SlotRange& range : *covered) {
     SIM_ASSERT(range.first <= range.last && range.last < kSlots);
-    std::fill(in.begin() + range.first, in.begin() + range.last + 1, true);
+    std::fill(is_covered.begin() + range.first, is_covered.begin() + range.last + 1, true);
   }
-  return in;
+  return is_covered;
 }
 
 }  // namespace
 
-std::optional<Slot> read_slot(std::string_view text) {
+std::optional<Slot> parse_slot(std::string_view text) {
   const auto slot = read_number<Slot>(text);
   return slot && *slot < kSlots ? slot : std::nullopt;
 }
 
-std::optional<SlotRange> read_slots(std::string_view text) {
+std::optional<SlotRange> parse_slot_range(std::string_view text) {
   const std::size_t dash = text.find('-');
-  const auto first = read_slot(text.substr(0, dash));
-  const auto last = dash == std::string_view::npos ? first : read_slot(text.substr(dash + 1));
+  const auto first = parse_slot(text.substr(0, dash));
+  const auto last = dash == std::string_view::npos ? first : parse_slot(text.substr(dash + 1));
   if (!first || !last || *first > *last) return std::nullopt;
   return SlotRange{*first, *last};
 }
 
-SlotClasses SlotClasses::cut(const std::vector<SlotRange>& told_apart,
+SlotClasses SlotClasses::partition(const std::vector<SlotRange>& distinguished,
                              const std::optional<std::vector<SlotRange>>& covered) {
-  const std::vector<bool> in = covered_slots(covered);
-  std::vector<bool> begins(kSlots + 1u, false);  // slots that must start a new class
-  begins[0] = true;
-  for (const SlotRange& range : told_apart) {
+  const std::vector<bool> is_covered = covered_slots(covered);
+  std::vector<bool> is_boundary(kSlots + 1u, false);  // slots that must start a new class
+  is_boundary[0] = true;
+  for (const SlotRange& range : distinguished) {
     SIM_ASSERT(range.first <= range.last && range.last < kSlots);
-    begins[range.first] = true;
-    begins[range.last + 1u] = true;
+    is_boundary[range.first] = true;
+    is_boundary[range.last + 1u] = true;
   }
   SlotClasses classes;
   classes.class_of_.assign(kSlots, kNotCovered);
   for (std::size_t slot = 0; slot < kSlots; ++slot) {
-    if (!in[slot]) continue;
-    if (begins[slot] || slot == 0 || !in[slot - 1]) {
+    if (!is_covered[slot]) continue;
+    if (is_boundary[slot] || slot == 0 || !is_covered[slot - 1]) {
       classes.ranges_.push_back({static_cast<Slot>(slot), static_cast<Slot>(slot)});
     }
     classes.ranges_.back().last = static_cast<Slot>(slot);
@@ -59,14 +59,14 @@ SlotClasses SlotClasses::cut(const std::vector<SlotRange>& told_apart,
   }
   classes.gap_after_.resize(classes.count());
   for (std::size_t c = classes.count(); c-- > 0;) {
-    const bool goes_on =
+    const bool adjacent =
         c + 1 < classes.count() && classes.ranges_[c].last + 1 == classes.ranges_[c + 1].first;
-    classes.gap_after_[c] = goes_on ? classes.gap_after_[c + 1] : static_cast<std::uint16_t>(c + 1);
+    classes.gap_after_[c] = adjacent ? classes.gap_after_[c + 1] : static_cast<std::uint16_t>(c + 1);
   }
   return classes;
 }
 
-std::optional<SlotClass> SlotClasses::of(Slot slot) const {
+std::optional<SlotClass> SlotClasses::find_class(Slot slot) const {
   if (slot >= class_of_.size() || class_of_[slot] == kNotCovered) return std::nullopt;
   return class_of_[slot];
 }
@@ -146,20 +146,20 @@ bool SlotSet::overlaps(const SlotSet& other) const {
 }
 
 void append_slots(std::string& out, const SlotClasses& classes, const SlotSet& set) {
-  bool begun = false;
+  bool needs_comma = false;
   std::size_t end = 0;
   for (std::size_t first = set.next(0); first < classes.count(); first = set.next(end)) {
     end = std::min(set.next_missing(first), classes.gap_after(first));
     const Slot start = classes.range(static_cast<SlotClass>(first)).first;
     const Slot last = classes.range(static_cast<SlotClass>(end - 1)).last;
-    if (begun) out += ',';
-    begun = true;
+    if (needs_comma) out += ',';
+    needs_comma = true;
     append_number(out, start);
     if (last != start) append_number(out += '-', last);
   }
 }
 
-std::string slots_text(const SlotClasses& classes, const SlotSet& set) {
+std::string format_slots(const SlotClasses& classes, const SlotSet& set) {
   std::string out;
   append_slots(out, classes, set);
   return out;

@@ -27,19 +27,19 @@ struct SlotRange {
 
 // Parse a slot ("7") or a range ("7", "100-103") in the server's format. Return nullopt for other
 // input, such as "0100", a number above 16383 or a reversed range.
-std::optional<Slot> read_slot(std::string_view text);
-std::optional<SlotRange> read_slots(std::string_view text);
+std::optional<Slot> parse_slot(std::string_view text);
+std::optional<SlotRange> parse_slot_range(std::string_view text);
 
 class SlotClasses {
  public:
   // Partitions 0..16383, or only `covered` if given, so that each range in `distinguished` is a
   // union of classes. Each class is contiguous. Classes are numbered in slot order.
-  static SlotClasses cut(const std::vector<SlotRange>& told_apart,
+  static SlotClasses partition(const std::vector<SlotRange>& distinguished,
                          const std::optional<std::vector<SlotRange>>& covered = {});
   std::size_t count() const { return ranges_.size(); }
   SlotRange range(SlotClass c) const { return ranges_[c]; }
   std::uint32_t size(SlotClass c) const { return 1u + ranges_[c].last - ranges_[c].first; }
-  std::optional<SlotClass> of(Slot slot) const;  // nullopt if the slot is not covered
+  std::optional<SlotClass> find_class(Slot slot) const;  // nullopt if the slot is not covered
   // Returns the first class after `c` that is not adjacent to its predecessor, or count().
   std::size_t gap_after(std::size_t c) const { return gap_after_[c]; }
 
@@ -83,6 +83,6 @@ class SlotSet {
 };
 
 void append_slots(std::string& out, const SlotClasses& classes, const SlotSet& set);  // "0-99,101"
-std::string slots_text(const SlotClasses& classes, const SlotSet& set);
+std::string format_slots(const SlotClasses& classes, const SlotSet& set);
 
 }  // namespace slotlab::protocol

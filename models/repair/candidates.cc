@@ -6,46 +6,46 @@ namespace slotlab::cli {
 namespace {
 
 // Returns the node with the highest config epoch. REQUIRES: `nodes` is not empty.
-std::string greatest(const std::set<std::string>& nodes, const Epochs& masters) {
+std::string find_highest_epoch_node(const std::set<std::string>& nodes, const Epochs& masters) {
   return *std::ranges::max_element(nodes, {}, [&](const std::string& node) {
-    const auto at = masters.find(node);
-    return at == masters.end() ? 0 : at->second;
+    const auto it = masters.find(node);
+    return it == masters.end() ? 0 : it->second;
   });
 }
 
 // Finds a node that peers still list as the owner but that has assigned the slot to another master.
 // Returns that master, or an empty string.
-std::string given_to(const Fate& fate, const Epochs& masters) {
-  for (const auto& [giver, taker] : fate.says) {
-    if (taker == giver || !masters.contains(taker)) continue;
-    const bool had_it = std::ranges::any_of(fate.says, [&, &giver = giver](const auto& each) {
+std::string find_assigned_target(const SlotStatus& status, const Epochs& masters) {
+  for (const auto& [source, target] : status.views) {
+    if (target == source || !masters.contains(target)) continue;
+    const bool was_owner = std::ranges::any_of(status.views, [&, &giver = giver](const auto& each) {
       return each.first != giver && each.second == giver;
     });
-    if (had_it) return taker;
+    if (was_owner) return target;
   }
   return {};
 }
 
 // Chooses the owner after the repair. A migration that clients may have observed is completed, not
 // rolled back: while both nodes have keys, redirections work only from the source to the target.
-std::string next_owner(const Fate& fate, const Epochs& masters) {
-  for (const auto& [node, from] : fate.importing) {
+std::string choose_owner(const SlotStatus& status, const Epochs& masters) {
+  for (const auto& [node, from] : status.importing) {
     if (!masters.contains(node)) continue;
-    const auto gives = [&, &node = node](const auto& mark) {
-      return mark.second == node && fate.claims.contains(mark.first);
+    const auto migrates_to_node = [&, &node = node](const auto& entry) {
+      return entry.second == node && status.claimants.contains(entry.first);
     };
     // A third node may have taken the slot. A source that is now a replica has only failed over.
-    const bool overtaken =
-        !fate.claims.empty() && !fate.claims.contains(from) && masters.contains(from);
-    if (std::ranges::any_of(fate.migrating, gives) || (fate.may_have_keys(node) && !overtaken)) {
+    const bool superseded =
+        !status.claimants.empty() && !status.claimants.contains(from) && masters.contains(from);
+    if (std::ranges::any_of(status.migrating, migrates_to_node) || (status.may_have_keys(node) && !superseded)) {
       return node;
     }
   }
-  if (!fate.claims.empty()) return greatest(fate.claims, masters);
-  if (!fate.importing.empty()) return fate.importing.begin()->first;
-  if (!fate.holds.empty()) return *fate.holds.begin();
-  if (std::string taker = given_to(fate, masters); !taker.empty()) return taker;
-  for (const auto& [node, owner] : fate.says) {
+  if (!status.claimants.empty()) return find_highest_epoch_node(status.claimants, masters);
+  if (!status.importing.empty()) return status.importing.begin()->first;
+  if (!status.holders.empty()) return *status.holders.begin();
+  if (std::string target = find_assigned_target(status, masters); !target.empty()) return target;
+  for (const auto& [node, owner] : status.views) {
     if (masters.contains(owner)) return owner;
   }
   return masters.begin()->first;
@@ -54,140 +54,140 @@ std::string next_owner(const Fate& fate, const Epochs& masters) {
 // Builds a plan that assigns the slot to `owner`: set it to importing, migrate all keys to it, let
 // it claim the slot, update the former owners, and close the slot on all nodes. `bump` adds CLUSTER
 // BUMPEPOCH; `notify_all` sends SETSLOT NODE to every master whose view differs.
-std::vector<Act> bring(Fate fate, const Epochs& masters, const std::string& owner, bool bump,
-                       bool tell_all) {
+std::vector<Act> build_repair(SlotStatus status, const Epochs& masters, const std::string& owner, bool bump,
+                       bool notify_all) {
   std::vector<Act> acts;
-  const auto set = [&](const std::string& node, const std::string& what) {
-    acts.push_back({.to = node, .words = "CLUSTER SETSLOT % " + what});
+  const auto set_slot = [&](const std::string& node, const std::string& args) {
+    acts.push_back({.to = node, .words = "CLUSTER SETSLOT % " + args});
   };
   // An importing node that has no keys and receives no redirections is closed first: on Valkey it
   // could otherwise take the slot when the source releases it.
-  std::erase_if(fate.importing, [&](const auto& open) {
+  std::erase_if(status.importing, [&](const auto& open) {
     const std::string& node = open.first;
     const auto redirects = [&](const auto& each) { return each.second == node; };
-    const bool idle = node != owner && !fate.may_have_keys(node) &&
-                      std::ranges::none_of(fate.migrating, redirects);
-    if (idle) set(node, "STABLE");
+    const bool idle = node != owner && !status.may_have_keys(node) &&
+                      std::ranges::none_of(status.migrating, redirects);
+    if (idle) set_slot(node, "STABLE");
     return idle;
   });
-  const bool claims = fate.claims.contains(owner);
-  const auto says = fate.says.find(owner);
-  const bool says_nobody = says == fate.says.end() || says->second.empty();
-  std::set<std::string> others = fate.claims;
-  others.insert(fate.holds.begin(), fate.holds.end());
+  const bool claims = status.claimants.contains(owner);
+  const auto view = status.views.find(owner);
+  const bool unassigned = view == status.views.end() || view->second.empty();
+  std::set<std::string> others = status.claimants;
+  others.insert(status.holders.begin(), status.holders.end());
   others.erase(owner);
   // An importing node that knows no live owner cannot receive keys and ignores gossip about the
   // slot, so set the current owner first.
-  if (!claims && (says_nobody || !masters.contains(says->second)) && !fate.claims.empty()) {
-    set(owner, "NODE " + *fate.claims.begin());
+  if (!claims && (unassigned || !masters.contains(view->second)) && !status.claimants.empty()) {
+    set_slot(owner, "NODE " + *status.claimants.begin());
   }
-  if (!claims && !others.empty() && !fate.importing.contains(owner)) {
-    set(owner, "IMPORTING " + *others.begin());
+  if (!claims && !others.empty() && !status.importing.contains(owner)) {
+    set_slot(owner, "IMPORTING " + *others.begin());
   }
   // Orphaned copies are older than an owner's, so migrate them first.
   for (const std::string& other : others) {
-    if (fate.claims.contains(other)) continue;
-    if (!fate.importing.contains(other)) set(other, "IMPORTING " + owner);
+    if (status.claimants.contains(other)) continue;
+    if (!status.importing.contains(other)) set_slot(other, "IMPORTING " + owner);
     acts.push_back({.to = other, .move_to = owner});
   }
-  for (const std::string& other : fate.claims) {
+  for (const std::string& other : status.claimants) {
     if (other == owner) continue;
-    const auto mark = fate.migrating.find(other);
-    if (mark == fate.migrating.end() || mark->second != owner) set(other, "MIGRATING " + owner);
+    const auto entry = status.migrating.find(other);
+    if (entry == status.migrating.end() || entry->second != owner) set_slot(other, "MIGRATING " + owner);
     acts.push_back({.to = other, .move_to = owner, .replace = true});
   }
   if (!claims) {
-    if (says_nobody && !fate.importing.contains(owner) && others.empty()) {
+    if (unassigned && !status.importing.contains(owner) && others.empty()) {
       acts.push_back({.to = owner, .words = "CLUSTER ADDSLOTS %"});
     } else {
-      set(owner, "NODE " + owner);
+      set_slot(owner, "NODE " + owner);
     }
   }
   if (bump) acts.push_back({.to = owner, .words = "CLUSTER BUMPEPOCH"});
-  for (const auto& [node, said] : fate.says) {
-    const bool lets_go = fate.claims.contains(node) || (tell_all && said != owner);
-    if (node != owner && lets_go) set(node, "NODE " + owner);
+  for (const auto& [node, listed_owner] : status.views) {
+    const bool needs_update = status.claimants.contains(node) || (notify_all && listed_owner != owner);
+    if (node != owner && needs_update) set_slot(node, "NODE " + owner);
   }
-  std::set<std::string> marked;
-  for (const auto& [node, to] : fate.migrating) {
-    if (!fate.claims.contains(node) || node == owner) marked.insert(node);
+  std::set<std::string> open_nodes;
+  for (const auto& [node, to] : status.migrating) {
+    if (!status.claimants.contains(node) || node == owner) open_nodes.insert(node);
   }
-  for (const auto& [node, from] : fate.importing) {
-    if (node != owner || claims) marked.insert(node);
+  for (const auto& [node, from] : status.importing) {
+    if (node != owner || claims) open_nodes.insert(node);
   }
   for (const std::string& other : others) {
-    if (!fate.claims.contains(other)) marked.insert(other);
+    if (!status.claimants.contains(other)) open_nodes.insert(other);
   }
-  for (const std::string& node : marked) set(node, "STABLE");
+  for (const std::string& node : open_nodes) set_slot(node, "STABLE");
   return acts;
 }
 
 }  // namespace
 
-std::vector<std::vector<Act>> remedies_of(const Fate& fate, const Epochs& masters) {
+std::vector<std::vector<Act>> generate_repairs(const SlotStatus& status, const Epochs& masters) {
   if (masters.empty()) return {};
   // The owner's copy of a duplicate key is the newer one. It overwrites the other copy only if the
   // slot moves to that node, so every node with keys is a candidate owner.
-  std::vector<std::string> owners = {next_owner(fate, masters)};
-  for (const auto* others : {&fate.holds, &fate.claims}) {
+  std::vector<std::string> owners = {choose_owner(status, masters)};
+  for (const auto* others : {&status.holders, &status.claimants}) {
     for (const std::string& node : *others) {
       if (std::ranges::find(owners, node) == owners.end()) owners.push_back(node);
     }
   }
-  std::vector<std::vector<Act>> all;
+  std::vector<std::vector<Act>> candidates;
   for (const std::string& owner : owners) {
-    for (const auto& [bump, tell_all] : {std::pair(false, false), std::pair(false, true),
+    for (const auto& [bump, notify_all] : {std::pair(false, false), std::pair(false, true),
                                          std::pair(true, false), std::pair(true, true)}) {
-      std::vector<Act> acts = bring(fate, masters, owner, bump, tell_all);
-      if (!acts.empty() && std::ranges::find(all, acts) == all.end()) {
-        all.push_back(std::move(acts));
+      std::vector<Act> acts = build_repair(status, masters, owner, bump, notify_all);
+      if (!acts.empty() && std::ranges::find(candidates, acts) == candidates.end()) {
+        candidates.push_back(std::move(acts));
       }
     }
   }
-  return all;
+  return candidates;
 }
 
-std::vector<Temptation> temptations_of(const Fate& fate) {
-  std::vector<Temptation> all;
+std::vector<UnsafeCandidate> generate_unsafe_candidates(const SlotStatus& status) {
+  std::vector<UnsafeCandidate> candidates;
   std::vector<Act> stable;
-  std::set<std::string> marked;
-  for (const auto* marks : {&fate.migrating, &fate.importing}) {
-    for (const auto& [node, other] : *marks) marked.insert(node);
+  std::set<std::string> open_nodes;
+  for (const auto* open_states : {&status.migrating, &status.importing}) {
+    for (const auto& [node, other] : *open_states) open_nodes.insert(node);
   }
-  for (const std::string& node : marked) {
+  for (const std::string& node : open_nodes) {
     stable.push_back({.to = node, .words = "CLUSTER SETSLOT % STABLE"});
   }
   if (!stable.empty())
-    all.push_back({.name = "SETSLOT STABLE wherever the slot is open", .acts = stable});
-  for (const auto& [node, from] : fate.importing) {
-    if (fate.claims.contains(node)) continue;
-    if (fate.claims.empty()) {
-      all.push_back({.name = "SETSLOT NODE on " + from + " to take the slot back",
+    candidates.push_back({.name = "SETSLOT STABLE wherever the slot is open", .acts = stable});
+  for (const auto& [node, from] : status.importing) {
+    if (status.claimants.contains(node)) continue;
+    if (status.claimants.empty()) {
+      candidates.push_back({.name = "SETSLOT NODE on " + from + " to take the slot back",
                      .acts = {{.to = from, .words = "CLUSTER SETSLOT % NODE " + from}}});
     } else {
-      all.push_back({.name = "SETSLOT NODE on " + node + " before all keys are migrated",
+      candidates.push_back({.name = "SETSLOT NODE on " + node + " before all keys are migrated",
                      .acts = {{.to = node, .words = "CLUSTER SETSLOT % NODE " + node}}});
     }
   }
-  if (fate.marked()) all.push_back({.name = "redis-cli --cluster fix", .acts = {}, .fix = true});
-  return all;
+  if (status.is_open()) candidates.push_back({.name = "redis-cli --cluster fix", .acts = {}, .runs_cluster_fix = true});
+  return candidates;
 }
 
-Recall recall_of(const std::string& source, const std::string& target, bool by_target) {
-  if (!by_target) {
+CancelPlan make_cancel_plan(const std::string& source, const std::string& target, bool target_driven) {
+  if (!target_driven) {
     const Act cancel{.to = source, .words = "CLUSTER CANCELSLOTMIGRATIONS"};
-    return {.begin = {.to = source, .words = "CLUSTER MIGRATESLOTS SLOTSRANGE % % NODE " + target},
+    return {.start = {.to = source, .words = "CLUSTER MIGRATESLOTS SLOTSRANGE % % NODE " + target},
             .acts = {cancel},
-            .unwise = {.name = cancel.words + " during the handover", .acts = {cancel}}};
+            .unsafe = {.name = cancel.words + " during the handover", .acts = {cancel}}};
   }
   // Cancel on the target first: it treats a cancellation on the source as a lost connection and
   // restarts the migration. The source rejects SETSLOT until it has cancelled as well.
   const auto cancel = [](const std::string& node) {
     return Act{.to = node, .words = "CLUSTER MIGRATION CANCEL ALL", .counts = true};
   };
-  return {.begin = {.to = target, .words = "CLUSTER MIGRATION IMPORT % %"},
+  return {.start = {.to = target, .words = "CLUSTER MIGRATION IMPORT % %"},
           .acts = {cancel(target), cancel(source)},
-          .unwise = {.name = cancel(source).words + " on " + source + " first",
+          .unsafe = {.name = cancel(source).words + " on " + source + " first",
                      .acts = {cancel(source)}}};
 }
 

@@ -26,22 +26,22 @@ using Epochs = std::map<std::string, protocol::Epoch>;
 
 // Returns plans that may leave the slot with one owner that has all its keys. Plans for the
 // preferred owner come first, starting with the shortest.
-std::vector<std::vector<Act>> remedies_of(const Fate& fate, const Epochs& masters);
+std::vector<std::vector<Act>> generate_repairs(const SlotStatus& status, const Epochs& masters);
 
-struct Temptation {
+struct UnsafeCandidate {
   std::string name;  // "SETSLOT STABLE wherever the slot is open"
   std::vector<Act> acts;
-  bool fix = false;  // run redis-cli --cluster fix with concurrent clients, instead of `acts`
+  bool runs_cluster_fix = false;  // run redis-cli --cluster fix with concurrent clients, instead of `acts`
 };
 // Returns the actions that are commonly tried or recommended for a slot in this state.
-std::vector<Temptation> temptations_of(const Fate& fate);
+std::vector<UnsafeCandidate> generate_unsafe_candidates(const SlotStatus& status);
 
 // The command that starts an atomic slot migration, and a safe and an unsafe way to cancel it.
-struct Recall {
-  Act begin;
+struct CancelPlan {
+  Act start;
   std::vector<Act> acts;
-  Temptation unwise;
+  UnsafeCandidate unsafe;
 };
-Recall recall_of(const std::string& source, const std::string& target, bool by_target);
+CancelPlan make_cancel_plan(const std::string& source, const std::string& target, bool target_driven);
 
 }  // namespace slotlab::cli

@@ -23,12 +23,12 @@ using protocol::Slot;
 using Args = std::vector<std::string>;
 
 constexpr live::Milliseconds kTimeoutMs = 5000;
-constexpr std::uint64_t kNamesMax = 10000;  // key names read per slot and node
-constexpr std::size_t kErrorBytesMax = 240;
-constexpr std::int64_t kKeysMax = std::int64_t{1} << 40;  // per count, so that sums cannot overflow
+constexpr std::uint64_t kMaxKeyNames = 10000;  // key names read per slot and node
+constexpr std::size_t kMaxErrorBytes = 240;
+constexpr std::int64_t kMaxKeyCount = std::int64_t{1} << 40;  // per count, so that sums cannot overflow
 
 // Returns the value of the INFO field `name`, or an empty string.
-std::string value_of(const std::string& info, const std::string& name) {
+std::string find_info_field(const std::string& info, const std::string& name) {
   for (std::string_view line : split(info, '\n')) {
     if (line.ends_with('\r')) line.remove_suffix(1);
     if (line.starts_with(name + ":")) return std::string(line.substr(name.size() + 1));
@@ -37,7 +37,7 @@ std::string value_of(const std::string& info, const std::string& name) {
 }
 
 // Splits "redis-7.2" into the product and major * 100 + minor.
-std::pair<std::string, int> release_of(const std::string& name) {
+std::pair<std::string, int> parse_release(const std::string& name) {
   const auto dash = name.find('-');
   const auto parts = split(std::string_view(name).substr(dash + 1), '.');
   const int minor = parts.size() > 1 ? read_digits<std::uint16_t>(parts[1]).value_or(0) : 0;
@@ -45,11 +45,11 @@ std::pair<std::string, int> release_of(const std::string& name) {
 }
 
 // Appends the scalar elements of a reply in depth-first order.
-void add_texts(const Reply& reply, std::vector<std::string>& texts) {
+void flatten_reply(const Reply& reply, std::vector<std::string>& values) {
   if (reply.type == Reply::Type::array) {
-    for (const Reply& item : reply.items) add_texts(item, texts);
+    for (const Reply& item : reply.items) flatten_reply(item, values);
   } else {
-    texts.push_back(reply.type == Reply::Type::integer ? std::to_string(reply.number) : reply.text);
+    values.push_back(reply.type == Reply::Type::integer ? std::to_string(reply.number) : reply.text);
   }
 }
 
@@ -61,7 +61,7 @@ void require_type(const Reply& reply, Reply::Type type, const std::string& comma
 
 Reply query(Connection& connection, const Args& args, Reply::Type type) {
   Reply reply = connection.call(args);
-  require_type(reply, type, joined(args));
+  require_type(reply, type, join_with_spaces(args));
   return reply;
 }
 
@@ -71,13 +71,13 @@ std::map<std::uint32_t, std::int64_t> parse_keyspace(const Reply& reply) {
   const ConnectionError malformed("INFO keyspace: unexpected reply");
   if (!reply.text.starts_with("# Keyspace")) throw malformed;
   std::map<std::uint32_t, std::int64_t> keys;
-  for (const std::string_view line : split_words(reply.text)) {
+  for (const std::string_view line : split_whitespace(reply.text)) {
     if (!line.starts_with("db")) continue;
     const auto colon = line.find(":keys=");
     if (colon == line.npos) throw malformed;
     const auto database = read_digits<std::uint32_t>(line.substr(2, colon - 2));
     const auto count = read_digits<std::int64_t>(split(line.substr(colon + 6), ',').front());
-    if (!database || !count || *count < 0 || *count > kKeysMax) throw malformed;
+    if (!database || !count || *count < 0 || *count > kMaxKeyCount) throw malformed;
     keys[*database] = *count;
   }
   return keys;
@@ -97,7 +97,7 @@ KeyCounts parse_counts(const std::vector<Reply>& replies, std::uint32_t database
   for (std::size_t slot = 0; slot < protocol::kSlots; ++slot) {
     require_type(replies[slot], Reply::Type::integer, command);
     const std::int64_t count = replies[slot].number;
-    if (count < 0 || count > kKeysMax) throw ConnectionError(command + ": count out of range");
+    if (count < 0 || count > kMaxKeyCount) throw ConnectionError(command + ": count out of range");
     counts.by_slot.push_back(count);
     counts.uncounted -= count;
   }
@@ -135,14 +135,14 @@ KeyCounts count_keys(Connection& connection, std::uint32_t database, bool hides_
 
 class ClusterProbe {
  public:
-  explicit ClusterProbe(const Login& login) : login_(login) {}
+  explicit ClusterProbe(const Credentials& credentials) : credentials_(credentials) {}
 
   Evidence run(const std::string& address, ProbeScope scope) {
     out_.live = true;
     if (const auto error = attempt([&] { read_view(address, ""); })) {
-      const bool locked = error->find("NOAUTH") != std::string::npos;
+      const bool needs_auth = error->find("NOAUTH") != std::string::npos;
       throw InputError(fmt::format("--from {}: {}; {}", address, *error,
-                                   locked ? "set REDISCLI_AUTH, or use --askpass"
+                                   needs_auth ? "set REDISCLI_AUTH, or use --askpass"
                                           : "check the options or try another node"));
     }
     read_other_views();
@@ -152,7 +152,7 @@ class ClusterProbe {
       for_each_node(&ClusterProbe::read_key_names);
       for_each_node(&ClusterProbe::read_jobs);
     }
-    for (Node& node : nodes_) out_.texts.push_back(std::move(node.view));
+    for (Node& node : nodes_) out_.dumps.push_back(std::move(node.view));
     return std::move(out_);
   }
 
@@ -171,9 +171,9 @@ class ClusterProbe {
       queries();
       return std::nullopt;
     } catch (const ConnectionError& error) {
-      return printable(std::string_view(error.what()).substr(0, kErrorBytesMax));
+      return printable(std::string_view(error.what()).substr(0, kMaxErrorBytes));
     } catch (const InputError& error) {
-      return "CLUSTER NODES: " + printable(error.message().substr(0, kErrorBytesMax));
+      return "CLUSTER NODES: " + printable(error.message().substr(0, kMaxErrorBytes));
     }
   }
 
@@ -191,13 +191,13 @@ class ClusterProbe {
       const auto next = std::ranges::max_element(pending_, {}, &node::NodeLine::connected);
       const node::NodeLine line = *next;
       pending_.erase(next);
-      if (flagged_.contains(line.id) && !login_.password.empty()) {
+      if (flagged_.contains(line.id) && !credentials_.password.empty()) {
         out_.failures[line.id] = "not queried: the password is not sent to a failing node";
         continue;
       }
-      if (listed_.size() > scenario::kNodesMax) {
+      if (listed_.size() > scenario::kMaxNodes) {
         throw InputError(fmt::format("--from: the cluster lists more than {} nodes, the maximum",
-                                     scenario::kNodesMax));
+                                     scenario::kMaxNodes));
       }
       const auto error =
           attempt([&] { read_view(fmt::format("{}:{}", line.ip, line.port), line.id); });
@@ -206,9 +206,9 @@ class ClusterProbe {
   }
 
   void authenticate(Connection& connection) const {
-    if (login_.password.empty()) return;
-    Args args = {"AUTH", login_.password};
-    if (!login_.user.empty()) args.insert(args.begin() + 1, login_.user);
+    if (credentials_.password.empty()) return;
+    Args args = {"AUTH", credentials_.password};
+    if (!credentials_.user.empty()) args.insert(args.begin() + 1, credentials_.user);
     Reply reply = connection.call(args);
     // "unknown command" errors quote the arguments.
     reply.text = reply.text.substr(0, reply.text.find_first_of("'`\""));
@@ -222,7 +222,7 @@ class ClusterProbe {
     if (colon == std::string::npos || !port) throw ConnectionError("expected HOST:PORT");
     std::string host = address.substr(0, colon);
     if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
-    auto connection = std::make_unique<Connection>(host, *port, kTimeoutMs, login_.tls);
+    auto connection = std::make_unique<Connection>(host, *port, kTimeoutMs, credentials_.tls);
     authenticate(*connection);
     std::string text = query(*connection, {"CLUSTER", "NODES"}, Reply::Type::bulk).text;
     const std::vector<node::NodeLine> lines = node::parse_nodes_text(text, address).nodes;
@@ -245,34 +245,34 @@ class ClusterProbe {
 
   void read_status(Node& node) {
     const std::string state = query(*node.connection, {"CLUSTER", "INFO"}, Reply::Type::bulk).text;
-    const auto epoch = read_number<std::uint32_t>(value_of(state, "cluster_current_epoch"));
-    const std::string health = value_of(state, "cluster_state");
-    if (health == "fail") out_.refusing.insert(node.self.id);
+    const auto epoch = read_number<std::uint32_t>(find_info_field(state, "cluster_current_epoch"));
+    const std::string health = find_info_field(state, "cluster_state");
+    if (health == "fail") out_.cluster_down.insert(node.self.id);
     if (!epoch || (health != "ok" && health != "fail")) {
       throw ConnectionError("CLUSTER INFO: unexpected reply");
     }
     node.view.text += fmt::format("\nvars currentEpoch {} lastVoteEpoch 0\n", *epoch);
 
     const std::string info = query(*node.connection, {"INFO"}, Reply::Type::bulk).text;
-    const std::set<std::string> versions = versions_in(info);
+    const std::set<std::string> versions = parse_versions(info);
     if (versions.size() != 1) throw ConnectionError("INFO: no server version in the reply");
     out_.versions.insert(*versions.begin());
-    node.dialect = nearest_dialect(*versions.begin());
+    node.dialect = find_nearest_dialect(*versions.begin());
     if (out_.dialect.empty() && !node.self.replica) out_.dialect = node.dialect;
-    if (value_of(info, "master_link_status") == "down") out_.unlinked.insert(node.self.id);
-    const auto used = read_digits<std::uint64_t>(value_of(info, "used_memory"));
-    const auto limit = read_digits<std::uint64_t>(value_of(info, "maxmemory"));
-    const bool evicts = value_of(info, "maxmemory_policy") != "noeviction";
+    if (find_info_field(info, "master_link_status") == "down") out_.disconnected_replicas.insert(node.self.id);
+    const auto used = read_digits<std::uint64_t>(find_info_field(info, "used_memory"));
+    const auto limit = read_digits<std::uint64_t>(find_info_field(info, "maxmemory"));
+    const bool evicts = find_info_field(info, "maxmemory_policy") != "noeviction";
     if (used && limit) out_.memory[node.self.id] = {*used, evicts ? *limit : 0};
-    if (value_of(info, "loading") == "1") throw ConnectionError("it is loading its data set");
+    if (find_info_field(info, "loading") == "1") throw ConnectionError("it is loading its data set");
   }
 
   void read_key_counts(Node& node) {
     if (node.self.replica) return;
     Connection& connection = *node.connection;
     const bool hides_keys =
-        protocol::dialect_named(node.dialect)->has(protocol::Rule::unowned_keys_hidden);
-    KeysOfNode keys{.all = true};
+        protocol::find_dialect(node.dialect)->has(protocol::Rule::unowned_keys_hidden);
+    NodeKeys keys{.complete = true};
     for (const auto& [database, total] : parse_keyspace(connection.call({"INFO", "keyspace"}))) {
       if (database != 0) {
         out_.other_databases.insert(node.self.id);
@@ -285,13 +285,13 @@ class ClusterProbe {
         if (count > 0) keys.slots[slot].count += count;
       }
     }
-    for (const auto& held : keys.slots) {
-      const Slot slot = held.first;
+    for (const auto& slot_keys : keys.slots) {
+      const Slot slot = slot_keys.first;
       ++holders_[slot];
       const bool owns = std::ranges::any_of(node.self.slots, [&](const protocol::SlotRange& range) {
         return range.first <= slot && slot <= range.last;
       });
-      if (!owns) out_.suspected.push_back({slot, slot});
+      if (!owns) out_.suspect_slots.push_back({slot, slot});
     }
     out_.keys[node.self.id] = std::move(keys);
   }
@@ -299,30 +299,30 @@ class ClusterProbe {
   // Names are needed only to find keys that exist on two masters.
   void read_key_names(Node& node) {
     if (node.self.replica || out_.other_databases.contains(node.self.id)) return;
-    for (auto& [slot, held] : out_.keys.at(node.self.id).slots) {
-      if (holders_[slot] < 2 || held.count > kNamesMax) continue;
+    for (auto& [slot, slot_keys] : out_.keys.at(node.self.id).slots) {
+      if (holders_[slot] < 2 || slot_keys.count > kMaxKeyNames) continue;
       Reply names =
           query(*node.connection,
-                {"CLUSTER", "GETKEYSINSLOT", std::to_string(slot), std::to_string(held.count + 1)},
+                {"CLUSTER", "GETKEYSINSLOT", std::to_string(slot), std::to_string(slot_keys.count + 1)},
                 Reply::Type::array);
-      for (Reply& name : names.items) held.names.push_back(std::move(name.text));
+      for (Reply& name : names.items) slot_keys.names.push_back(std::move(name.text));
     }
   }
 
   void read_jobs(Node& node) {
-    const Args command = question_for_jobs(node.dialect);
+    const Args command = make_job_query(node.dialect);
     if (command.empty() || node.self.replica) return;
     const Reply reply = query(*node.connection, command, Reply::Type::array);
-    std::vector<std::string> texts;
-    add_texts(reply, texts);
-    const std::vector<Job> jobs = jobs_in(texts);
+    std::vector<std::string> values;
+    flatten_reply(reply, values);
+    const std::vector<MigrationJob> jobs = parse_jobs(values);
     out_.jobs.insert(out_.jobs.end(), jobs.begin(), jobs.end());
     if (jobs.size() != reply.items.size()) {
-      throw ConnectionError(joined(command) + ": unexpected reply");
+      throw ConnectionError(join_with_spaces(command) + ": unexpected reply");
     }
   }
 
-  const Login& login_;
+  const Credentials& credentials_;
   std::vector<Node> nodes_;                 // those that returned their view
   std::vector<node::NodeLine> pending_;     // listed, not queried yet
   std::set<std::string> listed_, flagged_;  // node ids
@@ -332,24 +332,24 @@ class ClusterProbe {
 
 }  // namespace
 
-Evidence probe_cluster(const std::string& address, const Login& login, ProbeScope scope) {
-  Evidence evidence = ClusterProbe(login).run(address, scope);
-  if (!login.password.empty()) {
+Evidence probe_cluster(const std::string& address, const Credentials& credentials, ProbeScope scope) {
+  Evidence evidence = ClusterProbe(credentials).run(address, scope);
+  if (!credentials.password.empty()) {
     evidence.migrate_auth =
-        login.user.empty() ? Args{"AUTH", "<password>"} : Args{"AUTH2", "<user>", "<password>"};
+        credentials.user.empty() ? Args{"AUTH", "<password>"} : Args{"AUTH2", "<user>", "<password>"};
   }
   return evidence;
 }
 
-std::string nearest_dialect(const std::string& version) {
-  if (protocol::dialect_named(version)) return version;
-  const auto [family, wanted] = release_of(version);
+std::string find_nearest_dialect(const std::string& version) {
+  if (protocol::find_dialect(version)) return version;
+  const auto [family, wanted] = parse_release(version);
   std::string best, oldest;
   for (const std::string& name : protocol::dialect_names()) {
-    const auto [its, number] = release_of(name);
-    if (its != family) continue;
-    if (oldest.empty() || number < release_of(oldest).second) oldest = name;
-    if (number <= wanted && (best.empty() || number > release_of(best).second)) best = name;
+    const auto [product, number] = parse_release(name);
+    if (product != family) continue;
+    if (oldest.empty() || number < parse_release(oldest).second) oldest = name;
+    if (number <= wanted && (best.empty() || number > parse_release(best).second)) best = name;
   }
   return best.empty() ? oldest : best;
 }

@@ -9,7 +9,7 @@
 
 namespace slotlab::cli {
 
-struct Login {
+struct Credentials {
   std::string user;      // empty: the default user
   std::string password;  // empty: none
   std::optional<live::TlsFiles> tls = {};
@@ -22,10 +22,10 @@ enum class ProbeScope : std::uint8_t { topology, topology_and_data };
 // error reply or a malformed reply is recorded in Evidence::failures and ends the queries to that
 // node. The password is not sent to a node that a queried node flags fail or fail?.
 // ERRORS: throws InputError if the first node does not return its CLUSTER NODES.
-Evidence probe_cluster(const std::string& address, const Login& login, ProbeScope scope);
+Evidence probe_cluster(const std::string& address, const Credentials& credentials, ProbeScope scope);
 
 // Returns `version` ("redis-7.0.15") if the model accepts it as a dialect, else the newest dialect
 // of that product that is not newer, else the oldest.
-std::string nearest_dialect(const std::string& version);
+std::string find_nearest_dialect(const std::string& version);
 
 }  // namespace slotlab::cli

@@ -17,33 +17,33 @@ struct UnsafeAction {
   std::string name;
   std::string effect;  // verb phrase: "can delete keys"
   RepairPlan plan;     // no steps for `--cluster fix`
-  Tryout trial;
+  VerificationResult verification;
 };
 
 // Nodes are identified by address.
 struct Finding {
   std::vector<protocol::Slot> slots = {};  // ascending; empty for a finding about nodes
-  std::string wrong = {};                  // "half migrated from 10.0.0.1:7001 to 10.0.0.2:7001"
+  std::string problem = {};                  // "half migrated from 10.0.0.1:7001 to 10.0.0.2:7001"
   std::map<std::string, std::uint64_t> keys = {};  // key counts by node
-  std::vector<std::string> ask_keys = {};          // nodes whose key count is unknown
+  std::vector<std::string> keys_unknown_at = {};          // nodes whose key count is unknown
   std::string data_loss = {};
   std::string start_first = {};  // a node that appears to be down
-  bool heals = false;            // expected to resolve without a command
-  bool by_servers = false;       // an atomic slot migration; the plan cancels it
+  bool self_healing = false;            // expected to resolve without a command
+  bool atomic_migration = false;       // an atomic slot migration; the plan cancels it
   RepairPlan plan = {};
-  std::string no_plan = {};    // why there is no plan
+  std::string no_plan_reason = {};    // why there is no plan
   std::string next_step = {};  // not model-checked; always set if there is no plan
-  Tryout trial = {};  // the model check of the plan, or of self-healing
-  std::vector<UnsafeAction> harm = {};
+  VerificationResult verification = {};  // the model check of the plan, or of self-healing
+  std::vector<UnsafeAction> unsafe_actions = {};
 };
 
 struct Diagnosis {
   enum class Status : std::uint8_t { ok, problem, inconclusive };
 
-  scenario::Imported cluster;
+  scenario::ImportResult cluster;
   Health health;
   std::vector<Finding> findings;
-  std::vector<std::string> ask_jobs;     // masters whose atomic slot migrations are unknown
+  std::vector<std::string> migrations_unknown_at;     // masters whose atomic slot migrations are unknown
   std::vector<std::string> assumptions;  // of the model checks; sentences without a full stop
 
   // `ok` only if there is no finding and nothing is unknown.
@@ -51,9 +51,9 @@ struct Diagnosis {
 };
 
 // Imports the members' views. The result has no nodes if health.dumps is empty.
-scenario::Imported cluster_of(const Evidence& evidence, const Health& health);
+scenario::ImportResult import_cluster(const Evidence& evidence, const Health& health);
 // `keys` uses the node names of import_cluster().
 Diagnosis diagnose(const Evidence& evidence, const Health& health, KeysByNode keys,
-                   ProgressLine& line);
+                   ProgressLine& progress);
 
 }  // namespace slotlab::cli

@@ -22,23 +22,23 @@ struct MemoryUse {
 // All strings except `dumps`, `jobs` and key names have been escaped for printing.
 struct Evidence {
   bool live = false;                            // read from the nodes, not from files
-  std::vector<scenario::NodesDump> texts = {};  // CLUSTER NODES, at most one per node
+  std::vector<scenario::NodesDump> dumps = {};  // CLUSTER NODES, at most one per node
   std::string dialect = {};                     // the rules that the model uses
   bool dialect_guessed = false;                 // neither reported nor specified
   std::set<std::string> versions = {};          // as reported: "redis-7.0.15"
   // nodes with cluster_state:fail; ids if live, else FILE:LINE
-  std::set<std::string> refusing = {};
-  std::vector<protocol::SlotRange> suspected = {};  // slots that may have keys on a non-owner
-  std::vector<Job> jobs = {};                       // atomic slot migrations
-  Pasted pasted = {};                               // empty if live
+  std::set<std::string> cluster_down = {};
+  std::vector<protocol::SlotRange> suspect_slots = {};  // slots that may have keys on a non-owner
+  std::vector<MigrationJob> jobs = {};                       // atomic slot migrations
+  PastedOutput pasted = {};                               // empty if live
 
   // Live only, by node id.
   std::map<std::string, std::string> failures = {};    // the query that failed, and why
-  std::map<std::string, KeysOfNode> keys = {};         // masters; summed over all databases
+  std::map<std::string, NodeKeys> keys = {};         // masters; summed over all databases
   std::map<std::string, std::int64_t> uncounted = {};  // INFO keyspace minus the slot counts; not 0
   std::map<std::string, MemoryUse> memory = {};        // nodes that report it
   std::set<std::string> other_databases = {};          // masters with keys outside database 0
-  std::set<std::string> unlinked = {};                 // replicas with master_link_status:down
+  std::set<std::string> disconnected_replicas = {};                 // replicas with master_link_status:down
   std::vector<std::string> migrate_auth = {};          // MIGRATE arguments: AUTH <password>
 };
 

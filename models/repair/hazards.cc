@@ -7,22 +7,22 @@ namespace slotlab::cli {
 namespace {
 
 // Whether the node replies CLUSTERDOWN for a reason other than the one slot that is modelled.
-bool is_down(const Evidence& evidence, const Diagnosis& diagnosis, const Fate& fate,
+bool is_down(const Evidence& evidence, const Diagnosis& diagnosis, const SlotStatus& status,
              const std::string& node) {
   const auto unserved_in = [&](const auto& view) {
     return view.second.empty() ||
            diagnosis.health.retired.contains(node_id(diagnosis, view.second));
   };
-  const auto view = fate.says.find(node);
-  if (view == fate.says.end()) return true;
+  const auto view = status.views.find(node);
+  if (view == status.views.end()) return true;
   const bool other_slots =
       diagnosis.health.slots.at(node_id(diagnosis, node)).unserved > (unserved_in(*view) ? 1u : 0u);
   if (evidence.live) {
-    return evidence.refusing.contains(node_id(diagnosis, node)) &&
+    return evidence.cluster_down.contains(node_id(diagnosis, node)) &&
            (other_slots || !unserved_in(*view));
   }
   return other_slots ||
-         (!evidence.refusing.empty() && std::ranges::none_of(fate.says, unserved_in));
+         (!evidence.cluster_down.empty() && std::ranges::none_of(status.views, unserved_in));
 }
 
 }  // namespace
@@ -32,18 +32,18 @@ std::string node_id(const Diagnosis& diagnosis, const std::string& name) {
 }
 
 bool withhold(Finding& finding, const std::string& reason, std::string next_step) {
-  finding.no_plan = "withheld: " + reason;
+  finding.no_plan_reason = "withheld: " + reason;
   finding.next_step = std::move(next_step);
   return true;
 }
 
-bool withhold_for_migrate(const Evidence& evidence, const Diagnosis& diagnosis, const Fate& fate,
+bool withhold_for_migrate(const Evidence& evidence, const Diagnosis& diagnosis, const SlotStatus& status,
                           const std::vector<Act>& acts, Finding& finding) {
   std::map<std::string, MemoryUse> memory = evidence.memory;
   for (const Act& act : acts) {
-    if (act.move_to.empty() || !fate.may_have_keys(act.to)) continue;
+    if (act.move_to.empty() || !status.may_have_keys(act.to)) continue;
     for (const std::string& node : {act.to, act.move_to}) {
-      if (!is_down(evidence, diagnosis, fate, node)) continue;
+      if (!is_down(evidence, diagnosis, status, node)) continue;
       return withhold(
           finding,
           "MIGRATE fails while the cluster is down on " + diagnosis.cluster.addresses.at(node),
@@ -69,14 +69,14 @@ bool withhold_for_migrate(const Evidence& evidence, const Diagnosis& diagnosis, 
 }
 
 void check_demotion(const Evidence& evidence, Diagnosis& diagnosis, const std::string& node,
-                    std::size_t leaving, const std::map<Fate, Slots>& fates) {
+                    std::size_t leaving, const std::map<SlotStatus, SlotGroup>& statuses) {
   const auto slots = diagnosis.health.slots.find(node_id(diagnosis, node));
   if (slots == diagnosis.health.slots.end() || leaving < slots->second.owned) return;
   const bool other_keys = !evidence.live || evidence.uncounted.contains(node_id(diagnosis, node)) ||
-                          std::ranges::any_of(fates, [&](const auto& each) {
-                            const Fate& fate = each.first;
-                            return !fate.claims.contains(node) &&
-                                   (fate.holds.contains(node) || fate.importing.contains(node));
+                          std::ranges::any_of(statuses, [&](const auto& each) {
+                            const SlotStatus& status = each.first;
+                            return !status.claimants.contains(node) &&
+                                   (status.holders.contains(node) || status.importing.contains(node));
                           });
   const std::string demotion =
       diagnosis.cluster.addresses.at(node) + " can lose its last slot and become a replica";
@@ -84,7 +84,7 @@ void check_demotion(const Evidence& evidence, Diagnosis& diagnosis, const std::s
     if (!finding.plan.former_owners.contains(node)) continue;
     if (other_keys) {
       finding.plan = {};
-      finding.trial = {};
+      finding.verification = {};
       finding.data_loss = "unknown";
       withhold(finding, demotion + ", which deletes any keys that it has of other slots",
                evidence.live ? "First repair the slots that it imports or has orphaned keys of, "
@@ -99,24 +99,24 @@ void check_demotion(const Evidence& evidence, Diagnosis& diagnosis, const std::s
   }
 }
 
-bool may_have_stale_keys(const Fate& fate) {
-  if (fate.claims.size() != 1) return fate.holds.size() + fate.may_hold.size() > 1;
-  const auto target = fate.migrating.find(*fate.claims.begin());
+bool may_have_stale_keys(const SlotStatus& status) {
+  if (status.claimants.size() != 1) return status.holders.size() + status.possible_holders.size() > 1;
+  const auto target = status.migrating.find(*status.claimants.begin());
   const auto orphaned = [&](const std::string& node) {
-    return !fate.claims.contains(node) &&
-           (target == fate.migrating.end() || target->second != node);
+    return !status.claimants.contains(node) &&
+           (target == status.migrating.end() || target->second != node);
   };
-  return std::ranges::any_of(fate.holds, orphaned) || std::ranges::any_of(fate.may_hold, orphaned);
+  return std::ranges::any_of(status.holders, orphaned) || std::ranges::any_of(status.possible_holders, orphaned);
 }
 
-bool fix_can_delete(const KeysByNode& keys, const Fate& fate, protocol::Slot slot) {
+bool fix_can_delete(const KeysByNode& keys, const SlotStatus& status, protocol::Slot slot) {
   const auto count = [&](const std::string& node) { return keys.at(node).slots.at(slot).count; };
-  std::set<std::string> holders = fate.holds;
-  holders.insert(fate.may_hold.begin(), fate.may_hold.end());
-  for (const std::string& owner : fate.claims) {
+  std::set<std::string> holders = status.holders;
+  holders.insert(status.possible_holders.begin(), status.possible_holders.end());
+  for (const std::string& owner : status.claimants) {
     for (const std::string& other : holders) {
-      if (other == owner || !fate.may_have_keys(owner)) continue;
-      const bool known = fate.holds.contains(owner) && fate.holds.contains(other);
+      if (other == owner || !status.may_have_keys(owner)) continue;
+      const bool known = status.holders.contains(owner) && status.holders.contains(other);
       if (!known || count(other) >= count(owner)) return true;
     }
   }

@@ -15,19 +15,19 @@ bool withhold(Finding& finding, const std::string& reason, std::string next_step
 
 // Withholds the plan and returns true if a MIGRATE would fail or cause evictions, for reasons that
 // are not modelled.
-bool withhold_for_migrate(const Evidence& evidence, const Diagnosis& diagnosis, const Fate& fate,
+bool withhold_for_migrate(const Evidence& evidence, const Diagnosis& diagnosis, const SlotStatus& status,
                           const std::vector<Act>& acts, Finding& finding);
 
 // A master that loses its last slot becomes a replica, and the full synchronization deletes its
 // keys of all slots. `leaving`: the number of slots that it can lose through all findings.
 void check_demotion(const Evidence& evidence, Diagnosis& diagnosis, const std::string& node,
-                    std::size_t leaving, const std::map<Fate, Slots>& fates);
+                    std::size_t leaving, const std::map<SlotStatus, SlotGroup>& statuses);
 
 // Whether a node may have copies that a client's DEL on another node did not remove.
-bool may_have_stale_keys(const Fate& fate);
+bool may_have_stale_keys(const SlotStatus& status);
 
 // `--cluster fix` assigns an open slot to the node with the most keys before it migrates the
 // rest, and the former owner can then delete those (docs/findings.md).
-bool fix_can_delete(const KeysByNode& keys, const Fate& fate, protocol::Slot slot);
+bool fix_can_delete(const KeysByNode& keys, const SlotStatus& status, protocol::Slot slot);
 
 }  // namespace slotlab::cli

@@ -17,7 +17,7 @@ namespace {
 using node::NodeLine;
 using SlotSet = std::bitset<protocol::kSlots>;
 
-SlotSet slots_of(const NodeLine& line) {
+SlotSet make_slot_set(const NodeLine& line) {
   SlotSet slots;
   for (const protocol::SlotRange& range : line.slots) {
     for (std::size_t slot = range.first; slot <= range.last; ++slot) slots.set(slot);
@@ -25,11 +25,11 @@ SlotSet slots_of(const NodeLine& line) {
   return slots;
 }
 
-std::string address_in(const NodeLine& line) {
+std::string format_address(const NodeLine& line) {
   return line.ip.empty() || line.port == 0 ? "" : fmt::format("{}:{}", line.ip, line.port);
 }
 
-std::string list(const std::set<std::string>& items) {
+std::string format_list(const std::set<std::string>& items) {
   return fmt::format("{}", fmt::join(items, ", "));
 }
 
@@ -46,25 +46,25 @@ class HealthCheck {
 
   Health run() {
     // Rejects output without a `myself` line, two outputs of one node, and the like.
-    if (!evidence_.texts.empty()) {
-      const auto cluster = scenario::import_dumps(evidence_.texts, {.dialect = evidence_.dialect});
+    if (!evidence_.dumps.empty()) {
+      const auto cluster = scenario::import_dumps(evidence_.dumps, {.dialect = evidence_.dialect});
       for (const scenario::NodeSpec& node : cluster.scenario.nodes) {
         addresses_[node.id->value] = cluster.addresses.at(node.name.value);
       }
     } else {
       out_.unknown.emplace_back("CLUSTER NODES is missing: add the output of every master");
     }
-    for (const scenario::NodesDump& dump : evidence_.texts) add_view(dump);
-    for (const std::string& node : evidence_.refusing) out_.refusing.push_back(address(node));
-    std::ranges::sort(out_.refusing);
-    out_.doubts.insert(out_.doubts.end(), evidence_.pasted.doubts.begin(),
-                       evidence_.pasted.doubts.end());
+    for (const scenario::NodesDump& dump : evidence_.dumps) add_view(dump);
+    for (const std::string& node : evidence_.cluster_down) out_.cluster_down.push_back(address(node));
+    std::ranges::sort(out_.cluster_down);
+    out_.anomalies.insert(out_.anomalies.end(), evidence_.pasted.anomalies.begin(),
+                       evidence_.pasted.anomalies.end());
     remove_unjoined_nodes();
     if (views_.empty() || !check_one_cluster()) return std::move(out_);
     for (const auto& [id, member] : members_) check_member(id, member);
     report_groups();
     if (check_slot_maps()) {
-      for (const View& view : views_) out_.texts.push_back(*view.dump);
+      for (const View& view : views_) out_.dumps.push_back(*view.dump);
     }
     return std::move(out_);
   }
@@ -77,21 +77,21 @@ class HealthCheck {
   };
 
   const std::string& address(const std::string& id) const {
-    const auto at = addresses_.find(id);
-    return at == addresses_.end() ? id : at->second;
+    const auto it = addresses_.find(id);
+    return it == addresses_.end() ? id : it->second;
   }
 
   void add_view(const scenario::NodesDump& dump) {
     std::vector<NodeLine> lines = node::parse_nodes_text(dump.text, dump.file).nodes;
     for (const NodeLine& line : lines) {
-      if (line.handshake) handshakes_.insert(address_in(line));
+      if (line.handshake) handshakes_.insert(format_address(line));
     }
     std::erase_if(lines, [](const NodeLine& line) { return line.handshake; });
     const std::string id = std::ranges::find_if(lines, &NodeLine::myself)->id;
     for (const NodeLine& line : lines) {
       if (line.myself) {
         members_[id].self = line;
-        claimed_ |= slots_of(line);
+        claimed_ |= make_slot_set(line);
       } else {
         members_[line.id].seen_by[id] = line;
       }
@@ -141,27 +141,27 @@ class HealthCheck {
     const std::string& name = address(id);
     const NodeLine& own = member.line();
     std::set<std::string> flags, observers, peer_addresses;
-    SlotSet listed = slots_of(own);
+    SlotSet listed = make_slot_set(own);
     bool linked = own.master && !own.replica && !own.fail && !own.pfail && !own.no_addr;
     for (const auto& [peer, line] : member.seen_by) {
       if (line.fail) flags.insert("fail");
       if (line.pfail) flags.insert("fail?");
       if (line.no_addr) flags.insert("noaddr");
       if (line.fail || line.pfail || line.no_addr) observers.insert(address(peer));
-      linked = linked && line.connected && line.master && !address_in(line).empty();
-      peer_addresses.insert(address_in(line));
-      listed |= slots_of(line);
+      linked = linked && line.connected && line.master && !format_address(line).empty();
+      peer_addresses.insert(format_address(line));
+      listed |= make_slot_set(line);
     }
-    const std::size_t owned = (member.self ? slots_of(own) : listed & ~claimed_).count();
-    const std::string flagged = fmt::format("is flagged {} by {}", list(flags), list(observers));
+    const std::size_t owned = (member.self ? make_slot_set(own) : listed & ~claimed_).count();
+    const std::string flagged = fmt::format("is flagged {} by {}", format_list(flags), format_list(observers));
     if (owned > 0 && !flags.empty()) {
       out_.blockers.push_back(fmt::format("slot owner {} is failing", name));
       if (!member.self) return report_failed_owner(id, owned, flagged);
       partitioned_.insert(name);
     } else if (owned > 0 && !linked) {
-      out_.doubts.push_back(
+      out_.anomalies.push_back(
           fmt::format("slot owner {} is not a connected master in every view", name));
-      out_.blockers.push_back(out_.doubts.back());
+      out_.blockers.push_back(out_.anomalies.back());
     } else if (!flags.empty()) {
       const std::string role = own.master_id.empty() ? fmt::format("id {}, no slots", id)
                                                      : "replica of " + address(own.master_id);
@@ -186,27 +186,27 @@ class HealthCheck {
     }
     if (own.replica) return check_replica(own);
     if (owned == 0 && evidence_.pasted.with_keys.contains(name)) {
-      out_.doubts.push_back(fmt::format("master {} owns no slot, but INFO lists keys", name));
+      out_.anomalies.push_back(fmt::format("master {} owns no slot, but INFO lists keys", name));
     }
     if (peer_addresses.size() > 1 || name.find(':') == name.npos) {
       out_.blockers.push_back(fmt::format("the views give no single address for {}", name));
     }
     if (!master_addresses_.insert(name).second) {
-      out_.doubts.push_back(fmt::format("two masters have the address {}", name));
-      out_.blockers.push_back(out_.doubts.back());
+      out_.anomalies.push_back(fmt::format("two masters have the address {}", name));
+      out_.blockers.push_back(out_.anomalies.back());
     }
   }
 
   void check_replica(const NodeLine& line) {
-    const auto warn = [&](const char* what) {
-      out_.warnings.push_back(fmt::format("replica {} {}", address(line.id), what));
+    const auto warn = [&](const char* message) {
+      out_.warnings.push_back(fmt::format("replica {} {}", address(line.id), message));
     };
     if (line.master_id.empty()) {
       warn("has no known master, and may hold the only copy of that master's keys");
       out_.blockers.push_back(fmt::format("the master of replica {} is unknown", address(line.id)));
       return;
     }
-    if (evidence_.unlinked.contains(line.id)) warn("is not connected to its master");
+    if (evidence_.disconnected_replicas.contains(line.id)) warn("is not connected to its master");
     const auto master = members_.find(line.master_id);
     const std::string shard = master == members_.end() ? "" : master->second.line().shard_id;
     if (!shard.empty() && !line.shard_id.empty() && shard != line.shard_id) {
@@ -230,9 +230,9 @@ class HealthCheck {
                   "is given, because replication offsets were not read. If it is permanently "
                   "down, compare INFO replication and INFO keyspace on its replicas ({}) "
                   "before a manual failover: promoting a stale or empty replica loses keys.",
-                  list(replicas));
+                  format_list(replicas));
     out_.problems.push_back(
-        {fmt::format("Master {} owns {} and {}", address(id), counted(slots, "slot"), flagged),
+        {fmt::format("Master {} owns {} and {}", address(id), format_count(slots, "slot"), flagged),
          next, address(id)});
     if (const auto failure = evidence_.failures.find(id); failure != evidence_.failures.end()) {
       out_.unknown.push_back(fmt::format("{}: {}", address(id), failure->second));
@@ -243,20 +243,20 @@ class HealthCheck {
     if (!partitioned_.empty()) {
       out_.problems.push_back(
           {"Slot owners that returned their view are flagged as failing by other nodes: " +
-               list(partitioned_),
+               format_list(partitioned_),
            "Check that they still run, and that the other nodes reach their cluster bus ports at "
            "these addresses. If the addresses have changed, send CLUSTER MEET with each new "
            "address to one node. After a restart the flags clear within a few node timeouts."});
     }
     if (!unread_.empty()) {
       out_.missing.insert(out_.missing.end(), unread_.begin(), unread_.end());
-      out_.unknown.push_back("CLUSTER NODES is missing from " + list(unread_));
+      out_.unknown.push_back("CLUSTER NODES is missing from " + format_list(unread_));
       out_.blockers.push_back(out_.unknown.back());
     }
     if (!handshakes_.empty()) {
       out_.warnings.push_back(fmt::format(
           "the handshake with {} has not finished. If that persists, check its cluster bus port",
-          list(handshakes_)));
+          format_list(handshakes_)));
     }
   }
 
@@ -269,15 +269,15 @@ class HealthCheck {
       SlotSet assigned, served;
       for (const NodeLine& line : view.lines) {
         if (line.slots.empty()) continue;
-        const SlotSet& slots = owners[line.id] = slots_of(line);
-        if ((assigned & slots).any()) out_.agreed = false;
+        const SlotSet& slots = owners[line.id] = make_slot_set(line);
+        if ((assigned & slots).any()) out_.views_agree = false;
         assigned |= slots;
         if (!line.fail) served |= slots;
         if (line.myself) out_.slots[view.id].owned = slots.count();
       }
       out_.slots[view.id].unserved = (~served).count();
       if (&view == &views_.front()) first = owners;
-      out_.agreed = out_.agreed && owners == first;
+      out_.views_agree = out_.views_agree && owners == first;
       out_.covered = out_.covered && assigned.all();
       any = any || assigned.any();
     }

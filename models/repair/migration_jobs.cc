@@ -30,43 +30,43 @@ bool is_field(std::string_view text) {
 }
 
 // Parses "100-110 200-200". Skips tokens that are not ranges.
-std::vector<protocol::SlotRange> ranges_of(std::string_view text) {
+std::vector<protocol::SlotRange> parse_slot_ranges(std::string_view text) {
   std::vector<protocol::SlotRange> ranges;
-  for (const std::string_view word : split_words(text)) {
+  for (const std::string_view token : split_whitespace(text)) {
     // Valkey prints both bounds even if they are equal.
-    const auto dash = word.find('-');
-    const bool alone = dash != word.npos && word.substr(0, dash) == word.substr(dash + 1);
-    const auto range = protocol::read_slots(alone ? word.substr(0, dash) : word);
+    const auto dash = token.find('-');
+    const bool single_slot = dash != token.npos && token.substr(0, dash) == token.substr(dash + 1);
+    const auto range = protocol::parse_slot_range(single_slot ? token.substr(0, dash) : token);
     if (range) ranges.push_back(*range);
   }
   return ranges;
 }
 
-void take(std::string_view field, const std::string& value, Job& job) {
-  if (field == "operation") job.imports = same_word(value, "import");
-  if (field == "slot_ranges" || field == "slots") job.slots = ranges_of(value);
+void set_job_field(std::string_view field, const std::string& value, MigrationJob& job) {
+  if (field == "operation") job.imports = equals_ignore_case(value, "import");
+  if (field == "slot_ranges" || field == "slots") job.slots = parse_slot_ranges(value);
   if (field == "source_node" || field == "source") job.source = value;
   if (field == "target_node" || field == "dest") job.target = value;
   if (field == "state") job.state = value;
-  if (field == "message" || field == "last_error") job.why = value;
+  if (field == "message" || field == "last_error") job.error = value;
 }
 
 // Redis retries a failed task; Valkey does not.
-bool is_over(const Job& job) {
-  constexpr std::array<std::string_view, 4> kEnds = {"success", "completed", "canceled",
+bool is_finished(const MigrationJob& job) {
+  constexpr std::array<std::string_view, 4> kFinalStates = {"success", "completed", "canceled",
                                                      "cancelled"};
-  return std::ranges::find(kEnds, job.state) != kEnds.end() ||
-         (job.state == "failed" && !job.by_target);
+  return std::ranges::find(kFinalStates, job.state) != kFinalStates.end() ||
+         (job.state == "failed" && !job.target_driven);
 }
 
 // Describes the job's state as a verb phrase.
-std::string how(const Job& job) {
+std::string describe_job_state(const MigrationJob& job) {
   if (job.state == "failed") {
-    const std::string why = job.why.empty() ? "" : ": " + job.why;
-    return job.imports ? "fails and restarts every second" + why
+    const std::string error = job.error.empty() ? "" : ": " + job.error;
+    return job.imports ? "fails and restarts every second" + error
                        : "has failed, and SETSLOT is refused for these slots until it is "
                          "cancelled" +
-                             why;
+                             error;
   }
   constexpr std::array<std::pair<std::string_view, std::string_view>, 10> kStates = {{
       {"none", "waits for the target to delete old keys, or for the end of a CLIENT PAUSE"},
@@ -82,29 +82,29 @@ std::string how(const Job& job) {
       {"stream-eof", "is in its handover phase"},
       {"takeover", "is in its handover phase"},
   }};
-  const auto at = std::ranges::find(kStates, std::string_view(job.state),
+  const auto it = std::ranges::find(kStates, std::string_view(job.state),
                                     [](const auto& each) { return each.first; });
-  return at == kStates.end() ? "is in state " + job.state : std::string(at->second);
+  return it == kStates.end() ? "is in state " + job.state : std::string(it->second);
 }
 
 }  // namespace
 
-std::vector<std::string> question_for_jobs(const std::string& dialect) {
-  const protocol::Dialect rules = protocol::dialect_named(dialect).value();
+std::vector<std::string> make_job_query(const std::string& dialect) {
+  const protocol::Dialect rules = protocol::find_dialect(dialect).value();
   if (rules.descends_from(protocol::Release::valkey_9)) return {"CLUSTER", "GETSLOTMIGRATIONS"};
   if (rules.descends_from(protocol::Release::redis_8))
     return {"CLUSTER", "MIGRATION", "STATUS", "ALL"};
   return {};
 }
 
-std::vector<Job> jobs_in(const std::vector<std::string>& texts) {
-  std::vector<Job> jobs;
-  for (std::size_t i = 0; i + 1 < texts.size(); ++i) {
-    const bool by_target = texts[i] == "id";
-    if ((!by_target && texts[i] != "name") || !is_id(texts[i + 1])) continue;
-    Job job{.id = texts[i + 1], .by_target = by_target};
-    for (i += 2; i + 1 < texts.size() && is_field(texts[i]); i += 2) {
-      take(texts[i], texts[i + 1], job);
+std::vector<MigrationJob> parse_jobs(const std::vector<std::string>& values) {
+  std::vector<MigrationJob> jobs;
+  for (std::size_t i = 0; i + 1 < values.size(); ++i) {
+    const bool target_driven = values[i] == "id";
+    if ((!target_driven && values[i] != "name") || !is_id(values[i + 1])) continue;
+    MigrationJob job{.id = values[i + 1], .target_driven = target_driven};
+    for (i += 2; i + 1 < values.size() && is_field(values[i]); i += 2) {
+      set_job_field(values[i], values[i + 1], job);
     }
     --i;
     if (!job.slots.empty() && !job.state.empty()) jobs.push_back(std::move(job));
@@ -112,28 +112,28 @@ std::vector<Job> jobs_in(const std::vector<std::string>& texts) {
   return jobs;
 }
 
-std::vector<Move> moves_under_way(const std::vector<Job>& jobs) {
+std::vector<ActiveMigration> find_active_migrations(const std::vector<MigrationJob>& jobs) {
   // Skip the entries of replicas, which list their masters' jobs without node ids.
-  std::map<std::string, std::vector<const Job*>> by_id;
-  for (const Job& job : jobs) {
+  std::map<std::string, std::vector<const MigrationJob*>> by_id;
+  for (const MigrationJob& job : jobs) {
     if (is_id(job.source) && is_id(job.target)) by_id[job.id].push_back(&job);
   }
-  std::vector<Move> moves;
-  for (const auto& [id, ends] : by_id) {
-    std::optional<Move> move;
-    for (const Job* job : ends) {
-      if (is_over(*job)) continue;
+  std::vector<ActiveMigration> migrations;
+  for (const auto& [id, entries] : by_id) {
+    std::optional<ActiveMigration> migration;
+    for (const MigrationJob* job : entries) {
+      if (is_finished(*job)) continue;
       // Prefer the entry of the coordinating node.
-      const bool better = !move || job->imports == job->by_target;
-      const std::string told = how(*job);
-      const bool hands_over = told.ends_with("handover phase") || (move && move->hands_over);
-      if (better) move = Move{.job = *job, .how = told};
-      move->hands_over = hands_over;
-      if (hands_over) move->how = "is in its handover phase";
+      const bool preferred = !migration || job->imports == job->target_driven;
+      const std::string description = describe_job_state(*job);
+      const bool in_handover = description.ends_with("handover phase") || (migration && migration->in_handover);
+      if (preferred) migration = ActiveMigration{.job = *job, .description = description};
+      migration->in_handover = in_handover;
+      if (in_handover) migration->description = "is in its handover phase";
     }
-    if (move) moves.push_back(*std::move(move));
+    if (migration) migrations.push_back(*std::move(migration));
   }
-  return moves;
+  return migrations;
 }
 
 }  // namespace slotlab::cli

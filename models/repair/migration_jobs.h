@@ -10,27 +10,27 @@
 namespace slotlab::cli {
 
 // A migration as one of its two nodes lists it.
-struct Job {
+struct MigrationJob {
   std::string id = {};
   std::string source = {}, target = {};  // ids
   std::vector<protocol::SlotRange> slots = {};
-  std::string state = {}, why = {};
+  std::string state = {}, error = {};
   bool imports = false;  // reported by the target
-  bool by_target = false;  // true on Redis 8; on Valkey 9 the source coordinates
+  bool target_driven = false;  // true on Redis 8; on Valkey 9 the source coordinates
 };
 
 // Returns the command that lists migration jobs; empty if the dialect has no atomic slot migration.
-std::vector<std::string> question_for_jobs(const std::string& dialect);
+std::vector<std::string> make_job_query(const std::string& dialect);
 
 // Extracts the jobs from a flat sequence of field names and values. Skips text between jobs.
-std::vector<Job> jobs_in(const std::vector<std::string>& texts);
+std::vector<MigrationJob> parse_jobs(const std::vector<std::string>& values);
 
 // A migration that has not finished.
-struct Move {
-  Job job = {};  // the coordinating node's entry, if it has an unfinished one
-  std::string how = {};     // "is in state replicating"
-  bool hands_over = false;  // about to complete; too late to cancel
+struct ActiveMigration {
+  MigrationJob job = {};  // the coordinating node's entry, if it has an unfinished one
+  std::string description = {};     // "is in state replicating"
+  bool in_handover = false;  // about to complete; too late to cancel
 };
-std::vector<Move> moves_under_way(const std::vector<Job>& jobs);
+std::vector<ActiveMigration> find_active_migrations(const std::vector<MigrationJob>& jobs);
 
 }  // namespace slotlab::cli

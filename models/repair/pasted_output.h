@@ -19,31 +19,31 @@
 namespace slotlab::cli {
 
 // A node's reply to CLUSTER COUNTKEYSINSLOT or CLUSTER GETKEYSINSLOT.
-struct TellsOfKeys {
+struct KeyCountReply {
   std::string file;
   std::size_t line = 0;  // line number of the command
   std::string address;
   protocol::Slot slot = 0;
   std::optional<std::uint64_t> count = {};
   std::vector<std::string> names = {};
-  bool all_named = false;
+  bool has_all_names = false;
 };
 
-struct Pasted {
-  std::vector<TellsOfKeys> keys;  // complete replies only
+struct PastedOutput {
+  std::vector<KeyCountReply> keys;  // complete replies only
   std::map<std::string, std::string> epochs;  // cluster_current_epoch, by address
-  std::set<std::string> told_jobs;            // addresses whose list of migrations is complete
-  std::vector<std::string> texts;  // all lines except commands, without redis-cli's formatting
-  std::set<std::string> refusing;             // FILE:LINE of cluster_state:fail and CLUSTERDOWN
+  std::set<std::string> jobs_listed;            // addresses whose list of migrations is complete
+  std::vector<std::string> values;  // all lines except commands, without redis-cli's formatting
+  std::set<std::string> cluster_down;             // FILE:LINE of cluster_state:fail and CLUSTERDOWN
   std::set<std::string> with_keys;            // addresses whose INFO keyspace may list keys
   bool other_databases = false;               // INFO keyspace lists a database other than 0
-  std::vector<std::string> doubts;  // per file, the first line that rules out an all-clear, and why
+  std::vector<std::string> anomalies;  // per file, the first line that rules out an all-clear, and why
 };
 
 // The server versions in INFO output, such as "redis-7.0.15" or "valkey-9.1.0".
-std::set<std::string> versions_in(std::string_view info);
+std::set<std::string> parse_versions(std::string_view info);
 
 // Parses one file and adds its contents to `out`.
-void read_pasted(const scenario::NodesDump& pasted, Pasted& out);
+void parse_pasted_output(const scenario::NodesDump& pasted, PastedOutput& out);
 
 }  // namespace slotlab::cli

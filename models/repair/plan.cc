@@ -14,11 +14,11 @@ namespace {
 
 class PlanBuilder {
  public:
-  PlanBuilder(const PlanContext& context, const Fate& fate, std::string slot)
-      : context_(context), state_(fate), slot_(std::move(slot)) {}
+  PlanBuilder(const PlanContext& context, const SlotStatus& status, std::string slot)
+      : context_(context), state_(status), slot_(std::move(slot)) {}
 
   RepairPlan build(const std::vector<Act>& acts) {
-    const std::set<std::string> owners = state_.claims;
+    const std::set<std::string> owners = state_.claimants;
     std::set<std::string> involved = owners;
     bool changes_slot = false;
     for (const Act& act : acts) {
@@ -28,7 +28,7 @@ class PlanBuilder {
     }
     for (const auto* open : {&state_.migrating, &state_.importing}) {
       for (const auto& [node, peer] : *open) {
-        if (state_.says.contains(peer)) involved.insert(peer);
+        if (state_.views.contains(peer)) involved.insert(peer);
       }
     }
     RepairPlan plan;
@@ -86,7 +86,7 @@ class PlanBuilder {
 
   // Requires the node's current role: whether it owns, migrates or imports the slot.
   void require_role(const std::string& node) {
-    if (state_.claims.contains(node)) require_owner(node, node);
+    if (state_.claimants.contains(node)) require_owner(node, node);
     if (const auto to = state_.migrating.find(node); to != state_.migrating.end()) {
       require(node, "migrating", id(to->second), "is MIGRATING to " + address(to->second));
     } else if (const auto from = state_.importing.find(node); from != state_.importing.end()) {
@@ -97,11 +97,11 @@ class PlanBuilder {
   }
 
   void require_initial_state(const std::string& node) {
-    if (state_.says.contains(node)) require_owner(node, state_.says.at(node));
+    if (state_.views.contains(node)) require_owner(node, state_.views.at(node));
     require_role(node);
     // Clients can add keys to an owner or an importing node at any time.
-    const bool writable = state_.claims.contains(node) || state_.importing.contains(node);
-    if (!writable && !state_.holds.contains(node) && !state_.may_hold.contains(node)) {
+    const bool writable = state_.claimants.contains(node) || state_.importing.contains(node);
+    if (!writable && !state_.holders.contains(node) && !state_.possible_holders.contains(node)) {
       require_empty(node);
     }
   }
@@ -113,7 +113,7 @@ class PlanBuilder {
 
   // CLUSTER MEET needs the bus port unless it is the default.
   void append_bus_port(const std::string& name, std::vector<std::string>& args) const {
-    for (const scenario::NodesDump& dump : context_.texts) {
+    for (const scenario::NodesDump& dump : context_.dumps) {
       const node::NodesText view = node::parse_nodes_text(dump.text, dump.file);
       for (const node::NodeLine& line : view.nodes) {
         if (!line.myself || line.id != id(name) || line.bus_port == line.port + 10000) continue;
@@ -141,7 +141,7 @@ class PlanBuilder {
 
   PlanStep send(const Act& act) {
     PlanStep step{.node = address(act.to), .expect = {act.counts ? "<integer>" : "OK"}};
-    const std::vector<std::string_view> args = split_words(act.words);
+    const std::vector<std::string_view> args = split_whitespace(act.words);
     const std::string_view action = args[1] == "SETSLOT" ? args[3] : args[1];
     for (const std::string_view view : args) {
       const std::string arg(view);
@@ -172,7 +172,7 @@ class PlanBuilder {
     } else if (action == "ADDSLOTS" || (action == "NODE" && peer == node)) {
       require_role(node);
       for (const std::string& source : drained_) require_empty(source);
-      state_.claims = {node};
+      state_.claimants = {node};
       state_.importing.erase(node);
     } else if (action == "BUMPEPOCH") {
       require_owner(node, node);
@@ -181,15 +181,15 @@ class PlanBuilder {
       released_.insert(node);
       if (drained_.contains(node)) require_empty(node);
     } else {  // STABLE
-      for (const std::string& owner : state_.claims) {
+      for (const std::string& owner : state_.claimants) {
         if (!drained_.contains(owner)) require_owner(owner, owner);
       }
-      if (!state_.claims.contains(node)) require_empty(node);
+      if (!state_.claimants.contains(node)) require_empty(node);
     }
   }
 
   const PlanContext& context_;
-  Fate state_;
+  SlotStatus state_;
   std::string slot_;
   std::set<std::string> drained_;       // nodes whose keys earlier steps have migrated
   std::set<std::string> released_;      // nodes that have assigned the slot to another
@@ -198,24 +198,24 @@ class PlanBuilder {
 
 }  // namespace
 
-RepairPlan make_plan(const PlanContext& context, const Fate& fate,
+RepairPlan make_plan(const PlanContext& context, const SlotStatus& status,
                      const std::vector<protocol::Slot>& slots, const std::vector<Act>& acts) {
-  return PlanBuilder(context, fate, slots.size() == 1 ? std::to_string(slots[0]) : "<slot>")
+  return PlanBuilder(context, status, slots.size() == 1 ? std::to_string(slots[0]) : "<slot>")
       .build(acts);
 }
 
-std::string with_addresses(const scenario::Imported& cluster, const std::string& text) {
-  const auto in_name = [](char c) {
+std::string substitute_addresses(const scenario::ImportResult& cluster, const std::string& text) {
+  const auto is_name_char = [](char c) {
     return (c >= '0' && c <= '9') || (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || c == '-';
   };
   std::string out;
   for (std::size_t i = 0; i < text.size();) {
     std::size_t end = i;
-    while (end < text.size() && in_name(text[end])) ++end;
-    const std::string word = text.substr(i, std::max<std::size_t>(end - i, 1));
-    const auto at = cluster.addresses.find(word);
-    out += at == cluster.addresses.end() ? word : at->second;
-    i += word.size();
+    while (end < text.size() && is_name_char(text[end])) ++end;
+    const std::string token = text.substr(i, std::max<std::size_t>(end - i, 1));
+    const auto it = cluster.addresses.find(token);
+    out += it == cluster.addresses.end() ? token : it->second;
+    i += token.size();
   }
   return out;
 }

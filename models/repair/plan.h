@@ -37,17 +37,17 @@ struct RepairPlan {
 };
 
 struct PlanContext {
-  const scenario::Imported& cluster;
-  const std::vector<scenario::NodesDump>& texts;
+  const scenario::ImportResult& cluster;
+  const std::vector<scenario::NodesDump>& dumps;
   const Evidence& evidence;
   bool may_have_databases = false;  // the servers may support databases other than 0
 };
 
 // Translates the verified `acts` one to one. `status` is the initial state of `slots`.
-RepairPlan make_plan(const PlanContext& context, const Fate& fate,
+RepairPlan make_plan(const PlanContext& context, const SlotStatus& status,
                      const std::vector<protocol::Slot>& slots, const std::vector<Act>& acts);
 
 // Replaces the model's node names (A, B1) in `text` with addresses.
-std::string with_addresses(const scenario::Imported& cluster, const std::string& text);
+std::string substitute_addresses(const scenario::ImportResult& cluster, const std::string& text);
 
 }  // namespace slotlab::cli

@@ -15,49 +15,49 @@
 namespace slotlab::cli {
 
 // The keys of a slot at one node.
-struct HeldKeys {
+struct SlotKeys {
   std::uint64_t count = 0;
   std::vector<std::string> names = {};  // incomplete if there are many or only the count was read
 };
-struct KeysOfNode {
-  std::map<protocol::Slot, HeldKeys> slots = {};
-  bool all = false;  // all slots were queried, so a slot without an entry is empty
-  bool tells(protocol::Slot slot) const { return all || slots.contains(slot); }
+struct NodeKeys {
+  std::map<protocol::Slot, SlotKeys> slots = {};
+  bool complete = false;  // all slots were queried, so a slot without an entry is empty
+  bool is_known(protocol::Slot slot) const { return complete || slots.contains(slot); }
 };
 // The keys of a node without an entry are unknown.
-using KeysByNode = std::map<std::string, KeysOfNode>;
+using KeysByNode = std::map<std::string, NodeKeys>;
 
-struct Fate {
-  std::set<std::string> claims = {};  // masters that list themselves as the owner
+struct SlotStatus {
+  std::set<std::string> claimants = {};  // masters that list themselves as the owner
   // the owner in each master's view; empty if unassigned
-  std::map<std::string, std::string> says = {};
+  std::map<std::string, std::string> views = {};
   std::map<std::string, std::string> migrating = {}, importing = {};  // node -> peer
   // nodes known to have keys; involved nodes that were not queried
-  std::set<std::string> holds = {}, may_hold = {};
-  bool twice = false;  // a key exists, or may exist, on two nodes
-  auto operator<=>(const Fate&) const = default;
+  std::set<std::string> holders = {}, possible_holders = {};
+  bool may_have_duplicates = false;  // a key exists, or may exist, on two nodes
+  auto operator<=>(const SlotStatus&) const = default;
 
-  bool marked() const { return !migrating.empty() || !importing.empty(); }
+  bool is_open() const { return !migrating.empty() || !importing.empty(); }
   bool may_have_keys(const std::string& node) const {
-    return holds.contains(node) || may_hold.contains(node);
+    return holders.contains(node) || possible_holders.contains(node);
   }
-  bool is_well() const;
+  bool is_healthy() const;
   // The source lists an importing node as the owner. SETSLOT NODE allows that only without keys.
   bool released_early() const;
 };
 
-struct Slots {
+struct SlotGroup {
   std::vector<protocol::Slot> slots;          // ascending
   std::map<std::string, std::uint64_t> keys;  // key counts by node
 };
 
 // Groups the unhealthy slots by status.
-std::map<Fate, Slots> fates_of(const scenario::Imported& cluster, const KeysByNode& keys);
+std::map<SlotStatus, SlotGroup> group_slots_by_status(const scenario::ImportResult& cluster, const KeysByNode& keys);
 
 // Returns a phrase such as "half migrated from A to B". REQUIRES: !status.is_healthy().
-std::string describe(const Fate& fate);
+std::string describe(const SlotStatus& status);
 
 // Returns "38" or "100-103, 200": at most `max_ranges` ranges, then the number of remaining slots.
-std::string slots_text(const std::vector<protocol::Slot>& slots, std::size_t ranges_max = 6);
+std::string format_slot_list(const std::vector<protocol::Slot>& slots, std::size_t max_ranges = 6);
 
 }  // namespace slotlab::cli

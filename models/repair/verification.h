@@ -18,40 +18,40 @@ inline constexpr const char* kErrorPolicy =
     "step: run slotlab diagnose again.";
 
 // The slot and the cluster state from which a check starts.
-struct Patient {
+struct SlotContext {
   const scenario::Scenario& cluster;  // the imported state
-  const Fate& fate;
+  const SlotStatus& status;
   protocol::Slot slot = 0;
   std::string dialect;
   std::set<std::string> retired;  // failed masters without slots; omitted like replicas
 };
 
-struct Tryout {
+struct VerificationResult {
   std::string scenario;  // the checked scenario, as YAML
   std::uint64_t states = 0;
   bool complete = false;        // all interleavings were explored and all properties decided
   std::string error;            // why the model rejected the initial state; empty if it did not
-  std::string broken;  // the most severe violated property; empty if there is none
-  std::optional<Timeline> run;  // a shortest counterexample for that property
+  std::string violated_property;  // the most severe violated property; empty if there is none
+  std::optional<Timeline> counterexample;  // a shortest counterexample for that property
   std::string trace;  // the counterexample as a trace file for `slotlab show`
   bool certain = false;  // unsafe actions only: the violation occurs in every interleaving
-  bool well() const { return complete && broken.empty(); }
+  bool passed() const { return complete && violated_property.empty(); }
 };
 
 // Checks whether the slot converges without intervention.
-Tryout try_waiting(const Patient& patient);
+VerificationResult verify_self_healing(const SlotContext& context);
 // Checks a plan with one restart of any node, one dropped reply, and an operator that may abort
 // after any command. The plan must also be able to complete without a fault.
-Tryout try_remedy(const Patient& patient, const std::vector<Act>& acts);
+VerificationResult verify_repair(const SlotContext& context, const std::vector<Act>& acts);
 // Checks the cancellation of an atomic slot migration at any point of its progress, with the faults
 // of verify_repair().
-Tryout try_recall(const Patient& patient, const Recall& recall);
+VerificationResult verify_cancel(const SlotContext& context, const CancelPlan& cancel_plan);
 // Checks the unsafe way to cancel, with a concurrent client write and without faults.
-Tryout try_unwise_recall(const Patient& patient, const Recall& recall);
+VerificationResult check_unsafe_cancel(const SlotContext& context, const CancelPlan& cancel_plan);
 // Checks an action without faults, so that any violation is due to the action itself.
-Tryout try_temptation(const Patient& patient, const Temptation& temptation);
+VerificationResult check_unsafe_action(const SlotContext& context, const UnsafeCandidate& action);
 
 // Describes a violated property as a verb phrase: "deletes keys", "can delete keys".
-std::string describe_violation(const Tryout& trial);
+std::string describe_violation(const VerificationResult& verification);
 
 }  // namespace slotlab::cli

@@ -13,7 +13,7 @@
 namespace slotlab::scenario {
 namespace {
 
-constexpr std::size_t kListedMax = 5;  // longer lists are summarized
+constexpr std::size_t kMaxListed = 5;  // longer lists are summarized
 
 bool has_check(const Scenario& scenario, std::string_view part_of_name) {
   return std::ranges::any_of(scenario.checks, [&](const CheckSpec& check) {
@@ -25,7 +25,7 @@ bool sends_migrate(const Scenario& scenario) {
   const auto moves_keys = [](const OperatorSpec& op) {
     return op.tool || std::ranges::any_of(op.steps, [](const auto& step) { return !!step.move; });
   };
-  return sends(scenario, {"MIGRATE"}) || std::ranges::any_of(scenario.operators, moves_keys);
+  return sends_command(scenario, {"MIGRATE"}) || std::ranges::any_of(scenario.operators, moves_keys);
 }
 
 // "initial epochs A < B = C".
@@ -35,7 +35,7 @@ std::string format_epoch_order(const Scenario& scenario) {
     if (node.replica_of) continue;
     masters.emplace_back(node.epoch ? node.epoch->value : masters.size() + 1, node.name.value);
   }
-  if (masters.size() < 2 || masters.size() > kListedMax) return "fixed initial epochs";
+  if (masters.size() < 2 || masters.size() > kMaxListed) return "fixed initial epochs";
   std::ranges::sort(masters);
   std::string text = "initial epochs " + masters.front().second;
   for (std::size_t i = 1; i < masters.size(); ++i) {
@@ -44,11 +44,11 @@ std::string format_epoch_order(const Scenario& scenario) {
   return text;
 }
 
-std::string format_suppressed(const std::vector<SilenceSpec>& suppressed) {
+std::string format_suppressed(const std::vector<SuppressionSpec>& suppressed) {
   std::vector<std::string> senders;
-  for (const SilenceSpec& each : suppressed) {
-    if (senders.size() == kListedMax) {
-      senders.back() = fmt::format("{} more", suppressed.size() - kListedMax + 1);
+  for (const SuppressionSpec& each : suppressed) {
+    if (senders.size() == kMaxListed) {
+      senders.back() = fmt::format("{} more", suppressed.size() - kMaxListed + 1);
       break;
     }
     senders.push_back(each.from.value + (each.to ? "->" + each.to->value : ""));
@@ -57,8 +57,8 @@ std::string format_suppressed(const std::vector<SilenceSpec>& suppressed) {
 }
 
 // docs/reference/limits.md describes each of these.
-std::vector<std::string> find_missing_rules(const Plan& plan, const node::NodeSettings& settings) {
-  const Scenario& scenario = *plan.scenario;
+std::vector<std::string> find_missing_rules(const SystemLayout& layout, const node::NodeSettings& settings) {
+  const Scenario& scenario = *layout.scenario;
   std::vector<std::string> rules;
   if (uses_replication(scenario)) {
     if (settings.failure_detection || has_check(scenario, "failover-possible") ||
@@ -66,20 +66,20 @@ std::vector<std::string> find_missing_rules(const Plan& plan, const node::NodeSe
       rules.emplace_back("replica validity factor");
     }
     const bool node_faults = std::ranges::any_of(
-        scenario.faults, [](const auto& fault) { return !terms_of(fault.kind).of_operators(); });
-    if (node_faults || settings.failure_detection || sends(scenario, {"CLUSTER", "FAILOVER"}) ||
-        sends(scenario, {"CLUSTER", "REPLICATE"})) {
+        scenario.faults, [](const auto& fault) { return !fault_syntax(fault.kind).targets_operators(); });
+    if (node_faults || settings.failure_detection || sends_command(scenario, {"CLUSTER", "FAILOVER"}) ||
+        sends_command(scenario, {"CLUSTER", "REPLICATE"})) {
       rules.emplace_back("partial resync");
     }
   }
-  if (settings.migrations != node::Migrations::none) {
+  if (settings.migrations != node::AtomicMigration::none) {
     rules.emplace_back("atomic migration timeout on a live link");
   }
   const bool runs_fix = std::ranges::any_of(scenario.operators, [](const auto& op) {
     return op.tool && op.tool->kind == oper::ToolKind::fix;
   });
-  if (runs_fix && (plan.dialect.descends_from(protocol::Release::redis_8) ||
-                   plan.dialect.descends_from(protocol::Release::valkey_8_0))) {
+  if (runs_fix && (layout.dialect.descends_from(protocol::Release::redis_8) ||
+                   layout.dialect.descends_from(protocol::Release::valkey_8_0))) {
     rules.emplace_back("this version's --cluster fix");
   }
   return rules;
@@ -88,29 +88,29 @@ std::vector<std::string> find_missing_rules(const Plan& plan, const node::NodeSe
 }  // namespace
 
 std::vector<Assumption> assumptions(const Scenario& scenario, const std::string& dialect) {
-  const Plan plan =
-      make_plan(scenario, dialect.empty() ? scenario.dialects.front().value : dialect, nullptr);
-  const node::NodeSettings settings = make_node_settings(plan);
+  const SystemLayout layout =
+      make_layout(scenario, dialect.empty() ? scenario.dialects.front().value : dialect, nullptr);
+  const node::NodeSettings settings = make_node_settings(layout);
   std::vector<Assumption> list;
-  if (!plan.checked_as.empty()) list.push_back({"approximate-version", plan.checked_as});
-  if (!plan.checked_as.starts_with(plan.dialect.name)) {
-    list.push_back({"version", plan.dialect.name});
+  if (!layout.version_note.empty()) list.push_back({"approximate-version", layout.version_note});
+  if (!layout.version_note.starts_with(layout.dialect.name)) {
+    list.push_back({"version", layout.dialect.name});
   }
   if (!settings.failure_detection) {
     list.push_back({"no-failure-detection", "failure detection off (no automatic failover)"});
   }
-  if (!scenario.network.silent.empty()) {
-    list.push_back({"suppressed-heartbeats", format_suppressed(scenario.network.silent)});
+  if (!scenario.network.suppressed_heartbeats.empty()) {
+    list.push_back({"suppressed-heartbeats", format_suppressed(scenario.network.suppressed_heartbeats)});
   }
   list.push_back({"initial-order", format_epoch_order(scenario) + ", fixed ids"});
-  const unsigned heartbeats = scenario.network.heartbeats_in_flight;
+  const unsigned heartbeats = scenario.network.max_heartbeats_in_flight;
   list.push_back(
       {"links", fmt::format("{}{} heartbeat{} per link", settings.streams == 1 ? "FIFO, " : "",
                             heartbeats, heartbeats == 1 ? "" : "s")});
-  if (settings.writers && settings.can_crash && settings.persist_keys) {
+  if (settings.has_writers && settings.can_crash && settings.persist_keys) {
     list.push_back({"durable-keys", "durable keys"});
   }
-  if (settings.data_links && sends_migrate(scenario) && scenario.servers.slow_targets_max == 0) {
+  if (settings.data_links && sends_migrate(scenario) && scenario.servers.max_migrate_timeouts == 0) {
     list.push_back({"no-migrate-timeout", "no MIGRATE timeout on a live link"});
   }
   const bool checks_keys = has_check(scenario, "no-key-loss");
@@ -131,7 +131,7 @@ std::vector<Assumption> assumptions(const Scenario& scenario, const std::string&
     list.push_back({"no-clients", "no clients exist"});
   }
   if (!settings.blacklist_ttl) list.push_back({"permanent-forget", "FORGET never expires"});
-  if (const auto rules = find_missing_rules(plan, settings); !rules.empty()) {
+  if (const auto rules = find_missing_rules(layout, settings); !rules.empty()) {
     list.push_back({"missing-rules", fmt::format("not modelled: {}", fmt::join(rules, ", "))});
   }
   return list;

@@ -19,21 +19,21 @@ namespace {
 
 // Returns an upper bound on the messages of one MIGRATE: one per initial key or command argument,
 // plus AUTH and SELECT.
-std::uint16_t most_keys_sent(const Scenario& scenario) {
-  std::size_t keys = 0, words = 0;
+std::uint16_t max_migrate_messages(const Scenario& scenario) {
+  std::size_t keys = 0, args = 0;
   for (const NodeSpec& node : scenario.nodes) {
     for (const KeysInSlot& each : node.keys) keys += each.names.size();
   }
   for (const OperatorSpec& op : scenario.operators) {
     for (const StepSpec& step : op.steps) {
-      if (step.send) words = std::max(words, step.send->words.size());
+      if (step.send) args = std::max(args, step.send->args.size());
     }
   }
-  return static_cast<std::uint16_t>(std::min<std::size_t>(std::max(keys, words), 30000) + 2);
+  return static_cast<std::uint16_t>(std::min<std::size_t>(std::max(keys, args), 30000) + 2);
 }
 
-bool is_silent(const NetworkSpec& network, const std::string& from, const std::string& to) {
-  return std::any_of(network.silent.begin(), network.silent.end(), [&](const SilenceSpec& each) {
+bool is_suppressed(const NetworkSpec& network, const std::string& from, const std::string& to) {
+  return std::any_of(network.suppressed_heartbeats.begin(), network.suppressed_heartbeats.end(), [&](const SuppressionSpec& each) {
     return each.from.value == from && (!each.to || each.to->value == to);
   });
 }
@@ -50,28 +50,28 @@ std::vector<sim::LinkSpec> make_links(const Scenario& scenario, bool is_live, bo
   if (data) streams.insert(streams.end(), {protocol::kData, protocol::kDataReplies});
   if (migrations) streams.push_back(protocol::kMigration);
   // The heartbeat limit does not apply to MIGRATE traffic.
-  const std::uint16_t migrate = std::max(network.messages_in_flight, most_keys_sent(scenario));
+  const std::uint16_t migrate_limit = std::max(network.max_messages_in_flight, max_migrate_messages(scenario));
   // A second MIGRATE may start while the messages of a timed-out one are still in flight.
-  const auto room_of_data = static_cast<std::uint16_t>(2 * migrate);
+  const auto data_capacity = static_cast<std::uint16_t>(2 * migrate_limit);
   for (std::size_t from = 0; from < scenario.nodes.size(); ++from) {
     for (std::size_t to = 0; to < scenario.nodes.size(); ++to) {
       for (const std::uint8_t stream : streams) {
         if (from == to) continue;
-        const bool drives = stream == protocol::kMigration;
+        const bool is_migration = stream == protocol::kMigration;
         const bool is_data =
-            stream == protocol::kData || stream == protocol::kDataReplies || drives;
-        const bool silent =
-            is_silent(network, scenario.nodes[from].name.value, scenario.nodes[to].name.value);
-        const std::uint16_t room = silent ? std::uint16_t{0} : network.heartbeats_in_flight;
+            stream == protocol::kData || stream == protocol::kDataReplies || is_migration;
+        const bool suppressed =
+            is_suppressed(network, scenario.nodes[from].name.value, scenario.nodes[to].name.value);
+        const std::uint16_t heartbeat_limit = suppressed ? std::uint16_t{0} : network.max_heartbeats_in_flight;
         links.push_back({.from = id(from),
                          .to = id(to),
                          .stream = stream,
-                         .room = is_data ? migrate : room,
-                         .capacity = is_data ? room_of_data : network.messages_in_flight,
+                         .max_in_flight = is_data ? migrate_limit : heartbeat_limit,
+                         .capacity = is_data ? data_capacity : network.max_messages_in_flight,
                          .coalesce = !is_data && !is_live,
                          .persistent = !is_data && stream != protocol::kReplication,
-                         .outlasts_cuts = is_data,
-                         .outlasts_sender = drives});
+                         .survives_partition = is_data,
+                         .survives_sender_crash = is_migration});
       }
     }
   }
@@ -80,57 +80,57 @@ std::vector<sim::LinkSpec> make_links(const Scenario& scenario, bool is_live, bo
 
 // A window is a range of completed-step counts: "after step i" starts at i + 1, and "before step j"
 // ends at j.
-sim::Window make_window(const Plan& plan, const WindowSpec& spec) {
-  const auto& operators = plan.scenario->operators;
+sim::Window make_window(const SystemLayout& layout, const WindowSpec& spec) {
+  const auto& operators = layout.scenario->operators;
   const auto op = std::find_if(operators.begin(), operators.end(), [&](const OperatorSpec& each) {
     return each.name.value == spec.operator_name;
   });
   SIM_ASSERT(op != operators.end());
   const auto number = [&](const Sourced<std::string>& label) {
-    const auto at = std::find_if(op->steps.begin(), op->steps.end(),
+    const auto it = std::find_if(op->steps.begin(), op->steps.end(),
                                  [&](const StepSpec& step) { return step.label == label; });
-    SIM_ASSERT(at != op->steps.end());
-    return static_cast<std::uint32_t>(at - op->steps.begin());
+    SIM_ASSERT(it != op->steps.end());
+    return static_cast<std::uint32_t>(it - op->steps.begin());
   };
-  sim::Window window{.actor = plan.actors.at(spec.operator_name)};
+  sim::Window window{.actor = layout.actors.at(spec.operator_name)};
   if (spec.after) window.first = number(*spec.after) + 1;
   if (spec.before) window.last = number(*spec.before);
   return window;
 }
 
-std::vector<sim::ActorId> targets(const Plan& plan, const FaultSpec& fault) {
+std::vector<sim::ActorId> resolve_targets(const SystemLayout& layout, const FaultSpec& fault) {
   std::vector<sim::ActorId> out;
-  for (const auto& name : fault.actors) out.push_back(plan.actors.at(name.value));
+  for (const auto& name : fault.actors) out.push_back(layout.actors.at(name.value));
   if (!fault.any) return out;
-  if (terms_of(fault.kind).of_operators()) {
-    for (const auto& op : plan.scenario->operators) out.push_back(plan.actors.at(op.name.value));
+  if (fault_syntax(fault.kind).targets_operators()) {
+    for (const auto& op : layout.scenario->operators) out.push_back(layout.actors.at(op.name.value));
   } else {
-    for (const auto& node : plan.scenario->nodes) out.push_back(plan.actors.at(node.name.value));
+    for (const auto& node : layout.scenario->nodes) out.push_back(layout.actors.at(node.name.value));
   }
   return out;
 }
 
-sim::FaultRule make_fault(const Plan& plan, const FaultSpec& fault) {
+sim::FaultRule make_fault(const SystemLayout& layout, const FaultSpec& fault) {
   sim::FaultRule rule;
   rule.kind = fault.kind;
-  rule.name = fault_name(fault);
-  rule.both_ways = fault.both_ways;
-  rule.mends = fault.mends;
+  rule.name = format_fault_name(fault);
+  rule.symmetric = fault.symmetric;
+  rule.recovers = fault.recovers;
   rule.crash = fault.power_loss ? sim::CrashKind::power_loss : sim::CrashKind::process_kill;
-  rule.at_most = fault.at_most;
-  if (fault.window) rule.window = make_window(plan, *fault.window);
-  const std::vector<sim::ActorId> actors = targets(plan, fault);
-  if (terms_of(fault.kind).who != FaultTerms::Who::pairs) {
+  rule.max_count = fault.max_count;
+  if (fault.window) rule.window = make_window(layout, *fault.window);
+  const std::vector<sim::ActorId> actors = resolve_targets(layout, fault);
+  if (fault_syntax(fault.kind).target_kind != FaultSyntax::TargetKind::pairs) {
     rule.actors = actors;
     return rule;
   }
   // A partition between two sides affects all their links at once. With 'any' it affects one pair
   // of nodes; pairs are unordered if the partition is symmetric.
-  rule.together = !fault.any;
+  rule.single_target = !fault.any;
   for (std::size_t i = 0; i < actors.size(); ++i) {
     for (std::size_t j = 0; j < actors.size(); ++j) {
-      const bool apart = i < fault.one_side && j >= fault.one_side;
-      if (fault.any ? i < j || (i != j && !fault.both_ways) : apart) {
+      const bool crosses_partition = i < fault.first_side_size && j >= fault.first_side_size;
+      if (fault.any ? i < j || (i != j && !fault.symmetric) : crosses_partition) {
         rule.pairs.emplace_back(actors[i], actors[j]);
       }
     }
@@ -139,32 +139,32 @@ sim::FaultRule make_fault(const Plan& plan, const FaultSpec& fault) {
 }
 
 // `wait_for` names an operator or a step. Step labels are unique across operators.
-std::optional<oper::Awaited> make_awaited(const Plan& plan,
+std::optional<oper::Dependency> make_dependency(const SystemLayout& layout,
                                           const std::optional<Sourced<std::string>>& wait_for) {
   if (!wait_for) return std::nullopt;
-  for (const OperatorSpec& op : plan.scenario->operators) {
-    const sim::ActorId who = plan.actors.at(op.name.value);
-    if (op.name == *wait_for) return oper::Awaited{who, 0, op.name.value + " has ended"};
+  for (const OperatorSpec& op : layout.scenario->operators) {
+    const sim::ActorId actor = layout.actors.at(op.name.value);
+    if (op.name == *wait_for) return oper::Dependency{actor, 0, op.name.value + " has ended"};
     for (std::size_t i = 0; i < op.steps.size(); ++i) {
       if (op.steps[i].label != *wait_for) continue;
-      return oper::Awaited{who, static_cast<std::uint16_t>(i + 1),
+      return oper::Dependency{actor, static_cast<std::uint16_t>(i + 1),
                            fmt::format("step {} is done", wait_for->value)};
     }
   }
   return std::nullopt;  // unreachable: rejected by check_waits()
 }
 
-oper::Step make_step(const Plan& plan, const StepSpec& spec) {
+oper::Step make_step(const SystemLayout& layout, const StepSpec& spec) {
   oper::Step step;
   step.label = spec.label.value;
-  step.target = plan.actors.at(spec.to.value);
+  step.target = layout.actors.at(spec.to.value);
   step.target_name = spec.to.value;
-  step.reaction = spec.reaction;
+  step.policy = spec.error_policy;
   step.until = spec.until;
-  step.after = make_awaited(plan, spec.wait_for);
+  step.after = make_dependency(layout, spec.wait_for);
   if (spec.move) {
-    const protocol::Identity& to = plan.directory[plan.directory.by_name(spec.move->to.value)];
-    step.move = oper::MoveKeys{.slot = spec.move->slot.value,
+    const protocol::Identity& to = layout.directory[layout.directory.by_name(spec.move->to.value)];
+    step.move = oper::MigrateKeys{.slot = spec.move->slot.value,
                                .to = to.actor,
                                .to_name = to.name,
                                .host = to.ip,
@@ -172,38 +172,38 @@ oper::Step make_step(const Plan& plan, const StepSpec& spec) {
                                .replace = spec.move->replace};
     return step;
   }
-  step.typed = spec.send->typed.value;
-  for (const CommandWord& word : spec.send->words) {
-    if (word.kind == CommandWord::Kind::plain) {
-      step.words.push_back(word.text);
+  step.display_text = spec.send->command_text.value;
+  for (const CommandArg& arg : spec.send->args) {
+    if (arg.kind == CommandArg::Kind::plain) {
+      step.args.push_back(arg.text);
       continue;
     }
-    const protocol::Identity& node = plan.directory[plan.directory.by_name(word.text)];
-    if (word.kind == CommandWord::Kind::node_id) {
-      step.words.push_back(node.id);
+    const protocol::Identity& node = layout.directory[layout.directory.by_name(arg.text)];
+    if (arg.kind == CommandArg::Kind::node_id) {
+      step.args.push_back(node.id);
     } else {
-      step.words.push_back(node.ip);
-      step.words.push_back(std::to_string(node.port));
+      step.args.push_back(node.ip);
+      step.args.push_back(std::to_string(node.port));
     }
   }
   return step;
 }
 
-properties::CastPtr make_cast(const Plan& plan, const std::vector<node::NodeState>& states) {
-  properties::Cast cast;
-  for (const NodeSpec& node : plan.scenario->nodes) {
-    cast.nodes.push_back(plan.actors.at(node.name.value));
+properties::ActorRolesPtr make_roles(const SystemLayout& layout, const std::vector<node::NodeState>& states) {
+  properties::ActorRoles roles;
+  for (const NodeSpec& node : layout.scenario->nodes) {
+    roles.nodes.push_back(layout.actors.at(node.name.value));
   }
-  for (const OperatorSpec& op : plan.scenario->operators) {
-    cast.operators.push_back(plan.actors.at(op.name.value));
+  for (const OperatorSpec& op : layout.scenario->operators) {
+    roles.operators.push_back(layout.actors.at(op.name.value));
   }
-  if (!plan.scenario->clients.sessions.empty()) {  // after nodes and operators
-    cast.clients =
-        sim::ActorId{static_cast<std::uint8_t>(cast.nodes.size() + cast.operators.size())};
+  if (!layout.scenario->clients.sessions.empty()) {  // after nodes and operators
+    roles.clients =
+        sim::ActorId{static_cast<std::uint8_t>(roles.nodes.size() + roles.operators.size())};
   }
-  cast.slots = plan.slots;
-  cast.directory = plan.directory;
-  cast.first_owner = states.front().config.owner;
+  roles.slots = layout.slots;
+  roles.directory = layout.directory;
+  roles.initial_owner = states.front().config.owner;
   std::set<std::pair<protocol::SlotClass, std::string>> keys;
   for (const node::NodeState& state : states) {
     for (std::size_t slot = 0; slot < state.keys.size(); ++slot) {
@@ -212,21 +212,21 @@ properties::CastPtr make_cast(const Plan& plan, const std::vector<node::NodeStat
       }
     }
   }
-  cast.first_keys.assign(keys.begin(), keys.end());
+  roles.initial_keys.assign(keys.begin(), keys.end());
   // A node's own claim takes precedence over the views of other nodes.
   for (const node::NodeState& state : states) {
-    for (std::size_t slot = 0; slot < cast.first_owner.size(); ++slot) {
-      if (state.config.owner[slot] == state.config.me) cast.first_owner[slot] = state.config.me;
+    for (std::size_t slot = 0; slot < roles.initial_owner.size(); ++slot) {
+      if (state.config.owner[slot] == state.config.me) roles.initial_owner[slot] = state.config.me;
     }
   }
-  cast.home_of.assign(plan.slots.count(), sim::kNoActor);
-  for (const auto& [name, slot] : plan.homes) {
-    cast.home_of[*plan.slots.of(slot)] = plan.actors.at(name);
+  roles.anchor_owner.assign(layout.slots.count(), sim::kNoActor);
+  for (const auto& [name, slot] : layout.anchors) {
+    roles.anchor_owner[*layout.slots.find_class(slot)] = layout.actors.at(name);
   }
-  return std::make_shared<const properties::Cast>(std::move(cast));
+  return std::make_shared<const properties::ActorRoles>(std::move(roles));
 }
 
-std::vector<std::string> keys_at_start(const Scenario& scenario) {
+std::vector<std::string> collect_initial_keys(const Scenario& scenario) {
   std::set<std::string> keys;
   for (const NodeSpec& node : scenario.nodes) {
     for (const KeysInSlot& each : node.keys) {
@@ -236,14 +236,14 @@ std::vector<std::string> keys_at_start(const Scenario& scenario) {
   return {keys.begin(), keys.end()};
 }
 
-client::ClientsSpecPtr make_clients(const Plan& plan) {
-  const Scenario& scenario = *plan.scenario;
+client::ClientsSpecPtr make_clients(const SystemLayout& layout) {
+  const Scenario& scenario = *layout.scenario;
   client::ClientsSpec spec;
   const auto number = [&](const std::string& name) {
-    return static_cast<std::uint8_t>(index(plan.directory.by_name(name)));
+    return static_cast<std::uint8_t>(index(layout.directory.by_name(name)));
   };
   for (const NodeSpec& node : scenario.nodes) {
-    const protocol::Identity& identity = plan.directory[plan.directory.by_name(node.name.value)];
+    const protocol::Identity& identity = layout.directory[layout.directory.by_name(node.name.value)];
     spec.nodes.push_back({identity.name, identity.actor, identity.ip, identity.port});
   }
   for (const SessionSpec& session : scenario.clients.sessions) {
@@ -251,38 +251,38 @@ client::ClientsSpecPtr make_clients(const Plan& plan) {
     out.name = session.name.value;
     out.policy = session.policy;
     out.program = session.program;
-    for (const auto& [slot, node] : session.map) out.map[slot] = number(node);
+    for (const auto& [slot, node] : session.map) out.slot_map[slot] = number(node);
     if (!session.reads_from.empty()) out.reads_from = number(session.reads_from);
-    for (const std::string& node : session.asks) out.asks.push_back(number(node));
-    for (std::size_t i = 0; session.asks.empty() && i < spec.nodes.size(); ++i) {
-      out.asks.push_back(static_cast<std::uint8_t>(i));
+    for (const std::string& node : session.seed_nodes) out.seed_nodes.push_back(number(node));
+    for (std::size_t i = 0; session.seed_nodes.empty() && i < spec.nodes.size(); ++i) {
+      out.seed_nodes.push_back(static_cast<std::uint8_t>(i));
     }
   }
-  spec.keys_at_start = keys_at_start(scenario);
+  spec.initial_keys = collect_initial_keys(scenario);
   spec.shared_connection = scenario.clients.shared_connection;
-  spec.redirects_max = scenario.clients.redirects_max;
-  spec.moved_max = scenario.clients.moved_max;
+  spec.max_redirects = scenario.clients.max_redirects;
+  spec.max_moved = scenario.clients.max_moved;
   return std::make_shared<const client::ClientsSpec>(std::move(spec));
 }
 
-std::shared_ptr<const oper::Tool> make_tool(const Plan& plan, const ToolSpec& spec) {
+std::shared_ptr<const oper::Tool> make_tool(const SystemLayout& layout, const ToolSpec& spec) {
   oper::Tool tool;
   tool.kind = spec.kind;
-  tool.flavour = spec.flavour;
+  tool.version = spec.version;
   tool.slot = spec.slot.value;
   tool.replace = spec.replace;
   tool.unreachable_masters = spec.unreachable_masters;
-  tool.several_owners = spec.several_owners;
+  tool.search_multiple_owners = spec.multiple_owners;
   tool.count = spec.count;
   tool.threshold = spec.threshold;
-  tool.use_empty = spec.use_empty;
-  for (const NodeSpec& node : plan.scenario->nodes) {
-    const protocol::Identity& identity = plan.directory[plan.directory.by_name(node.name.value)];
+  tool.use_empty_masters = spec.use_empty;
+  for (const NodeSpec& node : layout.scenario->nodes) {
+    const protocol::Identity& identity = layout.directory[layout.directory.by_name(node.name.value)];
     const auto number = static_cast<std::uint8_t>(tool.nodes.size());
     if (identity.name == spec.from.value) tool.from = number;
     if (identity.name == spec.to.value) tool.to = number;
-    const auto is_it = [&](const auto& source) { return source.value == identity.name; };
-    if (std::any_of(spec.sources.begin(), spec.sources.end(), is_it)) {
+    const auto is_this_node = [&](const auto& source) { return source.value == identity.name; };
+    if (std::any_of(spec.sources.begin(), spec.sources.end(), is_this_node)) {
       tool.sources.push_back(number);
     }
     const auto weight = std::find_if(spec.weights.begin(), spec.weights.end(),
@@ -297,103 +297,103 @@ std::shared_ptr<const oper::Tool> make_tool(const Plan& plan, const ToolSpec& sp
 // and in this order.
 std::vector<sim::StepBudget> make_budgets(const Scenario& scenario, node::NodeSettings& settings) {
   const ServerSpec& servers = scenario.servers;
-  const bool elections = servers.failure_detection || sends(scenario, {"CLUSTER", "FAILOVER"});
+  const bool elections = servers.failure_detection || sends_command(scenario, {"CLUSTER", "FAILOVER"});
   std::vector<sim::StepBudget> budgets;
   if (elections) {
-    budgets = {{.name = "false suspicion", .at_most = servers.suspicions_max},
-               {.name = "election", .at_most = servers.elections_max}};
+    budgets = {{.name = "false suspicion", .max_count = servers.max_false_suspicions},
+               {.name = "election", .max_count = servers.max_elections}};
   }
-  if (servers.slow_targets_max > 0) {
-    settings.slow_target_budget = static_cast<std::uint8_t>(budgets.size());
-    budgets.push_back({.name = "MIGRATE timeout", .at_most = servers.slow_targets_max});
+  if (servers.max_migrate_timeouts > 0) {
+    settings.migrate_timeout_budget = static_cast<std::uint8_t>(budgets.size());
+    budgets.push_back({.name = "MIGRATE timeout", .max_count = servers.max_migrate_timeouts});
   }
   return budgets;
 }
 
 }  // namespace
 
-oper::ProcedurePtr make_procedure(const Plan& plan, const OperatorSpec& spec,
+oper::PlanPtr make_procedure(const SystemLayout& layout, const OperatorSpec& spec,
                                   const BuildOptions& options) {
-  oper::Procedure procedure;
-  procedure.pause_min = options.pause_min;
-  procedure.pause_max = options.pause_max;
+  oper::Plan procedure;
+  procedure.min_pause = options.min_pause;
+  procedure.max_pause = options.max_pause;
   procedure.fair = spec.fair;
   for (const StepSpec& step : spec.steps) {
-    procedure.steps.push_back(make_step(plan, step));
+    procedure.steps.push_back(make_step(layout, step));
     if (!step.only_if) continue;
-    const auto at = std::find_if(spec.steps.begin(), spec.steps.end(), [&](const StepSpec& each) {
+    const auto it = std::find_if(spec.steps.begin(), spec.steps.end(), [&](const StepSpec& each) {
       return each.label == step.only_if->step;
     });
-    procedure.steps.back().only_if = {.step = static_cast<std::uint16_t>(at - spec.steps.begin()),
+    procedure.steps.back().only_if = {.step = static_cast<std::uint16_t>(it - spec.steps.begin()),
                                       .condition = step.only_if->condition};
   }
   if (spec.tool) {
-    procedure.tool = make_tool(plan, *spec.tool);
-    procedure.steps = oper::look_steps(*procedure.tool);
+    procedure.tool = make_tool(layout, *spec.tool);
+    procedure.steps = oper::make_probe_steps(*procedure.tool);
   }
-  std::optional<oper::Awaited>& first = procedure.steps.front().after;
-  if (!first) first = make_awaited(plan, spec.wait_for);
-  for (const protocol::Identity& node : plan.directory.identities) {
+  std::optional<oper::Dependency>& first = procedure.steps.front().after;
+  if (!first) first = make_dependency(layout, spec.wait_for);
+  for (const protocol::Identity& node : layout.directory.identities) {
     procedure.names.emplace_back(node.id, node.name);
   }
-  return std::make_shared<const oper::Procedure>(std::move(procedure));
+  return std::make_shared<const oper::Plan>(std::move(procedure));
 }
 
-std::vector<sim::FaultRule> make_faults(const Plan& plan) {
+std::vector<sim::FaultRule> make_faults(const SystemLayout& layout) {
   std::vector<sim::FaultRule> faults;
-  for (const OperatorSpec& op : plan.scenario->operators) {
-    if (!op.may_stop) continue;
-    FaultSpec stop;
-    stop.kind = sim::FaultKind::stop;
-    stop.actors = {op.name};
-    faults.push_back(make_fault(plan, stop));
+  for (const OperatorSpec& op : layout.scenario->operators) {
+    if (!op.may_abort) continue;
+    FaultSpec abort_fault;
+    abort_fault.kind = sim::FaultKind::abort;
+    abort_fault.actors = {op.name};
+    faults.push_back(make_fault(layout, abort_fault));
   }
-  for (const FaultSpec& fault : plan.scenario->faults) faults.push_back(make_fault(plan, fault));
+  for (const FaultSpec& fault : layout.scenario->faults) faults.push_back(make_fault(layout, fault));
   return faults;
 }
 
-Built build(const Scenario& scenario, const BuildOptions& options) {
-  Built built;
-  built.dialect = options.dialect.empty() ? scenario.dialects.front().value : options.dialect;
+CompiledScenario build(const Scenario& scenario, const BuildOptions& options) {
+  CompiledScenario compiled;
+  compiled.dialect = options.dialect.empty() ? scenario.dialects.front().value : options.dialect;
   const LiveOptions* const live = options.live ? &*options.live : nullptr;
-  const Plan plan = make_plan(scenario, built.dialect, live);
-  node::NodeSettings settings = make_node_settings(plan);
-  settings.timed_guards = options.timed_guards || plan.is_live;
+  const SystemLayout layout = make_layout(scenario, compiled.dialect, live);
+  node::NodeSettings settings = make_node_settings(layout);
+  settings.timed_guards = options.timed_guards || layout.is_live;
   sim::SystemSpec spec;
   spec.step_budgets = make_budgets(scenario, settings);
-  built.node_settings = std::make_shared<const node::NodeSettings>(std::move(settings));
-  const std::vector<node::NodeState> states = make_node_states(plan, *built.node_settings);
+  compiled.node_settings = std::make_shared<const node::NodeSettings>(std::move(settings));
+  const std::vector<node::NodeState> states = make_node_states(layout, *compiled.node_settings);
   for (std::size_t i = 0; i < states.size(); ++i) {
     spec.names.push_back(scenario.nodes[i].name.value);
-    spec.actors.push_back(std::make_shared<const node::Node>(built.node_settings, states[i]));
+    spec.actors.push_back(std::make_shared<const node::Node>(compiled.node_settings, states[i]));
   }
   for (const OperatorSpec& op : scenario.operators) {
     spec.names.push_back(op.name.value);
     spec.actors.push_back(
-        std::make_shared<const oper::Operator>(make_procedure(plan, op, options)));
+        std::make_shared<const oper::Operator>(make_procedure(layout, op, options)));
   }
   if (!scenario.clients.sessions.empty()) {
     spec.names.emplace_back("clients");
-    spec.actors.push_back(std::make_shared<const client::Clients>(make_clients(plan)));
+    spec.actors.push_back(std::make_shared<const client::Clients>(make_clients(layout)));
   }
-  for (std::size_t i = 0; live != nullptr && i < live->guests.size(); ++i) {
-    spec.names.push_back(live->guests[i].first);
-    spec.actors.push_back(live->guests[i].second);
+  for (std::size_t i = 0; live != nullptr && i < live->extra_actors.size(); ++i) {
+    spec.names.push_back(live->extra_actors[i].first);
+    spec.actors.push_back(live->extra_actors[i].second);
   }
   spec.links =
-      make_links(scenario, plan.is_live, built.node_settings->migrations != node::Migrations::none);
-  spec.faults = make_faults(plan);
-  built.system = std::make_shared<const sim::System>(std::move(spec));
-  built.cast = make_cast(plan, states);
+      make_links(scenario, layout.is_live, compiled.node_settings->migrations != node::AtomicMigration::none);
+  spec.faults = make_faults(layout);
+  compiled.system = std::make_shared<const sim::System>(std::move(spec));
+  compiled.roles = make_roles(layout, states);
   for (const CheckSpec& check : scenario.checks) {
-    built.properties.push_back(
+    compiled.properties.push_back(
         check.modality == sim::Modality::leads_to
-            ? properties::make_leads_to(check.property.value, check.then, built.cast)
-            : properties::make(check.property.value, check.modality, built.cast));
-    built.expectations.push_back(scenario.expected(check.name(), built.dialect));
+            ? properties::make_leads_to(check.property.value, check.then, compiled.roles)
+            : properties::make_property(check.property.value, check.modality, compiled.roles));
+    compiled.expectations.push_back(scenario.expected(check.name(), compiled.dialect));
   }
-  built.settings = describe_settings(plan, *built.node_settings);
-  return built;
+  compiled.settings = describe_settings(layout, *compiled.node_settings);
+  return compiled;
 }
 
 }  // namespace slotlab::scenario

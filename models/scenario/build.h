@@ -24,7 +24,7 @@ struct LiveOptions {
   // Slots to model individually, in addition to those that the scenario names.
   std::vector<protocol::SlotRange> slots = {};
   // Additional named actors, numbered after all others.
-  std::vector<std::pair<std::string, std::shared_ptr<const sim::Actor>>> guests = {};
+  std::vector<std::pair<std::string, std::shared_ptr<const sim::Actor>>> extra_actors = {};
 };
 
 struct BuildOptions {
@@ -33,12 +33,12 @@ struct BuildOptions {
   // Enables guards that compare clocks; for runs in virtual time only. Such a run need not be a
   // path in the untimed state graph.
   bool timed_guards = false;
-  sim::Duration pause_min = sim::milliseconds(10);  // delay between two operator commands
-  sim::Duration pause_max = sim::milliseconds(1000);
+  sim::Duration min_pause = sim::milliseconds(10);  // delay between two operator commands
+  sim::Duration max_pause = sim::milliseconds(1000);
   std::optional<LiveOptions> live = {};
 };
 
-struct Built {
+struct CompiledScenario {
   std::shared_ptr<const sim::System> system;
   std::vector<sim::Property> properties;  // in file order
   std::vector<Expectation> expectations;  // one per property, for this dialect
@@ -46,18 +46,18 @@ struct Built {
   std::vector<std::pair<std::string, std::string>> settings;
   std::string dialect;
   node::Settings node_settings;
-  properties::CastPtr cast;  // the role of each actor
+  properties::ActorRolesPtr roles;  // the role of each actor
 };
 
 // Actors are numbered in this order: nodes (in file order), operators, clients, extra actors.
 // ERRORS: throws InputError if `options.dialect` is unknown.
-Built build(const Scenario& scenario, const BuildOptions& options = {});
+CompiledScenario build(const Scenario& scenario, const BuildOptions& options = {});
 
 // Returns all slots that the scenario mentions, unordered and possibly with duplicates.
 std::vector<protocol::SlotRange> named_slots(const Scenario& scenario);
 
 // Returns the anchor slot of each node that has one, in node order. Anchor slots are allocated from
 // 16383 downwards, skipping the slots that the scenario names.
-std::vector<std::pair<std::string, protocol::Slot>> home_slots(const Scenario& scenario);
+std::vector<std::pair<std::string, protocol::Slot>> anchor_slots(const Scenario& scenario);
 
 }  // namespace slotlab::scenario

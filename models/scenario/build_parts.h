@@ -18,27 +18,27 @@ namespace slotlab::scenario {
 using Settings = std::vector<std::pair<std::string, std::string>>;
 
 // Node identities, actor ids and slot classes, computed before any actor is built.
-struct Plan {
+struct SystemLayout {
   const Scenario* scenario = nullptr;
   protocol::Dialect dialect;
-  std::string checked_as;  // set if the server version is only approximated
+  std::string version_note;  // set if the server version is only approximated
   protocol::Directory directory;  // NodeId i is the i-th node of the file
   std::map<std::string, sim::ActorId> actors;   // nodes and operators by name
-  std::map<std::string, protocol::Slot> homes;  // anchor slot by node name
+  std::map<std::string, protocol::Slot> anchors;  // anchor slot by node name
   protocol::SlotClasses slots;
   bool is_live = false;
 };
 
 // `live` is null if the system is built for a search.
-Plan make_plan(const Scenario& scenario, const std::string& dialect, const LiveOptions* live);
+SystemLayout make_layout(const Scenario& scenario, const std::string& dialect, const LiveOptions* live);
 
 // Compiles an operator's steps, replacing node names with ids and addresses.
-oper::ProcedurePtr make_procedure(const Plan& plan, const OperatorSpec& spec,
+oper::PlanPtr make_procedure(const SystemLayout& layout, const OperatorSpec& spec,
                                   const BuildOptions& options);
-std::vector<sim::FaultRule> make_faults(const Plan& plan);
-node::NodeSettings make_node_settings(const Plan& plan);
-std::vector<node::NodeState> make_node_states(const Plan& plan, const node::NodeSettings& settings);
-Settings describe_settings(const Plan& plan, const node::NodeSettings& settings);
+std::vector<sim::FaultRule> make_faults(const SystemLayout& layout);
+node::NodeSettings make_node_settings(const SystemLayout& layout);
+std::vector<node::NodeState> make_node_states(const SystemLayout& layout, const node::NodeSettings& settings);
+Settings describe_settings(const SystemLayout& layout, const node::NodeSettings& settings);
 // Whether an operator sends a command that might create or change a key.
 bool sends_data_commands(const Scenario& scenario);
 // Whether a node holds keys initially, or an operator or client might write one.
@@ -46,6 +46,6 @@ bool uses_keys(const Scenario& scenario);
 // Whether the cluster has replicas initially, or might gain one whose data matters.
 bool uses_replication(const Scenario& scenario);
 // Whether any operator sends a command that starts with `args`, ignoring case.
-bool sends(const Scenario& scenario, const std::vector<std::string>& words);
+bool sends_command(const Scenario& scenario, const std::vector<std::string>& args);
 
 }  // namespace slotlab::scenario

@@ -5,33 +5,33 @@
 namespace slotlab::scenario {
 namespace {
 
-constexpr std::string_view kFolder = "scenarios/";
-constexpr std::string_view kEnding = ".yaml";
+constexpr std::string_view kBuiltinRoot = "scenarios/";
+constexpr std::string_view kExtension = ".yaml";
 
 // Returns the path relative to scenarios/, such as "manual/wrong-order.yaml".
-std::string_view below_folder(std::string_view path) {
+std::string_view strip_builtin_root(std::string_view path) {
   if (path.starts_with("./")) path.remove_prefix(2);
-  if (path.starts_with(kFolder)) path.remove_prefix(kFolder.size());
+  if (path.starts_with(kBuiltinRoot)) path.remove_prefix(kBuiltinRoot.size());
   return path;
 }
 
 }  // namespace
 
-const BuiltinScenario* shipped_file(std::string_view path) {
-  std::string name = std::string(kFolder).append(below_folder(path));
-  if (!name.ends_with(kEnding)) name += kEnding;
+const BuiltinScenario* find_builtin(std::string_view path) {
+  std::string name = std::string(kBuiltinRoot).append(strip_builtin_root(path));
+  if (!name.ends_with(kExtension)) name += kExtension;
   const auto all = builtin_scenarios();
-  const auto at = std::ranges::lower_bound(all, name, {}, &BuiltinScenario::name);
-  return at != all.end() && at->name == name ? &*at : nullptr;
+  const auto it = std::ranges::lower_bound(all, name, {}, &BuiltinScenario::name);
+  return it != all.end() && it->name == name ? &*it : nullptr;
 }
 
-std::vector<std::string> shipped_folder(std::string_view path) {
-  std::string folder(path);
-  if (!folder.ends_with('/')) folder += '/';
-  folder = std::string(kFolder).append(below_folder(folder));
+std::vector<std::string> list_builtins(std::string_view path) {
+  std::string directory(path);
+  if (!directory.ends_with('/')) directory += '/';
+  directory = std::string(kBuiltinRoot).append(strip_builtin_root(directory));
   std::vector<std::string> names;
-  for (const BuiltinScenario& one : builtin_scenarios()) {
-    if (one.name.starts_with(folder)) names.emplace_back(one.name);
+  for (const BuiltinScenario& builtin : builtin_scenarios()) {
+    if (builtin.name.starts_with(directory)) names.emplace_back(builtin.name);
   }
   return names;
 }

@@ -19,10 +19,10 @@ std::span<const BuiltinScenario> builtin_scenarios();
 
 // Accepts "scenarios/manual/wrong-order.yaml" or "manual/wrong-order". Returns nullptr if there is
 // no such scenario.
-const BuiltinScenario* shipped_file(std::string_view path);
+const BuiltinScenario* find_builtin(std::string_view path);
 
 // Recursively lists the names under a directory such as "scenarios/manual" or "manual". Returns an
 // empty list if there is no such directory.
-std::vector<std::string> shipped_folder(std::string_view path);
+std::vector<std::string> list_builtins(std::string_view path);
 
 }  // namespace slotlab::scenario

@@ -17,7 +17,7 @@ namespace {
 using protocol::Slot;
 using protocol::SlotRange;
 
-struct Word {
+struct CommandToken {
   std::string text;
   bool verbatim = false;  // single-quoted
 };
@@ -27,64 +27,64 @@ bool is_id(const std::string& text) {
 }
 
 // Splits at whitespace. Text in single or double quotes forms one token.
-std::vector<Word> split(const Value& value, const std::string& line) {
-  std::vector<Word> words;
+std::vector<CommandToken> tokenize_command(const Value& value, const std::string& line) {
+  std::vector<CommandToken> tokens;
   for (std::size_t i = 0; i < line.size();) {
     if (line[i] == ' ' || line[i] == '\t' || line[i] == '\n') {
       ++i;
     } else if (line[i] == '\'' || line[i] == '"') {
       const std::size_t end = line.find(line[i], i + 1);
       if (end == std::string::npos) value.fail("unterminated quote in the command");
-      words.push_back({line.substr(i + 1, end - i - 1), line[i] == '\''});
+      tokens.push_back({line.substr(i + 1, end - i - 1), line[i] == '\''});
       i = end + 1;
     } else {
       const std::size_t end = std::min(line.find_first_of(" \t\n", i), line.size());
-      words.push_back({line.substr(i, end - i), false});
+      tokens.push_back({line.substr(i, end - i), false});
       i = end;
     }
   }
-  return words;
+  return tokens;
 }
 
 class CommandParser {
  public:
   CommandParser(const Value& value, const std::vector<std::string>& nodes)
-      : value_(value), nodes_(nodes), words_(split(value, value.text("a command"))) {
-    out_.typed = {.value = value.text(), .at = value.at()};
-    for (const Word& word : words_) {
-      out_.words.push_back({.kind = CommandWord::Kind::plain, .text = word.text});
+      : value_(value), nodes_(nodes), tokens_(tokenize_command(value, value.text("a command"))) {
+    out_.command_text = {.value = value.text(), .at = value.at()};
+    for (const CommandToken& token : tokens_) {
+      out_.args.push_back({.kind = CommandArg::Kind::plain, .text = token.text});
     }
   }
 
   CommandSpec parse() {
-    if (words_.empty()) value_.expected("a command");
-    if (words_.size() > 1000) value_.fail("the command has more than 1000 arguments");
-    const node::CommandRow* row = known(0, "", "command");
-    if (row != nullptr && row->name == "cluster") {
-      if (words_.size() < 2) value_.fail("CLUSTER needs a subcommand, such as CLUSTER NODES");
-      row = known(1, "cluster|", "subcommand of CLUSTER");
+    if (tokens_.empty()) value_.expected("a command");
+    if (tokens_.size() > 1000) value_.fail("the command has more than 1000 arguments");
+    const node::CommandSpec* spec = find_command(0, "", "command");
+    if (spec != nullptr && spec->name == "cluster") {
+      if (tokens_.size() < 2) value_.fail("CLUSTER needs a subcommand, such as CLUSTER NODES");
+      spec = find_command(1, "cluster|", "subcommand of CLUSTER");
     }
-    if (row != nullptr) name_things(*row);
+    if (spec != nullptr) parse_arguments(*spec);
     return std::move(out_);
   }
 
  private:
   // Parses the arguments that the command table declares as nodes, slots or keys.
-  void name_things(const node::CommandRow& row) {
-    using Names = node::CommandRow::Names;
-    switch (row.names) {
-      case Names::nothing:
+  void parse_arguments(const node::CommandSpec& spec) {
+    using Names = node::CommandSpec::ArgKind;
+    switch (spec.arg_kind) {
+      case Names::none:
         return;
       case Names::setslot:
-        return setslot();
+        return parse_setslot();
       case Names::migrate:
-        if (words_.size() > 1) node(1, CommandWord::Kind::node_address);
-        return migrate_keys();
+        if (tokens_.size() > 1) resolve_node(1, CommandArg::Kind::node_address);
+        return parse_migrate_keys();
       case Names::migration:
-        return migration(static_cast<std::size_t>(row.first));
+        return parse_migration(static_cast<std::size_t>(spec.first));
       case Names::address:
         // A node name replaces both the host and the port.
-        if (words_.size() == 3) node(2, CommandWord::Kind::node_address);
+        if (tokens_.size() == 3) resolve_node(2, CommandArg::Kind::node_address);
         return;
       case Names::keys:
       case Names::slots:
@@ -92,44 +92,44 @@ class CommandParser {
       case Names::nodes:
         break;
     }
-    const auto count = static_cast<int>(words_.size());
-    const int end = std::min(count, row.last < 0 ? count + row.last + 1 : row.last + 1);
-    for (int at = row.first; at < end; at += row.step) {
-      const auto i = static_cast<std::size_t>(at);
-      if (row.names == Names::keys) key(i);
-      if (row.names == Names::slots) add_slot(i);
-      if (row.names == Names::ranges && at + 1 < end) slots(i);
-      if (row.names == Names::nodes) node(i, CommandWord::Kind::node_id);
+    const auto count = static_cast<int>(tokens_.size());
+    const int end = std::min(count, spec.last < 0 ? count + spec.last + 1 : spec.last + 1);
+    for (int pos = spec.first; pos < end; pos += spec.step) {
+      const auto i = static_cast<std::size_t>(pos);
+      if (spec.arg_kind == Names::keys) add_key_slot(i);
+      if (spec.arg_kind == Names::slots) add_slot(i);
+      if (spec.arg_kind == Names::ranges && pos + 1 < end) add_slot_range(i);
+      if (spec.arg_kind == Names::nodes) resolve_node(i, CommandArg::Kind::node_id);
     }
   }
 
-  void setslot() {
+  void parse_setslot() {
     static const std::vector<std::string> kActions = {"MIGRATING", "IMPORTING", "STABLE", "NODE"};
-    if (words_.size() < 4) {
-      value_.fail("CLUSTER SETSLOT needs a slot and an action: " + one_of(kActions));
+    if (tokens_.size() < 4) {
+      value_.fail("CLUSTER SETSLOT needs a slot and an action: " + format_alternatives(kActions));
     }
     add_slot(2);
-    const std::string action = upper(words_[3].text);
-    if (!words_[3].verbatim && std::ranges::find(kActions, action) == kActions.end()) {
-      unknown(3, "action of SETSLOT", kActions);
+    const std::string action = to_upper(tokens_[3].text);
+    if (!tokens_[3].verbatim && std::ranges::find(kActions, action) == kActions.end()) {
+      fail_unknown(3, "action of SETSLOT", kActions);
     }
     if (action == "STABLE") return;
-    if (words_.size() < 5) value_.fail(fmt::format("SETSLOT {} needs a node", action));
-    node(4, CommandWord::Kind::node_id);
+    if (tokens_.size() < 5) value_.fail(fmt::format("SETSLOT {} needs a node", action));
+    resolve_node(4, CommandArg::Kind::node_id);
   }
 
   // Two consecutive numbers are a slot range, and NODE is followed by a node. Other tokens are
   // skipped.
-  void migration(std::size_t i) {
-    const auto is_number = [&](std::size_t at) {
-      return at < words_.size() && read_number<std::int64_t>(words_[at].text).has_value();
+  void parse_migration(std::size_t i) {
+    const auto is_number = [&](std::size_t pos) {
+      return pos < tokens_.size() && read_number<std::int64_t>(tokens_[pos].text).has_value();
     };
-    while (i < words_.size()) {
+    while (i < tokens_.size()) {
       if (is_number(i) && is_number(i + 1)) {
-        slots(i);
+        add_slot_range(i);
         i += 2;
-      } else if (upper(words_[i].text) == "NODE" && i + 1 < words_.size()) {
-        node(i + 1, CommandWord::Kind::node_id);
+      } else if (to_upper(tokens_[i].text) == "NODE" && i + 1 < tokens_.size()) {
+        resolve_node(i + 1, CommandArg::Kind::node_id);
         i += 2;
       } else {
         ++i;
@@ -139,77 +139,77 @@ class CommandParser {
 
   // Looks up `prefix` plus token `i` in the command table. Commands that are not modelled count as
   // unknown. An unknown token yields nullptr if it is single-quoted and an error otherwise.
-  const node::CommandRow* known(std::size_t i, const std::string& prefix, const char* what) {
-    std::vector<std::string> others;
-    for (const node::CommandRow& row : node::command_rows()) {
-      if (row.has('?') || !row.name.starts_with(prefix)) continue;
-      const std::string_view name = row.name.substr(prefix.size());
+  const node::CommandSpec* find_command(std::size_t i, const std::string& prefix, const char* noun) {
+    std::vector<std::string> candidates;
+    for (const node::CommandSpec& spec : node::command_specs()) {
+      if (spec.has('?') || !spec.name.starts_with(prefix)) continue;
+      const std::string_view name = spec.name.substr(prefix.size());
       if (name.find('|') != std::string_view::npos) continue;
-      others.push_back(upper(name));
-      if (others.back() == upper(words_[i].text)) return &row;
+      candidates.push_back(to_upper(name));
+      if (candidates.back() == to_upper(tokens_[i].text)) return &spec;
     }
-    if (!words_[i].verbatim) unknown(i, what, others);
+    if (!tokens_[i].verbatim) fail_unknown(i, noun, candidates);
     return nullptr;
   }
 
-  [[noreturn]] void unknown(std::size_t i, const char* what,
-                            const std::vector<std::string>& others) const {
-    const std::string hint = did_you_mean(words_[i].text, others);
-    value_.fail(fmt::format("{} is not a supported {}{}", in_quotes(words_[i].text),
-                            what, hint.empty() ? "; expected " + one_of(others) : hint));
+  [[noreturn]] void fail_unknown(std::size_t i, const char* noun,
+                            const std::vector<std::string>& candidates) const {
+    const std::string hint = did_you_mean(tokens_[i].text, candidates);
+    value_.fail(fmt::format("{} is not a supported {}{}", quote_input(tokens_[i].text),
+                            noun, hint.empty() ? "; expected " + format_alternatives(candidates) : hint));
   }
 
   void add_slot(std::size_t i) {
-    if (words_[i].verbatim) return;
-    const Slot slot = parse_slot(value_, words_[i].text);
+    if (tokens_[i].verbatim) return;
+    const Slot slot = parse_slot(value_, tokens_[i].text);
     out_.slots.push_back({slot, slot});
   }
 
-  void slots(std::size_t i) {
-    if (words_[i].verbatim || words_[i + 1].verbatim) return;
-    const SlotRange range{parse_slot(value_, words_[i].text),
-                          parse_slot(value_, words_[i + 1].text)};
+  void add_slot_range(std::size_t i) {
+    if (tokens_[i].verbatim || tokens_[i + 1].verbatim) return;
+    const SlotRange range{parse_slot(value_, tokens_[i].text),
+                          parse_slot(value_, tokens_[i + 1].text)};
     if (range.first > range.last) {
       value_.fail(fmt::format("the range {} {} ends before it begins", range.first, range.last));
     }
     out_.slots.push_back(range);
   }
 
-  void node(std::size_t i, CommandWord::Kind kind) {
-    const std::string& name = words_[i].text;
-    if (words_[i].verbatim || is_id(name)) return;
+  void resolve_node(std::size_t i, CommandArg::Kind kind) {
+    const std::string& name = tokens_[i].text;
+    if (tokens_[i].verbatim || is_id(name)) return;
     if (std::find(nodes_.begin(), nodes_.end(), name) == nodes_.end()) {
       // MIGRATE and MEET also accept a literal host and port.
-      if (kind == CommandWord::Kind::node_address && i + 1 < words_.size() &&
+      if (kind == CommandArg::Kind::node_address && i + 1 < tokens_.size() &&
           name.find('.') != std::string::npos) {
         return;
       }
-      value_.fail(fmt::format("unknown node {}; expected {}{}", in_quotes(name),
-                              one_of(nodes_), did_you_mean(name, nodes_)));
+      value_.fail(fmt::format("unknown node {}; expected {}{}", quote_input(name),
+                              format_alternatives(nodes_), did_you_mean(name, nodes_)));
     }
-    out_.words[i].kind = kind;
+    out_.args[i].kind = kind;
   }
 
-  void key(std::size_t i) {
-    const Slot slot = protocol::key_slot(words_[i].text);
+  void add_key_slot(std::size_t i) {
+    const Slot slot = protocol::key_slot(tokens_[i].text);
     out_.slots.push_back({slot, slot});
   }
 
   // Syntax: MIGRATE node key db timeout ... If the key is empty, the keys follow KEYS.
-  void migrate_keys() {
-    const std::size_t shift = words_.size() > 1 && words_[1].text.find('.') != std::string::npos;
-    if (words_.size() <= 2 + shift) return;
-    if (!words_[2 + shift].text.empty()) key(2 + shift);
+  void parse_migrate_keys() {
+    const std::size_t shift = tokens_.size() > 1 && tokens_[1].text.find('.') != std::string::npos;
+    if (tokens_.size() <= 2 + shift) return;
+    if (!tokens_[2 + shift].text.empty()) add_key_slot(2 + shift);
     bool after = false;
-    for (std::size_t i = 5 + shift; i < words_.size(); ++i) {
-      if (after) key(i);
-      after = after || upper(words_[i].text) == "KEYS";
+    for (std::size_t i = 5 + shift; i < tokens_.size(); ++i) {
+      if (after) add_key_slot(i);
+      after = after || to_upper(tokens_[i].text) == "KEYS";
     }
   }
 
   const Value& value_;
   const std::vector<std::string>& nodes_;
-  std::vector<Word> words_;
+  std::vector<CommandToken> tokens_;
   CommandSpec out_;
 };
 
@@ -219,11 +219,11 @@ CommandSpec parse_command(const Value& value, const std::vector<std::string>& no
   return CommandParser(value, nodes).parse();
 }
 
-Slot parse_slot(const Value& value, const std::string& word) {
-  const auto slot = protocol::read_slot(word);
+Slot parse_slot(const Value& value, const std::string& token) {
+  const auto slot = protocol::parse_slot(token);
   if (!slot) {
     value.fail(
-        fmt::format("{}: {} is not a slot; slots are 0 to 16383", value.what(), in_quotes(word)));
+        fmt::format("{}: {} is not a slot; slots are 0 to 16383", value.label(), quote_input(token)));
   }
   return *slot;
 }

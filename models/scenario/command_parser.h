@@ -17,6 +17,6 @@ CommandSpec parse_command(const Value& value, const std::vector<std::string>& no
 
 // Parses a slot number, 0..16383.
 // ERRORS: throws InputError at the position of `value`.
-protocol::Slot parse_slot(const Value& value, const std::string& word);
+protocol::Slot parse_slot(const Value& value, const std::string& token);
 
 }  // namespace slotlab::scenario

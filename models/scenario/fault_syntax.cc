@@ -8,55 +8,55 @@ namespace slotlab::scenario {
 namespace {
 
 using sim::FaultKind;
-using Who = FaultTerms::Who;
+using TargetKind = FaultSyntax::TargetKind;
 
-constexpr std::array<FaultTerms, sim::kFaultKinds> kTerms = {{
-    {FaultKind::crash, "crash", "crash", Who::nodes, "restart", "power-loss",
+constexpr std::array<FaultSyntax, sim::kFaultKindCount> kFaultSyntax = {{
+    {FaultKind::crash, "crash", "crash", TargetKind::nodes, "restart", "power-loss",
      "A node's process terminates and messages in flight to or from it are lost. It may restart from its persisted state."},
-    {FaultKind::cut, "partition", "partition", Who::pairs, "heals", "symmetric",
+    {FaultKind::partition, "partition", "partition", TargetKind::pairs, "heals", "symmetric",
      "The links between two sides fail in one or both directions and bus messages in flight are lost. The partition may heal."},
-    {FaultKind::pause, "pause", "pause", Who::nodes, "", "",
+    {FaultKind::pause, "pause", "pause", TargetKind::nodes, "", "",
      "A node is suspended temporarily. Messages to it are queued."},
-    {FaultKind::stop, "abort", "abort", Who::operators, "", "",
+    {FaultKind::abort, "abort", "abort", TargetKind::operators, "", "",
      "An operator aborts its procedure between any two commands."},
-    {FaultKind::lose_reply, "drop-reply", "dropped reply", Who::callers, "", "",
+    {FaultKind::drop_reply, "drop-reply", "dropped reply", TargetKind::callers, "", "",
      "A command is executed, but its reply is lost."},
 }};
 
-constexpr bool terms_in_order() {
-  for (std::size_t i = 0; i < kTerms.size(); ++i) {
-    if (static_cast<std::size_t>(kTerms[i].kind) != i || kTerms[i].key.empty()) return false;
+constexpr bool is_syntax_table_ordered() {
+  for (std::size_t i = 0; i < kFaultSyntax.size(); ++i) {
+    if (static_cast<std::size_t>(kFaultSyntax[i].kind) != i || kFaultSyntax[i].key.empty()) return false;
   }
   return true;
 }
-static_assert(terms_in_order(), "the table must list every FaultKind in order");
+static_assert(is_syntax_table_ordered(), "the table must list every FaultKind in order");
 
-std::string what_happens(const FaultSpec& fault) {
-  const FaultTerms& terms = terms_of(fault.kind);
+std::string format_kind_and_targets(const FaultSpec& fault) {
+  const FaultSyntax& syntax = fault_syntax(fault.kind);
   std::vector<std::string> names;
   for (const auto& actor : fault.actors) names.push_back(actor.value);
-  if (terms.who != Who::pairs) {
-    const std::string anybody = terms.of_operators() ? "any operator" : "any node";
-    return fmt::format("{} {} {}", fault.power_loss ? "power loss" : terms.noun,
-                       terms.who == Who::callers ? "to" : "of",
-                       fault.any ? anybody : fmt::format("{}", fmt::join(names, " or ")));
+  if (syntax.target_kind != TargetKind::pairs) {
+    const std::string any_target = syntax.targets_operators() ? "any operator" : "any node";
+    return fmt::format("{} {} {}", fault.power_loss ? "power loss" : syntax.noun,
+                       syntax.target_kind == TargetKind::callers ? "to" : "of",
+                       fault.any ? any_target : fmt::format("{}", fmt::join(names, " or ")));
   }
   if (fault.any)
-    return fmt::format("{}{} between any two nodes", fault.both_ways ? "" : "one-way ", terms.noun);
-  const auto middle = names.begin() + static_cast<std::ptrdiff_t>(fault.one_side);
+    return fmt::format("{}{} between any two nodes", fault.symmetric ? "" : "one-way ", syntax.noun);
+  const auto middle = names.begin() + static_cast<std::ptrdiff_t>(fault.first_side_size);
   return fmt::format(
-      fmt::runtime(fault.both_ways ? "{} between {} and {}" : "one-way {} from {} to {}"),
-      terms.noun, fmt::join(names.begin(), middle, "+"), fmt::join(middle, names.end(), "+"));
+      fmt::runtime(fault.symmetric ? "{} between {} and {}" : "one-way {} from {} to {}"),
+      syntax.noun, fmt::join(names.begin(), middle, "+"), fmt::join(middle, names.end(), "+"));
 }
 
 }  // namespace
 
-const std::array<FaultTerms, sim::kFaultKinds>& all_fault_terms() { return kTerms; }
+const std::array<FaultSyntax, sim::kFaultKindCount>& fault_syntax_table() { return kFaultSyntax; }
 
-const FaultTerms& terms_of(FaultKind kind) { return kTerms[static_cast<std::size_t>(kind)]; }
+const FaultSyntax& fault_syntax(FaultKind kind) { return kFaultSyntax[static_cast<std::size_t>(kind)]; }
 
-std::string fault_name(const FaultSpec& fault) {
-  const std::string name = (fault.mends ? "" : "permanent ") + what_happens(fault);
+std::string format_fault_name(const FaultSpec& fault) {
+  const std::string name = (fault.recovers ? "" : "permanent ") + format_kind_and_targets(fault);
   if (!fault.window) return name;
   const WindowSpec& window = *fault.window;
   if (window.after && window.before) {

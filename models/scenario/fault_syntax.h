@@ -12,24 +12,24 @@
 
 namespace slotlab::scenario {
 
-struct FaultTerms {
+struct FaultSyntax {
   sim::FaultKind kind;
   std::string_view key;  // "drop-reply"
   std::string_view noun;  // "dropped reply", as in "1 dropped reply to operator"
   // `callers` are operators and clients.
-  enum class Who : std::uint8_t { nodes, operators, callers, pairs } who;
-  std::string_view mends;  // key that controls recovery; may be empty
-  std::string_view detail;  // key specific to this fault kind; may be empty
-  std::string_view meaning;
+  enum class TargetKind : std::uint8_t { nodes, operators, callers, pairs } target_kind;
+  std::string_view recovery_key;  // key that controls recovery; may be empty
+  std::string_view option_key;  // key specific to this fault kind; may be empty
+  std::string_view description;
 
-  bool of_operators() const { return who == Who::operators || who == Who::callers; }
+  bool targets_operators() const { return target_kind == TargetKind::operators || target_kind == TargetKind::callers; }
 };
 
 // Indexed by FaultKind.
-const std::array<FaultTerms, sim::kFaultKinds>& all_fault_terms();
-const FaultTerms& terms_of(sim::FaultKind kind);
+const std::array<FaultSyntax, sim::kFaultKindCount>& fault_syntax_table();
+const FaultSyntax& fault_syntax(sim::FaultKind kind);
 
 // Returns the name printed with the bounds, such as "permanent partition between A and B".
-std::string fault_name(const FaultSpec& fault);
+std::string format_fault_name(const FaultSpec& fault);
 
 }  // namespace slotlab::scenario

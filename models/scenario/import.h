@@ -20,27 +20,27 @@ struct NodesDump {
 
 // Splits pasted terminal output into dumps, skipping prompts and unrelated lines. Line numbers are
 // preserved. A line that resembles a node line is never skipped.
-std::vector<NodesDump> dumps_in(const std::string& file, std::string_view pasted);
+std::vector<NodesDump> split_dumps(const std::string& file, std::string_view pasted);
 
-struct ImportChoices {
+struct ImportOptions {
   std::string dialect;
   // Slots to model individually, in addition to open slots and slots on which the dumps disagree.
   std::vector<protocol::SlotRange> slots = {};
 };
 
-struct Imported {
+struct ImportResult {
   Scenario scenario;  // nodes are named A, A1, B, ...
-  std::vector<protocol::SlotRange> told_apart = {};  // includes unassigned slots
-  std::set<std::string> heard = {};  // node names
+  std::vector<protocol::SlotRange> modelled_slots = {};  // includes unassigned slots
+  std::set<std::string> nodes_with_dump = {};  // node names
   std::map<std::string, std::string> addresses = {};  // "10.0.0.1:7001", by node
-  std::vector<std::string> filled_in;  // assumptions, as complete sentences
+  std::vector<std::string> notes;  // assumptions, as complete sentences
 };
 
 // ERRORS: throws InputError with file and line if a dump is malformed, does not have exactly one
 // `myself` line or comes from the same node as another, or if there are more than 100 nodes.
-Imported import_dumps(const std::vector<NodesDump>& dumps, const ImportChoices& choices);
+ImportResult import_dumps(const std::vector<NodesDump>& dumps, const ImportOptions& options);
 
 // Returns the scenario as YAML, with the notes in a leading comment.
-std::string imported_text(const Imported& imported);
+std::string format_import(const ImportResult& imported);
 
 }  // namespace slotlab::scenario

@@ -18,16 +18,16 @@ const std::vector<std::string> kTopKeys = {
 
 }  // namespace
 
-Scenario load_text(std::string_view text, const std::string& name, Shape* shape) {
+Scenario load_text(std::string_view text, const std::string& name, SchemaNode* schema) {
   const Tree tree = parse_tree(text, name);
-  if (tree.kind == Tree::Kind::nothing) {
+  if (tree.kind == Tree::Kind::null) {
     throw InputError(name, {}, "empty file; a scenario begins with 'title: ...'");
   }
-  const MapReader top = Value(tree, tree.at, name, "the scenario", shape).map(kTopKeys);
+  const MapReader top = Value(tree, tree.at, name, "the scenario", schema).map(kTopKeys);
   Scenario scenario;
   scenario.file = name;
-  scenario.title = top.need("title").text("a title");
-  if (const auto value = top.find("description")) scenario.teaches = value->text("a description");
+  scenario.title = top.require("title").text("a title");
+  if (const auto value = top.find("description")) scenario.description = value->text("a description");
   scenario.dialects = read_dialects(top);
   scenario.rules = read_rules(top);
   scenario.nodes = read_cluster(top);
@@ -48,11 +48,11 @@ Scenario load_text(std::string_view text, const std::string& name, Shape* shape)
 Scenario load_file(const std::string& path) { return load_text(read_file(path), path); }
 
 bool FaultSpec::operator==(const FaultSpec& other) const {
-  const auto said = [](const FaultSpec& f) {
-    return std::tie(f.kind, f.any, f.actors, f.one_side, f.both_ways, f.mends, f.power_loss,
-                    f.at_most, f.window);
+  const auto fields = [](const FaultSpec& f) {
+    return std::tie(f.kind, f.any, f.actors, f.first_side_size, f.symmetric, f.recovers, f.power_loss,
+                    f.max_count, f.window);
   };
-  return said(*this) == said(other);
+  return fields(*this) == fields(other);
 }
 
 std::string CheckSpec::name() const {
@@ -60,7 +60,7 @@ std::string CheckSpec::name() const {
                                              : property.value;
 }
 
-const char* expectation_text(Expectation expectation) {
+const char* expectation_name(Expectation expectation) {
   switch (expectation) {
     case Expectation::holds:
       return "holds";
@@ -68,16 +68,16 @@ const char* expectation_text(Expectation expectation) {
       return "violated";
     case Expectation::reached:
       return "reached";
-    case Expectation::not_reached:
+    case Expectation::unreachable:
       break;
   }
   return "unreachable";
 }
 
 const NodeSpec* Scenario::node(const std::string& name) const {
-  const auto at = std::find_if(nodes.begin(), nodes.end(),
+  const auto it = std::find_if(nodes.begin(), nodes.end(),
                                [&](const NodeSpec& node) { return node.name.value == name; });
-  return at == nodes.end() ? nullptr : &*at;
+  return it == nodes.end() ? nullptr : &*it;
 }
 
 std::vector<std::string> Scenario::node_names() const {
@@ -91,7 +91,7 @@ Expectation Scenario::expected(const std::string& check, const std::string& dial
   const bool listed =
       std::ranges::any_of(dialects, [&](const auto& each) { return each.value == dialect; });
   const auto matches = [&](const std::string& name) {
-    return listed ? name == dialect : protocol::same_dialect(name, dialect);
+    return listed ? name == dialect : protocol::is_same_dialect(name, dialect);
   };
   const ExpectSpec* best = nullptr;
   for (const ExpectSpec& expect : expects) {
@@ -104,11 +104,11 @@ Expectation Scenario::expected(const std::string& check, const std::string& dial
 }
 
 bool Scenario::operator==(const Scenario& other) const {
-  const auto said = [](const Scenario& s) {
-    return std::tie(s.title, s.teaches, s.dialects, s.rules, s.current_epoch, s.nodes, s.views,
+  const auto fields = [](const Scenario& s) {
+    return std::tie(s.title, s.description, s.dialects, s.rules, s.current_epoch, s.nodes, s.views,
                     s.operators, s.clients, s.faults, s.network, s.servers, s.checks, s.expects);
   };
-  return said(*this) == said(other);
+  return fields(*this) == fields(other);
 }
 
 }  // namespace slotlab::scenario

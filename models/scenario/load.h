@@ -16,7 +16,7 @@ Scenario load_file(const std::string& path);
 
 // Loads a scenario from memory. `name` is the file name used in errors. If `schema` is not null, it
 // records the types that the loader requests.
-Scenario load_text(std::string_view text, const std::string& name, Shape* shape = nullptr);
+Scenario load_text(std::string_view text, const std::string& name, SchemaNode* schema = nullptr);
 
 // Checks that each replica follows a master and that slots and ids are unique. Public for callers
 // that read nodes from another file format.

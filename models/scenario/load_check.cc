@@ -17,8 +17,8 @@ const std::vector<std::string> kModalities = {"always", "eventually-always", "le
 Sourced<std::string> read_property(const Value& value, const std::vector<std::string>& known) {
   const std::string name = resolve_alias(AliasKind::property, value.text("the name of a property"));
   if (std::ranges::find(known, name) == known.end()) {
-    value.fail(fmt::format("{}: unknown property {}; expected {}{}", value.what(), in_quotes(name),
-                           one_of(known), did_you_mean(name, known)));
+    value.fail(fmt::format("{}: unknown property {}; expected {}{}", value.label(), quote_input(name),
+                           format_alternatives(known), did_you_mean(name, known)));
   }
   return {.value = name, .at = value.at()};
 }
@@ -26,7 +26,7 @@ Sourced<std::string> read_property(const Value& value, const std::vector<std::st
 void add_check(const Value& value, CheckSpec check, std::vector<CheckSpec>& checks) {
   for (const CheckSpec& other : checks) {
     if (other.name() == check.name()) {
-      value.fail(in_quotes(check.name()) + " is already checked on line " +
+      value.fail(quote_input(check.name()) + " is already checked on line " +
                  std::to_string(other.property.at.line));
     }
   }
@@ -41,8 +41,8 @@ void read_leads_to(const Value& item, const std::vector<std::string>& known,
   if (map.size() != 1) item.expected("one pair such as 'crashed: slot-has-owner'");
   const std::string from = resolve_alias(AliasKind::property, map.key(0).text);
   if (std::find(known.begin(), known.end(), from) == known.end()) {
-    map.fail_at_key(0, fmt::format("unknown property {}; expected {}{}", in_quotes(from),
-                                   one_of(known), did_you_mean(from, known)));
+    map.fail_at_key(0, fmt::format("unknown property {}; expected {}{}", quote_input(from),
+                                   format_alternatives(known), did_you_mean(from, known)));
   }
   CheckSpec check;
   check.modality = sim::Modality::leads_to;
@@ -54,16 +54,16 @@ void read_leads_to(const Value& item, const std::vector<std::string>& known,
 Expectation read_expectation(const Value& value, sim::Modality modality) {
   if (modality == sim::Modality::sometimes) {
     return value.choice({"reached", "unreachable"}) == 0 ? Expectation::reached
-                                                         : Expectation::not_reached;
+                                                         : Expectation::unreachable;
   }
   return value.choice({"holds", "violated"}) == 0 ? Expectation::holds : Expectation::violated;
 }
 
 class ExpectReader {
  public:
-  explicit ExpectReader(const Scenario& so_far) : so_far_(so_far) {
-    for (const CheckSpec& check : so_far.checks) names_.push_back(check.name());
-    for (const auto& dialect : so_far.dialects) dialects_.push_back(dialect.value);
+  explicit ExpectReader(const Scenario& scenario) : scenario_(scenario) {
+    for (const CheckSpec& check : scenario.checks) names_.push_back(check.name());
+    for (const auto& dialect : scenario.dialects) dialects_.push_back(dialect.value);
   }
 
   // `dialect` is empty for the expectations of all dialects.
@@ -74,32 +74,32 @@ class ExpectReader {
       const std::string& key = map.key(i).text;
       const auto check = std::find(names_.begin(), names_.end(), key);
       if (check != names_.end()) {
-        const auto which = static_cast<std::size_t>(check - names_.begin());
+        const auto check_index = static_cast<std::size_t>(check - names_.begin());
         out.push_back(
             {.check = {.value = key, .at = map.key(i).at},
              .dialect = dialect,
-             .expectation = read_expectation(map.item(i), so_far_.checks[which].modality)});
-      } else if (dialect.empty() && protocol::dialect_named(key)) {
+             .expectation = read_expectation(map.item(i), scenario_.checks[check_index].modality)});
+      } else if (dialect.empty() && protocol::find_dialect(key)) {
         if (std::find(dialects_.begin(), dialects_.end(), key) == dialects_.end()) {
-          map.fail_at_key(i, in_quotes(key) + " is not among the dialects of this scenario");
+          map.fail_at_key(i, quote_input(key) + " is not among the dialects of this scenario");
         }
         read(map.item(i), key);
       } else {
-        map.fail_at_key(i, fmt::format("{} is not checked; expected {}{}", in_quotes(key),
-                                       one_of(names_), did_you_mean(key, names_)));
+        map.fail_at_key(i, fmt::format("{} is not checked; expected {}{}", quote_input(key),
+                                       format_alternatives(names_), did_you_mean(key, names_)));
       }
     }
   }
 
-  void check_all_said(const Value& value) const {
+  void check_complete(const Value& value) const {
     for (const std::string& name : names_) {
       for (const std::string& dialect : dialects_) {
-        const bool said = std::any_of(out.begin(), out.end(), [&](const ExpectSpec& e) {
+        const bool has_verdict = std::any_of(out.begin(), out.end(), [&](const ExpectSpec& e) {
           return e.check.value == name && (e.dialect.empty() || e.dialect == dialect);
         });
-        if (!said) {
+        if (!has_verdict) {
           value.fail(
-              fmt::format("'expect' has no verdict for {} in {}", in_quotes(name), dialect));
+              fmt::format("'expect' has no verdict for {} in {}", quote_input(name), dialect));
         }
       }
     }
@@ -108,7 +108,7 @@ class ExpectReader {
   std::vector<ExpectSpec> out;
 
  private:
-  const Scenario& so_far_;
+  const Scenario& scenario_;
   std::vector<std::string> names_;
   std::vector<std::string> dialects_;
 };
@@ -116,14 +116,14 @@ class ExpectReader {
 }  // namespace
 
 std::vector<CheckSpec> read_checks(const MapReader& top) {
-  const Value value = top.need("check");
+  const Value value = top.require("check");
   const MapReader map = value.map(kModalities);
   std::vector<std::string> known;
-  for (const properties::Entry& entry : properties::registry()) known.emplace_back(entry.name);
+  for (const properties::PropertyInfo& entry : properties::registry()) known.emplace_back(entry.name);
   std::vector<CheckSpec> checks;
   for (std::size_t i = 0; i < map.size(); ++i) {
     const Value list = map.item(i);
-    for (const Value& item : list.list(in_quotes(map.key(i).text))) {
+    for (const Value& item : list.list(quote_input(map.key(i).text))) {
       item.suggest(known, false);
       if (map.key(i).text == "leads-to") {
         read_leads_to(item, known, checks);
@@ -141,11 +141,11 @@ std::vector<CheckSpec> read_checks(const MapReader& top) {
   return checks;
 }
 
-std::vector<ExpectSpec> read_expects(const MapReader& top, const Scenario& so_far) {
-  const Value value = top.need("expect");
-  ExpectReader reader(so_far);
+std::vector<ExpectSpec> read_expects(const MapReader& top, const Scenario& scenario) {
+  const Value value = top.require("expect");
+  ExpectReader reader(scenario);
   reader.read(value, "");
-  reader.check_all_said(value);
+  reader.check_complete(value);
   return std::move(reader.out);
 }
 

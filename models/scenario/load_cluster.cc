@@ -20,7 +20,7 @@ using protocol::SlotRange;
 
 std::vector<std::string> rule_names() {
   std::vector<std::string> names;
-  for (std::size_t i = 0; i < protocol::kRules; ++i) {
+  for (std::size_t i = 0; i < protocol::kRuleCount; ++i) {
     names.emplace_back(protocol::rule_name(static_cast<protocol::Rule>(i)));
   }
   return names;
@@ -29,17 +29,17 @@ std::vector<std::string> rule_names() {
 void read_slots(const Value& value, NodeSpec& node) {
   for (const Value& item : value.list("a slot")) {
     if (resolve_alias(AliasKind::value, item.text("a slot")) == "anchor") {
-      if (node.home) item.fail("'anchor' is given twice");
-      node.home = true;
+      if (node.anchor) item.fail("'anchor' is given twice");
+      node.anchor = true;
     } else {
-      const std::string word = item.text("a slot, a range such as 0-5460, or 'anchor'");
-      node.slots.push_back({.value = read_range(item, word), .at = item.at()});
+      const std::string token = item.text("a slot, a range such as 0-5460, or 'anchor'");
+      node.slots.push_back({.value = read_range(item, token), .at = item.at()});
     }
   }
 }
 
 // Returns the smallest decimal number that hashes to `slot`.
-std::string tag_of(Slot slot) {
+std::string find_hash_tag(Slot slot) {
   for (unsigned i = 0;; ++i) {
     const std::string tag = std::to_string(i);
     if (protocol::key_slot(tag) == slot) return tag;
@@ -57,10 +57,10 @@ void read_key_names(const Value& value, KeysInSlot& keys) {
     const std::string name = item.text("a key");
     const Slot slot = protocol::key_slot(name);
     if (slot != keys.slot.value) {
-      item.fail(fmt::format("key {} hashes to slot {}, not to {}", in_quotes(name), slot,
+      item.fail(fmt::format("key {} hashes to slot {}, not to {}", quote_input(name), slot,
                             keys.slot.value));
     }
-    if (!seen.insert(name).second) item.fail("key " + in_quotes(name) + " is given twice");
+    if (!seen.insert(name).second) item.fail("key " + quote_input(name) + " is given twice");
     keys.names.push_back({.value = name, .at = item.at()});
   }
 }
@@ -80,7 +80,7 @@ void read_keys(const Value& value, NodeSpec& node) {
 // distinct keys; a replica gets the first keys of its master.
 void name_keys(std::vector<NodeSpec>& nodes) {
   std::map<Slot, std::size_t> named;
-  std::map<std::pair<std::string, Slot>, std::size_t> before;  // numbering offset by master
+  std::map<std::pair<std::string, Slot>, std::size_t> offsets;  // numbering offset by master
   for (const bool replicas : {false, true}) {
     for (NodeSpec& node : nodes) {
       if (node.replica_of.has_value() != replicas) continue;
@@ -88,8 +88,8 @@ void name_keys(std::vector<NodeSpec>& nodes) {
       for (KeysInSlot& keys : node.keys) {
         if (keys.names.empty() || !keys.names.front().value.empty()) continue;
         const Slot slot = keys.slot.value;
-        std::size_t number = before.try_emplace({master, slot}, named[slot]).first->second;
-        const std::string tag = tag_of(slot);
+        std::size_t number = offsets.try_emplace({master, slot}, named[slot]).first->second;
+        const std::string tag = find_hash_tag(slot);
         for (auto& name : keys.names) name.value = fmt::format("k{}{{{}}}", ++number, tag);
         named[slot] = std::max(named[slot], number);
       }
@@ -136,24 +136,24 @@ void check_masters(const std::string& file, const std::vector<NodeSpec>& nodes) 
     const auto fail = [&](const std::string& message) {
       throw InputError(file, node.replica_of->at, message);
     };
-    const std::string& of = node.replica_of->value;
-    if (!by_name.contains(of)) {
-      fail(fmt::format("unknown node {}; expected {}{}", in_quotes(of), one_of(names),
-                       did_you_mean(of, names)));
+    const std::string& master = node.replica_of->value;
+    if (!by_name.contains(master)) {
+      fail(fmt::format("unknown node {}; expected {}{}", quote_input(master), format_alternatives(names),
+                       did_you_mean(master, names)));
     }
     // Follow the chain of masters to detect a cycle.
     std::set<std::string> seen = {node.name.value};
-    const NodeSpec* at = by_name[of];
-    while (at->replica_of && by_name.contains(at->replica_of->value) &&
-           seen.insert(at->name.value).second) {
-      at = by_name[at->replica_of->value];
+    const NodeSpec* current = by_name[master];
+    while (current->replica_of && by_name.contains(current->replica_of->value) &&
+           seen.insert(current->name.value).second) {
+      current = by_name[current->replica_of->value];
     }
-    if (seen.contains(at->name.value)) {
+    if (seen.contains(current->name.value)) {
       fail(fmt::format("'replica-of' forms a cycle through {}",
-                       in_quotes(at->name.value)));
+                       quote_input(current->name.value)));
     }
-    if (by_name[of]->replica_of) {
-      fail(fmt::format("{} is itself a replica; a replica must follow a master", in_quotes(of)));
+    if (by_name[master]->replica_of) {
+      fail(fmt::format("{} is itself a replica; a replica must follow a master", quote_input(master)));
     }
   }
 }
@@ -164,7 +164,7 @@ void check_slots_and_ids(const std::string& file, const std::vector<NodeSpec>& n
   for (const NodeSpec& node : nodes) {
     if (node.id && !ids.emplace(node.id->value, node.name.value).second) {
       throw InputError(file, node.id->at,
-                       "this id is already used by " + in_quotes(ids[node.id->value]));
+                       "this id is already used by " + quote_input(ids[node.id->value]));
     }
     for (const Sourced<SlotRange>& range : node.slots) {
       const auto next = taken.lower_bound(range.value.first);
@@ -172,7 +172,7 @@ void check_slots_and_ids(const std::string& file, const std::vector<NodeSpec>& n
         const Slot slot = std::max(next->second.first.first, range.value.first);
         throw InputError(file, range.at,
                          fmt::format("slot {} is already assigned to {}", slot,
-                                     in_quotes(next->second.second->name.value)));
+                                     quote_input(next->second.second->name.value)));
       }
       taken[range.value.last] = {range.value, &node};
     }
@@ -186,28 +186,28 @@ void check_nodes(const std::string& file, const std::vector<NodeSpec>& nodes) {
   check_slots_and_ids(file, nodes);
 }
 
-SlotRange read_range(const Value& value, const std::string& word) {
-  const std::size_t dash = word.find('-', 1);
+SlotRange read_range(const Value& value, const std::string& token) {
+  const std::size_t dash = token.find('-', 1);
   if (dash == std::string::npos) {
-    const Slot slot = parse_slot(value, word);
+    const Slot slot = parse_slot(value, token);
     return {slot, slot};
   }
-  const SlotRange range{parse_slot(value, word.substr(0, dash)),
-                        parse_slot(value, word.substr(dash + 1))};
+  const SlotRange range{parse_slot(value, token.substr(0, dash)),
+                        parse_slot(value, token.substr(dash + 1))};
   if (range.first > range.last) {
-    value.fail("the range " + in_quotes(word) + " ends before it begins");
+    value.fail("the range " + quote_input(token) + " ends before it begins");
   }
   return range;
 }
 
 Sourced<std::string> read_name(const Key& key, const MapReader& map, std::size_t i) {
   const auto is_letter = [](char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); };
-  bool good = !key.text.empty() && key.text.size() <= 16 && is_letter(key.text[0]);
+  bool valid = !key.text.empty() && key.text.size() <= 16 && is_letter(key.text[0]);
   for (char c : key.text) {
-    good = good && (is_letter(c) || (c >= '0' && c <= '9') || c == '-' || c == '_');
+    valid = valid && (is_letter(c) || (c >= '0' && c <= '9') || c == '-' || c == '_');
   }
-  if (!good || key.text == "any" || key.text == "none") {
-    map.fail_at_key(i, in_quotes(key.text) +
+  if (!valid || key.text == "any" || key.text == "none") {
+    map.fail_at_key(i, quote_input(key.text) +
                            " is not a valid name; use a letter followed by up to 15 letters, digits, '-' or "
                            "'_'; 'any' and 'none' are reserved");
   }
@@ -215,11 +215,11 @@ Sourced<std::string> read_name(const Key& key, const MapReader& map, std::size_t
 }
 
 Sourced<std::string> read_reference(const Value& value, const std::vector<std::string>& names,
-                                    const std::string& what) {
-  const std::string name = value.text("the name of a " + what);
+                                    const std::string& noun) {
+  const std::string name = value.text("the name of a " + noun);
   if (std::find(names.begin(), names.end(), name) == names.end()) {
-    value.fail(fmt::format("{}: unknown {} {}; expected {}{}", value.what(), what,
-                           in_quotes(name), one_of(names), did_you_mean(name, names)));
+    value.fail(fmt::format("{}: unknown {} {}; expected {}{}", value.label(), noun,
+                           quote_input(name), format_alternatives(names), did_you_mean(name, names)));
   }
   return {.value = name, .at = value.at()};
 }
@@ -232,14 +232,14 @@ std::vector<Sourced<std::string>> read_dialects(const MapReader& top) {
   for (const Value& item : value->list_or_one("'dialect'")) {
     item.suggest(known, true);
     Sourced<std::string> dialect = {.value = resolve_dialect_name(item.text("the name of a dialect")), .at = item.at()};
-    if (!protocol::dialect_named(dialect.value)) {
+    if (!protocol::find_dialect(dialect.value)) {
       item.fail(
           fmt::format("{}: unknown dialect {}; expected {}, optionally with a rule toggled, such as redis-7.0-bump-on-import{}",
-                      item.what(), in_quotes(dialect.value), one_of(known),
+                      item.label(), quote_input(dialect.value), format_alternatives(known),
                       did_you_mean(dialect.value, known)));
     }
     if (std::find(dialects.begin(), dialects.end(), dialect) != dialects.end()) {
-      item.fail("dialect " + in_quotes(dialect.value) + " is given twice");
+      item.fail("dialect " + quote_input(dialect.value) + " is given twice");
     }
     dialects.push_back(std::move(dialect));
   }
@@ -256,21 +256,21 @@ std::vector<RuleSetting> read_rules(const MapReader& top) {
   const std::vector<std::string> known = rule_names();
   for (std::size_t i = 0; i < map.size(); ++i) {
     const std::string& name = map.key(i).text;
-    const auto rule = protocol::rule_named(name);
+    const auto rule = protocol::find_rule(name);
     if (!rule) {
       map.fail_at_key(i, fmt::format("unknown rule {} ('slotlab list' shows them){}",
-                                     in_quotes(name), did_you_mean(name, known)));
+                                     quote_input(name), did_you_mean(name, known)));
     }
-    rules.push_back({.rule = {.value = *rule, .at = map.key(i).at}, .on = map.item(i).flag()});
+    rules.push_back({.rule = {.value = *rule, .at = map.key(i).at}, .enabled = map.item(i).flag()});
   }
   return rules;
 }
 
 std::vector<NodeSpec> read_cluster(const MapReader& top) {
-  const Value value = top.need("cluster");
+  const Value value = top.require("cluster");
   const MapReader map = value.open_map();
   if (map.size() == 0) value.expected("at least one node, such as A: {epoch: 1, slots: [7, anchor]}");
-  if (map.size() > kNodesMax) value.fail(fmt::format("'cluster': more than {} nodes", kNodesMax));
+  if (map.size() > kMaxNodes) value.fail(fmt::format("'cluster': more than {} nodes", kMaxNodes));
   std::vector<NodeSpec> nodes;
   for (std::size_t i = 0; i < map.size(); ++i) {
     nodes.push_back(read_node(map.item(i), read_name(map.key(i), map, i)));
@@ -283,21 +283,21 @@ std::vector<NodeSpec> read_cluster(const MapReader& top) {
 namespace {
 
 // 'A' suppresses A's heartbeats to all nodes, and [A, B] those from A to B.
-SilenceSpec read_silence(const Value& value, const std::vector<std::string>& nodes) {
+SuppressionSpec read_suppression(const Value& value, const std::vector<std::string>& nodes) {
   if (!value.is_list()) return {.from = read_reference(value, nodes, "node"), .to = {}};
   const std::vector<Value> pair = value.list("a node of the pair");
   if (pair.size() != 2) value.expected("a node, or a pair such as [A, B]");
-  SilenceSpec silence{.from = read_reference(pair[0], nodes, "node"),
+  SuppressionSpec suppression{.from = read_reference(pair[0], nodes, "node"),
                       .to = read_reference(pair[1], nodes, "node")};
-  if (silence.from == *silence.to) {
-    pair[1].expected(fmt::format("a node other than {}", silence.from.value));
+  if (suppression.from == *suppression.to) {
+    pair[1].expected(fmt::format("a node other than {}", suppression.from.value));
   }
-  return silence;
+  return suppression;
 }
 
 }  // namespace
 
-NetworkSpec read_network(const MapReader& top, const Scenario& so_far) {
+NetworkSpec read_network(const MapReader& top, const Scenario& scenario) {
   NetworkSpec network;
   const auto value = top.find("network");
   if (!value) return network;
@@ -310,18 +310,18 @@ NetworkSpec read_network(const MapReader& top, const Scenario& so_far) {
     network.streams = static_cast<std::uint8_t>(n->number(1, 2));
   }
   if (const auto n = map.find("max-heartbeats-in-flight")) {
-    network.heartbeats_in_flight = static_cast<std::uint16_t>(n->number(1, 16));
+    network.max_heartbeats_in_flight = static_cast<std::uint16_t>(n->number(1, 16));
   }
-  network.messages_in_flight =
-      std::max<std::uint16_t>(network.messages_in_flight, network.heartbeats_in_flight);
+  network.max_messages_in_flight =
+      std::max<std::uint16_t>(network.max_messages_in_flight, network.max_heartbeats_in_flight);
   if (const auto n = map.find("max-messages-in-flight")) {
-    network.messages_in_flight =
-        static_cast<std::uint16_t>(n->number(network.heartbeats_in_flight, 64));
+    network.max_messages_in_flight =
+        static_cast<std::uint16_t>(n->number(network.max_heartbeats_in_flight, 64));
   }
-  if (const auto silent = map.find("suppress-heartbeats")) {
-    if (!network.merged_heartbeats) silent->fail("'suppress-heartbeats' needs 'heartbeats: merged'");
-    for (const Value& item : silent->list("a node or pair of nodes")) {
-      network.silent.push_back(read_silence(item, so_far.node_names()));
+  if (const auto suppressed = map.find("suppress-heartbeats")) {
+    if (!network.merged_heartbeats) suppressed->fail("'suppress-heartbeats' needs 'heartbeats: merged'");
+    for (const Value& item : suppressed->list("a node or pair of nodes")) {
+      network.suppressed_heartbeats.push_back(read_suppression(item, scenario.node_names()));
     }
   }
   return network;
@@ -350,16 +350,16 @@ ServerSpec read_servers(const MapReader& top) {
     servers.blacklist_ttl_ms = read_number_or(*ttl, 86400000, "unlimited");
   }
   if (const auto n = map.find("max-false-suspicions")) {
-    servers.suspicions_max = static_cast<std::uint8_t>(n->number(0, 254));
-    if (servers.suspicions_max > 0 && !servers.failure_detection) {
+    servers.max_false_suspicions = static_cast<std::uint8_t>(n->number(0, 254));
+    if (servers.max_false_suspicions > 0 && !servers.failure_detection) {
       n->fail("'max-false-suspicions' needs 'failure-detection: true'");
     }
   }
   if (const auto n = map.find("max-elections")) {
-    servers.elections_max = static_cast<std::uint8_t>(n->number(0, 254));
+    servers.max_elections = static_cast<std::uint8_t>(n->number(0, 254));
   }
   if (const auto n = map.find("max-migrate-timeouts")) {
-    servers.slow_targets_max = static_cast<std::uint8_t>(n->number(0, 254));
+    servers.max_migrate_timeouts = static_cast<std::uint8_t>(n->number(0, 254));
   }
   return servers;
 }

@@ -12,29 +12,29 @@ namespace slotlab::scenario {
 
 namespace {
 
-constexpr std::size_t kStepsMax = 1000;
-constexpr std::uint16_t kSlotsToChooseMax = 64;
+constexpr std::size_t kMaxSteps = 1000;
+constexpr std::uint16_t kMaxSelectableSlots = 64;
 
-void read_reaction(const MapReader& map, oper::Reaction& reaction) {
+void read_error_policy(const MapReader& map, oper::ErrorPolicy& error_policy) {
   if (const auto value = map.find("on-error")) {
-    static constexpr oper::OnError kValues[] = {oper::OnError::stop, oper::OnError::carry_on,
+    static constexpr oper::OnError kValues[] = {oper::OnError::stop, oper::OnError::proceed,
                                                 oper::OnError::retry};
-    reaction.on_error = kValues[value->choice({"stop", "continue", "retry"})];
+    error_policy.on_error = kValues[value->choice({"stop", "continue", "retry"})];
   }
   if (const auto value = map.find("on-no-reply")) {
-    static constexpr oper::OnNoAnswer kValues[] = {oper::OnNoAnswer::wait, oper::OnNoAnswer::stop,
-                                                   oper::OnNoAnswer::skip, oper::OnNoAnswer::retry};
-    reaction.on_no_answer = kValues[value->choice({"wait", "stop", "skip", "retry"})];
+    static constexpr oper::OnNoReply kValues[] = {oper::OnNoReply::wait, oper::OnNoReply::stop,
+                                                   oper::OnNoReply::skip, oper::OnNoReply::retry};
+    error_policy.on_no_reply = kValues[value->choice({"wait", "stop", "skip", "retry"})];
   }
   if (const auto value = map.find("retries")) {
-    reaction.retries_max = read_tries(*value, 254);
+    error_policy.max_retries = read_attempt_limit(*value, 254);
   }
 }
 
 std::string read_label(const Value& value) {
   const std::string label = value.text("a number or a short name");
-  const auto starts = [](char c) { return (c & 0xc0) != 0x80; };  // first byte in UTF-8
-  if (std::count_if(label.begin(), label.end(), starts) > 24) {
+  const auto is_lead_byte = [](char c) { return (c & 0xc0) != 0x80; };  // first byte in UTF-8
+  if (std::count_if(label.begin(), label.end(), is_lead_byte) > 24) {
     value.expected("a number or a name of at most 24 characters");
   }
   return label;
@@ -46,19 +46,19 @@ StepSpec read_send(const MapReader& map, const Value& send, const std::vector<st
   if (const auto replace = map.find("replace")) {
     replace->fail("'replace' requires a step with 'migrate-keys'");
   }
-  step.to = read_reference(map.need("to"), nodes, "node");
+  step.to = read_reference(map.require("to"), nodes, "node");
   step.send = parse_command(send, nodes);
   return step;
 }
 
-StepSpec read_move(const MapReader& map, const Value& slot, const std::vector<std::string>& nodes) {
+StepSpec read_migrate_keys(const MapReader& map, const Value& slot, const std::vector<std::string>& nodes) {
   StepSpec step;
-  MoveSpec move;
+  MigrateKeysSpec move;
   move.slot = {.value = static_cast<protocol::Slot>(slot.number(0, protocol::kSlots - 1)),
                .at = slot.at()};
-  move.from = read_reference(map.need("from"), nodes, "node");
-  move.to = read_reference(map.need("to"), nodes, "node");
-  if (move.from == move.to) map.need("to").fail("keys cannot move from a node to itself");
+  move.from = read_reference(map.require("from"), nodes, "node");
+  move.to = read_reference(map.require("to"), nodes, "node");
+  if (move.from == move.to) map.require("to").fail("keys cannot move from a node to itself");
   if (const auto replace = map.find("replace")) move.replace = replace->flag();
   step.to = move.from;
   step.move = std::move(move);
@@ -72,28 +72,28 @@ const char* const kConditions =
 // spaces, so the longest match wins.
 IfSpec read_if(const Value& value, const std::vector<StepSpec>& earlier) {
   const std::string text = value.text("the name of an earlier step and a condition");
-  const StepSpec* meant = nullptr;
+  const StepSpec* match = nullptr;
   for (const StepSpec& step : earlier) {
     const std::string& label = step.label.value;
-    const bool fits = text == label || text.starts_with(label + " ");
-    if (fits && (meant == nullptr || label.size() > meant->label.value.size())) meant = &step;
+    const bool is_prefix = text == label || text.starts_with(label + " ");
+    if (is_prefix && (match == nullptr || label.size() > match->label.value.size())) match = &step;
   }
-  if (meant == nullptr) {
+  if (match == nullptr) {
     value.fail(
-        fmt::format("'if': {} does not begin with the name of an earlier step", in_quotes(text)));
+        fmt::format("'if': {} does not begin with the name of an earlier step", quote_input(text)));
   }
-  const std::size_t after = std::min(meant->label.value.size() + 1, text.size());
-  const auto condition = oper::condition_of(std::string_view(text).substr(after));
+  const std::size_t after = std::min(match->label.value.size() + 1, text.size());
+  const auto condition = oper::parse_condition(std::string_view(text).substr(after));
   if (!condition) {
     value.fail(
-        fmt::format("'if': after {} expected {}", in_quotes(meant->label.value), kConditions));
+        fmt::format("'if': after {} expected {}", quote_input(match->label.value), kConditions));
   }
-  return {.step = {.value = meant->label.value, .at = value.at()}, .condition = *condition};
+  return {.step = {.value = match->label.value, .at = value.at()}, .condition = *condition};
 }
 
 oper::Condition read_until(const Value& value, const StepSpec& step) {
   if (step.move) value.fail("'until' requires a step with 'send'");
-  const auto condition = oper::condition_of(value.text("a condition"));
+  const auto condition = oper::parse_condition(value.text("a condition"));
   if (!condition) value.expected(kConditions);
   if (condition->test == oper::Condition::Test::failed ||
       condition->test == oper::Condition::Test::succeeded) {
@@ -111,7 +111,7 @@ std::optional<Sourced<std::string>> read_wait_for(const MapReader& map) {
 }
 
 StepSpec read_step(const Value& value, const std::vector<std::string>& nodes,
-                   const oper::Reaction& reaction, const std::vector<StepSpec>& earlier) {
+                   const oper::ErrorPolicy& error_policy, const std::vector<StepSpec>& earlier) {
   const MapReader map = value.map({"step", "to", "send", "migrate-keys", "from", "replace", "on-error",
                                    "on-no-reply", "retries", "if", "until", "wait-for"});
   const auto send = map.find("send");
@@ -119,11 +119,11 @@ StepSpec read_step(const Value& value, const std::vector<std::string>& nodes,
   if (send.has_value() == move.has_value()) {
     value.fail("a step: expected either 'send' or 'migrate-keys'");
   }
-  StepSpec step = send ? read_send(map, *send, nodes) : read_move(map, *move, nodes);
-  const Value label = map.need("step");
+  StepSpec step = send ? read_send(map, *send, nodes) : read_migrate_keys(map, *move, nodes);
+  const Value label = map.require("step");
   step.label = {.value = read_label(label), .at = label.at()};
-  step.reaction = reaction;
-  read_reaction(map, step.reaction);
+  step.error_policy = error_policy;
+  read_error_policy(map, step.error_policy);
   if (const auto only_if = map.find("if")) step.only_if = read_if(*only_if, earlier);
   if (const auto until = map.find("until")) step.until = read_until(*until, step);
   step.wait_for = read_wait_for(map);
@@ -138,116 +138,116 @@ void read_tool_name(const Value& value, ToolSpec& tool) {
       known.push_back(fmt::format("{} {}", kind, version));
     }
   }
-  static constexpr oper::Flavour kFlavours[] = {
-      oper::Flavour::redis_cli_7_0, oper::Flavour::redis_trib_3_0, oper::Flavour::valkey_cli_8_0};
-  const std::size_t which = value.choice(known);
-  tool.kind = static_cast<oper::ToolKind>(which / 3);
-  tool.flavour = kFlavours[which % 3];
+  static constexpr oper::ToolVersion kToolVersions[] = {
+      oper::ToolVersion::redis_cli_7_0, oper::ToolVersion::redis_trib_3_0, oper::ToolVersion::valkey_cli_8_0};
+  const std::size_t choice = value.choice(known);
+  tool.kind = static_cast<oper::ToolKind>(choice / 3);
+  tool.version = kToolVersions[choice % 3];
 }
 
 // Fails if any of `keys` is present.
-void refuse(const MapReader& map, std::initializer_list<const char*> keys, const char* why) {
+void reject_keys(const MapReader& map, std::initializer_list<const char*> keys, const char* reason) {
   for (const char* key : keys) {
-    if (const auto given = map.find(key)) given->fail(fmt::format("'{}': {}", key, why));
+    if (const auto option = map.find(key)) option->fail(fmt::format("'{}': {}", key, reason));
   }
 }
 
 // A tool that selects slots may pick any of them. Each is then modelled individually, so their
 // number is limited, and anchor slots are not allowed because they must never move.
-void check_slots_to_choose(const Value& tool, const Scenario& so_far) {
+void check_selectable_slots(const Value& tool, const Scenario& scenario) {
   std::size_t slots = 0;
-  for (const NodeSpec& node : so_far.nodes) {
-    if (node.home) {
+  for (const NodeSpec& node : scenario.nodes) {
+    if (node.anchor) {
       tool.fail("this tool selects slots and could move an anchor slot; remove 'anchor' from the cluster");
     }
     for (const auto& range : node.slots) slots += range.value.last - range.value.first + 1u;
   }
-  if (slots > kSlotsToChooseMax) {
+  if (slots > kMaxSelectableSlots) {
     tool.fail(
         fmt::format("this tool would select from {} slots; expected at "
                     "most {}",
-                    slots, kSlotsToChooseMax));
+                    slots, kMaxSelectableSlots));
   }
 }
 
 void read_rebalance(const MapReader& map, const std::vector<std::string>& nodes, ToolSpec& tool) {
-  refuse(map, {"slot", "slots", "from", "to"}, "not allowed; rebalance selects the slots and nodes");
+  reject_keys(map, {"slot", "slots", "from", "to"}, "not allowed; rebalance selects the slots and nodes");
   if (const auto weights = map.find("weights")) {
     const MapReader by_node = weights->open_map();
     for (std::size_t i = 0; i < by_node.size(); ++i) {
       const Sourced<std::string> node = read_name(by_node.key(i), by_node, i);
       if (std::find(nodes.begin(), nodes.end(), node.value) == nodes.end()) {
         by_node.fail_at_key(
-            i, fmt::format("unknown node {}; expected {}", in_quotes(node.value), one_of(nodes)));
+            i, fmt::format("unknown node {}; expected {}", quote_input(node.value), format_alternatives(nodes)));
       }
       tool.weights.emplace_back(node.value,
                                 static_cast<std::uint16_t>(by_node.item(i).number(0, 1000)));
     }
   }
-  if (const auto given = map.find("threshold")) {
-    tool.threshold = static_cast<std::uint8_t>(given->number(0, 100));
+  if (const auto option = map.find("threshold")) {
+    tool.threshold = static_cast<std::uint8_t>(option->number(0, 100));
   }
-  if (const auto given = map.find("use-empty-masters")) tool.use_empty = given->flag();
+  if (const auto option = map.find("use-empty-masters")) tool.use_empty = option->flag();
 }
 
 // Reads a reshard of `slots: N` from one or more source nodes.
-void read_reshard_of_many(const MapReader& map, const Value& slots,
+void read_multi_slot_reshard(const MapReader& map, const Value& slots,
                           const std::vector<std::string>& nodes, ToolSpec& tool) {
   if (tool.kind != oper::ToolKind::reshard) slots.fail("'slots' applies only to the reshard tool");
-  refuse(map, {"slot"}, "expected either 'slot' or 'slots'");
-  tool.count = static_cast<std::uint16_t>(slots.number(1, kSlotsToChooseMax));
-  tool.to = read_reference(map.need("to"), nodes, "node");
-  for (const Value& each : map.need("from").list_or_one("a node")) {
+  reject_keys(map, {"slot"}, "expected either 'slot' or 'slots'");
+  tool.count = static_cast<std::uint16_t>(slots.number(1, kMaxSelectableSlots));
+  tool.to = read_reference(map.require("to"), nodes, "node");
+  for (const Value& each : map.require("from").list_or_one("a node")) {
     const Sourced<std::string> source = read_reference(each, nodes, "node");
     if (source == tool.to) each.fail("slots cannot move from a node to itself");
     if (std::find(tool.sources.begin(), tool.sources.end(), source) != tool.sources.end()) {
-      each.fail(fmt::format("{} is given twice", in_quotes(source.value)));
+      each.fail(fmt::format("{} is given twice", quote_input(source.value)));
     }
     tool.sources.push_back(source);
   }
-  if (tool.sources.empty()) map.need("from").expected("at least one node");
+  if (tool.sources.empty()) map.require("from").expected("at least one node");
 }
 
-ToolSpec read_tool(const MapReader& map, const Value& name, const Scenario& so_far) {
-  const std::vector<std::string> nodes = so_far.node_names();
+ToolSpec read_tool(const MapReader& map, const Value& name, const Scenario& scenario) {
+  const std::vector<std::string> nodes = scenario.node_names();
   ToolSpec tool;
   read_tool_name(name, tool);
   if (const auto replace = map.find("replace")) tool.replace = replace->flag();
   if (tool.kind != oper::ToolKind::fix) {
-    refuse(map, {"with-unreachable-masters", "search-multiple-owners"}, "applies only to the fix tool");
-  } else if (tool.flavour == oper::Flavour::redis_trib_3_0) {
-    refuse(map, {"search-multiple-owners"}, "redis-trib 3.0 has no such option");
+    reject_keys(map, {"with-unreachable-masters", "search-multiple-owners"}, "applies only to the fix tool");
+  } else if (tool.version == oper::ToolVersion::redis_trib_3_0) {
+    reject_keys(map, {"search-multiple-owners"}, "redis-trib 3.0 has no such option");
   }
   if (tool.kind == oper::ToolKind::rebalance) {
     read_rebalance(map, nodes, tool);
-    check_slots_to_choose(name, so_far);
+    check_selectable_slots(name, scenario);
     return tool;
   }
-  refuse(map, {"weights", "threshold", "use-empty-masters"}, "applies only to the rebalance tool");
+  reject_keys(map, {"weights", "threshold", "use-empty-masters"}, "applies only to the rebalance tool");
   if (const auto slots = map.find("slots")) {
-    read_reshard_of_many(map, *slots, nodes, tool);
-    check_slots_to_choose(name, so_far);
+    read_multi_slot_reshard(map, *slots, nodes, tool);
+    check_selectable_slots(name, scenario);
     return tool;
   }
-  const Value slot = map.need("slot");
+  const Value slot = map.require("slot");
   tool.slot = {.value = static_cast<protocol::Slot>(slot.number(0, protocol::kSlots - 1)),
                .at = slot.at()};
   if (tool.kind == oper::ToolKind::fix) {
-    refuse(map, {"from", "to"}, "not allowed; fix selects the source and target");
+    reject_keys(map, {"from", "to"}, "not allowed; fix selects the source and target");
     if (const auto flag = map.find("with-unreachable-masters")) {
       tool.unreachable_masters = flag->flag();
     }
-    if (const auto flag = map.find("search-multiple-owners")) tool.several_owners = flag->flag();
+    if (const auto flag = map.find("search-multiple-owners")) tool.multiple_owners = flag->flag();
     return tool;
   }
-  tool.from = read_reference(map.need("from"), nodes, "node");
-  tool.to = read_reference(map.need("to"), nodes, "node");
-  if (tool.from == tool.to) map.need("to").fail("a slot cannot move from a node to itself");
+  tool.from = read_reference(map.require("from"), nodes, "node");
+  tool.to = read_reference(map.require("to"), nodes, "node");
+  if (tool.from == tool.to) map.require("to").fail("a slot cannot move from a node to itself");
   return tool;
 }
 
-OperatorSpec read_operator(const Value& value, Sourced<std::string> name, const Scenario& so_far) {
-  const std::vector<std::string> nodes = so_far.node_names();
+OperatorSpec read_operator(const Value& value, Sourced<std::string> name, const Scenario& scenario) {
+  const std::vector<std::string> nodes = scenario.node_names();
   OperatorSpec out;
   out.name = std::move(name);
   const MapReader map = value.map({"steps", "may-abort", "fair", "on-error", "on-no-reply",
@@ -255,24 +255,24 @@ OperatorSpec read_operator(const Value& value, Sourced<std::string> name, const 
                                    "with-unreachable-masters", "search-multiple-owners", "weights",
                                    "threshold", "use-empty-masters", "wait-for"});
   out.wait_for = read_wait_for(map);
-  if (const auto flag = map.find("may-abort")) out.may_stop = flag->flag();
+  if (const auto flag = map.find("may-abort")) out.may_abort = flag->flag();
   if (const auto flag = map.find("fair")) out.fair = flag->flag();
   if (const auto tool = map.find("tool")) {
-    refuse(map, {"steps", "on-error", "on-no-reply", "retries"},
+    reject_keys(map, {"steps", "on-error", "on-no-reply", "retries"},
            "not allowed; a tool defines its own steps and error handling");
-    out.tool = read_tool(map, *tool, so_far);
+    out.tool = read_tool(map, *tool, scenario);
     return out;
   }
-  refuse(map,
+  reject_keys(map,
          {"slot", "slots", "from", "to", "replace", "with-unreachable-masters",
           "search-multiple-owners", "weights", "threshold", "use-empty-masters"},
          "requires 'tool'");
-  oper::Reaction reaction;
-  read_reaction(map, reaction);
-  const Value steps = map.need("steps");
+  oper::ErrorPolicy error_policy;
+  read_error_policy(map, error_policy);
+  const Value steps = map.require("steps");
   for (const Value& item : steps.list("a step")) {
-    if (out.steps.size() >= kStepsMax) item.fail(fmt::format("more than {} steps", kStepsMax));
-    out.steps.push_back(read_step(item, nodes, reaction, out.steps));
+    if (out.steps.size() >= kMaxSteps) item.fail(fmt::format("more than {} steps", kMaxSteps));
+    out.steps.push_back(read_step(item, nodes, error_policy, out.steps));
   }
   if (out.steps.empty()) steps.expected("at least one step");
   return out;
@@ -285,7 +285,7 @@ void check_labels(const std::string& file, const std::vector<OperatorSpec>& oper
     for (const StepSpec& step : op.steps) {
       if (!seen.insert(step.label.value).second) {
         throw InputError(file, step.label.at,
-                         "duplicate step label " + in_quotes(step.label.value));
+                         "duplicate step label " + quote_input(step.label.value));
       }
     }
   }
@@ -308,7 +308,7 @@ void check_waits(const std::string& file, const std::vector<OperatorSpec>& opera
                            ? "'wait-for': there is no other operator"
                            : fmt::format("'wait-for': expected another operator or one of its steps: "
                                          "{}, found {}",
-                                         one_of(others), in_quotes(wait_for->value)));
+                                         format_alternatives(others), quote_input(wait_for->value)));
     };
     check(op.wait_for);
     for (const StepSpec& step : op.steps) check(step.wait_for);
@@ -316,45 +316,45 @@ void check_waits(const std::string& file, const std::vector<OperatorSpec>& opera
 }
 
 bool is_cluster_command(const StepSpec& step, const char* subcommand) {
-  return step.send && step.send->words.size() > 1 && step.send->words[0].text == "CLUSTER" &&
-         step.send->words[1].text.starts_with(subcommand);
+  return step.send && step.send->args.size() > 1 && step.send->args[0].text == "CLUSTER" &&
+         step.send->args[1].text.starts_with(subcommand);
 }
 
 // Returns the slots that appear under 'cluster' or 'views', or in an ADDSLOTS step.
-std::vector<protocol::SlotRange> slots_that_are_there(const Scenario& so_far,
+std::vector<protocol::SlotRange> collect_declared_slots(const Scenario& scenario,
                                                       const std::vector<OperatorSpec>& operators) {
-  std::vector<protocol::SlotRange> there;
-  for (const NodeSpec& node : so_far.nodes) {
-    for (const auto& range : node.slots) there.push_back(range.value);
-    for (const KeysInSlot& keys : node.keys) there.push_back({keys.slot.value, keys.slot.value});
+  std::vector<protocol::SlotRange> declared;
+  for (const NodeSpec& node : scenario.nodes) {
+    for (const auto& range : node.slots) declared.push_back(range.value);
+    for (const KeysInSlot& keys : node.keys) declared.push_back({keys.slot.value, keys.slot.value});
   }
-  for (const ViewSpec& view : so_far.views) {
+  for (const ViewSpec& view : scenario.views) {
     for (const auto* list : {&view.owners, &view.migrating, &view.importing}) {
-      for (const auto& of : *list) there.push_back(of.slots.value);
+      for (const auto& entry : *list) declared.push_back(entry.slots.value);
     }
   }
   for (const OperatorSpec& op : operators) {
     for (const StepSpec& step : op.steps) {
       if (!is_cluster_command(step, "ADDSLOTS")) continue;
-      there.insert(there.end(), step.send->slots.begin(), step.send->slots.end());
+      declared.insert(declared.end(), step.send->slots.begin(), step.send->slots.end());
     }
   }
-  return there;
+  return declared;
 }
 
 // SETSLOT on an unassigned slot is usually a typo, and the resulting violation could match the
 // expectation by accident. Single quotes around the slot skip this check.
-void check_setslots(const Scenario& so_far, const std::vector<OperatorSpec>& operators) {
-  const std::vector<protocol::SlotRange> there = slots_that_are_there(so_far, operators);
+void check_setslots(const Scenario& scenario, const std::vector<OperatorSpec>& operators) {
+  const std::vector<protocol::SlotRange> declared = collect_declared_slots(scenario, operators);
   for (const OperatorSpec& op : operators) {
     for (const StepSpec& step : op.steps) {
       if (!is_cluster_command(step, "SETSLOT")) continue;
       for (const protocol::SlotRange& slot : step.send->slots) {
-        const bool known = std::any_of(there.begin(), there.end(), [&](const auto& range) {
+        const bool known = std::any_of(declared.begin(), declared.end(), [&](const auto& range) {
           return range.first <= slot.first && slot.last <= range.last;
         });
         if (known) continue;
-        throw InputError(so_far.file, step.send->typed.at,
+        throw InputError(scenario.file, step.send->command_text.at,
                          fmt::format("slot {0} is unassigned: no node has it in its 'slots', and no "
                                      "step adds it; if this is intended, write '{0}' in single quotes",
                                      slot.first));
@@ -366,44 +366,44 @@ void check_setslots(const Scenario& so_far, const std::vector<OperatorSpec>& ope
 }  // namespace
 
 std::optional<std::uint32_t> read_number_or(const Value& value, std::uint32_t max,
-                                            const std::string& word) {
+                                            const std::string& token) {
   const std::string text = value.is_scalar() ? value.text() : std::string();
-  if (resolve_alias(AliasKind::value, text) == word) return std::nullopt;
+  if (resolve_alias(AliasKind::value, text) == token) return std::nullopt;
   if (text.empty() || text.find_first_not_of("-0123456789") != std::string::npos) {
-    value.expected(fmt::format("an integer from 1 to {}, or {}", max, in_quotes(word)));
+    value.expected(fmt::format("an integer from 1 to {}, or {}", max, quote_input(token)));
   }
   return static_cast<std::uint32_t>(value.number(1, max));
 }
 
-std::uint8_t read_tries(const Value& value, std::uint8_t max) {
+std::uint8_t read_attempt_limit(const Value& value, std::uint8_t max) {
   return static_cast<std::uint8_t>(read_number_or(value, max, "unlimited").value_or(0));
 }
 
-std::vector<OperatorSpec> read_operators(const MapReader& top, const Scenario& so_far) {
+std::vector<OperatorSpec> read_operators(const MapReader& top, const Scenario& scenario) {
   const auto one = top.find("operator");
   const auto several = top.find("operators");
   if (one && several) several->fail("give either 'operator' or 'operators', not both");
   std::vector<OperatorSpec> operators;
-  const std::vector<std::string> nodes = so_far.node_names();
+  const std::vector<std::string> nodes = scenario.node_names();
   if (one) {
-    operators.push_back(read_operator(*one, {.value = "operator", .at = one->at()}, so_far));
+    operators.push_back(read_operator(*one, {.value = "operator", .at = one->at()}, scenario));
   } else if (several) {
     const MapReader map = several->open_map();
     if (map.size() == 0) several->expected("at least one operator");
     if (map.size() > 8) several->fail("more than 8 operators");
     for (std::size_t i = 0; i < map.size(); ++i) {
-      operators.push_back(read_operator(map.item(i), read_name(map.key(i), map, i), so_far));
+      operators.push_back(read_operator(map.item(i), read_name(map.key(i), map, i), scenario));
     }
   }
   for (const OperatorSpec& op : operators) {
     if (std::find(nodes.begin(), nodes.end(), op.name.value) != nodes.end()) {
-      throw InputError(so_far.file, op.name.at,
-                       in_quotes(op.name.value) + " is both a node and an operator");
+      throw InputError(scenario.file, op.name.at,
+                       quote_input(op.name.value) + " is both a node and an operator");
     }
   }
-  check_labels(so_far.file, operators);
-  check_waits(so_far.file, operators);
-  check_setslots(so_far, operators);
+  check_labels(scenario.file, operators);
+  check_waits(scenario.file, operators);
+  check_setslots(scenario, operators);
   return operators;
 }
 

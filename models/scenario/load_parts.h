@@ -14,27 +14,27 @@ namespace slotlab::scenario {
 // Reads a name of at most 16 letters, digits, '-' and '_' that starts with a letter.
 Sourced<std::string> read_name(const Key& key, const MapReader& map, std::size_t i);
 // Parses "7" or "0-5460".
-protocol::SlotRange read_range(const Value& value, const std::string& word);
+protocol::SlotRange read_range(const Value& value, const std::string& token);
 // Reads one of `names`. `noun` describes them in errors, such as "node".
 Sourced<std::string> read_reference(const Value& value, const std::vector<std::string>& names,
-                                    const std::string& what);
+                                    const std::string& noun);
 
 // Reads an integer from 1 to `max`. Returns nullopt if the value is `token`, such as "unlimited".
 std::optional<std::uint32_t> read_number_or(const Value& value, std::uint32_t max,
-                                            const std::string& word);
+                                            const std::string& token);
 // Reads an integer from 1 to `max`. Returns 0 for "unlimited".
-std::uint8_t read_tries(const Value& value, std::uint8_t max);
+std::uint8_t read_attempt_limit(const Value& value, std::uint8_t max);
 
 std::vector<Sourced<std::string>> read_dialects(const MapReader& top);
 std::vector<RuleSetting> read_rules(const MapReader& top);
 std::vector<NodeSpec> read_cluster(const MapReader& top);
-std::vector<ViewSpec> read_views(const MapReader& top, const Scenario& so_far);
-NetworkSpec read_network(const MapReader& top, const Scenario& so_far);
+std::vector<ViewSpec> read_views(const MapReader& top, const Scenario& scenario);
+NetworkSpec read_network(const MapReader& top, const Scenario& scenario);
 ServerSpec read_servers(const MapReader& top);
-std::vector<OperatorSpec> read_operators(const MapReader& top, const Scenario& so_far);
-ClientsSpec read_clients(const MapReader& top, const Scenario& so_far);
-std::vector<FaultSpec> read_faults(const MapReader& top, const Scenario& so_far);
+std::vector<OperatorSpec> read_operators(const MapReader& top, const Scenario& scenario);
+ClientsSpec read_clients(const MapReader& top, const Scenario& scenario);
+std::vector<FaultSpec> read_faults(const MapReader& top, const Scenario& scenario);
 std::vector<CheckSpec> read_checks(const MapReader& top);
-std::vector<ExpectSpec> read_expects(const MapReader& top, const Scenario& so_far);
+std::vector<ExpectSpec> read_expects(const MapReader& top, const Scenario& scenario);
 
 }  // namespace slotlab::scenario

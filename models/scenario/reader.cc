@@ -23,41 +23,41 @@ std::string resolve_among(AliasKind kind, std::string_view name,
 void Value::fail(const std::string& message) const { throw InputError(*file_, at_, message); }
 
 void Value::expected(const std::string& expected) const {
-  fail(fmt::format("{}: expected {}, found {}", what_, expected, found()));
+  fail(fmt::format("{}: expected {}, found {}", label_, expected, found()));
 }
 
 std::string Value::found() const {
   switch (tree_->kind) {
-    case Tree::Kind::nothing:
+    case Tree::Kind::null:
       return "nothing";
     case Tree::Kind::scalar:
-      return in_quotes(tree_->text);
+      return quote_input(tree_->text);
     case Tree::Kind::list:
       return fmt::format("a list of {}", tree_->items.size());
     case Tree::Kind::map:
       return tree_->keys.empty() ? "an empty map"
-                                 : "a map with key " + in_quotes(tree_->keys[0].text);
+                                 : "a map with key " + quote_input(tree_->keys[0].text);
   }
   return "";
 }
 
-std::string Value::text(const std::string& wanted) const {
-  if (shape_ != nullptr) shape_->text = true;
-  if (!is_scalar() || tree_->text.empty()) expected(wanted);
+std::string Value::text(const std::string& expectation) const {
+  if (schema_ != nullptr) schema_->text = true;
+  if (!is_scalar() || tree_->text.empty()) expected(expectation);
   return tree_->text;
 }
 
 std::uint64_t Value::number(std::uint64_t min, std::uint64_t max) const {
-  if (shape_ != nullptr) shape_->add_number(min, max);
-  const std::string wanted = fmt::format("an integer from {} to {}", min, max);
-  if (!is_scalar() || tree_->is_quoted) expected(wanted);
+  if (schema_ != nullptr) schema_->add_number(min, max);
+  const std::string expectation = fmt::format("an integer from {} to {}", min, max);
+  if (!is_scalar() || tree_->is_quoted) expected(expectation);
   const auto n = read_number<std::uint64_t>(tree_->text);
-  if (!n || *n < min || *n > max) expected(wanted);
+  if (!n || *n < min || *n > max) expected(expectation);
   return *n;
 }
 
 bool Value::flag() const {
-  if (shape_ != nullptr) shape_->flag = true;
+  if (schema_ != nullptr) schema_->flag = true;
   if (is_scalar() && !tree_->is_quoted) {
     const std::string canonical = resolve_alias(AliasKind::value, tree_->text);
     if (canonical == "true") return true;
@@ -66,27 +66,27 @@ bool Value::flag() const {
   expected("true or false");
 }
 
-void Value::suggest(const std::vector<std::string>& words, bool others) const {
-  if (shape_ == nullptr) return;
-  shape_->words.insert(words.begin(), words.end());
-  shape_->other_words |= others;
+void Value::suggest(const std::vector<std::string>& choices, bool allow_others) const {
+  if (schema_ == nullptr) return;
+  schema_->choices.insert(choices.begin(), choices.end());
+  schema_->allow_others |= allow_others;
 }
 
-std::size_t Value::choice(const std::vector<std::string>& words) const {
-  suggest(words, false);
-  if (!is_scalar()) expected(one_of(words));
-  const auto at = std::ranges::find(words, resolve_among(AliasKind::value, tree_->text, words));
-  if (at != words.end()) return static_cast<std::size_t>(at - words.begin());
-  fail(fmt::format("{}: expected {}, found {}{}", what_, one_of(words), found(),
-                   did_you_mean(tree_->text, words)));
+std::size_t Value::choice(const std::vector<std::string>& choices) const {
+  suggest(choices, false);
+  if (!is_scalar()) expected(format_alternatives(choices));
+  const auto it = std::ranges::find(choices, resolve_among(AliasKind::value, tree_->text, choices));
+  if (it != choices.end()) return static_cast<std::size_t>(it - choices.begin());
+  fail(fmt::format("{}: expected {}, found {}{}", label_, format_alternatives(choices), found(),
+                   did_you_mean(tree_->text, choices)));
 }
 
 std::vector<Value> Value::list(const std::string& item) const {
   if (!is_list()) expected("a list");
-  if (shape_ != nullptr && !shape_->item) shape_->item = std::make_unique<Shape>();
-  Shape* const shape = shape_ == nullptr ? nullptr : shape_->item.get();
+  if (schema_ != nullptr && !schema_->item) schema_->item = std::make_unique<SchemaNode>();
+  SchemaNode* const schema = schema_ == nullptr ? nullptr : schema_->item.get();
   std::vector<Value> out;
-  for (const Tree& each : tree_->items) out.emplace_back(each, each.at, *file_, item, shape);
+  for (const Tree& each : tree_->items) out.emplace_back(each, each.at, *file_, item, schema);
   return out;
 }
 
@@ -97,25 +97,25 @@ std::vector<Value> Value::list_or_one(const std::string& item) const {
 }
 
 MapReader Value::map(const std::vector<std::string>& keys) const {
-  if (!is_map()) expected("a map with keys such as " + one_of({keys.front()}));
-  if (shape_ != nullptr) {
-    shape_->named.reset();  // discard what an earlier open_map() recorded
-    for (const std::string& key : keys) shape_->keys.try_emplace(key);
+  if (!is_map()) expected("a map with keys such as " + format_alternatives({keys.front()}));
+  if (schema_ != nullptr) {
+    schema_->additional.reset();  // discard what an earlier open_map() recorded
+    for (const std::string& key : keys) schema_->keys.try_emplace(key);
   }
   MapReader reader = open_map().resolve_keys(
       [&](std::string_view key) { return resolve_among(AliasKind::key, key, keys); });
   for (std::size_t i = 0; i < reader.size(); ++i) {
     const std::string& key = reader.key(i).text;
     if (std::find(keys.begin(), keys.end(), key) != keys.end()) continue;
-    reader.fail_at_key(i, fmt::format("{}: unknown key {}; expected {}{}", what_, in_quotes(key),
-                                      one_of(keys), did_you_mean(key, keys)));
+    reader.fail_at_key(i, fmt::format("{}: unknown key {}; expected {}{}", label_, quote_input(key),
+                                      format_alternatives(keys), did_you_mean(key, keys)));
   }
   return reader;
 }
 
 MapReader Value::open_map() const {
   if (!is_map()) expected("a map");
-  return MapReader(*tree_, *this, shape_);
+  return MapReader(*tree_, *this, schema_);
 }
 
 MapReader MapReader::resolve_keys(
@@ -126,8 +126,8 @@ MapReader MapReader::resolve_keys(
     for (std::size_t j = 0; j < i; ++j) {
       if (resolved.keys_[j].text != resolved.keys_[i].text) continue;
       fail_at_key(i, fmt::format("duplicate key {}; first defined on line {} as {}",
-                                 in_quotes(keys_[i].text), keys_[j].at.line,
-                                 in_quotes(keys_[j].text)));
+                                 quote_input(keys_[i].text), keys_[j].at.line,
+                                 quote_input(keys_[j].text)));
     }
   }
   return resolved;
@@ -140,18 +140,18 @@ std::optional<Value> MapReader::find(std::string_view key) const {
   return std::nullopt;
 }
 
-Value MapReader::need(std::string_view key) const {
-  if (shape_ != nullptr) shape_->needed.emplace(key);
+Value MapReader::require(std::string_view key) const {
+  if (schema_ != nullptr) schema_->required.emplace(key);
   if (auto value = find(key)) return *value;
-  value_.fail(fmt::format("{}: key '{}' is missing", value_.what(), key));
+  value_.fail(fmt::format("{}: key '{}' is missing", value_.label(), key));
 }
 
 Value MapReader::item(std::size_t i) const {
   const Tree& value = tree_->items[i];
-  const Position at = value.kind == Tree::Kind::nothing ? keys_[i].at : value.at;
+  const Position at = value.kind == Tree::Kind::null ? keys_[i].at : value.at;
   const std::string& key = keys_[i].text;
-  return Value(value, at, value_.file(), in_quotes(key),
-               shape_ == nullptr ? nullptr : &shape_->at(key));
+  return Value(value, at, value_.file(), quote_input(key),
+               schema_ == nullptr ? nullptr : &schema_->at(key));
 }
 
 void MapReader::fail_at_key(std::size_t i, const std::string& message) const {

@@ -21,12 +21,12 @@ class MapReader;
 class Value {
  public:
   // If `schema` is not null, it records the types requested from this value.
-  Value(const Tree& tree, Position at, const std::string& file, std::string what,
-        Shape* shape = nullptr)
-      : tree_(&tree), at_(at), file_(&file), what_(std::move(what)), shape_(shape) {}
+  Value(const Tree& tree, Position at, const std::string& file, std::string label,
+        SchemaNode* schema = nullptr)
+      : tree_(&tree), at_(at), file_(&file), label_(std::move(label)), schema_(schema) {}
 
   Position at() const { return at_; }
-  const std::string& what() const { return what_; }
+  const std::string& label() const { return label_; }
   const std::string& file() const { return *file_; }
   const Tree& tree() const { return *tree_; }
   bool is_scalar() const { return tree_->kind == Tree::Kind::scalar; }
@@ -38,10 +38,10 @@ class Value {
   std::uint64_t number(std::uint64_t min, std::uint64_t max) const;
   bool flag() const;  // true or false
   // Returns the index of the value in `choices`.
-  std::size_t choice(const std::vector<std::string>& words) const;
+  std::size_t choice(const std::vector<std::string>& choices) const;
   // Records `choices` in the schema without validating the value. `allow_others` declares the list
   // incomplete.
-  void suggest(const std::vector<std::string>& words, bool others) const;
+  void suggest(const std::vector<std::string>& choices, bool allow_others) const;
   // Treats a scalar as a list of one element. `item` identifies an element in errors.
   std::vector<Value> list_or_one(const std::string& item) const;
   std::vector<Value> list(const std::string& item) const;
@@ -58,20 +58,20 @@ class Value {
   const Tree* tree_;
   Position at_;
   const std::string* file_;
-  std::string what_;
-  Shape* shape_;
+  std::string label_;
+  SchemaNode* schema_;
 };
 
 class MapReader {
  public:
-  MapReader(const Tree& tree, const Value& value, Shape* shape)
-      : tree_(&tree), keys_(tree.keys), value_(value), shape_(shape) {}
+  MapReader(const Tree& tree, const Value& value, SchemaNode* schema)
+      : tree_(&tree), keys_(tree.keys), value_(value), schema_(schema) {}
   // Returns a reader in which each key is replaced by its canonical spelling, `resolve(key)`.
   // ERRORS: throws InputError if two keys resolve to the same spelling.
   MapReader resolve_keys(const std::function<std::string(std::string_view)>& resolve) const;
   std::optional<Value> find(std::string_view key) const;
   // ERRORS: throws InputError if the key is missing.
-  Value need(std::string_view key) const;
+  Value require(std::string_view key) const;
   std::size_t size() const { return tree_->items.size(); }
   const Key& key(std::size_t i) const { return keys_[i]; }
   // Returns the value of key `i`, labelled with that key.
@@ -83,7 +83,7 @@ class MapReader {
   const Tree* tree_;
   std::vector<Key> keys_;
   Value value_;
-  Shape* shape_;
+  SchemaNode* schema_;
 };
 
 }  // namespace slotlab::scenario

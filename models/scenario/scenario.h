@@ -20,7 +20,7 @@
 
 namespace slotlab::scenario {
 
-inline constexpr std::size_t kNodesMax = 100;  // per cluster
+inline constexpr std::size_t kMaxNodes = 100;  // per cluster
 
 // A value with its source position.
 template <class T>
@@ -33,7 +33,7 @@ struct Sourced {
 
 struct RuleSetting {
   Sourced<protocol::Rule> rule;
-  bool on = true;
+  bool enabled = true;
   bool operator==(const RuleSetting&) const = default;
 };
 
@@ -50,11 +50,11 @@ struct NodeSpec {
   std::optional<Sourced<std::string>> replica_of;  // unset for a master
   std::optional<Sourced<protocol::Epoch>> epoch;  // masters only; default: 1, 2, ... in file order
   std::vector<Sourced<protocol::SlotRange>> slots;  // masters only
-  bool home = false;  // owns an extra slot that is never migrated
+  bool anchor = false;  // owns an extra slot that is never migrated
   std::vector<KeysInSlot> keys;
   // Overrides of position-dependent defaults, set by the bystander reduction. Not in the file
   // format.
-  std::optional<protocol::Slot> home_slot;
+  std::optional<protocol::Slot> anchor_slot;
   std::optional<std::uint16_t> port;
   bool operator==(const NodeSpec&) const = default;
 };
@@ -62,38 +62,38 @@ struct NodeSpec {
 // The differences between a node's initial local view and 'cluster'. Nodes are identified by name;
 // an empty name means none.
 struct ViewSpec {
-  struct OfSlots {
+  struct SlotEntry {
     Sourced<protocol::SlotRange> slots;
     std::string node;
-    bool operator==(const OfSlots&) const = default;
+    bool operator==(const SlotEntry&) const = default;
   };
   Sourced<std::string> node;  // the node that has this view
   std::optional<protocol::Epoch> current_epoch, last_vote_epoch;
   std::vector<std::pair<std::string, protocol::Epoch>> epochs;
-  std::vector<OfSlots> owners, migrating, importing;
+  std::vector<SlotEntry> owners, migrating, importing;
   std::vector<std::pair<std::string, std::string>> replicas;  // (replica, its master or "")
   std::vector<std::string> masters, suspects, failed, unknown;
   bool operator==(const ViewSpec&) const = default;
 };
 
-struct MoveSpec {
+struct MigrateKeysSpec {
   Sourced<protocol::Slot> slot;
   Sourced<std::string> from, to;  // names of nodes
   bool replace = false;
-  bool operator==(const MoveSpec&) const = default;
+  bool operator==(const MigrateKeysSpec&) const = default;
 };
 
 // A command argument. A node name is replaced by the node's id or address when the system is built.
-struct CommandWord {
+struct CommandArg {
   enum class Kind : std::uint8_t { plain, node_id, node_address };
   Kind kind = Kind::plain;
   std::string text;  // the literal argument or a node name
-  bool operator==(const CommandWord&) const = default;
+  bool operator==(const CommandArg&) const = default;
 };
 
 struct CommandSpec {
-  Sourced<std::string> typed;
-  std::vector<CommandWord> words;
+  Sourced<std::string> command_text;
+  std::vector<CommandArg> args;
   std::vector<protocol::SlotRange> slots;  // slots that the command refers to
   bool operator==(const CommandSpec&) const = default;
 };
@@ -109,8 +109,8 @@ struct StepSpec {
   Sourced<std::string> label;
   Sourced<std::string> to;  // the receiving node; the source for 'migrate-keys'
   std::optional<CommandSpec> send;  // exactly one of send and move
-  std::optional<MoveSpec> move;
-  oper::Reaction reaction;
+  std::optional<MigrateKeysSpec> move;
+  oper::ErrorPolicy error_policy;
   std::optional<IfSpec> only_if;
   std::optional<Sourced<std::string>> wait_for;  // another operator or one of its steps
   std::optional<oper::Condition> until;          // send only
@@ -120,12 +120,12 @@ struct StepSpec {
 // A tool that plans its own steps.
 struct ToolSpec {
   oper::ToolKind kind = oper::ToolKind::fix;
-  oper::Flavour flavour = oper::Flavour::redis_cli_7_0;
+  oper::ToolVersion version = oper::ToolVersion::redis_cli_7_0;
   Sourced<protocol::Slot> slot;
   Sourced<std::string> from, to;  // reshard and controller only
   bool replace = false;
   bool unreachable_masters = false;  // fix: continue if a master is unreachable
-  bool several_owners = false;  // fix: search for slots with multiple owners
+  bool multiple_owners = false;  // fix: search for slots with multiple owners
   // Options of tools that select slots.
   std::uint16_t count = 0;  // reshard: number of slots; 0: only `slot`
   std::vector<Sourced<std::string>> sources;  // reshard: non-empty if count > 0
@@ -133,13 +133,13 @@ struct ToolSpec {
   std::uint8_t threshold = 2;  // rebalance, 0..100 %
   bool use_empty = false;                                      // rebalance
 
-  bool chooses() const { return kind == oper::ToolKind::rebalance || count > 0; }
+  bool selects_slots() const { return kind == oper::ToolKind::rebalance || count > 0; }
   bool operator==(const ToolSpec&) const = default;
 };
 
 struct OperatorSpec {
   Sourced<std::string> name;
-  bool may_stop = false;
+  bool may_abort = false;
   bool fair = false;
   std::optional<Sourced<std::string>> wait_for;  // applies to the first step
   std::vector<StepSpec> steps;                   // empty exactly if there is a tool
@@ -150,9 +150,9 @@ struct OperatorSpec {
 struct SessionSpec {
   Sourced<std::string> name;
   client::Policy policy;
-  std::vector<client::Item> program;
+  std::vector<client::ProgramItem> program;
   std::vector<std::pair<protocol::Slot, std::string>> map;  // initial slot map, with node names
-  std::vector<std::string> asks;  // queried for the slot map; empty: all
+  std::vector<std::string> seed_nodes;  // queried for the slot map; empty: all
   std::string reads_from;  // a replica; empty: masters only
   bool operator==(const SessionSpec&) const = default;
 };
@@ -160,8 +160,8 @@ struct SessionSpec {
 struct ClientsSpec {
   std::vector<SessionSpec> sessions;  // empty: there are no clients
   bool shared_connection = false;
-  std::uint8_t redirects_max = 2;  // per command; 0..100
-  std::uint8_t moved_max = 255;  // per session; 255: unlimited
+  std::uint8_t max_redirects = 2;  // per command; 0..100
+  std::uint8_t max_moved = 255;  // per session; 255: unlimited
   bool operator==(const ClientsSpec&) const = default;
 };
 
@@ -179,28 +179,28 @@ struct FaultSpec {
   Position at;
   bool any = false;                          // any node, any link between nodes
   std::vector<Sourced<std::string>> actors;  // targets; partition: both sides, concatenated
-  std::size_t one_side = 1;  // partition: size of the first side
-  bool both_ways = true;  // partition; false: blocks first to second only
-  bool mends = true;  // the node may restart, the partition may heal
+  std::size_t first_side_size = 1;  // partition: size of the first side
+  bool symmetric = true;  // partition; false: blocks first to second only
+  bool recovers = true;  // the node may restart, the partition may heal
   bool power_loss = false;                   // crash
-  std::uint8_t at_most = 1;                  // 1..254
+  std::uint8_t max_count = 1;                  // 1..254
   std::optional<WindowSpec> window;
   bool operator==(const FaultSpec& other) const;
 };
 
 // Suppresses periodic heartbeats from one node. This bounds the search and is not a fault.
-struct SilenceSpec {
+struct SuppressionSpec {
   Sourced<std::string> from;
   std::optional<Sourced<std::string>> to;  // unset: to all nodes
-  bool operator==(const SilenceSpec&) const = default;
+  bool operator==(const SuppressionSpec&) const = default;
 };
 
 struct NetworkSpec {
   bool merged_heartbeats = true;  // false: separate PING and PONG, as in the servers
   std::uint8_t streams = 1;                // 1..2, per ordered pair of nodes
-  std::uint16_t heartbeats_in_flight = 1;  // 1..16, per stream
-  std::uint16_t messages_in_flight = 8;    // 1..64, per stream, of all kinds
-  std::vector<SilenceSpec> silent;
+  std::uint16_t max_heartbeats_in_flight = 1;  // 1..16, per stream
+  std::uint16_t max_messages_in_flight = 8;    // 1..64, per stream, of all kinds
+  std::vector<SuppressionSpec> suppressed_heartbeats;
   bool operator==(const NetworkSpec&) const = default;
 };
 
@@ -213,11 +213,11 @@ struct ServerSpec {
   // Lifetime of a CLUSTER FORGET entry, 1..86400000. Unset means unlimited.
   std::optional<std::uint32_t> blacklist_ttl_ms = 60000;
   bool failure_detection = false;
-  std::uint8_t suspicions_max = 0;  // PFAIL flags on live, reachable peers; 0..254
-  std::uint8_t elections_max = 1;  // elections started per run; 0..254
-  std::uint8_t slow_targets_max = 0;  // MIGRATE timeouts with a reachable target; 0..254
+  std::uint8_t max_false_suspicions = 0;  // PFAIL flags on live, reachable peers; 0..254
+  std::uint8_t max_elections = 1;  // elections started per run; 0..254
+  std::uint8_t max_migrate_timeouts = 0;  // MIGRATE timeouts with a reachable target; 0..254
   // Timeouts of atomic slot migration. Only transcripts set them.
-  std::uint32_t writers_wait_ms = 10000;
+  std::uint32_t write_pause_timeout_ms = 10000;
   std::uint32_t replication_timeout_ms = 60000;
   bool operator==(const ServerSpec&) const = default;
 };
@@ -230,8 +230,8 @@ struct CheckSpec {
   bool operator==(const CheckSpec&) const = default;
 };
 
-enum class Expectation : std::uint8_t { holds, violated, reached, not_reached };
-const char* expectation_text(Expectation expectation);  // as written in a scenario file
+enum class Expectation : std::uint8_t { holds, violated, reached, unreachable };
+const char* expectation_name(Expectation expectation);  // as written in a scenario file
 
 struct ExpectSpec {
   Sourced<std::string> check;  // CheckSpec::name()
@@ -243,7 +243,7 @@ struct ExpectSpec {
 struct Scenario {
   std::string file;
   std::string title;
-  std::string teaches;
+  std::string description;
   std::vector<Sourced<std::string>> dialects;  // at least one, without duplicates
   std::vector<RuleSetting> rules;
   std::optional<Sourced<protocol::Epoch>> current_epoch;

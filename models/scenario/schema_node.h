@@ -15,25 +15,25 @@
 namespace slotlab::scenario {
 
 // The union of the types requested at one path, across all loaded files.
-struct Shape {
+struct SchemaNode {
   bool text = false, flag = false;
   std::optional<std::pair<std::uint64_t, std::uint64_t>> number;  // the widest range
-  std::set<std::string> words;  // enumerated values
-  bool other_words = false;  // `choices` is incomplete
-  std::map<std::string, Shape> keys;  // fixed keys of a map
-  std::set<std::string> needed;  // subset of `keys`
-  std::unique_ptr<Shape> item;  // list elements
-  std::unique_ptr<Shape> named;  // values of a map with user-chosen keys
+  std::set<std::string> choices;  // enumerated values
+  bool allow_others = false;  // `choices` is incomplete
+  std::map<std::string, SchemaNode> keys;  // fixed keys of a map
+  std::set<std::string> required;  // subset of `keys`
+  std::unique_ptr<SchemaNode> item;  // list elements
+  std::unique_ptr<SchemaNode> additional;  // values of a map with user-chosen keys
 
   void add_number(std::uint64_t min, std::uint64_t max) {
     const auto [low, high] = number.value_or(std::pair(min, max));
     number = {std::min(low, min), std::max(high, max)};
   }
   // Returns the schema of the map value at `key`.
-  Shape& at(const std::string& key) {
+  SchemaNode& at(const std::string& key) {
     if (const auto known = keys.find(key); known != keys.end()) return known->second;
-    if (!named) named = std::make_unique<Shape>();
-    return *named;
+    if (!additional) additional = std::make_unique<SchemaNode>();
+    return *additional;
   }
 };
 

@@ -12,10 +12,10 @@
 
 namespace slotlab::scenario {
 
-inline constexpr std::size_t kFileBytesMax = 1u << 20;  // 1 MiB
-inline constexpr std::size_t kNestingMax = 16;  // depth of lists and maps
-inline constexpr std::size_t kValuesMax = 100000;       // scalars, lists and maps of one file
-inline constexpr std::size_t kKeysMax = 1000;           // keys of one map
+inline constexpr std::size_t kMaxFileBytes = 1u << 20;  // 1 MiB
+inline constexpr std::size_t kMaxNesting = 16;  // depth of lists and maps
+inline constexpr std::size_t kMaxValues = 100000;       // scalars, lists and maps of one file
+inline constexpr std::size_t kMaxKeys = 1000;           // keys of one map
 
 struct Key {
   std::string text;
@@ -23,8 +23,8 @@ struct Key {
 };
 
 struct Tree {
-  enum class Kind { nothing, scalar, list, map };
-  Kind kind = Kind::nothing;
+  enum class Kind { null, scalar, list, map };
+  Kind kind = Kind::null;
   Position at;
   std::string text;         // scalar
   bool is_quoted = false;   // scalar written in quotes or as a block
@@ -34,7 +34,7 @@ struct Tree {
 
 // The characters that escape sequences may produce. `any` allows control characters such as "\x1b",
 // which can occur in recorded server replies.
-enum class Escapes { text, any };
+enum class Escapes { text, has_value };
 
 // Also accepts JSON, which is a subset of YAML. `file` is the name used in errors.
 // ERRORS: throws InputError if the text is too large, is not valid UTF-8 or YAML, contains control
@@ -44,6 +44,6 @@ Tree parse_tree(std::string_view text, const std::string& file, Escapes escapes 
 // Returns the contents of a file or, if it does not exist, of the built-in scenario with that name.
 // ERRORS: throws InputError if the file is unreadable or exceeds `max_bytes`. The excess is not
 // read.
-std::string read_file(const std::string& path, std::size_t bytes_max = kFileBytesMax);
+std::string read_file(const std::string& path, std::size_t max_bytes = kMaxFileBytes);
 
 }  // namespace slotlab::scenario

@@ -18,7 +18,7 @@ using sim::Effects;
 using sim::Encoder;
 using sim::Fact;
 using sim::Message;
-using sim::Sentence;
+using sim::EventLabel;
 
 constexpr std::uint8_t kNone = 255;  // "no node"
 constexpr std::uint8_t kA = 0;       // the source
@@ -35,41 +35,41 @@ struct Heartbeat final : Message {
 };
 
 // The command that the admin sends for a step (1 to 6).
-struct Order final : Message {
+struct AdminCommand final : Message {
   std::uint8_t step = 0;
   void encode(Encoder& out) const override { out.number(step); }
 };
 
-struct Answer final : Message {
+struct AdminReply final : Message {
   bool accepted = true;
   void encode(Encoder& out) const override { out.number(static_cast<std::uint8_t>(accepted)); }
 };
 
 class Master final : public sim::Actor {
  public:
-  Master(MigrateCore parameters, std::uint8_t me, std::vector<std::uint8_t> epochs)
+  Master(MigrateCore parameters, std::uint8_t self, std::vector<std::uint8_t> epochs)
       : parameters_(parameters),
-        me_(me),
-        current_(*std::max_element(epochs.begin(), epochs.end())),
+        self_(self),
+        current_epoch_(*std::max_element(epochs.begin(), epochs.end())),
         epoch_(std::move(epochs)) {}
 
   std::unique_ptr<sim::Actor> clone() const override { return std::make_unique<Master>(*this); }
   void encode(Encoder& out) const override {
-    sim::encode(out, std::tie(current_, epoch_, owner_, migrating_, importing_));
+    sim::encode(out, std::tie(current_epoch_, epoch_, owner_, migrating_, importing_));
   }
 
   // A heartbeat can be sent to any peer whenever the link to that peer is empty.
   void enabled_steps(std::vector<sim::EnabledStep>& out) const override {
     for (std::uint8_t to = 0; to < parameters_.nodes; ++to) {
-      if (to == me_) continue;
-      out.push_back({.code = to, .guard = sim::Guard::room, .peer = actor(to)});
+      if (to == self_) continue;
+      out.push_back({.code = to, .guard = sim::Guard::can_send, .peer = actor(to)});
     }
   }
   void take(sim::StepCode to, Effects& effects) override {
     Heartbeat heartbeat;
-    heartbeat.claims = owner_ == me_;
-    heartbeat.config_epoch = epoch_[me_];
-    heartbeat.current_epoch = current_;
+    heartbeat.claims = owner_ == self_;
+    heartbeat.config_epoch = epoch_[self_];
+    heartbeat.current_epoch = current_epoch_;
     effects.send(actor(static_cast<std::uint8_t>(to)), 0, std::make_shared<Heartbeat>(heartbeat));
   }
 
@@ -77,38 +77,38 @@ class Master final : public sim::Actor {
     if (const auto* heartbeat = dynamic_cast<const Heartbeat*>(&message)) {
       on_heartbeat(static_cast<std::uint8_t>(sim::index(from)), *heartbeat);
     } else {
-      Answer answer;
-      answer.accepted = on_order(dynamic_cast<const Order&>(message).step);
-      effects.reply(from, std::make_shared<Answer>(answer));
+      AdminReply reply;
+      reply.accepted = on_command(dynamic_cast<const AdminCommand&>(message).step);
+      effects.reply(from, std::make_shared<AdminReply>(reply));
     }
   }
 
   std::uint8_t owner() const { return owner_; }
-  bool claims() const { return owner_ == me_; }
-  std::uint8_t config_epoch() const { return epoch_[me_]; }
+  bool claims() const { return owner_ == self_; }
+  std::uint8_t config_epoch() const { return epoch_[self_]; }
 
-  Sentence step_text(sim::StepCode to) const override {
-    return {.to = name(static_cast<std::uint8_t>(to)), .what = "heartbeat"};
+  EventLabel describe_step(sim::StepCode to) const override {
+    return {.to = name(static_cast<std::uint8_t>(to)), .description = "heartbeat"};
   }
-  std::string message_text(const Message& message) const override {
+  std::string describe_message(const Message& message) const override {
     if (const auto* heartbeat = dynamic_cast<const Heartbeat*>(&message)) {
       return "heartbeat currentEpoch " + std::to_string(heartbeat->current_epoch) +
              " configEpoch " + std::to_string(heartbeat->config_epoch) +
              (heartbeat->claims ? " slots {s}" : " slots {}");
     }
-    return "S" + std::to_string(dynamic_cast<const Order&>(message).step);
+    return "S" + std::to_string(dynamic_cast<const AdminCommand&>(message).step);
   }
-  std::vector<Fact> beliefs() const override {
-    std::vector<Fact> facts{sim::labelled("owner of the slot", name(owner_)),
-                            sim::phrase("config epoch", std::to_string(epoch_[me_])),
-                            sim::phrase("current epoch", std::to_string(current_))};
-    facts[0].news = facts[2].news = true;  // other nodes' config epochs are not reported as facts
+  std::vector<Fact> local_view() const override {
+    std::vector<Fact> facts{sim::make_labelled_fact("owner of the slot", name(owner_)),
+                            sim::make_phrase_fact("config epoch", std::to_string(epoch_[self_])),
+                            sim::make_phrase_fact("current epoch", std::to_string(current_epoch_))};
+    facts[0].gossiped = facts[2].gossiped = true;  // other nodes' config epochs are not reported as facts
     if (claims()) {
-      facts[0].begins = "claims the slot";
-      facts[0].ends = "releases the slot";
+      facts[0].gained_text = "claims the slot";
+      facts[0].lost_text = "releases the slot";
     }
-    if (migrating_ != kNone) facts.push_back(sim::phrase("migrating", "to " + name(migrating_)));
-    if (importing_ != kNone) facts.push_back(sim::phrase("importing", "from " + name(importing_)));
+    if (migrating_ != kNone) facts.push_back(sim::make_phrase_fact("migrating", "to " + name(migrating_)));
+    if (importing_ != kNone) facts.push_back(sim::make_phrase_fact("importing", "from " + name(importing_)));
     return facts;
   }
   static std::string name(std::uint8_t node) {
@@ -120,36 +120,36 @@ class Master final : public sim::Actor {
   // than the current owner's. On an epoch collision, the node with the smaller ID bumps its epoch.
   void on_heartbeat(std::uint8_t n, const Heartbeat& heartbeat) {
     const std::uint8_t cfg = heartbeat.config_epoch;
-    current_ = std::max({current_, heartbeat.current_epoch, cfg});
+    current_epoch_ = std::max({current_epoch_, heartbeat.current_epoch, cfg});
     epoch_[n] = std::max(epoch_[n], cfg);
     const bool pinned = parameters_.importing_pins && importing_ != kNone;
     if (heartbeat.claims && owner_ != n && !pinned && (owner_ == kNone || epoch_[owner_] < cfg)) {
-      if (owner_ == me_) migrating_ = kNone;
+      if (owner_ == self_) migrating_ = kNone;
       owner_ = n;
     }
-    if (parameters_.collision && cfg == epoch_[me_] && me_ < n) {
-      epoch_[me_] = ++current_;
+    if (parameters_.collision && cfg == epoch_[self_] && self_ < n) {
+      epoch_[self_] = ++current_epoch_;
     }
   }
 
-  bool on_order(std::uint8_t step) {
+  bool on_command(std::uint8_t step) {
     switch (step) {
       case 1:
-        if (owner_ == me_) return false;
+        if (owner_ == self_) return false;
         importing_ = kA;
         return true;
       case 2:
-        if (owner_ != me_) return false;
+        if (owner_ != self_) return false;
         migrating_ = kB;
         return true;
       case 4: {
         const std::uint8_t greatest =
-            std::max(current_, *std::max_element(epoch_.begin(), epoch_.end()));
+            std::max(current_epoch_, *std::max_element(epoch_.begin(), epoch_.end()));
         if (parameters_.bump && importing_ != kNone &&
-            (epoch_[me_] == 0 || epoch_[me_] != greatest)) {
-          epoch_[me_] = ++current_;
+            (epoch_[self_] == 0 || epoch_[self_] != greatest)) {
+          epoch_[self_] = ++current_epoch_;
         }
-        owner_ = me_;
+        owner_ = self_;
         importing_ = kNone;
         return true;
       }
@@ -158,15 +158,15 @@ class Master final : public sim::Actor {
         owner_ = kB;
         return true;
       default:  // 6
-        if (owner_ == me_) return false;
+        if (owner_ == self_) return false;
         owner_ = kB;
         return true;
     }
   }
 
   MigrateCore parameters_;
-  std::uint8_t me_ = 0;
-  std::uint8_t current_ = 0;
+  std::uint8_t self_ = 0;
+  std::uint8_t current_epoch_ = 0;
   std::vector<std::uint8_t> epoch_;
   std::uint8_t owner_ = kA;
   std::uint8_t migrating_ = kNone;
@@ -181,7 +181,7 @@ class Admin final : public sim::Actor {
   void encode(Encoder& out) const override { out.number(next_); }
 
   void enabled_steps(std::vector<sim::EnabledStep>& out) const override {
-    if (!can_stop()) return;
+    if (!can_abort()) return;
     out.push_back({.code = next_,
                    .guard = sim::Guard::reachable,
                    .peer = actor(target()),
@@ -193,26 +193,26 @@ class Admin final : public sim::Actor {
       ++next_;
       return;
     }
-    Order order;
-    order.step = step();
-    effects.call(actor(target()), std::make_shared<Order>(order));
+    AdminCommand command;
+    command.step = step();
+    effects.call(actor(target()), std::make_shared<AdminCommand>(command));
   }
   void receive(ActorId, std::uint8_t, const Message& message, Effects&) override {
-    next_ = dynamic_cast<const Answer&>(message).accepted ? static_cast<std::uint8_t>(next_ + 1)
+    next_ = dynamic_cast<const AdminReply&>(message).accepted ? static_cast<std::uint8_t>(next_ + 1)
                                                           : kStopped;
   }
-  bool can_stop() const override { return next_ != kStopped && next_ <= parameters_.nodes + 3; }
-  void stop() override { next_ = kStopped; }
+  bool can_abort() const override { return next_ != kStopped && next_ <= parameters_.nodes + 3; }
+  void abort() override { next_ = kStopped; }
   std::uint32_t phase() const override { return next_; }
 
-  Sentence step_text(sim::StepCode) const override {
-    return {.to = Master::name(target()), .what = "S" + std::to_string(step())};
+  EventLabel describe_step(sim::StepCode) const override {
+    return {.to = Master::name(target()), .description = "S" + std::to_string(step())};
   }
-  std::vector<Fact> beliefs() const override {
+  std::vector<Fact> local_view() const override {
     const std::string progress = next_ == kStopped ? "aborted"
-                                 : can_stop()      ? "S" + std::to_string(step()) + " next"
+                                 : can_abort()      ? "S" + std::to_string(step()) + " next"
                                                    : "done";
-    return {{.subject = "progress", .value = progress, .text = progress, .routine = can_stop()}};
+    return {{.subject = "progress", .value = progress, .text = progress, .routine = can_abort()}};
   }
 
  private:
@@ -258,7 +258,7 @@ const Master& master(const sim::SystemView& view, std::uint8_t node) {
   return dynamic_cast<const Master&>(view.actor(actor(node)));
 }
 
-std::vector<sim::Property> properties_of(std::uint8_t nodes) {
+std::vector<sim::Property> make_properties(std::uint8_t nodes) {
   const auto owned = [nodes](const sim::SystemView& view) {
     for (std::uint8_t n = 0; n < nodes; ++n) {
       if (master(view, n).claims()) return true;
@@ -269,7 +269,7 @@ std::vector<sim::Property> properties_of(std::uint8_t nodes) {
     for (std::uint8_t n = 0; n < nodes; ++n) {
       for (std::uint8_t m = 0; m < n; ++m) {
         const auto claims = [&](std::uint8_t x) {
-          return view.system().up(view.environment(), actor(x)) && master(view, x).claims();
+          return view.system().is_up(view.environment(), actor(x)) && master(view, x).claims();
         };
         if (claims(n) && claims(m) &&
             master(view, n).config_epoch() == master(view, m).config_epoch()) {
@@ -285,16 +285,16 @@ std::vector<sim::Property> properties_of(std::uint8_t nodes) {
     }
     return true;
   };
-  const auto say = [](const char* text) {
+  const auto fixed_explanation = [](const char* text) {
     return [text](const sim::SystemView&) { return std::string(text); };
   };
-  return {{"slot-has-owner", sim::Modality::always, owned, {}, say("the slot has no owner")},
+  return {{"slot-has-owner", sim::Modality::always, owned, {}, fixed_explanation("the slot has no owner")},
           {"two-owners-one-epoch", sim::Modality::sometimes, two_owners, {}, {}},
           {"agreement",
            sim::Modality::eventually_always,
            agreed,
            {},
-           say("the nodes do not agree on one owner")}};
+           fixed_explanation("the nodes do not agree on one owner")}};
 }
 
 }  // namespace
@@ -313,7 +313,7 @@ std::unique_ptr<sim::SystemSpace> make_migrate_core(const MigrateCore& parameter
     spec.actors.push_back(std::make_shared<Master>(parameters, n, epochs));
     for (std::uint8_t m = 0; m < parameters.nodes; ++m) {
       if (m != n)
-        spec.links.push_back({.from = actor(n), .to = actor(m), .room = 1, .capacity = 1});
+        spec.links.push_back({.from = actor(n), .to = actor(m), .max_in_flight = 1, .capacity = 1});
     }
   }
   const ActorId admin{parameters.nodes};
@@ -323,14 +323,14 @@ std::unique_ptr<sim::SystemSpace> make_migrate_core(const MigrateCore& parameter
   crash.kind = sim::FaultKind::crash;
   crash.name = "crash(es) of any node";
   crash.actors = masters;
-  crash.at_most = parameters.crashes_max;
+  crash.max_count = parameters.max_crashes;
   sim::FaultRule stop;
-  stop.kind = sim::FaultKind::stop;
+  stop.kind = sim::FaultKind::abort;
   stop.name = "abort(s) of the admin";
   stop.actors = {admin};
-  stop.at_most = parameters.admin_stops_max;
+  stop.max_count = parameters.max_admin_aborts;
   spec.faults = {crash, stop};
-  std::vector<sim::Property> properties = properties_of(parameters.nodes);
+  std::vector<sim::Property> properties = make_properties(parameters.nodes);
   if (parameters.safety_only) properties.pop_back();
   return std::make_unique<sim::SystemSpace>(
       std::make_shared<const sim::System>(std::move(spec)), std::move(properties),
@@ -339,14 +339,14 @@ std::unique_ptr<sim::SystemSpace> make_migrate_core(const MigrateCore& parameter
 
 namespace {
 
-[[noreturn]] void refuse(std::string_view text, const std::string& expected) {
+[[noreturn]] void throw_syntax_error(std::string_view text, const std::string& expected) {
   throw InputError("migrate-core/" + std::string(text) + ": expected " + expected);
 }
 
 // Removes `token` (including its leading '-') from the front of `rest`, if it is there.
-bool take_word(std::string_view& rest, std::string_view word) {
-  if (!rest.starts_with(word)) return false;
-  const std::string_view after = rest.substr(word.size());
+bool consume_token(std::string_view& rest, std::string_view token) {
+  if (!rest.starts_with(token)) return false;
+  const std::string_view after = rest.substr(token.size());
   if (!after.empty() && after.front() != '-') return false;
   rest = after;
   return true;
@@ -358,40 +358,40 @@ MigrateCore parse_migrate_core(std::string_view text) {
   MigrateCore core;
   std::string_view rest = text.substr(std::min(text.find('-'), text.size()));
   const auto nodes = read_number<std::uint8_t>(text.substr(0, text.size() - rest.size()));
-  if (!nodes || *nodes < 3 || *nodes > 8) refuse(text, "3 to 8 nodes first");
+  if (!nodes || *nodes < 3 || *nodes > 8) throw_syntax_error(text, "3 to 8 nodes first");
   core.nodes = *nodes;
-  core.right_order = take_word(rest, "-right");
-  if (!core.right_order && !take_word(rest, "-wrong")) {
-    refuse(text, "'-right' or '-wrong' after the number of nodes");
+  core.right_order = consume_token(rest, "-right");
+  if (!core.right_order && !consume_token(rest, "-wrong")) {
+    throw_syntax_error(text, "'-right' or '-wrong' after the number of nodes");
   }
-  const auto zero_or_one = [&](const char* what) -> std::uint8_t {
-    if (take_word(rest, "-0")) return 0;
-    if (take_word(rest, "-1")) return 1;
-    refuse(text, std::string("'-0' or '-1' for the number of ") + what);
+  const auto zero_or_one = [&](const char* label) -> std::uint8_t {
+    if (consume_token(rest, "-0")) return 0;
+    if (consume_token(rest, "-1")) return 1;
+    throw_syntax_error(text, std::string("'-0' or '-1' for the number of ") + label);
   };
-  core.crashes_max = zero_or_one("crashes");
-  core.admin_stops_max = zero_or_one("admin aborts");
+  core.max_crashes = zero_or_one("crashes");
+  core.max_admin_aborts = zero_or_one("admin aborts");
   while (!rest.empty()) {
-    if (take_word(rest, "-ab-equal"))
+    if (consume_token(rest, "-ab-equal"))
       core.epochs = InitialEpochs::ab_equal;
-    else if (take_word(rest, "-bc-equal"))
+    else if (consume_token(rest, "-bc-equal"))
       core.epochs = InitialEpochs::bc_equal;
-    else if (take_word(rest, "-all-equal"))
+    else if (consume_token(rest, "-all-equal"))
       core.epochs = InitialEpochs::all_equal;
-    else if (take_word(rest, "-distinct"))
+    else if (consume_token(rest, "-distinct"))
       core.epochs = InitialEpochs::distinct;
-    else if (take_word(rest, "-no-collision"))
+    else if (consume_token(rest, "-no-collision"))
       core.collision = false;
-    else if (take_word(rest, "-no-importing-pins"))
+    else if (consume_token(rest, "-no-importing-pins"))
       core.importing_pins = false;
-    else if (take_word(rest, "-no-bump"))
+    else if (consume_token(rest, "-no-bump"))
       core.bump = false;
-    else if (take_word(rest, "-fair-admin"))
+    else if (consume_token(rest, "-fair-admin"))
       core.fair_admin = true;
-    else if (take_word(rest, "-safety"))
+    else if (consume_token(rest, "-safety"))
       core.safety_only = true;
     else {
-      refuse(text,
+      throw_syntax_error(text,
              "ab-equal, bc-equal, all-equal, no-collision, no-importing-pins, no-bump, "
              "fair-admin or safety, found '" +
                  std::string(rest.substr(1)) + "'");

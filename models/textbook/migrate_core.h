@@ -19,8 +19,8 @@ enum class InitialEpochs : std::uint8_t { distinct, ab_equal, bc_equal, all_equa
 struct MigrateCore {
   std::uint8_t nodes = 3;  // 3..8 masters: A, B, C, ...
   bool right_order = true;
-  std::uint8_t crashes_max = 0;      // 0..1
-  std::uint8_t admin_stops_max = 0;  // 0..1
+  std::uint8_t max_crashes = 0;      // 0..1
+  std::uint8_t max_admin_aborts = 0;  // 0..1
   InitialEpochs epochs = InitialEpochs::distinct;
   bool collision = true;  // resolve config epoch collisions
   bool importing_pins = true;  // an importing node ignores slot claims in heartbeats

@@ -17,10 +17,10 @@ namespace {
 
 using sim::Action;
 
-enum class Place : std::uint8_t { idle, flagged, waiting, critical };
+enum class Phase : std::uint8_t { idle, flagged, waiting, critical };
 
 struct PetersonState {
-  Place place[2] = {Place::idle, Place::idle};
+  Phase phase[2] = {Phase::idle, Phase::idle};
   std::uint8_t flags = 0;  // bit p: process p wants the lock
   std::uint8_t turn = 0;   // the process that goes first if both want it
   bool operator==(const PetersonState&) const = default;
@@ -38,25 +38,25 @@ class Peterson {
     for (std::uint8_t p = 0; p < 2; ++p) {
       State next = now;
       const auto bit = static_cast<std::uint8_t>(1u << p);
-      switch (now.place[p]) {
-        case Place::idle:
-          next.place[p] = Place::flagged;
+      switch (now.phase[p]) {
+        case Phase::idle:
+          next.phase[p] = Phase::flagged;
           next.flags = static_cast<std::uint8_t>(now.flags | bit);
           emit(Action{p + 2u}, next);
           break;
-        case Place::flagged:
-          next.place[p] = Place::waiting;
+        case Phase::flagged:
+          next.phase[p] = Phase::waiting;
           next.turn = static_cast<std::uint8_t>(1 - p);
           emit(Action{p}, next);
           break;
-        case Place::waiting:
+        case Phase::waiting:
           // Enter only if the other process's flag is down or it has yielded the turn.
           if ((now.flags & ~bit) != 0 && now.turn != p) break;
-          next.place[p] = Place::critical;
+          next.phase[p] = Phase::critical;
           emit(Action{p}, next);
           break;
-        case Place::critical:
-          next.place[p] = Place::idle;
+        case Phase::critical:
+          next.phase[p] = Phase::idle;
           next.flags = static_cast<std::uint8_t>(now.flags & ~bit);
           emit(Action{p}, next);
           break;
@@ -71,33 +71,33 @@ class Peterson {
 
   std::string describe(const State& now, Action action) const {
     const std::uint64_t p = action.bits % 2;
-    switch (now.place[p]) {
-      case Place::idle:
+    switch (now.phase[p]) {
+      case Phase::idle:
         return fmt::format("process {} raises its flag", p + 1);
-      case Place::flagged:
+      case Phase::flagged:
         return fmt::format("process {} yields the turn", p + 1);
-      case Place::waiting:
+      case Phase::waiting:
         return fmt::format("process {} enters the critical section", p + 1);
-      case Place::critical:
+      case Phase::critical:
         return fmt::format("process {} leaves and lowers its flag", p + 1);
     }
     return {};
   }
 
   std::vector<sim::StateProperty<State>> properties() const {
-    const auto at = [](unsigned p, Place place) {
-      return [p, place](const State& s) { return s.place[p] == place; };
+    const auto at = [](unsigned p, Phase phase) {
+      return [p, phase](const State& s) { return s.phase[p] == phase; };
     };
-    const auto both = [](Place place) {
-      return [place](const State& s) { return s.place[0] == place && s.place[1] == place; };
+    const auto both = [](Phase phase) {
+      return [phase](const State& s) { return s.phase[0] == phase && s.phase[1] == phase; };
     };
     return {
         sim::always<State>(
-            "mutual-exclusion", [both](const State& s) { return !both(Place::critical)(s); },
+            "mutual-exclusion", [both](const State& s) { return !both(Phase::critical)(s); },
             [](const State&) { return "both processes are in the critical section"; }),
-        sim::sometimes<State>("both-wait", both(Place::waiting)),
-        sim::leads_to<State>("process-1-gets-in", at(0, Place::waiting), at(0, Place::critical)),
-        sim::leads_to<State>("process-2-gets-in", at(1, Place::waiting), at(1, Place::critical)),
+        sim::sometimes<State>("both-wait", both(Phase::waiting)),
+        sim::leads_to<State>("process-1-gets-in", at(0, Phase::waiting), at(0, Phase::critical)),
+        sim::leads_to<State>("process-2-gets-in", at(1, Phase::waiting), at(1, Phase::critical)),
     };
   }
 };

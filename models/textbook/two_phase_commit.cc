@@ -16,7 +16,7 @@ namespace {
 
 using sim::Action;
 
-constexpr unsigned kManagersMax = 12;
+constexpr unsigned kMaxManagers = 12;
 
 enum class Manager : std::uint32_t { init, committed, aborted };
 
@@ -62,14 +62,14 @@ class TwoPhaseCommit {
  public:
   using State = TwoPhaseState;
 
-  explicit TwoPhaseCommit(unsigned managers) : everyone_((1u << managers) - 1) {}
+  explicit TwoPhaseCommit(unsigned managers) : all_managers_((1u << managers) - 1) {}
 
   std::vector<State> initial_states() const { return {State{}}; }
 
   template <class Emit>
   void successors(const State& now, Emit&& emit) const {
-    if (now.tm == Manager::init) transaction_manager(now, emit);
-    const std::uint32_t working = everyone_ & ~(now.prepared | now.committed | now.aborted);
+    if (now.tm == Manager::init) emit_tm_steps(now, emit);
+    const std::uint32_t working = all_managers_ & ~(now.prepared | now.committed | now.aborted);
     for_each_manager(working, [&](unsigned rm, std::uint32_t bit) {
       State next = now;
       next.prepared |= bit;
@@ -82,10 +82,10 @@ class TwoPhaseCommit {
       emit(action(Step::rm_choose_to_abort, rm), next);
     });
     if ((now.decision_sent & kCommit) != 0) {
-      all_follow<&State::committed, &State::aborted>(now, working, Step::rm_receive_commit, emit);
+      emit_decision_steps<&State::committed, &State::aborted>(now, working, Step::rm_receive_commit, emit);
     }
     if ((now.decision_sent & kAbort) != 0) {
-      all_follow<&State::aborted, &State::committed>(now, working, Step::rm_receive_abort, emit);
+      emit_decision_steps<&State::aborted, &State::committed>(now, working, Step::rm_receive_abort, emit);
     }
   }
 
@@ -112,22 +112,22 @@ class TwoPhaseCommit {
   }
 
   std::vector<sim::StateProperty<State>> properties() const {
-    const auto both = [](const State& s) {
+    const auto explain_conflict = [](const State& s) {
       return fmt::format("one resource manager has committed and another aborted: {:b}, {:b}",
                          s.committed, s.aborted);
     };
-    const unsigned everyone = everyone_;
+    const unsigned all_managers = all_managers_;
     return {
         sim::always<State>(
-            "consistent", [](const State& s) { return s.committed == 0 || s.aborted == 0; }, both),
+            "consistent", [](const State& s) { return s.committed == 0 || s.aborted == 0; }, explain_conflict),
         sim::sometimes<State>("all-commit",
-                              [everyone](const State& s) { return s.committed == everyone; })};
+                              [all_managers](const State& s) { return s.committed == all_managers; })};
   }
 
  private:
   template <class Emit>
-  void transaction_manager(const State& now, Emit&& emit) const {
-    if (now.tm_prepared == everyone_) {
+  void emit_tm_steps(const State& now, Emit&& emit) const {
+    if (now.tm_prepared == all_managers_) {
       State next = now;
       next.tm = Manager::committed;
       next.decision_sent |= kCommit;
@@ -151,7 +151,7 @@ class TwoPhaseCommit {
   // A resource manager applies the decision regardless of its current state. The invariant checks
   // that this never leads to conflicting outcomes.
   template <auto kDecided, auto kOther, class Emit>
-  void all_follow(const State& now, std::uint32_t working, Step step, Emit&& emit) const {
+  void emit_decision_steps(const State& now, std::uint32_t working, Step step, Emit&& emit) const {
     for_each_manager(now.prepared, [&](unsigned rm, std::uint32_t bit) {
       State next = now;
       next.prepared &= ~bit;
@@ -173,15 +173,15 @@ class TwoPhaseCommit {
                      [&](unsigned rm, std::uint32_t) { emit(action(step, rm), now); });
   }
 
-  std::uint32_t everyone_;
+  std::uint32_t all_managers_;
 };
 
 }  // namespace
 
 std::unique_ptr<sim::Space> make_two_phase_commit_space(unsigned resource_managers) {
-  if (resource_managers < 1 || resource_managers > kManagersMax) {
+  if (resource_managers < 1 || resource_managers > kMaxManagers) {
     throw InputError(fmt::format("two-phase-commit: {} resource managers, expected 1 to {}",
-                                 resource_managers, kManagersMax));
+                                 resource_managers, kMaxManagers));
   }
   return std::make_unique<sim::ModelSpace<TwoPhaseCommit>>(TwoPhaseCommit(resource_managers));
 }

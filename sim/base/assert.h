@@ -13,7 +13,7 @@ class InternalError : public std::logic_error {
   using std::logic_error::logic_error;
 };
 
-[[noreturn]] void fail_assert(const char* file, int line, const char* belief,
+[[noreturn]] void fail_assert(const char* file, int line, const char* condition,
                               const std::string& detail = {});
 
 }  // namespace slotlab::sim

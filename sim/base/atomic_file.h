@@ -12,10 +12,10 @@ namespace slotlab::sim {
 // nullopt on success, or an error such as "cannot be written: No space left on device".
 // ERRORS: rejects a target that is not a regular file (a device, FIFO or directory), because the
 // rename would replace it.
-std::optional<std::string> write_whole_file(const std::string& path, std::string_view text);
+std::optional<std::string> write_file_atomically(const std::string& path, std::string_view text);
 
 // Checks, without writing, whether write_file_atomically() can write `path`. Returns the reason if
 // it cannot, otherwise nullopt.
-std::optional<std::string> cannot_write(const std::string& path);
+std::optional<std::string> find_write_error(const std::string& path);
 
 }  // namespace slotlab::sim

@@ -32,8 +32,8 @@ class FlatMap {
   bool empty() const { return entries_.empty(); }
   void clear() { entries_.clear(); }
 
-  const_iterator find(Key key) const { return begin() + place(key); }
-  iterator find(Key key) { return begin() + place(key); }
+  const_iterator find(Key key) const { return begin() + find_index(key); }
+  iterator find(Key key) { return begin() + find_index(key); }
   bool contains(Key key) const { return find(key) != end(); }
   std::size_t count(Key key) const { return contains(key) ? 1 : 0; }
   const_iterator upper_bound(Key key) const {
@@ -41,7 +41,7 @@ class FlatMap {
                             [](Key k, const Entry& entry) { return k < entry.first; });
   }
   // ERRORS: throws std::out_of_range if the key is absent.
-  const Value& at(Key key) const { return checked(find(key))->second; }
+  const Value& at(Key key) const { return require_found(find(key))->second; }
   Value& at(Key key) { return const_cast<Value&>(std::as_const(*this).at(key)); }
   Value& operator[](Key key) { return emplace(key, Value{}).first->second; }
 
@@ -71,7 +71,7 @@ class FlatMap {
                             [](const Entry& entry, Key k) { return entry.first < k; });
   }
   // Returns the key's index, or size() if it is absent. O(1) if the keys are 0, 1, 2, ...
-  std::ptrdiff_t place(Key key) const {
+  std::ptrdiff_t find_index(Key key) const {
     const auto guess = static_cast<std::size_t>(key);
     if (guess < size() && entries_[guess].first == key) return static_cast<std::ptrdiff_t>(guess);
     return search(key);
@@ -81,7 +81,7 @@ class FlatMap {
     const bool found = at != entries_.end() && at->first == key;
     return found ? at - entries_.begin() : static_cast<std::ptrdiff_t>(size());
   }
-  const_iterator checked(const_iterator at) const {
+  const_iterator require_found(const_iterator at) const {
     if (at == end()) throw std::out_of_range("FlatMap::at");
     return at;
   }

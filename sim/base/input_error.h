@@ -20,7 +20,7 @@ struct Position {
 };
 
 // Converts a byte offset in `text` to a line and column.
-Position place_in(std::string_view text, std::size_t offset);
+Position position_at_offset(std::string_view text, std::size_t offset);
 
 class InputError : public std::runtime_error {
  public:
@@ -42,10 +42,10 @@ void require_utf8(std::string_view text, const std::string& file);
 void require_text(std::string_view text, const std::string& file);
 
 // Returns a list such as "'a', 'b' or 'c'".
-std::string one_of(const std::vector<std::string>& words);
+std::string format_alternatives(const std::vector<std::string>& candidates);
 // Returns a hint such as "; did you mean 'cluster'?" if a candidate is close to `input`, else "".
-std::string did_you_mean(std::string_view typed, const std::vector<std::string>& words);
+std::string did_you_mean(std::string_view input, const std::vector<std::string>& candidates);
 // Quotes untrusted text for a message. Truncates it to 40 bytes and replaces control characters.
-std::string in_quotes(std::string_view text);
+std::string quote_input(std::string_view text);
 
 }  // namespace slotlab

@@ -7,9 +7,9 @@
 
 namespace slotlab {
 
-std::string suggestion(std::string_view word, const std::vector<std::string>& candidates) {
-  std::string near = did_you_mean(word, candidates);
-  if (!near.empty()) return near;
+std::string format_name_hint(std::string_view input, const std::vector<std::string>& candidates) {
+  std::string hint = did_you_mean(input, candidates);
+  if (!hint.empty()) return hint;
   return fmt::format("; available: {}", fmt::join(candidates, ", "));
 }
 

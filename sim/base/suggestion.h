@@ -8,6 +8,6 @@
 namespace slotlab {
 
 // Returns "; did you mean 'x'?" if a candidate is close to `input`, else "; available: a, b, c".
-std::string suggestion(std::string_view word, const std::vector<std::string>& candidates);
+std::string format_name_hint(std::string_view input, const std::vector<std::string>& candidates);
 
 }  // namespace slotlab

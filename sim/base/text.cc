@@ -33,7 +33,7 @@ std::size_t character_length(std::string_view text) {
 
 }  // namespace
 
-std::string lower(std::string_view text) {
+std::string to_lower(std::string_view text) {
   std::string out(text);
   for (char& c : out) {
     if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
@@ -41,7 +41,7 @@ std::string lower(std::string_view text) {
   return out;
 }
 
-std::string upper(std::string_view text) {
+std::string to_upper(std::string_view text) {
   std::string out(text);
   for (char& c : out) {
     if (c >= 'a' && c <= 'z') c = static_cast<char>(c - 'a' + 'A');
@@ -49,7 +49,7 @@ std::string upper(std::string_view text) {
   return out;
 }
 
-bool same_word(std::string_view a, std::string_view b) { return lower(a) == lower(b); }
+bool equals_ignore_case(std::string_view a, std::string_view b) { return to_lower(a) == to_lower(b); }
 
 std::vector<std::string_view> split(std::string_view text, char separator) {
   std::vector<std::string_view> parts;
@@ -61,25 +61,25 @@ std::vector<std::string_view> split(std::string_view text, char separator) {
   }
 }
 
-std::string joined(const std::vector<std::string>& words) {
+std::string join_with_spaces(const std::vector<std::string>& tokens) {
   std::string out;
-  for (const std::string& word : words) (out += &word == words.data() ? "" : " ") += word;
+  for (const std::string& token : tokens) (out += &token == tokens.data() ? "" : " ") += token;
   return out;
 }
 
-std::vector<std::string_view> split_words(std::string_view text) {
-  constexpr std::string_view kBlanks = " \t\r\n";
-  std::vector<std::string_view> words;
-  for (std::size_t at = text.find_first_not_of(kBlanks); at != std::string_view::npos;) {
-    const std::size_t end = std::min(text.find_first_of(kBlanks, at), text.size());
-    words.push_back(text.substr(at, end - at));
-    at = text.find_first_not_of(kBlanks, end);
+std::vector<std::string_view> split_whitespace(std::string_view text) {
+  constexpr std::string_view kWhitespace = " \t\r\n";
+  std::vector<std::string_view> tokens;
+  for (std::size_t at = text.find_first_not_of(kWhitespace); at != std::string_view::npos;) {
+    const std::size_t end = std::min(text.find_first_of(kWhitespace, at), text.size());
+    tokens.push_back(text.substr(at, end - at));
+    at = text.find_first_not_of(kWhitespace, end);
   }
-  return words;
+  return tokens;
 }
 
-bool is_control(char letter) {
-  const auto byte = static_cast<std::uint8_t>(letter);
+bool is_control(char c) {
+  const auto byte = static_cast<std::uint8_t>(c);
   return byte < 0x20 || byte == 0x7f;
 }
 

@@ -40,23 +40,23 @@ std::string& append_number(std::string& out, Number value) {
   return out.append(digits, std::to_chars(digits, digits + sizeof digits, value).ptr);
 }
 
-std::string lower(std::string_view text);
-std::string upper(std::string_view text);
-bool same_word(std::string_view a, std::string_view b);
+std::string to_lower(std::string_view text);
+std::string to_upper(std::string_view text);
+bool equals_ignore_case(std::string_view a, std::string_view b);
 
 // Splits at each separator and keeps empty parts, so n separators give n + 1 parts.
 std::vector<std::string_view> split(std::string_view text, char separator);
-std::string joined(const std::vector<std::string>& words);  // separated by single spaces
+std::string join_with_spaces(const std::vector<std::string>& tokens);  // separated by single spaces
 // Splits at spaces, tabs, CR and LF, and drops empty parts.
-std::vector<std::string_view> split_words(std::string_view text);
+std::vector<std::string_view> split_whitespace(std::string_view text);
 
 // Whether the byte is an ASCII control character: 0x00 to 0x1f, or 0x7f.
-bool is_control(char letter);
+bool is_control(char c);
 
 // The offset of the first byte that does not belong to a well-formed UTF-8 character (overlong
 // forms, surrogates and values above U+10FFFF are not well-formed); text.size() if all do.
 std::size_t first_invalid_utf8(std::string_view text);
-constexpr bool continues_utf8(char byte) {
+constexpr bool is_utf8_continuation(char byte) {
   return (static_cast<unsigned char>(byte) & 0xc0) == 0x80;
 }
 

@@ -13,9 +13,9 @@ namespace {
 
 using State = std::vector<std::uint32_t>;
 
-class Expander {
+class Concretizer {
  public:
-  Expander(const Space& full, std::size_t initial) : full_(full) {
+  Concretizer(const Space& full, std::size_t initial) : full_(full) {
     run_.initial = initial;
     state_ = full.initial()[initial];
   }
@@ -25,13 +25,13 @@ class Expander {
   // event is impossible in the full system.
   bool take(const Space& space, const Run& run, const std::vector<State>& states, std::size_t i) {
     const Action action = run.actions[i];
-    const std::string sentence = space.describe(states[i], action).text();
-    while (!possible(action, sentence)) {
+    const std::string label = space.describe(states[i], action).text();
+    while (!is_enabled(action, label)) {
       const bool delivery = action.kind() == ActionKind::deliver;
-      const auto way = harmless([&](Action other) { return !delivery || other == action; });
-      if (!way && states[i] == states[i + 1]) return true;
-      if (!way) return false;
-      step(*way);
+      const auto no_op = find_no_op_delivery([&](Action other) { return !delivery || other == action; });
+      if (!no_op && states[i] == states[i + 1]) return true;
+      if (!no_op) return false;
+      step(*no_op);
     }
     step(action);
     return true;
@@ -49,17 +49,17 @@ class Expander {
                space.describe(reduced, action).text() == full_.describe(state_, action).text();
       });
     };
-    while (const auto way = harmless([&](Action action) { return !is_kept(action); })) {
-      step(*way);
+    while (const auto no_op = find_no_op_delivery([&](Action action) { return !is_kept(action); })) {
+      step(*no_op);
     }
   }
 
   // Starts an iteration of the cycle. Returns false if an earlier iteration started in the same
   // state, which closes the lasso.
   bool begin_cycle() {
-    const auto [begun, fresh] = begun_.try_emplace(state_, run_.actions.size());
-    run_.cycle_start = begun->second;
-    return fresh;
+    const auto [it, inserted] = cycle_starts_.try_emplace(state_, run_.actions.size());
+    run_.cycle_start = it->second;
+    return inserted;
   }
   Run finish() {
     if (run_.cycle_start == run_.actions.size()) run_.cycle_start = SIZE_MAX;  // all links are full
@@ -67,27 +67,27 @@ class Expander {
   }
 
  private:
-  bool possible(Action action, const std::string& sentence) {
+  bool is_enabled(Action action, const std::string& label) {
     expand();
-    const bool found = std::any_of(all_.entries.begin(), all_.entries.end(),
+    const bool found = std::any_of(successors_.entries.begin(), successors_.entries.end(),
                                    [&](const auto& entry) { return entry.action == action; });
-    return found && full_.describe(state_, action).text() == sentence;
+    return found && full_.describe(state_, action).text() == label;
   }
 
   // Returns a delivery that satisfies `accept` and changes only its own link, if there is one.
-  template <class MayBeTaken>
-  std::optional<Action> harmless(MayBeTaken may_be_taken) {
+  template <class Filter>
+  std::optional<Action> find_no_op_delivery(Filter accept) {
     expand();
-    for (const auto& entry : all_.entries) {
+    for (const auto& entry : successors_.entries) {
       if (entry.action.kind() != ActionKind::deliver || entry.change_count != 1) continue;
-      if (may_be_taken(entry.action)) return entry.action;
+      if (accept(entry.action)) return entry.action;
     }
     return std::nullopt;
   }
 
   void expand() {
-    all_.clear();
-    full_.expand(state_, full_.fingerprint(state_), all_);
+    successors_.clear();
+    full_.expand(state_, full_.fingerprint(state_), successors_);
   }
 
   void step(Action action) {
@@ -98,28 +98,28 @@ class Expander {
   const Space& full_;
   Run run_;
   State state_;
-  std::map<State, std::size_t> begun_;
-  Successors all_;
+  std::map<State, std::size_t> cycle_starts_;
+  Successors successors_;
 };
 
 std::optional<Run> try_concretize(const Space& reduced, const Space& full, const Run& run) {
   const std::vector<State> states = states_along(reduced, run);
-  Expander expander(full, run.initial);
+  Concretizer concretizer(full, run.initial);
   const std::size_t cycle = std::min(run.cycle_start, run.actions.size());
   for (std::size_t i = 0; i < cycle; ++i) {
-    if (!expander.take(reduced, run, states, i)) return std::nullopt;
+    if (!concretizer.take(reduced, run, states, i)) return std::nullopt;
   }
-  if (run.cycle_start == SIZE_MAX) return expander.finish();
-  expander.drain(reduced, states[cycle]);
+  if (run.cycle_start == SIZE_MAX) return concretizer.finish();
+  concretizer.drain(reduced, states[cycle]);
   // Messages to a permanently blocked actor accumulate until the link is full, so unroll the cycle
   // until the concrete state repeats.
-  while (expander.begin_cycle()) {
+  while (concretizer.begin_cycle()) {
     for (std::size_t i = cycle; i < run.actions.size(); ++i) {
-      if (!expander.take(reduced, run, states, i)) return std::nullopt;
-      expander.drain(reduced, states[i + 1]);  // now, while the messages are still no-ops
+      if (!concretizer.take(reduced, run, states, i)) return std::nullopt;
+      concretizer.drain(reduced, states[i + 1]);  // now, while the messages are still no-ops
     }
   }
-  return expander.finish();
+  return concretizer.finish();
 }
 
 }  // namespace

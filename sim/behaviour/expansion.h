@@ -16,7 +16,7 @@ class Expansion {
   // `done` is the number of successors appended by earlier attempts that ended in a cache miss.
   Expansion(const SystemTables& tables, std::span<const std::uint32_t> state,
             const Fingerprint& fingerprint, Successors& out, std::size_t done)
-      : t_(tables),
+      : tables_(tables),
         state_(state),
         out_(out),
         builder_(tables, state, fingerprint, out),
@@ -24,44 +24,44 @@ class Expansion {
 
   // Appends the successors. Returns false on a cache miss. If Successors::missing is set, continues
   // after a miss to collect the misses of all actions in one pass.
-  bool run() { return deliveries() && steps() && faults() && whole_; }
-  const Miss& miss() const { return builder_.miss; }
+  bool run() { return add_deliveries() && add_steps() && add_faults() && complete_; }
+  const CacheMiss& miss() const { return builder_.miss; }
   std::size_t done() const { return done_; }
 
  private:
   // Records the miss if the caller collects misses. Returns true if the expansion can continue.
-  bool go_on() {
+  bool defer_miss() {
     if (out_.missing == nullptr) return false;
-    out_.missing->push_back(t_.told(builder_.miss, state_));
-    whole_ = false;
+    out_.missing->push_back(tables_.encode_miss(builder_.miss, state_));
+    complete_ = false;
     return true;
   }
 
   // Appends the successor produced by `build`, unless an earlier attempt appended it.
   template <class Build>
-  bool add(Action action, std::uint16_t fairness, const Build& build, bool mends = false) {
-    if (++number_ <= done_) return true;
+  bool add(Action action, std::uint16_t fairness, const Build& build, bool is_recovery = false) {
+    if (++enumerated_ <= done_) return true;
     builder_.lookups = 0;
-    if (!build() || !builder_.finish(action, fairness, mends)) {
-      builder_.abandon();
-      return go_on();
+    if (!build() || !builder_.finish(action, fairness, is_recovery)) {
+      builder_.discard();
+      return defer_miss();
     }
     out_.lookups += builder_.lookups;
     ++done_;
     return true;
   }
 
-  bool deliveries() {
-    const std::vector<std::uint8_t>& receives = t_.environments[state_[0]].receives;
-    const std::size_t count = t_.links.size();
+  bool add_deliveries() {
+    const std::vector<std::uint8_t>& can_deliver = tables_.environments[state_[0]].can_deliver;
+    const std::size_t count = tables_.links.size();
     for (LinkId link = 0; link < count; ++link) {
-      if (state_[t_.first_link + link] == 0 || !receives[link]) continue;
-      if (t_.some_busy) {
-        const ActorId receiver = t_.receivers[link];
-        if (t_.ignores(receiver, state_[t_.state_component(receiver)], link)) continue;
+      if (state_[tables_.first_link + link] == 0 || !can_deliver[link]) continue;
+      if (tables_.any_blocked) {
+        const ActorId receiver = tables_.receivers[link];
+        if (tables_.is_blocked_on_link(receiver, state_[tables_.state_component(receiver)], link)) continue;
       }
       for (std::uint32_t item = 0; item < builder_.deliverable(link); ++item) {
-        if (!add(deliver_item(link, item), static_cast<std::uint16_t>(link),
+        if (!add(make_delivery(link, item), static_cast<std::uint16_t>(link),
                  [&] { return builder_.deliver(link, item); })) {
           return false;
         }
@@ -70,94 +70,94 @@ class Expansion {
     return true;
   }
 
-  bool steps() {
-    const std::vector<Status>& status = t_.environments[state_[0]].environment.status;
-    for (std::size_t a = 0; a < t_.actors.size(); ++a) {
+  bool add_steps() {
+    const std::vector<Status>& status = tables_.environments[state_[0]].environment.status;
+    for (std::size_t a = 0; a < tables_.actors.size(); ++a) {
       if (status[a] != Status::up) continue;
       const ActorId actor{static_cast<std::uint8_t>(a)};
-      const Id menu = t_.menu_of(state_[0], actor, state_[1 + a]);
-      if (menu == kUnknown) {
-        builder_.miss = {Miss::Kind::menu, actor, state_[0], state_[1 + a]};
-        if (!go_on()) return false;
+      const Id action_set = tables_.find_enabled_actions(state_[0], actor, state_[1 + a]);
+      if (action_set == kUnknown) {
+        builder_.miss = {CacheMiss::Kind::enabled_actions, actor, state_[0], state_[1 + a]};
+        if (!defer_miss()) return false;
         continue;
       }
-      const std::vector<MenuItem>& items = t_.actors[a].menus[menu].items;
+      const std::vector<EnabledAction>& items = tables_.actors[a].action_sets[action_set].items;
       for (Id i = 0; i < items.size(); ++i) {
-        if (!builder_.has_room(items[i])) continue;
-        if (items[i].plan == MenuItem::Plan::unknown) {
-          builder_.miss = {Miss::Kind::plan, actor, menu, i};
-          if (!go_on()) return false;
+        if (!builder_.has_capacity(items[i])) continue;
+        if (items[i].path == EnabledAction::Path::unknown) {
+          builder_.miss = {CacheMiss::Kind::fast_path, actor, action_set, i};
+          if (!defer_miss()) return false;
           continue;
         }
-        if (!step(actor, items[i])) return false;
+        if (!add_step(actor, items[i])) return false;
       }
     }
     return true;
   }
 
-  bool step(ActorId actor, const MenuItem& item) {
-    const auto who = static_cast<std::uint32_t>(index(actor));
-    if (!add(Action::make(ActionKind::step, who, item.code), item.fairness,
+  bool add_step(ActorId actor, const EnabledAction& item) {
+    const auto actor_index = static_cast<std::uint32_t>(index(actor));
+    if (!add(Action::make(ActionKind::step, actor_index, item.code), item.fairness,
              [&] { return builder_.step(actor, item); })) {
       return false;
     }
-    const Id lost = item.lost.empty() ? kUnknown : t_.env_lost(item, state_);
-    return lost == kUnknown || add(Action::make(ActionKind::lose_reply, who, item.code), kUnfair,
-                                   [&] { return builder_.step(actor, item, lost); });
+    const Id dropped_env = item.dropped_replies.empty() ? kUnknown : tables_.find_dropped_reply_env(item, state_);
+    return dropped_env == kUnknown || add(Action::make(ActionKind::drop_reply, actor_index, item.code), kUnfair,
+                                   [&] { return builder_.step(actor, item, dropped_env); });
   }
 
-  bool faults() {
-    const auto found = t_.fault_ids.find(t_.fault_key(state_));
-    if (found == t_.fault_ids.end()) {
-      builder_.miss = {.kind = Miss::Kind::faults};
-      return go_on();
+  bool add_faults() {
+    const auto found = tables_.fault_ids.find(tables_.fault_key(state_));
+    if (found == tables_.fault_ids.end()) {
+      builder_.miss = {.kind = CacheMiss::Kind::faults};
+      return defer_miss();
     }
-    for (const FaultItem& item : t_.fault_menus[found->second]) {
-      const bool mends = item.action.kind() == ActionKind::mending;
+    for (const EnabledFault& item : tables_.fault_sets[found->second]) {
+      const bool is_recovery = item.action.kind() == ActionKind::recovery;
       if (!add(
-              item.action, item.fairness, [&] { return builder_.fault(item); }, mends)) {
+              item.action, item.fairness, [&] { return builder_.fault(item); }, is_recovery)) {
         return false;
       }
     }
     return true;
   }
 
-  const SystemTables& t_;
+  const SystemTables& tables_;
   std::span<const std::uint32_t> state_;
   Successors& out_;
   Builder builder_;
   std::size_t done_;
-  std::size_t number_ = 0;  // successors enumerated in this attempt
-  bool whole_ = true;  // no miss was deferred
+  std::size_t enumerated_ = 0;  // successors enumerated in this attempt
+  bool complete_ = true;  // no miss was deferred
 };
 
 // Implements Space::expand(). Expands under the shared lock; on a cache miss, computes the entry
 // under the exclusive lock and resumes.
 template <class Builder>
-void expand_with(SystemTables& t, std::span<const std::uint32_t> state,
+void expand_with(SystemTables& tables, std::span<const std::uint32_t> state,
                  const Fingerprint& fingerprint, Successors& out) {
   const std::size_t entries = out.entries.size();
   const std::size_t changes = out.changes.size();
   const std::uint64_t lookups = out.lookups;
   for (std::size_t done = 0;;) {
-    Miss miss;
+    CacheMiss miss;
     {
-      const std::shared_lock lock(t.mutex);
-      Expansion<Builder> expansion(t, state, fingerprint, out, done);
+      const std::shared_lock lock(tables.mutex);
+      Expansion<Builder> expansion(tables, state, fingerprint, out, done);
       if (expansion.run()) return;
       miss = expansion.miss();
       done = expansion.done();
     }
-    const char* const spent = out.budget == nullptr ? nullptr : out.budget->spent();
-    if (spent != nullptr || out.missing != nullptr) {
+    const char* const exceeded = out.budget == nullptr ? nullptr : out.budget->exhausted();
+    if (exceeded != nullptr || out.missing != nullptr) {
       out.entries.resize(entries);
       out.changes.resize(changes);
       out.lookups = lookups;
-      if (spent != nullptr) throw Spent{spent};
+      if (exceeded != nullptr) throw BudgetExceeded{exceeded};
       return;
     }
-    const std::lock_guard lock(t.mutex);
-    t.compute(miss, state);
+    const std::lock_guard lock(tables.mutex);
+    tables.compute(miss, state);
   }
 }
 

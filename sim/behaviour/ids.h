@@ -12,7 +12,7 @@ namespace slotlab::sim {
 using Id = std::uint32_t;
 inline constexpr Id kUnknown = UINT32_MAX;
 
-struct NumberHash {
+struct IntegerHash {
   using is_avalanching = void;
   std::size_t operator()(std::uint64_t x) const {
     x ^= x >> 32;
@@ -22,7 +22,7 @@ struct NumberHash {
     return x ^ x >> 32;
   }
 };
-using NumberMap = boost::unordered_flat_map<std::uint64_t, Id, NumberHash>;
+using IdMap = boost::unordered_flat_map<std::uint64_t, Id, IntegerHash>;
 using BytesMap = boost::unordered_flat_map<std::string, Id>;
 
 constexpr std::uint64_t pair_key(Id a, Id b) { return std::uint64_t{a} << 32 | b; }

@@ -4,52 +4,52 @@
 
 namespace slotlab::sim {
 
-InertMessages::InertMessages(std::size_t actors, ChangesNothing changes_nothing)
-    : changes_nothing_(std::move(changes_nothing)), actors_(actors) {}
+InertMessages::InertMessages(std::size_t actors, IsNoOp is_no_op)
+    : is_no_op_(std::move(is_no_op)), actors_(actors) {}
 
-void InertMessages::led(ActorId actor, Id from, Id to) {
+void InertMessages::add_edge(ActorId actor, Id from, Id to) {
   Graph& known = actors_[index(actor)].known;
   if (from == to) return;
   if (known.size() <= from) known.resize(from + 1);
   if (std::ranges::find(known[from], to) == known[from].end()) known[from].push_back(to);
 }
 
-bool InertMessages::inert(const Graph& graph, ActorId actor, Id state, Id input) const {
-  std::vector<Id> waiting{state};
+bool InertMessages::is_inert(const Graph& graph, ActorId actor, Id state, Id input) const {
+  std::vector<Id> stack{state};
   std::set<Id> seen{state};
-  while (!waiting.empty()) {
-    const Id at = waiting.back();
-    waiting.pop_back();
-    if (!changes_nothing_(actor, at, input)) return false;
-    if (at >= graph.size()) continue;
-    for (const Id next : graph[at]) {
-      if (seen.insert(next).second) waiting.push_back(next);
+  while (!stack.empty()) {
+    const Id current = stack.back();
+    stack.pop_back();
+    if (!is_no_op_(actor, current, input)) return false;
+    if (current >= graph.size()) continue;
+    for (const Id next : graph[current]) {
+      if (seen.insert(next).second) stack.push_back(next);
     }
   }
   return true;
 }
 
-bool InertMessages::drops(ActorId actor, Id state, Id input) {
-  PerActor& at = actors_[index(actor)];
-  const auto [judged, fresh] = at.judged.try_emplace(pair_key(state, input), 0);
-  if (fresh && inert(at.frozen, actor, state, input)) {
-    judged->second = 1;
+bool InertMessages::try_drop(ActorId actor, Id state, Id input) {
+  PerActor& table = actors_[index(actor)];
+  const auto [result, inserted] = table.results.try_emplace(pair_key(state, input), 0);
+  if (inserted && is_inert(table.frozen, actor, state, input)) {
+    result->second = 1;
     dropped_.emplace(actor, state, input);
   }
-  return judged->second != 0;
+  return result->second != 0;
 }
 
-bool InertMessages::right() const {
-  return std::ranges::all_of(dropped_, [&](const auto& what) {
-    const auto& [actor, state, input] = what;
-    return inert(actors_[index(actor)].known, actor, state, input);
+bool InertMessages::validate_drops() const {
+  return std::ranges::all_of(dropped_, [&](const auto& entry) {
+    const auto& [actor, state, input] = entry;
+    return is_inert(actors_[index(actor)].known, actor, state, input);
   });
 }
 
 void InertMessages::begin_round() {
   for (PerActor& actor : actors_) {
     actor.frozen = actor.known;
-    actor.judged.clear();
+    actor.results.clear();
   }
   dropped_.clear();
 }

@@ -20,15 +20,15 @@ namespace slotlab::sim {
 
 class InertMessages {
  public:
-  using ChangesNothing = std::function<bool(ActorId, Id state, Id input)>;
-  InertMessages(std::size_t actors, ChangesNothing changes_nothing);
+  using IsNoOp = std::function<bool(ActorId, Id state, Id input)>;
+  InertMessages(std::size_t actors, IsNoOp is_no_op);
 
   // Records a local transition taken by the search.
-  void led(ActorId actor, Id from, Id to);
+  void add_edge(ActorId actor, Id from, Id to);
   // Returns true if message `input` is inert for `actor` in `state`, and if so records the drop.
-  bool drops(ActorId actor, Id state, Id input);
+  bool try_drop(ActorId actor, Id state, Id input);
   // Returns true if all messages dropped in this round are still inert in the current graph.
-  bool right() const;
+  bool validate_drops() const;
   void begin_round();
 
  private:
@@ -36,11 +36,11 @@ class InertMessages {
   struct PerActor {
     Graph known;
     Graph frozen;  // snapshot of `known` at the start of the round
-    NumberMap judged;  // (state, input) -> 1 if inert in `frozen`, otherwise 0
+    IdMap results;  // (state, input) -> 1 if inert in `frozen`, otherwise 0
   };
-  bool inert(const Graph& graph, ActorId actor, Id state, Id input) const;
+  bool is_inert(const Graph& graph, ActorId actor, Id state, Id input) const;
 
-  ChangesNothing changes_nothing_;
+  IsNoOp is_no_op_;
   std::vector<PerActor> actors_;
   std::set<std::tuple<ActorId, Id, Id>> dropped_;  // (actor, state, input) in this round
 };

@@ -17,7 +17,7 @@ namespace slotlab::sim {
 namespace {
 
 // On-disk form of a CacheMiss.
-struct Line {
+struct JournalRecord {
   std::uint8_t kind = 0;
   std::uint8_t actor = 0;
   std::uint16_t unused = 0;
@@ -25,27 +25,27 @@ struct Line {
   Id b = 0;
   LinkId link = 0;
 };
-static_assert(sizeof(Line) == 16);
+static_assert(sizeof(JournalRecord) == 16);
 
-class Rest {
+class JournalReader {
  public:
-  explicit Rest(std::string_view bytes) : rest_(bytes) {}
+  explicit JournalReader(std::string_view bytes) : rest_(bytes) {}
   template <class T>
-  bool take(T* to, std::size_t count) {
+  bool read(T* to, std::size_t count) {
     if (rest_.size() / sizeof(T) < count) return false;
     if (count == 0) return true;  // `to` may be null
     if (count != 0) std::memcpy(to, rest_.data(), count * sizeof(T));
     rest_.remove_prefix(count * sizeof(T));
     return true;
   }
-  std::size_t left() const { return rest_.size(); }
+  std::size_t remaining() const { return rest_.size(); }
 
  private:
   std::string_view rest_;
 };
 
 template <class T>
-void put(std::string& out, const T* from, std::size_t count) {
+void append_journal_bytes(std::string& out, const T* from, std::size_t count) {
   out.append(reinterpret_cast<const char*>(from), count * sizeof(T));
 }
 
@@ -53,163 +53,163 @@ void put(std::string& out, const T* from, std::size_t count) {
 
 std::vector<std::size_t> SystemTables::fault_components() const {
   std::vector<std::size_t> components{0};
-  for (const ActorId id : watched) components.push_back(state_component(id));
+  for (const ActorId id : fault_dependencies) components.push_back(state_component(id));
   return components;
 }
 
-void SystemTables::note(const Miss& miss, std::span<const std::uint32_t> state) {
+void SystemTables::record_in_journal(const CacheMiss& miss, std::span<const std::uint32_t> state) {
   // These kinds allocate no Ids, so replay does not need them.
-  if (miss.kind == Miss::Kind::check || miss.kind == Miss::Kind::none) return;
+  if (miss.kind == CacheMiss::Kind::check || miss.kind == CacheMiss::Kind::none) return;
   journal.push_back(miss);
-  if (miss.kind != Miss::Kind::faults) return;
+  if (miss.kind != CacheMiss::Kind::faults) return;
   for (const std::size_t component : fault_components()) {
     journal_states.push_back(state[component]);
   }
 }
 
 // A `faults` miss also depends on the global state, which is appended.
-std::string SystemTables::told(const Miss& miss, std::span<const std::uint32_t> state) const {
-  const std::uint32_t line[] = {static_cast<std::uint32_t>(miss.kind),
+std::string SystemTables::encode_miss(const CacheMiss& miss, std::span<const std::uint32_t> state) const {
+  const std::uint32_t record[] = {static_cast<std::uint32_t>(miss.kind),
                                 static_cast<std::uint32_t>(miss.actor),
                                 miss.a,
                                 miss.b,
                                 miss.link,
                                 miss.c};
   std::string out;
-  put(out, line, std::size(line));
-  if (miss.kind == Miss::Kind::faults) put(out, state.data(), state.size());
+  append_journal_bytes(out, record, std::size(record));
+  if (miss.kind == CacheMiss::Kind::faults) append_journal_bytes(out, state.data(), state.size());
   return out;
 }
 
-void SystemTables::learn(std::string_view told) {
-  Rest in(told);
-  std::uint32_t line[6];
+void SystemTables::compute_encoded_miss(std::string_view encoded) {
+  JournalReader in(encoded);
+  std::uint32_t record[6];
   std::vector<std::uint32_t> state(width);
-  const bool whole = in.take(line, std::size(line)) &&
-                     (in.left() == 0 || in.take(state.data(), state.size())) && in.left() == 0;
-  SIM_ASSERT(whole, "received a malformed cache miss from another rank");
-  compute({static_cast<Miss::Kind>(line[0]), static_cast<ActorId>(line[1]), line[2], line[3],
-           line[4], line[5]},
+  const bool valid = in.read(record, std::size(record)) &&
+                     (in.remaining() == 0 || in.read(state.data(), state.size())) && in.remaining() == 0;
+  SIM_ASSERT(valid, "received a malformed cache miss from another rank");
+  compute({static_cast<CacheMiss::Kind>(record[0]), static_cast<ActorId>(record[1]), record[2], record[3],
+           record[4], record[5]},
           state);
 }
 
-void SystemSpace::learn(std::string_view missing) {
+void SystemSpace::compute_missing(std::string_view missing) {
   const std::lock_guard lock(tables_->mutex);
-  tables_->learn(missing);
+  tables_->compute_encoded_miss(missing);
 }
 
 std::uint64_t SystemTables::digest() const {
   std::uint64_t sum = 0;
-  for (const auto& of_component : shares) {
-    sum = XXH3_64bits_withSeed(of_component.data(), of_component.size() * sizeof(Fingerprint), sum);
+  for (const auto& hashes : component_hashes) {
+    sum = XXH3_64bits_withSeed(hashes.data(), hashes.size() * sizeof(Fingerprint), sum);
   }
   return sum;
 }
 
 std::string SystemSpace::save() const {
-  SystemTables& t = *tables_;
-  const std::lock_guard lock(t.mutex);
+  SystemTables& tables = *tables_;
+  const std::lock_guard lock(tables.mutex);
   std::string out;
   std::vector<std::uint8_t> hit;
-  for (const auto& flag : t.bound_hit) hit.push_back(flag ? 1 : 0);
-  const std::uint64_t head[] = {t.journal.size(), t.journal_states.size(), hit.size(), t.digest()};
-  put(out, head, std::size(head));
-  for (const Miss& miss : t.journal) {
-    const Line line{static_cast<std::uint8_t>(miss.kind),
+  for (const auto& flag : tables.bound_hit) hit.push_back(flag ? 1 : 0);
+  const std::uint64_t header[] = {tables.journal.size(), tables.journal_states.size(), hit.size(), tables.digest()};
+  append_journal_bytes(out, header, std::size(header));
+  for (const CacheMiss& miss : tables.journal) {
+    const JournalRecord record{static_cast<std::uint8_t>(miss.kind),
                     static_cast<std::uint8_t>(miss.actor),
                     0,
                     miss.a,
                     miss.b,
                     miss.link};
-    put(out, &line, 1);
+    append_journal_bytes(out, &record, 1);
   }
-  put(out, t.journal_states.data(), t.journal_states.size());
-  put(out, hit.data(), hit.size());
+  append_journal_bytes(out, tables.journal_states.data(), tables.journal_states.size());
+  append_journal_bytes(out, hit.data(), hit.size());
   return out;
 }
 
 bool SystemSpace::restore(std::string_view saved) {
-  SystemTables& t = *tables_;
-  const std::lock_guard lock(t.mutex);
-  Rest in(saved);
-  std::uint64_t head[4];
-  if (!in.take(head, std::size(head))) return false;
-  if (head[0] > in.left() / sizeof(Line) || head[1] > in.left() || head[2] != t.bound_hit.size()) {
+  SystemTables& tables = *tables_;
+  const std::lock_guard lock(tables.mutex);
+  JournalReader in(saved);
+  std::uint64_t header[4];
+  if (!in.read(header, std::size(header))) return false;
+  if (header[0] > in.remaining() / sizeof(JournalRecord) || header[1] > in.remaining() || header[2] != tables.bound_hit.size()) {
     return false;
   }
-  std::vector<Line> lines(head[0]);
-  std::vector<std::uint32_t> states(head[1]);
-  std::vector<std::uint8_t> hit(head[2]);
-  if (!in.take(lines.data(), lines.size()) || !in.take(states.data(), states.size()) ||
-      !in.take(hit.data(), hit.size()) || in.left() != 0) {
+  std::vector<JournalRecord> records(header[0]);
+  std::vector<std::uint32_t> states(header[1]);
+  std::vector<std::uint8_t> hit(header[2]);
+  if (!in.read(records.data(), records.size()) || !in.read(states.data(), states.size()) ||
+      !in.read(hit.data(), hit.size()) || in.remaining() != 0) {
     return false;
   }
-  const auto components = t.fault_components();
-  std::vector<std::uint32_t> state(t.width, 0);
-  std::size_t at = 0;
-  for (const Line& line : lines) {
-    const Miss miss{static_cast<Miss::Kind>(line.kind), ActorId{line.actor}, line.a, line.b,
-                    line.link};
-    if (miss.kind == Miss::Kind::faults) {
-      if (states.size() - at < components.size()) return false;
-      for (const std::size_t component : components) state[component] = states[at++];
+  const auto components = tables.fault_components();
+  std::vector<std::uint32_t> state(tables.width, 0);
+  std::size_t offset = 0;
+  for (const JournalRecord& record : records) {
+    const CacheMiss miss{static_cast<CacheMiss::Kind>(record.kind), ActorId{record.actor}, record.a, record.b,
+                    record.link};
+    if (miss.kind == CacheMiss::Kind::faults) {
+      if (states.size() - offset < components.size()) return false;
+      for (const std::size_t component : components) state[component] = states[offset++];
     }
-    if (!t.can_compute(miss, state)) return false;
+    if (!tables.can_compute(miss, state)) return false;
     try {
-      t.compute(miss, state);
+      tables.compute(miss, state);
     } catch (const std::exception&) {  // the input is invalid for this actor
       return false;
     }
   }
-  for (std::size_t i = 0; i < hit.size(); ++i) t.bound_hit[i] = hit[i] != 0;
-  return t.digest() == head[3];
+  for (std::size_t i = 0; i < hit.size(); ++i) tables.bound_hit[i] = hit[i] != 0;
+  return tables.digest() == header[3];
 }
 
-bool SystemSpace::knows(std::span<const std::uint32_t> state) const {
+bool SystemSpace::is_valid_state(std::span<const std::uint32_t> state) const {
   const std::shared_lock lock(tables_->mutex);
   for (std::size_t c = 0; c < state.size(); ++c) {
-    if (!tables_->has(c, state[c])) return false;
+    if (!tables_->has_id(c, state[c])) return false;
   }
   return true;
 }
 
 // Validates an untrusted journal entry: every Id in it must refer to an existing table entry.
-bool SystemTables::can_compute(const Miss& miss, std::span<const std::uint32_t> state) const {
+bool SystemTables::can_compute(const CacheMiss& miss, std::span<const std::uint32_t> state) const {
   const std::size_t a = index(miss.actor);
-  const auto has_state = [&](ActorId actor, Id number) {
-    return index(actor) < actors.size() && has(state_component(actor), number);
+  const auto has_state = [&](ActorId actor, Id id) {
+    return index(actor) < actors.size() && has_id(state_component(actor), id);
   };
   // A step input must also be enabled in state `from`.
-  const auto has_input = [&](ActorId actor, Id from, Id number) {
-    return number < behaviour->input_count(actor) &&
-           (behaviour->input(actor, number).kind != Input::Kind::step ||
-            std::ranges::count(behaviour->state(actor, from).step_inputs, number) != 0);
+  const auto has_input = [&](ActorId actor, Id from, Id id) {
+    return id < cache->input_count(actor) &&
+           (cache->input(actor, id).kind != Input::Kind::step ||
+            std::ranges::count(cache->state(actor, from).step_inputs, id) != 0);
   };
-  const auto brings = [&](LinkId link, Id number) {
-    if (number >= behaviour->input_count(receivers[link])) return false;
-    const Input& input = behaviour->input(receivers[link], number);
+  const auto is_delivery_on = [&](LinkId link, Id id) {
+    if (id >= cache->input_count(receivers[link])) return false;
+    const Input& input = cache->input(receivers[link], id);
     return input.kind == Input::Kind::delivery && input.source == link;
   };
-  const auto has_content = [&] {
-    return miss.link < links.size() && miss.a < links[miss.link].contents.size();
+  const auto has_channel_state = [&] {
+    return miss.link < links.size() && miss.a < links[miss.link].channel_states.size();
   };
   switch (miss.kind) {
-    case Miss::Kind::effect:
+    case CacheMiss::Kind::transition:
       return has_state(miss.actor, miss.a) && has_input(miss.actor, miss.a, miss.b);
-    case Miss::Kind::menu:
+    case CacheMiss::Kind::enabled_actions:
       return miss.a < environments.size() && has_state(miss.actor, miss.b);
-    case Miss::Kind::plan:
-      return a < actors.size() && miss.a < actors[a].menus.size() &&
-             miss.b < actors[a].menus[miss.a].items.size();
-    case Miss::Kind::faults:
-      return state[0] < environments.size() && std::ranges::all_of(watched, [&](ActorId id) {
+    case CacheMiss::Kind::fast_path:
+      return a < actors.size() && miss.a < actors[a].action_sets.size() &&
+             miss.b < actors[a].action_sets[miss.a].items.size();
+    case CacheMiss::Kind::faults:
+      return state[0] < environments.size() && std::ranges::all_of(fault_dependencies, [&](ActorId id) {
                return has_state(id, state[state_component(id)]);
              });
-    case Miss::Kind::push:
-      return has_content() && brings(miss.link, miss.b);
-    case Miss::Kind::filter:
-      return has_content() && has_state(receivers[miss.link], miss.b);
-    case Miss::Kind::begin_round:
+    case CacheMiss::Kind::push:
+      return has_channel_state() && is_delivery_on(miss.link, miss.b);
+    case CacheMiss::Kind::filter:
+      return has_channel_state() && has_state(receivers[miss.link], miss.b);
+    case CacheMiss::Kind::begin_round:
       return options.drop_inert;
     default:
       return false;

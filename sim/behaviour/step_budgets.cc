@@ -12,8 +12,8 @@
 namespace slotlab::sim {
 namespace {
 
-constexpr int kRetriesMax = 32;  // budgeted steps in one continuation
-constexpr int kContinuationEventsMax = 50'000;
+constexpr int kMaxRetries = 32;  // budgeted steps in one continuation
+constexpr int kMaxContinuationEvents = 50'000;
 
 const EnabledStep& find_step(const World& world, Action action) {
   const auto& steps = world.enabled_steps(ActorId{static_cast<std::uint8_t>(action.a())});
@@ -27,13 +27,13 @@ std::optional<std::size_t> find_blocking_budget(const SystemTables& tables,
   for (std::size_t i = 0; i < tables.actors.size(); ++i) {
     const ActorId actor{static_cast<std::uint8_t>(i)};
     const Id local = state[tables.state_component(actor)];
-    for (EnabledStep step : tables.behaviour->state(actor, local).steps) {
-      if (!step.fair || step.budget >= environment.steps_spent.size() ||
-          tables.system.grants(environment, actor, step)) {
+    for (EnabledStep step : tables.cache->state(actor, local).steps) {
+      if (!step.fair || step.budget >= environment.steps_used.size() ||
+          tables.system.permits_step(environment, actor, step)) {
         continue;
       }
       const std::size_t budget = std::exchange(step.budget, kNoBudget);
-      if (tables.system.grants(environment, actor, step)) return budget;
+      if (tables.system.permits_step(environment, actor, step)) return budget;
     }
   }
   return std::nullopt;
@@ -43,17 +43,17 @@ std::optional<std::size_t> find_blocking_budget(const SystemTables& tables,
 World refill_budgets(const SystemTables& tables, std::span<const std::uint32_t> state) {
   const StateView view = tables.view(state);
   SystemSpec spec = tables.system.spec();
-  for (StepBudget& budget : spec.step_budgets) budget.at_most = kRetriesMax;
+  for (StepBudget& budget : spec.step_budgets) budget.max_count = kMaxRetries;
   for (std::size_t i = 0; i < spec.actors.size(); ++i) {
     spec.actors[i] = view.actor(ActorId{static_cast<std::uint8_t>(i)}).clone();
   }
   Environment environment = view.environment();
-  std::ranges::fill(environment.steps_spent, 0);
+  std::ranges::fill(environment.steps_used, 0);
   std::vector<std::vector<MessagePtr>> links(tables.links.size());
   for (LinkId link = 0; link < links.size(); ++link) {
-    for (const Id item : tables.links[link].contents[state[tables.link_component(link)]].items) {
-      const Id message = tables.behaviour->input(tables.receivers[link], item).message;
-      links[link].push_back(tables.behaviour->message(message));
+    for (const Id item : tables.links[link].channel_states[state[tables.link_component(link)]].items) {
+      const Id message = tables.cache->input(tables.receivers[link], item).message;
+      links[link].push_back(tables.cache->message(message));
     }
   }
   return {std::make_shared<const System>(std::move(spec)), std::move(environment),
@@ -64,9 +64,9 @@ World refill_budgets(const SystemTables& tables, std::span<const std::uint32_t> 
 // `goal` stayed false while all retries were used, or until the event limit.
 bool never_reaches(World& world, const Predicate& goal) {
   Random random(1);
-  for (int events = 0, retries = 0; events < kContinuationEventsMax && retries < kRetriesMax;
+  for (int events = 0, retries = 0; events < kMaxContinuationEvents && retries < kMaxRetries;
        ++events) {
-    std::vector<Action> actions = world.possible();
+    std::vector<Action> actions = world.enabled_actions();
     const bool pending = !actions.empty() && actions.front().kind() == ActionKind::deliver;
     std::erase_if(actions, [&](Action action) {
       if (pending) return action.kind() != ActionKind::deliver;
@@ -76,7 +76,7 @@ bool never_reaches(World& world, const Predicate& goal) {
     if (actions.empty()) break;
     const Action next = actions[static_cast<std::size_t>(random.below(actions.size()))];
     if (next.kind() == ActionKind::step && find_step(world, next).budget != kNoBudget) ++retries;
-    world.take(next, Telling::nothing);
+    world.take(next, TraceLevel::none);
     if (goal(world)) return false;
   }
   return true;

@@ -10,7 +10,7 @@ namespace slotlab::sim {
 
 SystemSpace::SystemSpace(std::shared_ptr<const System> system, std::vector<Property> properties,
                          SystemSpaceOptions options)
-    : SystemSpace(std::make_unique<SystemTables>(std::make_shared<Behaviour>(std::move(system)),
+    : SystemSpace(std::make_unique<SystemTables>(std::make_shared<TransitionCache>(std::move(system)),
                                                  std::move(properties), options)) {}
 
 SystemSpace::SystemSpace(std::unique_ptr<SystemTables> tables) : tables_(std::move(tables)) {}
@@ -20,7 +20,7 @@ SystemSpace::~SystemSpace() = default;
 std::size_t SystemSpace::width() const { return tables_->width; }
 
 std::vector<std::vector<std::uint32_t>> SystemSpace::initial() const {
-  return {state_of(World(tables_->behaviour->system_ptr()))};
+  return {intern_state(World(tables_->cache->system_ptr()))};
 }
 
 const System& SystemSpace::system() const { return tables_->system; }
@@ -28,42 +28,42 @@ const System& SystemSpace::system() const { return tables_->system; }
 // An environment can be interned without being reached, but only reached ones have action sets.
 bool SystemSpace::was_injected(std::size_t rule) const {
   const auto injected = [&](Id env) {
-    return tables_->environments[env].environment.spent[rule] > 0;
+    return tables_->environments[env].environment.faults_used[rule] > 0;
   };
-  const auto in_menus = [&](const ActorTable& table) {
-    return std::ranges::any_of(table.menus, injected, &Menu::env);
+  const auto in_action_sets = [&](const ActorTable& table) {
+    return std::ranges::any_of(table.action_sets, injected, &EnabledActions::env);
   };
-  const auto in_faults = [&](const std::vector<FaultItem>& faults) {
-    return std::ranges::any_of(faults, injected, &FaultItem::env);
+  const auto in_faults = [&](const std::vector<EnabledFault>& faults) {
+    return std::ranges::any_of(faults, injected, &EnabledFault::env);
   };
-  return std::ranges::any_of(tables_->fault_menus, in_faults) ||
-         std::ranges::any_of(tables_->actors, in_menus);
+  return std::ranges::any_of(tables_->fault_sets, in_faults) ||
+         std::ranges::any_of(tables_->actors, in_action_sets);
 }
 
 std::uint32_t SystemSpace::max_phase(ActorId actor) const {
   std::uint32_t phase = 0;
-  for (const Menu& menu : tables_->actors[index(actor)].menus) {
-    phase = std::max(phase, tables_->behaviour->state(actor, menu.state).phase);
+  for (const EnabledActions& action_set : tables_->actors[index(actor)].action_sets) {
+    phase = std::max(phase, tables_->cache->state(actor, action_set.state).phase);
   }
   return phase;
 }
 
-std::vector<std::uint32_t> SystemSpace::state_of(const World& world) const {
-  SystemTables& t = *tables_;
-  const std::lock_guard lock(t.mutex);
+std::vector<std::uint32_t> SystemSpace::intern_state(const World& world) const {
+  SystemTables& tables = *tables_;
+  const std::lock_guard lock(tables.mutex);
   std::vector<std::uint32_t> state;
-  state.push_back(t.number(world.environment()));
-  for (std::size_t a = 0; a < t.actors.size(); ++a) {
+  state.push_back(tables.intern(world.environment()));
+  for (std::size_t a = 0; a < tables.actors.size(); ++a) {
     const ActorId id{static_cast<std::uint8_t>(a)};
-    state.push_back(t.enter(id, t.behaviour->number(id, world.actor(id).clone())));
+    state.push_back(tables.register_state(id, tables.cache->intern(id, world.actor(id).clone())));
   }
-  for (LinkId link = 0; link < t.links.size(); ++link) {
+  for (LinkId link = 0; link < tables.links.size(); ++link) {
     std::vector<Id> items;
     for (const MessagePtr& message : world.link(link)) {
-      const Input input{Input::Kind::delivery, link, t.behaviour->number(message)};
-      items.push_back(t.behaviour->number(t.receivers[link], input));
+      const Input input{Input::Kind::delivery, link, tables.cache->intern(message)};
+      items.push_back(tables.cache->intern(tables.receivers[link], input));
     }
-    state.push_back(t.number(link, items));
+    state.push_back(tables.intern(link, items));
   }
   return state;
 }
@@ -72,7 +72,7 @@ Fingerprint SystemSpace::fingerprint(std::span<const std::uint32_t> state) const
   const std::shared_lock lock(tables_->mutex);
   Fingerprint sum = 0;
   for (std::size_t c = 0; c < state.size(); ++c) {
-    sum ^= tables_->shares[c][state[c]];
+    sum ^= tables_->component_hashes[c][state[c]];
   }
   return sum;
 }
@@ -83,15 +83,15 @@ void SystemSpace::expand(std::span<const std::uint32_t> state, const Fingerprint
 }
 
 PropertyBits SystemSpace::check(std::span<const std::uint32_t> state) const {
-  SystemTables& t = *tables_;
+  SystemTables& tables = *tables_;
   for (;;) {
     {
-      const std::shared_lock lock(t.mutex);
-      const auto found = t.checks.find(t.check_key(state));
-      if (found != t.checks.end()) return found->second;
+      const std::shared_lock lock(tables.mutex);
+      const auto found = tables.checks.find(tables.check_key(state));
+      if (found != tables.checks.end()) return found->second;
     }
-    const std::lock_guard lock(t.mutex);
-    t.compute({.kind = Miss::Kind::check}, state);
+    const std::lock_guard lock(tables.mutex);
+    tables.compute({.kind = CacheMiss::Kind::check}, state);
   }
 }
 
@@ -108,35 +108,35 @@ std::string SystemSpace::explain(std::size_t property, std::span<const std::uint
   return p.explain ? p.explain(tables_->view(state)) : std::string();
 }
 
-Sentence SystemSpace::describe(std::span<const std::uint32_t> state, Action action) const {
-  const SystemTables& t = *tables_;
-  const std::shared_lock lock(t.mutex);
-  const StateView view = t.view(state);
+EventLabel SystemSpace::describe(std::span<const std::uint32_t> state, Action action) const {
+  const SystemTables& tables = *tables_;
+  const std::shared_lock lock(tables.mutex);
+  const StateView view = tables.view(state);
   switch (action.kind()) {
     case ActionKind::deliver: {
       const LinkId link = delivered_link(action);
-      const Content& content = t.links[link].contents[state[t.link_component(link)]];
-      const ActorId to = t.receivers[link];
-      const Message& message = t.behaviour->message_in(to, content.items[delivered_item(action)]);
-      return t.system.describe_delivery(link, view.actor(to).message_text(message));
+      const ChannelState& channel = tables.links[link].channel_states[state[tables.link_component(link)]];
+      const ActorId to = tables.receivers[link];
+      const Message& message = tables.cache->input_message(to, channel.items[delivered_item(action)]);
+      return tables.system.describe_delivery(link, view.actor(to).describe_message(message));
     }
     case ActionKind::step:
-    case ActionKind::lose_reply: {
+    case ActionKind::drop_reply: {
       const ActorId actor{static_cast<std::uint8_t>(action.a())};
-      return t.system.describe_step(action, view.actor(actor).step_text(action.b()));
+      return tables.system.describe_step(action, view.actor(actor).describe_step(action.b()));
     }
     default:
-      return t.system.describe_fault(action);
+      return tables.system.describe_fault(action);
   }
 }
 
-std::vector<Fact> SystemSpace::beliefs(std::span<const std::uint32_t> state) const {
-  return beliefs_of(tables_->view(state));
+std::vector<Fact> SystemSpace::local_view(std::span<const std::uint32_t> state) const {
+  return collect_local_views(tables_->view(state));
 }
 
-void SystemSpace::show(std::span<const std::uint32_t> state,
-                       const std::function<void(const SystemView&)>& look) const {
-  look(tables_->view(state));
+void SystemSpace::visit_state(std::span<const std::uint32_t> state,
+                       const std::function<void(const SystemView&)>& visitor) const {
+  visitor(tables_->view(state));
 }
 
 std::vector<Bound> SystemSpace::bounds() const {
@@ -149,35 +149,35 @@ std::vector<std::string> SystemSpace::fairness_classes() const { return tables_-
 
 // Drops are validated only at the end of a round, so the result does not depend on when this is
 // called.
-bool SystemSpace::confirm(std::uint64_t, bool all) {
-  if (!all || tables_->right()) return true;
-  tables_->compute({.kind = Miss::Kind::begin_round}, {});
+bool SystemSpace::confirm(std::uint64_t, bool complete) {
+  if (!complete || tables_->validate_drops()) return true;
+  tables_->compute({.kind = CacheMiss::Kind::begin_round}, {});
   return false;
 }
 
-std::vector<Space::Figure> SystemSpace::figures() const {
-  const SystemTables& t = *tables_;
-  std::uint64_t states = 0, contents = 0;
-  for (const ActorTable& table : t.actors) states += table.states;
-  for (const LinkTable& table : t.links) contents += table.contents.size();
+std::vector<Space::Statistic> SystemSpace::statistics() const {
+  const SystemTables& tables = *tables_;
+  std::uint64_t states = 0, channel_states = 0;
+  for (const ActorTable& table : tables.actors) states += table.states;
+  for (const LinkTable& table : tables.links) channel_states += table.channel_states.size();
   return {{"local states", states},
-          {"messages", t.behaviour->message_count()},
-          {"channel states", contents},
-          {"environments", t.environments.size()},
-          {"local transitions computed", t.computed}};
+          {"messages", tables.cache->message_count()},
+          {"channel states", channel_states},
+          {"environments", tables.environments.size()},
+          {"local transitions computed", tables.computed}};
 }
 
 std::uint64_t SystemSpace::memory_bytes() const {
-  const SystemTables& t = *tables_;
-  const std::shared_lock lock(t.mutex);
-  std::uint64_t sum = t.behaviour->memory_bytes() + 20 * t.checks.size();
-  for (const ActorTable& table : t.actors) {
-    for (const auto& effects : table.near) sum += sizeof(Effect) * effects.capacity() + 64;
-    sum += sizeof(Effect) * table.far.capacity() + 20 * table.far_ids.size() +
-           64 * table.outputs.size() + 20 * table.menu_ids.size() + 120 * table.menus.size();
+  const SystemTables& tables = *tables_;
+  const std::shared_lock lock(tables.mutex);
+  std::uint64_t sum = tables.cache->memory_bytes() + 20 * tables.checks.size();
+  for (const ActorTable& table : tables.actors) {
+    for (const auto& transitions : table.dense) sum += sizeof(CompactTransition) * transitions.capacity() + 64;
+    sum += sizeof(CompactTransition) * table.sparse.capacity() + 20 * table.sparse_ids.size() +
+           64 * table.outputs.size() + 20 * table.action_set_ids.size() + 120 * table.action_sets.size();
   }
-  for (const LinkTable& table : t.links) {
-    sum += 128 * table.contents.size() + 16 * table.pushed.size();
+  for (const LinkTable& table : tables.links) {
+    sum += 128 * table.channel_states.size() + 16 * table.pushed.size();
   }
   return sum;
 }

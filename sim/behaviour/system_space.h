@@ -29,25 +29,25 @@ class SystemSpace : public Space {
   Fingerprint fingerprint(std::span<const std::uint32_t> state) const override;
   void expand(std::span<const std::uint32_t> state, const Fingerprint& fingerprint,
               Successors& out) const override;
-  void learn(std::string_view missing) override;
+  void compute_missing(std::string_view missing) override;
   PropertyBits check(std::span<const std::uint32_t> state) const override;
   std::size_t property_count() const override;
   const std::string& property_name(std::size_t property) const override;
   Modality property_modality(std::size_t property) const override;
   std::string explain(std::size_t property, std::span<const std::uint32_t> state) const override;
-  Sentence describe(std::span<const std::uint32_t> state, Action action) const override;
-  std::vector<Fact> beliefs(std::span<const std::uint32_t> state) const override;
+  EventLabel describe(std::span<const std::uint32_t> state, Action action) const override;
+  std::vector<Fact> local_view(std::span<const std::uint32_t> state) const override;
   std::vector<Bound> bounds() const override;
   std::vector<std::string> fairness_classes() const override;
   bool has_step_budgets() const override;
   std::string find_blocking_bound(std::span<const std::uint32_t> state,
                                   std::size_t property) const override;
-  bool confirm(std::uint64_t states, bool all) override;
-  std::vector<Figure> figures() const override;
+  bool confirm(std::uint64_t states, bool complete) override;
+  std::vector<Statistic> statistics() const override;
   std::uint64_t memory_bytes() const override;
   std::string save() const override;
   bool restore(std::string_view saved) override;
-  bool knows(std::span<const std::uint32_t> state) const override;
+  bool is_valid_state(std::span<const std::uint32_t> state) const override;
 
   const System& system() const;
   // Coverage of the states expanded so far: whether SystemSpec::faults[rule] was injected in any,
@@ -55,10 +55,10 @@ class SystemSpace : public Space {
   bool was_injected(std::size_t rule) const;
   std::uint32_t max_phase(ActorId actor) const;
   // Calls `visitor` with a view of `state`. The view is valid only during the call.
-  void show(std::span<const std::uint32_t> state,
-            const std::function<void(const SystemView&)>& look) const;
+  void visit_state(std::span<const std::uint32_t> state,
+            const std::function<void(const SystemView&)>& visitor) const;
   // Interns the current state of `world` and returns its components.
-  std::vector<std::uint32_t> state_of(const World& world) const;
+  std::vector<std::uint32_t> intern_state(const World& world) const;
 
  protected:
   explicit SystemSpace(std::unique_ptr<SystemTables> tables);

@@ -22,7 +22,7 @@
 namespace slotlab::sim {
 
 struct Input {
-  enum class Kind : std::uint8_t { delivery, call, reply, no_answer, step, crash, restart, stop };
+  enum class Kind : std::uint8_t { delivery, call, reply, call_failed, step, crash, restart, abort };
   Kind kind = Kind::delivery;
   std::uint32_t source = 0;  // link, actor, step code or CrashKind
   Id message = kUnknown;
@@ -35,42 +35,42 @@ struct LocalState {
   std::vector<EnabledStep> steps;
   std::vector<Id> step_inputs;  // parallel to steps
   std::uint32_t phase = 0;
-  bool can_stop = false;
-  bool busy = false;
-  std::vector<LinkId> heard;  // links that still deliver while `blocked`
+  bool can_abort = false;
+  bool blocked = false;
+  std::vector<LinkId> accepted_links;  // links that still deliver while `blocked`
 };
 
 // An Output in terms of Ids. Sends for which no link exists are omitted.
-struct NumberedOutput {
+struct InternedOutput {
   Output::Kind kind = Output::Kind::send;
   ActorId to = kNoActor;
   LinkId link = kNoLink;  // for a send
   Id input = kUnknown;  // the message as an input of `to`
-  Id no_answer = kUnknown;  // for a call: the caller's input if the call fails
-  bool operator==(const NumberedOutput&) const = default;
+  Id failure_input = kUnknown;  // for a call: the caller's input if the call fails
+  bool operator==(const InternedOutput&) const = default;
 };
 
-struct Reaction {
+struct LocalTransition {
   Id state = 0;  // the next local state
-  std::vector<NumberedOutput> outputs;
+  std::vector<InternedOutput> outputs;
 };
 
-class Behaviour {
+class TransitionCache {
  public:
-  explicit Behaviour(std::shared_ptr<const System> system);
+  explicit TransitionCache(std::shared_ptr<const System> system);
 
   // Returns the Id of a local state, input or message, allocating one if the value is new.
-  Id number(ActorId actor, std::unique_ptr<const Actor> value);
-  Id number(ActorId actor, const Input& input);
-  Id number(const MessagePtr& message);
+  Id intern(ActorId actor, std::unique_ptr<const Actor> value);
+  Id intern(ActorId actor, const Input& input);
+  Id intern(const MessagePtr& message);
 
   // Returns the transition, running the handler on first use. This may intern new values; existing
   // references to states, inputs and transitions stay valid.
   // ERRORS: propagates the handler's exception if the input is invalid in this state.
-  const Reaction& reaction(ActorId actor, Id state, Id input);
+  const LocalTransition& transition(ActorId actor, Id state, Id input);
   // Returns true if the input causes no state change and no output. Does not intern the result,
   // because the pair may be unreachable.
-  bool changes_nothing(ActorId actor, Id state, Id input) const;
+  bool is_no_op(ActorId actor, Id state, Id input) const;
 
   const System& system() const { return *system_; }
   const std::shared_ptr<const System>& system_ptr() const { return system_; }
@@ -82,7 +82,7 @@ class Behaviour {
   const Input& input(ActorId actor, Id id) const { return actors_[index(actor)].inputs[id]; }
   const MessagePtr& message(Id id) const { return messages_[id]; }
   // Returns the message of an input. REQUIRES: the input has a message.
-  const Message& message_in(ActorId actor, Id input) const {
+  const Message& input_message(ActorId actor, Id input) const {
     return *messages_[actors_[index(actor)].inputs[input].message];
   }
 
@@ -92,10 +92,10 @@ class Behaviour {
     BytesMap state_ids;
     std::deque<Input> inputs;
     std::map<Input, Id> input_ids;
-    std::deque<Reaction> reactions;
-    NumberMap reaction_ids;  // (state, input) -> index into transitions
+    std::deque<LocalTransition> transitions;
+    IdMap transition_ids;  // (state, input) -> index into transitions
   };
-  std::unique_ptr<Actor> run(ActorId actor, Id state, Id input, Effects& effects) const;
+  std::unique_ptr<Actor> run_handler(ActorId actor, Id state, Id input, Effects& effects) const;
 
   std::shared_ptr<const System> system_;
   std::vector<PerActor> actors_;

@@ -23,13 +23,13 @@ class Chooser {
   virtual ~Chooser() = default;
   // Returns an index into `enabled`.
   // REQUIRES: `enabled` is not empty.
-  virtual std::size_t choose(const World& world, const std::vector<Action>& possible) = 0;
+  virtual std::size_t choose(const World& world, const std::vector<Action>& enabled) = 0;
 };
 
 class UniformChooser : public Chooser {
  public:
   explicit UniformChooser(std::uint64_t seed);
-  std::size_t choose(const World& world, const std::vector<Action>& possible) override;
+  std::size_t choose(const World& world, const std::vector<Action>& enabled) override;
 
  private:
   Random random_;
@@ -41,15 +41,15 @@ struct KindWeights {
   std::uint32_t deliver = 20;
   std::uint32_t step = 20;
   std::uint32_t fault = 1;  // Per fault kind, including dropped replies.
-  std::uint32_t mending = 2;  // Per recoverable fault kind.
+  std::uint32_t recovery = 2;  // Per recoverable fault kind.
 
-  std::uint32_t of(std::size_t group) const;
+  std::uint32_t weight_for(std::size_t group) const;
 };
 
 class KindChooser : public Chooser {
  public:
   KindChooser(std::uint64_t seed, KindWeights weights);
-  std::size_t choose(const World& world, const std::vector<Action>& possible) override;
+  std::size_t choose(const World& world, const std::vector<Action>& enabled) override;
 
  private:
   Random random_;
@@ -60,10 +60,10 @@ struct PctOptions {
   // Bug depth: the number of ordering constraints that a bug needs; at least 1. A run has depth - 1
   // priority change points.
   std::uint32_t depth = 3;
-  std::uint64_t steps_expected = 1000;  // Change points lie within this many events; at least 1.
+  std::uint64_t expected_steps = 1000;  // Change points lie within this many events; at least 1.
   // A thread is demoted to the lowest priority each time it has run this many events. Heartbeats
   // are always enabled, so the first sender would otherwise starve all other threads.
-  std::uint64_t patience = 20;
+  std::uint64_t quantum = 20;
 };
 
 // Each link, each actor's steps, each fault rule and each kind of recovery is one PCT thread.
@@ -74,7 +74,7 @@ class PctChooser : public Chooser {
  public:
   // ERRORS: throws std::invalid_argument if an option is out of range.
   PctChooser(std::uint64_t seed, PctOptions options);
-  std::size_t choose(const World& world, const std::vector<Action>& possible) override;
+  std::size_t choose(const World& world, const std::vector<Action>& enabled) override;
 
  private:
   struct Thread {
@@ -82,12 +82,12 @@ class PctChooser : public Chooser {
     std::uint64_t turns = 0;  // Events since the last demotion.
   };
   Thread& thread(std::uint64_t key);
-  void put_last(Thread& thread);
+  void demote(Thread& thread);
 
   Random priorities_;
   Random choices_;
   PctOptions options_;
-  std::vector<std::uint64_t> changes_;  // Indices of events preceded by a demotion.
+  std::vector<std::uint64_t> change_points_;  // Indices of events preceded by a demotion.
   std::uint64_t events_ = 0;
   std::int64_t lowest_ = 0;
   std::map<std::uint64_t, Thread> threads_;

@@ -9,30 +9,30 @@
 
 namespace slotlab::sim {
 
-struct Due {
+struct ScheduledEvent {
   // Events that are due at the same instant run in this order.
-  enum class What : std::uint8_t { planned, delivery, step, fault, mending };
-  What what = What::planned;
-  std::uint32_t a = 0;  // Index of the plan entry, link, actor or fault rule.
-  std::uint32_t b = 0;  // Steps only.
-  Action mending = {};
+  enum class Kind : std::uint8_t { planned, delivery, step, fault, recovery };
+  Kind kind = Kind::planned;
+  std::uint32_t target = 0;  // Index of the plan entry, link, actor or fault rule.
+  std::uint32_t step_code = 0;  // Steps only.
+  Action recovery = {};
 };
 
-using Agenda = EventQueue<Due>;
+using EventSchedule = EventQueue<ScheduledEvent>;
 
-inline Ticket schedule(Agenda& agenda, Instant at, Due due) {
-  return agenda.push(at, static_cast<std::uint8_t>(due.what), due);
+inline TimerHandle schedule(EventSchedule& event_schedule, Instant at, ScheduledEvent event) {
+  return event_schedule.push(at, static_cast<std::uint8_t>(event.kind), event);
 }
 
 // Samples uniformly from [min, max].
 // REQUIRES: min <= max.
-inline Duration draw(Random& random, Duration min, Duration max) {
+inline Duration random_duration(Random& random, Duration min, Duration max) {
   return Duration{random.between(min.us, max.us)};
 }
 
 inline Instant later(Instant a, Instant b) { return a < b ? b : a; }
-inline Instant after(Instant at, Duration by) {
-  return by.us > UINT64_MAX - at.us ? Instant{UINT64_MAX} : at + by;
+inline Instant saturating_add(Instant at, Duration delay) {
+  return delay.us > UINT64_MAX - at.us ? Instant{UINT64_MAX} : at + delay;
 }
 
 }  // namespace slotlab::sim

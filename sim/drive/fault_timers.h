@@ -14,13 +14,13 @@ namespace slotlab::sim {
 class FaultTimers {
  public:
   struct Options {
-    bool draw_faults = false;
-    Duration fault_span;
-    bool mend = true;
-    Duration mend_min, mend_max;
+    bool random_faults = false;
+    Duration max_fault_delay;
+    bool auto_recover = true;
+    Duration recovery_delay_min, recovery_delay_max;
   };
   FaultTimers(const World& world, const Options& options, const Random& faults,
-              const Random& mendings, Agenda& agenda);
+              const Random& recoveries, EventSchedule& event_schedule);
 
   // Arms the recoveries and fault rules that a change of the environment has enabled.
   void refresh_all(Instant now);
@@ -30,36 +30,36 @@ class FaultTimers {
   // Returns the fault to inject when the rule's timer fires. Returns nullopt if there is no valid
   // target; the timer is then rearmed when the environment changes or the window reopens. Also
   // returns nullopt for a drop-reply rule, which applies to the next call of a random caller.
-  std::optional<Action> fault_due(std::uint32_t rule);
+  std::optional<Action> on_fault_due(std::uint32_t rule);
   // Returns true if a pending drop-reply fault applies to `step`, and consumes that fault.
-  bool loses_reply(Action step);
+  bool consume_reply_drop(Action step);
   // Returns the recovery action if it is still enabled.
-  std::optional<Action> mending_due(Action mending);
+  std::optional<Action> on_recovery_due(Action recovery);
 
   // True if a fault or recovery is scheduled.
-  bool pending() const;
+  bool has_pending() const;
 
  private:
   struct Rule {
     std::uint32_t uses_left = 0;
     bool open = false;
-    Ticket due;
+    TimerHandle due;
     Random random{0};
   };
-  bool window_open(std::size_t rule) const;
+  bool is_window_open(std::size_t rule) const;
   void set_open(std::size_t rule, bool open, Instant now);
   void arm(std::size_t rule, Instant now);
-  std::vector<Action> possible() const;
-  void refresh_mendings(Instant now);
+  std::vector<Action> enabled_actions() const;
+  void refresh_recoveries(Instant now);
   void choose_caller(std::uint32_t rule);
 
   const World& world_;
   Options options_;
-  Random mendings_random_;
-  Agenda& agenda_;
+  Random recovery_random_;
+  EventSchedule& schedule_;
   std::vector<Rule> rules_;
-  std::map<Action, Ticket> mendings_;
-  std::vector<bool> loses_next_reply_;  // Indexed by actor.
+  std::map<Action, TimerHandle> recoveries_;
+  std::vector<bool> drop_next_reply_;  // Indexed by actor.
 };
 
 }  // namespace slotlab::sim

@@ -4,11 +4,11 @@
 
 namespace slotlab::sim {
 
-LinkClocks::LinkClocks(const World& world, Latency latency, Random random, Agenda& agenda)
+LinkClocks::LinkClocks(const World& world, Latency latency, Random random, EventSchedule& event_schedule)
     : world_(world),
       latency_(latency),
       random_(random),
-      agenda_(agenda),
+      schedule_(event_schedule),
       clocks_(world.system().link_count()) {}
 
 void LinkClocks::sync(LinkId id, Instant now) {
@@ -17,16 +17,16 @@ void LinkClocks::sync(LinkId id, Instant now) {
   if (clock.arrivals.size() > waiting) {
     // A fault dropped messages. Faults always empty the whole link.
     clock.arrivals.clear();
-    agenda_.cancel(clock.due);
+    schedule_.cancel(clock.due);
   }
   while (clock.arrivals.size() < waiting) {
-    clock.arrivals.push_back(after(now, draw(random_, latency_.min, latency_.max)));
+    clock.arrivals.push_back(saturating_add(now, random_duration(random_, latency_.min, latency_.max)));
   }
-  if (clock.arrivals.empty() || agenda_.holds(clock.due)) return;
-  if (!world_.is_possible(Action::make(ActionKind::deliver, id))) return;
+  if (clock.arrivals.empty() || schedule_.contains(clock.due)) return;
+  if (!world_.is_enabled(Action::make(ActionKind::deliver, id))) return;
   // The arrival time is in the past if a slower predecessor delayed this message.
   clock.due =
-      schedule(agenda_, later(now, clock.arrivals.front()), {.what = Due::What::delivery, .a = id});
+      schedule(schedule_, later(now, clock.arrivals.front()), {.kind = ScheduledEvent::Kind::delivery, .target = id});
 }
 
 void LinkClocks::sync_all(Instant now) {
@@ -37,7 +37,7 @@ void LinkClocks::take_head(LinkId id) {
   Clock& clock = clocks_[id];
   SIM_ASSERT(!clock.arrivals.empty());
   clock.arrivals.erase(clock.arrivals.begin());
-  agenda_.cancel(clock.due);
+  schedule_.cancel(clock.due);
 }
 
 }  // namespace slotlab::sim

@@ -14,7 +14,7 @@ class LinkClocks {
   struct Latency {
     Duration min, max;
   };
-  LinkClocks(const World& world, Latency latency, Random random, Agenda& agenda);
+  LinkClocks(const World& world, Latency latency, Random random, EventSchedule& event_schedule);
 
   // Synchronizes with the link's contents: assigns arrival times to new messages, discards those of
   // lost messages, and schedules the head if it can be delivered.
@@ -27,12 +27,12 @@ class LinkClocks {
  private:
   struct Clock {
     std::vector<Instant> arrivals;  // Send time plus latency, ignoring FIFO order.
-    Ticket due = {};
+    TimerHandle due = {};
   };
   const World& world_;
   Latency latency_;
   Random random_;
-  Agenda& agenda_;
+  EventSchedule& schedule_;
   std::vector<Clock> clocks_;  // Indexed by link.
 };
 

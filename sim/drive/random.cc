@@ -8,12 +8,12 @@ namespace slotlab::sim {
 namespace {
 
 std::unique_ptr<Chooser> make_chooser(const RandomOptions& options) {
-  switch (options.choice) {
-    case Choice::by_kind:
+  switch (options.chooser_kind) {
+    case ChooserKind::by_kind:
       return std::make_unique<KindChooser>(options.seed, options.weights);
-    case Choice::uniform:
+    case ChooserKind::uniform:
       return std::make_unique<UniformChooser>(options.seed);
-    case Choice::pct:
+    case ChooserKind::pct:
       return std::make_unique<PctChooser>(options.seed, options.pct);
   }
   SIM_ASSERT(false, std::string("invalid chooser kind"));
@@ -22,20 +22,20 @@ std::unique_ptr<Chooser> make_chooser(const RandomOptions& options) {
 }  // namespace
 
 RunResult run_random(World& world, const RandomOptions& options) {
-  return run_chosen(world, *make_chooser(options), options.steps_max, options.record);
+  return run_with_chooser(world, *make_chooser(options), options.max_steps, options.record);
 }
 
-RunResult run_chosen(World& world, Chooser& chooser, std::uint64_t steps_max,
+RunResult run_with_chooser(World& world, Chooser& chooser, std::uint64_t max_steps,
                      const RecordOptions& record) {
   Recorder recorder(world, record, Clock::none);
   while (true) {
-    if (recorder.should_stop()) return recorder.finish(StopReason::until);
-    if (recorder.events() >= steps_max) return recorder.finish(StopReason::steps);
-    const std::vector<Action> possible = world.possible();
-    if (possible.empty()) return recorder.finish(StopReason::nothing_possible);
-    const std::size_t chosen = chooser.choose(world, possible);
-    SIM_ASSERT(chosen < possible.size());
-    recorder.take(possible[chosen]);
+    if (recorder.should_stop()) return recorder.finish(StopReason::condition_met);
+    if (recorder.events() >= max_steps) return recorder.finish(StopReason::event_limit);
+    const std::vector<Action> enabled = world.enabled_actions();
+    if (enabled.empty()) return recorder.finish(StopReason::no_enabled_action);
+    const std::size_t chosen = chooser.choose(world, enabled);
+    SIM_ASSERT(chosen < enabled.size());
+    recorder.take(enabled[chosen]);
   }
 }
 

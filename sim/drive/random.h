@@ -11,12 +11,12 @@
 
 namespace slotlab::sim {
 
-enum class Choice : std::uint8_t { by_kind, uniform, pct };
+enum class ChooserKind : std::uint8_t { by_kind, uniform, pct };
 
 struct RandomOptions {
   std::uint64_t seed = 1;
-  std::uint64_t steps_max = 1000;  // Counts events of all kinds.
-  Choice choice = Choice::by_kind;
+  std::uint64_t max_steps = 1000;  // Counts events of all kinds.
+  ChooserKind chooser_kind = ChooserKind::by_kind;
   KindWeights weights = {};  // Used only by ChooserKind::by_kind.
   PctOptions pct = {};  // Used only by ChooserKind::pct.
   RecordOptions record = {};
@@ -28,7 +28,7 @@ struct RandomOptions {
 RunResult run_random(World& world, const RandomOptions& options);
 
 // Like run_random(), with a custom chooser.
-RunResult run_chosen(World& world, Chooser& chooser, std::uint64_t steps_max,
+RunResult run_with_chooser(World& world, Chooser& chooser, std::uint64_t max_steps,
                      const RecordOptions& record);
 
 }  // namespace slotlab::sim

@@ -22,12 +22,12 @@ struct PlannedFault {
   bool operator==(const PlannedFault&) const = default;
 };
 
-struct HuntOptions {
+struct RandomSearchOptions {
   std::uint64_t seed = 1;
-  std::uint64_t events_max = 300;  // At least 1.
-  Choice choice = Choice::uniform;  // Uniform, or PCT with random parameters.
+  std::uint64_t max_events = 300;  // At least 1.
+  ChooserKind chooser_kind = ChooserKind::uniform;  // Uniform, or PCT with random parameters.
   // Evaluated after each event. Returning true ends the run with a violation.
-  Until violated = {};
+  StopCondition violated = {};
   // Evaluated before each event. Returning true ends the run without a result.
   std::function<bool()> cancelled = {};
   // For liveness properties: after the random events, continue round-robin without further faults
@@ -35,7 +35,7 @@ struct HuntOptions {
   bool settle = false;
 };
 
-struct HuntRun {
+struct RandomSearchResult {
   std::vector<Action> actions;
   std::vector<PlannedFault> plan;
   bool violated = false;  // Ended by RandomSearchOptions::violated.
@@ -45,6 +45,6 @@ struct HuntRun {
   std::size_t cycle_start = SIZE_MAX;
 };
 
-HuntRun hunt_once(World world, const HuntOptions& options);
+RandomSearchResult run_random_search(World world, const RandomSearchOptions& options);
 
 }  // namespace slotlab::sim

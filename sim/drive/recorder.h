@@ -12,10 +12,10 @@ namespace slotlab::sim {
 
 struct RecordOptions {
   // Record the changes of local views in each event. This is slow on large systems.
-  bool record_beliefs = false;
+  bool record_local_views = false;
   bool keep_steps = true;  // If false, keep only the count and the fingerprint.
-  Until until;  // Optional.
-  Watch watch;  // Optional.
+  StopCondition until;  // Optional.
+  StepObserver observer;  // Optional.
 };
 
 class Recorder {
@@ -28,15 +28,15 @@ class Recorder {
   // Executes the action and returns its event, which is valid until the next call.
   const World::Event& take(Action action, Instant at = {}) {
     if (!options_.keep_steps) result_.steps.clear();
-    const bool read = options_.keep_steps || options_.watch;
-    const Telling telling = options_.record_beliefs ? Telling::beliefs
-                            : read                  ? Telling::notes
-                                                    : Telling::sentence;
-    result_.steps.push_back({at, world_.take(action, telling)});
+    const bool needs_notes = options_.keep_steps || options_.observer;
+    const TraceLevel trace_level = options_.record_local_views ? TraceLevel::local_views
+                            : needs_notes                  ? TraceLevel::notes
+                                                    : TraceLevel::label;
+    result_.steps.push_back({at, world_.take(action, trace_level)});
     const RunStep& step = result_.steps.back();
     const bool timed = clock_ == Clock::virtual_time;
-    fingerprint_.add(timed ? std::optional(at) : std::nullopt, step.event.sentence.text());
-    if (options_.watch) options_.watch(world_, step);
+    fingerprint_.add(timed ? std::optional(at) : std::nullopt, step.event.label.text());
+    if (options_.observer) options_.observer(world_, step);
     return step.event;
   }
 
@@ -47,7 +47,7 @@ class Recorder {
     result_.events = fingerprint_.events();
     result_.fingerprint = fingerprint_.value();
     result_.end = end;
-    result_.stopped = reason;
+    result_.stop_reason = reason;
     return std::move(result_);
   }
 

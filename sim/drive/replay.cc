@@ -5,37 +5,37 @@
 namespace slotlab::sim {
 namespace {
 
-constexpr std::size_t kListedMax = 10;
+constexpr std::size_t kMaxListedEvents = 10;
 
 // A cheap filter that checks whether the label contains the names of the action's actors. It avoids
 // formatting most labels, which dominates the replay time on large systems.
-bool may_be(const System& system, Action action, const std::string& sentence) {
-  const auto names = [&](std::size_t actor) {
-    return sentence.find(system.spec().names[actor]) != std::string::npos;
+bool may_match(const System& system, Action action, const std::string& label) {
+  const auto mentions = [&](std::size_t actor) {
+    return label.find(system.spec().names[actor]) != std::string::npos;
   };
   switch (action.kind()) {
     case ActionKind::deliver: {
       const LinkSpec& link = system.spec().links[action.a()];
-      return names(index(link.from)) && names(index(link.to));
+      return mentions(index(link.from)) && mentions(index(link.to));
     }
     case ActionKind::step:
-    case ActionKind::lose_reply:
-      return names(action.a());
+    case ActionKind::drop_reply:
+      return mentions(action.a());
     case ActionKind::fault:
-    case ActionKind::mending:
+    case ActionKind::recovery:
       return true;
   }
   return true;
 }
 
-ReplayError refusal(const World& world, std::size_t step, const std::string& sentence) {
+ReplayError make_replay_error(const World& world, std::size_t step, const std::string& label) {
   ReplayError error;
   error.step = step;
-  error.sentence = sentence;
-  const std::vector<Action> possible = world.possible();
-  error.possible_count = possible.size();
-  for (std::size_t i = 0; i < possible.size() && i < kListedMax; ++i) {
-    error.possible.push_back(world.describe(possible[i]).text());
+  error.label = label;
+  const std::vector<Action> enabled = world.enabled_actions();
+  error.enabled_count = enabled.size();
+  for (std::size_t i = 0; i < enabled.size() && i < kMaxListedEvents; ++i) {
+    error.enabled.push_back(world.describe(enabled[i]).text());
   }
   return error;
 }
@@ -43,51 +43,51 @@ ReplayError refusal(const World& world, std::size_t step, const std::string& sen
 }  // namespace
 
 std::string ReplayError::text() const {
-  std::string text = fmt::format("event {} is not enabled: {}\n", step + 1, sentence);
-  if (possible.empty()) return text + "no event is enabled in this state\n";
-  text += fmt::format("enabled {}:\n", possible_count == 1 ? "event" : "events");
-  for (const std::string& line : possible) text += "  " + line + "\n";
-  if (possible_count > possible.size()) {
-    text += fmt::format("  and {} more\n", possible_count - possible.size());
+  std::string text = fmt::format("event {} is not enabled: {}\n", step + 1, label);
+  if (enabled.empty()) return text + "no event is enabled in this state\n";
+  text += fmt::format("enabled {}:\n", enabled_count == 1 ? "event" : "events");
+  for (const std::string& line : enabled) text += "  " + line + "\n";
+  if (enabled_count > enabled.size()) {
+    text += fmt::format("  and {} more\n", enabled_count - enabled.size());
   }
   return text;
 }
 
-std::optional<Action> find_action(const World& world, const std::string& sentence) {
-  for (const Action action : world.possible()) {
-    if (may_be(world.system(), action, sentence) && world.describe(action).text() == sentence) {
+std::optional<Action> find_action(const World& world, const std::string& label) {
+  for (const Action action : world.enabled_actions()) {
+    if (may_match(world.system(), action, label) && world.describe(action).text() == label) {
       return action;
     }
   }
   return std::nullopt;
 }
 
-ReplayResult replay(World& world, const std::vector<std::string>& sentences,
+ReplayResult replay(World& world, const std::vector<std::string>& labels,
                     const RecordOptions& record) {
   Recorder recorder(world, record, Clock::none);
   ReplayResult result;
-  for (std::size_t step = 0; step < sentences.size(); ++step) {
+  for (std::size_t step = 0; step < labels.size(); ++step) {
     if (recorder.should_stop()) {
-      result.run = recorder.finish(StopReason::until);
+      result.run = recorder.finish(StopReason::condition_met);
       return result;
     }
-    const std::optional<Action> action = find_action(world, sentences[step]);
+    const std::optional<Action> action = find_action(world, labels[step]);
     if (!action) {
-      result.error = refusal(world, step, sentences[step]);
-      result.run = recorder.finish(StopReason::not_possible);
+      result.error = make_replay_error(world, step, labels[step]);
+      result.run = recorder.finish(StopReason::not_enabled);
       return result;
     }
     recorder.take(*action);
   }
-  result.run = recorder.finish(recorder.should_stop() ? StopReason::until : StopReason::list_end);
+  result.run = recorder.finish(recorder.should_stop() ? StopReason::condition_met : StopReason::end_of_trace);
   return result;
 }
 
-std::vector<std::string> sentences_of(const Trace& trace) {
-  std::vector<std::string> sentences;
-  sentences.reserve(trace.events.size());
-  for (const TraceEvent& event : trace.events) sentences.push_back(event.sentence);
-  return sentences;
+std::vector<std::string> extract_labels(const Trace& trace) {
+  std::vector<std::string> labels;
+  labels.reserve(trace.events.size());
+  for (const TraceEvent& event : trace.events) labels.push_back(event.label);
+  return labels;
 }
 
 }  // namespace slotlab::sim

@@ -14,9 +14,9 @@ namespace slotlab::sim {
 
 struct ReplayError {
   std::size_t step = 0;  // Zero-based index of the event that was not enabled.
-  std::string sentence;
-  std::vector<std::string> possible;  // The first 10 enabled events, in canonical order.
-  std::size_t possible_count = 0;  // Total number of enabled events.
+  std::string label;
+  std::vector<std::string> enabled;  // The first 10 enabled events, in canonical order.
+  std::size_t enabled_count = 0;  // Total number of enabled events.
   std::string text() const;  // A multi-line error message.
 };
 
@@ -28,12 +28,12 @@ struct ReplayResult {
 
 // Returns the first enabled action, in canonical order, with the given event label, or nullopt.
 // System and Actor give distinct labels to actions with different effects.
-std::optional<Action> find_action(const World& world, const std::string& sentence);
+std::optional<Action> find_action(const World& world, const std::string& label);
 
-ReplayResult replay(World& world, const std::vector<std::string>& sentences,
+ReplayResult replay(World& world, const std::vector<std::string>& labels,
                     const RecordOptions& record = {});
 
 // Returns the event labels of a trace. Replay uses only their order and ignores timestamps.
-std::vector<std::string> sentences_of(const Trace& trace);
+std::vector<std::string> extract_labels(const Trace& trace);
 
 }  // namespace slotlab::sim

@@ -6,19 +6,19 @@ namespace slotlab::sim {
 
 std::string_view to_text(StopReason reason) {
   switch (reason) {
-    case StopReason::nothing_possible:
+    case StopReason::no_enabled_action:
       return "no action is enabled";
-    case StopReason::until:
+    case StopReason::condition_met:
       return "the stop condition holds";
-    case StopReason::quiet:
+    case StopReason::quiescent:
       return "the system is quiescent";
     case StopReason::horizon:
       return "the time limit was reached";
-    case StopReason::steps:
+    case StopReason::event_limit:
       return "the event limit was reached";
-    case StopReason::list_end:
+    case StopReason::end_of_trace:
       return "the end of the trace was reached";
-    case StopReason::not_possible:
+    case StopReason::not_enabled:
       return "the next event is not enabled";
   }
   SIM_ASSERT(false, std::string("invalid stop reason"));
@@ -30,17 +30,17 @@ std::vector<TraceEvent> trace_events(const RunResult& run, Clock clock) {
   for (const RunStep& step : run.steps) {
     TraceEvent event;
     if (clock == Clock::virtual_time) event.at = step.at;
-    event.sentence = step.event.sentence.text();
+    event.label = step.event.label.text();
     events.push_back(std::move(event));
   }
   return events;
 }
 
-std::vector<RunStep> follow(World& world, std::span<const Action> actions, Telling telling) {
+std::vector<RunStep> execute_actions(World& world, std::span<const Action> actions, TraceLevel trace_level) {
   std::vector<RunStep> steps;
   steps.reserve(actions.size());
   for (const Action action : actions) {
-    steps.push_back({Instant{}, world.take(action, telling)});
+    steps.push_back({Instant{}, world.take(action, trace_level)});
   }
   return steps;
 }

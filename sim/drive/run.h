@@ -22,29 +22,29 @@ struct RunStep {
 };
 
 enum class StopReason : std::uint8_t {
-  nothing_possible,  // No action is enabled, or none is scheduled.
-  until,  // The caller's stop condition returned true.
-  quiet,  // Timed driver: nothing changed for the requested period.
+  no_enabled_action,  // No action is enabled, or none is scheduled.
+  condition_met,  // The caller's stop condition returned true.
+  quiescent,  // Timed driver: nothing changed for the requested period.
   horizon,  // Timed driver: the virtual time limit was reached.
-  steps,  // The maximum number of events was reached.
-  list_end,  // Replay: all events were executed.
-  not_possible,  // Replay: the next event was not enabled.
+  event_limit,  // The maximum number of events was reached.
+  end_of_trace,  // Replay: all events were executed.
+  not_enabled,  // Replay: the next event was not enabled.
 };
 std::string_view to_text(StopReason reason);  // For example, "no action is enabled".
 
 // Evaluated before the first event and after each event. Returning true ends the run.
-using Until = std::function<bool(const World&)>;
+using StopCondition = std::function<bool(const World&)>;
 // Called after each event, before the stop condition is evaluated.
-using Watch = std::function<void(const World&, const RunStep&)>;
+using StepObserver = std::function<void(const World&, const RunStep&)>;
 
 struct RunResult {
   std::vector<RunStep> steps;  // Empty unless RecordOptions::keep_steps is set.
   std::uint64_t events = 0;  // Number of events executed, even if `steps` is empty.
   std::uint64_t fingerprint = 0;  // A RunFingerprint; includes times for the timed driver.
   Instant end;  // Timed driver: the time at which the run stopped.
-  StopReason stopped = StopReason::nothing_possible;
+  StopReason stop_reason = StopReason::no_enabled_action;
   // Timed driver: labels of the planned events that were not enabled when due.
-  std::vector<std::string> unused;
+  std::vector<std::string> skipped;
 };
 
 enum class Clock : std::uint8_t { none, virtual_time };
@@ -54,7 +54,7 @@ std::vector<TraceEvent> trace_events(const RunResult& run, Clock clock);
 
 // Executes the actions in order, for example to obtain the events of a Run found by the search.
 // REQUIRES: each action is enabled on its turn.
-std::vector<RunStep> follow(World& world, std::span<const Action> actions,
-                            Telling telling = Telling::notes);
+std::vector<RunStep> execute_actions(World& world, std::span<const Action> actions,
+                            TraceLevel trace_level = TraceLevel::notes);
 
 }  // namespace slotlab::sim

@@ -12,65 +12,65 @@ constexpr auto by_code = [](const auto& timer) { return timer.enabled.code; };
 
 }  // namespace
 
-StepTimers::StepTimers(const World& world, Duration retry_min, Random random, Agenda& agenda)
+StepTimers::StepTimers(const World& world, Duration retry_min, Random random, EventSchedule& event_schedule)
     : world_(world),
       retry_min_(retry_min),
       random_(random),
-      agenda_(agenda),
+      schedule_(event_schedule),
       actors_(world.system().actor_count()) {}
 
-void StepTimers::arm(Timer& timer, ActorId id, Duration delay_floor, Instant now) {
+void StepTimers::arm(Timer& timer, ActorId id, Duration min_delay, Instant now) {
   SIM_ASSERT(timer.enabled.delay_min <= timer.enabled.delay_max,
              "invalid delay range for step " + std::to_string(timer.enabled.code));
   const Duration delay =
-      std::max(delay_floor, draw(random_, timer.enabled.delay_min, timer.enabled.delay_max));
-  arm_at(timer, id, after(now, delay));
+      std::max(min_delay, random_duration(random_, timer.enabled.delay_min, timer.enabled.delay_max));
+  arm_at(timer, id, saturating_add(now, delay));
 }
 
 void StepTimers::arm_at(Timer& timer, ActorId id, Instant due) {
   timer.overdue = false;
-  timer.due = schedule(agenda_, due,
-                       {.what = Due::What::step,
-                        .a = static_cast<std::uint32_t>(index(id)),
-                        .b = timer.enabled.code});
-  timer.marks = marks_;
-  if (timer.enabled.fair) ++fair_;
+  timer.due = schedule(schedule_, due,
+                       {.kind = ScheduledEvent::Kind::step,
+                        .target = static_cast<std::uint32_t>(index(id)),
+                        .step_code = timer.enabled.code});
+  timer.round = round_;
+  if (timer.enabled.fair) ++fair_count_;
 }
 
 void StepTimers::disarm(const Timer& timer) {
   if (timer.overdue) return;
-  agenda_.cancel(timer.due);
+  schedule_.cancel(timer.due);
   if (!timer.enabled.fair) return;
-  --fair_;
-  if (timer.marks < marks_) --waiting_;
+  --fair_count_;
+  if (timer.round < round_) --pending_in_round_;
 }
 
-std::vector<StepTimers::Timer>::iterator StepTimers::place(ActorId id, StepCode code) {
+std::vector<StepTimers::Timer>::iterator StepTimers::find_position(ActorId id, StepCode code) {
   return std::ranges::lower_bound(actors_[index(id)].armed, code, {}, by_code);
 }
 
 StepTimers::Timer* StepTimers::find(ActorId id, StepCode code) {
-  const auto at = place(id, code);
+  const auto at = find_position(id, code);
   return at != actors_[index(id)].armed.end() && at->enabled.code == code ? &*at : nullptr;
 }
 
-bool StepTimers::paused(ActorId id) const {
+bool StepTimers::is_paused(ActorId id) const {
   return world_.environment().status[index(id)] == Status::paused;
 }
 
 void StepTimers::refresh(ActorId id, Instant now) {
   Timers& timers = actors_[index(id)];
   // The clock of a paused process keeps running, so its timers stay armed.
-  if (paused(id)) return;
+  if (is_paused(id)) return;
   static const std::vector<EnabledStep> kNone;
-  const bool up = world_.system().up(world_.environment(), id);
+  const bool up = world_.system().is_up(world_.environment(), id);
   const std::vector<EnabledStep>& enabled_steps = up ? world_.enabled_steps(id) : kNone;
   const std::uint64_t version = up ? world_.steps_version(id) : 0;
-  if (!timers.must_look && version == timers.version) {
+  if (!timers.dirty && version == timers.version) {
     arm_taken(id, enabled_steps, now);
   } else {
     timers.version = version;
-    timers.must_look = false;
+    timers.dirty = false;
     arm_all(id, enabled_steps, now);
   }
   timers.taken.clear();
@@ -82,8 +82,8 @@ void StepTimers::arm_taken(ActorId id, const std::vector<EnabledStep>& enabled_s
   for (const StepCode code : timers.taken) {
     const auto enabled = std::ranges::find(enabled_steps, code, &EnabledStep::code);
     if (enabled == enabled_steps.end() || find(id, code) != nullptr) continue;
-    if (!world_.system().grants(world_.environment(), id, *enabled)) continue;
-    arm(*timers.armed.insert(place(id, code), {.enabled = *enabled}), id, Duration{}, now);
+    if (!world_.system().permits_step(world_.environment(), id, *enabled)) continue;
+    arm(*timers.armed.insert(find_position(id, code), {.enabled = *enabled}), id, Duration{}, now);
   }
 }
 
@@ -92,7 +92,7 @@ void StepTimers::arm_all(ActorId id, const std::vector<EnabledStep>& enabled_ste
   old_.swap(armed);
   armed.clear();
   for (const EnabledStep& enabled : enabled_steps) {
-    if (world_.system().grants(world_.environment(), id, enabled)) armed.push_back({enabled});
+    if (world_.system().permits_step(world_.environment(), id, enabled)) armed.push_back({enabled});
   }
   if (!std::ranges::is_sorted(armed, {}, by_code)) std::ranges::sort(armed, {}, by_code);
   // Merge the two lists, which are sorted by code. Unchanged steps keep their timers.
@@ -111,7 +111,7 @@ void StepTimers::arm_all(ActorId id, const std::vector<EnabledStep>& enabled_ste
 
 void StepTimers::refresh_all(Instant now) {
   for (std::size_t a = 0; a < actors_.size(); ++a) {
-    actors_[a].must_look = true;
+    actors_[a].dirty = true;
     refresh(ActorId{static_cast<std::uint8_t>(a)}, now);
   }
 }
@@ -130,25 +130,25 @@ void StepTimers::rearm(ActorId id, StepCode code, Instant now) {
   if (timer == nullptr) return;
   if (timer->overdue) return arm(*timer, id, Duration{}, now);
   const EnabledStep& step = timer->enabled;
-  timer->due = agenda_.move(timer->due, after(now, draw(random_, step.delay_min, step.delay_max)));
-  if (step.fair && timer->marks < marks_) --waiting_;
-  timer->marks = marks_;
+  timer->due = schedule_.reschedule(timer->due, saturating_add(now, random_duration(random_, step.delay_min, step.delay_max)));
+  if (step.fair && timer->round < round_) --pending_in_round_;
+  timer->round = round_;
 }
 
 void StepTimers::retry(ActorId id, StepCode code, Instant now) {
   Timer* timer = find(id, code);
   SIM_ASSERT(timer != nullptr);
   disarm(*timer);
-  if (paused(id)) {
+  if (is_paused(id)) {
     timer->overdue = true;
   } else {
     arm(*timer, id, retry_min_, now);
   }
 }
 
-void StepTimers::mark() {
-  ++marks_;
-  waiting_ = fair_;
+void StepTimers::begin_round() {
+  ++round_;
+  pending_in_round_ = fair_count_;
 }
 
 }  // namespace slotlab::sim

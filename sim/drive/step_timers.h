@@ -14,7 +14,7 @@ namespace slotlab::sim {
 class StepTimers {
  public:
   // `retry_min` is the minimum delay before retrying a step whose link was full.
-  StepTimers(const World& world, Duration retry_min, Random random, Agenda& agenda);
+  StepTimers(const World& world, Duration retry_min, Random random, EventSchedule& event_schedule);
 
   // Arms the timers of newly enabled steps and cancels those of disabled steps.
   void refresh(ActorId id, Instant now);
@@ -31,41 +31,41 @@ class StepTimers {
 
   // Quiescence detection. A round is complete once every fair timer that was armed at the last
   // begin_round() has fired, been restarted or been cancelled.
-  void mark();
-  bool all_had_their_turn() const { return waiting_ == 0; }
+  void begin_round();
+  bool is_round_complete() const { return pending_in_round_ == 0; }
 
  private:
   struct Timer {
     EnabledStep enabled;
-    Ticket due = {};
-    std::uint64_t marks = 0;  // The round in which the timer was armed.
+    TimerHandle due = {};
+    std::uint64_t round = 0;  // The round in which the timer was armed.
     bool overdue = false;  // Expired while the actor was paused; not scheduled.
   };
   struct Timers {
     std::uint64_t version = 0;  // Last seen version of the steps; 0 if the actor is not up.
     std::vector<Timer> armed;  // Sorted by step code.
     std::vector<StepCode> taken;  // Steps taken since the last refresh().
-    bool must_look = true;  // `armed` may be stale even if the version is unchanged.
+    bool dirty = true;  // `armed` may be stale even if the version is unchanged.
   };
   // Returns the position of the step's timer in `armed`, or its insertion point.
-  std::vector<Timer>::iterator place(ActorId id, StepCode code);
+  std::vector<Timer>::iterator find_position(ActorId id, StepCode code);
   Timer* find(ActorId id, StepCode code);
   void arm_taken(ActorId id, const std::vector<EnabledStep>& enabled_steps, Instant now);
   void arm_all(ActorId id, const std::vector<EnabledStep>& enabled_steps, Instant now);
-  void arm(Timer& timer, ActorId id, Duration delay_floor, Instant now);
+  void arm(Timer& timer, ActorId id, Duration min_delay, Instant now);
   void arm_at(Timer& timer, ActorId id, Instant due);
-  bool paused(ActorId id) const;
+  bool is_paused(ActorId id) const;
   void disarm(const Timer& timer);
 
   const World& world_;
   Duration retry_min_;
   Random random_;
-  Agenda& agenda_;
+  EventSchedule& schedule_;
   std::vector<Timers> actors_;
   std::vector<Timer> old_;  // Scratch buffer for arm_all(), kept to avoid allocations.
-  std::uint64_t marks_ = 0;
-  std::uint64_t fair_ = 0;  // Number of armed timers for fair steps.
-  std::uint64_t waiting_ = 0;  // Number of those armed before the current round.
+  std::uint64_t round_ = 0;
+  std::uint64_t fair_count_ = 0;  // Number of armed timers for fair steps.
+  std::uint64_t pending_in_round_ = 0;  // Number of those armed before the current round.
 };
 
 }  // namespace slotlab::sim

@@ -15,14 +15,14 @@
 namespace slotlab::sim {
 namespace {
 
-void require(bool condition, const char* what) {
-  if (!condition) throw std::invalid_argument(std::string("timed run: ") + what);
+void require(bool condition, const char* message) {
+  if (!condition) throw std::invalid_argument(std::string("timed run: ") + message);
 }
 
-TimedOptions checked(TimedOptions options) {
+TimedOptions validate_options(TimedOptions options) {
   require(options.latency_min <= options.latency_max, "latency_min exceeds latency_max");
-  require(options.mend_min <= options.mend_max, "recovery_delay_min exceeds recovery_delay_max");
-  require(options.fault_span.us >= 1, "max_fault_delay must be at least 1 us");
+  require(options.recovery_delay_min <= options.recovery_delay_max, "recovery_delay_min exceeds recovery_delay_max");
+  require(options.max_fault_delay.us >= 1, "max_fault_delay must be at least 1 us");
   return options;
 }
 
@@ -31,28 +31,28 @@ class ChangeDetector {
  public:
   explicit ChangeDetector(const World& world) : world_(world) {
     for (std::size_t a = 0; a < world.system().actor_count(); ++a) {
-      seen_.push_back(bytes(ActorId{static_cast<std::uint8_t>(a)}));
+      encodings_.push_back(encode_actor(ActorId{static_cast<std::uint8_t>(a)}));
     }
   }
 
   bool changed(const std::vector<ActorId>& touched) {
     bool any = false;
     for (const ActorId id : touched) {
-      std::string now = bytes(id);
-      any = any || now != seen_[index(id)];
-      seen_[index(id)] = std::move(now);
+      std::string encoded = encode_actor(id);
+      any = any || encoded != encodings_[index(id)];
+      encodings_[index(id)] = std::move(encoded);
     }
     return any;
   }
 
  private:
-  std::string bytes(ActorId id) const {
+  std::string encode_actor(ActorId id) const {
     Encoder out;
     world_.actor(id).encode(out);
     return out.str();
   }
   const World& world_;
-  std::vector<std::string> seen_;  // Indexed by actor.
+  std::vector<std::string> encodings_;  // Indexed by actor.
 };
 
 }  // namespace
@@ -60,78 +60,78 @@ class ChangeDetector {
 class TimedDriver::Impl {
  public:
   Impl(World& world, const TimedOptions& options)
-      : options_(checked(options)),
+      : options_(validate_options(options)),
         world_(world),
-        links_(world, {options.latency_min, options.latency_max}, stream("latency"), agenda_),
-        steps_(world, std::max(options.latency_min, microseconds(1)), stream("steps"), agenda_),
+        links_(world, {options.latency_min, options.latency_max}, stream("latency"), schedule_),
+        steps_(world, std::max(options.latency_min, microseconds(1)), stream("steps"), schedule_),
         faults_(world,
-                {.draw_faults = options.draw_faults,
-                 .fault_span = options.fault_span,
-                 .mend = options.mend,
-                 .mend_min = options.mend_min,
-                 .mend_max = options.mend_max},
-                stream("faults"), stream("mendings"), agenda_) {
+                {.random_faults = options.random_faults,
+                 .max_fault_delay = options.max_fault_delay,
+                 .auto_recover = options.auto_recover,
+                 .recovery_delay_min = options.recovery_delay_min,
+                 .recovery_delay_max = options.recovery_delay_max},
+                stream("faults"), stream("mendings"), schedule_) {
     for (std::uint32_t i = 0; i < options_.plan.size(); ++i) {
-      schedule(agenda_, options_.plan[i].at, {.what = Due::What::planned, .a = i});
+      schedule(schedule_, options_.plan[i].at, {.kind = ScheduledEvent::Kind::planned, .target = i});
     }
     planned_left_ = options_.plan.size();
     for (std::size_t a = 0; a < world.system().actor_count(); ++a) {
-      busy_.push_back(world.actor(ActorId{static_cast<std::uint8_t>(a)}).busy());
+      busy_.push_back(world.actor(ActorId{static_cast<std::uint8_t>(a)}).is_blocked());
     }
-    look_everywhere();
-    if (options_.quiet_for) {
+    refresh_all_timers();
+    if (options_.quiescence_period) {
       changes_.emplace(world);
-      steps_.mark();
-      note_turns();
+      steps_.begin_round();
+      check_round_complete();
     }
   }
 
   RunResult run(Duration length, const RecordOptions& record) {
     Recorder recorder(world_, record, Clock::virtual_time);
     recorder_ = &recorder;
-    const StopReason reason = go_on(after(now_, length));
+    const StopReason reason = run_until(saturating_add(now_, length));
     recorder_ = nullptr;
     RunResult result = recorder.finish(reason, now_);
-    result.unused = std::exchange(unused_, {});
+    result.skipped = std::exchange(skipped_, {});
     return result;
   }
 
-  void act(Action action) {
-    const Before before = prepare(action);
-    follow(action, before, world_.take(action));
+  void execute(Action action) {
+    const ActionContext context = prepare(action);
+    update_timers(action, context, world_.take(action));
   }
 
   void call(ActorId from, ActorId to, MessagePtr message) {
-    const Before before{.own_step = false, .paid = rations_spent()};
-    const Action speaks = Action::make(ActionKind::step, static_cast<std::uint32_t>(index(from)));
-    follow(speaks, before, world_.call(from, to, std::move(message)));
+    const ActionContext context{.is_actor_step = false, .budget_used = step_budget_used()};
+    const Action caller_step = Action::make(ActionKind::step, static_cast<std::uint32_t>(index(from)));
+    update_timers(caller_step, context, world_.call(from, to, std::move(message)));
   }
 
   Instant now() const { return now_; }
   std::optional<Instant> next_due() const {
-    return agenda_.empty() ? std::nullopt : std::optional(agenda_.next_time());
+    return schedule_.empty() ? std::nullopt : std::optional(schedule_.next_time());
   }
 
  private:
-  StopReason go_on(Instant horizon) {
+  StopReason run_until(Instant horizon) {
     while (true) {
-      if (recorder_->should_stop()) return StopReason::until;
-      if (recorder_->events() >= options_.events_max) return StopReason::steps;
-      if (agenda_.empty()) return StopReason::nothing_possible;
-      const auto quiet = quiet_from();
-      if (quiet && *quiet <= horizon && *quiet < agenda_.next_time()) {
-        now_ = *quiet;
-        return StopReason::quiet;
+      if (recorder_->should_stop()) return StopReason::condition_met;
+      if (recorder_->events() >= options_.max_events) return StopReason::event_limit;
+      if (schedule_.empty()) return StopReason::no_enabled_action;
+      const auto quiescent_at = quiescence_time();
+      if (quiescent_at && *quiescent_at <= horizon && *quiescent_at < schedule_.next_time()) {
+        now_ = *quiescent_at;
+        return StopReason::quiescent;
       }
-      if (agenda_.next_time() > horizon) {
+      if (schedule_.next_time() > horizon) {
         now_ = horizon;
         return StopReason::horizon;
       }
-      const auto [ticket, due] = agenda_.pop();
-      now_ = ticket.at;
+      const auto [handle, due] = schedule_.pop();
+      now_ = handle.at;
       if (const std::optional<Action> action = resolve(due)) {
-        const Before before = prepare(*action);
-        follow(*action, before, recorder_->take(*action, now_));
+        const ActionContext context = prepare(*action);
+        update_timers(*action, context, recorder_->take(*action, now_));
       }
     }
   }
@@ -140,125 +140,125 @@ class TimedDriver::Impl {
   Random stream(std::string_view name) const { return Random(options_.seed).stream(name); }
 
   // Returns the action for a due event, or nullopt if there is none to take now.
-  std::optional<Action> resolve(const Due& due) {
-    switch (due.what) {
-      case Due::What::planned:
-        return planned(options_.plan[due.a]);
-      case Due::What::delivery: {
+  std::optional<Action> resolve(const ScheduledEvent& due) {
+    switch (due.kind) {
+      case ScheduledEvent::Kind::planned:
+        return resolve_planned(options_.plan[due.target]);
+      case ScheduledEvent::Kind::delivery: {
         // If the receiver has been paused, the message waits until sync_all() reschedules it.
-        const Action deliver = Action::make(ActionKind::deliver, due.a);
-        return world_.is_possible(deliver) ? std::optional(deliver) : std::nullopt;
+        const Action deliver = Action::make(ActionKind::deliver, due.target);
+        return world_.is_enabled(deliver) ? std::optional(deliver) : std::nullopt;
       }
-      case Due::What::step:
-        return step(ActorId{static_cast<std::uint8_t>(due.a)}, due.b);
-      case Due::What::fault:
-        return faults_.fault_due(due.a);
-      case Due::What::mending:
-        return faults_.mending_due(due.mending);
+      case ScheduledEvent::Kind::step:
+        return resolve_step(ActorId{static_cast<std::uint8_t>(due.target)}, due.step_code);
+      case ScheduledEvent::Kind::fault:
+        return faults_.on_fault_due(due.target);
+      case ScheduledEvent::Kind::recovery:
+        return faults_.on_recovery_due(due.recovery);
     }
     SIM_ASSERT(false, std::string("invalid kind of scheduled event"));
   }
 
-  std::optional<Action> planned(const PlannedEvent& event) {
+  std::optional<Action> resolve_planned(const PlannedEvent& event) {
     --planned_left_;
-    const std::optional<Action> action = find_action(world_, event.sentence);
-    if (!action) unused_.push_back(event.sentence);
+    const std::optional<Action> action = find_action(world_, event.label);
+    if (!action) skipped_.push_back(event.label);
     return action;
   }
 
-  std::optional<Action> step(ActorId id, StepCode code) {
+  std::optional<Action> resolve_step(ActorId id, StepCode code) {
     const auto actor = static_cast<std::uint32_t>(index(id));
     const Action action = Action::make(ActionKind::step, actor, code);
-    if (!world_.is_possible(action)) {
+    if (!world_.is_enabled(action)) {
       steps_.retry(id, code, now_);
-      note_turns();
+      check_round_complete();
       return std::nullopt;
     }
-    return faults_.loses_reply(action) ? Action::make(ActionKind::lose_reply, actor, code) : action;
+    return faults_.consume_reply_drop(action) ? Action::make(ActionKind::drop_reply, actor, code) : action;
   }
 
-  struct Before {
-    bool own_step = false;
-    std::uint64_t paid = 0;
+  struct ActionContext {
+    bool is_actor_step = false;
+    std::uint64_t budget_used = 0;
   };
   // Returns the total usage of all step budgets.
-  std::uint64_t rations_spent() const {
-    const std::vector<std::uint8_t>& spent = world_.environment().steps_spent;
-    return std::accumulate(spent.begin(), spent.end(), std::uint64_t{0});
+  std::uint64_t step_budget_used() const {
+    const std::vector<std::uint8_t>& used = world_.environment().steps_used;
+    return std::accumulate(used.begin(), used.end(), std::uint64_t{0});
   }
 
   // Removes the action's timer before the action is executed.
-  Before prepare(Action action) {
-    const bool own_step =
-        action.kind() == ActionKind::step || action.kind() == ActionKind::lose_reply;
+  ActionContext prepare(Action action) {
+    const bool is_actor_step =
+        action.kind() == ActionKind::step || action.kind() == ActionKind::drop_reply;
     if (action.kind() == ActionKind::deliver) links_.take_head(action.a());
-    if (own_step) steps_.remove(ActorId{static_cast<std::uint8_t>(action.a())}, action.b());
-    return {.own_step = own_step, .paid = rations_spent()};
+    if (is_actor_step) steps_.remove(ActorId{static_cast<std::uint8_t>(action.a())}, action.b());
+    return {.is_actor_step = is_actor_step, .budget_used = step_budget_used()};
   }
 
   // Updates the link, step and fault timers after an event.
-  void follow(Action action, const Before& before, const World::Event& event) {
+  void update_timers(Action action, const ActionContext& context, const World::Event& event) {
     touched_ = event.touched;
-    if (before.own_step) touched_.push_back(ActorId{static_cast<std::uint8_t>(action.a())});
+    if (context.is_actor_step) touched_.push_back(ActorId{static_cast<std::uint8_t>(action.a())});
     std::sort(touched_.begin(), touched_.end());
     touched_.erase(std::unique(touched_.begin(), touched_.end()), touched_.end());
 
-    const bool paid = rations_spent() != before.paid;
+    const bool consumed_budget = step_budget_used() != context.budget_used;
     // A dropped reply is both a step and a fault.
     const bool fault = action.kind() != ActionKind::deliver && action.kind() != ActionKind::step;
-    if (fault || paid) {
-      look_everywhere();
+    if (fault || consumed_budget) {
+      refresh_all_timers();
     } else {
       if (action.kind() == ActionKind::deliver) links_.sync(action.a(), now_);
       for (const LinkId id : event.sent_on) links_.sync(id, now_);
       for (const ActorId id : touched_) steps_.refresh(id, now_);
-      note_idle();
+      wake_unblocked();
       faults_.refresh_windows(touched_, now_);
     }
     for (const auto& [id, code] : event.rearmed) steps_.rearm(id, code, now_);
-    if (changes_ && (changes_->changed(touched_) || fault || paid)) {
-      steps_.mark();
+    if (changes_ && (changes_->changed(touched_) || fault || consumed_budget)) {
+      steps_.begin_round();
       settled_since_.reset();
     }
-    note_turns();
+    check_round_complete();
   }
 
   // A change of the environment can affect any link, step or fault rule.
-  void look_everywhere() {
+  void refresh_all_timers() {
     links_.sync_all(now_);
     steps_.refresh_all(now_);
     faults_.refresh_all(now_);
   }
 
   // Schedules the queued messages of actors that are no longer blocked.
-  void note_idle() {
+  void wake_unblocked() {
     for (const ActorId id : touched_) {
-      const bool busy = world_.actor(id).busy();
+      const bool busy = world_.actor(id).is_blocked();
       if (busy_[index(id)] && !busy) links_.sync_all(now_);
       busy_[index(id)] = busy;
     }
   }
 
-  void note_turns() {
-    if (changes_ && !settled_since_ && steps_.all_had_their_turn()) settled_since_ = now_;
+  void check_round_complete() {
+    if (changes_ && !settled_since_ && steps_.is_round_complete()) settled_since_ = now_;
   }
 
   // Returns the time at which the run becomes quiescent if nothing changes until then.
-  std::optional<Instant> quiet_from() const {
-    if (!settled_since_ || planned_left_ > 0 || faults_.pending()) return std::nullopt;
-    return after(*settled_since_, std::max(*options_.quiet_for, options_.latency_max));
+  std::optional<Instant> quiescence_time() const {
+    if (!settled_since_ || planned_left_ > 0 || faults_.has_pending()) return std::nullopt;
+    return saturating_add(*settled_since_, std::max(*options_.quiescence_period, options_.latency_max));
   }
 
   const TimedOptions options_;
   World& world_;
   Recorder* recorder_ = nullptr;  // Set only during run().
   Instant now_;
-  Agenda agenda_;
+  EventSchedule schedule_;
   LinkClocks links_;
   StepTimers steps_;
   FaultTimers faults_;
   std::size_t planned_left_ = 0;
-  std::vector<std::string> unused_;
+  std::vector<std::string> skipped_;
   std::vector<ActorId> touched_;
   std::vector<bool> busy_;  // Last seen value for each actor.
   std::optional<ChangeDetector> changes_;  // Set only if quiescence ends the run.
@@ -274,7 +274,7 @@ RunResult TimedDriver::run(Duration length, const RecordOptions& record) {
   return impl_->run(length, record);
 }
 
-void TimedDriver::take(Action action) { impl_->act(action); }
+void TimedDriver::take(Action action) { impl_->execute(action); }
 
 void TimedDriver::call(ActorId from, ActorId to, MessagePtr message) {
   impl_->call(from, to, std::move(message));

@@ -32,7 +32,7 @@ namespace slotlab::sim {
 // enabled at that time, it is reported in RunResult::skipped.
 struct PlannedEvent {
   Instant at;
-  std::string sentence;
+  std::string label;
 };
 
 struct TimedOptions {
@@ -40,24 +40,24 @@ struct TimedOptions {
   Duration latency_min = microseconds(200);  // Message latency is uniform in [min, max].
   Duration latency_max = milliseconds(2);
   Duration horizon = seconds(60);  // Virtual time limit, inclusive.
-  std::uint64_t events_max = 10'000'000;
+  std::uint64_t max_events = 10'000'000;
   // Injects each fault rule a random number of times, from 0 to its limit, sampled at the start. An
   // injection is due a random delay after the rule's window opens or, without a window, after the
   // start or the previous injection. The delay is log-uniform from 1 us to max_fault_delay, to hit
   // both millisecond and multi-second windows. A drop-reply fault applies to the next call of the
   // selected caller.
-  bool draw_faults = false;
-  Duration fault_span = seconds(10);  // At least 1 us.
-  bool mend = true;  // Restart, heal and resume automatically.
+  bool random_faults = false;
+  Duration max_fault_delay = seconds(10);  // At least 1 us.
+  bool auto_recover = true;  // Restart, heal and resume automatically.
   // The delay is measured from the time at which the recovery becomes enabled.
-  Duration mend_min = milliseconds(100);
-  Duration mend_max = seconds(10);
+  Duration recovery_delay_min = milliseconds(100);
+  Duration recovery_delay_max = seconds(10);
   std::vector<PlannedEvent> plan = {};  // Need not be sorted.
   // Ends the run once actor states, actor statuses and partitions have not changed for this long,
   // and for at least latency_max. The period starts when all fair timers that were armed at the
   // last change have had their turn. The run is not quiescent while a planned event, random fault
   // or recovery is scheduled. Costs one state encoding per actor touched by an event.
-  std::optional<Duration> quiet_for = {};
+  std::optional<Duration> quiescence_period = {};
   RecordOptions record = {};
 };
 

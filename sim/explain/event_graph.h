@@ -14,15 +14,15 @@
 
 namespace slotlab::sim {
 
-using Label = std::uint32_t;  // Index into EventGraph::event_labels.
-inline constexpr Label kNoLabel = UINT32_MAX;
+using LabelId = std::uint32_t;  // Index into EventGraph::event_labels.
+inline constexpr LabelId kNoLabel = UINT32_MAX;
 
 struct EventGraph : StateGraph {
   std::size_t width = 0;
   std::vector<std::uint32_t> components;  // `width` entries per state.
   std::vector<Action> action;  // Indexed by edge.
-  std::vector<Label> label;  // Indexed by edge.
-  std::vector<Sentence> sentences;  // In order of first appearance.
+  std::vector<LabelId> label;  // Indexed by edge.
+  std::vector<EventLabel> event_labels;  // In order of first appearance.
   std::vector<std::uint8_t> fault;  // Indexed by label; 1 for faults.
   std::vector<ActionKind> kind;  // Indexed by label.
 
@@ -34,10 +34,10 @@ struct EventGraph : StateGraph {
     return {at.begin(), at.end()};
   }
   // Returns the edge that leaves `state` with the given action, or UINT32_MAX.
-  std::uint32_t edge_of(std::uint32_t state, Action taken) const;
+  std::uint32_t find_edge(std::uint32_t state, Action taken) const;
   // Returns, for each state, the edge that first reached it in breadth-first order, or UINT32_MAX
   // for an initial state.
-  std::vector<std::uint32_t> first_edges_in() const;
+  std::vector<std::uint32_t> compute_parent_edges() const;
 };
 
 struct EventGraphOptions {
@@ -55,6 +55,6 @@ std::string build_event_graph(const Space& space, const EventGraphOptions& optio
 // Reduces `P leads to Q` to `eventually always`. Each state is paired with an obligation flag,
 // which is set if P has held and Q has not held since. The property's bit is cleared in states that
 // have an obligation and in which a fair run can stay without reaching Q.
-EventGraph with_debts(const EventGraph& graph, std::size_t property);
+EventGraph track_obligations(const EventGraph& graph, std::size_t property);
 
 }  // namespace slotlab::sim

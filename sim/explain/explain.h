@@ -21,30 +21,30 @@ namespace slotlab::sim {
 
 // The analysis of the runs that contain no faults other than `faults`.
 struct FaultCase {
-  std::vector<Label> faults;  // Sorted. Empty if the violation needs no fault.
+  std::vector<LabelId> faults;  // Sorted. Empty if the violation needs no fault.
   // These orderings hold in every violating run. If `exact`, their conjunction also holds in no
   // safe run; an empty list then means that all runs violate the property.
   std::vector<Ordering> orderings;
   bool exact = false;
   // Further orderings that hold in every violating run and bound when each fault occurs.
-  std::vector<Ordering> around;
+  std::vector<Ordering> fault_window;
   // Orderings that individually hold in every violating run and in no safe run.
-  std::vector<Ordering> single;
-  std::vector<std::uint32_t> bad_run, safe_run;  // Edges of the cheapest such runs.
+  std::vector<Ordering> decisive;
+  std::vector<std::uint32_t> violating_run, safe_run;  // Edges of the cheapest such runs.
 };
 
 struct Explanation {
-  Question question = Question::for_good;
+  ViolationKind violation_kind = ViolationKind::permanent;
   // Edges of the counterexample, extended until the violation is inevitable and the predicate P is
   // false.
   std::vector<std::uint32_t> run;
-  std::size_t given = 0;  // Length of the prefix of `run` supplied by the caller.
+  std::size_t given_length = 0;  // Length of the prefix of `run` supplied by the caller.
   // Number of events before the first state in which P is false.
-  std::optional<std::size_t> first_without;
+  std::optional<std::size_t> first_violation;
   // Number of events after which no safe end is reachable; 0 if none is reachable initially.
-  std::size_t no_return = 0;
+  std::size_t point_of_no_return = 0;
   bool is_final = true;  // False if a further fault could still make the run safe.
-  std::vector<Label> unavoidable;  // In the order of `run`.
+  std::vector<LabelId> unavoidable;  // In the order of `run`.
   std::vector<FaultCase> cases;
   bool cases_complete = true;  // True if `cases` covers all minimal fault sets.
   // Whether the cases together classify every run correctly, with any faults. nullopt if this was
@@ -55,9 +55,9 @@ struct Explanation {
 
 struct ExplainOptions {
   std::size_t property = 0;
-  Question question = Question::for_good;
+  ViolationKind violation_kind = ViolationKind::permanent;
   std::optional<std::vector<std::uint32_t>> run = {};  // Edges from initial state 0.
-  std::size_t fault_sets_max = 100;  // Limit on the candidate sets examined.
+  std::size_t max_fault_sets = 100;  // Limit on the candidate sets examined.
   Budget budget = {};
 };
 
@@ -67,10 +67,10 @@ std::optional<Explanation> explain(const EventGraph& graph, const ExplainOptions
 
 // Returns the edges of a run from a state in `from` to a state flagged in `targets` with the fewest
 // faults, then the fewest steps. Returns nullopt if there is no such run.
-std::optional<std::vector<std::uint32_t>> cheapest_run(const EventGraph& graph,
+std::optional<std::vector<std::uint32_t>> find_cheapest_run(const EventGraph& graph,
                                                        const Outcome& outcome,
-                                                       const Allowed& allowed,
+                                                       const LabelMask& allowed,
                                                        const std::vector<std::uint32_t>& from,
-                                                       const std::vector<std::uint8_t>& marked);
+                                                       const std::vector<std::uint8_t>& targets);
 
 }  // namespace slotlab::sim

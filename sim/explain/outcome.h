@@ -18,35 +18,35 @@
 
 namespace slotlab::sim {
 
-enum class Question : std::uint8_t { for_good, at_any_moment, staying };
+enum class ViolationKind : std::uint8_t { permanent, any_state, fair_cycle };
 
 // Selects a subgraph. Indexed by label; nonzero if the event may occur.
-using Allowed = std::vector<std::uint8_t>;
-Allowed allow_all(const EventGraph& graph);
-Allowed allow_faults(const EventGraph& graph, const std::vector<Label>& faults);
+using LabelMask = std::vector<std::uint8_t>;
+LabelMask allow_all(const EventGraph& graph);
+LabelMask allow_faults(const EventGraph& graph, const std::vector<LabelId>& faults);
 
 // The classification of the states of a subgraph. Self-loops are ignored, and faults may still lead
 // out of a terminal component. All vectors except `order` are flags indexed by state.
 struct Outcome {
   std::vector<std::uint32_t> order;  // Reachable states, components in topological order.
   std::vector<std::uint8_t> reached;
-  std::vector<std::uint8_t> bad;  // A violating run ends here.
-  std::vector<std::uint8_t> good;  // A safe run ends here.
-  std::vector<std::uint8_t> doomed;  // Reachable, and cannot reach a safe end.
-  std::vector<std::uint8_t> saved;  // Reachable, and cannot reach a violating end.
+  std::vector<std::uint8_t> violating;  // A violating run ends here.
+  std::vector<std::uint8_t> safe;  // A safe run ends here.
+  std::vector<std::uint8_t> must_violate;  // Reachable, and cannot reach a safe end.
+  std::vector<std::uint8_t> cannot_violate;  // Reachable, and cannot reach a violating end.
   std::vector<std::uint8_t> stop;  // Runs are truncated here.
-  bool any_bad = false;
-  bool any_good = false;
+  bool any_violating = false;
+  bool any_safe = false;
 };
 
-Outcome outcome_of(const EventGraph& graph, std::size_t property, Question question,
-                   const Allowed& allowed);
+Outcome compute_outcome(const EventGraph& graph, std::size_t property, ViolationKind violation_kind,
+                   const LabelMask& allowed);
 
 // Truncates runs as soon as a violation is inevitable, since later events cannot be its cause.
-Outcome until_doomed(Outcome outcome);
+Outcome truncate_at_no_return(Outcome outcome);
 
 // True if the edge has an allowed label, is not a self-loop, and runs are not truncated at `from`.
-inline bool passable(const EventGraph& graph, const Outcome& outcome, const Allowed& allowed,
+inline bool can_traverse(const EventGraph& graph, const Outcome& outcome, const LabelMask& allowed,
                      std::uint32_t from, std::uint32_t edge) {
   if (allowed[graph.label[edge]] == 0 || graph.target[edge] == from) return false;
   return outcome.stop[from] == 0;
@@ -54,6 +54,6 @@ inline bool passable(const EventGraph& graph, const Outcome& outcome, const Allo
 
 // Selects the strongest applicable kind: `permanent` if the graph has such a violation, otherwise
 // `any_state` for an invariant and `fair_cycle` for a liveness property.
-Question question_of(const EventGraph& graph, std::size_t property, Modality modality);
+ViolationKind select_violation_kind(const EventGraph& graph, std::size_t property, Modality modality);
 
 }  // namespace slotlab::sim

@@ -10,7 +10,7 @@
 namespace slotlab::sim {
 
 struct Reason {
-  std::string who, subject;
+  std::string actor, subject;
   Fact fact;  // The actor's view of the subject. Its text is empty if there is none.
 };
 
@@ -19,9 +19,9 @@ struct Reason {
 // a state with identical local views.
 // REQUIRES: `edge` leaves `from`, and `unsafe_states` flags every state that an unsafe event
 // enters.
-std::vector<std::vector<Reason>> reasons(const Space& space, const EventGraph& graph,
+std::vector<std::vector<Reason>> find_reasons(const Space& space, const EventGraph& graph,
                                          const Outcome& outcome,
-                                         const std::vector<std::uint8_t>& harmful,
+                                         const std::vector<std::uint8_t>& unsafe_states,
                                          std::uint32_t from, std::uint32_t edge);
 
 }  // namespace slotlab::sim

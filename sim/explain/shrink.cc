@@ -14,12 +14,12 @@ namespace {
 using State = std::vector<std::uint32_t>;
 
 // Returns the actor that executes the action. The environment counts as actor UINT32_MAX.
-std::uint32_t who_acts(Action action, const System& system) {
+std::uint32_t executing_actor(Action action, const System& system) {
   switch (action.kind()) {
     case ActionKind::deliver:
       return static_cast<std::uint32_t>(index(system.spec().links[action.a()].to));
     case ActionKind::step:
-    case ActionKind::lose_reply:
+    case ActionKind::drop_reply:
       return action.a();
     default:
       return UINT32_MAX;
@@ -27,9 +27,9 @@ std::uint32_t who_acts(Action action, const System& system) {
 }
 
 // Executes actions in a state space, skipping those that are not enabled.
-class Follower {
+class ActionReplayer {
  public:
-  Follower(const Space& space, std::size_t initial, const Budget* budget = nullptr)
+  ActionReplayer(const Space& space, std::size_t initial, const Budget* budget = nullptr)
       : space_(space), state_(space.initial()[initial]) {
     successors_.budget = budget;
   }
@@ -53,35 +53,35 @@ class Follower {
 bool holds(const Space& space, const State& state, std::size_t property) {
   return (space.check(state) >> property & 1) != 0;
 }
-bool then_holds(const Space& space, const State& state, std::size_t property) {
-  return (space.check(state) >> (kPropertiesMax + property) & 1) != 0;
+bool consequent_holds(const Space& space, const State& state, std::size_t property) {
+  return (space.check(state) >> (kMaxProperties + property) & 1) != 0;
 }
 
 // True if each weak-fairness class is taken on the cycle or disabled in one of its states.
 bool is_fair_cycle(const Space& space, const std::vector<State>& states, const Run& run) {
-  std::map<std::uint16_t, std::size_t> always_possible;  // Number of cycle states, per class.
+  std::map<std::uint16_t, std::size_t> enabled_count;  // Number of cycle states, per class.
   std::vector<std::uint16_t> taken;
   Successors successors;
   for (std::size_t i = run.cycle_start; i < run.actions.size(); ++i) {
     successors.clear();
     space.expand(states[i], space.fingerprint(states[i]), successors);
-    std::vector<std::uint16_t> here;
+    std::vector<std::uint16_t> enabled;
     for (const auto& entry : successors.entries) {
       if (entry.fairness == kUnfair) continue;
-      here.push_back(entry.fairness);
+      enabled.push_back(entry.fairness);
       if (entry.action == run.actions[i]) taken.push_back(entry.fairness);
     }
-    std::sort(here.begin(), here.end());
-    here.erase(std::unique(here.begin(), here.end()), here.end());
-    for (const std::uint16_t name : here) ++always_possible[name];
+    std::sort(enabled.begin(), enabled.end());
+    enabled.erase(std::unique(enabled.begin(), enabled.end()), enabled.end());
+    for (const std::uint16_t fairness_class : enabled) ++enabled_count[fairness_class];
   }
   const std::size_t length = run.actions.size() - run.cycle_start;
-  return std::all_of(always_possible.begin(), always_possible.end(), [&](const auto& each) {
+  return std::all_of(enabled_count.begin(), enabled_count.end(), [&](const auto& each) {
     return each.second < length || std::find(taken.begin(), taken.end(), each.first) != taken.end();
   });
 }
 
-bool ends_for_ever(const Space& space, const std::vector<State>& states, const Run& run) {
+bool is_complete_fair_run(const Space& space, const std::vector<State>& states, const Run& run) {
   if (run.cycle_start != SIZE_MAX) {
     return run.cycle_start < run.actions.size() && states.back() == states[run.cycle_start] &&
            is_fair_cycle(space, states, run);
@@ -92,9 +92,9 @@ bool ends_for_ever(const Space& space, const std::vector<State>& states, const R
 }
 
 // True if P holds in some state and Q never holds from that state on.
-bool avoids(const Space& space, const std::vector<State>& states, std::size_t property) {
+bool has_unmet_obligation(const Space& space, const std::vector<State>& states, std::size_t property) {
   for (std::size_t i = states.size(); i-- > 0;) {
-    if (then_holds(space, states[i], property)) return false;
+    if (consequent_holds(space, states[i], property)) return false;
     if (holds(space, states[i], property)) return true;
   }
   return false;
@@ -107,33 +107,33 @@ class Shrinker {
 
   Run shrink() {
     try {
-      for (bool again = true; again;) {
-        again = leave_out_faults();
-        again = leave_out_chunks() || again;
-        again = move_events() || again;
+      for (bool changed = true; changed;) {
+        changed = remove_faults();
+        changed = remove_chunks() || changed;
+        changed = move_events() || changed;
       }
-    } catch (const Spent&) {  // Return the best run found so far.
+    } catch (const BudgetExceeded&) {  // Return the best run found so far.
     }
     return best_;
   }
 
  private:
-  RunCost cost(const Run& run) const { return cost_of(run, options_.system); }
+  RunCost cost(const Run& run) const { return compute_cost(run, options_.system); }
 
   // Replays the actions, skipping disabled ones. Keeps the result if it is a cheaper
   // counterexample.
   bool try_run(const std::vector<Action>& actions, std::size_t cycle_start) {
     Run run{.initial = best_.initial, .actions = {}};
     options_.budget.check();
-    Follower follower(space_, best_.initial, &options_.budget);
+    ActionReplayer replayer(space_, best_.initial, &options_.budget);
     const bool always = space_.property_modality(options_.property) == Modality::always;
     for (std::size_t i = 0; i < actions.size(); ++i) {
       if (i == cycle_start) run.cycle_start = run.actions.size();
-      if (follower.take(actions[i])) run.actions.push_back(actions[i]);
-      if (always && !holds(space_, follower.state(), options_.property)) break;
+      if (replayer.take(actions[i])) run.actions.push_back(actions[i]);
+      if (always && !holds(space_, replayer.state(), options_.property)) break;
     }
     if (!(cost(run) < cost_)) return false;
-    auto part = violating_part(space_, run, options_.property);
+    auto part = extract_counterexample(space_, run, options_.property);
     if (!part || !(cost(*part) < cost_)) return false;
     best_ = std::move(*part);
     cost_ = cost(best_);
@@ -141,7 +141,7 @@ class Shrinker {
     return true;
   }
 
-  bool try_without(std::size_t first, std::size_t count) {
+  bool try_remove(std::size_t first, std::size_t count) {
     std::vector<Action> actions = best_.actions;
     const auto at = actions.begin() + static_cast<std::ptrdiff_t>(first);
     actions.erase(at, at + static_cast<std::ptrdiff_t>(count));
@@ -150,49 +150,49 @@ class Shrinker {
     return try_run(actions, cycle);
   }
 
-  bool leave_out_faults() {
+  bool remove_faults() {
     if (options_.system == nullptr) return false;
-    bool any = false;
+    bool improved = false;
     for (std::size_t i = best_.actions.size(); i-- > 0;) {
       if (i >= best_.actions.size() || !is_fault(best_.actions[i].kind())) continue;
-      any = try_without(i, 1) || any;
+      improved = try_remove(i, 1) || improved;
     }
-    return any;
+    return improved;
   }
 
-  bool leave_out_chunks() {
-    bool any = false;
+  bool remove_chunks() {
+    bool improved = false;
     for (std::size_t length = std::max<std::size_t>(best_.actions.size() / 2, 1); length > 0;
          length /= 2) {
       std::size_t end = best_.actions.size();
       while (end >= length) {
-        if (try_without(end - length, length)) {
-          any = true;
+        if (try_remove(end - length, length)) {
+          improved = true;
           end = std::min(end, best_.actions.size());
         } else {
           end -= length == 1 ? 1 : std::max<std::size_t>(length / 2, 1);
         }
       }
     }
-    return any;
+    return improved;
   }
 
   // Tries to make each event adjacent to the previous event of the same actor by moving either one.
   bool move_events() {
     if (options_.system == nullptr) return false;
-    bool any = false;
+    bool improved = false;
     for (std::size_t i = 1; i < best_.actions.size(); ++i) {
-      const std::uint32_t who = who_acts(best_.actions[i], *options_.system);
+      const std::uint32_t actor = executing_actor(best_.actions[i], *options_.system);
       for (std::size_t j = i; j-- > 0;) {
-        if (who_acts(best_.actions[j], *options_.system) != who) continue;
-        if (j + 1 < i && (try_moved(i, j + 1) || try_moved(j, i - 1))) any = true;
+        if (executing_actor(best_.actions[j], *options_.system) != actor) continue;
+        if (j + 1 < i && (try_move(i, j + 1) || try_move(j, i - 1))) improved = true;
         break;
       }
     }
-    return any;
+    return improved;
   }
 
-  bool try_moved(std::size_t from, std::size_t to) {
+  bool try_move(std::size_t from, std::size_t to) {
     std::vector<Action> actions = best_.actions;
     const Action moved = actions[from];
     actions.erase(actions.begin() + static_cast<std::ptrdiff_t>(from));
@@ -210,20 +210,20 @@ class Shrinker {
 
 }  // namespace
 
-RunCost cost_of(const Run& run, const System* system) {
+RunCost compute_cost(const Run& run, const System* system) {
   RunCost cost{.events = run.actions.size()};
   if (system == nullptr) return cost;
   std::optional<std::uint32_t> last;
   for (const Action action : run.actions) {
     if (is_fault(action.kind())) ++cost.faults;
-    const std::uint32_t who = who_acts(action, *system);
-    if (last && *last != who) ++cost.switches;
-    last = who;
+    const std::uint32_t actor = executing_actor(action, *system);
+    if (last && *last != actor) ++cost.switches;
+    last = actor;
   }
   return cost;
 }
 
-std::optional<Run> violating_part(const Space& space, const Run& run, std::size_t property) {
+std::optional<Run> extract_counterexample(const Space& space, const Run& run, std::size_t property) {
   const std::vector<State> states = states_along(space, run);
   switch (space.property_modality(property)) {
     case Modality::always: {
@@ -236,17 +236,17 @@ std::optional<Run> violating_part(const Space& space, const Run& run, std::size_
       return part;
     }
     case Modality::eventually_always: {
-      if (!ends_for_ever(space, states, run)) return std::nullopt;
+      if (!is_complete_fair_run(space, states, run)) return std::nullopt;
       const std::size_t from = run.cycle_start == SIZE_MAX ? states.size() - 1 : run.cycle_start;
-      const bool lacks =
+      const bool violates =
           std::any_of(states.begin() + static_cast<std::ptrdiff_t>(from), states.end(),
                       [&](const State& state) { return !holds(space, state, property); });
-      if (!lacks || !space.find_blocking_bound(states.back(), property).empty())
+      if (!violates || !space.find_blocking_bound(states.back(), property).empty())
         return std::nullopt;
       return run;
     }
     case Modality::leads_to:
-      if (!ends_for_ever(space, states, run) || !avoids(space, states, property) ||
+      if (!is_complete_fair_run(space, states, run) || !has_unmet_obligation(space, states, property) ||
           !space.find_blocking_bound(states.back(), property).empty()) {
         return std::nullopt;
       }

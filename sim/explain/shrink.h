@@ -24,13 +24,13 @@ struct RunCost {
 
 // `system` maps actions to actors. Pass null for a model without actors; faults and switches are
 // then 0.
-RunCost cost_of(const Run& run, const System* system);
+RunCost compute_cost(const Run& run, const System* system);
 
 // Returns the part of `run` that is a counterexample for the property, or nullopt. For an
 // invariant, this is the prefix up to the first violating state. For a liveness property, the run
 // must end in a fair cycle or in a state without enabled actions.
 // REQUIRES: `run` is a path in `space`.
-std::optional<Run> violating_part(const Space& space, const Run& run, std::size_t property);
+std::optional<Run> extract_counterexample(const Space& space, const Run& run, std::size_t property);
 
 struct ShrinkOptions {
   std::size_t property = 0;

@@ -12,19 +12,19 @@ namespace slotlab::sim {
 
 namespace {
 
-class Teller {
+class RunAnnotator {
  public:
-  Teller(const std::shared_ptr<const System>& system, const Trace& trace)
+  RunAnnotator(const std::shared_ptr<const System>& system, const Trace& trace)
       : system_(*system), trace_(trace), world_(system), senders_(system->link_count()) {
     run_.actors = system->spec().names;
     run_.actors.push_back("environment");
   }
 
-  AnnotatedRun tell() {
-    run_.beliefs.push_back(beliefs_of(world_));
+  AnnotatedRun annotate() {
+    run_.local_views.push_back(collect_local_views(world_));
     for (const TraceEvent& event : trace_.events) {
-      const auto action = find_action(world_, event.sentence);
-      SIM_ASSERT(action.has_value(), "trace event is not enabled: " + event.sentence);
+      const auto action = find_action(world_, event.label);
+      SIM_ASSERT(action.has_value(), "trace event is not enabled: " + event.label);
       take(*action, event);
     }
     return std::move(run_);
@@ -32,54 +32,54 @@ class Teller {
 
  private:
   void take(Action action, const TraceEvent& event) {
-    const Sentence sentence = world_.describe(action);
-    AnnotatedEvent told{.sentence = event.sentence,
-                        .what = sentence.to.empty() ? event.sentence : sentence.what,
+    const EventLabel label = world_.describe(action);
+    AnnotatedEvent annotated{.label = event.label,
+                        .description = label.to.empty() ? event.label : label.description,
                         .at = event.at};
-    place(action, sentence, told);
+    assign_actors(action, label, annotated);
     const std::size_t number = run_.events.size();
     if (action.kind() == ActionKind::deliver && !senders_[action.a()].empty()) {
-      told.sent_by = senders_[action.a()].front();
+      annotated.sent_by = senders_[action.a()].front();
       senders_[action.a()].pop_front();
     }
-    const World::Event done = world_.take(action, Telling::beliefs);
-    told.gained = done.gained;
-    for (const LinkId link : done.sent_on) senders_[link].push_back(number);
+    const World::Event executed = world_.take(action, TraceLevel::local_views);
+    annotated.gained = executed.gained;
+    for (const LinkId link : executed.sent_on) senders_[link].push_back(number);
     for (LinkId link = 0; link < senders_.size(); ++link) {
       while (senders_[link].size() > world_.link(link).size()) senders_[link].pop_front();
     }
-    run_.events.push_back(std::move(told));
-    run_.beliefs.push_back(beliefs_of(world_));
+    run_.events.push_back(std::move(annotated));
+    run_.local_views.push_back(collect_local_views(world_));
   }
 
-  void place(Action action, const Sentence& sentence, AnnotatedEvent& told) const {
+  void assign_actors(Action action, const EventLabel& label, AnnotatedEvent& annotated) const {
     switch (action.kind()) {
       case ActionKind::deliver: {
         const LinkSpec& link = system_.spec().links[action.a()];
-        told.actor = index(link.to);
-        told.from = index(link.from);
+        annotated.actor = index(link.to);
+        annotated.from = index(link.from);
         return;
       }
       case ActionKind::step:
-      case ActionKind::lose_reply: {
-        told.actor = action.a();
-        if (sentence.to.empty()) return;
+      case ActionKind::drop_reply: {
+        annotated.actor = action.a();
+        if (label.to.empty()) return;
         // A call is attributed to the callee.
-        told.from = told.actor;
-        told.actor = actor_named(sentence.to);
-        told.call = true;
+        annotated.from = annotated.actor;
+        annotated.actor = find_actor(label.to);
+        annotated.call = true;
         return;
       }
       case ActionKind::fault:
-      case ActionKind::mending: {
-        const std::vector<ActorId> struck = system_.struck(action);
-        told.actor = struck.size() == 1 ? index(struck.front()) : run_.actors.size() - 1;
+      case ActionKind::recovery: {
+        const std::vector<ActorId> targets = system_.find_affected_actors(action);
+        annotated.actor = targets.size() == 1 ? index(targets.front()) : run_.actors.size() - 1;
         return;
       }
     }
   }
 
-  std::size_t actor_named(const std::string& name) const {
+  std::size_t find_actor(const std::string& name) const {
     const auto at = std::find(run_.actors.begin(), run_.actors.end(), name);
     SIM_ASSERT(at != run_.actors.end(), "unknown actor " + name);
     return static_cast<std::size_t>(at - run_.actors.begin());
@@ -94,8 +94,8 @@ class Teller {
 
 }  // namespace
 
-AnnotatedRun annotated_run(const std::shared_ptr<const System>& system, const Trace& trace) {
-  return Teller(system, trace).tell();
+AnnotatedRun annotate_run(const std::shared_ptr<const System>& system, const Trace& trace) {
+  return RunAnnotator(system, trace).annotate();
 }
 
 }  // namespace slotlab::sim

@@ -13,8 +13,8 @@
 namespace slotlab::sim {
 
 struct AnnotatedEvent {
-  std::string sentence;
-  std::string what = {};  // The label without its "sender -> receiver" prefix.
+  std::string label;
+  std::string description = {};  // The label without its "sender -> receiver" prefix.
   std::optional<Instant> at = {};
   std::size_t actor = 0;  // Index into AnnotatedRun::actors.
   std::optional<std::size_t> from = {};  // The sender or caller.
@@ -28,11 +28,11 @@ struct AnnotatedRun {
   std::vector<std::string> actors;
   std::vector<AnnotatedEvent> events;
   // The local views of all actors in each state; events.size() + 1 entries.
-  std::vector<std::vector<Fact>> beliefs;
+  std::vector<std::vector<Fact>> local_views;
 };
 
 // REQUIRES: the trace is a run of the system.
-AnnotatedRun annotated_run(const std::shared_ptr<const System>& system, const Trace& trace);
+AnnotatedRun annotate_run(const std::shared_ptr<const System>& system, const Trace& trace);
 
 std::string to_shiviz(const AnnotatedRun& run);
 std::string to_mermaid(const AnnotatedRun& run, const std::string& title);

@@ -4,7 +4,7 @@
 
 namespace slotlab::sim {
 
-std::string xml_escaped(std::string_view text) {
+std::string escape_xml(std::string_view text) {
   std::string out;
   for (const char c : text) {
     switch (c) {
@@ -35,7 +35,7 @@ std::string xml_escaped(std::string_view text) {
   return out;
 }
 
-std::string dot_quoted(std::string_view text) {
+std::string quote_dot(std::string_view text) {
   std::string out = "\"";
   for (const char c : text) {
     if (c == '\n') {
@@ -50,7 +50,7 @@ std::string dot_quoted(std::string_view text) {
   return out + "\"";
 }
 
-std::string mermaid_escaped(std::string_view text) {
+std::string escape_mermaid(std::string_view text) {
   std::string out;
   for (const char c : text) {
     // In Mermaid, a semicolon ends a statement and # starts an entity code.
@@ -65,7 +65,7 @@ std::string mermaid_escaped(std::string_view text) {
   return out;
 }
 
-std::string json_quoted(std::string_view text) {
+std::string quote_json(std::string_view text) {
   std::string out = "\"";
   for (const char c : text) {
     const auto byte = static_cast<unsigned char>(c);

@@ -30,12 +30,12 @@ class VectorClocks {
     for (std::size_t i = 0; i < run_.events.size(); ++i) {
       const AnnotatedEvent& event = run_.events[i];
       if (event.call) {
-        line(*event.from, "calls " + run_.actors[event.actor] + ": " + event.what);
+        line(*event.from, "calls " + run_.actors[event.actor] + ": " + event.description);
         merge(event.actor, clocks_[*event.from]);
       } else if (event.sent_by) {
         merge(event.actor, after_[*event.sent_by]);
       }
-      line(event.actor, event.sentence);
+      line(event.actor, event.label);
       after_.push_back(clocks_[event.actor]);
     }
     return std::move(text_);
@@ -53,7 +53,7 @@ class VectorClocks {
     for (std::size_t i = 0; i < run_.actors.size(); ++i) {
       if (clocks_[actor][i] > 0) {
         parts.push_back(
-            fmt::format("{}: {}", json_quoted(host(run_.actors[i])), clocks_[actor][i]));
+            fmt::format("{}: {}", quote_json(host(run_.actors[i])), clocks_[actor][i]));
       }
     }
     text_ += fmt::format("{} {{{}}}\n{}\n", host(run_.actors[actor]), fmt::join(parts, ", "), what);
@@ -71,7 +71,7 @@ class VectorClocks {
 std::string to_shiviz(const AnnotatedRun& run) { return VectorClocks(run).log(); }
 
 std::string to_mermaid(const AnnotatedRun& run, const std::string& title) {
-  std::string text = fmt::format("---\ntitle: {}\n---\nsequenceDiagram\n", json_quoted(title));
+  std::string text = fmt::format("---\ntitle: {}\n---\nsequenceDiagram\n", quote_json(title));
   std::vector<std::uint8_t> used(run.actors.size(), 0);
   for (const AnnotatedEvent& event : run.events) {
     used[event.actor] = 1;
@@ -79,22 +79,22 @@ std::string to_mermaid(const AnnotatedRun& run, const std::string& title) {
   }
   for (std::size_t i = 0; i < run.actors.size(); ++i) {
     if (used[i] != 0) {
-      text += fmt::format("  participant p{} as {}\n", i, mermaid_escaped(run.actors[i]));
+      text += fmt::format("  participant p{} as {}\n", i, escape_mermaid(run.actors[i]));
     }
   }
   for (std::size_t i = 0; i < run.events.size(); ++i) {
     const AnnotatedEvent& event = run.events[i];
-    const std::string what = mermaid_escaped(fmt::format("{}. {}", i + 1, event.what));
+    const std::string description = escape_mermaid(fmt::format("{}. {}", i + 1, event.description));
     if (event.from) {
       text += fmt::format("  p{}{}p{}: {}\n", *event.from, event.call ? "->>" : "-)", event.actor,
-                          what);
+                          description);
     } else {
-      text += fmt::format("  Note over p{}: {}\n", event.actor, what);
+      text += fmt::format("  Note over p{}: {}\n", event.actor, description);
     }
     for (const Fact& fact : event.gained) {
-      const auto at = std::find(run.actors.begin(), run.actors.end(), fact.who);
+      const auto at = std::find(run.actors.begin(), run.actors.end(), fact.actor);
       text += fmt::format("  Note right of p{}: {}\n", at - run.actors.begin(),
-                          mermaid_escaped(fact.text));
+                          escape_mermaid(fact.text));
     }
   }
   return text;
@@ -104,11 +104,11 @@ std::string to_perfetto(const AnnotatedRun& run, const std::string& title) {
   std::vector<std::string> lines;
   lines.push_back(
       fmt::format(R"({{"name":"process_name","ph":"M","pid":1,"tid":0,"args":{{"name":{}}}}})",
-                  json_quoted(title)));
+                  quote_json(title)));
   for (std::size_t i = 0; i < run.actors.size(); ++i) {
     lines.push_back(
         fmt::format(R"({{"name":"thread_name","ph":"M","pid":1,"tid":{},"args":{{"name":{}}}}})",
-                    i + 1, json_quoted(run.actors[i])));
+                    i + 1, quote_json(run.actors[i])));
   }
   // Without a clock, one event a millisecond.
   const auto instant = [&](std::size_t i) {
@@ -117,10 +117,10 @@ std::string to_perfetto(const AnnotatedRun& run, const std::string& title) {
   for (std::size_t i = 0; i < run.events.size(); ++i) {
     const AnnotatedEvent& event = run.events[i];
     std::vector<std::string> beliefs;
-    for (const Fact& fact : event.gained) beliefs.push_back(json_quoted(told(fact)));
+    for (const Fact& fact : event.gained) beliefs.push_back(quote_json(format_fact(fact)));
     lines.push_back(fmt::format(R"({{"name":{},"ph":"X","ts":{},"dur":500,"pid":1,"tid":{},)"
                                 R"("args":{{"event":{},"gained":[{}]}}}})",
-                                json_quoted(event.sentence), instant(i), event.actor + 1, i + 1,
+                                quote_json(event.label), instant(i), event.actor + 1, i + 1,
                                 fmt::join(beliefs, ",")));
     if (!event.sent_by) continue;
     const std::size_t sender = *event.sent_by;

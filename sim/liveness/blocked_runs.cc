@@ -14,7 +14,7 @@ namespace {
 class StateLookup {
  public:
   StateLookup(const Space& space, const StateGraph& graph)
-      : space_(space), graph_(graph), parent_(graph.state_count(), kNoNumber) {
+      : space_(space), graph_(graph), parent_(graph.state_count(), kNoGraphIndex) {
     for (std::uint32_t state = 0; state < graph.state_count(); ++state) {
       for (const std::uint32_t next : graph.targets(state)) {
         parent_[next] = std::min(parent_[next], state);
@@ -53,13 +53,13 @@ void exclude_blocked_runs(const Space& space, const Budget& budget, StateGraph& 
   for (std::size_t property = 0; property < space.property_count(); ++property) {
     const Modality modality = space.property_modality(property);
     const bool leads_to = modality == Modality::leads_to;
-    const PropertyBits goal = PropertyBits{1} << (leads_to ? kPropertiesMax + property : property);
+    const PropertyBits goal = PropertyBits{1} << (leads_to ? kMaxProperties + property : property);
     const auto fails = [&](PropertyBits bits) { return (bits & goal) == 0; };
     if (modality == Modality::sometimes || std::ranges::none_of(graph.bits, fails)) continue;
 
     std::vector<std::uint8_t> inside(graph.state_count(), 1);
     if (leads_to) std::ranges::transform(graph.bits, inside.begin(), fails);
-    const FairComponents components = fair_components(graph, inside);
+    const FairComponents components = find_fair_components(graph, inside);
     for (std::uint32_t component = 0; component < components.fair.size(); ++component) {
       if (components.fair[component] == 0) continue;
       const auto members = components.members(component);

@@ -14,9 +14,9 @@ namespace slotlab::sim {
 namespace {
 
 // Breadth-first search tree that stores each node's parent and incoming edge.
-struct Tree {
-  explicit Tree(std::size_t nodes)
-      : via(nodes, kNoNumber), from(nodes, kNoNumber), reached(nodes, 0) {}
+struct BfsTree {
+  explicit BfsTree(std::size_t nodes)
+      : via(nodes, kNoGraphIndex), from(nodes, kNoGraphIndex), reached(nodes, 0) {}
   std::vector<std::uint32_t> via;
   std::vector<std::uint32_t> from;
   std::vector<std::uint8_t> reached;
@@ -24,7 +24,7 @@ struct Tree {
   // The edges from a root of the tree to `node`; sets `root`.
   std::vector<std::uint32_t> path_to(std::uint32_t node, std::uint32_t& root) const {
     std::vector<std::uint32_t> edges;
-    for (; from[node] != kNoNumber; node = from[node]) edges.push_back(via[node]);
+    for (; from[node] != kNoGraphIndex; node = from[node]) edges.push_back(via[node]);
     std::reverse(edges.begin(), edges.end());
     root = node;
     return edges;
@@ -32,12 +32,12 @@ struct Tree {
 };
 
 // Returns the depth of each state. One pass suffices because states are in breadth-first order.
-std::vector<std::uint32_t> depths(const StateGraph& graph) {
-  std::vector<std::uint32_t> depth(graph.state_count(), kNoNumber);
+std::vector<std::uint32_t> compute_depths(const StateGraph& graph) {
+  std::vector<std::uint32_t> depth(graph.state_count(), kNoGraphIndex);
   std::fill_n(depth.begin(), graph.initial_count, 0u);
   for (std::uint32_t state = 0; state < graph.state_count(); ++state) {
     for (const std::uint32_t next : graph.targets(state)) {
-      if (depth[next] == kNoNumber) depth[next] = depth[state] + 1;
+      if (depth[next] == kNoGraphIndex) depth[next] = depth[state] + 1;
     }
   }
   return depth;
@@ -55,12 +55,12 @@ class CycleBuilder {
         component_(components.component[start]),
         must_visit_(std::move(must_visit)),
         visited_(!must_visit_),
-        settled_(graph.class_count, 1),
-        from_(graph.state_count(), kNoNumber),
-        via_(graph.state_count(), kNoNumber) {
+        satisfied_(graph.class_count, 1),
+        from_(graph.state_count(), kNoGraphIndex),
+        via_(graph.state_count(), kNoGraphIndex) {
     for (const std::uint32_t state : components.members(component_)) {
-      for (const std::uint16_t name : graph.classes(state)) {
-        if (name != kUnfair) settled_[name] = 0;
+      for (const std::uint16_t fairness_class : graph.classes(state)) {
+        if (fairness_class != kUnfair) satisfied_[fairness_class] = 0;
       }
     }
   }
@@ -68,9 +68,9 @@ class CycleBuilder {
   // The edges of the cycle, at least one. REQUIRES: the component is fair and has an edge.
   std::vector<std::uint32_t> build() {
     std::uint32_t at = start_;
-    note_state(at);
-    while (has_debt()) {
-      at = walk(at, [&](std::uint32_t edge) { return pays(edge); });
+    record_state(at);
+    while (has_obligations()) {
+      at = walk(at, [&](std::uint32_t edge) { return meets_obligation(edge); });
     }
     if (at != start_ || edges_.empty()) {
       walk(at, [&](std::uint32_t edge) { return graph_.target[edge] == start_; });
@@ -79,31 +79,31 @@ class CycleBuilder {
   }
 
  private:
-  bool has_debt() const {
-    return !visited_ || std::find(settled_.begin(), settled_.end(), 0) != settled_.end();
+  bool has_obligations() const {
+    return !visited_ || std::find(satisfied_.begin(), satisfied_.end(), 0) != satisfied_.end();
   }
 
-  bool possible(std::uint32_t state, std::uint16_t name) const {
+  bool is_enabled(std::uint32_t state, std::uint16_t fairness_class) const {
     const auto classes = graph_.classes(state);
-    return std::find(classes.begin(), classes.end(), name) != classes.end();
+    return std::find(classes.begin(), classes.end(), fairness_class) != classes.end();
   }
 
   // Whether taking `edge` meets an outstanding obligation.
-  bool pays(std::uint32_t edge) const {
+  bool meets_obligation(std::uint32_t edge) const {
     const std::uint32_t state = graph_.target[edge];
     if (!visited_ && must_visit_(state)) return true;
     const std::uint16_t taken = graph_.fairness[edge];
-    if (taken != kUnfair && settled_[taken] == 0) return true;
-    for (std::uint16_t name = 0; name < settled_.size(); ++name) {
-      if (settled_[name] == 0 && !possible(state, name)) return true;
+    if (taken != kUnfair && satisfied_[taken] == 0) return true;
+    for (std::uint16_t fairness_class = 0; fairness_class < satisfied_.size(); ++fairness_class) {
+      if (satisfied_[fairness_class] == 0 && !is_enabled(state, fairness_class)) return true;
     }
     return false;
   }
 
-  void note_state(std::uint32_t state) {
+  void record_state(std::uint32_t state) {
     if (!visited_ && must_visit_(state)) visited_ = true;
-    for (std::uint16_t name = 0; name < settled_.size(); ++name) {
-      if (settled_[name] == 0 && !possible(state, name)) settled_[name] = 1;
+    for (std::uint16_t fairness_class = 0; fairness_class < satisfied_.size(); ++fairness_class) {
+      if (satisfied_[fairness_class] == 0 && !is_enabled(state, fairness_class)) satisfied_[fairness_class] = 1;
     }
   }
 
@@ -117,28 +117,28 @@ class CycleBuilder {
         const std::uint32_t next = graph_.target[e];
         if (components_.component[next] != component_) continue;
         if (goal(e)) {
-          append_way(begin, state, e);
-          for (const std::uint32_t touched : reached) from_[touched] = kNoNumber;
+          append_path(begin, state, e);
+          for (const std::uint32_t touched : reached) from_[touched] = kNoGraphIndex;
           return next;
         }
-        if (from_[next] != kNoNumber) continue;
+        if (from_[next] != kNoGraphIndex) continue;
         from_[next] = state;
         via_[next] = e;
         reached.push_back(next);
       }
     }
     SIM_ASSERT(false, "no fair cycle found in a fair component");
-    return kNoNumber;
+    return kNoGraphIndex;
   }
 
-  void append_way(std::uint32_t begin, std::uint32_t state, std::uint32_t last_edge) {
-    std::vector<std::uint32_t> way = {last_edge};
-    for (; state != begin; state = from_[state]) way.push_back(via_[state]);
-    std::reverse(way.begin(), way.end());
-    for (const std::uint32_t edge : way) {
+  void append_path(std::uint32_t begin, std::uint32_t state, std::uint32_t last_edge) {
+    std::vector<std::uint32_t> path = {last_edge};
+    for (; state != begin; state = from_[state]) path.push_back(via_[state]);
+    std::reverse(path.begin(), path.end());
+    for (const std::uint32_t edge : path) {
       edges_.push_back(edge);
-      if (graph_.fairness[edge] != kUnfair) settled_[graph_.fairness[edge]] = 1;
-      note_state(graph_.target[edge]);
+      if (graph_.fairness[edge] != kUnfair) satisfied_[graph_.fairness[edge]] = 1;
+      record_state(graph_.target[edge]);
     }
   }
 
@@ -148,14 +148,14 @@ class CycleBuilder {
   const std::uint32_t component_;
   const std::function<bool(std::uint32_t)> must_visit_;
   bool visited_;
-  std::vector<std::uint8_t> settled_;  // by class: taken or disabled somewhere on the cycle
+  std::vector<std::uint8_t> satisfied_;  // by class: taken or disabled somewhere on the cycle
   std::vector<std::uint32_t> from_;  // by state: parent in the current walk()
   std::vector<std::uint32_t> via_;
   std::vector<std::uint32_t> edges_;
 };
 
 // Appends a fair cycle to a stem that ends in `entry`, unless `entry` is a terminal state.
-void close(const StateGraph& graph, const FairComponents& components, std::uint32_t entry,
+void append_cycle(const StateGraph& graph, const FairComponents& components, std::uint32_t entry,
            std::function<bool(std::uint32_t)> must_visit, Lasso& lasso) {
   if (graph.targets(entry).empty()) return;
   lasso.cycle_start = lasso.edges.size();
@@ -164,8 +164,8 @@ void close(const StateGraph& graph, const FairComponents& components, std::uint3
 }
 
 // Returns a shortest path from an initial state to `goal`.
-Lasso way_to(const StateGraph& graph, std::uint32_t goal) {
-  Tree tree(graph.state_count());
+Lasso find_shortest_stem(const StateGraph& graph, std::uint32_t goal) {
+  BfsTree tree(graph.state_count());
   std::fill_n(tree.reached.begin(), graph.initial_count, std::uint8_t{1});
   for (std::uint32_t state = 0; tree.reached[goal] == 0; ++state) {
     for (std::uint32_t e = graph.first_edge[state]; e < graph.first_edge[state + 1]; ++e) {
@@ -183,57 +183,57 @@ Lasso way_to(const StateGraph& graph, std::uint32_t goal) {
 
 }  // namespace
 
-LongRun check_eventually_always(const StateGraph& graph, std::size_t property) {
-  const std::vector<std::uint8_t> everywhere(graph.state_count(), 1);
-  const FairComponents components = fair_components(graph, everywhere);
+LivenessResult check_eventually_always(const StateGraph& graph, std::size_t property) {
+  const std::vector<std::uint8_t> all_states(graph.state_count(), 1);
+  const FairComponents components = find_fair_components(graph, all_states);
   const auto fails = [&](std::uint32_t state) { return !graph.holds(state, property); };
   std::vector<std::uint8_t> bad(components.fair.size(), 0);
   for (std::uint32_t state = 0; state < graph.state_count(); ++state) {
-    if (fails(state) && components.fair_at(state)) bad[components.component[state]] = 1;
+    if (fails(state) && components.is_in_fair_component(state)) bad[components.component[state]] = 1;
   }
-  LongRun settled;
-  const auto depth = depths(graph);
-  std::uint32_t entry = kNoNumber;
+  LivenessResult result;
+  const auto depth = compute_depths(graph);
+  std::uint32_t entry = kNoGraphIndex;
   for (std::uint32_t state = 0; state < graph.state_count(); ++state) {
     if (bad[components.component[state]] == 0) continue;
-    if (entry == kNoNumber) entry = state;
+    if (entry == kNoGraphIndex) entry = state;
     if (!fails(state)) continue;
-    if (settled.states++ == 0) settled.depth = depth[state];
+    if (result.states++ == 0) result.depth = depth[state];
   }
-  if (entry == kNoNumber) return settled;
-  settled.counterexample = way_to(graph, entry);
-  close(graph, components, entry, fails, *settled.counterexample);
-  return settled;
+  if (entry == kNoGraphIndex) return result;
+  result.counterexample = find_shortest_stem(graph, entry);
+  append_cycle(graph, components, entry, fails, *result.counterexample);
+  return result;
 }
 
 namespace {
 
 // Checks one `P leads to Q` property.
-class LeadsTo {
+class LeadsToCheck {
  public:
-  LeadsTo(const StateGraph& graph, std::size_t property)
+  LeadsToCheck(const StateGraph& graph, std::size_t property)
       : graph_(graph), property_(property), pending_(graph.state_count(), 0) {
     for (std::uint32_t s = 0; s < graph.state_count(); ++s) {
-      pending_[s] = graph.then(s, property) ? 0 : 1;
+      pending_[s] = graph.goal_holds(s, property) ? 0 : 1;
     }
-    components_ = fair_components(graph, pending_);
+    components_ = find_fair_components(graph, pending_);
   }
 
-  LongRun settle() {
-    LongRun settled;
-    settled.vacuous = true;
-    const auto avoids = can_avoid();
-    const auto depth = depths(graph_);
+  LivenessResult check() {
+    LivenessResult result;
+    result.vacuous = true;
+    const auto avoids = find_avoiding_components();
+    const auto depth = compute_depths(graph_);
     for (std::uint32_t s = 0; s < graph_.state_count(); ++s) {
-      if (graph_.holds(s, property_)) settled.vacuous = false;
+      if (graph_.holds(s, property_)) result.vacuous = false;
       if (!triggers(s) || avoids[components_.component[s]] == 0) continue;
-      if (settled.states++ == 0) settled.depth = depth[s];
+      if (result.states++ == 0) result.depth = depth[s];
     }
-    if (settled.states == 0) return settled;
-    settled.counterexample = Lasso{};
-    const std::uint32_t entry = shortest_way(*settled.counterexample);
-    close(graph_, components_, entry, nullptr, *settled.counterexample);
-    return settled;
+    if (result.states == 0) return result;
+    result.counterexample = Lasso{};
+    const std::uint32_t entry = find_stem(*result.counterexample);
+    append_cycle(graph_, components_, entry, nullptr, *result.counterexample);
+    return result;
   }
 
  private:
@@ -243,7 +243,7 @@ class LeadsTo {
 
   // Computes, for each component, whether it can reach a fair component while avoiding Q.
   // Successors have smaller numbers, so one ascending pass suffices.
-  std::vector<std::uint8_t> can_avoid() const {
+  std::vector<std::uint8_t> find_avoiding_components() const {
     std::vector<std::uint8_t> avoids = components_.fair;
     for (std::uint32_t c = 0; c < avoids.size(); ++c) {
       for (const std::uint32_t state : components_.members(c)) {
@@ -259,24 +259,24 @@ class LeadsTo {
   // Finds a shortest stem to a fair component with P pending, and returns its final state. P is
   // pending if it has held and Q has not held since. The search is breadth-first over pairs (state,
   // pending), encoded as 2 * state + pending.
-  std::uint32_t shortest_way(Lasso& lasso) const {
+  std::uint32_t find_stem(Lasso& lasso) const {
     const std::size_t nodes = std::size_t{graph_.state_count()} * 2;
-    Tree tree(nodes);
+    BfsTree tree(nodes);
     std::vector<std::uint32_t> queue;
-    const auto reach = [&](std::uint32_t state, bool seen, std::uint32_t from, std::uint32_t via) {
-      const bool now = pending_[state] != 0 && (seen || triggers(state));
-      const std::uint32_t node = state * 2 + (now ? 1 : 0);
+    const auto reach = [&](std::uint32_t state, bool was_pending, std::uint32_t from, std::uint32_t via) {
+      const bool is_pending = pending_[state] != 0 && (was_pending || triggers(state));
+      const std::uint32_t node = state * 2 + (is_pending ? 1 : 0);
       if (tree.reached[node] != 0) return;
       tree.reached[node] = 1;
       tree.from[node] = from;
       tree.via[node] = via;
       queue.push_back(node);
     };
-    for (std::uint32_t s = 0; s < graph_.initial_count; ++s) reach(s, false, kNoNumber, kNoNumber);
+    for (std::uint32_t s = 0; s < graph_.initial_count; ++s) reach(s, false, kNoGraphIndex, kNoGraphIndex);
     for (std::size_t i = 0; i < queue.size(); ++i) {
       const std::uint32_t node = queue[i];
       const std::uint32_t state = node / 2;
-      if (node % 2 == 1 && components_.fair_at(state)) {
+      if (node % 2 == 1 && components_.is_in_fair_component(state)) {
         lasso.edges = tree.path_to(node, lasso.initial);
         lasso.initial /= 2;
         return state;
@@ -286,7 +286,7 @@ class LeadsTo {
       }
     }
     SIM_ASSERT(false, "no Q-avoiding path found from a violating state");
-    return kNoNumber;
+    return kNoGraphIndex;
   }
 
   const StateGraph& graph_;
@@ -297,8 +297,8 @@ class LeadsTo {
 
 }  // namespace
 
-LongRun check_leads_to(const StateGraph& graph, std::size_t property) {
-  return LeadsTo(graph, property).settle();
+LivenessResult check_leads_to(const StateGraph& graph, std::size_t property) {
+  return LeadsToCheck(graph, property).check();
 }
 
 }  // namespace slotlab::sim

@@ -22,14 +22,14 @@ struct Lasso {
   std::size_t cycle_start = SIZE_MAX;
 };
 
-struct LongRun {
+struct LivenessResult {
   std::uint64_t states = 0;  // number of violating states; see PropertyResult::states
   std::uint32_t depth = 0;  // depth of the nearest such state
   std::optional<Lasso> counterexample;  // has a shortest stem; unset if the property holds
   bool vacuous = false;  // leads to: P is unreachable
 };
 
-LongRun check_eventually_always(const StateGraph& graph, std::size_t property);
-LongRun check_leads_to(const StateGraph& graph, std::size_t property);
+LivenessResult check_eventually_always(const StateGraph& graph, std::size_t property);
+LivenessResult check_leads_to(const StateGraph& graph, std::size_t property);
 
 }  // namespace slotlab::sim

@@ -14,7 +14,7 @@
 
 namespace slotlab::sim {
 
-inline constexpr std::uint32_t kNoNumber = UINT32_MAX;  // invalid state or edge index
+inline constexpr std::uint32_t kNoGraphIndex = UINT32_MAX;  // invalid state or edge index
 
 // States are numbered from 0 in breadth-first order, initial states first. A state's edges are in
 // the order of Space::expand, so an edge's index within its state identifies its action.
@@ -39,20 +39,20 @@ struct StateGraph {
   bool holds(std::uint32_t state, std::size_t property) const {
     return (bits[state] >> property & 1) != 0;
   }
-  bool then(std::uint32_t state, std::size_t property) const {
-    return (bits[state] >> (kPropertiesMax + property) & 1) != 0;
+  bool goal_holds(std::uint32_t state, std::size_t property) const {
+    return (bits[state] >> (kMaxProperties + property) & 1) != 0;
   }
 };
 
 // Returns a clause that explains why graph construction was abandoned.
-std::string why_given_up(const Spent& spent);
+std::string describe_budget_exceeded(const BudgetExceeded& error);
 
 // Checkpointing of graph construction. Each checkpoint starts with a copy of the finished search,
 // taken from `saved_search`. That reader is positioned at the end of the search data. Any remaining
 // bytes are a partial graph from which construction resumes.
 struct GraphCheckpoints {
-  Checkpoints* all = nullptr;
-  CheckpointReader* searched = nullptr;  // null disables checkpoints
+  Checkpointer* checkpointer = nullptr;
+  CheckpointReader* saved_search = nullptr;  // null disables checkpoints
 };
 
 // Builds the graph of all reachable states. Returns an empty string on success, otherwise a reason

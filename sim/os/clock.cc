@@ -5,21 +5,21 @@
 
 namespace slotlab::live {
 
-std::uint64_t real_microseconds() {
-  const auto since = std::chrono::steady_clock::now().time_since_epoch();
+std::uint64_t monotonic_us() {
+  const auto elapsed = std::chrono::steady_clock::now().time_since_epoch();
   return static_cast<std::uint64_t>(
-      std::chrono::duration_cast<std::chrono::microseconds>(since).count());
+      std::chrono::duration_cast<std::chrono::microseconds>(elapsed).count());
 }
 
-Milliseconds real_now() { return static_cast<Milliseconds>(real_microseconds() / 1000); }
+Milliseconds monotonic_ms() { return static_cast<Milliseconds>(monotonic_us() / 1000); }
 
-void sleep_for_real(Milliseconds time) {
+void sleep_ms(Milliseconds time) {
   std::this_thread::sleep_for(std::chrono::milliseconds(time));
 }
 
-void sleep_unless(const std::atomic<bool>* interrupt, Milliseconds time) {
+void sleep_interruptibly(const std::atomic<bool>* interrupt, Milliseconds time) {
   if (interrupt != nullptr && *interrupt) throw Interrupted{};
-  sleep_for_real(time);
+  sleep_ms(time);
   if (interrupt != nullptr && *interrupt) throw Interrupted{};
 }
 

@@ -9,14 +9,14 @@ namespace slotlab::live {
 
 using Milliseconds = std::int64_t;
 
-Milliseconds real_now();  // milliseconds since an unspecified origin
-std::uint64_t real_microseconds();  // microseconds since the same origin
-void sleep_for_real(Milliseconds time);
+Milliseconds monotonic_ms();  // milliseconds since an unspecified origin
+std::uint64_t monotonic_us();  // microseconds since the same origin
+void sleep_ms(Milliseconds time);
 
 // Thrown when a wait is cancelled.
 struct Interrupted {};
 // ERRORS: throws Interrupted if `*interrupt` is set before or after the sleep. `interrupt` may be
 // null.
-void sleep_unless(const std::atomic<bool>* interrupt, Milliseconds time);
+void sleep_interruptibly(const std::atomic<bool>* interrupt, Milliseconds time);
 
 }  // namespace slotlab::live

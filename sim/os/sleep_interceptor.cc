@@ -20,29 +20,29 @@
 namespace slotlab::live {
 namespace {
 
-constexpr sim::Duration kLongest = sim::seconds(3600);  // longer sleeps take real time
-constexpr std::int64_t kSecondsMax = 1'000'000'000'000;
+constexpr sim::Duration kMaxSleep = sim::seconds(3600);  // longer sleeps take real time
+constexpr std::int64_t kMaxSeconds = 1'000'000'000'000;
 
 #if defined(__x86_64__)
-constexpr std::uint32_t kMachine = AUDIT_ARCH_X86_64;
+constexpr std::uint32_t kAuditArch = AUDIT_ARCH_X86_64;
 #elif defined(__aarch64__)
-constexpr std::uint32_t kMachine = AUDIT_ARCH_AARCH64;
+constexpr std::uint32_t kAuditArch = AUDIT_ARCH_AARCH64;
 #else
-constexpr std::uint32_t kMachine = 0;  // the filter matches no system call
+constexpr std::uint32_t kAuditArch = 0;  // the filter matches no system call
 #endif
 
 // Installs the seccomp filter and returns its listener, or -1. It matches only clock_nanosleep,
 // which implements sleep(), and not nanosleep, which the Go runtime uses internally.
-int ask_for_sleeps() {
-  static sock_filter steps[] = {
+int install_sleep_filter() {
+  static sock_filter instructions[] = {
       BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(seccomp_data, arch)),
-      BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, kMachine, 0, 3),
+      BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, kAuditArch, 0, 3),
       BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(seccomp_data, nr)),
       BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_clock_nanosleep, 0, 1),
       BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_USER_NOTIF),
       BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW),
   };
-  const sock_fprog filter = {.len = std::size(steps), .filter = steps};
+  const sock_fprog filter = {.len = std::size(instructions), .filter = instructions};
   const auto install = [&] {
     return static_cast<int>(
         syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER, SECCOMP_FILTER_FLAG_NEW_LISTENER, &filter));
@@ -54,117 +54,117 @@ int ask_for_sleeps() {
 }
 
 // A one-byte message that carries a file descriptor (SCM_RIGHTS).
-struct Parcel {
+struct FdMessage {
   char byte = 0;
   iovec data = {.iov_base = &byte, .iov_len = 1};
-  alignas(cmsghdr) char room[CMSG_SPACE(sizeof(int))] = {};
+  alignas(cmsghdr) char control[CMSG_SPACE(sizeof(int))] = {};
   msghdr message = {};
-  Parcel() {
+  FdMessage() {
     message.msg_iov = &data;
     message.msg_iovlen = 1;
-    message.msg_control = room;
-    message.msg_controllen = sizeof room;
+    message.msg_control = control;
+    message.msg_controllen = sizeof control;
   }
-  Parcel(const Parcel&) = delete;
-  Parcel& operator=(const Parcel&) = delete;
+  FdMessage(const FdMessage&) = delete;
+  FdMessage& operator=(const FdMessage&) = delete;
 };
 
 // The time remaining until an absolute deadline depends on scheduling latency. Rounding it up to a
 // commonly used duration makes it reproducible.
-sim::Duration rounded_up(sim::Duration rest) {
+sim::Duration round_up_duration(sim::Duration remaining) {
   for (std::uint64_t unit = 100;; unit *= 10) {
-    for (const std::uint64_t times : {10U, 20U, 25U, 30U, 50U}) {
-      if (rest.us <= unit * times) return sim::microseconds(unit * times);
+    for (const std::uint64_t factor : {10U, 20U, 25U, 30U, 50U}) {
+      if (remaining.us <= unit * factor) return sim::microseconds(unit * factor);
     }
   }
 }
 
 // Kernel ABI of clock_nanosleep(clock, flags, request, remain).
-struct Time {
+struct KernelTimespec {
   std::int64_t seconds = 0, nanoseconds = 0;
 };
 constexpr std::uint64_t kMonotonic = 1;  // the clock of monotonic_us()
-constexpr std::uint64_t kUntil = 1;  // flag: `request` is an absolute time
+constexpr std::uint64_t kAbsoluteTime = 1;  // flag: `request` is an absolute time
 
 }  // namespace
 
-Sleeps::Sleeps() {
-  if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends_) != 0) ends_[0] = ends_[1] = -1;
+SleepInterceptor::SleepInterceptor() {
+  if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, sockets_) != 0) sockets_[0] = sockets_[1] = -1;
 }
 
-Sleeps::~Sleeps() {
-  for (const int file : {ends_[0], ends_[1], listener_}) {
-    if (file >= 0) close(file);
+SleepInterceptor::~SleepInterceptor() {
+  for (const int fd : {sockets_[0], sockets_[1], listener_}) {
+    if (fd >= 0) close(fd);
   }
 }
 
-void Sleeps::share() const {
-  const int listener = ask_for_sleeps();
-  Parcel parcel;
+void SleepInterceptor::install() const {
+  const int listener = install_sleep_filter();
+  FdMessage fd_message;
   if (listener < 0) {
-    parcel.message.msg_control = nullptr;
-    parcel.message.msg_controllen = 0;
+    fd_message.message.msg_control = nullptr;
+    fd_message.message.msg_controllen = 0;
   } else {
-    cmsghdr* const head = CMSG_FIRSTHDR(&parcel.message);
-    head->cmsg_level = SOL_SOCKET;
-    head->cmsg_type = SCM_RIGHTS;
-    head->cmsg_len = CMSG_LEN(sizeof listener);
-    std::memcpy(CMSG_DATA(head), &listener, sizeof listener);
+    cmsghdr* const header = CMSG_FIRSTHDR(&fd_message.message);
+    header->cmsg_level = SOL_SOCKET;
+    header->cmsg_type = SCM_RIGHTS;
+    header->cmsg_len = CMSG_LEN(sizeof listener);
+    std::memcpy(CMSG_DATA(header), &listener, sizeof listener);
   }
-  sendmsg(ends_[1], &parcel.message, MSG_NOSIGNAL);
+  sendmsg(sockets_[1], &fd_message.message, MSG_NOSIGNAL);
 }
 
-int Sleeps::take() {
-  close(ends_[1]);  // so that recvmsg() returns if the child has exited
-  ends_[1] = -1;
-  Parcel parcel;
-  if (recvmsg(ends_[0], &parcel.message, MSG_CMSG_CLOEXEC) != 1) return -1;
-  const cmsghdr* const head = CMSG_FIRSTHDR(&parcel.message);
-  if (head != nullptr) std::memcpy(&listener_, CMSG_DATA(head), sizeof listener_);
+int SleepInterceptor::receive_listener() {
+  close(sockets_[1]);  // so that recvmsg() returns if the child has exited
+  sockets_[1] = -1;
+  FdMessage fd_message;
+  if (recvmsg(sockets_[0], &fd_message.message, MSG_CMSG_CLOEXEC) != 1) return -1;
+  const cmsghdr* const header = CMSG_FIRSTHDR(&fd_message.message);
+  if (header != nullptr) std::memcpy(&listener_, CMSG_DATA(header), sizeof listener_);
   return listener_;
 }
 
-int Sleeps::looked_at() const {
-  pollfd look = {.fd = listener_, .events = POLLIN, .revents = 0};
-  return poll(&look, 1, 0) == 1 ? look.revents : 0;
+int SleepInterceptor::poll_events() const {
+  pollfd entry = {.fd = listener_, .events = POLLIN, .revents = 0};
+  return poll(&entry, 1, 0) == 1 ? entry.revents : 0;
 }
 
-bool Sleeps::are_over() const { return (looked_at() & POLLHUP) != 0; }
+bool SleepInterceptor::has_child_exited() const { return (poll_events() & POLLHUP) != 0; }
 
-std::optional<Sleeps::Sleep> Sleeps::next() const {
-  if ((looked_at() & POLLIN) == 0) return std::nullopt;
-  seccomp_notif asked = {};
-  if (ioctl(listener_, SECCOMP_IOCTL_NOTIF_RECV, &asked) != 0) return std::nullopt;
-  Time time;
-  const iovec here = {.iov_base = &time, .iov_len = sizeof time};
+std::optional<SleepInterceptor::Sleep> SleepInterceptor::next() const {
+  if ((poll_events() & POLLIN) == 0) return std::nullopt;
+  seccomp_notif notification = {};
+  if (ioctl(listener_, SECCOMP_IOCTL_NOTIF_RECV, &notification) != 0) return std::nullopt;
+  KernelTimespec time;
+  const iovec local = {.iov_base = &time, .iov_len = sizeof time};
   // The argument points into the child's address space.
-  const iovec there = {.iov_base = reinterpret_cast<void*>(asked.data.args[2]),  // NOLINT
+  const iovec remote = {.iov_base = reinterpret_cast<void*>(notification.data.args[2]),  // NOLINT
                        .iov_len = sizeof time};
-  const auto pid = static_cast<pid_t>(asked.pid);
-  const bool is_read = process_vm_readv(pid, &here, 1, &there, 1, 0) == sizeof time;
-  const bool until = (asked.data.args[1] & kUntil) != 0;
-  const bool is_known = !until || asked.data.args[0] == kMonotonic;
-  if (!is_read || !is_known || time.seconds < 0 || time.seconds > kSecondsMax) {
-    answer(asked.id, SECCOMP_USER_NOTIF_FLAG_CONTINUE);
+  const auto pid = static_cast<pid_t>(notification.pid);
+  const bool is_read = process_vm_readv(pid, &local, 1, &remote, 1, 0) == sizeof time;
+  const bool is_absolute = (notification.data.args[1] & kAbsoluteTime) != 0;
+  const bool is_supported = !is_absolute || notification.data.args[0] == kMonotonic;
+  if (!is_read || !is_supported || time.seconds < 0 || time.seconds > kMaxSeconds) {
+    respond(notification.id, SECCOMP_USER_NOTIF_FLAG_CONTINUE);
     return std::nullopt;
   }
-  const auto typed = static_cast<std::uint64_t>(time.seconds * 1'000'000 + time.nanoseconds / 1000);
-  const std::uint64_t now = until ? real_microseconds() : 0;
-  const sim::Duration rest = sim::microseconds(typed > now ? typed - now : 0);
-  if (rest > kLongest) {
-    answer(asked.id, SECCOMP_USER_NOTIF_FLAG_CONTINUE);
+  const auto requested_us = static_cast<std::uint64_t>(time.seconds * 1'000'000 + time.nanoseconds / 1000);
+  const std::uint64_t now = is_absolute ? monotonic_us() : 0;
+  const sim::Duration remaining = sim::microseconds(requested_us > now ? requested_us - now : 0);
+  if (remaining > kMaxSleep) {
+    respond(notification.id, SECCOMP_USER_NOTIF_FLAG_CONTINUE);
     return std::nullopt;
   }
-  return Sleep{.id = asked.id, .time = until ? rounded_up(rest) : rest};
+  return Sleep{.id = notification.id, .time = is_absolute ? round_up_duration(remaining) : remaining};
 }
 
-void Sleeps::end(const Sleep& sleep) const { answer(sleep.id, 0); }
+void SleepInterceptor::complete(const Sleep& sleep) const { respond(sleep.id, 0); }
 
-void Sleeps::answer(std::uint64_t id, std::uint32_t flags) const {
-  seccomp_notif_resp answer = {};
-  answer.id = id;
-  answer.flags = flags;
-  ioctl(listener_, SECCOMP_IOCTL_NOTIF_SEND, &answer);  // may fail if the child has exited
+void SleepInterceptor::respond(std::uint64_t id, std::uint32_t flags) const {
+  seccomp_notif_resp response = {};
+  response.id = id;
+  response.flags = flags;
+  ioctl(listener_, SECCOMP_IOCTL_NOTIF_SEND, &response);  // may fail if the child has exited
 }
 
 }  // namespace slotlab::live

@@ -10,33 +10,33 @@
 
 namespace slotlab::live {
 
-class Sleeps {
+class SleepInterceptor {
  public:
-  Sleeps();
-  ~Sleeps();
-  Sleeps(const Sleeps&) = delete;
-  Sleeps& operator=(const Sleeps&) = delete;
+  SleepInterceptor();
+  ~SleepInterceptor();
+  SleepInterceptor(const SleepInterceptor&) = delete;
+  SleepInterceptor& operator=(const SleepInterceptor&) = delete;
 
   // Call in the child, between fork and exec. If the kernel rejects the filter, sleeps take real
   // time.
-  void share() const;
+  void install() const;
   // Call once in the parent, after fork. Returns a descriptor that is readable while a sleep is
   // pending, or -1 if interception is unavailable.
-  int take();
+  int receive_listener();
 
   struct Sleep {
     std::uint64_t id = 0;
     sim::Duration time;
   };
-  bool are_over() const;
+  bool has_child_exited() const;
   // Returns the pending sleep, or nullopt if there is none or it was left to the kernel.
   std::optional<Sleep> next() const;
-  void end(const Sleep& sleep) const;
+  void complete(const Sleep& sleep) const;
 
  private:
-  int looked_at() const;  // the listener's revents; does not block
-  void answer(std::uint64_t id, std::uint32_t flags) const;
-  int ends_[2] = {-1, -1};  // socket pair that passes the listener to the parent
+  int poll_events() const;  // the listener's revents; does not block
+  void respond(std::uint64_t id, std::uint32_t flags) const;
+  int sockets_[2] = {-1, -1};  // socket pair that passes the listener to the parent
   int listener_ = -1;
 };
 

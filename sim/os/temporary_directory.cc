@@ -8,20 +8,20 @@
 
 namespace slotlab::live {
 
-TemporaryFolder::TemporaryFolder() {
+TemporaryDirectory::TemporaryDirectory() {
   std::string pattern = (std::filesystem::temp_directory_path() / "slotlab-XXXXXX").string();
   if (mkdtemp(pattern.data()) == nullptr) throw InputError("cannot create temporary directory " + pattern);
   path_ = pattern;
 }
 
-TemporaryFolder::~TemporaryFolder() {
+TemporaryDirectory::~TemporaryDirectory() {
   std::error_code ignored;
   std::filesystem::remove_all(path_, ignored);
 }
 
-void TemporaryFolder::clear() const {
-  for (const auto& each : std::filesystem::directory_iterator(path_)) {
-    std::filesystem::remove_all(each.path());
+void TemporaryDirectory::clear() const {
+  for (const auto& entry : std::filesystem::directory_iterator(path_)) {
+    std::filesystem::remove_all(entry.path());
   }
 }
 

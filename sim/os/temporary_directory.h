@@ -5,13 +5,13 @@
 
 namespace slotlab::live {
 
-class TemporaryFolder {
+class TemporaryDirectory {
  public:
   // ERRORS: throws InputError if the directory cannot be created.
-  TemporaryFolder();
-  ~TemporaryFolder();
-  TemporaryFolder(const TemporaryFolder&) = delete;
-  TemporaryFolder& operator=(const TemporaryFolder&) = delete;
+  TemporaryDirectory();
+  ~TemporaryDirectory();
+  TemporaryDirectory(const TemporaryDirectory&) = delete;
+  TemporaryDirectory& operator=(const TemporaryDirectory&) = delete;
 
   const std::filesystem::path& path() const { return path_; }
   void clear() const;

@@ -2,7 +2,7 @@
 
 namespace slotlab::sim {
 
-std::vector<Fact> beliefs_of(const SystemView& view) {
+std::vector<Fact> collect_local_views(const SystemView& view) {
   std::vector<Fact> facts;
   const System& system = view.system();
   for (std::size_t a = 0; a < system.actor_count(); ++a) {
@@ -20,14 +20,14 @@ std::vector<Fact> beliefs_of(const SystemView& view) {
       case Status::down:
         add_status("down");
         break;
-      case Status::gone:
+      case Status::permanently_down:
         add_status("permanently down");
         break;
     }
-    for (Fact& fact : view.actor(ActorId{static_cast<std::uint8_t>(a)}).beliefs()) {
+    for (Fact& fact : view.actor(ActorId{static_cast<std::uint8_t>(a)}).local_view()) {
       facts.push_back(std::move(fact));
     }
-    for (std::size_t i = first; i < facts.size(); ++i) facts[i].who = system.spec().names[a];
+    for (std::size_t i = first; i < facts.size(); ++i) facts[i].actor = system.spec().names[a];
   }
   return facts;
 }

@@ -31,7 +31,7 @@ class SystemView {
 
 // Returns the local views of all actors, in actor order. For an actor that is down or paused, the
 // first fact is its status and the others describe the state with which it will resume.
-std::vector<Fact> beliefs_of(const SystemView& view);
+std::vector<Fact> collect_local_views(const SystemView& view);
 
 using Predicate = std::function<bool(const SystemView&)>;
 
@@ -47,7 +47,7 @@ struct Property {
   // actors and the environment are. They must never read the environment's fault counters.
   std::function<void(ActorId, const Actor&, Encoder&)> observe = nullptr;
   // Whether the predicates may read which links are partitioned.
-  bool observes_cuts = true;
+  bool observes_partitions = true;
 };
 
 }  // namespace slotlab::sim

@@ -36,8 +36,8 @@ Random Random::stream(std::string_view name) const {
   // Hash the length first, so that a name and its prefixes share no intermediate state.
   std::uint64_t absorbed = seed_ ^ 0x736c6f746c616221;
   std::uint64_t mixed = splitmix64(absorbed) ^ name.size();
-  for (const char letter : name) {
-    absorbed = mixed ^ static_cast<unsigned char>(letter);
+  for (const char c : name) {
+    absorbed = mixed ^ static_cast<unsigned char>(c);
     mixed = splitmix64(absorbed);
   }
   return Random(mixed);
@@ -53,7 +53,7 @@ std::uint64_t Random::between(std::uint64_t low, std::uint64_t high) {
   return boost::random::uniform_int_distribution<std::uint64_t>(low, high)(engine_);
 }
 
-bool Random::chance(std::uint64_t numerator, std::uint64_t denominator) {
+bool Random::bernoulli(std::uint64_t numerator, std::uint64_t denominator) {
   SIM_ASSERT(denominator > 0);
   SIM_ASSERT(numerator <= denominator);
   return below(denominator) < numerator;

@@ -39,7 +39,7 @@ class Random {
   std::uint64_t between(std::uint64_t low, std::uint64_t high);
   // Returns true with probability numerator / denominator.
   // REQUIRES: 0 < denominator, numerator <= denominator.
-  bool chance(std::uint64_t numerator, std::uint64_t denominator);
+  bool bernoulli(std::uint64_t numerator, std::uint64_t denominator);
 
   std::uint64_t seed() const { return seed_; }
 

@@ -2,15 +2,15 @@
 
 namespace slotlab::sim {
 
-const char* Budget::spent() const {
+const char* Budget::exhausted() const {
   if (interrupt != nullptr && interrupt->load(std::memory_order_relaxed)) return "interrupt";
-  if (seconds_max > 0 && watch.seconds() > seconds_max) return "time";
-  if (memory_max_bytes != 0 && resident_bytes() > memory_max_bytes) return "memory";
+  if (max_seconds > 0 && stopwatch.seconds() > max_seconds) return "time";
+  if (max_memory_bytes != 0 && resident_bytes() > max_memory_bytes) return "memory";
   return nullptr;
 }
 
 void Budget::check() const {
-  if (const char* const what = spent()) throw Spent{what};
+  if (const char* const reason = exhausted()) throw BudgetExceeded{reason};
 }
 
 }  // namespace slotlab::sim

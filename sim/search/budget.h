@@ -11,20 +11,20 @@
 namespace slotlab::sim {
 
 struct Budget {
-  std::uint64_t memory_max_bytes = 0;  // 0: unlimited
-  double seconds_max = 0;  // 0: unlimited
+  std::uint64_t max_memory_bytes = 0;  // 0: unlimited
+  double max_seconds = 0;  // 0: unlimited
   const std::atomic<bool>* interrupt = nullptr;  // set from a signal handler
-  Stopwatch watch = {};  // measures the elapsed time
+  Stopwatch stopwatch = {};  // measures the elapsed time
 
   // Returns "interrupt", "time" or "memory" if the budget is exhausted, otherwise null.
-  const char* spent() const;
+  const char* exhausted() const;
   // ERRORS: throws BudgetExceeded if the budget is exhausted.
   void check() const;
 };
 
 // Thrown to abandon a computation. The caller that started it reports the partial result.
-struct Spent {
-  const char* what;  // as returned by Budget::exhausted()
+struct BudgetExceeded {
+  const char* reason;  // as returned by Budget::exhausted()
 };
 
 }  // namespace slotlab::sim

@@ -27,16 +27,16 @@ class CheckpointWriter {
   CheckpointWriter(const CheckpointWriter&) = delete;
   CheckpointWriter& operator=(const CheckpointWriter&) = delete;
 
-  void bytes(const void* data, std::size_t size);
-  void number(std::uint64_t n) { bytes(&n, sizeof(n)); }
-  void text(std::string_view s) {
-    number(s.size());
-    bytes(s.data(), s.size());
+  void write_bytes(const void* data, std::size_t size);
+  void write_number(std::uint64_t n) { write_bytes(&n, sizeof(n)); }
+  void write_string(std::string_view s) {
+    write_number(s.size());
+    write_bytes(s.data(), s.size());
   }
   template <class T>
-  void all(const std::vector<T>& values) {
-    number(values.size());
-    bytes(values.data(), values.size() * sizeof(T));
+  void write_vector(const std::vector<T>& values) {
+    write_number(values.size());
+    write_bytes(values.data(), values.size() * sizeof(T));
   }
   // Copies another checkpoint's data up to file offset `size`, without changing its read position.
   void copy(const CheckpointReader& from, std::uint64_t size);
@@ -58,26 +58,26 @@ class CheckpointReader {
 
   // The read_*() methods mirror CheckpointWriter's write_*() methods.
   // ERRORS: they throw InputError at an unexpected end of file.
-  void bytes(void* data, std::size_t size);
-  std::uint64_t number() {
+  void read_bytes(void* data, std::size_t size);
+  std::uint64_t read_number() {
     std::uint64_t n = 0;
-    bytes(&n, sizeof(n));
+    read_bytes(&n, sizeof(n));
     return n;
   }
-  std::string text();
+  std::string read_string();
   // Reads an element count and checks that the rest of the file can hold that many elements.
-  std::uint64_t count(std::size_t bytes_each);
+  std::uint64_t read_count(std::size_t element_bytes);
   template <class T>
-  void all(std::vector<T>& values) {
-    values.resize(count(sizeof(T)));
-    bytes(values.data(), values.size() * sizeof(T));
+  void read_vector(std::vector<T>& values) {
+    values.resize(read_count(sizeof(T)));
+    read_bytes(values.data(), values.size() * sizeof(T));
   }
-  void skip();
-  std::uint64_t place() const;  // bytes read so far
-  std::uint64_t left() const;  // unread bytes
+  void skip_to_end();
+  std::uint64_t offset() const;  // bytes read so far
+  std::uint64_t remaining() const;  // unread bytes
   // Reads a number and rejects the checkpoint unless it is below `limit`.
-  std::uint64_t number_below(std::uint64_t limit);
-  [[noreturn]] void refuse(const std::string& reason) const;
+  std::uint64_t read_number_below(std::uint64_t limit);
+  [[noreturn]] void reject(const std::string& reason) const;
 
  private:
   friend class CheckpointWriter;
@@ -87,13 +87,13 @@ class CheckpointReader {
 
 // Schedules and writes periodic checkpoints, from the first search to the last verdict. A write
 // error, such as a full disk, causes a warning and does not stop the search.
-class Checkpoints {
+class Checkpointer {
  public:
-  explicit Checkpoints(const ExploreOptions& options)
-      : options_(options), saved_at_(options.budget.watch.seconds()) {}
-  bool wanted() const { return !options_.checkpoint.file.empty(); }
-  bool due() const {
-    return wanted() && options_.budget.watch.seconds() - saved_at_ >= options_.checkpoint.seconds;
+  explicit Checkpointer(const ExploreOptions& options)
+      : options_(options), saved_at_(options.budget.stopwatch.seconds()) {}
+  bool is_enabled() const { return !options_.checkpoint.file.empty(); }
+  bool is_due() const {
+    return is_enabled() && options_.budget.stopwatch.seconds() - saved_at_ >= options_.checkpoint.seconds;
   }
   // Saves a checkpoint whose contents are produced by `write`. Returns false on failure.
   bool save(const std::function<void(CheckpointWriter&)>& write);

@@ -11,34 +11,34 @@
 
 namespace slotlab::sim {
 
-class Ranks {
+class Communicator {
  public:
-  Ranks(unsigned rank, unsigned size) : rank_(rank), size_(size) {}
-  virtual ~Ranks() = default;
-  Ranks(const Ranks&) = delete;
-  Ranks& operator=(const Ranks&) = delete;
+  Communicator(unsigned rank, unsigned size) : rank_(rank), size_(size) {}
+  virtual ~Communicator() = default;
+  Communicator(const Communicator&) = delete;
+  Communicator& operator=(const Communicator&) = delete;
 
   unsigned rank() const { return rank_; }  // from 0
   unsigned size() const { return size_; }
   // Whether all ranks are threads of this process and share one Space.
-  virtual bool one_process() const { return false; }
+  virtual bool is_single_process() const { return false; }
 
   // All-to-all exchange. Sends `to[r]` to rank r and returns the received buffers, indexed by
   // sender. They are valid until the next call. The contents of `to` are unspecified afterwards.
-  std::vector<std::string_view> exchange(std::vector<Letter>& to) {
+  std::vector<std::string_view> exchange(std::vector<SendBuffer>& to) {
     for (unsigned r = 0; r < size_; ++r) sent_bytes_ += r == rank_ ? 0 : to[r].size();
-    return carry(to);
+    return transfer(to);
   }
   // Like exchange(), but sends the same buffer to every rank.
-  std::vector<std::string_view> gather(const Letter& mine) {
-    std::vector<Letter> to(size_);
-    for (Letter& said : to) put_bytes(said, mine.begin(), mine.size());
+  std::vector<std::string_view> all_gather(const SendBuffer& local) {
+    std::vector<SendBuffer> to(size_);
+    for (SendBuffer& buffer : to) put_bytes(buffer, local.begin(), local.size());
     return exchange(to);
   }
   std::uint64_t sent_bytes() const { return sent_bytes_; }  // to other ranks
 
  private:
-  virtual std::vector<std::string_view> carry(std::vector<Letter>& to) = 0;
+  virtual std::vector<std::string_view> transfer(std::vector<SendBuffer>& to) = 0;
 
   const unsigned rank_;
   const unsigned size_;

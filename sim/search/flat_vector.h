@@ -29,22 +29,22 @@ class FlatVector {
   void clear() { size_ = 0; }
   void push_back(const T& value) {
     const T copy = value;  // `value` may alias an element
-    *room(1) = copy;
+    *prepare(1) = copy;
     ++size_;
   }
   // New elements are T{}.
   void resize(std::size_t size) {
-    if (size > size_) std::fill_n(room(size - size_), size - size_, T{});
+    if (size > size_) std::fill_n(prepare(size - size_), size - size_, T{});
     size_ = size;
   }
 
   // Returns uninitialized storage for `count` more elements. Does not change size().
-  T* room(std::size_t count) {
+  T* prepare(std::size_t count) {
     if (capacity_ - size_ < count) reserve(std::max(size_ + count, capacity_ * 2));
     return data_.get() + size_;
   }
   // Appends `count` elements written after prepare(). REQUIRES: at least `count` were prepared.
-  void grow_by(std::size_t count) { size_ += count; }
+  void commit(std::size_t count) { size_ += count; }
 
  private:
   __attribute__((noinline)) void reserve(std::size_t capacity) {

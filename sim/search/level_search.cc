@@ -9,13 +9,13 @@ namespace {
 constexpr double kProgressSeconds = 0.5;
 
 // Reserves part of the memory budget for growth between limit checks and for writing a checkpoint.
-Budget while_searching(const ExploreOptions& options) {
+Budget make_search_budget(const ExploreOptions& options) {
   Budget budget = options.budget;
-  const std::uint64_t most = budget.memory_max_bytes;
+  const std::uint64_t limit = budget.max_memory_bytes;
   // Fixed overhead of saving the final checkpoint and reporting counterexamples.
-  constexpr std::uint64_t kAtTheEnd = 4 << 20;
-  const std::uint64_t kept = options.checkpoint.file.empty() ? 0 : std::min(kAtTheEnd, most / 16);
-  budget.memory_max_bytes = most / 64 * 63 - kept;
+  constexpr std::uint64_t kFinalReserveBytes = 4 << 20;
+  const std::uint64_t reserved = options.checkpoint.file.empty() ? 0 : std::min(kFinalReserveBytes, limit / 16);
+  budget.max_memory_bytes = limit / 64 * 63 - reserved;
   return budget;
 }
 
@@ -23,17 +23,17 @@ Budget while_searching(const ExploreOptions& options) {
 
 LevelSearch::LevelSearch(const Space& space, const ExploreOptions& options, std::uint32_t round)
     : options_(options),
-      watch_(options.budget.watch),
-      budget_(while_searching(options)),
+      stopwatch_(options.budget.stopwatch),
+      budget_(make_search_budget(options)),
       round_(round),
-      progress_at_(watch_.seconds()) {
+      progress_at_(stopwatch_.seconds()) {
   for (std::size_t p = 0; p < space.property_count(); ++p) {
     const PropertyBits bit = PropertyBits{1} << p;
     const Modality modality = space.property_modality(p);
     if (modality == Modality::always) always_ |= bit;
     if (modality == Modality::sometimes) sometimes_ |= bit;
     if (modality == Modality::eventually_always || modality == Modality::leads_to) {
-      needs_whole_graph_ = !options.skip_long_run;
+      needs_whole_graph_ = !options.skip_liveness;
     }
   }
 }
@@ -41,26 +41,26 @@ LevelSearch::LevelSearch(const Space& space, const ExploreOptions& options, std:
 void LevelSearch::count_hits(PropertyBits hits, StateId id) {
   for (std::size_t p = 0; hits != 0; ++p, hits >>= 1) {
     if ((hits & 1) == 0) continue;
-    Tally& tally = tallies_[p];
-    if (tally.states++ == 0) {
-      tally.first = id;
-      tally.depth = level_ + 1;
+    HitCount& hit_count = hit_counts_[p];
+    if (hit_count.states++ == 0) {
+      hit_count.first = id;
+      hit_count.depth = level_ + 1;
     }
   }
 }
 
-bool LevelSearch::decided(const Tallies& tallies) const {
+bool LevelSearch::is_decided(const HitCounts& hit_counts) const {
   PropertyBits counted = always_ | sometimes_;
   if (needs_whole_graph_ || counted == 0) return false;
   for (std::size_t p = 0; counted != 0; ++p, counted >>= 1) {
-    if ((counted & 1) != 0 && tallies[p].states == 0) return false;
+    if ((counted & 1) != 0 && hit_counts[p].states == 0) return false;
   }
   return true;
 }
 
 // Sums the tail of a geometric series with the ratio of the last two level sizes. This tends to
 // overestimate, because levels usually shrink at an increasing rate.
-std::optional<std::uint64_t> LevelSearch::states_left() const {
+std::optional<std::uint64_t> LevelSearch::estimate_states_left() const {
   const std::size_t count = level_sizes_.size();
   if (count < 3) return std::nullopt;
   const std::uint64_t before = level_sizes_[count - 2];
@@ -69,13 +69,13 @@ std::optional<std::uint64_t> LevelSearch::states_left() const {
   return last * last / (before - last);
 }
 
-bool LevelSearch::progress_due() const {
-  return options_.progress && watch_.seconds() - progress_at_ >= kProgressSeconds;
+bool LevelSearch::is_progress_due() const {
+  return options_.progress && stopwatch_.seconds() - progress_at_ >= kProgressSeconds;
 }
 
 void LevelSearch::report_progress(std::uint64_t states, std::uint64_t frontier,
                                   std::uint64_t memory_bytes) {
-  progress_at_ = watch_.seconds();
+  progress_at_ = stopwatch_.seconds();
   options_.progress({.states = states,
                      .transitions = transitions_,
                      .depth = level_,
@@ -85,8 +85,8 @@ void LevelSearch::report_progress(std::uint64_t states, std::uint64_t frontier,
                      .round = round_});
 }
 
-void LevelSearch::take_counts(const LevelSearch& from, bool tallies) {
-  if (tallies) tallies_ = from.tallies_;
+void LevelSearch::copy_counts(const LevelSearch& from, bool with_hits) {
+  if (with_hits) hit_counts_ = from.hit_counts_;
   transitions_ = from.transitions_;
   lookups_ = from.lookups_;
   level_ = from.level_;
@@ -96,39 +96,39 @@ void LevelSearch::take_counts(const LevelSearch& from, bool tallies) {
 }
 
 void LevelSearch::save_counts(CheckpointWriter& out, const Space& space) const {
-  out.text(options_.checkpoint.subject);
-  out.number(round_);
-  out.number(space.width());
-  out.text(space.save());
+  out.write_string(options_.checkpoint.model_id);
+  out.write_number(round_);
+  out.write_number(space.width());
+  out.write_string(space.save());
   for (const std::uint64_t n :
        {transitions_, lookups_, level_expanded_, std::uint64_t{level_}, std::uint64_t{depth_}}) {
-    out.number(n);
+    out.write_number(n);
   }
-  out.all(level_sizes_);
+  out.write_vector(level_sizes_);
 }
 
 // The caller has already read the header: model ID, round, state width and the space's tables.
 void LevelSearch::restore_counts(CheckpointReader& in) {
-  for (std::uint64_t* const n : {&transitions_, &lookups_, &level_expanded_}) *n = in.number();
-  level_ = static_cast<std::uint32_t>(in.number_below(UINT32_MAX));
-  depth_ = static_cast<std::uint32_t>(in.number_below(UINT32_MAX));
-  in.all(level_sizes_);
+  for (std::uint64_t* const n : {&transitions_, &lookups_, &level_expanded_}) *n = in.read_number();
+  level_ = static_cast<std::uint32_t>(in.read_number_below(UINT32_MAX));
+  depth_ = static_cast<std::uint32_t>(in.read_number_below(UINT32_MAX));
+  in.read_vector(level_sizes_);
 }
 
-void LevelSearch::save_tallies(CheckpointWriter& out, const Tallies& tallies) {
-  for (const Tally& tally : tallies) {
-    out.number(tally.states);
-    out.number(tally.depth);
-    out.number(tally.first);
+void LevelSearch::save_hit_counts(CheckpointWriter& out, const HitCounts& hit_counts) {
+  for (const HitCount& hit_count : hit_counts) {
+    out.write_number(hit_count.states);
+    out.write_number(hit_count.depth);
+    out.write_number(hit_count.first);
   }
 }
 
-void LevelSearch::restore_tallies(CheckpointReader& in, std::uint64_t states) {
-  for (Tally& tally : tallies_) {
-    tally.states = in.number();
-    tally.depth = static_cast<std::uint32_t>(in.number_below(UINT32_MAX));
-    tally.first = static_cast<StateId>(in.number());
-    if (tally.states != 0 && tally.first >= states) in.refuse("a property refers to an unknown state");
+void LevelSearch::restore_hit_counts(CheckpointReader& in, std::uint64_t states) {
+  for (HitCount& hit_count : hit_counts_) {
+    hit_count.states = in.read_number();
+    hit_count.depth = static_cast<std::uint32_t>(in.read_number_below(UINT32_MAX));
+    hit_count.first = static_cast<StateId>(in.read_number());
+    if (hit_count.states != 0 && hit_count.first >= states) in.reject("a property refers to an unknown state");
   }
 }
 

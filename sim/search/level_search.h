@@ -23,18 +23,18 @@ class LevelSearch {
   std::uint64_t transitions() const { return transitions_; }
   std::uint64_t lookups() const { return lookups_; }  // see Successors
   std::uint32_t depth() const { return depth_; }
-  std::optional<std::uint64_t> states_left() const;             // see ExploreResult
+  std::optional<std::uint64_t> estimate_states_left() const;             // see ExploreResult
   std::uint64_t states_bytes() const { return states_bytes_; }  // see ExploreResult
 
   // The states that violate an always property or satisfy a sometimes property. Liveness properties
   // are not counted.
-  struct Tally {
+  struct HitCount {
     std::uint64_t states = 0;
     std::uint32_t depth = 0;  // depth of `first`
     StateId first = kNoState;  // the hit with the lowest ID, and therefore the lowest depth
   };
-  using Tallies = std::array<Tally, kPropertiesMax>;
-  const Tally& tally(std::size_t property) const { return tallies_[property]; }
+  using HitCounts = std::array<HitCount, kMaxProperties>;
+  const HitCount& hit_count(std::size_t property) const { return hit_counts_[property]; }
 
  protected:
   LevelSearch(const Space& space, const ExploreOptions& options, std::uint32_t round);
@@ -45,24 +45,24 @@ class LevelSearch {
     if (hits != 0) count_hits(hits, id);
   }
   // Whether all verdicts are final, so that the search can stop early.
-  bool decided(const Tallies& tallies) const;
-  bool progress_due() const;
+  bool is_decided(const HitCounts& hit_counts) const;
+  bool is_progress_due() const;
   void report_progress(std::uint64_t states, std::uint64_t frontier, std::uint64_t memory_bytes);
 
   // Copies another search's counters. Only one rank may set `with_hits`, because hit counts are
   // summed over all ranks.
-  void take_counts(const LevelSearch& from, bool tallies);
+  void copy_counts(const LevelSearch& from, bool with_hits);
   // A checkpoint stores the counters before the parent log and the hit counts after it.
   void save_counts(CheckpointWriter& out, const Space& space) const;
   void restore_counts(CheckpointReader& in);
-  static void save_tallies(CheckpointWriter& out, const Tallies& tallies);
-  void restore_tallies(CheckpointReader& in, std::uint64_t states);
+  static void save_hit_counts(CheckpointWriter& out, const HitCounts& hit_counts);
+  void restore_hit_counts(CheckpointReader& in, std::uint64_t states);
 
   const ExploreOptions& options_;
-  const Stopwatch& watch_;
+  const Stopwatch& stopwatch_;
   const Budget budget_;  // the overall budget minus a memory reserve
   const std::uint32_t round_;
-  Tallies tallies_{};
+  HitCounts hit_counts_{};
   std::uint64_t transitions_ = 0;
   std::uint64_t lookups_ = 0;
   std::uint64_t level_expanded_ = 0;  // states of this level already expanded

@@ -26,7 +26,7 @@ class ModelSpace final : public Space {
   using Words = std::array<std::uint32_t, kWidth>;
 
   explicit ModelSpace(M model) : model_(std::move(model)), properties_(model_.properties()) {
-    SIM_ASSERT(properties_.size() <= kPropertiesMax);
+    SIM_ASSERT(properties_.size() <= kMaxProperties);
   }
 
   std::size_t width() const override { return kWidth; }
@@ -49,14 +49,14 @@ class ModelSpace final : public Space {
   const std::string& property_name(std::size_t p) const override { return properties_[p].name; }
   Modality property_modality(std::size_t p) const override { return properties_[p].modality; }
   std::string explain(std::size_t p, std::span<const std::uint32_t> state) const override {
-    return properties_[p].explain ? properties_[p].explain(state_of(state)) : std::string{};
+    return properties_[p].explain ? properties_[p].explain(to_state(state)) : std::string{};
   }
-  Sentence describe(std::span<const std::uint32_t> state, Action action) const override {
-    return {.what = model_.describe(state_of(state), action)};
+  EventLabel describe(std::span<const std::uint32_t> state, Action action) const override {
+    return {.description = model_.describe(to_state(state), action)};
   }
-  std::vector<Fact> beliefs(std::span<const std::uint32_t> state) const override {
-    if constexpr (requires { model_.beliefs(state_of(state)); }) {
-      return model_.beliefs(state_of(state));
+  std::vector<Fact> local_view(std::span<const std::uint32_t> state) const override {
+    if constexpr (requires { model_.local_view(to_state(state)); }) {
+      return model_.local_view(to_state(state));
     } else {
       return {};
     }
@@ -78,21 +78,21 @@ class ModelSpace final : public Space {
 
  private:
   // Calls visit(i) for each component index. The loop is unrolled for small states.
-  template <class Do>
-  __attribute__((always_inline)) static void unrolled(const Do& act) {
-    constexpr std::size_t kShort = 16;
-    if constexpr (kWidth <= kShort) {
+  template <class Visit>
+  __attribute__((always_inline)) static void for_each_component(const Visit& visit) {
+    constexpr std::size_t kMaxUnrolledWidth = 16;
+    if constexpr (kWidth <= kMaxUnrolledWidth) {
       [&]<std::uint32_t... I>(std::integer_sequence<std::uint32_t, I...>)
           __attribute__((always_inline)) {
-        (act(I), ...);
+        (visit(I), ...);
       }
       (std::make_integer_sequence<std::uint32_t, kWidth>{});
     } else {
-      for (std::uint32_t i = 0; i < kWidth; ++i) act(i);
+      for (std::uint32_t i = 0; i < kWidth; ++i) visit(i);
     }
   }
 
-  static State state_of(std::span<const std::uint32_t> components) {
+  static State to_state(std::span<const std::uint32_t> components) {
     Words words;
     for (std::size_t i = 0; i < kWidth; ++i) words[i] = components[i];
     return std::bit_cast<State>(words);
@@ -117,11 +117,11 @@ template <Model M>
 __attribute__((flatten)) void ModelSpace<M>::expand(std::span<const std::uint32_t> components,
                                                     const Fingerprint& before,
                                                     Successors& out) const {
-  const State state = state_of(components);
+  const State state = to_state(components);
   // Precompute the term that removes each component from the fingerprint.
-  std::array<Fingerprint, kWidth> without;
+  std::array<Fingerprint, kWidth> removal_terms;
   for (std::uint32_t i = 0; i < kWidth; ++i) {
-    without[i] = -component_fingerprint(i, components[i]);
+    removal_terms[i] = -component_fingerprint(i, components[i]);
   }
   // At each inlined call, the compiler knows which members were assigned and eliminates the
   // comparisons of the others.
@@ -130,43 +130,43 @@ __attribute__((flatten)) void ModelSpace<M>::expand(std::span<const std::uint32_
     // output may alias the state.
     std::array<std::uint32_t, kWidth> after;
     std::array<bool, kWidth> differs;
-    unrolled([&](std::uint32_t i) __attribute__((always_inline)) {
+    for_each_component([&](std::uint32_t i) __attribute__((always_inline)) {
       after[i] = word(next, i);
       differs[i] = after[i] != word(state, i);
     });
     Fingerprint sum = before;
-    Change* const first = out.changes.room(kWidth);
+    Change* const first = out.changes.prepare(kWidth);
     Change* last = first;
-    unrolled([&](std::uint32_t i) __attribute__((always_inline)) {
+    for_each_component([&](std::uint32_t i) __attribute__((always_inline)) {
       if (!differs[i]) return;
-      sum += without[i] + component_fingerprint(i, after[i]);
+      sum += removal_terms[i] + component_fingerprint(i, after[i]);
       *last++ = {i, after[i]};
     });
     if (last == first && !out.list_self_loops) {
       ++out.self_loops;
       return;
     }
-    Successors::Entry& entry = *out.entries.room(1);
+    Successors::Entry& entry = *out.entries.prepare(1);
     entry.fingerprint = sum;
     entry.action = action;
     entry.first_change = static_cast<std::uint32_t>(out.changes.size());
     entry.change_count = static_cast<std::uint16_t>(last - first);
     entry.fairness = kUnfair;
     if constexpr (requires { model_.fairness(action); }) entry.fairness = model_.fairness(action);
-    out.changes.grow_by(entry.change_count);
-    out.entries.grow_by(1);
+    out.changes.commit(entry.change_count);
+    out.entries.commit(1);
   };
   model_.successors(state, emit);
 }
 
 template <Model M>
 PropertyBits ModelSpace<M>::check(std::span<const std::uint32_t> components) const {
-  const State state = state_of(components);
+  const State state = to_state(components);
   PropertyBits bits = 0;
   for (std::size_t p = 0; p < properties_.size(); ++p) {
     const auto& property = properties_[p];
     if (property.holds(state)) bits |= PropertyBits{1} << p;
-    if (property.then && property.then(state)) bits |= PropertyBits{1} << (kPropertiesMax + p);
+    if (property.then && property.then(state)) bits |= PropertyBits{1} << (kMaxProperties + p);
   }
   return bits;
 }

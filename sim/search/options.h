@@ -12,7 +12,7 @@
 
 namespace slotlab::sim {
 
-class Ranks;  // sim/search/communicator.h
+class Communicator;  // sim/search/communicator.h
 
 struct CheckpointOptions {
   std::string file = {};  // output file; empty disables checkpoints
@@ -20,7 +20,7 @@ struct CheckpointOptions {
   double seconds = 60;
   std::string resume = {};  // file to resume from; empty starts a new search
   // A human-readable line that identifies the model. A checkpoint with a different ID is rejected.
-  std::string subject = {};
+  std::string model_id = {};
 };
 
 struct Progress {
@@ -37,23 +37,23 @@ struct ExploreOptions {
   unsigned threads = 1;  // 1..64
   // The search is single-threaded until the frontier has this many states. Below that, the overhead
   // of more threads outweighs the gain.
-  std::uint64_t alone_below = 4096;
+  std::uint64_t parallel_threshold = 4096;
   Budget budget = {};
-  std::uint32_t depth_max = UINT32_MAX;   // states at this depth are not expanded
+  std::uint32_t max_depth = UINT32_MAX;   // states at this depth are not expanded
   // Checked every 4096 expansions, so the search may exceed it slightly.
-  std::uint64_t states_max = UINT64_MAX;
+  std::uint64_t max_states = UINT64_MAX;
   // Stop at the end of a level once every always property is violated and every sometimes property
   // is reached. Has no effect if there are no such properties or liveness must be checked.
   bool stop_when_decided = false;
   // Leave eventually_always and leads_to properties inconclusive. Checking them takes a second pass
   // and about 10 bytes per transition.
-  bool skip_long_run = false;
+  bool skip_liveness = false;
   // Directory to which the frontier and the parent log are spilled once 75 % of the memory budget
   // is used. Empty disables spilling.
-  std::string spill_folder = {};
+  std::string spill_directory = {};
   CheckpointOptions checkpoint = {};
   // Connects the single-threaded processes of a distributed search. Null for a single process.
-  Ranks* ranks = nullptr;
+  Communicator* communicator = nullptr;
   // Called about twice a second from the calling thread.
   std::function<void(const Progress&)> progress = nullptr;
   // Called with a message for each non-fatal error.

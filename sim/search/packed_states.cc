@@ -18,7 +18,7 @@ std::uint8_t bytes_needed(std::uint32_t seen) {
   return seen <= 0xffff ? 2 : 4;
 }
 
-void store(std::byte* row, const PackedLayout& layout, const std::uint32_t* state) {
+void pack_row(std::byte* row, const PackedLayout& layout, const std::uint32_t* state) {
   const std::size_t width = layout.bytes.size();
   if (layout.bytes_only) {
     for (std::size_t i = 0; i < width; ++i) row[i] = static_cast<std::byte>(state[i]);
@@ -40,7 +40,7 @@ void store(std::byte* row, const PackedLayout& layout, const std::uint32_t* stat
   }
 }
 
-void fetch(const std::byte* row, const PackedLayout& layout, std::uint32_t* state) {
+void unpack_row(const std::byte* row, const PackedLayout& layout, std::uint32_t* state) {
   const std::size_t width = layout.bytes.size();
   if (layout.bytes_only) {
     for (std::size_t i = 0; i < width; ++i) state[i] = std::to_integer<std::uint32_t>(row[i]);
@@ -70,7 +70,7 @@ std::shared_ptr<const PackedLayout> PackedLayout::for_bits(const std::vector<std
   for (const std::uint32_t bits : seen) {
     const std::uint8_t bytes = bytes_needed(bits);
     layout->bytes.push_back(bytes);
-    layout->beyond.push_back(bytes == 4 ? 0 : ~0u << (8 * bytes));
+    layout->overflow_bits.push_back(bytes == 4 ? 0 : ~0u << (8 * bytes));
     layout->stride += bytes;
   }
   const auto all = [&](std::uint8_t n) {
@@ -89,15 +89,15 @@ PackedBlock::PackedBlock(std::shared_ptr<const PackedLayout> layout)
 
 bool PackedBlock::fits(const std::uint32_t* state) const {
   if (layout_->words_only) return true;
-  std::uint32_t beyond = 0;
-  const std::uint32_t* const masks = layout_->beyond.data();
+  std::uint32_t overflow_bits = 0;
+  const std::uint32_t* const masks = layout_->overflow_bits.data();
   const std::size_t width = layout_->bytes.size();
-  for (std::size_t i = 0; i < width; ++i) beyond |= state[i] & masks[i];
-  return beyond == 0;
+  for (std::size_t i = 0; i < width; ++i) overflow_bits |= state[i] & masks[i];
+  return overflow_bits == 0;
 }
 
 void PackedBlock::append(const std::uint32_t* state) {
-  store(rows_.get() + size_ * layout_->stride, *layout_, state);
+  pack_row(rows_.get() + size_ * layout_->stride, *layout_, state);
   ++size_;
 }
 
@@ -107,7 +107,7 @@ void PackedBlock::load(std::size_t first, std::size_t count, std::uint32_t* out)
   std::vector<std::byte> fetched;
   if (!rows_) {
     fetched.resize(count * layout_->stride);
-    file_->read(place_ + first * layout_->stride, fetched.data(), fetched.size());
+    file_->read(file_offset_ + first * layout_->stride, fetched.data(), fetched.size());
   }
   const std::byte* row = rows_ ? rows_.get() + first * layout_->stride : fetched.data();
   if (layout_->words_only) {
@@ -115,7 +115,7 @@ void PackedBlock::load(std::size_t first, std::size_t count, std::uint32_t* out)
     return;
   }
   for (std::size_t i = 0; i < count; ++i) {
-    fetch(row, *layout_, out);
+    unpack_row(row, *layout_, out);
     row += layout_->stride;
     out += width;
   }
@@ -124,7 +124,7 @@ void PackedBlock::load(std::size_t first, std::size_t count, std::uint32_t* out)
 void PackedBlock::spill(SpillFile& file) {
   if (!rows_) return;
   file_ = &file;
-  place_ = file.append(rows_.get(), size_ * layout_->stride);
+  file_offset_ = file.append(rows_.get(), size_ * layout_->stride);
   rows_.reset();
 }
 
@@ -172,24 +172,24 @@ void PackedQueue::clear() {
 void PackedQueue::save(CheckpointWriter& out, std::size_t block, std::size_t first) const {
   std::uint64_t count = 0;
   for (std::size_t b = block; b < blocks_.size(); ++b) count += blocks_[b]->size();
-  out.number(count - first);
+  out.write_number(count - first);
   std::vector<std::uint32_t> states;
   for (std::size_t b = block; b < blocks_.size(); ++b) {
     const std::size_t from = b == block ? first : 0;
     const std::size_t rows = blocks_[b]->size() - from;
     states.resize(rows * seen_.size());
     blocks_[b]->load(from, rows, states.data());
-    out.bytes(states.data(), states.size() * sizeof(std::uint32_t));
+    out.write_bytes(states.data(), states.size() * sizeof(std::uint32_t));
   }
 }
 
 void PackedQueue::restore(CheckpointReader& in, const Space& space,
                           const std::function<Fingerprint()>& fingerprints) {
   std::vector<std::uint32_t> state(seen_.size());
-  for (std::uint64_t left = in.count(state.size() * sizeof(std::uint32_t)); left != 0; --left) {
-    in.bytes(state.data(), state.size() * sizeof(std::uint32_t));
-    if (!space.knows(state) || space.fingerprint(state) != fingerprints()) {
-      in.refuse("a frontier state does not match its fingerprint");
+  for (std::uint64_t left = in.read_count(state.size() * sizeof(std::uint32_t)); left != 0; --left) {
+    in.read_bytes(state.data(), state.size() * sizeof(std::uint32_t));
+    if (!space.is_valid_state(state) || space.fingerprint(state) != fingerprints()) {
+      in.reject("a frontier state does not match its fingerprint");
     }
     append(state.data());
   }

@@ -21,7 +21,7 @@ namespace slotlab::sim {
 // How the components of a state are laid out in a block's rows.
 struct PackedLayout {
   std::vector<std::uint8_t> bytes;    // per component: 1, 2 or 4
-  std::vector<std::uint32_t> beyond;  // per component: the bits that do not fit
+  std::vector<std::uint32_t> overflow_bits;  // per component: the bits that do not fit
   std::size_t stride = 0;             // bytes per state
   bool bytes_only = false;            // every component takes 1 byte
   bool words_only = false;            // every component takes 4 bytes
@@ -50,7 +50,7 @@ class PackedBlock {
   std::size_t capacity_ = 0;
   std::unique_ptr<std::byte[]> rows_;  // null after spill()
   const SpillFile* file_ = nullptr;
-  std::uint64_t place_ = 0;  // valid after spill()
+  std::uint64_t file_offset_ = 0;  // valid after spill()
 };
 
 // A first-in, first-out sequence of states of one width, in blocks.

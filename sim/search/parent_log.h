@@ -18,53 +18,53 @@ namespace slotlab::sim {
 // A state's index in discovery order.
 using StateId = std::uint32_t;
 inline constexpr StateId kNoState = std::numeric_limits<StateId>::max();
-inline constexpr std::uint64_t kStatesMax = kNoState;  // limited by the range of StateId
+inline constexpr std::uint64_t kMaxStateCount = kNoState;  // limited by the range of StateId
 
 class ParentLog {
  public:
   std::uint64_t size() const { return size_; }
   void append(const Fingerprint& fingerprint, StateId parent) {
-    const std::size_t at = size_ % kSegment;
-    if (at == 0) add_segment();
+    const std::size_t offset = size_ % kSegmentSize;
+    if (offset == 0) add_segment();
     Segment& segment = *segments_.back();
-    segment.fingerprint[at] = fingerprint;
-    segment.parent[at] = parent;
+    segment.fingerprint[offset] = fingerprint;
+    segment.parent[offset] = parent;
     ++size_;
   }
-  Fingerprint fingerprint(std::uint64_t place) const {
-    const std::uint64_t at = place % kSegment;
-    if (place >= spilled_) return segments_[place / kSegment]->fingerprint[at];
+  Fingerprint fingerprint(std::uint64_t position) const {
+    const std::uint64_t offset = position % kSegmentSize;
+    if (position >= spilled_) return segments_[position / kSegmentSize]->fingerprint[offset];
     Fingerprint found = 0;
-    file_->read(places_[place / kSegment] + at * sizeof(found), &found, sizeof(found));
+    file_->read(file_offsets_[position / kSegmentSize] + offset * sizeof(found), &found, sizeof(found));
     return found;
   }
-  StateId parent(std::uint64_t place) const {
-    if (place < spilled_) {
+  StateId parent(std::uint64_t position) const {
+    if (position < spilled_) {
       StateId parent = 0;
       file_->read(
-          places_[place / kSegment] + offsetof(Segment, parent) + place % kSegment * sizeof(parent),
+          file_offsets_[position / kSegmentSize] + offsetof(Segment, parent) + position % kSegmentSize * sizeof(parent),
           &parent, sizeof(parent));
       return parent;
     }
-    return segments_[place / kSegment]->parent[place % kSegment];
+    return segments_[position / kSegmentSize]->parent[position % kSegmentSize];
   }
-  std::uint64_t bytes() const { return (segments_.size() - places_.size()) * sizeof(Segment); }
+  std::uint64_t bytes() const { return (segments_.size() - file_offsets_.size()) * sizeof(Segment); }
   // Moves all complete segments before index `end` to `file`, which must outlive the log. Spilled
   // entries are read back individually.
   void spill(SpillFile& file, std::uint64_t end) {
     file_ = &file;
-    for (; spilled_ + kSegment <= end; spilled_ += kSegment) {
-      auto& segment = segments_[spilled_ / kSegment];
-      places_.push_back(file.append(segment.get(), sizeof(Segment)));
+    for (; spilled_ + kSegmentSize <= end; spilled_ += kSegmentSize) {
+      auto& segment = segments_[spilled_ / kSegmentSize];
+      file_offsets_.push_back(file.append(segment.get(), sizeof(Segment)));
       segment.reset();
     }
   }
 
  private:
-  static constexpr std::size_t kSegment = 4096;
+  static constexpr std::size_t kSegmentSize = 4096;
   struct Segment {
-    Fingerprint fingerprint[kSegment];
-    StateId parent[kSegment];
+    Fingerprint fingerprint[kSegmentSize];
+    StateId parent[kSegmentSize];
   };
   void add_segment() {
     // Left uninitialised: a search of ten states should not touch a segment's every page.
@@ -74,7 +74,7 @@ class ParentLog {
   std::uint64_t size_ = 0;
   std::uint64_t spilled_ = 0;  // number of leading entries that are in the file
   const SpillFile* file_ = nullptr;
-  std::vector<std::uint64_t> places_;  // indexed by spilled segment
+  std::vector<std::uint64_t> file_offsets_;  // indexed by spilled segment
   std::vector<std::unique_ptr<Segment>> segments_;
 };
 

@@ -9,41 +9,41 @@ namespace slotlab::sim {
 
 namespace {
 
-std::mutex plan_mutex;
-std::array<bool, kSeats> plan_taken{};
+std::mutex thread_index_mutex;
+std::array<bool, kMaxReaderThreads> thread_index_used{};
 
-struct Ticket {
-  unsigned seat = 0;
-  Ticket() {
-    const std::lock_guard lock(plan_mutex);
-    while (seat < kSeats && plan_taken[seat]) ++seat;
-    SIM_ASSERT(seat < kSeats, "too many reader threads");
-    plan_taken[seat] = true;
+struct ThreadRegistration {
+  unsigned thread_index = 0;
+  ThreadRegistration() {
+    const std::lock_guard lock(thread_index_mutex);
+    while (thread_index < kMaxReaderThreads && thread_index_used[thread_index]) ++thread_index;
+    SIM_ASSERT(thread_index < kMaxReaderThreads, "too many reader threads");
+    thread_index_used[thread_index] = true;
   }
-  ~Ticket() {
-    const std::lock_guard lock(plan_mutex);
-    plan_taken[seat] = false;
+  ~ThreadRegistration() {
+    const std::lock_guard lock(thread_index_mutex);
+    thread_index_used[thread_index] = false;
   }
-  Ticket(const Ticket&) = delete;
-  Ticket& operator=(const Ticket&) = delete;
+  ThreadRegistration(const ThreadRegistration&) = delete;
+  ThreadRegistration& operator=(const ThreadRegistration&) = delete;
 };
 
 }  // namespace
 
-unsigned take_seat() {
-  thread_local const Ticket ticket;
-  seat_of_this_thread = ticket.seat;
-  return ticket.seat;
+unsigned acquire_thread_index() {
+  thread_local const ThreadRegistration registration;
+  cached_thread_index = registration.thread_index;
+  return registration.thread_index;
 }
 
 void ReadMostlyLock::lock() {
   writers_.lock();
   writing_.store(true);
-  for (Seat& seat : seats_) {
+  for (ReaderFlag& reader : readers_) {
     // Readers hold the lock for about a microsecond, so spin briefly before yielding.
-    for (unsigned look = 0; look < 1000 && seat.reading.load(); ++look) {
+    for (unsigned spin = 0; spin < 1000 && reader.reading.load(); ++spin) {
     }
-    while (seat.reading.load()) std::this_thread::yield();
+    while (reader.reading.load()) std::this_thread::yield();
   }
 }
 

@@ -10,42 +10,42 @@
 
 namespace slotlab::sim {
 
-inline constexpr unsigned kSeats = 128;
+inline constexpr unsigned kMaxReaderThreads = 128;
 // Two cache lines, because CPUs prefetch lines in pairs.
-inline constexpr std::size_t kOwnLines = 128;
+inline constexpr std::size_t kFalseSharingBytes = 128;
 
 // Assigns the calling thread an index, which is released at thread exit. See this_thread_index().
-unsigned take_seat();
-inline constinit thread_local unsigned seat_of_this_thread = kSeats;
+unsigned acquire_thread_index();
+inline constinit thread_local unsigned cached_thread_index = kMaxReaderThreads;
 
 // Returns an index below kMaxReaderThreads that is unique among live threads.
 // ERRORS: fails an assertion if more than kMaxReaderThreads live threads have called it.
-inline unsigned my_seat() {
-  return seat_of_this_thread < kSeats ? seat_of_this_thread : take_seat();
+inline unsigned this_thread_index() {
+  return cached_thread_index < kMaxReaderThreads ? cached_thread_index : acquire_thread_index();
 }
 
 class ReadMostlyLock {
  public:
   void lock_shared() {
-    Seat& seat = seats_[my_seat()];
+    ReaderFlag& reader = readers_[this_thread_index()];
     while (true) {
       // Both sides use sequential consistency, so if a reader and a writer race, at least one of
       // them sees the other's flag.
-      seat.reading.store(true);
+      reader.reading.store(true);
       if (!writing_.load()) return;
-      seat.reading.store(false);
+      reader.reading.store(false);
       writing_.wait(true);
     }
   }
-  void unlock_shared() { seats_[my_seat()].reading.store(false, std::memory_order_release); }
+  void unlock_shared() { readers_[this_thread_index()].reading.store(false, std::memory_order_release); }
   void lock();
   void unlock();
 
  private:
-  struct alignas(kOwnLines) Seat {
+  struct alignas(kFalseSharingBytes) ReaderFlag {
     std::atomic<bool> reading{false};
   };
-  std::array<Seat, kSeats> seats_;
+  std::array<ReaderFlag, kMaxReaderThreads> readers_;
   std::atomic<bool> writing_{false};
   std::mutex writers_;
 };

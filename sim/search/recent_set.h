@@ -16,8 +16,8 @@ class RecentSet {
   RecentSet() : slots_(std::make_unique<std::uint64_t[]>(kSlots)) { slots_[0] = kNone; }
 
   // Inserts `fingerprint` and returns whether it was already cached.
-  bool meet(const Fingerprint& fingerprint) {
-    const std::uint64_t key = VisitedSet::key_of(fingerprint);
+  bool test_and_insert(const Fingerprint& fingerprint) {
+    const std::uint64_t key = VisitedSet::to_key(fingerprint);
     std::uint64_t& slot = slots_[key % kSlots];
     if (slot == key) return true;
     slot = key;

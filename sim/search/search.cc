@@ -18,27 +18,27 @@
 
 namespace slotlab::sim {
 
-Search::Search(Space& space, const ExploreOptions& options, Ranks& ranks, Checkpoints& checkpoints,
+Search::Search(Space& space, const ExploreOptions& options, Communicator& communicator, Checkpointer& checkpoints,
                std::uint32_t round)
     : LevelSearch(space, options, round),
       space_(space),
-      ranks_(ranks),
+      communicator_(communicator),
       checkpoints_(checkpoints),
       width_(space.width()),
-      keeps_space_(!ranks.one_process() || ranks.rank() == 0),
-      sharers_(ranks.one_process() ? ranks.size() : 1),
+      owns_space_(!communicator.is_single_process() || communicator.rank() == 0),
+      ranks_in_process_(communicator.is_single_process() ? communicator.size() : 1),
       current_(width_),
       next_(width_),
-      offers_(ranks.size()),
-      bits_(ranks.size()),
-      answers_(ranks.size()),
-      rows_(ranks.size()) {
+      queries_(communicator.size()),
+      bits_(communicator.size()),
+      replies_(communicator.size()),
+      rows_(communicator.size()) {
   SIM_ASSERT(width_ >= 1);
-  if (!options.spill_folder.empty()) spill_ = std::make_unique<SpillFile>(options.spill_folder);
+  if (!options.spill_directory.empty()) spill_ = std::make_unique<SpillFile>(options.spill_directory);
   successors_.list_self_loops = false;
   successors_.budget = &budget_;
   // Threads fill their shared cache on demand. Processes must fill theirs in the same order.
-  if (!ranks.one_process()) successors_.missing = &missing_;
+  if (!communicator.is_single_process()) successors_.missing = &missing_;
 }
 
 void Search::begin() {
@@ -46,31 +46,31 @@ void Search::begin() {
     SIM_ASSERT(state.size() == width_);
     const Fingerprint fingerprint = space_.fingerprint(state);
     const std::uint64_t id = states_;
-    note(fingerprint, kNoState);
-    if (!mine(id)) continue;
+    register_state(fingerprint, kNoState);
+    if (!is_local(id)) continue;
     count(space_.check(state), static_cast<StateId>(id));
     next_.append(state.data());
   }
 }
 
 // Assigns the next ID to a state that is known to be new.
-void Search::note(const Fingerprint& fingerprint, StateId parent) {
-  if (judge(fingerprint) == ranks_.rank()) visit(fingerprint);
-  if (mine(states_)) log_.append(fingerprint, parent);
+void Search::register_state(const Fingerprint& fingerprint, StateId parent) {
+  if (fingerprint_owner(fingerprint) == communicator_.rank()) visit(fingerprint);
+  if (is_local(states_)) log_.append(fingerprint, parent);
   ++states_;
 }
 
-void Search::take_over(const Search& alone) {
-  take_counts(alone, ranks_.rank() == 0);
-  for (std::uint64_t id = 0; id < alone.states_; ++id) {
-    note(alone.log_.fingerprint(id), alone.log_.parent(id));
+void Search::continue_from(const Search& serial) {
+  copy_counts(serial, communicator_.rank() == 0);
+  for (std::uint64_t id = 0; id < serial.states_; ++id) {
+    register_state(serial.log_.fingerprint(id), serial.log_.parent(id));
   }
-  first_ = level_end_ = alone.first_;
+  first_ = level_end_ = serial.first_;
   std::vector<std::uint32_t> state;
   Cursor cursor;
   for (std::uint64_t id = first_; id < states_; ++id) {
-    cursor = load(alone.next_, cursor, 1, state);
-    if (mine(id)) next_.append(state.data());
+    cursor = load(serial.next_, cursor, 1, state);
+    if (is_local(id)) next_.append(state.data());
   }
 }
 
@@ -81,55 +81,55 @@ void Search::run() {
   }
   if (restored_) search_level();
   while (stopped_by_.empty()) {
-    asks_for_help_ = options_.threads > ranks_.size() && next_.size() >= options_.alone_below;
-    if (asks_for_help_) return;
+    needs_workers_ = options_.threads > communicator_.size() && next_.size() >= options_.parallel_threshold;
+    if (needs_workers_) return;
     if (!begin_level()) break;
-    if (options_.stop_when_decided && decided(everyones_tallies())) {
+    if (options_.stop_when_decided && is_decided(reduce_counts())) {
       stopped_by_ = "decided";
     } else {
       search_level();
     }
   }
-  if (checkpoints_.wanted() && !complete() && stopped_by_ != "decided") save_checkpoint();
-  tallies_ = everyones_tallies();
-  tallies_of_all_ = true;
-  Letter said;
-  const std::uint64_t sent = sharers_ > 1 ? 0 : ranks_.sent_bytes();
+  if (checkpoints_.is_enabled() && !complete() && stopped_by_ != "decided") save_checkpoint();
+  hit_counts_ = reduce_counts();
+  counts_reduced_ = true;
+  SendBuffer outgoing;
+  const std::uint64_t sent = ranks_in_process_ > 1 ? 0 : communicator_.sent_bytes();
   const std::uint64_t spilled = spill_ ? spill_->bytes() : 0;
   for (const std::uint64_t bytes : {visited_.bytes(), states_bytes_, sent, spilled}) {
-    put(said, bytes);
+    put(outgoing, bytes);
   }
   states_bytes_ = 0;
-  for (const std::string_view text : ranks_.gather(said)) {
-    Heard heard(text);
-    visited_bytes_ += heard.take<std::uint64_t>();
-    const auto states = heard.take<std::uint64_t>();
-    states_bytes_ = sharers_ > 1 ? states_bytes_ + states : std::max(states_bytes_, states);
-    sent_bytes_ += heard.take<std::uint64_t>();
-    spilled_bytes_ += heard.take<std::uint64_t>();
+  for (const std::string_view buffer : communicator_.all_gather(outgoing)) {
+    BufferReader reader(buffer);
+    visited_bytes_ += reader.take<std::uint64_t>();
+    const auto states = reader.take<std::uint64_t>();
+    states_bytes_ = ranks_in_process_ > 1 ? states_bytes_ + states : std::max(states_bytes_, states);
+    sent_bytes_ += reader.take<std::uint64_t>();
+    spilled_bytes_ += reader.take<std::uint64_t>();
   }
 }
 
 // Detects whether the budget interrupted a space's precomputation on some processes only.
 bool Search::spaces_agree() const {
-  if (ranks_.one_process()) return true;
-  Letter said;
-  for (const Space::Figure& figure : space_.figures()) put(said, figure.value);
-  const std::vector<std::string_view> all = ranks_.gather(said);
-  return std::ranges::all_of(all, [&](std::string_view text) { return text == all[0]; });
+  if (communicator_.is_single_process()) return true;
+  SendBuffer outgoing;
+  for (const Space::Statistic& statistic : space_.statistics()) put(outgoing, statistic.value);
+  const std::vector<std::string_view> all = communicator_.all_gather(outgoing);
+  return std::ranges::all_of(all, [&](std::string_view buffer) { return buffer == all[0]; });
 }
 
 // Calls Space::confirm() once per Space while the other ranks wait.
-bool Search::space_refutes() {
-  Letter said;
-  put(said, keeps_space_ && !space_.confirm(states_, false));
-  bool refutes = false;
-  for (const std::string_view text : ranks_.gather(said)) refutes |= Heard(text).take<bool>();
-  return refutes;
+bool Search::is_reduction_refuted() {
+  SendBuffer outgoing;
+  put(outgoing, owns_space_ && !space_.confirm(states_, false));
+  bool any_refuted = false;
+  for (const std::string_view buffer : communicator_.all_gather(outgoing)) any_refuted |= BufferReader(buffer).take<bool>();
+  return any_refuted;
 }
 
 bool Search::begin_level() {
-  refuted_ = space_refutes();
+  refuted_ = is_reduction_refuted();
   if (refuted_) return false;
   ++level_;
   level_first_ = first_;
@@ -145,12 +145,12 @@ bool Search::begin_level() {
 }
 
 void Search::search_level() {
-  if (level_ == options_.depth_max && first_ != level_end_) {
+  if (level_ == options_.max_depth && first_ != level_end_) {
     stopped_by_ = "depth";
     return;
   }
   while (first_ != level_end_ && stopped_by_.empty()) {
-    if (too_many_states()) {
+    if (is_state_limit_reached()) {
       stopped_by_ = "states";
     } else {
       search_chunk();
@@ -166,49 +166,49 @@ Search::Cursor Search::load(const PackedQueue& queue, Cursor cursor, std::size_t
   std::uint32_t* to = states.data();
   while (count != 0) {
     const PackedBlock& block = queue.block(cursor.block);
-    const std::size_t here = std::min(count, block.size() - cursor.first);
-    block.load(cursor.first, here, to);
-    to += here * width_;
-    count -= here;
-    cursor.first += here;
+    const std::size_t batch = std::min(count, block.size() - cursor.first);
+    block.load(cursor.first, batch, to);
+    to += batch * width_;
+    count -= batch;
+    cursor.first += batch;
     if (cursor.first == block.size()) cursor = {cursor.block + 1, 0};
   }
   return cursor;
 }
 
-LevelSearch::Tallies Search::everyones_tallies() const {
-  if (tallies_of_all_) return tallies_;
-  Letter said;
-  put(said, tallies_);
-  Tallies all{};
-  for (const std::string_view text : ranks_.gather(said)) {
-    const auto theirs = Heard(text).take<Tallies>();
+LevelSearch::HitCounts Search::reduce_counts() const {
+  if (counts_reduced_) return hit_counts_;
+  SendBuffer outgoing;
+  put(outgoing, hit_counts_);
+  HitCounts all{};
+  for (const std::string_view buffer : communicator_.all_gather(outgoing)) {
+    const auto rank_counts = BufferReader(buffer).take<HitCounts>();
     for (std::size_t p = 0; p < all.size(); ++p) {
-      all[p].states += theirs[p].states;
-      if (theirs[p].first >= all[p].first) continue;
-      all[p].first = theirs[p].first;
-      all[p].depth = theirs[p].depth;
+      all[p].states += rank_counts[p].states;
+      if (rank_counts[p].first >= all[p].first) continue;
+      all[p].first = rank_counts[p].first;
+      all[p].depth = rank_counts[p].depth;
     }
   }
   return all;
 }
 
 // At each step, the state's owner broadcasts its fingerprint and parent.
-std::vector<Fingerprint> Search::chain(StateId target) const {
-  std::vector<Fingerprint> chain;
+std::vector<Fingerprint> Search::trace_parents(StateId target) const {
+  std::vector<Fingerprint> path;
   for (StateId id = target; id != kNoState;) {
-    Letter said;
-    if (mine(id)) {
-      put(said, log_.fingerprint(place(id)));
-      put(said, log_.parent(place(id)));
+    SendBuffer outgoing;
+    if (is_local(id)) {
+      put(outgoing, log_.fingerprint(local_index(id)));
+      put(outgoing, log_.parent(local_index(id)));
     }
-    const std::vector<std::string_view> all = ranks_.gather(said);
-    Heard heard(all[keeper(id)]);
-    chain.push_back(heard.take<Fingerprint>());
-    id = heard.take<StateId>();
+    const std::vector<std::string_view> all = communicator_.all_gather(outgoing);
+    BufferReader reader(all[state_owner(id)]);
+    path.push_back(reader.take<Fingerprint>());
+    id = reader.take<StateId>();
   }
-  std::ranges::reverse(chain);
-  return chain;
+  std::ranges::reverse(path);
+  return path;
 }
 
 }  // namespace slotlab::sim

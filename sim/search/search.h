@@ -29,7 +29,7 @@ namespace slotlab::sim {
 class Search final : public LevelSearch {
  public:
   // All arguments must outlive the search.
-  Search(Space& space, const ExploreOptions& options, Ranks& ranks, Checkpoints& checkpoints,
+  Search(Space& space, const ExploreOptions& options, Communicator& communicator, Checkpointer& checkpoints,
          std::uint32_t round);
 
   // Call exactly one of the next three methods before run().
@@ -38,20 +38,20 @@ class Search final : public LevelSearch {
   // ERRORS: throws InputError if the checkpoint is inconsistent.
   void restore(CheckpointReader& in);
   // Continues a serial search that stopped with needs_workers().
-  void take_over(const Search& alone);
+  void continue_from(const Search& serial);
 
   // run(), save_checkpoint() and trace_parents() are collective: all ranks must call them.
 
   // Runs until the search is complete, hits a limit, or has enough work for more threads.
   void run();
-  bool asks_for_help() const { return asks_for_help_; }
+  bool needs_workers() const { return needs_workers_; }
   // Writes the configured checkpoint file. On failure, returns false on rank 0.
   bool save_checkpoint();
   // Returns the fingerprints on the path from an initial state to `target`.
-  std::vector<Fingerprint> chain(StateId target) const;
+  std::vector<Fingerprint> trace_parents(StateId target) const;
 
   std::uint64_t states() const { return states_; }
-  std::uint64_t waiting() const { return states_ - first_; }  // found and not expanded
+  std::uint64_t frontier_size() const { return states_ - first_; }  // found and not expanded
   // Totals over all ranks, valid after run().
   std::uint64_t visited_bytes() const { return visited_bytes_; }
   std::uint64_t spilled_bytes() const { return spilled_bytes_; }
@@ -66,7 +66,7 @@ class Search final : public LevelSearch {
     std::uint32_t change_count = 0;
   };
   // Counters from the expansion of one state.
-  struct Counted {
+  struct ExpansionCounts {
     std::uint32_t transitions = 0;
     std::uint32_t lookups = 0;
   };
@@ -77,50 +77,50 @@ class Search final : public LevelSearch {
   };
 
   // The rank whose visited set is responsible for `fingerprint`.
-  unsigned judge(const Fingerprint& fingerprint) const {
-    return static_cast<unsigned>((fingerprint & UINT32_MAX) * ranks_.size() >> 32);
+  unsigned fingerprint_owner(const Fingerprint& fingerprint) const {
+    return static_cast<unsigned>((fingerprint & UINT32_MAX) * communicator_.size() >> 32);
   }
   // The rank that stores and expands state `id`.
-  unsigned keeper(std::uint64_t id) const {
-    return static_cast<unsigned>(id / kStripe % ranks_.size());
+  unsigned state_owner(std::uint64_t id) const {
+    return static_cast<unsigned>(id / kStripeSize % communicator_.size());
   }
-  bool mine(std::uint64_t id) const { return keeper(id) == ranks_.rank(); }
+  bool is_local(std::uint64_t id) const { return state_owner(id) == communicator_.rank(); }
   // The number of local states with an ID below `id`. For a local state, this is its index in log_.
-  std::uint64_t place(std::uint64_t id) const {
-    const std::uint64_t all = kStripe * ranks_.size();
-    const std::uint64_t before = kStripe * ranks_.rank();
-    return id / all * kStripe + std::clamp(id % all, before, before + kStripe) - before;
+  std::uint64_t local_index(std::uint64_t id) const {
+    const std::uint64_t period = kStripeSize * communicator_.size();
+    const std::uint64_t rank_offset = kStripeSize * communicator_.rank();
+    return id / period * kStripeSize + std::clamp(id % period, rank_offset, rank_offset + kStripeSize) - rank_offset;
   }
   // Converts an index in log_ to a state ID. The inverse of local_index().
-  std::uint64_t number(std::uint64_t place) const {
-    return (place / kStripe * ranks_.size() + ranks_.rank()) * kStripe + place % kStripe;
+  std::uint64_t global_id(std::uint64_t log_index) const {
+    return (log_index / kStripeSize * communicator_.size() + communicator_.rank()) * kStripeSize + log_index % kStripeSize;
   }
   // Calls callback(owner, first, end) for each stripe in the ID range [first, end).
-  template <class See>
-  void each_stripe(std::uint64_t first, std::uint64_t end, const See& see) const {
+  template <class Callback>
+  void for_each_stripe(std::uint64_t first, std::uint64_t end, const Callback& callback) const {
     while (first != end) {
-      const std::uint64_t next = std::min(end, (first / kStripe + 1) * kStripe);
-      see(keeper(first), first, next);
+      const std::uint64_t next = std::min(end, (first / kStripeSize + 1) * kStripeSize);
+      callback(state_owner(first), first, next);
       first = next;
     }
   }
 
   // Marks `fingerprint` as visited and returns true if it is new. REQUIRES: this rank owns it.
   bool visit(const Fingerprint& fingerprint) {
-    if (!visited_.has_room()) visited_.grow();
+    if (!visited_.has_capacity()) visited_.grow();
     return visited_.insert(fingerprint);
   }
   bool spaces_agree() const;
-  bool space_refutes();
-  void note(const Fingerprint& fingerprint, StateId parent);
+  bool is_reduction_refuted();
+  void register_state(const Fingerprint& fingerprint, StateId parent);
   bool begin_level();
   void search_level();
   Cursor load(const PackedQueue& queue, Cursor cursor, std::size_t count,
               std::vector<std::uint32_t>& states) const;
 
   // Between chunks; see search_limits.cc.
-  const char* look_around();
-  bool too_many_states() const;
+  const char* check_limits();
+  bool is_state_limit_reached() const;
   std::uint64_t memory_bytes() const;
   std::uint64_t memory_used() const;
   void spill();
@@ -128,29 +128,29 @@ class Search final : public LevelSearch {
   // The steps of one chunk, in order.
   std::uint64_t chunk_size() const;
   void search_chunk();
-  std::vector<Heard> expand_chunk(const char* spent);
-  std::uint64_t expand_waiting(bool again, bool& ends);
-  void expand_one(std::uint32_t own, bool again);
-  void cut_chunk(std::uint64_t end);
-  void make_offers(const char* spent, bool ends, std::uint64_t reached);
-  void accept(std::vector<Heard> offers);
-  void number_children(const std::vector<std::string_view>& answers);
-  void make_rows();
-  void take_rows(const std::vector<std::string_view>& rows);
+  std::vector<BufferReader> expand_chunk(const char* stop_reason);
+  std::uint64_t expand_pending(bool retry, bool& truncate);
+  void expand_one(std::uint32_t local, bool retry);
+  void truncate_chunk(std::uint64_t end);
+  void build_queries(const char* stop_reason, bool truncate, std::uint64_t reached);
+  void process_queries(std::vector<BufferReader> queries);
+  void process_replies(const std::vector<std::string_view>& replies);
+  void build_rows();
+  void store_rows(const std::vector<std::string_view>& rows);
 
-  Tallies everyones_tallies() const;
-  void tell_states(CheckpointWriter* out) const;
+  HitCounts reduce_counts() const;
+  void write_states(CheckpointWriter* out) const;
 
-  static constexpr std::uint64_t kStripe = 1024;
+  static constexpr std::uint64_t kStripeSize = 1024;
   // Number of expansions within a level between checks of ExploreOptions::max_states.
-  static constexpr std::uint64_t kBoundEvery = 4096;
+  static constexpr std::uint64_t kStateLimitInterval = 4096;
 
   Space& space_;
-  Ranks& ranks_;
-  Checkpoints& checkpoints_;
+  Communicator& communicator_;
+  Checkpointer& checkpoints_;
   const std::size_t width_;
-  const bool keeps_space_;  // true on exactly one of the ranks that share a Space
-  const unsigned sharers_;  // including this rank
+  const bool owns_space_;  // true on exactly one of the ranks that share a Space
+  const unsigned ranks_in_process_;  // including this rank
 
   std::unique_ptr<SpillFile> spill_;  // declared first to outlive the log and the queues
   VisitedSet visited_;
@@ -162,30 +162,30 @@ class Search final : public LevelSearch {
   std::uint64_t level_first_ = 0;
   std::uint64_t first_ = 0;  // ID of the next state to expand
   std::uint64_t level_end_ = 0;  // one past the last ID of this level
-  std::uint64_t kept_by_spill_ = 0;  // bytes that the last spill could not move
+  std::uint64_t unspillable_bytes_ = 0;  // bytes that the last spill could not move
   std::uint64_t visited_bytes_ = 0;
   std::uint64_t spilled_bytes_ = 0;
   std::uint64_t sent_bytes_ = 0;
   bool restored_ = false;
-  bool tallies_of_all_ = false;  // run() has summed the hit counts of all ranks
-  bool asks_for_help_ = false;
+  bool counts_reduced_ = false;  // run() has summed the hit counts of all ranks
+  bool needs_workers_ = false;
 
   // State of the current chunk.
   std::uint64_t chunk_end_ = 0;  // one past its last state
-  unsigned growing_ = 1;  // threads whose visited sets grow at the same time
+  unsigned growing_ranks_ = 1;  // threads whose visited sets grow at the same time
   bool save_next_ = false;       // a checkpoint is due
-  Cursor after_;  // position in current_ after the chunk
-  std::vector<std::uint32_t> own_states_;
-  std::vector<Counted> counted_;
-  std::vector<std::uint32_t> waiting_;  // indices of local states not expanded yet
+  Cursor chunk_end_cursor_;  // position in current_ after the chunk
+  std::vector<std::uint32_t> local_states_;
+  std::vector<ExpansionCounts> expansion_counts_;
+  std::vector<std::uint32_t> pending_;  // indices of local states not expanded yet
   std::vector<std::string> missing_;
   Successors successors_;  // accumulates the changes of all candidates
   FlatVector<Candidate> candidates_;
   RecentSet recent_;
-  FlatVector<std::uint32_t> fresh_;  // indices into candidates_
-  std::vector<std::uint32_t> children_;  // number of new successors, by stripe
+  FlatVector<std::uint32_t> new_candidates_;  // indices into candidates_
+  std::vector<std::uint32_t> new_counts_;  // number of new successors, by stripe
   // Send buffers, indexed by destination rank.
-  std::vector<Letter> offers_, bits_, answers_, rows_;
+  std::vector<SendBuffer> queries_, bits_, replies_, rows_;
 };
 
 }  // namespace slotlab::sim

@@ -20,9 +20,9 @@ namespace {
 
 // Chunk size limits, in states. Large chunks reduce the time spent waiting for the slowest rank.
 // Small chunks use less memory, which suits small searches.
-constexpr std::uint64_t kWide = 16384, kNarrow = 256;
-constexpr std::uint64_t kStateRoom = 512;  // estimate, including its successors
-constexpr std::size_t kAhead = 12;  // in fingerprints
+constexpr std::uint64_t kMaxChunkPerRank = 16384, kMinChunkSize = 256;
+constexpr std::uint64_t kBytesPerChunkState = 512;  // estimate, including its successors
+constexpr std::size_t kPrefetchDistance = 12;  // in fingerprints
 // A chunk that takes longer is truncated, so that the budget and Ctrl-C are checked several times
 // per second even for large models.
 constexpr double kChunkSeconds = 0.1;
@@ -31,292 +31,292 @@ constexpr double kChunkSeconds = 0.1;
 
 // Must return the same value on all ranks.
 std::uint64_t Search::chunk_size() const {
-  std::uint64_t most = kWide * ranks_.size();
-  if (options_.states_max != UINT64_MAX) most = kBoundEvery;
-  const std::uint64_t memory = options_.budget.memory_max_bytes;
-  if (memory != 0) most = std::min(most, std::bit_floor(memory / 64 / kStateRoom | kNarrow));
-  return std::min(most, std::bit_floor(states_ / 16 | kNarrow));
+  std::uint64_t limit = kMaxChunkPerRank * communicator_.size();
+  if (options_.max_states != UINT64_MAX) limit = kStateLimitInterval;
+  const std::uint64_t memory = options_.budget.max_memory_bytes;
+  if (memory != 0) limit = std::min(limit, std::bit_floor(memory / 64 / kBytesPerChunkState | kMinChunkSize));
+  return std::min(limit, std::bit_floor(states_ / 16 | kMinChunkSize));
 }
 
 void Search::search_chunk() {
-  const char* const spent = look_around();
+  const char* const stop_reason = check_limits();
   const std::uint64_t chunk = chunk_size();
   chunk_end_ = std::min(level_end_, first_ + chunk - level_expanded_ % chunk);
-  after_ = load(current_, cursor_, place(chunk_end_) - place(first_), own_states_);
-  save_next_ = ranks_.rank() == 0 && checkpoints_.due();
-  const std::vector<Heard> offers = expand_chunk(spent);
+  chunk_end_cursor_ = load(current_, cursor_, local_index(chunk_end_) - local_index(first_), local_states_);
+  save_next_ = communicator_.rank() == 0 && checkpoints_.is_due();
+  const std::vector<BufferReader> queries = expand_chunk(stop_reason);
   if (!stopped_by_.empty()) return;
-  accept(offers);
-  number_children(ranks_.exchange(answers_));
-  make_rows();
-  take_rows(ranks_.exchange(rows_));
+  process_queries(queries);
+  process_replies(communicator_.exchange(replies_));
+  build_rows();
+  store_rows(communicator_.exchange(rows_));
 
-  for (const std::uint32_t count : children_) states_ += count;
+  for (const std::uint32_t count : new_counts_) states_ += count;
   level_expanded_ += chunk_end_ - first_;
   first_ = chunk_end_;
-  for (std::size_t block = cursor_.block; block < after_.block; ++block) current_.release(block);
-  cursor_ = after_;
+  for (std::size_t block = cursor_.block; block < chunk_end_cursor_.block; ++block) current_.release(block);
+  cursor_ = chunk_end_cursor_;
   if (save_next_) save_checkpoint();
 }
 
 // Expands this rank's part of the chunk and returns the queries received from each rank. Truncates
 // the chunk if a rank ends early, and abandons it if any rank has a `stop_reason`.
-std::vector<Heard> Search::expand_chunk(const char* spent) {
+std::vector<BufferReader> Search::expand_chunk(const char* stop_reason) {
   candidates_.clear();
   successors_.clear();
-  counted_.resize(own_states_.size() / width_);
-  waiting_.resize(counted_.size());
-  std::iota(waiting_.begin(), waiting_.end(), 0);
-  bool ends = spent != nullptr;
-  for (bool again = false;; again = true) {
-    const std::uint64_t reached = expand_waiting(again, ends);
-    make_offers(spent, ends, reached);
+  expansion_counts_.resize(local_states_.size() / width_);
+  pending_.resize(expansion_counts_.size());
+  std::iota(pending_.begin(), pending_.end(), 0);
+  bool truncate = stop_reason != nullptr;
+  for (bool retry = false;; retry = true) {
+    const std::uint64_t reached = expand_pending(retry, truncate);
+    build_queries(stop_reason, truncate, reached);
     std::uint64_t end = chunk_end_;
     std::set<std::string_view> missing;
-    std::vector<Heard> offers;
-    growing_ = 0;
-    for (const std::string_view text : ranks_.exchange(offers_)) {
-      Heard& in = offers.emplace_back(text);
-      const std::string_view reason = in.take_text();
+    std::vector<BufferReader> queries;
+    growing_ranks_ = 0;
+    for (const std::string_view buffer : communicator_.exchange(queries_)) {
+      BufferReader& in = queries.emplace_back(buffer);
+      const std::string_view reason = in.take_string();
       if (stopped_by_.empty()) stopped_by_ = reason;
-      ends = in.take<bool>() || ends;
+      truncate = in.take<bool>() || truncate;
       save_next_ = in.take<bool>() || save_next_;
-      if (in.take<std::uint64_t>() <= visited_.bytes()) ++growing_;
+      if (in.take<std::uint64_t>() <= visited_.bytes()) ++growing_ranks_;
       end = std::min(end, in.take<std::uint64_t>());
-      for (auto left = in.take<std::uint64_t>(); left != 0; --left) missing.insert(in.take_text());
+      for (auto left = in.take<std::uint64_t>(); left != 0; --left) missing.insert(in.take_string());
     }
-    if (sharers_ == 1) growing_ = 1;
-    if (!stopped_by_.empty() || end == chunk_end_) return offers;
-    if (ends) {
-      cut_chunk(end);
+    if (ranks_in_process_ == 1) growing_ranks_ = 1;
+    if (!stopped_by_.empty() || end == chunk_end_) return queries;
+    if (truncate) {
+      truncate_chunk(end);
       continue;
     }
     try {
-      for (const std::string_view what : missing) {
+      for (const std::string_view request : missing) {
         budget_.check();
-        space_.learn(what);
+        space_.compute_missing(request);
       }
-    } catch (const Spent&) {
-      ends = true;  // sent to the other ranks in the next exchange
+    } catch (const BudgetExceeded&) {
+      truncate = true;  // sent to the other ranks in the next exchange
     }
   }
 }
 
 // Expands the pending states. Returns the ID of the first that remains pending, because of a cache
 // miss or because `truncate` is set, or chunk_end_ if none remains.
-std::uint64_t Search::expand_waiting(bool again, bool& ends) {
-  std::vector<std::uint32_t> tried;
-  tried.swap(waiting_);
+std::uint64_t Search::expand_pending(bool retry, bool& truncate) {
+  std::vector<std::uint32_t> batch;
+  batch.swap(pending_);
   missing_.clear();
-  auto next = tried.begin();
+  auto next = batch.begin();
   try {
-    const double started = watch_.seconds();
-    while (next != tried.end() && !ends) {
-      expand_one(*next++, again);
-      ends = (next - tried.begin()) % 64 == 0 && watch_.seconds() - started > kChunkSeconds;
+    const double started = stopwatch_.seconds();
+    while (next != batch.end() && !truncate) {
+      expand_one(*next++, retry);
+      truncate = (next - batch.begin()) % 64 == 0 && stopwatch_.seconds() - started > kChunkSeconds;
     }
-  } catch (const Spent&) {
+  } catch (const BudgetExceeded&) {
     --next;
-    ends = true;  // the next check_limits() reports the reason
+    truncate = true;  // the next check_limits() reports the reason
   }
-  waiting_.insert(waiting_.end(), next, tried.end());
-  if (again) std::ranges::stable_sort(candidates_, {}, &Candidate::parent);
-  return waiting_.empty() ? chunk_end_ : number(place(first_) + waiting_[0]);
+  pending_.insert(pending_.end(), next, batch.end());
+  if (retry) std::ranges::stable_sort(candidates_, {}, &Candidate::parent);
+  return pending_.empty() ? chunk_end_ : global_id(local_index(first_) + pending_[0]);
 }
 
 // On a `retry`, later states have already been expanded. A hit in recent_ may then come from a
 // later parent, so it must not suppress the candidate.
-void Search::expand_one(std::uint32_t own, bool again) {
+void Search::expand_one(std::uint32_t local, bool retry) {
   const std::size_t missing = missing_.size();
   successors_.entries.clear();
   successors_.self_loops = successors_.lookups = 0;
-  space_.expand({own_states_.data() + own * width_, width_}, log_.fingerprint(place(first_) + own),
+  space_.expand({local_states_.data() + local * width_, width_}, log_.fingerprint(local_index(first_) + local),
                 successors_);
   if (missing_.size() != missing) {
-    waiting_.push_back(own);
+    pending_.push_back(local);
     return;
   }
   const std::size_t count = successors_.entries.size();
-  counted_[own] = {static_cast<std::uint32_t>(count + successors_.self_loops),
+  expansion_counts_[local] = {static_cast<std::uint32_t>(count + successors_.self_loops),
                    static_cast<std::uint32_t>(successors_.lookups)};
-  Candidate* const room = candidates_.room(count);
+  Candidate* const output = candidates_.prepare(count);
   std::size_t kept = 0;
   for (const Successors::Entry& entry : successors_.entries) {
-    if (recent_.meet(entry.fingerprint) && !again) continue;
-    room[kept++] = {entry.fingerprint, own, entry.first_change, entry.change_count};
+    if (recent_.test_and_insert(entry.fingerprint) && !retry) continue;
+    output[kept++] = {entry.fingerprint, local, entry.first_change, entry.change_count};
   }
-  candidates_.grow_by(kept);
+  candidates_.commit(kept);
 }
 
 // Discards the successors of states from `end` on. recent_ may contain them, so it is reset too.
-void Search::cut_chunk(std::uint64_t end) {
+void Search::truncate_chunk(std::uint64_t end) {
   chunk_end_ = end;
-  waiting_.clear();
-  const std::uint64_t own = place(end) - place(first_);
-  after_ = load(current_, cursor_, own, own_states_);
-  counted_.resize(own);
+  pending_.clear();
+  const std::uint64_t local_count = local_index(end) - local_index(first_);
+  chunk_end_cursor_ = load(current_, cursor_, local_count, local_states_);
+  expansion_counts_.resize(local_count);
   candidates_.resize(static_cast<std::size_t>(
-      std::ranges::lower_bound(candidates_, own, {}, &Candidate::parent) - candidates_.begin()));
+      std::ranges::lower_bound(candidates_, local_count, {}, &Candidate::parent) - candidates_.begin()));
   recent_ = RecentSet();
 }
 
 // Builds a query for each rank: this rank's progress, then for each stripe a length-prefixed list
 // of the candidate fingerprints that the recipient owns.
-void Search::make_offers(const char* spent, bool ends, std::uint64_t reached) {
+void Search::build_queries(const char* stop_reason, bool truncate, std::uint64_t reached) {
   std::uint64_t transitions = 0;
   std::uint64_t lookups = 0;
-  for (const Counted& counted : counted_) {
-    transitions += counted.transitions;
-    lookups += counted.lookups;
+  for (const ExpansionCounts& counts : expansion_counts_) {
+    transitions += counts.transitions;
+    lookups += counts.lookups;
   }
-  for (Letter& offer : offers_) {
-    offer.clear();
-    put_text(offer, spent == nullptr ? "" : spent);
-    put(offer, ends);
-    put(offer, save_next_);
-    put(offer, visited_.bytes());
-    put(offer, reached);
-    put(offer, std::uint64_t{missing_.size()});
-    for (const std::string& missing : missing_) put_text(offer, missing);
-    put(offer, transitions);
-    put(offer, lookups);
+  for (SendBuffer& query : queries_) {
+    query.clear();
+    put_string(query, stop_reason == nullptr ? "" : stop_reason);
+    put(query, truncate);
+    put(query, save_next_);
+    put(query, visited_.bytes());
+    put(query, reached);
+    put(query, std::uint64_t{missing_.size()});
+    for (const std::string& missing : missing_) put_string(query, missing);
+    put(query, transitions);
+    put(query, lookups);
   }
   if (reached != chunk_end_) return;
-  std::vector<std::size_t> begin(offers_.size());
+  std::vector<std::size_t> begin(queries_.size());
   const Candidate* candidate = candidates_.begin();
-  each_stripe(first_, chunk_end_, [&](unsigned keeper, std::uint64_t, std::uint64_t end) {
-    if (keeper != ranks_.rank()) return;
+  for_each_stripe(first_, chunk_end_, [&](unsigned owner, std::uint64_t, std::uint64_t end) {
+    if (owner != communicator_.rank()) return;
     for (std::size_t r = 0; r < begin.size(); ++r) {
-      put(offers_[r], std::uint64_t{0});
-      begin[r] = offers_[r].size();
+      put(queries_[r], std::uint64_t{0});
+      begin[r] = queries_[r].size();
     }
-    const std::uint64_t parents = place(end) - place(first_);
+    const std::uint64_t parents = local_index(end) - local_index(first_);
     for (; candidate != candidates_.end() && candidate->parent < parents; ++candidate) {
-      put(offers_[judge(candidate->fingerprint)], candidate->fingerprint);
+      put(queries_[fingerprint_owner(candidate->fingerprint)], candidate->fingerprint);
     }
     for (std::size_t r = 0; r < begin.size(); ++r) {
-      const std::uint64_t count = (offers_[r].size() - begin[r]) / sizeof(Fingerprint);
-      std::memcpy(offers_[r].begin() + begin[r] - sizeof(count), &count, sizeof(count));
+      const std::uint64_t count = (queries_[r].size() - begin[r]) / sizeof(Fingerprint);
+      std::memcpy(queries_[r].begin() + begin[r] - sizeof(count), &count, sizeof(count));
     }
   });
 }
 
 // Inserts the received fingerprints into the visited set in state order. Each reply has the number
 // of new fingerprints per stripe, and one "is new" bit per fingerprint that its recipient sent.
-void Search::accept(std::vector<Heard> offers) {
-  for (Heard& offer : offers) {
-    transitions_ += offer.take<std::uint64_t>();
-    lookups_ += offer.take<std::uint64_t>();
+void Search::process_queries(std::vector<BufferReader> queries) {
+  for (BufferReader& query : queries) {
+    transitions_ += query.take<std::uint64_t>();
+    lookups_ += query.take<std::uint64_t>();
   }
-  children_.clear();
-  for (Letter& bits : bits_) bits.clear();
-  std::vector<std::size_t> judged(offers.size());
-  each_stripe(first_, chunk_end_, [&](unsigned keeper, std::uint64_t, std::uint64_t) {
-    const auto count = offers[keeper].take<std::uint64_t>();
-    const std::string_view bytes = offers[keeper].take_bytes(count * sizeof(Fingerprint));
+  new_counts_.clear();
+  for (SendBuffer& bits : bits_) bits.clear();
+  std::vector<std::size_t> bit_offsets(queries.size());
+  for_each_stripe(first_, chunk_end_, [&](unsigned owner, std::uint64_t, std::uint64_t) {
+    const auto count = queries[owner].take<std::uint64_t>();
+    const std::string_view bytes = queries[owner].take_bytes(count * sizeof(Fingerprint));
     const auto fingerprint = [&](std::size_t i) {
       Fingerprint found;
       std::memcpy(&found, bytes.data() + i * sizeof(found), sizeof(found));
       return found;
     };
-    std::size_t bit = judged[keeper];
-    judged[keeper] += count;
-    bits_[keeper].resize(judged[keeper] / 8 + 1);
-    char* const bits = bits_[keeper].begin();
-    std::uint32_t fresh = 0;
+    std::size_t bit = bit_offsets[owner];
+    bit_offsets[owner] += count;
+    bits_[owner].resize(bit_offsets[owner] / 8 + 1);
+    char* const bits = bits_[owner].begin();
+    std::uint32_t new_count = 0;
     for (std::size_t i = 0; i < count; ++i, ++bit) {
-      if (i + kAhead < count) visited_.prefetch(fingerprint(i + kAhead));
+      if (i + kPrefetchDistance < count) visited_.prefetch(fingerprint(i + kPrefetchDistance));
       if (!visit(fingerprint(i))) continue;
       bits[bit / 8] |= static_cast<char>(1 << bit % 8);
-      ++fresh;
+      ++new_count;
     }
-    children_.push_back(fresh);
+    new_counts_.push_back(new_count);
   });
-  for (std::size_t r = 0; r < answers_.size(); ++r) {
-    answers_[r].clear();
-    put_all(answers_[r], children_);
-    put_bytes(answers_[r], bits_[r].begin(), bits_[r].size());
+  for (std::size_t r = 0; r < replies_.size(); ++r) {
+    replies_[r].clear();
+    put_vector(replies_[r], new_counts_);
+    put_bytes(replies_[r], bits_[r].begin(), bits_[r].size());
   }
 }
 
 // Determines which local candidates are new, and the total number of new states for each stripe.
-void Search::number_children(const std::vector<std::string_view>& answers) {
+void Search::process_replies(const std::vector<std::string_view>& replies) {
   std::vector<const char*> bits;
-  std::vector<std::uint32_t> fresh_there;
-  std::ranges::fill(children_, 0);
-  for (const std::string_view answer : answers) {
-    Heard heard(answer);
-    heard.take_all(fresh_there);
-    for (std::size_t i = 0; i < children_.size(); ++i) children_[i] += fresh_there[i];
-    bits.push_back(heard.rest());
+  std::vector<std::uint32_t> rank_counts;
+  std::ranges::fill(new_counts_, 0);
+  for (const std::string_view reply : replies) {
+    BufferReader reader(reply);
+    reader.take_vector(rank_counts);
+    for (std::size_t i = 0; i < new_counts_.size(); ++i) new_counts_[i] += rank_counts[i];
+    bits.push_back(reader.rest());
   }
-  fresh_.clear();
-  std::uint32_t* const fresh = fresh_.room(candidates_.size());
+  new_candidates_.clear();
+  std::uint32_t* const new_indices = new_candidates_.prepare(candidates_.size());
   std::size_t kept = 0;
-  std::vector<std::size_t> judged(ranks_.size());
+  std::vector<std::size_t> bit_offsets(communicator_.size());
   for (std::uint32_t i = 0; i < candidates_.size(); ++i) {
-    const unsigned judge = this->judge(candidates_[i].fingerprint);
-    const std::size_t bit = judged[judge]++;
-    fresh[kept] = i;
-    kept += static_cast<std::size_t>(bits[judge][bit / 8] >> bit % 8 & 1);
+    const unsigned owner = this->fingerprint_owner(candidates_[i].fingerprint);
+    const std::size_t bit = bit_offsets[owner]++;
+    new_indices[kept] = i;
+    kept += static_cast<std::size_t>(bits[owner][bit / 8] >> bit % 8 & 1);
   }
-  fresh_.grow_by(kept);
+  new_candidates_.commit(kept);
 }
 
 // Serializes each new state for its owner: fingerprint, parent offset within its stripe, and
 // components. Components are copied verbatim between threads and varint-encoded between processes.
-void Search::make_rows() {
-  for (Letter& row : rows_) row.clear();
-  const bool near = ranks_.one_process();
+void Search::build_rows() {
+  for (SendBuffer& row : rows_) row.clear();
+  const bool same_process = communicator_.is_single_process();
   std::vector<std::uint32_t> state(width_);
-  const std::uint32_t* fresh = fresh_.begin();
+  const std::uint32_t* next_new = new_candidates_.begin();
   std::size_t stripe = 0;
   std::uint64_t id = states_;
-  each_stripe(first_, chunk_end_, [&](unsigned keeper, std::uint64_t first, std::uint64_t) {
-    const std::uint64_t end = id + children_[stripe++];
-    if (keeper != ranks_.rank()) {
+  for_each_stripe(first_, chunk_end_, [&](unsigned owner, std::uint64_t first, std::uint64_t) {
+    const std::uint64_t end = id + new_counts_[stripe++];
+    if (owner != communicator_.rank()) {
       id = end;
       return;
     }
-    const std::uint64_t parents = place(first) - place(first_);
+    const std::uint64_t parents = local_index(first) - local_index(first_);
     for (; id != end; ++id) {
-      const Candidate& candidate = candidates_[*fresh++];
-      const std::uint32_t* const from = own_states_.data() + candidate.parent * width_;
+      const Candidate& candidate = candidates_[*next_new++];
+      const std::uint32_t* const from = local_states_.data() + candidate.parent * width_;
       std::copy(from, from + width_, state.begin());
       for (std::size_t i = 0; i < candidate.change_count; ++i) {
         const Change& change = successors_.changes[candidate.first_change + i];
         state[change.component] = change.value;
       }
-      Letter& row = rows_[this->keeper(id)];
+      SendBuffer& row = rows_[this->state_owner(id)];
       put(row, candidate.fingerprint);
-      put_short(row, static_cast<std::uint32_t>(candidate.parent - parents));
-      if (near) {
+      put_varint(row, static_cast<std::uint32_t>(candidate.parent - parents));
+      if (same_process) {
         put_bytes(row, state.data(), width_ * sizeof(std::uint32_t));
       } else {
-        for (const std::uint32_t component : state) put_short(row, component);
+        for (const std::uint32_t component : state) put_varint(row, component);
       }
     }
   });
 }
 
-void Search::take_rows(const std::vector<std::string_view>& rows) {
-  std::vector<Heard> heard(rows.begin(), rows.end());
-  const bool near = ranks_.one_process();
+void Search::store_rows(const std::vector<std::string_view>& rows) {
+  std::vector<BufferReader> readers(rows.begin(), rows.end());
+  const bool same_process = communicator_.is_single_process();
   std::vector<std::uint32_t> state(width_);
   std::size_t stripe = 0;
   std::uint64_t next = states_;
-  each_stripe(first_, chunk_end_, [&](unsigned from, std::uint64_t parents, std::uint64_t) {
-    const std::uint64_t begin = std::exchange(next, next + children_[stripe++]);
-    Heard& in = heard[from];
-    each_stripe(begin, next, [&](unsigned keeper, std::uint64_t id, std::uint64_t end) {
-      if (keeper != ranks_.rank()) return;
+  for_each_stripe(first_, chunk_end_, [&](unsigned from, std::uint64_t parents, std::uint64_t) {
+    const std::uint64_t begin = std::exchange(next, next + new_counts_[stripe++]);
+    BufferReader& in = readers[from];
+    for_each_stripe(begin, next, [&](unsigned owner, std::uint64_t id, std::uint64_t end) {
+      if (owner != communicator_.rank()) return;
       for (; id != end; ++id) {
         const auto fingerprint = in.take<Fingerprint>();
-        log_.append(fingerprint, static_cast<StateId>(parents + in.take_short()));
-        if (near) {
+        log_.append(fingerprint, static_cast<StateId>(parents + in.take_varint()));
+        if (same_process) {
           in.take_bytes(state.data(), width_ * sizeof(std::uint32_t));
         } else {
-          for (std::uint32_t& component : state) component = in.take_short();
+          for (std::uint32_t& component : state) component = in.take_varint();
         }
         count(space_.check(state), static_cast<StateId>(id));
         next_.append(state.data());

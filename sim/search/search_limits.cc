@@ -10,46 +10,46 @@ namespace slotlab::sim {
 
 namespace {
 
-constexpr std::uint64_t kSpillAtLeast = std::uint64_t{4} << 20;  // less is not worth spilling
+constexpr std::uint64_t kMinSpillBytes = std::uint64_t{4} << 20;  // less is not worth spilling
 
 }  // namespace
 
 // Returns the reason to stop (see Budget::exhausted), or null. Also spills to disk and grows the
 // visited set when necessary.
-const char* Search::look_around() {
+const char* Search::check_limits() {
   states_bytes_ =
       std::max(states_bytes_, visited_.bytes() + log_.bytes() + current_.bytes() + next_.bytes());
-  if (ranks_.rank() == 0 && progress_due()) {
+  if (communicator_.rank() == 0 && is_progress_due()) {
     report_progress(states_, level_end_ - first_, memory_bytes());
   }
-  const std::uint64_t memory_max = budget_.memory_max_bytes;
-  if (spill_ && memory_used() > options_.budget.memory_max_bytes / 4 * 3) spill();
-  if (const char* const spent = budget_.spent()) return spent;
-  if (memory_max != 0 && memory_bytes() > memory_max) return "memory";
-  if (!visited_.crowded()) return nullptr;
+  const std::uint64_t max_memory = budget_.max_memory_bytes;
+  if (spill_ && memory_used() > options_.budget.max_memory_bytes / 4 * 3) spill();
+  if (const char* const stop_reason = budget_.exhausted()) return stop_reason;
+  if (max_memory != 0 && memory_bytes() > max_memory) return "memory";
+  if (!visited_.should_grow()) return nullptr;
   const std::uint64_t growth =
-      (visited_.bytes_after_growth() + VisitedSet::kWhileGrowing - visited_.bytes()) * growing_;
-  const auto fits = [&] { return memory_max == 0 || memory_used() + growth <= memory_max; };
+      (visited_.bytes_after_growth() + VisitedSet::kGrowthOverheadBytes - visited_.bytes()) * growing_ranks_;
+  const auto fits = [&] { return max_memory == 0 || memory_used() + growth <= max_memory; };
   if (spill_ && !fits()) spill();
   if (!fits()) return "memory";
   visited_.grow();
   return nullptr;
 }
 
-bool Search::too_many_states() const {
-  return (level_expanded_ % kBoundEvery == 0 && states_ >= options_.states_max) ||
-         states_ > kStatesMax / 16 * 15;
+bool Search::is_state_limit_reached() const {
+  return (level_expanded_ % kStateLimitInterval == 0 && states_ >= options_.max_states) ||
+         states_ > kMaxStateCount / 16 * 15;
 }
 
 // Moves cold data to disk: the frontier, and the parent log of earlier levels, which is needed only
 // to reconstruct runs.
 void Search::spill() {
   const auto movable = [&] { return log_.bytes() + current_.bytes() + next_.bytes(); };
-  if (movable() < kSpillAtLeast + kept_by_spill_) return;
+  if (movable() < kMinSpillBytes + unspillable_bytes_) return;
   current_.spill(*spill_, cursor_.block + 1);
   next_.spill(*spill_, 0);
-  log_.spill(*spill_, place(level_first_));
-  kept_by_spill_ = movable();
+  log_.spill(*spill_, local_index(level_first_));
+  unspillable_bytes_ = movable();
   malloc_trim(0);  // return the freed memory to the operating system
 }
 
@@ -62,8 +62,8 @@ std::uint64_t Search::memory_bytes() const {
   return (visited_.bytes() + log_.bytes() + current_.bytes() + next_.bytes() + RecentSet::bytes() +
           successors_.changes.capacity() * sizeof(Change) +
           candidates_.capacity() * sizeof(Candidate) +
-          own_states_.capacity() * sizeof(std::uint32_t)) *
-             sharers_ +
+          local_states_.capacity() * sizeof(std::uint32_t)) *
+             ranks_in_process_ +
          space_.memory_bytes();
 }
 

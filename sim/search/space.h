@@ -68,7 +68,7 @@ struct Successors {
 
 // Bit p is the value of property p's predicate P. For leads_to, bit 32 + p is the value of Q.
 using PropertyBits = std::uint64_t;
-inline constexpr std::size_t kPropertiesMax = 32;
+inline constexpr std::size_t kMaxProperties = 32;
 
 class Space {
  public:
@@ -84,7 +84,7 @@ class Space {
                       Successors& out) const = 0;
   // Computes a cache entry listed in Successors::missing. The request may come from another process
   // whose space has computed the same entries in the same order, so that their interned IDs agree.
-  virtual void learn(std::string_view /*missing*/) {}
+  virtual void compute_missing(std::string_view /*missing*/) {}
   // Evaluates all property predicates in `state`. Thread-safe.
   virtual PropertyBits check(std::span<const std::uint32_t> state) const = 0;
 
@@ -95,8 +95,8 @@ class Space {
   virtual std::string explain(std::size_t property, std::span<const std::uint32_t> state) const = 0;
 
   // Returns the action's event label. REQUIRES: `action` is enabled in `state`.
-  virtual Sentence describe(std::span<const std::uint32_t> state, Action action) const = 0;
-  virtual std::vector<Fact> beliefs(std::span<const std::uint32_t> state) const = 0;
+  virtual EventLabel describe(std::span<const std::uint32_t> state, Action action) const = 0;
+  virtual std::vector<Fact> local_view(std::span<const std::uint32_t> state) const = 0;
 
   virtual std::vector<Bound> bounds() const = 0;  // with flags for those hit so far
   virtual std::vector<std::string> fairness_classes() const { return {}; }
@@ -122,14 +122,14 @@ class Space {
   virtual bool restore(std::string_view saved) { return saved.empty(); }
   // Whether all components of a state read from a file are valid in this space.
   // REQUIRES: `state` has width() components.
-  virtual bool knows(std::span<const std::uint32_t> /*state*/) const { return true; }
+  virtual bool is_valid_state(std::span<const std::uint32_t> /*state*/) const { return true; }
 
   // A space-specific counter for the report, such as ("local states", 19).
-  struct Figure {
+  struct Statistic {
     std::string name;
     std::uint64_t value = 0;
   };
-  virtual std::vector<Figure> figures() const { return {}; }
+  virtual std::vector<Statistic> statistics() const { return {}; }
   virtual std::uint64_t memory_bytes() const { return 0; }  // size of the space's own tables
 };
 

@@ -13,25 +13,25 @@
 
 namespace slotlab::sim {
 
-SpillFile::SpillFile(std::string folder) : folder_(std::move(folder)) {
-  std::string name = folder_ + "/slotlab-XXXXXX";
-  handle_ = mkostemp(name.data(), O_CLOEXEC);
-  if (handle_ < 0) fail("create a file in");
+SpillFile::SpillFile(std::string directory) : directory_(std::move(directory)) {
+  std::string name = directory_ + "/slotlab-XXXXXX";
+  fd_ = mkostemp(name.data(), O_CLOEXEC);
+  if (fd_ < 0) fail("create a file in");
   unlink(name.c_str());
 }
 
-SpillFile::~SpillFile() { close(handle_); }
+SpillFile::~SpillFile() { close(fd_); }
 
-void SpillFile::fail(const char* what) const {
+void SpillFile::fail(const char* operation) const {
   throw InputError(fmt::format("{}: cannot {} the spill directory: {}",
-                               folder_, what, std::strerror(errno)));
+                               directory_, operation, std::strerror(errno)));
 }
 
 std::uint64_t SpillFile::append(const void* data, std::size_t size) {
   const std::uint64_t begin = end_;
   const char* from = static_cast<const char*>(data);
   for (std::size_t left = size; left != 0;) {
-    const ssize_t done = pwrite(handle_, from, left, static_cast<off_t>(end_));
+    const ssize_t done = pwrite(fd_, from, left, static_cast<off_t>(end_));
     if (done < 0 && errno == EINTR) continue;
     if (done <= 0) fail("write to");
     from += done;
@@ -44,7 +44,7 @@ std::uint64_t SpillFile::append(const void* data, std::size_t size) {
 void SpillFile::read(std::uint64_t from, void* data, std::size_t size) const {
   char* to = static_cast<char*>(data);
   while (size != 0) {
-    const ssize_t done = pread(handle_, to, size, static_cast<off_t>(from));
+    const ssize_t done = pread(fd_, to, size, static_cast<off_t>(from));
     if (done < 0 && errno == EINTR) continue;
     if (done <= 0) fail("read from");
     to += done;

@@ -10,11 +10,11 @@ namespace slotlab::sim {
 
 class SpillFile {
  public:
-  static constexpr std::uint64_t kNowhere = UINT64_MAX;
+  static constexpr std::uint64_t kInvalidOffset = UINT64_MAX;
 
   // Creates the file in `directory`.
   // ERRORS: the constructor, append() and read() throw an InputError that names the directory.
-  explicit SpillFile(std::string folder);
+  explicit SpillFile(std::string directory);
   ~SpillFile();
   SpillFile(const SpillFile&) = delete;
   SpillFile& operator=(const SpillFile&) = delete;
@@ -25,10 +25,10 @@ class SpillFile {
   std::uint64_t bytes() const { return end_; }
 
  private:
-  [[noreturn]] void fail(const char* what) const;
+  [[noreturn]] void fail(const char* operation) const;
 
-  std::string folder_;
-  int handle_ = -1;
+  std::string directory_;
+  int fd_ = -1;
   std::uint64_t end_ = 0;
 };
 

@@ -8,55 +8,55 @@ namespace {
 
 // Ranks reach a barrier within microseconds of each other unless one is preempted, so spin before
 // blocking.
-constexpr unsigned kLooks = 50'000;
+constexpr unsigned kBarrierSpins = 50'000;
 
 }  // namespace
 
 // Send buffers are double-buffered, because peers read them until they enter the next exchange.
-class ThreadRanks::Rank final : public Ranks {
+class ThreadGroup::ThreadCommunicator final : public Communicator {
  public:
-  Rank(ThreadRanks& all, unsigned rank, unsigned size, bool one_space)
-      : Ranks(rank, size), all_(all), one_space_(one_space) {}
-  bool one_process() const override { return one_space_; }
+  ThreadCommunicator(ThreadGroup& group, unsigned rank, unsigned size, bool shared_space)
+      : Communicator(rank, size), group_(group), shared_space_(shared_space) {}
+  bool is_single_process() const override { return shared_space_; }
 
  private:
-  std::vector<std::string_view> carry(std::vector<Letter>& to) override {
-    turn_ = 1 - turn_;
-    said_[turn_].swap(to);
+  std::vector<std::string_view> transfer(std::vector<SendBuffer>& to) override {
+    active_ = 1 - active_;
+    buffers_[active_].swap(to);
     to.resize(size());
-    all_.meet();
-    std::vector<std::string_view> heard;
-    for (const auto& theirs : all_.ranks_) {
-      const Letter& said = theirs->said_[turn_][rank()];
-      heard.emplace_back(said.begin(), said.size());
+    group_.wait_at_barrier();
+    std::vector<std::string_view> received;
+    for (const auto& peer : group_.ranks_) {
+      const SendBuffer& buffer = peer->buffers_[active_][rank()];
+      received.emplace_back(buffer.begin(), buffer.size());
     }
-    return heard;
+    return received;
   }
 
-  ThreadRanks& all_;
-  const bool one_space_;
-  std::vector<Letter> said_[2];
-  unsigned turn_ = 0;
+  ThreadGroup& group_;
+  const bool shared_space_;
+  std::vector<SendBuffer> buffers_[2];
+  unsigned active_ = 0;
 };
 
-ThreadRanks::ThreadRanks(unsigned size, bool one_space) : pool_(size) {
+ThreadGroup::ThreadGroup(unsigned size, bool shared_space) : pool_(size) {
   for (unsigned rank = 0; rank < size; ++rank) {
-    ranks_.push_back(std::make_unique<Rank>(*this, rank, size, one_space));
+    ranks_.push_back(std::make_unique<ThreadCommunicator>(*this, rank, size, shared_space));
   }
 }
 
-ThreadRanks::~ThreadRanks() = default;
+ThreadGroup::~ThreadGroup() = default;
 
-Ranks& ThreadRanks::rank(unsigned rank) { return *ranks_[rank]; }
+Communicator& ThreadGroup::rank(unsigned rank) { return *ranks_[rank]; }
 
-void ThreadRanks::run(const std::function<void(unsigned)>& act) {
-  came_ = 0;
+void ThreadGroup::run(const std::function<void(unsigned)>& task) {
+  arrived_ = 0;
   failed_ = false;
   failure_ = nullptr;
   pool_.run(size(), [&](std::size_t rank) {
     try {
-      act(static_cast<unsigned>(rank));
-    } catch (const Left&) {  // another rank has failed
+      task(static_cast<unsigned>(rank));
+    } catch (const Cancelled&) {  // another rank has failed
     } catch (...) {
       fail(std::current_exception());
     }
@@ -64,27 +64,27 @@ void ThreadRanks::run(const std::function<void(unsigned)>& act) {
   if (failure_) std::rethrow_exception(std::exchange(failure_, nullptr));
 }
 
-void ThreadRanks::fail(std::exception_ptr failure) {
+void ThreadGroup::fail(std::exception_ptr failure) {
   const std::lock_guard lock(failure_mutex_);
   if (!failure_) failure_ = std::move(failure);
   failed_ = true;
-  ++meeting_;
-  meeting_.notify_all();
+  ++generation_;
+  generation_.notify_all();
 }
 
-void ThreadRanks::meet() {
-  const std::uint32_t meeting = meeting_;
-  if (failed_) throw Left{};  // this barrier would never be released
-  if (++came_ == size()) {
-    came_ = 0;
-    ++meeting_;
-    meeting_.notify_all();
+void ThreadGroup::wait_at_barrier() {
+  const std::uint32_t generation = generation_;
+  if (failed_) throw Cancelled{};  // this barrier would never be released
+  if (++arrived_ == size()) {
+    arrived_ = 0;
+    ++generation_;
+    generation_.notify_all();
   } else {
-    for (unsigned look = 0; look < kLooks && meeting_ == meeting; ++look) {
+    for (unsigned spin = 0; spin < kBarrierSpins && generation_ == generation; ++spin) {
     }
-    while (meeting_ == meeting) meeting_.wait(meeting);
+    while (generation_ == generation) generation_.wait(generation);
   }
-  if (failed_) throw Left{};
+  if (failed_) throw Cancelled{};
 }
 
 }  // namespace slotlab::sim

@@ -13,29 +13,29 @@
 
 namespace slotlab::sim {
 
-class ThreadRanks {
+class ThreadGroup {
  public:
   // `shared_space` is the value returned by Communicator::is_single_process().
-  explicit ThreadRanks(unsigned size, bool one_space = true);
-  ~ThreadRanks();
+  explicit ThreadGroup(unsigned size, bool shared_space = true);
+  ~ThreadGroup();
 
   unsigned size() const { return pool_.threads(); }
-  Ranks& rank(unsigned rank);
+  Communicator& rank(unsigned rank);
   // Runs task(rank) concurrently for all ranks and waits for them to finish.
   // ERRORS: rethrows the first exception. The other ranks are cancelled at their next barrier.
-  void run(const std::function<void(unsigned)>& act);
+  void run(const std::function<void(unsigned)>& task);
 
  private:
-  class Rank;
-  struct Left {};  // thrown at a barrier after another rank has failed
+  class ThreadCommunicator;
+  struct Cancelled {};  // thrown at a barrier after another rank has failed
 
-  void meet();  // blocks until all ranks have arrived
+  void wait_at_barrier();  // blocks until all ranks have arrived
   void fail(std::exception_ptr failure);
 
   WorkerPool pool_;
-  std::vector<std::unique_ptr<Rank>> ranks_;
-  std::atomic<std::uint32_t> came_{0};
-  std::atomic<std::uint32_t> meeting_{0};  // incremented to release the barrier
+  std::vector<std::unique_ptr<ThreadCommunicator>> ranks_;
+  std::atomic<std::uint32_t> arrived_{0};
+  std::atomic<std::uint32_t> generation_{0};  // incremented to release the barrier
   std::atomic<bool> failed_{false};
   std::mutex failure_mutex_;
   std::exception_ptr failure_;

@@ -11,37 +11,37 @@ namespace slotlab::sim {
 namespace {
 
 constexpr std::uint64_t kHugePage = VisitedSet::kHugePage;
-constexpr std::uint64_t kFirstLines = 2048;
+constexpr std::uint64_t kInitialLines = 2048;
 
-std::uint64_t rounded_up(std::uint64_t bytes) { return (bytes + kHugePage - 1) & ~(kHugePage - 1); }
+std::uint64_t round_up_to_huge_page(std::uint64_t bytes) { return (bytes + kHugePage - 1) & ~(kHugePage - 1); }
 
 // A zeroed area of at least `bytes`, on a huge-page boundary if it is big enough for one.
 // ERRORS: throws std::bad_alloc.
 std::uint64_t* map_zeroed(std::uint64_t bytes) {
   const bool huge = bytes >= kHugePage;
-  const std::uint64_t wanted = huge ? rounded_up(bytes) + kHugePage : bytes;
-  void* const area = mmap(nullptr, wanted, PROT_READ | PROT_WRITE,
+  const std::uint64_t mapped_bytes = huge ? round_up_to_huge_page(bytes) + kHugePage : bytes;
+  void* const area = mmap(nullptr, mapped_bytes, PROT_READ | PROT_WRITE,
                           MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
   if (area == MAP_FAILED) throw std::bad_alloc();
   if (!huge) return static_cast<std::uint64_t*>(area);
   // Unmap the padding before and after the aligned region.
   char* const begin = static_cast<char*>(area);
-  const std::uint64_t ahead =
+  const std::uint64_t padding =
       (kHugePage - reinterpret_cast<std::uintptr_t>(area) % kHugePage) % kHugePage;
-  if (ahead != 0) munmap(begin, ahead);
-  if (ahead != kHugePage) munmap(begin + ahead + rounded_up(bytes), kHugePage - ahead);
-  madvise(begin + ahead, rounded_up(bytes), MADV_HUGEPAGE);
-  return reinterpret_cast<std::uint64_t*>(begin + ahead);
+  if (padding != 0) munmap(begin, padding);
+  if (padding != kHugePage) munmap(begin + padding + round_up_to_huge_page(bytes), kHugePage - padding);
+  madvise(begin + padding, round_up_to_huge_page(bytes), MADV_HUGEPAGE);
+  return reinterpret_cast<std::uint64_t*>(begin + padding);
 }
 
 void unmap(std::uint64_t* area, std::uint64_t bytes) {
-  if (area != nullptr) munmap(area, bytes >= kHugePage ? rounded_up(bytes) : bytes);
+  if (area != nullptr) munmap(area, bytes >= kHugePage ? round_up_to_huge_page(bytes) : bytes);
 }
 
 }  // namespace
 
 VisitedSet::VisitedSet() {
-  set_lines(kFirstLines);
+  set_lines(kInitialLines);
   slots_ = map_zeroed(bytes());
 }
 

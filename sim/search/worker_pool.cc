@@ -5,18 +5,18 @@
 namespace slotlab::sim {
 
 WorkerPool::WorkerPool(unsigned threads) {
-  for (unsigned i = 1; i < threads; ++i) helpers_.emplace_back([this] { help(); });
+  for (unsigned i = 1; i < threads; ++i) workers_.emplace_back([this] { run_worker(); });
 }
 
 WorkerPool::~WorkerPool() {
-  ending_ = true;
+  stopping_ = true;
   ++generation_;
   generation_.notify_all();
-  for (auto& helper : helpers_) helper.join();
+  for (auto& worker : workers_) worker.join();
 }
 
 void WorkerPool::run(std::size_t count, const std::function<void(std::size_t)>& task) {
-  if (helpers_.empty()) {
+  if (workers_.empty()) {
     for (std::size_t i = 0; i < count; ++i) task(i);
     return;
   }
@@ -24,26 +24,26 @@ void WorkerPool::run(std::size_t count, const std::function<void(std::size_t)>& 
   count_ = count;
   next_ = 0;
   failure_ = nullptr;
-  busy_ = static_cast<std::uint32_t>(helpers_.size());
+  busy_ = static_cast<std::uint32_t>(workers_.size());
   ++generation_;
   generation_.notify_all();
-  work_through_tasks();
+  run_tasks();
   for (std::uint32_t busy = busy_; busy != 0; busy = busy_) busy_.wait(busy);
   if (failure_) std::rethrow_exception(failure_);
 }
 
-void WorkerPool::help() {
+void WorkerPool::run_worker() {
   std::uint32_t seen = 0;
   while (true) {
     generation_.wait(seen);
     seen = generation_;
-    if (ending_) return;
-    work_through_tasks();
+    if (stopping_) return;
+    run_tasks();
     if (--busy_ == 0) busy_.notify_all();
   }
 }
 
-void WorkerPool::work_through_tasks() {
+void WorkerPool::run_tasks() {
   try {
     for (std::size_t i = next_++; i < count_; i = next_++) (*task_)(i);
   } catch (...) {

@@ -12,9 +12,9 @@ namespace slotlab::sim {
 enum class ActionKind : std::uint8_t {
   deliver,  // Delivers the message at the head of a link.
   step,  // An actor takes an internal step.
-  lose_reply,  // Like `step`, but the reply to the step's call is dropped.
+  drop_reply,  // Like `step`, but the reply to the step's call is dropped.
   fault,  // Injects a fault at one target.
-  mending,  // Recovers from a fault: restart, resume or heal.
+  recovery,  // Recovers from a fault: restart, resume or heal.
 };
 
 struct Action {
@@ -29,11 +29,11 @@ struct Action {
     if (kind == ActionKind::deliver) return Action{a};
     return Action{static_cast<std::uint64_t>(kind) << 56 | std::uint64_t{a} << 32 | b};
   }
-  static constexpr Action fault(FaultKind what, std::uint32_t rule, std::uint32_t target) {
-    return make(ActionKind::fault, static_cast<std::uint32_t>(what) << 16 | rule, target);
+  static constexpr Action fault(FaultKind fault_type, std::uint32_t rule, std::uint32_t target) {
+    return make(ActionKind::fault, static_cast<std::uint32_t>(fault_type) << 16 | rule, target);
   }
-  static constexpr Action mending(FaultKind what, std::uint32_t rule, std::uint32_t target) {
-    return make(ActionKind::mending, static_cast<std::uint32_t>(what) << 16 | rule, target);
+  static constexpr Action recovery(FaultKind fault_type, std::uint32_t rule, std::uint32_t target) {
+    return make(ActionKind::recovery, static_cast<std::uint32_t>(fault_type) << 16 | rule, target);
   }
   constexpr ActionKind kind() const { return static_cast<ActionKind>(bits >> 56); }
   constexpr std::uint32_t a() const {
@@ -48,7 +48,7 @@ struct Action {
 
 // Returns true if actions of this kind inject a fault, including a dropped reply.
 constexpr bool is_fault(ActionKind kind) {
-  return kind == ActionKind::fault || kind == ActionKind::lose_reply;
+  return kind == ActionKind::fault || kind == ActionKind::drop_reply;
 }
 
 }  // namespace slotlab::sim

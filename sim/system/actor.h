@@ -33,11 +33,11 @@ class Message {
   virtual void encode(Encoder& out) const = 0;
   // Returns true if the message counts towards LinkSpec::max_in_flight. Messages that a handler
   // sends unconditionally return false, so that they do not disable steps that send spontaneously.
-  virtual bool takes_room() const { return true; }
+  virtual bool uses_capacity() const { return true; }
 };
 // Returns the message's encoding prefixed with its type name, which distinguishes messages of
 // different types with equal encodings.
-std::string canonical_message(const Message& message);
+std::string encode_message(const Message& message);
 using MessagePtr = std::shared_ptr<const Message>;
 
 // Actor-defined identifier of an internal step.
@@ -45,16 +45,16 @@ using StepCode = std::uint32_t;
 
 // The condition on the environment under which a step can be taken.
 enum class Guard : std::uint8_t {
-  nothing,  // only requires that the actor is up and not paused
-  room,         // the link to `peer` on `stream` is connected and below its in-flight limit
-  connects,  // like `can_send`, and the reverse direction is open (new TCP connection)
+  none,  // only requires that the actor is up and not paused
+  can_send,         // the link to `peer` on `stream` is connected and below its in-flight limit
+  can_connect,  // like `can_send`, and the reverse direction is open (new TCP connection)
   reachable,  // `peer` is up and not paused, and neither direction is partitioned
   unreachable,  // the negation of `reachable`: `dead` or `unresponsive`
   dead,  // `peer` has crashed, so connections to it are reset
-  cut_off,  // `peer` has not crashed but is not `reachable`
+  unresponsive,  // `peer` has not crashed but is not `reachable`
 };
 
-constexpr bool needs_room(Guard guard) { return guard == Guard::room || guard == Guard::connects; }
+constexpr bool needs_capacity(Guard guard) { return guard == Guard::can_send || guard == Guard::can_connect; }
 
 inline constexpr std::uint8_t kNoBudget = 255;
 
@@ -62,7 +62,7 @@ inline constexpr std::uint8_t kNoBudget = 255;
 // command.
 struct EnabledStep {
   StepCode code = 0;
-  Guard guard = Guard::nothing;
+  Guard guard = Guard::none;
   ActorId peer = kNoActor;
   ActorId also_reachable = kNoActor;  // Guard::reachable also applies to this actor
   std::uint8_t stream = 0;
@@ -92,7 +92,7 @@ struct Output {
 class Effects {
  public:
   Effects() = default;
-  explicit Effects(bool noted) : wants_notes(noted) {}
+  explicit Effects(bool record_notes) : wants_notes(record_notes) {}
 
   void send(ActorId to, std::uint8_t stream, MessagePtr message) {
     outputs.push_back({Output::Kind::send, to, stream, std::move(message)});
@@ -132,7 +132,7 @@ class Actor {
   virtual void enabled_steps(std::vector<EnabledStep>& out) const = 0;
   // Appends an optional cache key for enabled_steps(). Equal non-empty keys must imply equal steps.
   // An empty key disables caching. The key saves the timed driver a recomputation per event.
-  virtual void append_basis_of_steps(std::vector<std::uint64_t>&) const {}
+  virtual void append_enabled_cache_key(std::vector<std::uint64_t>&) const {}
   // Takes an internal step. REQUIRES: `code` is among enabled_steps().
   virtual void take(StepCode code, Effects& effects) = 0;
 
@@ -141,29 +141,29 @@ class Actor {
   // Returns true while the actor is in a blocking wait. Only links for which
   // accepts_while_blocked() is true then deliver messages; the others keep them queued. Calls are
   // still delivered.
-  virtual bool busy() const { return false; }
-  virtual bool hears_while_busy(ActorId from, std::uint8_t stream) const;
+  virtual bool is_blocked() const { return false; }
+  virtual bool accepts_while_blocked(ActorId from, std::uint8_t stream) const;
   // Handles a call that got no reply, because `to` was unreachable or the reply was dropped.
-  virtual void no_answer(ActorId to, const Message& request, Effects& effects);
+  virtual void on_call_failed(ActorId to, const Message& request, Effects& effects);
 
   // Crashes the process, keeping only the state that a restart would load.
   virtual void crash(CrashKind kind);
   // Restarts the process from the state that crash() kept.
   virtual void restart(Effects& effects);
   // Permanently abandons the actor's work, such as an operator's procedure. REQUIRES: can_abort().
-  virtual void stop();
-  virtual bool can_stop() const;
+  virtual void abort();
+  virtual bool can_abort() const;
 
   // Returns the actor's progress, which fault rules can refer to (see Window).
   virtual std::uint32_t phase() const;
 
   // Returns the label of a step; the caller fills in `from`. Distinct steps of one state must have
   // distinct texts.
-  virtual Sentence step_text(StepCode code) const = 0;
+  virtual EventLabel describe_step(StepCode code) const = 0;
   // Formats a message that this actor receives: "PING currentEpoch 4 configEpoch 3 slots {7}".
-  virtual std::string message_text(const Message& message) const;
+  virtual std::string describe_message(const Message& message) const;
   // Returns the actor's local view in a deterministic order; the caller fills in Fact::actor.
-  virtual std::vector<Fact> beliefs() const;
+  virtual std::vector<Fact> local_view() const;
 };
 
 }  // namespace slotlab::sim

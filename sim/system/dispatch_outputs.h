@@ -24,36 +24,36 @@ struct ReplyLoss {
 //   deliver_now(actor, output, loss)  runs the receiver's handler and dispatches its outputs
 //   fail_call(caller, call, loss)     runs Actor::on_call_failed() and dispatches its outputs
 template <class Host, class Outputs, class Call>
-bool carry_out(Host& host, ActorId actor, const Outputs& outputs, ReplyLoss<Call>& loss) {
+bool dispatch_outputs(Host& host, ActorId actor, const Outputs& outputs, ReplyLoss<Call>& loss) {
   for (const Call& output : outputs) {
-    bool done = true;
+    bool ok = true;
     switch (output.kind) {
       case Output::Kind::send:
-        done = host.send(actor, output);
+        ok = host.send(actor, output);
         break;
       case Output::Kind::call:
-        if (!host.reachable(actor, output.to)) {
-          done = host.no_answer(actor, output, loss);
+        if (!host.is_reachable(actor, output.to)) {
+          ok = host.fail_call(actor, output, loss);
           break;
         }
         if (loss.pending) loss.call = &output;
-        done = host.hear(actor, output, loss);
-        if (done && loss.pending) {  // the callee deferred its reply; the call fails now
+        ok = host.deliver_now(actor, output, loss);
+        if (ok && loss.pending) {  // the callee deferred its reply; the call fails now
           loss.pending = false;
-          done = host.no_answer(actor, output, loss);
+          ok = host.fail_call(actor, output, loss);
         }
         break;
       case Output::Kind::reply:
-        if (!host.alive(output.to)) break;
+        if (!host.is_alive(output.to)) break;
         if (loss.pending) {
           loss.pending = false;
-          done = host.no_answer(output.to, *loss.call, loss);
+          ok = host.fail_call(output.to, *loss.call, loss);
         } else {
-          done = host.hear(actor, output, loss);
+          ok = host.deliver_now(actor, output, loss);
         }
         break;
     }
-    if (!done) return false;
+    if (!ok) return false;
   }
   return true;
 }

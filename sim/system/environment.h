@@ -12,22 +12,22 @@ enum class Status : std::uint8_t {
   up,
   paused,  // takes no steps; incoming messages stay queued
   down,    // crashed; may restart
-  gone,  // crashed; never restarts
+  permanently_down,  // crashed; never restarts
 };
 
-enum class Cut : std::uint8_t {
+enum class LinkStatus : std::uint8_t {
   open,
-  cut,  // delivers no messages; may heal
-  severed,  // delivers no messages; never heals
+  partitioned,  // delivers no messages; may heal
+  permanently_partitioned,  // delivers no messages; never heals
 };
 
 struct Environment {
   std::vector<Status> status;             // by actor
-  std::vector<Cut> cut;                   // by ordered pair of actors: from * actors + to
-  std::vector<std::uint8_t> spent;        // by fault rule
-  std::vector<std::uint8_t> steps_spent;  // by step budget
+  std::vector<LinkStatus> link_status;                   // by ordered pair of actors: from * actors + to
+  std::vector<std::uint8_t> faults_used;        // by fault rule
+  std::vector<std::uint8_t> steps_used;  // by step budget
 
-  auto members() const { return std::tie(status, cut, spent, steps_spent); }
+  auto members() const { return std::tie(status, link_status, faults_used, steps_used); }
   bool operator==(const Environment&) const = default;
 };
 

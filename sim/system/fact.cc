@@ -4,29 +4,29 @@
 
 namespace slotlab::sim {
 
-Fact labelled(std::string subject, std::string value) {
+Fact make_labelled_fact(std::string subject, std::string value) {
   std::string text = subject + ": " + value;
   return {.subject = std::move(subject), .value = std::move(value), .text = text};
 }
 
-Fact phrase(std::string subject, std::string value) {
+Fact make_phrase_fact(std::string subject, std::string value) {
   std::string text = subject + " " + value;
   return {.subject = std::move(subject), .value = std::move(value), .text = text};
 }
 
-Fact plain(std::string text) { return {.subject = text, .value = "yes", .text = text}; }
+Fact make_flag_fact(std::string text) { return {.subject = text, .value = "yes", .text = text}; }
 
-std::string told(const Fact& fact) {
-  return fact.who.empty() ? fact.text : fact.who + ": " + fact.text;
+std::string format_fact(const Fact& fact) {
+  return fact.actor.empty() ? fact.text : fact.actor + ": " + fact.text;
 }
 
-std::vector<std::string> told(const std::vector<Fact>& facts) {
+std::vector<std::string> format_fact(const std::vector<Fact>& facts) {
   std::vector<std::string> lines;
-  for (const Fact& fact : facts) lines.push_back(told(fact));
+  for (const Fact& fact : facts) lines.push_back(format_fact(fact));
   return lines;
 }
 
-std::vector<Fact> missing_in(const std::vector<Fact>& known, const std::vector<Fact>& facts) {
+std::vector<Fact> find_new_facts(const std::vector<Fact>& known, const std::vector<Fact>& facts) {
   std::vector<Fact> missing;
   auto next = known.begin();  // fast path: the lists mostly match, in the same order
   for (const Fact& fact : facts) {
@@ -40,18 +40,18 @@ std::vector<Fact> missing_in(const std::vector<Fact>& known, const std::vector<F
   return missing;
 }
 
-std::string Sentence::text() const {
+std::string EventLabel::text() const {
   std::string out;
-  out.reserve(from.size() + part.size() + to.size() + what.size() + 8);
+  out.reserve(from.size() + instance.size() + to.size() + description.size() + 8);
   out += from;
-  if (!from.empty() && !part.empty()) out += ' ';
-  out += part;
+  if (!from.empty() && !instance.empty()) out += ' ';
+  out += instance;
   if (!to.empty()) {
     ((out += " -> ") += to) += ": ";
   } else if (!out.empty()) {
     out += ' ';
   }
-  out += what;
+  out += description;
   return out;
 }
 

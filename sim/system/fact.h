@@ -10,40 +10,40 @@
 namespace slotlab::sim {
 
 struct Fact {
-  std::string who = {};  // the actor whose view this is; empty in Actor::local_view()
+  std::string actor = {};  // the actor whose view this is; empty in Actor::local_view()
   std::string subject = {};  // stable key: "owner of 7"
   std::string value = {};    // "A"
   std::string text = {};  // display form: "owner of 7: A", "config epoch 4"
   // Optional phrases for the fact entering or leaving the view, such as "takes slot 7".
-  std::string begins = {}, ends = {};
+  std::string gained_text = {}, lost_text = {};
   bool routine = false;  // changes are not worth reporting, such as operator progress
-  bool news = false;  // propagated between actors, so a different value indicates a stale view
+  bool gossiped = false;  // propagated between actors, so a different value indicates a stale view
   auto operator<=>(const Fact&) const = default;
 };
 
-Fact labelled(std::string subject, std::string value);  // "owner of 7: A"
-Fact phrase(std::string subject, std::string value);    // "config epoch 4"
-Fact plain(std::string text);  // "C forgotten", with the value "yes"
+Fact make_labelled_fact(std::string subject, std::string value);  // "owner of 7: A"
+Fact make_phrase_fact(std::string subject, std::string value);    // "config epoch 4"
+Fact make_flag_fact(std::string text);  // "C forgotten", with the value "yes"
 
 // Subject of the fact that a process is not running. Any value other than kPaused means down.
 inline constexpr std::string_view kStatus = "status";
 inline constexpr std::string_view kPaused = "paused";
 // Formats a fact with its actor: "B: owner of 7: A".
-std::string told(const Fact& fact);
-std::vector<std::string> told(const std::vector<Fact>& facts);
+std::string format_fact(const Fact& fact);
+std::vector<std::string> format_fact(const std::vector<Fact>& facts);
 
 // Returns the elements of `facts` that are not in `known`, preserving their order.
-std::vector<Fact> missing_in(const std::vector<Fact>& known, const std::vector<Fact>& facts);
+std::vector<Fact> find_new_facts(const std::vector<Fact>& known, const std::vector<Fact>& facts);
 
 // Describes an event. Traces are saved and replayed by label text, so the actions enabled in one
 // state must have distinct texts.
-struct Sentence {
+struct EventLabel {
   std::string from = {};  // the acting actor; empty if `description` names it
-  std::string part = {};  // set if the actor models several instances, such as clients
+  std::string instance = {};  // set if the actor models several instances, such as clients
   std::string to = {};  // the receiver, if any
-  std::string what = {};  // "CLUSTER SETSLOT 7 NODE B", "A crashes"
+  std::string description = {};  // "CLUSTER SETSLOT 7 NODE B", "A crashes"
   std::string step = {};  // name of the step in the operator's procedure, if any
-  std::string does = {};  // optional prose form, following `from`: "sends B a heartbeat"
+  std::string summary = {};  // optional prose form, following `from`: "sends B a heartbeat"
   // Formats the label: "operator -> B: CLUSTER SETSLOT 7 NODE B".
   std::string text() const;
 };

@@ -18,20 +18,20 @@ namespace slotlab::sim {
 // Each kind is implemented by a FaultHandler in fault_kinds.cc.
 enum class FaultKind : std::uint8_t {
   crash,  // the process terminates; messages to and from it are lost
-  cut,  // disconnects two actors in one or both directions; in-flight messages are lost
+  partition,  // disconnects two actors in one or both directions; in-flight messages are lost
   pause,  // suspends the process; messages to it stay queued
-  stop,  // the actor permanently abandons its work but keeps its state
-  lose_reply,  // a call is executed, but its reply is dropped
+  abort,  // the actor permanently abandons its work but keeps its state
+  drop_reply,  // a call is executed, but its reply is dropped
 };
 // drop_reply must remain the last enumerator.
-inline constexpr std::size_t kFaultKinds = static_cast<std::size_t>(FaultKind::lose_reply) + 1;
+inline constexpr std::size_t kFaultKindCount = static_cast<std::size_t>(FaultKind::drop_reply) + 1;
 
 // Restricts a rule to states in which the Actor::phase() of `actor` is in [first, last].
 struct Window {
   ActorId actor = kNoActor;
   std::uint32_t first = 0;
   std::uint32_t last = UINT32_MAX;
-  bool open(std::uint32_t phase) const { return first <= phase && phase <= last; }
+  bool contains(std::uint32_t phase) const { return first <= phase && phase <= last; }
 };
 
 struct FaultRule {
@@ -39,22 +39,22 @@ struct FaultRule {
   std::string name;  // shown in the list of bounds: "crash of B"
   std::vector<ActorId> actors;  // targets of crash, pause and abort; callers for drop_reply
   std::vector<std::pair<ActorId, ActorId>> pairs;  // targets of partition
-  bool together = false;  // one injection partitions all pairs
-  bool both_ways = true;  // partition both directions
-  bool mends = true;  // the target may restart, heal or resume
+  bool single_target = false;  // one injection partitions all pairs
+  bool symmetric = true;  // partition both directions
+  bool recovers = true;  // the target may restart, heal or resume
   CrashKind crash = CrashKind::process_kill;
-  std::uint8_t at_most = 1;  // total injections over all targets, 0..254
+  std::uint8_t max_count = 1;  // total injections over all targets, 0..254
   std::optional<Window> window;
   // If set, restricts the rule to the target with this index in `actors` or `pairs`. kNoTarget
   // disables all targets.
   std::optional<std::uint32_t> only = std::nullopt;
   static constexpr std::uint32_t kNoTarget = UINT32_MAX;
 
-  std::size_t targets() const {
-    return pairs.empty() ? actors.size() : together ? 1 : pairs.size();
+  std::size_t target_count() const {
+    return pairs.empty() ? actors.size() : single_target ? 1 : pairs.size();
   }
-  std::span<const std::pair<ActorId, ActorId>> pairs_of(std::size_t target) const {
-    return together ? std::span(pairs) : std::span(pairs).subspan(target, 1);
+  std::span<const std::pair<ActorId, ActorId>> target_pairs(std::size_t target) const {
+    return single_target ? std::span(pairs) : std::span(pairs).subspan(target, 1);
   }
 };
 

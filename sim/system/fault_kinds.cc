@@ -6,147 +6,147 @@
 namespace slotlab::sim {
 namespace {
 
-using CanStop = std::function<bool(ActorId)>;
+using CanAbort = std::function<bool(ActorId)>;
 using FaultEffect = System::FaultEffect;
 
-const char* for_good(const FaultRule& rule) { return rule.mends ? "" : " permanently"; }
+const char* permanent_suffix(const FaultRule& rule) { return rule.recovers ? "" : " permanently"; }
 
-Status& status_of(const Strike& strike, Environment& environment) {
-  return environment.status[index(strike.actor())];
+Status& target_status(const FaultTarget& target, Environment& environment) {
+  return environment.status[index(target.actor())];
 }
 
-void crash(const Strike& strike, Environment& environment, FaultEffect& effect) {
-  effect.crashed = strike.actor();
-  effect.crash = strike.rule.crash;
-  status_of(strike, environment) = strike.rule.mends ? Status::down : Status::gone;
-  const auto& links = strike.system.spec().links;
+void inject_crash(const FaultTarget& target, Environment& environment, FaultEffect& effect) {
+  effect.crashed = target.actor();
+  effect.crash = target.rule.crash;
+  target_status(target, environment) = target.rule.recovers ? Status::down : Status::permanently_down;
+  const auto& links = target.system.spec().links;
   for (LinkId id = 0; id < links.size(); ++id) {
-    const bool sends = links[id].from == effect.crashed && !links[id].outlasts_sender;
-    if (sends || links[id].to == effect.crashed) {
-      effect.emptied.push_back(id);
+    const bool lost_with_sender = links[id].from == effect.crashed && !links[id].survives_sender_crash;
+    if (lost_with_sender || links[id].to == effect.crashed) {
+      effect.cleared_links.push_back(id);
     }
   }
 }
 
-void cut_links(const Strike& strike, Environment& environment, Cut to, FaultEffect& effect) {
-  const System& system = strike.system;
-  const auto one = [&](ActorId x, ActorId y) {
-    Cut& now = environment.cut[index(x) * system.actor_count() + index(y)];
-    if (now == Cut::severed || now == to) return;
-    now = to;
+void set_link_status(const FaultTarget& target, Environment& environment, LinkStatus status, FaultEffect& effect) {
+  const System& system = target.system;
+  const auto set_direction = [&](ActorId x, ActorId y) {
+    LinkStatus& current = environment.link_status[index(x) * system.actor_count() + index(y)];
+    if (current == LinkStatus::permanently_partitioned || current == status) return;
+    current = status;
     for (LinkId id = 0; id < system.link_count(); ++id) {
       const LinkSpec& link = system.spec().links[id];
-      if (link.from != x || link.to != y || (link.outlasts_cuts && to != Cut::severed)) continue;
-      effect.emptied.push_back(id);
+      if (link.from != x || link.to != y || (link.survives_partition && status != LinkStatus::permanently_partitioned)) continue;
+      effect.cleared_links.push_back(id);
     }
   };
-  for (const auto& [x, y] : strike.pairs()) {
-    one(x, y);
-    if (strike.rule.both_ways) one(y, x);
+  for (const auto& [x, y] : target.pairs()) {
+    set_direction(x, y);
+    if (target.rule.symmetric) set_direction(y, x);
   }
 }
 
 // Formats the actors on one side of a partition: "A", "A+A1".
-std::string side_text(const Strike& strike, ActorId std::pair<ActorId, ActorId>::*side) {
+std::string format_partition_side(const FaultTarget& target, ActorId std::pair<ActorId, ActorId>::*side) {
   std::vector<ActorId> actors;
   std::string text;
-  for (const auto& pair : strike.pairs()) {
+  for (const auto& pair : target.pairs()) {
     if (std::ranges::find(actors, pair.*side) != actors.end()) continue;
-    text += (actors.empty() ? "" : "+") + strike.system.name(pair.*side);
+    text += (actors.empty() ? "" : "+") + target.system.name(pair.*side);
     actors.push_back(pair.*side);
   }
   return text;
 }
 
-std::string link_text(const Strike& strike, const char* both, const char* one) {
-  const std::string a = side_text(strike, &std::pair<ActorId, ActorId>::first);
-  const std::string b = side_text(strike, &std::pair<ActorId, ActorId>::second);
-  return strike.rule.both_ways ? "the links between " + a + " and " + b + both
-                               : "the link from " + a + " to " + b + one;
+std::string format_partition_event(const FaultTarget& target, const char* symmetric_suffix, const char* one_way_suffix) {
+  const std::string a = format_partition_side(target, &std::pair<ActorId, ActorId>::first);
+  const std::string b = format_partition_side(target, &std::pair<ActorId, ActorId>::second);
+  return target.rule.symmetric ? "the links between " + a + " and " + b + symmetric_suffix
+                               : "the link from " + a + " to " + b + one_way_suffix;
 }
 
-constexpr std::array<FaultRow, kFaultKinds> kRows = {{
+constexpr std::array<FaultHandler, kFaultKindCount> kFaultHandlers = {{
     {.kind = FaultKind::crash,
-     .possible = [](const Strike& strike, const Environment& environment,
-                    const CanStop&) { return strike.system.alive(environment, strike.actor()); },
-     .strike = crash,
-     .sentence =
-         [](const Strike& strike) {
-           const bool power = strike.rule.crash == CrashKind::power_loss;
-           return strike.name() + (power ? " loses power" : " crashes") + for_good(strike.rule);
+     .can_inject = [](const FaultTarget& target, const Environment& environment,
+                    const CanAbort&) { return target.system.is_alive(environment, target.actor()); },
+     .inject = inject_crash,
+     .describe =
+         [](const FaultTarget& target) {
+           const bool power = target.rule.crash == CrashKind::power_loss;
+           return target.name() + (power ? " loses power" : " crashes") + permanent_suffix(target.rule);
          },
      .empties_links = true,
-     .leaves = Status::down,
-     .mends = "restarts"},
-    {.kind = FaultKind::cut,
-     .possible =
-         [](const Strike& strike, const Environment& environment, const CanStop&) {
-           return std::ranges::any_of(strike.pairs(), [&](const auto& pair) {
+     .resulting_status = Status::down,
+     .recovery_text = "restarts"},
+    {.kind = FaultKind::partition,
+     .can_inject =
+         [](const FaultTarget& target, const Environment& environment, const CanAbort&) {
+           return std::ranges::any_of(target.pairs(), [&](const auto& pair) {
              const auto& [x, y] = pair;
-             return strike.system.open(environment, x, y) ||
-                    (strike.rule.both_ways && strike.system.open(environment, y, x));
+             return target.system.is_open(environment, x, y) ||
+                    (target.rule.symmetric && target.system.is_open(environment, y, x));
            });
          },
-     .strike =
-         [](const Strike& strike, Environment& environment, FaultEffect& effect) {
-           cut_links(strike, environment, strike.rule.mends ? Cut::cut : Cut::severed, effect);
+     .inject =
+         [](const FaultTarget& target, Environment& environment, FaultEffect& effect) {
+           set_link_status(target, environment, target.rule.recovers ? LinkStatus::partitioned : LinkStatus::permanently_partitioned, effect);
          },
-     .sentence =
-         [](const Strike& strike) {
-           return link_text(strike, " are partitioned", " is partitioned") + for_good(strike.rule);
+     .describe =
+         [](const FaultTarget& target) {
+           return format_partition_event(target, " are partitioned", " is partitioned") + permanent_suffix(target.rule);
          },
-     .of_links = true,
+     .targets_links = true,
      .empties_links = true},
     {.kind = FaultKind::pause,
-     .possible = [](const Strike& strike, const Environment& environment,
-                    const CanStop&) { return strike.system.up(environment, strike.actor()); },
-     .strike = [](const Strike& strike, Environment& environment,
-                  FaultEffect&) { status_of(strike, environment) = Status::paused; },
-     .sentence = [](const Strike& strike) { return strike.name() + " pauses"; },
-     .leaves = Status::paused,
-     .mends = "resumes"},
-    {.kind = FaultKind::stop,
-     .possible =
-         [](const Strike& strike, const Environment& environment, const CanStop& can_stop) {
-           return strike.system.up(environment, strike.actor()) && can_stop(strike.actor());
+     .can_inject = [](const FaultTarget& target, const Environment& environment,
+                    const CanAbort&) { return target.system.is_up(environment, target.actor()); },
+     .inject = [](const FaultTarget& target, Environment& environment,
+                  FaultEffect&) { target_status(target, environment) = Status::paused; },
+     .describe = [](const FaultTarget& target) { return target.name() + " pauses"; },
+     .resulting_status = Status::paused,
+     .recovery_text = "resumes"},
+    {.kind = FaultKind::abort,
+     .can_inject =
+         [](const FaultTarget& target, const Environment& environment, const CanAbort& can_abort) {
+           return target.system.is_up(environment, target.actor()) && can_abort(target.actor());
          },
-     .strike = [](const Strike& strike, Environment&,
-                  FaultEffect& effect) { effect.stopped = strike.actor(); },
-     .sentence = [](const Strike& strike) { return strike.name() + " aborts"; }},
+     .inject = [](const FaultTarget& target, Environment&,
+                  FaultEffect& effect) { effect.aborted = target.actor(); },
+     .describe = [](const FaultTarget& target) { return target.name() + " aborts"; }},
     // A variant of the caller's step (ActionKind::drop_reply), never a separate event.
-    {.kind = FaultKind::lose_reply,
-     .possible = [](const Strike&, const Environment&, const CanStop&) { return false; },
-     .strike = [](const Strike&, Environment&, FaultEffect&) {},
-     .sentence = [](const Strike&) { return std::string(); }},
+    {.kind = FaultKind::drop_reply,
+     .can_inject = [](const FaultTarget&, const Environment&, const CanAbort&) { return false; },
+     .inject = [](const FaultTarget&, Environment&, FaultEffect&) {},
+     .describe = [](const FaultTarget&) { return std::string(); }},
 }};
 
-constexpr bool fault_rows_in_order() {
-  for (std::size_t i = 0; i < kFaultKinds; ++i) {
-    if (static_cast<std::size_t>(kRows[i].kind) != i || kRows[i].strike == nullptr) return false;
+constexpr bool are_fault_handlers_ordered() {
+  for (std::size_t i = 0; i < kFaultKindCount; ++i) {
+    if (static_cast<std::size_t>(kFaultHandlers[i].kind) != i || kFaultHandlers[i].inject == nullptr) return false;
   }
   return true;
 }
-static_assert(fault_rows_in_order(), "expected one handler per FaultKind, in enum order");
+static_assert(are_fault_handlers_ordered(), "expected one handler per FaultKind, in enum order");
 
 }  // namespace
 
-const FaultRow& row_of(FaultKind kind) { return kRows[static_cast<std::size_t>(kind)]; }
+const FaultHandler& find_fault_handler(FaultKind kind) { return kFaultHandlers[static_cast<std::size_t>(kind)]; }
 
-bool links_broken(const Strike& strike, const Environment& environment) {
-  if (strike.rule.pairs.empty() || !strike.rule.mends) return false;
-  const std::size_t actors = strike.system.actor_count();
-  return std::ranges::any_of(strike.pairs(), [&](const auto& pair) {
+bool can_heal_partition(const FaultTarget& target, const Environment& environment) {
+  if (target.rule.pairs.empty() || !target.rule.recovers) return false;
+  const std::size_t actors = target.system.actor_count();
+  return std::ranges::any_of(target.pairs(), [&](const auto& pair) {
     const auto& [x, y] = pair;
-    const bool forward = environment.cut[index(x) * actors + index(y)] == Cut::cut;
-    const bool backward = environment.cut[index(y) * actors + index(x)] == Cut::cut;
-    return forward || (strike.rule.both_ways && backward);
+    const bool forward = environment.link_status[index(x) * actors + index(y)] == LinkStatus::partitioned;
+    const bool backward = environment.link_status[index(y) * actors + index(x)] == LinkStatus::partitioned;
+    return forward || (target.rule.symmetric && backward);
   });
 }
 
-void mend_links(const Strike& strike, Environment& environment, FaultEffect& effect) {
-  cut_links(strike, environment, Cut::open, effect);
+void heal_partition(const FaultTarget& target, Environment& environment, FaultEffect& effect) {
+  set_link_status(target, environment, LinkStatus::open, effect);
 }
 
-std::string links_mended(const Strike& strike) { return link_text(strike, " heal", " heals"); }
+std::string format_partition_healed(const FaultTarget& target) { return format_partition_event(target, " heal", " heals"); }
 
 }  // namespace slotlab::sim

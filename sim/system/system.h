@@ -30,19 +30,19 @@ struct LinkSpec {
   std::uint8_t stream = 0;
   // Steps with Guard::can_send or Guard::can_connect are enabled only while fewer messages than
   // this are queued, counting those with Message::uses_capacity(). 0 disables such steps.
-  std::uint16_t room = 1;
+  std::uint16_t max_in_flight = 1;
   std::uint16_t capacity = 4;  // hard limit: excess messages are dropped and the bound is hit
   bool coalesce = false;  // skip a message that equals the last one in the queue
   bool persistent = true;  // false if the protocol depends on message order and count
   // TCP-like delivery across faults. Both flags require `persistent` to be false.
-  bool outlasts_cuts = false;  // messages are delivered after the partition heals
-  bool outlasts_sender = false;  // messages are delivered even if the sender crashes
+  bool survives_partition = false;  // messages are delivered after the partition heals
+  bool survives_sender_crash = false;  // messages are delivered even if the sender crashes
 };
 
 // Limits how often a class of steps, such as false suspicions, is taken in one run.
 struct StepBudget {
   std::string name;
-  std::uint8_t at_most = 0;
+  std::uint8_t max_count = 0;
 };
 
 struct SystemSpec {
@@ -58,7 +58,7 @@ struct SystemSpec {
 struct Bound {
   std::string name;     // "1 crash of B", "1 message in flight per link"
   bool hit = false;  // the bound disabled an action or dropped a message
-  bool allows = false;  // true for a fault or step budget, false for a link limit
+  bool is_budget = false;  // true for a fault or step budget, false for a link limit
 };
 
 using LinkId = std::uint32_t;
@@ -77,41 +77,41 @@ class System {
   LinkId link(ActorId from, ActorId to, std::uint8_t stream) const;  // kNoLink if there is none
 
   Environment initial_environment() const;
-  bool up(const Environment& env, ActorId id) const { return env.status[index(id)] == Status::up; }
-  bool alive(const Environment& env, ActorId id) const {  // up or paused: its sockets exist
+  bool is_up(const Environment& env, ActorId id) const { return env.status[index(id)] == Status::up; }
+  bool is_alive(const Environment& env, ActorId id) const {  // up or paused: its sockets exist
     return env.status[index(id)] <= Status::paused;
   }
-  bool open(const Environment& env, ActorId from, ActorId to) const {
-    return env.cut[index(from) * actor_count() + index(to)] == Cut::open;
+  bool is_open(const Environment& env, ActorId from, ActorId to) const {
+    return env.link_status[index(from) * actor_count() + index(to)] == LinkStatus::open;
   }
   // Returns true if both actors are alive and the direction `from` -> `to` is not partitioned.
-  bool connected(const Environment& env, ActorId from, ActorId to) const {
-    return alive(env, from) && alive(env, to) && open(env, from, to);
+  bool is_connected(const Environment& env, ActorId from, ActorId to) const {
+    return is_alive(env, from) && is_alive(env, to) && is_open(env, from, to);
   }
-  bool takes(const Environment& env, const LinkSpec& link) const {
-    if (!link.outlasts_cuts) return connected(env, link.from, link.to);
-    return alive(env, link.from) && alive(env, link.to) &&
-           env.cut[index(link.from) * actor_count() + index(link.to)] != Cut::severed;
+  bool can_enqueue(const Environment& env, const LinkSpec& link) const {
+    if (!link.survives_partition) return is_connected(env, link.from, link.to);
+    return is_alive(env, link.from) && is_alive(env, link.to) &&
+           env.link_status[index(link.from) * actor_count() + index(link.to)] != LinkStatus::permanently_partitioned;
   }
-  bool gives(const Environment& env, const LinkSpec& link) const {
-    return up(env, link.to) && (!link.outlasts_cuts || open(env, link.from, link.to));
+  bool can_deliver(const Environment& env, const LinkSpec& link) const {
+    return is_up(env, link.to) && (!link.survives_partition || is_open(env, link.from, link.to));
   }
-  bool reachable(const Environment& env, ActorId from, ActorId to) const {
-    return up(env, from) && up(env, to) && open(env, from, to) && open(env, to, from);
+  bool is_reachable(const Environment& env, ActorId from, ActorId to) const {
+    return is_up(env, from) && is_up(env, to) && is_open(env, from, to) && is_open(env, to, from);
   }
   // Returns true if the actor is up and the step's guard and budget allow it. The caller checks
   // link capacity.
-  bool grants(const Environment& env, ActorId actor, const EnabledStep& enabled) const;
+  bool permits_step(const Environment& env, ActorId actor, const EnabledStep& enabled) const;
 
   // Appends the enabled faults and recoveries in canonical order. The callbacks return
   // Actor::phase() and Actor::can_abort() in the current state.
-  void faults_possible(const Environment& env, const std::function<std::uint32_t(ActorId)>& phase,
-                       const std::function<bool(ActorId)>& can_stop,
+  void append_enabled_faults(const Environment& env, const std::function<std::uint32_t(ActorId)>& phase,
+                       const std::function<bool(ActorId)>& can_abort,
                        std::vector<Action>& out) const;
   // Returns true if the rule drops replies to `actor`, ignoring its budget and window.
-  bool loses_replies_of(ActorId actor, std::size_t rule) const;
+  bool drops_replies_to(ActorId actor, std::size_t rule) const;
   // Returns the first active rule that can drop a reply to `actor`, or SIZE_MAX.
-  std::size_t lose_reply_rule(const Environment& env, ActorId actor,
+  std::size_t find_drop_reply_rule(const Environment& env, ActorId actor,
                               const std::function<std::uint32_t(ActorId)>& phase) const;
 
   // Changes to actors and links that the caller must make after apply_fault(), which updates only
@@ -120,34 +120,34 @@ class System {
     ActorId crashed = kNoActor;
     CrashKind crash = CrashKind::process_kill;
     ActorId restarted = kNoActor;
-    ActorId stopped = kNoActor;
-    std::vector<LinkId> emptied;
+    ActorId aborted = kNoActor;
+    std::vector<LinkId> cleared_links;
   };
   FaultEffect apply_fault(Environment& env, Action action) const;
 
   // Returns the target actor of a fault or recovery, or the endpoints of its links.
-  std::vector<ActorId> struck(Action action) const;
+  std::vector<ActorId> find_affected_actors(Action action) const;
   // Returns the label of a fault or recovery, such as "A crashes".
-  Sentence describe_fault(Action action) const;
+  EventLabel describe_fault(Action action) const;
   // `message` is the result of the receiver's Actor::describe_message().
-  Sentence describe_delivery(LinkId link, std::string message) const;
+  EventLabel describe_delivery(LinkId link, std::string message) const;
   // Completes the result of Actor::describe_step() for a step or drop_reply action.
-  Sentence describe_step(Action action, Sentence step) const;
+  EventLabel describe_step(Action action, EventLabel step) const;
 
   // Returns the spec's bounds with `hit` unset, in this order: fault rules, step budgets and, if
   // there are links, their max_in_flight and capacity.
   std::vector<Bound> bounds() const;
 
   // Returns true if the rule has budget left and the phase is within its window.
-  bool rule_open(const Environment& env, std::size_t rule,
+  bool is_rule_active(const Environment& env, std::size_t rule,
                  const std::function<std::uint32_t(ActorId)>& phase) const;
   // Returns true if the fault is applicable to some target, ignoring the rule's budget and window.
   bool rule_has_target(const Environment& env, std::size_t rule,
-                       const std::function<bool(ActorId)>& can_stop) const;
+                       const std::function<bool(ActorId)>& can_abort) const;
 
  private:
   void append_faults(const Environment& env, std::size_t rule,
-                     const std::function<bool(ActorId)>& can_stop, std::vector<Action>& out) const;
+                     const std::function<bool(ActorId)>& can_abort, std::vector<Action>& out) const;
   SystemSpec spec_;
   std::vector<LinkId> link_index_;  // by (from * actors + to) * streams + stream
   std::size_t streams_ = 1;

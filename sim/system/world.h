@@ -15,7 +15,7 @@ namespace slotlab::sim {
 
 // The detail recorded for an event. Each level includes the previous ones. Formatting an event
 // costs more than executing it.
-enum class Telling : std::uint8_t { nothing, sentence, notes, beliefs };
+enum class TraceLevel : std::uint8_t { none, label, notes, local_views };
 
 class World : public SystemView {
  public:
@@ -28,13 +28,13 @@ class World : public SystemView {
   World& operator=(const World&);
 
   // Returns all enabled actions in canonical order (see system.h).
-  std::vector<Action> possible() const;
-  bool is_possible(Action action) const;
+  std::vector<Action> enabled_actions() const;
+  bool is_enabled(Action action) const;
 
   // The result of one action, used for output and by the timed driver.
   struct Event {
     Action action;
-    Sentence sentence;  // TraceLevel::label; computed before the action
+    EventLabel label;  // TraceLevel::label; computed before the action
     std::vector<std::string> notes;  // TraceLevel::notes; see Effects::note()
     std::vector<Fact> gained, lost;  // TraceLevel::local_views
     std::vector<LinkId> sent_on;  // links on which a message was enqueued, in order
@@ -43,13 +43,13 @@ class World : public SystemView {
     std::vector<ActorId> touched;                          // actors whose handlers ran
   };
   // Executes `action`. REQUIRES: is_enabled(action).
-  Event take(Action action, Telling telling = Telling::notes);
+  Event take(Action action, TraceLevel level = TraceLevel::notes);
 
   // Delivers a call from `from` to `to` immediately; the reply may be deferred. Used by actors that
   // proxy external clients. No driver chooses this event, so it has no Action.
   Event call(ActorId from, ActorId to, MessagePtr message);
 
-  Sentence describe(Action action) const;  // REQUIRES: is_enabled(action)
+  EventLabel describe(Action action) const;  // REQUIRES: is_enabled(action)
 
   const System& system() const override { return *system_; }
   const Environment& environment() const override { return environment_; }
@@ -60,38 +60,38 @@ class World : public SystemView {
   // Returns a counter, starting at 1, that increases when a change in enabled_steps() is observed.
   std::uint64_t steps_version(ActorId id) const;
   // Returns the canonical encoding of the global state: equal worlds give equal bytes.
-  std::string canonical() const;
+  std::string encode_state() const;
   // Returns true if a full link has dropped a message in this run.
   bool capacity_hit() const { return capacity_hit_; }
 
  private:
   // Cached result of Actor::enabled_steps().
   struct EnabledSteps {
-    bool known = false;
+    bool valid = false;
     std::uint64_t version = 0;
-    std::vector<std::uint64_t> basis;
+    std::vector<std::uint64_t> cache_key;
     std::vector<EnabledStep> list;
   };
   // Returns the actor for running a handler, and invalidates its cached steps.
-  Actor& changing(ActorId id) {
-    enabled_steps_[index(id)].known = false;
+  Actor& mutable_actor(ActorId id) {
+    enabled_steps_[index(id)].valid = false;
     return *actors_[index(id)];
   }
-  bool is_granted(ActorId id, StepCode code, bool lose_reply) const;
+  bool is_step_enabled(ActorId id, StepCode code, bool drop_reply) const;
   void append_steps(ActorId id, std::vector<Action>& out) const;
   bool can_deliver(LinkId id) const;
-  bool has_room(ActorId id, const EnabledStep& enabled) const;
+  bool has_capacity(ActorId id, const EnabledStep& enabled) const;
   class Host;  // executes one event
-  void take_fault(Action action, Event& event, Host& host);
-  void spend(ActorId id, StepCode code, bool lose_reply);
+  void execute_fault(Action action, Event& event, Host& host);
+  void charge_budgets(ActorId id, StepCode code, bool drop_reply);
   std::shared_ptr<const System> system_;
   Environment environment_;
   std::vector<std::unique_ptr<Actor>> actors_;
   mutable std::vector<EnabledSteps> enabled_steps_;  // by actor
   std::vector<std::vector<MessagePtr>> links_;  // FIFO; usually at most one message each
   bool capacity_hit_ = false;
-  mutable std::vector<std::uint64_t> basis_;  // scratch buffers are reused to avoid allocation
-  mutable std::vector<EnabledStep> steps_;
+  mutable std::vector<std::uint64_t> scratch_key_;  // scratch buffers are reused to avoid allocation
+  mutable std::vector<EnabledStep> scratch_steps_;
 };
 
 }  // namespace slotlab::sim

@@ -15,13 +15,13 @@
 namespace slotlab::sim {
 
 // Identifies a queue entry and holds its sort key. A default-constructed handle is null.
-struct Ticket {
+struct TimerHandle {
   Instant at;
   std::uint8_t priority = 0;
   std::uint64_t sequence = 0;  // 0 for a null handle
-  std::uint32_t seat = 0;  // position in the queue's entry table
+  std::uint32_t entry = 0;  // position in the queue's entry table
 
-  auto operator<=>(const Ticket&) const = default;
+  auto operator<=>(const TimerHandle&) const = default;
   explicit operator bool() const { return sequence != 0; }
 };
 
@@ -31,48 +31,48 @@ struct Ticket {
 template <class Payload>
 class EventQueue {
  public:
-  Ticket push(Instant at, std::uint8_t priority, Payload payload) {
-    std::uint32_t seat = 0;
+  TimerHandle push(Instant at, std::uint8_t priority, Payload payload) {
+    std::uint32_t entry = 0;
     if (free_.empty()) {
-      seat = static_cast<std::uint32_t>(seats_.size());
-      seats_.emplace_back();
+      entry = static_cast<std::uint32_t>(entries_.size());
+      entries_.emplace_back();
     } else {
-      seat = free_.back();
+      entry = free_.back();
       free_.pop_back();
     }
-    const Ticket ticket{at, priority, ++last_sequence_, seat};
-    seats_[seat] = {ticket, ticket.sequence, std::move(payload)};
-    add(ticket);
-    return ticket;
+    const TimerHandle handle{at, priority, ++last_sequence_, entry};
+    entries_[entry] = {handle, handle.sequence, std::move(payload)};
+    add(handle);
+    return handle;
   }
 
   // Returns false if the handle is null or its entry was already popped or cancelled.
-  bool cancel(Ticket ticket) {
-    if (!holds(ticket)) return false;
-    leave(ticket.seat);
-    settle();
+  bool cancel(TimerHandle handle) {
+    if (!contains(handle)) return false;
+    release(handle.entry);
+    discard_stale();
     return true;
   }
-  bool holds(Ticket ticket) const {
-    return ticket && ticket.seat < seats_.size() &&
-           seats_[ticket.seat].ticket.sequence == ticket.sequence;
+  bool contains(TimerHandle handle) const {
+    return handle && handle.entry < entries_.size() &&
+           entries_[handle.entry].handle.sequence == handle.sequence;
   }
   // Equivalent to cancel() followed by push(). Returns the new handle. REQUIRES: contains(handle).
-  Ticket move(Ticket ticket, Instant at) {
-    SIM_ASSERT(holds(ticket));
-    Seat& seat = seats_[ticket.seat];
-    const bool later = seat.in_heap_at <= at;
-    seat.ticket = {at, ticket.priority, ++last_sequence_, ticket.seat};
+  TimerHandle reschedule(TimerHandle handle, Instant at) {
+    SIM_ASSERT(contains(handle));
+    HeapEntry& entry = entries_[handle.entry];
+    const bool later = entry.in_heap_at <= at;
+    entry.handle = {at, handle.priority, ++last_sequence_, handle.entry};
     if (!later) {
-      seat.in_heap = seat.ticket.sequence;
-      add(seat.ticket);
+      entry.in_heap = entry.handle.sequence;
+      add(entry.handle);
     }
-    settle();
-    return seat.ticket;
+    discard_stale();
+    return entry.handle;
   }
 
   bool empty() const { return size() == 0; }
-  std::size_t size() const { return seats_.size() - free_.size(); }
+  std::size_t size() const { return entries_.size() - free_.size(); }
 
   // The time of the first entry. REQUIRES: !empty().
   Instant next_time() const {
@@ -81,55 +81,55 @@ class EventQueue {
   }
 
   // Removes and returns the first entry. REQUIRES: !empty().
-  std::pair<Ticket, Payload> pop() {
+  std::pair<TimerHandle, Payload> pop() {
     SIM_ASSERT(!empty());
-    const Ticket first = heap_.front();
-    std::pair<Ticket, Payload> out{first, std::move(seats_[first.seat].payload)};
-    leave(first.seat);
-    settle();
+    const TimerHandle first = heap_.front();
+    std::pair<TimerHandle, Payload> out{first, std::move(entries_[first.entry].payload)};
+    release(first.entry);
+    discard_stale();
     return out;
   }
 
  private:
-  struct Seat {
-    Ticket ticket = {};  // null if this entry is free
+  struct HeapEntry {
+    TimerHandle handle = {};  // null if this entry is free
     std::uint64_t in_heap = 0;  // sequence number of this entry's handle in the heap
     Payload payload = {};
-    Instant in_heap_at = ticket.at;
+    Instant in_heap_at = handle.at;
   };
   struct IsLater {  // a functor, so that the heap algorithms inline it
-    bool operator()(const Ticket& a, const Ticket& b) const {
+    bool operator()(const TimerHandle& a, const TimerHandle& b) const {
       if (a.at != b.at) return b.at < a.at;
       return a.priority != b.priority ? b.priority < a.priority : b.sequence < a.sequence;
     }
   };
 
-  void add(const Ticket& ticket) {
-    seats_[ticket.seat].in_heap_at = ticket.at;
-    heap_.push_back(ticket);
+  void add(const TimerHandle& handle) {
+    entries_[handle.entry].in_heap_at = handle.at;
+    heap_.push_back(handle);
     std::push_heap(heap_.begin(), heap_.end(), IsLater{});
   }
-  void leave(std::uint32_t seat) {
-    seats_[seat].ticket = {};
-    seats_[seat].in_heap = 0;
-    free_.push_back(seat);
+  void release(std::uint32_t entry) {
+    entries_[entry].handle = {};
+    entries_[entry].in_heap = 0;
+    free_.push_back(entry);
   }
   // Drops or reinserts stale handles until the top of the heap is current.
-  void settle() {
+  void discard_stale() {
     while (!heap_.empty()) {
-      const Ticket first = heap_.front();
-      Seat& seat = seats_[first.seat];
-      if (seat.ticket.sequence == first.sequence) return;
+      const TimerHandle first = heap_.front();
+      HeapEntry& entry = entries_[first.entry];
+      if (entry.handle.sequence == first.sequence) return;
       std::pop_heap(heap_.begin(), heap_.end(), IsLater{});
       heap_.pop_back();
-      if (seat.in_heap != first.sequence) continue;
-      seat.in_heap = seat.ticket.sequence;
-      add(seat.ticket);
+      if (entry.in_heap != first.sequence) continue;
+      entry.in_heap = entry.handle.sequence;
+      add(entry.handle);
     }
   }
 
-  std::vector<Ticket> heap_;
-  std::vector<Seat> seats_;
+  std::vector<TimerHandle> heap_;
+  std::vector<HeapEntry> entries_;
   std::vector<std::uint32_t> free_;
   std::uint64_t last_sequence_ = 0;
 };

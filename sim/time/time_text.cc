@@ -21,24 +21,24 @@ std::optional<Instant> parse_instant(std::string_view text) {
   return at;
 }
 
-std::string to_text(Duration length) {
-  if (length.us != 0 && length.us % 1'000'000 == 0) {
-    return fmt::format("{}s", length.us / 1'000'000);
+std::string to_text(Duration duration) {
+  if (duration.us != 0 && duration.us % 1'000'000 == 0) {
+    return fmt::format("{}s", duration.us / 1'000'000);
   }
-  if (length.us != 0 && length.us % 1000 == 0) return fmt::format("{}ms", length.us / 1000);
-  return fmt::format("{}us", length.us);
+  if (duration.us != 0 && duration.us % 1000 == 0) return fmt::format("{}ms", duration.us / 1000);
+  return fmt::format("{}us", duration.us);
 }
 
 std::optional<Duration> parse_duration(std::string_view text) {
   std::uint64_t unit = 1'000'000;
-  std::size_t letters = 1;
+  std::size_t suffix_length = 1;
   if (text.ends_with("us") || text.ends_with("ms")) {
     unit = text.ends_with("us") ? 1 : 1000;
-    letters = 2;
+    suffix_length = 2;
   } else if (!text.ends_with('s')) {
     return std::nullopt;
   }
-  const auto count = read_digits<std::uint64_t>(text.substr(0, text.size() - letters));
+  const auto count = read_digits<std::uint64_t>(text.substr(0, text.size() - suffix_length));
   if (!count || *count > UINT64_MAX / unit) return std::nullopt;
   return Duration{*count * unit};
 }

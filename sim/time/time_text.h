@@ -16,7 +16,7 @@ std::string to_text(Instant at);
 std::optional<Instant> parse_instant(std::string_view text);
 
 // Uses the largest of the units us, ms and s that gives an integer: "200us", "2ms", "15s".
-std::string to_text(Duration length);
+std::string to_text(Duration duration);
 // Parses an integer directly followed by us, ms or s. Returns nullopt on bad syntax or overflow.
 std::optional<Duration> parse_duration(std::string_view text);
 

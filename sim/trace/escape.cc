@@ -8,9 +8,9 @@ namespace slotlab::sim {
 namespace {
 
 // Returns the value of a lower-case hexadecimal digit, or -1 for any other character.
-int digit(char letter) {
-  if (letter >= '0' && letter <= '9') return letter - '0';
-  if (letter >= 'a' && letter <= 'f') return letter - 'a' + 10;
+int parse_hex_digit(char c) {
+  if (c >= '0' && c <= '9') return c - '0';
+  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
   return -1;
 }
 
@@ -44,8 +44,8 @@ std::variant<std::string, std::size_t> unescape_line(std::string_view line) {
       text += '\\';
       ++i;
     } else if (line.substr(i).starts_with("\\x") && i + 3 < line.size() &&
-               digit(line[i + 2]) >= 0 && digit(line[i + 3]) >= 0) {
-      text += static_cast<char>(digit(line[i + 2]) * 16 + digit(line[i + 3]));
+               parse_hex_digit(line[i + 2]) >= 0 && parse_hex_digit(line[i + 3]) >= 0) {
+      text += static_cast<char>(parse_hex_digit(line[i + 2]) * 16 + parse_hex_digit(line[i + 3]));
       i += 3;
     } else {
       return i;

@@ -22,12 +22,12 @@ std::optional<std::uint64_t> parse_hex(std::string_view text) {
   return value;
 }
 
-void RunFingerprint::add(const std::optional<Instant>& at, std::string_view sentence) {
+void RunFingerprint::add(const std::optional<Instant>& at, std::string_view label) {
   ++events_;
   line_.clear();
   append_number(line_, events_) += ' ';
   (at ? append_number(line_, at->us) : line_ += '-') += ' ';
-  line_ += sentence;
+  line_ += label;
   // Chaining through the seed yields the fingerprint of every prefix of the run.
   value_ = XXH64(line_.data(), line_.size(), value_);
 }

@@ -23,7 +23,7 @@ std::optional<std::uint64_t> parse_hex(std::string_view text);
 // Computes the fingerprint of a run incrementally.
 class RunFingerprint {
  public:
-  void add(const std::optional<Instant>& at, std::string_view sentence);
+  void add(const std::optional<Instant>& at, std::string_view label);
   std::uint64_t value() const { return value_; }  // covers all events added so far
   std::uint64_t events() const { return events_; }
 

@@ -20,7 +20,7 @@ class Parser {
   Parser(std::string_view text, const std::string& file) : rest_(text), file_(file) {}
 
   Trace parse() {
-    check_whole();
+    check_file();
     read_first_line();
     read_headers();
     read_events();
@@ -30,7 +30,7 @@ class Parser {
   }
 
  private:
-  struct Seal {  // a hash from the header, with its source location
+  struct Checksum {  // a hash from the header, with its source location
     std::uint64_t value = 0;
     Position at;
   };
@@ -39,15 +39,15 @@ class Parser {
     throw InputError(file_, {.line = line_, .column = column}, message);
   }
   // Returns the 1-based column of `part`, which must be a view into the current line.
-  std::uint32_t column_of(std::string_view part) const {
-    return place_in(current_, static_cast<std::size_t>(part.data() - current_.data())).column;
+  std::uint32_t find_column(std::string_view part) const {
+    return position_at_offset(current_, static_cast<std::size_t>(part.data() - current_.data())).column;
   }
 
-  void check_whole() const {
-    if (rest_.size() > kTraceBytesMax) {
+  void check_file() const {
+    if (rest_.size() > kMaxTraceBytes) {
       throw InputError(
           file_, {},
-          fmt::format("the file is larger than {} MiB; expected a trace", kTraceBytesMax >> 20));
+          fmt::format("the file is larger than {} MiB; expected a trace", kMaxTraceBytes >> 20));
     }
     if (!rest_.starts_with(kTraceMagic)) {
       throw InputError(file_, {.line = 1, .column = 1},
@@ -66,12 +66,12 @@ class Parser {
     const std::size_t end = rest_.find('\n');
     current_ = rest_.substr(0, end);
     rest_ = end == std::string_view::npos ? std::string_view() : rest_.substr(end + 1);
-    for (const char& letter : current_) {
-      if (is_control(letter)) {
-        fail(column_of({&letter, 1}),
+    for (const char& c : current_) {
+      if (is_control(c)) {
+        fail(find_column({&c, 1}),
              fmt::format("control character 0x{:02x}; expected plain text with "
                          "LF line endings",
-                         static_cast<unsigned char>(letter)));
+                         static_cast<unsigned char>(c)));
       }
     }
     return true;
@@ -81,7 +81,7 @@ class Parser {
     next_line();
     if (current_ != kTraceFirstLine) {
       const std::string_view version = current_.substr(kTraceMagic.size());
-      fail(column_of(version), fmt::format("unsupported version `{}`; expected version 1", version));
+      fail(find_column(version), fmt::format("unsupported version `{}`; expected version 1", version));
     }
   }
 
@@ -94,7 +94,7 @@ class Parser {
       const std::string_view key = current_.substr(0, colon);
       std::string_view value = current_.substr(colon + 1);
       if (!value.empty()) {
-        if (value[0] != ' ') fail(column_of(value), "expected a space after the colon");
+        if (value[0] != ' ') fail(find_column(value), "expected a space after the colon");
         value.remove_prefix(1);
       }
       if (!seen_.insert(std::string(key)).second) {
@@ -106,29 +106,29 @@ class Parser {
 
   void read_header(std::string_view key, std::string_view value) {
     if (key == kScenarioKey) {
-      trace_.scenario_path = unescaped(value);
+      trace_.scenario_path = unescape(value);
     } else if (key == kScenarioHashKey) {
-      scenario_seal_ = read_seal(value);
+      scenario_checksum_ = read_checksum(value);
     } else if (key == kDriverKey) {
-      trace_.driver = unescaped(value);
+      trace_.driver = unescape(value);
     } else if (key == kSeedKey) {
       trace_.seed = read_number<std::uint64_t>(value);
-      if (!trace_.seed) fail(column_of(value), "expected an integer from 0 to 2^64-1");
+      if (!trace_.seed) fail(find_column(value), "expected an integer from 0 to 2^64-1");
     } else if (key == kPropertyKey) {
-      trace_.property = unescaped(value);
+      trace_.property = unescape(value);
     } else if (key == kClockKey) {
-      if (value != kVirtualClock) fail(column_of(value), "expected `virtual`");
+      if (value != kVirtualClock) fail(find_column(value), "expected `virtual`");
       timed_ = true;
     } else if (key == kFingerprintKey) {
-      run_seal_ = read_seal(value);
+      run_checksum_ = read_checksum(value);
     } else if (key.starts_with(kSettingPrefix)) {
       const std::string_view name = key.substr(kSettingPrefix.size());
       if (!is_setting_name(name)) {
-        fail(column_of(name), fmt::format("invalid setting name `{}`; expected lower-case "
+        fail(find_column(name), fmt::format("invalid setting name `{}`; expected lower-case "
                                           "letters, digits and hyphens",
                                           name));
       }
-      trace_.settings.emplace_back(std::string(name), unescaped(value));
+      trace_.settings.emplace_back(std::string(name), unescape(value));
     } else {
       fail(1, fmt::format("unknown key `{}`; expected scenario, scenario-hash, driver, seed, "
                           "property, clock, setting NAME or fingerprint",
@@ -136,16 +136,16 @@ class Parser {
     }
   }
 
-  Seal read_seal(std::string_view value) const {
+  Checksum read_checksum(std::string_view value) const {
     const auto parsed = parse_hex(value);
-    if (!parsed) fail(column_of(value), "expected sixteen lower-case hexadecimal digits");
-    return {*parsed, {.line = line_, .column = column_of(value)}};
+    if (!parsed) fail(find_column(value), "expected sixteen lower-case hexadecimal digits");
+    return {*parsed, {.line = line_, .column = find_column(value)}};
   }
 
-  std::string unescaped(std::string_view part) const {
+  std::string unescape(std::string_view part) const {
     auto text = unescape_line(part);
     if (const std::size_t* offset = std::get_if<std::size_t>(&text)) {
-      fail(column_of(part.substr(*offset)), "expected `\\\\` or `\\x` and two hexadecimal digits");
+      fail(find_column(part.substr(*offset)), "expected `\\\\` or `\\x` and two hexadecimal digits");
     }
     return std::get<std::string>(std::move(text));
   }
@@ -174,26 +174,26 @@ class Parser {
     const std::string_view digits = part.substr(0, part.find_first_not_of("0123456789"));
     const std::size_t expected = trace_.events.size() + 1;
     if (read_number<std::uint64_t>(digits) != expected) {
-      fail(column_of(part), fmt::format("expected event number {}, a cycle marker or `{}`",
+      fail(find_column(part), fmt::format("expected event number {}, a cycle marker or `{}`",
                                         expected, kScenarioLine));
     }
-    part = after_gap(part.substr(digits.size()), "the number");
+    part = skip_separator(part.substr(digits.size()), "the number");
     TraceEvent event;
     if (timed_) {
       part = skip_spaces(part);
       const std::string_view time = part.substr(0, part.find(' '));
       event.at = parse_instant(time);
       if (!event.at) {
-        fail(column_of(part), "expected a time such as `+1.204ms`, since the clock is virtual");
+        fail(find_column(part), "expected a time such as `+1.204ms`, since the clock is virtual");
       }
       if (!trace_.events.empty() && event.at < trace_.events.back().at) {
-        fail(column_of(part), fmt::format("expected {} or later; timestamps must not decrease",
+        fail(find_column(part), fmt::format("expected {} or later; timestamps must not decrease",
                                           to_text(*trace_.events.back().at)));
       }
-      part = after_gap(part.substr(time.size()), "the time");
+      part = skip_separator(part.substr(time.size()), "the time");
     }
-    event.sentence = unescaped(part);
-    if (event.sentence.empty()) fail(column_of(part), "expected an event label");
+    event.label = unescape(part);
+    if (event.label.empty()) fail(find_column(part), "expected an event label");
     trace_.events.push_back(std::move(event));
   }
 
@@ -201,22 +201,22 @@ class Parser {
     return part.substr(std::min(part.find_first_not_of(' '), part.size()));
   }
 
-  std::string_view after_gap(std::string_view part, const char* what) const {
+  std::string_view skip_separator(std::string_view part, const char* field) const {
     if (!part.starts_with("  ")) {
-      fail(column_of(part), fmt::format("expected two spaces after {}", what));
+      fail(find_column(part), fmt::format("expected two spaces after {}", field));
     }
     return part.substr(2);
   }
 
   void verify() const {
-    if (scenario_seal_ && scenario_seal_->value != trace_.scenario_hash()) {
-      throw InputError(file_, scenario_seal_->at,
+    if (scenario_checksum_ && scenario_checksum_->value != trace_.scenario_hash()) {
+      throw InputError(file_, scenario_checksum_->at,
                        fmt::format("the scenario below was changed: expected {} here; remove "
                                    "this line to accept the edited scenario",
                                    to_hex(trace_.scenario_hash())));
     }
-    if (run_seal_ && run_seal_->value != trace_.fingerprint()) {
-      throw InputError(file_, run_seal_->at,
+    if (run_checksum_ && run_checksum_->value != trace_.fingerprint()) {
+      throw InputError(file_, run_checksum_->at,
                        fmt::format("the events below were changed: expected {} here; remove "
                                    "this line to accept the edited events",
                                    to_hex(trace_.fingerprint())));
@@ -229,8 +229,8 @@ class Parser {
   std::uint32_t line_ = 0;
   std::set<std::string> seen_;
   bool timed_ = false;
-  std::optional<Seal> scenario_seal_;
-  std::optional<Seal> run_seal_;
+  std::optional<Checksum> scenario_checksum_;
+  std::optional<Checksum> run_checksum_;
   Trace trace_;
 };
 

@@ -21,7 +21,7 @@
 namespace slotlab::sim {
 namespace {
 
-std::string print_header(const Trace& trace) {
+std::string format_trace_header(const Trace& trace) {
   std::string text = fmt::format("{}\n", kTraceFirstLine);
   const auto line = [&](std::string_view key, std::string_view value) {
     if (!value.empty()) text += fmt::format("{}: {}\n", key, escape_line(value));
@@ -51,11 +51,11 @@ std::uint64_t Trace::scenario_hash() const { return xxhash64(scenario_text); }
 
 std::uint64_t Trace::fingerprint() const {
   RunFingerprint fingerprint;
-  for (const TraceEvent& event : events) fingerprint.add(event.at, event.sentence);
+  for (const TraceEvent& event : events) fingerprint.add(event.at, event.label);
   return fingerprint.value();
 }
 
-std::string fault_in(const Trace& trace) {
+std::string find_trace_error(const Trace& trace) {
   std::set<std::string> names;
   for (const auto& [name, value] : trace.settings) {
     if (!is_setting_name(name)) {
@@ -65,7 +65,7 @@ std::string fault_in(const Trace& trace) {
   }
   for (std::size_t i = 0; i < trace.events.size(); ++i) {
     const TraceEvent& event = trace.events[i];
-    if (event.sentence.empty()) return "empty event label";
+    if (event.label.empty()) return "empty event label";
     if (event.at.has_value() != trace.events[0].at.has_value()) {
       return "timestamps must be set on all events or on none";
     }
@@ -77,10 +77,10 @@ std::string fault_in(const Trace& trace) {
   return "";
 }
 
-std::string print_trace(const Trace& trace) {
-  const std::string fault = fault_in(trace);
-  if (!fault.empty()) throw std::invalid_argument("trace: " + fault);
-  std::string text = print_header(trace) + "\n";
+std::string format_trace(const Trace& trace) {
+  const std::string error = find_trace_error(trace);
+  if (!error.empty()) throw std::invalid_argument("trace: " + error);
+  std::string text = format_trace_header(trace) + "\n";
   const std::size_t number_width =
       std::max<std::size_t>(3, std::to_string(trace.events.size()).size());
   // Timestamps never decrease, so the last one is the widest.
@@ -91,7 +91,7 @@ std::string print_trace(const Trace& trace) {
     if (trace.cycle_start == i) text += fmt::format("{}\n", kCycleLine);
     text += fmt::format("{:>{}}  ", i + 1, number_width);
     if (timed) text += fmt::format("{:>{}}  ", to_text(*event.at), time_width);
-    text += escape_line(event.sentence) + "\n";
+    text += escape_line(event.label) + "\n";
   }
   return text + fmt::format("{}\n", kScenarioLine) + trace.scenario_text;
 }
@@ -102,7 +102,7 @@ Trace read_trace(const std::string& path) {
   std::string text;
   std::string block(std::size_t{1} << 16, '\0');
   // Read past the limit so that parse_trace() detects an oversized file.
-  while (text.size() <= kTraceBytesMax) {
+  while (text.size() <= kMaxTraceBytes) {
     const std::size_t read = std::fread(block.data(), 1, block.size(), file.get());
     text.append(block, 0, read);
     if (read < block.size()) break;
@@ -117,12 +117,12 @@ void write_trace(const Trace& trace, const std::string& path) {
   if (first_invalid_utf8(trace.scenario_text) != trace.scenario_text.size()) {
     fail(path, "cannot write the trace: the scenario is not valid UTF-8");
   }
-  const std::string text = print_trace(trace);
-  if (text.size() > kTraceBytesMax) {
+  const std::string text = format_trace(trace);
+  if (text.size() > kMaxTraceBytes) {
     fail(path, fmt::format("the trace has {} bytes; the limit is {}", text.size(),
-                           kTraceBytesMax));
+                           kMaxTraceBytes));
   }
-  if (const auto reason = write_whole_file(path, text)) fail(path, *reason);
+  if (const auto reason = write_file_atomically(path, text)) fail(path, *reason);
 }
 
 }  // namespace slotlab::sim

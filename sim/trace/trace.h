@@ -17,7 +17,7 @@ namespace slotlab::sim {
 
 struct TraceEvent {
   std::optional<Instant> at;  // virtual time, non-decreasing; set on all events or on none
-  std::string sentence;  // non-empty; arbitrary bytes, escaped in the file
+  std::string label;  // non-empty; arbitrary bytes, escaped in the file
   bool operator==(const TraceEvent&) const = default;
 };
 
@@ -39,15 +39,15 @@ struct Trace {
   std::uint64_t fingerprint() const;  // RunFingerprint of the events
 };
 
-inline constexpr std::uint64_t kTraceBytesMax = std::uint64_t{64} << 20;
+inline constexpr std::uint64_t kMaxTraceBytes = std::uint64_t{64} << 20;
 
 // Checks the constraints documented above. Returns the first error, or an empty string.
-std::string fault_in(const Trace& trace);
+std::string find_trace_error(const Trace& trace);
 
 // Returns the contents of the trace file.
 // REQUIRES: find_trace_error(trace) is empty.
 // ERRORS: throws std::invalid_argument otherwise.
-std::string print_trace(const Trace& trace);
+std::string format_trace(const Trace& trace);
 
 // Parses a trace. `file` is used only in error messages.
 // ERRORS: throws InputError with the source location and the expected input.

@@ -23,9 +23,9 @@ inline constexpr std::string_view kFingerprintKey = "fingerprint";
 // Returns true if `name` matches [a-z][a-z0-9-]*.
 inline constexpr bool is_setting_name(std::string_view name) {
   if (name.empty() || name[0] < 'a' || name[0] > 'z') return false;
-  for (const char letter : name) {
+  for (const char c : name) {
     const bool allowed =
-        (letter >= 'a' && letter <= 'z') || (letter >= '0' && letter <= '9') || letter == '-';
+        (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '-';
     if (!allowed) return false;
   }
   return true;

@@ -35,7 +35,7 @@ std::vector<State> first_states(const Space& space, std::size_t count) {
 }
 
 void visited_insert(benchmark::State& bench) {
-  constexpr std::size_t kCount = 1 << 22, kAhead = 32;
+  constexpr std::size_t kCount = 1 << 22, kPrefetchDistance = 32;
   std::vector<Fingerprint> fingerprints;
   std::uint64_t random = 1;
   for (std::size_t i = 0; i < kCount; ++i) fingerprints.push_back(splitmix64(random));
@@ -45,7 +45,7 @@ void visited_insert(benchmark::State& bench) {
     while (visited.bytes() < 2 * kCount * sizeof(std::uint64_t)) visited.grow();
     bench.ResumeTiming();
     for (std::size_t i = 0; i < kCount; ++i) {
-      if (i + kAhead < kCount) visited.prefetch(fingerprints[i + kAhead]);
+      if (i + kPrefetchDistance < kCount) visited.prefetch(fingerprints[i + kPrefetchDistance]);
       benchmark::DoNotOptimize(visited.insert(fingerprints[i]));
     }
   }
@@ -58,7 +58,7 @@ void interning(benchmark::State& bench) {
   const auto space = textbook::make_migrate_core({.nodes = 4});
   const auto system = std::make_shared<const System>(space->system().spec());
   const World world(system);
-  for (auto _ : bench) benchmark::DoNotOptimize(space->state_of(world));
+  for (auto _ : bench) benchmark::DoNotOptimize(space->intern_state(world));
   bench.SetItemsProcessed(static_cast<std::int64_t>(space->width()) * bench.iterations());
 }
 BENCHMARK(interning);

@@ -34,29 +34,29 @@ std::size_t first_slot(const Options& options, std::size_t i) {
   return protocol::kSlots * i / options.masters;
 }
 
-scenario::StepSpec step(std::size_t number, const std::string& to, std::size_t slot,
-                        const std::string& verb, const std::string& node) {
+scenario::StepSpec make_step(std::size_t number, const std::string& to, std::size_t slot,
+                        const std::string& subcommand, const std::string& node) {
   scenario::StepSpec spec;
   spec.label.value = fmt::format("{}", number);
   spec.to.value = to;
   spec.send.emplace();
-  spec.send->typed.value = fmt::format("CLUSTER SETSLOT {} {} {}", slot, verb, node);
-  using Kind = scenario::CommandWord::Kind;
-  spec.send->words = {{Kind::plain, "CLUSTER"},
+  spec.send->command_text.value = fmt::format("CLUSTER SETSLOT {} {} {}", slot, subcommand, node);
+  using Kind = scenario::CommandArg::Kind;
+  spec.send->args = {{Kind::plain, "CLUSTER"},
                       {Kind::plain, "SETSLOT"},
                       {Kind::plain, fmt::format("{}", slot)},
-                      {Kind::plain, verb},
+                      {Kind::plain, subcommand},
                       {Kind::node_id, node}};
   const auto number16 = static_cast<protocol::Slot>(slot);
   spec.send->slots = {{number16, number16}};
-  spec.reaction.on_error = oper::OnError::carry_on;
-  spec.reaction.on_no_answer = oper::OnNoAnswer::wait;
+  spec.error_policy.on_error = oper::OnError::proceed;
+  spec.error_policy.on_no_reply = oper::OnNoReply::wait;
   return spec;
 }
 
 // Each master migrates an equal number of slots to the next master. Migrations that involve the
 // last master come first, so that they finish before it crashes.
-scenario::Scenario rebalance(const Options& options) {
+scenario::Scenario make_rebalance(const Options& options) {
   scenario::Scenario out;
   out.file = "rebalance";
   out.dialects.push_back({options.dialect, {}});
@@ -85,10 +85,10 @@ scenario::Scenario rebalance(const Options& options) {
         options.slots * (i + 1) / options.masters - options.slots * i / options.masters;
     for (std::size_t k = 0; k < share; ++k) {
       const std::size_t slot = first_slot(options, i) + k;
-      op.steps.push_back(step(++number, to, slot, "IMPORTING", from));
-      op.steps.push_back(step(++number, from, slot, "MIGRATING", to));
-      op.steps.push_back(step(++number, to, slot, "NODE", to));
-      op.steps.push_back(step(++number, from, slot, "NODE", to));
+      op.steps.push_back(make_step(++number, to, slot, "IMPORTING", from));
+      op.steps.push_back(make_step(++number, from, slot, "MIGRATING", to));
+      op.steps.push_back(make_step(++number, to, slot, "NODE", to));
+      op.steps.push_back(make_step(++number, from, slot, "NODE", to));
     }
   }
   out.operators.push_back(std::move(op));
@@ -98,7 +98,7 @@ scenario::Scenario rebalance(const Options& options) {
   out.network.merged_heartbeats = false;
   out.network.streams = 2;
   out.servers.failure_detection = true;
-  out.servers.elections_max = 254;
+  out.servers.max_elections = 254;
   scenario::CheckSpec agreed;
   agreed.property.value = "views-agree";
   agreed.modality = sim::Modality::eventually_always;
@@ -115,35 +115,35 @@ double seconds_since(std::clock_t start) {
 
 int run(const Options& options) {
   const std::clock_t begin = std::clock();
-  const scenario::Built built = scenario::build(
-      rebalance(options),
-      {.timed_guards = true, .pause_min = sim::milliseconds(1), .pause_max = sim::milliseconds(9)});
-  sim::World world(built.system);
+  const scenario::CompiledScenario compiled = scenario::build(
+      make_rebalance(options),
+      {.timed_guards = true, .min_pause = sim::milliseconds(1), .max_pause = sim::milliseconds(9)});
+  sim::World world(compiled.system);
   const std::clock_t start = std::clock();
-  const std::string dead = master(options.masters - 1);
+  const std::string crashed_master = master(options.masters - 1);
   // Three quarters of the commands have been sent by then, on average.
   const sim::Instant crash_at{sim::milliseconds(options.slots * 4 * 5).us / 4 * 3};
-  const sim::TimedOptions how{
+  const sim::TimedOptions timed_options{
       .seed = options.seed,
       .horizon = sim::seconds(180),
-      .events_max = 100'000'000,
-      .mend_min = sim::seconds(60),
-      .mend_max = sim::seconds(60),
-      .plan = {{.at = crash_at, .sentence = dead + " crashes"}},
-      .record = {.record_beliefs = false, .keep_steps = false, .until = {}, .watch = {}}};
-  const sim::RunResult result = sim::run_timed(world, how);
-  const double took = seconds_since(start);
+      .max_events = 100'000'000,
+      .recovery_delay_min = sim::seconds(60),
+      .recovery_delay_max = sim::seconds(60),
+      .plan = {{.at = crash_at, .label = crashed_master + " crashes"}},
+      .record = {.record_local_views = false, .keep_steps = false, .until = {}, .observer = {}}};
+  const sim::RunResult result = sim::run_timed(world, timed_options);
+  const double cpu_seconds = seconds_since(start);
   const double virtual_time = static_cast<double>(result.end.us) / 1e6;
   fmt::print("{} masters, {} replicas, {} slots moved, {}, seed {}\n", options.masters,
              options.masters, options.slots, options.dialect, options.seed);
   fmt::print(
       "build {:.2f} s, {} events, {} virtual, {:.3f} s of CPU time: {:.1f} times real time\n",
       static_cast<double>(start - begin) / CLOCKS_PER_SEC, result.events, sim::to_text(result.end),
-      took, virtual_time / took);
-  const bool agreed = built.properties[0].holds(world);
-  fmt::print("ended: {}, all agree: {}, fingerprint {}\n", sim::to_text(result.stopped),
+      cpu_seconds, virtual_time / cpu_seconds);
+  const bool agreed = compiled.properties[0].holds(world);
+  fmt::print("ended: {}, all agree: {}, fingerprint {}\n", sim::to_text(result.stop_reason),
              agreed ? "yes" : "NO", sim::to_hex(result.fingerprint));
-  if (!agreed) fmt::print("{}\n", built.properties[0].explain(world));
+  if (!agreed) fmt::print("{}\n", compiled.properties[0].explain(world));
   return 0;
 }
 

@@ -14,23 +14,23 @@
 namespace slotlab {
 namespace {
 
-constexpr std::uint64_t kStatesMax = 60000;
+constexpr std::uint64_t kMaxStates = 60000;
 
-slotlab::Judgement judged(slotlab::Subject& subject) {
+slotlab::CheckResult check_with_limit(slotlab::CheckTarget& target) {
   slotlab::SearchOptions options;
-  options.max_states = kStatesMax;
-  return slotlab::judge(subject, options, {});
+  options.max_states = kMaxStates;
+  return slotlab::check_target(target, options, {});
 }
 
 // Describes the verdicts that differ. Returns an empty string if either search is incomplete.
-std::string difference(const slotlab::Judgement& few, const slotlab::Judgement& whole) {
-  if (!few.result.complete || !whole.result.complete) return "";
+std::string diff_verdicts(const slotlab::CheckResult& reduced, const slotlab::CheckResult& full) {
+  if (!reduced.search.complete || !full.search.complete) return "";
   std::string text;
-  for (std::size_t i = 0; i < whole.result.properties.size(); ++i) {
-    if (few.result.properties[i].verdict == whole.result.properties[i].verdict) continue;
-    text += fmt::format("{} {}, but {} on the full cluster; ", whole.result.properties[i].name,
-                        verdict_word(few.result.properties[i].verdict),
-                        verdict_word(whole.result.properties[i].verdict));
+  for (std::size_t i = 0; i < full.search.properties.size(); ++i) {
+    if (reduced.search.properties[i].verdict == full.search.properties[i].verdict) continue;
+    text += fmt::format("{} {}, but {} on the full cluster; ", full.search.properties[i].name,
+                        verdict_name(reduced.search.properties[i].verdict),
+                        verdict_name(full.search.properties[i].verdict));
   }
   return text;
 }
@@ -38,11 +38,11 @@ std::string difference(const slotlab::Judgement& few, const slotlab::Judgement& 
 TEST(BystanderReduction, PreservesMajorities) {
   using Sizes = std::vector<std::size_t>;
   const auto kept = [](std::size_t others, const Sizes& kinds) {
-    return scenario::same_majorities(others, kinds).value();
+    return scenario::minimize_class_sizes(others, kinds).value();
   };
   EXPECT_EQ(kept(2, {1}), Sizes{1});
   EXPECT_EQ(kept(2, {2}), Sizes{2});
-  for (const std::size_t many : {3u, 5u, 18u, 98u}) EXPECT_EQ(kept(2, {many}), Sizes{3}) << many;
+  for (const std::size_t count : {3u, 5u, 18u, 98u}) EXPECT_EQ(kept(2, {count}), Sizes{3}) << count;
   EXPECT_EQ(kept(3, {18}), Sizes{4});
   EXPECT_EQ(kept(2, {1, 17}), (Sizes{1, 4}));
   EXPECT_EQ(kept(2, {9, 9}), (Sizes{2, 2}));
@@ -50,58 +50,58 @@ TEST(BystanderReduction, PreservesMajorities) {
 
 TEST(BystanderReduction, PreservesScenarioVerdicts) {
   std::vector<std::string> files;
-  const auto folder = std::filesystem::path(SLOTLAB_SOURCE_DIR) / "scenarios";
-  for (const auto& each : std::filesystem::recursive_directory_iterator(folder)) {
-    if (each.path().extension() == ".yaml" && each.path().parent_path().filename() != "large") {
-      files.push_back(each.path().string());
+  const auto directory = std::filesystem::path(SLOTLAB_SOURCE_DIR) / "scenarios";
+  for (const auto& entry : std::filesystem::recursive_directory_iterator(directory)) {
+    if (entry.path().extension() == ".yaml" && entry.path().parent_path().filename() != "large") {
+      files.push_back(entry.path().string());
     }
   }
   std::sort(files.begin(), files.end());
-  int focused = 0, compared = 0;
+  int reducible = 0, compared = 0;
   for (const std::string& file : files) {
-    for (const std::string& dialect : dialects_of(file)) {
-      slotlab::Subject subject = slotlab::load_subject(file, dialect, {});
-      slotlab::focus(subject);
-      if (!subject.focus) continue;
-      SCOPED_TRACE(file + " " + dialect + " without " + subject.left_out_text);
-      ++focused;
-      const slotlab::Judgement few = judged(subject);
-      EXPECT_TRUE(subject.focus) << "a reduced trace does not replay on the full cluster";
-      slotlab::Subject all = slotlab::load_subject(file, dialect, {});
-      const slotlab::Judgement whole = judged(all);
-      EXPECT_EQ(difference(few, whole), "");
-      if (whole.result.complete) ++compared;
+    for (const std::string& dialect : read_scenario_dialects(file)) {
+      slotlab::CheckTarget target = slotlab::load_target(file, dialect, {});
+      slotlab::prune_bystanders(target);
+      if (!target.reduced) continue;
+      SCOPED_TRACE(file + " " + dialect + " without " + target.pruned_description);
+      ++reducible;
+      const slotlab::CheckResult reduced = check_with_limit(target);
+      EXPECT_TRUE(target.reduced) << "a reduced trace does not replay on the full cluster";
+      slotlab::CheckTarget full_target = slotlab::load_target(file, dialect, {});
+      const slotlab::CheckResult full = check_with_limit(full_target);
+      EXPECT_EQ(diff_verdicts(reduced, full), "");
+      if (full.search.complete) ++compared;
     }
   }
-  EXPECT_GE(focused, 9);
-  EXPECT_EQ(compared, focused);
+  EXPECT_GE(reducible, 9);
+  EXPECT_EQ(compared, reducible);
 }
 
-int number(int low, int high) { return *rc::gen::inRange(low, high + 1); }
-bool now_and_then(int one_in) { return number(1, one_in) == 1; }
+int random_int(int low, int high) { return *rc::gen::inRange(low, high + 1); }
+bool random_chance(int one_in) { return random_int(1, one_in) == 1; }
 template <class T>
-T one_of(const std::vector<T>& all) {
-  return all[static_cast<std::size_t>(number(0, static_cast<int>(all.size()) - 1))];
+T random_choice(const std::vector<T>& choices) {
+  return choices[static_cast<std::size_t>(random_int(0, static_cast<int>(choices.size()) - 1))];
 }
 
 // Generates a manual migration with one fault rule. Steps may be swapped or omitted, and random
 // bystanders also receive SETSLOT NODE.
-std::string drawn_procedure(const std::vector<std::string>& bystanders) {
+std::string random_procedure(const std::vector<std::string>& bystanders) {
   std::vector<std::string> steps = {
       "to: B, send: CLUSTER SETSLOT 7 IMPORTING A", "to: A, send: CLUSTER SETSLOT 7 MIGRATING B",
       "to: B, send: CLUSTER SETSLOT 7 NODE B", "to: A, send: CLUSTER SETSLOT 7 NODE B"};
-  if (now_and_then(3)) std::swap(steps[2], steps[3]);
-  if (now_and_then(4)) steps.erase(steps.begin() + number(0, 3));
+  if (random_chance(3)) std::swap(steps[2], steps[3]);
+  if (random_chance(4)) steps.erase(steps.begin() + random_int(0, 3));
   for (const std::string& bystander : bystanders) {
-    if (now_and_then(3)) steps.push_back("to: " + bystander + ", send: CLUSTER SETSLOT 7 NODE B");
+    if (random_chance(3)) steps.push_back("to: " + bystander + ", send: CLUSTER SETSLOT 7 NODE B");
   }
   std::string text =
-      "operator:\n  may-abort: " + one_of<std::string>({"true", "false"}) + "\n  steps:\n";
+      "operator:\n  may-abort: " + random_choice<std::string>({"true", "false"}) + "\n  steps:\n";
   for (std::size_t i = 0; i < steps.size(); ++i) {
     text += fmt::format("    - {{step: s{}, {}}}\n", i, steps[i]);
   }
   return text + "faults:\n  - " +
-         one_of<std::string>({"{crash: any, restart: anytime}", "{crash: B, restart: never}",
+         random_choice<std::string>({"{crash: any, restart: anytime}", "{crash: B, restart: never}",
                               "{crash: A, power-loss: true, restart: anytime}", "{partition: [A, B]}",
                               "{crash: any, restart: never}", "{partition: any, heals: never}",
                               "{drop-reply: operator}"}) +
@@ -109,42 +109,42 @@ std::string drawn_procedure(const std::vector<std::string>& bystanders) {
 }
 
 // Generates inconsistent local views and suppresses heartbeats on random links.
-std::string drawn_incident(const std::vector<std::string>& names) {
-  std::string views, silent;
+std::string random_incident(const std::vector<std::string>& names) {
+  std::string views, suppressed;
   for (const std::string& name : names) {
     std::string view;
-    if (now_and_then(2)) view += "owners: {7: " + one_of<std::string>({"A", "B", "none"}) + "}, ";
-    if (now_and_then(3) && name != "A") view += fmt::format("epochs: {{A: {}}}, ", number(0, 60));
-    if (name == "B" && now_and_then(2)) view += "importing: {7: A}, ";
-    if (name == "A" && now_and_then(3)) view += "migrating: {7: B}, ";
+    if (random_chance(2)) view += "owners: {7: " + random_choice<std::string>({"A", "B", "none"}) + "}, ";
+    if (random_chance(3) && name != "A") view += fmt::format("epochs: {{A: {}}}, ", random_int(0, 60));
+    if (name == "B" && random_chance(2)) view += "importing: {7: A}, ";
+    if (name == "A" && random_chance(3)) view += "migrating: {7: B}, ";
     if (!view.empty()) views += "  " + name + ": {" + view.substr(0, view.size() - 2) + "}\n";
     for (const std::string& other : names) {
-      if (other != name && now_and_then(4)) silent += "[" + name + ", " + other + "], ";
+      if (other != name && random_chance(4)) suppressed += "[" + name + ", " + other + "], ";
     }
   }
   std::string text = views.empty() ? "" : "views:\n" + views;
-  if (!silent.empty()) text += "network: {suppress-heartbeats: [" + silent.substr(0, silent.size() - 2) + "]}\n";
+  if (!suppressed.empty()) text += "network: {suppress-heartbeats: [" + suppressed.substr(0, suppressed.size() - 2) + "]}\n";
   return text;
 }
 
-std::string drawn_cluster() {
+std::string random_cluster() {
   std::vector<std::string> bystanders = {"C", "D"};
-  if (now_and_then(4)) bystanders.emplace_back("E");
+  if (random_chance(4)) bystanders.emplace_back("E");
   std::vector<std::string> names = {"A", "B"};
   names.insert(names.end(), bystanders.begin(), bystanders.end());
   std::vector<int> epochs = {10, 20, 30, 40, 50};
   std::string text = "title: random\ndialect: " +
-                     one_of<std::string>({"redis-3.0", "redis-7.0", "redis-7.2", "valkey-8.0"}) +
+                     random_choice<std::string>({"redis-3.0", "redis-7.0", "redis-7.2", "valkey-8.0"}) +
                      "\ncluster:\n";
   for (const std::string& name : names) {
-    const auto at = epochs.begin() + number(0, static_cast<int>(epochs.size()) - 1);
+    const auto it = epochs.begin() + random_int(0, static_cast<int>(epochs.size()) - 1);
     text +=
-        fmt::format("  {}: {{epoch: {}, slots: [{}anchor]}}\n", name, *at, name == "A" ? "7, " : "");
-    epochs.erase(at);
+        fmt::format("  {}: {{epoch: {}, slots: [{}anchor]}}\n", name, *it, name == "A" ? "7, " : "");
+    epochs.erase(it);
   }
-  const int what = number(0, 4);
-  if (what != 0) text += what < 3 ? drawn_procedure(bystanders) : drawn_incident(names);
-  if (what == 0) text += drawn_incident(names) + drawn_procedure(bystanders);
+  const int kind = random_int(0, 4);
+  if (kind != 0) text += kind < 3 ? random_procedure(bystanders) : random_incident(names);
+  if (kind == 0) text += random_incident(names) + random_procedure(bystanders);
   return text +
          "check:\n  always: [slot-has-owner, one-owner]\n  eventually-always: [views-agree, no-open-slots]\n"
          "  sometimes: [conflicting-claims, epoch-collision]\nexpect: {slot-has-owner: holds, one-owner: holds, views-agree: "
@@ -152,20 +152,20 @@ std::string drawn_cluster() {
 }
 
 RC_GTEST_PROP(BystanderReduction, PreservesVerdictsOfRandomClusters, ()) {
-  const std::string text = drawn_cluster();
+  const std::string text = random_cluster();
   RC_LOG() << text;
-  slotlab::Subject subject = slotlab::scenario_subject("random", text, {}, {});
-  slotlab::focus(subject);
-  const bool leaves_out = subject.focus != nullptr;
-  RC_PRE(leaves_out);
-  const slotlab::Judgement few = judged(subject);
-  const bool confirmed = subject.focus != nullptr;
+  slotlab::CheckTarget target = slotlab::parse_target("random", text, {}, {});
+  slotlab::prune_bystanders(target);
+  const bool is_reduced = target.reduced != nullptr;
+  RC_PRE(is_reduced);
+  const slotlab::CheckResult reduced = check_with_limit(target);
+  const bool confirmed = target.reduced != nullptr;
   RC_ASSERT(confirmed);
-  slotlab::Subject all = slotlab::scenario_subject("random", text, {}, {});
-  const slotlab::Judgement whole = judged(all);
-  RC_CLASSIFY(whole.result.complete, "searched in full");
-  RC_CLASSIFY(whole.verdict == sim::Verdict::violated, "violated");
-  const std::string changed = difference(few, whole);
+  slotlab::CheckTarget full_target = slotlab::parse_target("random", text, {}, {});
+  const slotlab::CheckResult full = check_with_limit(full_target);
+  RC_CLASSIFY(full.search.complete, "searched in full");
+  RC_CLASSIFY(full.verdict == sim::Verdict::violated, "violated");
+  const std::string changed = diff_verdicts(reduced, full);
   RC_ASSERT(changed.empty());
 }
 

@@ -26,7 +26,7 @@ TEST_P(ConcretizeTextbook, PreservesViolation) {
     ++violations;
     const sim::Run run = concretize(*reduced, *full, *property.run);
     EXPECT_GE(run.actions.size(), property.run->actions.size());
-    EXPECT_TRUE(run_verdicts(*full, run)[i].violated) << property.name;
+    EXPECT_TRUE(evaluate_run(*full, run)[i].violated) << property.name;
   }
   EXPECT_GE(violations, 1u);
 }
@@ -36,7 +36,7 @@ INSTANTIATE_TEST_SUITE_P(MigrateCore, ConcretizeTextbook,
                                          "migrate-core/3-right-1-1-ab-equal"));
 
 // Two MIGRATE commands deadlock, so C's heartbeats to A and B are never delivered.
-constexpr const char* kBusyForEver = R"(
+constexpr const char* kMigrateDeadlock = R"(
 title: t
 description: t
 cluster:
@@ -52,12 +52,12 @@ expect: {procedure-terminates: violated}
 )";
 
 TEST(Concretize, ClosesCycleWhileMessagesQueueAtBlockedNode) {
-  const Subject subject = scenario_subject("busy.yaml", kBusyForEver, {}, SearchKind::exact);
-  const sim::ExploreResult result = sim::explore(*subject.space, {});
+  const CheckTarget target = parse_target("busy.yaml", kMigrateDeadlock, {}, SearchKind::exact);
+  const sim::ExploreResult result = sim::explore(*target.space, {});
   ASSERT_TRUE(result.properties[0].run);
-  const auto full = subject.full_space();
-  const sim::Run run = concretize(*subject.space, *full, *result.properties[0].run);
-  EXPECT_TRUE(sim::violating_part(*full, run, 0));
+  const auto full = target.full_space();
+  const sim::Run run = concretize(*target.space, *full, *result.properties[0].run);
+  EXPECT_TRUE(sim::extract_counterexample(*full, run, 0));
 }
 
 }  // namespace

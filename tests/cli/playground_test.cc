@@ -10,7 +10,7 @@
 namespace slotlab::cli {
 namespace {
 
-std::string wrong_order() {
+std::string read_wrong_order_scenario() {
   std::ifstream file(SLOTLAB_SOURCE_DIR "/scenarios/manual/wrong-order.yaml");
   return {std::istreambuf_iterator<char>(file), {}};
 }
@@ -18,98 +18,98 @@ std::string wrong_order() {
 // Opens scenarios/manual/wrong-order.yaml.
 class PlaygroundTest : public testing::Test {
  protected:
-  PlaygroundTest() { data_ = ask({{"op", "open"}, {"name", "wrong.yaml"}, {"text", wrong_order()}}); }
+  PlaygroundTest() { data_ = send({{"op", "open"}, {"name", "wrong.yaml"}, {"text", read_wrong_order_scenario()}}); }
 
-  Json ask(const Json& question) { return Json::parse(table_.answer(question.dump())); }
-  Json follow(const std::vector<std::string>& sentences) {
-    return ask({{"op", "replay"}, {"labels", sentences}});
+  Json send(const Json& request) { return Json::parse(api_.handle(request.dump())); }
+  Json replay(const std::vector<std::string>& labels) {
+    return send({{"op", "replay"}, {"labels", labels}});
   }
   // Searches for a counterexample from the state after `prefix`.
-  Json find(const std::vector<std::string>& past) {
-    return ask({{"op", "search"},
+  Json search(const std::vector<std::string>& prefix) {
+    return send({{"op", "search"},
                 {"name", "wrong.yaml"},
-                {"text", wrong_order()},
-                {"run", follow(past).at("run")}});
+                {"text", read_wrong_order_scenario()},
+                {"run", replay(prefix).at("run")}});
   }
 
-  GameTable table_;
+  PlaygroundApi api_;
   Json data_;
 };
 
 TEST_F(PlaygroundTest, FindsReplaysSavesAndLoadsCounterexample) {
-  const Json found = ask({{"op", "search"}, {"name", "wrong.yaml"}, {"text", wrong_order()}});
+  const Json found = send({{"op", "search"}, {"name", "wrong.yaml"}, {"text", read_wrong_order_scenario()}});
   ASSERT_FALSE(found.contains("error")) << found;
   EXPECT_EQ(found.at("explanation").at("violation"), "slot 7 has no owner");
-  const auto sentences = found.at("labels").get<std::vector<std::string>>();
-  const Json followed = follow(sentences);
-  ASSERT_EQ(followed.at("run").size(), sentences.size()) << followed;
+  const auto labels = found.at("labels").get<std::vector<std::string>>();
+  const Json replayed = replay(labels);
+  ASSERT_EQ(replayed.at("run").size(), labels.size()) << replayed;
 
-  const Json saved = ask({{"op", "save"}, {"run", followed.at("run")}});
+  const Json saved = send({{"op", "save"}, {"run", replayed.at("run")}});
   const std::string text = saved.at("text").get<std::string>();
-  EXPECT_NE(text.find(wrong_order()), std::string::npos) << "must embed the original scenario";
-  const Json read = ask({{"op", "load"}, {"name", "run.trace"}, {"text", text}});
-  EXPECT_EQ(read.at("run"), followed.at("run"));
-  EXPECT_EQ(read.at("text"), wrong_order());
+  EXPECT_NE(text.find(read_wrong_order_scenario()), std::string::npos) << "must embed the original scenario";
+  const Json loaded = send({{"op", "load"}, {"name", "run.trace"}, {"text", text}});
+  EXPECT_EQ(loaded.at("run"), replayed.at("run"));
+  EXPECT_EQ(loaded.at("text"), read_wrong_order_scenario());
 }
 
-const std::vector<std::string> kOpened = {"operator -> B: CLUSTER SETSLOT 7 IMPORTING A",
+const std::vector<std::string> kOpenSlotEvents = {"operator -> B: CLUSTER SETSLOT 7 IMPORTING A",
                                           "operator -> A: CLUSTER SETSLOT 7 MIGRATING B"};
 
 TEST_F(PlaygroundTest, SearchesFromCurrentState) {
-  const Json whole = find({});
-  const auto all = whole.at("labels").get<std::vector<std::string>>();
-  ASSERT_TRUE(std::equal(kOpened.begin(), kOpened.end(), all.begin())) << whole;
-  const Json rest = find(kOpened);
-  EXPECT_EQ(rest.at("labels"), Json(std::vector(all.begin() + 2, all.end())));
-  EXPECT_EQ(rest.at("explanation").at("no_return").get<int>() + 2,
-            whole.at("explanation").at("no_return").get<int>());
+  const Json from_start = search({});
+  const auto all = from_start.at("labels").get<std::vector<std::string>>();
+  ASSERT_TRUE(std::equal(kOpenSlotEvents.begin(), kOpenSlotEvents.end(), all.begin())) << from_start;
+  const Json from_prefix = search(kOpenSlotEvents);
+  EXPECT_EQ(from_prefix.at("labels"), Json(std::vector(all.begin() + 2, all.end())));
+  EXPECT_EQ(from_prefix.at("explanation").at("no_return").get<int>() + 2,
+            from_start.at("explanation").at("no_return").get<int>());
 }
 
 TEST_F(PlaygroundTest, SearchDoesNotRepeatUserInjectedFaults) {
-  std::vector<std::string> past = kOpened;
-  past.insert(past.end(), {"C crashes", "the links between A and C are partitioned"});
-  const Json found = find(past);
+  std::vector<std::string> prefix = kOpenSlotEvents;
+  prefix.insert(prefix.end(), {"C crashes", "the links between A and C are partitioned"});
+  const Json found = search(prefix);
   ASSERT_TRUE(found.at("explanation").is_object()) << found;
-  for (const Json& sentence : found.at("labels")) {
-    EXPECT_NE(sentence, "C crashes");
-    past.push_back(sentence);
+  for (const Json& label : found.at("labels")) {
+    EXPECT_NE(label, "C crashes");
+    prefix.push_back(label);
   }
-  EXPECT_FALSE(follow(past).contains("not_enabled"));
+  EXPECT_FALSE(replay(prefix).contains("not_enabled"));
 }
 
 // Valkey 9 takes over an importing slot once the source stops claiming it; Redis 7 does not.
 TEST_F(PlaygroundTest, ReplaysUnderAnotherDialect) {
-  std::vector<std::string> steps = kOpened;
+  std::vector<std::string> steps = kOpenSlotEvents;
   steps.insert(steps.end(), {"operator -> A: CLUSTER GETKEYSINSLOT 7 10",
                              "operator -> A: CLUSTER SETSLOT 7 NODE B", "A heartbeat to B",
                              "A -> B: HEARTBEAT arbitrary payload"});
   const auto is_owned_after = [&](const char* dialect) {
     std::map<std::size_t, Json> states;
-    const auto learn = [&](const Json& told) {
-      for (const Json& one : told.at("states")) states[one.at(0)] = one.at(1);
+    const auto apply_delta = [&](const Json& delta) {
+      for (const Json& entry : delta.at("states")) states[entry.at(0)] = entry.at(1);
     };
-    learn(ask(
-        {{"op", "open"}, {"name", "wrong.yaml"}, {"text", wrong_order()}, {"dialect", dialect}}));
-    const Json followed = ask({{"op", "replay"}, {"labels", steps}, {"ignore_payload", true}});
-    learn(followed);
-    EXPECT_EQ(followed.at("run").size(), steps.size()) << followed;
+    apply_delta(send(
+        {{"op", "open"}, {"name", "wrong.yaml"}, {"text", read_wrong_order_scenario()}, {"dialect", dialect}}));
+    const Json replayed = send({{"op", "replay"}, {"labels", steps}, {"ignore_payload", true}});
+    apply_delta(replayed);
+    EXPECT_EQ(replayed.at("run").size(), steps.size()) << replayed;
     std::size_t state = 0;
-    for (const std::size_t event : followed.at("run")) {
+    for (const std::size_t event : replayed.at("run")) {
       state = states.at(state).at("edges").at(event).at(2);
     }
     return (states.at(state).at("truth_mask").get<unsigned>() & 1) != 0;  // the first property
   };
   EXPECT_FALSE(is_owned_after("redis-7.0"));
   EXPECT_TRUE(is_owned_after("valkey-9"));
-  EXPECT_EQ(follow(steps).at("not_enabled"), steps.back());
+  EXPECT_EQ(replay(steps).at("not_enabled"), steps.back());
 }
 
 TEST_F(PlaygroundTest, AllowsFaultsNotListedInScenario) {
-  const Json followed = follow({"C crashes", "the links between A and B are partitioned", "C restarts"});
-  ASSERT_TRUE(followed.contains("run")) << followed;
-  const Json saved = ask({{"op", "save"}, {"run", followed.at("run")}});
-  const Json read = ask({{"op", "load"}, {"name", "run.trace"}, {"text", saved.at("text")}});
-  EXPECT_EQ(read.at("run"), followed.at("run")) << read;
+  const Json replayed = replay({"C crashes", "the links between A and B are partitioned", "C restarts"});
+  ASSERT_TRUE(replayed.contains("run")) << replayed;
+  const Json saved = send({{"op", "save"}, {"run", replayed.at("run")}});
+  const Json loaded = send({{"op", "load"}, {"name", "run.trace"}, {"text", saved.at("text")}});
+  EXPECT_EQ(loaded.at("run"), replayed.at("run")) << loaded;
 }
 
 TEST_F(PlaygroundTest, SendsExpandedStateOnlyOnce) {
@@ -118,19 +118,19 @@ TEST_F(PlaygroundTest, SendsExpandedStateOnlyOnce) {
     ASSERT_GE(event.at(2), 0) << "the initial state must be fully expanded";
     next = std::max(next, event.at(2).get<std::size_t>());
   }
-  const Json news = ask({{"op", "expand"}, {"state", next}});
-  ASSERT_FALSE(news.at("states").empty());
-  EXPECT_EQ(news.at("states").at(0).at(0), next);
-  EXPECT_TRUE(ask({{"op", "expand"}, {"state", next}}).at("states").empty());
+  const Json delta = send({{"op", "expand"}, {"state", next}});
+  ASSERT_FALSE(delta.at("states").empty());
+  EXPECT_EQ(delta.at("states").at(0).at(0), next);
+  EXPECT_TRUE(send({{"op", "expand"}, {"state", next}}).at("states").empty());
 }
 
 TEST_F(PlaygroundTest, ReportsErrorsWithLocation) {
-  const Json refused =
-      ask({{"op", "validate"}, {"name", "custom.yaml"}, {"text", "title: x\nclutser: 1"}});
-  EXPECT_EQ(refused.at("error").at("line"), 2) << refused;
-  EXPECT_TRUE(ask({{"op", "expand"}, {"state", 1'000'000}}).contains("error"));
-  EXPECT_EQ(follow({"C crashes", "unknown event"}).at("not_enabled"), "unknown event");
-  EXPECT_TRUE(Json::parse(table_.answer("{")).contains("error"));
+  const Json rejected =
+      send({{"op", "validate"}, {"name", "custom.yaml"}, {"text", "title: x\nclutser: 1"}});
+  EXPECT_EQ(rejected.at("error").at("line"), 2) << rejected;
+  EXPECT_TRUE(send({{"op", "expand"}, {"state", 1'000'000}}).contains("error"));
+  EXPECT_EQ(replay({"C crashes", "unknown event"}).at("not_enabled"), "unknown event");
+  EXPECT_TRUE(Json::parse(api_.handle("{")).contains("error"));
 }
 
 }  // namespace

@@ -24,78 +24,78 @@
 namespace slotlab::cli {
 namespace {
 
-constexpr std::uint64_t kStatesMax = 20'000;
+constexpr std::uint64_t kMaxStates = 20'000;
 
 // ---- Random scenarios ----
 
 // One verdict per property. An inconclusive verdict is not compared.
 using Verdicts = std::vector<sim::Verdict>;
-void expect_agreement(const Verdicts& full, const Verdicts& other, const std::string& who) {
+void expect_agreement(const Verdicts& full, const Verdicts& other, const std::string& search_name) {
   for (std::size_t p = 0; p < full.size(); ++p) {
     const bool decided =
         full[p] != sim::Verdict::inconclusive && other[p] != sim::Verdict::inconclusive;
     if (decided && full[p] != other[p]) {
-      RC_FAIL(who + " reports " + verdict_word(other[p]) + " for property " + std::to_string(p) +
-              ", but the full search reports " + verdict_word(full[p]));
+      RC_FAIL(search_name + " reports " + verdict_name(other[p]) + " for property " + std::to_string(p) +
+              ", but the full search reports " + verdict_name(full[p]));
     }
   }
 }
 
 // Saves and reloads a counterexample or witness, and checks that it reproduces the verdict.
-void expect_replay(const Subject& subject, const Timeline& timeline,
+void expect_replay(const CheckTarget& target, const Timeline& timeline,
                    const sim::PropertyResult& result, std::size_t property) {
-  const std::string text = sim::print_trace(trace_of(subject, "exhaustive", timeline));
+  const std::string text = sim::format_trace(make_trace(target, "exhaustive", timeline));
   const sim::Trace trace = sim::parse_trace(text, "random.trace");
-  const Subject again = subject_of(trace, SearchKind::full);
-  const sim::Run run = run_of(*again.space, trace, "random.trace");
-  const bool shown = result.modality == sim::Modality::sometimes
-                         ? run_verdicts(*again.space, run)[property].event.has_value()
-                         : sim::violating_part(*again.space, run, property).has_value();
-  if (!shown) RC_FAIL("the trace for '" + result.name + "' does not reproduce the verdict:\n" + text);
+  const CheckTarget reloaded = load_trace_target(trace, SearchKind::full);
+  const sim::Run run = resolve_trace_actions(*reloaded.space, trace, "random.trace");
+  const bool reproduced = result.modality == sim::Modality::sometimes
+                         ? evaluate_run(*reloaded.space, run)[property].event.has_value()
+                         : sim::extract_counterexample(*reloaded.space, run, property).has_value();
+  if (!reproduced) RC_FAIL("the trace for '" + result.name + "' does not reproduce the verdict:\n" + text);
 }
 
-Verdicts searched(const std::string& text, SearchKind kind) {
-  Subject subject = scenario_subject("random.yaml", text, std::nullopt, kind);
+Verdicts search_verdicts(const std::string& text, SearchKind kind) {
+  CheckTarget target = parse_target("random.yaml", text, std::nullopt, kind);
   SearchOptions options;
-  options.max_states = kStatesMax;
-  const Judgement judgement = judge(subject, options);
+  options.max_states = kMaxStates;
+  const CheckResult checked = check_target(target, options);
   Verdicts verdicts;
-  for (std::size_t p = 0; p < judgement.result.properties.size(); ++p) {
-    const sim::PropertyResult& result = judgement.result.properties[p];
+  for (std::size_t p = 0; p < checked.search.properties.size(); ++p) {
+    const sim::PropertyResult& result = checked.search.properties[p];
     verdicts.push_back(result.verdict);
-    if (judgement.timelines[p]) expect_replay(subject, *judgement.timelines[p], result, p);
+    if (checked.timelines[p]) expect_replay(target, *checked.timelines[p], result, p);
   }
   return verdicts;
 }
 
 // Runs a random search. Properties for which it finds no violation are inconclusive.
-Verdicts found_by_chance(const std::string& text, std::size_t properties) {
-  const Subject subject = scenario_subject("random.yaml", text, std::nullopt, SearchKind::exact);
+Verdicts random_search_verdicts(const std::string& text, std::size_t properties) {
+  const CheckTarget target = parse_target("random.yaml", text, std::nullopt, SearchKind::exact);
   ProgressLine line(false);
-  const Hunt found = hunt(subject, {.seeds = 20, .steps = 100, .property = {}}, {}, line);
+  const SeedSearchResult found = search_seeds(target, {.max_seeds = 20, .max_events = 100, .property = {}}, {}, line);
   Verdicts verdicts(properties, sim::Verdict::inconclusive);
-  if (found.found) verdicts[found.found->property] = sim::Verdict::violated;
+  if (found.counterexample) verdicts[found.counterexample->property] = sim::Verdict::violated;
   return verdicts;
 }
 
 RC_GTEST_PROP(RandomScenarios, AllSearchesAgree, ()) {
-  const std::string text = generators::drawn_scenario(true);
+  const std::string text = generators::random_scenario(true);
   RC_LOG() << text;
-  const Verdicts full = searched(text, SearchKind::full);
-  expect_agreement(full, searched(text, SearchKind::exact), "the exact search");
-  expect_agreement(full, found_by_chance(text, full.size()), "the random search");
-  const auto open = std::ranges::count(full, sim::Verdict::inconclusive);
-  RC_CLASSIFY(open == 0, "all decided by the full search");
+  const Verdicts full = search_verdicts(text, SearchKind::full);
+  expect_agreement(full, search_verdicts(text, SearchKind::exact), "the exact search");
+  expect_agreement(full, random_search_verdicts(text, full.size()), "the random search");
+  const auto inconclusive_count = std::ranges::count(full, sim::Verdict::inconclusive);
+  RC_CLASSIFY(inconclusive_count == 0, "all decided by the full search");
 }
 
 // ---- Mutated scenarios ----
 
-std::vector<std::string> scenario_texts() {
+std::vector<std::string> read_scenario_files() {
   std::vector<std::filesystem::path> files;
-  for (const char* folder : {"scenarios", "tests/data/bad"}) {
-    const auto from = std::filesystem::path(SLOTLAB_SOURCE_DIR) / folder;
-    for (const auto& each : std::filesystem::recursive_directory_iterator(from)) {
-      if (each.path().extension() == ".yaml") files.push_back(each.path());
+  for (const char* directory : {"scenarios", "tests/data/bad"}) {
+    const auto from = std::filesystem::path(SLOTLAB_SOURCE_DIR) / directory;
+    for (const auto& entry : std::filesystem::recursive_directory_iterator(from)) {
+      if (entry.path().extension() == ".yaml") files.push_back(entry.path());
     }
   }
   std::sort(files.begin(), files.end());
@@ -107,34 +107,34 @@ std::vector<std::string> scenario_texts() {
   return texts;
 }
 
-std::size_t below(std::size_t n) { return *rc::gen::inRange<std::size_t>(0, n); }
+std::size_t random_index(std::size_t n) { return *rc::gen::inRange<std::size_t>(0, n); }
 
 // Returns the offset and length of the alphanumeric token or single character at `offset`.
-std::pair<std::size_t, std::size_t> token_at(const std::string& text, std::size_t place) {
-  const auto letter = [&](std::size_t i) {
+std::pair<std::size_t, std::size_t> token_at(const std::string& text, std::size_t offset) {
+  const auto is_alphanumeric = [&](std::size_t i) {
     return std::isalnum(static_cast<unsigned char>(text[i])) != 0;
   };
-  std::size_t begin = place, end = place + 1;
-  while (letter(place) && begin > 0 && letter(begin - 1)) --begin;
-  while (letter(place) && end < text.size() && letter(end)) ++end;
+  std::size_t begin = offset, end = offset + 1;
+  while (is_alphanumeric(offset) && begin > 0 && is_alphanumeric(begin - 1)) --begin;
+  while (is_alphanumeric(offset) && end < text.size() && is_alphanumeric(end)) ++end;
   return {begin, end - begin};
 }
 
-std::string mutated(const std::vector<std::string>& texts) {
-  std::string text = texts[below(texts.size())];
-  const std::string& other = texts[below(texts.size())];
-  for (std::size_t left = below(4) + 1; left > 0 && !text.empty() && !other.empty(); --left) {
-    const auto [begin, length] = token_at(text, below(text.size()));
-    const auto [from, count] = token_at(other, below(other.size()));
+std::string mutate_scenario(const std::vector<std::string>& texts) {
+  std::string text = texts[random_index(texts.size())];
+  const std::string& other = texts[random_index(texts.size())];
+  for (std::size_t remaining = random_index(4) + 1; remaining > 0 && !text.empty() && !other.empty(); --remaining) {
+    const auto [begin, length] = token_at(text, random_index(text.size()));
+    const auto [from, count] = token_at(other, random_index(other.size()));
     const std::size_t line = text.rfind('\n', begin) + 1;  // npos + 1 is 0
     const std::size_t line_length = text.find('\n', begin) - line + 1;
-    switch (below(7)) {
+    switch (random_index(7)) {
       case 0:  // replace a token with one from another file
       case 1:
         text.replace(begin, length, other, from, count);
         break;
       case 2:
-        text.replace(begin, length, one_of({"0", "1", "254", "16383", "4294967295", "any", "[]"}));
+        text.replace(begin, length, format_alternatives({"0", "1", "254", "16383", "4294967295", "any", "[]"}));
         break;
       case 3:
         text.erase(begin, length);
@@ -153,8 +153,8 @@ std::string mutated(const std::vector<std::string>& texts) {
   return text;
 }
 
-using Words = std::vector<std::string>;
-const std::vector<Words> kVerbs = {{"check", "--max-depth", "5"},
+using Argv = std::vector<std::string>;
+const std::vector<Argv> kCommandLines = {{"check", "--max-depth", "5"},
                                    {"check", "--max-depth", "4", "--json"},
                                    {"explain", "--max-depth", "5"},
                                    {"find", "--seeds", "5", "--steps", "60"},
@@ -165,45 +165,45 @@ const std::vector<Words> kVerbs = {{"check", "--max-depth", "5"},
                                    {"step", "--do", "play random 20 3; trace; view; check"}};
 
 // Arms or disarms a timer that kills the process after 10 s of CPU time.
-void limit_time(bool on) {
+void set_cpu_limit(bool on) {
   const itimerval limit = {.it_interval = {}, .it_value = {.tv_sec = on ? 10 : 0, .tv_usec = 0}};
   setitimer(ITIMER_PROF, &limit, nullptr);
 }
 
 // Runs a random command on one mutated scenario. Returns whether the input was accepted.
-bool understood(const std::vector<std::string>& texts) {
+bool run_mutated_scenario(const std::vector<std::string>& texts) {
   // The file is left for debugging if the test crashes.
   static const std::string file = "mutated-" + std::to_string(getpid()) + ".yaml";
-  const std::string text = mutated(texts);
+  const std::string text = mutate_scenario(texts);
   std::ofstream(file, std::ios::binary) << text;
-  Words words = kVerbs[below(kVerbs.size())];
-  words.insert(words.begin() + 1, file);
-  if (words[0] != "step") words.insert(words.end(), {"--time", "3s"});
+  Argv args = kCommandLines[random_index(kCommandLines.size())];
+  args.insert(args.begin() + 1, file);
+  if (args[0] != "step") args.insert(args.end(), {"--time", "3s"});
 
   ::testing::internal::CaptureStdout();
   ::testing::internal::CaptureStderr();
-  limit_time(true);
-  const ExitStatus status = program(words);
-  limit_time(false);
+  set_cpu_limit(true);
+  const ExitStatus status = run_program(args);
+  set_cpu_limit(false);
   const std::string errors = ::testing::internal::GetCapturedStderr();
   const std::string output = ::testing::internal::GetCapturedStdout();
   std::filesystem::remove(file);
 
-  const bool refused = status == ExitStatus::bad_input;
-  const bool has_place =
+  const bool rejected = status == ExitStatus::bad_input;
+  const bool has_location =
       errors.starts_with("slotlab: error: ") && errors.find(file) != std::string::npos;
-  if (status == ExitStatus::internal || refused != output.empty() || (refused && !has_place)) {
-    RC_LOG() << text << "\n---\n" << ::testing::PrintToString(words) << "\n" << errors;
+  if (status == ExitStatus::internal || rejected != output.empty() || (rejected && !has_location)) {
+    RC_LOG() << text << "\n---\n" << ::testing::PrintToString(args) << "\n" << errors;
     RC_FAIL("the input was neither accepted nor rejected with an error location");
   }
-  return !refused;
+  return !rejected;
 }
 
 // Mutated scenarios are cheap to run, so each test case tries 25.
 RC_GTEST_PROP(MutatedScenarios, AreAcceptedOrRejectedWithLocation, ()) {
-  static const std::vector<std::string> texts = scenario_texts();
+  static const std::vector<std::string> texts = read_scenario_files();
   int count = 0;
-  for (int i = 0; i < 25; ++i) count += understood(texts) ? 1 : 0;
+  for (int i = 0; i < 25; ++i) count += run_mutated_scenario(texts) ? 1 : 0;
   RC_CLASSIFY(count > 5, "more than 5 of 25 accepted");
 }
 

@@ -38,7 +38,7 @@ const std::string kFile = "the file";  // file name in error messages
 // Returns the result of `read`, or nullopt if it throws InputError. Asserts that the error names
 // the file and a valid line. An unexpected end of input may be reported one line past the last.
 template <class Read>
-auto read_or_refuse(std::string_view text, const Read& read) -> std::optional<decltype(read())> {
+auto try_parse(std::string_view text, const Read& read) -> std::optional<decltype(read())> {
   try {
     return read();
   } catch (const InputError& error) {
@@ -49,77 +49,77 @@ auto read_or_refuse(std::string_view text, const Read& read) -> std::optional<de
   }
 }
 
-void scenario_file(std::string_view text) {
-  const auto read = read_or_refuse(text, [&] { return scenario::load_text(text, kFile); });
+void fuzz_scenario(std::string_view text) {
+  const auto read = try_parse(text, [&] { return scenario::load_text(text, kFile); });
   if (read) SIM_ASSERT(scenario::load_text(scenario::to_yaml(*read), kFile) == *read);
 }
 
-void trace(std::string_view text) {
-  const auto read = read_or_refuse(text, [&] { return sim::parse_trace(text, kFile); });
-  if (read) SIM_ASSERT(sim::parse_trace(sim::print_trace(*read), kFile) == *read);
+void fuzz_trace(std::string_view text) {
+  const auto read = try_parse(text, [&] { return sim::parse_trace(text, kFile); });
+  if (read) SIM_ASSERT(sim::parse_trace(sim::format_trace(*read), kFile) == *read);
 }
 
-void itf(std::string_view text) {
-  const auto read = read_or_refuse(text, [&] { return cli::trace_of_itf(text, kFile); });
-  if (read) SIM_ASSERT(sim::parse_trace(sim::print_trace(*read), kFile) == *read);
+void fuzz_itf(std::string_view text) {
+  const auto read = try_parse(text, [&] { return cli::parse_itf(text, kFile); });
+  if (read) SIM_ASSERT(sim::parse_trace(sim::format_trace(*read), kFile) == *read);
 }
 
 // The input is a sequence of CLUSTER NODES dumps separated by empty lines.
-void dumps(std::string_view text) {
+void fuzz_dumps(std::string_view text) {
   std::vector<scenario::NodesDump> files;
   for (std::size_t begin = 0, end = 0; end != std::string_view::npos; begin = end + 2) {
     end = text.find("\n\n", begin);
     files.push_back({kFile, std::string(text.substr(begin, end - begin))});
   }
   const auto read =
-      read_or_refuse(text, [&] { return scenario::import_dumps(files, {.dialect = "redis-7.0"}); });
+      try_parse(text, [&] { return scenario::import_dumps(files, {.dialect = "redis-7.0"}); });
   if (read) {
-    SIM_ASSERT(scenario::load_text(scenario::imported_text(*read), kFile) == read->scenario);
+    SIM_ASSERT(scenario::load_text(scenario::format_import(*read), kFile) == read->scenario);
   }
 }
 
 // The parser for pasted terminal output must accept any text and return only well-formed results.
-void pasted(std::string_view text) {
-  cli::Pasted out;
-  cli::read_pasted({kFile, std::string(text)}, out);
+void fuzz_pasted(std::string_view text) {
+  cli::PastedOutput out;
+  cli::parse_pasted_output({kFile, std::string(text)}, out);
   const auto lines = static_cast<std::size_t>(std::ranges::count(text, '\n')) + 1;
-  for (const cli::TellsOfKeys& each : out.keys) {
-    SIM_ASSERT(each.line >= 1 && each.line <= lines && each.count && each.slot < protocol::kSlots);
-    SIM_ASSERT(!each.all_named || each.names.size() == *each.count);
+  for (const cli::KeyCountReply& entry : out.keys) {
+    SIM_ASSERT(entry.line >= 1 && entry.line <= lines && entry.count && entry.slot < protocol::kSlots);
+    SIM_ASSERT(!entry.has_all_names || entry.names.size() == *entry.count);
   }
-  for (const cli::Move& move : cli::moves_under_way(cli::jobs_in(out.texts))) {
-    SIM_ASSERT(!move.how.empty() && !move.job.slots.empty());
+  for (const cli::ActiveMigration& move : cli::find_active_migrations(cli::parse_jobs(out.values))) {
+    SIM_ASSERT(!move.description.empty() && !move.job.slots.empty());
   }
 }
 
-void transcript(std::string_view text) {
-  const auto read = read_or_refuse(text, [&] { return conform::parse_transcript(text, kFile); });
+void fuzz_transcript(std::string_view text) {
+  const auto read = try_parse(text, [&] { return conform::parse_transcript(text, kFile); });
   if (!read) return;
-  const auto again = conform::parse_transcript(conform::spaced_text(read->json), kFile);
-  SIM_ASSERT(again.json == read->json && again.cluster == read->cluster);
+  const auto reparsed = conform::parse_transcript(conform::format_json_line(read->json), kFile);
+  SIM_ASSERT(reparsed.json == read->json && reparsed.cluster == read->cluster);
 }
 
 // Holds valid checkpoints of two small searches, and a temporary directory for corrupted copies.
 class Checkpoints {
  public:
   Checkpoints() {
-    search({.depth_max = 4, .checkpoint = {.file = path("searching")}});
+    search({.max_depth = 4, .checkpoint = {.file = path("searching")}});
     search({.checkpoint = {.file = path("liveness"), .seconds = 0}});
     for (const char* const name : {"searching", "liveness"}) {
       std::ifstream file(path(name), std::ios::binary);
       const std::string all{std::istreambuf_iterator<char>(file), {}};
       const std::size_t first = all.find('\n') + 1;
-      genuine_.push_back(all.substr(first, all.size() - first - kDigestBytes));
+      originals_.push_back(all.substr(first, all.size() - first - kDigestBytes));
     }
   }
-  ~Checkpoints() { std::filesystem::remove_all(folder_); }
+  ~Checkpoints() { std::filesystem::remove_all(directory_); }
 
   // Corrupts a valid checkpoint, recomputes its digest and resumes the search from it. Random bytes
   // would never pass the digest check. Each three bytes of `changes` are a little-endian offset and
   // a new value. A leftover byte gives the number of bytes to truncate.
-  void read_changed(std::string_view changes) {
-    const std::string& genuine = genuine_[changes.size() / 3 % genuine_.size()];
-    std::string bytes = genuine;
+  void resume_corrupted(std::string_view changes) {
+    const std::string& original = originals_[changes.size() / 3 % originals_.size()];
+    std::string bytes = original;
     for (; changes.size() >= 3; changes.remove_prefix(3)) {
       const auto low = static_cast<std::uint8_t>(changes[0]);
       const auto high = static_cast<std::uint8_t>(changes[1]);
@@ -127,22 +127,22 @@ class Checkpoints {
     }
     if (!changes.empty()) bytes.resize(bytes.size() - static_cast<std::uint8_t>(changes[0]));
     sim::CheckpointWriter out(path("changed"));
-    out.bytes(bytes.data(), bytes.size());
+    out.write_bytes(bytes.data(), bytes.size());
     out.commit();
     try {
-      search({.states_max = 1000, .checkpoint = {.resume = path("changed")}});
+      search({.max_states = 1000, .checkpoint = {.resume = path("changed")}});
     } catch (const InputError&) {
-      SIM_ASSERT(bytes != genuine);
+      SIM_ASSERT(bytes != original);
     } catch (const sim::InternalError&) {
       // The checkpoint has a path to a nonexistent state. Only memory safety is required here.
-      SIM_ASSERT(bytes != genuine);
+      SIM_ASSERT(bytes != original);
     }
   }
 
  private:
   static constexpr std::size_t kDigestBytes = 16;
 
-  std::string path(const char* name) const { return folder_ / name; }
+  std::string path(const char* name) const { return directory_ / name; }
   static void search(const sim::ExploreOptions& options) {
     using namespace sim::toys;
     static const auto system = make_system(ping_pong_spec({.serves = 3}));
@@ -157,29 +157,29 @@ class Checkpoints {
     sim::explore(space, options);
   }
 
-  const std::filesystem::path folder_ = [] {
+  const std::filesystem::path directory_ = [] {
     const auto all = std::filesystem::temp_directory_path();
-    const auto own = all / ("slotlab-fuzz-" + std::to_string(getpid()));
-    std::filesystem::create_directories(own);
-    return own;
+    const auto directory = all / ("slotlab-fuzz-" + std::to_string(getpid()));
+    std::filesystem::create_directories(directory);
+    return directory;
   }();
-  std::vector<std::string> genuine_;
+  std::vector<std::string> originals_;
 };
 
-void checkpoint(std::string_view text) {
+void fuzz_checkpoint(std::string_view text) {
   static Checkpoints checkpoints;
-  checkpoints.read_changed(text);
+  checkpoints.resume_corrupted(text);
 }
 
 // RESP requests must parse to the same commands however the input is split into chunks.
-void requests(std::string_view text) {
-  const auto read = [&](std::size_t piece) {
+void fuzz_requests(std::string_view text) {
+  const auto read = [&](std::size_t chunk_size) {
     live::RequestReader reader;
-    std::vector<live::Words> commands;
+    std::vector<live::Args> commands;
     try {
-      for (std::size_t at = 0; at < text.size(); at += piece) {
-        reader.feed(text.substr(at, piece));
-        while (auto words = reader.next()) commands.push_back(std::move(*words));
+      for (std::size_t at = 0; at < text.size(); at += chunk_size) {
+        reader.feed(text.substr(at, chunk_size));
+        while (auto args = reader.next()) commands.push_back(std::move(*args));
       }
     } catch (const live::ProtocolError& error) {
       commands.push_back({"refused", error.what()});
@@ -188,12 +188,12 @@ void requests(std::string_view text) {
   };
   const auto whole = read(text.size());
   SIM_ASSERT(whole == read(1) && whole == read(text.size() / 3 + 1));
-  for (const live::Words& words : whole) {
+  for (const live::Args& args : whole) {
     std::string bytes;
-    live::append_request(bytes, words);
+    live::append_request(bytes, args);
     live::RequestReader reader;
     reader.feed(bytes);
-    SIM_ASSERT(words.empty() || reader.next() == words);
+    SIM_ASSERT(args.empty() || reader.next() == args);
   }
 }
 
@@ -201,15 +201,15 @@ struct Reader {
   std::string_view name;
   void (*read)(std::string_view text);
 };
-constexpr Reader kReaders[] = {{"scenario", scenario_file},
-                               {"trace", trace},
-                               {"itf", itf},
-                               {"dumps", dumps},
-                               {"pasted", pasted},
-                               {"transcript", transcript},
-                               {"checkpoint", checkpoint},
-                               {"requests", requests}};
-const Reader* chosen = nullptr;
+constexpr Reader kReaders[] = {{"scenario", fuzz_scenario},
+                               {"trace", fuzz_trace},
+                               {"itf", fuzz_itf},
+                               {"dumps", fuzz_dumps},
+                               {"pasted", fuzz_pasted},
+                               {"transcript", fuzz_transcript},
+                               {"checkpoint", fuzz_checkpoint},
+                               {"requests", fuzz_requests}};
+const Reader* selected_reader = nullptr;
 
 }  // namespace
 }  // namespace slotlab
@@ -218,8 +218,8 @@ const Reader* chosen = nullptr;
 extern "C" int LLVMFuzzerInitialize(int* argc, char*** argv) {
   using namespace slotlab;
   const std::string_view name = *argc > 1 ? (*argv)[1] : "";
-  chosen = std::ranges::find(kReaders, name, &Reader::name);
-  if (chosen == std::end(kReaders)) {
+  selected_reader = std::ranges::find(kReaders, name, &Reader::name);
+  if (selected_reader == std::end(kReaders)) {
     std::cerr << "usage: readers_fuzz READER [libFuzzer options] [DIRECTORY...]\nreaders:";
     for (const Reader& reader : kReaders) std::cerr << ' ' << reader.name;
     std::cerr << '\n';
@@ -232,6 +232,6 @@ extern "C" int LLVMFuzzerInitialize(int* argc, char*** argv) {
 }
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-  slotlab::chosen->read({reinterpret_cast<const char*>(data), size});
+  slotlab::selected_reader->read({reinterpret_cast<const char*>(data), size});
   return 0;
 }

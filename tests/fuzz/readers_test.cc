@@ -23,38 +23,38 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr int kInputs = 2000;  // per target
-constexpr std::size_t kBytesMax = 4096;
+constexpr std::size_t kMaxInputBytes = 4096;
 
-std::string text_of(const fs::path& file) {
+std::string read_seed_file(const fs::path& file) {
   std::ifstream in(file, std::ios::binary);
   return {std::istreambuf_iterator<char>(in), {}};
 }
 
 // Reads all files of at most kMaxInputBytes (libFuzzer's input size) under `directories`.
-std::vector<std::string> texts_in(const std::vector<std::string>& folders) {
+std::vector<std::string> read_seed_files(const std::vector<std::string>& directories) {
   std::vector<fs::path> files;
-  for (const std::string& folder : folders) {
-    const auto from = fs::path(SLOTLAB_SOURCE_DIR) / folder;
-    for (const auto& each : fs::recursive_directory_iterator(from)) {
-      if (each.is_regular_file() && each.file_size() <= kBytesMax) files.push_back(each.path());
+  for (const std::string& directory : directories) {
+    const auto from = fs::path(SLOTLAB_SOURCE_DIR) / directory;
+    for (const auto& entry : fs::recursive_directory_iterator(from)) {
+      if (entry.is_regular_file() && entry.file_size() <= kMaxInputBytes) files.push_back(entry.path());
     }
   }
   std::ranges::sort(files);
   std::vector<std::string> texts;
-  for (const fs::path& file : files) texts.push_back(text_of(file));
+  for (const fs::path& file : files) texts.push_back(read_seed_file(file));
   return texts;
 }
 
 // Returns a counterexample in trace or ITF format. The hash headers of a trace are removed, because
 // no mutated input would match them.
-std::string saved_run(bool itf) {
+std::string make_seed_trace(bool itf) {
   const std::string trace = ::testing::TempDir() + "readers_test.trace", other = trace + ".itf";
   const std::string scenario = SLOTLAB_SOURCE_DIR "/scenarios/manual/wrong-order.yaml";
   ::testing::internal::CaptureStdout();
-  cli::program({"check", scenario, "--quiet", "--trace", trace});
-  if (itf) cli::program({"show", trace, "--format", "itf", "-o", other});
+  cli::run_program({"check", scenario, "--quiet", "--trace", trace});
+  if (itf) cli::run_program({"show", trace, "--format", "itf", "-o", other});
   ::testing::internal::GetCapturedStdout();
-  std::string text = text_of(itf ? other : trace);
+  std::string text = read_seed_file(itf ? other : trace);
   for (const char* const header : {"scenario-hash: ", "fingerprint: "}) {
     const std::size_t at = itf ? std::string::npos : text.find(header);
     if (at != std::string::npos) text.erase(at, text.find('\n', at) + 1 - at);
@@ -64,21 +64,21 @@ std::string saved_run(bool itf) {
   return text;
 }
 
-std::vector<std::string> seeds_of(const std::string& reader) {
-  if (reader == "scenario") return texts_in({"scenarios", "tests/data/bad"});
-  if (reader == "dumps") return texts_in({"tests/data/dumps"});
-  if (reader == "transcript") return texts_in({"tests/data/transcripts"});
-  if (reader == "trace" || reader == "itf") return {saved_run(reader == "itf")};
+std::vector<std::string> load_seeds(const std::string& reader) {
+  if (reader == "scenario") return read_seed_files({"scenarios", "tests/data/bad"});
+  if (reader == "dumps") return read_seed_files({"tests/data/dumps"});
+  if (reader == "transcript") return read_seed_files({"tests/data/transcripts"});
+  if (reader == "trace" || reader == "itf") return {make_seed_trace(reader == "itf")};
   return {std::string(30, '\0')};  // a list of edits to a checkpoint
 }
 
 // Returns a random seed input with some bytes changed, deleted or copied from another seed.
-std::string changed(const std::vector<std::string>& seeds, sim::Random& random) {
+std::string mutate_seed(const std::vector<std::string>& seeds, sim::Random& random) {
   std::string text = seeds[random.below(seeds.size())];
-  for (std::uint64_t left = random.between(1, 4); left > 0; --left) {
+  for (std::uint64_t remaining = random.between(1, 4); remaining > 0; --remaining) {
     const std::string& other = seeds[random.below(seeds.size())];
     const std::size_t at = random.below(text.size() + 1), from = random.below(other.size() + 1);
-    const std::size_t length = random.below(random.chance(1, 4) ? 200 : 8);
+    const std::size_t length = random.below(random.bernoulli(1, 4) ? 200 : 8);
     switch (random.below(4)) {
       case 0:
         text.erase(at, length);
@@ -102,15 +102,15 @@ class Readers : public ::testing::TestWithParam<std::string> {};
 
 TEST_P(Readers, AcceptOrRejectMutatedInput) {
   std::string program = "readers_test", reader = GetParam();
-  char* words[] = {program.data(), reader.data(), nullptr};
-  char** arguments = words;
+  char* argv_storage[] = {program.data(), reader.data(), nullptr};
+  char** arguments = argv_storage;
   int count = 2;
   LLVMFuzzerInitialize(&count, &arguments);
-  const std::vector<std::string> seeds = seeds_of(GetParam());
+  const std::vector<std::string> seeds = load_seeds(GetParam());
   ASSERT_FALSE(seeds.empty() || seeds[0].empty());
   sim::Random random = sim::Random(1).stream(GetParam());
   for (int i = 0; i < kInputs; ++i) {
-    const std::string text = changed(seeds, random);
+    const std::string text = mutate_seed(seeds, random);
     try {
       LLVMFuzzerTestOneInput(reinterpret_cast<const std::uint8_t*>(text.data()), text.size());
     } catch (const std::exception& error) {

@@ -13,30 +13,30 @@
 
 namespace slotlab {
 
-class Listed {
+class GoldenFile {
  public:
-  explicit Listed(const std::string& name)
+  explicit GoldenFile(const std::string& name)
       : file_(std::filesystem::path(SLOTLAB_SOURCE_DIR) / "tests" / "data" / name) {
     std::ifstream in(file_);
     for (std::string line; std::getline(in, line);) {
       const std::size_t colon = line.find(": ");
-      if (colon != std::string::npos) found_[line.substr(0, colon)] = line.substr(colon + 2);
+      if (colon != std::string::npos) entries_[line.substr(0, colon)] = line.substr(colon + 2);
     }
   }
-  void expect(const std::string& subject, const std::string& found) {
-    if (std::getenv("SLOTLAB_ACCEPT") != nullptr) accept(subject, found);
-    EXPECT_EQ(found, found_[subject]) << subject;
+  void expect(const std::string& key, const std::string& actual) {
+    if (std::getenv("SLOTLAB_ACCEPT") != nullptr) accept(key, actual);
+    EXPECT_EQ(actual, entries_[key]) << key;
   }
 
  private:
-  void accept(const std::string& subject, const std::string& found) {
-    found_[subject] = found;
+  void accept(const std::string& key, const std::string& actual) {
+    entries_[key] = actual;
     std::ofstream out(file_);
-    for (const auto& [name, text] : found_) out << name << ": " << text << '\n';
+    for (const auto& [name, text] : entries_) out << name << ": " << text << '\n';
   }
 
   std::filesystem::path file_;
-  std::map<std::string, std::string> found_;
+  std::map<std::string, std::string> entries_;
 };
 
 }  // namespace slotlab

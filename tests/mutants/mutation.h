@@ -9,11 +9,11 @@
 
 namespace slotlab::mutation {
 
-inline constexpr int kMutantsMax = 8192;
+inline constexpr int kMaxMutants = 8192;
 
 struct Run {
-  int chosen = from_environment();
-  std::array<std::atomic<bool>, kMutantsMax> reached{};
+  int selected = from_environment();
+  std::array<std::atomic<bool>, kMaxMutants> reached{};
 
   static int from_environment() {
     const char* text = std::getenv("SLOTLAB_MUTANT");
@@ -26,7 +26,7 @@ inline Run run;
 inline bool active(int n) {
   std::atomic<bool>& reached = run.reached[static_cast<std::size_t>(n)];
   if (!reached.load(std::memory_order_relaxed)) reached.store(true, std::memory_order_relaxed);
-  return run.chosen == n;
+  return run.selected == n;
 }
 
 // Mutates a comparison operator, for example a < b to a <= b.

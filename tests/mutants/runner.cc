@@ -27,8 +27,8 @@ namespace {
 
 using Json = nlohmann::json;
 
-constexpr rlim_t kMemoryMax = rlim_t{3} << 30;
-constexpr rlim_t kSecondsMax = 5;  // CPU time per test
+constexpr rlim_t kMaxMemoryBytes = rlim_t{3} << 30;
+constexpr rlim_t kMaxCpuSeconds = 5;  // CPU time per test
 
 // The exit status of a child. An exception or a failed SIM_ASSERT is a crash.
 enum Result { kPassed, kFailed, kInconclusive, kCrashed };
@@ -36,7 +36,7 @@ enum Result { kPassed, kFailed, kInconclusive, kCrashed };
 // Shared with the child, so that it can be read after a crash.
 struct Progress {
   std::size_t test;
-  std::array<bool, mutation::kMutantsMax> reached;
+  std::array<bool, mutation::kMaxMutants> reached;
 };
 
 const conform::Transcript& load_cached(const std::string& file) {
@@ -47,11 +47,11 @@ const conform::Transcript& load_cached(const std::string& file) {
 }
 
 Result run_scenario(const std::string& file) {
-  const bool mutated = mutation::run.chosen != 0;
-  const cli::ExitStatus status = cli::program(
+  const bool mutated = mutation::run.selected != 0;
+  const cli::ExitStatus status = cli::run_program(
       {"check", "--quiet", "--threads", "1", "--max-states", mutated ? "10000" : "5000", file});
-  if (status == cli::ExitStatus::as_expected) return kPassed;
-  if (status == cli::ExitStatus::violated) return kFailed;
+  if (status == cli::ExitStatus::success) return kPassed;
+  if (status == cli::ExitStatus::failure) return kFailed;
   // A larger state space does not kill a mutant.
   if (status == cli::ExitStatus::inconclusive) return mutated ? kPassed : kInconclusive;
   return kCrashed;
@@ -60,7 +60,7 @@ Result run_scenario(const std::string& file) {
 Result run_test(const std::string& kind, const std::string& test) {
   if (kind == "scenarios") return run_scenario(test);
   if (kind == "transcripts") {
-    const conform::Verdict verdict = conform::conform_one(load_cached(test), {}).verdict;
+    const conform::Verdict verdict = conform::check_transcript(load_cached(test), {}).verdict;
     return verdict == conform::Verdict::passed ? kPassed : kFailed;
   }
   testing::GTEST_FLAG(filter) = test;
@@ -72,16 +72,16 @@ Result run_in_child(const Json& request, Progress& progress) {
   const int null = open("/dev/null", O_WRONLY);
   dup2(null, STDOUT_FILENO);
   dup2(null, STDERR_FILENO);
-  const rlimit memory{kMemoryMax, kMemoryMax}, no_core{0, 0};
+  const rlimit memory{kMaxMemoryBytes, kMaxMemoryBytes}, no_core{0, 0};
   setrlimit(RLIMIT_AS, &memory);
   setrlimit(RLIMIT_CORE, &no_core);
   for (auto& flag : mutation::run.reached) flag = false;
-  mutation::run.chosen = request.at("mutant");
+  mutation::run.selected = request.at("mutant");
   for (const std::string test : request.at("tests")) {
     rusage used{};
     getrusage(RUSAGE_SELF, &used);
     const rlimit seconds{
-        static_cast<rlim_t>(used.ru_utime.tv_sec + used.ru_stime.tv_sec) + kSecondsMax,
+        static_cast<rlim_t>(used.ru_utime.tv_sec + used.ru_stime.tv_sec) + kMaxCpuSeconds,
         RLIM_INFINITY};
     setrlimit(RLIMIT_CPU, &seconds);
     if (const Result result = run_test(request.at("kind"), test); result != kPassed) return result;
@@ -139,7 +139,7 @@ int serve() {
 
 int main(int argc, char** argv) {
   if (argc > 1 && !std::string_view(argv[1]).starts_with("--gtest")) {
-    return static_cast<int>(slotlab::cli::program({argv + 1, argv + argc}));
+    return static_cast<int>(slotlab::cli::run_program({argv + 1, argv + argc}));
   }
   testing::InitGoogleTest(&argc, argv);
   if (testing::GTEST_FLAG(list_tests)) return RUN_ALL_TESTS();

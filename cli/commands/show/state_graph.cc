@@ -12,39 +12,39 @@
 namespace slotlab::cli {
 namespace {
 
-constexpr std::uint64_t kDrawnStatesMax = 50'000;  // default for --max-states
+constexpr std::uint64_t kMaxDotStates = 50'000;  // default for --max-states
 
 }  // namespace
 
-StateGraph state_graph(const Subject& subject, const sim::Trace* trace,
+StateGraph build_state_graph(const CheckTarget& target, const sim::Trace* trace,
                        const SearchOptions& search) {
   const Interrupt interrupt;
   ProgressLine line(true);
-  sim::ExploreOptions how = explore_options(search, kDrawnStatesMax);
-  how.skip_long_run = true;
-  how.progress = [&](const sim::Progress& progress) { line.show(progress); };
-  const sim::ExploreResult result = sim::explore(*subject.space, how);
+  sim::ExploreOptions options = make_explore_options(search, kMaxDotStates);
+  options.skip_liveness = true;
+  options.progress = [&](const sim::Progress& progress) { line.show(progress); };
+  const sim::ExploreResult result = sim::explore(*target.space, options);
   if (!result.complete) {
     return {.dot = {},
-            .gave_up = fmt::format("the search was stopped by {} after {}", result.stopped_by,
-                                   counted(result.states, "state"))};
+            .error = fmt::format("the search was stopped by {} after {}", result.stopped_by,
+                                   format_count(result.states, "state"))};
   }
   sim::EventGraph graph;
-  const bool has_faults = dynamic_cast<const sim::SystemSpace*>(subject.space.get()) != nullptr;
-  const std::string gave_up = sim::build_event_graph(
-      *subject.space, {.has_faults = has_faults, .budget = how.budget}, graph);
-  if (!gave_up.empty()) return {.dot = {}, .gave_up = gave_up};
-  sim::BeliefGraphOptions collapse;
+  const bool has_faults = dynamic_cast<const sim::SystemSpace*>(target.space.get()) != nullptr;
+  const std::string error = sim::build_event_graph(
+      *target.space, {.has_faults = has_faults, .budget = options.budget}, graph);
+  if (!error.empty()) return {.dot = {}, .error = error};
+  sim::ViewGraphOptions view_options;
   if (trace != nullptr) {
-    collapse.around_run = true;
+    view_options.around_run = true;
     std::uint32_t state = 0;
-    for (const sim::Action action : abstract(*subject.space, *trace).actions) {
-      collapse.run.push_back(graph.edge_of(state, action));
-      state = graph.target[collapse.run.back()];
+    for (const sim::Action action : project_trace(*target.space, *trace).actions) {
+      view_options.run.push_back(graph.find_edge(state, action));
+      state = graph.target[view_options.run.back()];
     }
   }
-  return {.dot = sim::to_dot(sim::belief_graph(*subject.space, graph, collapse), subject.title),
-          .gave_up = {}};
+  return {.dot = sim::to_dot(sim::build_view_graph(*target.space, graph, view_options), target.title),
+          .error = {}};
 }
 
 }  // namespace slotlab::cli

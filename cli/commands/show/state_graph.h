@@ -11,12 +11,12 @@ namespace slotlab::cli {
 
 struct StateGraph {
   std::string dot;
-  std::string gave_up;  // why the graph could not be built; empty on success
+  std::string error;  // why the graph could not be built; empty on success
 };
 
 // Builds the whole graph, or only the neighbourhood of `trace` if that is not null.
 // REQUIRES: `trace` replays on `target`.
-StateGraph state_graph(const Subject& subject, const sim::Trace* trace,
+StateGraph build_state_graph(const CheckTarget& target, const sim::Trace* trace,
                        const SearchOptions& search);
 
 }  // namespace slotlab::cli

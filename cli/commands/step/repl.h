@@ -9,42 +9,42 @@
 
 namespace slotlab::cli {
 
-struct Heard {
+struct ReplResult {
   std::string text;  // newline-terminated output
-  bool wrong = false;  // if true, `text` is the error message
+  bool failed = false;  // if true, `text` is the error message
   bool quit = false;
 };
 
-class Talk {
+class Repl {
  public:
   // REQUIRES: `session` outlives this object.
-  explicit Talk(Session& session);
+  explicit Repl(StepSession& session);
 
   // Returns the text to print before the first prompt.
-  std::string greeting() const;
-  Heard hear(const std::string& line);
+  std::string format_banner() const;
+  ReplResult execute(const std::string& line);
 
  private:
-  using Words = std::vector<std::string>;
-  Heard take_number(const std::string& number);
-  Heard take_words(const std::string& words);
-  Heard take(sim::Action action);
-  Heard back(const Words& words);
-  Heard go_to(const Words& words);
-  Heard play(const Words& words);
-  Heard believe(const Words& words) const;
-  Heard why(const std::string& words) const;
-  Heard save(const Words& words) const;
-  Heard go_to_mark(const Words& words);
-  Heard mark(const Words& words);
+  using Args = std::vector<std::string>;
+  ReplResult take_by_number(const std::string& number);
+  ReplResult take_by_keywords(const std::string& query);
+  ReplResult take(sim::Action action);
+  ReplResult back(const Args& args);
+  ReplResult go_to(const Args& args);
+  ReplResult play(const Args& args);
+  ReplResult view(const Args& args) const;
+  ReplResult why(const std::string& query) const;
+  ReplResult save(const Args& args) const;
+  ReplResult go_to_bookmark(const Args& args);
+  ReplResult set_bookmark(const Args& args);
 
-  std::string here() const;  // the last event and its effects
-  std::string choices(bool all) const;  // numbered; truncated unless `all`
-  std::string changed_properties(const std::vector<bool>& before) const;
-  std::string properties() const;
-  std::string event_words(sim::Action action) const;
+  std::string format_position() const;  // the last event and its effects
+  std::string format_enabled_events(bool all) const;  // numbered; truncated unless `all`
+  std::string format_property_changes(const std::vector<bool>& before) const;
+  std::string format_property_values() const;
+  std::string format_action(sim::Action action) const;
 
-  Session& session_;
+  StepSession& session_;
 };
 
 }  // namespace slotlab::cli

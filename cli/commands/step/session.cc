@@ -6,102 +6,102 @@
 
 namespace slotlab::cli {
 
-Session::Session(const Subject& subject) : subject_(subject), world_(subject.system) {}
+StepSession::StepSession(const CheckTarget& target) : target_(target), world_(target.system) {}
 
-void Session::forget_future() {
-  actions_.resize(at_);
-  story_.events.resize(at_);
+void StepSession::discard_undone_events() {
+  actions_.resize(position_);
+  history_.events.resize(position_);
 }
 
-void Session::record(const sim::World::Event& event) {
+void StepSession::record(const sim::World::Event& event) {
   actions_.push_back(event.action);
-  story_.events.push_back(make_timeline_event(*subject_.system, event));
-  ++at_;
+  history_.events.push_back(make_timeline_event(*target_.system, event));
+  ++position_;
 }
 
-void Session::take(sim::Action action) {
-  forget_future();
-  record(world_.take(action, sim::Telling::beliefs));
+void StepSession::take(sim::Action action) {
+  discard_undone_events();
+  record(world_.take(action, sim::TraceLevel::local_views));
 }
 
-void Session::go_to(std::size_t n) {
-  if (n < at_) {
-    world_ = sim::World(subject_.system);
-    at_ = 0;
+void StepSession::go_to(std::size_t n) {
+  if (n < position_) {
+    world_ = sim::World(target_.system);
+    position_ = 0;
   }
-  for (; at_ < n; ++at_) world_.take(actions_[at_]);
+  for (; position_ < n; ++position_) world_.take(actions_[position_]);
 }
 
-std::size_t Session::play(Player player, std::uint64_t events, std::uint64_t seed) {
-  forget_future();
-  const std::size_t before = at_;
+std::size_t StepSession::play(Driver driver, std::uint64_t events, std::uint64_t seed) {
+  discard_undone_events();
+  const std::size_t before = position_;
   sim::RecordOptions record_options;
-  record_options.record_beliefs = true;
+  record_options.record_local_views = true;
   record_options.keep_steps = false;
-  record_options.watch = [this](const sim::World&, const sim::RunStep& step) {
+  record_options.observer = [this](const sim::World&, const sim::RunStep& step) {
     record(step.event);
   };
-  if (player == Player::timed) {
-    sim::TimedOptions how;
-    how.seed = seed;
-    how.events_max = events;
-    how.draw_faults = true;
-    how.record = record_options;
-    sim::run_timed(world_, how);
+  if (driver == Driver::timed) {
+    sim::TimedOptions options;
+    options.seed = seed;
+    options.max_events = events;
+    options.random_faults = true;
+    options.record = record_options;
+    sim::run_timed(world_, options);
   } else {
-    sim::RandomOptions how;
-    how.seed = seed;
-    how.steps_max = events;
-    how.record = record_options;
-    sim::run_random(world_, how);
+    sim::RandomOptions options;
+    options.seed = seed;
+    options.max_steps = events;
+    options.record = record_options;
+    sim::run_random(world_, options);
   }
-  return at_ - before;
+  return position_ - before;
 }
 
-std::size_t Session::follow(const std::vector<std::string>& sentences) {
-  for (std::size_t i = 0; i < sentences.size(); ++i) {
-    const auto action = sim::find_action(world_, sentences[i]);
+std::size_t StepSession::replay(const std::vector<std::string>& labels) {
+  for (std::size_t i = 0; i < labels.size(); ++i) {
+    const auto action = sim::find_action(world_, labels[i]);
     if (!action) return i;
     take(*action);
   }
-  return sentences.size();
+  return labels.size();
 }
 
-void Session::restart_at(const std::vector<sim::Action>& actions, std::size_t n) {
-  world_ = sim::World(subject_.system);
+void StepSession::restart_at(const std::vector<sim::Action>& actions, std::size_t n) {
+  world_ = sim::World(target_.system);
   actions_.clear();
-  story_.events.clear();
-  at_ = 0;
-  for (const sim::Action action : actions) record(world_.take(action, sim::Telling::beliefs));
+  history_.events.clear();
+  position_ = 0;
+  for (const sim::Action action : actions) record(world_.take(action, sim::TraceLevel::local_views));
   go_to(n);
 }
 
-void Session::mark(const std::string& name) {
-  marks_[name] = {
-      .actions = {actions_.begin(), actions_.begin() + static_cast<std::ptrdiff_t>(at_)},
-      .at = at_};
+void StepSession::set_bookmark(const std::string& name) {
+  bookmarks_[name] = {
+      .actions = {actions_.begin(), actions_.begin() + static_cast<std::ptrdiff_t>(position_)},
+      .position = position_};
 }
 
-bool Session::go_to_mark(const std::string& name) {
-  const auto found = marks_.find(name);
-  if (found == marks_.end()) return false;
-  const Place place = found->second;
-  restart_at(place.actions, place.at);
+bool StepSession::go_to_bookmark(const std::string& name) {
+  const auto found = bookmarks_.find(name);
+  if (found == bookmarks_.end()) return false;
+  const Bookmark bookmark = found->second;
+  restart_at(bookmark.actions, bookmark.position);
   return true;
 }
 
-std::vector<std::pair<std::string, std::size_t>> Session::marks() const {
+std::vector<std::pair<std::string, std::size_t>> StepSession::bookmarks() const {
   std::vector<std::pair<std::string, std::size_t>> list;
-  for (const auto& [name, place] : marks_) list.emplace_back(name, place.at);
+  for (const auto& [name, bookmark] : bookmarks_) list.emplace_back(name, bookmark.position);
   return list;
 }
 
-std::vector<bool> Session::truths() const {
-  std::vector<bool> truths;
-  for (const sim::Property& property : subject_.properties) {
-    truths.push_back(property.holds(world_));
+std::vector<bool> StepSession::evaluate_properties() const {
+  std::vector<bool> values;
+  for (const sim::Property& property : target_.properties) {
+    values.push_back(property.holds(world_));
   }
-  return truths;
+  return values;
 }
 
 }  // namespace slotlab::cli

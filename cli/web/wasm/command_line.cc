@@ -9,14 +9,14 @@ extern "C" {
 
 // Runs the command in the request buffer, one argument per line. Returns the exit status.
 [[clang::export_name("program")]] int slotlab_program() {
-  std::vector<std::string> words(1);
-  for (const char c : slotlab::cli::request()) {
+  std::vector<std::string> args(1);
+  for (const char c : slotlab::cli::request_buffer()) {
     if (c == '\n') {
-      words.emplace_back();
+      args.emplace_back();
     } else {
-      words.back() += c;
+      args.back() += c;
     }
   }
-  return static_cast<int>(slotlab::cli::program(words));
+  return static_cast<int>(slotlab::cli::run_program(args));
 }
 }

@@ -7,20 +7,20 @@
 
 namespace slotlab::cli {
 
-std::string& request() {
+std::string& request_buffer() {
   static std::string text;
   return text;
 }
 
 namespace {
 
-std::string& told() {
+std::string& response_buffer() {
   static std::string text;
   return text;
 }
-GameTable& table() {
-  static GameTable table;
-  return table;
+PlaygroundApi& playground_api() {
+  static PlaygroundApi api;
+  return api;
 }
 
 }  // namespace
@@ -30,16 +30,16 @@ extern "C" {
 
 // Resizes the request buffer to `bytes` and returns its address.
 [[clang::export_name("request")]] char* slotlab_request(std::size_t bytes) {
-  slotlab::cli::request().assign(bytes, '\0');
-  return slotlab::cli::request().data();
+  slotlab::cli::request_buffer().assign(bytes, '\0');
+  return slotlab::cli::request_buffer().data();
 }
 
 // Handles the request and returns the size of the response in bytes.
-[[clang::export_name("handle")]] std::size_t slotlab_answer() {
-  slotlab::cli::told() = slotlab::cli::table().answer(slotlab::cli::request());
-  return slotlab::cli::told().size();
+[[clang::export_name("handle")]] std::size_t slotlab_handle() {
+  slotlab::cli::response_buffer() = slotlab::cli::playground_api().handle(slotlab::cli::request_buffer());
+  return slotlab::cli::response_buffer().size();
 }
-[[clang::export_name("response")]] const char* slotlab_answered() {
-  return slotlab::cli::told().data();
+[[clang::export_name("response")]] const char* slotlab_response() {
+  return slotlab::cli::response_buffer().data();
 }
 }

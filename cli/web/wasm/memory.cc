@@ -11,10 +11,10 @@
 
 namespace {
 
-constexpr size_t kPage = 65536;  // bytes
-constexpr size_t kHuge = size_t{2} << 20;
+constexpr size_t kWasmPageSize = 65536;  // bytes
+constexpr size_t kHugePageSize = size_t{2} << 20;
 
-std::set<void*>& areas() {
+std::set<void*>& mappings() {
   static std::set<void*> all;
   return all;
 }
@@ -25,16 +25,16 @@ extern "C" {
 
 void* mmap(void* /*address*/, size_t bytes, int /*protection*/, int /*flags*/, int /*fd*/,
            off_t /*offset*/) {
-  const size_t boundary = bytes >= kHuge ? kHuge : 64;
-  void* const area = std::aligned_alloc(boundary, (bytes + boundary - 1) / boundary * boundary);
-  if (area == nullptr) return MAP_FAILED;
-  std::memset(area, 0, bytes);
-  areas().insert(area);
-  return area;
+  const size_t alignment = bytes >= kHugePageSize ? kHugePageSize : 64;
+  void* const address = std::aligned_alloc(alignment, (bytes + alignment - 1) / alignment * alignment);
+  if (address == nullptr) return MAP_FAILED;
+  std::memset(address, 0, bytes);
+  mappings().insert(address);
+  return address;
 }
 
-int munmap(void* area, size_t /*bytes*/) {
-  if (areas().erase(area) > 0) std::free(area);
+int munmap(void* address, size_t /*bytes*/) {
+  if (mappings().erase(address) > 0) std::free(address);
   return 0;
 }
 
@@ -43,7 +43,7 @@ int getrusage(int /*who*/, rusage* usage) {
   clock_gettime(CLOCK_MONOTONIC, &now);
   usage->ru_utime = {.tv_sec = now.tv_sec, .tv_usec = static_cast<suseconds_t>(now.tv_nsec / 1000)};
   usage->ru_stime = {};
-  usage->ru_maxrss = static_cast<long>(__builtin_wasm_memory_size(0) * (kPage / 1024));
+  usage->ru_maxrss = static_cast<long>(__builtin_wasm_memory_size(0) * (kWasmPageSize / 1024));
   return 0;
 }
 

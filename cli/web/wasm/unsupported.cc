@@ -6,13 +6,13 @@
 namespace slotlab::cli {
 namespace {
 
-std::atomic<bool> never{false};
+std::atomic<bool> never_interrupted{false};
 
 }  // namespace
 
 Interrupt::Interrupt() = default;
 Interrupt::~Interrupt() = default;
-const std::atomic<bool>& Interrupt::flag() { return never; }
+const std::atomic<bool>& Interrupt::flag() { return never_interrupted; }
 
 void add_conform(Program& /*program*/) {}
 void add_diagnose(Program& /*program*/) {}
@@ -24,7 +24,7 @@ void add_serve(Program& /*program*/) {}
 void add_show(Program& /*program*/) {}
 void add_step(Program& /*program*/) {}
 void add_survey(Program& /*program*/) {}
-void add_table(Program& /*program*/) {}
+void add_crash_points(Program& /*program*/) {}
 void add_test(Program& /*program*/) {}
 
 }  // namespace slotlab::cli

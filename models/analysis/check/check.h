@@ -14,27 +14,27 @@
 namespace slotlab {
 
 // State limit for scenarios when SearchOptions sets no limit.
-inline constexpr std::uint64_t kCheckedStatesMax = 10'000'000;
+inline constexpr std::uint64_t kDefaultMaxStates = 10'000'000;
 
-struct Judgement {
-  sim::ExploreResult result;  // Its bounds include the limits from SearchOptions.
+struct CheckResult {
+  sim::ExploreResult search;  // Its bounds include the limits from SearchOptions.
   sim::Verdict verdict = sim::Verdict::inconclusive;
   // nullopt if the target has no expectations: a textbook model, or a dialect that the scenario
   // does not list.
   std::optional<bool> as_expected;
   Status status = Status::inconclusive;
-  std::vector<bool> surprising;  // Per property: conclusive, but not the expected verdict.
+  std::vector<bool> unexpected;  // Per property: conclusive, but not the expected verdict.
   std::vector<std::optional<Timeline>> timelines;  // Per property: counterexample or witness.
   // The target's assumptions, followed by the restrictions that arose during the search.
   std::vector<scenario::Assumption> assumptions;
   std::size_t initial_states = 1;
-  std::optional<std::size_t> asked;  // Set by the caller to choose the reported trace.
+  std::optional<std::size_t> selected_property;  // Set by the caller to choose the reported trace.
 };
 
 // Returns the index of the property whose trace a report shows, or nullopt if there is no such
 // trace. This is `selected_property` if set. Otherwise it is a violated property, preferring
 // unexpected violations, then shorter counterexamples, then declaration order.
-std::optional<std::size_t> first_violated(const Judgement& judgement);
+std::optional<std::size_t> find_reported_property(const CheckResult& result);
 
 // Digest of the sources in sim/ and models/, used to reject incompatible checkpoints.
 extern const char* const kRulesDigest;
@@ -42,16 +42,16 @@ extern const char* const kRulesDigest;
 // Changes "holds" to inconclusive if no run reaches one of the scenario's faults, or completes one
 // of its steps. The latter is accepted if a property reports it (procedure-done, command-refused).
 // REQUIRES: `result` is from a search of target.space.
-void require_coverage(const Subject& subject, sim::ExploreResult& result);
+void require_coverage(const CheckTarget& target, sim::ExploreResult& result);
 
 // Explores the target and evaluates its properties. If `target.reduced` is set, explores that
 // instead and validates its traces on the full cluster. If validation fails, discards the reduction
 // and explores the full cluster.
-Judgement judge(Subject& subject, const SearchOptions& options,
+CheckResult check_target(CheckTarget& target, const SearchOptions& options,
                 const AnalysisContext& context = {});
 
 // Returns "holds", "violated" or "inconclusive".
-const char* verdict_word(sim::Verdict verdict);
+const char* verdict_name(sim::Verdict verdict);
 // Returns "always", "eventually-always", "leads-to" or "sometimes".
-const char* modality_word(sim::Modality modality);
+const char* modality_name(sim::Modality modality);
 }  // namespace slotlab

@@ -2,30 +2,30 @@
 
 namespace slotlab {
 
-sim::Trace empty_trace(const Subject& subject, const std::string& driver) {
+sim::Trace make_empty_trace(const CheckTarget& target, const std::string& driver) {
   sim::Trace trace;
-  trace.scenario_path = subject.name;
+  trace.scenario_path = target.name;
   trace.driver = driver;
-  if (!subject.dialect.empty()) trace.settings.emplace_back("dialect", subject.dialect);
-  trace.scenario_text = subject.scenario_text;
+  if (!target.dialect.empty()) trace.settings.emplace_back("dialect", target.dialect);
+  trace.scenario_text = target.scenario_text;
   return trace;
 }
 
-sim::Trace trace_of(const Subject& subject, const std::string& driver, const Timeline& timeline) {
-  sim::Trace trace = empty_trace(subject, driver);
+sim::Trace make_trace(const CheckTarget& target, const std::string& driver, const Timeline& timeline) {
+  sim::Trace trace = make_empty_trace(target, driver);
   for (const TimelineEvent& event : timeline.events) {
-    trace.events.push_back({.at = {}, .sentence = event.sentence.text()});
+    trace.events.push_back({.at = {}, .label = event.label.text()});
   }
   trace.cycle_start = timeline.cycle_start;
   return trace;
 }
 
-std::optional<sim::Trace> trace_of(const Subject& subject, const Judgement& judgement) {
-  const auto first = first_violated(judgement);
-  if (!first) return std::nullopt;
-  sim::Trace trace = trace_of(subject, "exhaustive", *judgement.timelines[*first]);
-  const sim::PropertyResult& shown = judgement.result.properties[*first];
-  if (shown.verdict == sim::Verdict::violated) trace.property = shown.name;
+std::optional<sim::Trace> make_trace(const CheckTarget& target, const CheckResult& result) {
+  const auto reported = find_reported_property(result);
+  if (!reported) return std::nullopt;
+  sim::Trace trace = make_trace(target, "exhaustive", *result.timelines[*reported]);
+  const sim::PropertyResult& property = result.search.properties[*reported];
+  if (property.verdict == sim::Verdict::violated) trace.property = property.name;
   return trace;
 }
 

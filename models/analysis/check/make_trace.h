@@ -9,12 +9,12 @@
 namespace slotlab {
 
 // Returns a trace with the target's scenario and dialect, but no events.
-sim::Trace empty_trace(const Subject& subject, const std::string& driver);
+sim::Trace make_empty_trace(const CheckTarget& target, const std::string& driver);
 
 // Returns a trace with the events of `timeline`, without timestamps.
-sim::Trace trace_of(const Subject& subject, const std::string& driver, const Timeline& timeline);
+sim::Trace make_trace(const CheckTarget& target, const std::string& driver, const Timeline& timeline);
 
 // Returns the trace of find_reported_property(result), if there is one.
-std::optional<sim::Trace> trace_of(const Subject& subject, const Judgement& judgement);
+std::optional<sim::Trace> make_trace(const CheckTarget& target, const CheckResult& result);
 
 }  // namespace slotlab

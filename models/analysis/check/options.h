@@ -17,7 +17,7 @@ enum class SearchKind : std::uint8_t {
 };
 // User-visible names, indexed by SearchKind.
 inline constexpr std::array<const char*, 2> kSearchKinds = {"exact", "full"};
-constexpr const char* word(SearchKind kind) { return kSearchKinds[static_cast<std::size_t>(kind)]; }
+constexpr const char* search_kind_name(SearchKind kind) { return kSearchKinds[static_cast<std::size_t>(kind)]; }
 
 struct SearchOptions {
   unsigned threads = 1;  // 1 to 64.
@@ -33,7 +33,7 @@ struct SearchOptions {
 
 // Converts to the options of sim::explore(). `default_max_states` applies if `search` has no state
 // limit.
-sim::ExploreOptions explore_options(const SearchOptions& search,
-                                    std::uint64_t states_max = UINT64_MAX);
+sim::ExploreOptions make_explore_options(const SearchOptions& search,
+                                    std::uint64_t default_max_states = UINT64_MAX);
 
 }  // namespace slotlab

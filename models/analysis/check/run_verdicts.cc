@@ -7,7 +7,7 @@
 namespace slotlab {
 namespace {
 
-RunVerdict unseen(const std::string& name, sim::Modality modality) {
+RunVerdict make_initial_verdict(const std::string& name, sim::Modality modality) {
   return {.name = name,
           .modality = modality,
           .event = {},
@@ -18,78 +18,78 @@ RunVerdict unseen(const std::string& name, sim::Modality modality) {
 
 }  // namespace
 
-RunVerdicts::RunVerdicts(const std::vector<sim::Property>& properties) {
+RunMonitor::RunMonitor(const std::vector<sim::Property>& properties) {
   for (const sim::Property& property : properties) {
-    observed_.push_back(unseen(property.name, property.modality));
+    verdicts_.push_back(make_initial_verdict(property.name, property.modality));
   }
-  history_.resize(observed_.size());
+  history_.resize(verdicts_.size());
 }
 
-RunVerdicts::RunVerdicts(const sim::Space& space) {
+RunMonitor::RunMonitor(const sim::Space& space) {
   for (std::size_t i = 0; i < space.property_count(); ++i) {
-    observed_.push_back(unseen(space.property_name(i), space.property_modality(i)));
+    verdicts_.push_back(make_initial_verdict(space.property_name(i), space.property_modality(i)));
   }
-  history_.resize(observed_.size());
+  history_.resize(verdicts_.size());
 }
 
-void RunVerdicts::see_one(std::size_t property, bool holds, std::size_t events,
+void RunMonitor::record(std::size_t property, bool holds, std::size_t events,
                           const std::function<std::string()>& explain) {
-  RunVerdict& observed = observed_[property];
-  const bool always = observed.modality == sim::Modality::always;
-  const bool sometimes = observed.modality == sim::Modality::sometimes;
-  const bool first = !observed.event && ((always && !holds) || (sometimes && holds));
-  if (first) observed.event = events;
-  if (first || (observed.modality == sim::Modality::eventually_always && !holds)) {
-    observed.explanation = explain();
+  RunVerdict& verdict = verdicts_[property];
+  const bool always = verdict.modality == sim::Modality::always;
+  const bool sometimes = verdict.modality == sim::Modality::sometimes;
+  const bool first = !verdict.event && ((always && !holds) || (sometimes && holds));
+  if (first) verdict.event = events;
+  if (first || (verdict.modality == sim::Modality::eventually_always && !holds)) {
+    verdict.explanation = explain();
   }
-  observed.holds_at_end = holds;
-  observed.violated = always && observed.event.has_value();
+  verdict.holds_at_end = holds;
+  verdict.violated = always && verdict.event.has_value();
   history_[property].push_back(holds);
 }
 
-void RunVerdicts::see(const std::vector<sim::Property>& properties, const sim::World& world,
+void RunMonitor::observe(const std::vector<sim::Property>& properties, const sim::World& world,
                       std::size_t events) {
   for (std::size_t i = 0; i < properties.size(); ++i) {
     const sim::Property& property = properties[i];
-    see_one(i, property.holds(world), events,
+    record(i, property.holds(world), events,
             [&] { return property.explain ? property.explain(world) : std::string(); });
   }
 }
 
-void RunVerdicts::see(const sim::Space& space, const std::vector<std::uint32_t>& state,
+void RunMonitor::observe(const sim::Space& space, const std::vector<std::uint32_t>& state,
                       std::size_t events) {
   const sim::PropertyBits bits = space.check(state);
-  for (std::size_t i = 0; i < observed_.size(); ++i) {
-    see_one(i, (bits >> i & 1) != 0, events, [&] { return space.explain(i, state); });
+  for (std::size_t i = 0; i < verdicts_.size(); ++i) {
+    record(i, (bits >> i & 1) != 0, events, [&] { return space.explain(i, state); });
   }
 }
 
-std::vector<RunVerdict> RunVerdicts::finish(std::optional<std::size_t> cycle_start) const {
-  std::vector<RunVerdict> observed = observed_;
-  if (!cycle_start) return observed;
-  for (std::size_t i = 0; i < observed.size(); ++i) {
-    if (observed[i].modality != sim::Modality::eventually_always) continue;
+std::vector<RunVerdict> RunMonitor::finish(std::optional<std::size_t> cycle_start) const {
+  std::vector<RunVerdict> verdicts = verdicts_;
+  if (!cycle_start) return verdicts;
+  for (std::size_t i = 0; i < verdicts.size(); ++i) {
+    if (verdicts[i].modality != sim::Modality::eventually_always) continue;
     const auto cycle = history_[i].begin() + static_cast<std::ptrdiff_t>(*cycle_start);
-    observed[i].violated = std::find(cycle, history_[i].end(), false) != history_[i].end();
+    verdicts[i].violated = std::find(cycle, history_[i].end(), false) != history_[i].end();
   }
-  return observed;
+  return verdicts;
 }
 
-std::vector<RunVerdict> run_verdicts(const sim::Space& space, const sim::Run& run) {
-  RunVerdicts observer(space);
+std::vector<RunVerdict> evaluate_run(const sim::Space& space, const sim::Run& run) {
+  RunMonitor monitor(space);
   std::vector<std::uint32_t> state = space.initial()[run.initial];
-  observer.see(space, state, 0);
+  monitor.observe(space, state, 0);
   for (std::size_t i = 0; i < run.actions.size(); ++i) {
     state = successor(space, state, run.actions[i]);
-    observer.see(space, state, i + 1);
+    monitor.observe(space, state, i + 1);
   }
-  return observer.finish(run.cycle_start == SIZE_MAX ? std::nullopt
+  return monitor.finish(run.cycle_start == SIZE_MAX ? std::nullopt
                                                      : std::optional(run.cycle_start));
 }
 
-bool any_violated(const std::vector<RunVerdict>& observed) {
-  return std::any_of(observed.begin(), observed.end(),
-                     [](const RunVerdict& each) { return each.violated; });
+bool any_violated(const std::vector<RunVerdict>& verdicts) {
+  return std::any_of(verdicts.begin(), verdicts.end(),
+                     [](const RunVerdict& verdict) { return verdict.violated; });
 }
 
 }  // namespace slotlab

@@ -28,28 +28,28 @@ struct RunVerdict {
 
 // Evaluates properties incrementally, one state at a time. A lasso violates `eventually-always P`
 // if P is false in any state of its cycle.
-class RunVerdicts {
+class RunMonitor {
  public:
-  explicit RunVerdicts(const std::vector<sim::Property>& properties);
-  explicit RunVerdicts(const sim::Space& space);
+  explicit RunMonitor(const std::vector<sim::Property>& properties);
+  explicit RunMonitor(const sim::Space& space);
   // Observes the state after `events` events. The first call passes the initial state and 0.
-  void see(const std::vector<sim::Property>& properties, const sim::World& world,
+  void observe(const std::vector<sim::Property>& properties, const sim::World& world,
            std::size_t events);
-  void see(const sim::Space& space, const std::vector<std::uint32_t>& state, std::size_t events);
+  void observe(const sim::Space& space, const std::vector<std::uint32_t>& state, std::size_t events);
   // Returns one verdict per property. For a lasso, `cycle_start` is the length of its stem.
   std::vector<RunVerdict> finish(std::optional<std::size_t> cycle_start = {}) const;
 
  private:
-  void see_one(std::size_t property, bool holds, std::size_t events,
+  void record(std::size_t property, bool holds, std::size_t events,
                const std::function<std::string()>& explain);
-  std::vector<RunVerdict> observed_;
+  std::vector<RunVerdict> verdicts_;
   std::vector<std::vector<bool>> history_;  // Value of P, indexed by property and state.
 };
 
 // Returns one verdict per property of `space`.
 // REQUIRES: `run` is a path in `space`.
-std::vector<RunVerdict> run_verdicts(const sim::Space& space, const sim::Run& run);
+std::vector<RunVerdict> evaluate_run(const sim::Space& space, const sim::Run& run);
 
-bool any_violated(const std::vector<RunVerdict>& observed);
+bool any_violated(const std::vector<RunVerdict>& verdicts);
 
 }  // namespace slotlab

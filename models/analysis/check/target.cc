@@ -23,7 +23,7 @@
 namespace slotlab {
 namespace {
 
-constexpr std::string_view kTextbook = "textbook:";
+constexpr std::string_view kTextbookPrefix = "textbook:";
 
 sim::Verdict expected_verdict(scenario::Expectation expectation) {
   switch (expectation) {
@@ -31,7 +31,7 @@ sim::Verdict expected_verdict(scenario::Expectation expectation) {
     case scenario::Expectation::reached:
       return sim::Verdict::holds;
     case scenario::Expectation::violated:
-    case scenario::Expectation::not_reached:
+    case scenario::Expectation::unreachable:
       return sim::Verdict::violated;
   }
   return sim::Verdict::holds;
@@ -39,19 +39,19 @@ sim::Verdict expected_verdict(scenario::Expectation expectation) {
 
 // Expectations apply only to the dialects that the scenario lists. Any other known dialect is
 // checked without expectations.
-bool is_own_dialect(const scenario::Scenario& scenario, const std::optional<std::string>& dialect) {
+bool is_listed_dialect(const scenario::Scenario& scenario, const std::optional<std::string>& dialect) {
   if (!dialect) return true;
-  const auto& own = scenario.dialects;
-  const auto named = [&](const auto& name) { return protocol::same_dialect(name.value, *dialect); };
-  if (std::any_of(own.begin(), own.end(), named)) return true;
+  const auto& listed = scenario.dialects;
+  const auto matches = [&](const auto& name) { return protocol::is_same_dialect(name.value, *dialect); };
+  if (std::any_of(listed.begin(), listed.end(), matches)) return true;
   require_dialect(*dialect);
   return false;
 }
 
 // Reads a scenario file. For a directory or a trace, the error suggests the right command.
-std::string scenario_text_of(const std::string& path) {
-  std::error_code none;
-  if (std::filesystem::is_directory(path, none)) {
+std::string read_scenario_text(const std::string& path) {
+  std::error_code ignored;
+  if (std::filesystem::is_directory(path, ignored)) {
     throw InputError(fmt::format(
         "{}: expected a scenario file, found a directory; use 'slotlab check' for directories", path));
   }
@@ -63,115 +63,115 @@ std::string scenario_text_of(const std::string& path) {
   return text;
 }
 
-Subject textbook_subject(const std::string& what, const std::optional<std::string>& dialect,
+CheckTarget make_textbook_target(const std::string& path, const std::optional<std::string>& dialect,
                          std::optional<SearchKind> search) {
   if (dialect) {
-    throw InputError(fmt::format("--dialect: textbook model '{}' has no dialects; omit the option", what));
+    throw InputError(fmt::format("--dialect: textbook model '{}' has no dialects; omit the option", path));
   }
-  Subject subject;
-  subject.name = what;
-  subject.title = what;
-  subject.must_reach = false;
-  subject.search = search.value_or(SearchKind::full);
-  subject.settings.emplace_back("search", word(subject.search));
-  const std::string spec = what.substr(kTextbook.size());
-  subject.full_space = [spec] { return textbook::make_textbook_space(spec); };
-  subject.space = textbook::make_textbook_space(spec, subject.search == SearchKind::exact);
-  return subject;
+  CheckTarget target;
+  target.name = path;
+  target.title = path;
+  target.must_reach = false;
+  target.search = search.value_or(SearchKind::full);
+  target.settings.emplace_back("search", search_kind_name(target.search));
+  const std::string spec = path.substr(kTextbookPrefix.size());
+  target.full_space = [spec] { return textbook::make_textbook_space(spec); };
+  target.space = textbook::make_textbook_space(spec, target.search == SearchKind::exact);
+  return target;
 }
 
-Subject subject_of(const scenario::Scenario& scenario, const std::optional<std::string>& dialect,
+CheckTarget compile_target(const scenario::Scenario& scenario, const std::optional<std::string>& dialect,
                    std::optional<SearchKind> search) {
-  Subject subject;
-  const bool own = is_own_dialect(scenario, dialect);
-  scenario::Built built = scenario::build(scenario, {.dialect = dialect.value_or("")});
-  subject.name = scenario.file;
-  subject.title = scenario.title;
-  subject.dialect = built.dialect;
-  subject.system = built.system;
-  subject.properties = built.properties;
-  subject.cast = built.cast;
-  subject.expects_something = own;
-  for (const scenario::Expectation expectation : built.expectations) {
-    subject.expected.push_back(expected_verdict(expectation));
+  CheckTarget target;
+  const bool listed = is_listed_dialect(scenario, dialect);
+  scenario::CompiledScenario compiled = scenario::build(scenario, {.dialect = dialect.value_or("")});
+  target.name = scenario.file;
+  target.title = scenario.title;
+  target.dialect = compiled.dialect;
+  target.system = compiled.system;
+  target.properties = compiled.properties;
+  target.roles = compiled.roles;
+  target.has_expectations = listed;
+  for (const scenario::Expectation expectation : compiled.expectations) {
+    target.expected.push_back(expected_verdict(expectation));
   }
-  subject.settings = built.settings;
-  subject.assumptions = scenario::assumptions(scenario, built.dialect);
-  subject.scenario = scenario;
-  subject.search = search.value_or(SearchKind::exact);
-  subject.settings.emplace_back("search", word(subject.search));
-  const auto make_space = [system = built.system, properties = built.properties](bool drop_inert) {
+  target.settings = compiled.settings;
+  target.assumptions = scenario::assumptions(scenario, compiled.dialect);
+  target.scenario = scenario;
+  target.search = search.value_or(SearchKind::exact);
+  target.settings.emplace_back("search", search_kind_name(target.search));
+  const auto make_space = [system = compiled.system, properties = compiled.properties](bool drop_inert) {
     return std::make_unique<sim::SystemSpace>(system, properties,
                                               sim::SystemSpaceOptions{.drop_inert = drop_inert});
   };
-  subject.full_space = [make_space] { return make_space(false); };
-  subject.space = make_space(subject.search != SearchKind::full);
-  return subject;
+  target.full_space = [make_space] { return make_space(false); };
+  target.space = make_space(target.search != SearchKind::full);
+  return target;
 }
 
 }  // namespace
 
-void look_for(const std::string& goal, Subject& subject) {
-  const sim::Predicate met =
-      properties::parse_goal(goal, subject.cast, subject.system->spec().names, scenario::resolve_goal_word);
-  subject.properties = {{.name = kGoal,
+void set_reachability_goal(const std::string& goal, CheckTarget& target) {
+  const sim::Predicate reached =
+      properties::parse_goal(goal, target.roles, target.system->spec().names, scenario::resolve_goal_word);
+  target.properties = {{.name = kGoal,
                          .modality = sim::Modality::always,
-                         .holds = [met](const sim::SystemView& view) { return !met(view); },
+                         .holds = [reached](const sim::SystemView& view) { return !reached(view); },
                          .then = nullptr,
                          .explain = nullptr}};
-  const auto space = [system = subject.system, never = subject.properties](bool drop_inert) {
+  const auto make_space = [system = target.system, never = target.properties](bool drop_inert) {
     return std::make_unique<sim::SystemSpace>(system, never,
                                               sim::SystemSpaceOptions{.drop_inert = drop_inert});
   };
-  subject.space = space(true);
-  subject.full_space = [space] { return space(false); };
+  target.space = make_space(true);
+  target.full_space = [make_space] { return make_space(false); };
 }
 
-void focus(Subject& subject) {
-  if (!subject.scenario || subject.search == SearchKind::full) return;
-  auto few =
-      scenario::focus(*subject.scenario, subject.dialect);
-  if (!few) return;
-  subject.focus =
-      std::make_unique<Subject>(subject_of(few->scenario, subject.dialect, subject.search));
-  subject.left_out = std::move(few->left_out);
-  subject.left_out_text = std::move(few->told);
-  subject.focus->scenario_text = subject.scenario_text;
-  subject.focus->left_out = subject.left_out;
+void prune_bystanders(CheckTarget& target) {
+  if (!target.scenario || target.search == SearchKind::full) return;
+  auto reduction =
+      scenario::reduce_bystanders(*target.scenario, target.dialect);
+  if (!reduction) return;
+  target.reduced =
+      std::make_unique<CheckTarget>(compile_target(reduction->scenario, target.dialect, target.search));
+  target.pruned_nodes = std::move(reduction->pruned);
+  target.pruned_description = std::move(reduction->summary);
+  target.reduced->scenario_text = target.scenario_text;
+  target.reduced->pruned_nodes = target.pruned_nodes;
 }
 
 void require_dialect(const std::string& name) {
-  if (protocol::dialect_named(name)) return;
+  if (protocol::find_dialect(name)) return;
   throw InputError(fmt::format("--dialect: unknown dialect '{}'{}", name,
-                               suggestion(name, protocol::version_names())));
+                               format_name_hint(name, protocol::version_names())));
 }
 
-bool is_textbook(const std::string& what) { return what.starts_with(kTextbook); }
+bool is_textbook(const std::string& path) { return path.starts_with(kTextbookPrefix); }
 
-Subject make_target(const scenario::Scenario& scenario, const std::optional<std::string>& dialect,
+CheckTarget make_target(const scenario::Scenario& scenario, const std::optional<std::string>& dialect,
                     std::optional<SearchKind> search) {
-  Subject subject = subject_of(scenario, dialect, search);
-  subject.scenario_text = scenario::to_yaml(scenario);
-  return subject;
+  CheckTarget target = compile_target(scenario, dialect, search);
+  target.scenario_text = scenario::to_yaml(scenario);
+  return target;
 }
 
-Subject scenario_subject(const std::string& name, const std::string& text,
+CheckTarget parse_target(const std::string& name, const std::string& text,
                          const std::optional<std::string>& dialect,
                          std::optional<SearchKind> search) {
-  Subject subject = subject_of(scenario::load_text(text, name), dialect, search);
-  subject.scenario_text = text;
-  return subject;
+  CheckTarget target = compile_target(scenario::load_text(text, name), dialect, search);
+  target.scenario_text = text;
+  return target;
 }
 
-Subject load_subject(const std::string& what, const std::optional<std::string>& dialect,
+CheckTarget load_target(const std::string& path, const std::optional<std::string>& dialect,
                      std::optional<SearchKind> search) {
-  if (is_textbook(what)) return textbook_subject(what, dialect, search);
-  return scenario_subject(what, scenario_text_of(what), dialect, search);
+  if (is_textbook(path)) return make_textbook_target(path, dialect, search);
+  return parse_target(path, read_scenario_text(path), dialect, search);
 }
 
-std::vector<std::string> dialects_of(const std::string& file) {
+std::vector<std::string> read_scenario_dialects(const std::string& file) {
   std::vector<std::string> names;
-  const scenario::Scenario scenario = scenario::load_text(scenario_text_of(file), file);
+  const scenario::Scenario scenario = scenario::load_text(read_scenario_text(file), file);
   for (const auto& dialect : scenario.dialects) names.push_back(dialect.value);
   return names;
 }

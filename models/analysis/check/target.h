@@ -17,7 +17,7 @@
 
 namespace slotlab {
 
-struct Subject {
+struct CheckTarget {
   std::string name;  // The path or textbook:SPEC, as given.
   std::string title;
   std::string dialect;  // Empty for textbook models.
@@ -27,8 +27,8 @@ struct Subject {
   std::function<std::unique_ptr<sim::Space>()> full_space;
   std::shared_ptr<const sim::System> system;  // Null for textbook models.
   std::vector<sim::Property> properties;  // In the order of `space`; empty for textbook models.
-  properties::CastPtr cast;  // Null for textbook models.
-  bool expects_something = false;
+  properties::ActorRolesPtr roles;  // Null for textbook models.
+  bool has_expectations = false;
   // Whether `sometimes` properties count towards the overall verdict. They do for scenarios;
   // textbook models only report them.
   bool must_reach = true;
@@ -39,38 +39,38 @@ struct Subject {
   std::optional<scenario::Scenario> scenario;  // nullopt for textbook models.
   std::string scenario_text;  // The YAML to embed in traces; empty for textbook models.
   // The same target without the nodes removed by prune_bystanders(); null if none were removed.
-  std::unique_ptr<Subject> focus;
-  std::vector<std::string> left_out;  // Names of the removed nodes.
-  std::string left_out_text;          // "D to T (represented by C)"
+  std::unique_ptr<CheckTarget> reduced;
+  std::vector<std::string> pruned_nodes;  // Names of the removed nodes.
+  std::string pruned_description;          // "D to T (represented by C)"
 };
 
 // Applies the bystander reduction: sets `target.reduced` if nodes that are uninvolved in the
 // scenario can be pruned. Has no effect on a full search or a textbook model.
-void focus(Subject& subject);
+void prune_bystanders(CheckTarget& target);
 
 // Replaces a scenario's properties with the invariant "not `goal`", so that a counterexample is a
 // run that reaches the goal. The grammar is in models/properties/goal.h.
 // ERRORS: throws InputError for an invalid goal.
-void look_for(const std::string& goal, Subject& subject);
+void set_reachability_goal(const std::string& goal, CheckTarget& target);
 inline constexpr const char* kGoal = "goal";  // Name of that invariant and of its trace setting.
 
 // Loads a scenario file or textbook:SPEC. `search` defaults to exact for scenarios, and to full for
 // textbook models so that their state counts match the published ones.
 // ERRORS: throws InputError for an unreadable or invalid file, or an unknown model or dialect.
-Subject load_subject(const std::string& what, const std::optional<std::string>& dialect,
+CheckTarget load_target(const std::string& path, const std::optional<std::string>& dialect,
                      std::optional<SearchKind> search);
 // Compiles a scenario that was built in code. ERRORS: throws InputError for an unknown dialect.
-Subject make_target(const scenario::Scenario& scenario,
+CheckTarget make_target(const scenario::Scenario& scenario,
                     const std::optional<std::string>& dialect = {},
                     std::optional<SearchKind> search = {});
 // Like load_target(), but parses the YAML in `text`. `name` is the file name to report.
-Subject scenario_subject(const std::string& name, const std::string& text,
+CheckTarget parse_target(const std::string& name, const std::string& text,
                          const std::optional<std::string>& dialect,
                          std::optional<SearchKind> search);
 // Returns the dialects listed in a scenario file.
 // ERRORS: throws InputError for an unreadable or invalid file.
-std::vector<std::string> dialects_of(const std::string& file);
-bool is_textbook(const std::string& what);
+std::vector<std::string> read_scenario_dialects(const std::string& file);
+bool is_textbook(const std::string& path);
 // ERRORS: throws InputError if `name` is not a known dialect.
 void require_dialect(const std::string& name);
 

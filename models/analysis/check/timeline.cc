@@ -9,48 +9,48 @@
 namespace slotlab {
 namespace {
 
-constexpr std::size_t kSentenceColumnsMax = 52;  // Changes are printed below longer labels.
+constexpr std::size_t kMaxLabelColumns = 52;  // Changes are printed below longer labels.
 
-bool is_about(const sim::Fact& fact, const sim::Fact& other) {
-  return fact.who == other.who && fact.subject == other.subject;
+bool has_same_subject(const sim::Fact& fact, const sim::Fact& other) {
+  return fact.actor == other.actor && fact.subject == other.subject;
 }
 
 // For example "B: no longer importing 7 from A".
-std::string no_longer(sim::Fact fact) {
+std::string format_lost_fact(sim::Fact fact) {
   fact.text = "no longer " + fact.text;
-  return sim::told(fact);
+  return sim::format_fact(fact);
 }
 
 // When an actor's status changes, as in a crash, its other view changes follow from that.
-bool goes_without_saying(const TimelineEvent& event, const sim::Fact& fact) {
+bool is_implied_change(const TimelineEvent& event, const sim::Fact& fact) {
   return fact.routine ||
          (fact.subject != sim::kStatus &&
           std::any_of(event.gained.begin(), event.gained.end(), [&](const sim::Fact& gained) {
-            return gained.who == fact.who && gained.subject == sim::kStatus;
+            return gained.actor == fact.actor && gained.subject == sim::kStatus;
           }));
 }
 
 // Returns "sender -> receiver", or an empty string if the event has no receiver.
-std::string who_column(const sim::Sentence& sentence) {
-  if (sentence.to.empty()) return {};
-  const std::string part = sentence.part.empty() ? "" : " " + sentence.part;
-  return sentence.from + part + " -> " + sentence.to;
+std::string format_endpoints(const sim::EventLabel& label) {
+  if (label.to.empty()) return {};
+  const std::string instance = label.instance.empty() ? "" : " " + label.instance;
+  return label.from + instance + " -> " + label.to;
 }
 
 }  // namespace
 
-Timeline tell(const sim::Space& space, const sim::Run& run) {
+Timeline make_timeline(const sim::Space& space, const sim::Run& run) {
   Timeline timeline;
   std::vector<std::uint32_t> state = space.initial()[run.initial];
-  std::vector<sim::Fact> beliefs = space.beliefs(state);
+  std::vector<sim::Fact> before = space.local_view(state);
   for (const sim::Action action : run.actions) {
     TimelineEvent event;
-    event.sentence = space.describe(state, action);
+    event.label = space.describe(state, action);
     state = successor(space, state, action);
-    std::vector<sim::Fact> after = space.beliefs(state);
-    event.gained = sim::missing_in(beliefs, after);
-    event.lost = sim::missing_in(after, beliefs);
-    beliefs = std::move(after);
+    std::vector<sim::Fact> after = space.local_view(state);
+    event.gained = sim::find_new_facts(before, after);
+    event.lost = sim::find_new_facts(after, before);
+    before = std::move(after);
     timeline.events.push_back(std::move(event));
   }
   if (run.cycle_start != SIZE_MAX) timeline.cycle_start = run.cycle_start;
@@ -58,77 +58,77 @@ Timeline tell(const sim::Space& space, const sim::Run& run) {
 }
 
 TimelineEvent make_timeline_event(const sim::System& system, const sim::World::Event& event) {
-  TimelineEvent told{.sentence = event.sentence,
+  TimelineEvent result{.label = event.label,
                      .gained = event.gained,
                      .lost = event.lost,
                      .notes = event.notes,
                      .replies = {},
                      .at = {}};
   for (const auto& [caller, reply] : event.replies) {
-    told.replies.push_back({.who = system.name(caller), .what = reply});
+    result.replies.push_back({.caller = system.name(caller), .text = reply});
   }
-  return told;
+  return result;
 }
 
-Timeline tell(const std::shared_ptr<const sim::System>& system, const sim::Run& run) {
+Timeline make_timeline(const std::shared_ptr<const sim::System>& system, const sim::Run& run) {
   Timeline timeline;
   sim::World world(system);
   for (const sim::Action action : run.actions) {
-    timeline.events.push_back(make_timeline_event(*system, world.take(action, sim::Telling::beliefs)));
+    timeline.events.push_back(make_timeline_event(*system, world.take(action, sim::TraceLevel::local_views)));
   }
   if (run.cycle_start != SIZE_MAX) timeline.cycle_start = run.cycle_start;
   return timeline;
 }
 
-std::vector<std::string> change_lines(const TimelineEvent& event) {
+std::vector<std::string> format_event_changes(const TimelineEvent& event) {
   std::vector<std::string> lines;
   for (const sim::Fact& fact : event.gained) {
-    if (!goes_without_saying(event, fact)) lines.push_back(sim::told(fact));
+    if (!is_implied_change(event, fact)) lines.push_back(sim::format_fact(fact));
   }
   for (const sim::Fact& fact : event.lost) {
     const bool replaced =
         std::any_of(event.gained.begin(), event.gained.end(),
-                    [&](const sim::Fact& gained) { return is_about(gained, fact); });
-    if (!replaced && !goes_without_saying(event, fact)) lines.push_back(no_longer(fact));
+                    [&](const sim::Fact& gained) { return has_same_subject(gained, fact); });
+    if (!replaced && !is_implied_change(event, fact)) lines.push_back(format_lost_fact(fact));
   }
   return lines;
 }
 
-std::string reply_text(const TimelineEvent::Reply& reply) {
-  return fmt::format("reply to {}: {}", reply.who, reply.what);
+std::string format_timeline_reply(const TimelineEvent::Reply& reply) {
+  return fmt::format("reply to {}: {}", reply.caller, reply.text);
 }
 
-std::vector<TimelineEvent::Reply> replies_worth_telling(const TimelineEvent& event) {
+std::vector<TimelineEvent::Reply> select_notable_replies(const TimelineEvent& event) {
   std::vector<TimelineEvent::Reply> replies;
   std::copy_if(event.replies.begin(), event.replies.end(), std::back_inserter(replies),
                [](const TimelineEvent::Reply& reply) {
-                 const bool page = reply.what.find('\n') != std::string::npos;
-                 return reply.what != "+OK" && !page;
+                 const bool multiline = reply.text.find('\n') != std::string::npos;
+                 return reply.text != "+OK" && !multiline;
                });
   return replies;
 }
 
-std::vector<std::string> sentences(const Timeline& timeline) {
+std::vector<std::string> format_event_labels(const Timeline& timeline) {
   std::vector<std::string> lines;
-  for (const TimelineEvent& event : timeline.events) lines.push_back(event.sentence.text());
+  for (const TimelineEvent& event : timeline.events) lines.push_back(event.label.text());
   return lines;
 }
 
-std::string timeline_text(const Timeline& timeline) {
-  std::size_t who_columns = 0;
+std::string format_timeline(const Timeline& timeline) {
+  std::size_t endpoint_columns = 0;
   for (const TimelineEvent& event : timeline.events) {
-    who_columns = std::max(who_columns, who_column(event.sentence).size());
+    endpoint_columns = std::max(endpoint_columns, format_endpoints(event.label).size());
   }
-  std::vector<std::string> lefts;
+  std::vector<std::string> left_cells;
   std::size_t left_columns = 0;
   for (std::size_t i = 0; i < timeline.events.size(); ++i) {
-    const sim::Sentence& sentence = timeline.events[i].sentence;
-    const std::string who = who_column(sentence);
-    lefts.push_back(who.empty()
-                        ? fmt::format("{:>3}  {}", i + 1, sentence.text())
-                        : fmt::format("{:>3}  {:<{}}  {}", i + 1, who, who_columns, sentence.what));
-    if (lefts.back().size() <= kSentenceColumnsMax) {
-      left_columns = std::max(left_columns, lefts.back().size());
+    const sim::EventLabel& label = timeline.events[i].label;
+    const std::string endpoints = format_endpoints(label);
+    left_cells.push_back(endpoints.empty()
+                        ? fmt::format("{:>3}  {}", i + 1, label.text())
+                        : fmt::format("{:>3}  {:<{}}  {}", i + 1, endpoints, endpoint_columns, label.description));
+    if (left_cells.back().size() <= kMaxLabelColumns) {
+      left_columns = std::max(left_columns, left_cells.back().size());
     }
   }
   std::string text;
@@ -136,16 +136,16 @@ std::string timeline_text(const Timeline& timeline) {
     if (timeline.cycle_start == i) {
       if (std::all_of(timeline.events.begin() + static_cast<std::ptrdiff_t>(i),
                       timeline.events.end(),
-                      [](const TimelineEvent& event) { return change_lines(event).empty(); })) {
+                      [](const TimelineEvent& event) { return format_event_changes(event).empty(); })) {
         return text + "     this state then persists forever\n";
       }
       text += "     cycle (repeats forever):\n";
     }
-    text += lefts[i];
-    std::size_t used = lefts[i].size();
-    std::vector<std::string> lines = change_lines(timeline.events[i]);
-    for (const auto& reply : replies_worth_telling(timeline.events[i])) {
-      lines.push_back(reply_text(reply));
+    text += left_cells[i];
+    std::size_t used = left_cells[i].size();
+    std::vector<std::string> lines = format_event_changes(timeline.events[i]);
+    for (const auto& reply : select_notable_replies(timeline.events[i])) {
+      lines.push_back(format_timeline_reply(reply));
     }
     if (lines.empty()) {
       for (const std::string& note : timeline.events[i].notes) lines.push_back("(" + note + ")");

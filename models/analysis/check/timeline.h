@@ -16,10 +16,10 @@ namespace slotlab {
 
 struct TimelineEvent {
   struct Reply {
-    std::string who;  // The actor that receives the reply.
-    std::string what;
+    std::string caller;  // The actor that receives the reply.
+    std::string text;
   };
-  sim::Sentence sentence;
+  sim::EventLabel label;
   std::vector<sim::Fact> gained;  // Facts added to local views: "B: importing 7 from A".
   std::vector<sim::Fact> lost;  // Facts removed from local views.
   std::vector<std::string> notes;  // Diagnostic notes recorded by handlers.
@@ -34,22 +34,22 @@ struct Timeline {
 
 // Builds a timeline without notes and replies.
 // REQUIRES: `run` is a path in `space`.
-Timeline tell(const sim::Space& space, const sim::Run& run);
+Timeline make_timeline(const sim::Space& space, const sim::Run& run);
 // Builds a timeline with notes and replies by executing `run`.
 // REQUIRES: each action of `run` is enabled when it is reached.
-Timeline tell(const std::shared_ptr<const sim::System>& system, const sim::Run& run);
+Timeline make_timeline(const std::shared_ptr<const sim::System>& system, const sim::Run& run);
 TimelineEvent make_timeline_event(const sim::System& system, const sim::World::Event& event);
 
 // Formats numbered events. Changes appear to the right of a label, or below it if it is long.
-std::string timeline_text(const Timeline& timeline);
+std::string format_timeline(const Timeline& timeline);
 // Returns one line per fact that was added, or removed without replacement ("B: no longer ...").
 // Omits routine operator progress and the view changes implied by a crash.
-std::vector<std::string> change_lines(const TimelineEvent& event);
+std::vector<std::string> format_event_changes(const TimelineEvent& event);
 // Returns the event's replies, except +OK and multi-line replies such as that of CLUSTER NODES.
-std::vector<TimelineEvent::Reply> replies_worth_telling(const TimelineEvent& event);
+std::vector<TimelineEvent::Reply> select_notable_replies(const TimelineEvent& event);
 // For example "reply to operator: []".
-std::string reply_text(const TimelineEvent::Reply& reply);
+std::string format_timeline_reply(const TimelineEvent::Reply& reply);
 // Returns the label text of each event.
-std::vector<std::string> sentences(const Timeline& timeline);
+std::vector<std::string> format_event_labels(const Timeline& timeline);
 
 }  // namespace slotlab

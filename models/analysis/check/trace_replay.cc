@@ -20,43 +20,43 @@
 namespace slotlab {
 namespace {
 
-constexpr std::size_t kListedMax = 10;
+constexpr std::size_t kMaxListedEvents = 10;
 
 // Valid values of the `driver` header; see docs/reference/trace-format.md.
 const std::vector<std::string> kTraceDrivers = {"exhaustive", "timed",  "random",
                                                 "pct",        "replay", serve::kSessionDriver};
 
-constexpr std::size_t kBeginning = 4096;
+constexpr std::size_t kFilePrefixBytes = 4096;
 
 // Reads enough of a file to detect its type. Returns an empty string if it is unreadable.
-std::string beginning_of(const std::string& path) {
+std::string read_file_prefix(const std::string& path) {
   std::ifstream file(path, std::ios::binary);
-  std::string begin(kBeginning, '\0');
-  file.read(begin.data(), static_cast<std::streamsize>(begin.size()));
-  begin.resize(static_cast<std::size_t>(file.gcount()));
-  return begin;
+  std::string prefix(kFilePrefixBytes, '\0');
+  file.read(prefix.data(), static_cast<std::streamsize>(prefix.size()));
+  prefix.resize(static_cast<std::size_t>(file.gcount()));
+  return prefix;
 }
 
-std::optional<sim::Action> action_with(const sim::Space& space,
+std::optional<sim::Action> find_action_by_label(const sim::Space& space,
                                        const std::vector<std::uint32_t>& state,
-                                       const std::string& sentence) {
-  sim::Successors all;
-  space.expand(state, space.fingerprint(state), all);
-  for (const auto& entry : all.entries) {
-    if (space.describe(state, entry.action).text() == sentence) return entry.action;
+                                       const std::string& label) {
+  sim::Successors successors;
+  space.expand(state, space.fingerprint(state), successors);
+  for (const auto& entry : successors.entries) {
+    if (space.describe(state, entry.action).text() == label) return entry.action;
   }
   return std::nullopt;
 }
 
-std::string possible_there(const sim::Space& space, const std::vector<std::uint32_t>& state) {
-  sim::Successors all;
-  space.expand(state, space.fingerprint(state), all);
+std::string format_enabled_events(const sim::Space& space, const std::vector<std::uint32_t>& state) {
+  sim::Successors successors;
+  space.expand(state, space.fingerprint(state), successors);
   std::string text;
-  for (std::size_t i = 0; i < all.entries.size() && i < kListedMax; ++i) {
-    text += "\n  " + space.describe(state, all.entries[i].action).text();
+  for (std::size_t i = 0; i < successors.entries.size() && i < kMaxListedEvents; ++i) {
+    text += "\n  " + space.describe(state, successors.entries[i].action).text();
   }
-  if (all.entries.size() > kListedMax) {
-    text += fmt::format("\n  and {} more", all.entries.size() - kListedMax);
+  if (successors.entries.size() > kMaxListedEvents) {
+    text += fmt::format("\n  and {} more", successors.entries.size() - kMaxListedEvents);
   }
   return text;
 }
@@ -64,20 +64,20 @@ std::string possible_there(const sim::Space& space, const std::vector<std::uint3
 }  // namespace
 
 bool is_trace_file(const std::string& path) {
-  const std::string begin = beginning_of(path);
-  return begin.starts_with(sim::kTraceMagic);
+  const std::string prefix = read_file_prefix(path);
+  return prefix.starts_with(sim::kTraceMagic);
 }
 
 sim::Trace read_trace_file(const std::string& path) {
   sim::Trace trace = sim::read_trace(path);
   if (std::find(kTraceDrivers.begin(), kTraceDrivers.end(), trace.driver) == kTraceDrivers.end()) {
     throw InputError(fmt::format("{}: unknown driver '{}'{}", path, trace.driver,
-                                 suggestion(trace.driver, kTraceDrivers)));
+                                 format_name_hint(trace.driver, kTraceDrivers)));
   }
   return trace;
 }
 
-std::string place_of(const std::string& path, std::size_t event) {
+std::string locate_trace_event(const std::string& path, std::size_t event) {
   std::ifstream file(path, std::ios::binary);
   std::string line;
   for (std::size_t number = 1, events = 0; std::getline(file, line); ++number) {
@@ -93,18 +93,18 @@ std::string place_of(const std::string& path, std::size_t event) {
   return path;
 }
 
-Subject subject_of(const sim::Trace& trace, SearchKind search) {
+CheckTarget load_trace_target(const sim::Trace& trace, SearchKind search) {
   if (trace.driver == serve::kSessionDriver) {
     throw InputError(
         "traces recorded by 'slotlab serve' are not supported here; "
         "replay them with 'slotlab show'");
   }
   const std::map<std::string, std::string> settings(trace.settings.begin(), trace.settings.end());
-  if (is_textbook(trace.scenario_path)) return load_subject(trace.scenario_path, {}, search);
+  if (is_textbook(trace.scenario_path)) return load_target(trace.scenario_path, {}, search);
   const auto dialect = settings.find("dialect");
-  Subject subject;
+  CheckTarget target;
   try {
-    subject = scenario_subject(
+    target = parse_target(
         trace.scenario_path, trace.scenario_text,
         dialect == settings.end() ? std::nullopt : std::optional(dialect->second), search);
   } catch (const InputError& error) {
@@ -113,20 +113,20 @@ Subject subject_of(const sim::Trace& trace, SearchKind search) {
                                  error.at().line, error.message()));
   }
   if (!trace.property.empty()) {
-    property_named(*subject.space, trace.property, "property of the trace");
+    find_property_index(*target.space, trace.property, "property of the trace");
   }
-  return subject;
+  return target;
 }
 
-sim::Run run_of(const sim::Space& space, const sim::Trace& trace, const std::string& path) {
+sim::Run resolve_trace_actions(const sim::Space& space, const sim::Trace& trace, const std::string& path) {
   sim::Run run;
   std::vector<std::uint32_t> state = space.initial().front();
   for (const sim::TraceEvent& event : trace.events) {
-    const auto action = action_with(space, state, event.sentence);
+    const auto action = find_action_by_label(space, state, event.label);
     if (!action) {
       throw InputError(fmt::format("{}: event {} is not enabled: {}\nenabled events:{}",
-                                   place_of(path, run.actions.size()), run.actions.size() + 1,
-                                   event.sentence, possible_there(space, state)));
+                                   locate_trace_event(path, run.actions.size()), run.actions.size() + 1,
+                                   event.label, format_enabled_events(space, state)));
     }
     run.actions.push_back(*action);
     state = successor(space, state, *action);
@@ -135,11 +135,11 @@ sim::Run run_of(const sim::Space& space, const sim::Trace& trace, const std::str
   return run;
 }
 
-sim::Run abstract(const sim::Space& reduced, const sim::Trace& trace) {
+sim::Run project_trace(const sim::Space& reduced, const sim::Trace& trace) {
   sim::Run run;
   std::vector<std::uint32_t> state = reduced.initial().front();
   for (const sim::TraceEvent& event : trace.events) {
-    const auto action = action_with(reduced, state, event.sentence);
+    const auto action = find_action_by_label(reduced, state, event.label);
     if (!action) continue;  // Delivery of an inert message.
     run.actions.push_back(*action);
     state = successor(reduced, state, *action);
@@ -147,7 +147,7 @@ sim::Run abstract(const sim::Space& reduced, const sim::Trace& trace) {
   return run;
 }
 
-std::size_t property_named(const sim::Space& space, const std::string& name,
+std::size_t find_property_index(const sim::Space& space, const std::string& name,
                            const std::string& flag) {
   std::vector<std::string> names;
   for (std::size_t i = 0; i < space.property_count(); ++i) {
@@ -155,21 +155,21 @@ std::size_t property_named(const sim::Space& space, const std::string& name,
     names.push_back(space.property_name(i));
   }
   throw InputError(
-      fmt::format("{}: '{}' is not a checked property{}", flag, name, suggestion(name, names)));
+      fmt::format("{}: '{}' is not a checked property{}", flag, name, format_name_hint(name, names)));
 }
 
-std::size_t property_of(const sim::Space& space, const sim::Run& run, const sim::Trace& trace,
+std::size_t find_violated_property(const sim::Space& space, const sim::Run& run, const sim::Trace& trace,
                         const std::string& path) {
   if (!trace.property.empty()) {
-    const std::size_t named = property_named(space, trace.property, path + ": property");
-    if (sim::violating_part(space, run, named)) return named;
+    const std::size_t index = find_property_index(space, trace.property, path + ": property");
+    if (sim::extract_counterexample(space, run, index)) return index;
     throw InputError(
         fmt::format("{}: the trace does not violate its declared property '{}'; "
                     "expected a counterexample",
                     path, trace.property));
   }
   for (std::size_t i = 0; i < space.property_count(); ++i) {
-    if (sim::violating_part(space, run, i)) return i;
+    if (sim::extract_counterexample(space, run, i)) return i;
   }
   throw InputError(
       fmt::format("{}: the trace violates no property; expected a counterexample "

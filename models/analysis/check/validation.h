@@ -14,7 +14,7 @@ namespace slotlab {
 // Replays `timeline` on the unreduced `target`, inserting the operators' commands to pruned nodes
 // where needed. Returns nullopt if the replay fails or is not a counterexample or witness for
 // `property`. A liveness violation must persist when all nodes then run to quiescence.
-std::optional<sim::Run> run_in_whole(const Subject& whole, const Timeline& told,
+std::optional<sim::Run> validate_counterexample(const CheckTarget& target, const Timeline& timeline,
                                      std::size_t property);
 
 }  // namespace slotlab

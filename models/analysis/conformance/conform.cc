@@ -21,10 +21,10 @@ namespace fs = std::filesystem;
 
 constexpr const char* kUnknownCommand = "ERR unknown command";
 
-protocol::Dialect dialect_for(const Transcript& transcript, const std::string& server,
+protocol::Dialect select_dialect(const Transcript& transcript, const std::string& server,
                               const ConformOptions& options) {
-  const std::string name = options.dialect.value_or(dialect_of_server(server));
-  const auto dialect = protocol::dialect_named(name);
+  const std::string name = options.dialect.value_or(make_dialect_name(server));
+  const auto dialect = protocol::find_dialect(name);
   if (dialect) return *dialect;
   const std::string known = fmt::format("{}", fmt::join(protocol::dialect_names(), ", "));
   if (options.dialect) {
@@ -36,7 +36,7 @@ protocol::Dialect dialect_for(const Transcript& transcript, const std::string& s
 }
 
 // Returns the commands that the server implements and the model does not, sorted.
-std::vector<std::string> unknown_commands(const std::vector<Difference>& differences) {
+std::vector<std::string> find_unknown_commands(const std::vector<Difference>& differences) {
   std::set<std::string> unknown;
   const auto is_unknown = [](const Json& reply) {
     const Json text = reply.is_object() ? reply.value("value", Json()) : Json();
@@ -44,59 +44,59 @@ std::vector<std::string> unknown_commands(const std::vector<Difference>& differe
   };
   for (const Difference& difference : differences) {
     if (is_unknown(difference.got) && !is_unknown(difference.expected)) {
-      unknown.insert(upper(difference.script["cmd"][0].get<std::string>()));
+      unknown.insert(to_upper(difference.script["cmd"][0].get<std::string>()));
     }
   }
   return {unknown.begin(), unknown.end()};
 }
 
 // Returns the reference results: from live servers if requested, otherwise from the transcript.
-Recording expected_from(const Transcript& transcript, const std::string& dialect,
+RunOutput compute_expected_output(const Transcript& transcript, const std::string& dialect,
                         const ConformOptions& options) {
-  if (!options.live) return expected_of(transcript);
-  RealTarget cluster(transcript, *options.live, dialect, options.interrupt);
+  if (!options.live) return get_recorded_output(transcript);
+  LiveTarget cluster(transcript, *options.live, dialect, options.interrupt);
   return run_steps(transcript, cluster);
 }
 
-std::size_t compared_in(const Transcript& transcript, const Recording& recording) {
-  std::size_t count = recording.final_views.size();
-  for (std::size_t i = 0; i < recording.steps.size(); ++i) {
+std::size_t count_comparisons(const Transcript& transcript, const RunOutput& output) {
+  std::size_t count = output.final_views.size();
+  for (std::size_t i = 0; i < output.steps.size(); ++i) {
     const Step& step = transcript.steps[i];
-    if (const auto* look = std::get_if<LookStep>(&step.what)) count += look->nodes.size();
-    if (std::holds_alternative<CommandStep>(step.what)) ++count;
+    if (const auto* view_step = std::get_if<ViewStep>(&step.action)) count += view_step->nodes.size();
+    if (std::holds_alternative<CommandStep>(step.action)) ++count;
   }
   return count;
 }
 
 // Formats the transcript with the replies and views of `output`. Returns "" for an incomplete run.
-std::string recorded_text(const Transcript& transcript, const std::string& server,
-                          const Recording& recording) {
-  if (recording.stuck || recording.steps.size() != transcript.steps.size()) return {};
+std::string format_live_transcript(const Transcript& transcript, const std::string& server,
+                          const RunOutput& output) {
+  if (output.wait_error || output.steps.size() != transcript.steps.size()) return {};
   Json script = transcript.json;
   script["server"] = server;
   for (std::size_t i = 0; i < transcript.steps.size(); ++i) {
     Json& step = script["steps"][i];
-    if (step.contains("reply")) step["reply"] = recording.steps[i];
-    if (step.contains("saw")) step["saw"] = recording.steps[i];
+    if (step.contains("reply")) step["reply"] = output.steps[i];
+    if (step.contains("saw")) step["saw"] = output.steps[i];
   }
-  script["final"] = recording.final_views;
-  return script_text(script);
+  script["final"] = output.final_views;
+  return format_script(script);
 }
 
 // A transcript that is loaded or generated on demand.
-struct Source {
+struct TranscriptSource {
   std::string file;
-  std::optional<ScriptOptions> drawn;
+  std::optional<ScriptOptions> random;
 
   Transcript transcript() const {
-    return drawn ? parse_transcript(script_text(random_script(*drawn)), file)
+    return random ? parse_transcript(format_script(random_script(*random)), file)
                  : load_transcript(file);
   }
 };
 
-std::vector<Source> sources_of(const ConformOptions& options) {
-  std::vector<Source> sources;
-  for (const std::string& file : transcript_files(options.paths)) sources.push_back({file, {}});
+std::vector<TranscriptSource> collect_sources(const ConformOptions& options) {
+  std::vector<TranscriptSource> sources;
+  for (const std::string& file : find_transcript_files(options.paths)) sources.push_back({file, {}});
   if (!options.random) return sources;
   for (std::size_t i = 0; i < options.random->count; ++i) {
     const std::uint64_t seed = options.random->first_seed + i;
@@ -114,10 +114,10 @@ std::size_t ConformReport::count(Verdict verdict) const {
                     [&](const Outcome& outcome) { return outcome.verdict == verdict; }));
 }
 
-Outcome conform_one(const Transcript& transcript, const ConformOptions& options) {
+Outcome check_transcript(const Transcript& transcript, const ConformOptions& options) {
   const std::string server =
-      options.live ? live::version_of(*options.live).text : transcript.server;
-  const protocol::Dialect dialect = dialect_for(transcript, server, options);
+      options.live ? live::query_version(*options.live).text : transcript.server;
+  const protocol::Dialect dialect = select_dialect(transcript, server, options);
   Outcome outcome{.file = transcript.file,
                   .name = transcript.name,
                   .server = server,
@@ -125,30 +125,30 @@ Outcome conform_one(const Transcript& transcript, const ConformOptions& options)
                   .steps = transcript.steps.size(),
                   .differences = {},
                   .unknown_commands = {},
-                  .recorded = {}};
-  for (outcome.takes = 1;; ++outcome.takes) {
-    const bool last = !options.live || outcome.takes >= options.takes;
+                  .live_transcript = {}};
+  for (outcome.attempts = 1;; ++outcome.attempts) {
+    const bool is_last_attempt = !options.live || outcome.attempts >= options.max_attempts;
     try {
-      const Recording expected = expected_from(transcript, dialect.name, options);
-      VirtualTarget cluster(transcript, dialect.name, options.seed);
-      const Recording got = run_steps(transcript, cluster);
-      outcome.differences = differences(transcript, expected, got);
-      outcome.compared = std::min(compared_in(transcript, expected), compared_in(transcript, got));
-      outcome.stuck = expected.stuck;
-      if (options.live) outcome.recorded = recorded_text(transcript, server, expected);
-      if (outcome.differences.empty() || last) break;
+      const RunOutput expected = compute_expected_output(transcript, dialect.name, options);
+      SimulatedTarget cluster(transcript, dialect.name, options.seed);
+      const RunOutput got = run_steps(transcript, cluster);
+      outcome.differences = find_differences(transcript, expected, got);
+      outcome.compared = std::min(count_comparisons(transcript, expected), count_comparisons(transcript, got));
+      outcome.wait_error = expected.wait_error;
+      if (options.live) outcome.live_transcript = format_live_transcript(transcript, server, expected);
+      if (outcome.differences.empty() || is_last_attempt) break;
     } catch (const ServersStalled&) {
-      if (last) throw;
+      if (is_last_attempt) throw;
     }
   }
-  if (outcome.stuck) outcome.verdict = Verdict::not_run;
+  if (outcome.wait_error) outcome.verdict = Verdict::not_run;
   if (!outcome.differences.empty()) outcome.verdict = Verdict::differs;
-  outcome.unknown_commands = unknown_commands(outcome.differences);
+  outcome.unknown_commands = find_unknown_commands(outcome.differences);
   if (!outcome.unknown_commands.empty()) outcome.verdict = Verdict::not_run;
   return outcome;
 }
 
-std::vector<std::string> transcript_files(const std::vector<std::string>& paths) {
+std::vector<std::string> find_transcript_files(const std::vector<std::string>& paths) {
   std::vector<std::string> files;
   for (const std::string& path : paths) {
     std::error_code error;
@@ -172,26 +172,26 @@ std::vector<std::string> transcript_files(const std::vector<std::string>& paths)
 }
 
 ConformReport conform(const ConformOptions& options,
-                      const std::function<void(const Outcome&)>& done) {
-  const std::vector<Source> sources = sources_of(options);
+                      const std::function<void(const Outcome&)>& on_outcome) {
+  const std::vector<TranscriptSource> sources = collect_sources(options);
   std::vector<std::optional<Outcome>> outcomes(sources.size());
-  std::mutex lock;  // guards outcomes, reported and report
-  std::size_t shown = 0;  // number of outcomes passed to on_outcome
+  std::mutex mutex;  // guards outcomes, reported and report
+  std::size_t reported = 0;  // number of outcomes passed to on_outcome
   ConformReport report;
   const auto run = [&](std::size_t i) {
     std::optional<Outcome> outcome;
     try {
       if (!options.interrupt || !*options.interrupt) {
-        outcome = conform_one(sources[i].transcript(), options);
+        outcome = check_transcript(sources[i].transcript(), options);
       }
     } catch (const live::Interrupted&) {
       outcome.reset();
     }
-    const std::lock_guard hold(lock);
+    const std::lock_guard guard(mutex);
     report.interrupted = report.interrupted || !outcome;
     outcomes[i] = std::move(outcome);
-    for (; shown < outcomes.size() && outcomes[shown]; ++shown) {
-      if (done) done(*outcomes[shown]);
+    for (; reported < outcomes.size() && outcomes[reported]; ++reported) {
+      if (on_outcome) on_outcome(*outcomes[reported]);
     }
   };
   sim::WorkerPool(options.jobs).run(sources.size(), run);

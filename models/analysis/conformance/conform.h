@@ -33,7 +33,7 @@ struct ConformOptions {
   std::uint64_t seed = 1;  // for latencies and timers; the outcome must not depend on it
   // Attempts per transcript against live servers. Differences are retried because a machine that
   // stalls for longer than the node timeout causes spurious ones.
-  unsigned takes = 3;
+  unsigned max_attempts = 3;
   unsigned jobs = 1;  // transcripts run in parallel
   const std::atomic<bool>* interrupt = nullptr;  // stops the run between steps; may be null
 };
@@ -49,11 +49,11 @@ struct Outcome {
   Verdict verdict = Verdict::passed;
   std::size_t steps = 0;
   std::size_t compared = 0;  // number of replies and views compared
-  unsigned takes = 1;  // greater than 1 only with live servers
+  unsigned attempts = 1;  // greater than 1 only with live servers
   std::vector<Difference> differences;  // empty if the transcript passed
   std::vector<std::string> unknown_commands;  // commands that the model lacks, sorted
-  std::string recorded;  // JSON text with the live servers' replies
-  std::optional<std::string> stuck = {};  // set if a wait timed out on live servers
+  std::string live_transcript;  // JSON text with the live servers' replies
+  std::optional<std::string> wait_error = {};  // set if a wait timed out on live servers
 };
 
 struct ConformReport {
@@ -65,21 +65,21 @@ struct ConformReport {
 // Runs one transcript and compares the results.
 // ERRORS: throws InputError for an unknown dialect, an invalid transcript, or servers that fail to
 // start.
-Outcome conform_one(const Transcript& transcript, const ConformOptions& options);
+Outcome check_transcript(const Transcript& transcript, const ConformOptions& options);
 // Runs all transcripts. Calls the optional `on_outcome` in report order, as soon as an outcome and
 // all earlier ones are available.
 ConformReport conform(const ConformOptions& options,
-                      const std::function<void(const Outcome&)>& done = {});
+                      const std::function<void(const Outcome&)>& on_outcome = {});
 
 // Expands each directory in `paths` to the *.json files below it, sorted by path.
 // ERRORS: throws InputError for a missing path or a directory without transcripts.
-std::vector<std::string> transcript_files(const std::vector<std::string>& paths);
+std::vector<std::string> find_transcript_files(const std::vector<std::string>& paths);
 
 // Formats the outcomes with their differences, followed by the totals. Omits passing transcripts if
 // the report has more than 10 outcomes.
-std::string report_text(const ConformReport& report);
-std::string outcome_text(const Outcome& outcome);
-std::string totals_text(const ConformReport& report);
+std::string format_report(const ConformReport& report);
+std::string format_outcome(const Outcome& outcome);
+std::string format_totals(const ConformReport& report);
 // Returns the report in the "slotlab-conform/1" format.
 Json report_json(const ConformReport& report);
 

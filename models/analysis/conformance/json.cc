@@ -27,10 +27,10 @@ Json reply_json(const protocol::Reply& reply) {
   return out;
 }
 
-Json json_of(const scenario::Tree& tree) {
+Json tree_to_json(const scenario::Tree& tree) {
   using Kind = scenario::Tree::Kind;
   switch (tree.kind) {
-    case Kind::nothing:
+    case Kind::null:
       return nullptr;
     case Kind::scalar: {
       if (tree.is_quoted) return tree.text;
@@ -40,7 +40,7 @@ Json json_of(const scenario::Tree& tree) {
     }
     case Kind::list: {
       Json list = Json::array();
-      for (const scenario::Tree& item : tree.items) list.push_back(json_of(item));
+      for (const scenario::Tree& item : tree.items) list.push_back(tree_to_json(item));
       return list;
     }
     case Kind::map:
@@ -48,12 +48,12 @@ Json json_of(const scenario::Tree& tree) {
   }
   Json object = Json::object();
   for (std::size_t i = 0; i < tree.items.size(); ++i) {
-    object[tree.keys[i].text] = json_of(tree.items[i]);
+    object[tree.keys[i].text] = tree_to_json(tree.items[i]);
   }
   return object;
 }
 
-std::string spaced_text(const Json& json) {
+std::string format_json_line(const Json& json) {
   if (!json.is_structured()) return json.dump(-1, ' ', false, Json::error_handler_t::replace);
   std::string out(json.is_array() ? "[" : "{");
   bool first = true;
@@ -61,7 +61,7 @@ std::string spaced_text(const Json& json) {
     if (!first) out += ", ";
     first = false;
     if (json.is_object()) out += Json(key).dump() + ": ";
-    out += spaced_text(item);
+    out += format_json_line(item);
   }
   return out + (json.is_array() ? "]" : "}");
 }

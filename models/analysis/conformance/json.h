@@ -14,10 +14,10 @@ using Json = nlohmann::ordered_json;
 // Converts a reply, for example to {"type": "status", "value": "OK"}.
 Json reply_json(const protocol::Reply& reply);
 // Converts a parsed tree to JSON, dropping source locations.
-Json json_of(const scenario::Tree& tree);
+Json tree_to_json(const scenario::Tree& tree);
 
 // Formats JSON on one line with a space after each comma and colon, as in transcript files. Invalid
 // UTF-8 is replaced.
-std::string spaced_text(const Json& json);
+std::string format_json_line(const Json& json);
 
 }  // namespace slotlab::conform

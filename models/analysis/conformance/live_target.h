@@ -22,40 +22,40 @@ struct ServersStalled : InputError {
   using InputError::InputError;
 };
 
-class RealTarget final : public Target {
+class LiveTarget final : public Target {
  public:
   // Starts the servers from the initial state of simulated `dialect` nodes and waits until the
   // cluster is stable. `transcript` must outlive this object. `interrupt` may be null.
   // ERRORS: throws ServersStalled if the cluster does not stabilize. This and later waits throw
   // Interrupted once `*interrupt` is set.
-  RealTarget(const Transcript& transcript, const std::string& binary, const std::string& dialect,
+  LiveTarget(const Transcript& transcript, const std::string& binary, const std::string& dialect,
              const std::atomic<bool>* interrupt = nullptr);
 
-  Json command(const CommandStep& step) override;
+  Json execute(const CommandStep& step) override;
   Json view(const std::string& node) override;
   std::optional<std::string> wait(const WaitStep& step) override;
-  void fault(const FaultStep& step) override;
-  void pass(const SleepStep& step) override { live::sleep_unless(interrupt_, step.ms); }
+  void inject_fault(const FaultStep& step) override;
+  void sleep(const SleepStep& step) override { live::sleep_interruptibly(interrupt_, step.ms); }
 
  private:
   struct Snapshot {
     std::string signature;  // the views and link states of all nodes
-    bool calm = false;  // no transition is visibly in progress
+    bool quiescent = false;  // no transition is visibly in progress
   };
-  live::Server& server(const std::string& name) { return *servers_.at(name); }
+  live::ServerProcess& server(const std::string& name) { return *servers_.at(name); }
   void write_files(const std::string& dialect) const;
-  std::string config_text(const std::string& node, const live::ServerVersion& version) const;
-  Snapshot snapshot();
+  std::string format_config(const std::string& node, const live::ServerVersion& version) const;
+  Snapshot take_snapshot();
   bool wait_until_stable(live::Milliseconds limit);
-  bool in_sync(const std::string& replica, const std::string& master);
-  bool holds(const Condition& condition);
+  bool is_in_sync(const std::string& replica, const std::string& master);
+  bool is_satisfied(const Condition& condition);
 
   const Transcript& transcript_;
   std::string binary_;
   const std::atomic<bool>* interrupt_;
-  live::TemporaryFolder folder_;  // declared before servers_ so that it outlives them
-  Names names_;
-  std::map<std::string, std::unique_ptr<live::Server>> servers_;  // by node name
+  live::TemporaryDirectory directory_;  // declared before servers_ so that it outlives them
+  NameMap names_;
+  std::map<std::string, std::unique_ptr<live::ServerProcess>> servers_;  // by node name
 };
 
 }  // namespace slotlab::conform

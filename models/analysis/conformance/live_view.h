@@ -12,20 +12,20 @@
 
 namespace slotlab::conform {
 
-struct Table {
+struct NodeTable {
   std::map<std::string, node::NodeLine> rows;  // CLUSTER NODES, by node name
   std::map<std::string, std::string> info;     // CLUSTER INFO
   const node::NodeLine& me() const;
 };
 
 // ERRORS: throws live::ConnectionError if there is no reply, and InputError if it is malformed.
-Table table_of(live::Server& server, const Names& names);
+NodeTable query_node_table(live::ServerProcess& server, const NameMap& names);
 // Parses the "key:value" lines of an INFO or CLUSTER INFO reply.
-std::map<std::string, std::string> lines_of(const protocol::Reply& reply);
+std::map<std::string, std::string> parse_info_fields(const protocol::Reply& reply);
 // Formats slot ranges as "0-99,101".
-std::string ranges_text(const std::vector<protocol::SlotRange>& slots);
+std::string format_ranges(const std::vector<protocol::SlotRange>& slots);
 
 // Returns the server's view in transcript format. ERRORS: throws live::ConnectionError.
-Json real_view(live::Server& server, const Names& names, const std::vector<protocol::Slot>& watch);
+Json query_live_view(live::ServerProcess& server, const NameMap& names, const std::vector<protocol::Slot>& watched_slots);
 
 }  // namespace slotlab::conform

@@ -13,26 +13,26 @@
 
 namespace slotlab::conform {
 
-class Names {
+class NameMap {
  public:
   void add(const std::string& name, const std::string& id, std::uint16_t port);
   // Records a node's new ID after a hard reset.
-  void renamed(const std::string& name, const std::string& new_id);
+  void change_id(const std::string& name, const std::string& new_id);
 
   // Registers `name`, such as "#T1", as the placeholder for an atomic slot migration task ID.
   void add_task(const std::string& name, const std::string& id) { tasks_.emplace_back(name, id); }
   // Returns the placeholder for a migration job: "#1", "#2" and so on, in order of first use.
-  std::string job(const std::string& name);
+  std::string intern_job(const std::string& name);
 
   // Returns the value of a placeholder. Other command arguments are returned unchanged.
-  std::string plain(const std::string& word) const;
+  std::string expand(const std::string& arg) const;
   // Replaces IDs and addresses with their placeholders.
-  std::string tidy(std::string text) const;
-  Json tidy(const Json& reply) const;  // applies to every string in the reply
+  std::string normalize(std::string text) const;
+  Json normalize(const Json& reply) const;  // applies to every string in the reply
   // Returns the name for a node ID: "A", "A.old", or "?abcdef" (an ID prefix) if it is unknown.
-  std::string name_of(std::string_view id) const;
+  std::string find_name(std::string_view id) const;
   // Returns the node's current ID. REQUIRES: the name was added.
-  const std::string& id_of(std::string_view name) const;
+  const std::string& find_id(std::string_view name) const;
 
  private:
   struct Node {

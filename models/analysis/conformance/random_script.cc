@@ -23,37 +23,37 @@ namespace {
 
 constexpr std::array<int, 5> kSlots = {100, 101, 6000, 6001, 12000};  // owners: A, A, B, B, C
 
-struct Drawn {
+struct ScriptNode {
   std::string name;
   bool replica = false;
-  std::string of;
+  std::string master;
 };
 
-class Script {
+class ScriptGenerator {
  public:
-  explicit Script(const ScriptOptions& options)
+  explicit ScriptGenerator(const ScriptOptions& options)
       : options_(options), random_(sim::Random(options.seed).stream("differential")) {}
 
-  Json draw() {
-    draw_nodes();
+  Json generate() {
+    generate_nodes();
     add({{"wait", "converged"}});
-    for (std::size_t i = 0; i < options_.steps; ++i) draw_step();
-    if (gone_) bring_back();
-    settle();
-    return whole();
+    for (std::size_t i = 0; i < options_.steps; ++i) generate_step();
+    if (unavailable_) add_recovery();
+    add_convergence_wait();
+    return make_transcript();
   }
 
  private:
-  using Words = std::vector<std::string>;
+  using Args = std::vector<std::string>;
 
-  void draw_nodes() {
+  void generate_nodes() {
     constexpr std::array<std::array<int, 3>, 6> kEpochs = {
         {{1, 2, 3}, {3, 1, 2}, {2, 3, 1}, {1, 1, 2}, {5, 2, 2}, {0, 1, 4}}};
     const auto& epochs = kEpochs[random_.below(kEpochs.size())];
     const std::array<std::string, 3> names = {"A", "B", "C"};
     const std::array<std::string, 3> slots = {"0-5460", "5461-10922", "10923-16383"};
     for (std::size_t i = 0; i < 3; ++i) {
-      nodes_.push_back({.name = names[i], .of = {}});
+      nodes_.push_back({.name = names[i], .master = {}});
       node_lines_.push_back({{"name", names[i]},
                              {"id", std::string(40, static_cast<char>('a' + i))},
                              {"role", "master"},
@@ -61,9 +61,9 @@ class Script {
                              {"epoch", epochs[i]}});
     }
     for (std::size_t i = 0; i < 2; ++i) {
-      if (random_.chance(1, 3)) continue;
+      if (random_.bernoulli(1, 3)) continue;
       const std::string name = names[i] + "1";
-      nodes_.push_back({.name = name, .replica = true, .of = names[i]});
+      nodes_.push_back({.name = name, .replica = true, .master = names[i]});
       node_lines_.push_back({{"name", name},
                              {"id", std::string(38, static_cast<char>('a' + i)) + "f1"},
                              {"role", "replica"},
@@ -71,106 +71,106 @@ class Script {
     }
   }
 
-  void draw_step() {
-    if (gone_ && random_.chance(1, 3)) return bring_back();
-    const std::uint64_t dice = random_.below(100);
-    if (dice < 30) return setslot_mark();
-    if (dice < 50) return gone_ ? ask() : setslot_node();
-    if (dice < 62) return gone_ ? ask() : slots_command();
-    if (dice < 72) return epoch_command();
-    if (dice < 80) return gone_ ? ask() : failover();
-    if (dice < 88) return ask();
-    return gone_ ? bring_back() : take_away();
+  void generate_step() {
+    if (unavailable_ && random_.bernoulli(1, 3)) return add_recovery();
+    const std::uint64_t roll = random_.below(100);
+    if (roll < 30) return add_setslot_state();
+    if (roll < 50) return unavailable_ ? add_query() : add_setslot_node();
+    if (roll < 62) return unavailable_ ? add_query() : add_slots_command();
+    if (roll < 72) return add_epoch_command();
+    if (roll < 80) return unavailable_ ? add_query() : add_failover();
+    if (roll < 88) return add_query();
+    return unavailable_ ? add_recovery() : add_fault();
   }
 
   // IMPORTING, MIGRATING and STABLE do not change ownership, so no wait is needed afterwards.
-  void setslot_mark() {
+  void add_setslot_state() {
     const std::uint64_t kind = random_.below(5);
-    Words words = {"CLUSTER", "SETSLOT", slot()};
+    Args args = {"CLUSTER", "SETSLOT", random_slot()};
     if (kind == 0) {
-      words.push_back("STABLE");
+      args.push_back("STABLE");
     } else {
-      words.insert(words.end(), {kind < 3 ? "IMPORTING" : "MIGRATING", id()});
+      args.insert(args.end(), {kind < 3 ? "IMPORTING" : "MIGRATING", random_node_id()});
     }
-    command(live(), words);
+    add_command(random_available_node(), args);
   }
 
-  void setslot_node() {
-    command(live(), {"CLUSTER", "SETSLOT", slot(), "NODE", id()});
-    settle();
+  void add_setslot_node() {
+    add_command(random_available_node(), {"CLUSTER", "SETSLOT", random_slot(), "NODE", random_node_id()});
+    add_convergence_wait();
   }
 
-  void slots_command() {
-    static const std::array<const char*, 4> kWords = {"ADDSLOTS", "DELSLOTS", "ADDSLOTSRANGE",
+  void add_slots_command() {
+    static const std::array<const char*, 4> kSubcommands = {"ADDSLOTS", "DELSLOTS", "ADDSLOTSRANGE",
                                                       "DELSLOTSRANGE"};
-    const std::uint64_t kind = random_.below(kWords.size());
-    const std::string first = slot();
-    Words words = {"CLUSTER", kWords[kind], first};
-    if (kind >= 2 || random_.chance(1, 4)) words.push_back(random_.chance(1, 2) ? first : slot());
-    command(live(), words);
-    settle();
+    const std::uint64_t kind = random_.below(kSubcommands.size());
+    const std::string first = random_slot();
+    Args args = {"CLUSTER", kSubcommands[kind], first};
+    if (kind >= 2 || random_.bernoulli(1, 4)) args.push_back(random_.bernoulli(1, 2) ? first : random_slot());
+    add_command(random_available_node(), args);
+    add_convergence_wait();
   }
 
-  void epoch_command() {
-    if (random_.chance(2, 3)) {
-      command(live(), {"CLUSTER", "BUMPEPOCH"});
+  void add_epoch_command() {
+    if (random_.bernoulli(2, 3)) {
+      add_command(random_available_node(), {"CLUSTER", "BUMPEPOCH"});
     } else {
-      command(live(), {"CLUSTER", "SET-CONFIG-EPOCH", std::to_string(random_.below(9))});
+      add_command(random_available_node(), {"CLUSTER", "SET-CONFIG-EPOCH", std::to_string(random_.below(9))});
     }
-    settle();
+    add_convergence_wait();
   }
 
-  void failover() {
-    static const std::array<const char*, 3> kWords = {"", "FORCE", "TAKEOVER"};
-    Words words = {"CLUSTER", "FAILOVER"};
-    const std::uint64_t kind = random_.below(kWords.size());
-    if (kind > 0) words.push_back(kWords[kind]);
+  void add_failover() {
+    static const std::array<const char*, 3> kModes = {"", "FORCE", "TAKEOVER"};
+    Args args = {"CLUSTER", "FAILOVER"};
+    const std::uint64_t kind = random_.below(kModes.size());
+    if (kind > 0) args.push_back(kModes[kind]);
     std::vector<std::string> replicas;
-    for (const Drawn& node : nodes_) {
-      if (node.of != "") replicas.push_back(node.name);
+    for (const ScriptNode& node : nodes_) {
+      if (node.master != "") replicas.push_back(node.name);
     }
-    const bool at_replica = !replicas.empty() && random_.chance(4, 5);
-    command(at_replica ? replicas[random_.below(replicas.size())] : live(), words);
-    settle();
+    const bool at_replica = !replicas.empty() && random_.bernoulli(4, 5);
+    add_command(at_replica ? replicas[random_.below(replicas.size())] : random_available_node(), args);
+    add_convergence_wait();
   }
 
-  void ask() {
+  void add_query() {
     switch (random_.below(6)) {
       case 0:
-        return command(live(), {"CLUSTER", "COUNTKEYSINSLOT", slot()});
+        return add_command(random_available_node(), {"CLUSTER", "COUNTKEYSINSLOT", random_slot()});
       case 1:
-        return command(live(), {"CLUSTER", "KEYSLOT", slot()});
+        return add_command(random_available_node(), {"CLUSTER", "KEYSLOT", random_slot()});
       case 2:
-        return command(live(), {"CLUSTER", "MYID"});
+        return add_command(random_available_node(), {"CLUSTER", "MYID"});
       case 3:
-        return command(live(), {"CLUSTER", "SAVECONFIG"});
+        return add_command(random_available_node(), {"CLUSTER", "SAVECONFIG"});
       case 4:
-        return command(live(), {"CLUSTER", "SETSLOT", slot(), "NODE"});
+        return add_command(random_available_node(), {"CLUSTER", "SETSLOT", random_slot(), "NODE"});
       default:
-        return command(live(), {"CLUSTER", "REPLICAS", id()}, "type");
+        return add_command(random_available_node(), {"CLUSTER", "REPLICAS", random_node_id()}, "type");
     }
   }
 
-  void take_away() {
-    gone_ = nodes_[random_.below(nodes_.size())].name;
-    paused_ = random_.chance(1, 3);
-    add({{paused_ ? "pause" : "kill", *gone_}});
-    settle();
+  void add_fault() {
+    unavailable_ = nodes_[random_.below(nodes_.size())].name;
+    paused_ = random_.bernoulli(1, 3);
+    add({{paused_ ? "pause" : "kill", *unavailable_}});
+    add_convergence_wait();
   }
 
-  void bring_back() {
-    add({{paused_ ? "resume" : "restart", *gone_}});
-    gone_.reset();
-    settle();
+  void add_recovery() {
+    add({{paused_ ? "resume" : "restart", *unavailable_}});
+    unavailable_.reset();
+    add_convergence_wait();
   }
 
-  void settle() {
+  void add_convergence_wait() {
     if (steps_.back().contains("wait")) return;
     add({{"wait", "converged"}});
   }
 
-  void command(const std::string& at, const Words& words, const char* record = nullptr) {
-    Json step = {{"at", at}, {"cmd", words}};
+  void add_command(const std::string& node, const Args& args, const char* record = nullptr) {
+    Json step = {{"at", node}, {"cmd", args}};
     if (record != nullptr) step["record"] = record;
     step["reply"] = {{"type", "nil"}};
     add(std::move(step));
@@ -178,17 +178,17 @@ class Script {
 
   void add(Json step) { steps_.push_back(std::move(step)); }
 
-  std::string slot() { return std::to_string(kSlots[random_.below(kSlots.size())]); }
-  std::string id() { return "@" + nodes_[random_.below(nodes_.size())].name; }
-  std::string live() {
+  std::string random_slot() { return std::to_string(kSlots[random_.below(kSlots.size())]); }
+  std::string random_node_id() { return "@" + nodes_[random_.below(nodes_.size())].name; }
+  std::string random_available_node() {
     std::string name;
     do {
       name = nodes_[random_.below(nodes_.size())].name;
-    } while (name == gone_);
+    } while (name == unavailable_);
     return name;
   }
 
-  Json whole() const {
+  Json make_transcript() const {
     Json script;
     script["name"] = fmt::format("random-{}", options_.seed);
     script["about"] = fmt::format("{} random steps from seed {}", options_.steps, options_.seed);
@@ -200,50 +200,50 @@ class Script {
     for (const int slot : kSlots) script["watch"].push_back(slot);
     script["nodes"] = node_lines_;
     script["steps"] = steps_;
-    for (const Drawn& node : nodes_) script["final"][node.name] = {{"down", true}};
+    for (const ScriptNode& node : nodes_) script["final"][node.name] = {{"down", true}};
     return script;
   }
 
   ScriptOptions options_;
   sim::Random random_;
-  std::vector<Drawn> nodes_;
+  std::vector<ScriptNode> nodes_;
   std::vector<Json> node_lines_;
   std::vector<Json> steps_;
-  std::optional<std::string> gone_;  // the node that is down or paused
+  std::optional<std::string> unavailable_;  // the node that is down or paused
   bool paused_ = false;
 };
 
-std::string lines_of_list(const Json& items) {
+std::string format_list_lines(const Json& items) {
   std::string text;
   for (const auto& item : items) {
-    text += fmt::format("{}    {}", text.empty() ? "" : ",\n", spaced_text(item));
+    text += fmt::format("{}    {}", text.empty() ? "" : ",\n", format_json_line(item));
   }
   return text;
 }
 
-std::string lines_of_views(const Json& views, const std::string& indent) {
+std::string format_view_lines(const Json& views, const std::string& indent) {
   std::string text;
   for (const auto& [name, view] : views.items()) {
     text += fmt::format("{}{}{}: {}", text.empty() ? "" : ",\n", indent, Json(name).dump(),
-                        spaced_text(view));
+                        format_json_line(view));
   }
   return text;
 }
 
 }  // namespace
 
-Json random_script(const ScriptOptions& options) { return Script(options).draw(); }
+Json random_script(const ScriptOptions& options) { return ScriptGenerator(options).generate(); }
 
-std::string script_text(const Json& script) {
+std::string format_script(const Json& script) {
   std::string text;
   for (const auto& [key, value] : script.items()) {
     text += text.empty() ? "{\n" : ",\n";
     if (key == "nodes" || key == "steps") {
-      text += fmt::format("  \"{}\": [\n{}\n  ]", key, lines_of_list(value));
+      text += fmt::format("  \"{}\": [\n{}\n  ]", key, format_list_lines(value));
     } else if (key == "final") {
-      text += fmt::format("  \"final\": {{\n{}\n  }}", lines_of_views(value, "    "));
+      text += fmt::format("  \"final\": {{\n{}\n  }}", format_view_lines(value, "    "));
     } else {
-      text += fmt::format("  {}: {}", Json(key).dump(), spaced_text(value));
+      text += fmt::format("  {}: {}", Json(key).dump(), format_json_line(value));
     }
   }
   return text + "\n}\n";

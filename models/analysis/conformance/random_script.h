@@ -21,6 +21,6 @@ struct ScriptOptions {
 Json random_script(const ScriptOptions& options);
 
 // Formats a script as a transcript file, with one node, step or view per line.
-std::string script_text(const Json& script);
+std::string format_script(const Json& script);
 
 }  // namespace slotlab::conform

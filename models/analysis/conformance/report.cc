@@ -21,15 +21,15 @@ const char* verdict_name(Verdict verdict) {
   return "";
 }
 
-std::string line_of(const Json& json) { return json.is_null() ? "(missing)" : spaced_text(json); }
+std::string format_value(const Json& json) { return json.is_null() ? "(missing)" : format_json_line(json); }
 
-std::string difference_text(const Difference& difference) {
+std::string format_difference(const Difference& difference) {
   const std::string where = difference.step == 0
                                 ? "final views"
                                 : fmt::format("step {} (line {})  {}", difference.step,
-                                              difference.line, line_of(difference.script));
+                                              difference.line, format_value(difference.script));
   return fmt::format("  {}\n    {}\n      expected  {}\n      got       {}\n", where,
-                     difference.where, line_of(difference.expected), line_of(difference.got));
+                     difference.where, format_value(difference.expected), format_value(difference.got));
 }
 
 Json difference_json(const Difference& difference) {
@@ -49,29 +49,29 @@ Json difference_json(const Difference& difference) {
 
 }  // namespace
 
-std::string outcome_text(const Outcome& outcome) {
-  const std::string head =
+std::string format_outcome(const Outcome& outcome) {
+  const std::string heading =
       fmt::format("{:<16} {}  ({})", verdict_name(outcome.verdict), outcome.file, outcome.dialect);
-  const std::string takes =
-      outcome.takes > 1 ? fmt::format("  {} attempts", outcome.takes) : std::string();
+  const std::string attempts =
+      outcome.attempts > 1 ? fmt::format("  {} attempts", outcome.attempts) : std::string();
   switch (outcome.verdict) {
     case Verdict::passed:
-      return head + takes + "\n";
+      return heading + attempts + "\n";
     case Verdict::not_run:
       if (outcome.unknown_commands.empty()) {
-        return fmt::format("{}: a wait timed out, so the remaining steps were skipped: {}\n", head,
-                           outcome.stuck.value_or(""));
+        return fmt::format("{}: a wait timed out, so the remaining steps were skipped: {}\n", heading,
+                           outcome.wait_error.value_or(""));
       }
-      return fmt::format("{}: the model does not implement {}\n", head, fmt::join(outcome.unknown_commands, ", "));
+      return fmt::format("{}: the model does not implement {}\n", heading, fmt::join(outcome.unknown_commands, ", "));
     case Verdict::differs:
       break;
   }
-  std::string text = head + takes + "\n";
-  for (const Difference& difference : outcome.differences) text += difference_text(difference);
+  std::string text = heading + attempts + "\n";
+  for (const Difference& difference : outcome.differences) text += format_difference(difference);
   return text;
 }
 
-std::string totals_text(const ConformReport& report) {
+std::string format_totals(const ConformReport& report) {
   std::size_t compared = 0;
   for (const Outcome& outcome : report.outcomes) compared += outcome.compared;
   std::string text =
@@ -85,13 +85,13 @@ std::string totals_text(const ConformReport& report) {
                             report.interrupted ? "; interrupted, remaining transcripts skipped" : "");
 }
 
-std::string report_text(const ConformReport& report) {
+std::string format_report(const ConformReport& report) {
   std::string text;
   for (const Outcome& outcome : report.outcomes) {
     if (outcome.verdict == Verdict::passed && report.outcomes.size() > 10) continue;
-    text += outcome_text(outcome);
+    text += format_outcome(outcome);
   }
-  return text + totals_text(report);
+  return text + format_totals(report);
 }
 
 Json report_json(const ConformReport& report) {
@@ -102,21 +102,21 @@ Json report_json(const ConformReport& report) {
   out["interrupted"] = report.interrupted;
   Json& transcripts = out["transcripts"] = Json::array();
   for (const Outcome& outcome : report.outcomes) {
-    Json one = {{"file", outcome.file},
+    Json entry = {{"file", outcome.file},
                 {"name", outcome.name},
                 {"server", outcome.server},
                 {"dialect", outcome.dialect},
                 {"verdict", verdict_name(outcome.verdict)}};
-    one["compared"] = outcome.compared;
-    one["takes"] = outcome.takes;
-    if (outcome.stuck) one["stuck"] = *outcome.stuck;
-    if (!outcome.unknown_commands.empty()) one["unknown_commands"] = outcome.unknown_commands;
+    entry["compared"] = outcome.compared;
+    entry["takes"] = outcome.attempts;
+    if (outcome.wait_error) entry["stuck"] = *outcome.wait_error;
+    if (!outcome.unknown_commands.empty()) entry["unknown_commands"] = outcome.unknown_commands;
     if (!outcome.differences.empty()) {
       for (const Difference& difference : outcome.differences) {
-        one["differences"].push_back(difference_json(difference));
+        entry["differences"].push_back(difference_json(difference));
       }
     }
-    transcripts.push_back(std::move(one));
+    transcripts.push_back(std::move(entry));
   }
   return out;
 }

@@ -13,15 +13,15 @@
 namespace slotlab::conform {
 
 // The results of running a transcript.
-struct Recording {
+struct RunOutput {
   std::vector<Json> steps;  // per executed step: its reply, views or keys, else null
   Json final_views;  // null if the run ended early
-  std::optional<std::string> stuck;  // set if the run ended because a wait timed out
+  std::optional<std::string> wait_error;  // set if the run ended because a wait timed out
 };
 
-Recording run_steps(const Transcript& transcript, Target& target);
+RunOutput run_steps(const Transcript& transcript, Target& target);
 // Returns the results recorded in the transcript.
-Recording expected_of(const Transcript& transcript);
+RunOutput get_recorded_output(const Transcript& transcript);
 
 struct Difference {
   std::size_t step = 0;  // 1-based; 0 for the final views
@@ -32,7 +32,7 @@ struct Difference {
 };
 
 // Returns the differences in step order.
-std::vector<Difference> differences(const Transcript& transcript, const Recording& expected,
-                                    const Recording& got);
+std::vector<Difference> find_differences(const Transcript& transcript, const RunOutput& expected,
+                                    const RunOutput& got);
 
 }  // namespace slotlab::conform

@@ -13,9 +13,9 @@
 namespace slotlab::conform {
 
 // Maps a node ID to its current name. An ID discarded by a hard reset maps to "A.old".
-using NameOf = std::function<std::string(protocol::NodeId)>;
+using NameResolver = std::function<std::string(protocol::NodeId)>;
 
-Json view_of(const node::NodeState& state, const node::NodeSettings& settings,
-             const std::vector<protocol::Slot>& watch, const NameOf& name_of);
+Json make_simulated_view(const node::NodeState& state, const node::NodeSettings& settings,
+             const std::vector<protocol::Slot>& watched_slots, const NameResolver& resolve_name);
 
 }  // namespace slotlab::conform

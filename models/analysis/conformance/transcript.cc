@@ -18,7 +18,7 @@ using scenario::NodeSpec;
 using scenario::Value;
 
 // Parses a string that may be empty, such as a command argument.
-std::string word_of(const Value& value) {
+std::string parse_string(const Value& value) {
   if (!value.is_scalar()) value.expected("a string");
   return value.tree().text;
 }
@@ -39,22 +39,22 @@ void parse_config(const Value& value, Transcript& transcript) {
   if (const auto migrates = settings.find("cluster-allow-replica-migration")) {
     servers.allow_replica_migration = migrates->choice(yes_or_no) == 1;
   }
-  const auto number = [&](const char* name, std::uint32_t least, std::uint32_t& into) {
+  const auto number = [&](const char* name, std::uint32_t min_value, std::uint32_t& destination) {
     const auto setting = settings.find(name);
     if (!setting) return;
-    const auto read = read_number<std::uint32_t>(setting->text());
-    if (!read || *read < least || *read > 3'600'000) {
-      setting->expected(fmt::format("'{}' to '3600000'", least));
+    const auto parsed = read_number<std::uint32_t>(setting->text());
+    if (!parsed || *parsed < min_value || *parsed > 3'600'000) {
+      setting->expected(fmt::format("'{}' to '3600000'", min_value));
     }
-    into = *read;
+    destination = *parsed;
   };
   number("cluster-node-timeout", 100, servers.node_timeout_ms);
-  number("cluster-slot-migration-write-pause-timeout", 1, servers.writers_wait_ms);
-  std::uint32_t failover_ms = servers.writers_wait_ms / 2, silence_s = 60;
+  number("cluster-slot-migration-write-pause-timeout", 1, servers.write_pause_timeout_ms);
+  std::uint32_t failover_ms = servers.write_pause_timeout_ms / 2, repl_timeout_s = 60;
   number("cluster-manual-failover-timeout", 1, failover_ms);
-  number("repl-timeout", 1, silence_s);
-  servers.writers_wait_ms = 2 * failover_ms;
-  servers.replication_timeout_ms = 1000 * silence_s;
+  number("repl-timeout", 1, repl_timeout_s);
+  servers.write_pause_timeout_ms = 2 * failover_ms;
+  servers.replication_timeout_ms = 1000 * repl_timeout_s;
 }
 
 bool is_node_name(const std::string& text) {
@@ -68,10 +68,10 @@ bool is_id(const std::string& text) {
 
 std::vector<scenario::Sourced<protocol::SlotRange>> parse_slots(const Value& value) {
   std::vector<scenario::Sourced<protocol::SlotRange>> slots;
-  const std::string text = word_of(value);
+  const std::string text = parse_string(value);
   if (text.empty()) return slots;
   for (const std::string_view part : split(text, ',')) {
-    const auto range = protocol::read_slots(part);
+    const auto range = protocol::parse_slot_range(part);
     if (!range) value.expected("slots from 0 to 16383, such as '0-99,101'");
     slots.push_back({.value = *range, .at = value.at()});
   }
@@ -80,7 +80,7 @@ std::vector<scenario::Sourced<protocol::SlotRange>> parse_slots(const Value& val
 
 // Builds the view of a node that has met no peers. Its slots move from `node` into the view,
 // because another node may also claim them.
-scenario::ViewSpec alone(NodeSpec& node) {
+scenario::ViewSpec make_isolated_view(NodeSpec& node) {
   scenario::ViewSpec view;
   view.node = node.name;
   view.current_epoch = node.epoch->value;
@@ -92,44 +92,44 @@ scenario::ViewSpec alone(NodeSpec& node) {
 void parse_node(const Value& value, scenario::Scenario& cluster) {
   const MapReader map = value.map({"name", "id", "role", "of", "slots", "epoch", "alone"});
   NodeSpec node;
-  const Value name = map.need("name"), id = map.need("id");
+  const Value name = map.require("name"), id = map.require("id");
   node.name = {.value = name.text(), .at = name.at()};
   if (!is_node_name(node.name.value)) name.expected("a capital letter and optional digits, such as A or B1");
   if (cluster.node(node.name.value) != nullptr) name.fail("two nodes are named " + name.text());
   node.id = {.value = id.text(), .at = id.at()};
   if (!is_id(node.id->value)) id.expected("40 lower-case hexadecimal digits");
-  if (map.need("role").choice({"master", "replica"}) == 1) {
-    const Value of = map.need("of");
-    node.replica_of = {.value = of.text(), .at = of.at()};
+  if (map.require("role").choice({"master", "replica"}) == 1) {
+    const Value master = map.require("of");
+    node.replica_of = {.value = master.text(), .at = master.at()};
     for (const char* key : {"slots", "epoch", "alone"}) {
       if (const auto found = map.find(key)) found->fail("this key is valid only for a master");
     }
   } else {
-    if (const auto of = map.find("of")) of->fail("'of' is valid only for a replica");
+    if (const auto master = map.find("of")) master->fail("'of' is valid only for a replica");
     const auto epoch = map.find("epoch");
-    const std::uint64_t greatest = std::numeric_limits<std::int64_t>::max();
-    node.epoch = {.value = epoch ? epoch->number(0, greatest) : 0, .at = value.at()};
+    const std::uint64_t max_epoch = std::numeric_limits<std::int64_t>::max();
+    node.epoch = {.value = epoch ? epoch->number(0, max_epoch) : 0, .at = value.at()};
     if (const auto slots = map.find("slots")) node.slots = parse_slots(*slots);
-    const auto on_its_own = map.find("alone");
-    if (on_its_own && on_its_own->flag()) cluster.views.push_back(alone(node));
+    const auto isolated = map.find("alone");
+    if (isolated && isolated->flag()) cluster.views.push_back(make_isolated_view(node));
   }
   cluster.nodes.push_back(std::move(node));
 }
 
 // Removes isolated ("alone") nodes and their epochs from all other views, and vice versa.
-void part_strangers(scenario::Scenario& cluster) {
-  std::vector<std::string> strangers;
-  for (const scenario::ViewSpec& view : cluster.views) strangers.push_back(view.node.value);
-  if (strangers.empty()) return;
-  const auto is_stranger = [&](const std::string& name) {
-    return std::find(strangers.begin(), strangers.end(), name) != strangers.end();
+void separate_isolated_nodes(scenario::Scenario& cluster) {
+  std::vector<std::string> isolated;
+  for (const scenario::ViewSpec& view : cluster.views) isolated.push_back(view.node.value);
+  if (isolated.empty()) return;
+  const auto is_isolated = [&](const std::string& name) {
+    return std::find(isolated.begin(), isolated.end(), name) != isolated.end();
   };
-  protocol::Epoch greatest = 0;
+  protocol::Epoch max_epoch = 0;
   for (const NodeSpec& node : cluster.nodes) {
-    if (node.epoch && !is_stranger(node.name.value)) {
-      greatest = std::max(greatest, node.epoch->value);
+    if (node.epoch && !is_isolated(node.name.value)) {
+      max_epoch = std::max(max_epoch, node.epoch->value);
     }
-    if (node.replica_of && is_stranger(node.replica_of->value)) {
+    if (node.replica_of && is_isolated(node.replica_of->value)) {
       throw InputError(cluster.file, node.replica_of->at, "a node with 'alone' cannot have replicas");
     }
   }
@@ -138,22 +138,22 @@ void part_strangers(scenario::Scenario& cluster) {
     std::erase(view.unknown, view.node.value);
   }
   for (const NodeSpec& node : cluster.nodes) {
-    if (is_stranger(node.name.value)) continue;
+    if (is_isolated(node.name.value)) continue;
     scenario::ViewSpec& view = cluster.views.emplace_back();
     view.node = node.name;
-    view.current_epoch = greatest;
-    view.unknown = strangers;
+    view.current_epoch = max_epoch;
+    view.unknown = isolated;
   }
 }
 
 void parse_nodes(const Value& value, scenario::Scenario& cluster) {
   for (const Value& node : value.list("a node")) parse_node(node, cluster);
   if (cluster.nodes.empty()) value.expected("at least one node");
-  if (cluster.nodes.size() > scenario::kNodesMax) {
-    value.fail(fmt::format("more than {} nodes", scenario::kNodesMax));
+  if (cluster.nodes.size() > scenario::kMaxNodes) {
+    value.fail(fmt::format("more than {} nodes", scenario::kMaxNodes));
   }
   scenario::check_nodes(cluster.file, cluster.nodes);
-  part_strangers(cluster);
+  separate_isolated_nodes(cluster);
 }
 
 void check_node(const Transcript& transcript, const Value& value, const std::string& name) {
@@ -162,37 +162,37 @@ void check_node(const Transcript& transcript, const Value& value, const std::str
   }
 }
 
-std::string node_of(const Transcript& transcript, const Value& value) {
+std::string parse_node_name(const Transcript& transcript, const Value& value) {
   check_node(transcript, value, value.text("a node"));
   return value.text();
 }
 
 // Validates only the structure of a reply. Its contents are compared, never interpreted.
-void check_reply(const Value& reply, Record record) {
-  if (record == Record::jobs || record == Record::status) {
+void check_reply(const Value& reply, RecordMode record) {
+  if (record == RecordMode::jobs || record == RecordMode::status) {
     reply.map({"type", "value"});
     return;
   }
   const MapReader map = reply.map({"type", "value", "length"});
   const std::vector<std::string> types = {"status", "error", "int", "bulk", "array", "nil"};
-  const std::string& type = types[map.need("type").choice(types)];
+  const std::string& type = types[map.require("type").choice(types)];
   const bool array = type == "array";
-  if (record == Record::type || type == "nil") {
+  if (record == RecordMode::type || type == "nil") {
     if (const auto value = map.find("value")) value->fail("'value' is not allowed in this reply");
     return;
   }
-  if (record == Record::length && array) {
-    map.need("length").number(0, UINT32_MAX);
+  if (record == RecordMode::length && array) {
+    map.require("length").number(0, UINT32_MAX);
     return;
   }
   if (const auto length = map.find("length")) length->fail("'length' is not allowed in this reply");
-  const Value value = map.need("value");
+  const Value value = map.require("value");
   if (array) {
-    for (const Value& item : value.list("a reply")) check_reply(item, Record::all);
+    for (const Value& item : value.list("a reply")) check_reply(item, RecordMode::all);
   } else if (type == "int") {
-    const bool good = value.is_scalar() && !value.tree().is_quoted &&
+    const bool valid = value.is_scalar() && !value.tree().is_quoted &&
                       read_number<std::int64_t>(value.tree().text);
-    if (!good) value.expected("an integer");
+    if (!valid) value.expected("an integer");
   } else if (!value.is_scalar() || !value.tree().is_quoted) {
     value.expected("a quoted string");
   }
@@ -201,75 +201,75 @@ void check_reply(const Value& reply, Record record) {
 CommandStep parse_command(const Transcript& transcript, const Value& value) {
   const MapReader map = value.map({"at", "cmd", "reply", "conn", "record", "later", "task"});
   CommandStep step;
-  step.at = node_of(transcript, map.need("at"));
-  for (const Value& word : map.need("cmd").list("an argument")) step.words.push_back(word_of(word));
-  if (step.words.empty()) map.need("cmd").expected("a command and its arguments");
+  step.node = parse_node_name(transcript, map.require("at"));
+  for (const Value& arg : map.require("cmd").list("an argument")) step.args.push_back(parse_string(arg));
+  if (step.args.empty()) map.require("cmd").expected("a command and its arguments");
   if (const auto connection = map.find("conn")) step.connection = connection->text();
   if (const auto record = map.find("record")) {
     step.record =
-        static_cast<Record>(1 + record->choice({"sorted", "length", "type", "jobs", "status"}));
+        static_cast<RecordMode>(1 + record->choice({"sorted", "length", "type", "jobs", "status"}));
   }
   if (const auto task = map.find("task")) step.task = task->text();
   if (const auto later = map.find("later")) {
-    step.later = later->text();
+    step.deferred_name = later->text();
     if (const auto reply = map.find("reply")) reply->fail("a step with 'later' cannot have 'reply'; use a 'reply_to' step");
     return step;
   }
-  check_reply(map.need("reply"), step.record);
-  step.reply = json_of(map.need("reply").tree());
+  check_reply(map.require("reply"), step.record);
+  step.reply = tree_to_json(map.require("reply").tree());
   return step;
 }
 
 std::optional<Condition> parse_condition(const std::string& text) {
   using Kind = Condition::Kind;
-  const auto parts = split_words(text);
-  const std::vector<std::string> w(parts.begin(), parts.end());
-  const auto made = [&](Kind kind, std::string other = {}, protocol::Slot slot = 0) {
-    return Condition{.kind = kind, .node = w[0], .other = std::move(other), .slot = slot};
+  const auto parts = split_whitespace(text);
+  const std::vector<std::string> tokens(parts.begin(), parts.end());
+  const auto make_condition = [&](Kind kind, std::string other = {}, protocol::Slot slot = 0) {
+    return Condition{.kind = kind, .node = tokens[0], .other = std::move(other), .slot = slot};
   };
-  if (w == std::vector<std::string>{"converged"}) return Condition{};
-  if (w.size() == 3 && w[1] == "is" && w[2] == "master") return made(Kind::is_master);
-  if (w.size() == 3 && w[1] == "is" && w[2] == "ok") return made(Kind::is_ok);
-  if (w.size() == 3 && w[1] == "is" && w[2] == "down") return made(Kind::is_down);
-  if (w.size() == 3 && w[1] == "in" && w[2] == "sync") return made(Kind::in_sync);
-  if (w.size() == 5 && w[1] == "is" && w[2] == "replica" && w[3] == "of") {
-    return made(Kind::is_replica_of, w[4]);
+  if (tokens == std::vector<std::string>{"converged"}) return Condition{};
+  if (tokens.size() == 3 && tokens[1] == "is" && tokens[2] == "master") return make_condition(Kind::is_master);
+  if (tokens.size() == 3 && tokens[1] == "is" && tokens[2] == "ok") return make_condition(Kind::is_ok);
+  if (tokens.size() == 3 && tokens[1] == "is" && tokens[2] == "down") return make_condition(Kind::is_down);
+  if (tokens.size() == 3 && tokens[1] == "in" && tokens[2] == "sync") return make_condition(Kind::in_sync);
+  if (tokens.size() == 5 && tokens[1] == "is" && tokens[2] == "replica" && tokens[3] == "of") {
+    return make_condition(Kind::is_replica_of, tokens[4]);
   }
-  if (w.size() == 5 && w[1] == "job" && w[3] == "is") {
-    const auto slot = protocol::read_slot(w[2]);
-    if (slot) return made(Kind::job_is, w[4], *slot);
+  if (tokens.size() == 5 && tokens[1] == "job" && tokens[3] == "is") {
+    const auto slot = protocol::parse_slot(tokens[2]);
+    if (slot) return make_condition(Kind::job_is, tokens[4], *slot);
   }
-  if (w.size() == 5 && w[1] == "at" && (w[3] == "is" || w[3] == "was")) {
-    return Condition{.kind = w[3] == "is" ? Kind::task_is : Kind::task_retried,
-                     .node = w[2],
-                     .other = w[4],
-                     .task = w[0]};
+  if (tokens.size() == 5 && tokens[1] == "at" && (tokens[3] == "is" || tokens[3] == "was")) {
+    return Condition{.kind = tokens[3] == "is" ? Kind::task_is : Kind::task_retried,
+                     .node = tokens[2],
+                     .other = tokens[4],
+                     .task = tokens[0]};
   }
-  if (w.size() == 4 && w[1] == "sees" && w[3] == "fail") return made(Kind::sees_fail, w[2]);
-  if (w.size() == 4 && w[1] == "sees" && w[3] == "ok") return made(Kind::sees_ok, w[2]);
-  if (w.size() == 5 && w[1] == "sees" && w[3] == "at") {
-    const auto slot = protocol::read_slot(w[2]);
-    if (slot) return made(Kind::sees_slot_at, w[4], *slot);
+  if (tokens.size() == 4 && tokens[1] == "sees" && tokens[3] == "fail") return make_condition(Kind::sees_fail, tokens[2]);
+  if (tokens.size() == 4 && tokens[1] == "sees" && tokens[3] == "ok") return make_condition(Kind::sees_ok, tokens[2]);
+  if (tokens.size() == 5 && tokens[1] == "sees" && tokens[3] == "at") {
+    const auto slot = protocol::parse_slot(tokens[2]);
+    if (slot) return make_condition(Kind::sees_slot_at, tokens[4], *slot);
   }
   return std::nullopt;
 }
 
 WaitStep parse_wait(const Transcript& transcript, const Value& value) {
   const MapReader map = value.map({"wait", "timeout_s"});
-  const Value what = map.need("wait");
+  const Value wait_value = map.require("wait");
   WaitStep step;
-  step.text = what.text();
+  step.text = wait_value.text();
   const auto condition = parse_condition(step.text);
   if (!condition) {
-    what.expected(
+    wait_value.expected(
         "'converged', 'B1 is master', 'A is replica of B', 'A sees B fail', "
         "'A sees B ok', 'A sees 100 at B', 'A is ok', 'A is down', 'B1 in sync', "
         "'A job 100 is failed', '#T1 at A is failed' or '#T1 at A was retried'");
   }
   step.condition = *condition;
-  const bool of_job = condition->kind >= Condition::Kind::job_is;
-  for (const std::string& name : {condition->node, of_job ? std::string() : condition->other}) {
-    if (!name.empty()) check_node(transcript, what, name);
+  const bool is_migration_condition = condition->kind >= Condition::Kind::job_is;
+  for (const std::string& name : {condition->node, is_migration_condition ? std::string() : condition->other}) {
+    if (!name.empty()) check_node(transcript, wait_value, name);
   }
   if (const auto timeout = map.find("timeout_s")) {
     step.timeout_s = static_cast<std::uint32_t>(timeout->number(1, 3600));
@@ -281,21 +281,21 @@ WaitStep parse_wait(const Transcript& transcript, const Value& value) {
 Json parse_views(const Value& value, const std::vector<std::string>& nodes) {
   const MapReader views = value.map(nodes);
   for (const std::string& node : nodes) {
-    views.need(node).map({"down", "paused", "role", "state", "currentEpoch", "configEpoch",
+    views.require(node).map({"down", "paused", "role", "state", "currentEpoch", "configEpoch",
                           "owners", "unassigned", "epochs", "replicas", "failed", "migrating",
                           "importing", "keys", "jobs", "tasks"});
   }
-  return json_of(value.tree());
+  return tree_to_json(value.tree());
 }
 
-LookStep parse_look(const Transcript& transcript, const Value& value) {
+ViewStep parse_view_step(const Transcript& transcript, const Value& value) {
   const MapReader map = value.map({"look", "saw"});
-  LookStep step;
-  for (const Value& node : map.need("look").list("a node")) {
-    step.nodes.push_back(node_of(transcript, node));
+  ViewStep step;
+  for (const Value& node : map.require("look").list("a node")) {
+    step.nodes.push_back(parse_node_name(transcript, node));
   }
-  if (step.nodes.empty()) map.need("look").expected("at least one node");
-  step.saw = parse_views(map.need("saw"), step.nodes);
+  if (step.nodes.empty()) map.require("look").expected("at least one node");
+  step.views = parse_views(map.require("saw"), step.nodes);
   return step;
 }
 
@@ -312,47 +312,47 @@ FaultStep parse_fault(const Transcript& transcript, const Value& value) {
   }
   const auto kind = std::find(faults.begin(), faults.end(), map.key(0).text) - faults.begin();
   FaultStep step{.kind = static_cast<FaultStep::Kind>(kind),
-                 .node = node_of(transcript, map.item(0))};
+                 .node = parse_node_name(transcript, map.item(0))};
   if (!when) return step;
   const std::string text = when->text();
-  const auto words = split_words(text);
-  if (words.size() != 4 || words[1] != "has" || words[2] != "sent" || words[3] != "STREAM-EOF" ||
+  const auto tokens = split_whitespace(text);
+  if (tokens.size() != 4 || tokens[1] != "has" || tokens[2] != "sent" || tokens[3] != "STREAM-EOF" ||
       step.kind != FaultStep::Kind::pause) {
     when->expected("'A has sent STREAM-EOF' in a 'pause' step");
   }
-  step.given = words[0];
-  check_node(transcript, *when, step.given);
+  step.handoff_source = tokens[0];
+  check_node(transcript, *when, step.handoff_source);
   return step;
 }
 
 // Parses the steps specific to atomic slot migration. Returns false for any other step.
-bool parse_other(const Transcript& transcript, const Value& value, const MapReader& map,
+bool parse_migration_step(const Transcript& transcript, const Value& value, const MapReader& map,
                  Step& step) {
   if (const auto name = map.find("reply_to")) {
     value.map({"reply_to", "reply"});
-    check_reply(map.need("reply"), Record::all);
-    step.what = LaterStep{.name = name->text(), .reply = json_of(map.need("reply").tree())};
-  } else if (const auto silent = map.find("unanswered")) {
+    check_reply(map.require("reply"), RecordMode::all);
+    step.action = DeferredReplyStep{.name = name->text(), .reply = tree_to_json(map.require("reply").tree())};
+  } else if (const auto unanswered = map.find("unanswered")) {
     value.map({"unanswered"});
-    step.what = LaterStep{.name = silent->text(), .reply = nullptr};
+    step.action = DeferredReplyStep{.name = unanswered->text(), .reply = nullptr};
   } else if (const auto held = map.find("hold")) {
     value.map({"hold", "before"});
     const std::vector<std::string> points = {"handoff", "snapshot", "trimming"};
-    const Value before = map.need("before");
-    step.what =
-        HoldStep{.node = node_of(transcript, *held), .before = points[before.choice(points)]};
+    const Value before = map.require("before");
+    step.action =
+        HoldStep{.node = parse_node_name(transcript, *held), .before = points[before.choice(points)]};
   } else if (const auto released = map.find("release")) {
     value.map({"release"});
-    step.what = HoldStep{.node = node_of(transcript, *released), .before = {}};
+    step.action = HoldStep{.node = parse_node_name(transcript, *released), .before = {}};
   } else if (const auto stored = map.find("stored")) {
     value.map({"stored", "keys", "found"});
-    StoredStep look{.node = node_of(transcript, *stored), .keys = {}, .found = {}};
-    for (const Value& key : map.need("keys").list("a key")) look.keys.push_back(word_of(key));
-    look.found = json_of(map.need("found").tree());
-    step.what = std::move(look);
+    StoredKeysStep stored_step{.node = parse_node_name(transcript, *stored), .keys = {}, .found = {}};
+    for (const Value& key : map.require("keys").list("a key")) stored_step.keys.push_back(parse_string(key));
+    stored_step.found = tree_to_json(map.require("found").tree());
+    step.action = std::move(stored_step);
   } else if (const auto ms = map.find("sleep_ms")) {
     value.map({"sleep_ms"});
-    step.what = SleepStep{.ms = static_cast<std::uint32_t>(ms->number(1, 3'600'000))};
+    step.action = SleepStep{.ms = static_cast<std::uint32_t>(ms->number(1, 3'600'000))};
   } else {
     return false;
   }
@@ -362,46 +362,46 @@ bool parse_other(const Transcript& transcript, const Value& value, const MapRead
 Step parse_step(const Transcript& transcript, const Value& value) {
   Step step;
   step.line = value.at().line;
-  step.script = json_of(value.tree());
+  step.script = tree_to_json(value.tree());
   const MapReader map = value.open_map();
   if (map.find("cmd")) {
-    step.what = parse_command(transcript, value);
+    step.action = parse_command(transcript, value);
   } else if (map.find("wait")) {
-    step.what = parse_wait(transcript, value);
+    step.action = parse_wait(transcript, value);
   } else if (map.find("look")) {
-    step.what = parse_look(transcript, value);
-  } else if (!parse_other(transcript, value, map, step)) {
-    step.what = parse_fault(transcript, value);
+    step.action = parse_view_step(transcript, value);
+  } else if (!parse_migration_step(transcript, value, map, step)) {
+    step.action = parse_fault(transcript, value);
   }
-  for (const char* answer : {"reply", "saw", "found"}) step.script.erase(answer);
+  for (const char* result_key : {"reply", "saw", "found"}) step.script.erase(result_key);
   return step;
 }
 
 // Checks that each fault is valid for the node's status: a restart requires a kill, and so on.
 void check_faults(const Transcript& transcript, const Value& steps) {
-  constexpr std::size_t kFaultsMax = 254;  // limit of the simulator's fault counters
+  constexpr std::size_t kMaxFaults = 254;  // limit of the simulator's fault counters
   std::size_t count = 0;
   std::set<std::string> down, paused;
-  const std::vector<Value> each = steps.list("a step");
+  const std::vector<Value> values = steps.list("a step");
   for (std::size_t i = 0; i < transcript.steps.size(); ++i) {
-    const auto* fault = std::get_if<FaultStep>(&transcript.steps[i].what);
+    const auto* fault = std::get_if<FaultStep>(&transcript.steps[i].action);
     if (fault == nullptr) continue;
-    if (++count > kFaultsMax) each[i].fail(fmt::format("more than {} faults", kFaultsMax));
+    if (++count > kMaxFaults) values[i].fail(fmt::format("more than {} faults", kMaxFaults));
     const std::string& node = fault->node;
     switch (fault->kind) {
       case FaultStep::Kind::kill:
-        if (!down.insert(node).second) each[i].fail(node + " is already down");
+        if (!down.insert(node).second) values[i].fail(node + " is already down");
         paused.erase(node);
         break;
       case FaultStep::Kind::restart:
-        if (down.erase(node) == 0) each[i].fail(node + " is not down");
+        if (down.erase(node) == 0) values[i].fail(node + " is not down");
         break;
       case FaultStep::Kind::pause:
-        if (down.contains(node)) each[i].fail(node + " is down");
-        if (!paused.insert(node).second) each[i].fail(node + " is already paused");
+        if (down.contains(node)) values[i].fail(node + " is down");
+        if (!paused.insert(node).second) values[i].fail(node + " is already paused");
         break;
       case FaultStep::Kind::resume:
-        if (paused.erase(node) == 0) each[i].fail(node + " is not paused");
+        if (paused.erase(node) == 0) values[i].fail(node + " is not paused");
         break;
     }
   }
@@ -409,7 +409,7 @@ void check_faults(const Transcript& transcript, const Value& steps) {
 
 }  // namespace
 
-std::string dialect_of_server(std::string_view server) {
+std::string make_dialect_name(std::string_view server) {
   std::string name(server);
   std::replace(name.begin(), name.end(), ' ', '-');
   return name;
@@ -417,31 +417,31 @@ std::string dialect_of_server(std::string_view server) {
 
 Transcript parse_transcript(std::string_view text, const std::string& file) {
   // JSON is valid YAML. Unlike scenarios, replies may contain any escape sequence.
-  const scenario::Tree tree = scenario::parse_tree(text, file, scenario::Escapes::any);
-  const Value whole(tree, tree.at, file, "a transcript");
-  const MapReader map = whole.map({"name", "about", "rule", "server", "config", "persistence",
+  const scenario::Tree tree = scenario::parse_tree(text, file, scenario::Escapes::has_value);
+  const Value root(tree, tree.at, file, "a transcript");
+  const MapReader map = root.map({"name", "about", "rule", "server", "config", "persistence",
                                    "watch", "jobs", "nodes", "steps", "final"});
   Transcript transcript;
   transcript.file = transcript.cluster.file = file;
-  transcript.json = json_of(tree);
-  transcript.name = map.need("name").text();
-  transcript.server = word_of(map.need("server"));
+  transcript.json = tree_to_json(tree);
+  transcript.name = map.require("name").text();
+  transcript.server = parse_string(map.require("server"));
   transcript.cluster.servers.node_timeout_ms = 1000;  // the default during recording
   if (const auto config = map.find("config")) parse_config(*config, transcript);
   const auto persistence = map.find("persistence");
   transcript.cluster.servers.persist_keys = persistence && persistence->choice({"aof"}) == 0;
   if (const auto watch = map.find("watch")) {
     for (const Value& slot : watch->list("a slot")) {
-      transcript.watch.push_back(static_cast<protocol::Slot>(slot.number(0, protocol::kSlots - 1)));
+      transcript.watched_slots.push_back(static_cast<protocol::Slot>(slot.number(0, protocol::kSlots - 1)));
     }
   }
   if (const auto jobs = map.find("jobs")) transcript.jobs = jobs->flag();
-  parse_nodes(map.need("nodes"), transcript.cluster);
-  for (const Value& step : map.need("steps").list("a step")) {
+  parse_nodes(map.require("nodes"), transcript.cluster);
+  for (const Value& step : map.require("steps").list("a step")) {
     transcript.steps.push_back(parse_step(transcript, step));
   }
-  check_faults(transcript, map.need("steps"));
-  transcript.final_views = parse_views(map.need("final"), transcript.cluster.node_names());
+  check_faults(transcript, map.require("steps"));
+  transcript.final_views = parse_views(map.require("final"), transcript.cluster.node_names());
   return transcript;
 }
 

@@ -21,7 +21,7 @@
 namespace slotlab::conform {
 
 // Selects the part of a reply that is compared.
-enum class Record : std::uint8_t {
+enum class RecordMode : std::uint8_t {
   all,
   sorted,
   length,
@@ -31,17 +31,17 @@ enum class Record : std::uint8_t {
 };
 
 struct CommandStep {
-  std::string at;
-  std::vector<std::string> words;  // may contain placeholders such as @B and %B
+  std::string node;
+  std::vector<std::string> args;  // may contain placeholders such as @B and %B
   std::string connection = "main";
-  Record record = Record::all;
-  std::string later;  // if set, the DeferredReplyStep of this name reads the reply
+  RecordMode record = RecordMode::all;
+  std::string deferred_name;  // if set, the DeferredReplyStep of this name reads the reply
   std::string task;  // placeholder for the task ID in the reply, such as "#T1"
   Json reply;  // null if the reply is deferred
 };
 
 // Checks the reply to an earlier command that was sent without waiting.
-struct LaterStep {
+struct DeferredReplyStep {
   std::string name;
   Json reply;  // null if no reply is expected yet
 };
@@ -73,9 +73,9 @@ struct WaitStep {
   std::uint32_t timeout_s = 40;
 };
 
-struct LookStep {
+struct ViewStep {
   std::vector<std::string> nodes;
-  Json saw;  // by node name
+  Json views;  // by node name
 };
 
 struct FaultStep {
@@ -83,7 +83,7 @@ struct FaultStep {
   Kind kind = Kind::kill;
   std::string node;
   // For a pause: if set, pause as soon as this migration source has sent STREAM-EOF.
-  std::string given = {};
+  std::string handoff_source = {};
 };
 
 // Suspends a node's atomic slot migration before the given phase, or releases it.
@@ -93,7 +93,7 @@ struct HoldStep {
 };
 
 // Checks which of `keys` the node stores, regardless of slot ownership.
-struct StoredStep {
+struct StoredKeysStep {
   std::string node;
   std::vector<std::string> keys;
   Json found;
@@ -104,9 +104,9 @@ struct SleepStep {
 };
 
 struct Step {
-  std::variant<CommandStep, WaitStep, LookStep, FaultStep, LaterStep, HoldStep, StoredStep,
+  std::variant<CommandStep, WaitStep, ViewStep, FaultStep, DeferredReplyStep, HoldStep, StoredKeysStep,
                SleepStep>
-      what;
+      action;
   std::size_t line = 0;
   Json script;  // the step as written, without its reply or views
 };
@@ -117,7 +117,7 @@ struct Transcript {
   std::string server;                         // "redis 7.0.15"
   std::map<std::string, std::string> config;  // settings as written, passed to live servers
   scenario::Scenario cluster;  // initial nodes and parsed settings
-  std::vector<protocol::Slot> watch;
+  std::vector<protocol::Slot> watched_slots;
   bool jobs = false;  // views include atomic slot migration jobs
   std::vector<Step> steps;
   Json final_views;  // by node name
@@ -131,6 +131,6 @@ Transcript load_transcript(const std::string& path);
 
 // Returns the dialect name of a server, with its patch release: "redis 7.2.11" is "redis-7.2.11".
 // The result may be unknown to protocol::find_dialect().
-std::string dialect_of_server(std::string_view server);
+std::string make_dialect_name(std::string_view server);
 
 }  // namespace slotlab::conform

@@ -18,9 +18,9 @@ namespace {
 
 using protocol::Slot;
 
-std::vector<Slot> slots_of(const CrashSubject& subject) {
+std::vector<Slot> list_affected_slots(const CrashTarget& target) {
   std::set<Slot> slots;
-  for (const scenario::StepSpec& step : subject.steps()) {
+  for (const scenario::StepSpec& step : target.steps()) {
     if (step.move) slots.insert(step.move->slot.value);
     if (!step.send) continue;
     for (const protocol::SlotRange& range : step.send->slots) slots.insert(range.first);
@@ -28,9 +28,9 @@ std::vector<Slot> slots_of(const CrashSubject& subject) {
   return {slots.begin(), slots.end()};
 }
 
-std::string role_of(const CrashSubject& subject, const scenario::NodeSpec& node) {
+std::string describe_node_role(const CrashTarget& target, const scenario::NodeSpec& node) {
   if (node.replica_of) return "replica of " + node.replica_of->value;
-  for (const scenario::StepSpec& step : subject.steps()) {
+  for (const scenario::StepSpec& step : target.steps()) {
     if (!step.move) continue;
     if (step.move->from.value == node.name.value) return "source";
     if (step.move->to.value == node.name.value) return "destination";
@@ -40,85 +40,85 @@ std::string role_of(const CrashSubject& subject, const scenario::NodeSpec& node)
 
 // A real slot needs many MIGRATE batches, so an aborted tool leaves keys at both ends. The few keys
 // of a scenario reach those states only with a batch size of one.
-void migrate_single_keys(sim::ActorId id, scenario::Built& built) {
-  sim::SystemSpec spec = built.system->spec();
+void migrate_single_keys(sim::ActorId id, scenario::CompiledScenario& compiled) {
+  sim::SystemSpec spec = compiled.system->spec();
   auto& actor = spec.actors[index(id)];
   auto procedure =
-      std::make_shared<oper::Procedure>(dynamic_cast<const oper::Operator&>(*actor).procedure());
+      std::make_shared<oper::Plan>(dynamic_cast<const oper::Operator&>(*actor).plan());
   for (oper::Step& step : procedure->steps) {
     if (step.move) step.move->batch = 1;
   }
   actor = std::make_shared<const oper::Operator>(std::move(procedure));
-  built.system = std::make_shared<const sim::System>(std::move(spec));
+  compiled.system = std::make_shared<const sim::System>(std::move(spec));
 }
 
-scenario::Built build_with(const CrashSubject& subject, const Death& death) {
-  scenario::Scenario with = subject.scenario;
+scenario::CompiledScenario compile_with_crash(const CrashTarget& target, const CrashSpec& crash) {
+  scenario::Scenario with_crash = target.scenario;
   scenario::FaultSpec fault;
-  fault.kind = death.role == "operator" ? sim::FaultKind::stop : sim::FaultKind::crash;
-  fault.actors.push_back({.value = death.process, .at = {}});
-  fault.mends = death.comes_back;
-  with.faults.push_back(std::move(fault));
-  scenario::Built built = scenario::build(with, {.dialect = subject.dialect});
-  if (death.role == "operator")
-    migrate_single_keys(built.cast->operators[subject.procedure], built);
-  return built;
+  fault.kind = crash.role == "operator" ? sim::FaultKind::abort : sim::FaultKind::crash;
+  fault.actors.push_back({.value = crash.process, .at = {}});
+  fault.recovers = crash.restarts;
+  with_crash.faults.push_back(std::move(fault));
+  scenario::CompiledScenario compiled = scenario::build(with_crash, {.dialect = target.dialect});
+  if (crash.role == "operator")
+    migrate_single_keys(compiled.roles->operators[target.operator_index], compiled);
+  return compiled;
 }
 
 // Maps each state that is reachable without faults to its position in the procedure.
-class Points {
+class CrashPointIndex {
  public:
-  Points(const AllRuns& runs, sim::ActorId op, std::size_t steps)
-      : runs_(runs), graph_(runs.graph()), op_(op), steps_(steps) {
+  CrashPointIndex(const QuiescenceSearch& search, sim::ActorId op, std::size_t steps)
+      : search_(search), graph_(search.graph()), op_(op), steps_(steps) {
     flags_.assign(graph_.state_count(), 0);
-    std::vector<std::uint32_t> waiting;
-    const auto mark = [&](std::uint32_t state, std::uint8_t flags) {
+    std::vector<std::uint32_t> worklist;
+    const auto add_flags = [&](std::uint32_t state, std::uint8_t flags) {
       if ((flags_[state] | flags) == flags_[state]) return;
       flags_[state] |= flags;
-      waiting.push_back(state);
+      worklist.push_back(state);
     };
-    for (std::uint32_t s = 0; s < graph_.initial_count; ++s) mark(s, kFresh);
-    while (!waiting.empty()) {
-      const std::uint32_t s = waiting.back();
-      waiting.pop_back();
+    for (std::uint32_t s = 0; s < graph_.initial_count; ++s) add_flags(s, kNotStarted);
+    while (!worklist.empty()) {
+      const std::uint32_t s = worklist.back();
+      worklist.pop_back();
       for (std::uint32_t e = graph_.first_edge[s]; e < graph_.first_edge[s + 1]; ++e) {
-        if (graph_.fault[graph_.label[e]] == 0) mark(graph_.target[e], flags_after(s, e));
+        if (graph_.fault[graph_.label[e]] == 0) add_flags(graph_.target[e], propagate_flags(s, e));
       }
     }
   }
 
   // Returns one point, or two if the same state occurs both before and during a step.
-  std::vector<Point> of(std::uint32_t state) {
-    const std::uint32_t phase = phase_of(state);
-    if (phase >= steps_) return {{.step = steps_ - 1, .when = When::after}};
-    std::vector<Point> points;
-    if ((flags_[state] & kFresh) != 0) points.push_back({.step = phase, .when = When::before});
-    if ((flags_[state] & kBegun) != 0) points.push_back({.step = phase, .when = When::within});
+  std::vector<CrashPoint> find_points(std::uint32_t state) {
+    const std::uint32_t phase = find_phase(state);
+    if (phase >= steps_) return {{.step = steps_ - 1, .timing = StepTiming::after}};
+    std::vector<CrashPoint> points;
+    if ((flags_[state] & kNotStarted) != 0) points.push_back({.step = phase, .timing = StepTiming::before});
+    if ((flags_[state] & kStarted) != 0) points.push_back({.step = phase, .timing = StepTiming::during});
     return points;
   }
 
  private:
-  static constexpr std::uint8_t kFresh = 1, kBegun = 2;
+  static constexpr std::uint8_t kNotStarted = 1, kStarted = 2;
 
-  std::uint8_t flags_after(std::uint32_t state, std::uint32_t edge) {
-    if (phase_of(graph_.target[edge]) != phase_of(state)) return kFresh;
+  std::uint8_t propagate_flags(std::uint32_t state, std::uint32_t edge) {
+    if (find_phase(graph_.target[edge]) != find_phase(state)) return kNotStarted;
     const sim::Action action = graph_.action[edge];
-    const bool own = action.kind() == sim::ActionKind::step && action.a() == index(op_);
-    return own ? kBegun : flags_[state];
+    const bool is_operator_step = action.kind() == sim::ActionKind::step && action.a() == index(op_);
+    return is_operator_step ? kStarted : flags_[state];
   }
 
-  std::uint32_t phase_of(std::uint32_t state) {
+  std::uint32_t find_phase(std::uint32_t state) {
     const std::uint32_t local = graph_.state(state)[1 + index(op_)];
-    const auto [at, fresh] = phases_.try_emplace(local, 0);
-    if (fresh) {
-      runs_.space().show(graph_.state(state), [&, phase = &at->second](const auto& view) {
+    const auto [entry, inserted] = phases_.try_emplace(local, 0);
+    if (inserted) {
+      search_.space().visit_state(graph_.state(state), [&, phase = &entry->second](const auto& view) {
         *phase = view.actor(op_).phase();
       });
     }
-    return at->second;
+    return entry->second;
   }
 
-  const AllRuns& runs_;
+  const QuiescenceSearch& search_;
   const sim::EventGraph& graph_;
   const sim::ActorId op_;
   const std::size_t steps_;
@@ -127,45 +127,45 @@ class Points {
 };
 
 // Returns the states immediately after the crash, grouped by crash point.
-std::map<Point, std::vector<std::uint32_t>> struck(const AllRuns& runs, Points& points) {
-  const sim::EventGraph& graph = runs.graph();
-  std::map<Point, std::vector<std::uint32_t>> out;
+std::map<CrashPoint, std::vector<std::uint32_t>> find_post_crash_states(const QuiescenceSearch& search, CrashPointIndex& points) {
+  const sim::EventGraph& graph = search.graph();
+  std::map<CrashPoint, std::vector<std::uint32_t>> out;
   for (std::uint32_t s = 0; s < graph.state_count(); ++s) {
     for (std::uint32_t e = graph.first_edge[s]; e < graph.first_edge[s + 1]; ++e) {
       if (graph.fault[graph.label[e]] == 0) continue;
-      for (const Point& point : points.of(s)) out[point].push_back(graph.target[e]);
+      for (const CrashPoint& point : points.find_points(s)) out[point].push_back(graph.target[e]);
     }
   }
   return out;
 }
 
-std::string operators_text(const properties::Picture& picture) {
+std::string format_operator_statuses(const properties::ClusterSummary& summary) {
   std::vector<std::string> parts;
-  for (const auto& [name, text] : picture.operators) parts.push_back(name + ": " + text);
+  for (const auto& [name, text] : summary.operators) parts.push_back(name + ": " + text);
   return fmt::format("{}", fmt::join(parts, "; "));
 }
 
 // Adds `end` to `outcomes`, merging it with an outcome that has the same summary and violations.
 // Returns false if the search of the repair was incomplete.
-bool add_end(AtRest end, Repair* repair, const sim::ExploreOptions& how,
-             std::vector<CrashEnd>& ends) {
-  std::set<Repaired> repaired;
+bool add_crash_outcome(QuiescentState end, RepairSimulator* repair, const sim::ExploreOptions& options,
+             std::vector<CrashOutcome>& outcomes) {
+  std::set<RepairedState> repaired;
   if (repair != nullptr) {
-    repaired = repair->of(end, how);
+    repaired = repair->simulate(end, options);
     if (repaired.empty()) return false;
   }
-  const std::string operators = operators_text(end.picture);
-  end.picture.operators.clear();
-  const auto alike = std::find_if(ends.begin(), ends.end(), [&](const CrashEnd& each) {
-    return each.picture == end.picture && each.broken == end.broken;
+  const std::string operators = format_operator_statuses(end.summary);
+  end.summary.operators.clear();
+  const auto existing = std::find_if(outcomes.begin(), outcomes.end(), [&](const CrashOutcome& outcome) {
+    return outcome.summary == end.summary && outcome.violated == end.violated;
   });
-  if (alike != ends.end()) {
-    alike->repaired.insert(repaired.begin(), repaired.end());
-    alike->operators.insert(operators);
+  if (existing != outcomes.end()) {
+    existing->repaired.insert(repaired.begin(), repaired.end());
+    existing->operator_statuses.insert(operators);
   } else {
-    ends.push_back({.picture = std::move(end.picture),
-                    .operators = {operators},
-                    .broken = std::move(end.broken),
+    outcomes.push_back({.summary = std::move(end.summary),
+                    .operator_statuses = {operators},
+                    .violated = std::move(end.violated),
                     .repaired = std::move(repaired)});
   }
   return true;
@@ -173,51 +173,51 @@ bool add_end(AtRest end, Repair* repair, const sim::ExploreOptions& how,
 
 }  // namespace
 
-std::vector<Death> deaths_of(const CrashSubject& subject) {
-  std::vector<Death> deaths = {
-      {.process = subject.scenario.operators[subject.procedure].name.value, .role = "operator"}};
-  for (const scenario::NodeSpec& node : subject.scenario.nodes) {
-    for (const bool comes_back : {false, true}) {
-      deaths.push_back(
-          {.process = node.name.value, .role = role_of(subject, node), .comes_back = comes_back});
+std::vector<CrashSpec> list_crashes(const CrashTarget& target) {
+  std::vector<CrashSpec> crashes = {
+      {.process = target.scenario.operators[target.operator_index].name.value, .role = "operator"}};
+  for (const scenario::NodeSpec& node : target.scenario.nodes) {
+    for (const bool restarts : {false, true}) {
+      crashes.push_back(
+          {.process = node.name.value, .role = describe_node_role(target, node), .restarts = restarts});
     }
   }
-  return deaths;
+  return crashes;
 }
 
-DeathRows rows_of(const CrashSubject& subject, const Death& death, const sim::ExploreOptions& how) {
-  DeathRows out{.death = death, .rows = {}, .complete = false};
-  const scenario::Built built = build_with(subject, death);
-  AllRuns runs(built.system, built.cast);
-  if (!runs.search(how)) return out;
-  std::optional<Repair> repair;
-  if (subject.repair != "none") {
-    repair.emplace(subject.scenario, subject.dialect, subject.repair, slots_of(subject));
+CrashResult analyze_crash(const CrashTarget& target, const CrashSpec& crash, const sim::ExploreOptions& options) {
+  CrashResult out{.crash = crash, .rows = {}, .complete = false};
+  const scenario::CompiledScenario compiled = compile_with_crash(target, crash);
+  QuiescenceSearch search(compiled.system, compiled.roles);
+  if (!search.run(options)) return out;
+  std::optional<RepairSimulator> repair;
+  if (target.repair != "none") {
+    repair.emplace(target.scenario, target.dialect, target.repair, list_affected_slots(target));
   }
-  Points points(runs, built.cast->operators[subject.procedure], subject.steps().size());
-  for (const auto& [point, states] : struck(runs, points)) {
-    std::vector<CrashEnd>& ends = out.rows[point];
-    for (AtRest& end : runs.ends(states)) {
-      if (!add_end(std::move(end), repair ? &*repair : nullptr, how, ends)) {
+  CrashPointIndex points(search, compiled.roles->operators[target.operator_index], target.steps().size());
+  for (const auto& [point, states] : find_post_crash_states(search, points)) {
+    std::vector<CrashOutcome>& outcomes = out.rows[point];
+    for (QuiescentState& end : search.find_end_states(states)) {
+      if (!add_crash_outcome(std::move(end), repair ? &*repair : nullptr, options, outcomes)) {
         out.rows.clear();
         return out;
       }
     }
-    std::sort(ends.begin(), ends.end(), [](const CrashEnd& a, const CrashEnd& b) {
-      return std::tie(a.picture, a.broken) < std::tie(b.picture, b.broken);
+    std::sort(outcomes.begin(), outcomes.end(), [](const CrashOutcome& a, const CrashOutcome& b) {
+      return std::tie(a.summary, a.violated) < std::tie(b.summary, b.violated);
     });
   }
   out.complete = true;
   return out;
 }
 
-std::vector<std::string> lost(const properties::Picture& picture) {
+std::vector<std::string> list_losses(const properties::ClusterSummary& summary) {
   std::vector<std::string> out;
-  for (const auto& slot : picture.slots) {
+  for (const auto& slot : summary.slots) {
     if (!slot.owned) out.push_back("slot " + slot.slot);
   }
-  for (const auto& key : picture.keys) {
-    if (key.at.empty()) out.push_back("key " + key.key);
+  for (const auto& key : summary.keys) {
+    if (key.nodes.empty()) out.push_back("key " + key.key);
   }
   return out;
 }

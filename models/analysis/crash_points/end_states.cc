@@ -5,24 +5,24 @@
 
 namespace slotlab::cli {
 
-EndStates end_states(const sim::SystemSpace& space, const properties::Cast& cast,
+EndStates collect_end_states(const sim::SystemSpace& space, const properties::ActorRoles& roles,
                      const sim::Budget& budget) {
-  EndStates ends;
+  EndStates result;
   sim::EventGraph graph;
-  if (!sim::build_event_graph(space, {.budget = budget}, graph).empty()) return ends;
-  const auto collect = [&](const sim::Allowed& allowed, std::set<std::string>& into) {
-    const sim::Outcome outcome = sim::outcome_of(graph, 0, sim::Question::for_good, allowed);
+  if (!sim::build_event_graph(space, {.budget = budget}, graph).empty()) return result;
+  const auto collect = [&](const sim::LabelMask& allowed, std::set<std::string>& summaries) {
+    const sim::Outcome outcome = sim::compute_outcome(graph, 0, sim::ViolationKind::permanent, allowed);
     for (const std::uint32_t s : outcome.order) {
-      if (outcome.good[s] == 0 && outcome.bad[s] == 0) continue;
-      space.show(graph.tuple(s), [&](const sim::SystemView& view) {
-        into.insert(properties::picture_text(properties::picture_of(cast, view)));
+      if (outcome.safe[s] == 0 && outcome.violating[s] == 0) continue;
+      space.visit_state(graph.tuple(s), [&](const sim::SystemView& view) {
+        summaries.insert(properties::format_summary(properties::summarize_cluster(roles, view)));
       });
     }
   };
-  collect(sim::allow_faults(graph, {}), ends.without_faults);
-  collect(sim::allow_all(graph), ends.with_faults);
-  ends.complete = true;
-  return ends;
+  collect(sim::allow_faults(graph, {}), result.without_faults);
+  collect(sim::allow_all(graph), result.with_faults);
+  result.complete = true;
+  return result;
 }
 
 }  // namespace slotlab::cli

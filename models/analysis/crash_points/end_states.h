@@ -18,7 +18,7 @@ struct EndStates {
 
 // Returns an empty, incomplete result if the budget is exhausted.
 // REQUIRES: `space` has been explored completely.
-EndStates end_states(const sim::SystemSpace& space, const properties::Cast& cast,
+EndStates collect_end_states(const sim::SystemSpace& space, const properties::ActorRoles& roles,
                      const sim::Budget& budget);
 
 }  // namespace slotlab::cli

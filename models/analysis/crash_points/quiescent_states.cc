@@ -8,82 +8,82 @@
 
 namespace slotlab::cli {
 
-const std::vector<std::string> kRowProperties = {"slot-has-owner",     "one-owner",    "views-agree",  "no-open-slots",
+const std::vector<std::string> kEndStateProperties = {"slot-has-owner",     "one-owner",    "views-agree",  "no-open-slots",
                                                  "no-key-loss", "no-orphaned-keys", "state-ok"};
 
 namespace {
 
-std::vector<sim::Property> row_properties(const properties::CastPtr& cast) {
+std::vector<sim::Property> make_end_state_properties(const properties::ActorRolesPtr& roles) {
   std::vector<sim::Property> out;
-  for (const std::string& name : kRowProperties) {
-    out.push_back(properties::make(name, sim::Modality::always, cast));
+  for (const std::string& name : kEndStateProperties) {
+    out.push_back(properties::make_property(name, sim::Modality::always, roles));
   }
   return out;
 }
 
 }  // namespace
 
-AllRuns::AllRuns(std::shared_ptr<const sim::System> system, properties::CastPtr cast)
-    : cast_(std::move(cast)),
-      properties_(row_properties(cast_)),
+QuiescenceSearch::QuiescenceSearch(std::shared_ptr<const sim::System> system, properties::ActorRolesPtr roles)
+    : roles_(std::move(roles)),
+      properties_(make_end_state_properties(roles_)),
       space_(std::move(system), properties_, {.drop_inert = true}) {}
 
-bool AllRuns::search(const sim::ExploreOptions& how) {
-  if (!sim::explore(space_, how).complete) return false;
-  if (!sim::build_event_graph(space_, {.budget = how.budget}, graph_).empty()) return false;
+bool QuiescenceSearch::run(const sim::ExploreOptions& options) {
+  if (!sim::explore(space_, options).complete) return false;
+  if (!sim::build_event_graph(space_, {.budget = options.budget}, graph_).empty()) return false;
   const sim::Outcome outcome =
-      sim::outcome_of(graph_, 0, sim::Question::for_good, sim::allow_all(graph_));
-  rests_.assign(graph_.state_count(), 0);
+      sim::compute_outcome(graph_, 0, sim::ViolationKind::permanent, sim::allow_all(graph_));
+  is_quiescent_.assign(graph_.state_count(), 0);
   for (const std::uint32_t state : outcome.order) {
-    rests_[state] = outcome.good[state] != 0 || outcome.bad[state] != 0 ? 1 : 0;
+    is_quiescent_[state] = outcome.safe[state] != 0 || outcome.violating[state] != 0 ? 1 : 0;
   }
   return true;
 }
 
-bool AllRuns::quiet(std::uint32_t state) const {
+bool QuiescenceSearch::has_empty_channels(std::uint32_t state) const {
   const auto tuple = graph_.state(state);
   const std::size_t first_link = 1 + space_.system().actor_count();
   return std::all_of(tuple.begin() + static_cast<std::ptrdiff_t>(first_link), tuple.end(),
-                     [](std::uint32_t content) { return content == 0; });
+                     [](std::uint32_t channel) { return channel == 0; });
 }
 
-AtRest AllRuns::at_rest(std::uint32_t state) const {
-  AtRest out;
-  space_.show(graph_.state(state), [&](const sim::SystemView& view) {
+QuiescentState QuiescenceSearch::capture_state(std::uint32_t state) const {
+  QuiescentState out;
+  space_.visit_state(graph_.state(state), [&](const sim::SystemView& view) {
     for (std::size_t a = 0; a < space_.system().actor_count(); ++a) {
       out.actors.push_back(view.actor(sim::ActorId{static_cast<std::uint8_t>(a)}).clone());
     }
     out.environment = view.environment();
-    out.picture = properties::picture_of(*cast_, view);
+    out.summary = properties::summarize_cluster(*roles_, view);
     for (const sim::Property& property : properties_) {
-      if (!property.holds(view)) out.broken.push_back(property.name);
+      if (!property.holds(view)) out.violated.push_back(property.name);
     }
   });
   return out;
 }
 
-std::vector<AtRest> AllRuns::ends(const std::vector<std::uint32_t>& from) const {
+std::vector<QuiescentState> QuiescenceSearch::find_end_states(const std::vector<std::uint32_t>& from) const {
   std::vector<std::uint8_t> seen(graph_.state_count(), 0);
-  std::vector<std::uint32_t> waiting, found;
+  std::vector<std::uint32_t> queue, found;
   for (const std::uint32_t state : from) {
-    if (seen[state] == 0) waiting.push_back(state);
+    if (seen[state] == 0) queue.push_back(state);
     seen[state] = 1;
   }
-  for (std::size_t i = 0; i < waiting.size(); ++i) {
-    const std::uint32_t state = waiting[i];
-    if (rests_[state] != 0) found.push_back(state);
+  for (std::size_t i = 0; i < queue.size(); ++i) {
+    const std::uint32_t state = queue[i];
+    if (is_quiescent_[state] != 0) found.push_back(state);
     for (std::uint32_t e = graph_.first_edge[state]; e < graph_.first_edge[state + 1]; ++e) {
       const std::uint32_t next = graph_.target[e];
       if (graph_.fault[graph_.label[e]] != 0 || seen[next] != 0) continue;
       seen[next] = 1;
-      waiting.push_back(next);
+      queue.push_back(next);
     }
   }
-  const bool any_quiet =
-      std::any_of(found.begin(), found.end(), [&](std::uint32_t s) { return quiet(s); });
-  std::vector<AtRest> out;
+  const bool any_drained =
+      std::any_of(found.begin(), found.end(), [&](std::uint32_t s) { return has_empty_channels(s); });
+  std::vector<QuiescentState> out;
   for (const std::uint32_t state : found) {
-    if (!any_quiet || quiet(state)) out.push_back(at_rest(state));
+    if (!any_drained || has_empty_channels(state)) out.push_back(capture_state(state));
   }
   return out;
 }

@@ -18,39 +18,39 @@
 namespace slotlab::cli {
 
 // A quiescent state, with enough data to start another search from it.
-struct AtRest {
+struct QuiescentState {
   std::vector<std::shared_ptr<const sim::Actor>> actors;
   sim::Environment environment;
-  properties::Picture picture;
-  std::vector<std::string> broken;  // The violated members of kEndStateProperties.
+  properties::ClusterSummary summary;
+  std::vector<std::string> violated;  // The violated members of kEndStateProperties.
 };
 
 // Registry names of the properties that are evaluated in every end state.
-extern const std::vector<std::string> kRowProperties;
+extern const std::vector<std::string> kEndStateProperties;
 
 // The complete state graph of one system.
-class AllRuns {
+class QuiescenceSearch {
  public:
-  AllRuns(std::shared_ptr<const sim::System> system, properties::CastPtr cast);
+  QuiescenceSearch(std::shared_ptr<const sim::System> system, properties::ActorRolesPtr roles);
   // Builds the graph. Returns false if a limit was reached or the search was interrupted.
-  bool search(const sim::ExploreOptions& how);
+  bool run(const sim::ExploreOptions& options);
 
   const sim::EventGraph& graph() const { return graph_; }
   const sim::SystemSpace& space() const { return space_; }
-  const properties::Cast& cast() const { return *cast_; }
+  const properties::ActorRoles& roles() const { return *roles_; }
   // Returns the quiescent states that are reachable without faults from `from`, a list of states of
   // graph(). If any of them have no messages in flight, returns only those.
-  std::vector<AtRest> ends(const std::vector<std::uint32_t>& from) const;
+  std::vector<QuiescentState> find_end_states(const std::vector<std::uint32_t>& from) const;
 
  private:
-  AtRest at_rest(std::uint32_t state) const;
-  bool quiet(std::uint32_t state) const;
+  QuiescentState capture_state(std::uint32_t state) const;
+  bool has_empty_channels(std::uint32_t state) const;
 
-  properties::CastPtr cast_;
+  properties::ActorRolesPtr roles_;
   std::vector<sim::Property> properties_;
   sim::SystemSpace space_;
   sim::EventGraph graph_;
-  std::vector<std::uint8_t> rests_;  // Indexed by state.
+  std::vector<std::uint8_t> is_quiescent_;  // Indexed by state.
 };
 
 }  // namespace slotlab::cli

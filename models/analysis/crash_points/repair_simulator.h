@@ -14,38 +14,38 @@
 namespace slotlab::cli {
 
 // "none", "fix", "fix-replace", "fix-unreachable", "takeover", "manual"
-extern const std::vector<std::string> kRepairs;
+extern const std::vector<std::string> kRepairKinds;
 
 // The cluster state after a repair.
-struct Repaired {
-  std::string said;  // "done" or "refused: ...", for the last repaired slot.
-  properties::Picture picture;  // Excludes operators.
-  std::vector<std::string> broken;
-  auto operator<=>(const Repaired&) const = default;
+struct RepairedState {
+  std::string status;  // "done" or "refused: ...", for the last repaired slot.
+  properties::ClusterSummary summary;  // Excludes operators.
+  std::vector<std::string> violated;
+  auto operator<=>(const RepairedState&) const = default;
 };
 
-class Repair {
+class RepairSimulator {
  public:
   // The repairs based on `--cluster fix` process `slots` in order.
   // REQUIRES: `base` has no faults or clients; `kind` is one of kRepairKinds other than "none".
-  Repair(scenario::Scenario base, std::string dialect, const std::string& kind,
+  RepairSimulator(scenario::Scenario base, std::string dialect, const std::string& kind,
          std::vector<protocol::Slot> slots);
   // Returns every outcome of repairing `end`, or an empty set if a search was incomplete. Results
   // are memoized.
-  const std::set<Repaired>& of(const AtRest& end, const sim::ExploreOptions& how);
+  const std::set<RepairedState>& simulate(const QuiescentState& end, const sim::ExploreOptions& options);
 
  private:
-  std::vector<scenario::OperatorSpec> repairs_of(const AtRest& end) const;
-  std::string key_of(const AtRest& end) const;
-  std::vector<AtRest> run(const AtRest& end, const scenario::OperatorSpec& repair,
-                          const sim::ExploreOptions& how) const;
+  std::vector<scenario::OperatorSpec> make_operators(const QuiescentState& end) const;
+  std::string make_cache_key(const QuiescentState& end) const;
+  std::vector<QuiescentState> run_operator(const QuiescentState& end, const scenario::OperatorSpec& repair,
+                          const sim::ExploreOptions& options) const;
 
   scenario::Scenario base_;
   std::string dialect_;
   std::string kind_;
   std::string name_;  // Name of the repair operator.
   std::vector<scenario::OperatorSpec> repairs_;  // Run in sequence, after any takeover.
-  std::map<std::string, std::set<Repaired>> known_;
+  std::map<std::string, std::set<RepairedState>> cache_;
 };
 
 }  // namespace slotlab::cli

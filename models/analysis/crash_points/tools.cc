@@ -37,19 +37,19 @@ constexpr const char* kClusters[] = {
     "operator: {"};
 
 // Returns the operator's first enabled step, if any.
-std::optional<sim::Action> next_of(const sim::World& world, sim::ActorId who) {
-  const std::vector<sim::Action> possible = world.possible();
-  const auto next = std::ranges::find_if(possible, [&](sim::Action action) {
-    return action.kind() == sim::ActionKind::step && action.a() == index(who);
+std::optional<sim::Action> find_next_step(const sim::World& world, sim::ActorId operator_id) {
+  const std::vector<sim::Action> enabled = world.enabled_actions();
+  const auto next = std::ranges::find_if(enabled, [&](sim::Action action) {
+    return action.kind() == sim::ActionKind::step && action.a() == index(operator_id);
   });
-  return next == possible.end() ? std::nullopt : std::optional(*next);
+  return next == enabled.end() ? std::nullopt : std::optional(*next);
 }
 
-scenario::StepSpec spec_of(const oper::Step& step) {
+scenario::StepSpec make_step_spec(const oper::Step& step) {
   scenario::StepSpec out;
   out.label.value = step.label;
   out.to.value = step.target_name;
-  out.reaction = step.reaction;
+  out.error_policy = step.policy;
   if (step.move) {
     out.move = {.slot = {.value = step.move->slot, .at = {}},
                 .from = out.to,
@@ -58,64 +58,64 @@ scenario::StepSpec spec_of(const oper::Step& step) {
     return out;
   }
   scenario::CommandSpec send;
-  send.typed.value = step.typed;
-  for (const std::string& word : step.words) {
-    send.words.push_back({.kind = scenario::CommandWord::Kind::plain, .text = word});
+  send.command_text.value = step.display_text;
+  for (const std::string& arg : step.args) {
+    send.args.push_back({.kind = scenario::CommandArg::Kind::plain, .text = arg});
   }
-  const auto slot = step.words.size() > 2 ? protocol::read_slot(step.words[2]) : std::nullopt;
+  const auto slot = step.args.size() > 2 ? protocol::parse_slot(step.args[2]) : std::nullopt;
   if (slot) send.slots.push_back({*slot, *slot});
   out.send = std::move(send);
   return out;
 }
 
-constexpr int kAskedMax = 10'000;  // Limits the queries that a tool may send while planning.
+constexpr int kMaxPlanningQueries = 10'000;  // Limits the queries that a tool may send while planning.
 
 }  // namespace
 
-oper::Flavour flavour_of(const std::string& dialect) {
-  if (dialect.starts_with("redis-3.0")) return oper::Flavour::redis_trib_3_0;
-  if (dialect.starts_with("valkey")) return oper::Flavour::valkey_cli_8_0;
-  return oper::Flavour::redis_cli_7_0;
+oper::ToolVersion select_tool_version(const std::string& dialect) {
+  if (dialect.starts_with("redis-3.0")) return oper::ToolVersion::redis_trib_3_0;
+  if (dialect.starts_with("valkey")) return oper::ToolVersion::valkey_cli_8_0;
+  return oper::ToolVersion::redis_cli_7_0;
 }
 
-std::string tool_version(const std::string& dialect) {
+std::string format_tool_version(const std::string& dialect) {
   static constexpr const char* kVersions[] = {"3.0", "7.0", "8.0"};
-  return kVersions[static_cast<std::size_t>(flavour_of(dialect))];
+  return kVersions[static_cast<std::size_t>(select_tool_version(dialect))];
 }
 
-std::string scenario_of_tool(const std::string& name, const std::string& dialect) {
-  const auto which = std::ranges::find(kKnownTools, name) - kKnownTools.begin();
+std::string make_tool_scenario(const std::string& name, const std::string& dialect) {
+  const auto tool_index = std::ranges::find(kKnownTools, name) - kKnownTools.begin();
   static constexpr const char* kPrograms[] = {"redis-trib.rb", "redis-cli --cluster",
                                               "valkey-cli --cluster"};
-  const auto flavour = static_cast<std::size_t>(flavour_of(dialect));
+  const auto version = static_cast<std::size_t>(select_tool_version(dialect));
   return fmt::format(
       "title: {0} {1}\ndescription: Cluster state after the tool is killed.\ndialect: {2}\n"
       "{3}tool: {1} {4}, fair: true}}\ncheck: {{always: [slot-has-owner]}}\nexpect: {{slot-has-owner: holds}}\n",
-      kPrograms[flavour], name, dialect, kClusters[which], tool_version(dialect));
+      kPrograms[version], name, dialect, kClusters[tool_index], format_tool_version(dialect));
 }
 
-void write_steps_out(scenario::Scenario& scenario, const std::string& dialect, std::size_t which) {
-  scenario::OperatorSpec& spec = scenario.operators[which];
-  const scenario::Built built = scenario::build(scenario, {.dialect = dialect});
-  const sim::ActorId who = built.cast->operators[which];
-  sim::World world(built.system);
+void expand_tool(scenario::Scenario& scenario, const std::string& dialect, std::size_t operator_index) {
+  scenario::OperatorSpec& spec = scenario.operators[operator_index];
+  const scenario::CompiledScenario compiled = scenario::build(scenario, {.dialect = dialect});
+  const sim::ActorId operator_id = compiled.roles->operators[operator_index];
+  sim::World world(compiled.system);
   const auto tool = [&]() -> const oper::Operator& {
-    return dynamic_cast<const oper::Operator&>(world.actor(who));
+    return dynamic_cast<const oper::Operator&>(world.actor(operator_id));
   };
   // No other actor takes steps here, so a tool that waits for one would poll forever.
-  for (int asked = 0; !tool().state().planned && asked < kAskedMax; ++asked) {
-    const auto next = next_of(world, who);
+  for (int queries = 0; !tool().state().planned && queries < kMaxPlanningQueries; ++queries) {
+    const auto next = find_next_step(world, operator_id);
     if (!next) break;
     world.take(*next);
   }
-  const bool ends = spec.tool->kind != oper::ToolKind::controller;
-  if (!ends || !tool().state().planned || !tool().working()) {
+  const bool has_fixed_plan = spec.tool->kind != oper::ToolKind::controller;
+  if (!has_fixed_plan || !tool().state().planned || !tool().is_running()) {
     throw InputError(fmt::format("crash-points: '{}' {}, expected a fixed sequence of steps",
                                  scenario.file,
-                                 ends ? "has a tool that plans no steps or waits for another actor"
+                                 has_fixed_plan ? "has a tool that plans no steps or waits for another actor"
                                       : "has a controller, which replans at each step"));
   }
-  for (const oper::Step& step : tool().procedure().steps) spec.steps.push_back(spec_of(step));
+  for (const oper::Step& step : tool().plan().steps) spec.steps.push_back(make_step_spec(step));
   spec.tool.reset();
 }
 

@@ -14,142 +14,142 @@ namespace slotlab::cli {
 namespace {
 
 using sim::Fact;
-using sim::Label;
+using sim::LabelId;
 using sim::Reason;
 
 // A subordinate clause of the cause: "before it has learned D's new config epoch 4".
-struct Part {
+struct ReasonClause {
   std::string text;
   int cost = 0;  // Lower is more informative.
-  std::optional<Label> late = {};  // An event that should have occurred earlier.
+  std::optional<LabelId> late = {};  // An event that should have occurred earlier.
 };
 
 class CauseFinder {
  public:
-  CauseFinder(const Subject& subject, const sim::EventGraph& graph, std::size_t property,
-              const sim::Explanation& why)
-      : space_(*subject.space),
+  CauseFinder(const CheckTarget& target, const sim::EventGraph& graph, std::size_t property,
+              const sim::Explanation& explanation)
+      : space_(*target.space),
         graph_(graph),
         property_(property),
-        why_(why),
-        deeds_(space_, graph, why) {
-    if (subject.cast) {
-      for (const sim::ActorId node : subject.cast->nodes) nodes_.insert(subject.system->name(node));
+        explanation_(explanation),
+        summarizer_(space_, graph, explanation) {
+    if (target.roles) {
+      for (const sim::ActorId node : target.roles->nodes) nodes_.insert(target.system->name(node));
     }
     states_.push_back(0);
-    for (const std::uint32_t edge : why.run) states_.push_back(graph.target[edge]);
+    for (const std::uint32_t edge : explanation.run) states_.push_back(graph.target[edge]);
   }
 
   Cause find() {
-    if (why_.no_return == 0) return of_every_run();
-    const std::uint32_t edge = why_.run[why_.no_return - 1];
-    return graph_.fault[graph_.label[edge]] != 0 ? of_faults() : of_event(edge);
+    if (explanation_.point_of_no_return == 0) return explain_unavoidable();
+    const std::uint32_t edge = explanation_.run[explanation_.point_of_no_return - 1];
+    return graph_.fault[graph_.label[edge]] != 0 ? explain_faults() : explain_event(edge);
   }
 
  private:
   // For `P leads to Q`, the predicate to explain is Q.
   bool holds(std::uint32_t state) const {
     return space_.property_modality(property_) == sim::Modality::leads_to
-               ? graph_.then(state, property_)
+               ? graph_.goal_holds(state, property_)
                : graph_.holds(state, property_);
   }
 
   // Records both events in `cause` if they are steps of the same operator.
-  void set_steps(Label early, Label late, Cause& cause) const {
-    const sim::Sentence& first = graph_.sentences[early];
-    const sim::Sentence& second = graph_.sentences[late];
+  void set_steps(LabelId early, LabelId late, Cause& cause) const {
+    const sim::EventLabel& first = graph_.event_labels[early];
+    const sim::EventLabel& second = graph_.event_labels[late];
     if (first.step.empty() || second.step.empty() || first.from != second.from) return;
-    cause.who = first.from;
-    cause.early = first.step;
-    cause.late = second.step;
+    cause.operator_name = first.from;
+    cause.early_step = first.step;
+    cause.late_step = second.step;
   }
 
-  void set_step(Label early, Cause& cause) const {
-    const sim::Sentence& sentence = graph_.sentences[early];
-    if (!sentence.step.empty()) cause.who = sentence.from;
-    cause.early = sentence.step;
+  void set_step(LabelId early, Cause& cause) const {
+    const sim::EventLabel& label = graph_.event_labels[early];
+    if (!label.step.empty()) cause.operator_name = label.from;
+    cause.early_step = label.step;
   }
 
   // Case 1: no run is safe. Report the events that falsify and restore the predicate.
 
-  Cause of_every_run() const {
-    std::size_t at = states_.size() - 1;  // Start of the suffix in which the predicate is false.
-    while (at > 0 && !holds(states_[at - 1])) --at;
-    const std::optional<Label> mends = next_to_mend(states_[at]);
+  Cause explain_unavoidable() const {
+    std::size_t index = states_.size() - 1;  // Start of the suffix in which the predicate is false.
+    while (index > 0 && !holds(states_[index - 1])) --index;
+    const std::optional<LabelId> recovery = find_recovery_event(states_[index]);
     Cause cause;
-    if (at == 0) {
+    if (index == 0) {
       cause.text = "the violation exists from the initial state" +
-                   (mends ? " until " + deeds_.of(*mends).text()
+                   (recovery ? " until " + summarizer_.summarize_label(*recovery).text()
                           : std::string(", and no recovery is possible"));
       return cause;
     }
-    const std::uint32_t edge = why_.run[at - 1];
-    const Deed deed = deeds_.at({states_[at - 1], edge});
-    cause.text = deed.text();
+    const std::uint32_t edge = explanation_.run[index - 1];
+    const EventSummary summary = summarizer_.summarize({states_[index - 1], edge});
+    cause.text = summary.text();
     set_step(graph_.label[edge], cause);
-    if (!mends) {
+    if (!recovery) {
       cause.text += ", and no recovery is possible";
       return cause;
     }
-    cause.text += fmt::format(" before {}, in every run", deeds_.of(*mends).text(deed.who));
-    set_steps(graph_.label[edge], *mends, cause);
+    cause.text += fmt::format(" before {}, in every run", summarizer_.summarize_label(*recovery).text(summary.actor));
+    set_steps(graph_.label[edge], *recovery, cause);
     return cause;
   }
 
   // Returns the last event of the cheapest path from `from` that restores the predicate.
-  std::optional<Label> next_to_mend(std::uint32_t from) const {
-    sim::Outcome everywhere;
-    everywhere.stop.assign(graph_.state_count(), 0);
-    std::vector<std::uint8_t> good(graph_.state_count());
-    for (std::uint32_t s = 0; s < graph_.state_count(); ++s) good[s] = holds(s) ? 1 : 0;
-    const auto way = sim::cheapest_run(graph_, everywhere, sim::allow_all(graph_), {from}, good);
-    if (!way || way->empty()) return std::nullopt;
-    return graph_.label[way->back()];
+  std::optional<LabelId> find_recovery_event(std::uint32_t from) const {
+    sim::Outcome unrestricted;
+    unrestricted.stop.assign(graph_.state_count(), 0);
+    std::vector<std::uint8_t> goal(graph_.state_count());
+    for (std::uint32_t s = 0; s < graph_.state_count(); ++s) goal[s] = holds(s) ? 1 : 0;
+    const auto path = sim::find_cheapest_run(graph_, unrestricted, sim::allow_all(graph_), {from}, goal);
+    if (!path || path->empty()) return std::nullopt;
+    return graph_.label[path->back()];
   }
 
   // Case 2: the decisive event is a fault. Report the window in which it causes the violation.
 
   // For example "after A releases slot 7 (step 5) and before B takes slot 7 (step 4)".
-  std::string window(const sim::FaultCase& one, Label fault, Cause& cause) const {
-    std::vector<sim::Ordering> all = one.orderings;
-    all.insert(all.end(), one.around.begin(), one.around.end());
-    std::vector<std::string> sides;
-    std::optional<Label> begin, end;
-    for (const sim::Ordering& o : all) {
-      if (o.after != fault) continue;
-      sides.push_back("after " + deeds_.of(o.before).text());
-      begin = o.before;
+  std::string format_fault_window(const sim::FaultCase& fault_case, LabelId fault, Cause& cause) const {
+    std::vector<sim::Ordering> orderings = fault_case.orderings;
+    orderings.insert(orderings.end(), fault_case.fault_window.begin(), fault_case.fault_window.end());
+    std::vector<std::string> constraints;
+    std::optional<LabelId> begin, end;
+    for (const sim::Ordering& ordering : orderings) {
+      if (ordering.after != fault) continue;
+      constraints.push_back("after " + summarizer_.summarize_label(ordering.before).text());
+      begin = ordering.before;
     }
-    for (const sim::Ordering& o : all) {
-      if (o.before != fault || o.after == sim::kNoLabel) continue;
-      sides.push_back("before " + deeds_.of(o.after).text());
-      end = o.after;
+    for (const sim::Ordering& ordering : orderings) {
+      if (ordering.before != fault || ordering.after == sim::kNoLabel) continue;
+      constraints.push_back("before " + summarizer_.summarize_label(ordering.after).text());
+      end = ordering.after;
     }
     if (begin && end) set_steps(*begin, *end, cause);
-    return fmt::format("{}", fmt::join(sides, " and "));
+    return fmt::format("{}", fmt::join(constraints, " and "));
   }
 
   // Groups faults that have the same window.
-  Cause of_faults() const {
+  Cause explain_faults() const {
     Cause cause;
     std::vector<std::pair<std::string, std::vector<std::string>>> windows;
-    for (const sim::FaultCase& one : why_.cases) {
-      if (one.faults.size() != 1) continue;
-      const std::string when = window(one, one.faults.front(), cause);
-      auto at = std::find_if(windows.begin(), windows.end(),
-                             [&](const auto& each) { return each.first == when; });
-      if (at == windows.end()) at = windows.insert(at, {when, {}});
-      at->second.push_back(graph_.sentences[one.faults.front()].text());
+    for (const sim::FaultCase& fault_case : explanation_.cases) {
+      if (fault_case.faults.size() != 1) continue;
+      const std::string when = format_fault_window(fault_case, fault_case.faults.front(), cause);
+      auto it = std::find_if(windows.begin(), windows.end(),
+                             [&](const auto& element) { return element.first == when; });
+      if (it == windows.end()) it = windows.insert(it, {when, {}});
+      it->second.push_back(graph_.event_labels[fault_case.faults.front()].text());
     }
-    std::vector<std::string> parts;
+    std::vector<std::string> clauses;
     for (const auto& [when, faults] : windows) {
-      parts.push_back(
+      clauses.push_back(
           fmt::format("{}{}{}", fmt::join(faults, " or "), when.empty() ? "" : " ", when));
     }
-    if (parts.empty()) {
-      parts.push_back(deeds_.of(graph_.label[why_.run[why_.no_return - 1]]).text());
+    if (clauses.empty()) {
+      clauses.push_back(summarizer_.summarize_label(graph_.label[explanation_.run[explanation_.point_of_no_return - 1]]).text());
     }
-    cause.text = fmt::format("{}", fmt::join(parts, ", or "));
+    cause.text = fmt::format("{}", fmt::join(clauses, ", or "));
     return cause;
   }
 
@@ -157,56 +157,56 @@ class CauseFinder {
 
   // Returns the first transition in run[first, end) that changes the fact named by `reason`, or the
   // last one if `last` is true.
-  std::optional<Deeds::Place> changed_in(const std::vector<std::uint32_t>& run, std::size_t first,
+  std::optional<EventSummarizer::Transition> find_view_change(const std::vector<std::uint32_t>& run, std::size_t first,
                                          std::size_t end, const Reason& reason, bool last) const {
-    const auto said = [&](std::uint32_t state) {
-      std::vector<Fact> facts = deeds_.beliefs(state);
+    const auto matching_facts = [&](std::uint32_t state) {
+      std::vector<Fact> facts = summarizer_.local_views(state);
       std::erase_if(facts, [&](const Fact& fact) {
-        return fact.who != reason.who || fact.subject != reason.subject;
+        return fact.actor != reason.actor || fact.subject != reason.subject;
       });
       return facts;
     };
-    std::optional<Deeds::Place> found;
+    std::optional<EventSummarizer::Transition> found;
     std::uint32_t state = 0;
     for (std::size_t i = 0; i < end && (last || !found); ++i) {
-      const Deeds::Place place{state, run[i]};
+      const EventSummarizer::Transition transition{state, run[i]};
       state = graph_.target[run[i]];
-      if (i >= first && said(place.from) != said(state)) found = place;
+      if (i >= first && matching_facts(transition.from) != matching_facts(state)) found = transition;
     }
     return found;
   }
 
   // If two actors disagree on a gossiped fact and only one of their views has changed during the
   // run, describes the update that the other actor has not yet received.
-  std::optional<Part> news(const Reason& a, const Reason& b) const {
-    const bool differ = a.subject == b.subject && a.who != b.who && a.fact.value != b.fact.value;
+  std::optional<ReasonClause> describe_stale_view(const Reason& a, const Reason& b) const {
+    const bool differ = a.subject == b.subject && a.actor != b.actor && a.fact.value != b.fact.value;
     if (!differ) return std::nullopt;
     const auto changed = [&](const Reason& reason) {
-      return changed_in(why_.run, 0, why_.no_return - 1, reason, true).has_value();
+      return find_view_change(explanation_.run, 0, explanation_.point_of_no_return - 1, reason, true).has_value();
     };
     if (changed(a) == changed(b)) return std::nullopt;
     const Reason& from = changed(a) ? a : b;
     const Reason& to = changed(a) ? b : a;
-    if (!from.fact.news) return std::nullopt;
-    const std::string own = own_news(from.fact, to.who);
-    return Part{.text = fmt::format(
-                    "before {} has learned {}", to.who == lead_.who ? "it" : to.who,
+    if (!from.fact.gossiped) return std::nullopt;
+    const std::string own = describe_own_update(from.fact, to.actor);
+    return ReasonClause{.text = fmt::format(
+                    "before {} has learned {}", to.actor == main_clause_.actor ? "it" : to.actor,
                     own.empty() ? fmt::format("that the {} is {}", from.subject, from.fact.value)
-                                : fmt::format("{}'s new {}", from.who, own)),
+                                : fmt::format("{}'s new {}", from.actor, own)),
                 .cost = own.empty() ? 1 : 0};
   }
 
   // Looks for a fact about the updated node itself that has the same value and is stale at `to`,
   // and returns its text. This is more specific: a new current epoch is often the node's own
   // "config epoch 4". Such facts are recognized by their wording, which differs from a peer's.
-  std::string own_news(const Fact& news, const std::string& to) const {
-    const std::vector<Fact> here = deeds_.beliefs(states_[why_.no_return - 1]);
-    for (const Fact& own : here) {
-      if (own.who != news.who || !own.news || own.value != news.value) continue;
-      for (const Fact& other : here) {
-        const bool lacks =
-            other.who == to && other.subject == own.subject && other.value != own.value;
-        if (lacks && other.text.size() - other.value.size() != own.text.size() - own.value.size()) {
+  std::string describe_own_update(const Fact& update, const std::string& to) const {
+    const std::vector<Fact> facts = summarizer_.local_views(states_[explanation_.point_of_no_return - 1]);
+    for (const Fact& own : facts) {
+      if (own.actor != update.actor || !own.gossiped || own.value != update.value) continue;
+      for (const Fact& other : facts) {
+        const bool is_stale =
+            other.actor == to && other.subject == own.subject && other.value != own.value;
+        if (is_stale && other.text.size() - other.value.size() != own.text.size() - own.value.size()) {
           return own.text;
         }
       }
@@ -214,74 +214,74 @@ class CauseFinder {
     return {};
   }
 
-  Part part(const Reason& reason) const {
-    const std::size_t here = why_.no_return - 1;
-    for (const Fact& fact : deeds_.beliefs(states_[here])) {
-      if (const auto both = news({fact.who, fact.subject, fact}, reason)) return *both;
+  ReasonClause describe_reason(const Reason& reason) const {
+    const std::size_t decisive_index = explanation_.point_of_no_return - 1;
+    for (const Fact& fact : summarizer_.local_views(states_[decisive_index])) {
+      if (const auto stale = describe_stale_view({fact.actor, fact.subject, fact}, reason)) return *stale;
     }
-    const auto told = [&](const char* word, const Deeds::Place& place) {
-      const Deed deed = deeds_.at(place);
+    const auto describe_change = [&](const char* conjunction, const EventSummarizer::Transition& transition) {
+      const EventSummary summary = summarizer_.summarize(transition);
       // A gossiped fact that is not stale here is only correlated with the cause.
-      return Part{.text = fmt::format("{} {}", word, deed.text(lead_.who)),
-                  .cost = (deed.named ? 2 : 4) + (reason.fact.news ? 1 : 0)};
+      return ReasonClause{.text = fmt::format("{} {}", conjunction, summary.text(main_clause_.actor)),
+                  .cost = (summary.has_named_effect ? 2 : 4) + (reason.fact.gossiped ? 1 : 0)};
     };
-    if (const auto change = changed_in(why_.run, 0, here, reason, true)) {
-      return told("after", *change);
+    if (const auto change = find_view_change(explanation_.run, 0, decisive_index, reason, true)) {
+      return describe_change("after", *change);
     }
-    if (why_.safe_run) {
-      const std::vector<std::uint32_t>& safe = *why_.safe_run;
-      if (const auto change = changed_in(safe, here, safe.size(), reason, false)) {
-        Part part = told("before", *change);
-        part.late = graph_.label[change->edge];
-        return part;
+    if (explanation_.safe_run) {
+      const std::vector<std::uint32_t>& safe = *explanation_.safe_run;
+      if (const auto change = find_view_change(safe, decisive_index, safe.size(), reason, false)) {
+        ReasonClause result = describe_change("before", *change);
+        result.late = graph_.label[change->edge];
+        return result;
       }
     }
     return {.text = reason.fact.text.empty()
-                        ? fmt::format("while {}'s view has no '{}'", reason.who, reason.subject)
-                        : fmt::format("while {}'s view has '{}'", reason.who, reason.fact.text),
+                        ? fmt::format("while {}'s view has no '{}'", reason.actor, reason.subject)
+                        : fmt::format("while {}'s view has '{}'", reason.actor, reason.fact.text),
             .cost = 6};
   }
 
-  std::vector<Part> parts(std::vector<Reason> reasons) const {
-    std::vector<Part> parts;
+  std::vector<ReasonClause> describe_reasons(std::vector<Reason> reasons) const {
+    std::vector<ReasonClause> clauses;
     while (!reasons.empty()) {
-      const Reason one = reasons.back();
+      const Reason reason = reasons.back();
       reasons.pop_back();
-      const auto other = std::find_if(reasons.begin(), reasons.end(), [&](const Reason& each) {
-        return news(each, one).has_value();
+      const auto other = std::find_if(reasons.begin(), reasons.end(), [&](const Reason& element) {
+        return describe_stale_view(element, reason).has_value();
       });
       if (other != reasons.end()) {
-        parts.push_back(*news(*other, one));
+        clauses.push_back(*describe_stale_view(*other, reason));
         reasons.erase(other);
         continue;
       }
-      parts.push_back(part(one));
+      clauses.push_back(describe_reason(reason));
       // Prefer facts about nodes, since operator and client state derives from them.
-      if (!nodes_.empty() && !nodes_.contains(one.who)) parts.back().cost += 6;
+      if (!nodes_.empty() && !nodes_.contains(reason.actor)) clauses.back().cost += 6;
     }
-    std::reverse(parts.begin(), parts.end());
-    return parts;
+    std::reverse(clauses.begin(), clauses.end());
+    return clauses;
   }
 
   // Returns the clauses of the reason set with the lowest total cost.
-  std::vector<Part> best_parts(const Deeds::Place& place) const {
+  std::vector<ReasonClause> select_best_clauses(const EventSummarizer::Transition& transition) const {
     const sim::Outcome outcome =
-        sim::outcome_of(graph_, property_, why_.question, sim::allow_all(graph_));
+        sim::compute_outcome(graph_, property_, explanation_.violation_kind, sim::allow_all(graph_));
     // In-flight messages can also determine the outcome. If the first comparison finds no reason,
     // compare only with the transitions after which no violation is possible.
-    std::vector<std::uint8_t> open = outcome.saved;
-    for (std::uint8_t& each : open) each = each != 0 ? 0 : 1;
-    std::vector<Part> best;
-    int least = 0;
-    for (const std::vector<std::uint8_t>& harmful : {outcome.doomed, open}) {
+    std::vector<std::uint8_t> at_risk = outcome.cannot_violate;
+    for (std::uint8_t& element : at_risk) element = element != 0 ? 0 : 1;
+    std::vector<ReasonClause> best;
+    int min_cost = 0;
+    for (const std::vector<std::uint8_t>& unsafe : {outcome.must_violate, at_risk}) {
       for (const auto& set :
-           sim::reasons(space_, graph_, outcome, harmful, place.from, place.edge)) {
-        std::vector<Part> told = parts(set);
+           sim::find_reasons(space_, graph_, outcome, unsafe, transition.from, transition.edge)) {
+        std::vector<ReasonClause> candidate = describe_reasons(set);
         int cost = 0;
-        for (const Part& part : told) cost += 10 + part.cost;
-        if (!best.empty() && cost >= least) continue;
-        best = std::move(told);
-        least = cost;
+        for (const ReasonClause& entry : candidate) cost += 10 + entry.cost;
+        if (!best.empty() && cost >= min_cost) continue;
+        best = std::move(candidate);
+        min_cost = cost;
       }
       if (!best.empty()) break;
     }
@@ -290,35 +290,35 @@ class CauseFinder {
 
   // Describes the first view-changing event that the safe run executes before `deciding`, starting
   // where the runs diverge. Returns nullopt if the safe run never executes `deciding`.
-  std::optional<Part> as_in_safe_run(Label deciding) const {
-    if (!why_.safe_run) return std::nullopt;
-    std::optional<Part> first;
+  std::optional<ReasonClause> contrast_with_safe_run(LabelId deciding) const {
+    if (!explanation_.safe_run) return std::nullopt;
+    std::optional<ReasonClause> first;
     std::uint32_t state = 0;
-    for (std::size_t i = 0; i < why_.safe_run->size(); ++i) {
-      const Deeds::Place place{state, (*why_.safe_run)[i]};
-      state = graph_.target[place.edge];
-      if (i + 1 < why_.no_return) continue;
-      const Label label = graph_.label[place.edge];
+    for (std::size_t i = 0; i < explanation_.safe_run->size(); ++i) {
+      const EventSummarizer::Transition transition{state, (*explanation_.safe_run)[i]};
+      state = graph_.target[transition.edge];
+      if (i + 1 < explanation_.point_of_no_return) continue;
+      const LabelId label = graph_.label[transition.edge];
       if (label == deciding) return first;
-      if (first || deeds_.beliefs(place.from) == deeds_.beliefs(state)) continue;
-      first = Part{.text = "before " + deeds_.at(place).text(lead_.who), .late = label};
+      if (first || summarizer_.local_views(transition.from) == summarizer_.local_views(state)) continue;
+      first = ReasonClause{.text = "before " + summarizer_.summarize(transition).text(main_clause_.actor), .late = label};
     }
     return std::nullopt;
   }
 
-  Cause of_event(std::uint32_t edge) {
-    const Deeds::Place place{states_[why_.no_return - 1], edge};
-    const Label deciding = graph_.label[edge];
-    lead_ = deeds_.at(place);
-    std::vector<Part> parts = best_parts(place);
-    if (parts.empty()) {
-      if (const auto part = as_in_safe_run(deciding)) parts.push_back(*part);
+  Cause explain_event(std::uint32_t edge) {
+    const EventSummarizer::Transition transition{states_[explanation_.point_of_no_return - 1], edge};
+    const LabelId deciding = graph_.label[edge];
+    main_clause_ = summarizer_.summarize(transition);
+    std::vector<ReasonClause> clauses = select_best_clauses(transition);
+    if (clauses.empty()) {
+      if (const auto fallback = contrast_with_safe_run(deciding)) clauses.push_back(*fallback);
     }
-    Cause cause{.text = lead_.text(), .early = {}, .late = {}, .who = {}};
+    Cause cause{.text = main_clause_.text(), .early_step = {}, .late_step = {}, .operator_name = {}};
     set_step(deciding, cause);
-    for (std::size_t i = 0; i < parts.size(); ++i) {
-      cause.text += (i == 0 ? " " : " and ") + parts[i].text;
-      if (parts[i].late) set_steps(deciding, *parts[i].late, cause);
+    for (std::size_t i = 0; i < clauses.size(); ++i) {
+      cause.text += (i == 0 ? " " : " and ") + clauses[i].text;
+      if (clauses[i].late) set_steps(deciding, *clauses[i].late, cause);
     }
     return cause;
   }
@@ -326,18 +326,18 @@ class CauseFinder {
   const sim::Space& space_;
   const sim::EventGraph& graph_;
   const std::size_t property_;
-  const sim::Explanation& why_;
-  const Deeds deeds_;
+  const sim::Explanation& explanation_;
+  const EventSummarizer summarizer_;
   std::set<std::string> nodes_;  // Names of the cluster nodes; empty for textbook models.
   std::vector<std::uint32_t> states_;  // The states along the counterexample.
-  Deed lead_;  // Summary of the decisive event.
+  EventSummary main_clause_;  // Summary of the decisive event.
 };
 
 }  // namespace
 
-Cause cause_of(const Subject& subject, const sim::EventGraph& graph, std::size_t property,
-               const sim::Explanation& why) {
-  return CauseFinder(subject, graph, property, why).find();
+Cause find_violation_cause(const CheckTarget& target, const sim::EventGraph& graph, std::size_t property,
+               const sim::Explanation& explanation) {
+  return CauseFinder(target, graph, property, explanation).find();
 }
 
 }  // namespace slotlab::cli

@@ -12,15 +12,15 @@ namespace slotlab::cli {
 
 struct Cause {
   std::string text;  // A clause that can follow "because".
-  std::string early;  // The operator step that triggers the violation; may be empty.
+  std::string early_step;  // The operator step that triggers the violation; may be empty.
   // A step of the same operator that probably should have run first; may be empty.
   // suggest_reordering() verifies this.
-  std::string late;
-  std::string who;
+  std::string late_step;
+  std::string operator_name;
 };
 
 // REQUIRES: `explanation` was computed from `graph`, the event graph of target.space.
-Cause cause_of(const Subject& subject, const sim::EventGraph& graph, std::size_t property,
-               const sim::Explanation& why);
+Cause find_violation_cause(const CheckTarget& target, const sim::EventGraph& graph, std::size_t property,
+               const sim::Explanation& explanation);
 
 }  // namespace slotlab::cli

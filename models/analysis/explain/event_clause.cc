@@ -4,29 +4,29 @@
 
 namespace slotlab::cli {
 
-std::string step_text(const sim::Sentence& sentence) {
+std::string format_operator_step(const sim::EventLabel& label) {
   // "operator" is the default name of a scenario's only operator.
-  return sentence.from == "operator" ? "step " + sentence.step
-                                     : fmt::format("{}'s step {}", sentence.from, sentence.step);
+  return label.from == "operator" ? "step " + label.step
+                                     : fmt::format("{}'s step {}", label.from, label.step);
 }
 
-std::string clause(const sim::Sentence& sentence, sim::ActionKind kind) {
-  if (!sentence.does.empty()) return sentence.from + " " + sentence.does;
-  if (sentence.to.empty()) return sentence.text();
-  if (!sentence.step.empty()) {
-    return fmt::format("{} reaches {}{}", step_text(sentence), sentence.to,
-                       kind == sim::ActionKind::lose_reply ? " and its reply is lost" : "");
+std::string format_event_clause(const sim::EventLabel& label, sim::ActionKind kind) {
+  if (!label.summary.empty()) return label.from + " " + label.summary;
+  if (label.to.empty()) return label.text();
+  if (!label.step.empty()) {
+    return fmt::format("{} reaches {}{}", format_operator_step(label), label.to,
+                       kind == sim::ActionKind::drop_reply ? " and its reply is lost" : "");
   }
   if (kind == sim::ActionKind::deliver) {
-    return fmt::format("{} receives from {}: {}", sentence.to, sentence.from, sentence.what);
+    return fmt::format("{} receives from {}: {}", label.to, label.from, label.description);
   }
-  const std::string& who = sentence.part.empty() ? sentence.from : sentence.part;
-  return fmt::format("{} sends {}: {}", who, sentence.to, sentence.what);
+  const std::string& sender = label.instance.empty() ? label.from : label.instance;
+  return fmt::format("{} sends {}: {}", sender, label.to, label.description);
 }
 
-std::string clause_with_command(const sim::Sentence& sentence, sim::ActionKind kind) {
-  const std::string text = clause(sentence, kind);
-  return sentence.step.empty() ? text : fmt::format("{} ({})", text, sentence.what);
+std::string format_event_clause_with_command(const sim::EventLabel& label, sim::ActionKind kind) {
+  const std::string text = format_event_clause(label, kind);
+  return label.step.empty() ? text : fmt::format("{} ({})", text, label.description);
 }
 
 }  // namespace slotlab::cli

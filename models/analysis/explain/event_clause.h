@@ -11,9 +11,9 @@ namespace slotlab::cli {
 
 // Returns "step 5", or "mover's step 5" for a named operator.
 // REQUIRES: label.step is not empty.
-std::string step_text(const sim::Sentence& sentence);
-std::string clause(const sim::Sentence& sentence, sim::ActionKind kind);
+std::string format_operator_step(const sim::EventLabel& label);
+std::string format_event_clause(const sim::EventLabel& label, sim::ActionKind kind);
 // Appends the command of an operator step: "step 5 reaches A (CLUSTER SETSLOT 7 NODE B)".
-std::string clause_with_command(const sim::Sentence& sentence, sim::ActionKind kind);
+std::string format_event_clause_with_command(const sim::EventLabel& label, sim::ActionKind kind);
 
 }  // namespace slotlab::cli

@@ -8,52 +8,52 @@
 
 namespace slotlab::cli {
 
-std::string Deed::text(const std::string& it) const {
-  if (who.empty()) return does;
-  return (who == it ? "it" : who) + " " + does;
+std::string EventSummary::text(const std::string& antecedent) const {
+  if (actor.empty()) return action;
+  return (actor == antecedent ? "it" : actor) + " " + action;
 }
 
-Deed Deeds::at(const Place& place) const {
-  const sim::Label label = graph_.label[place.edge];
-  const sim::Sentence& sentence = graph_.sentences[label];
-  if (graph_.fault[label] != 0) return {.who = {}, .does = sentence.text()};
-  const std::vector<sim::Fact> before = beliefs(place.from);
-  const std::vector<sim::Fact> after = beliefs(graph_.target[place.edge]);
-  Deed deed;
-  const auto name = [&](const std::string& who, const std::string& does) {
-    if (!deed.named && !does.empty()) deed = {.who = who, .does = does, .named = true};
+EventSummary EventSummarizer::summarize(const Transition& transition) const {
+  const sim::LabelId label = graph_.label[transition.edge];
+  const sim::EventLabel& event = graph_.event_labels[label];
+  if (graph_.fault[label] != 0) return {.actor = {}, .action = event.text()};
+  const std::vector<sim::Fact> before = local_views(transition.from);
+  const std::vector<sim::Fact> after = local_views(graph_.target[transition.edge]);
+  EventSummary summary;
+  const auto use_effect = [&](const std::string& actor, const std::string& action) {
+    if (!summary.has_named_effect && !action.empty()) summary = {.actor = actor, .action = action, .has_named_effect = true};
   };
-  for (const sim::Fact& fact : sim::missing_in(before, after)) name(fact.who, fact.begins);
-  for (const sim::Fact& fact : sim::missing_in(after, before)) name(fact.who, fact.ends);
-  const bool heard = graph_.kind[label] == sim::ActionKind::deliver;
-  if (!deed.named) {
-    if (heard) return {.who = sentence.to, .does = "receives a message from " + sentence.from};
-    return {.who = {}, .does = clause(sentence, graph_.kind[label])};
+  for (const sim::Fact& fact : sim::find_new_facts(before, after)) use_effect(fact.actor, fact.gained_text);
+  for (const sim::Fact& fact : sim::find_new_facts(after, before)) use_effect(fact.actor, fact.lost_text);
+  const bool is_delivery = graph_.kind[label] == sim::ActionKind::deliver;
+  if (!summary.has_named_effect) {
+    if (is_delivery) return {.actor = event.to, .action = "receives a message from " + event.from};
+    return {.actor = {}, .action = format_event_clause(event, graph_.kind[label])};
   }
-  if (heard) deed.does += " on a message from " + sentence.from;
-  if (!sentence.step.empty()) deed.does += fmt::format(" ({})", step_text(sentence));
-  return deed;
+  if (is_delivery) summary.action += " on a message from " + event.from;
+  if (!event.step.empty()) summary.action += fmt::format(" ({})", format_operator_step(event));
+  return summary;
 }
 
-Deed Deeds::of(sim::Label label) const { return at(place_of(label)); }
+EventSummary EventSummarizer::summarize_label(sim::LabelId label) const { return summarize(find_transition(label)); }
 
-Deeds::Place Deeds::place_of(sim::Label label) const {
-  const auto along = [&](const std::vector<std::uint32_t>& run) -> std::optional<Place> {
+EventSummarizer::Transition EventSummarizer::find_transition(sim::LabelId label) const {
+  const auto find_in_run = [&](const std::vector<std::uint32_t>& run) -> std::optional<Transition> {
     std::uint32_t state = 0;
     for (const std::uint32_t edge : run) {
-      if (graph_.label[edge] == label) return Place{state, edge};
+      if (graph_.label[edge] == label) return Transition{state, edge};
       state = graph_.target[edge];
     }
     return std::nullopt;
   };
-  if (const auto place = along(why_.run)) return *place;
-  if (why_.safe_run) {
-    if (const auto place = along(*why_.safe_run)) return *place;
+  if (const auto transition = find_in_run(explanation_.run)) return *transition;
+  if (explanation_.safe_run) {
+    if (const auto transition = find_in_run(*explanation_.safe_run)) return *transition;
   }
-  Place place;
-  while (graph_.label[place.edge] != label) ++place.edge;
-  while (graph_.first_edge[place.from + 1] <= place.edge) ++place.from;
-  return place;
+  Transition transition;
+  while (graph_.label[transition.edge] != label) ++transition.edge;
+  while (graph_.first_edge[transition.from + 1] <= transition.edge) ++transition.from;
+  return transition;
 }
 
 }  // namespace slotlab::cli

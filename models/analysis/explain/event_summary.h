@@ -10,39 +10,39 @@
 
 namespace slotlab::cli {
 
-struct Deed {
-  std::string who;  // Empty if `action` is a complete clause.
-  std::string does;  // For example "takes slot 3300 (step 4)".
-  bool named = false;  // True if `action` describes the effect.
+struct EventSummary {
+  std::string actor;  // Empty if `action` is a complete clause.
+  std::string action;  // For example "takes slot 3300 (step 4)".
+  bool has_named_effect = false;  // True if `action` describes the effect.
   // Formats the clause, using "it" for the actor if it equals `antecedent`.
-  std::string text(const std::string& it = {}) const;
+  std::string text(const std::string& antecedent = {}) const;
 };
 
-class Deeds {
+class EventSummarizer {
  public:
-  struct Place {
+  struct Transition {
     std::uint32_t from = 0;  // Source state.
     std::uint32_t edge = 0;  // An outgoing edge of `from`.
   };
   // REQUIRES: `explanation` was computed from `graph`, the event graph of `space`. All three must
   // outlive this object.
-  Deeds(const sim::Space& space, const sim::EventGraph& graph, const sim::Explanation& why)
-      : space_(space), graph_(graph), why_(why) {}
+  EventSummarizer(const sim::Space& space, const sim::EventGraph& graph, const sim::Explanation& explanation)
+      : space_(space), graph_(graph), explanation_(explanation) {}
 
-  Deed at(const Place& place) const;
+  EventSummary summarize(const Transition& transition) const;
   // Summarizes the first occurrence of `label` in the counterexample, else in the safe run, else in
   // the graph.
-  Deed of(sim::Label label) const;
-  std::vector<sim::Fact> beliefs(std::uint32_t state) const {
-    return space_.beliefs(graph_.tuple(state));
+  EventSummary summarize_label(sim::LabelId label) const;
+  std::vector<sim::Fact> local_views(std::uint32_t state) const {
+    return space_.local_view(graph_.tuple(state));
   }
 
  private:
-  Place place_of(sim::Label label) const;
+  Transition find_transition(sim::LabelId label) const;
 
   const sim::Space& space_;
   const sim::EventGraph& graph_;
-  const sim::Explanation& why_;
+  const sim::Explanation& explanation_;
 };
 
 }  // namespace slotlab::cli

@@ -12,8 +12,8 @@ namespace slotlab::cli {
 // states)." Returns an empty string if `cause` does not name two steps or the new order does not
 // help. Faults allowed between the two steps remain allowed between them. The new order must
 // preserve the properties that hold in `baseline`, the original result, and must not lose keys.
-std::string other_order(const Subject& subject, const sim::ExploreResult& found,
-                        std::size_t property, const Cause& cause, std::uint64_t states_max,
+std::string suggest_reordering(const CheckTarget& target, const sim::ExploreResult& baseline,
+                        std::size_t property, const Cause& cause, std::uint64_t max_states,
                         const sim::Budget& budget);
 
 }  // namespace slotlab::cli

@@ -13,10 +13,10 @@
 namespace slotlab::cli {
 namespace {
 
-constexpr std::string_view kSomebody = "~";
+constexpr std::string_view kNamePlaceholder = "~";
 // Prefixes of notes that also occur when a procedure runs in isolation. Signatures ignore them. The
 // notes of atomic slot migration are not listed, because they distinguish its failure modes.
-constexpr std::string_view kRoutine[] = {
+constexpr std::string_view kRoutineNotes[] = {
     "SETSLOT resumed",
     "SETSLOT waits for the replicas",
     "UPDATE",
@@ -42,10 +42,10 @@ constexpr std::string_view kRoutine[] = {
     "wins the election",
 };
 
-using Names = std::set<std::string>;
+using ActorNameSet = std::set<std::string>;
 
-Names names_of(const sim::System& system) {
-  Names names;
+ActorNameSet collect_actor_names(const sim::System& system) {
+  ActorNameSet names;
   for (std::size_t i = 0; i < system.actor_count(); ++i) {
     names.insert(system.name(sim::ActorId{static_cast<std::uint8_t>(i)}));
   }
@@ -53,76 +53,76 @@ Names names_of(const sim::System& system) {
 }
 
 // Replaces actor names and numbers with a placeholder: "slot 12182" becomes "slot ~".
-std::string without_names(const std::string& text, const Names& names) {
-  const auto in_word = [](char c) { return std::isalnum(static_cast<unsigned char>(c)) != 0; };
+std::string mask_names(const std::string& text, const ActorNameSet& names) {
+  const auto is_alnum = [](char c) { return std::isalnum(static_cast<unsigned char>(c)) != 0; };
   const auto is_digit = [](char c) { return std::isdigit(static_cast<unsigned char>(c)) != 0; };
   std::string out;
-  for (auto at = text.begin(); at != text.end();) {
-    const auto end = std::find_if_not(at, text.end(), in_word);
-    const std::string word(at, end);
-    const bool named = names.contains(word) || std::ranges::all_of(word, is_digit);
-    if (!word.empty()) out += named ? std::string(kSomebody) : word;
-    at = end;
-    if (at != text.end()) out += *at++;
+  for (auto it = text.begin(); it != text.end();) {
+    const auto end = std::find_if_not(it, text.end(), is_alnum);
+    const std::string token(it, end);
+    const bool masked = names.contains(token) || std::ranges::all_of(token, is_digit);
+    if (!token.empty()) out += masked ? std::string(kNamePlaceholder) : token;
+    it = end;
+    if (it != text.end()) out += *it++;
   }
   return out;
 }
 
 // Converts "O: epoch bumped" to "epoch bumped".
-std::string without_speaker(const std::string& note) {
+std::string strip_actor_prefix(const std::string& note) {
   const std::size_t colon = note.find(": ");
   return colon == std::string::npos ? note : note.substr(colon + 2);
 }
 
 // Returns true if two different nodes started importing the same slot.
-bool imported_twice(const Timeline& timeline) {
+bool has_two_importers(const Timeline& timeline) {
   std::map<std::string, std::string> importers;
   for (const TimelineEvent& event : timeline.events) {
     for (const sim::Fact& fact : event.gained) {
       if (!fact.subject.starts_with("importing ")) continue;
-      if (importers.try_emplace(fact.subject, fact.who).first->second != fact.who) return true;
+      if (importers.try_emplace(fact.subject, fact.actor).first->second != fact.actor) return true;
     }
   }
   return false;
 }
 
-std::set<std::string> reasons_of(const Timeline& timeline, const Names& names,
+std::set<std::string> extract_reasons(const Timeline& timeline, const ActorNameSet& names,
                                  const std::string& property) {
   std::set<std::string> reasons;
-  if (imported_twice(timeline)) reasons.insert("two nodes import one slot");
-  bool routine = false;
+  if (has_two_importers(timeline)) reasons.insert("two nodes import one slot");
+  bool has_routine_note = false;
   const std::size_t end = timeline.cycle_start.value_or(timeline.events.size());
   for (std::size_t i = 0; i < end; ++i) {
     const TimelineEvent& event = timeline.events[i];
     if (event.gained.empty() && event.lost.empty()) continue;
     for (const std::string& note : event.notes) {
-      const std::string reason = without_names(without_speaker(note), names);
-      if (std::ranges::any_of(kRoutine, [&](auto each) { return reason.starts_with(each); })) {
-        routine = true;
+      const std::string reason = mask_names(strip_actor_prefix(note), names);
+      if (std::ranges::any_of(kRoutineNotes, [&](auto prefix) { return reason.starts_with(prefix); })) {
+        has_routine_note = true;
       } else {
         reasons.insert(reason);
       }
     }
   }
   if (!reasons.empty()) return reasons;
-  if (routine || end == 0) return {fmt::format("only routine state changes ({})", property)};
+  if (has_routine_note || end == 0) return {fmt::format("only routine state changes ({})", property)};
   // Fall back to the last event.
-  return {without_names(timeline.events[end - 1].sentence.what, names)};
+  return {mask_names(timeline.events[end - 1].label.description, names)};
 }
 
 }  // namespace
 
-Harm harm_of(const Subject& subject, const Hunt::Found& found, const sim::Budget& budget) {
-  ProgressLine silent(false);
-  Smaller smaller = leave_out(subject, found.run, found.property, budget, silent);
-  Harm harm{.property = subject.space->property_name(found.property),
+FailureSignature compute_failure_signature(const CheckTarget& target, const SeedSearchResult::Counterexample& counterexample, const sim::Budget& budget) {
+  ProgressLine no_progress(false);
+  ShrinkResult shrunk = shrink_locally(target, counterexample.run, counterexample.property, budget, no_progress);
+  FailureSignature signature{.property = target.space->property_name(counterexample.property),
             .reasons = {},
-            .cost = smaller.after,
-            .run = std::move(smaller.run),
+            .cost = shrunk.after,
+            .run = std::move(shrunk.run),
             .timeline = {}};
-  harm.timeline = tell(subject.system, harm.run);
-  harm.reasons = reasons_of(harm.timeline, names_of(*subject.system), harm.property);
-  return harm;
+  signature.timeline = make_timeline(target.system, signature.run);
+  signature.reasons = extract_reasons(signature.timeline, collect_actor_names(*target.system), signature.property);
+  return signature;
 }
 
 }  // namespace slotlab::cli

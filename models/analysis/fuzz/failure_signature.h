@@ -11,7 +11,7 @@
 
 namespace slotlab::cli {
 
-struct Harm {
+struct FailureSignature {
   std::string property;  // Name of the violated property.
   std::set<std::string> reasons;  // The decisions, with names and numbers masked. Never empty.
   sim::RunCost cost;
@@ -21,6 +21,6 @@ struct Harm {
 
 // Shrinks the counterexample and extracts its signature.
 // REQUIRES: `counterexample` comes from a search of `target`.
-Harm harm_of(const Subject& subject, const Hunt::Found& found, const sim::Budget& budget);
+FailureSignature compute_failure_signature(const CheckTarget& target, const SeedSearchResult::Counterexample& counterexample, const sim::Budget& budget);
 
 }  // namespace slotlab::cli

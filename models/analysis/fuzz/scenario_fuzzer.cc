@@ -15,80 +15,80 @@
 namespace slotlab::cli {
 namespace {
 
-constexpr std::uint64_t kSituationsAtOnce = 16;  // Scenarios searched between two budget checks.
-constexpr std::size_t kHarmsMax = 4;
-constexpr std::uint64_t kRunsOfKnown = 128;
+constexpr std::uint64_t kScenarioBatchSize = 16;  // Scenarios searched between two budget checks.
+constexpr std::size_t kMaxFailuresPerScenario = 4;
+constexpr std::uint64_t kRunsPerKnownScenario = 128;
 
-struct Looked {
-  std::vector<Harm> harms;  // The smallest counterexample for each distinct signature.
+struct ScenarioFailures {
+  std::vector<FailureSignature> signatures;  // The smallest counterexample for each distinct signature.
   std::uint64_t runs = 0, events = 0, faults = 0;
-  Situation situation;
+  GeneratedScenario generated;
   bool complete = false;  // Incomplete results are discarded.
 };
 
-void add_harm(Harm harm, std::vector<Harm>& harms) {
-  const auto same = std::ranges::find(harms, harm.reasons, &Harm::reasons);
-  if (same == harms.end()) {
-    harms.push_back(std::move(harm));
-  } else if (harm.cost < same->cost) {
-    *same = std::move(harm);
+void add_signature(FailureSignature signature, std::vector<FailureSignature>& signatures) {
+  const auto match = std::ranges::find(signatures, signature.reasons, &FailureSignature::reasons);
+  if (match == signatures.end()) {
+    signatures.push_back(std::move(signature));
+  } else if (signature.cost < match->cost) {
+    *match = std::move(signature);
   }
 }
 
 // Continues after a violation, because later seeds may reveal other causes.
-void look_into(const Subject& subject, std::uint64_t runs, const SurveyOptions& options,
-               Looked& looked) {
-  ProgressLine silent(false);
-  SeedOptions seeds{.first_seed = 1, .seeds = runs, .steps = options.steps, .property = {}};
-  for (std::size_t found = 0; seeds.seeds > 0 && found < kHarmsMax; ++found) {
-    const Hunt hunt = cli::hunt(subject, seeds, options.budget, silent);
-    looked.runs += hunt.seeds;
-    looked.events += hunt.events;
-    for (const Hunt::FaultCount& count : hunt.faults) looked.faults += count.fired;
-    seeds.first_seed += hunt.seeds;
-    seeds.seeds -= hunt.seeds;
-    if (!hunt.found) return;
-    add_harm(harm_of(subject, *hunt.found, options.budget), looked.harms);
+void collect_failures(const CheckTarget& target, std::uint64_t runs, const ScenarioFuzzOptions& options,
+               ScenarioFailures& result) {
+  ProgressLine no_progress(false);
+  SeedSearchOptions seed_options{.first_seed = 1, .max_seeds = runs, .max_events = options.max_events, .property = {}};
+  for (std::size_t found = 0; seed_options.max_seeds > 0 && found < kMaxFailuresPerScenario; ++found) {
+    const SeedSearchResult search = cli::search_seeds(target, seed_options, options.budget, no_progress);
+    result.runs += search.runs;
+    result.events += search.events;
+    for (const SeedSearchResult::FaultCount& count : search.faults) result.faults += count.injected;
+    seed_options.first_seed += search.runs;
+    seed_options.max_seeds -= search.runs;
+    if (!search.counterexample) return;
+    add_signature(compute_failure_signature(target, *search.counterexample, options.budget), result.signatures);
   }
 }
 
-Looked look_into(const Situation& situation, const SurveyOptions& options) {
-  Looked looked;
-  looked.situation = situation;
-  const Subject subject = scenario_subject("generated", scenario_text(situation, options.dialect),
+ScenarioFailures collect_failures(const GeneratedScenario& generated, const ScenarioFuzzOptions& options) {
+  ScenarioFailures result;
+  result.generated = generated;
+  const CheckTarget target = parse_target("generated", format_generated_scenario(generated, options.dialect),
                                            std::nullopt, SearchKind::exact);
-  look_into(subject, options.runs, options, looked);
-  return looked;
+  collect_failures(target, options.runs, options, result);
+  return result;
 }
 
 // Adds a fault only if the fault-free runs pass, since their violations would hide those that need
 // the fault. The stream names are part of the seed: changing them changes every scenario.
-Looked look_at_drawn(std::uint64_t seed, const protocol::Dialect& dialect,
-                     const SurveyOptions& options) {
+ScenarioFailures generate_and_fuzz(std::uint64_t seed, const protocol::Dialect& dialect,
+                     const ScenarioFuzzOptions& options) {
   const sim::Random random(seed);
-  Situation situation = draw_situation(random.stream("situation"), dialect);
-  Looked looked = look_into(situation, options);
-  if (!looked.harms.empty()) return looked;
-  situation.fault = draw_fault(random.stream("fault"));
-  Looked with_fault = look_into(situation, options);
-  with_fault.runs += looked.runs;
-  with_fault.events += looked.events;
+  GeneratedScenario generated = generate_scenario(random.stream("situation"), dialect);
+  ScenarioFailures result = collect_failures(generated, options);
+  if (!result.signatures.empty()) return result;
+  generated.fault = generate_fault(random.stream("fault"));
+  ScenarioFailures with_fault = collect_failures(generated, options);
+  with_fault.runs += result.runs;
+  with_fault.events += result.events;
   return with_fault;
 }
 
 // Returns the YAML of `file` with the checks of a generated scenario, so that the same failure has
 // the same signature in both.
-std::string with_our_checks(const std::string& file, const std::string& dialect) {
+std::string load_with_default_checks(const std::string& file, const std::string& dialect) {
   scenario::Scenario scenario = scenario::load_text(scenario::read_file(file), file);
-  const scenario::Scenario ours =
-      scenario::load_text(scenario_text({.procedures = {{.from = "A", .to = "B"}},
-                                         .client = !scenario.clients.sessions.empty(),
+  const scenario::Scenario defaults =
+      scenario::load_text(format_generated_scenario({.procedures = {{.from = "A", .to = "B"}},
+                                         .has_client = !scenario.clients.sessions.empty(),
                                          .fault = {}},
                                         dialect),
                           "generated");
-  scenario.checks = ours.checks;
-  scenario.expects = ours.expects;
-  scenario.dialects = ours.dialects;
+  scenario.checks = defaults.checks;
+  scenario.expects = defaults.expects;
+  scenario.dialects = defaults.dialects;
   return scenario::to_yaml(scenario);
 }
 
@@ -96,50 +96,50 @@ using Reasons = std::set<std::string>;
 // Maps a signature to the file that reproduces it.
 using KnownCauses = std::map<Reasons, std::string>;
 
-KnownCauses causes_of_known(const SurveyOptions& options, ProgressLine& line) {
+KnownCauses collect_known_causes(const ScenarioFuzzOptions& options, ProgressLine& progress_line) {
   KnownCauses known;
-  for (const std::string& file : options.known) {
-    line.show_text("analyzing " + file);
-    const Subject subject = scenario_subject(file, with_our_checks(file, options.dialect),
+  for (const std::string& file : options.known_files) {
+    progress_line.show_text("analyzing " + file);
+    const CheckTarget target = parse_target(file, load_with_default_checks(file, options.dialect),
                                              std::nullopt, SearchKind::exact);
-    Looked looked;
-    look_into(subject, kRunsOfKnown, options, looked);
-    for (const Harm& harm : looked.harms) known.emplace(harm.reasons, file);
+    ScenarioFailures result;
+    collect_failures(target, kRunsPerKnownScenario, options, result);
+    for (const FailureSignature& signature : result.signatures) known.emplace(signature.reasons, file);
   }
   return known;
 }
 
 // Removes the actors that take no part in the counterexample, if the failure still reproduces.
-void leave_out_bystanders(const SurveyOptions& options, SurveyedCause& cause) {
-  std::set<std::string> acting;
-  for (const TimelineEvent& event : cause.harm.timeline.events) acting.insert(event.sentence.from);
+void remove_inactive_actors(const ScenarioFuzzOptions& options, FailureGroup& cause) {
+  std::set<std::string> active_actors;
+  for (const TimelineEvent& event : cause.signature.timeline.events) active_actors.insert(event.label.from);
   // This property covers the clients' keys, even those lost before a client accesses them.
-  if (cause.harm.property == "no-lost-writes") acting.insert("clients");
-  Situation few = with_only(cause.situation, acting);
-  if (cause.harm.cost.faults == 0) few.fault.clear();
-  if (few == cause.situation) return;
-  Looked looked = look_into(few, options);
-  const auto same = std::ranges::find(looked.harms, cause.harm.reasons, &Harm::reasons);
-  if (same == looked.harms.end()) return;
-  cause.situation = std::move(few);
-  cause.harm = std::move(*same);
+  if (cause.signature.property == "no-lost-writes") active_actors.insert("clients");
+  GeneratedScenario reduced = restrict_to_actors(cause.generated, active_actors);
+  if (cause.signature.cost.faults == 0) reduced.fault.clear();
+  if (reduced == cause.generated) return;
+  ScenarioFailures result = collect_failures(reduced, options);
+  const auto match = std::ranges::find(result.signatures, cause.signature.reasons, &FailureSignature::reasons);
+  if (match == result.signatures.end()) return;
+  cause.generated = std::move(reduced);
+  cause.signature = std::move(*match);
 }
 
-class Collector {
+class FailureCollector {
  public:
-  void add(Looked looked, std::uint64_t seed, Survey& survey) {
-    ++survey.situations;
-    survey.runs += looked.runs;
-    survey.events += looked.events;
-    survey.faults += looked.faults;
-    if (!looked.harms.empty()) ++survey.harmful;
-    for (Harm& harm : looked.harms) {
-      SurveyedCause& cause = causes_[harm.reasons];
-      const bool first = cause.led.empty();
-      cause.led.emplace(seed, kinds_told(looked.situation));
-      if (!first && !(harm.cost < cause.harm.cost)) continue;
-      cause.harm = std::move(harm);
-      cause.situation = looked.situation;
+  void add(ScenarioFailures result, std::uint64_t seed, ScenarioFuzzResult& totals) {
+    ++totals.scenario_count;
+    totals.runs += result.runs;
+    totals.events += result.events;
+    totals.faults += result.faults;
+    if (!result.signatures.empty()) ++totals.failing_scenarios;
+    for (FailureSignature& signature : result.signatures) {
+      FailureGroup& cause = causes_[signature.reasons];
+      const bool first = cause.occurrences.empty();
+      cause.occurrences.emplace(seed, describe_procedure_kinds(result.generated));
+      if (!first && !(signature.cost < cause.signature.cost)) continue;
+      cause.signature = std::move(signature);
+      cause.generated = result.generated;
       cause.seed = seed;
     }
   }
@@ -147,23 +147,23 @@ class Collector {
 
   // Returns the distinct causes. A cause is merged into another if it has a superset of the other's
   // reasons and at least as many faults.
-  std::vector<SurveyedCause> causes(const KnownCauses& known) {
-    std::vector<SurveyedCause> all, kept;
+  std::vector<FailureGroup> merge_causes(const KnownCauses& known) {
+    std::vector<FailureGroup> all, kept;
     for (auto& [reasons, cause] : causes_) all.push_back(std::move(cause));
-    std::ranges::stable_sort(all, {}, [](const auto& each) { return each.harm.reasons.size(); });
-    for (SurveyedCause& cause : all) {
-      const auto covers = [&](const Reasons& few) {
-        return std::ranges::includes(cause.harm.reasons, few);
+    std::ranges::stable_sort(all, {}, [](const auto& group) { return group.signature.reasons.size(); });
+    for (FailureGroup& cause : all) {
+      const auto covers = [&](const Reasons& subset) {
+        return std::ranges::includes(cause.signature.reasons, subset);
       };
-      const auto same = std::ranges::find_if(kept, [&](const SurveyedCause& other) {
-        return covers(other.harm.reasons) && other.harm.cost.faults <= cause.harm.cost.faults;
+      const auto match = std::ranges::find_if(kept, [&](const FailureGroup& other) {
+        return covers(other.signature.reasons) && other.signature.cost.faults <= cause.signature.cost.faults;
       });
-      if (same != kept.end()) {
-        same->led.merge(cause.led);
+      if (match != kept.end()) {
+        match->occurrences.merge(cause.occurrences);
         continue;
       }
       for (const auto& [reasons, file] : known) {
-        if (cause.known.empty() && covers(reasons)) cause.known = file;
+        if (cause.known_file.empty() && covers(reasons)) cause.known_file = file;
       }
       kept.push_back(std::move(cause));
     }
@@ -171,44 +171,44 @@ class Collector {
   }
 
  private:
-  std::map<Reasons, SurveyedCause> causes_;
+  std::map<Reasons, FailureGroup> causes_;
 };
 
 }  // namespace
 
-Survey survey(const SurveyOptions& options, ProgressLine& line) {
-  const auto dialect = protocol::dialect_named(options.dialect);
-  const KnownCauses known = causes_of_known(options, line);
-  Collector collector;
+ScenarioFuzzResult fuzz_scenarios(const ScenarioFuzzOptions& options, ProgressLine& progress_line) {
+  const auto dialect = protocol::find_dialect(options.dialect);
+  const KnownCauses known = collect_known_causes(options, progress_line);
+  FailureCollector collector;
   sim::WorkerPool pool(options.threads);
-  Survey survey;
-  while (survey.stopped_by.empty()) {
-    const std::uint64_t first = options.seed + survey.situations;
-    std::vector<Looked> block(std::min(kSituationsAtOnce, options.situations - survey.situations));
-    pool.run(block.size(), [&](std::size_t i) {
-      if (options.budget.spent() == nullptr) block[i] = look_at_drawn(first + i, *dialect, options);
-      block[i].complete = options.budget.spent() == nullptr;
+  ScenarioFuzzResult totals;
+  while (totals.stopped_by.empty()) {
+    const std::uint64_t first = options.seed + totals.scenario_count;
+    std::vector<ScenarioFailures> batch(std::min(kScenarioBatchSize, options.scenario_count - totals.scenario_count));
+    pool.run(batch.size(), [&](std::size_t i) {
+      if (options.budget.exhausted() == nullptr) batch[i] = generate_and_fuzz(first + i, *dialect, options);
+      batch[i].complete = options.budget.exhausted() == nullptr;
     });
-    for (std::size_t i = 0; i < block.size() && block[i].complete; ++i) {
-      collector.add(std::move(block[i]), first + i, survey);
+    for (std::size_t i = 0; i < batch.size() && batch[i].complete; ++i) {
+      collector.add(std::move(batch[i]), first + i, totals);
     }
-    if (const char* const spent = options.budget.spent()) {
-      survey.stopped_by = spent;
+    if (const char* const stop_reason = options.budget.exhausted()) {
+      totals.stopped_by = stop_reason;
       break;
     }
-    if (survey.situations == options.situations) survey.stopped_by = "scenarios";
-    line.show_text(fmt::format("{}, {}", counted(survey.situations, "scenario"),
-                               counted(collector.size(), "cause")));
+    if (totals.scenario_count == options.scenario_count) totals.stopped_by = "scenarios";
+    progress_line.show_text(fmt::format("{}, {}", format_count(totals.scenario_count, "scenario"),
+                               format_count(collector.size(), "cause")));
   }
-  survey.causes = collector.causes(known);
-  pool.run(survey.causes.size(), [&](std::size_t i) {
-    if (survey.causes[i].known.empty()) leave_out_bystanders(options, survey.causes[i]);
+  totals.causes = collector.merge_causes(known);
+  pool.run(totals.causes.size(), [&](std::size_t i) {
+    if (totals.causes[i].known_file.empty()) remove_inactive_actors(options, totals.causes[i]);
   });
-  std::ranges::stable_sort(survey.causes, [](const SurveyedCause& a, const SurveyedCause& b) {
-    const bool fault_a = a.harm.cost.faults > 0, fault_b = b.harm.cost.faults > 0;
-    return fault_a != fault_b ? fault_b : a.led.size() > b.led.size();
+  std::ranges::stable_sort(totals.causes, [](const FailureGroup& a, const FailureGroup& b) {
+    const bool fault_a = a.signature.cost.faults > 0, fault_b = b.signature.cost.faults > 0;
+    return fault_a != fault_b ? fault_b : a.occurrences.size() > b.occurrences.size();
   });
-  return survey;
+  return totals;
 }
 
 }  // namespace slotlab::cli

@@ -19,162 +19,162 @@ namespace {
 
 // Results and budgets are checked after each batch. Batches start small because a frequent
 // violation appears within the first few seeds. The maximum is per rank.
-constexpr std::uint64_t kSeedsAtFirst = 8, kSeedsAtOnce = 64;
+constexpr std::uint64_t kInitialSeedBatch = 8, kMaxSeedBatch = 64;
 
-struct Attempt {
-  sim::HuntRun run;
+struct SeedAttempt {
+  sim::RandomSearchResult run;
   std::optional<std::size_t> property;
 };
 
 // Returns the name of a limit that any rank has exhausted, or "", so that all ranks stop together.
-std::string spent_anywhere(const sim::Budget& budget) {
-  const char* const here = budget.spent();
-  const std::string spent = here == nullptr ? "" : here;
-  if (together() == nullptr) return spent;
-  sim::Letter said;
-  sim::put_bytes(said, spent.data(), spent.size());
-  const auto all = together()->gather(said);
-  const auto first = std::ranges::find_if(all, [](std::string_view text) { return !text.empty(); });
-  return first == all.end() ? "" : std::string(*first);
+std::string gather_stop_reason(const sim::Budget& budget) {
+  const char* const local_reason = budget.exhausted();
+  const std::string stop_reason = local_reason == nullptr ? "" : local_reason;
+  if (mpi_communicator() == nullptr) return stop_reason;
+  sim::SendBuffer outgoing;
+  sim::put_bytes(outgoing, stop_reason.data(), stop_reason.size());
+  const auto received = mpi_communicator()->all_gather(outgoing);
+  const auto first = std::ranges::find_if(received, [](std::string_view text) { return !text.empty(); });
+  return first == received.end() ? "" : std::string(*first);
 }
 
 // Distributes all attempts to all ranks. Attempt i was executed by rank i modulo the rank count.
-void share(sim::Ranks& ranks, std::vector<Attempt>& attempts) {
-  sim::Letter said;
-  for (std::size_t i = ranks.rank(); i < attempts.size(); i += ranks.size()) {
+void exchange_attempts(sim::Communicator& communicator, std::vector<SeedAttempt>& attempts) {
+  sim::SendBuffer outgoing;
+  for (std::size_t i = communicator.rank(); i < attempts.size(); i += communicator.size()) {
     const auto& [run, property] = attempts[i];
-    sim::put(said, run.cancelled);
-    sim::put(said, run.cycle_start);
-    sim::put(said, property);
-    sim::put_all(said, run.actions);
-    sim::put_all(said, run.plan);
+    sim::put(outgoing, run.cancelled);
+    sim::put(outgoing, run.cycle_start);
+    sim::put(outgoing, property);
+    sim::put_vector(outgoing, run.actions);
+    sim::put_vector(outgoing, run.plan);
   }
-  const auto all = ranks.gather(said);
-  std::vector<sim::Heard> heard(all.begin(), all.end());
+  const auto received = communicator.all_gather(outgoing);
+  std::vector<sim::BufferReader> readers(received.begin(), received.end());
   for (std::size_t i = 0; i < attempts.size(); ++i) {
-    sim::Heard& from = heard[i % ranks.size()];
+    sim::BufferReader& reader = readers[i % communicator.size()];
     auto& [run, property] = attempts[i];
-    run.cancelled = from.take<bool>();
-    run.cycle_start = from.take<std::size_t>();
-    property = from.take<std::optional<std::size_t>>();
-    from.take_all(run.actions);
-    from.take_all(run.plan);
+    run.cancelled = reader.take<bool>();
+    run.cycle_start = reader.take<std::size_t>();
+    property = reader.take<std::optional<std::size_t>>();
+    reader.take_vector(run.actions);
+    reader.take_vector(run.plan);
   }
 }
 
-class Hunter {
+class SeedSearch {
  public:
-  Hunter(const Subject& subject, const SeedOptions& options)
-      : subject_(subject), options_(options), start_(subject.system), space_(subject.full_space()) {
-    for (std::size_t i = 0; i < subject.properties.size(); ++i) {
-      const sim::Property& property = subject.properties[i];
+  SeedSearch(const CheckTarget& target, const SeedSearchOptions& options)
+      : target_(target), options_(options), initial_world_(target.system), space_(target.full_space()) {
+    for (std::size_t i = 0; i < target.properties.size(); ++i) {
+      const sim::Property& property = target.properties[i];
       if (options.property && i != *options.property) continue;
-      if (property.modality == sim::Modality::always) always_.push_back(i);
+      if (property.modality == sim::Modality::always) invariants_.push_back(i);
       if (property.modality == sim::Modality::eventually_always ||
           property.modality == sim::Modality::leads_to) {
-        settled_.push_back(i);
+        liveness_properties_.push_back(i);
       }
     }
-    if (always_.empty() && settled_.empty()) {
+    if (invariants_.empty() && liveness_properties_.empty()) {
       throw InputError(
           fmt::format("'{}': no selected property can be violated by a run, expected an "
                       "'always', 'eventually-always' or 'leads-to' check",
-                      subject.name));
+                      target.name));
     }
   }
 
-  Hunt hunt(const sim::Budget& budget, ProgressLine& line) {
-    sim::Ranks* const ranks = together();
-    sim::WorkerPool pool(ranks == nullptr ? options_.threads : 1);
-    Hunt hunt;
-    hunt.faults.resize(subject_.system->spec().faults.size());
-    std::uint64_t at_once = kSeedsAtFirst;
-    while (!hunt.found) {
-      if (hunt.seeds == options_.seeds) hunt.stopped_by = "seeds";
-      if (const std::string spent = spent_anywhere(budget); !spent.empty()) hunt.stopped_by = spent;
-      if (!hunt.stopped_by.empty()) return hunt;
-      const std::uint64_t count = std::min(at_once, options_.seeds - hunt.seeds);
-      at_once = std::min(2 * at_once, kSeedsAtOnce * (ranks == nullptr ? 1 : ranks->size()));
-      const std::uint64_t first = options_.first_seed + hunt.seeds;
-      std::vector<Attempt> attempts(count);
-      const auto cancelled = [&] { return budget.spent() != nullptr; };
+  SeedSearchResult search(const sim::Budget& budget, ProgressLine& progress_line) {
+    sim::Communicator* const communicator = mpi_communicator();
+    sim::WorkerPool pool(communicator == nullptr ? options_.threads : 1);
+    SeedSearchResult result;
+    result.faults.resize(target_.system->spec().faults.size());
+    std::uint64_t batch_size = kInitialSeedBatch;
+    while (!result.counterexample) {
+      if (result.runs == options_.max_seeds) result.stopped_by = "seeds";
+      if (const std::string stop_reason = gather_stop_reason(budget); !stop_reason.empty()) result.stopped_by = stop_reason;
+      if (!result.stopped_by.empty()) return result;
+      const std::uint64_t count = std::min(batch_size, options_.max_seeds - result.runs);
+      batch_size = std::min(2 * batch_size, kMaxSeedBatch * (communicator == nullptr ? 1 : communicator->size()));
+      const std::uint64_t first = options_.first_seed + result.runs;
+      std::vector<SeedAttempt> attempts(count);
+      const auto cancelled = [&] { return budget.exhausted() != nullptr; };
       pool.run(count, [&](std::size_t i) {
-        if (ranks != nullptr && i % ranks->size() != ranks->rank()) return;
-        attempts[i] = attempt(first + i, cancelled);
+        if (communicator != nullptr && i % communicator->size() != communicator->rank()) return;
+        attempts[i] = run_seed(first + i, cancelled);
       });
-      if (ranks != nullptr) share(*ranks, attempts);
-      for (std::size_t i = 0; i < count && !hunt.found && !attempts[i].run.cancelled; ++i) {
-        add(attempts[i], first + i, hunt);
+      if (communicator != nullptr) exchange_attempts(*communicator, attempts);
+      for (std::size_t i = 0; i < count && !result.counterexample && !attempts[i].run.cancelled; ++i) {
+        record_attempt(attempts[i], first + i, result);
       }
-      line.show_text(
-          fmt::format("{} tried, {}", counted(hunt.seeds, "seed"), counted(hunt.events, "event")));
+      progress_line.show_text(
+          fmt::format("{} tried, {}", format_count(result.runs, "seed"), format_count(result.events, "event")));
     }
-    hunt.stopped_by = "found";
-    return hunt;
+    result.stopped_by = "found";
+    return result;
   }
 
  private:
-  Attempt attempt(std::uint64_t seed, const std::function<bool()>& cancelled) const {
-    sim::HuntOptions how{
+  SeedAttempt run_seed(std::uint64_t seed, const std::function<bool()>& cancelled) const {
+    sim::RandomSearchOptions run_options{
         .seed = seed,
-        .events_max = options_.steps,
-        .choice = driver_of(options_, seed) == "pct" ? sim::Choice::pct : sim::Choice::uniform,
+        .max_events = options_.max_events,
+        .chooser_kind = select_driver(options_, seed) == "pct" ? sim::ChooserKind::pct : sim::ChooserKind::uniform,
         .cancelled = cancelled,
-        .settle = !settled_.empty()};
-    how.violated = [&](const sim::World& world) {
-      return std::any_of(always_.begin(), always_.end(),
-                         [&](std::size_t p) { return !subject_.properties[p].holds(world); });
+        .settle = !liveness_properties_.empty()};
+    run_options.violated = [&](const sim::World& world) {
+      return std::any_of(invariants_.begin(), invariants_.end(),
+                         [&](std::size_t p) { return !target_.properties[p].holds(world); });
     };
-    Attempt attempt{.run = sim::hunt_once(start_, how), .property = {}};
+    SeedAttempt attempt{.run = sim::run_random_search(initial_world_, run_options), .property = {}};
     if (attempt.run.cancelled) return attempt;
-    if (attempt.run.violated || attempt.run.settled) judge(attempt);
+    if (attempt.run.violated || attempt.run.settled) find_violated_property(attempt);
     return attempt;
   }
 
   // Determines which property the run violates, with the same semantics as `check`.
-  void judge(Attempt& attempt) const {
+  void find_violated_property(SeedAttempt& attempt) const {
     const sim::Run run{.actions = attempt.run.actions, .cycle_start = attempt.run.cycle_start};
-    const auto& which = attempt.run.violated ? always_ : settled_;
-    for (const std::size_t property : which) {
-      if (sim::violating_part(*space_, run, property)) {
+    const auto& candidates = attempt.run.violated ? invariants_ : liveness_properties_;
+    for (const std::size_t property : candidates) {
+      if (sim::extract_counterexample(*space_, run, property)) {
         attempt.property = property;
         return;
       }
     }
   }
 
-  static void add(const Attempt& attempt, std::uint64_t seed, Hunt& hunt) {
-    ++hunt.seeds;
-    hunt.events += attempt.run.actions.size();
+  static void record_attempt(const SeedAttempt& attempt, std::uint64_t seed, SeedSearchResult& result) {
+    ++result.runs;
+    result.events += attempt.run.actions.size();
     for (const sim::PlannedFault& planned : attempt.run.plan) {
-      ++hunt.faults[planned.rule].planned;
-      if (planned.fired) ++hunt.faults[planned.rule].fired;
+      ++result.faults[planned.rule].planned;
+      if (planned.fired) ++result.faults[planned.rule].injected;
     }
     if (!attempt.property) return;
-    hunt.found = {.seed = seed,
+    result.counterexample = {.seed = seed,
                   .run = {.actions = attempt.run.actions, .cycle_start = attempt.run.cycle_start},
                   .property = *attempt.property};
   }
 
-  const Subject& subject_;
-  const SeedOptions& options_;
-  const sim::World start_;
+  const CheckTarget& target_;
+  const SeedSearchOptions& options_;
+  const sim::World initial_world_;
   // Shared by all attempts so that each local transition is computed once. Its results do not
   // depend on the order of queries.
   const std::unique_ptr<sim::Space> space_;
-  std::vector<std::size_t> always_, settled_;  // Indices of the checked properties.
+  std::vector<std::size_t> invariants_, liveness_properties_;  // Indices of the checked properties.
 };
 
 }  // namespace
 
-std::string driver_of(const SeedOptions& options, std::uint64_t seed) {
+std::string select_driver(const SeedSearchOptions& options, std::uint64_t seed) {
   if (options.driver != "both") return options.driver;
   return seed % 2 == 1 ? "pct" : "random";
 }
 
-Hunt hunt(const Subject& subject, const SeedOptions& options, const sim::Budget& budget,
-          ProgressLine& line) {
-  return Hunter(subject, options).hunt(budget, line);
+SeedSearchResult search_seeds(const CheckTarget& target, const SeedSearchOptions& options, const sim::Budget& budget,
+          ProgressLine& progress_line) {
+  return SeedSearch(target, options).search(budget, progress_line);
 }
 
 }  // namespace slotlab::cli

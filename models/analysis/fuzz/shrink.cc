@@ -10,32 +10,32 @@
 namespace slotlab::cli {
 namespace {
 
-constexpr std::uint64_t kSmallestStatesMax = 50'000;  // State limit of find_minimal_run().
+constexpr std::uint64_t kMaxMinimizationStates = 50'000;  // State limit of find_minimal_run().
 
-const sim::System* system_of(const sim::Space& space) {
-  const auto* tuple = dynamic_cast<const sim::SystemSpace*>(&space);
-  return tuple == nullptr ? nullptr : &tuple->system();
+const sim::System* find_system(const sim::Space& space) {
+  const auto* system_space = dynamic_cast<const sim::SystemSpace*>(&space);
+  return system_space == nullptr ? nullptr : &system_space->system();
 }
 
 // Returns the counterexample with the fewest faults, then the fewest events, in the reduced space.
 // Returns nullopt if the property is not an invariant or the search is incomplete.
-std::optional<sim::Run> smallest_reduced(sim::Space& reduced, std::size_t property,
+std::optional<sim::Run> find_minimal_run(sim::Space& reduced, std::size_t property,
                                          const sim::Budget& budget) {
   if (reduced.property_modality(property) != sim::Modality::always) return std::nullopt;
   sim::ExploreOptions search;
-  search.states_max = kSmallestStatesMax;
-  search.skip_long_run = true;
+  search.max_states = kMaxMinimizationStates;
+  search.skip_liveness = true;
   search.budget = budget;
   if (!sim::explore(reduced, search).complete) return std::nullopt;
   sim::EventGraph graph;
-  const bool has_faults = system_of(reduced) != nullptr;
+  const bool has_faults = find_system(reduced) != nullptr;
   if (!sim::build_event_graph(reduced, {.has_faults = has_faults, .budget = budget}, graph)
            .empty()) {
     return std::nullopt;
   }
-  const sim::Allowed all = sim::allow_all(graph);
-  const sim::Outcome outcome = sim::outcome_of(graph, property, sim::Question::at_any_moment, all);
-  const auto edges = sim::cheapest_run(graph, outcome, all, {0}, outcome.bad);
+  const sim::LabelMask all = sim::allow_all(graph);
+  const sim::Outcome outcome = sim::compute_outcome(graph, property, sim::ViolationKind::any_state, all);
+  const auto edges = sim::find_cheapest_run(graph, outcome, all, {0}, outcome.violating);
   if (!edges) return std::nullopt;
   sim::Run run;
   for (const std::uint32_t edge : *edges) run.actions.push_back(graph.action[edge]);
@@ -43,57 +43,57 @@ std::optional<sim::Run> smallest_reduced(sim::Space& reduced, std::size_t proper
 }
 
 // Shrinks the runs of one target by removing and reordering events.
-class Trimmer {
+class RunShrinker {
  public:
-  Trimmer(const Subject& subject, std::size_t property, const sim::Budget& budget,
-          ProgressLine& line)
-      : full_(subject.full_space()),
-        options_{.property = property, .system = system_of(*full_), .budget = budget} {
-    options_.progress = [&line](const sim::RunCost& cost) {
-      line.show_text(
-          fmt::format("{}, {}", counted(cost.faults, "fault"), counted(cost.events, "event")));
+  RunShrinker(const CheckTarget& target, std::size_t property, const sim::Budget& budget,
+          ProgressLine& progress_line)
+      : full_space_(target.full_space()),
+        options_{.property = property, .system = find_system(*full_space_), .budget = budget} {
+    options_.progress = [&progress_line](const sim::RunCost& cost) {
+      progress_line.show_text(
+          fmt::format("{}, {}", format_count(cost.faults, "fault"), format_count(cost.events, "event")));
     };
   }
 
-  const sim::Space& full() const { return *full_; }
-  sim::RunCost cost(const sim::Run& run) const { return sim::cost_of(run, options_.system); }
-  sim::Run trimmed(const sim::Run& run) const {
-    return sim::shrink(*full_, *sim::violating_part(*full_, run, options_.property), options_);
+  const sim::Space& full_space() const { return *full_space_; }
+  sim::RunCost cost(const sim::Run& run) const { return sim::compute_cost(run, options_.system); }
+  sim::Run shrink_run(const sim::Run& run) const {
+    return sim::shrink(*full_space_, *sim::extract_counterexample(*full_space_, run, options_.property), options_);
   }
-  Smaller smaller(const sim::Run& run) const {
-    Smaller smaller{.run = trimmed(run), .before = cost(run), .after = {}};
-    smaller.after = cost(smaller.run);
-    return smaller;
+  ShrinkResult shrink_with_costs(const sim::Run& run) const {
+    ShrinkResult result{.run = shrink_run(run), .before = cost(run), .after = {}};
+    result.after = cost(result.run);
+    return result;
   }
 
  private:
-  const std::unique_ptr<sim::Space> full_;
+  const std::unique_ptr<sim::Space> full_space_;
   sim::ShrinkOptions options_;
 };
 
 }  // namespace
 
-Smaller leave_out(const Subject& subject, const sim::Run& run, std::size_t property,
-                  const sim::Budget& budget, ProgressLine& line) {
-  return Trimmer(subject, property, budget, line).smaller(run);
+ShrinkResult shrink_locally(const CheckTarget& target, const sim::Run& run, std::size_t property,
+                  const sim::Budget& budget, ProgressLine& progress_line) {
+  return RunShrinker(target, property, budget, progress_line).shrink_with_costs(run);
 }
 
-Smaller make_smaller(const Subject& subject, const sim::Run& run, std::size_t property,
-                     const sim::Budget& budget, ProgressLine& line) {
-  const Trimmer trimmer(subject, property, budget, line);
-  Smaller smaller = trimmer.smaller(run);
-  if (budget.spent() != nullptr) return smaller;
-  if (const auto best = smallest_reduced(*subject.space, property, budget)) {
-    const sim::RunCost least = trimmer.cost(*best);
-    sim::Run other = trimmer.trimmed(concretize(*subject.space, trimmer.full(), *best));
-    const sim::RunCost cost = trimmer.cost(other);
-    if (cost < smaller.after) {
-      smaller.run = std::move(other);
-      smaller.after = cost;
+ShrinkResult shrink_counterexample(const CheckTarget& target, const sim::Run& run, std::size_t property,
+                     const sim::Budget& budget, ProgressLine& progress_line) {
+  const RunShrinker shrinker(target, property, budget, progress_line);
+  ShrinkResult result = shrinker.shrink_with_costs(run);
+  if (budget.exhausted() != nullptr) return result;
+  if (const auto best = find_minimal_run(*target.space, property, budget)) {
+    const sim::RunCost min_cost = shrinker.cost(*best);
+    sim::Run candidate = shrinker.shrink_run(concretize(*target.space, shrinker.full_space(), *best));
+    const sim::RunCost cost = shrinker.cost(candidate);
+    if (cost < result.after) {
+      result.run = std::move(candidate);
+      result.after = cost;
     }
-    smaller.smallest = smaller.after.faults == least.faults && smaller.after.events == least.events;
+    result.is_minimal = result.after.faults == min_cost.faults && result.after.events == min_cost.events;
   }
-  return smaller;
+  return result;
 }
 
 }  // namespace slotlab::cli

@@ -8,21 +8,21 @@
 
 namespace slotlab::cli {
 
-struct Smaller {
+struct ShrinkResult {
   sim::Run run;
   sim::RunCost before, after;
   // No counterexample has fewer faults, or equally many faults and fewer events.
-  bool smallest = false;
+  bool is_minimal = false;
 };
 
 // Applies shrink_locally(), then searches exhaustively for a minimal counterexample if the property
 // is an invariant and the state space is small.
 // REQUIRES: `run` is a path in the target's unreduced state space and violates the property.
-Smaller make_smaller(const Subject& subject, const sim::Run& run, std::size_t property,
-                     const sim::Budget& budget, ProgressLine& line);
+ShrinkResult shrink_counterexample(const CheckTarget& target, const sim::Run& run, std::size_t property,
+                     const sim::Budget& budget, ProgressLine& progress_line);
 // Shrinks only by removing and reordering events. This is fast and usually close to minimal.
 // REQUIRES: the same as shrink_counterexample().
-Smaller leave_out(const Subject& subject, const sim::Run& run, std::size_t property,
-                  const sim::Budget& budget, ProgressLine& line);
+ShrinkResult shrink_locally(const CheckTarget& target, const sim::Run& run, std::size_t property,
+                  const sim::Budget& budget, ProgressLine& progress_line);
 
 }  // namespace slotlab::cli

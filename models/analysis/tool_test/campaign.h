@@ -12,8 +12,8 @@ namespace slotlab::cli {
 
 struct CampaignResult {
   // Never empty. Either the requested run alone, or the fault-free run and then the generated ones.
-  std::vector<Trial> runs;
-  std::optional<Trial> baseline = {};     // the fault-free run, if `runs` holds the requested one
+  std::vector<TestRun> runs;
+  std::optional<TestRun> baseline = {};     // the fault-free run, if `runs` holds the requested one
   std::size_t missing = 0;                // runs that were planned but interrupted
   std::set<std::string> unexpanded = {};  // see TestRunner::unexpanded()
   std::vector<scenario::Assumption> assumptions = {};
@@ -22,26 +22,26 @@ struct CampaignResult {
 class Campaign {
  public:
   // ERRORS: throws InputError.
-  Campaign(TrialOptions options, unsigned threads);
+  Campaign(ToolTestOptions options, unsigned threads);
 
   // Injects no fault if the fault-free run failed, timed out or overflowed the command log.
   // ERRORS: throws InputError; sim::BudgetExceeded if the fault-free or requested run is interrupted.
   CampaignResult run_all();
 
  private:
-  Trial run(const std::vector<TrialFault>& faults);
-  std::unique_ptr<Trials> take();
-  std::vector<std::vector<TrialFault>> with_one_more(const Trial& trial);
-  std::vector<Trial> run_each(const std::vector<std::vector<TrialFault>>& all);
+  TestRun run(const std::vector<TestFault>& faults);
+  std::unique_ptr<TestRunner> acquire_runner();
+  std::vector<std::vector<TestFault>> extend_faults(const TestRun& test_run);
+  std::vector<TestRun> run_each(const std::vector<std::vector<TestFault>>& fault_sets);
 
-  TrialOptions options_;
-  std::shared_ptr<Learned> learned_ = std::make_shared<Learned>();
+  ToolTestOptions options_;
+  std::shared_ptr<SharedCache> cache_ = std::make_shared<SharedCache>();
   sim::WorkerPool pool_;
   std::mutex mutex_;
-  std::vector<std::unique_ptr<Trials>> idle_;
-  std::size_t ended_ = 0;
+  std::vector<std::unique_ptr<TestRunner>> idle_runners_;
+  std::size_t completed_runs_ = 0;
   ProgressLine progress_{true};
-  Trial plain_;
+  TestRun baseline_;
 };
 
 }  // namespace slotlab::cli

@@ -9,60 +9,60 @@
 namespace slotlab::cli {
 namespace {
 
-std::string told(const TrialCommand& command) {
+std::string format_command(const ToolCommand& command) {
   return fmt::format("{}: {}", command.node, command.text);
 }
 
 // Whether a node executed an equal command with a number in (after, last].
-bool is_executed(const Trial& trial, const TrialCommand& command, std::uint64_t after,
+bool is_executed(const TestRun& test_run, const ToolCommand& command, std::uint64_t after,
                  std::size_t last) {
   for (std::size_t i = after; i < last; ++i) {
-    const TrialCommand& each = trial.commands[i];
-    if (!each.reply.empty() && told(each) == told(command)) return true;
+    const ToolCommand& each = test_run.commands[i];
+    if (!each.reply.empty() && format_command(each) == format_command(command)) return true;
   }
   return false;
 }
 
 // Returns the command that resolves this violation in the fault-free run, or null if there is none.
 // Of several occurrences, prefers the one that was introduced by the same command.
-const TrialCommand* end_of(const Wrong& wrong, const Trial& trial, const Trial& plain) {
-  const auto beginning = [](const Wrong& each, const Trial& run) {
-    return each.since == 0 ? "" : told(run.commands.at(each.since - 1));
+const ToolCommand* find_resolving_command(const Violation& violation, const TestRun& test_run, const TestRun& baseline) {
+  const auto format_trigger = [](const Violation& each, const TestRun& run) {
+    return each.since == 0 ? "" : format_command(run.commands.at(each.since - 1));
   };
-  const Wrong* found = nullptr;
-  for (const Wrong& each : plain.mended) {
-    if (each.property != wrong.property || each.until == 0) continue;
-    if (beginning(each, plain) == beginning(wrong, trial)) {
+  const Violation* found = nullptr;
+  for (const Violation& each : baseline.resolved) {
+    if (each.property != violation.property || each.until == 0) continue;
+    if (format_trigger(each, baseline) == format_trigger(violation, test_run)) {
       found = &each;
       break;
     }
     if (found == nullptr) found = &each;
   }
-  return found == nullptr ? nullptr : &plain.commands.at(found->until - 1);
+  return found == nullptr ? nullptr : &baseline.commands.at(found->until - 1);
 }
 
-std::string cause(const Wrong& wrong, const Trial& trial, const Trial& plain) {
-  const TrialCommand* const end = end_of(wrong, trial, plain);
-  if (wrong.at_first) {
-    return end == nullptr
+std::string describe_cause(const Violation& violation, const TestRun& test_run, const TestRun& baseline) {
+  const ToolCommand* const resolver = find_resolving_command(violation, test_run, baseline);
+  if (violation.initial) {
+    return resolver == nullptr
                ? "the violation exists in the initial state"
-               : fmt::format("the violation exists in the initial state, and {} did not follow", told(*end));
+               : fmt::format("the violation exists in the initial state, and {} did not follow", format_command(*resolver));
   }
-  if (wrong.since == 0) return "the violation arises after the program exits";
-  const TrialCommand& began = trial.commands.at(wrong.since - 1);
-  if (end == nullptr) return fmt::format("the violation begins with {}", told(began));
-  if (told(*end) == told(began)) return fmt::format("{} was executed too late", told(*end));
-  return is_executed(trial, *end, wrong.since, trial.commands.size())
-             ? fmt::format("{} was executed before {}", told(began), told(*end))
-             : fmt::format("{} was executed, but {} did not follow", told(began), told(*end));
+  if (violation.since == 0) return "the violation arises after the program exits";
+  const ToolCommand& trigger = test_run.commands.at(violation.since - 1);
+  if (resolver == nullptr) return fmt::format("the violation begins with {}", format_command(trigger));
+  if (format_command(*resolver) == format_command(trigger)) return fmt::format("{} was executed too late", format_command(*resolver));
+  return is_executed(test_run, *resolver, violation.since, test_run.commands.size())
+             ? fmt::format("{} was executed before {}", format_command(trigger), format_command(*resolver))
+             : fmt::format("{} was executed, but {} did not follow", format_command(trigger), format_command(*resolver));
 }
 
 // Describes the first command that no node executed although the program continued after it.
-std::optional<std::string> overlooked(const Trial& trial) {
-  for (std::size_t i = 0; i + 1 < trial.first_start; ++i) {
-    const TrialCommand& command = trial.commands[i];
-    if (command.reply.empty() && !is_executed(trial, command, i + 1, trial.first_start)) {
-      return fmt::format("{} was never executed, but the program continued", told(command));
+std::optional<std::string> find_ignored_failure(const TestRun& test_run) {
+  for (std::size_t i = 0; i + 1 < test_run.first_command_count; ++i) {
+    const ToolCommand& command = test_run.commands[i];
+    if (command.reply.empty() && !is_executed(test_run, command, i + 1, test_run.first_command_count)) {
+      return fmt::format("{} was never executed, but the program continued", format_command(command));
     }
   }
   return std::nullopt;
@@ -70,30 +70,30 @@ std::optional<std::string> overlooked(const Trial& trial) {
 
 // Returns the last command with an error reply, or null. Skips errors that also occur in the
 // fault-free run, unless they end the run.
-const TrialCommand* refused(const Trial& trial, const Trial& plain) {
-  for (const TrialCommand& each : trial.commands | std::views::reverse) {
+const ToolCommand* find_last_error(const TestRun& test_run, const TestRun& baseline) {
+  for (const ToolCommand& each : test_run.commands | std::views::reverse) {
     if (!each.reply.starts_with('-')) continue;
-    const bool is_usual = std::ranges::any_of(plain.commands, [&](const TrialCommand& other) {
-      return told(other) == told(each) && other.reply == each.reply;
+    const bool in_baseline = std::ranges::any_of(baseline.commands, [&](const ToolCommand& other) {
+      return format_command(other) == format_command(each) && other.reply == each.reply;
     });
-    if (!is_usual || &each == &trial.commands.back()) return &each;
+    if (!in_baseline || &each == &test_run.commands.back()) return &each;
   }
   return nullptr;
 }
 
 }  // namespace
 
-std::vector<std::string> causes(const Trial& trial, const Trial& plain) {
+std::vector<std::string> find_causes(const TestRun& test_run, const TestRun& baseline) {
   std::vector<std::string> out;
-  if (trial.commands.empty()) return out;
-  const auto add = [&](std::string sentence) {
-    if (std::ranges::find(out, sentence) == out.end()) out.push_back(std::move(sentence));
+  if (test_run.commands.empty()) return out;
+  const auto add = [&](std::string message) {
+    if (std::ranges::find(out, message) == out.end()) out.push_back(std::move(message));
   };
-  for (const Wrong& wrong : trial.outcome.lost) add(cause(wrong, trial, plain));
-  for (const Wrong& wrong : trial.outcome.open) add(cause(wrong, trial, plain));
-  if (const auto sentence = overlooked(trial); sentence && !out.empty()) add(*sentence);
-  if (const TrialCommand* last = refused(trial, plain); last != nullptr && !out.empty()) {
-    add(fmt::format("{} failed: {}", told(*last), last->reply.substr(1)));
+  for (const Violation& violation : test_run.outcome.lost) add(describe_cause(violation, test_run, baseline));
+  for (const Violation& violation : test_run.outcome.open) add(describe_cause(violation, test_run, baseline));
+  if (const auto message = find_ignored_failure(test_run); message && !out.empty()) add(*message);
+  if (const ToolCommand* last = find_last_error(test_run, baseline); last != nullptr && !out.empty()) {
+    add(fmt::format("{} failed: {}", format_command(*last), last->reply.substr(1)));
   }
   return out;
 }

@@ -11,6 +11,6 @@ namespace slotlab::cli {
 
 // Returns one message per distinct cause, or none if the run has no violation. `baseline` is the
 // fault-free run.
-std::vector<std::string> causes(const Trial& trial, const Trial& plain);
+std::vector<std::string> find_causes(const TestRun& test_run, const TestRun& baseline);
 
 }  // namespace slotlab::cli

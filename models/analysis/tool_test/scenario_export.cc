@@ -17,9 +17,9 @@
 namespace slotlab::cli {
 namespace {
 
-using live::Words;
+using live::Args;
 
-constexpr std::array<std::string_view, 15> kQuestions = {"nodes",
+constexpr std::array<std::string_view, 15> kReadOnlySubcommands = {"nodes",
                                                          "info",
                                                          "slots",
                                                          "shards",
@@ -35,41 +35,41 @@ constexpr std::array<std::string_view, 15> kQuestions = {"nodes",
                                                          "count-failure-reports",
                                                          "getslotmigrations"};
 
-bool changes_something(const Words& words) {
-  if (same_word(words[0], "CLUSTER")) {
-    return words.size() > 1 && std::ranges::find(kQuestions, lower(words[1])) == kQuestions.end();
+bool is_mutating(const Args& args) {
+  if (equals_ignore_case(args[0], "CLUSTER")) {
+    return args.size() > 1 && std::ranges::find(kReadOnlySubcommands, to_lower(args[1])) == kReadOnlySubcommands.end();
   }
-  const auto rows = node::command_rows();
-  return std::ranges::any_of(rows, [&](const node::CommandRow& row) {
-    return row.name == lower(words[0]) && row.has('w');
+  const auto specs = node::command_specs();
+  return std::ranges::any_of(specs, [&](const node::CommandSpec& spec) {
+    return spec.name == to_lower(args[0]) && spec.has('w');
   });
 }
 
 // Converts a command such as `MIGRATE B "" 0 5000 REPLACE KEYS k` into a step for the slot of k.
 // Returns nullopt for other commands.
-std::optional<scenario::MoveSpec> move_of(const std::string& from, const Words& words) {
-  if (!same_word(words[0], "MIGRATE") || words.size() < 5) return std::nullopt;
-  const auto is = [](std::string_view word) {
-    return [word](const std::string& each) { return same_word(each, word); };
+std::optional<scenario::MigrateKeysSpec> parse_migrate(const std::string& from, const Args& args) {
+  if (!equals_ignore_case(args[0], "MIGRATE") || args.size() < 5) return std::nullopt;
+  const auto matches = [](std::string_view arg) {
+    return [arg](const std::string& each) { return equals_ignore_case(each, arg); };
   };
-  const auto keys = std::ranges::find_if(words, is("KEYS"));
-  const std::string& key = words[2].empty() && keys != words.end() ? *(keys + 1) : words[2];
-  return scenario::MoveSpec{.slot = {.value = protocol::key_slot(key), .at = {}},
+  const auto keys = std::ranges::find_if(args, matches("KEYS"));
+  const std::string& key = args[2].empty() && keys != args.end() ? *(keys + 1) : args[2];
+  return scenario::MigrateKeysSpec{.slot = {.value = protocol::key_slot(key), .at = {}},
                             .from = {.value = from, .at = {}},
-                            .to = {.value = words[1], .at = {}},
-                            .replace = std::ranges::any_of(words, is("REPLACE"))};
+                            .to = {.value = args[1], .at = {}},
+                            .replace = std::ranges::any_of(args, matches("REPLACE"))};
 }
 
-std::vector<scenario::StepSpec> steps_of(const Trial& trial) {
+std::vector<scenario::StepSpec> make_steps(const TestRun& test_run) {
   std::vector<scenario::StepSpec> steps;
-  for (std::size_t i = 0; i < trial.first_start; ++i) {
-    const TrialCommand& command = trial.commands[i];
-    const Words words = live::split_quoted(command.text).value_or(Words{""});
-    if (command.reply.empty() || !changes_something(words)) continue;
+  for (std::size_t i = 0; i < test_run.first_command_count; ++i) {
+    const ToolCommand& command = test_run.commands[i];
+    const Args args = live::split_quoted(command.text).value_or(Args{""});
+    if (command.reply.empty() || !is_mutating(args)) continue;
     scenario::StepSpec step;
     step.label.value = std::to_string(i + 1);
     step.to.value = command.node;
-    step.move = move_of(command.node, words);
+    step.move = parse_migrate(command.node, args);
     // Merge consecutive batches of one slot into one step.
     if (step.move && !steps.empty() && steps.back().move &&
         steps.back().move->slot == step.move->slot && steps.back().move->from == step.move->from &&
@@ -79,11 +79,11 @@ std::vector<scenario::StepSpec> steps_of(const Trial& trial) {
     }
     if (!step.move) {
       step.send.emplace();
-      step.send->typed.value = command.text;
+      step.send->command_text.value = command.text;
     }
     // The program continued after an error reply.
-    if (command.reply.starts_with('-') && i + 1 < trial.first_start) {
-      step.reaction.on_error = oper::OnError::carry_on;
+    if (command.reply.starts_with('-') && i + 1 < test_run.first_command_count) {
+      step.error_policy.on_error = oper::OnError::proceed;
     }
     steps.push_back(std::move(step));
   }
@@ -92,29 +92,29 @@ std::vector<scenario::StepSpec> steps_of(const Trial& trial) {
 
 }  // namespace
 
-std::string recorded_scenario(const TrialOptions& options, const Trial& trial) {
-  scenario::Scenario scenario = serve::whole_cluster(scenario::load_file(options.file));
+std::string export_scenario(const ToolTestOptions& options, const TestRun& test_run) {
+  scenario::Scenario scenario = serve::prepare_for_serving(scenario::load_file(options.file));
   scenario.title = "Commands recorded by slotlab test";
-  scenario.teaches = fmt::format("Checks all interleavings of the commands sent by: {}",
+  scenario.description = fmt::format("Checks all interleavings of the commands sent by: {}",
                                  fmt::join(options.program, " "));
   scenario.operators.clear();
   scenario::OperatorSpec& program = scenario.operators.emplace_back();
   program.name.value = "program";
-  program.may_stop = true;
-  program.steps = steps_of(trial);
+  program.may_abort = true;
+  program.steps = make_steps(test_run);
   if (program.steps.empty()) throw InputError("--record: the program changed nothing");
-  const auto ask = [&](const char* property, sim::Modality modality, scenario::Expectation what) {
+  const auto add_check = [&](const char* property, sim::Modality modality, scenario::Expectation expectation) {
     scenario::CheckSpec& check = scenario.checks.emplace_back();
     check.property.value = property;
     check.modality = modality;
     scenario::ExpectSpec& expect = scenario.expects.emplace_back();
     expect.check.value = check.name();
-    expect.expectation = what;
+    expect.expectation = expectation;
   };
   for (const char* property : {"slot-has-owner", "one-owner", "no-key-loss"}) {
-    ask(property, sim::Modality::always, scenario::Expectation::holds);
+    add_check(property, sim::Modality::always, scenario::Expectation::holds);
   }
-  ask("procedure-done", sim::Modality::sometimes, scenario::Expectation::reached);
+  add_check("procedure-done", sim::Modality::sometimes, scenario::Expectation::reached);
   const std::string text = scenario::to_yaml(scenario);
   scenario::load_text(text, "--record");  // throws if the result does not load
   return text;

@@ -23,12 +23,12 @@ using protocol::Reply;
 namespace {
 
 // Commands sent before the first reply is read. They and their replies must fit in socket buffers.
-constexpr std::size_t kTogether = 500;
+constexpr std::size_t kPipelineDepth = 500;
 // Limits for the replies of one call.
-constexpr std::size_t kBytesMax = 64u << 20;
-constexpr std::size_t kLineBytesMax = 64u << 10;
-constexpr std::size_t kValuesMax = 500'000;
-constexpr int kDepthMax = 16;
+constexpr std::size_t kMaxReplyBytes = 64u << 20;
+constexpr std::size_t kMaxReplyLineBytes = 64u << 10;
+constexpr std::size_t kMaxReplyValues = 500'000;
+constexpr int kMaxReplyDepth = 16;
 
 void set_timeout(int socket, Milliseconds timeout) {
   timeval value{};
@@ -40,7 +40,7 @@ void set_timeout(int socket, Milliseconds timeout) {
   setsockopt(socket, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
 }
 
-std::int64_t number_of(const std::string& digits) {
+std::int64_t parse_reply_integer(const std::string& digits) {
   const auto number = read_number<std::int64_t>(digits);
   if (!number) throw ConnectionError("invalid integer in reply: " + digits);
   return *number;
@@ -51,18 +51,18 @@ std::int64_t number_of(const std::string& digits) {
 Connection::Connection(const std::string& host, std::uint16_t port, Milliseconds timeout,
                        const std::optional<TlsFiles>& tls)
     : timeout_(timeout) {
-  addrinfo wanted{};
-  wanted.ai_socktype = SOCK_STREAM;
+  addrinfo hints{};
+  hints.ai_socktype = SOCK_STREAM;
   addrinfo* found = nullptr;
-  const int unknown = getaddrinfo(host.c_str(), std::to_string(port).c_str(), &wanted, &found);
-  if (unknown != 0) throw ConnectionError(fmt::format("{}: {}", host, gai_strerror(unknown)));
+  const int status = getaddrinfo(host.c_str(), std::to_string(port).c_str(), &hints, &found);
+  if (status != 0) throw ConnectionError(fmt::format("{}: {}", host, gai_strerror(status)));
   const std::unique_ptr<addrinfo, decltype(&freeaddrinfo)> addresses(found, freeaddrinfo);
-  std::string why;
-  for (const addrinfo* each = found; each != nullptr; each = each->ai_next) {
-    socket_ = socket(each->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  std::string error;
+  for (const addrinfo* address = found; address != nullptr; address = address->ai_next) {
+    socket_ = socket(address->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
     if (socket_ < 0) throw ConnectionError(std::strerror(errno));
     set_timeout(socket_, timeout);
-    if (connect(socket_, each->ai_addr, each->ai_addrlen) == 0) {
+    if (connect(socket_, address->ai_addr, address->ai_addrlen) == 0) {
       try {
         if (tls) tls_ = std::make_unique<Tls>(socket_, *tls);
         return;
@@ -71,10 +71,10 @@ Connection::Connection(const std::string& host, std::uint16_t port, Milliseconds
         throw;
       }
     }
-    why = std::strerror(errno);
+    error = std::strerror(errno);
     close(socket_);
   }
-  throw ConnectionError(fmt::format("{}:{}: {}", host, port, why));
+  throw ConnectionError(fmt::format("{}:{}: {}", host, port, error));
 }
 
 Connection::~Connection() { close(socket_); }
@@ -89,9 +89,9 @@ void Connection::send(const std::string& bytes) {
   }
 }
 
-void Connection::fill() {
-  if (buffer_.size() > kBytesMax) throw ConnectionError("the reply is too large");
-  if (real_now() > deadline_) throw ConnectionError("timed out waiting for a reply");
+void Connection::fill_buffer() {
+  if (buffer_.size() > kMaxReplyBytes) throw ConnectionError("the reply is too large");
+  if (monotonic_ms() > deadline_) throw ConnectionError("timed out waiting for a reply");
   std::array<char, 65536> chunk;
   const ssize_t n = tls_ ? tls_->receive(chunk.data(), chunk.size())
                          : recv(socket_, chunk.data(), chunk.size(), 0);
@@ -101,11 +101,11 @@ void Connection::fill() {
   buffer_.append(chunk.data(), static_cast<std::size_t>(n));
 }
 
-std::string Connection::line() {
+std::string Connection::read_line() {
   std::size_t end = buffer_.find("\r\n", parsed_);
   while (end == std::string::npos) {
-    if (buffer_.size() - parsed_ > kLineBytesMax) throw ConnectionError("the reply is too large");
-    fill();
+    if (buffer_.size() - parsed_ > kMaxReplyLineBytes) throw ConnectionError("the reply is too large");
+    fill_buffer();
     end = buffer_.find("\r\n", parsed_);
   }
   std::string line = buffer_.substr(parsed_, end - parsed_);
@@ -113,41 +113,41 @@ std::string Connection::line() {
   return line;
 }
 
-Reply Connection::reply(int depth) {
-  if (depth > kDepthMax) throw ConnectionError("the reply is nested too deeply");
-  if (++values_ > kValuesMax) throw ConnectionError("the reply is too large");
-  const std::string head = line();
-  if (head.empty()) throw ConnectionError("malformed reply: empty line");
-  std::string rest = head.substr(1);
-  switch (head[0]) {
+Reply Connection::read_reply(int depth) {
+  if (depth > kMaxReplyDepth) throw ConnectionError("the reply is nested too deeply");
+  if (++values_ > kMaxReplyValues) throw ConnectionError("the reply is too large");
+  const std::string header = read_line();
+  if (header.empty()) throw ConnectionError("malformed reply: empty line");
+  std::string payload = header.substr(1);
+  switch (header[0]) {
     case '+':
-      return Reply::status(std::move(rest));
+      return Reply::status(std::move(payload));
     case '-':
-      return Reply::error(std::move(rest));
+      return Reply::error(std::move(payload));
     case ':':
-      return Reply::integer(number_of(rest));
+      return Reply::integer(parse_reply_integer(payload));
     case '$': {
-      if (number_of(rest) < 0) return Reply::nil();
-      const auto size = static_cast<std::size_t>(number_of(rest));
-      if (size > kBytesMax) throw ConnectionError("the reply is too large");
-      while (buffer_.size() < parsed_ + size + 2) fill();
+      if (parse_reply_integer(payload) < 0) return Reply::nil();
+      const auto size = static_cast<std::size_t>(parse_reply_integer(payload));
+      if (size > kMaxReplyBytes) throw ConnectionError("the reply is too large");
+      while (buffer_.size() < parsed_ + size + 2) fill_buffer();
       std::string value = buffer_.substr(parsed_, size);
       parsed_ += size + 2;
       return Reply::bulk(std::move(value));
     }
     case '*': {
-      const std::int64_t size = number_of(rest);
+      const std::int64_t size = parse_reply_integer(payload);
       if (size < 0) return Reply::nil();
       std::vector<Reply> items;
-      for (std::int64_t i = 0; i < size; ++i) items.push_back(reply(depth + 1));
+      for (std::int64_t i = 0; i < size; ++i) items.push_back(read_reply(depth + 1));
       return Reply::array(std::move(items));
     }
     default:
-      throw ConnectionError("unknown reply type: " + head);
+      throw ConnectionError("unknown reply type: " + header);
   }
 }
 
-Reply Connection::call(const std::vector<std::string>& words) { return call_all({words}).front(); }
+Reply Connection::call(const std::vector<std::string>& args) { return call_all({args}).front(); }
 
 std::vector<Reply> Connection::call_all(const std::vector<std::vector<std::string>>& commands) {
   std::vector<Reply> replies;
@@ -156,11 +156,11 @@ std::vector<Reply> Connection::call_all(const std::vector<std::vector<std::strin
   parsed_ = values_ = 0;
   for (std::size_t i = 0; i < commands.size(); ++i) {
     append_request(bytes, commands[i]);
-    if ((i + 1) % kTogether != 0 && i + 1 < commands.size()) continue;
+    if ((i + 1) % kPipelineDepth != 0 && i + 1 < commands.size()) continue;
     send(bytes);
     bytes.clear();
-    deadline_ = real_now() + timeout_;
-    while (replies.size() <= i) replies.push_back(reply(0));
+    deadline_ = monotonic_ms() + timeout_;
+    while (replies.size() <= i) replies.push_back(read_reply(0));
   }
   return replies;
 }

@@ -25,15 +25,15 @@ class Connection {
 
   // ERRORS: throws ConnectionError if the reply is late or malformed, or exceeds 64 MB, 500,000
   // values or 16 levels of nesting. The connection is unusable afterwards.
-  protocol::Reply call(const std::vector<std::string>& words);
+  protocol::Reply call(const std::vector<std::string>& args);
   // Like call(), but pipelines independent commands. Returns the replies in order.
   std::vector<protocol::Reply> call_all(const std::vector<std::vector<std::string>>& commands);
 
  private:
   void send(const std::string& bytes);
-  void fill();
-  std::string line();
-  protocol::Reply reply(int depth);
+  void fill_buffer();
+  std::string read_line();
+  protocol::Reply read_reply(int depth);
 
   int socket_ = -1;
   std::unique_ptr<Tls> tls_;

@@ -17,21 +17,21 @@
 
 namespace slotlab::live {
 
-class Sleeps;  // sim/os/sleep_interceptor.h
+class SleepInterceptor;  // sim/os/sleep_interceptor.h
 
 // Starts a program in a new process group with stdin from /dev/null. The kernel kills it when its
 // parent exits. The descriptor `output` receives its stdout and stderr; -1 discards them. If
 // `interceptor` is not null, it intercepts the program's sleeps. If exec fails, the child exits
 // with status 127.
 // ERRORS: throws InputError if fork fails.
-pid_t spawn(std::vector<std::string> words, int output, const Sleeps* sleeps = nullptr);
+pid_t spawn(std::vector<std::string> args, int output, const SleepInterceptor* interceptor = nullptr);
 
 // Raises this process's limit on open files to the hard limit.
-void allow_many_files();
+void raise_open_file_limit();
 
 // Returns the CPU time of a runnable process in clock ticks, or nullopt if the process is not
 // runnable or does not exist.
-std::optional<std::uint64_t> busy_ticks(pid_t process);
+std::optional<std::uint64_t> read_runnable_cpu_ticks(pid_t process);
 
 // The version that a server binary reports for --version.
 struct ServerVersion {
@@ -40,24 +40,24 @@ struct ServerVersion {
   int major = 0, minor = 0;
 };
 // ERRORS: throws InputError if `binary` cannot be run or does not report a server version.
-ServerVersion version_of(const std::string& binary);
+ServerVersion query_version(const std::string& binary);
 
 // Returns `count` loopback ports that are currently free, as are their bus ports (port + 10000).
 // ERRORS: throws InputError if too few are free.
-std::vector<std::uint16_t> free_ports(std::size_t count);
+std::vector<std::uint16_t> find_free_ports(std::size_t count);
 
-class Server {
+class ServerProcess {
  public:
   // REQUIRES: `directory` contains server.conf when start() is called.
-  Server(std::string binary, std::filesystem::path folder, std::uint16_t port);
-  ~Server();
-  Server(const Server&) = delete;
-  Server& operator=(const Server&) = delete;
+  ServerProcess(std::string binary, std::filesystem::path directory, std::uint16_t port);
+  ~ServerProcess();
+  ServerProcess(const ServerProcess&) = delete;
+  ServerProcess& operator=(const ServerProcess&) = delete;
 
   std::uint16_t port() const { return port_; }
-  bool running() const { return pid_ > 0; }
-  bool paused() const { return paused_; }
-  bool live() const { return running() && !paused_; }
+  bool is_running() const { return pid_ > 0; }
+  bool is_paused() const { return paused_; }
+  bool is_active() const { return is_running() && !paused_; }
 
   // Starts the process and waits until it replies to PING.
   // ERRORS: throws InputError if it exits or does not reply within 15 s.
@@ -68,14 +68,14 @@ class Server {
 
   // Executes a command on the named connection, which is opened on first use.
   // ERRORS: throws ConnectionError.
-  protocol::Reply call(const std::string& connection, const std::vector<std::string>& words);
+  protocol::Reply call(const std::string& connection, const std::vector<std::string>& args);
   // Like call(), on a connection reserved for slotlab's own queries.
-  protocol::Reply ask(const std::vector<std::string>& words);
+  protocol::Reply query(const std::vector<std::string>& args);
 
  private:
-  bool has_ended();
+  bool has_exited();
   std::string binary_;
-  std::filesystem::path folder_;
+  std::filesystem::path directory_;
   std::uint16_t port_;
   pid_t pid_ = 0;
   bool paused_ = false;

@@ -13,12 +13,12 @@
 namespace slotlab::live {
 namespace {
 
-[[noreturn]] void fail(const std::string& what) {
-  const char* why = ERR_reason_error_string(ERR_get_error());
-  throw ConnectionError("TLS: " + what + (why == nullptr ? "" : std::string(": ") + why));
+[[noreturn]] void fail(const std::string& message) {
+  const char* reason = ERR_reason_error_string(ERR_get_error());
+  throw ConnectionError("TLS: " + message + (reason == nullptr ? "" : std::string(": ") + reason));
 }
 
-int at_most_int(std::size_t count) {
+int clamp_to_int(std::size_t count) {
   return static_cast<int>(std::min<std::size_t>(count, INT_MAX));
 }
 
@@ -32,11 +32,11 @@ struct Tls::Session {
 
 Tls::Tls(int socket, const TlsFiles& files) : session_(std::make_unique<Session>()) {
   SSL_CTX* context = session_->context.get();
-  const bool trusted =
-      files.authorities.empty()
+  const bool ca_loaded =
+      files.ca_bundle.empty()
           ? SSL_CTX_set_default_verify_paths(context) == 1
-          : SSL_CTX_load_verify_locations(context, files.authorities.c_str(), nullptr) == 1;
-  if (!trusted) fail("cannot load CA certificates from '" + files.authorities + "'");
+          : SSL_CTX_load_verify_locations(context, files.ca_bundle.c_str(), nullptr) == 1;
+  if (!ca_loaded) fail("cannot load CA certificates from '" + files.ca_bundle + "'");
   // Like redis-cli, verify the certificate chain but not the host name.
   SSL_CTX_set_verify(context, SSL_VERIFY_PEER, nullptr);
   if (!files.certificate.empty() &&
@@ -53,10 +53,10 @@ Tls::Tls(int socket, const TlsFiles& files) : session_(std::make_unique<Session>
 }
 
 long Tls::send(const char* bytes, std::size_t count) {
-  return SSL_write(session_->ssl.get(), bytes, at_most_int(count));
+  return SSL_write(session_->ssl.get(), bytes, clamp_to_int(count));
 }
 long Tls::receive(char* bytes, std::size_t count) {
-  return SSL_read(session_->ssl.get(), bytes, at_most_int(count));
+  return SSL_read(session_->ssl.get(), bytes, clamp_to_int(count));
 }
 
 }  // namespace slotlab::live

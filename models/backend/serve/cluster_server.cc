@@ -13,13 +13,13 @@
 namespace slotlab::serve {
 namespace {
 
-constexpr sim::Duration kAnswerMax = sim::seconds(70);  // exceeds the usual MIGRATE timeout
-constexpr std::size_t kLoggedMax = 10'000;
-constexpr std::size_t kLoggedWords = 32;
-constexpr std::size_t kLoggedBytes = 256;  // per argument and per reply
-constexpr std::size_t kSessionMax = std::size_t{48} << 20;  // traces are limited to 64 MiB
+constexpr sim::Duration kCommandTimeout = sim::seconds(70);  // exceeds the usual MIGRATE timeout
+constexpr std::size_t kMaxLogEntries = 10'000;
+constexpr std::size_t kMaxLoggedArgs = 32;
+constexpr std::size_t kMaxLoggedBytes = 256;  // per argument and per reply
+constexpr std::size_t kMaxSessionBytes = std::size_t{48} << 20;  // traces are limited to 64 MiB
 
-std::vector<protocol::SlotRange> every_slot() {
+std::vector<protocol::SlotRange> list_all_slots() {
   std::vector<protocol::SlotRange> slots;
   for (int slot = 0; slot < protocol::kSlots; ++slot) {
     slots.push_back({static_cast<protocol::Slot>(slot), static_cast<protocol::Slot>(slot)});
@@ -27,41 +27,41 @@ std::vector<protocol::SlotRange> every_slot() {
   return slots;
 }
 
-std::string shortened(std::string text) {
-  if (text.size() > kLoggedBytes) text = text.substr(0, kLoggedBytes) + "...";
+std::string truncate_for_log(std::string text) {
+  if (text.size() > kMaxLoggedBytes) text = text.substr(0, kMaxLoggedBytes) + "...";
   return text;
 }
 
-Words shortened(const Words& words) {
-  Words out;
-  for (std::size_t i = 0; i < words.size() && i < kLoggedWords; ++i) {
-    out.push_back(shortened(words[i]));
+Args truncate_for_log(const Args& args) {
+  Args out;
+  for (std::size_t i = 0; i < args.size() && i < kMaxLoggedArgs; ++i) {
+    out.push_back(truncate_for_log(args[i]));
   }
-  if (words.size() > kLoggedWords) out.emplace_back("...");
+  if (args.size() > kMaxLoggedArgs) out.emplace_back("...");
   return out;
 }
 
 }  // namespace
 
-scenario::Scenario whole_cluster(scenario::Scenario scenario) {
-  std::vector<bool> named(protocol::kSlots, false);
+scenario::Scenario prepare_for_serving(scenario::Scenario scenario) {
+  std::vector<bool> referenced(protocol::kSlots, false);
   for (const protocol::SlotRange& range : scenario::named_slots(scenario)) {
-    std::fill(named.begin() + range.first, named.begin() + range.last + 1, true);
+    std::fill(referenced.begin() + range.first, referenced.begin() + range.last + 1, true);
   }
   std::vector<scenario::NodeSpec*> masters;
   for (scenario::NodeSpec& node : scenario.nodes) {
-    if (!node.replica_of && (node.home || !node.slots.empty())) masters.push_back(&node);
-    node.home = false;
+    if (!node.replica_of && (node.anchor || !node.slots.empty())) masters.push_back(&node);
+    node.anchor = false;
   }
   if (masters.empty()) {
     throw InputError(fmt::format("{}: no master owns a slot; assign at least one", scenario.file));
   }
-  for (std::size_t slot = 0; slot < named.size(); ++slot) {
-    if (named[slot]) continue;
+  for (std::size_t slot = 0; slot < referenced.size(); ++slot) {
+    if (referenced[slot]) continue;
     std::size_t last = slot;
-    const std::size_t master = slot * masters.size() / named.size();
-    while (last + 1 < named.size() && !named[last + 1] &&
-           (last + 1) * masters.size() / named.size() == master) {
+    const std::size_t master = slot * masters.size() / referenced.size();
+    while (last + 1 < referenced.size() && !referenced[last + 1] &&
+           (last + 1) * masters.size() / referenced.size() == master) {
       ++last;
     }
     const protocol::SlotRange range{static_cast<protocol::Slot>(slot),
@@ -76,215 +76,215 @@ scenario::Scenario whole_cluster(scenario::Scenario scenario) {
   return scenario;
 }
 
-Served::Served(ServedOptions options, Wire& wire) : options_(std::move(options)), wire_(wire) {
+ClusterServer::ClusterServer(ClusterServerOptions options, Transport& transport) : options_(std::move(options)), transport_(transport) {
   start();
 }
 
-void Served::start() {
+void ClusterServer::start() {
   live::ClusterOptions options{.dialect = options_.dialect,
                                .seed = options_.seed,
-                               .slots = options_.slots ? *options_.slots : every_slot(),
+                               .slots = options_.slots ? *options_.slots : list_all_slots(),
                                .ports = options_.ports,
                                .settle = false};
-  if (options_.look) {
-    options.watch = [this](const sim::World&, const sim::RunStep&) { options_.look(*cluster_); };
+  if (options_.on_event) {
+    options.observer = [this](const sim::World&, const sim::RunStep&) { options_.on_event(*cluster_); };
   }
-  cluster_ = std::make_unique<live::Cluster>(options_.scenario, options);
-  if (options_.look) options_.look(*cluster_);
+  cluster_ = std::make_unique<live::SimulatedCluster>(options_.scenario, options);
+  if (options_.on_event) options_.on_event(*cluster_);
 }
 
-std::string Served::name(std::size_t node) const {
+std::string ClusterServer::name(std::size_t node) const {
   return options_.scenario.nodes[node].name.value;
 }
 
-const node::Node& Served::node(std::size_t node) const {
-  return live::node_at(cluster_->world(), cluster_->nodes()[node]);
+const node::Node& ClusterServer::node(std::size_t node) const {
+  return live::get_node(cluster_->world(), cluster_->nodes()[node]);
 }
 
-sim::Status Served::status(std::size_t node) const { return cluster_->status(name(node)); }
+sim::Status ClusterServer::status(std::size_t node) const { return cluster_->status(name(node)); }
 
-bool Served::session_truncated() const { return session_bytes_ > kSessionMax; }
+bool ClusterServer::session_truncated() const { return session_bytes_ > kMaxSessionBytes; }
 
-void Served::note(std::string sentence) {
+void ClusterServer::record_event(std::string label) {
   if (!options_.record) return;
-  session_bytes_ += sentence.size() + 32;
+  session_bytes_ += label.size() + 32;
   if (session_truncated()) return;
-  session_.push_back({.at = now(), .sentence = std::move(sentence)});
+  session_.push_back({.at = now(), .label = std::move(label)});
 }
 
-std::optional<sim::Instant> Served::next_due() const {
-  std::optional<sim::Instant> due = held_ ? std::nullopt : cluster_->next_due();
-  if (due) due = begin_ + (*due - sim::Instant{});
-  if (!late_.empty() && (!due || late_.begin()->first < *due)) due = late_.begin()->first;
+std::optional<sim::Instant> ClusterServer::next_due() const {
+  std::optional<sim::Instant> due = manual_clock_ ? std::nullopt : cluster_->next_due();
+  if (due) due = time_offset_ + (*due - sim::Instant{});
+  if (!delayed_.empty() && (!due || delayed_.begin()->first < *due)) due = delayed_.begin()->first;
   return due;
 }
 
 // Stops at each reply, so that its timestamp does not depend on how the caller divides up time.
-void Served::pass_until(sim::Instant at) {
+void ClusterServer::advance_to(sim::Instant time) {
   while (true) {
-    while (!late_.empty() && late_.begin()->first <= now()) {
-      const Late late = std::move(late_.extract(late_.begin()).mapped());
-      finish(late.client, late.bytes);
+    while (!delayed_.empty() && delayed_.begin()->first <= now()) {
+      const DelayedReply delayed = std::move(delayed_.extract(delayed_.begin()).mapped());
+      finish_command(delayed.client, delayed.bytes);
     }
     const sim::Instant before = now();
-    const sim::Instant stop = late_.empty() ? at : std::min(at, late_.begin()->first);
+    const sim::Instant stop = delayed_.empty() ? time : std::min(time, delayed_.begin()->first);
     if (before >= stop) return;
-    if (!held_) {
-      cluster_->let_pass(stop - before, [this](const sim::World&) { return cluster_->has_told(); });
+    if (!manual_clock_) {
+      cluster_->advance(stop - before, [this](const sim::World&) { return cluster_->has_events(); });
     }
-    const bool stands_still = !cluster_->has_told() && now() == before;
-    deliver();
-    if (stands_still) begin_ = begin_ + (stop - before);
+    const bool is_idle = !cluster_->has_events() && now() == before;
+    deliver_events();
+    if (is_idle) time_offset_ = time_offset_ + (stop - before);
   }
 }
 
-bool Served::settle(sim::Duration limit) {
+bool ClusterServer::settle(sim::Duration limit) {
   const bool settled = cluster_->wait_until_stable(limit);
-  deliver();
-  pass_until(now());
+  deliver_events();
+  advance_to(now());
   return settled;
 }
 
-void Served::advance(sim::Duration time) {
-  const bool held = std::exchange(held_, false);
-  pass_until(now() + time);
-  held_ = held;
+void ClusterServer::advance(sim::Duration time) {
+  const bool was_manual = std::exchange(manual_clock_, false);
+  advance_to(now() + time);
+  manual_clock_ = was_manual;
 }
 
-void Served::connect(ConnectionId id, std::size_t node) {
+void ClusterServer::connect(ConnectionId id, std::size_t node) {
   clients_[id] = {.node = node};
-  note(fmt::format("client {} connects to {}", id, name(node)));
+  record_event(fmt::format("client {} connects to {}", id, name(node)));
 }
 
-bool Served::ready(ConnectionId id) const {
-  const auto at = clients_.find(id);
-  return at != clients_.end() && !at->second.busy &&
-         cluster_->world().environment().status[at->second.node] == sim::Status::up;
+bool ClusterServer::is_ready(ConnectionId id) const {
+  const auto it = clients_.find(id);
+  return it != clients_.end() && !it->second.busy &&
+         cluster_->world().environment().status[it->second.node] == sim::Status::up;
 }
 
-void Served::disconnect(ConnectionId id) {
-  const auto at = clients_.find(id);
-  if (at == clients_.end()) return;
-  const std::size_t node = at->second.node;
-  note(fmt::format("client {} leaves", id));
-  clients_.erase(at);
-  std::erase_if(kept_, [&](const Kept& each) { return each.client == id; });
+void ClusterServer::disconnect(ConnectionId id) {
+  const auto it = clients_.find(id);
+  if (it == clients_.end()) return;
+  const std::size_t node = it->second.node;
+  record_event(fmt::format("client {} leaves", id));
+  clients_.erase(it);
+  std::erase_if(blocked_, [&](const BlockedCommand& entry) { return entry.client == id; });
   if (status(node) == sim::Status::paused) {
-    left_.emplace_back(node, id);
+    pending_disconnects_.emplace_back(node, id);
   } else if (status(node) == sim::Status::up) {
-    auto end = std::make_shared<protocol::HungUp>();
-    end->connection = id;
-    cluster_->tell(cluster_->nodes()[node], std::move(end));
-    deliver();
+    auto closed = std::make_shared<protocol::ConnectionClosed>();
+    closed->connection = id;
+    cluster_->post(cluster_->nodes()[node], std::move(closed));
+    deliver_events();
   }
 }
 
-std::optional<Plan> Served::take_plan(std::size_t node, const std::string& command) {
-  const auto at = std::ranges::find_if(plans_, [&](const Plan& plan) {
-    return plan.node == node && (plan.command == "*" || same_word(plan.command, command));
+std::optional<CommandFault> ClusterServer::take_fault(std::size_t node, const std::string& command) {
+  const auto it = std::ranges::find_if(faults_, [&](const CommandFault& fault) {
+    return fault.node == node && (fault.command == "*" || equals_ignore_case(fault.command, command));
   });
-  if (at == plans_.end()) return std::nullopt;
-  --at->times;
-  at->fired = true;
-  Plan plan = *at;
-  if (at->times == 0) plans_.erase(at);
-  return plan;
+  if (it == faults_.end()) return std::nullopt;
+  --it->times;
+  it->fired = true;
+  CommandFault fault = *it;
+  if (it->times == 0) faults_.erase(it);
+  return fault;
 }
 
-void Served::hear(ConnectionId id, Words words) {
+void ClusterServer::submit(ConnectionId id, Args args) {
   Client& client = clients_.at(id);
-  SIM_ASSERT(!client.busy && !words.empty());
+  SIM_ASSERT(!client.busy && !args.empty());
   client.busy = true;
-  client.logged = ++heard_;
+  client.command_number = ++command_count_;
   if (options_.record) {
-    note(fmt::format("client {} -> {}: {}", id, name(client.node), live::quoted(words)));
+    record_event(fmt::format("client {} -> {}: {}", id, name(client.node), live::format_quoted(args)));
   }
-  log_.push_back({.number = heard_,
+  log_.push_back({.number = command_count_,
                   .at = now(),
                   .node = client.node,
                   .connection = id,
-                  .words = shortened(words),
+                  .args = truncate_for_log(args),
                   .reply = {}});
-  if (log_.size() > kLoggedMax) log_.pop_front();
-  if (!moments_.empty() && !happens(id, client)) return;
-  if (held_ && pace_.us > 0) pass(client, words);
-  if (!plans_.empty() && !client.plan) client.plan = take_plan(client.node, words[0]);
-  if (client.plan && client.plan->what == Plan::What::reply) {
-    const std::string bytes = std::exchange(client.plan, std::nullopt)->bytes;
+  if (log_.size() > kMaxLogEntries) log_.pop_front();
+  if (!triggers_.empty() && !fire_triggers(id, client)) return;
+  if (manual_clock_ && pace_.us > 0) apply_pace(client, args);
+  if (!faults_.empty() && !client.fault) client.fault = take_fault(client.node, args[0]);
+  if (client.fault && client.fault->kind == CommandFault::Kind::reply) {
+    const std::string bytes = std::exchange(client.fault, std::nullopt)->bytes;
     log_reply(id, client, bytes.substr(0, bytes.find("\r\n")), true);
-    return finish(id, bytes);
+    return finish_command(id, bytes);
   }
-  if (client.plan && client.plan->what == Plan::What::keep) {
-    const Plan plan = *std::exchange(client.plan, std::nullopt);
-    kept_.push_back({.client = id, .words = std::move(words)});
-    if (plan.times == 0) wire_.answer(plan.request, {{"ok", true}, {"kept", kept_.size()}});
+  if (client.fault && client.fault->kind == CommandFault::Kind::block) {
+    const CommandFault fault = *std::exchange(client.fault, std::nullopt);
+    blocked_.push_back({.client = id, .args = std::move(args)});
+    if (fault.times == 0) transport_.send_control_reply(fault.request_id, {{"ok", true}, {"kept", blocked_.size()}});
     return;
   }
-  run(id, client, std::move(words));
+  execute(id, client, std::move(args));
 }
 
-void Served::pass(const Client& client, const Words& words) {
-  constexpr sim::Duration kWaitMax = sim::seconds(1);
-  const bool again = !asked_.insert(name(client.node) + " " + live::quoted(words)).second;
-  wait_ = again ? std::min(sim::Duration{wait_.us * 2}, kWaitMax) : pace_;
-  advance(wait_);
+void ClusterServer::apply_pace(const Client& client, const Args& args) {
+  constexpr sim::Duration kMaxPace = sim::seconds(1);
+  const bool repeated = !seen_commands_.insert(name(client.node) + " " + live::format_quoted(args)).second;
+  current_pace_ = repeated ? std::min(sim::Duration{current_pace_.us * 2}, kMaxPace) : pace_;
+  advance(current_pace_);
 }
 
-std::vector<UnfiredFault> Served::unfired_faults() const {
+std::vector<UnfiredFault> ClusterServer::unfired_faults() const {
   std::vector<UnfiredFault> out;
-  for (const Moment& moment : moments_) {
-    if (moment.result == "") continue;
-    const bool reached = moment.command <= heard_;
-    const std::string reason = moment.result.value_or(
-        fmt::format("command {} {}", moment.command, reached ? "copied no key" : "was never sent"));
-    out.push_back({moment.text + ": " + reason, reached});
+  for (const FaultTrigger& trigger : triggers_) {
+    if (trigger.result == "") continue;
+    const bool reached = trigger.command <= command_count_;
+    const std::string reason = trigger.result.value_or(
+        fmt::format("command {} {}", trigger.command, reached ? "copied no key" : "was never sent"));
+    out.push_back({trigger.text + ": " + reason, reached});
   }
-  for (const Plan& plan : plans_) {
-    if (plan.fired || plan.what == Plan::What::keep) continue;
-    out.push_back({fmt::format("next {} {}: no such command was sent", name(plan.node),
-                               live::quoted(Words{plan.command}))});
+  for (const CommandFault& fault : faults_) {
+    if (fault.fired || fault.kind == CommandFault::Kind::block) continue;
+    out.push_back({fmt::format("next {} {}: no such command was sent", name(fault.node),
+                               live::format_quoted(Args{fault.command}))});
   }
   return out;
 }
 
 // Fires the triggers for the client's current command. Returns false if it can no longer execute.
-bool Served::happens(ConnectionId id, Client& client) {
-  const std::uint64_t number = client.logged;
-  for (Moment& moment : moments_) {
-    if (moment.command != number || moment.midway) continue;
-    moment.result = moment.happens          ? moment.happens()
+bool ClusterServer::fire_triggers(ConnectionId id, Client& client) {
+  const std::uint64_t number = client.command_number;
+  for (FaultTrigger& trigger : triggers_) {
+    if (trigger.command != number || trigger.midway) continue;
+    trigger.result = trigger.action          ? trigger.action()
                     : clients_.contains(id) ? ""
                                             : "the connection was already closed";
     // A crash may have closed the connection. Later triggers, such as a restart, still fire.
-    if (!moment.fate || !clients_.contains(id)) continue;
-    if (moment.fate == Plan::What::refuse) {
-      end(id, false);
+    if (!trigger.command_fault || !clients_.contains(id)) continue;
+    if (trigger.command_fault == CommandFault::Kind::reject) {
+      close_connection(id, false);
     } else {
-      client.plan = Plan{.what = *moment.fate, .node = 0, .command = {}};
+      client.fault = CommandFault{.kind = *trigger.command_fault, .node = 0, .command = {}};
     }
   }
   return clients_.contains(id) && status(client.node) == sim::Status::up;
 }
 
-void Served::run(ConnectionId id, Client& client, Words words) {
-  if (same_word(words[0], "QUIT")) {
+void ClusterServer::execute(ConnectionId id, Client& client, Args args) {
+  if (equals_ignore_case(args[0], "QUIT")) {
     log_reply(id, client, "+OK", false);
-    wire_.write(id, "+OK\r\n");
-    return end(id, false);
+    transport_.write(id, "+OK\r\n");
+    return close_connection(id, false);
   }
-  if (same_word(words[0], "SHUTDOWN")) return crash(client.node, Door::refuses);
+  if (equals_ignore_case(args[0], "SHUTDOWN")) return crash(client.node, PortState::refusing);
   auto command = std::make_shared<protocol::Command>();
-  command->words = std::move(words);
+  command->args = std::move(args);
   command->connection = id;
-  client.asked = true;
-  const std::uint64_t number = client.logged;
-  cluster_->tell(cluster_->nodes()[client.node], std::move(command));
-  if (options_.look) options_.look(*cluster_);
-  deliver();
-  if (held_) let_finish(id, number);
+  client.awaiting_reply = true;
+  const std::uint64_t number = client.command_number;
+  cluster_->post(cluster_->nodes()[client.node], std::move(command));
+  if (options_.on_event) options_.on_event(*cluster_);
+  deliver_events();
+  if (manual_clock_) run_until_reply(id, number);
 }
 
-std::size_t Served::key_count() const {
+std::size_t ClusterServer::key_count() const {
   std::size_t count = 0;
   for (std::size_t i = 0; i < node_count(); ++i) {
     for (const node::Keys& keys : node(i).state().keys) count += keys.size();
@@ -293,173 +293,173 @@ std::size_t Served::key_count() const {
 }
 
 // Advances a manual clock until a blocking command, such as MIGRATE, completes.
-void Served::let_finish(ConnectionId id, std::uint64_t number) {
-  const sim::Instant limit = now() + kAnswerMax;
-  std::vector<Moment*> midway;
-  for (Moment& each : moments_) {
-    if (each.midway && each.command == number) midway.push_back(&each);
+void ClusterServer::run_until_reply(ConnectionId id, std::uint64_t number) {
+  const sim::Instant deadline = now() + kCommandTimeout;
+  std::vector<FaultTrigger*> midway;
+  for (FaultTrigger& entry : triggers_) {
+    if (entry.midway && entry.command == number) midway.push_back(&entry);
   }
   const std::size_t keys = midway.empty() ? 0 : key_count();
   const auto is_midway = [&] { return !midway.empty() && key_count() > keys; };
-  const auto waits = [&] {
-    const auto at = clients_.find(id);
-    return at != clients_.end() && at->second.asked;
+  const auto is_pending = [&] {
+    const auto it = clients_.find(id);
+    return it != clients_.end() && it->second.awaiting_reply;
   };
-  while (waits() && now() < limit) {
-    cluster_->let_pass(limit - now(),
-                       [&](const sim::World&) { return cluster_->has_told() || is_midway(); });
+  while (is_pending() && now() < deadline) {
+    cluster_->advance(deadline - now(),
+                       [&](const sim::World&) { return cluster_->has_events() || is_midway(); });
     if (is_midway()) {
-      for (Moment* moment : std::exchange(midway, {})) moment->result = moment->happens();
-    } else if (!cluster_->has_told()) {
+      for (FaultTrigger* trigger : std::exchange(midway, {})) trigger->result = trigger->action();
+    } else if (!cluster_->has_events()) {
       return;
     }
-    deliver();
+    deliver_events();
   }
 }
 
-int Served::version_of(ConnectionId id, const Client& client) const {
+int ClusterServer::resp_version(ConnectionId id, const Client& client) const {
   const auto& connections = node(client.node).state().memory.connections;
-  const auto at = connections.find({.actor = cluster_->outsider(), .connection = id});
-  return at == connections.end() ? 2 : at->second.protocol;
+  const auto it = connections.find({.actor = cluster_->external_client(), .connection = id});
+  return it == connections.end() ? 2 : it->second.protocol;
 }
 
-void Served::deliver() {
-  for (const live::Told& told : cluster_->take_told()) {
-    const auto at = clients_.find(told.connection);
-    if (at == clients_.end()) continue;  // the client has disconnected
-    if (!told.reply) {
-      end(told.connection, true);
-    } else if (told.asked) {
-      answer(told.connection, at->second, *told.reply);
+void ClusterServer::deliver_events() {
+  for (const live::ClientEvent& event : cluster_->take_events()) {
+    const auto it = clients_.find(event.connection);
+    if (it == clients_.end()) continue;  // the client has disconnected
+    if (!event.reply) {
+      close_connection(event.connection, true);
+    } else if (event.solicited) {
+      send_reply(event.connection, it->second, *event.reply);
     } else {
       std::string bytes;
-      live::append_reply(bytes, *told.reply, version_of(told.connection, at->second));
-      wire_.write(told.connection, bytes);
-      note_reply(told.connection, at->second, protocol::text(*told.reply));
+      live::append_reply(bytes, *event.reply, resp_version(event.connection, it->second));
+      transport_.write(event.connection, bytes);
+      record_reply(event.connection, it->second, protocol::text(*event.reply));
     }
   }
 }
 
-void Served::answer(ConnectionId id, Client& client, const protocol::Reply& reply) {
+void ClusterServer::send_reply(ConnectionId id, Client& client, const protocol::Reply& reply) {
   std::string bytes;
-  live::append_reply(bytes, reply, version_of(id, client));
-  client.asked = false;
+  live::append_reply(bytes, reply, resp_version(id, client));
+  client.awaiting_reply = false;
   log_reply(id, client, protocol::text(reply), false);
-  const std::optional<Plan> plan = std::exchange(client.plan, std::nullopt);
-  if (!plan) return finish(id, bytes);
-  if (plan->what == Plan::What::silence) return;  // the connection stays busy
-  if (plan->what == Plan::What::delay) {
-    late_.emplace(now() + plan->delay, Late{.client = id, .bytes = std::move(bytes)});
+  const std::optional<CommandFault> fault = std::exchange(client.fault, std::nullopt);
+  if (!fault) return finish_command(id, bytes);
+  if (fault->kind == CommandFault::Kind::hang) return;  // the connection stays busy
+  if (fault->kind == CommandFault::Kind::delay) {
+    delayed_.emplace(now() + fault->delay, DelayedReply{.client = id, .bytes = std::move(bytes)});
     return;
   }
-  if (plan->what == Plan::What::cut_reply) {
-    wire_.write(id, std::string_view(bytes).substr(0, plan->count));
+  if (fault->kind == CommandFault::Kind::truncate_reply) {
+    transport_.write(id, std::string_view(bytes).substr(0, fault->count));
   }
-  end(id, false);
+  close_connection(id, false);
 }
 
-void Served::log_reply(ConnectionId id, const Client& client, std::string reply, bool injected) {
-  note_reply(id, client, reply);
-  if (log_.empty() || client.logged < log_.front().number) return;
-  Logged& logged = log_[client.logged - log_.front().number];
-  logged.reply = shortened(std::move(reply));
-  logged.injected = injected;
+void ClusterServer::log_reply(ConnectionId id, const Client& client, std::string reply, bool injected) {
+  record_reply(id, client, reply);
+  if (log_.empty() || client.command_number < log_.front().number) return;
+  LogEntry& entry = log_[client.command_number - log_.front().number];
+  entry.reply = truncate_for_log(std::move(reply));
+  entry.injected = injected;
 }
 
-void Served::note_reply(ConnectionId id, const Client& client, const std::string& reply) {
+void ClusterServer::record_reply(ConnectionId id, const Client& client, const std::string& reply) {
   if (options_.record) {
-    note(fmt::format("{} -> client {}: {}", name(client.node), id, shortened(reply)));
+    record_event(fmt::format("{} -> client {}: {}", name(client.node), id, truncate_for_log(reply)));
   }
 }
 
-void Served::finish(ConnectionId id, std::string_view bytes) {
-  const auto at = clients_.find(id);
-  if (at == clients_.end()) return;
-  at->second.busy = false;
-  wire_.write(id, bytes);
-  wire_.ready(id);
+void ClusterServer::finish_command(ConnectionId id, std::string_view bytes) {
+  const auto it = clients_.find(id);
+  if (it == clients_.end()) return;
+  it->second.busy = false;
+  transport_.write(id, bytes);
+  transport_.notify_ready(id);
 }
 
 // Closes a connection from the server side.
-void Served::end(ConnectionId id, bool abruptly) {
-  wire_.close(id, abruptly);
+void ClusterServer::close_connection(ConnectionId id, bool abruptly) {
+  transport_.close(id, abruptly);
   disconnect(id);
 }
 
-void Served::end_all(std::size_t node) {
+void ClusterServer::close_connections(std::size_t node) {
   std::vector<ConnectionId> ids;
   for (const auto& [id, client] : clients_) {
     if (client.node == node) ids.push_back(id);
   }
-  for (const ConnectionId id : ids) end(id, true);
+  for (const ConnectionId id : ids) close_connection(id, true);
 }
 
-void Served::crash(std::size_t node, Door door) {
+void ClusterServer::crash(std::size_t node, PortState port_state) {
   cluster_->kill(name(node));
-  std::erase_if(left_, [&](const auto& each) { return each.first == node; });
-  if (door != Door::open) end_all(node);
-  wire_.set_door(node, door);
-  deliver();
+  std::erase_if(pending_disconnects_, [&](const auto& entry) { return entry.first == node; });
+  if (port_state != PortState::open) close_connections(node);
+  transport_.set_port_state(node, port_state);
+  deliver_events();
 }
 
-void Served::restart(std::size_t node) {
-  end_all(node);  // a silent crash leaves connections open
+void ClusterServer::restart(std::size_t node) {
+  close_connections(node);  // a silent crash leaves connections open
   cluster_->restart(name(node));
-  wire_.set_door(node, Door::open);
-  deliver();
+  transport_.set_port_state(node, PortState::open);
+  deliver_events();
 }
 
-void Served::pause(std::size_t node) { cluster_->pause(name(node)); }
+void ClusterServer::pause(std::size_t node) { cluster_->pause(name(node)); }
 
-void Served::resume(std::size_t node) {
+void ClusterServer::resume(std::size_t node) {
   cluster_->resume(name(node));
-  for (const auto& [of, id] : std::exchange(left_, {})) {
-    auto end = std::make_shared<protocol::HungUp>();
-    end->connection = id;
-    if (of == node) {
-      cluster_->tell(cluster_->nodes()[node], std::move(end));
+  for (const auto& [paused_node, id] : std::exchange(pending_disconnects_, {})) {
+    auto closed = std::make_shared<protocol::ConnectionClosed>();
+    closed->connection = id;
+    if (paused_node == node) {
+      cluster_->post(cluster_->nodes()[node], std::move(closed));
     } else {
-      left_.emplace_back(of, id);
+      pending_disconnects_.emplace_back(paused_node, id);
     }
   }
-  deliver();
+  deliver_events();
   for (const auto& [id, client] : clients_) {
-    if (client.node == node && !client.busy) wire_.ready(id);
+    if (client.node == node && !client.busy) transport_.notify_ready(id);
   }
 }
 
-bool Served::is_spent(sim::FaultKind kind) const {
+bool ClusterServer::is_budget_exhausted(sim::FaultKind kind) const {
   const auto& rules = cluster_->world().system().spec().faults;
   const auto rule = std::ranges::find(rules, kind, &sim::FaultRule::kind);
   const auto number = static_cast<std::size_t>(rule - rules.begin());
-  return cluster_->world().environment().spent[number] >= rule->at_most;
+  return cluster_->world().environment().faults_used[number] >= rule->max_count;
 }
 
-void Served::cut(std::size_t a, std::size_t b) { cluster_->cut(name(a), name(b)); }
-void Served::heal(std::size_t a, std::size_t b) { cluster_->heal(name(a), name(b)); }
+void ClusterServer::partition(std::size_t a, std::size_t b) { cluster_->partition(name(a), name(b)); }
+void ClusterServer::heal(std::size_t a, std::size_t b) { cluster_->heal(name(a), name(b)); }
 
-void Served::release() {
-  for (Kept& kept : std::exchange(kept_, {})) {
-    const auto at = clients_.find(kept.client);
-    if (at != clients_.end()) run(kept.client, at->second, std::move(kept.words));
+void ClusterServer::release() {
+  for (BlockedCommand& blocked : std::exchange(blocked_, {})) {
+    const auto it = clients_.find(blocked.client);
+    if (it != clients_.end()) execute(blocked.client, it->second, std::move(blocked.args));
   }
 }
 
-void Served::reset() {
+void ClusterServer::reset() {
   for (std::size_t node = 0; node < node_count(); ++node) {
-    end_all(node);
-    wire_.set_door(node, Door::open);
+    close_connections(node);
+    transport_.set_port_state(node, PortState::open);
   }
-  begin_ = now();
-  held_ = false;
-  pace_ = wait_ = {};
-  asked_.clear();
-  heard_ = 0;
-  left_.clear();
-  plans_.clear();
-  moments_.clear();
-  late_.clear();
-  kept_.clear();
+  time_offset_ = now();
+  manual_clock_ = false;
+  pace_ = current_pace_ = {};
+  seen_commands_.clear();
+  command_count_ = 0;
+  pending_disconnects_.clear();
+  faults_.clear();
+  triggers_.clear();
+  delayed_.clear();
+  blocked_.clear();
   log_.clear();
   start();
 }

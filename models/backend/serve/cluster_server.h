@@ -22,9 +22,9 @@
 
 namespace slotlab::serve {
 
-using live::Words;
+using live::Args;
 
-struct ServedOptions {
+struct ClusterServerOptions {
   scenario::Scenario scenario;  // the result of prepare_for_serving()
   std::string dialect = {};  // default: the scenario's first dialect
   std::uint64_t seed = 1;
@@ -34,53 +34,53 @@ struct ServedOptions {
   // command refers to them.
   std::optional<std::vector<protocol::SlotRange>> slots = {};  // nullopt: all slots
   // Optional callback, invoked after every event. It is also invoked for the initial state.
-  std::function<void(const live::Cluster&)> look = {};
+  std::function<void(const live::SimulatedCluster&)> on_event = {};
 };
 
 // Distributes the slots that the scenario does not mention evenly among the masters, since clients
 // expect full coverage. Removes the scenario's clients, faults, properties and expectations.
 // ERRORS: throws InputError if no master owns a slot.
-scenario::Scenario whole_cluster(scenario::Scenario scenario);
+scenario::Scenario prepare_for_serving(scenario::Scenario scenario);
 
 // A fault to inject into the next `times` matching commands at a node.
-struct Plan {
-  enum class What : std::uint8_t {
+struct CommandFault {
+  enum class Kind : std::uint8_t {
     reply,  // reply with `bytes`; the node does not receive the command
     delay,  // delay the reply by `delay`
-    cut_reply,  // close the connection after `count` bytes of the reply
-    lose_reply,  // close the connection instead of replying
-    silence,  // never reply, and keep the connection open
-    keep,  // queue the command until release()
-    refuse,  // close the connection; the node does not receive the command
+    truncate_reply,  // close the connection after `count` bytes of the reply
+    drop_reply,  // close the connection instead of replying
+    hang,  // never reply, and keep the connection open
+    block,  // queue the command until release()
+    reject,  // close the connection; the node does not receive the command
   };
-  What what = What::reply;
+  Kind kind = Kind::reply;
   std::size_t node = 0;
   std::string command;  // case-insensitive command name, or "*"
   std::uint32_t times = 1;
   std::string bytes = {};
   sim::Duration delay = {};
   std::size_t count = 0;
-  std::uint64_t request = 0;  // for `block`: the control request that awaits the commands
+  std::uint64_t request_id = 0;  // for `block`: the control request that awaits the commands
   bool fired = false;         // applied to at least one command
 };
 
 // An entry of the command log. Long arguments and argument lists are truncated.
-struct Logged {
+struct LogEntry {
   std::uint64_t number = 0;
   sim::Instant at;
   std::size_t node = 0;
   ConnectionId connection = 0;
-  Words words;
+  Args args;
   std::string reply;  // one line; empty until there is a reply
   bool injected = false;  // the reply came from a fault, not from the node
 };
 
 // A fault that fires when the Nth command of the session arrives, before that command executes.
-struct Moment {
+struct FaultTrigger {
   std::uint64_t command = 0;  // 1-based, counted across all nodes
   std::string text = {};                      // as entered: "at 5 crash B"
-  std::function<std::string()> happens = {};  // optional; returns an error, or "" on success
-  std::optional<Plan::What> fate = {};  // reject, drop_reply or hang
+  std::function<std::string()> action = {};  // optional; returns an error, or "" on success
+  std::optional<CommandFault::Kind> command_fault = {};  // reject, drop_reply or hang
   // Fire during the command instead, as soon as a key exists on two nodes. Requires the manual
   // clock.
   bool midway = false;
@@ -94,44 +94,44 @@ struct UnfiredFault {
   bool reached = false;  // its command arrived, but the fault was impossible in that state
 };
 
-class Served {
+class ClusterServer {
  public:
-  Served(ServedOptions options, Wire& wire);
+  ClusterServer(ClusterServerOptions options, Transport& transport);
 
   // Advances the session clock. Cluster time does not advance if the clock is manual or no node is
   // alive.
-  void pass_until(sim::Instant at);
+  void advance_to(sim::Instant time);
   void advance(sim::Duration time);  // advances the cluster even if the clock is manual
   bool settle(sim::Duration limit);  // runs until the cluster is stable; false on timeout
-  sim::Instant now() const { return begin_ + (cluster_->now() - sim::Instant{}); }
+  sim::Instant now() const { return time_offset_ + (cluster_->now() - sim::Instant{}); }
   std::optional<sim::Instant> next_due() const;
   // With a manual clock, cluster time advances implicitly only to complete a pending command.
-  void hold(bool on) { held_ = on; }
+  void set_manual_clock(bool on) { manual_clock_ = on; }
   // Sets the time that elapses per command when the clock is manual. A repeated command indicates
   // polling, so each repetition doubles the time, up to one second.
   void set_pace(sim::Duration pace) { pace_ = pace; }
-  bool held() const { return held_; }
+  bool has_manual_clock() const { return manual_clock_; }
 
   void connect(ConnectionId id, std::size_t node);
-  bool ready(ConnectionId id) const;
-  void hear(ConnectionId id, Words words);  // REQUIRES: is_ready(id)
+  bool is_ready(ConnectionId id) const;
+  void submit(ConnectionId id, Args args);  // REQUIRES: is_ready(id)
   void disconnect(ConnectionId id);  // the client closed the connection
 
   // Fault injection and recovery.
   // REQUIRES: the node's status permits the operation, and the fault's budget is not exhausted.
-  void crash(std::size_t node, Door door);  // `open` leaves connections hanging
+  void crash(std::size_t node, PortState port_state);  // `open` leaves connections hanging
   void restart(std::size_t node);
   void pause(std::size_t node);
   void resume(std::size_t node);
-  void cut(std::size_t a, std::size_t b);
+  void partition(std::size_t a, std::size_t b);
   void heal(std::size_t a, std::size_t b);
-  bool is_spent(sim::FaultKind kind) const;  // reset() restores the budget
-  void plan(Plan plan) { plans_.push_back(std::move(plan)); }
+  bool is_budget_exhausted(sim::FaultKind kind) const;  // reset() restores the budget
+  void add_fault(CommandFault fault) { faults_.push_back(std::move(fault)); }
   // REQUIRES: `trigger.action` calls neither add_trigger() nor reset().
-  void at(Moment moment) { moments_.push_back(std::move(moment)); }
+  void add_trigger(FaultTrigger trigger) { triggers_.push_back(std::move(trigger)); }
   void release();  // executes blocked commands in arrival order
   // Takes effect at the next reset().
-  void tell_apart(std::optional<std::vector<protocol::SlotRange>> slots) {
+  void set_distinguished_slots(std::optional<std::vector<protocol::SlotRange>> slots) {
     options_.slots = std::move(slots);
   }
   void reset();  // restores the initial state and disconnects all clients
@@ -139,17 +139,17 @@ class Served {
   std::size_t node_count() const { return cluster_->nodes().size(); }
   const node::Node& node(std::size_t node) const;
   sim::Status status(std::size_t node) const;
-  live::Cluster& cluster() { return *cluster_; }
-  const live::Cluster& cluster() const { return *cluster_; }
-  const std::deque<Logged>& log() const { return log_; }
+  live::SimulatedCluster& cluster() { return *cluster_; }
+  const live::SimulatedCluster& cluster() const { return *cluster_; }
+  const std::deque<LogEntry>& log() const { return log_; }
   // Commands received since the last reset. log() keeps only the last 10,000.
-  std::uint64_t command_count() const { return heard_; }
+  std::uint64_t command_count() const { return command_count_; }
   std::vector<UnfiredFault> unfired_faults() const;  // since the last reset
-  const ServedOptions& options() const { return options_; }
+  const ClusterServerOptions& options() const { return options_; }
   const scenario::Scenario& scenario() const { return options_.scenario; }
 
   // Appends an event to the session trace, if recording is enabled. See session.h.
-  void note(std::string sentence);
+  void record_event(std::string label);
   const std::vector<sim::TraceEvent>& session() const { return session_; }
   bool session_truncated() const;  // recording stops at 48 MiB
 
@@ -157,52 +157,52 @@ class Served {
   struct Client {
     std::size_t node = 0;
     bool busy = false;  // a command is in progress
-    bool asked = false;  // the node has not replied yet
-    std::optional<Plan> plan = {};  // applies to the current command
-    std::uint64_t logged = 0;  // log number of the current command
+    bool awaiting_reply = false;  // the node has not replied yet
+    std::optional<CommandFault> fault = {};  // applies to the current command
+    std::uint64_t command_number = 0;  // log number of the current command
   };
-  struct Late {
+  struct DelayedReply {
     ConnectionId client = 0;
     std::string bytes;
   };
-  struct Kept {
+  struct BlockedCommand {
     ConnectionId client = 0;
-    Words words;
+    Args args;
   };
 
   void start();
-  void pass(const Client& client, const Words& words);
-  bool happens(ConnectionId id, Client& client);
-  std::optional<Plan> take_plan(std::size_t node, const std::string& command);
-  void run(ConnectionId id, Client& client, Words words);
-  void let_finish(ConnectionId id, std::uint64_t number);
+  void apply_pace(const Client& client, const Args& args);
+  bool fire_triggers(ConnectionId id, Client& client);
+  std::optional<CommandFault> take_fault(std::size_t node, const std::string& command);
+  void execute(ConnectionId id, Client& client, Args args);
+  void run_until_reply(ConnectionId id, std::uint64_t number);
   std::size_t key_count() const;  // summed over all nodes
-  void deliver();
-  void answer(ConnectionId id, Client& client, const protocol::Reply& reply);
-  void finish(ConnectionId id, std::string_view bytes);
-  void end(ConnectionId id, bool abruptly);
-  void end_all(std::size_t node);
+  void deliver_events();
+  void send_reply(ConnectionId id, Client& client, const protocol::Reply& reply);
+  void finish_command(ConnectionId id, std::string_view bytes);
+  void close_connection(ConnectionId id, bool abruptly);
+  void close_connections(std::size_t node);
   void log_reply(ConnectionId id, const Client& client, std::string reply, bool injected);
-  void note_reply(ConnectionId id, const Client& client, const std::string& reply);
-  int version_of(ConnectionId id, const Client& client) const;
+  void record_reply(ConnectionId id, const Client& client, const std::string& reply);
+  int resp_version(ConnectionId id, const Client& client) const;
   std::string name(std::size_t node) const;
 
-  ServedOptions options_;
-  Wire& wire_;
-  std::unique_ptr<live::Cluster> cluster_;
-  sim::Instant begin_;  // session time that corresponds to cluster time 0
-  bool held_ = false;
-  sim::Duration pace_, wait_;
-  std::set<std::string> asked_;  // detects polling for set_pace()
+  ClusterServerOptions options_;
+  Transport& transport_;
+  std::unique_ptr<live::SimulatedCluster> cluster_;
+  sim::Instant time_offset_;  // session time that corresponds to cluster time 0
+  bool manual_clock_ = false;
+  sim::Duration pace_, current_pace_;
+  std::set<std::string> seen_commands_;  // detects polling for set_pace()
   std::map<ConnectionId, Client> clients_;
   // Connections closed while their node was paused. The node is notified when it resumes.
-  std::vector<std::pair<std::size_t, ConnectionId>> left_;
-  std::vector<Plan> plans_;
-  std::vector<Moment> moments_;
-  std::multimap<sim::Instant, Late> late_;
-  std::vector<Kept> kept_;
-  std::deque<Logged> log_;
-  std::uint64_t heard_ = 0;
+  std::vector<std::pair<std::size_t, ConnectionId>> pending_disconnects_;
+  std::vector<CommandFault> faults_;
+  std::vector<FaultTrigger> triggers_;
+  std::multimap<sim::Instant, DelayedReply> delayed_;
+  std::vector<BlockedCommand> blocked_;
+  std::deque<LogEntry> log_;
+  std::uint64_t command_count_ = 0;
   std::vector<sim::TraceEvent> session_;
   std::size_t session_bytes_ = 0;
 };

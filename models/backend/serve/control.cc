@@ -15,378 +15,378 @@
 namespace slotlab::serve {
 namespace {
 
-constexpr sim::Duration kSettleMax = sim::seconds(120);
-constexpr sim::Duration kStepMax = sim::seconds(70);
+constexpr sim::Duration kSettleTimeout = sim::seconds(120);
+constexpr sim::Duration kStepTimeout = sim::seconds(70);
 
 // A control command is malformed or not possible in the current state.
-class Refusal : public std::runtime_error {
+class ControlError : public std::runtime_error {
   using std::runtime_error::runtime_error;
 };
 
 // Reads the arguments that follow the command name.
-class Rest {
+class ArgReader {
  public:
-  explicit Rest(const Words& words) : words_(words) {}
-  bool more() const { return at_ < words_.size(); }
-  std::string next(std::string_view what) {
-    if (!more()) throw Refusal(fmt::format("missing argument: expected {}", what));
-    return words_[at_++];
+  explicit ArgReader(const Args& args) : args_(args) {}
+  bool has_next() const { return pos_ < args_.size(); }
+  std::string next(std::string_view expected) {
+    if (!has_next()) throw ControlError(fmt::format("missing argument: expected {}", expected));
+    return args_[pos_++];
   }
-  bool take(std::string_view word) {
-    if (!more() || !same_word(words_[at_], word)) return false;
-    ++at_;
+  bool consume(std::string_view arg) {
+    if (!has_next() || !equals_ignore_case(args_[pos_], arg)) return false;
+    ++pos_;
     return true;
   }
-  Words all() {
-    Words left(words_.begin() + static_cast<std::ptrdiff_t>(at_), words_.end());
-    at_ = words_.size();
-    return left;
+  Args take_remaining() {
+    Args remaining(args_.begin() + static_cast<std::ptrdiff_t>(pos_), args_.end());
+    pos_ = args_.size();
+    return remaining;
   }
-  std::uint32_t number(std::string_view what) {
-    const std::string word = next(what);
-    const auto number = read_number<std::uint32_t>(word);
-    if (!number || *number == 0) throw Refusal(fmt::format("expected {}, found '{}'", what, word));
-    return *number;
+  std::uint32_t read_count(std::string_view expected) {
+    const std::string arg = next(expected);
+    const auto value = read_number<std::uint32_t>(arg);
+    if (!value || *value == 0) throw ControlError(fmt::format("expected {}, found '{}'", expected, arg));
+    return *value;
   }
-  sim::Duration time() {
-    const std::string word = next("a duration such as 300ms");
-    const auto time = sim::parse_duration(word);
-    if (!time) throw Refusal(fmt::format("expected a duration such as 300ms, found '{}'", word));
-    return *time;
+  sim::Duration read_duration() {
+    const std::string arg = next("a duration such as 300ms");
+    const auto value = sim::parse_duration(arg);
+    if (!value) throw ControlError(fmt::format("expected a duration such as 300ms, found '{}'", arg));
+    return *value;
   }
-  void end() const {
-    if (more()) throw Refusal(fmt::format("unexpected argument '{}'", words_[at_]));
+  void expect_end() const {
+    if (has_next()) throw ControlError(fmt::format("unexpected argument '{}'", args_[pos_]));
   }
 
  private:
-  const Words& words_;
-  std::size_t at_ = 1;
+  const Args& args_;
+  std::size_t pos_ = 1;
 };
 
 struct Request {
-  Served& served;
-  Wire& wire;
-  Rest rest;
-  std::uint64_t number = 0;
+  ClusterServer& server;
+  Transport& transport;
+  ArgReader args;
+  std::uint64_t id = 0;
 };
 
-struct Verb {
+struct ControlCommand {
   std::string_view name;
   std::string_view usage;  // argument syntax
-  std::string_view does;
+  std::string_view description;
   Json (*run)(Request&);
 };
 
-const Verb& verb_of(const Words& words);  // ERRORS: throws ControlError
-Json carry_out(Served& served, Wire& wire, std::uint64_t request, const Words& words);
+const ControlCommand& find_control_command(const Args& args);  // ERRORS: throws ControlError
+Json execute_control_command(ClusterServer& server, Transport& transport, std::uint64_t request_id, const Args& args);
 
-Json done() { return {{"ok", true}}; }
+Json make_ok_reply() { return {{"ok", true}}; }
 
 // Parses a node name or address. Returns the node's index.
-std::size_t node(Request& in) {
-  const std::string word = in.rest.next("a node");
-  const std::vector<std::string> names = in.served.scenario().node_names();
+std::size_t parse_node(Request& request) {
+  const std::string arg = request.args.next("a node");
+  const std::vector<std::string> names = request.server.scenario().node_names();
   for (std::size_t i = 0; i < names.size(); ++i) {
-    const auto& identity = in.served.node(i).settings().directory[in.served.node(i).me()];
-    if (word == names[i] || word == fmt::format("{}:{}", identity.ip, identity.port)) return i;
+    const auto& identity = request.server.node(i).settings().directory[request.server.node(i).me()];
+    if (arg == names[i] || arg == fmt::format("{}:{}", identity.ip, identity.port)) return i;
   }
-  throw Refusal(fmt::format("expected one of {}, found '{}'", fmt::join(names, ", "), word));
+  throw ControlError(fmt::format("expected one of {}, found '{}'", fmt::join(names, ", "), arg));
 }
 
-std::size_t node_that_is(Request& in, std::initializer_list<sim::Status> allowed) {
-  const std::size_t which = node(in);
-  const sim::Status status = in.served.status(which);
+std::size_t parse_node_with_status(Request& request, std::initializer_list<sim::Status> allowed) {
+  const std::size_t node_index = parse_node(request);
+  const sim::Status status = request.server.status(node_index);
   if (std::ranges::find(allowed, status) == allowed.end()) {
-    throw Refusal(
-        fmt::format("{} is {}", in.served.scenario().nodes[which].name.value, status_text(status)));
+    throw ControlError(
+        fmt::format("{} is {}", request.server.scenario().nodes[node_index].name.value, format_status(status)));
   }
-  return which;
+  return node_index;
 }
 
-void require_left(const Request& in, sim::FaultKind kind) {
-  if (in.served.is_spent(kind)) throw Refusal("fault budget exhausted; run 'reset' to restore it");
+void require_fault_budget(const Request& request, sim::FaultKind kind) {
+  if (request.server.is_budget_exhausted(kind)) throw ControlError("fault budget exhausted; run 'reset' to restore it");
 }
 
-const oper::Operator& operator_at(const Served& served, sim::ActorId id) {
-  return dynamic_cast<const oper::Operator&>(served.cluster().world().actor(id));
+const oper::Operator& get_operator(const ClusterServer& server, sim::ActorId id) {
+  return dynamic_cast<const oper::Operator&>(server.cluster().world().actor(id));
 }
 
-Json state_of(const oper::Operator& oper) {
+Json operator_json(const oper::Operator& oper) {
   using Progress = oper::Progress;
   const oper::OperatorState& state = oper.state();
   Json out = {{"finished", state.finished}};
-  const bool left = state.finished < oper.procedure().steps.size();
-  out["next"] = left ? Json(oper.procedure().steps[state.finished].label) : Json();
-  out["progress"] = state.progress == Progress::working   ? "running"
+  const bool has_next = state.finished < oper.plan().steps.size();
+  out["next"] = has_next ? Json(oper.plan().steps[state.finished].label) : Json();
+  out["progress"] = state.progress == Progress::running   ? "running"
                     : state.progress == Progress::done    ? "done"
                     : state.progress == Progress::refused ? "refused"
                                                           : "aborted";
-  if (oper.refused()) out["error"] = oper.error_text();
+  if (oper.is_refused()) out["error"] = oper.format_error();
   return out;
 }
 
 // Runs the operator's next step to completion, which may take several commands.
-void step_once(Served& served, sim::ActorId id) {
-  const oper::Operator& oper = operator_at(served, id);
+void step_once(ClusterServer& server, sim::ActorId id) {
+  const oper::Operator& oper = get_operator(server, id);
   const std::uint16_t before = oper.state().finished;
-  const sim::Instant limit = served.now() + kStepMax;
-  while (oper.working() && oper.state().finished == before) {
-    if (!oper.state().waiting && !served.cluster().let_operate(id)) {
-      throw Refusal(
-          fmt::format("step {} is not enabled in the current state", oper.procedure().steps[before].label));
+  const sim::Instant deadline = server.now() + kStepTimeout;
+  while (oper.is_running() && oper.state().finished == before) {
+    if (!oper.state().waiting && !server.cluster().step_operator(id)) {
+      throw ControlError(
+          fmt::format("step {} is not enabled in the current state", oper.plan().steps[before].label));
     }
-    if (served.now() >= limit) throw Refusal("timed out waiting for the step's reply");
-    if (oper.state().waiting) served.advance(sim::milliseconds(1));
+    if (server.now() >= deadline) throw ControlError("timed out waiting for the step's reply");
+    if (oper.state().waiting) server.advance(sim::milliseconds(1));
   }
 }
 
-Json step(Request& in) {
-  const std::vector<sim::ActorId>& operators = in.served.cluster().operators();
-  if (operators.empty()) throw Refusal("the scenario has no operator");
+Json step(Request& request) {
+  const std::vector<sim::ActorId>& operators = request.server.cluster().operators();
+  if (operators.empty()) throw ControlError("the scenario has no operator");
   sim::ActorId id = operators.front();
   std::uint32_t count = 1;
   std::string label;
-  while (in.rest.more()) {
-    if (in.rest.take("until")) {
-      label = in.rest.next("a step label");
-    } else if (in.rest.take("of")) {
-      const std::string name = in.rest.next("an operator");
-      const auto at = std::ranges::find_if(operators, [&](sim::ActorId each) {
-        return in.served.cluster().world().system().name(each) == name;
+  while (request.args.has_next()) {
+    if (request.args.consume("until")) {
+      label = request.args.next("a step label");
+    } else if (request.args.consume("of")) {
+      const std::string name = request.args.next("an operator");
+      const auto it = std::ranges::find_if(operators, [&](sim::ActorId entry) {
+        return request.server.cluster().world().system().name(entry) == name;
       });
-      if (at == operators.end()) throw Refusal(fmt::format("unknown operator '{}'", name));
-      id = *at;
+      if (it == operators.end()) throw ControlError(fmt::format("unknown operator '{}'", name));
+      id = *it;
     } else {
-      count = in.rest.number("a number of steps, 'until' or 'of'");
+      count = request.args.read_count("a number of steps, 'until' or 'of'");
     }
   }
-  const oper::Operator& oper = operator_at(in.served, id);
+  const oper::Operator& oper = get_operator(request.server, id);
   const auto is_finished = [&] {
-    const auto& steps = oper.procedure().steps;
+    const auto& steps = oper.plan().steps;
     return std::any_of(steps.begin(), steps.begin() + oper.state().finished,
-                       [&](const oper::Step& each) { return each.label == label; });
+                       [&](const oper::Step& entry) { return entry.label == label; });
   };
-  while (oper.working() && (label.empty() ? count-- > 0 : !is_finished())) {
-    step_once(in.served, id);
+  while (oper.is_running() && (label.empty() ? count-- > 0 : !is_finished())) {
+    step_once(request.server, id);
   }
-  if (!label.empty() && !is_finished() && !oper.refused()) {
-    throw Refusal(fmt::format("the operator ended without reaching step '{}'", label));
+  if (!label.empty() && !is_finished() && !oper.is_refused()) {
+    throw ControlError(fmt::format("the operator ended without reaching step '{}'", label));
   }
-  Json out = done();
-  out.update(state_of(oper));
+  Json out = make_ok_reply();
+  out.update(operator_json(oper));
   return out;
 }
 
-Json hold(Request& in) {
-  in.served.hold(true);
-  return done();
+Json hold(Request& request) {
+  request.server.set_manual_clock(true);
+  return make_ok_reply();
 }
 
-Json release(Request& in) {
-  in.served.hold(false);
-  in.served.release();
-  return done();
+Json release(Request& request) {
+  request.server.set_manual_clock(false);
+  request.server.release();
+  return make_ok_reply();
 }
 
-Json settle(Request& in) {
-  const sim::Instant before = in.served.now();
-  const bool settled = in.served.settle(kSettleMax);
-  if (!settled) throw Refusal("the cluster is not stable after 120 s of virtual time");
-  return {{"ok", true}, {"took_ms", (in.served.now() - before).us / 1000}};
+Json settle(Request& request) {
+  const sim::Instant before = request.server.now();
+  const bool settled = request.server.settle(kSettleTimeout);
+  if (!settled) throw ControlError("the cluster is not stable after 120 s of virtual time");
+  return {{"ok", true}, {"took_ms", (request.server.now() - before).us / 1000}};
 }
 
-Json advance(Request& in) {
-  in.served.advance(in.rest.time());
-  return done();
+Json advance(Request& request) {
+  request.server.advance(request.args.read_duration());
+  return make_ok_reply();
 }
 
-Json crash(Request& in) {
-  const std::size_t which = node_that_is(in, {sim::Status::up, sim::Status::paused});
-  const Door door = in.rest.take("silent")  ? Door::open
-                    : in.rest.take("reset") ? Door::resets
-                                            : Door::refuses;
-  in.rest.take("refused");
-  in.rest.end();
-  require_left(in, sim::FaultKind::crash);
-  in.served.crash(which, door);
-  return done();
+Json crash(Request& request) {
+  const std::size_t node_index = parse_node_with_status(request, {sim::Status::up, sim::Status::paused});
+  const PortState port_state = request.args.consume("silent")  ? PortState::open
+                    : request.args.consume("reset") ? PortState::resetting
+                                            : PortState::refusing;
+  request.args.consume("refused");
+  request.args.expect_end();
+  require_fault_budget(request, sim::FaultKind::crash);
+  request.server.crash(node_index, port_state);
+  return make_ok_reply();
 }
 
-Json restart(Request& in) {
-  in.served.restart(node_that_is(in, {sim::Status::down}));
-  return done();
+Json restart(Request& request) {
+  request.server.restart(parse_node_with_status(request, {sim::Status::down}));
+  return make_ok_reply();
 }
 
-Json pause(Request& in) {
-  const std::size_t which = node_that_is(in, {sim::Status::up});
-  require_left(in, sim::FaultKind::pause);
-  in.served.pause(which);
-  return done();
+Json pause(Request& request) {
+  const std::size_t node_index = parse_node_with_status(request, {sim::Status::up});
+  require_fault_budget(request, sim::FaultKind::pause);
+  request.server.pause(node_index);
+  return make_ok_reply();
 }
 
-Json resume(Request& in) {
-  in.served.resume(node_that_is(in, {sim::Status::paused}));
-  return done();
+Json resume(Request& request) {
+  request.server.resume(parse_node_with_status(request, {sim::Status::paused}));
+  return make_ok_reply();
 }
 
-Json change_cut(Request& in, bool cuts) {
-  const std::size_t a = node(in), b = node(in);
-  if (a == b) throw Refusal("expected two different nodes");
-  const auto& nodes = in.served.cluster().nodes();
-  const bool is_cut = !in.served.cluster().world().system().connected(
-      in.served.cluster().world().environment(), nodes[a], nodes[b]);
-  if (is_cut == cuts) throw Refusal(is_cut ? "the nodes are already partitioned" : "the nodes are not partitioned");
-  if (cuts) require_left(in, sim::FaultKind::cut);
-  cuts ? in.served.cut(a, b) : in.served.heal(a, b);
-  return done();
+Json set_partition(Request& request, bool partitioned) {
+  const std::size_t a = parse_node(request), b = parse_node(request);
+  if (a == b) throw ControlError("expected two different nodes");
+  const auto& nodes = request.server.cluster().nodes();
+  const bool was_partitioned = !request.server.cluster().world().system().is_connected(
+      request.server.cluster().world().environment(), nodes[a], nodes[b]);
+  if (was_partitioned == partitioned) throw ControlError(was_partitioned ? "the nodes are already partitioned" : "the nodes are not partitioned");
+  if (partitioned) require_fault_budget(request, sim::FaultKind::partition);
+  partitioned ? request.server.partition(a, b) : request.server.heal(a, b);
+  return make_ok_reply();
 }
-Json cut(Request& in) { return change_cut(in, true); }
-Json heal(Request& in) { return change_cut(in, false); }
+Json partition(Request& request) { return set_partition(request, true); }
+Json heal(Request& request) { return set_partition(request, false); }
 // Example: "next A GET reply '-MOVED 7 ...' times 3".
-Json next(Request& in) {
-  Plan plan;
-  plan.node = node(in);
-  plan.command = in.rest.next("a command or *");
-  if (in.rest.take("reply")) {
-    plan.bytes = in.rest.next("a RESP reply");
-    if (!plan.bytes.ends_with("\r\n")) plan.bytes += "\r\n";
-  } else if (in.rest.take("delay")) {
-    plan.what = Plan::What::delay;
-    plan.delay = in.rest.time();
-  } else if (in.rest.take("silence")) {
-    plan.what = Plan::What::silence;
-  } else if (in.rest.take("close")) {
-    plan.what = Plan::What::lose_reply;
-    if (in.rest.take("after")) {
-      plan.what = Plan::What::cut_reply;
-      plan.count = in.rest.number("a number of bytes");
-      in.rest.take("bytes");
+Json next(Request& request) {
+  CommandFault fault;
+  fault.node = parse_node(request);
+  fault.command = request.args.next("a command or *");
+  if (request.args.consume("reply")) {
+    fault.bytes = request.args.next("a RESP reply");
+    if (!fault.bytes.ends_with("\r\n")) fault.bytes += "\r\n";
+  } else if (request.args.consume("delay")) {
+    fault.kind = CommandFault::Kind::delay;
+    fault.delay = request.args.read_duration();
+  } else if (request.args.consume("silence")) {
+    fault.kind = CommandFault::Kind::hang;
+  } else if (request.args.consume("close")) {
+    fault.kind = CommandFault::Kind::drop_reply;
+    if (request.args.consume("after")) {
+      fault.kind = CommandFault::Kind::truncate_reply;
+      fault.count = request.args.read_count("a number of bytes");
+      request.args.consume("bytes");
     } else {
-      in.rest.take("before");
-      in.rest.take("reply");
+      request.args.consume("before");
+      request.args.consume("reply");
     }
   } else {
-    throw Refusal("expected reply, delay, silence or close");
+    throw ControlError("expected reply, delay, silence or close");
   }
-  if (in.rest.take("times")) plan.times = in.rest.number("a repeat count");
-  in.rest.end();
-  in.served.plan(std::move(plan));
-  return done();
+  if (request.args.consume("times")) fault.times = request.args.read_count("a repeat count");
+  request.args.expect_end();
+  request.server.add_fault(std::move(fault));
+  return make_ok_reply();
 }
 
 // Validates the leading NODE and TIME arguments of a control command that will run later. Other
 // errors surface when it runs, in ClusterServer::unfired_faults().
-void validate_deferred(const Request& outer, const Words& words) {
-  const Verb& verb = verb_of(words);
+void validate_deferred(const Request& outer, const Args& args) {
+  const ControlCommand& command = find_control_command(args);
   for (const std::string_view name : {"at", "reset", "log", "state", "help"}) {
-    if (verb.name == name) throw Refusal(fmt::format("'{}' cannot be scheduled", name));
+    if (command.name == name) throw ControlError(fmt::format("'{}' cannot be scheduled", name));
   }
-  Request in{.served = outer.served, .wire = outer.wire, .rest = Rest(words)};
-  for (const std::string_view parameter : split_words(verb.usage)) {
+  Request request{.server = outer.server, .transport = outer.transport, .args = ArgReader(args)};
+  for (const std::string_view parameter : split_whitespace(command.usage)) {
     if (parameter == "NODE") {
-      node(in);
+      parse_node(request);
     } else if (parameter == "TIME") {
-      in.rest.time();
+      request.args.read_duration();
     } else {
       return;
     }
   }
-  in.rest.end();
+  request.args.expect_end();
 }
 
 // Example: "at 5 crash B" crashes B when the fifth command arrives. "kill" kills the program under
 // test and discards the command; "kill after" still executes it.
-Json at(Request& in) {
-  Moment moment{.command = in.rest.number("a command number")};
-  moment.midway = in.rest.take("midway");
-  const Words words = in.rest.all();
-  moment.text = fmt::format("at {} {}{}", moment.command, moment.midway ? "midway " : "",
-                            live::quoted(words));
-  if (moment.command <= in.served.command_count()) {
-    throw Refusal(fmt::format("command {} has already been received", moment.command));
+Json at(Request& request) {
+  FaultTrigger trigger{.command = request.args.read_count("a command number")};
+  trigger.midway = request.args.consume("midway");
+  const Args args = request.args.take_remaining();
+  trigger.text = fmt::format("at {} {}{}", trigger.command, trigger.midway ? "midway " : "",
+                            live::format_quoted(args));
+  if (trigger.command <= request.server.command_count()) {
+    throw ControlError(fmt::format("command {} has already been received", trigger.command));
   }
-  using What = Plan::What;
-  static const std::map<Words, What> kFates = {{{"close"}, What::refuse},
-                                               {{"lose"}, What::lose_reply},
-                                               {{"silence"}, What::silence},
-                                               {{"kill"}, What::refuse}};
-  if (const auto fate = kFates.find(words); fate != kFates.end()) moment.fate = fate->second;
-  if (words == Words{"kill"} || words == Words{"kill", "after"}) {
-    moment.happens = [&wire = in.wire] {
+  using Kind = CommandFault::Kind;
+  static const std::map<Args, Kind> kCommandFaults = {{{"close"}, Kind::reject},
+                                               {{"lose"}, Kind::drop_reply},
+                                               {{"silence"}, Kind::hang},
+                                               {{"kill"}, Kind::reject}};
+  if (const auto it = kCommandFaults.find(args); it != kCommandFaults.end()) trigger.command_fault = it->second;
+  if (args == Args{"kill"} || args == Args{"kill", "after"}) {
+    trigger.action = [&wire = request.wire] {
       return wire.kill_program() ? "" : "no program is running";
     };
-  } else if (!moment.fate) {
-    validate_deferred(in, words);
-    moment.happens = [&served = in.served, &wire = in.wire, words] {
-      const Json reply = carry_out(served, wire, 0, words);
+  } else if (!trigger.command_fault) {
+    validate_deferred(request, args);
+    trigger.action = [&served = request.served, &wire = request.wire, args] {
+      const Json reply = execute_control_command(served, wire, 0, args);
       return reply.contains("error") ? reply["error"].get<std::string>() : "";
     };
   }
-  if (moment.midway && !moment.happens) {
-    throw Refusal(fmt::format("'{}' cannot be combined with 'midway'", words[0]));
+  if (trigger.midway && !trigger.action) {
+    throw ControlError(fmt::format("'{}' cannot be combined with 'midway'", args[0]));
   }
-  in.served.at(std::move(moment));
-  return done();
+  request.server.add_trigger(std::move(trigger));
+  return make_ok_reply();
 }
 
-Json pace(Request& in) {
-  in.served.set_pace(in.rest.time());
-  return done();
+Json pace(Request& request) {
+  request.server.set_pace(request.args.read_duration());
+  return make_ok_reply();
 }
 
 // Example: "wait for A GET 2". The reply is deferred until the commands have arrived.
-Json wait(Request& in) {
-  Plan plan{.what = Plan::What::keep, .node = 0, .command = {}, .request = in.number};
-  in.rest.take("for");
-  plan.node = node(in);
-  plan.command = in.rest.next("a command or *");
-  if (in.rest.more()) plan.times = in.rest.number("a command count");
-  in.rest.end();
-  in.served.plan(std::move(plan));
+Json wait(Request& request) {
+  CommandFault fault{.kind = CommandFault::Kind::block, .node = 0, .command = {}, .request_id = request.id};
+  request.args.consume("for");
+  fault.node = parse_node(request);
+  fault.command = request.args.next("a command or *");
+  if (request.args.has_next()) fault.times = request.args.read_count("a command count");
+  request.args.expect_end();
+  request.server.add_fault(std::move(fault));
   return nullptr;
 }
 
-Json log(Request& in) {
-  const bool of_one = in.rest.more();
-  const std::size_t which = of_one ? node(in) : 0;
+Json log(Request& request) {
+  const bool filtered = request.args.has_next();
+  const std::size_t node_index = filtered ? parse_node(request) : 0;
   Json entries = Json::array();
-  for (const Logged& each : in.served.log()) {
-    if (of_one && which != each.node) continue;
-    entries.push_back({{"number", each.number},
-                       {"ms", static_cast<double>(each.at.us) / 1000},
-                       {"node", in.served.scenario().nodes[each.node].name.value},
-                       {"connection", each.connection},
-                       {"command", upper(each.words[0])},
-                       {"words", each.words},
-                       {"reply", each.reply.empty() ? Json() : Json(each.reply)},
-                       {"injected", each.injected}});
+  for (const LogEntry& entry : request.server.log()) {
+    if (filtered && node_index != entry.node) continue;
+    entries.push_back({{"number", entry.number},
+                       {"ms", static_cast<double>(entry.at.us) / 1000},
+                       {"node", request.server.scenario().nodes[entry.node].name.value},
+                       {"connection", entry.connection},
+                       {"command", to_upper(entry.args[0])},
+                       {"words", entry.args},
+                       {"reply", entry.reply.empty() ? Json() : Json(entry.reply)},
+                       {"injected", entry.injected}});
   }
   return {{"ok", true}, {"log", std::move(entries)}};
 }
 
-Json state(Request& in) {
+Json state(Request& request) {
   Json nodes = Json::object(), operators = Json::object();
-  for (std::size_t i = 0; i < in.served.node_count(); ++i) {
-    nodes[in.served.scenario().nodes[i].name.value] = node_json(in.served, i);
+  for (std::size_t i = 0; i < request.server.node_count(); ++i) {
+    nodes[request.server.scenario().nodes[i].name.value] = node_json(request.server, i);
   }
-  for (const sim::ActorId id : in.served.cluster().operators()) {
-    operators[in.served.cluster().world().system().name(id)] = state_of(operator_at(in.served, id));
+  for (const sim::ActorId id : request.server.cluster().operators()) {
+    operators[request.server.cluster().world().system().name(id)] = operator_json(get_operator(request.server, id));
   }
   return {{"ok", true},
-          {"ms", static_cast<double>(in.served.now().us) / 1000},
-          {"held", in.served.held()},
+          {"ms", static_cast<double>(request.server.now().us) / 1000},
+          {"held", request.server.has_manual_clock()},
           {"nodes", std::move(nodes)},
           {"operators", std::move(operators)}};
 }
 
-Json reset(Request& in) {
-  in.served.reset();
-  return done();
+Json reset(Request& request) {
+  request.server.reset();
+  return make_ok_reply();
 }
 
-Json help(Request&) { return {{"ok", true}, {"help", control_help()}}; }
+Json help(Request&) { return {{"ok", true}, {"help", format_control_help()}}; }
 
-constexpr Verb kVerbs[] = {
+constexpr ControlCommand kControlCommands[] = {
     {"step", "[N | until LABEL] [of OPERATOR]", "Run the operator's next steps", step},
     {"hold", "", "Stop the clock; client commands are still executed", hold},
     {"release", "", "Restart the clock and run the commands blocked by 'wait for'", release},
@@ -396,7 +396,7 @@ constexpr Verb kVerbs[] = {
     {"restart", "NODE", "Restart a crashed node from its persisted state", restart},
     {"pause", "NODE", "Pause a node without closing its connections", pause},
     {"resume", "NODE", "Resume a paused node", resume},
-    {"cut", "NODE NODE", "Partition two nodes from each other", cut},
+    {"cut", "NODE NODE", "Partition two nodes from each other", partition},
     {"heal", "NODE NODE", "Heal the partition between two nodes", heal},
     {"next", "NODE COMMAND (reply BYTES | delay TIME | silence | close [after N bytes]) [times N]",
      "Inject a fault into the next matching command", next},
@@ -410,68 +410,68 @@ constexpr Verb kVerbs[] = {
     {"help", "", "List the control commands", help},
 };
 
-const Verb& verb_of(const Words& words) {
-  const auto verb = std::ranges::find_if(
-      kVerbs, [&](const Verb& each) { return !words.empty() && words[0] == each.name; });
-  if (verb != std::end(kVerbs)) return *verb;
-  throw Refusal(fmt::format("unknown command '{}'; try 'help'", words.empty() ? "" : words[0]));
+const ControlCommand& find_control_command(const Args& args) {
+  const auto command = std::ranges::find_if(
+      kControlCommands, [&](const ControlCommand& entry) { return !args.empty() && args[0] == entry.name; });
+  if (command != std::end(kControlCommands)) return *command;
+  throw ControlError(fmt::format("unknown command '{}'; try 'help'", args.empty() ? "" : args[0]));
 }
 
-Json carry_out(Served& served, Wire& wire, std::uint64_t request, const Words& words) {
-  std::string place;
+Json execute_control_command(ClusterServer& server, Transport& transport, std::uint64_t request_id, const Args& args) {
+  std::string prefix;
   try {
-    const Verb& verb = verb_of(words);
-    place = fmt::format("{}: ", verb.name);
-    Request in{.served = served, .wire = wire, .rest = Rest(words), .number = request};
-    Json answer = verb.run(in);
-    in.rest.end();
-    return answer;
-  } catch (const Refusal& refusal) {
-    return {{"error", place + refusal.what()}};
+    const ControlCommand& command = find_control_command(args);
+    prefix = fmt::format("{}: ", command.name);
+    Request request{.server = server, .transport = transport, .args = ArgReader(args), .id = request_id};
+    Json reply = command.run(request);
+    request.args.expect_end();
+    return reply;
+  } catch (const ControlError& error) {
+    return {{"error", prefix + error.what()}};
   }
 }
 
-Words words_in(std::string_view line) {
+Args parse_control_line(std::string_view line) {
   if (line.starts_with('[')) {
     const Json json = Json::parse(line, nullptr, false);
-    const bool right = json.is_array() && std::ranges::all_of(json, [](const Json& word) {
-                         return word.is_string() || word.is_number_integer();
+    const bool valid = json.is_array() && std::ranges::all_of(json, [](const Json& arg) {
+                         return arg.is_string() || arg.is_number_integer();
                        });
-    if (!right) throw Refusal("expected a JSON array of strings or integers");
-    Words words;
-    for (const Json& word : json) {
-      words.push_back(word.is_string() ? word.get<std::string>() : word.dump());
+    if (!valid) throw ControlError("expected a JSON array of strings or integers");
+    Args args;
+    for (const Json& arg : json) {
+      args.push_back(arg.is_string() ? arg.get<std::string>() : arg.dump());
     }
-    return words;
+    return args;
   }
-  const auto words = live::split_quoted(line);
-  if (!words) throw Refusal("unbalanced quotes");
-  return *words;
+  const auto args = live::split_quoted(line);
+  if (!args) throw ControlError("unbalanced quotes");
+  return *args;
 }
 
 }  // namespace
 
-void Control::hear(std::uint64_t request, std::string_view line) {
-  Words words;
+void ControlHandler::execute(std::uint64_t request_id, std::string_view line) {
+  Args args;
   try {
-    words = words_in(line);
-  } catch (const Refusal& refusal) {
-    return wire_.answer(request, {{"error", refusal.what()}});
+    args = parse_control_line(line);
+  } catch (const ControlError& error) {
+    return transport_.send_control_reply(request_id, {{"error", error.what()}});
   }
-  if (!words.empty()) hear(request, words);
+  if (!args.empty()) execute(request_id, args);
 }
 
-void Control::hear(std::uint64_t request, const Words& words) {
-  served_.note("control: " + live::quoted(words));
-  const Json answer = carry_out(served_, wire_, request, words);
-  if (!answer.is_null()) wire_.answer(request, answer);
+void ControlHandler::execute(std::uint64_t request_id, const Args& args) {
+  server_.record_event("control: " + live::format_quoted(args));
+  const Json reply = execute_control_command(server_, transport_, request_id, args);
+  if (!reply.is_null()) transport_.send_control_reply(request_id, reply);
 }
 
-std::string control_help() {
+std::string format_control_help() {
   std::string text;
-  for (const Verb& verb : kVerbs) {
-    text += fmt::format("{}{}{}: {}\n", verb.name, verb.usage.empty() ? "" : " ", verb.usage,
-                        verb.does);
+  for (const ControlCommand& command : kControlCommands) {
+    text += fmt::format("{}{}{}: {}\n", command.name, command.usage.empty() ? "" : " ", command.usage,
+                        command.description);
   }
   return text;
 }

@@ -11,20 +11,20 @@
 
 namespace slotlab::serve {
 
-class Control {
+class ControlHandler {
  public:
-  Control(Served& served, Wire& wire) : served_(served), wire_(wire) {}
+  ControlHandler(ClusterServer& server, Transport& transport) : server_(server), transport_(transport) {}
 
   // Executes a request. Replies through Transport::send_control_reply(), immediately or later.
-  void hear(std::uint64_t request, std::string_view line);
-  void hear(std::uint64_t request, const Words& words);
+  void execute(std::uint64_t request_id, std::string_view line);
+  void execute(std::uint64_t request_id, const Args& args);
 
  private:
-  Served& served_;
-  Wire& wire_;
+  ClusterServer& server_;
+  Transport& transport_;
 };
 
 // Returns one line of help per control command.
-std::string control_help();
+std::string format_control_help();
 
 }  // namespace slotlab::serve

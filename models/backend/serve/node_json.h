@@ -8,8 +8,8 @@
 namespace slotlab::serve {
 
 // Returns "up", "paused" or "down".
-std::string_view status_text(sim::Status status);
+std::string_view format_status(sim::Status status);
 // Returns the local view of a node, given its index in the scenario.
-Json node_json(const Served& served, std::size_t which);
+Json node_json(const ClusterServer& server, std::size_t node_index);
 
 }  // namespace slotlab::serve

@@ -19,10 +19,10 @@ class ProgramOutput {
  public:
   // ERRORS: throws InputError if no pipe can be created.
   explicit ProgramOutput(boost::asio::io_context& io) : reader_(io), writer_(io) {
-    int ends[2];
-    if (pipe2(ends, O_CLOEXEC) != 0) throw InputError(std::string("pipe: ") + std::strerror(errno));
-    reader_.assign(ends[0]);
-    writer_.assign(ends[1]);
+    int fds[2];
+    if (pipe2(fds, O_CLOEXEC) != 0) throw InputError(std::string("pipe: ") + std::strerror(errno));
+    reader_.assign(fds[0]);
+    writer_.assign(fds[1]);
     reader_.non_blocking(true);
     wait();
   }

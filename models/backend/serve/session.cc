@@ -18,30 +18,30 @@ constexpr const char* kPorts = "ports";
 constexpr const char* kDialect = "dialect";
 
 // Discards all output. A replay compares the recorded session events instead.
-class NoWire final : public Wire {
+class NullTransport final : public Transport {
  public:
   void write(ConnectionId, std::string_view) override {}
   void close(ConnectionId, bool) override {}
-  void ready(ConnectionId) override {}
-  void set_door(std::size_t, Door) override {}
-  void answer(std::uint64_t, const Json&) override {}
+  void notify_ready(ConnectionId) override {}
+  void set_port_state(std::size_t, PortState) override {}
+  void send_control_reply(std::uint64_t, const Json&) override {}
 };
 
-std::string setting(const sim::Trace& trace, const std::string& name, const std::string& path) {
-  const auto at =
-      std::ranges::find_if(trace.settings, [&](const auto& each) { return each.first == name; });
-  if (at != trace.settings.end()) return at->second;
+std::string find_setting(const sim::Trace& trace, const std::string& name, const std::string& path) {
+  const auto it =
+      std::ranges::find_if(trace.settings, [&](const auto& entry) { return entry.first == name; });
+  if (it != trace.settings.end()) return it->second;
   throw InputError(fmt::format("{}: expected the line 'setting {}: ...'", path, name));
 }
 
-ServedOptions options_of(const sim::Trace& trace, const std::string& path) {
-  ServedOptions options{.scenario = whole_cluster(scenario::load_text(trace.scenario_text, path)),
-                        .dialect = setting(trace, kDialect, path),
+ClusterServerOptions make_replay_options(const sim::Trace& trace, const std::string& path) {
+  ClusterServerOptions options{.scenario = prepare_for_serving(scenario::load_text(trace.scenario_text, path)),
+                        .dialect = find_setting(trace, kDialect, path),
                         .seed = trace.seed.value_or(1),
                         .record = true};
-  const std::string ports = setting(trace, kPorts, path);
-  for (const std::string_view word : split(ports, ' ')) {
-    const auto port = read_number<std::uint16_t>(word);
+  const std::string ports = find_setting(trace, kPorts, path);
+  for (const std::string_view token : split(ports, ' ')) {
+    const auto port = read_number<std::uint16_t>(token);
     if (port) options.ports.push_back(*port);
   }
   if (options.ports.size() != options.scenario.nodes.size()) {
@@ -51,21 +51,21 @@ ServedOptions options_of(const sim::Trace& trace, const std::string& path) {
   return options;
 }
 
-class Replay {
+class SessionReplayer {
  public:
-  explicit Replay(ServedOptions options) : served_(std::move(options), wire_) {}
+  explicit SessionReplayer(ClusterServerOptions options) : server_(std::move(options), transport_) {}
 
   // Resubmits the event if it is an external input. All other events follow from the inputs.
-  void have(const sim::TraceEvent& event) {
-    std::string_view rest = event.sentence;
+  void apply(const sim::TraceEvent& event) {
+    std::string_view rest = event.label;
     const auto consume = [&](std::string_view prefix) {
       if (!rest.starts_with(prefix)) return false;
       rest.remove_prefix(prefix.size());
       return true;
     };
     if (consume("control: ")) {
-      at(event);
-      return control_.hear(0, rest);
+      advance_to(event);
+      return control_.execute(0, rest);
     }
     if (!consume("client ")) return;
     const std::string_view digits = rest.substr(0, rest.find(' '));
@@ -73,60 +73,60 @@ class Replay {
     if (!id) return;
     rest.remove_prefix(digits.size());
     if (consume(" connects to ")) {
-      const std::vector<std::string> names = served_.scenario().node_names();
+      const std::vector<std::string> names = server_.scenario().node_names();
       const auto node = std::ranges::find(names, rest);
       if (node == names.end()) return;
-      at(event).connect(*id, static_cast<std::size_t>(node - names.begin()));
+      advance_to(event).connect(*id, static_cast<std::size_t>(node - names.begin()));
     } else if (rest == " leaves") {
-      at(event).disconnect(*id);
+      advance_to(event).disconnect(*id);
     } else if (consume(" -> ") && rest.find(": ") != std::string_view::npos) {
-      auto words = live::split_quoted(rest.substr(rest.find(": ") + 2));
-      if (words && !words->empty() && at(event).ready(*id)) served_.hear(*id, std::move(*words));
+      auto args = live::split_quoted(rest.substr(rest.find(": ") + 2));
+      if (args && !args->empty() && advance_to(event).is_ready(*id)) server_.submit(*id, std::move(*args));
     }
   }
-  const std::vector<sim::TraceEvent>& session() const { return served_.session(); }
+  const std::vector<sim::TraceEvent>& session() const { return server_.session(); }
 
  private:
-  Served& at(const sim::TraceEvent& event) {
-    served_.pass_until(event.at.value_or(served_.now()));
-    return served_;
+  ClusterServer& advance_to(const sim::TraceEvent& event) {
+    server_.advance_to(event.at.value_or(server_.now()));
+    return server_;
   }
-  NoWire wire_;
-  Served served_;
-  Control control_{served_, wire_};
+  NullTransport transport_;
+  ClusterServer server_;
+  ControlHandler control_{server_, transport_};
 };
 
-std::string line(const std::vector<sim::TraceEvent>& events, std::size_t number) {
+std::string format_session_event(const std::vector<sim::TraceEvent>& events, std::size_t number) {
   if (number >= events.size()) return "end of session";
-  return fmt::format("{} {}", sim::to_text(*events[number].at), events[number].sentence);
+  return fmt::format("{} {}", sim::to_text(*events[number].at), events[number].label);
 }
 
 }  // namespace
 
-sim::Trace session_trace(const Served& served, const std::string& text) {
-  const ServedOptions& options = served.options();
+sim::Trace make_session_trace(const ClusterServer& server, const std::string& text) {
+  const ClusterServerOptions& options = server.options();
   sim::Trace trace;
   trace.scenario_path = options.scenario.file;
   trace.driver = kSessionDriver;
   trace.seed = options.seed;
   trace.settings = {{kDialect, options.dialect},
                     {kPorts, fmt::format("{}", fmt::join(options.ports, " "))}};
-  trace.events = served.session();
+  trace.events = server.session();
   trace.scenario_text = text;
   return trace;
 }
 
 std::optional<Difference> replay_session(const sim::Trace& trace, const std::string& path) {
-  Replay replay(options_of(trace, path));
+  SessionReplayer replayer(make_replay_options(trace, path));
   for (const sim::TraceEvent& event : trace.events) {
     if (!event.at) throw InputError(fmt::format("{}: expected a timestamp on every session event", path));
-    replay.have(event);
+    replayer.apply(event);
   }
-  const std::vector<sim::TraceEvent>& now = replay.session();
-  const auto [old, fresh] = std::ranges::mismatch(trace.events, now);
-  if (old == trace.events.end() && fresh == now.end()) return std::nullopt;
-  const auto number = static_cast<std::size_t>(old - trace.events.begin());
-  return Difference{.event = number, .saved = line(trace.events, number), .now = line(now, number)};
+  const std::vector<sim::TraceEvent>& replayed = replayer.session();
+  const auto [saved_it, replayed_it] = std::ranges::mismatch(trace.events, replayed);
+  if (saved_it == trace.events.end() && replayed_it == replayed.end()) return std::nullopt;
+  const auto number = static_cast<std::size_t>(saved_it - trace.events.begin());
+  return Difference{.event = number, .saved = format_session_event(trace.events, number), .replayed = format_session_event(replayed, number)};
 }
 
 }  // namespace slotlab::serve

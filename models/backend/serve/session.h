@@ -13,12 +13,12 @@ namespace slotlab::serve {
 inline constexpr const char* kSessionDriver = "served";  // Trace::driver
 
 // `text` is the content of the scenario file. REQUIRES: the session was recorded.
-sim::Trace session_trace(const Served& served, const std::string& text);
+sim::Trace make_session_trace(const ClusterServer& server, const std::string& text);
 
 // The first event at which a replay diverges from the saved session.
 struct Difference {
   std::size_t event = 0;  // 0-based index in the trace
-  std::string saved, now;  // "end of session" if that side has no such event
+  std::string saved, replayed;  // "end of session" if that side has no such event
 };
 
 // Replays a session and compares its events with the trace. Returns nullopt if they are equal.

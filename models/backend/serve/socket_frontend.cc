@@ -33,13 +33,13 @@ namespace asio = boost::asio;
 using asio::ip::tcp;
 using Error = boost::system::error_code;
 
-constexpr std::size_t kAheadMax = std::size_t{256} << 10;  // buffered for a busy client
-constexpr std::size_t kReplyMax = std::size_t{1} << 20;  // above this, stop reading
-constexpr std::size_t kPushMax = std::size_t{32} << 20;  // above this, disconnect
-constexpr std::size_t kLineMax = std::size_t{1} << 20;
-constexpr std::uint64_t kNoAlarm = UINT64_MAX;
-constexpr std::uint64_t kOwn = UINT64_MAX;  // request ID for execute_control()
-constexpr std::uint64_t kInput = 0;  // request ID for standard input
+constexpr std::size_t kMaxInputBytes = std::size_t{256} << 10;  // buffered for a busy client
+constexpr std::size_t kOutputSoftLimit = std::size_t{1} << 20;  // above this, stop reading
+constexpr std::size_t kOutputHardLimit = std::size_t{32} << 20;  // above this, disconnect
+constexpr std::size_t kMaxControlLineBytes = std::size_t{1} << 20;
+constexpr std::uint64_t kNoTimer = UINT64_MAX;
+constexpr std::uint64_t kInternalRequest = UINT64_MAX;  // request ID for execute_control()
+constexpr std::uint64_t kStdinRequest = 0;  // request ID for standard input
 
 // A client or control connection.
 struct Peer {
@@ -51,7 +51,7 @@ struct Peer {
   std::string out;  // output buffer
   std::size_t written = 0;
   bool reading = false, writing = false, closing = false;
-  bool touched = false;  // is in work_queue_
+  bool queued = false;  // is in work_queue_
 
   std::size_t unwritten() const { return out.size() - written; }
 };
@@ -60,7 +60,7 @@ using PeerPtr = std::shared_ptr<Peer>;
 struct Port {
   tcp::acceptor acceptor;
   std::uint16_t number = 0;
-  Door door = Door::open;
+  PortState port_state = PortState::open;
 };
 
 std::string json_line(const Json& json) {
@@ -69,21 +69,21 @@ std::string json_line(const Json& json) {
 
 }  // namespace
 
-class Front::Impl final : public Wire {
+class SocketFrontend::Impl final : public Transport {
  public:
-  Impl(ServedOptions served, FrontOptions options) : options_(std::move(options)) {
-    live::allow_many_files();
-    const std::size_t nodes = served.scenario.nodes.size();
+  Impl(ClusterServerOptions server, FrontendOptions options) : options_(std::move(options)) {
+    live::raise_open_file_limit();
+    const std::size_t nodes = server.scenario.nodes.size();
     for (std::size_t i = 0; i < nodes; ++i) {
-      const auto wanted = static_cast<std::uint16_t>(options_.first_port + i);
-      ports_.push_back(listen(options_.first_port == 0 ? 0 : wanted));
-      served.ports.push_back(ports_.back().number);
+      const auto requested = static_cast<std::uint16_t>(options_.first_port + i);
+      ports_.push_back(listen(options_.first_port == 0 ? 0 : requested));
+      server.ports.push_back(ports_.back().number);
     }
     ports_.push_back(listen(options_.control_port));
-    served_ = std::make_unique<Served>(std::move(served), *this);
-    control_ = std::make_unique<Control>(*served_, *this);
-    served_->hold(options_.held);
-    began_ = live::real_microseconds();
+    server_ = std::make_unique<ClusterServer>(std::move(server), *this);
+    control_ = std::make_unique<ControlHandler>(*server_, *this);
+    server_->set_manual_clock(options_.manual_clock);
+    real_origin_ = live::monotonic_us();
     for (std::size_t i = 0; i < ports_.size(); ++i) accept(i);
   }
 
@@ -93,86 +93,86 @@ class Front::Impl final : public Wire {
       if (!error) io_.stop();
     });
     if (options_.reads_input) read_input();
-    happen([] {});
+    dispatch([] {});
     io_.run();
   }
 
-  ProgramEnd run_program(const Words& words, live::Milliseconds limit) {
-    live::Sleeps sleeps;
+  ProgramResult run_program(const Args& args, live::Milliseconds limit) {
+    live::SleepInterceptor interceptor;
     ProgramOutput pipe(io_);
-    program_ = live::spawn(words, pipe.descriptor(), &sleeps);
+    program_ = live::spawn(args, pipe.descriptor(), &interceptor);
     killed_ = false;
-    bool ended = false;
-    asio::posix::stream_descriptor end(io_, static_cast<int>(syscall(SYS_pidfd_open, program_, 0)));
-    end.async_wait(asio::posix::stream_descriptor::wait_read, [&](Error error) {
-      ended = !error;
-      if (ended) io_.stop();
+    bool exited = false;
+    asio::posix::stream_descriptor pidfd(io_, static_cast<int>(syscall(SYS_pidfd_open, program_, 0)));
+    pidfd.async_wait(asio::posix::stream_descriptor::wait_read, [&](Error error) {
+      exited = !error;
+      if (exited) io_.stop();
     });
-    asio::posix::stream_descriptor sleeping(io_);
-    if (const int file = sleeps.take(); file >= 0) {
-      sleeping.assign(dup(file));
-      end_sleeps(sleeping, sleeps);
+    asio::posix::stream_descriptor listener(io_);
+    if (const int fd = interceptor.receive_listener(); fd >= 0) {
+      listener.assign(dup(fd));
+      handle_sleeps(listener, interceptor);
     }
-    asio::steady_timer alarm(io_);
-    count_down(alarm, limit, std::nullopt);
+    asio::steady_timer timer(io_);
+    count_down(timer, limit, std::nullopt);
     io_.restart();
     io_.run();
-    if (!ended) ::kill(-program_, SIGKILL);
+    if (!exited) ::kill(-program_, SIGKILL);
     int status = 0;
     waitpid(program_, &status, 0);
     program_ = 0;
     const std::string output = pipe.finish();
-    end.close();
-    sleeping.close();
-    alarm.cancel();
+    pidfd.close();
+    listener.close();
+    timer.cancel();
     io_.restart();
     while (io_.poll() > 0) {  // process its last commands and disconnects
     }
-    if (!ended) return {.how = ProgramEnd::How::not_ended, .output = output};
-    if (killed_) return {.how = ProgramEnd::How::killed, .output = output};
+    if (!exited) return {.outcome = ProgramResult::Outcome::timed_out, .output = output};
+    if (killed_) return {.outcome = ProgramResult::Outcome::killed, .output = output};
     if (WEXITSTATUS(status) == 127 && output.empty()) {
-      throw InputError(fmt::format("{}: cannot be started", words.front()));
+      throw InputError(fmt::format("{}: cannot be started", args.front()));
     }
     return {.status = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status),
             .output = output};
   }
 
-  Json tell(const Words& words) {
-    told_ = nullptr;
-    happen([&] { control_->hear(kOwn, words); });
-    return told_;
+  Json execute_control(const Args& args) {
+    control_reply_ = nullptr;
+    dispatch([&] { control_->execute(kInternalRequest, args); });
+    return control_reply_;
   }
 
-  Served& served() const { return *served_; }
+  ClusterServer& server() const { return *server_; }
   std::uint16_t control_port() const { return ports_.back().number; }
 
   // Transport implementation.
   void write(ConnectionId to, std::string_view bytes) override {
-    const auto at = peers_.find(to);
-    if (at == peers_.end()) return;
-    at->second->out += bytes;
-    touch(at->second);
+    const auto it = peers_.find(to);
+    if (it == peers_.end()) return;
+    it->second->out += bytes;
+    enqueue(it->second);
   }
-  void close(ConnectionId which, bool abruptly) override {
-    const auto at = peers_.find(which);
-    if (at == peers_.end()) return;
-    const PeerPtr peer = at->second;
-    peers_.erase(at);
+  void close(ConnectionId id, bool abruptly) override {
+    const auto it = peers_.find(id);
+    if (it == peers_.end()) return;
+    const PeerPtr peer = it->second;
+    peers_.erase(it);
     if (abruptly) {
-      drop(peer);
+      close_socket(peer);
     } else {
       peer->closing = true;
-      touch(peer);
+      enqueue(peer);
     }
   }
-  void ready(ConnectionId which) override {
-    const auto at = peers_.find(which);
-    if (at != peers_.end()) touch(at->second);
+  void notify_ready(ConnectionId id) override {
+    const auto it = peers_.find(id);
+    if (it != peers_.end()) enqueue(it->second);
   }
-  void set_door(std::size_t node, Door door) override {
+  void set_port_state(std::size_t node, PortState port_state) override {
     Port& port = ports_[node];
-    const bool refused = std::exchange(port.door, door) == Door::refuses;
-    if (refused == (door == Door::refuses)) return;
+    const bool refused = std::exchange(port.port_state, port_state) == PortState::refusing;
+    if (refused == (port_state == PortState::refusing)) return;
     // Keep a refusing port bound, so that no other process can take it.
     port.acceptor.set_option(tcp::acceptor::reuse_address(refused));
     if (refused) {
@@ -188,154 +188,154 @@ class Front::Impl final : public Wire {
     ::kill(-program_, SIGKILL);
     return true;
   }
-  void answer(std::uint64_t request, const Json& answer) override {
-    if (request == kOwn) {
-      told_ = answer;
+  void send_control_reply(std::uint64_t request_id, const Json& reply) override {
+    if (request_id == kInternalRequest) {
+      control_reply_ = reply;
       return;
     }
-    const std::string line = json_line(answer);
-    if (request == kInput) return options_.say(line);
-    const auto at = controls_.find(request);
-    if (at == controls_.end()) return;
-    at->second->out += line;
-    touch(at->second);
+    const std::string line = json_line(reply);
+    if (request_id == kStdinRequest) return options_.print(line);
+    const auto it = control_peers_.find(request_id);
+    if (it == control_peers_.end()) return;
+    it->second->out += line;
+    enqueue(it->second);
   }
 
  private:
   // Enforces the timeout, excluding time in which the program or slotlab is starved of CPU.
-  void count_down(asio::steady_timer& alarm, live::Milliseconds left,
-                  std::optional<std::uint64_t> before) {
+  void count_down(asio::steady_timer& timer, live::Milliseconds remaining,
+                  std::optional<std::uint64_t> last_ticks) {
     constexpr live::Milliseconds kStep = 50;
-    if (left <= 0) return io_.stop();
-    alarm.expires_after(asio::chrono::milliseconds(std::min(left, kStep)));
-    alarm.async_wait([this, &alarm, left, before](Error error) {
+    if (remaining <= 0) return io_.stop();
+    timer.expires_after(asio::chrono::milliseconds(std::min(remaining, kStep)));
+    timer.async_wait([this, &timer, remaining, last_ticks](Error error) {
       if (error) return;
       if (options_.interrupt != nullptr && *options_.interrupt) return io_.stop();
-      const auto ticks = live::busy_ticks(program_);
-      count_down(alarm, ticks && ticks == before ? left : left - kStep, ticks);
+      const auto ticks = live::read_runnable_cpu_ticks(program_);
+      count_down(timer, ticks && ticks == last_ticks ? remaining : remaining - kStep, ticks);
     });
   }
 
   // Completes each of the program's sleeps immediately and advances virtual time instead.
-  void end_sleeps(asio::posix::stream_descriptor& asked, const live::Sleeps& sleeps) {
-    asked.async_wait(asio::posix::stream_descriptor::wait_read, [&](Error error) {
-      if (error || sleeps.are_over()) return;
-      if (const auto sleep = sleeps.next()) {
-        happen([&] { served_->advance(sleep->time); });
-        sleeps.end(*sleep);
+  void handle_sleeps(asio::posix::stream_descriptor& listener, const live::SleepInterceptor& interceptor) {
+    listener.async_wait(asio::posix::stream_descriptor::wait_read, [&](Error error) {
+      if (error || interceptor.has_child_exited()) return;
+      if (const auto sleep = interceptor.next()) {
+        dispatch([&] { server_->advance(sleep->time); });
+        interceptor.complete(*sleep);
       }
-      end_sleeps(asked, sleeps);
+      handle_sleeps(listener, interceptor);
     });
   }
 
-  void touch(const PeerPtr& peer) {
-    if (!std::exchange(peer->touched, true)) touched_.push_back(peer);
+  void enqueue(const PeerPtr& peer) {
+    if (!std::exchange(peer->queued, true)) work_queue_.push_back(peer);
   }
 
   // Selects a free port if `requested` is 0.
-  Port listen(std::uint16_t wanted) {
+  Port listen(std::uint16_t requested) {
     for (int tries = 0;; ++tries) {
-      const std::uint16_t number = wanted != 0 ? wanted : live::free_ports(1).front();
+      const std::uint16_t number = requested != 0 ? requested : live::find_free_ports(1).front();
       tcp::acceptor acceptor(io_, tcp::v4());
       acceptor.set_option(tcp::acceptor::reuse_address(true));
       Error error;
       acceptor.bind({asio::ip::address_v4::loopback(), number}, error);
       if (!error) acceptor.listen(tcp::acceptor::max_listen_connections, error);
       if (!error) return {.acceptor = std::move(acceptor), .number = number};
-      if (wanted != 0 || tries == 20) {
+      if (requested != 0 || tries == 20) {
         throw InputError(fmt::format("port {}: {}", number, error.message()));
       }
     }
   }
 
-  void accept(std::size_t at) {
-    if (ports_[at].door == Door::refuses) return;
-    ports_[at].acceptor.async_accept([this, at](Error error, tcp::socket socket) {
+  void accept(std::size_t port_index) {
+    if (ports_[port_index].port_state == PortState::refusing) return;
+    ports_[port_index].acceptor.async_accept([this, port_index](Error error, tcp::socket socket) {
       if (error == asio::error::operation_aborted) return;
       if (error) {  // out of file descriptors; retry when a connection closes
-        starved_.push_back(at);
+        stalled_ports_.push_back(port_index);
         return;
       }
-      if (ports_[at].door == Door::resets) {
-        drop(std::make_shared<Peer>(std::move(socket)));
+      if (ports_[port_index].port_state == PortState::resetting) {
+        close_socket(std::make_shared<Peer>(std::move(socket)));
       } else {
-        happen([&] { welcome(at, std::make_shared<Peer>(std::move(socket))); });
+        dispatch([&] { add_peer(port_index, std::make_shared<Peer>(std::move(socket))); });
       }
-      accept(at);
+      accept(port_index);
     });
   }
 
-  void welcome(std::size_t at, const PeerPtr& peer) {
+  void add_peer(std::size_t port_index, const PeerPtr& peer) {
     Error ignored;
     peer->socket.non_blocking(true, ignored);
     peer->socket.set_option(tcp::no_delay(true), ignored);
-    if (at + 1 == ports_.size()) {
-      controls_[++last_control_] = peer;
+    if (port_index + 1 == ports_.size()) {
+      control_peers_[++last_control_] = peer;
       read_control(last_control_, peer);
       return;
     }
     peer->id = ++last_client_;
     peers_[peer->id] = peer;
-    served_->connect(peer->id, at);
+    server_->connect(peer->id, port_index);
     read(peer);
   }
 
   // Advances virtual time, handles an external event and flushes the resulting output.
   template <class Event>
-  void happen(Event event) {
-    served_->pass_until(virtual_now());
+  void dispatch(Event event) {
+    server_->advance_to(virtual_now());
     event();
-    while (!touched_.empty()) {
-      const PeerPtr peer = std::move(touched_.front());
-      touched_.pop_front();
-      if (peer->id != 0) hear(peer);
-      peer->touched = false;
+    while (!work_queue_.empty()) {
+      const PeerPtr peer = std::move(work_queue_.front());
+      work_queue_.pop_front();
+      if (peer->id != 0) submit_commands(peer);
+      peer->queued = false;
       flush(peer);
     }
-    wake_in_time();
+    arm_timer();
   }
 
   // Maps real time to virtual time. Rebases the mapping if the cluster was advanced beyond it.
   sim::Instant virtual_now() {
-    const std::uint64_t real = live::real_microseconds();
-    const sim::Instant now = offset_ + sim::microseconds(real - began_);
-    if (served_->now() <= now) return now;
-    offset_ = served_->now();
-    began_ = real;
+    const std::uint64_t real = live::monotonic_us();
+    const sim::Instant now = offset_ + sim::microseconds(real - real_origin_);
+    if (server_->now() <= now) return now;
+    offset_ = server_->now();
+    real_origin_ = real;
     return offset_;
   }
 
-  void wake_in_time() {
-    const auto due = served_->next_due();
+  void arm_timer() {
+    const auto due = server_->next_due();
     if (!due) return;
     const sim::Instant now = virtual_now();
     const std::uint64_t wait = *due > now ? (*due - now).us : 0;
-    const std::uint64_t at = live::real_microseconds() + wait;
-    if (alarm_at_ <= at) return;  // the timer may fire early, but never late
-    alarm_at_ = at;
-    alarm_.expires_after(asio::chrono::microseconds(wait));
-    alarm_.async_wait([this](Error error) {
+    const std::uint64_t deadline = live::monotonic_us() + wait;
+    if (timer_deadline_ <= deadline) return;  // the timer may fire early, but never late
+    timer_deadline_ = deadline;
+    timer_.expires_after(asio::chrono::microseconds(wait));
+    timer_.async_wait([this](Error error) {
       if (error) return;
-      alarm_at_ = kNoAlarm;
-      happen([] {});
+      timer_deadline_ = kNoTimer;
+      dispatch([] {});
     });
   }
 
   void read(const PeerPtr& peer) {
     if (peer->reading || peer->closing || !peer->socket.is_open()) return;
     // Apply backpressure if the client does not read its replies or runs ahead of a busy node.
-    if (peer->unwritten() > kReplyMax) return;
-    if (!served_->ready(peer->id) && peer->requests.waiting() > kAheadMax) return;
+    if (peer->unwritten() > kOutputSoftLimit) return;
+    if (!server_->is_ready(peer->id) && peer->requests.pending_bytes() > kMaxInputBytes) return;
     peer->reading = true;
     peer->socket.async_wait(tcp::socket::wait_read, [this, peer](Error error) {
       peer->reading = false;
       if (error || peer->closing || !peer->socket.is_open()) return;
-      happen([&] {
+      dispatch([&] {
         if (const std::size_t size = receive(*peer)) {
           peer->requests.feed({chunk_.data(), size});
-          touch(peer);
+          enqueue(peer);
         } else {
-          leave(peer);
+          disconnect(peer);
         }
       });
     });
@@ -349,16 +349,16 @@ class Front::Impl final : public Wire {
   }
 
   // Submits the peer's complete commands in order.
-  void hear(const PeerPtr& peer) {
+  void submit_commands(const PeerPtr& peer) {
     try {
-      while (!peer->closing && peer->unwritten() <= kReplyMax && served_->ready(peer->id)) {
-        std::optional<Words> words = peer->requests.next();
-        if (!words) break;
-        served_->hear(peer->id, std::move(*words));
+      while (!peer->closing && peer->unwritten() <= kOutputSoftLimit && server_->is_ready(peer->id)) {
+        std::optional<Args> args = peer->requests.next();
+        if (!args) break;
+        server_->submit(peer->id, std::move(*args));
       }
     } catch (const live::ProtocolError& error) {
       peer->out += fmt::format("-ERR Protocol error: {}\r\n", error.what());
-      served_->disconnect(peer->id);
+      server_->disconnect(peer->id);
       close(peer->id, false);
     }
     read(peer);
@@ -370,62 +370,62 @@ class Front::Impl final : public Wire {
       Error error;
       peer->written += peer->socket.write_some(
           asio::buffer(peer->out.data() + peer->written, peer->unwritten()), error);
-      if (error && error != asio::error::would_block) return leave(peer);
+      if (error && error != asio::error::would_block) return disconnect(peer);
     }
     if (peer->unwritten() == 0) {
       peer->out.clear();
       peer->written = 0;
-      if (peer->out.capacity() > kReplyMax) peer->out.shrink_to_fit();
-      if (peer->closing) return drop(peer, false);
+      if (peer->out.capacity() > kOutputSoftLimit) peer->out.shrink_to_fit();
+      if (peer->closing) return close_socket(peer, false);
       // The output has drained, so resume any input that backpressure suspended.
-      if (peer->id != 0 && !peer->reading && served_->ready(peer->id)) touch(peer);
+      if (peer->id != 0 && !peer->reading && server_->is_ready(peer->id)) enqueue(peer);
       return;
     }
-    if (peer->unwritten() > kPushMax) return leave(peer);
+    if (peer->unwritten() > kOutputHardLimit) return disconnect(peer);
     peer->writing = true;
     peer->socket.async_wait(tcp::socket::wait_write, [this, peer](Error error) {
       peer->writing = false;
-      if (!error) happen([&] { touch(peer); });
+      if (!error) dispatch([&] { enqueue(peer); });
     });
   }
 
-  void leave(const PeerPtr& peer) {
+  void disconnect(const PeerPtr& peer) {
     if (peer->id != 0) {
-      served_->disconnect(peer->id);
+      server_->disconnect(peer->id);
       peers_.erase(peer->id);
     } else {
-      std::erase_if(controls_, [&](const auto& each) { return each.second == peer; });
+      std::erase_if(control_peers_, [&](const auto& entry) { return entry.second == peer; });
     }
-    drop(peer, false);
+    close_socket(peer, false);
   }
 
   // If `abruptly`, the peer sees a connection reset.
-  void drop(const PeerPtr& peer, bool abruptly = true) {
+  void close_socket(const PeerPtr& peer, bool abruptly = true) {
     Error ignored;
     if (abruptly) peer->socket.set_option(asio::socket_base::linger(true, 0), ignored);
     peer->socket.close(ignored);
-    for (const std::size_t port : std::exchange(starved_, {})) accept(port);
+    for (const std::size_t port : std::exchange(stalled_ports_, {})) accept(port);
   }
 
   void read_control(std::uint64_t number, const PeerPtr& peer) {
     peer->socket.async_wait(tcp::socket::wait_read, [this, number, peer](Error error) {
       if (error || !peer->socket.is_open()) return;
-      happen([&] {
+      dispatch([&] {
         const std::size_t size = receive(*peer);
-        if (size == 0) return leave(peer);
+        if (size == 0) return disconnect(peer);
         peer->lines.append(chunk_.data(), size);
-        obey(number, peer->lines);
-        if (peer->lines.size() > kLineMax) return leave(peer);
+        execute_lines(number, peer->lines);
+        if (peer->lines.size() > kMaxControlLineBytes) return disconnect(peer);
         read_control(number, peer);
       });
     });
   }
 
   // Executes the complete lines and removes them from `lines`.
-  void obey(std::uint64_t number, std::string& lines) {
+  void execute_lines(std::uint64_t number, std::string& lines) {
     std::size_t begin = 0;
     for (std::size_t end; (end = lines.find('\n', begin)) != std::string::npos; begin = end + 1) {
-      control_->hear(number, std::string_view(lines).substr(begin, end - begin));
+      control_->execute(number, std::string_view(lines).substr(begin, end - begin));
     }
     lines.erase(0, begin);
   }
@@ -433,17 +433,17 @@ class Front::Impl final : public Wire {
   // A pipe or terminal is read asynchronously, and EOF stops the server because the parent is done
   // with it. A regular file is executed once at startup.
   void read_input() {
-    struct stat kind {};
-    fstat(STDIN_FILENO, &kind);
-    if (S_ISFIFO(kind.st_mode) || S_ISSOCK(kind.st_mode) || isatty(STDIN_FILENO) != 0) {
+    struct stat info {};
+    fstat(STDIN_FILENO, &info);
+    if (S_ISFIFO(info.st_mode) || S_ISSOCK(info.st_mode) || isatty(STDIN_FILENO) != 0) {
       input_.assign(dup(STDIN_FILENO));
       return wait_for_input();
     }
-    happen([&] {
+    dispatch([&] {
       for (ssize_t size; (size = ::read(STDIN_FILENO, chunk_.data(), chunk_.size())) > 0;) {
-        typed_.append(chunk_.data(), static_cast<std::size_t>(size));
+        stdin_buffer_.append(chunk_.data(), static_cast<std::size_t>(size));
       }
-      obey(kInput, typed_ += '\n');
+      execute_lines(kStdinRequest, stdin_buffer_ += '\n');
     });
   }
 
@@ -451,48 +451,48 @@ class Front::Impl final : public Wire {
     input_.async_wait(asio::posix::stream_descriptor::wait_read, [this](Error error) {
       if (error) return;
       const ssize_t size = ::read(STDIN_FILENO, chunk_.data(), chunk_.size());
-      if (size <= 0) happen([&] { obey(kInput, typed_ += '\n'); });  // an unterminated last line
+      if (size <= 0) dispatch([&] { execute_lines(kStdinRequest, stdin_buffer_ += '\n'); });  // an unterminated last line
       if (size <= 0) return io_.stop();
-      happen([&] {
-        typed_.append(chunk_.data(), static_cast<std::size_t>(size));
-        obey(kInput, typed_);
+      dispatch([&] {
+        stdin_buffer_.append(chunk_.data(), static_cast<std::size_t>(size));
+        execute_lines(kStdinRequest, stdin_buffer_);
       });
       wait_for_input();
     });
   }
 
-  FrontOptions options_;
+  FrontendOptions options_;
   asio::io_context io_{1};
-  asio::steady_timer alarm_{io_};
+  asio::steady_timer timer_{io_};
   asio::posix::stream_descriptor input_{io_};
   std::vector<Port> ports_;  // the node ports, then the control port
-  std::vector<std::size_t> starved_;
-  std::unique_ptr<Served> served_;
-  std::unique_ptr<Control> control_;
+  std::vector<std::size_t> stalled_ports_;
+  std::unique_ptr<ClusterServer> server_;
+  std::unique_ptr<ControlHandler> control_;
   std::map<ConnectionId, PeerPtr> peers_;
-  std::map<std::uint64_t, PeerPtr> controls_;
+  std::map<std::uint64_t, PeerPtr> control_peers_;
   ConnectionId last_client_ = 0;
-  std::uint64_t last_control_ = kInput;
-  std::deque<PeerPtr> touched_;  // peers that may have pending input or output
+  std::uint64_t last_control_ = kStdinRequest;
+  std::deque<PeerPtr> work_queue_;  // peers that may have pending input or output
   std::array<char, std::size_t{64} << 10> chunk_;
-  std::string typed_;
+  std::string stdin_buffer_;
   pid_t program_ = 0;
   bool killed_ = false;
-  Json told_;  // reply to the last execute_control()
-  std::uint64_t began_ = 0;  // real time at offset_, in microseconds
+  Json control_reply_;  // reply to the last execute_control()
+  std::uint64_t real_origin_ = 0;  // real time at offset_, in microseconds
   sim::Instant offset_;
-  std::uint64_t alarm_at_ = kNoAlarm;  // real time, in microseconds
+  std::uint64_t timer_deadline_ = kNoTimer;  // real time, in microseconds
 };
 
-Front::Front(ServedOptions served, FrontOptions options)
-    : impl_(std::make_unique<Impl>(std::move(served), std::move(options))) {}
-Front::~Front() = default;
-void Front::run() { impl_->run(); }
-ProgramEnd Front::run_program(const Words& words, live::Milliseconds limit) {
-  return impl_->run_program(words, limit);
+SocketFrontend::SocketFrontend(ClusterServerOptions server, FrontendOptions options)
+    : impl_(std::make_unique<Impl>(std::move(server), std::move(options))) {}
+SocketFrontend::~SocketFrontend() = default;
+void SocketFrontend::run() { impl_->run(); }
+ProgramResult SocketFrontend::run_program(const Args& args, live::Milliseconds limit) {
+  return impl_->run_program(args, limit);
 }
-Json Front::tell(const Words& words) { return impl_->tell(words); }
-Served& Front::served() const { return impl_->served(); }
-std::uint16_t Front::control_port() const { return impl_->control_port(); }
+Json SocketFrontend::execute_control(const Args& args) { return impl_->execute_control(args); }
+ClusterServer& SocketFrontend::server() const { return impl_->server(); }
+std::uint16_t SocketFrontend::control_port() const { return impl_->control_port(); }
 
 }  // namespace slotlab::serve

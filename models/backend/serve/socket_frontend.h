@@ -15,41 +15,41 @@
 
 namespace slotlab::serve {
 
-struct FrontOptions {
+struct FrontendOptions {
   std::uint16_t first_port = 0;  // first of consecutive node ports; 0 selects free ports
   std::uint16_t control_port = 0;  // 0 selects a free port
   bool reads_input = true;  // also read control commands from standard input
-  bool held = false;  // start with the clock stopped
-  std::function<void(const std::string&)> say = {};  // prints replies to standard input requests
+  bool manual_clock = false;  // start with the clock stopped
+  std::function<void(const std::string&)> print = {};  // prints replies to standard input requests
   const std::atomic<bool>* interrupt = nullptr;      // ends run_program() like a timeout
 };
 
 // The result of running a program against the cluster.
-struct ProgramEnd {
-  enum class How : std::uint8_t { by_itself, killed, not_ended };
-  How how = How::by_itself;
+struct ProgramResult {
+  enum class Outcome : std::uint8_t { exited, killed, timed_out };
+  Outcome outcome = Outcome::exited;
   int status = 0;  // exit status; valid for `exited`
   std::string output = {};  // the end of its stdout and stderr; untrusted
-  bool operator==(const ProgramEnd&) const = default;
+  bool operator==(const ProgramResult&) const = default;
 };
 
-class Front {
+class SocketFrontend {
  public:
   // Listens on all ports and passes the node ports to the ClusterServer.
   // ERRORS: throws InputError if a port is in use.
-  Front(ServedOptions served, FrontOptions options);
-  ~Front();
+  SocketFrontend(ClusterServerOptions server, FrontendOptions options);
+  ~SocketFrontend();
 
   // Serves until SIGINT or SIGTERM, or until EOF if standard input is a pipe or a terminal.
   void run();
 
   // Starts a program and serves until it exits. Kills it after `limit`.
   // ERRORS: throws InputError if it cannot be started.
-  ProgramEnd run_program(const Words& words, live::Milliseconds limit);
+  ProgramResult run_program(const Args& args, live::Milliseconds limit);
   // Executes a control command and returns its reply.
-  Json tell(const Words& words);
+  Json execute_control(const Args& args);
 
-  Served& served() const;
+  ClusterServer& server() const;
   std::uint16_t control_port() const;
 
  private:

@@ -14,25 +14,25 @@ using Json = nlohmann::ordered_json;
 using ConnectionId = std::uint32_t;
 
 // The response of a node's port to a connection attempt.
-enum class Door : std::uint8_t {
+enum class PortState : std::uint8_t {
   open,  // accepts the connection, although the node may not reply
-  refuses,  // refuses the connection
-  resets,  // accepts the connection and then resets it
+  refusing,  // refuses the connection
+  resetting,  // accepts the connection and then resets it
 };
 
-class Wire {
+class Transport {
  public:
-  virtual ~Wire() = default;
+  virtual ~Transport() = default;
   virtual void write(ConnectionId to, std::string_view bytes) = 0;
   // Closes a connection after flushing its output, or immediately, as in a crash, if `abruptly`.
-  virtual void close(ConnectionId which, bool abruptly) = 0;
+  virtual void close(ConnectionId id, bool abruptly) = 0;
   // Signals that the connection's next command can be submitted.
-  virtual void ready(ConnectionId which) = 0;
-  virtual void set_door(std::size_t node, Door door) = 0;
+  virtual void notify_ready(ConnectionId id) = 0;
+  virtual void set_port_state(std::size_t node, PortState port_state) = 0;
   // Kills the program under test. Returns false if none is running.
   virtual bool kill_program() { return false; }
   // Sends the reply to a control request.
-  virtual void answer(std::uint64_t request, const Json& answer) = 0;
+  virtual void send_control_reply(std::uint64_t request_id, const Json& reply) = 0;
 };
 
 }  // namespace slotlab::serve

@@ -11,9 +11,9 @@ namespace slotlab::node {
 
 // Commands that query, assign and unassign slots. ADDSLOTS and DELSLOTS are purely local: they
 // neither bump the epoch nor broadcast. Peers see the change in the next packet header.
-std::vector<CommandRow> slot_commands();
-std::vector<CommandRow> epoch_commands();  // BUMPEPOCH and SET-CONFIG-EPOCH
-std::vector<CommandRow> node_commands();  // membership, replication, failover and RESET
-std::vector<CommandRow> info_commands();  // the local view, in the server's formats
+std::vector<CommandSpec> slot_commands();
+std::vector<CommandSpec> epoch_commands();  // BUMPEPOCH and SET-CONFIG-EPOCH
+std::vector<CommandSpec> node_commands();  // membership, replication, failover and RESET
+std::vector<CommandSpec> info_commands();  // the local view, in the server's formats
 
 }  // namespace slotlab::node

@@ -12,122 +12,122 @@ namespace slotlab::node {
 namespace {
 
 using protocol::Rule;
-using protocol::Text;
-using Names = CommandRow::Names;
+using protocol::ServerString;
+using ArgKind = CommandSpec::ArgKind;
 
-const std::vector<const CommandRow*>& rows_by_name() {
-  static const std::vector<const CommandRow*> kSorted = [] {
-    std::vector<const CommandRow*> rows;
-    for (const CommandRow& row : command_rows()) rows.push_back(&row);
-    std::ranges::stable_sort(rows, {}, &CommandRow::name);
-    return rows;
+const std::vector<const CommandSpec*>& specs_by_name() {
+  static const std::vector<const CommandSpec*> kSorted = [] {
+    std::vector<const CommandSpec*> specs;
+    for (const CommandSpec& spec : command_specs()) specs.push_back(&spec);
+    std::ranges::stable_sort(specs, {}, &CommandSpec::name);
+    return specs;
   }();
   return kSorted;
 }
 
 // REQUIRES: `name` is lower case.
-const CommandRow* row_named(const Context& context, std::string_view name) {
+const CommandSpec* find_spec(const Context& context, std::string_view name) {
   if (protocol::lacks_command(context.settings.dialect, name)) return nullptr;
-  for (const CommandRow* row :
-       std::ranges::equal_range(rows_by_name(), name, {}, &CommandRow::name)) {
-    if (context.settings.dialect.descends_from(row->since)) return row;
+  for (const CommandSpec* spec :
+       std::ranges::equal_range(specs_by_name(), name, {}, &CommandSpec::name)) {
+    if (context.settings.dialect.descends_from(spec->since)) return spec;
   }
   return nullptr;
 }
 
-Reply unknown_subcommand(const Context& context, const Words& words) {
-  return err(say(context, Text::unknown_subcommand,
-                 {std::string_view(words[1]).substr(0, 128), upper(words[0])}));
+Reply unknown_subcommand(const Context& context, const Args& args) {
+  return err(format_dialect_text(context, ServerString::unknown_subcommand,
+                 {std::string_view(args[1]).substr(0, 128), to_upper(args[0])}));
 }
 
 // Returns the release's error reply for an unknown subcommand or a wrong argument count.
-std::optional<Reply> check_subcommand(const Context& context, const CommandRow* row,
-                                      const Words& words) {
-  if (row == nullptr) return unknown_subcommand(context, words);
-  const bool odd = row->names == Names::ranges && words.size() % 2 != 0;
-  const bool by_table = !has_arity(*row, words) || odd;
-  const bool too_many = row->most != 0 && words.size() > static_cast<std::size_t>(row->most);
-  if (!by_table && !too_many) return std::nullopt;
-  if (!by_table || !context.rule(Rule::subcommands_in_table)) {
-    return unknown_subcommand(context, words);
+std::optional<Reply> check_subcommand(const Context& context, const CommandSpec* spec,
+                                      const Args& args) {
+  if (spec == nullptr) return unknown_subcommand(context, args);
+  const bool odd = spec->arg_kind == ArgKind::ranges && args.size() % 2 != 0;
+  const bool violates_arity = !has_arity(*spec, args) || odd;
+  const bool too_many = spec->max_args != 0 && args.size() > static_cast<std::size_t>(spec->max_args);
+  if (!violates_arity && !too_many) return std::nullopt;
+  if (!violates_arity || !context.rule(Rule::subcommands_in_table)) {
+    return unknown_subcommand(context, args);
   }
-  return wrong_number_of_arguments(row->name);
+  return wrong_number_of_arguments(spec->name);
 }
 
 // Returns the key argument of MIGRATE or, if that is empty, the arguments after KEYS.
-std::vector<std::string> migrate_keys(const Words& words) {
-  for (std::size_t i = 6; i < words.size() && words[3].empty(); ++i) {
-    const std::string word = lower(words[i]);
-    if (word == "auth") {
+std::vector<std::string> extract_migrate_keys(const Args& args) {
+  for (std::size_t i = 6; i < args.size() && args[3].empty(); ++i) {
+    const std::string arg = to_lower(args[i]);
+    if (arg == "auth") {
       i += 1;
-    } else if (word == "auth2") {
+    } else if (arg == "auth2") {
       i += 2;
-    } else if (word == "keys") {
-      return {words.begin() + static_cast<std::ptrdiff_t>(i) + 1, words.end()};
+    } else if (arg == "keys") {
+      return {args.begin() + static_cast<std::ptrdiff_t>(i) + 1, args.end()};
     }
   }
-  return {words[3]};
+  return {args[3]};
 }
 
 }  // namespace
 
-const CommandRow* find_command(const Context& context, std::string_view name) {
+const CommandSpec* find_command(const Context& context, std::string_view name) {
   const bool subcommand = name.find('|') != std::string_view::npos;
-  return subcommand ? nullptr : row_named(context, lower(name));
+  return subcommand ? nullptr : find_spec(context, to_lower(name));
 }
 
-const CommandRow* find_subcommand(const Context& context, const Words& words) {
-  return row_named(context, lower(words[0]) + "|" + lower(words[1]));
+const CommandSpec* find_subcommand(const Context& context, const Args& args) {
+  return find_spec(context, to_lower(args[0]) + "|" + to_lower(args[1]));
 }
 
-bool has_arity(const CommandRow& row, const Words& words) {
-  const int count = static_cast<int>(words.size());
-  return row.arity < 0 ? count >= -row.arity : count == row.arity;
+bool has_arity(const CommandSpec& spec, const Args& args) {
+  const int count = static_cast<int>(args.size());
+  return spec.arity < 0 ? count >= -spec.arity : count == spec.arity;
 }
 
-std::optional<Reply> check_subcommand_words(const Context& context, const Words& words) {
-  return check_subcommand(context, find_subcommand(context, words), words);
+std::optional<Reply> check_subcommand_args(const Context& context, const Args& args) {
+  return check_subcommand(context, find_subcommand(context, args), args);
 }
 
-Reply run_subcommand(Context& context, const Words& words) {
-  const CommandRow* row = find_subcommand(context, words);
-  if (auto refused = check_subcommand(context, row, words)) return *std::move(refused);
-  return row->run(context, words);
+Reply run_subcommand(Context& context, const Args& args) {
+  const CommandSpec* spec = find_subcommand(context, args);
+  if (auto rejection = check_subcommand(context, spec, args)) return *std::move(rejection);
+  return spec->run(context, args);
 }
 
-std::vector<std::string> keys_of(const CommandRow& row, const Words& words) {
-  if (row.names == Names::migrate) return migrate_keys(words);
+std::vector<std::string> extract_keys(const CommandSpec& spec, const Args& args) {
+  if (spec.arg_kind == ArgKind::migrate) return extract_migrate_keys(args);
   std::vector<std::string> keys;
-  if (row.names != Names::keys) return keys;
-  const int count = static_cast<int>(words.size());
-  const int last = row.last < 0 ? count + row.last : row.last;
-  for (int i = row.first; i <= last && i < count; i += row.step) {
-    keys.push_back(words[static_cast<std::size_t>(i)]);
+  if (spec.arg_kind != ArgKind::keys) return keys;
+  const int count = static_cast<int>(args.size());
+  const int last = spec.last < 0 ? count + spec.last : spec.last;
+  for (int i = spec.first; i <= last && i < count; i += spec.step) {
+    keys.push_back(args[static_cast<std::size_t>(i)]);
   }
   return keys;
 }
 
-bool may_have_keys(const CommandRow& row) {
-  return row.names == Names::keys || row.names == Names::migrate;
+bool may_have_keys(const CommandSpec& spec) {
+  return spec.arg_kind == ArgKind::keys || spec.arg_kind == ArgKind::migrate;
 }
 
-RoutedRequest request_of(const CommandRow& row, const Words& words) {
-  return {.keys = keys_of(row, words),
-          .write = row.has('w'),
-          .writes_inside = false,
-          .readonly_flag = row.has('r'),
-          .asking_flag = row.has('a'),
-          .migrate = row.names == Names::migrate,
-          .pubsubshard = row.has('p')};
+RoutedRequest make_request(const CommandSpec& spec, const Args& args) {
+  return {.keys = extract_keys(spec, args),
+          .write = spec.has('w'),
+          .has_queued_writes = false,
+          .readonly_flag = spec.has('r'),
+          .asking_flag = spec.has('a'),
+          .migrate = spec.arg_kind == ArgKind::migrate,
+          .pubsubshard = spec.has('p')};
 }
 
-RoutedRequest request_of_queue(const Context& context, const std::vector<Words>& queue) {
+RoutedRequest make_exec_request(const Context& context, const std::vector<Args>& queue) {
   RoutedRequest all;
-  for (const Words& words : queue) {
-    const CommandRow* row = find_command(context, words[0]);
-    if (row == nullptr) continue;
-    for (std::string& key : keys_of(*row, words)) all.keys.push_back(std::move(key));
-    all.writes_inside = all.writes_inside || row->has('w');
+  for (const Args& args : queue) {
+    const CommandSpec* spec = find_command(context, args[0]);
+    if (spec == nullptr) continue;
+    for (std::string& key : extract_keys(*spec, args)) all.keys.push_back(std::move(key));
+    all.has_queued_writes = all.has_queued_writes || spec->has('w');
   }
   return all;
 }

@@ -16,19 +16,19 @@ namespace slotlab::node {
 namespace {
 
 using protocol::Rule;
-using protocol::Text;
+using protocol::ServerString;
 
-Reply unknown_command(const Context& context, const Words& words) {
-  const std::string_view name = std::string_view(words[0]).substr(0, 128);
-  if (words.size() == 1) return err(say(context, Text::unknown_lone_command, {name}));
-  std::string args;
-  for (std::size_t i = 1; i < words.size() && args.size() < 128; ++i) {
-    args += fmt::format("'{}' ", std::string_view(words[i]).substr(0, 128 - args.size()));
+Reply unknown_command(const Context& context, const Args& args) {
+  const std::string_view name = std::string_view(args[0]).substr(0, 128);
+  if (args.size() == 1) return err(format_dialect_text(context, ServerString::unknown_command_no_args, {name}));
+  std::string quoted_args;
+  for (std::size_t i = 1; i < args.size() && quoted_args.size() < 128; ++i) {
+    quoted_args += fmt::format("'{}' ", std::string_view(args[i]).substr(0, 128 - quoted_args.size()));
   }
-  return err(say(context, Text::unknown_command, {name, args}));
+  return err(format_dialect_text(context, ServerString::unknown_command, {name, quoted_args}));
 }
 
-Connection& connection_of(Context& context) { return context.memory().connections[context.caller]; }
+Connection& current_connection(Context& context) { return context.memory().connections[context.caller]; }
 
 void end_transaction(Connection& connection) {
   connection.in_multi = connection.dirty_exec = connection.dirty_cas = false;
@@ -37,68 +37,68 @@ void end_transaction(Connection& connection) {
 }
 
 // Checks the command name and arity, and the subcommand if the release's command table lists it.
-std::optional<Reply> check_words(const Context& context, const CommandRow* row,
-                                 const Words& words) {
-  if (row == nullptr) return unknown_command(context, words);
-  if (!has_arity(*row, words)) {
-    return wrong_number_of_arguments(row->name);
+std::optional<Reply> check_command_args(const Context& context, const CommandSpec* spec,
+                                 const Args& args) {
+  if (spec == nullptr) return unknown_command(context, args);
+  if (!has_arity(*spec, args)) {
+    return wrong_number_of_arguments(spec->name);
   }
-  if (row->has('o') && words.size() > 1 && context.rule(Rule::subcommands_in_table)) {
-    return check_subcommand_words(context, words);
+  if (spec->has('o') && args.size() > 1 && context.rule(Rule::subcommands_in_table)) {
+    return check_subcommand_args(context, args);
   }
   return std::nullopt;
 }
 
-Reply exec(Context& context, const Words& words);
-bool is_exec(const CommandRow& row) { return row.run == exec; }
+Reply exec(Context& context, const Args& args);
+bool is_exec(const CommandSpec& spec) { return spec.run == exec; }
 
 // Checks for a cluster redirection. Redis 3.0 checks the cluster state first.
-std::optional<Reply> check_routing(const Context& context, const CommandRow& row,
-                                   const Words& words, const Connection& connection) {
-  const bool routed_exec = is_exec(row) && context.rule(Rule::exec_reroutes);
-  if (!may_have_keys(row) && !routed_exec) return std::nullopt;
+std::optional<Reply> check_routing(const Context& context, const CommandSpec& spec,
+                                   const Args& args, const Connection& connection) {
+  const bool routed_exec = is_exec(spec) && context.rule(Rule::exec_reroutes);
+  if (!may_have_keys(spec) && !routed_exec) return std::nullopt;
   if (context.rule(Rule::cluster_down_checked_first) && !context.state.memory.state_ok) {
     return Reply::error("CLUSTERDOWN The cluster is down");
   }
   if (!routed_exec) {
-    RoutedRequest request = request_of(row, words);
-    request.queued = connection.in_multi && !row.has('m');
+    RoutedRequest request = make_request(spec, args);
+    request.queued = connection.in_multi && !spec.has('m');
     return route(context, request, connection);
   }
   if (!connection.in_multi) return std::nullopt;
-  return route(context, request_of_queue(context, connection.queue), connection);
+  return route(context, make_exec_request(context, connection.queue), connection);
 }
 
-bool may_write(const Context& context, const CommandRow& row, const Connection& connection) {
-  return row.has('w') || (is_exec(row) && connection.in_multi &&
-                          request_of_queue(context, connection.queue).writes_inside);
+bool may_write(const Context& context, const CommandSpec& spec, const Connection& connection) {
+  return spec.has('w') || (is_exec(spec) && connection.in_multi &&
+                          make_exec_request(context, connection.queue).has_queued_writes);
 }
 
 // Rejects writes on a replica.
-std::optional<Reply> check_replica(const Context& context, const CommandRow& row,
+std::optional<Reply> check_replica(const Context& context, const CommandSpec& spec,
                                    const Connection& connection) {
   if (!context.state.config.nodes.at(context.me()).replica) return std::nullopt;
-  if (!may_write(context, row, connection)) return std::nullopt;
+  if (!may_write(context, spec, connection)) return std::nullopt;
   return Reply::error(fmt::format("READONLY You can't write against a read only {}.",
-                                  context.settings.dialect.text(Text::replica)));
+                                  context.settings.dialect.text(ServerString::replica)));
 }
 
 // A RESP2 subscriber is limited to a few commands because it cannot distinguish other replies from
 // published messages.
-std::optional<Reply> check_subscriber(const CommandRow& row, const Connection& connection) {
-  if (connection.subscriptions.empty() || connection.protocol > 2 || row.has('s')) {
+std::optional<Reply> check_subscriber(const CommandSpec& spec, const Connection& connection) {
+  if (connection.subscriptions.empty() || connection.protocol > 2 || spec.has('s')) {
     return std::nullopt;
   }
   return err(
       fmt::format("Can't execute '{}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / "
                   "RESET are allowed in this context",
-                  row.name));
+                  spec.name));
 }
 
 // A rejected command flags the transaction as failed. A rejected EXEC discards the transaction and
 // returns EXECABORT, even outside MULTI.
-Reply refuse(const CommandRow* row, Connection& connection, Reply reply) {
-  if (row != nullptr && is_exec(*row)) {
+Reply reject_command(const CommandSpec* spec, Connection& connection, Reply reply) {
+  if (spec != nullptr && is_exec(*spec)) {
     end_transaction(connection);
     const std::size_t code = reply.text.starts_with("ERR ") ? 4 : 0;
     return Reply::error("EXECABORT Transaction discarded because of: " + reply.text.substr(code));
@@ -107,8 +107,8 @@ Reply refuse(const CommandRow* row, Connection& connection, Reply reply) {
   return reply;
 }
 
-Reply redirect(const CommandRow& row, Connection& connection, Reply reply) {
-  if (is_exec(row)) {
+Reply redirect(const CommandSpec& spec, Connection& connection, Reply reply) {
+  if (is_exec(spec)) {
     end_transaction(connection);
   } else if (connection.in_multi) {
     connection.dirty_exec = true;
@@ -118,16 +118,16 @@ Reply redirect(const CommandRow& row, Connection& connection, Reply reply) {
 
 // Runs queued commands without routing them again. Returns nullopt if one of them starts a MIGRATE;
 // the remaining commands then run when it ends.
-std::optional<Reply> run_queue(Context& context, const std::vector<Words>& queue,
+std::optional<Reply> run_queue(Context& context, const std::vector<Args>& queue,
                                std::vector<Reply> replies) {
   context.in_exec = true;
   for (std::size_t i = 0; i < queue.size(); ++i) {
-    const CommandRow* row = find_command(context, queue[i][0]);
-    Reply reply = row->run(context, queue[i]);
+    const CommandSpec* spec = find_command(context, queue[i][0]);
+    Reply reply = spec->run(context, queue[i]);
     if (context.reply_later) {
       Migration& migration = *context.memory().migration;
       migration.in_exec = true;
-      migration.rest.assign(queue.begin() + static_cast<std::ptrdiff_t>(i) + 1, queue.end());
+      migration.remaining_commands.assign(queue.begin() + static_cast<std::ptrdiff_t>(i) + 1, queue.end());
       migration.replies = std::move(replies);
       return std::nullopt;
     }
@@ -137,101 +137,101 @@ std::optional<Reply> run_queue(Context& context, const std::vector<Words>& queue
   return Reply::array(std::move(replies));
 }
 
-Reply asking(Context& context, const Words&) {
-  connection_of(context).asking = true;
+Reply asking(Context& context, const Args&) {
+  current_connection(context).asking = true;
   return Reply::ok();
 }
 
-Reply set_readonly(Context& context, const Words& words) {
-  connection_of(context).readonly = same_word(words[0], "READONLY");
+Reply set_readonly(Context& context, const Args& args) {
+  current_connection(context).readonly = equals_ignore_case(args[0], "READONLY");
   return Reply::ok();
 }
 
-Reply multi(Context& context, const Words&) {
-  Connection& connection = connection_of(context);
+Reply multi(Context& context, const Args&) {
+  Connection& connection = current_connection(context);
   if (connection.in_multi) return err("MULTI calls can not be nested");
   connection.in_multi = true;
   return Reply::ok();
 }
 
-Reply exec(Context& context, const Words&) {
-  Connection& connection = connection_of(context);
+Reply exec(Context& context, const Args&) {
+  Connection& connection = current_connection(context);
   if (!connection.in_multi) return err("EXEC without MULTI");
   const Connection before = connection;
   end_transaction(connection);
   if (before.dirty_exec) {
     return Reply::error("EXECABORT Transaction discarded because of previous errors.");
   }
-  if (before.dirty_cas) return Reply::nil().as(Reply::Shape::items);
+  if (before.dirty_cas) return Reply::nil().as(Reply::WireType::null_array);
   return run_queue(context, before.queue, {}).value_or(Reply::nil());
 }
 
-Reply discard(Context& context, const Words&) {
-  Connection& connection = connection_of(context);
+Reply discard(Context& context, const Args&) {
+  Connection& connection = current_connection(context);
   if (!connection.in_multi) return err("DISCARD without MULTI");
   end_transaction(connection);
   return Reply::ok();
 }
 
-Reply watch(Context& context, const Words& words) {
-  Connection& connection = connection_of(context);
+Reply watch(Context& context, const Args& args) {
+  Connection& connection = current_connection(context);
   if (connection.in_multi) return err("WATCH inside MULTI is not allowed");
-  connection.watched.insert(words.begin() + 1, words.end());
+  connection.watched.insert(args.begin() + 1, args.end());
   return Reply::ok();
 }
 
-Reply unwatch(Context& context, const Words&) {
-  Connection& connection = connection_of(context);
+Reply unwatch(Context& context, const Args&) {
+  Connection& connection = current_connection(context);
   connection.watched.clear();
   connection.dirty_cas = false;
   return Reply::ok();
 }
 
-Reply reset_connection(Context& context, const Words&) {
-  connection_of(context) = {};
+Reply reset_connection(Context& context, const Args&) {
+  current_connection(context) = {};
   return Reply::status("RESET");
 }
 
-void postpone(Context& context, const Words& words, std::string_view why) {
-  context.memory().waiting.push_back({.caller = context.caller, .words = words});
+void postpone(Context& context, const Args& args, std::string_view reason) {
+  context.memory().waiting.push_back({.caller = context.caller, .args = args});
   context.reply_later = true;
-  context.effects.note(fmt::format("{}: command postponed", why));
+  context.effects.note(fmt::format("{}: command postponed", reason));
 }
 
-Reply process(Context& context, const CommandRow* row, const Words& words, Connection& connection) {
-  if (auto refused = check_words(context, row, words)) {
-    return refuse(row, connection, *std::move(refused));
+Reply process(Context& context, const CommandSpec* spec, const Args& args, Connection& connection) {
+  if (auto rejection = check_command_args(context, spec, args)) {
+    return reject_command(spec, connection, *std::move(rejection));
   }
-  if (auto refused = check_routing(context, *row, words, connection)) {
-    return redirect(*row, connection, *std::move(refused));
+  if (auto rejection = check_routing(context, *spec, args, connection)) {
+    return redirect(*spec, connection, *std::move(rejection));
   }
-  if (auto refused = check_replica(context, *row, connection)) {
-    return refuse(row, connection, *std::move(refused));
+  if (auto rejection = check_replica(context, *spec, connection)) {
+    return reject_command(spec, connection, *std::move(rejection));
   }
-  if (auto refused = check_subscriber(*row, connection)) {
-    return refuse(row, connection, *std::move(refused));
+  if (auto rejection = check_subscriber(*spec, connection)) {
+    return reject_command(spec, connection, *std::move(rejection));
   }
-  if (writes_are_paused(context.state) && may_write(context, *row, connection)) {
-    postpone(context, words,
-             pauses_writers(context.state.jobs) ? "paused for a slot handoff"
+  if (writes_are_paused(context.state) && may_write(context, *spec, connection)) {
+    postpone(context, args,
+             pauses_writes(context.state.jobs) ? "paused for a slot handoff"
                                                 : "paused for a manual failover");
     return Reply::nil();
   }
-  if (connection.in_multi && !row->has('m')) {
-    const bool lost = connection.dirty_exec || connection.dirty_cas;
-    if (!lost) connection.queue.push_back(words);  // only queued commands affect EXEC routing
+  if (connection.in_multi && !spec->has('m')) {
+    const bool aborted = connection.dirty_exec || connection.dirty_cas;
+    if (!aborted) connection.queue.push_back(args);  // only queued commands affect EXEC routing
     return Reply::status("QUEUED");
   }
-  return row->run(context, words);
+  return spec->run(context, args);
 }
 
 // ASKING applies to the next command, even one that fails, or until the end of a transaction.
-void end_asking(const CommandRow* row, Connection& connection) {
-  const bool is_asking = row != nullptr && row->run == asking;
+void clear_asking(const CommandSpec* spec, Connection& connection) {
+  const bool is_asking = spec != nullptr && spec->run == asking;
   if (!is_asking && !connection.in_multi) connection.asking = false;
 }
 
-void forget_if_new(Context& context) {
+void erase_default_connection(Context& context) {
   auto& connections = context.memory().connections;
   const auto at = connections.find(context.caller);
   if (at != connections.end() && at->second == Connection{}) connections.erase(at);
@@ -239,43 +239,43 @@ void forget_if_new(Context& context) {
 
 // Continues the enclosing transaction, if any, of a MIGRATE that ended with `reply`. Returns the
 // reply for the client, or nullopt if the transaction starts another MIGRATE.
-std::optional<Reply> go_on(Context& context, Migration ended, Reply reply) {
+std::optional<Reply> resume_transaction(Context& context, Migration ended, Reply reply) {
   if (!ended.in_exec) return reply;
   context.caller = ended.caller;
   context.reply_later = false;
   ended.replies.push_back(std::move(reply));
-  auto rest = run_queue(context, ended.rest, std::move(ended.replies));
-  end_asking(nullptr, connection_of(context));
-  forget_if_new(context);
+  auto rest = run_queue(context, ended.remaining_commands, std::move(ended.replies));
+  clear_asking(nullptr, current_connection(context));
+  erase_default_connection(context);
   return rest;
 }
 
 // Returns the reason to postpone the caller's next command, or an empty string. Commands on one
 // connection stay in order, so a postponed command also blocks later ones.
-std::string_view why_wait(const Context& context, const Caller& caller) {
-  const Volatile& memory = context.state.memory;
+std::string_view blocking_reason(const Context& context, const Caller& caller) {
+  const VolatileState& memory = context.state.memory;
   if (memory.migration) return "blocked in MIGRATE";
   const bool behind = std::ranges::any_of(
       memory.waiting, [&](const WaitingCommand& each) { return each.caller == caller; });
   return behind ? "an earlier command is pending" : "";
 }
 
-void run(Context& context, const Caller& caller, const Words& words) {
+void run(Context& context, const Caller& caller, const Args& args) {
   context.caller = caller;
   context.reply_later = context.in_exec = false;
-  if (const std::string_view why = why_wait(context, caller); !why.empty()) {
-    return postpone(context, words, why);
+  if (const std::string_view reason = blocking_reason(context, caller); !reason.empty()) {
+    return postpone(context, args, reason);
   }
-  Reply reply = serve(context, words);
-  finish(context);
-  if (!context.reply_later) answer(context, caller, std::move(reply));
+  Reply reply = serve(context, args);
+  before_sleep(context);
+  if (!context.reply_later) send_reply(context, caller, std::move(reply));
 }
 
 void on_command(Context& context, Sender from, const protocol::Command& command) {
-  run(context, {from.actor, command.connection, from.stream == protocol::kData}, command.words);
+  run(context, {from.actor, command.connection, from.stream == protocol::kData}, command.args);
 }
 
-void on_hung_up(Context& context, Sender from, const protocol::HungUp& end) {
+void on_connection_closed(Context& context, Sender from, const protocol::ConnectionClosed& end) {
   const Caller caller{from.actor, end.connection, false};
   context.memory().connections.erase(caller);
   std::erase_if(context.memory().waiting,
@@ -284,48 +284,48 @@ void on_hung_up(Context& context, Sender from, const protocol::HungUp& end) {
 
 }  // namespace
 
-Reply serve(Context& context, const Words& words) {
-  if (words.empty()) {
+Reply serve(Context& context, const Args& args) {
+  if (args.empty()) {
     context.effects.note("empty command: a real server sends no reply");
     return err("empty command");
   }
-  Connection& connection = connection_of(context);
-  const CommandRow* row = find_command(context, words[0]);
+  Connection& connection = current_connection(context);
+  const CommandSpec* spec = find_command(context, args[0]);
   const std::size_t waiting = context.memory().waiting.size();
-  Reply reply = process(context, row, words, connection);
+  Reply reply = process(context, spec, args, connection);
   // A postponed command is processed again later and must keep its ASKING flag.
-  if (context.memory().waiting.size() == waiting) end_asking(row, connection);
-  forget_if_new(context);
+  if (context.memory().waiting.size() == waiting) clear_asking(spec, connection);
+  erase_default_connection(context);
   return reply;
 }
 
-void after_migrate(Context& context) {
-  if (!context.migrated) return;
+void resume_after_migrate(Context& context) {
+  if (!context.migrate_reply) return;
   Migration ended = *std::exchange(context.memory().migration, std::nullopt);
-  Reply result = *std::exchange(context.migrated, std::nullopt);
+  Reply result = *std::exchange(context.migrate_reply, std::nullopt);
   const Caller caller = ended.caller;
-  std::optional<Reply> reply = go_on(context, std::move(ended), std::move(result));
-  finish(context);
-  if (reply) answer(context, caller, *std::move(reply));
+  std::optional<Reply> reply = resume_transaction(context, std::move(ended), std::move(result));
+  before_sleep(context);
+  if (reply) send_reply(context, caller, *std::move(reply));
 }
 
-void run_waiting(Context& context) {
+void run_postponed_commands(Context& context) {
   std::vector<WaitingCommand>& waiting = context.memory().waiting;
   while (!waiting.empty() && !context.memory().migration && !writes_are_paused(context.state)) {
     // Remove the later commands temporarily so that they do not block the first one.
     std::vector<WaitingCommand> later(waiting.begin() + 1, waiting.end());
     const WaitingCommand next = waiting.front();
     waiting.clear();
-    run(context, next.caller, next.words);
+    run(context, next.caller, next.args);
     waiting.insert(waiting.end(), later.begin(), later.end());
   }
 }
 
-std::vector<CommandRow> connection_commands() {
+std::vector<CommandSpec> connection_commands() {
   return {{"cluster", -2, "o", run_subcommand},
           {"client", -2, "o", run_subcommand},
           {"config", -2, "o", run_subcommand},
-          naming({"object", -2, "ro", run_subcommand}, CommandRow::Names::keys, 2, 2),
+          with_args({"object", -2, "ro", run_subcommand}, CommandSpec::ArgKind::keys, 2, 2),
           {"asking", 1, "", asking},
           {"readonly", 1, "", set_readonly},
           {"readwrite", 1, "", set_readonly},
@@ -337,9 +337,9 @@ std::vector<CommandRow> connection_commands() {
           since(protocol::Release::redis_7_0, {"reset", 1, "ms", reset_connection})};
 }
 
-std::vector<MessageRow> client_messages() {
-  return {message_row<protocol::Command, on_command>(),
-          message_row<protocol::HungUp, on_hung_up>()};
+std::vector<MessageHandler> client_messages() {
+  return {make_message_handler<protocol::Command, on_command>(),
+          make_message_handler<protocol::ConnectionClosed, on_connection_closed>()};
 }
 
 }  // namespace slotlab::node

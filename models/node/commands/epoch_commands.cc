@@ -11,14 +11,14 @@
 namespace slotlab::node {
 namespace {
 
-Reply bump_epoch(Context& context, const Words&) {
+Reply bump_epoch(Context& context, const Args&) {
   const bool bumped = bump_config_epoch_without_consensus(context);
   return Reply::status(
       fmt::format("{} {}", bumped ? "BUMPED" : "STILL", context.my_record().config_epoch));
 }
 
-Reply set_config_epoch(Context& context, const Words& words) {
-  const auto epoch = read_number<std::int64_t>(words[2]);
+Reply set_config_epoch(Context& context, const Args& args) {
+  const auto epoch = read_number<std::int64_t>(args[2]);
   if (!epoch) return not_an_integer();
   if (*epoch < 0) return err(fmt::format("Invalid config epoch specified: {}", *epoch));
   if (context.config().nodes.size() > 1) {
@@ -36,7 +36,7 @@ Reply set_config_epoch(Context& context, const Words& words) {
 
 }  // namespace
 
-std::vector<CommandRow> epoch_commands() {
+std::vector<CommandSpec> epoch_commands() {
   return {{"cluster|bumpepoch", 2, "", bump_epoch},
           {"cluster|set-config-epoch", 3, "", set_config_epoch}};
 }

@@ -23,15 +23,15 @@ namespace {
 using protocol::Rule;
 using protocol::SlotRange;
 
-struct OwnedRun {
+struct OwnedRange {
   SlotRange range;
   NodeId owner = kNoNode;
 };
 
 // Returns the maximal single-owner slot ranges in ascending order, omitting unassigned slots.
-std::vector<OwnedRun> runs(const Context& context) {
-  std::vector<OwnedRun> out;
-  const Durable& config = context.state.config;
+std::vector<OwnedRange> owned_ranges(const Context& context) {
+  std::vector<OwnedRange> out;
+  const DurableState& config = context.state.config;
   for (std::size_t c = 0; c < config.owner.size(); ++c) {
     if (config.owner[c] == kNoNode) continue;
     const SlotRange range = context.settings.slots.range(static_cast<SlotClass>(c));
@@ -58,31 +58,31 @@ Reply slots_node_entry(const Context& context, NodeId node) {
   std::vector<Reply> entry = {Reply::bulk(identity.ip), Reply::integer(identity.port)};
   if (context.rule(Rule::slots_listed_in_order)) {
     entry.push_back(Reply::bulk(identity.id));
-    entry.push_back(Reply::array({}).as(Reply::Shape::map));  // empty metadata
+    entry.push_back(Reply::array({}).as(Reply::WireType::map));  // empty metadata
   }
   return Reply::array(std::move(entry));
 }
 
-Reply slots_run_entry(const Context& context, const OwnedRun& run) {
-  std::vector<Reply> entry = {Reply::integer(run.range.first), Reply::integer(run.range.last),
-                              slots_node_entry(context, run.owner)};
-  for (const NodeId replica : replicas(context, run.owner)) {
+Reply slots_range_entry(const Context& context, const OwnedRange& owned) {
+  std::vector<Reply> entry = {Reply::integer(owned.range.first), Reply::integer(owned.range.last),
+                              slots_node_entry(context, owned.owner)};
+  for (const NodeId replica : replicas(context, owned.owner)) {
     if (context.state.config.nodes.at(replica).fail) continue;
     entry.push_back(slots_node_entry(context, replica));
   }
   return Reply::array(std::move(entry));
 }
 
-std::int64_t shown_offset(const Context& context, NodeId node) {
+std::int64_t reported_offset(const Context& context, NodeId node) {
   const bool mine = node == context.state.config.me;
   return static_cast<std::int64_t>(mine ? context.state.memory.offset
-                                        : peer_memory(context.state, node).offset);
+                                        : peer_state(context.state, node).offset);
 }
 
 std::string_view health(const Context& context, NodeId node, const NodeRecord& record) {
   if (record.fail) return "fail";
-  const bool copying = node == context.state.config.me && wants_copy(context.state);
-  return copying ? "loading" : "online";
+  const bool syncing = node == context.state.config.me && needs_full_sync(context.state);
+  return syncing ? "loading" : "online";
 }
 
 Reply shard_node(const Context& context, NodeId node) {
@@ -98,23 +98,23 @@ Reply shard_node(const Context& context, NodeId node) {
   add("ip", Reply::bulk(identity.ip));
   add("endpoint", Reply::bulk(identity.ip));
   add("role", Reply::bulk(record.replica ? "replica" : "master"));
-  add("replication-offset", Reply::integer(shown_offset(context, node)));
+  add("replication-offset", Reply::integer(reported_offset(context, node)));
   add("health", Reply::bulk(std::string(health(context, node, record))));
-  return Reply::array(std::move(out)).as(Reply::Shape::map);
+  return Reply::array(std::move(out)).as(Reply::WireType::map);
 }
 
 Reply shard_entry(const Context& context, const std::vector<NodeId>& members) {
   std::vector<Reply> slots;
-  for (const OwnedRun& run : runs(context)) {
-    if (run.owner != members.front()) continue;
-    slots.push_back(Reply::integer(run.range.first));
-    slots.push_back(Reply::integer(run.range.last));
+  for (const OwnedRange& owned : owned_ranges(context)) {
+    if (owned.owner != members.front()) continue;
+    slots.push_back(Reply::integer(owned.range.first));
+    slots.push_back(Reply::integer(owned.range.last));
   }
   std::vector<Reply> nodes;
   for (const NodeId node : members) nodes.push_back(shard_node(context, node));
   return Reply::array({Reply::bulk("slots"), Reply::array(std::move(slots)), Reply::bulk("nodes"),
                        Reply::array(std::move(nodes))})
-      .as(Reply::Shape::map);
+      .as(Reply::WireType::map);
 }
 
 // Returns the nodes of each shard, master first. Groups by shard ID since 7.2, by master before.
@@ -145,9 +145,9 @@ struct SlotCounts {
 
 SlotCounts count_slots(const Context& context) {
   SlotCounts counts;
-  for (const OwnedRun& run : runs(context)) {
-    const std::uint32_t size = 1u + run.range.last - run.range.first;
-    const NodeRecord& owner = context.state.config.nodes.at(run.owner);
+  for (const OwnedRange& owned : owned_ranges(context)) {
+    const std::uint32_t size = 1u + owned.range.last - owned.range.first;
+    const NodeRecord& owner = context.state.config.nodes.at(owned.owner);
     counts.assigned += size;
     (owner.fail ? counts.fail : owner.pfail ? counts.pfail : counts.ok) += size;
   }
@@ -161,31 +161,31 @@ Epoch my_epoch(const Context& context) {
   return me.replica && master != nodes.end() ? master->second.config_epoch : me.config_epoch;
 }
 
-Reply cluster_nodes(Context& context, const Words&) {
-  return Reply::bulk(nodes_text(context.config(), context.settings)).as(Reply::Shape::verbatim);
+Reply cluster_nodes(Context& context, const Args&) {
+  return Reply::bulk(format_nodes(context.config(), context.settings)).as(Reply::WireType::verbatim);
 }
 
-Reply cluster_slots(Context& context, const Words&) {
-  std::vector<OwnedRun> all = runs(context);
+Reply cluster_slots(Context& context, const Args&) {
+  std::vector<OwnedRange> all = owned_ranges(context);
   if (!context.rule(Rule::slots_listed_in_order)) {
     // Grouped by node, and only nodes flagged as masters.
     std::erase_if(
-        all, [&](const OwnedRun& run) { return context.state.config.nodes.at(run.owner).replica; });
+        all, [&](const OwnedRange& owned) { return context.state.config.nodes.at(owned.owner).replica; });
     std::stable_sort(all.begin(), all.end(),
-                     [](const OwnedRun& a, const OwnedRun& b) { return a.owner < b.owner; });
+                     [](const OwnedRange& a, const OwnedRange& b) { return a.owner < b.owner; });
   }
   std::vector<Reply> entries;
-  for (const OwnedRun& run : all) entries.push_back(slots_run_entry(context, run));
+  for (const OwnedRange& owned : all) entries.push_back(slots_range_entry(context, owned));
   return Reply::array(std::move(entries));
 }
 
-Reply cluster_shards(Context& context, const Words&) {
+Reply cluster_shards(Context& context, const Args&) {
   std::vector<Reply> entries;
   for (const auto& members : shards(context)) entries.push_back(shard_entry(context, members));
   return Reply::array(std::move(entries));
 }
 
-Reply cluster_info(Context& context, const Words&) {
+Reply cluster_info(Context& context, const Args&) {
   const SlotCounts slots = count_slots(context);
   std::string text = fmt::format(
       "cluster_state:{}\r\ncluster_slots_assigned:{}\r\ncluster_slots_ok:{}\r\n"
@@ -195,38 +195,38 @@ Reply cluster_info(Context& context, const Words&) {
       context.memory().state_ok ? "ok" : "fail", slots.assigned, slots.ok, slots.pfail, slots.fail,
       context.config().nodes.size(), context.memory().size, context.config().current_epoch,
       my_epoch(context));
-  text += context.settings.dialect.text(protocol::Text::end_of_info);
-  return Reply::bulk(std::move(text)).as(Reply::Shape::verbatim);
+  text += context.settings.dialect.text(protocol::ServerString::end_of_info);
+  return Reply::bulk(std::move(text)).as(Reply::WireType::verbatim);
 }
 
-Reply replicas_of(Context& context, const Words& words) {
-  const NodeId node = known_node(context.state, context.settings, words[2]);
-  if (node == kNoNode) return unknown_node(words[2]);
+Reply find_replicas(Context& context, const Args& args) {
+  const NodeId node = find_known_node(context.state, context.settings, args[2]);
+  if (node == kNoNode) return unknown_node(args[2]);
   if (context.find(node)->replica) return err("The specified node is not a master");
   std::vector<Reply> lines;
   for (const NodeId replica : replicas(context, node)) {
-    lines.push_back(Reply::bulk(node_line(context.config(), context.settings, replica)));
+    lines.push_back(Reply::bulk(format_node_line(context.config(), context.settings, replica)));
   }
   return Reply::array(std::move(lines));
 }
 
-Reply my_id(Context& context, const Words&) {
+Reply my_id(Context& context, const Args&) {
   return Reply::bulk(context.settings.directory[context.me()].id);
 }
 
-Reply my_shard_id(Context& context, const Words&) {
+Reply my_shard_id(Context& context, const Args&) {
   const NodeId shard = context.my_record().shard;
   return Reply::bulk(context.settings.directory[shard == kNoNode ? context.me() : shard].id);
 }
 
-Reply not_modelled(Context&, const Words& words) {
-  return err(fmt::format("CLUSTER {} is not modelled", words[1]));
+Reply not_modelled(Context&, const Args& args) {
+  return err(fmt::format("CLUSTER {} is not modelled", args[1]));
 }
 
 }  // namespace
 
-std::vector<CommandRow> info_commands() {
-  using Names = CommandRow::Names;
+std::vector<CommandSpec> info_commands() {
+  using ArgKind = CommandSpec::ArgKind;
   constexpr auto k70 = protocol::Release::redis_7_0;
   return {since(k70, {"cluster|help", 2, "?", not_modelled}),
           {"cluster|info", 2, "", cluster_info},
@@ -234,9 +234,9 @@ std::vector<CommandRow> info_commands() {
           {"cluster|myid", 2, "", my_id},
           since(protocol::Release::redis_7_2, {"cluster|myshardid", 2, "", my_shard_id}),
           {"cluster|nodes", 2, "", cluster_nodes},
-          since(k70, naming({"cluster|replicas", 3, "", replicas_of}, Names::nodes, 2, 2)),
+          since(k70, with_args({"cluster|replicas", 3, "", find_replicas}, ArgKind::nodes, 2, 2)),
           since(k70, {"cluster|shards", 2, "", cluster_shards}),
-          naming({"cluster|slaves", 3, "", replicas_of}, Names::nodes, 2, 2),
+          with_args({"cluster|slaves", 3, "", find_replicas}, ArgKind::nodes, 2, 2),
           {"cluster|slots", 2, "", cluster_slots}};
 }
 

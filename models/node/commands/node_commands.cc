@@ -24,7 +24,7 @@ namespace slotlab::node {
 namespace {
 
 using protocol::Rule;
-using protocol::Text;
+using protocol::ServerString;
 
 void replicate_master(Context& context, NodeId master) {
   set_my_master(context, {.master = master, .close_slots = true});
@@ -33,7 +33,7 @@ void replicate_master(Context& context, NodeId master) {
   if (context.rule(Rule::replicate_broadcasts)) announce(context);
 }
 
-void become_nobody(Context& context) {
+void reset_cluster_state(Context& context) {
   if (context.my_record().replica) {
     set_node_as_master(context, context.me());
     remove_all_keys(context);
@@ -53,8 +53,8 @@ void become_nobody(Context& context) {
   if (context.rule(Rule::forget_gossiped)) context.memory().blacklist.clear();
 }
 
-void take_identity(Context& context, NodeId next) {
-  Durable& config = context.config();
+void set_identity(Context& context, NodeId next) {
+  DurableState& config = context.config();
   NodeRecord mine = context.my_record();
   mine.config_epoch = 0;
   if (context.rule(Rule::shard_ids)) mine.shard = next;
@@ -65,8 +65,8 @@ void take_identity(Context& context, NodeId next) {
   config.last_vote_epoch = 0;
 }
 
-Reply invalid_port(const Context& context, bool bus, std::string_view word) {
-  return err(say(context, Text::invalid_port, {bus ? "bus" : "base", word}));
+Reply invalid_port(const Context& context, bool bus, std::string_view arg) {
+  return err(format_dialect_text(context, ServerString::invalid_port, {bus ? "bus" : "base", arg}));
 }
 
 // Accepts a dotted IPv4 address or anything shaped like IPv6. The server uses the C library's
@@ -81,59 +81,59 @@ bool is_address(std::string_view ip) {
          });
 }
 
-enum class How : std::uint8_t { ask, force, takeover };
+enum class FailoverMode : std::uint8_t { coordinated, force, takeover };
 
-std::optional<How> read_how(const Words& words) {
-  if (words.size() == 2) return How::ask;
-  if (same_word(words[2], "FORCE")) return How::force;
-  if (same_word(words[2], "TAKEOVER")) return How::takeover;
+std::optional<FailoverMode> parse_failover_mode(const Args& args) {
+  if (args.size() == 2) return FailoverMode::coordinated;
+  if (equals_ignore_case(args[2], "FORCE")) return FailoverMode::force;
+  if (equals_ignore_case(args[2], "TAKEOVER")) return FailoverMode::takeover;
   return std::nullopt;
 }
 
-std::optional<Reply> refuse_failover(Context& context, How how) {
+std::optional<Reply> check_failover(Context& context, FailoverMode mode) {
   const NodeRecord& me = context.my_record();
   if (!me.replica) {
     return err(
-        fmt::format("You should send CLUSTER FAILOVER to a {}", say(context, Text::replica)));
+        fmt::format("You should send CLUSTER FAILOVER to a {}", format_dialect_text(context, ServerString::replica)));
   }
   const NodeRecord* master = context.find(me.master);
   if (master == nullptr) {
-    return err(fmt::format("I'm a {} but my master is unknown to me", say(context, Text::replica)));
+    return err(fmt::format("I'm a {} but my master is unknown to me", format_dialect_text(context, ServerString::replica)));
   }
   // PFAIL also represents a missing link to the master; see is_failing().
-  if (how == How::ask && failing(*master)) {
+  if (mode == FailoverMode::coordinated && is_failing(*master)) {
     return err("Master is down or failed, please use CLUSTER FAILOVER FORCE");
   }
   return std::nullopt;
 }
 
-Reply forget(Context& context, const Words& words) {
-  const NodeId node = known_node(context.state, context.settings, words[2]);
+Reply forget(Context& context, const Args& args) {
+  const NodeId node = find_known_node(context.state, context.settings, args[2]);
   if (node == kNoNode) {
-    const NodeId id = context.settings.directory.by_id(words[2]);
+    const NodeId id = context.settings.directory.by_id(args[2]);
     const bool forgotten = id != kNoNode && context.memory().blacklist.count(id) != 0;
     if (context.rule(Rule::forget_gossiped) && forgotten) {
       context.effects.note("FORGET: already blacklisted");
       return Reply::ok();
     }
-    return unknown_node(words[2]);
+    return unknown_node(args[2]);
   }
   if (node == context.me()) return err("I tried hard but I can't forget myself...");
   if (context.my_record().replica && context.my_record().master == node) {
     return err("Can't forget my master!");
   }
   forget_node(context, node);
-  context.effects.rearm(make_step(StepKind::membership_expires, node));
+  context.effects.rearm(make_step(StepKind::membership_timeout, node));
   return Reply::ok();
 }
 
-Reply replicate(Context& context, const Words& words) {
-  const NodeId node = known_node(context.state, context.settings, words[2]);
-  if (node == kNoNode) return unknown_node(words[2]);
+Reply replicate(Context& context, const Args& args) {
+  const NodeId node = find_known_node(context.state, context.settings, args[2]);
+  if (node == kNoNode) return unknown_node(args[2]);
   if (node == context.me()) return err("Can't replicate myself");
   if (context.find(node)->replica) {
     return err(
-        fmt::format("I can only replicate a master, not a {}.", say(context, Text::replica)));
+        fmt::format("I can only replicate a master, not a {}.", format_dialect_text(context, ServerString::replica)));
   }
   const NodeRecord& me = context.my_record();
   if (!me.replica && (owns_slots(context.state, context.me()) || has_any_keys(context.state))) {
@@ -148,9 +148,9 @@ Reply replicate(Context& context, const Words& words) {
 }
 
 // A hard reset switches to the next identity that the directory reserves for this process.
-Reply reset(Context& context, const Words& words) {
-  const bool hard = words.size() > 2 && same_word(words[2], "HARD");
-  if (words.size() > 2 && !hard && !same_word(words[2], "SOFT")) return err("syntax error");
+Reply reset(Context& context, const Args& args) {
+  const bool hard = args.size() > 2 && equals_ignore_case(args[2], "HARD");
+  if (args.size() > 2 && !hard && !equals_ignore_case(args[2], "SOFT")) return err("syntax error");
   if (!context.my_record().replica && has_any_keys(context.state)) {
     return err("CLUSTER RESET can't be called with master nodes containing keys");
   }
@@ -160,53 +160,53 @@ Reply reset(Context& context, const Words& words) {
   if (hard && next == kNoNode) {
     return err("this scenario has no further identity for a hard reset of this node");
   }
-  become_nobody(context);
-  if (hard) take_identity(context, next);
+  reset_cluster_state(context);
+  if (hard) set_identity(context, next);
   context.todo.save = true;
   context.todo.update_state = true;
   context.todo.fsync = true;
   return Reply::ok();
 }
 
-Reply meet(Context& context, const Words& words) {
-  const auto port = read_number<std::int64_t>(words[3]);
-  if (!port) return invalid_port(context, false, words[3]);
+Reply meet(Context& context, const Args& args) {
+  const auto port = read_number<std::int64_t>(args[3]);
+  if (!port) return invalid_port(context, false, args[3]);
   const auto bus_port =
-      words.size() > 4 ? read_number<std::int64_t>(words[4]) : std::optional(*port + 10000);
-  if (!bus_port) return invalid_port(context, true, words[4]);
+      args.size() > 4 ? read_number<std::int64_t>(args[4]) : std::optional(*port + 10000);
+  if (!bus_port) return invalid_port(context, true, args[4]);
   const auto in_range = [](std::int64_t number) { return number > 0 && number <= 65535; };
-  if (!in_range(*port)) return err(say(context, Text::port_out_of_range, {words[2], words[3]}));
-  if (!is_address(words[2]) || !in_range(*bus_port)) {
-    return err(fmt::format("Invalid node address specified: {}:{}", words[2], words[3]));
+  if (!in_range(*port)) return err(format_dialect_text(context, ServerString::port_out_of_range, {args[2], args[3]}));
+  if (!is_address(args[2]) || !in_range(*bus_port)) {
+    return err(fmt::format("Invalid node address specified: {}:{}", args[2], args[3]));
   }
   const NodeId node =
-      identity_at(context.state, context.settings, words[2], static_cast<std::uint16_t>(*port));
+      find_identity(context.state, context.settings, args[2], static_cast<std::uint16_t>(*port));
   if (node == kNoNode) {
     context.effects.note("MEET: no node has this address");
   } else {
-    start_handshake(context, node, Greeting::meet);
+    start_handshake(context, node, HandshakeType::meet);
   }
   return Reply::ok();
 }
 
 // OK means that the failover has started, not that it has completed.
-Reply failover(Context& context, const Words& words) {
-  const auto how = read_how(words);
-  if (!how) return err("syntax error");
-  if (const auto refused = refuse_failover(context, *how)) return *refused;
+Reply failover(Context& context, const Args& args) {
+  const auto mode = parse_failover_mode(args);
+  if (!mode) return err("syntax error");
+  if (const auto rejection = check_failover(context, *mode)) return *rejection;
   reset_manual_failover(context);
   ManualFailover& manual = context.memory().manual;
   manual.running = true;
-  context.effects.rearm(make_step(StepKind::manual_ends));
-  switch (*how) {
-    case How::takeover:
+  context.effects.rearm(make_step(StepKind::manual_failover_timeout));
+  switch (*mode) {
+    case FailoverMode::takeover:
       bump_config_epoch_without_consensus(context);
       take_over(context);
       break;
-    case How::force:
+    case FailoverMode::force:
       manual.can_start = true;  // the 100 ms cron timer starts the election
       break;
-    case How::ask:
+    case FailoverMode::coordinated:
       send_packet(context, context.my_record().master,
                   build_packet(context, protocol::PacketType::mfstart));
       break;
@@ -214,14 +214,14 @@ Reply failover(Context& context, const Words& words) {
   return Reply::ok();
 }
 
-Reply count_failure_reports(Context& context, const Words& words) {
-  const NodeId node = known_node(context.state, context.settings, words[2]);
-  if (node == kNoNode) return unknown_node(words[2]);
+Reply count_failure_reports(Context& context, const Args& args) {
+  const NodeId node = find_known_node(context.state, context.settings, args[2]);
+  if (node == kNoNode) return unknown_node(args[2]);
   return Reply::integer(
-      static_cast<std::int64_t>(peer_memory(context.state, node).fail_reports.size()));
+      static_cast<std::int64_t>(peer_state(context.state, node).fail_reports.size()));
 }
 
-Reply save_config_now(Context& context, const Words&) {
+Reply save_config_now(Context& context, const Args&) {
   context.todo.save = true;
   context.todo.fsync = true;
   return Reply::ok();
@@ -229,15 +229,15 @@ Reply save_config_now(Context& context, const Words&) {
 
 }  // namespace
 
-std::vector<CommandRow> node_commands() {
-  using Names = CommandRow::Names;
+std::vector<CommandSpec> node_commands() {
+  using ArgKind = CommandSpec::ArgKind;
   return {
-      naming({"cluster|count-failure-reports", 3, "", count_failure_reports}, Names::nodes, 2, 2),
-      {.name = "cluster|failover", .arity = -2, .run = failover, .most = 3},
-      naming({"cluster|forget", 3, "", forget}, Names::nodes, 2, 2),
-      naming({.name = "cluster|meet", .arity = -4, .run = meet, .most = 5}, Names::address, 2, 3),
-      naming({"cluster|replicate", 3, "", replicate}, Names::nodes, 2, 2),
-      {.name = "cluster|reset", .arity = -2, .run = reset, .most = 3},
+      with_args({"cluster|count-failure-reports", 3, "", count_failure_reports}, ArgKind::nodes, 2, 2),
+      {.name = "cluster|failover", .arity = -2, .run = failover, .max_args = 3},
+      with_args({"cluster|forget", 3, "", forget}, ArgKind::nodes, 2, 2),
+      with_args({.name = "cluster|meet", .arity = -4, .run = meet, .max_args = 5}, ArgKind::address, 2, 3),
+      with_args({"cluster|replicate", 3, "", replicate}, ArgKind::nodes, 2, 2),
+      {.name = "cluster|reset", .arity = -2, .run = reset, .max_args = 3},
       {"cluster|saveconfig", 2, "", save_config_now}};
 }
 

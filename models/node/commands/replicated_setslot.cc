@@ -17,20 +17,20 @@ namespace {
 
 constexpr sim::Duration kSetslotTimeout = sim::milliseconds(2000);
 
-Caller caller_of(const PendingSetslot& pending) {
+Caller make_caller(const PendingSetslot& pending) {
   return {.actor = pending.caller, .connection = pending.connection};
 }
 
-void on_replicated(Context& context, Sender, const protocol::Replicated& command) {
-  if (follow(context, command) != Arrival::run_setslot) return;
-  const Reply reply = setslot_from_master(context, command.words);
+void on_replicated(Context& context, Sender, const protocol::ReplicatedCommand& command) {
+  if (apply_replicated(context, command) != ApplyResult::run_setslot) return;
+  const Reply reply = setslot_from_master(context, command.args);
   if (reply.is_error()) context.effects.note("replicated SETSLOT rejected: " + reply.text);
   acknowledge(context, command.master, command.offset);
 }
 
-void on_acknowledged(Context& context, Sender, const protocol::Acknowledged& ack) {
+void on_acknowledged(Context& context, Sender, const protocol::ReplicationAck& ack) {
   auto& pending = context.memory().pending;
-  context.memory().copying.erase(ack.replica);
+  context.memory().syncing.erase(ack.replica);
   for (PendingSetslot& each : pending) {
     if (ack.offset >= each.offset) each.acknowledged.insert(ack.replica);
   }
@@ -38,46 +38,46 @@ void on_acknowledged(Context& context, Sender, const protocol::Acknowledged& ack
     const PendingSetslot ready = std::move(pending.front());
     pending.erase(pending.begin());
     context.effects.note("SETSLOT resumed: the replicas acknowledged it");
-    Reply reply = setslot_again(context, ready.words);
-    finish(context);
-    answer(context, caller_of(ready), std::move(reply));
+    Reply reply = resume_setslot(context, ready.args);
+    before_sleep(context);
+    send_reply(context, make_caller(ready), std::move(reply));
   }
 }
 
-void offer_timeouts(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
+void enable_setslot_timeouts(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
   if (!settings.dialect.has(protocol::Rule::setslot_replicated_first)) return;
   for (std::size_t i = 0; i < state.memory.pending.size(); ++i) {
     if (!state.memory.pending[i].times_out) continue;
     out.push_back(
-        {.code = make_step(StepKind::setslot_times_out, 0u, static_cast<std::uint32_t>(i)),
+        {.code = make_step(StepKind::setslot_timeout, 0u, static_cast<std::uint32_t>(i)),
          .delay_min = kSetslotTimeout,
          .delay_max = kSetslotTimeout});
   }
 }
 
-void time_out(Context& context, sim::StepCode code) {
+void on_setslot_timeout(Context& context, sim::StepCode code) {
   auto& pending = context.memory().pending;
-  const PendingSetslot late = pending.at(step_b(code));
+  const PendingSetslot expired = pending.at(step_b(code));
   pending.erase(pending.begin() + step_b(code));
   context.effects.note("SETSLOT timed out: the replicas did not acknowledge it");
-  answer(context, caller_of(late), Reply::error("NOREPLICAS Not enough good replicas to write."));
+  send_reply(context, make_caller(expired), Reply::error("NOREPLICAS Not enough good replicas to write."));
 }
 
-std::string timeout_text(const NodeState&, const NodeSettings&, sim::StepCode code) {
+std::string format_setslot_timeout(const NodeState&, const NodeSettings&, sim::StepCode code) {
   return fmt::format("pending SETSLOT {} times out", step_b(code) + 1);
 }
 
 }  // namespace
 
-std::span<const StepRow> replicated_setslot_steps() {
-  static constexpr StepRow kRows[] = {
-      {StepKind::setslot_times_out, offer_timeouts, time_out, timeout_text}};
-  return kRows;
+std::span<const TimerHandler> replicated_setslot_steps() {
+  static constexpr TimerHandler kHandlers[] = {
+      {StepKind::setslot_timeout, enable_setslot_timeouts, on_setslot_timeout, format_setslot_timeout}};
+  return kHandlers;
 }
 
-std::vector<MessageRow> replicated_setslot_messages() {
-  return {message_row<protocol::Replicated, on_replicated>(),
-          message_row<protocol::Acknowledged, on_acknowledged>()};
+std::vector<MessageHandler> replicated_setslot_messages() {
+  return {make_message_handler<protocol::ReplicatedCommand, on_replicated>(),
+          make_message_handler<protocol::ReplicationAck, on_acknowledged>()};
 }
 
 }  // namespace slotlab::node

@@ -11,7 +11,7 @@
 
 namespace slotlab::node {
 
-std::span<const StepRow> replicated_setslot_steps();
-std::vector<MessageRow> replicated_setslot_messages();
+std::span<const TimerHandler> replicated_setslot_steps();
+std::vector<MessageHandler> replicated_setslot_messages();
 
 }  // namespace slotlab::node

@@ -20,47 +20,47 @@ using protocol::SlotRange;
 
 enum class Change : std::uint8_t { bind, unbind };
 
-std::optional<NodeId> owner_of(const Context& context, Slot slot) {
-  const auto slot_class = context.settings.slots.of(slot);
+std::optional<NodeId> find_slot_owner(const Context& context, Slot slot) {
+  const auto slot_class = context.settings.slots.find_class(slot);
   if (!slot_class) return std::nullopt;  // slots outside the scenario are unassigned
   const NodeId owner = context.state.config.owner[*slot_class];
   return owner == kNoNode ? std::nullopt : std::optional(owner);
 }
 
 // The slots in a command's arguments. Uses a bitmap because a command may list every slot.
-class NamedSlots {
+class RequestedSlots {
  public:
   bool add(Slot slot) {  // returns false for a duplicate
-    if (named_[slot]) return false;
-    named_[slot] = true;
+    if (requested_[slot]) return false;
+    requested_[slot] = true;
     return true;
   }
-  bool has(Slot slot) const { return named_[slot]; }
+  bool has(Slot slot) const { return requested_[slot]; }
 
  private:
-  std::vector<bool> named_ = std::vector<bool>(protocol::kSlots);
+  std::vector<bool> requested_ = std::vector<bool>(protocol::kSlots);
 };
 
 std::optional<Reply> check_slot(const Context& context, Change change, Slot slot,
-                                NamedSlots& named) {
-  const bool bound = owner_of(context, slot).has_value();
+                                RequestedSlots& requested) {
+  const bool bound = find_slot_owner(context, slot).has_value();
   if (change == Change::bind && bound) return err(fmt::format("Slot {} is already busy", slot));
   if (change == Change::unbind && !bound) {
     return err(fmt::format("Slot {} is already unassigned", slot));
   }
-  if (!named.add(slot)) return err(fmt::format("Slot {} specified multiple times", slot));
+  if (!requested.add(slot)) return err(fmt::format("Slot {} specified multiple times", slot));
   return std::nullopt;
 }
 
 // Rejects a command that covers only part of a slot class. SlotClasses splits at every slot that
 // the scenario's commands mention, so this affects only commands from outside the scenario.
-std::optional<Reply> check_whole_classes(const Context& context, const NamedSlots& named) {
+std::optional<Reply> check_whole_classes(const Context& context, const RequestedSlots& requested) {
   const protocol::SlotClasses& classes = context.settings.slots;
   for (std::size_t c = 0; c < classes.count(); ++c) {
     const SlotRange range = classes.range(static_cast<SlotClass>(c));
     std::uint32_t count = 0;
     for (std::uint32_t slot = range.first; slot <= range.last; ++slot) {
-      count += named.has(static_cast<Slot>(slot)) ? 1u : 0u;
+      count += requested.has(static_cast<Slot>(slot)) ? 1u : 0u;
     }
     if (count != 0 && count != 1u + range.last - range.first) {
       return err(fmt::format("slots {}-{} are one class in this scenario and change together",
@@ -70,12 +70,12 @@ std::optional<Reply> check_whole_classes(const Context& context, const NamedSlot
   return std::nullopt;
 }
 
-Reply change_slots(Context& context, Change change, const NamedSlots& named) {
-  if (const auto refused = check_whole_classes(context, named)) return *refused;
+Reply change_slots(Context& context, Change change, const RequestedSlots& requested) {
+  if (const auto rejection = check_whole_classes(context, requested)) return *rejection;
   const protocol::SlotClasses& classes = context.settings.slots;
   for (std::size_t c = 0; c < classes.count(); ++c) {
     const auto slot = static_cast<SlotClass>(c);
-    if (!named.has(classes.range(slot).first)) continue;
+    if (!requested.has(classes.range(slot).first)) continue;
     context.config().importing_from[slot] = kNoNode;
     if (change == Change::bind) {
       add_slot(context, context.me(), slot);
@@ -85,35 +85,35 @@ Reply change_slots(Context& context, Change change, const NamedSlots& named) {
   }
   context.todo.update_state = true;
   context.todo.save = true;
-  if (context.settings.migrations == Migrations::by_target) context.look_at_jobs();
+  if (context.settings.migrations == AtomicMigration::by_target) context.schedule_job_reconciliation();
   return Reply::ok();
 }
 
-Reply change_slot_list(Context& context, Change change, const Words& words) {
+Reply change_slot_list(Context& context, Change change, const Args& args) {
   std::vector<Slot> slots;
-  NamedSlots named;
-  const bool interleaved = !context.rule(protocol::Rule::slots_read_first);
-  for (std::size_t i = 2; i < words.size(); ++i) {
-    const auto slot = protocol::read_slot(words[i]);
+  RequestedSlots requested;
+  const bool interleaved = !context.rule(protocol::Rule::slots_parsed_first);
+  for (std::size_t i = 2; i < args.size(); ++i) {
+    const auto slot = protocol::parse_slot(args[i]);
     if (!slot) return invalid_slot();
     if (interleaved) {
-      if (const auto refused = check_slot(context, change, *slot, named)) return *refused;
+      if (const auto rejection = check_slot(context, change, *slot, requested)) return *rejection;
     }
     slots.push_back(*slot);
   }
   if (!interleaved) {
     for (const Slot slot : slots) {
-      if (const auto refused = check_slot(context, change, slot, named)) return *refused;
+      if (const auto rejection = check_slot(context, change, slot, requested)) return *rejection;
     }
   }
-  return change_slots(context, change, named);
+  return change_slots(context, change, requested);
 }
 
-Reply change_slot_ranges(Context& context, Change change, const Words& words) {
+Reply change_slot_ranges(Context& context, Change change, const Args& args) {
   std::vector<SlotRange> ranges;
-  for (std::size_t i = 2; i + 1 < words.size(); i += 2) {
-    const auto first = protocol::read_slot(words[i]);
-    const auto last = protocol::read_slot(words[i + 1]);
+  for (std::size_t i = 2; i + 1 < args.size(); i += 2) {
+    const auto first = protocol::parse_slot(args[i]);
+    const auto last = protocol::parse_slot(args[i + 1]);
     if (!first || !last) return invalid_slot();
     if (*first > *last) {
       return err(
@@ -121,46 +121,46 @@ Reply change_slot_ranges(Context& context, Change change, const Words& words) {
     }
     ranges.push_back({*first, *last});
   }
-  NamedSlots named;
+  RequestedSlots requested;
   for (const SlotRange& range : ranges) {
     for (std::uint32_t slot = range.first; slot <= range.last; ++slot) {
-      const auto refused = check_slot(context, change, static_cast<Slot>(slot), named);
-      if (refused) return *refused;
+      const auto rejection = check_slot(context, change, static_cast<Slot>(slot), requested);
+      if (rejection) return *rejection;
     }
   }
-  return change_slots(context, change, named);
+  return change_slots(context, change, requested);
 }
 
 // Returns the keys of `slot`. A multi-slot class stores its keys together, so they are filtered by
 // hash. In a single-slot class a scenario may use arbitrary key names.
-std::vector<std::string> names_of_keys(const Context& context, std::int64_t slot) {
+std::vector<std::string> keys_in_slot(const Context& context, std::int64_t slot) {
   std::vector<std::string> names;
-  const auto slot_class = context.settings.slots.of(static_cast<Slot>(slot));
-  if (!slot_class || !shows_keys(context.state, context.settings, *slot_class)) return names;
-  const bool alone = context.settings.slots.size(*slot_class) == 1;
+  const auto slot_class = context.settings.slots.find_class(static_cast<Slot>(slot));
+  if (!slot_class || !can_access_keys(context.state, context.settings, *slot_class)) return names;
+  const bool single_slot = context.settings.slots.size(*slot_class) == 1;
   for (const auto& [key, value] : context.state.keys[*slot_class]) {
-    if (alone || protocol::key_slot(key) == slot) names.push_back(key);
+    if (single_slot || protocol::key_slot(key) == slot) names.push_back(key);
   }
   return names;
 }
 
-Reply add_slots(Context& context, const Words& words) {
-  return change_slot_list(context, Change::bind, words);
+Reply add_slots(Context& context, const Args& args) {
+  return change_slot_list(context, Change::bind, args);
 }
 
-Reply del_slots(Context& context, const Words& words) {
-  return change_slot_list(context, Change::unbind, words);
+Reply del_slots(Context& context, const Args& args) {
+  return change_slot_list(context, Change::unbind, args);
 }
 
-Reply add_slots_range(Context& context, const Words& words) {
-  return change_slot_ranges(context, Change::bind, words);
+Reply add_slots_range(Context& context, const Args& args) {
+  return change_slot_ranges(context, Change::bind, args);
 }
 
-Reply del_slots_range(Context& context, const Words& words) {
-  return change_slot_ranges(context, Change::unbind, words);
+Reply del_slots_range(Context& context, const Args& args) {
+  return change_slot_ranges(context, Change::unbind, args);
 }
 
-Reply flush_slots(Context& context, const Words&) {
+Reply flush_slots(Context& context, const Args&) {
   if (has_any_keys(context.state)) return err("DB must be empty to perform CLUSTER FLUSHSLOTS.");
   del_node_slots(context, context.me());
   context.todo.update_state = true;
@@ -168,49 +168,49 @@ Reply flush_slots(Context& context, const Words&) {
   return Reply::ok();
 }
 
-Reply count_keys_in_slot(Context& context, const Words& words) {
-  const auto slot = read_number<std::int64_t>(words[2]);
+Reply count_keys_in_slot(Context& context, const Args& args) {
+  const auto slot = read_number<std::int64_t>(args[2]);
   if (!slot) return not_an_integer();
   if (*slot < 0 || *slot >= protocol::kSlots) return err("Invalid slot");
-  return Reply::integer(static_cast<std::int64_t>(names_of_keys(context, *slot).size()));
+  return Reply::integer(static_cast<std::int64_t>(keys_in_slot(context, *slot).size()));
 }
 
-Reply get_keys_in_slot(Context& context, const Words& words) {
-  const auto slot = read_number<std::int64_t>(words[2]);
+Reply get_keys_in_slot(Context& context, const Args& args) {
+  const auto slot = read_number<std::int64_t>(args[2]);
   if (!slot) return not_an_integer();
-  const auto count = read_number<std::int64_t>(words[3]);
+  const auto count = read_number<std::int64_t>(args[3]);
   if (!count) return not_an_integer();
   if (*slot < 0 || *slot >= protocol::kSlots || *count < 0) {
     return err("Invalid slot or number of keys");
   }
   std::vector<Reply> keys;
-  for (std::string& name : names_of_keys(context, *slot)) {
+  for (std::string& name : keys_in_slot(context, *slot)) {
     if (static_cast<std::int64_t>(keys.size()) == *count) break;
     keys.push_back(Reply::bulk(std::move(name)));
   }
   return Reply::array(std::move(keys));
 }
 
-Reply key_slot_of(Context&, const Words& words) {
-  return Reply::integer(protocol::key_slot(words[2]));
+Reply cluster_keyslot(Context&, const Args& args) {
+  return Reply::integer(protocol::key_slot(args[2]));
 }
 
 }  // namespace
 
-std::vector<CommandRow> slot_commands() {
-  using Names = CommandRow::Names;
+std::vector<CommandSpec> slot_commands() {
+  using ArgKind = CommandSpec::ArgKind;
   constexpr auto k70 = protocol::Release::redis_7_0;
-  return {naming({"cluster|addslots", -3, "", add_slots}, Names::slots, 2, -1),
-          since(k70, naming({"cluster|addslotsrange", -4, "", add_slots_range}, Names::ranges, 2,
+  return {with_args({"cluster|addslots", -3, "", add_slots}, ArgKind::slots, 2, -1),
+          since(k70, with_args({"cluster|addslotsrange", -4, "", add_slots_range}, ArgKind::ranges, 2,
                             -1, 2)),
-          naming({"cluster|countkeysinslot", 3, "", count_keys_in_slot}, Names::slots, 2, 2),
-          naming({"cluster|delslots", -3, "", del_slots}, Names::slots, 2, -1),
-          since(k70, naming({"cluster|delslotsrange", -4, "", del_slots_range}, Names::ranges, 2,
+          with_args({"cluster|countkeysinslot", 3, "", count_keys_in_slot}, ArgKind::slots, 2, 2),
+          with_args({"cluster|delslots", -3, "", del_slots}, ArgKind::slots, 2, -1),
+          since(k70, with_args({"cluster|delslotsrange", -4, "", del_slots_range}, ArgKind::ranges, 2,
                             -1, 2)),
           {"cluster|flushslots", 2, "", flush_slots},
-          naming({"cluster|getkeysinslot", 4, "", get_keys_in_slot}, Names::slots, 2, 2),
-          {"cluster|keyslot", 3, "", key_slot_of},
-          naming({"cluster|setslot", -4, "", setslot}, Names::setslot, 2, 4)};
+          with_args({"cluster|getkeysinslot", 4, "", get_keys_in_slot}, ArgKind::slots, 2, 2),
+          {"cluster|keyslot", 3, "", cluster_keyslot},
+          with_args({"cluster|setslot", -4, "", setslot}, ArgKind::setslot, 2, 4)};
 }
 
 }  // namespace slotlab::node

@@ -7,8 +7,8 @@
 
 namespace slotlab::node {
 
-ClusterVerdict judge_cluster(const NodeState& state, const NodeSettings& settings) {
-  ClusterVerdict verdict;
+ClusterHealth evaluate_cluster(const NodeState& state, const NodeSettings& settings) {
+  ClusterHealth status;
   const auto& nodes = state.config.nodes;
   std::array<bool, 256> owns{};  // indexed by NodeId
   std::size_t reachable = 0;
@@ -16,44 +16,44 @@ ClusterVerdict judge_cluster(const NodeState& state, const NodeSettings& setting
   for (const SlotMap::Run& run : state.config.owner.runs()) {
     const auto at = nodes.find(run.node);
     if (run.node == kNoNode || at == nodes.end()) {
-      if (settings.full_coverage) verdict.covered = false;
+      if (settings.full_coverage) status.covered = false;
       continue;
     }
-    if (settings.full_coverage && at->second.fail) verdict.covered = false;
-    bool& known = owns[protocol::index(run.node)];
-    if (at->second.replica || known) continue;
-    known = true;
+    if (settings.full_coverage && at->second.fail) status.covered = false;
+    bool& counted = owns[protocol::index(run.node)];
+    if (at->second.replica || counted) continue;
+    counted = true;
     ++owners;
-    if (!failing(at->second)) ++reachable;
+    if (!is_failing(at->second)) ++reachable;
   }
-  verdict.size = static_cast<std::uint8_t>(owners);
-  verdict.majority = reachable >= owners / 2 + 1;
-  return verdict;
+  status.size = static_cast<std::uint8_t>(owners);
+  status.majority = reachable >= owners / 2 + 1;
+  return status;
 }
 
 void update_state(Context& context) {
-  Volatile& memory = context.memory();
-  const ClusterVerdict verdict = judge_cluster(context.state, context.settings);
+  VolatileState& memory = context.memory();
+  const ClusterHealth status = evaluate_cluster(context.state, context.settings);
   const bool master = !context.my_record().replica;
-  memory.size = verdict.size;
-  if (context.settings.timed_guards && !verdict.majority && memory.rejoins == Rejoins::at_once) {
-    memory.rejoins = Rejoins::after_minority;
+  memory.size = status.size;
+  if (context.settings.timed_guards && !status.majority && memory.rejoin_delay == RejoinDelay::none) {
+    memory.rejoin_delay = RejoinDelay::after_minority;
   }
-  if (!verdict.ok()) {
+  if (!status.ok()) {
     if (memory.state_ok) {
-      context.effects.note(verdict.majority ? "cluster state fail: a slot is not served"
+      context.effects.note(status.majority ? "cluster state fail: a slot is not served"
                                             : "cluster state fail: in a minority");
     }
     memory.state_ok = false;
     return;
   }
   if (memory.state_ok) return;
-  if (context.settings.timed_guards && master && memory.rejoins != Rejoins::at_once) {
+  if (context.settings.timed_guards && master && memory.rejoin_delay != RejoinDelay::none) {
     context.effects.note("cluster state stays fail: the rejoin delay has not elapsed");
     return;
   }
   memory.state_ok = true;
-  memory.rejoins = Rejoins::at_once;
+  memory.rejoin_delay = RejoinDelay::none;
   context.effects.note("cluster state ok");
 }
 

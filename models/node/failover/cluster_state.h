@@ -7,7 +7,7 @@
 namespace slotlab::node {
 
 // The result of an evaluation, before the rejoin delay is applied.
-struct ClusterVerdict {
+struct ClusterHealth {
   bool covered = true;  // every slot has a working owner, or full coverage is not required
   bool majority = true;  // a majority of the masters with slots is reachable
   std::uint8_t size = 0;  // masters that own slots, failing ones included
@@ -16,7 +16,7 @@ struct ClusterVerdict {
 
 // Evaluates the local view without changing it. As on the server, an assigned slot counts as
 // covered even if its owner no longer claims it. Slots outside the scenario are ignored.
-ClusterVerdict judge_cluster(const NodeState& state, const NodeSettings& settings);
+ClusterHealth evaluate_cluster(const NodeState& state, const NodeSettings& settings);
 
 // Updates the cluster state. With timed guards, a master stays in FAIL until its rejoin delay has
 // elapsed. One timer models both server delays (after startup and after being in a minority). The
@@ -30,7 +30,7 @@ std::size_t quorum(const NodeState& state);
 
 // True if the node is flagged PFAIL or FAIL. Also represents "no outbound link", because links are
 // not part of the node state.
-inline bool failing(const NodeRecord& record) { return record.pfail || record.fail; }
+inline bool is_failing(const NodeRecord& record) { return record.pfail || record.fail; }
 
 // True for a master with at least one slot. Only these nodes vote and count towards a quorum.
 bool is_voter(const NodeState& state, NodeId node);

@@ -16,7 +16,7 @@ namespace {
 
 using protocol::Rule;
 
-const std::string& name_of(const Context& context, NodeId node) {
+const std::string& node_name(const Context& context, NodeId node) {
   return context.settings.directory[node].name;
 }
 
@@ -37,7 +37,7 @@ void set_failed(Context& context, NodeId node) {
 
 void clear_failed(Context& context, NodeId node) {
   context.config().nodes.at(node).fail = false;
-  change_peer_memory(context, node, [](PeerMemory& memory) { memory.fail_is_old = false; });
+  update_peer_state(context, node, [](PeerState& memory) { memory.fail_undo_elapsed = false; });
   context.todo.update_state = true;
   context.todo.save = true;
 }
@@ -53,27 +53,27 @@ void mark_node_as_failing_if_needed(Context& context, NodeId node) {
   const NodeRecord& record = context.config().nodes.at(node);
   if (record.fail) return context.effects.note("fail report: already failed");
   if (!record.pfail) return context.effects.note("fail report: not flagged PFAIL locally");
-  std::size_t reports = peer_memory(context.state, node).fail_reports.size();
+  std::size_t reports = peer_state(context.state, node).fail_reports.size();
   if (may_report(context, context.me())) ++reports;
   if (reports < quorum(context.state)) return context.effects.note("fail report: no majority yet");
   set_failed(context, node);
-  context.effects.note(fmt::format("marks {} FAIL: quorum reached", name_of(context, node)));
+  context.effects.note(fmt::format("marks {} FAIL: quorum reached", node_name(context, node)));
   if (!context.my_record().replica || context.rule(Rule::replicas_broadcast_fail)) {
     broadcast_fail(context, node);
   }
 }
 
 void drop_fail_report(Context& context, NodeId node, NodeId reporter) {
-  change_peer_memory(context, node,
-                     [&](PeerMemory& memory) { memory.fail_reports.erase(reporter); });
+  update_peer_state(context, node,
+                     [&](PeerState& memory) { memory.fail_reports.erase(reporter); });
   context.effects.note(
-      fmt::format("{} no longer reports {}", name_of(context, reporter), name_of(context, node)));
+      fmt::format("{} no longer reports {}", node_name(context, reporter), node_name(context, node)));
 }
 
-void gossip_about_known(Context& context, NodeId sender, const protocol::GossipEntry& entry) {
+void process_known_node_gossip(Context& context, NodeId sender, const protocol::GossipEntry& entry) {
   if (!entry.pfail && !entry.fail) {
-    const bool told = peer_memory(context.state, entry.node).fail_reports.contains(sender);
-    if (told && may_report(context, sender)) drop_fail_report(context, entry.node, sender);
+    const bool reported = peer_state(context.state, entry.node).fail_reports.contains(sender);
+    if (reported && may_report(context, sender)) drop_fail_report(context, entry.node, sender);
   } else if (entry.node == context.me()) {
     context.effects.note("fail report ignored: refers to this node");
   } else if (!may_report(context, sender)) {
@@ -84,15 +84,15 @@ void gossip_about_known(Context& context, NodeId sender, const protocol::GossipE
 }
 
 // A merged heartbeat lists every failing node, so an omitted node is healthy in the sender's view.
-void drop_reports_left_out(Context& context, NodeId sender, const protocol::Packet& packet) {
+void drop_omitted_reports(Context& context, NodeId sender, const protocol::Packet& packet) {
   if (packet.header.type != protocol::PacketType::heartbeat) return;
-  NodeSet told;
-  for (const protocol::GossipEntry& entry : packet.gossip) told.insert(entry.node);
-  std::vector<NodeId> left_out;
+  NodeSet mentioned;
+  for (const protocol::GossipEntry& entry : packet.gossip) mentioned.insert(entry.node);
+  std::vector<NodeId> omitted;
   for (const auto& [node, memory] : context.memory().peers) {
-    if (!told.contains(node) && memory.fail_reports.contains(sender)) left_out.push_back(node);
+    if (!mentioned.contains(node) && memory.fail_reports.contains(sender)) omitted.push_back(node);
   }
-  for (const NodeId node : left_out) drop_fail_report(context, node, sender);
+  for (const NodeId node : omitted) drop_fail_report(context, node, sender);
 }
 
 }  // namespace
@@ -100,20 +100,20 @@ void drop_reports_left_out(Context& context, NodeId sender, const protocol::Pack
 void suspect(Context& context, NodeId node) {
   NodeRecord& record = context.config().nodes.at(node);
   record.pfail = true;
-  context.effects.note(fmt::format("suspects {}", name_of(context, node)));
+  context.effects.note(fmt::format("suspects {}", node_name(context, node)));
   // The server updates the cluster state at the end of the same cron pass but does not save.
   context.todo.update_state = true;
-  const bool alone = context.memory().size == 1 && may_report(context, context.me());
-  if (context.rule(Rule::lone_master_fails_alone) && alone) {
+  const bool only_voter = context.memory().size == 1 && may_report(context, context.me());
+  if (context.rule(Rule::single_master_marks_fail) && only_voter) {
     mark_node_as_failing_if_needed(context, node);
   }
 }
 
 void on_fail_report(Context& context, NodeId failing, NodeId reporter) {
-  change_peer_memory(context, failing,
-                     [&](PeerMemory& memory) { memory.fail_reports.insert(reporter); });
+  update_peer_state(context, failing,
+                     [&](PeerState& memory) { memory.fail_reports.insert(reporter); });
   context.effects.rearm(
-      make_step(StepKind::report_expires, failing, static_cast<std::uint32_t>(reporter)));
+      make_step(StepKind::report_timeout, failing, static_cast<std::uint32_t>(reporter)));
   mark_node_as_failing_if_needed(context, failing);
 }
 
@@ -126,7 +126,7 @@ void on_fail_packet(Context& context, NodeId sender, NodeId failed) {
   if (record->fail) return context.effects.note("FAIL ignored: already failed");
   set_failed(context, failed);
   context.effects.note(
-      fmt::format("marks {} FAIL: reported by {}", name_of(context, failed), name_of(context, sender)));
+      fmt::format("marks {} FAIL: reported by {}", node_name(context, failed), node_name(context, sender)));
 }
 
 void clear_failure_if_needed(Context& context, NodeId node) {
@@ -135,14 +135,14 @@ void clear_failure_if_needed(Context& context, NodeId node) {
     record.pfail = false;
     context.todo.update_state = true;
     context.todo.save = true;
-    context.effects.note(fmt::format("{} is no longer suspected", name_of(context, node)));
+    context.effects.note(fmt::format("{} is no longer suspected", node_name(context, node)));
     return;
   }
   if (!record.fail) return;
   if (record.replica || !owns_slots(context.state, node) ||
-      peer_memory(context.state, node).fail_is_old) {
+      peer_state(context.state, node).fail_undo_elapsed) {
     clear_failed(context, node);
-    context.effects.note(fmt::format("clears FAIL for {}", name_of(context, node)));
+    context.effects.note(fmt::format("clears FAIL for {}", node_name(context, node)));
     return;
   }
   context.effects.note("FAIL kept: the master owns slots and failed recently");
@@ -150,14 +150,14 @@ void clear_failure_if_needed(Context& context, NodeId node) {
 
 void process_gossip(Context& context, NodeId sender, const protocol::Packet& packet) {
   for (const protocol::GossipEntry& entry : packet.gossip) {
-    const NodeRecord* about = context.find(entry.node);
-    if (about != nullptr && !about->handshake) {
-      gossip_about_known(context, sender, entry);
+    const NodeRecord* subject = context.find(entry.node);
+    if (subject != nullptr && !subject->handshake) {
+      process_known_node_gossip(context, sender, entry);
     } else {
-      gossip_about_unknown(context, entry);
+      process_unknown_node_gossip(context, entry);
     }
   }
-  drop_reports_left_out(context, sender, packet);
+  drop_omitted_reports(context, sender, packet);
 }
 
 }  // namespace slotlab::node

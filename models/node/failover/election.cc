@@ -31,7 +31,7 @@ std::uint8_t failed_master_rank(const NodeState& state, const NodeSettings& sett
     const bool has_replicas = std::ranges::any_of(
         nodes, [master = node](const auto& entry) { return entry.second.master == master; });
     if (record.fail && has_replicas && is_voter(state, node) &&
-        settings.directory.smaller(record.shard, my_shard)) {
+        settings.directory.has_smaller_id(record.shard, my_shard)) {
       ++rank;
     }
   }
@@ -39,7 +39,7 @@ std::uint8_t failed_master_rank(const NodeState& state, const NodeSettings& sett
 }
 
 // Returns the rank that enable_election_due() converts to a delay.
-std::uint8_t steps_to_wait(const NodeState& state, const NodeSettings& settings) {
+std::uint8_t compute_delay_rank(const NodeState& state, const NodeSettings& settings) {
   const std::uint8_t rank = election_rank(state, settings);
   if (!settings.dialect.has(Rule::failed_masters_ranked)) return rank;
   return static_cast<std::uint8_t>(2 * rank + failed_master_rank(state, settings));
@@ -50,7 +50,7 @@ bool manual_has_started(const NodeState& state) {
 }
 
 // Returns the reason why no election is possible, or an empty string.
-std::string_view why_no_election(const NodeState& state, const NodeSettings& settings) {
+std::string_view check_election_preconditions(const NodeState& state, const NodeSettings& settings) {
   const NodeRecord& me = state.config.nodes.at(state.config.me);
   if (!me.replica) return "no election: this node is a master";
   const auto master = state.config.nodes.find(me.master);
@@ -74,7 +74,7 @@ void schedule_election(Context& context) {
     election.due = true;
     context.todo.handle_failover = true;
   } else if (context.settings.timed_guards) {
-    election.rank = steps_to_wait(context.state, context.settings);
+    election.rank = compute_delay_rank(context.state, context.settings);
   }
   context.effects.note("election scheduled");
   broadcast_pong_to_local_replicas(context);
@@ -84,7 +84,7 @@ void schedule_election(Context& context) {
 void recompute_rank(Context& context) {
   if (!context.settings.timed_guards || context.memory().manual.running) return;
   Election& election = context.memory().election;
-  const std::uint8_t rank = steps_to_wait(context.state, context.settings);
+  const std::uint8_t rank = compute_delay_rank(context.state, context.settings);
   const bool may_shrink = context.rule(Rule::equal_offsets_ranked_by_id);
   if (rank > election.rank || (may_shrink && rank < election.rank)) {
     election.rank = rank;
@@ -93,8 +93,8 @@ void recompute_rank(Context& context) {
   }
 }
 
-void ask_for_votes(Context& context) {
-  Durable& config = context.config();
+void request_votes(Context& context) {
+  DurableState& config = context.config();
   Election& election = context.memory().election;
   config.current_epoch += 1;
   election.epoch = config.current_epoch;
@@ -110,11 +110,11 @@ void ask_for_votes(Context& context) {
 }
 
 // Returns the reason to deny the vote, or an empty string. May send UPDATE to a stale candidate.
-std::string_view why_no_vote(Context& context, const protocol::Header& header) {
-  const Durable& config = context.config();
+std::string_view check_vote_request(Context& context, const protocol::Header& header) {
+  const DurableState& config = context.config();
   if (!is_voter(context.state, context.me())) return "no vote: this node is not a master with slots";
   if (context.rule(Rule::no_vote_after_restart) && !context.memory().state_ok &&
-      context.memory().rejoins == Rejoins::after_start) {
+      context.memory().rejoin_delay == RejoinDelay::after_start) {
     return "no vote: this node restarted recently";
   }
   if (header.current_epoch < config.current_epoch) return "no vote: stale epoch";
@@ -125,11 +125,11 @@ std::string_view why_no_vote(Context& context, const protocol::Header& header) {
   const NodeRecord* master = context.find(candidate->master);
   if (master == nullptr) return "no vote: the candidate's master is unknown";
   if (!master->fail && !header.force_ack) return "no vote: its master has not failed";
-  if (peer_memory(context.state, candidate->master).voted_recently) {
+  if (peer_state(context.state, candidate->master).voted_recently) {
     return "no vote: recently voted for a replica of this master";
   }
   // SOURCE: Redis 7.0.15, the last check of clusterSendFailoverAuthIfNeeded.
-  const NodeId newer = newer_owner(context.state, header.slots, header.config_epoch);
+  const NodeId newer = find_newer_owner(context.state, header.slots, header.config_epoch);
   if (newer == kNoNode) return {};
   if (context.rule(Rule::denied_vote_updates)) send_update(context, header.sender, newer);
   return "no vote: a slot is claimed at a greater epoch";
@@ -140,14 +140,14 @@ std::string_view why_no_vote(Context& context, const protocol::Header& header) {
 std::uint8_t election_rank(const NodeState& state, const NodeSettings& settings) {
   const NodeId me = state.config.me;
   const NodeId master = state.config.nodes.at(me).master;
-  const std::uint64_t mine = state.memory.offset;
+  const std::uint64_t my_offset = state.memory.offset;
   std::uint8_t rank = 0;
   for (const auto& [node, record] : state.config.nodes) {
     if (node == me || !record.replica || record.master != master || record.no_failover) continue;
-    const std::uint64_t offset = peer_memory(state, node).offset;
-    const bool tie_goes_to_it = settings.dialect.has(Rule::equal_offsets_ranked_by_id) &&
-                                offset == mine && settings.directory.smaller(node, me);
-    if (offset > mine || tie_goes_to_it) ++rank;
+    const std::uint64_t offset = peer_state(state, node).offset;
+    const bool wins_tie = settings.dialect.has(Rule::equal_offsets_ranked_by_id) &&
+                                offset == my_offset && settings.directory.has_smaller_id(node, me);
+    if (offset > my_offset || wins_tie) ++rank;
   }
   return rank;
 }
@@ -157,17 +157,17 @@ bool is_best_replica(const NodeState& state, const NodeSettings& settings) {
   const NodeId master = nodes.at(state.config.me).master;
   const auto replicas = std::ranges::count_if(
       nodes, [&](const auto& entry) { return entry.second.master == master; });
-  return settings.dialect.has(Rule::best_replica_at_once) && replicas == 1 &&
+  return settings.dialect.has(Rule::best_replica_skips_delay) && replicas == 1 &&
          failed_master_rank(state, settings) == 0;
 }
 
-bool election_possible(const NodeState& state, const NodeSettings& settings) {
-  return why_no_election(state, settings).empty();
+bool can_run_election(const NodeState& state, const NodeSettings& settings) {
+  return check_election_preconditions(state, settings).empty();
 }
 
 void election_step(Context& context) {
-  const std::string_view why_not = why_no_election(context.state, context.settings);
-  if (!why_not.empty()) return context.effects.note(why_not);
+  const std::string_view reason = check_election_preconditions(context.state, context.settings);
+  if (!reason.empty()) return context.effects.note(reason);
   Election& election = context.memory().election;
   if (!election.scheduled) {
     if (election.due) return context.effects.note("no election: the last attempt is too recent");
@@ -175,7 +175,7 @@ void election_step(Context& context) {
   }
   if (!election.sent && !context.memory().manual.running) recompute_rank(context);
   if (!election.due) return context.effects.note("election: not yet due");
-  if (!election.sent) return ask_for_votes(context);
+  if (!election.sent) return request_votes(context);
   if (election.votes < quorum(context.state)) {
     return context.effects.note("election: no majority of votes yet");
   }
@@ -185,12 +185,12 @@ void election_step(Context& context) {
   take_over(context);
 }
 
-void election_due(Context& context) {
+void on_election_due(Context& context) {
   context.memory().election.due = true;
   election_step(context);
 }
 
-void election_expires(Context& context) {
+void on_election_timeout(Context& context) {
   Election& election = context.memory().election;
   election = Election{};
   // Due but not scheduled represents the retry delay.
@@ -198,21 +198,21 @@ void election_expires(Context& context) {
   context.effects.note("election expired");
 }
 
-void election_rests_no_longer(Context& context) {
+void on_election_retry(Context& context) {
   context.memory().election = Election{};
   context.effects.note("a new election is possible");
 }
 
 void on_auth_request(Context& context, const protocol::Packet& packet) {
-  const std::string_view why_not = why_no_vote(context, packet.header);
-  if (!why_not.empty()) return context.effects.note(why_not);
-  Durable& config = context.config();
+  const std::string_view reason = check_vote_request(context, packet.header);
+  if (!reason.empty()) return context.effects.note(reason);
+  DurableState& config = context.config();
   const NodeId candidate = packet.header.sender;
   config.last_vote_epoch = config.current_epoch;
-  if (context.settings.timed_guards && context.rule(Rule::votes_spaced)) {
-    change_peer_memory(context, config.nodes.at(candidate).master,
-                       [](PeerMemory& memory) { memory.voted_recently = true; });
-    context.effects.rearm(make_step(StepKind::vote_gets_old, config.nodes.at(candidate).master));
+  if (context.settings.timed_guards && context.rule(Rule::votes_rate_limited)) {
+    update_peer_state(context, config.nodes.at(candidate).master,
+                       [](PeerState& memory) { memory.voted_recently = true; });
+    context.effects.rearm(make_step(StepKind::vote_cooldown, config.nodes.at(candidate).master));
   }
   if (context.rule(Rule::vote_persisted)) {
     context.todo.save = true;
@@ -245,13 +245,13 @@ void take_over(Context& context) {
     return context.effects.note("no takeover: not a replica of a known master");
   }
   set_node_as_master(context, context.me());
-  end_following(context);
+  close_master_link(context);
   const SlotSet taken = context.config().owner.slots_of(old_master);
   for (std::size_t c = taken.next(0); c != SlotSet::kNone; c = taken.next(c + 1)) {
     del_slot(context, static_cast<SlotClass>(c));
     add_slot(context, context.me(), static_cast<SlotClass>(c));
   }
-  context.look_at_jobs();
+  context.schedule_job_reconciliation();
   update_state(context);
   // The server saves immediately. The model saves at the end of the same atomic step.
   context.todo.save = true;

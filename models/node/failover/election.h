@@ -14,7 +14,7 @@ std::uint8_t election_rank(const NodeState& state, const NodeSettings& settings)
 
 // True if an election may start or continue: this node replicates a known master with slots, and
 // that master is flagged FAIL or a manual failover is ready to start.
-bool election_possible(const NodeState& state, const NodeSettings& settings);
+bool can_run_election(const NodeState& state, const NodeSettings& settings);
 
 // True if this replica ranks first and may skip the election delay. A server with sibling replicas
 // skips it only after they report the failure too; the model never skips it in that case.
@@ -29,12 +29,12 @@ void election_step(Context& context);
 
 // Ends the election delay.
 // REQUIRES: the election is scheduled and not yet due.
-void election_due(Context& context);
+void on_election_due(Context& context);
 // Discards the election and its votes. With timed guards, a retry delay follows.
 // REQUIRES: the election is due.
-void election_expires(Context& context);
+void on_election_timeout(Context& context);
 // Ends the retry delay.
-void election_rests_no_longer(Context& context);
+void on_election_retry(Context& context);
 
 // Handles a vote request. Grants at most one vote per epoch; a denial is not reported.
 // SOURCE: Redis 7.0.15, clusterSendFailoverAuthIfNeeded.

@@ -9,7 +9,7 @@
 namespace slotlab::node {
 namespace {
 
-void send_heartbeat_at_once(Context& context, NodeId to, std::uint8_t stream) {
+void send_heartbeat_now(Context& context, NodeId to, std::uint8_t stream) {
   const bool merged = context.settings.heartbeats == Heartbeats::merged;
   const auto type = merged ? protocol::PacketType::heartbeat : protocol::PacketType::ping;
   send_packet(context, to, build_packet(context, type, to), stream);
@@ -25,18 +25,18 @@ void on_mfstart(Context& context, NodeId sender) {
     return context.effects.note("MFSTART ignored: not from a replica of this node");
   }
   reset_manual_failover(context);
-  if (context.settings.migrations == Migrations::by_target) {
+  if (context.settings.migrations == AtomicMigration::by_target) {
     // Cancel jobs before pausing, so that the paused offset includes the resulting writes.
-    settle_jobs(context, {.end_jobs = "manual failover"});
+    reconcile_jobs(context, {.cancel_jobs_reason = "manual failover"});
   }
   ManualFailover& manual = context.memory().manual;
   manual.running = true;
   manual.replica = sender;
-  context.effects.rearm(make_step(StepKind::manual_ends));
+  context.effects.rearm(make_step(StepKind::manual_failover_timeout));
   context.effects.note("pauses writes for a manual failover");
   // Reply on the connection that delivered the request.
-  const bool two = context.settings.streams > 1;
-  send_heartbeat_at_once(context, sender, two ? protocol::kReplies : protocol::kOutbound);
+  const bool two_streams = context.settings.streams > 1;
+  send_heartbeat_now(context, sender, two_streams ? protocol::kReplies : protocol::kOutbound);
 }
 
 void on_paused_header(Context& context, NodeId sender, std::uint64_t offset) {
@@ -50,7 +50,7 @@ void on_paused_header(Context& context, NodeId sender, std::uint64_t offset) {
   manual.offset_known = true;
   manual.master_offset = offset;
   context.effects.note("the master has paused writes");
-  if (context.rule(protocol::Rule::manual_failover_at_once)) {
+  if (context.rule(protocol::Rule::immediate_manual_failover)) {
     context.todo.handle_manual_failover = true;
   }
 }
@@ -61,7 +61,7 @@ void manual_failover_step(Context& context) {
   if (!manual.offset_known) {
     return context.effects.note("manual failover: the master has not paused");
   }
-  if (wants_copy(context.state) || context.memory().offset != manual.master_offset) {
+  if (needs_full_sync(context.state) || context.memory().offset != manual.master_offset) {
     return context.effects.note("manual failover: behind the master's offset");
   }
   manual.can_start = true;
@@ -69,26 +69,26 @@ void manual_failover_step(Context& context) {
   context.effects.note("manual failover: caught up with the master");
 }
 
-void manual_failover_times_out(Context& context) {
+void on_manual_failover_timeout(Context& context) {
   reset_manual_failover(context);
   context.effects.note("manual failover timed out");
   const NodeRecord& me = context.my_record();
-  if (context.settings.replica_tells_its_end() && me.replica && me.master != kNoNode) {
-    send_heartbeat_at_once(context, me.master, protocol::kOutbound);
+  if (context.settings.replica_signals_failover_end() && me.replica && me.master != kNoNode) {
+    send_heartbeat_now(context, me.master, protocol::kOutbound);
   }
 }
 
-void on_calm_header(Context& context, NodeId sender) {
+void on_header_without_force_ack(Context& context, NodeId sender) {
   if (context.memory().manual.replica != sender) return;
-  if (!context.settings.replica_tells_its_end()) return;
+  if (!context.settings.replica_signals_failover_end()) return;
   reset_manual_failover(context);
   context.effects.note("manual failover ended: writes resume");
 }
 
 bool writes_are_paused(const NodeState& state) {
-  const bool fails_over =
+  const bool in_failover =
       state.memory.manual.running && !state.config.nodes.at(state.config.me).replica;
-  return fails_over || pauses_writers(state.jobs);
+  return in_failover || pauses_writes(state.jobs);
 }
 
 }  // namespace slotlab::node

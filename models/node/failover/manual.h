@@ -26,11 +26,11 @@ void manual_failover_step(Context& context);
 
 // Aborts a manual failover that has timed out. Runs on both the master and the replica.
 // SOURCE: Redis 7.0.15, manualFailoverCheckTimeout.
-void manual_failover_times_out(Context& context);
+void on_manual_failover_timeout(Context& context);
 
 // Master side: resumes writes if `sender` has ended its manual failover attempt. See
 // NodeSettings::replica_signals_failover_end.
-void on_calm_header(Context& context, NodeId sender);
+void on_header_without_force_ack(Context& context, NodeId sender);
 
 // True if this master has paused writes for a manual failover or a slot handoff.
 bool writes_are_paused(const NodeState& state);

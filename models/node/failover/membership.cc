@@ -15,11 +15,11 @@ namespace {
 using protocol::PacketType;
 using protocol::Rule;
 
-NodeId own_shard(NodeId node) { return node; }  // a new node has its own shard
+NodeId initial_shard(NodeId node) { return node; }  // a new node has its own shard
 
 }  // namespace
 
-void start_handshake(Context& context, NodeId node, Greeting greeting) {
+void start_handshake(Context& context, NodeId node, HandshakeType handshake_type) {
   if (node == context.me()) return context.effects.note("handshake: the peer is this node");
   if (const NodeRecord* record = context.find(node)) {
     return context.effects.note(record->handshake ? "handshake: already in progress"
@@ -27,9 +27,9 @@ void start_handshake(Context& context, NodeId node, Greeting greeting) {
   }
   NodeRecord record;
   record.handshake = true;
-  record.shard = own_shard(node);
+  record.shard = initial_shard(node);
   context.config().nodes.emplace(node, record);
-  const PacketType type = greeting == Greeting::meet ? PacketType::meet
+  const PacketType type = handshake_type == HandshakeType::meet ? PacketType::meet
                           : context.settings.heartbeats == Heartbeats::merged
                               ? PacketType::heartbeat
                               : PacketType::ping;
@@ -37,7 +37,7 @@ void start_handshake(Context& context, NodeId node, Greeting greeting) {
   context.effects.note(fmt::format("handshake with {}", context.settings.directory[node].name));
 }
 
-NodeId identity_at(const NodeState& state, const NodeSettings& settings, std::string_view ip,
+NodeId find_identity(const NodeState& state, const NodeSettings& settings, std::string_view ip,
                    std::uint16_t port) {
   NodeId node = settings.directory.by_address(ip, port);
   while (node != kNoNode && state.config.nodes.count(node) != 0) {
@@ -50,9 +50,9 @@ NodeId identity_at(const NodeState& state, const NodeSettings& settings, std::st
   return node;
 }
 
-void meet_stranger(Context& context, NodeId node) {
-  change_peer_memory(context, node, [](PeerMemory& memory) { memory.no_link = false; });
-  start_handshake(context, node, Greeting::ping);
+void on_meet_from_unknown_node(Context& context, NodeId node) {
+  update_peer_state(context, node, [](PeerState& memory) { memory.no_link = false; });
+  start_handshake(context, node, HandshakeType::ping);
 }
 
 void expire_handshake(Context& context, NodeId node) {
@@ -63,14 +63,14 @@ void expire_handshake(Context& context, NodeId node) {
       fmt::format("handshake with {} timed out", context.settings.directory[node].name));
 }
 
-void gossip_about_unknown(Context& context, const protocol::GossipEntry& entry) {
+void process_unknown_node_gossip(Context& context, const protocol::GossipEntry& entry) {
   if (entry.node == context.me()) return context.effects.note("gossip ignored: refers to this node");
   if (entry.no_addr) return context.effects.note("gossip ignored: the node has no address");
   if (context.memory().blacklist.count(entry.node) != 0) {
     return context.effects.note("gossip ignored: the node is blacklisted");
   }
   if (!context.rule(Rule::gossip_adds_nodes)) {
-    return start_handshake(context, entry.node, Greeting::meet);
+    return start_handshake(context, entry.node, HandshakeType::meet);
   }
   if (context.find(entry.node) != nullptr) {
     // A server would have two records, under the real and the handshake ID, until the next reply
@@ -81,11 +81,11 @@ void gossip_about_unknown(Context& context, const protocol::GossipEntry& entry) 
   record.replica = entry.replica;
   record.pfail = entry.pfail;
   record.fail = entry.fail;
-  record.shard = own_shard(entry.node);
+  record.shard = initial_shard(entry.node);
   context.config().nodes[entry.node] = record;
   if (entry.fail) {
     // The server leaves the failure time at zero, so the FAIL undo time has already elapsed.
-    change_peer_memory(context, entry.node, [](PeerMemory& memory) { memory.fail_is_old = true; });
+    update_peer_state(context, entry.node, [](PeerState& memory) { memory.fail_undo_elapsed = true; });
   }
   context.effects.note(
       fmt::format("learns of {} by gossip", context.settings.directory[entry.node].name));

@@ -11,21 +11,21 @@
 namespace slotlab::node {
 
 // The packet that opens a handshake. MEET makes the peer start a handshake too.
-enum class Greeting : std::uint8_t { meet, ping };
+enum class HandshakeType : std::uint8_t { meet, ping };
 
 // Adds `node` with the handshake flag and sends the first packet. Does nothing if `node` is this
 // node, is already known or is in a handshake.
 // SOURCE: Redis 7.0.15, clusterStartHandshake in src/cluster.c.
-void start_handshake(Context& context, NodeId node, Greeting greeting);
+void start_handshake(Context& context, NodeId node, HandshakeType handshake_type);
 
 // Returns the identity for a handshake with an address, or kNoNode if no node has that address. A
 // hard reset changes the ID but not the address, so this is the first identity of that process that
 // is not yet known, or its last one.
-NodeId identity_at(const NodeState& state, const NodeSettings& settings, std::string_view ip,
+NodeId find_identity(const NodeState& state, const NodeSettings& settings, std::string_view ip,
                    std::uint16_t port);
 
 // Handles a MEET from `node`, which knows this node but is unknown to it.
-void meet_stranger(Context& context, NodeId node);
+void on_meet_from_unknown_node(Context& context, NodeId node);
 
 // Removes a node whose handshake timed out.
 // SOURCE: Redis 7.0.15, clusterCron (handshake timeout).
@@ -33,7 +33,7 @@ void expire_handshake(Context& context, NodeId node);
 
 // Adds an unknown node from a gossip entry. Before 7.0, starts a handshake instead.
 // SOURCE: Redis 7.0.15, clusterProcessGossipSection.
-void gossip_about_unknown(Context& context, const protocol::GossipEntry& entry);
+void process_unknown_node_gossip(Context& context, const protocol::GossipEntry& entry);
 
 // Removes `node` and blacklists it, so that gossip cannot add it until the entry expires.
 // SOURCE: Redis 7.0.15, clusterCommand (FORGET): clusterBlacklistAddNode and clusterDelNode.

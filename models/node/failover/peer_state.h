@@ -6,20 +6,20 @@
 
 namespace slotlab::node {
 
-inline const PeerMemory kNothingRemembered;
+inline const PeerState kDefaultPeerState;
 
 // Returns the state for `node`, or the default if it has no entry.
-inline const PeerMemory& peer_memory(const NodeState& state, NodeId node) {
+inline const PeerState& peer_state(const NodeState& state, NodeId node) {
   const auto at = state.memory.peers.find(node);
-  return at == state.memory.peers.end() ? kNothingRemembered : at->second;
+  return at == state.memory.peers.end() ? kDefaultPeerState : at->second;
 }
 
 // Calls `change` on the state for `node`, then erases the entry if it equals the default.
 template <class Change>
-void change_peer_memory(Context& context, NodeId node, Change change) {
-  PeerMemory& memory = context.memory().peers[node];
-  change(memory);
-  if (memory == kNothingRemembered) context.memory().peers.erase(node);
+void update_peer_state(Context& context, NodeId node, Change change) {
+  PeerState& peer = context.memory().peers[node];
+  change(peer);
+  if (peer == kDefaultPeerState) context.memory().peers.erase(node);
 }
 
 }  // namespace slotlab::node

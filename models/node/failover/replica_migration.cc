@@ -16,7 +16,7 @@ namespace {
 
 constexpr std::size_t kMigrationBarrier = 1;
 
-std::vector<NodeId> replicas_of(const NodeState& state, NodeId master) {
+std::vector<NodeId> find_replicas(const NodeState& state, NodeId master) {
   std::vector<NodeId> replicas;
   for (const auto& [node, record] : state.config.nodes) {
     if (record.replica && record.master == master) replicas.push_back(node);
@@ -28,27 +28,27 @@ std::vector<NodeId> replicas_of(const NodeState& state, NodeId master) {
 std::array<std::size_t, 256> count_working_replicas(const NodeState& state) {
   std::array<std::size_t, 256> working{};
   for (const auto& [node, record] : state.config.nodes) {
-    if (record.replica && !failing(record)) ++working[protocol::index(record.master)];
+    if (record.replica && !is_failing(record)) ++working[protocol::index(record.master)];
   }
   return working;
 }
 
 // Returns the replica with the smallest ID among masters with `max_replicas` working replicas.
-NodeId candidate(const NodeState& state, const NodeSettings& settings,
-                 const std::array<std::size_t, 256>& working, std::size_t most) {
+NodeId find_migration_candidate(const NodeState& state, const NodeSettings& settings,
+                 const std::array<std::size_t, 256>& working, std::size_t max_replicas) {
   NodeId best = state.config.me;
   for (const auto& [master, record] : state.config.nodes) {
-    if (record.replica || working[protocol::index(master)] != most) continue;
-    for (const NodeId node : replicas_of(state, master)) {
-      if (settings.directory.smaller(node, best)) best = node;
+    if (record.replica || working[protocol::index(master)] != max_replicas) continue;
+    for (const NodeId node : find_replicas(state, master)) {
+      if (settings.directory.has_smaller_id(node, best)) best = node;
     }
   }
   return best;
 }
 
 // The server's MIGRATE_TO flag: the master has replicas, working or not, or was flagged earlier.
-bool may_receive(const NodeState& state, NodeId master) {
-  return !replicas_of(state, master).empty() || peer_memory(state, master).migrate_target;
+bool is_migration_target(const NodeState& state, NodeId master) {
+  return !find_replicas(state, master).empty() || peer_state(state, master).migrate_target;
 }
 
 }  // namespace
@@ -59,19 +59,19 @@ std::vector<NodeId> replica_migration_targets(const NodeState& state,
   if (!settings.allow_replica_migration || !settings.failure_detection) return {};
   if (me.master == kNoNode || !state.memory.state_ok) return {};
   const auto all_working = count_working_replicas(state);
-  std::size_t most = 0;
+  std::size_t max_replicas = 0;
   std::vector<NodeId> orphans;
   for (const auto& [master, record] : state.config.nodes) {
     if (record.replica || record.handshake) continue;
     const std::size_t working = all_working[protocol::index(master)];
-    most = std::max(most, working);
-    if (working == 0 && !record.fail && may_receive(state, master) && owns_slots(state, master)) {
+    max_replicas = std::max(max_replicas, working);
+    if (working == 0 && !record.fail && is_migration_target(state, master) && owns_slots(state, master)) {
       orphans.push_back(master);
     }
   }
-  const std::size_t mine = all_working[protocol::index(me.master)];
-  if (most < 2 || mine != most || mine <= kMigrationBarrier) return {};
-  if (candidate(state, settings, all_working, most) != state.config.me) return {};
+  const std::size_t my_shard_replicas = all_working[protocol::index(me.master)];
+  if (max_replicas < 2 || my_shard_replicas != max_replicas || my_shard_replicas <= kMigrationBarrier) return {};
+  if (find_migration_candidate(state, settings, all_working, max_replicas) != state.config.me) return {};
   return orphans;
 }
 

@@ -25,7 +25,7 @@ using sim::Guard;
 using sim::milliseconds;
 
 constexpr Duration kCron = milliseconds(100);  // clusterCron period
-constexpr Duration kLongestUnit = milliseconds(500);
+constexpr Duration kMaxElectionDelayUnit = milliseconds(500);
 
 Duration times(Duration duration, std::uint64_t n) { return Duration{duration.us * n}; }
 Duration half(Duration duration) { return Duration{duration.us / 2}; }
@@ -44,11 +44,11 @@ Duration rejoin_delay(const NodeSettings& settings) {
   return std::clamp(settings.node_timeout, milliseconds(2000), milliseconds(5000));
 }
 
-EnabledStep timer(sim::StepCode code, Duration least, Duration greatest) {
+EnabledStep timer(sim::StepCode code, Duration min_delay, Duration max_delay) {
   EnabledStep enabled;
   enabled.code = code;
-  enabled.delay_min = least;
-  enabled.delay_max = greatest;
+  enabled.delay_min = min_delay;
+  enabled.delay_max = max_delay;
   return enabled;
 }
 EnabledStep timer(sim::StepCode code, Duration delay) { return timer(code, delay, delay + kCron); }
@@ -56,29 +56,29 @@ EnabledStep timer(sim::StepCode code, Duration delay) { return timer(code, delay
 // Values of step argument b, by StepKind.
 constexpr std::uint32_t kUnreachable = 0;  // suspect
 constexpr std::uint32_t kReachable = 1;
-constexpr std::uint32_t kElectionEnds = 0;  // election_timeout
-constexpr std::uint32_t kElectionRests = 1;
-constexpr std::uint32_t kMayLeave = 0;  // update_cluster_state
-constexpr std::uint32_t kEvaluates = 1;
+constexpr std::uint32_t kElectionTimeout = 0;  // election_timeout
+constexpr std::uint32_t kElectionRetry = 1;
+constexpr std::uint32_t kRejoinDelayElapsed = 0;  // update_cluster_state
+constexpr std::uint32_t kReevaluate = 1;
 constexpr std::uint32_t kBlacklist = 0;  // membership_timeout
 constexpr std::uint32_t kHandshake = 1;
-constexpr std::uint32_t kStranger = 2;
+constexpr std::uint32_t kUnknownNode = 2;
 
-void offer_suspicions(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
+void enable_suspicions(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
   if (!settings.failure_detection) return;
   const sim::ActorId own = settings.directory[state.config.me].actor;
   for (const auto& [node, record] : state.config.nodes) {
     const sim::ActorId peer = settings.directory[node].actor;
-    if (peer == own || record.handshake || record.no_addr || failing(record)) continue;
+    if (peer == own || record.handshake || record.no_addr || is_failing(record)) continue;
     // A PING is sent at most half a node timeout after the last reply and expires one timeout
     // later.
-    const Duration least = settings.node_timeout;
-    EnabledStep dead = timer(make_step(StepKind::suspect, node, kUnreachable), least,
-                             least + half(settings.node_timeout) + kCron);
+    const Duration min_delay = settings.node_timeout;
+    EnabledStep dead = timer(make_step(StepKind::suspect, node, kUnreachable), min_delay,
+                             min_delay + half(settings.node_timeout) + kCron);
     dead.guard = Guard::unreachable;
     dead.peer = peer;
     out.push_back(dead);
-    EnabledStep slow = timer(make_step(StepKind::suspect, node, kReachable), least,
+    EnabledStep slow = timer(make_step(StepKind::suspect, node, kReachable), min_delay,
                              times(settings.node_timeout, 10));
     slow.guard = Guard::reachable;
     slow.peer = peer;
@@ -88,12 +88,12 @@ void offer_suspicions(const NodeState& state, const NodeSettings& settings, Enab
   }
 }
 
-void offer_ends_of_failure(const NodeState& state, const NodeSettings& settings,
+void enable_fail_undo_timeouts(const NodeState& state, const NodeSettings& settings,
                            EnabledSteps& out) {
   for (const auto& [node, record] : state.config.nodes) {
-    if (!record.fail || peer_memory(state, node).fail_is_old) continue;
+    if (!record.fail || peer_state(state, node).fail_undo_elapsed) continue;
     EnabledStep enabled =
-        timer(make_step(StepKind::fail_gets_old, node), times(settings.node_timeout, 2));
+        timer(make_step(StepKind::fail_undo_timeout, node), times(settings.node_timeout, 2));
     if (!settings.timed_guards) {
       // The flag is read only when a master with slots replies, so without clocks the step can wait
       // until that master is reachable.
@@ -107,14 +107,14 @@ void offer_ends_of_failure(const NodeState& state, const NodeSettings& settings,
 
 // A merged heartbeat lists all failures, so a reachable reporter renews or withdraws its report
 // with the next one. Without clocks, only reports from unreachable nodes therefore expire.
-void offer_report_expiries(const NodeState& state, const NodeSettings& settings,
+void enable_report_timeouts(const NodeState& state, const NodeSettings& settings,
                            EnabledSteps& out) {
   if (!settings.failure_detection) return;
   for (const auto& [node, memory] : state.memory.peers) {
     for (const NodeId reporter : memory.fail_reports) {
       const auto b = static_cast<std::uint32_t>(reporter);
       EnabledStep enabled =
-          timer(make_step(StepKind::report_expires, node, b), times(settings.node_timeout, 2));
+          timer(make_step(StepKind::report_timeout, node, b), times(settings.node_timeout, 2));
       if (!settings.timed_guards && settings.heartbeats == Heartbeats::merged) {
         enabled.guard = Guard::unreachable;
         enabled.peer = settings.directory[reporter].actor;
@@ -130,47 +130,47 @@ bool cron_has_work(const NodeState& state, const NodeSettings& settings) {
   const Election& election = state.memory.election;
   const bool replica = state.config.nodes.at(state.config.me).replica;
   if (replica && manual.running && !manual.can_start && manual.offset_known &&
-      manual.master_offset == state.memory.offset && !wants_copy(state)) {
+      manual.master_offset == state.memory.offset && !needs_full_sync(state)) {
     return true;
   }
-  if (!election_possible(state, settings)) return false;
+  if (!can_run_election(state, settings)) return false;
   if (!election.scheduled) return !election.due;
   return election.due && (!election.sent || election.votes >= quorum(state));
 }
 
-void offer_election(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
+void enable_election(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
   if (!cron_has_work(state, settings)) return;
   EnabledStep enabled = timer(make_step(StepKind::election_scheduled), Duration{}, kCron);
   if (!state.memory.election.scheduled && !settings.timed_guards) enabled.budget = kElectionBudget;
   out.push_back(enabled);
 }
 
-void offer_election_due(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
+void enable_election_due(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
   const Election& election = state.memory.election;
   if (!election.scheduled || election.due) return;
   const bool by_timeout = settings.dialect.has(protocol::Rule::short_election_delay);
   const Duration unit =
-      by_timeout ? std::min(Duration{settings.node_timeout.us / 30}, kLongestUnit) : kLongestUnit;
+      by_timeout ? std::min(Duration{settings.node_timeout.us / 30}, kMaxElectionDelayUnit) : kMaxElectionDelayUnit;
   const bool half_steps = settings.dialect.has(protocol::Rule::failed_masters_ranked);
   const Duration wait = unit + times(unit, (half_steps ? 1u : 2u) * election.rank);
-  const bool at_once = is_best_replica(state, settings);
-  const Duration most = Duration{wait.us + unit.us - milliseconds(1).us};
-  out.push_back(timer(make_step(StepKind::election_due), at_once ? Duration{} : wait,
-                      (at_once ? Duration{} : most) + kCron));
+  const bool immediate = is_best_replica(state, settings);
+  const Duration max_wait = Duration{wait.us + unit.us - milliseconds(1).us};
+  out.push_back(timer(make_step(StepKind::election_due), immediate ? Duration{} : wait,
+                      (immediate ? Duration{} : max_wait) + kCron));
 }
 
-void offer_election_end(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
+void enable_election_timeout(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
   if (!state.memory.election.due) return;
-  const std::uint32_t b = state.memory.election.scheduled ? kElectionEnds : kElectionRests;
+  const std::uint32_t b = state.memory.election.scheduled ? kElectionTimeout : kElectionRetry;
   out.push_back(
-      timer(make_step(StepKind::election_expires, std::uint32_t{0}, b), auth_timeout(settings)));
+      timer(make_step(StepKind::election_timeout, std::uint32_t{0}, b), auth_timeout(settings)));
 }
 
-void offer_manual_end(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
+void enable_manual_failover_timeout(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
   const ManualFailover& manual = state.memory.manual;
   if (!manual.running) return;
-  EnabledStep enabled = timer(make_step(StepKind::manual_ends), sim::seconds(5));
-  if (settings.replica_tells_its_end() && manual.replica != kNoNode) {
+  EnabledStep enabled = timer(make_step(StepKind::manual_failover_timeout), sim::seconds(5));
+  if (settings.replica_signals_failover_end() && manual.replica != kNoNode) {
     // The replica started first, so it times out first and signals that while it is reachable.
     enabled.guard = Guard::unreachable;
     enabled.peer = settings.directory[manual.replica].actor;
@@ -178,37 +178,37 @@ void offer_manual_end(const NodeState& state, const NodeSettings& settings, Enab
   out.push_back(enabled);
 }
 
-void offer_votes_forgotten(const NodeState& state, const NodeSettings& settings,
+void enable_vote_cooldowns(const NodeState& state, const NodeSettings& settings,
                            EnabledSteps& out) {
   for (const auto& [node, memory] : state.memory.peers) {
     if (!memory.voted_recently) continue;
-    out.push_back(timer(make_step(StepKind::vote_gets_old, node), times(settings.node_timeout, 2)));
+    out.push_back(timer(make_step(StepKind::vote_cooldown, node), times(settings.node_timeout, 2)));
   }
 }
 
-void offer_cluster_state(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
+void enable_state_update(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
   if (state.memory.state_ok) return;
-  const ClusterVerdict verdict = judge_cluster(state, settings);
-  const bool must_wait = settings.timed_guards && state.memory.rejoins != Rejoins::at_once &&
+  const ClusterHealth status = evaluate_cluster(state, settings);
+  const bool must_wait = settings.timed_guards && state.memory.rejoin_delay != RejoinDelay::none &&
                          !state.config.nodes.at(state.config.me).replica;
-  if (must_wait && verdict.majority) {
-    const bool started = state.memory.rejoins == Rejoins::after_start;
+  if (must_wait && status.majority) {
+    const bool started = state.memory.rejoin_delay == RejoinDelay::after_start;
     const Duration delay = started ? sim::seconds(2) : rejoin_delay(settings);
-    out.push_back(timer(make_step(StepKind::may_be_ok, std::uint32_t{0}, kMayLeave), delay));
+    out.push_back(timer(make_step(StepKind::update_cluster_state, std::uint32_t{0}, kRejoinDelayElapsed), delay));
   }
   // In FAIL the server re-evaluates on every tick. Enable the step only if the result would change.
-  if ((verdict.ok() && !must_wait) || verdict.size != state.memory.size) {
+  if ((status.ok() && !must_wait) || status.size != state.memory.size) {
     out.push_back(
-        timer(make_step(StepKind::may_be_ok, std::uint32_t{0}, kEvaluates), Duration{}, kCron));
+        timer(make_step(StepKind::update_cluster_state, std::uint32_t{0}, kReevaluate), Duration{}, kCron));
   }
 }
 
 // A peer with a link to this node but no inbound link from it sends MEET after the handshake
 // timeout.
-void offer_strangers(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
+void enable_unknown_node_meets(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
   for (const auto& [node, memory] : state.memory.peers) {
     if (!memory.no_link || state.config.nodes.contains(node)) continue;
-    EnabledStep enabled = timer(make_step(StepKind::membership_expires, node, kStranger),
+    EnabledStep enabled = timer(make_step(StepKind::membership_timeout, node, kUnknownNode),
                                 handshake_timeout(settings));
     enabled.guard = Guard::reachable;
     enabled.peer = settings.directory[node].actor;
@@ -216,15 +216,15 @@ void offer_strangers(const NodeState& state, const NodeSettings& settings, Enabl
   }
 }
 
-void offer_membership(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
+void enable_membership_timeouts(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
   for (const NodeId node : state.memory.blacklist) {
     if (!settings.blacklist_ttl) break;
     out.push_back(
-        timer(make_step(StepKind::membership_expires, node, kBlacklist), *settings.blacklist_ttl));
+        timer(make_step(StepKind::membership_timeout, node, kBlacklist), *settings.blacklist_ttl));
   }
   for (const auto& [node, record] : state.config.nodes) {
     if (!record.handshake) continue;
-    EnabledStep enabled = timer(make_step(StepKind::membership_expires, node, kHandshake),
+    EnabledStep enabled = timer(make_step(StepKind::membership_timeout, node, kHandshake),
                                 handshake_timeout(settings));
     if (!settings.timed_guards) {
       // A reachable peer replies before the timeout.
@@ -233,10 +233,10 @@ void offer_membership(const NodeState& state, const NodeSettings& settings, Enab
     }
     out.push_back(enabled);
   }
-  offer_strangers(state, settings, out);
+  enable_unknown_node_meets(state, settings, out);
 }
 
-void offer_replica_migration(const NodeState& state, const NodeSettings& settings,
+void enable_replica_migration(const NodeState& state, const NodeSettings& settings,
                              EnabledSteps& out) {
   for (const NodeId orphan : replica_migration_targets(state, settings)) {
     out.push_back(timer(make_step(StepKind::migrate_replica, orphan), sim::seconds(5)));
@@ -244,100 +244,100 @@ void offer_replica_migration(const NodeState& state, const NodeSettings& setting
 }
 
 // Abbreviations for the handler table.
-using State = const NodeState&;
-using Fixed = const NodeSettings&;
+using StateRef = const NodeState&;
+using SettingsRef = const NodeSettings&;
 using Code = sim::StepCode;
 
-const std::string& name(Fixed settings, Code code) {
+const std::string& name(SettingsRef settings, Code code) {
   return settings.directory[step_node(code)].name;
 }
 
 }  // namespace
 
-std::span<const StepRow> failover_steps() {
-  static constexpr StepRow kRows[] = {
-      {StepKind::suspect, offer_suspicions,
+std::span<const TimerHandler> failover_steps() {
+  static constexpr TimerHandler kHandlers[] = {
+      {StepKind::suspect, enable_suspicions,
        [](Context& context, Code code) { suspect(context, step_node(code)); },
-       [](State, Fixed settings, Code code) {
+       [](StateRef, SettingsRef settings, Code code) {
          return fmt::format("suspects {}{}", name(settings, code),
                             step_b(code) == kReachable ? ", although it is reachable" : "");
        }},
-      {StepKind::report_expires, offer_report_expiries,
+      {StepKind::report_timeout, enable_report_timeouts,
        [](Context& context, Code code) {
-         change_peer_memory(context, step_node(code), [&](PeerMemory& memory) {
+         update_peer_state(context, step_node(code), [&](PeerState& memory) {
            memory.fail_reports.erase(NodeId{step_b(code)});
          });
        },
-       [](State, Fixed settings, Code code) {
+       [](StateRef, SettingsRef settings, Code code) {
          return fmt::format("failure report from {} about {} expires",
                             settings.directory[NodeId{step_b(code)}].name, name(settings, code));
        }},
-      {StepKind::fail_gets_old, offer_ends_of_failure,
+      {StepKind::fail_undo_timeout, enable_fail_undo_timeouts,
        [](Context& context, Code code) {
-         change_peer_memory(context, step_node(code),
-                            [](PeerMemory& memory) { memory.fail_is_old = true; });
+         update_peer_state(context, step_node(code),
+                            [](PeerState& memory) { memory.fail_undo_elapsed = true; });
        },
-       [](State, Fixed settings, Code code) {
+       [](StateRef, SettingsRef settings, Code code) {
          return fmt::format("FAIL undo time for {} elapses", name(settings, code));
        }},
-      {StepKind::vote_gets_old, offer_votes_forgotten,
+      {StepKind::vote_cooldown, enable_vote_cooldowns,
        [](Context& context, Code code) {
-         change_peer_memory(context, step_node(code),
-                            [](PeerMemory& memory) { memory.voted_recently = false; });
+         update_peer_state(context, step_node(code),
+                            [](PeerState& memory) { memory.voted_recently = false; });
        },
-       [](State, Fixed settings, Code code) {
+       [](StateRef, SettingsRef settings, Code code) {
          return fmt::format("vote cooldown for replicas of {} ends", name(settings, code));
        }},
-      {StepKind::election_scheduled, offer_election,
+      {StepKind::election_scheduled, enable_election,
        [](Context& context, Code) {
          manual_failover_step(context);
          election_step(context);
        },
-       [](State state, Fixed, Code) -> std::string {
+       [](StateRef state, SettingsRef, Code) -> std::string {
          return state.memory.election.scheduled ? "continues its election"
                                                 : "begins an election";
        }},
-      {StepKind::election_due, offer_election_due,
-       [](Context& context, Code) { election_due(context); },
-       [](State, Fixed, Code) -> std::string { return "its election is due"; }},
-      {StepKind::election_expires, offer_election_end,
+      {StepKind::election_due, enable_election_due,
+       [](Context& context, Code) { on_election_due(context); },
+       [](StateRef, SettingsRef, Code) -> std::string { return "its election is due"; }},
+      {StepKind::election_timeout, enable_election_timeout,
        [](Context& context, Code code) {
-         step_b(code) == kElectionEnds ? election_expires(context)
-                                       : election_rests_no_longer(context);
+         step_b(code) == kElectionTimeout ? on_election_timeout(context)
+                                       : on_election_retry(context);
        },
-       [](State, Fixed, Code code) -> std::string {
-         return step_b(code) == kElectionEnds ? "its election expires" : "election retry delay elapses";
+       [](StateRef, SettingsRef, Code code) -> std::string {
+         return step_b(code) == kElectionTimeout ? "its election expires" : "election retry delay elapses";
        }},
-      {StepKind::manual_ends, offer_manual_end,
-       [](Context& context, Code) { manual_failover_times_out(context); },
-       [](State, Fixed, Code) -> std::string { return "manual failover times out"; }},
-      {StepKind::may_be_ok, offer_cluster_state,
+      {StepKind::manual_failover_timeout, enable_manual_failover_timeout,
+       [](Context& context, Code) { on_manual_failover_timeout(context); },
+       [](StateRef, SettingsRef, Code) -> std::string { return "manual failover times out"; }},
+      {StepKind::update_cluster_state, enable_state_update,
        [](Context& context, Code code) {
-         if (step_b(code) == kMayLeave) context.memory().rejoins = Rejoins::at_once;
+         if (step_b(code) == kRejoinDelayElapsed) context.memory().rejoin_delay = RejoinDelay::none;
          context.todo.update_state = true;
        },
-       [](State, Fixed, Code code) -> std::string {
-         return step_b(code) == kMayLeave ? "rejoin delay elapses"
+       [](StateRef, SettingsRef, Code code) -> std::string {
+         return step_b(code) == kRejoinDelayElapsed ? "rejoin delay elapses"
                                           : "evaluates the cluster state";
        }},
-      {StepKind::membership_expires, offer_membership,
+      {StepKind::membership_timeout, enable_membership_timeouts,
        [](Context& context, Code code) {
          if (step_b(code) == kHandshake) return expire_handshake(context, step_node(code));
-         if (step_b(code) == kStranger) return meet_stranger(context, step_node(code));
+         if (step_b(code) == kUnknownNode) return on_meet_from_unknown_node(context, step_node(code));
          context.memory().blacklist.erase(step_node(code));
        },
-       [](State, Fixed settings, Code code) {
+       [](StateRef, SettingsRef settings, Code code) {
          const char* const text = step_b(code) == kHandshake  ? "the handshake with {} times out"
-                                  : step_b(code) == kStranger ? "receives MEET from {}"
+                                  : step_b(code) == kUnknownNode ? "receives MEET from {}"
                                                               : "blacklist entry for {} expires";
          return fmt::format(fmt::runtime(text), name(settings, code));
        }},
-      {StepKind::migrate_replica, offer_replica_migration,
+      {StepKind::migrate_replica, enable_replica_migration,
        [](Context& context, Code code) { migrate_replica(context, step_node(code)); },
-       [](State, Fixed settings, Code code) {
+       [](StateRef, SettingsRef settings, Code code) {
          return fmt::format("migrates to orphaned master {}", name(settings, code));
        }}};
-  return kRows;
+  return kHandlers;
 }
 
 }  // namespace slotlab::node

@@ -16,6 +16,6 @@ namespace slotlab::node {
 inline constexpr std::uint8_t kSuspicionBudget = 0;  // index into SystemSpec::step_budgets
 inline constexpr std::uint8_t kElectionBudget = 1;  // only used without timed guards
 
-std::span<const StepRow> failover_steps();
+std::span<const TimerHandler> failover_steps();
 
 }  // namespace slotlab::node

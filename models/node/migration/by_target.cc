@@ -17,129 +17,129 @@ namespace {
 using protocol::Slot;
 using protocol::SlotRange;
 
-Reply wrong_number() { return wrong_number_of_arguments("cluster|migration"); }
+Reply migration_arity_error() { return wrong_number_of_arguments("cluster|migration"); }
 
 // Parses ranges starting at argument `at`, sorts them and merges adjacent ones. Returns an error
 // reply if they are invalid.
-std::optional<Reply> read_ranges(const Words& words, std::size_t at,
+std::optional<Reply> read_ranges(const Args& args, std::size_t at,
                                  std::vector<SlotRange>& ranges) {
-  for (; at + 1 < words.size(); at += 2) {
-    const auto first = protocol::read_slot(words[at]);
-    const auto last = protocol::read_slot(words[at + 1]);
+  for (; at + 1 < args.size(); at += 2) {
+    const auto first = protocol::parse_slot(args[at]);
+    const auto last = protocol::parse_slot(args[at + 1]);
     if (!first || !last) return err("Invalid or out of range slot");
     ranges.push_back({*first, *last});
   }
   std::ranges::sort(ranges);
-  std::vector<SlotRange> joined;
+  std::vector<SlotRange> merged;
   for (const SlotRange& range : ranges) {
     if (range.first > range.last) {
       return err(fmt::format("start slot number {} is greater than end slot number {}", range.first,
                              range.last));
     }
-    if (!joined.empty() && range.first <= joined.back().last) {
+    if (!merged.empty() && range.first <= merged.back().last) {
       return err(fmt::format("Slot {} specified multiple times", range.first));
     }
-    if (!joined.empty() && range.first == joined.back().last + 1) {
-      joined.back().last = range.last;
+    if (!merged.empty() && range.first == merged.back().last + 1) {
+      merged.back().last = range.last;
     } else {
-      joined.push_back(range);
+      merged.push_back(range);
     }
   }
-  ranges = std::move(joined);
+  ranges = std::move(merged);
   return std::nullopt;
 }
 
-bool is_current(const Job& job) { return !is_over(job.phase) && job.phase != JobPhase::followed; }
+bool is_current(const Job& job) { return !is_finished(job.phase) && job.phase != JobPhase::replicated; }
 
 std::optional<Reply> check_owners(const Context& context, const std::vector<SlotRange>& ranges,
                                   const SlotSet& slots) {
   std::optional<NodeId> owner;
   for (const SlotRange& range : ranges) {
     const bool overlaps = std::ranges::any_of(context.state.jobs.list, [&](const Job& job) {
-      return job.imports && is_current(job) && job.slots.overlaps(classes_of(context, {range}));
+      return job.is_import && is_current(job) && job.slots.overlaps(to_slot_classes(context, {range}));
     });
     if (overlaps) {
       return err(
           fmt::format("overlapping import exists for slot range: {}-{}", range.first, range.last));
     }
     for (std::uint32_t slot = range.first; slot <= range.last; ++slot) {
-      const auto in = context.settings.slots.of(static_cast<Slot>(slot));
-      const NodeId own = in ? context.state.config.owner[*in] : kNoNode;
-      if (own == kNoNode) return err(fmt::format("slot has no owner: {}", slot));
-      if (owner && *owner != own) return err("slots belong to different source nodes");
-      owner = own;
+      const auto class_index = context.settings.slots.find_class(static_cast<Slot>(slot));
+      const NodeId current_owner = class_index ? context.state.config.owner[*class_index] : kNoNode;
+      if (current_owner == kNoNode) return err(fmt::format("slot has no owner: {}", slot));
+      if (owner && *owner != current_owner) return err("slots belong to different source nodes");
+      owner = current_owner;
     }
   }
-  if (owner_of_all(context.state, slots) != context.me()) return std::nullopt;
+  if (find_common_owner(context.state, slots) != context.me()) return std::nullopt;
   return err("this node is already the owner of the slot range");
 }
 
-Reply import(Context& context, const Words& words) {
-  if (words.size() % 2 == 0) return wrong_number();
+Reply import(Context& context, const Args& args) {
+  if (args.size() % 2 == 0) return migration_arity_error();
   std::vector<SlotRange> ranges;
-  if (auto wrong = read_ranges(words, 3, ranges)) return *std::move(wrong);
+  if (auto rejection = read_ranges(args, 3, ranges)) return *std::move(rejection);
   if (context.my_record().replica) return err("slot migration not allowed on replica.");
   if (any_slot_open(context.state)) {
     return err("all slot states must be STABLE to start a slot migration task.");
   }
-  SlotSet slots = classes_of(context, ranges);
-  if (auto wrong = check_owners(context, ranges, slots)) return *std::move(wrong);
+  SlotSet slots = to_slot_classes(context, ranges);
+  if (auto rejection = check_owners(context, ranges, slots)) return *std::move(rejection);
   std::vector<Job>& list = context.state.jobs.list;
   for (Job& job : list) {
     if (!is_current(job)) continue;
-    if (job.phase != JobPhase::broken) return err("another ASM task is already in progress");
-    cancel(context, job, "new import requested");
+    if (job.phase != JobPhase::retry_pending) return err("another ASM task is already in progress");
+    cancel_job(context, job, "new import requested");
   }
   trim(context, slots);  // keys left by an earlier import
-  const JobId id = next_job(context);
+  const JobId id = allocate_job_id(context);
   list.insert(list.begin(), Job{.id = id,
-                                .imports = true,
-                                .source = owner_of_all(context.state, slots),
+                                .is_import = true,
+                                .source = find_common_owner(context.state, slots),
                                 .target = context.me(),
                                 .slots = std::move(slots),
-                                .phase = JobPhase::waits});
+                                .phase = JobPhase::pending});
   begin_import(context, list.front());
-  return Reply::bulk(protocol::job_name(id));
+  return Reply::bulk(protocol::format_job_id(id));
 }
 
 // Timestamps are not modelled: 1 means set and -1 means unset.
 Reply task_reply(const Context& context, const Job& job) {
-  const bool begun = job.phase != JobPhase::waits || job.attempt != 0;
-  const bool paused = !job.imports && job.phase == JobPhase::done;
+  const bool started = job.phase != JobPhase::pending || job.attempt != 0;
+  const bool paused = !job.is_import && job.phase == JobPhase::done;
   const auto node = [&](NodeId id) { return Reply::bulk(context.settings.directory[id].id); };
   std::vector<Reply> fields;
   const auto add = [&](const char* name, Reply value) {
     fields.push_back(Reply::bulk(name));
     fields.push_back(std::move(value));
   };
-  add("id", Reply::bulk(protocol::job_name(job.id)));
-  add("slots", Reply::bulk(ranges_text(context, job.slots)));
+  add("id", Reply::bulk(protocol::format_job_id(job.id)));
+  add("slots", Reply::bulk(format_ranges(context, job.slots)));
   add("source", node(job.source));
   add("dest", node(job.target));
-  add("operation", Reply::bulk(job.imports ? "import" : "migrate"));
+  add("operation", Reply::bulk(job.is_import ? "import" : "migrate"));
   add("state", Reply::bulk(std::string(state_name(context.settings.migrations, job))));
-  add("last_error", Reply::bulk(job.why));
+  add("last_error", Reply::bulk(job.last_error));
   add("retries", Reply::integer(job.retried ? 1 : 0));
   add("create_time", Reply::integer(1));
-  add("start_time", Reply::integer(begun ? 1 : -1));
-  add("end_time", Reply::integer(is_over(job.phase) ? 1 : -1));
+  add("start_time", Reply::integer(started ? 1 : -1));
+  add("end_time", Reply::integer(is_finished(job.phase) ? 1 : -1));
   add("write_pause_ms", Reply::integer(paused ? 1 : 0));
   return Reply::array(std::move(fields));
 }
 
 // Runs STATUS or CANCEL with "ID id" or "ALL". If an ID was reused after a cancellation, selects
 // the newer task.
-Reply about_tasks(Context& context, const Words& words) {
-  const bool all = same_word(words[3], "ALL");
-  if (!all && !same_word(words[3], "ID")) return err("unknown argument");
-  if (words.size() != (all ? 4u : 5u)) return wrong_number();
-  const bool cancels = same_word(words[2], "CANCEL");
+Reply status_or_cancel(Context& context, const Args& args) {
+  const bool all = equals_ignore_case(args[3], "ALL");
+  if (!all && !equals_ignore_case(args[3], "ID")) return err("unknown argument");
+  if (args.size() != (all ? 4u : 5u)) return migration_arity_error();
+  const bool cancels = equals_ignore_case(args[2], "CANCEL");
   std::vector<Reply> tasks;
   for (Job& job : context.state.jobs.list) {
-    if (job.phase == JobPhase::followed) continue;
-    if (!all && protocol::job_name(job.id) != words[4]) continue;
-    if (cancels && is_over(job.phase)) continue;
-    if (cancels) cancel(context, job, "user request");
+    if (job.phase == JobPhase::replicated) continue;
+    if (!all && protocol::format_job_id(job.id) != args[4]) continue;
+    if (cancels && is_finished(job.phase)) continue;
+    if (cancels) cancel_job(context, job, "user request");
     tasks.push_back(task_reply(context, job));
     if (!all) break;
   }
@@ -147,44 +147,44 @@ Reply about_tasks(Context& context, const Words& words) {
                  : Reply::array(std::move(tasks));
 }
 
-Reply migration(Context& context, const Words& words) {
-  if (same_word(words[2], "IMPORT")) return import(context, words);
-  const bool known = same_word(words[2], "STATUS") || same_word(words[2], "CANCEL");
-  return known ? about_tasks(context, words) : err("unknown argument");
+Reply migration(Context& context, const Args& args) {
+  if (equals_ignore_case(args[2], "IMPORT")) return import(context, args);
+  const bool known = equals_ignore_case(args[2], "STATUS") || equals_ignore_case(args[2], "CANCEL");
+  return known ? status_or_cancel(context, args) : err("unknown argument");
 }
 
 // A real master sends TRIMSLOTS to its replicas. The model replicates one deletion per key.
-Reply trim_slots(Context& context, const Words& words) {
-  if (!same_word(words[1], "RANGES")) return err("missing ranges argument");
-  const auto count = read_number<std::int64_t>(words[2]);
-  if (!count || *count < 1 || words.size() != 3 + 2 * static_cast<std::size_t>(*count)) {
+Reply trim_slots(Context& context, const Args& args) {
+  if (!equals_ignore_case(args[1], "RANGES")) return err("missing ranges argument");
+  const auto count = read_number<std::int64_t>(args[2]);
+  if (!count || *count < 1 || args.size() != 3 + 2 * static_cast<std::size_t>(*count)) {
     return err("invalid number of ranges");
   }
   std::vector<SlotRange> ranges;
-  if (auto wrong = read_ranges(words, 3, ranges)) return *std::move(wrong);
+  if (auto rejection = read_ranges(args, 3, ranges)) return *std::move(rejection);
   for (const SlotRange& range : ranges) {
     for (std::uint32_t slot = range.first; slot <= range.last; ++slot) {
-      const auto in = context.settings.slots.of(static_cast<Slot>(slot));
-      if (!in || context.state.config.owner[*in] != context.me()) continue;
+      const auto class_index = context.settings.slots.find_class(static_cast<Slot>(slot));
+      if (!class_index || context.state.config.owner[*class_index] != context.me()) continue;
       return err(fmt::format("the slot {} is served by this node", slot));
     }
   }
-  drop_keys(context, classes_of(context, ranges));
+  drop_keys(context, to_slot_classes(context, ranges));
   return Reply::ok();
 }
 
-Reply refuse_target(Context&, const Words&) {
+Reply redis_syncslots(Context&, const Args&) {
   return err("CLUSTER SYNCSLOTS subcommands are only allowed for internal clients");
 }
 
 }  // namespace
 
-std::vector<CommandRow> by_target_commands() {
-  using Names = CommandRow::Names;
+std::vector<CommandSpec> by_target_commands() {
+  using ArgKind = CommandSpec::ArgKind;
   constexpr auto k8 = protocol::Release::redis_8;
-  return {since(k8, naming({"cluster|migration", -4, "", migration}, Names::migration, 2, -1)),
-          since(k8, {"cluster|syncslots", -3, "", refuse_target}),
-          since(k8, naming({"trimslots", -5, "w", trim_slots}, Names::migration, 3, -1))};
+  return {since(k8, with_args({"cluster|migration", -4, "", migration}, ArgKind::migration, 2, -1)),
+          since(k8, {"cluster|syncslots", -3, "", redis_syncslots}),
+          since(k8, with_args({"trimslots", -5, "w", trim_slots}, ArgKind::migration, 3, -1))};
 }
 
 }  // namespace slotlab::node

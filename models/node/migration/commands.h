@@ -7,9 +7,9 @@
 
 namespace slotlab::node {
 
-std::vector<CommandRow> by_source_commands();  // Valkey 9: CLUSTER MIGRATESLOTS and related
-std::vector<CommandRow> by_target_commands();  // Redis 8: CLUSTER MIGRATION
+std::vector<CommandSpec> by_source_commands();  // Valkey 9: CLUSTER MIGRATESLOTS and related
+std::vector<CommandSpec> by_target_commands();  // Redis 8: CLUSTER MIGRATION
 // DEBUG subcommands with which tests suspend a migration at points where it could be delayed.
-std::vector<CommandRow> test_commands();
+std::vector<CommandSpec> debug_commands();
 
 }  // namespace slotlab::node

@@ -7,34 +7,34 @@
 namespace slotlab::node {
 namespace {
 
-struct Switch {
-  std::string_view word;
-  bool Holds::*held;
+struct DebugOption {
+  std::string_view name;
+  bool DebugFlags::*flag;
 };
 
-constexpr Switch kSwitches[] = {{"PREVENT-PAUSE", &Holds::pause},
-                                {"PREVENT-FAILOVER", &Holds::takeover},
-                                {"PREVENT-SNAPSHOT", &Holds::copy},
-                                {"PREVENT-TRIM", &Holds::trim}};
+constexpr DebugOption kDebugOptions[] = {{"PREVENT-PAUSE", &DebugFlags::prevent_pause},
+                                {"PREVENT-FAILOVER", &DebugFlags::prevent_takeover},
+                                {"PREVENT-SNAPSHOT", &DebugFlags::prevent_snapshot},
+                                {"PREVENT-TRIM", &DebugFlags::prevent_trim}};
 
 // Filter -1 accepts all packets and -2 drops all packets.
-Reply drop_packets(Context& context, const Words& words) {
-  if (words[2] != "-1" && words[2] != "-2") return err("only -1 and -2 are modelled");
-  context.state.jobs.holds.bus = words[2] == "-2";
+Reply drop_packets(Context& context, const Args& args) {
+  if (args[2] != "-1" && args[2] != "-2") return err("only -1 and -2 are modelled");
+  context.state.jobs.debug_flags.drop_packets = args[2] == "-2";
   return Reply::ok();
 }
 
-Reply debug(Context& context, const Words& words) {
-  if (context.settings.migrations == Migrations::none) {
+Reply debug(Context& context, const Args& args) {
+  if (context.settings.migrations == AtomicMigration::none) {
     return err("DEBUG is only modelled in scenarios that use atomic slot migration");
   }
-  if (words.size() == 3 && same_word(words[1], "DROP-CLUSTER-PACKET-FILTER")) {
-    return drop_packets(context, words);
+  if (args.size() == 3 && equals_ignore_case(args[1], "DROP-CLUSTER-PACKET-FILTER")) {
+    return drop_packets(context, args);
   }
-  for (const Switch& each : kSwitches) {
-    if (words.size() != 4 || !same_word(words[1], "SLOTMIGRATION")) break;
-    if (!same_word(words[2], each.word)) continue;
-    context.state.jobs.holds.*each.held = words[3] != "0";
+  for (const DebugOption& each : kDebugOptions) {
+    if (args.size() != 4 || !equals_ignore_case(args[1], "SLOTMIGRATION")) break;
+    if (!equals_ignore_case(args[2], each.name)) continue;
+    context.state.jobs.debug_flags.*each.flag = args[3] != "0";
     return Reply::ok();
   }
   return err("unknown subcommand or wrong number of arguments for DEBUG");
@@ -42,7 +42,7 @@ Reply debug(Context& context, const Words& words) {
 
 }  // namespace
 
-std::vector<CommandRow> test_commands() {
+std::vector<CommandSpec> debug_commands() {
   return {since(protocol::Release::redis_8, {"debug", -2, "", debug}),
           since(protocol::Release::valkey_9, {"debug", -2, "", debug})};
 }

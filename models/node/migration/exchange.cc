@@ -19,66 +19,66 @@ namespace {
 using Kind = JobMessage::Kind;
 
 constexpr sim::Duration kCron = sim::milliseconds(100);
-constexpr std::uint8_t kAttempts = 3;  // attempt numbers wrap around
+constexpr std::uint8_t kAttemptModulus = 3;  // attempt numbers wrap around
 
-std::string lost_connection(const Context& context, const Job& job) {
-  if (!source_sends(context)) {
-    return job.imports ? "Main channel - Connection is closed"
+std::string format_connection_error(const Context& context, const Job& job) {
+  if (!is_source_driven(context)) {
+    return job.is_import ? "Main channel - Connection is closed"
                        : "Main and RDB channel clients are disconnected.";
   }
-  const char* const peer = job.imports ? "source" : "target";
+  const char* const peer = job.is_import ? "source" : "target";
   return fmt::format(
       "Connection lost to {}. Check CLUSTER GETSLOTMIGRATIONS on the {} node for more information.",
       peer, peer);
 }
 
 // Fails the job, except that a source that has granted the slots keeps waiting for the new owner.
-void lose_connection(Context& context, Job& job, const std::string& why = {}, bool told = false) {
-  if (!job.imports && job.phase == JobPhase::granted) {
-    job.deserted = true;
+void on_connection_lost(Context& context, Job& job, const std::string& reason = {}, bool peer_notified = false) {
+  if (!job.is_import && job.phase == JobPhase::granted) {
+    job.target_disconnected = true;
     return;
   }
-  give_up(context, job, why.empty() ? lost_connection(context, job) : why, told);
+  fail_job(context, job, reason.empty() ? format_connection_error(context, job) : reason, peer_notified);
 }
 
-void unexpected(Context& context, Job& job) {
-  give_up(context, job, "Unexpected state machine transition");
+void fail_unexpected_transition(Context& context, Job& job) {
+  fail_job(context, job, "Unexpected state machine transition");
 }
 
 void grant(Context& context, Job& job) {
   job.phase = JobPhase::granted;
-  context.look_at_jobs();
-  tell(context, job, Kind::grant);
+  context.schedule_job_reconciliation();
+  send_job_message(context, job, Kind::grant);
   context.effects.note("grants the slot handoff; writes are paused");
 }
 
 // Pauses writes on the source or claims the slots on the target, unless a DEBUG flag prevents it.
-void go_on(Context& context, Job& job) {
-  const Holds& holds = context.state.jobs.holds;
-  if (job.imports) {
-    if (job.phase == JobPhase::granted && !holds.takeover) take_slots(context, job);
+void continue_job(Context& context, Job& job) {
+  const DebugFlags& debug_flags = context.state.jobs.debug_flags;
+  if (job.is_import) {
+    if (job.phase == JobPhase::granted && !debug_flags.prevent_takeover) take_slots(context, job);
     return;
   }
-  if (job.phase != JobPhase::streams || holds.pause) return;
-  if (!source_sends(context)) return grant(context, job);
+  if (job.phase != JobPhase::streaming || debug_flags.prevent_pause) return;
+  if (!is_source_driven(context)) return grant(context, job);
   job.phase = JobPhase::paused;
-  tell(context, job, Kind::paused);
+  send_job_message(context, job, Kind::paused);
   context.effects.note("writes are paused for the slot handoff");
 }
 
 // Message handlers.
 
-void answer_refusal(Context& context, Sender from, const JobMessage& message,
-                    const std::string& why) {
-  auto refusal = std::make_shared<JobMessage>();
-  refusal->kind = Kind::refuse;
-  refusal->job = message.job;
-  refusal->attempt = message.attempt;
-  refusal->text = "-ERR " + why;
-  context.effects.send(from.actor, protocol::kMigration, std::move(refusal));
+void send_rejection(Context& context, Sender from, const JobMessage& message,
+                    const std::string& reason) {
+  auto rejection = std::make_shared<JobMessage>();
+  rejection->kind = Kind::reject;
+  rejection->job = message.job;
+  rejection->attempt = message.attempt;
+  rejection->text = "-ERR " + reason;
+  context.effects.send(from.actor, protocol::kMigration, std::move(rejection));
 }
 
-bool holds_keys_of(const Context& context, const SlotSet& slots) {
+bool has_keys_in_slots(const Context& context, const SlotSet& slots) {
   for (std::size_t i = 0; i < context.slot_classes(); ++i) {
     const auto slot = static_cast<SlotClass>(i);
     if (slots.has(slot) && has_keys(context.state, slot)) return true;
@@ -87,123 +87,123 @@ bool holds_keys_of(const Context& context, const SlotSet& slots) {
 }
 
 // Valkey: handles the snapshot with which a source starts a migration.
-void accept_copy(Context& context, Sender from, const JobMessage& message) {
-  const NodeId source = message.job.maker;
-  const std::string why = why_no_import(context, message.slots, source);
-  if (!why.empty()) return answer_refusal(context, from, message, why);
+void accept_snapshot(Context& context, Sender from, const JobMessage& message) {
+  const NodeId source = message.job.initiator;
+  const std::string reason = check_import(context, message.slots, source);
+  if (!reason.empty()) return send_rejection(context, from, message, reason);
   Job job{.id = message.job,
-          .imports = true,
+          .is_import = true,
           .source = source,
           .target = context.me(),
           .slots = message.slots,
-          .phase = JobPhase::streams};
-  if (holds_keys_of(context, message.slots)) {
+          .phase = JobPhase::streaming};
+  if (has_keys_in_slots(context, message.slots)) {
     context.effects.note("migration rejected: the target already has keys in the slots");
-    return tell(context, job, Kind::close);
+    return send_job_message(context, job, Kind::close);
   }
-  tell_replicas(context, job);
+  replicate_job(context, job);
   apply_writes(context, message.writes);
-  tell(context, job, Kind::ready);
+  send_job_message(context, job, Kind::ready);
   context.state.jobs.list.insert(context.state.jobs.list.begin(), std::move(job));
 }
 
 // Redis: returns the reason to reject an import request, or an empty string.
-std::string why_no_export(const Context& context, const JobMessage& message) {
+std::string check_export(const Context& context, const JobMessage& message) {
   if (context.state.config.nodes.at(context.me()).replica) {
     return "slot migration not allowed on replica.";
   }
   if (any_slot_open(context.state)) {
     return "all slot states must be STABLE to start a slot migration task.";
   }
-  if (owner_of_all(context.state, message.slots) != context.me()) {
+  if (find_common_owner(context.state, message.slots) != context.me()) {
     return "This node is not the owner of the slots";
   }
   const bool busy = std::ranges::any_of(context.state.jobs.list, [&](const Job& job) {
-    return (job.active() || job.phase == JobPhase::waits) && job.id != message.job;
+    return (job.active() || job.phase == JobPhase::pending) && job.id != message.job;
   });
   return busy ? "Another ASM task is already in progress" : "";
 }
 
 // Redis: handles a new or retried import request on the source.
-void answer_ask(Context& context, Sender from, const JobMessage& message) {
-  const std::string why = why_no_export(context, message);
-  if (!why.empty()) return answer_refusal(context, from, message, why);
+void on_import_request(Context& context, Sender from, const JobMessage& message) {
+  const std::string reason = check_export(context, message);
+  if (!reason.empty()) return send_rejection(context, from, message, reason);
   std::vector<Job>& list = context.state.jobs.list;
   for (Job& other : list) {
-    if (other.phase == JobPhase::broken && other.id != message.job) {
-      cancel(context, other, "new migration requested");
+    if (other.phase == JobPhase::retry_pending && other.id != message.job) {
+      cancel_job(context, other, "new migration requested");
     }
   }
   Job job{.id = message.job,
           .source = context.me(),
-          .target = message.job.maker,
+          .target = message.job.initiator,
           .slots = message.slots,
-          .phase = JobPhase::asks,
+          .phase = JobPhase::handshake,
           .attempt = message.attempt};
-  if (context.state.jobs.holds.copy) return tell(context, job, Kind::wait);
-  std::erase_if(list, [&](const Job& old) { return old.id == job.id && !is_over(old.phase); });
-  send_copy(context, job);
-  tell_replicas(context, job);
+  if (context.state.jobs.debug_flags.prevent_snapshot) return send_job_message(context, job, Kind::wait);
+  std::erase_if(list, [&](const Job& old) { return old.id == job.id && !is_finished(old.phase); });
+  send_snapshot(context, job);
+  replicate_job(context, job);
   list.insert(list.begin(), std::move(job));
 }
 
-void on_refusal(Context& context, Job& job, const std::string& text) {
-  const char* const said = source_sends(context)
+void on_rejection(Context& context, Job& job, const std::string& text) {
+  const char* const prefix = is_source_driven(context)
                                ? "Received error during handshake to target: "
                                : "Main channel - Failed to sync with source node: Error reply to "
                                  "CLUSTER SYNCSLOTS SYNC from the source: ";
-  give_up(context, job, said + text, true);
+  fail_job(context, job, prefix + text, true);
 }
 
 // Redis: handles the requested snapshot on the target.
-void on_copy(Context& context, Job& job, const JobMessage& message) {
-  job.phase = JobPhase::streams;
+void on_snapshot(Context& context, Job& job, const JobMessage& message) {
+  job.phase = JobPhase::streaming;
   apply_writes(context, message.writes);
-  tell(context, job, Kind::ready);
+  send_job_message(context, job, Kind::ready);
 }
 
 // Returns the phase in which a message of this kind is valid.
-JobPhase awaited_in(const Context& context, Kind kind) {
+JobPhase expected_phase(const Context& context, Kind kind) {
   switch (kind) {
     case Kind::paused:
     case Kind::write:
-      return JobPhase::streams;
+      return JobPhase::streaming;
     case Kind::request:
       return JobPhase::paused;
     case Kind::grant:
-      return source_sends(context) ? JobPhase::paused : JobPhase::streams;
+      return is_source_driven(context) ? JobPhase::paused : JobPhase::streaming;
     default:
-      return JobPhase::asks;
+      return JobPhase::handshake;
   }
 }
 
 void advance(Context& context, Job& job, const JobMessage& message) {
   if (message.kind == Kind::close) {
-    return lose_connection(context, job, message.text, true);
+    return on_connection_lost(context, job, message.text, true);
   }
-  if (job.phase != awaited_in(context, message.kind)) return unexpected(context, job);
+  if (job.phase != expected_phase(context, message.kind)) return fail_unexpected_transition(context, job);
   switch (message.kind) {
     case Kind::wait:
-      job.phase = JobPhase::waits;
+      job.phase = JobPhase::pending;
       return;
-    case Kind::copy:
-      return on_copy(context, job, message);
-    case Kind::refuse:
-      return on_refusal(context, job, message.text);
+    case Kind::snapshot:
+      return on_snapshot(context, job, message);
+    case Kind::reject:
+      return on_rejection(context, job, message.text);
     case Kind::ready:
-      job.phase = JobPhase::streams;
-      return go_on(context, job);
+      job.phase = JobPhase::streaming;
+      return continue_job(context, job);
     case Kind::write:
       return apply_writes(context, message.writes);
     case Kind::paused:
       job.phase = JobPhase::paused;
-      return tell(context, job, Kind::request);
+      return send_job_message(context, job, Kind::request);
     case Kind::request:
       return grant(context, job);
     case Kind::grant:
       job.phase = JobPhase::granted;
-      return go_on(context, job);
-    case Kind::ask:
+      return continue_job(context, job);
+    case Kind::start:
     case Kind::close:
       break;  // handled earlier
   }
@@ -211,16 +211,16 @@ void advance(Context& context, Job& job, const JobMessage& message) {
 
 void on_restarted_peer(Context& context, Sender from) {
   for (Job& job : context.state.jobs.list) {
-    if (job.active() && context.actor_of(job.peer()) == from.actor) lose_connection(context, job);
+    if (job.active() && context.actor_of(job.peer()) == from.actor) on_connection_lost(context, job);
   }
 }
 
 void on_job_message(Context& context, Sender from, const JobMessage& message) {
-  if (message.job.maker == kNoNode) return on_restarted_peer(context, from);
-  if (message.kind == Kind::ask) return answer_ask(context, from, message);
+  if (message.job.initiator == kNoNode) return on_restarted_peer(context, from);
+  if (message.kind == Kind::start) return on_import_request(context, from, message);
   Job* const job = find_job(context, message.job);
-  if (message.kind == Kind::copy && source_sends(context) && job == nullptr) {
-    return accept_copy(context, from, message);
+  if (message.kind == Kind::snapshot && is_source_driven(context) && job == nullptr) {
+    return accept_snapshot(context, from, message);
   }
   if (job == nullptr || !job->active() || job->attempt != message.attempt) {
     return context.effects.note("message ignored: the migration has ended");
@@ -230,144 +230,144 @@ void on_job_message(Context& context, Sender from, const JobMessage& message) {
 
 // Creates or updates a replica's record of its master's job. The replica may also have an older
 // record from when it was a master.
-void on_replicated_job(Context& context, Sender, const protocol::ReplicatedJob& told) {
-  if (!follows_on(context, told.master, told.offset)) return;
+void on_replicated_job(Context& context, Sender, const protocol::ReplicatedJob& update) {
+  if (!advance_replication_offset(context, update.master, update.offset)) return;
   std::vector<Job>& list = context.state.jobs.list;
   auto job = std::ranges::find_if(list, [&](const Job& each) {
-    return each.id == told.job && each.phase == JobPhase::followed;
+    return each.id == update.job && each.phase == JobPhase::replicated;
   });
   if (job == list.end()) {
     job = list.insert(list.begin(),
-                      Job{.id = told.job, .imports = told.imports, .slots = told.slots});
+                      Job{.id = update.job, .is_import = update.imports, .slots = update.slots});
   }
-  job->phase = static_cast<JobPhase>(told.phase);
-  job->why = told.why;
-  context.look_at_jobs();
+  job->phase = static_cast<JobPhase>(update.phase);
+  job->last_error = update.reason;
+  context.schedule_job_reconciliation();
 }
 
 // Timer handlers. Step argument a is the job's initiator and b is the job number.
 
-Job& job_of(Context& context, sim::StepCode code) {
-  return *find_job(context, {.maker = step_node(code), .number = step_b(code)});
+Job& job_for_step(Context& context, sim::StepCode code) {
+  return *find_job(context, {.initiator = step_node(code), .number = step_b(code)});
 }
 
-template <class Offer>
-void offer_for_jobs(const NodeState& state, const NodeSettings& settings, EnabledSteps& out,
-                    StepKind kind, Offer offer) {
+template <class Configure>
+void enable_job_steps(const NodeState& state, const NodeSettings& settings, EnabledSteps& out,
+                    StepKind kind, Configure configure) {
   for (const Job& job : state.jobs.list) {
-    if (is_over(job.phase)) continue;
-    sim::EnabledStep step{.code = make_step(kind, job.id.maker, job.id.number)};
+    if (is_finished(job.phase)) continue;
+    sim::EnabledStep step{.code = make_step(kind, job.id.initiator, job.id.number)};
     if (job.peer() != kNoNode) step.peer = settings.directory[job.peer()].actor;
-    if (offer(job, step)) out.push_back(step);
+    if (configure(job, step)) out.push_back(step);
   }
 }
 
-void offer_going_on(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
-  const Holds& holds = state.jobs.holds;
-  offer_for_jobs(state, settings, out, StepKind::job_goes_on,
+void enable_job_resume(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
+  const DebugFlags& debug_flags = state.jobs.debug_flags;
+  enable_job_steps(state, settings, out, StepKind::job_resume,
                  [&](const Job& job, sim::EnabledStep& step) {
                    step.peer = sim::kNoActor;
                    step.delay_max = kCron;
-                   return job.imports ? job.phase == JobPhase::granted && !holds.takeover
-                                      : job.phase == JobPhase::streams && !holds.pause;
+                   return job.is_import ? job.phase == JobPhase::granted && !debug_flags.prevent_takeover
+                                      : job.phase == JobPhase::streaming && !debug_flags.prevent_pause;
                  });
 }
 
 // Without clocks, the pause times out only if the target is unreachable or has disconnected.
-void offer_end_of_pause(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
-  offer_for_jobs(
-      state, settings, out, StepKind::job_pause_ends, [&](const Job& job, sim::EnabledStep& step) {
+void enable_pause_timeout(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
+  enable_job_steps(
+      state, settings, out, StepKind::job_pause_timeout, [&](const Job& job, sim::EnabledStep& step) {
         const bool granted = job.phase == JobPhase::granted;
         step.delay_min =
-            granted ? std::max(settings.writers_wait, sim::seconds(2)) : settings.writers_wait;
+            granted ? std::max(settings.write_pause_timeout, sim::seconds(2)) : settings.write_pause_timeout;
         step.delay_max = step.delay_min + kCron;
-        if (settings.timed_guards || job.deserted) {
+        if (settings.timed_guards || job.target_disconnected) {
           step.peer = sim::kNoActor;
         } else {
           step.guard = sim::Guard::unreachable;
         }
-        return !job.imports && (granted || job.phase == JobPhase::paused);
+        return !job.is_import && (granted || job.phase == JobPhase::paused);
       });
 }
 
-bool minds_connection(const Job& job) {
-  return job.active() && (job.imports || job.phase != JobPhase::granted);
+bool needs_connection(const Job& job) {
+  return job.active() && (job.is_import || job.phase != JobPhase::granted);
 }
 
-void offer_breaks(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
-  offer_for_jobs(state, settings, out, StepKind::job_breaks,
+void enable_job_disconnect(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
+  enable_job_steps(state, settings, out, StepKind::job_disconnect,
                  [&](const Job& job, sim::EnabledStep& step) {
                    step.guard = sim::Guard::dead;
                    step.delay_min = sim::milliseconds(2);  // after in-flight messages
                    step.delay_max = sim::milliseconds(10);
-                   return minds_connection(job);
+                   return needs_connection(job);
                  });
 }
 
-void offer_silence(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
-  offer_for_jobs(state, settings, out, StepKind::job_falls_silent,
+void enable_job_timeout(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
+  enable_job_steps(state, settings, out, StepKind::job_timeout,
                  [&](const Job& job, sim::EnabledStep& step) {
-                   step.guard = sim::Guard::cut_off;
+                   step.guard = sim::Guard::unresponsive;
                    step.delay_min = settings.replication_timeout;
                    step.delay_max = settings.replication_timeout + sim::seconds(1);
-                   return minds_connection(job);
+                   return needs_connection(job);
                  });
 }
 
-void offer_beginnings(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
-  offer_for_jobs(state, settings, out, StepKind::job_begins,
+void enable_import_start(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
+  enable_job_steps(state, settings, out, StepKind::job_start,
                  [&](const Job& job, sim::EnabledStep& step) {
-                   const NodeId owner = owner_of_all(state, job.slots);
+                   const NodeId owner = find_common_owner(state, job.slots);
                    step.peer = sim::kNoActor;
                    if (owner != kNoNode && owner != state.config.me) {
                      step.guard = sim::Guard::reachable;
                      step.peer = settings.directory[owner].actor;
                    }
-                   step.delay_min = sim::milliseconds(job.phase == JobPhase::broken ? 900 : 0);
+                   step.delay_min = sim::milliseconds(job.phase == JobPhase::retry_pending ? 900 : 0);
                    step.delay_max = sim::milliseconds(1000);
-                   const bool held_up = !state.jobs.trims.empty() || writes_are_paused(state);
-                   return job.imports && !held_up &&
-                          (job.phase == JobPhase::waits || job.phase == JobPhase::broken);
+                   const bool blocked = !state.jobs.pending_trims.empty() || writes_are_paused(state);
+                   return job.is_import && !blocked &&
+                          (job.phase == JobPhase::pending || job.phase == JobPhase::retry_pending);
                  });
 }
 
-void offer_trimming(const NodeState& state, const NodeSettings&, EnabledSteps& out) {
+void enable_trim(const NodeState& state, const NodeSettings&, EnabledSteps& out) {
   const Jobs& jobs = state.jobs;
-  if (jobs.trims.empty() || jobs.holds.trim || writes_are_paused(state)) return;
-  out.push_back({.code = make_step(StepKind::trims_slots), .delay_max = kCron});
+  if (jobs.pending_trims.empty() || jobs.debug_flags.prevent_trim || writes_are_paused(state)) return;
+  out.push_back({.code = make_step(StepKind::trim_slots), .delay_max = kCron});
 }
 
 // The target may still claim the slots, because it reads the grant before the connection closes.
-void end_pause(Context& context, sim::StepCode code) {
-  Job& job = job_of(context, code);
+void on_pause_timeout(Context& context, sim::StepCode code) {
+  Job& job = job_for_step(context, code);
   const bool granted = job.phase == JobPhase::granted;
-  const char* const why = !source_sends(context) ? "Server paused timeout"
+  const char* const reason = !is_source_driven(context) ? "Server paused timeout"
                           : granted ? "Unpaused before migration completed (migration may have "
                                       "succeeded with lost writes)"
                                     : "Timed out before streaming completed";
-  give_up(context, job, why);
+  fail_job(context, job, reason);
 }
 
-void fall_silent(Context& context, sim::StepCode code) {
-  Job& job = job_of(context, code);
-  const std::string why = "Timed out after too long with no interaction";
-  tell(context, job, Kind::close, why);
-  give_up(context, job, why, true);
+void on_job_timeout(Context& context, sim::StepCode code) {
+  Job& job = job_for_step(context, code);
+  const std::string reason = "Timed out after too long with no interaction";
+  send_job_message(context, job, Kind::close, reason);
+  fail_job(context, job, reason, true);
 }
 
-std::string job_text(const NodeState& state, const NodeSettings& settings, sim::StepCode code) {
-  const JobId id{.maker = step_node(code), .number = step_b(code)};
+std::string format_job_step(const NodeState& state, const NodeSettings& settings, sim::StepCode code) {
+  const JobId id{.initiator = step_node(code), .number = step_b(code)};
   const auto job = std::ranges::find_if(
-      state.jobs.list, [&](const Job& each) { return each.id == id && !is_over(each.phase); });
-  const std::string slots = protocol::slots_text(settings.slots, job->slots);
+      state.jobs.list, [&](const Job& each) { return each.id == id && !is_finished(each.phase); });
+  const std::string slots = protocol::format_slots(settings.slots, job->slots);
   switch (step_kind(code)) {
-    case StepKind::job_goes_on:
+    case StepKind::job_resume:
       return fmt::format("resumes the migration of {}", slots);
-    case StepKind::job_pause_ends:
+    case StepKind::job_pause_timeout:
       return fmt::format("write pause for the migration of {} times out", slots);
-    case StepKind::job_breaks:
+    case StepKind::job_disconnect:
       return fmt::format("loses the connection for the migration of {}", slots);
-    case StepKind::job_falls_silent:
+    case StepKind::job_timeout:
       return fmt::format("connection for the migration of {} times out", slots);
     default:
       return fmt::format("begins the import of {}", slots);
@@ -376,71 +376,71 @@ std::string job_text(const NodeState& state, const NodeSettings& settings, sim::
 
 }  // namespace
 
-std::string why_no_import(const Context& context, const SlotSet& slots, NodeId source) {
+std::string check_import(const Context& context, const SlotSet& slots, NodeId source) {
   const NodeState& state = context.state;
   if (state.config.nodes.at(context.me()).replica) {
     return "Slot migration can only be used on primary nodes.";
   }
-  const auto marked = [](NodeId node) { return node != kNoNode; };
-  if (std::ranges::any_of(state.config.importing_from, marked)) {
+  const auto is_open = [](NodeId node) { return node != kNoNode; };
+  if (std::ranges::any_of(state.config.importing_from, is_open)) {
     return "Slots are being manually imported";
   }
   if (any_slot_open(state)) return "Slots are being manually migrated";
   if (!state.config.nodes.contains(source)) return "Target node does not know the source node";
   if (source == context.me()) return "Source node is target node itself";
-  const bool again = std::ranges::any_of(state.jobs.list, [&](const Job& job) {
-    return job.imports && !is_over(job.phase) && job.slots.overlaps(slots);
+  const bool overlaps = std::ranges::any_of(state.jobs.list, [&](const Job& job) {
+    return job.is_import && !is_finished(job.phase) && job.slots.overlaps(slots);
   });
-  if (again) return "Slot is already being imported on the target by a different migration";
-  if (owner_of_all(state, slots) != source) {
+  if (overlaps) return "Slot is already being imported on the target by a different migration";
+  if (find_common_owner(state, slots) != source) {
     return "Target node does not agree about current slot ownership";
   }
   return {};
 }
 
 void begin_import(Context& context, Job& job) {
-  if (!context.state.jobs.trims.empty() || writes_are_paused(context.state)) return;
-  const NodeId owner = owner_of_all(context.state, job.slots);
+  if (!context.state.jobs.pending_trims.empty() || writes_are_paused(context.state)) return;
+  const NodeId owner = find_common_owner(context.state, job.slots);
   if (context.my_record().replica || any_slot_open(context.state) || owner == kNoNode ||
       owner == context.me()) {
-    return cancel(context, job, "slots configuration updated");
+    return cancel_job(context, job, "slots configuration updated");
   }
-  job.retried = job.retried || job.phase == JobPhase::broken;
+  job.retried = job.retried || job.phase == JobPhase::retry_pending;
   job.source = owner;
-  job.attempt = static_cast<std::uint8_t>(job.attempt % kAttempts + 1);
-  job.phase = JobPhase::asks;
-  tell(context, job, Kind::ask);
-  tell_replicas(context, job);
+  job.attempt = static_cast<std::uint8_t>(job.attempt % kAttemptModulus + 1);
+  job.phase = JobPhase::handshake;
+  send_job_message(context, job, Kind::start);
+  replicate_job(context, job);
 }
 
-std::span<const StepRow> job_steps() {
-  static constexpr StepRow kRows[] = {
-      {StepKind::job_goes_on, offer_going_on,
-       [](Context& context, sim::StepCode code) { go_on(context, job_of(context, code)); },
-       job_text},
-      {StepKind::job_pause_ends, offer_end_of_pause, end_pause, job_text},
-      {StepKind::job_breaks, offer_breaks,
+std::span<const TimerHandler> job_steps() {
+  static constexpr TimerHandler kHandlers[] = {
+      {StepKind::job_resume, enable_job_resume,
+       [](Context& context, sim::StepCode code) { continue_job(context, job_for_step(context, code)); },
+       format_job_step},
+      {StepKind::job_pause_timeout, enable_pause_timeout, on_pause_timeout, format_job_step},
+      {StepKind::job_disconnect, enable_job_disconnect,
        [](Context& context, sim::StepCode code) {
-         lose_connection(context, job_of(context, code));
+         on_connection_lost(context, job_for_step(context, code));
        },
-       job_text},
-      {StepKind::job_falls_silent, offer_silence, fall_silent, job_text},
-      {StepKind::job_begins, offer_beginnings,
-       [](Context& context, sim::StepCode code) { begin_import(context, job_of(context, code)); },
-       job_text},
-      {StepKind::trims_slots, offer_trimming,
+       format_job_step},
+      {StepKind::job_timeout, enable_job_timeout, on_job_timeout, format_job_step},
+      {StepKind::job_start, enable_import_start,
+       [](Context& context, sim::StepCode code) { begin_import(context, job_for_step(context, code)); },
+       format_job_step},
+      {StepKind::trim_slots, enable_trim,
        [](Context& context, sim::StepCode) {
-         drop_keys(context, std::exchange(context.state.jobs.trims, {}));
+         drop_keys(context, std::exchange(context.state.jobs.pending_trims, {}));
        },
        [](const NodeState& state, const NodeSettings& settings, sim::StepCode) {
-         return "deletes the keys of " + protocol::slots_text(settings.slots, state.jobs.trims);
+         return "deletes the keys of " + protocol::format_slots(settings.slots, state.jobs.pending_trims);
        }}};
-  return kRows;
+  return kHandlers;
 }
 
-std::vector<MessageRow> job_messages() {
-  return {message_row<JobMessage, on_job_message>(),
-          message_row<protocol::ReplicatedJob, on_replicated_job>()};
+std::vector<MessageHandler> job_messages() {
+  return {make_message_handler<JobMessage, on_job_message>(),
+          make_message_handler<protocol::ReplicatedJob, on_replicated_job>()};
 }
 
 }  // namespace slotlab::node

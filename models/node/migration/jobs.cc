@@ -18,38 +18,38 @@
 namespace slotlab::node {
 namespace {
 
-template <class Do>
-void for_each_slot(const Context& context, const SlotSet& slots, Do act) {
+template <class Visitor>
+void for_each_slot(const Context& context, const SlotSet& slots, Visitor visit) {
   for (std::size_t i = 0; i < context.slot_classes(); ++i) {
     const auto slot = static_cast<SlotClass>(i);
-    if (slots.has(slot)) act(slot);
+    if (slots.has(slot)) visit(slot);
   }
 }
 
 // Formats the suffix of a Redis task error: "(state: send-stream, rdb_channel_state: completed)".
-std::string where(const Context& context, const Job& job) {
-  const bool copied = !job.imports || job.phase > JobPhase::asks;
-  const bool asked = job.imports && job.phase == JobPhase::asks;
+std::string format_state_suffix(const Context& context, const Job& job) {
+  const bool copied = !job.is_import || job.phase > JobPhase::handshake;
+  const bool awaits_reply = job.is_import && job.phase == JobPhase::handshake;
   return fmt::format("(state: {}, rdb_channel_state: {})",
-                     asked ? "syncslots-reply" : state_name(context.settings.migrations, job),
+                     awaits_reply ? "syncslots-reply" : state_name(context.settings.migrations, job),
                      copied ? "completed" : "none");
 }
 
-void remember_why(const Context& context, Job& job, std::string why) {
-  if (context.settings.lists_migrations) job.why = std::move(why);
+void record_error(const Context& context, Job& job, std::string reason) {
+  if (context.settings.keep_finished_jobs) job.last_error = std::move(reason);
 }
 
-void stop(Context& context, Job& job, JobPhase phase, bool told) {
-  if (job.active() && !told) tell(context, job, JobMessage::Kind::close);
+void stop_job(Context& context, Job& job, JobPhase phase, bool peer_notified) {
+  if (job.active() && !peer_notified) send_job_message(context, job, JobMessage::Kind::close);
   job.phase = phase;
-  job.deserted = false;
-  context.todo.settle_jobs = true;
-  if (!job.imports || context.my_record().replica) return;
+  job.target_disconnected = false;
+  context.todo.reconcile_jobs = true;
+  if (!job.is_import || context.my_record().replica) return;
   trim(context, job.slots);
-  tell_replicas(context, job);
+  replicate_job(context, job);
 }
 
-std::shared_ptr<JobMessage> message_about(const Job& job, JobMessage::Kind kind) {
+std::shared_ptr<JobMessage> make_job_message(const Job& job, JobMessage::Kind kind) {
   auto message = std::make_shared<JobMessage>();
   message->kind = kind;
   message->job = job.id;
@@ -59,7 +59,7 @@ std::shared_ptr<JobMessage> message_about(const Job& job, JobMessage::Kind kind)
 
 }  // namespace
 
-NodeId owner_of_all(const NodeState& state, const SlotSet& slots) {
+NodeId find_common_owner(const NodeState& state, const SlotSet& slots) {
   std::optional<NodeId> owner;
   for (std::size_t i = 0; i < state.config.owner.size(); ++i) {
     if (!slots.has(static_cast<SlotClass>(i))) continue;
@@ -70,25 +70,25 @@ NodeId owner_of_all(const NodeState& state, const SlotSet& slots) {
 }
 
 bool any_slot_open(const NodeState& state) {
-  const auto marked = [](NodeId node) { return node != kNoNode; };
-  return std::ranges::any_of(state.config.migrating_to, marked) ||
-         std::ranges::any_of(state.config.importing_from, marked);
+  const auto is_open = [](NodeId node) { return node != kNoNode; };
+  return std::ranges::any_of(state.config.migrating_to, is_open) ||
+         std::ranges::any_of(state.config.importing_from, is_open);
 }
 
-SlotSet classes_of(const Context& context, const std::vector<protocol::SlotRange>& ranges) {
+SlotSet to_slot_classes(const Context& context, const std::vector<protocol::SlotRange>& ranges) {
   SlotSet slots(context.slot_classes());
   for (std::size_t i = 0; i < context.slot_classes(); ++i) {
     const auto slot = static_cast<SlotClass>(i);
-    const protocol::SlotRange own = context.settings.slots.range(slot);
-    const bool named = std::ranges::any_of(ranges, [&](const protocol::SlotRange& range) {
-      return range.first <= own.first && own.last <= range.last;
+    const protocol::SlotRange class_range = context.settings.slots.range(slot);
+    const bool covered = std::ranges::any_of(ranges, [&](const protocol::SlotRange& range) {
+      return range.first <= class_range.first && class_range.last <= range.last;
     });
-    if (named) slots.add(slot);
+    if (covered) slots.add(slot);
   }
   return slots;
 }
 
-std::string ranges_text(const Context& context, const SlotSet& slots) {
+std::string format_ranges(const Context& context, const SlotSet& slots) {
   std::vector<protocol::SlotRange> ranges;
   for_each_slot(context, slots, [&](SlotClass slot) {
     const protocol::SlotRange range = context.settings.slots.range(slot);
@@ -105,32 +105,32 @@ std::string ranges_text(const Context& context, const SlotSet& slots) {
   return text;
 }
 
-JobId next_job(Context& context) {
-  return {.maker = context.me(), .number = ++context.state.jobs.begun};
+JobId allocate_job_id(Context& context) {
+  return {.initiator = context.me(), .number = ++context.state.jobs.started_count};
 }
 
 Job* find_job(Context& context, const JobId& id) {
   Job* found = nullptr;
   for (Job& job : context.state.jobs.list) {
-    if (job.id == id && (found == nullptr || !is_over(job.phase))) found = &job;
+    if (job.id == id && (found == nullptr || !is_finished(job.phase))) found = &job;
   }
   return found;
 }
 
-void tell(Context& context, const Job& job, JobMessage::Kind kind, std::string text) {
-  auto message = message_about(job, kind);
+void send_job_message(Context& context, const Job& job, JobMessage::Kind kind, std::string text) {
+  auto message = make_job_message(job, kind);
   message->text = std::move(text);
-  if (kind == JobMessage::Kind::ask) message->slots = job.slots;
+  if (kind == JobMessage::Kind::start) message->slots = job.slots;
   context.effects.send(context.actor_of(job.peer()), protocol::kMigration, std::move(message));
 }
 
-void send_copy(Context& context, const Job& job) {
-  auto message = message_about(job, JobMessage::Kind::copy);
+void send_snapshot(Context& context, const Job& job) {
+  auto message = make_job_message(job, JobMessage::Kind::snapshot);
   message->slots = job.slots;
   for_each_slot(context, job.slots, [&](SlotClass slot) {
     for (const auto& [key, value] : context.state.keys[slot]) {
       message->writes.push_back(
-          {.slot = slot, .key = key, .value = value, .ttl_ms = ttl_of(context, key)});
+          {.slot = slot, .key = key, .value = value, .ttl_ms = get_ttl(context, key)});
     }
   });
   context.effects.send(context.actor_of(job.peer()), protocol::kMigration, std::move(message));
@@ -146,8 +146,8 @@ void apply_writes(Context& context, const std::vector<protocol::KeyWrite>& write
   }
 }
 
-void tell_replicas(Context& context, const Job& job) {
-  if (job.imports || !source_sends(context)) propagate_job(context, job);
+void replicate_job(Context& context, const Job& job) {
+  if (job.is_import || !is_source_driven(context)) propagate_job(context, job);
 }
 
 void take_slots(Context& context, Job& job) {
@@ -157,27 +157,27 @@ void take_slots(Context& context, Job& job) {
   });
   bump_config_epoch_without_consensus(context);
   context.todo.save = context.todo.fsync = context.todo.update_state = true;
-  context.todo.broadcast = context.todo.settle_jobs = true;
+  context.todo.broadcast = context.todo.reconcile_jobs = true;
   job.phase = JobPhase::done;
-  job.why.clear();
-  tell_replicas(context, job);
+  job.last_error.clear();
+  replicate_job(context, job);
   context.effects.note("takes the migrated slots");
 }
 
-void give_up(Context& context, Job& job, std::string_view why, bool told) {
-  const bool for_good = source_sends(context);
-  remember_why(context, job,
-               for_good ? std::string(why) : fmt::format("{} {}", why, where(context, job)));
-  context.effects.note(fmt::format("the migration fails: {}", why));
-  stop(context, job, for_good ? JobPhase::failed : JobPhase::broken, told);
+void fail_job(Context& context, Job& job, std::string_view reason, bool peer_notified) {
+  const bool permanent = is_source_driven(context);
+  record_error(context, job,
+               permanent ? std::string(reason) : fmt::format("{} {}", reason, format_state_suffix(context, job)));
+  context.effects.note(fmt::format("the migration fails: {}", reason));
+  stop_job(context, job, permanent ? JobPhase::failed : JobPhase::retry_pending, peer_notified);
 }
 
-void cancel(Context& context, Job& job, std::string_view why) {
-  if (!source_sends(context)) {
-    remember_why(context, job, fmt::format("Cancelled due to {} {}", why, where(context, job)));
+void cancel_job(Context& context, Job& job, std::string_view reason) {
+  if (!is_source_driven(context)) {
+    record_error(context, job, fmt::format("Cancelled due to {} {}", reason, format_state_suffix(context, job)));
   }
-  context.effects.note(fmt::format("the migration is cancelled: {}", why));
-  stop(context, job, JobPhase::cancelled, false);
+  context.effects.note(fmt::format("the migration is cancelled: {}", reason));
+  stop_job(context, job, JobPhase::cancelled, false);
 }
 
 void drop_keys(Context& context, const SlotSet& slots) {
@@ -188,38 +188,38 @@ void drop_keys(Context& context, const SlotSet& slots) {
 
 void trim(Context& context, const SlotSet& slots) {
   Jobs& jobs = context.state.jobs;
-  const bool held = jobs.holds.trim;  // deletions are still replicated
-  const bool waits = !source_sends(context) && (held || writes_are_paused(context.state));
-  if (!waits) return drop_keys(context, slots);
+  const bool prevented = jobs.debug_flags.prevent_trim;  // deletions are still replicated
+  const bool deferred = !is_source_driven(context) && (prevented || writes_are_paused(context.state));
+  if (!deferred) return drop_keys(context, slots);
   for_each_slot(context, slots, [&](SlotClass slot) {
     if (context.config().owner[slot] == context.me() || !has_keys(context.state, slot)) return;
-    jobs.trims.add(slot);
-    if (!held) return;
+    jobs.pending_trims.add(slot);
+    if (!prevented) return;
     for (const auto& [key, value] : context.state.keys[slot]) propagate_delete(context, slot, key);
   });
 }
 
-std::string_view state_name(Migrations driven, const Job& job) {
-  const bool valkey = driven == Migrations::by_source;
+std::string_view state_name(AtomicMigration mode, const Job& job) {
+  const bool valkey = mode == AtomicMigration::by_source;
   switch (job.phase) {
-    case JobPhase::waits:
+    case JobPhase::pending:
       return job.attempt == 0 ? "none" : "send-syncslots";
-    case JobPhase::asks:
+    case JobPhase::handshake:
       if (valkey) return "reading-establish-response";
-      return job.imports ? "send-syncslots" : "send-bulk-and-stream";
-    case JobPhase::streams:
-      if (valkey) return job.imports ? "waiting-for-paused" : "waiting-to-pause";
-      return job.imports ? "wait-stream-eof" : "send-stream";
+      return job.is_import ? "send-syncslots" : "send-bulk-and-stream";
+    case JobPhase::streaming:
+      if (valkey) return job.is_import ? "waiting-for-paused" : "waiting-to-pause";
+      return job.is_import ? "wait-stream-eof" : "send-stream";
     case JobPhase::paused:
-      return job.imports ? "failover-requested" : "failover-paused";
+      return job.is_import ? "failover-requested" : "failover-paused";
     case JobPhase::granted:
       if (valkey) return "failover-granted";
-      return job.imports ? "wait-stream-eof" : "stream-eof";
-    case JobPhase::followed:
+      return job.is_import ? "wait-stream-eof" : "stream-eof";
+    case JobPhase::replicated:
       return "occurring-on-primary";
     case JobPhase::done:
       return valkey ? "success" : "completed";
-    case JobPhase::broken:
+    case JobPhase::retry_pending:
     case JobPhase::failed:
       return "failed";
     case JobPhase::cancelled:

@@ -13,31 +13,31 @@ namespace slotlab::node {
 namespace {
 
 // Valkey only. On a replica, the replication stream determines the outcome of an import.
-void settle_import(Context& context, Job& job) {
+void reconcile_import(Context& context, Job& job) {
   const bool replica = context.my_record().replica;
-  if (job.phase == JobPhase::followed) {
-    if (!replica) give_up(context, job, "A failover occurred during slot import", true);
+  if (job.phase == JobPhase::replicated) {
+    if (!replica) fail_job(context, job, "A failover occurred during slot import", true);
     return;
   }
   if (replica) {
-    tell(context, job, JobMessage::Kind::close);
-    job.phase = JobPhase::followed;
+    send_job_message(context, job, JobMessage::Kind::close);
+    job.phase = JobPhase::replicated;
     job.source = job.target = kNoNode;
     return;
   }
-  const NodeId owner = owner_of_all(context.state, job.slots);
+  const NodeId owner = find_common_owner(context.state, job.slots);
   if (owner == job.source) return;
-  give_up(context, job,
+  fail_job(context, job,
           owner == context.me() ? "Slots were unexpectedly assigned to myself during import"
                                 : "Slots are no longer owned by source node");
 }
 
-void settle_export(Context& context, Job& job) {
-  const NodeId owner = owner_of_all(context.state, job.slots);
+void reconcile_export(Context& context, Job& job) {
+  const NodeId owner = find_common_owner(context.state, job.slots);
   if (owner == context.me()) return;
-  if (owner != job.target) return give_up(context, job, "Slots are no longer owned by myself");
+  if (owner != job.target) return fail_job(context, job, "Slots are no longer owned by myself");
   job.phase = JobPhase::done;
-  job.deserted = false;
+  job.target_disconnected = false;
 }
 
 bool owns_any(const Context& context, const SlotSet& slots) {
@@ -49,60 +49,60 @@ bool owns_any(const Context& context, const SlotSet& slots) {
 }
 
 // Redis only.
-void settle_task(Context& context, Job& job) {
+void reconcile_task(Context& context, Job& job) {
   const bool replica = context.my_record().replica;
-  if (job.phase == JobPhase::followed) {
+  if (job.phase == JobPhase::replicated) {
     if (replica) return;
     job.phase = JobPhase::cancelled;  // no message is sent
     return trim(context, job.slots);
   }
   const bool any = owns_any(context, job.slots);
-  if (!job.imports && !any && job.phase == JobPhase::granted) {
+  if (!job.is_import && !any && job.phase == JobPhase::granted) {
     job.phase = JobPhase::done;
-    job.deserted = false;
-    tell_replicas(context, job);
+    job.target_disconnected = false;
+    replicate_job(context, job);
     if (!replica) trim(context, job.slots);
     return;
   }
-  const bool all = owner_of_all(context.state, job.slots) == context.me();
-  if (job.imports ? any : !all) return cancel(context, job, "slots configuration updated");
-  if (replica) cancel(context, job, "switching to replica");
+  const bool all = find_common_owner(context.state, job.slots) == context.me();
+  if (job.is_import ? any : !all) return cancel_job(context, job, "slots configuration updated");
+  if (replica) cancel_job(context, job, "switching to replica");
 }
 
 // A full sync from a different replication history replaces the job list.
-bool is_forgotten(const Job& job, const Todo& todo) {
+bool is_discarded_by_resync(const Job& job, const Todo& todo) {
   return todo.left_shard || (todo.demoted && job.peer() == kNoNode);
 }
 
 }  // namespace
 
-void settle_jobs(Context& context, const Todo& todo) {
+void reconcile_jobs(Context& context, const Todo& todo) {
   std::vector<Job>& list = context.state.jobs.list;
-  const bool valkey = source_sends(context);
+  const bool valkey = is_source_driven(context);
   for (Job& job : list) {
-    if (is_over(job.phase)) continue;
-    if (!todo.end_jobs.empty() && job.phase != JobPhase::followed) {
-      valkey ? give_up(context, job, "Data was flushed") : cancel(context, job, todo.end_jobs);
+    if (is_finished(job.phase)) continue;
+    if (!todo.cancel_jobs_reason.empty() && job.phase != JobPhase::replicated) {
+      valkey ? fail_job(context, job, "Data was flushed") : cancel_job(context, job, todo.cancel_jobs_reason);
     } else if (!valkey) {
-      settle_task(context, job);
-    } else if (job.imports) {
-      settle_import(context, job);
+      reconcile_task(context, job);
+    } else if (job.is_import) {
+      reconcile_import(context, job);
     } else {
-      settle_export(context, job);
+      reconcile_export(context, job);
     }
   }
   std::erase_if(list, [&](const Job& job) {
-    const bool listed = context.settings.lists_migrations &&
-                        (valkey ? !is_forgotten(job, todo) : job.peer() != kNoNode);
-    return is_over(job.phase) && !listed;
+    const bool listed = context.settings.keep_finished_jobs &&
+                        (valkey ? !is_discarded_by_resync(job, todo) : job.peer() != kNoNode);
+    return is_finished(job.phase) && !listed;
   });
 }
 
-void revive_jobs(Context& context) {
-  if (context.settings.migrations == Migrations::none) return;
+void recover_jobs(Context& context) {
+  if (context.settings.migrations == AtomicMigration::none) return;
   if (!context.my_record().replica) {
     for (Job& job : context.state.jobs.list) {
-      if (job.phase == JobPhase::followed) give_up(context, job, "Process restarted", true);
+      if (job.phase == JobPhase::replicated) fail_job(context, job, "Process restarted", true);
     }
   }
   const auto closed = std::make_shared<const JobMessage>();

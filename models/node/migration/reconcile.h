@@ -7,10 +7,10 @@ namespace slotlab::node {
 
 // Ends the jobs that no longer match the slot table or the node's role. Removes finished jobs
 // unless keep_finished_jobs is set.
-void settle_jobs(Context& context, const Todo& todo);
+void reconcile_jobs(Context& context, const Todo& todo);
 
 // After a restart, fails a master's interrupted imports and notifies peers that their migration
 // connections are closed.
-void revive_jobs(Context& context);
+void recover_jobs(Context& context);
 
 }  // namespace slotlab::node

@@ -34,7 +34,7 @@ void handle_config_epoch_collision(Context& context, NodeId sender) {
   NodeRecord& mine = context.my_record();
   if (!context.rule(Rule::epoch_collision_resolved)) return;
   if (mine.replica || other->replica || other->config_epoch != mine.config_epoch) return;
-  if (!context.settings.directory.smaller(context.me(), sender)) {
+  if (!context.settings.directory.has_smaller_id(context.me(), sender)) {
     context.effects.note("epoch collision: the node with the smaller ID resolves it");
     return;
   }

@@ -19,7 +19,7 @@ namespace {
 
 using protocol::Reply;
 using protocol::Rule;
-using protocol::Text;
+using protocol::ServerString;
 
 enum class Action : std::uint8_t { migrating, importing, stable, node };
 
@@ -32,19 +32,19 @@ struct Request {
 };
 
 // A request or an error reply.
-struct Checked {
+struct ParseResult {
   Request request = {};
   std::optional<Reply> error = {};
 };
 
-Checked refuse(std::string text) { return {.error = Reply::error("ERR " + std::move(text))}; }
+ParseResult make_parse_error(std::string text) { return {.error = Reply::error("ERR " + std::move(text))}; }
 
 // Returns the action, or nullopt for an invalid keyword or argument count. Dialects that support
 // TIMEOUT accept extra arguments.
-std::optional<Action> action_of(const Context& context, const std::vector<std::string>& words) {
-  const std::string keyword = lower(words[3]);
-  const bool minima = context.rule(Rule::setslot_takes_timeout);
-  const auto fits = [&](std::size_t n) { return minima ? words.size() >= n : words.size() == n; };
+std::optional<Action> parse_action(const Context& context, const std::vector<std::string>& args) {
+  const std::string keyword = to_lower(args[3]);
+  const bool allows_extra_args = context.rule(Rule::setslot_takes_timeout);
+  const auto fits = [&](std::size_t n) { return allows_extra_args ? args.size() >= n : args.size() == n; };
   if (keyword == "migrating" && fits(5)) return Action::migrating;
   if (keyword == "importing" && fits(5)) return Action::importing;
   if (keyword == "stable" && fits(4)) return Action::stable;
@@ -52,34 +52,34 @@ std::optional<Action> action_of(const Context& context, const std::vector<std::s
   return std::nullopt;
 }
 
-std::string unknown_node_text(const Context& context, Action action,
-                              const std::vector<std::string>& words) {
-  if (action == Action::node) return "Unknown node " + words[4];
-  if (action == Action::migrating) return "I don't know about node " + words[4];
-  return say(context, Text::unknown_source, {words[4], words[3]});
+std::string format_unknown_node(const Context& context, Action action,
+                              const std::vector<std::string>& args) {
+  if (action == Action::node) return "Unknown node " + args[4];
+  if (action == Action::migrating) return "I don't know about node " + args[4];
+  return format_dialect_text(context, ServerString::unknown_source, {args[4], args[3]});
 }
 
 // Returns the record for `id`, or nullptr if the node is unknown or still in a handshake.
-const NodeRecord* named_node(Context& context, const std::string& id) {
+const NodeRecord* find_node_record(Context& context, const std::string& id) {
   const NodeRecord* record = context.find(context.settings.directory.by_id(id));
   return record == nullptr || record->handshake ? nullptr : record;
 }
 
 // Parses the optional trailing "TIMEOUT ms".
 // SOURCE: Valkey 8.0.1, clusterParseSetSlotCommand.
-std::optional<Reply> parse_timeout(const std::vector<std::string>& words, Request& request) {
+std::optional<Reply> parse_timeout(const std::vector<std::string>& args, Request& request) {
   const std::size_t at = request.action == Action::stable ? 4 : 5;
-  if (words.size() <= at || lower(words[at]) != "timeout") return std::nullopt;
-  if (words.size() == at + 1) return Reply::error("ERR Missing timeout value");
-  const std::optional<std::int64_t> ms = read_number<std::int64_t>(words[at + 1]);
+  if (args.size() <= at || to_lower(args[at]) != "timeout") return std::nullopt;
+  if (args.size() == at + 1) return Reply::error("ERR Missing timeout value");
+  const std::optional<std::int64_t> ms = read_number<std::int64_t>(args[at + 1]);
   if (!ms) return Reply::error("ERR timeout is not an integer or out of range");
   if (*ms < 0) return Reply::error("ERR timeout is negative");
-  if (*ms > kMillisecondsMax) return Reply::error("ERR timeout is out of range");
+  if (*ms > kMaxMilliseconds) return Reply::error("ERR timeout is out of range");
   request.times_out = *ms != 0;
   return std::nullopt;
 }
 
-std::optional<std::string> guard(Context& context, const Request& request) {
+std::optional<std::string> check_ownership(Context& context, const Request& request) {
   const NodeId owner = context.config().owner[request.slot];
   const protocol::Slot number = context.settings.slots.range(request.slot).first;
   const bool executed_by_replicas = context.rule(Rule::setslot_replicated_first);
@@ -93,7 +93,7 @@ std::optional<std::string> guard(Context& context, const Request& request) {
   return std::nullopt;
 }
 
-std::optional<std::string> guard_target(Context& context, const Request& request) {
+std::optional<std::string> check_target(Context& context, const Request& request) {
   if (context.rule(Rule::setslot_not_to_self) && request.action != Action::node &&
       request.node == context.me()) {
     return "Target node is myself";
@@ -112,30 +112,30 @@ std::optional<std::string> guard_target(Context& context, const Request& request
 
 // Returns the slot's class if the slot is modelled individually. SETSLOT cannot change part of a
 // class.
-std::optional<SlotClass> slot_of(const Context& context, protocol::Slot number) {
-  const auto slot = context.settings.slots.of(number);
+std::optional<SlotClass> find_single_slot_class(const Context& context, protocol::Slot number) {
+  const auto slot = context.settings.slots.find_class(number);
   if (!slot || context.settings.slots.size(*slot) != 1) return std::nullopt;
   return slot;
 }
 
 // In Valkey, any active atomic slot migration blocks SETSLOT on every slot.
-std::optional<std::string> guard_jobs(const Context& context) {
-  if (context.settings.migrations != Migrations::by_source) return std::nullopt;
+std::optional<std::string> check_no_valkey_jobs(const Context& context) {
+  if (context.settings.migrations != AtomicMigration::by_source) return std::nullopt;
   for (const Job& job : context.state.jobs.list) {
-    if (is_over(job.phase) || job.phase == JobPhase::followed) continue;
-    return job.imports ? "Slot import in progress." : "Slot export in progress.";
+    if (is_finished(job.phase) || job.phase == JobPhase::replicated) continue;
+    return job.is_import ? "Slot import in progress." : "Slot export in progress.";
   }
   return std::nullopt;
 }
 
-std::optional<std::string> guard_tasks(const Context& context, protocol::Slot number,
+std::optional<std::string> check_no_redis_tasks(const Context& context, protocol::Slot number,
                                        SlotClass slot) {
   const Jobs& jobs = context.state.jobs;
-  if (context.settings.migrations != Migrations::by_target) return std::nullopt;
-  const bool moves = std::ranges::any_of(jobs.list, [&](const Job& job) {
-    return !is_over(job.phase) && job.phase != JobPhase::followed && job.slots.has(slot);
+  if (context.settings.migrations != AtomicMigration::by_target) return std::nullopt;
+  const bool migrating = std::ranges::any_of(jobs.list, [&](const Job& job) {
+    return !is_finished(job.phase) && job.phase != JobPhase::replicated && job.slots.has(slot);
   });
-  if (moves) {
+  if (migrating) {
     return fmt::format(
         "Slot {} is currently in an active atomic slot migration. CLUSTER SETSLOT cannot be used "
         "at "
@@ -143,7 +143,7 @@ std::optional<std::string> guard_tasks(const Context& context, protocol::Slot nu
         "CLUSTER MIGRATION CANCEL",
         number);
   }
-  if (!jobs.trims.has(slot)) return std::nullopt;
+  if (!jobs.pending_trims.has(slot)) return std::nullopt;
   return fmt::format(
       "There is a pending trim job for slot {}. Most probably, this is due to a failed atomic slot "
       "migration. CLUSTER SETSLOT cannot be used at this time. Please retry later once the trim "
@@ -152,44 +152,44 @@ std::optional<std::string> guard_tasks(const Context& context, protocol::Slot nu
       number);
 }
 
-Checked check(Context& context, const std::vector<std::string>& words) {
-  if (const auto text = guard_jobs(context)) return refuse(*text);
-  const std::optional<protocol::Slot> number = protocol::read_slot(words[2]);
-  if (!number) return refuse("Invalid or out of range slot");
-  const std::optional<SlotClass> slot = slot_of(context, *number);
-  if (!slot) return refuse(fmt::format("slot {} is not modelled individually in this scenario", *number));
-  if (const auto text = guard_tasks(context, *number, *slot)) return refuse(*text);
-  const std::optional<Action> action = action_of(context, words);
-  if (!action) return refuse(say(context, Text::setslot_action));
+ParseResult parse_setslot(Context& context, const std::vector<std::string>& args) {
+  if (const auto text = check_no_valkey_jobs(context)) return make_parse_error(*text);
+  const std::optional<protocol::Slot> number = protocol::parse_slot(args[2]);
+  if (!number) return make_parse_error("Invalid or out of range slot");
+  const std::optional<SlotClass> slot = find_single_slot_class(context, *number);
+  if (!slot) return make_parse_error(fmt::format("slot {} is not modelled individually in this scenario", *number));
+  if (const auto text = check_no_redis_tasks(context, *number, *slot)) return make_parse_error(*text);
+  const std::optional<Action> action = parse_action(context, args);
+  if (!action) return make_parse_error(format_dialect_text(context, ServerString::setslot_action));
   Request request{.slot = *slot, .action = *action};
-  if (const auto text = guard(context, request)) return refuse(*text);
+  if (const auto text = check_ownership(context, request)) return make_parse_error(*text);
   if (*action != Action::stable) {
-    if (named_node(context, words[4]) == nullptr) {
-      return refuse(unknown_node_text(context, *action, words));
+    if (find_node_record(context, args[4]) == nullptr) {
+      return make_parse_error(format_unknown_node(context, *action, args));
     }
-    request.node = context.settings.directory.by_id(words[4]);
-    if (const auto text = guard_target(context, request)) return refuse(*text);
+    request.node = context.settings.directory.by_id(args[4]);
+    if (const auto text = check_target(context, request)) return make_parse_error(*text);
   }
   if (context.rule(Rule::setslot_takes_timeout)) {
-    if (auto error = parse_timeout(words, request)) return {.error = std::move(error)};
+    if (auto error = parse_timeout(args, request)) return {.error = std::move(error)};
   }
   return {.request = request};
 }
 
 void close_import(Context& context, const Request& request) {
-  SlotMap::Place importing_from = context.config().importing_from[request.slot];
-  const bool mine = request.node == context.me();
-  const bool my_masters =
+  SlotMap::Reference importing_from = context.config().importing_from[request.slot];
+  const bool to_myself = request.node == context.me();
+  const bool to_my_master =
       context.rule(Rule::setslot_replicated_first) && request.node == context.my_record().master;
-  if (importing_from == kNoNode || (!mine && !my_masters)) return;
+  if (importing_from == kNoNode || (!to_myself && !to_my_master)) return;
   importing_from = kNoNode;
-  if (!mine) return;
+  if (!to_myself) return;
   if (context.rule(Rule::bump_on_import)) bump_config_epoch_without_consensus(context);
   if (context.rule(Rule::broadcast_after_import)) announce(context);
 }
 
 void assign(Context& context, const Request& request) {
-  SlotMap::Place migrating_to = context.config().migrating_to[request.slot];
+  SlotMap::Reference migrating_to = context.config().migrating_to[request.slot];
   if (!has_keys(context.state, request.slot)) migrating_to = kNoNode;
   const bool for_shard = context.rule(Rule::setslot_replicated_first);
   const NodeId holder = for_shard ? top_master(context.state, context.me()) : context.me();
@@ -207,7 +207,7 @@ void assign(Context& context, const Request& request) {
 }
 
 void execute(Context& context, const Request& request) {
-  Durable& config = context.config();
+  DurableState& config = context.config();
   switch (request.action) {
     case Action::migrating:
       config.migrating_to[request.slot] = request.node;
@@ -227,54 +227,54 @@ void execute(Context& context, const Request& request) {
 }
 
 // Replicates the command and blocks its client. Returns false if there is no need to wait.
-bool replicate_first(Context& context, const std::vector<std::string>& words,
+bool replicate_first(Context& context, const std::vector<std::string>& args,
                      const Request& request) {
   if (!context.rule(Rule::setslot_replicated_first) || context.my_record().replica ||
       online_replicas(context.state) == 0 || context.in_exec) {
     return false;
   }
-  PendingSetslot pending{.words = words,
+  PendingSetslot pending{.args = args,
                          .caller = context.caller.actor,
                          .connection = context.caller.connection,
                          .times_out = request.times_out,
                          .acknowledged = {}};
   pending.needed = static_cast<std::uint8_t>(online_replicas(context.state));
-  pending.offset = propagate_setslot(context, words);
+  pending.offset = propagate_setslot(context, args);
   context.memory().pending.push_back(std::move(pending));
   context.reply_later = true;
   context.effects.note("SETSLOT waits for the replicas");
   return true;
 }
 
-Reply run(Context& context, const std::vector<std::string>& words) {
-  Checked checked = check(context, words);
-  if (checked.error) return *std::move(checked.error);
-  execute(context, checked.request);
+Reply run(Context& context, const std::vector<std::string>& args) {
+  ParseResult parsed = parse_setslot(context, args);
+  if (parsed.error) return *std::move(parsed.error);
+  execute(context, parsed.request);
   return Reply::ok();
 }
 
 }  // namespace
 
-Reply setslot(Context& context, const std::vector<std::string>& words) {
+Reply setslot(Context& context, const std::vector<std::string>& args) {
   if (context.my_record().replica) {
     return Reply::error("ERR Please use SETSLOT only with masters.");
   }
-  Checked checked = check(context, words);
-  if (checked.error) return *std::move(checked.error);
-  if (replicate_first(context, words, checked.request)) return Reply::nil();
-  execute(context, checked.request);
+  ParseResult parsed = parse_setslot(context, args);
+  if (parsed.error) return *std::move(parsed.error);
+  if (replicate_first(context, args, parsed.request)) return Reply::nil();
+  execute(context, parsed.request);
   return Reply::ok();
 }
 
-Reply setslot_from_master(Context& context, const std::vector<std::string>& words) {
-  return run(context, words);
+Reply setslot_from_master(Context& context, const std::vector<std::string>& args) {
+  return run(context, args);
 }
 
-Reply setslot_again(Context& context, const std::vector<std::string>& words) {
+Reply resume_setslot(Context& context, const std::vector<std::string>& args) {
   if (context.my_record().replica) {
     return Reply::error("ERR Please use SETSLOT only with masters.");
   }
-  return run(context, words);
+  return run(context, args);
 }
 
 }  // namespace slotlab::node

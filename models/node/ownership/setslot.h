@@ -18,11 +18,11 @@ namespace slotlab::node {
 // ERRORS: returns the server's error reply and leaves the state unchanged.
 // SOURCE: Redis 7.0.15, clusterCommand (SETSLOT) in src/cluster.c; Valkey 8.0.1,
 // clusterCommandSetSlot in src/cluster_legacy.c.
-protocol::Reply setslot(Context& context, const std::vector<std::string>& words);
+protocol::Reply setslot(Context& context, const std::vector<std::string>& args);
 
 // Runs a SETSLOT from the replication stream. The reply is not sent to any client.
-protocol::Reply setslot_from_master(Context& context, const std::vector<std::string>& words);
+protocol::Reply setslot_from_master(Context& context, const std::vector<std::string>& args);
 // Runs a pending SETSLOT on the master after the replicas acknowledge it. Repeats all checks.
-protocol::Reply setslot_again(Context& context, const std::vector<std::string>& words);
+protocol::Reply resume_setslot(Context& context, const std::vector<std::string>& args);
 
 }  // namespace slotlab::node

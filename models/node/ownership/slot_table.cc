@@ -29,24 +29,24 @@ void mark_migrate_target(Context& context, NodeId node) {
   context.memory().peers[node].migrate_target = true;
 }
 
-void rename_marks(Context& context, NodeId from, NodeId to) {
-  Durable& config = context.config();
+void retarget_open_slots(Context& context, NodeId from, NodeId to) {
+  DurableState& config = context.config();
   config.migrating_to.replace(from, to);
   config.importing_from.replace(from, to);
 }
 
-void forget_reports_of(Context& context, NodeId node) {
+void erase_peer_state(Context& context, NodeId node) {
   auto& peers = context.memory().peers;
   peers.erase(node);
   for (auto at = peers.begin(); at != peers.end();) {
     at->second.fail_reports.erase(node);
-    at = at->second == PeerMemory{} ? peers.erase(at) : std::next(at);
+    at = at->second == PeerState{} ? peers.erase(at) : std::next(at);
   }
 }
 
 }  // namespace
 
-bool unclaimed(const Context& context, SlotClass slot) {
+bool is_unclaimed(const Context& context, SlotClass slot) {
   const NodeState& state = context.state;
   return state.config.owner[slot] == kNoNode ||
          (context.rule(Rule::not_claiming_remembered) && state.memory.not_claiming.has(slot));
@@ -54,11 +54,11 @@ bool unclaimed(const Context& context, SlotClass slot) {
 
 bool owns_slots(const NodeState& state, NodeId node) { return state.config.owner.has(node); }
 
-NodeId newer_owner(const NodeState& state, const SlotSet& slots, Epoch epoch, NodeId but) {
+NodeId find_newer_owner(const NodeState& state, const SlotSet& slots, Epoch epoch, NodeId excluded) {
   const SlotMap& owner = state.config.owner;
   for (std::size_t run = 0; run < owner.runs().size(); ++run) {
     const auto [first, node] = owner.runs()[run];
-    if (node == but) continue;
+    if (node == excluded) continue;
     const auto at = state.config.nodes.find(node);
     if (at == state.config.nodes.end() || at->second.config_epoch <= epoch) continue;
     const std::size_t end = owner.end_of(run);
@@ -84,7 +84,7 @@ bool add_slot(Context& context, NodeId node, SlotClass slot) {
 
 // SOURCE: Redis 7.0.15, clusterDelSlot.
 bool del_slot(Context& context, SlotClass slot) {
-  SlotMap::Place owner = context.config().owner[slot];
+  SlotMap::Reference owner = context.config().owner[slot];
   if (owner == kNoNode) return false;
   owner = kNoNode;
   if (context.rule(Rule::delslot_clears_not_claiming)) context.memory().not_claiming.remove(slot);
@@ -104,12 +104,12 @@ void move_node_slots(Context& context, NodeId from, NodeId to) {
     del_slot(context, slot_class(c));
     add_slot(context, to, slot_class(c));
   }
-  if (context.rule(Rule::marks_follow_failover)) rename_marks(context, from, to);
-  context.look_at_jobs();
+  if (context.rule(Rule::open_slots_follow_failover)) retarget_open_slots(context, from, to);
+  context.schedule_job_reconciliation();
 }
 
 void close_all_slots(Context& context) {
-  Durable& config = context.config();
+  DurableState& config = context.config();
   config.migrating_to.assign(context.slot_classes(), kNoNode);
   config.importing_from.assign(context.slot_classes(), kNoNode);
 }
@@ -136,8 +136,8 @@ void set_my_master(Context& context, SetMyMaster to) {
   context.todo.broadcast |= !mine.replica && context.rule(Rule::epoch_change_broadcast);
   context.todo.demoted |= !mine.replica;
   context.todo.left_shard |= !same_shard(context, context.me(), to.master);
-  context.look_at_jobs();
-  const bool decided_by_caller = context.rule(Rule::shard_mates_keep_marks);
+  context.schedule_job_reconciliation();
+  const bool decided_by_caller = context.rule(Rule::same_shard_keeps_open_slots);
   if (decided_by_caller ? to.close_slots : !mine.replica) close_all_slots(context);
   mine.replica = true;
   mine.master = to.master;
@@ -152,13 +152,13 @@ void set_my_master(Context& context, SetMyMaster to) {
 void del_node(Context& context, NodeId node) {
   SIM_ASSERT(node != context.me());
   del_node_slots(context, node);
-  rename_marks(context, node, kNoNode);
-  forget_reports_of(context, node);
+  retarget_open_slots(context, node, kNoNode);
+  erase_peer_state(context, node);
   for (auto& [id, record] : context.config().nodes) {
     if (record.master == node) record.master = kNoNode;
   }
   context.config().nodes.erase(node);
-  context.look_at_jobs();
+  context.schedule_job_reconciliation();
 }
 
 NodeId top_master(const NodeState& state, NodeId node) {
@@ -176,9 +176,9 @@ bool same_shard(const Context& context, NodeId a, NodeId b) {
     return top_master(context.state, a) == top_master(context.state, b);
   }
   const auto& nodes = context.state.config.nodes;
-  const auto at = nodes.find(a);
-  const auto bt = nodes.find(b);
-  return at != nodes.end() && bt != nodes.end() && at->second.shard == bt->second.shard;
+  const auto a_entry = nodes.find(a);
+  const auto b_entry = nodes.find(b);
+  return a_entry != nodes.end() && b_entry != nodes.end() && a_entry->second.shard == b_entry->second.shard;
 }
 
 }  // namespace slotlab::node

@@ -20,19 +20,19 @@ struct Update {
   NodeId sender;
   Epoch epoch;
   const SlotSet& claimed;
-  NodeId current;  // this node, or its master if it is a replica
-  bool same = false;  // the sender was in this shard before the update
+  NodeId current_master;  // this node, or its master if it is a replica
+  bool in_my_shard = false;  // the sender was in this shard before the update
   NodeId new_master = kNoNode;
   std::vector<SlotClass> dirty;  // lost slots that still contain keys
   SlotSet lost = {};  // slots taken from this node
-  std::size_t ours = 0;  // slot classes taken from current_master
+  std::size_t taken_count = 0;  // slot classes taken from current_master
 
-  Durable& config() { return context.config(); }
+  DurableState& config() { return context.config(); }
 };
 
-void raise_all(Context& context) {
+void schedule_config_update(Context& context) {
   context.todo.save = context.todo.fsync = context.todo.update_state = true;
-  context.look_at_jobs();
+  context.schedule_job_reconciliation();
 }
 
 // Adds a per-slot note, because the slots of one claim can have different outcomes.
@@ -41,17 +41,17 @@ void note(Context& context, SlotClass slot, std::string_view reason) {
   SlotSet one;
   one.add(slot);
   context.effects.note(
-      fmt::format("slot {}: {}", protocol::slots_text(context.settings.slots, one), reason));
+      fmt::format("slot {}: {}", protocol::format_slots(context.settings.slots, one), reason));
 }
 
-void repair_marks_of_taken_slot(Update& update, SlotClass slot) {
-  SlotMap::Place migrating_to = update.config().migrating_to[slot];
-  if (update.context.rule(Rule::bus_clears_migrating) && migrating_to != kNoNode && !update.same) {
+void update_open_state_of_taken_slot(Update& update, SlotClass slot) {
+  SlotMap::Reference migrating_to = update.config().migrating_to[slot];
+  if (update.context.rule(Rule::bus_clears_migrating) && migrating_to != kNoNode && !update.in_my_shard) {
     migrating_to = kNoNode;
     note(update.context, slot, "migrating state cleared: another shard took it");
   }
-  SlotMap::Place importing_from = update.config().importing_from[slot];
-  if (update.context.rule(Rule::marks_follow_failover) && importing_from != kNoNode &&
+  SlotMap::Reference importing_from = update.config().importing_from[slot];
+  if (update.context.rule(Rule::open_slots_follow_failover) && importing_from != kNoNode &&
       importing_from != update.sender) {
     const bool successor = same_shard(update.context, update.sender, importing_from);
     importing_from = successor ? update.sender : kNoNode;
@@ -66,19 +66,19 @@ void take_slot(Update& update, SlotClass slot) {
   const NodeId owner = update.config().owner[slot];
   if (owner == context.me()) update.lost.add(slot);
   if (owner == context.me() && has_keys(context.state, slot)) update.dirty.push_back(slot);
-  if (owner == update.current && owner != kNoNode) {
+  if (owner == update.current_master && owner != kNoNode) {
     update.new_master = update.sender;
-    ++update.ours;
+    ++update.taken_count;
   }
-  repair_marks_of_taken_slot(update, slot);
+  update_open_state_of_taken_slot(update, slot);
   del_slot(context, slot);
   add_slot(context, update.sender, slot);
   context.memory().not_claiming.remove(slot);
-  raise_all(context);
+  schedule_config_update(context);
   note(context, slot, "assigned to the claimant");
 }
 
-void consider_claimed(Update& update, SlotClass slot) {
+void process_claimed_slot(Update& update, SlotClass slot) {
   Context& context = update.context;
   const NodeId owner = update.config().owner[slot];
   if (owner == update.sender) {
@@ -90,9 +90,9 @@ void consider_claimed(Update& update, SlotClass slot) {
     note(context, slot, "claim ignored: importing it");
     return;
   }
-  const bool given_away = context.rule(Rule::granted_slot_is_anybodys) && owner == context.me() &&
-                          gives_away(context.state.jobs, slot);
-  if (!given_away && !unclaimed(context, slot) &&
+  const bool granted = context.rule(Rule::granted_slot_accepts_any_claim) && owner == context.me() &&
+                          is_slot_granted(context.state.jobs, slot);
+  if (!granted && !is_unclaimed(context, slot) &&
       context.find(owner)->config_epoch >= update.epoch) {
     note(context, slot, "claim ignored: the owner's epoch is not smaller");
     return;
@@ -103,27 +103,27 @@ void consider_claimed(Update& update, SlotClass slot) {
 // Retargets a migrating slot after a failover in the target's shard.
 void repoint_migrating(Update& update, SlotClass slot) {
   Context& context = update.context;
-  SlotMap::Place target = update.config().migrating_to[slot];
-  if (!context.rule(Rule::marks_follow_failover) || target == kNoNode || target == update.sender) {
+  SlotMap::Reference target = update.config().migrating_to[slot];
+  if (!context.rule(Rule::open_slots_follow_failover) || target == kNoNode || target == update.sender) {
     return;
   }
   const NodeRecord* old_target = context.find(target);
   if (old_target == nullptr || !same_shard(context, update.sender, target)) return;
   if (old_target->config_epoch >= update.epoch && !old_target->replica) return;
   target = update.sender;
-  raise_all(context);
+  schedule_config_update(context);
   note(context, slot, "migrating state follows the target's failover");
 }
 
 void finalise_import(Update& update, SlotClass slot) {
   Context& context = update.context;
-  SlotMap::Place importing_from = update.config().importing_from[slot];
+  SlotMap::Reference importing_from = update.config().importing_from[slot];
   if (!context.rule(Rule::auto_finalise_import) || context.my_record().replica ||
       importing_from != update.sender) {
     return;
   }
   importing_from = kNoNode;
-  raise_all(context);
+  schedule_config_update(context);
   if (update.config().owner[slot] == context.me()) return;
   del_slot(context, slot);
   add_slot(context, context.me(), slot);
@@ -131,7 +131,7 @@ void finalise_import(Update& update, SlotClass slot) {
   note(context, slot, "import finalised: the source dropped it");
 }
 
-void consider_unclaimed(Update& update, SlotClass slot) {
+void process_unclaimed_slot(Update& update, SlotClass slot) {
   Context& context = update.context;
   if (update.config().owner[slot] == update.sender && context.rule(Rule::not_claiming_remembered) &&
       !context.memory().not_claiming.has(slot)) {
@@ -143,14 +143,14 @@ void consider_unclaimed(Update& update, SlotClass slot) {
 }
 
 // A node without slots follows a slotless master in its own shard that has a greater epoch.
-void consider_slotless_successor(Update& update) {
+void detect_slotless_successor(Update& update) {
   Context& context = update.context;
   if (!context.rule(Rule::slotless_master_failover) || update.new_master != kNoNode) return;
   const NodeRecord& mine = context.my_record();
   const NodeRecord* master = context.find(mine.master);
   const Epoch shard_epoch =
       mine.replica && master != nullptr ? master->config_epoch : mine.config_epoch;
-  if (mine.master != update.sender && update.claimed.empty() && update.same &&
+  if (mine.master != update.sender && update.claimed.empty() && update.in_my_shard &&
       !owns_slots(context.state, context.me()) && shard_epoch < update.epoch) {
     update.new_master = update.sender;
   }
@@ -160,21 +160,21 @@ void consider_slotless_successor(Update& update) {
 // role or key update applies.
 bool follow_claimant(Update& update) {
   Context& context = update.context;
-  if (update.new_master == kNoNode || owns_slots(context.state, update.current)) {
+  if (update.new_master == kNoNode || owns_slots(context.state, update.current_master)) {
     return false;
   }
   const bool migrates = context.settings.allow_replica_migration;
   if (context.rule(Rule::demote_within_shard)) {
-    if (!migrates && !update.same) {
+    if (!migrates && !update.in_my_shard) {
       context.effects.note("stays an empty master: replica migration is off");
       return true;
     }
   } else if (context.rule(Rule::demote_only_if_all_claimed) && !migrates &&
-             update.claimed.count() != update.ours) {
+             update.claimed.count() != update.taken_count) {
     return false;
   }
-  set_my_master(context, {.master = update.new_master, .close_slots = !update.same});
-  raise_all(context);
+  set_my_master(context, {.master = update.new_master, .close_slots = !update.in_my_shard});
+  schedule_config_update(context);
   return true;
 }
 
@@ -188,40 +188,40 @@ bool follow_grand_master(Update& update) {
     return false;
   }
   set_my_master(context, {.master = master->master});
-  raise_all(context);
+  schedule_config_update(context);
   return true;
 }
 
 // Redis 8: if the lost slots are exactly those of a migration, their keys are deleted when it
 // completes. If it has failed, they are never deleted.
-bool left_to_migration(const Update& update) {
+bool is_trimmed_by_migration(const Update& update) {
   const NodeState& state = update.context.state;
-  return update.context.settings.migrations == Migrations::by_target &&
+  return update.context.settings.migrations == AtomicMigration::by_target &&
          std::ranges::any_of(state.jobs.list, [&](const Job& job) {
-           return !is_over(job.phase) && job.slots == update.lost;
+           return !is_finished(job.phase) && job.slots == update.lost;
          });
 }
 
 // Returns the slots that the claim can change. The others are not open, and the claim agrees with
 // the local view about them.
-SlotSet slots_concerned(Context& context, NodeId sender, const SlotSet& claimed) {
-  const Durable& config = context.config();
+SlotSet find_affected_slots(Context& context, NodeId sender, const SlotSet& claimed) {
+  const DurableState& config = context.config();
   SlotSet slots = config.owner.slots_of(sender);
   slots.toggle_all(claimed);
   slots.add_all(context.memory().not_claiming);
-  for (const SlotMap* marks : {&config.migrating_to, &config.importing_from}) {
-    for (std::size_t run = 0; run < marks->runs().size(); ++run) {
-      const auto [first, node] = marks->runs()[run];
-      if (node != kNoNode) slots.add(first, marks->end_of(run));
+  for (const SlotMap* open_state : {&config.migrating_to, &config.importing_from}) {
+    for (std::size_t run = 0; run < open_state->runs().size(); ++run) {
+      const auto [first, node] = open_state->runs()[run];
+      if (node != kNoNode) slots.add(first, open_state->end_of(run));
     }
   }
   return slots;
 }
 
-void settle(Update& update) {
-  consider_slotless_successor(update);
+void update_role_and_keys(Update& update) {
+  detect_slotless_successor(update);
   if (follow_claimant(update) || follow_grand_master(update) || update.dirty.empty()) return;
-  if (left_to_migration(update)) return;
+  if (is_trimmed_by_migration(update)) return;
   for (const SlotClass slot : update.dirty) delete_keys_in_slot(update.context, slot);
   update.context.effects.note("keys of a lost slot deleted");
 }
@@ -239,15 +239,15 @@ void update_slots_config_with(Context& context, NodeId sender, Epoch epoch, cons
                 .sender = sender,
                 .epoch = epoch,
                 .claimed = slots,
-                .current = mine.replica ? mine.master : context.me(),
-                .same = same_shard(context, sender, context.me()),
+                .current_master = mine.replica ? mine.master : context.me(),
+                .in_my_shard = same_shard(context, sender, context.me()),
                 .dirty = {}};
-  const SlotSet concerned = slots_concerned(context, sender, slots);
-  for (std::size_t c = concerned.next(0); c != SlotSet::kNone; c = concerned.next(c + 1)) {
+  const SlotSet affected = find_affected_slots(context, sender, slots);
+  for (std::size_t c = affected.next(0); c != SlotSet::kNone; c = affected.next(c + 1)) {
     const auto slot = static_cast<SlotClass>(c);
-    slots.has(slot) ? consider_claimed(update, slot) : consider_unclaimed(update, slot);
+    slots.has(slot) ? process_claimed_slot(update, slot) : process_unclaimed_slot(update, slot);
   }
-  settle(update);
+  update_role_and_keys(update);
 }
 
 }  // namespace slotlab::node

@@ -14,13 +14,13 @@ enum class Form : std::uint8_t { reply, file };
 
 bool has_shard_ids(const NodeSettings& settings) { return settings.dialect.has(Rule::shard_ids); }
 
-std::string address(const NodeSettings& settings, NodeId node, const NodeRecord& record,
+std::string format_node_address(const NodeSettings& settings, NodeId node, const NodeRecord& record,
                     Form form) {
   const protocol::Identity& identity = settings.directory[node];
   const std::string ip = record.no_addr ? "" : identity.ip;
   const unsigned port = record.no_addr ? 0 : identity.port;
   const unsigned bus_port = record.no_addr ? 0 : port + 10000;
-  std::string text = fmt::format(fmt::runtime(settings.dialect.text(protocol::Text::node_address)),
+  std::string text = fmt::format(fmt::runtime(settings.dialect.text(protocol::ServerString::node_address)),
                                  ip, port, bus_port);
   if (form == Form::file && has_shard_ids(settings)) {
     const NodeId shard = record.shard == kNoNode ? node : record.shard;
@@ -29,7 +29,7 @@ std::string address(const NodeSettings& settings, NodeId node, const NodeRecord&
   return text;
 }
 
-std::string flags(const NodeRecord& record, bool myself) {
+std::string format_node_flags(const NodeRecord& record, bool myself) {
   std::string text;
   const auto add = [&](bool set, std::string_view name) {
     if (!set) return;
@@ -47,7 +47,7 @@ std::string flags(const NodeRecord& record, bool myself) {
   return text.empty() ? "noflags" : text;
 }
 
-Epoch shown_epoch(const Durable& config, const NodeSettings& settings, const NodeRecord& record) {
+Epoch reported_epoch(const DurableState& config, const NodeSettings& settings, const NodeRecord& record) {
   if (!record.replica || !settings.dialect.has(Rule::replica_epoch_is_masters)) {
     return record.config_epoch;
   }
@@ -56,7 +56,7 @@ Epoch shown_epoch(const Durable& config, const NodeSettings& settings, const Nod
 }
 
 // Formats the slots of `node` as " 0-5 9", merging adjacent classes.
-std::string slots(const Durable& config, const NodeSettings& settings, NodeId node) {
+std::string format_node_slots(const DurableState& config, const NodeSettings& settings, NodeId node) {
   std::string text;
   std::optional<SlotRange> run;
   const auto flush = [&] {
@@ -80,7 +80,7 @@ std::string slots(const Durable& config, const NodeSettings& settings, NodeId no
 }
 
 // A slot that is both migrating and importing is printed as migrating only.
-std::string open_slots(const Durable& config, const NodeSettings& settings) {
+std::string format_open_slots(const DurableState& config, const NodeSettings& settings) {
   std::string text;
   for (std::size_t c = 0; c < config.owner.size(); ++c) {
     const bool migrating = config.migrating_to[c] != kNoNode;
@@ -95,36 +95,36 @@ std::string open_slots(const Durable& config, const NodeSettings& settings) {
   return text;
 }
 
-std::string line(const Durable& config, const NodeSettings& settings, NodeId node, Form form) {
+std::string format_line(const DurableState& config, const NodeSettings& settings, NodeId node, Form form) {
   const NodeRecord& record = config.nodes.at(node);
   const bool myself = node == config.me;
   const bool linked = myself || !(record.pfail || record.fail || record.no_addr);
   return fmt::format("{} {} {} {} 0 0 {} {}{}{}", settings.directory[node].id,
-                     address(settings, node, record, form), flags(record, myself),
+                     format_node_address(settings, node, record, form), format_node_flags(record, myself),
                      record.master == kNoNode ? "-" : settings.directory[record.master].id,
-                     shown_epoch(config, settings, record), linked ? "connected" : "disconnected",
-                     slots(config, settings, node), myself ? open_slots(config, settings) : "");
+                     reported_epoch(config, settings, record), linked ? "connected" : "disconnected",
+                     format_node_slots(config, settings, node), myself ? format_open_slots(config, settings) : "");
 }
 
 }  // namespace
 
-std::string node_line(const Durable& config, const NodeSettings& settings, NodeId node) {
-  return line(config, settings, node, Form::reply);
+std::string format_node_line(const DurableState& config, const NodeSettings& settings, NodeId node) {
+  return format_line(config, settings, node, Form::reply);
 }
 
-std::string nodes_text(const Durable& config, const NodeSettings& settings) {
+std::string format_nodes(const DurableState& config, const NodeSettings& settings) {
   std::string text;
   for (const auto& [node, record] : config.nodes) {
-    text += node_line(config, settings, node) + "\n";
+    text += format_node_line(config, settings, node) + "\n";
   }
   return text;
 }
 
-std::string nodes_conf_text(const Durable& config, const NodeSettings& settings) {
+std::string format_nodes_conf(const DurableState& config, const NodeSettings& settings) {
   std::string text;
   for (const auto& [node, record] : config.nodes) {
     if (record.handshake) continue;
-    text += line(config, settings, node, Form::file) + "\n";
+    text += format_line(config, settings, node, Form::file) + "\n";
   }
   return text + fmt::format("vars currentEpoch {} lastVoteEpoch {}\n", config.current_epoch,
                             config.last_vote_epoch);

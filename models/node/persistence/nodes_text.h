@@ -20,13 +20,13 @@ namespace slotlab::node {
 
 // Formats the CLUSTER NODES reply, ordered by NodeId.
 // SOURCE: Redis 7.0.15, clusterGenNodesDescription in src/cluster.c.
-std::string nodes_text(const Durable& config, const NodeSettings& settings);
+std::string format_nodes(const DurableState& config, const NodeSettings& settings);
 // Formats one line without the newline, as in CLUSTER REPLICAS.
 // REQUIRES: `node` is known.
-std::string node_line(const Durable& config, const NodeSettings& settings, NodeId node);
+std::string format_node_line(const DurableState& config, const NodeSettings& settings, NodeId node);
 // Formats nodes.conf.
 // SOURCE: Redis 7.0.15, clusterSaveConfig.
-std::string nodes_conf_text(const Durable& config, const NodeSettings& settings);
+std::string format_nodes_conf(const DurableState& config, const NodeSettings& settings);
 
 struct OpenSlot {
   protocol::Slot slot = 0;

@@ -11,7 +11,7 @@ namespace slotlab::node {
 
 namespace {
 
-using Expectation = std::string;  // the expected syntax; empty on success
+using ParseError = std::string;  // the expected syntax; empty on success
 
 bool is_node_id(std::string_view text) {
   return text.size() == 40 && std::all_of(text.begin(), text.end(), [](char c) {
@@ -23,11 +23,11 @@ bool is_node_id(std::string_view text) {
 // shell syntax and a leading '-' are rejected.
 bool is_host(std::string_view text) {
   return text.size() <= 255 && !text.starts_with('-') &&
-         lower(text).find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789.:-_%") == text.npos;
+         to_lower(text).find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789.:-_%") == text.npos;
 }
 
 // "ip:port[@bus_port][,hostname[,name=value]...]"
-Expectation read_address(std::string_view text, NodeLine& out) {
+ParseError read_address(std::string_view text, NodeLine& out) {
   const auto parts = split(text, ',');
   std::optional<std::uint16_t> tls_port;
   for (std::size_t i = 2; i < parts.size(); ++i) {
@@ -55,7 +55,7 @@ Expectation read_address(std::string_view text, NodeLine& out) {
   return {};
 }
 
-Expectation read_flags(std::string_view text, NodeLine& out) {
+ParseError read_flags(std::string_view text, NodeLine& out) {
   for (const std::string_view flag : split(text, ',')) {
     if (flag == "myself")
       out.myself = true;
@@ -80,13 +80,13 @@ Expectation read_flags(std::string_view text, NodeLine& out) {
 }
 
 // "[7->-id]" or "[7-<-id]"
-Expectation read_open_slot(std::string_view text, NodeLine& out) {
-  const Expectation expected = "an open slot [slot->-id] or [slot-<-id]";
+ParseError read_open_slot(std::string_view text, NodeLine& out) {
+  const ParseError expected = "an open slot [slot->-id] or [slot-<-id]";
   if (!text.ends_with(']')) return expected;
   text = text.substr(1, text.size() - 2);
   const auto dash = text.find('-');
   if (dash == std::string_view::npos || text.size() != dash + 3 + 40) return expected;
-  const auto slot = protocol::read_slot(text.substr(0, dash));
+  const auto slot = protocol::parse_slot(text.substr(0, dash));
   const std::string_view arrow = text.substr(dash, 3);
   const std::string_view id = text.substr(dash + 3);
   if (!slot || !is_node_id(id) || (arrow != "->-" && arrow != "-<-")) return expected;
@@ -94,53 +94,53 @@ Expectation read_open_slot(std::string_view text, NodeLine& out) {
   return {};
 }
 
-Expectation read_slot_column(std::string_view text, NodeLine& out) {
+ParseError read_slot_column(std::string_view text, NodeLine& out) {
   if (text.starts_with('[')) return read_open_slot(text, out);
-  const auto slots = protocol::read_slots(text);
+  const auto slots = protocol::parse_slot_range(text);
   if (!slots) return fmt::format("a slot or a range of slots within 0-16383, found '{}'", text);
   out.slots.push_back(*slots);
   return {};
 }
 
-Expectation read_node_line(const std::vector<std::string_view>& words, NodeLine& out) {
-  if (words.size() < 8) return fmt::format("at least 8 columns, found {}", words.size());
-  if (!is_node_id(words[0])) {
-    return fmt::format("a node id of 40 letters and digits, found '{}'", words[0]);
+ParseError read_node_line(const std::vector<std::string_view>& fields, NodeLine& out) {
+  if (fields.size() < 8) return fmt::format("at least 8 columns, found {}", fields.size());
+  if (!is_node_id(fields[0])) {
+    return fmt::format("a node id of 40 letters and digits, found '{}'", fields[0]);
   }
-  out.id = words[0];
-  if (auto wrong = read_address(words[1], out); !wrong.empty()) {
-    return fmt::format("{}, found '{}'", wrong, words[1]);
+  out.id = fields[0];
+  if (auto error = read_address(fields[1], out); !error.empty()) {
+    return fmt::format("{}, found '{}'", error, fields[1]);
   }
-  if (auto wrong = read_flags(words[2], out); !wrong.empty()) return wrong;
-  if (words[3] != "-") {
-    if (!is_node_id(words[3])) return fmt::format("'-' or a master's id, found '{}'", words[3]);
-    out.master_id = words[3];
+  if (auto error = read_flags(fields[2], out); !error.empty()) return error;
+  if (fields[3] != "-") {
+    if (!is_node_id(fields[3])) return fmt::format("'-' or a master's id, found '{}'", fields[3]);
+    out.master_id = fields[3];
   }
   for (const std::size_t column : {std::size_t{4}, std::size_t{5}}) {
-    if (!read_number<std::uint64_t>(words[column])) {
-      return fmt::format("a time in milliseconds, found '{}'", words[column]);
+    if (!read_number<std::uint64_t>(fields[column])) {
+      return fmt::format("a time in milliseconds, found '{}'", fields[column]);
     }
   }
-  const auto epoch = read_number<std::uint32_t>(words[6]);  // scenario epochs are 32-bit
-  if (!epoch) return fmt::format("a config epoch, found '{}'", words[6]);
+  const auto epoch = read_number<std::uint32_t>(fields[6]);  // scenario epochs are 32-bit
+  if (!epoch) return fmt::format("a config epoch, found '{}'", fields[6]);
   out.epoch = *epoch;
-  out.connected = words[7] == "connected";
-  if (!out.connected && words[7] != "disconnected") {
-    return fmt::format("'connected' or 'disconnected', found '{}'", words[7]);
+  out.connected = fields[7] == "connected";
+  if (!out.connected && fields[7] != "disconnected") {
+    return fmt::format("'connected' or 'disconnected', found '{}'", fields[7]);
   }
-  for (std::size_t i = 8; i < words.size(); ++i) {
-    if (auto wrong = read_slot_column(words[i], out); !wrong.empty()) return wrong;
+  for (std::size_t i = 8; i < fields.size(); ++i) {
+    if (auto error = read_slot_column(fields[i], out); !error.empty()) return error;
   }
   return {};
 }
 
-Expectation read_vars(const std::vector<std::string_view>& words, NodesText& out) {
-  for (std::size_t i = 1; i < words.size(); i += 2) {
-    const auto value = i + 1 < words.size() ? read_number<std::uint64_t>(words[i + 1])
+ParseError read_vars(const std::vector<std::string_view>& fields, NodesText& out) {
+  for (std::size_t i = 1; i < fields.size(); i += 2) {
+    const auto value = i + 1 < fields.size() ? read_number<std::uint64_t>(fields[i + 1])
                                             : std::optional<std::uint64_t>{};
-    if (!value) return fmt::format("a number after '{}'", words[i]);
-    if (words[i] == "currentEpoch") out.current_epoch = value;
-    if (words[i] == "lastVoteEpoch") out.last_vote_epoch = value;
+    if (!value) return fmt::format("a number after '{}'", fields[i]);
+    if (fields[i] == "currentEpoch") out.current_epoch = value;
+    if (fields[i] == "lastVoteEpoch") out.last_vote_epoch = value;
   }
   return {};
 }
@@ -153,19 +153,19 @@ NodesText parse_nodes_text(std::string_view text, const std::string& file) {
   std::uint32_t number = 0;
   for (const std::string_view line : split(text, '\n')) {
     ++number;
-    const auto words = split_words(line);
-    if (words.empty()) continue;
-    Expectation wrong;
-    if (words[0] == "vars") {
-      wrong = read_vars(words, out);
+    const auto fields = split_whitespace(line);
+    if (fields.empty()) continue;
+    ParseError error;
+    if (fields[0] == "vars") {
+      error = read_vars(fields, out);
     } else {
       NodeLine node;
       node.line = number;
-      wrong = read_node_line(words, node);
+      error = read_node_line(fields, node);
       out.nodes.push_back(std::move(node));
     }
-    if (!wrong.empty()) {
-      throw InputError(file, {.line = number, .column = 1}, "expected " + wrong);
+    if (!error.empty()) {
+      throw InputError(file, {.line = number, .column = 1}, "expected " + error);
     }
   }
   if (out.nodes.empty()) throw InputError(file, {}, "expected at least one node, found none");

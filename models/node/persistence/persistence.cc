@@ -13,57 +13,57 @@ namespace {
 
 using protocol::Rule;
 
-Epoch greatest_config_epoch(const Durable& config) {
+Epoch greatest_config_epoch(const DurableState& config) {
   Epoch max = 0;
   for (const auto& [id, record] : config.nodes) max = std::max(max, record.config_epoch);
   return max;
 }
 
 // A replica's own epoch is neither saved (7.0 and later write its master's) nor loaded.
-void forget_replica_epochs(Durable& config) {
+void clear_replica_epochs(DurableState& config) {
   for (auto& [id, record] : config.nodes) {
     if (record.replica && config.nodes.contains(record.master)) record.config_epoch = 0;
   }
 }
 
 // Records the clients that were waiting for a reply at the time of the crash.
-void note_unanswered(NodeState& state) {
-  const auto note = [&](const Caller& caller) {
-    if (!caller.node) state.unanswered.insert(caller.actor);
+void record_interrupted_clients(NodeState& state) {
+  const auto record = [&](const Caller& caller) {
+    if (!caller.is_node) state.interrupted_clients.insert(caller.actor);
   };
   for (const PendingSetslot& pending : state.memory.pending) {
-    state.unanswered.insert(pending.caller);
+    state.interrupted_clients.insert(pending.caller);
   }
-  for (const WaitingCommand& waiting : state.memory.waiting) note(waiting.caller);
-  if (state.memory.migration) note(state.memory.migration->caller);
+  for (const WaitingCommand& waiting : state.memory.waiting) record(waiting.caller);
+  if (state.memory.migration) record(state.memory.migration->caller);
 }
 
 // Only Valkey imports survive in the AOF, with their outcome but without their source.
-void lose_jobs(Jobs& jobs, const NodeSettings& settings) {
-  const bool kept = settings.migrations == Migrations::by_source && settings.persist_keys;
-  std::erase_if(jobs.list, [&](const Job& job) { return !kept || !job.imports; });
+void discard_volatile_jobs(Jobs& jobs, const NodeSettings& settings) {
+  const bool kept = settings.migrations == AtomicMigration::by_source && settings.persist_keys;
+  std::erase_if(jobs.list, [&](const Job& job) { return !kept || !job.is_import; });
   for (Job& job : jobs.list) {
     job.source = job.target = kNoNode;
-    if (!is_over(job.phase)) job.phase = JobPhase::followed;
+    if (!is_finished(job.phase)) job.phase = JobPhase::replicated;
   }
-  jobs.trims = {};
-  jobs.holds = {};
+  jobs.pending_trims = {};
+  jobs.debug_flags = {};
 }
 
-void put_back(NodeState& state, SlotClass slot, const std::string& key, const Stored& stored) {
+void restore_key(NodeState& state, SlotClass slot, const std::string& key, const StoredValue& stored) {
   state.keys[slot][key] = stored.value;
   if (stored.ttl_ms != 0) state.expires[key] = {.ttl_ms = stored.ttl_ms};
 }
 
 // Restores keys whose deletion did not reach the AOF: those deleted by an unfinished MIGRATE or
 // with a lost slot.
-void read_back_keys(NodeState& state) {
+void restore_unlogged_keys(NodeState& state) {
   if (state.memory.migration) {
     const Migration& migration = *state.memory.migration;
-    for (const auto& [key, stored] : migration.gone) put_back(state, migration.slot, key, stored);
+    for (const auto& [key, stored] : migration.deleted_keys) restore_key(state, migration.slot, key, stored);
   }
   for (const auto& [key, deleted] : state.unlogged) {
-    put_back(state, deleted.slot, key, deleted.stored);
+    restore_key(state, deleted.slot, key, deleted.stored);
   }
   state.unlogged.clear();
 }
@@ -73,7 +73,7 @@ void read_back_keys(NodeState& state) {
 namespace {
 
 // In-place implementation of to_saved_config().
-void leave_out_unsaved(Durable& file, const NodeSettings& settings) {
+void strip_unsaved_state(DurableState& file, const NodeSettings& settings) {
   erase_if(file.nodes, [](const auto& entry) { return entry.second.handshake; });
   // Skip the scan when possible, because this runs after each command.
   if (!file.migrating_to.is_all(kNoNode) && !file.importing_from.is_all(kNoNode)) {
@@ -81,15 +81,15 @@ void leave_out_unsaved(Durable& file, const NodeSettings& settings) {
       if (file.migrating_to[i] != kNoNode) file.importing_from[i] = kNoNode;
     }
   }
-  if (settings.dialect.has(Rule::replica_epoch_is_masters)) forget_replica_epochs(file);
+  if (settings.dialect.has(Rule::replica_epoch_is_masters)) clear_replica_epochs(file);
   if (file.current_epoch <= greatest_config_epoch(file)) file.current_epoch = 0;
 }
 
 }  // namespace
 
-Durable as_saved(const Durable& config, const NodeSettings& settings) {
-  Durable file = config;
-  leave_out_unsaved(file, settings);
+DurableState to_saved_config(const DurableState& config, const NodeSettings& settings) {
+  DurableState file = config;
+  strip_unsaved_state(file, settings);
   return file;
 }
 
@@ -97,28 +97,28 @@ void save_config(Context& context, bool fsync) {
   if (!context.settings.can_crash) return;
   NodeState& state = context.state;
   state.written = state.config;  // reuses the existing allocation
-  leave_out_unsaved(state.written, context.settings);
+  strip_unsaved_state(state.written, context.settings);
   if (fsync || !context.settings.power_loss) state.synced = state.written;
 }
 
-void lose_volatile(NodeState& state, const NodeSettings& settings, sim::CrashKind kind) {
+void discard_volatile_state(NodeState& state, const NodeSettings& settings, sim::CrashKind kind) {
   SIM_ASSERT(settings.can_crash);
   if (kind == sim::CrashKind::power_loss) state.written = state.synced;
   state.synced = state.written;
   state.config = state.written;
-  note_unanswered(state);
-  if (settings.persist_keys) read_back_keys(state);
+  record_interrupted_clients(state);
+  if (settings.persist_keys) restore_unlogged_keys(state);
   state.memory = {};
-  lose_jobs(state.jobs, settings);
+  discard_volatile_jobs(state.jobs, settings);
   if (settings.dialect.has(Rule::first_eval_counts_zero_masters)) state.memory.size = 0;
-  if (settings.timed_guards) state.memory.rejoins = Rejoins::after_start;
+  if (settings.timed_guards) state.memory.rejoin_delay = RejoinDelay::after_start;
   if (settings.persist_keys) return;
   std::fill(state.keys.begin(), state.keys.end(), Keys{});
   state.expires.clear();
 }
 
 void load_config(Context& context) {
-  Durable& config = context.config();
+  DurableState& config = context.config();
   SIM_ASSERT(config.me != kNoNode && config.nodes.contains(config.me));
   config.current_epoch = std::max(config.current_epoch, greatest_config_epoch(config));
 }
@@ -129,7 +129,7 @@ void verify_config_with_data(Context& context) {
   for (std::size_t i = 0; i < context.slot_classes(); ++i) {
     const auto slot = static_cast<SlotClass>(i);
     const NodeId owner = context.config().owner[i];
-    SlotMap::Place importing_from = context.config().importing_from[i];
+    SlotMap::Reference importing_from = context.config().importing_from[i];
     if (!has_keys(context.state, slot) || owner == context.me() || importing_from != kNoNode) {
       continue;
     }

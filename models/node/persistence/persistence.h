@@ -9,13 +9,13 @@ namespace slotlab::node {
 
 // Returns `config` as stored in nodes.conf, without data that cannot affect a restart: handshakes,
 // the importing state of a migrating slot, and a current epoch implied by the config epochs.
-Durable as_saved(const Durable& config, const NodeSettings& settings);
+DurableState to_saved_config(const DurableState& config, const NodeSettings& settings);
 
 // Writes nodes.conf. SOURCE: Redis 7.0.15, clusterSaveConfig in src/cluster.c.
 void save_config(Context& context, bool fsync);
 
 // Applies a crash. Only nodes.conf and, with persist_keys, the contents of the AOF survive.
-void lose_volatile(NodeState& state, const NodeSettings& settings, sim::CrashKind kind);
+void discard_volatile_state(NodeState& state, const NodeSettings& settings, sim::CrashKind kind);
 
 // Loads nodes.conf.
 // SOURCE: Redis 7.0.15, clusterLoadConfig in src/cluster.c.

@@ -18,14 +18,14 @@ namespace {
 using Kind = Subscription::Kind;
 
 // A PUBLISH packet on the cluster bus.
-struct Published final : sim::Message {
+struct PublishMessage final : sim::Message {
   std::string channel, message;
   bool sharded = false;
   auto members() const { return std::tie(channel, message, sharded); }
   void encode(sim::Encoder& out) const override { sim::encode(out, members()); }
 };
 
-std::string text(const Published& published) {
+std::string text(const PublishMessage& published) {
   return fmt::format("{} {} {}", published.sharded ? "SPUBLISH" : "PUBLISH", published.channel,
                      published.message);
 }
@@ -34,79 +34,79 @@ void push(Context& context, const Caller& caller, Reply reply) {
   auto message = std::make_shared<protocol::ReplyMessage>();
   message->reply = std::move(reply);
   message->connection = caller.connection;
-  message->asked = false;
+  message->solicited = false;
   context.effects.reply(caller.actor, std::move(message));
 }
 
-Reply told(std::vector<Reply> items) {
-  return Reply::array(std::move(items)).as(Reply::Shape::push);
+Reply make_push(std::vector<Reply> items) {
+  return Reply::array(std::move(items)).as(Reply::WireType::push);
 }
 
-bool hears(const Subscription& subscription, const Published& published) {
+bool matches_channel(const Subscription& subscription, const PublishMessage& published) {
   if ((subscription.kind == Kind::sharded) != published.sharded) return false;
   if (subscription.kind != Kind::pattern) return subscription.name == published.channel;
   return fnmatch(subscription.name.c_str(), published.channel.c_str(), 0) == 0;
 }
 
-Reply message_for(const Subscription& subscription, const Published& published) {
+Reply make_channel_message(const Subscription& subscription, const PublishMessage& published) {
   const Reply channel = Reply::bulk(published.channel), message = Reply::bulk(published.message);
   switch (subscription.kind) {
     case Kind::channel:
-      return told({Reply::bulk("message"), channel, message});
+      return make_push({Reply::bulk("message"), channel, message});
     case Kind::pattern:
-      return told({Reply::bulk("pmessage"), Reply::bulk(subscription.name), channel, message});
+      return make_push({Reply::bulk("pmessage"), Reply::bulk(subscription.name), channel, message});
     case Kind::sharded:
       break;
   }
-  return told({Reply::bulk("smessage"), channel, message});
+  return make_push({Reply::bulk("smessage"), channel, message});
 }
 
 // Delivers the message to local subscribers and returns their number.
-std::int64_t deliver(Context& context, const Published& published) {
+std::int64_t deliver(Context& context, const PublishMessage& published) {
   std::int64_t count = 0;
   for (const auto& [caller, connection] : context.memory().connections) {
     for (const Subscription& subscription : connection.subscriptions) {
-      if (!hears(subscription, published)) continue;
-      push(context, caller, message_for(subscription, published));
+      if (!matches_channel(subscription, published)) continue;
+      push(context, caller, make_channel_message(subscription, published));
       ++count;
     }
   }
   return count;
 }
 
-NodeId master_of(const NodeRecord& record, NodeId node) {
+NodeId shard_master(const NodeRecord& record, NodeId node) {
   return record.replica ? record.master : node;
 }
 
-Reply publish(Context& context, const Words& words) {
-  auto published = std::make_shared<Published>();
-  published->channel = words[1];
-  published->message = words[2];
-  published->sharded = same_word(words[0], "SPUBLISH");
-  const NodeId shard = master_of(context.my_record(), context.me());
+Reply publish(Context& context, const Args& args) {
+  auto published = std::make_shared<PublishMessage>();
+  published->channel = args[1];
+  published->message = args[2];
+  published->sharded = equals_ignore_case(args[0], "SPUBLISH");
+  const NodeId shard = shard_master(context.my_record(), context.me());
   for (const auto& [node, record] : context.config().nodes) {
     if (node == context.me() || record.handshake || record.no_addr) continue;
-    if (published->sharded && master_of(record, node) != shard) continue;
+    if (published->sharded && shard_master(record, node) != shard) continue;
     context.effects.send(context.actor_of(node), protocol::kOutbound, published);
   }
   return Reply::integer(deliver(context, *published));
 }
 
-void on_published(Context& context, Sender, const Published& published) {
+void on_published(Context& context, Sender, const PublishMessage& published) {
   deliver(context, published);
 }
 
 // The commands of one kind of subscription.
-struct Pair {
+struct SubscriptionCommands {
   std::string_view subscribe, unsubscribe;
   Kind kind;
 };
-constexpr Pair kPairs[] = {{"subscribe", "unsubscribe", Kind::channel},
+constexpr SubscriptionCommands kSubscriptionCommands[] = {{"subscribe", "unsubscribe", Kind::channel},
                            {"psubscribe", "punsubscribe", Kind::pattern},
                            {"ssubscribe", "sunsubscribe", Kind::sharded}};
 
 // Returns the count for a confirmation. Sharded channels are counted separately.
-std::int64_t counted(const Connection& connection, Kind kind) {
+std::int64_t count_subscriptions(const Connection& connection, Kind kind) {
   return std::ranges::count_if(connection.subscriptions, [&](const Subscription& each) {
     return (each.kind == Kind::sharded) == (kind == Kind::sharded);
   });
@@ -114,48 +114,48 @@ std::int64_t counted(const Connection& connection, Kind kind) {
 
 // Runs any SUBSCRIBE or UNSUBSCRIBE variant. Each channel gets a confirmation; the last one is
 // returned as the reply and the others are pushed.
-Reply change(Context& context, const Words& words) {
-  const std::string name = lower(words[0]);
-  const auto of = std::ranges::find_if(
-      kPairs, [&](const Pair& each) { return each.subscribe == name || each.unsubscribe == name; });
+Reply update_subscriptions(Context& context, const Args& args) {
+  const std::string name = to_lower(args[0]);
+  const auto commands = std::ranges::find_if(
+      kSubscriptionCommands, [&](const SubscriptionCommands& each) { return each.subscribe == name || each.unsubscribe == name; });
   Connection& connection = context.memory().connections[context.caller];
-  std::vector<std::string> channels(words.begin() + 1, words.end());
+  std::vector<std::string> channels(args.begin() + 1, args.end());
   if (channels.empty()) {
     for (const Subscription& each : connection.subscriptions) {
-      if (each.kind == of->kind) channels.push_back(each.name);
+      if (each.kind == commands->kind) channels.push_back(each.name);
     }
   }
-  const auto answer = [&](Reply channel) {
-    return told(
-        {Reply::bulk(name), std::move(channel), Reply::integer(counted(connection, of->kind))});
+  const auto make_confirmation = [&](Reply channel) {
+    return make_push(
+        {Reply::bulk(name), std::move(channel), Reply::integer(count_subscriptions(connection, commands->kind))});
   };
-  if (channels.empty()) return answer(Reply::nil());
+  if (channels.empty()) return make_confirmation(Reply::nil());
   for (const std::string& channel : channels) {
-    const Subscription subscription{.kind = of->kind, .name = channel};
-    if (of->subscribe == name) {
+    const Subscription subscription{.kind = commands->kind, .name = channel};
+    if (commands->subscribe == name) {
       connection.subscriptions.insert(subscription);
     } else {
       connection.subscriptions.erase(subscription);
     }
-    if (&channel != &channels.back()) push(context, context.caller, answer(Reply::bulk(channel)));
+    if (&channel != &channels.back()) push(context, context.caller, make_confirmation(Reply::bulk(channel)));
   }
-  return answer(Reply::bulk(channels.back()));
+  return make_confirmation(Reply::bulk(channels.back()));
 }
 
 }  // namespace
 
-std::vector<CommandRow> channel_commands() {
+std::vector<CommandSpec> channel_commands() {
   constexpr auto k70 = protocol::Release::redis_7_0;
   return {{"publish", 3, "c", publish},
-          {"subscribe", -2, "cs", change},
-          {"unsubscribe", -1, "cs", change},
-          {"psubscribe", -2, "cs", change},
-          {"punsubscribe", -1, "cs", change},
+          {"subscribe", -2, "cs", update_subscriptions},
+          {"unsubscribe", -1, "cs", update_subscriptions},
+          {"psubscribe", -2, "cs", update_subscriptions},
+          {"punsubscribe", -1, "cs", update_subscriptions},
           since(k70, one_key({"spublish", 3, "cp", publish})),
-          since(k70, many_keys({"ssubscribe", -2, "cps", change})),
-          since(k70, {"sunsubscribe", -1, "cs", change})};
+          since(k70, many_keys({"ssubscribe", -2, "cps", update_subscriptions})),
+          since(k70, {"sunsubscribe", -1, "cs", update_subscriptions})};
 }
 
-std::vector<MessageRow> channel_messages() { return {message_row<Published, on_published>()}; }
+std::vector<MessageHandler> channel_messages() { return {make_message_handler<PublishMessage, on_published>()}; }
 
 }  // namespace slotlab::node

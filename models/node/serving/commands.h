@@ -8,12 +8,12 @@
 
 namespace slotlab::node {
 
-std::vector<CommandRow> string_commands();
-std::vector<CommandRow> key_commands();  // independent of the value type
+std::vector<CommandSpec> string_commands();
+std::vector<CommandSpec> key_commands();  // independent of the value type
 // Server-wide commands, and BLPOP, which the model can only redirect or reject.
-std::vector<CommandRow> server_commands();
-std::vector<CommandRow> session_commands();  // PING, AUTH, HELLO, CLIENT and similar
-std::vector<CommandRow> channel_commands();
-std::vector<MessageRow> channel_messages();
+std::vector<CommandSpec> server_commands();
+std::vector<CommandSpec> session_commands();  // PING, AUTH, HELLO, CLIENT and similar
+std::vector<CommandSpec> channel_commands();
+std::vector<MessageHandler> channel_messages();
 
 }  // namespace slotlab::node

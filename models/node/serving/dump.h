@@ -11,8 +11,8 @@
 
 namespace slotlab::node {
 
-std::string payload_of(std::string_view value);
+std::string make_dump_payload(std::string_view value);
 
-std::vector<CommandRow> dump_commands();
+std::vector<CommandSpec> dump_commands();
 
 }  // namespace slotlab::node

@@ -14,115 +14,115 @@ using protocol::Rule;
 constexpr std::int64_t kDatabases = 16;  // the server's default
 
 // The conditional options of EXPIRE (7.0 and later).
-struct ExpireWhen {
+struct ExpireCondition {
   bool nx = false, xx = false, gt = false, lt = false;
 };
 
-std::optional<Reply> read_when(const Context& context, const Words& words, ExpireWhen& when) {
-  if (words.size() > 3 && !context.rule(Rule::later_options)) {
-    return wrong_number_of_arguments(lower(words[0]));
+std::optional<Reply> parse_expire_condition(const Context& context, const Args& args, ExpireCondition& condition) {
+  if (args.size() > 3 && !context.rule(Rule::extended_command_options)) {
+    return wrong_number_of_arguments(to_lower(args[0]));
   }
-  for (std::size_t i = 3; i < words.size(); ++i) {
-    const std::string word = lower(words[i]);
-    if (word != "nx" && word != "xx" && word != "gt" && word != "lt") {
-      return err(fmt::format("Unsupported option {}", words[i]));
+  for (std::size_t i = 3; i < args.size(); ++i) {
+    const std::string arg = to_lower(args[i]);
+    if (arg != "nx" && arg != "xx" && arg != "gt" && arg != "lt") {
+      return err(fmt::format("Unsupported option {}", args[i]));
     }
-    when.nx |= word == "nx";
-    when.xx |= word == "xx";
-    when.gt |= word == "gt";
-    when.lt |= word == "lt";
+    condition.nx |= arg == "nx";
+    condition.xx |= arg == "xx";
+    condition.gt |= arg == "gt";
+    condition.lt |= arg == "lt";
   }
-  if (when.nx && (when.xx || when.gt || when.lt)) {
+  if (condition.nx && (condition.xx || condition.gt || condition.lt)) {
     return err("NX and XX, GT or LT options at the same time are not compatible");
   }
-  if (when.gt && when.lt) return err("GT and LT options at the same time are not compatible");
+  if (condition.gt && condition.lt) return err("GT and LT options at the same time are not compatible");
   return std::nullopt;
 }
 
-bool allows(const ExpireWhen& when, std::uint64_t before, std::uint64_t after) {
-  if (when.nx && before != 0) return false;
-  if (when.xx && before == 0) return false;
-  if (when.gt && (before == 0 || after <= before)) return false;
-  return !when.lt || before == 0 || after < before;
+bool allows(const ExpireCondition& condition, std::uint64_t before, std::uint64_t after) {
+  if (condition.nx && before != 0) return false;
+  if (condition.xx && before == 0) return false;
+  if (condition.gt && (before == 0 || after <= before)) return false;
+  return !condition.lt || before == 0 || after < before;
 }
 
-Reply del(Context& context, const Words& words) {
+Reply del(Context& context, const Args& args) {
   std::int64_t count = 0;
-  for (std::size_t i = 1; i < words.size(); ++i) {
-    if (read_key(context, words[i]) == nullptr) continue;
-    remove_key(context, words[i]);
+  for (std::size_t i = 1; i < args.size(); ++i) {
+    if (read_key(context, args[i]) == nullptr) continue;
+    remove_key(context, args[i]);
     ++count;
   }
   return Reply::integer(count);
 }
 
-Reply exists(Context& context, const Words& words) {
+Reply exists(Context& context, const Args& args) {
   std::int64_t count = 0;
-  for (std::size_t i = 1; i < words.size(); ++i) {
-    if (read_key(context, words[i]) != nullptr) ++count;
+  for (std::size_t i = 1; i < args.size(); ++i) {
+    if (read_key(context, args[i]) != nullptr) ++count;
   }
   return Reply::integer(count);
 }
 
-Reply type_of(Context& context, const Words& words) {
-  return Reply::status(read_key(context, words[1]) == nullptr ? "none" : "string");
+Reply type_command(Context& context, const Args& args) {
+  return Reply::status(read_key(context, args[1]) == nullptr ? "none" : "string");
 }
 
-Reply ttl(Context& context, const Words& words) {
-  if (read_key(context, words[1]) == nullptr) return Reply::integer(-2);
-  if (!is_volatile(context, words[1])) return Reply::integer(-1);
-  const auto ms = static_cast<std::int64_t>(ttl_of(context, words[1]));
-  return Reply::integer(same_word(words[0], "PTTL") ? ms : (ms + 500) / 1000);
+Reply ttl(Context& context, const Args& args) {
+  if (read_key(context, args[1]) == nullptr) return Reply::integer(-2);
+  if (!is_volatile(context, args[1])) return Reply::integer(-1);
+  const auto ms = static_cast<std::int64_t>(get_ttl(context, args[1]));
+  return Reply::integer(equals_ignore_case(args[0], "PTTL") ? ms : (ms + 500) / 1000);
 }
 
-Reply expire(Context& context, const Words& words) {
-  ExpireWhen when;
-  if (auto refused = read_when(context, words, when)) return *std::move(refused);
-  const auto number = read_number<std::int64_t>(words[2]);
+Reply expire(Context& context, const Args& args) {
+  ExpireCondition condition;
+  if (auto rejection = parse_expire_condition(context, args, condition)) return *std::move(rejection);
+  const auto number = read_number<std::int64_t>(args[2]);
   if (!number) return not_an_integer();
-  const std::int64_t unit = same_word(words[0], "PEXPIRE") ? 1 : 1000;
-  if (*number > kMillisecondsMax / unit || *number < INT64_MIN / unit) {
-    return err(fmt::format("invalid expire time in '{}' command", lower(words[0])));
+  const std::int64_t unit = equals_ignore_case(args[0], "PEXPIRE") ? 1 : 1000;
+  if (*number > kMaxMilliseconds / unit || *number < INT64_MIN / unit) {
+    return err(fmt::format("invalid expire time in '{}' command", to_lower(args[0])));
   }
-  if (read_key(context, words[1]) == nullptr) return Reply::integer(0);
+  if (read_key(context, args[1]) == nullptr) return Reply::integer(0);
   const auto ttl_ms = static_cast<std::uint64_t>(*number > 0 ? *number * unit : 0);
-  if (!allows(when, ttl_of(context, words[1]), ttl_ms)) return Reply::integer(0);
+  if (!allows(condition, get_ttl(context, args[1]), ttl_ms)) return Reply::integer(0);
   if (ttl_ms == 0) {
-    remove_key(context, words[1]);
+    remove_key(context, args[1]);
   } else {
-    set_ttl(context, words[1], ttl_ms);
+    set_ttl(context, args[1], ttl_ms);
   }
   return Reply::integer(1);
 }
 
-Reply persist(Context& context, const Words& words) {
-  if (read_key(context, words[1]) == nullptr || !is_volatile(context, words[1])) {
+Reply persist(Context& context, const Args& args) {
+  if (read_key(context, args[1]) == nullptr || !is_volatile(context, args[1])) {
     return Reply::integer(0);
   }
-  set_ttl(context, words[1], 0);
+  set_ttl(context, args[1], 0);
   return Reply::integer(1);
 }
 
-Reply rename(Context& context, const Words& words) {
-  const bool only_new = same_word(words[0], "RENAMENX");
-  const std::string* value = read_key(context, words[1]);
+Reply rename(Context& context, const Args& args) {
+  const bool only_new = equals_ignore_case(args[0], "RENAMENX");
+  const std::string* value = read_key(context, args[1]);
   if (value == nullptr) return err("no such key");
-  if (words[1] == words[2]) return only_new ? Reply::integer(0) : Reply::ok();
-  if (only_new && read_key(context, words[2]) != nullptr) return Reply::integer(0);
-  Stored stored{.value = *value, .ttl_ms = ttl_of(context, words[1])};
-  store_key(context, words[2], std::move(stored));
-  remove_key(context, words[1]);
+  if (args[1] == args[2]) return only_new ? Reply::integer(0) : Reply::ok();
+  if (only_new && read_key(context, args[2]) != nullptr) return Reply::integer(0);
+  StoredValue stored{.value = *value, .ttl_ms = get_ttl(context, args[1])};
+  store_key(context, args[2], std::move(stored));
+  remove_key(context, args[1]);
   return only_new ? Reply::integer(1) : Reply::ok();
 }
 
-Reply copy(Context& context, const Words& words) {
+Reply copy(Context& context, const Args& args) {
   bool replace = false;
   std::int64_t database = 0;
-  for (std::size_t i = 3; i < words.size(); ++i) {
-    if (same_word(words[i], "REPLACE")) {
+  for (std::size_t i = 3; i < args.size(); ++i) {
+    if (equals_ignore_case(args[i], "REPLACE")) {
       replace = true;
-    } else if (same_word(words[i], "DB") && i + 1 < words.size()) {
-      const auto number = read_number<std::int64_t>(words[++i]);
+    } else if (equals_ignore_case(args[i], "DB") && i + 1 < args.size()) {
+      const auto number = read_number<std::int64_t>(args[++i]);
       if (!number) return not_an_integer();
       if (*number < 0 || *number >= kDatabases) return err("DB index is out of range");
       database = *number;
@@ -131,36 +131,36 @@ Reply copy(Context& context, const Words& words) {
     }
   }
   if (database != 0) return err("Copying to another database is not allowed in cluster mode");
-  if (words[1] == words[2]) return err("source and destination objects are the same");
-  const std::string* value = read_key(context, words[1]);
+  if (args[1] == args[2]) return err("source and destination objects are the same");
+  const std::string* value = read_key(context, args[1]);
   if (value == nullptr) return Reply::integer(0);
-  if (!replace && read_key(context, words[2]) != nullptr) return Reply::integer(0);
-  store_key(context, words[2], {.value = *value, .ttl_ms = ttl_of(context, words[1])});
+  if (!replace && read_key(context, args[2]) != nullptr) return Reply::integer(0);
+  store_key(context, args[2], {.value = *value, .ttl_ms = get_ttl(context, args[1])});
   return Reply::integer(1);
 }
 
-Reply encoding(Context& context, const Words& words) {
-  const std::string* value = read_key(context, words[2]);
+Reply encoding(Context& context, const Args& args) {
+  const std::string* value = read_key(context, args[2]);
   if (value == nullptr) return Reply::nil();
   const std::size_t embedded = context.rule(Rule::longer_strings_embedded) ? 44 : 39;
   if (read_number<std::int64_t>(*value)) return Reply::bulk("int");
   return Reply::bulk(value->size() <= embedded ? "embstr" : "raw");
 }
 
-Reply sort(Context& context, const Words& words) {
-  if (read_key(context, words[1]) == nullptr) return Reply::array({});
+Reply sort(Context& context, const Args& args) {
+  if (read_key(context, args[1]) == nullptr) return Reply::array({});
   return Reply::error("WRONGTYPE Operation against a key holding the wrong kind of value");
 }
 
 }  // namespace
 
-std::vector<CommandRow> key_commands() {
+std::vector<CommandSpec> key_commands() {
   constexpr auto k70 = protocol::Release::redis_7_0;
   return {many_keys({"del", -2, "w", del}),
           since(k70, many_keys({"unlink", -2, "w", del})),
           many_keys({"exists", -2, "r", exists}),
           since(k70, many_keys({"touch", -2, "r", exists})),
-          one_key({"type", 2, "r", type_of}),
+          one_key({"type", 2, "r", type_command}),
           one_key({"ttl", 2, "r", ttl}),
           one_key({"pttl", 2, "r", ttl}),
           one_key({"expire", -3, "w", expire}),
@@ -171,7 +171,7 @@ std::vector<CommandRow> key_commands() {
           since(k70, many_keys({"copy", -3, "w", copy}, 2)),
           one_key({"sort", -2, "w", sort}),  // no key holds a list
           since(k70, one_key({"sort_ro", -2, "r", sort})),
-          naming({"object|encoding", 3, "r", encoding}, CommandRow::Names::keys, 2, 2)};
+          with_args({"object|encoding", 3, "r", encoding}, CommandSpec::ArgKind::keys, 2, 2)};
 }
 
 }  // namespace slotlab::node

@@ -26,95 +26,95 @@ bool keeps_unlogged(const Context& context) {
   return context.settings.persist_keys && context.settings.can_crash;
 }
 
-bool has_passed(const NodeState& state, const std::string& key) {
+bool is_expired(const NodeState& state, const std::string& key) {
   const auto at = state.expires.find(key);
-  return at != state.expires.end() && at->second.passed;
+  return at != state.expires.end() && at->second.expired;
 }
 
 // Values of argument b of StepKind::key_expiry. Argument a is the key's index in `expires`.
 constexpr std::uint32_t kKeyExpires = 0;
 constexpr std::uint32_t kKeyDeleted = 1;
-constexpr std::uint32_t kVolatileKeysMax = 256;
+constexpr std::uint32_t kMaxVolatileKeys = 256;
 constexpr sim::Duration kExpireCycle = sim::milliseconds(100);
 
-void offer_lapses(const NodeState& state, const NodeSettings&, EnabledSteps& out) {
+void enable_key_expiry(const NodeState& state, const NodeSettings&, EnabledSteps& out) {
   const bool master = !state.config.nodes.at(state.config.me).replica;
   std::uint32_t number = 0;
   for (const auto& [key, expiry] : state.expires) {
-    if (number == kVolatileKeysMax) return;
+    if (number == kMaxVolatileKeys) return;
     const std::uint32_t a = number++;
-    if (!expiry.passed) {
+    if (!expiry.expired) {
       const sim::Duration ttl = sim::milliseconds(expiry.ttl_ms);
-      out.push_back({.code = make_step(StepKind::lapses, a, kKeyExpires),
+      out.push_back({.code = make_step(StepKind::key_expiry, a, kKeyExpires),
                      .delay_min = ttl,
                      .delay_max = ttl});
     } else if (master) {
       out.push_back(
-          {.code = make_step(StepKind::lapses, a, kKeyDeleted), .delay_max = kExpireCycle});
+          {.code = make_step(StepKind::key_expiry, a, kKeyDeleted), .delay_max = kExpireCycle});
     }
   }
 }
 
-const std::string& lapsing_key(const NodeState& state, sim::StepCode code) {
+const std::string& expiring_key(const NodeState& state, sim::StepCode code) {
   const std::size_t number = index(step_node(code));
   SIM_ASSERT(number < state.expires.size());
   return std::next(state.expires.begin(), static_cast<std::ptrdiff_t>(number))->first;
 }
 
-void lapse(Context& context, sim::StepCode code) {
-  const std::string key = lapsing_key(context.state, code);
+void on_key_expiry(Context& context, sim::StepCode code) {
+  const std::string key = expiring_key(context.state, code);
   if (step_b(code) == kKeyDeleted) {
     remove_key(context, key);
     return;
   }
-  context.state.expires.at(key).passed = true;
+  context.state.expires.at(key).expired = true;
   touch_watched(context, key);
 }
 
-std::string lapse_text(const NodeState& state, const NodeSettings&, sim::StepCode code) {
-  return fmt::format("key {} {}", lapsing_key(state, code),
+std::string format_expiry_step(const NodeState& state, const NodeSettings&, sim::StepCode code) {
+  return fmt::format("key {} {}", expiring_key(state, code),
                      step_b(code) == kKeyExpires ? "expires" : "is deleted by active expiry");
 }
 
 }  // namespace
 
-std::optional<SlotClass> class_of_key(const NodeSettings& settings, std::string_view key) {
-  return settings.slots.of(protocol::key_slot(key));
+std::optional<SlotClass> find_key_class(const NodeSettings& settings, std::string_view key) {
+  return settings.slots.find_class(protocol::key_slot(key));
 }
 
 bool key_exists(const Context& context, const std::string& key) {
-  const auto slot = class_of_key(context.settings, key);
-  return slot && context.state.keys[*slot].contains(key) && !has_passed(context.state, key);
+  const auto slot = find_key_class(context.settings, key);
+  return slot && context.state.keys[*slot].contains(key) && !is_expired(context.state, key);
 }
 
 bool is_volatile(const Context& context, const std::string& key) {
   return context.state.expires.contains(key);
 }
 
-std::uint64_t ttl_of(const Context& context, const std::string& key) {
+std::uint64_t get_ttl(const Context& context, const std::string& key) {
   const auto at = context.state.expires.find(key);
   return at == context.state.expires.end() ? 0 : at->second.ttl_ms;
 }
 
 const std::string* read_key(Context& context, const std::string& key) {
-  if (has_passed(context.state, key)) {
+  if (is_expired(context.state, key)) {
     if (is_master(context)) remove_key(context, key);
     return nullptr;
   }
-  const auto slot = class_of_key(context.settings, key);
+  const auto slot = find_key_class(context.settings, key);
   if (!slot) return nullptr;
   const Keys& keys = context.state.keys[*slot];
   const auto at = keys.find(key);
   return at == keys.end() ? nullptr : &at->second;
 }
 
-void store_key(Context& context, const std::string& key, Stored stored) {
-  const auto slot = class_of_key(context.settings, key);
+void store_key(Context& context, const std::string& key, StoredValue stored) {
+  const auto slot = find_key_class(context.settings, key);
   SIM_ASSERT(slot.has_value());
   store_key_in(context, *slot, key, std::move(stored));
 }
 
-void store_key_in(Context& context, SlotClass slot, const std::string& key, Stored stored) {
+void store_key_in(Context& context, SlotClass slot, const std::string& key, StoredValue stored) {
   propagate_set(context, slot, key, stored);
   context.state.keys[slot][key] = std::move(stored.value);
   context.state.unlogged.erase(key);
@@ -132,12 +132,12 @@ void set_ttl(Context& context, const std::string& key, std::uint64_t ttl_ms) {
   store_key(context, key, {.value = *value, .ttl_ms = ttl_ms});
 }
 
-std::optional<Stored> remove_key_silently(Context& context, SlotClass slot,
+std::optional<StoredValue> remove_key_unpropagated(Context& context, SlotClass slot,
                                           const std::string& key) {
   Keys& keys = context.state.keys[slot];
   const auto at = keys.find(key);
   if (at == keys.end()) return std::nullopt;
-  Stored stored{.value = std::move(at->second), .ttl_ms = ttl_of(context, key)};
+  StoredValue stored{.value = std::move(at->second), .ttl_ms = get_ttl(context, key)};
   keys.erase(at);
   context.state.expires.erase(key);
   touch_watched(context, key);
@@ -145,14 +145,14 @@ std::optional<Stored> remove_key_silently(Context& context, SlotClass slot,
 }
 
 void remove_key(Context& context, const std::string& key) {
-  const auto slot = class_of_key(context.settings, key);
+  const auto slot = find_key_class(context.settings, key);
   SIM_ASSERT(slot.has_value());
   remove_key_from(context, *slot, key);
 }
 
 void remove_key_from(Context& context, SlotClass slot, const std::string& key) {
   context.state.unlogged.erase(key);
-  if (remove_key_silently(context, slot, key)) propagate_delete(context, slot, key);
+  if (remove_key_unpropagated(context, slot, key)) propagate_delete(context, slot, key);
 }
 
 void remove_all_keys(Context& context) {
@@ -189,36 +189,36 @@ void delete_keys_in_slot(Context& context, SlotClass slot) {
       remove_key_from(context, slot, name);
       continue;
     }
-    const std::optional<Stored> stored = remove_key_silently(context, slot, name);
+    const std::optional<StoredValue> stored = remove_key_unpropagated(context, slot, name);
     SIM_ASSERT(stored.has_value());
     if (keeps_unlogged(context)) context.state.unlogged[name] = {.slot = slot, .stored = *stored};
   }
 }
 
-bool shows_keys(const NodeState& state, const NodeSettings& settings, SlotClass slot) {
+bool can_access_keys(const NodeState& state, const NodeSettings& settings, SlotClass slot) {
   if (!settings.dialect.has(Rule::unowned_keys_hidden)) return true;
   const NodeRecord& mine = state.config.nodes.at(state.config.me);
   return state.config.importing_from[slot] != kNoNode ||
          state.config.owner[slot] == (mine.replica ? mine.master : state.config.me);
 }
 
-bool lists_keys(const Context& context, SlotClass slot) {
+bool can_list_keys(const Context& context, SlotClass slot) {
   return !hides_keys(context.state.jobs, slot) &&
-         (is_master(context) || shows_keys(context.state, context.settings, slot));
+         (is_master(context) || can_access_keys(context.state, context.settings, slot));
 }
 
 std::vector<std::string> listed_keys(const Context& context) {
   std::vector<std::string> names;
   for (std::size_t i = 0; i < context.state.keys.size(); ++i) {
-    if (!lists_keys(context, static_cast<SlotClass>(i))) continue;
+    if (!can_list_keys(context, static_cast<SlotClass>(i))) continue;
     for (const auto& [key, value] : context.state.keys[i]) names.push_back(key);
   }
   return names;
 }
 
-std::span<const StepRow> expiry_steps() {
-  static constexpr StepRow kRows[] = {{StepKind::lapses, offer_lapses, lapse, lapse_text}};
-  return kRows;
+std::span<const TimerHandler> expiry_steps() {
+  static constexpr TimerHandler kHandlers[] = {{StepKind::key_expiry, enable_key_expiry, on_key_expiry, format_expiry_step}};
+  return kHandlers;
 }
 
 }  // namespace slotlab::node

@@ -12,13 +12,13 @@
 namespace slotlab::node {
 
 // Returns the class of the key's slot, or nullopt if the slot is outside the scenario.
-std::optional<SlotClass> class_of_key(const NodeSettings& settings, std::string_view key);
+std::optional<SlotClass> find_key_class(const NodeSettings& settings, std::string_view key);
 
 // True if the key is present and not logically expired. Like the server's routing lookup, it has no
 // side effects.
 bool key_exists(const Context& context, const std::string& key);
 bool is_volatile(const Context& context, const std::string& key);      // has an expiry
-std::uint64_t ttl_of(const Context& context, const std::string& key);  // 0: no expiry
+std::uint64_t get_ttl(const Context& context, const std::string& key);  // 0: no expiry
 
 // Returns the key's value, or nullptr if it is absent or expired. A master deletes an expired key.
 // SOURCE: Redis 7.0.15, expireIfNeeded in src/db.c.
@@ -26,15 +26,15 @@ const std::string* read_key(Context& context, const std::string& key);
 
 // Stores a key and propagates the write.
 // REQUIRES: the key's slot is in the scenario.
-void store_key(Context& context, const std::string& key, Stored stored);
-void store_key_in(Context& context, SlotClass slot, const std::string& key, Stored stored);
+void store_key(Context& context, const std::string& key, StoredValue stored);
+void store_key_in(Context& context, SlotClass slot, const std::string& key, StoredValue stored);
 void set_ttl(Context& context, const std::string& key, std::uint64_t ttl_ms);  // 0: no expiry
 // Deletes a key and propagates the deletion.
 // REQUIRES: the key's slot is in the scenario.
 void remove_key(Context& context, const std::string& key);
 void remove_key_from(Context& context, SlotClass slot, const std::string& key);
 // Deletes a key without propagating to the replicas or the AOF. Returns the old value, if any.
-std::optional<Stored> remove_key_silently(Context& context, SlotClass slot, const std::string& key);
+std::optional<StoredValue> remove_key_unpropagated(Context& context, SlotClass slot, const std::string& key);
 void remove_all_keys(Context& context);
 // Invalidates WATCH on one key, or on all existing keys before the data set is replaced.
 void touch_watched(Context& context, const std::string& key);
@@ -46,12 +46,12 @@ void delete_keys_in_slot(Context& context, SlotClass slot);
 
 // True if the node reports the keys of the slot. Inaccessible keys may still be stored.
 // SOURCE: Redis 8.6.2, clusterCanAccessKeysInSlot in src/cluster.c.
-bool shows_keys(const NodeState& state, const NodeSettings& settings, SlotClass slot);
+bool can_access_keys(const NodeState& state, const NodeSettings& settings, SlotClass slot);
 // Key visibility for KEYS, SCAN and DBSIZE.
-bool lists_keys(const Context& context, SlotClass slot);
+bool can_list_keys(const Context& context, SlotClass slot);
 std::vector<std::string> listed_keys(const Context& context);
 
 // Expiry timers. A key first expires logically; a master's active expiry cycle then deletes it.
-std::span<const StepRow> expiry_steps();
+std::span<const TimerHandler> expiry_steps();
 
 }  // namespace slotlab::node

@@ -23,40 +23,40 @@ using Phase = Migration::Phase;
 
 // Connection IDs distinguish late replies on a closed connection from replies on the current one. A
 // small range suffices: old replies have been consumed by the time an ID is reused.
-constexpr std::uint8_t kConnections = 8;
+constexpr std::uint8_t kConnectionIdModulus = 8;
 
 constexpr sim::Duration kTick = sim::milliseconds(1);
 
 struct Options {
   bool copy = false, replace = false;
   std::vector<std::string> keys;
-  bool keyed = false;
-  Words auth;  // the AUTH command to send, or empty
+  bool has_keys_option = false;
+  Args auth;  // the AUTH command to send, or empty
 };
 
-std::optional<Reply> read_options(const Context& context, const Words& words, Options& options) {
-  const bool old = !context.rule(Rule::later_options);
-  options.keys = {words[3]};
-  for (std::size_t i = 6; i < words.size(); ++i) {
-    const std::string word = lower(words[i]);
-    const std::size_t left = words.size() - i - 1;
-    if (word == "copy") {
+std::optional<Reply> read_options(const Context& context, const Args& args, Options& options) {
+  const bool legacy = !context.rule(Rule::extended_command_options);
+  options.keys = {args[3]};
+  for (std::size_t i = 6; i < args.size(); ++i) {
+    const std::string arg = to_lower(args[i]);
+    const std::size_t remaining = args.size() - i - 1;
+    if (arg == "copy") {
       options.copy = true;
-    } else if (word == "replace") {
+    } else if (arg == "replace") {
       options.replace = true;
-    } else if (word == "auth" && !old && left >= 1) {
-      options.auth = {"AUTH", words[i + 1]};
+    } else if (arg == "auth" && !legacy && remaining >= 1) {
+      options.auth = {"AUTH", args[i + 1]};
       i += 1;
-    } else if (word == "auth2" && !old && left >= 2) {
-      options.auth = {"AUTH", words[i + 1], words[i + 2]};
+    } else if (arg == "auth2" && !legacy && remaining >= 2) {
+      options.auth = {"AUTH", args[i + 1], args[i + 2]};
       i += 2;
-    } else if (word == "keys") {
-      if (!words[3].empty()) {
+    } else if (arg == "keys") {
+      if (!args[3].empty()) {
         return err(
             "When using MIGRATE KEYS option, the key argument must be set to the empty string");
       }
-      options.keyed = true;
-      options.keys.assign(words.begin() + static_cast<std::ptrdiff_t>(i) + 1, words.end());
+      options.has_keys_option = true;
+      options.keys.assign(args.begin() + static_cast<std::ptrdiff_t>(i) + 1, args.end());
       return std::nullopt;
     } else {
       return err("syntax error");
@@ -65,7 +65,7 @@ std::optional<Reply> read_options(const Context& context, const Words& words, Op
   return std::nullopt;
 }
 
-sim::ActorId actor_at(const NodeSettings& settings, const std::string& ip,
+sim::ActorId find_target_actor(const NodeSettings& settings, const std::string& ip,
                       const std::string& port) {
   const auto number = read_digits<std::uint16_t>(port);
   if (!number) return sim::kNoActor;
@@ -74,32 +74,32 @@ sim::ActorId actor_at(const NodeSettings& settings, const std::string& ip,
 }
 
 // Returns the target's scenario name, or host:port from the arguments if it has none.
-std::string name_at(const NodeSettings& settings, sim::ActorId actor, const Words& words) {
+std::string format_target(const NodeSettings& settings, sim::ActorId actor, const Args& args) {
   for (const protocol::Identity& identity : settings.directory.identities) {
     if (identity.actor == actor) return identity.name;
   }
-  return fmt::format("{}:{}", words[1], words[2]);
+  return fmt::format("{}:{}", args[1], args[2]);
 }
 
-bool goes_to_myself(const NodeState& state, const NodeSettings& settings) {
+bool is_self_migration(const NodeState& state, const NodeSettings& settings) {
   return state.memory.migration->target == settings.directory[state.config.me].actor;
 }
 
-Words restore_words(Context& context, const Migration& migration, const std::string& key,
+Args make_restore_command(Context& context, const Migration& migration, const std::string& key,
                     std::uint64_t& inherited_ttl) {
-  const std::uint64_t own = ttl_of(context, key);
-  const bool inherits = own == 0 && !context.rule(Rule::migrate_ttl_per_key);
-  const std::uint64_t ttl_ms = inherits ? inherited_ttl : own;
+  const std::uint64_t key_ttl = get_ttl(context, key);
+  const bool inherits = key_ttl == 0 && !context.rule(Rule::migrate_ttl_per_key);
+  const std::uint64_t ttl_ms = inherits ? inherited_ttl : key_ttl;
   inherited_ttl = ttl_ms;
-  Words words = {"RESTORE-ASKING", key, std::to_string(ttl_ms),
-                 payload_of(context.state.keys[migration.slot].at(key))};
-  if (migration.replace) words.push_back("REPLACE");
-  return words;
+  Args args = {"RESTORE-ASKING", key, std::to_string(ttl_ms),
+                 make_dump_payload(context.state.keys[migration.slot].at(key))};
+  if (migration.replace) args.push_back("REPLACE");
+  return args;
 }
 
-void send_words(Context& context, const Migration& migration, Words words) {
+void send_to_target(Context& context, const Migration& migration, Args args) {
   auto message = std::make_shared<protocol::Command>();
-  message->words = std::move(words);
+  message->args = std::move(args);
   message->connection = context.memory().data_connection;
   context.effects.send(migration.target, protocol::kData, std::move(message));
 }
@@ -108,27 +108,27 @@ void send_words(Context& context, const Migration& migration, Words words) {
 void send_all(Context& context) {
   Migration& migration = *context.memory().migration;
   migration.phase = Phase::reading;
-  migration.greeted = 0;
-  for (const Words& greeting : migration.greeting) send_words(context, migration, greeting);
+  migration.preamble_replies = 0;
+  for (const Args& args : migration.preamble) send_to_target(context, migration, args);
   std::uint64_t inherited_ttl = 0;
   for (const std::string& key : migration.keys) {
-    send_words(context, migration, restore_words(context, migration, key, inherited_ttl));
+    send_to_target(context, migration, make_restore_command(context, migration, key, inherited_ttl));
   }
 }
 
 void close_connection(Context& context) {
   std::uint8_t& number = context.memory().data_connection;
-  number = static_cast<std::uint8_t>((number + 1) % kConnections);
+  number = static_cast<std::uint8_t>((number + 1) % kConnectionIdModulus);
 }
 
 // Propagates all deletions to the replicas and the AOF together, at the end of the command.
-Reply end_with(Context& context, Reply reply) {
+Reply finish_migrate(Context& context, Reply reply) {
   Migration& migration = *context.memory().migration;
-  for (const auto& [key, stored] : migration.gone) {
+  for (const auto& [key, stored] : migration.deleted_keys) {
     context.state.unlogged.erase(key);
     propagate_delete(context, migration.slot, key);
   }
-  migration.gone.clear();
+  migration.deleted_keys.clear();
   return reply;
 }
 
@@ -136,68 +136,68 @@ Reply target_error(const std::string& error) {
   return err(fmt::format("Target instance replied with error: {}", error));
 }
 
-Reply end_of_answers(Context& context) {
+Reply finish_after_replies(Context& context) {
   const Migration& migration = *context.memory().migration;
-  return end_with(context, migration.error.empty() ? Reply::ok() : target_error(migration.error));
+  return finish_migrate(context, migration.error.empty() ? Reply::ok() : target_error(migration.error));
 }
 
-Reply io_error(Context& context, std::string_view doing) {
+Reply io_error(Context& context, std::string_view operation) {
   const Migration& migration = *context.memory().migration;
   if (migration.phase == Phase::reading) close_connection(context);
-  if (!migration.error.empty() && migration.line_read) return end_of_answers(context);
-  return end_with(context, Reply::error(fmt::format("IOERR error or timeout {}", doing)));
+  if (!migration.error.empty() && migration.key_reply_received) return finish_after_replies(context);
+  return finish_migrate(context, Reply::error(fmt::format("IOERR error or timeout {}", operation)));
 }
 
 // Retries once, with all keys, if the connection was reset before the first reply for a key.
-std::optional<Reply> on_broken(Context& context) {
+std::optional<Reply> on_connection_reset(Context& context) {
   Migration& migration = *context.memory().migration;
-  if (migration.line_read || migration.retried) {
+  if (migration.key_reply_received || migration.retried) {
     return io_error(context, "reading to target instance");
   }
   close_connection(context);
   migration.retried = true;
   migration.phase = Phase::connecting;
   migration.error.clear();
-  migration.greeting_failed = false;
+  migration.preamble_failed = false;
   context.effects.note("connection reset; resending all keys");
   return std::nullopt;
 }
 
-void on_greeting_answer(Migration& migration, const Reply& reply) {
-  ++migration.greeted;
+void on_preamble_reply(Migration& migration, const Reply& reply) {
+  ++migration.preamble_replies;
   if (!reply.is_error()) return;
-  migration.greeting_failed = true;
+  migration.preamble_failed = true;
   if (migration.error.empty()) migration.error = reply.text;
 }
 
 // Deletes an acknowledged key immediately. After an error reply the key is kept.
-void on_key_answer(Context& context, const Reply& reply) {
+void on_key_reply(Context& context, const Reply& reply) {
   Migration& migration = *context.memory().migration;
-  migration.line_read = true;
+  migration.key_reply_received = true;
   const std::string key = migration.keys.front();
   migration.keys.erase(migration.keys.begin());
   if (reply.is_error()) {
     if (migration.error.empty()) migration.error = reply.text;
     return;
   }
-  if (migration.greeting_failed || migration.copy) return;
-  if (auto stored = remove_key_silently(context, migration.slot, key)) {
-    migration.gone[key] = *std::move(stored);
+  if (migration.preamble_failed || migration.copy) return;
+  if (auto stored = remove_key_unpropagated(context, migration.slot, key)) {
+    migration.deleted_keys[key] = *std::move(stored);
   }
 }
 
 // The condition on which a MIGRATE is blocked. A MIGRATE to the node itself always times out,
 // because the blocked node cannot reply.
-enum class Awaits : std::uint8_t { myself, nobody, connection, answers };
+enum class WaitState : std::uint8_t { myself, no_target, connection, replies };
 
-Awaits awaits(const NodeState& state, const NodeSettings& settings) {
-  if (goes_to_myself(state, settings)) return Awaits::myself;
-  if (state.memory.migration->target == sim::kNoActor) return Awaits::nobody;
+WaitState wait_state(const NodeState& state, const NodeSettings& settings) {
+  if (is_self_migration(state, settings)) return WaitState::myself;
+  if (state.memory.migration->target == sim::kNoActor) return WaitState::no_target;
   const bool connecting = state.memory.migration->phase == Phase::connecting;
-  return connecting ? Awaits::connection : Awaits::answers;
+  return connecting ? WaitState::connection : WaitState::replies;
 }
 
-sim::EnabledStep outcome(const NodeState& state, StepKind kind, sim::Guard guard,
+sim::EnabledStep make_migrate_step(const NodeState& state, StepKind kind, sim::Guard guard,
                          sim::Duration delay) {
   return {.code = make_step(kind),
           .guard = guard,
@@ -207,111 +207,111 @@ sim::EnabledStep outcome(const NodeState& state, StepKind kind, sim::Guard guard
           .delay_max = delay};
 }
 
-sim::Duration timeout_of(const NodeState& state) {
+sim::Duration migrate_timeout(const NodeState& state) {
   return sim::milliseconds(state.memory.migration->timeout_ms);
 }
 
-void offer_connection(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
-  if (awaits(state, settings) != Awaits::connection) return;
-  out.push_back(outcome(state, StepKind::migrate_connects, sim::Guard::connects, {}));
+void enable_connect(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
+  if (wait_state(state, settings) != WaitState::connection) return;
+  out.push_back(make_migrate_step(state, StepKind::migrate_connect, sim::Guard::can_connect, {}));
 }
 
-void offer_refusal(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
-  const Awaits what = awaits(state, settings);
-  if (what != Awaits::nobody && what != Awaits::connection) return;
-  const sim::Guard guard = what == Awaits::nobody ? sim::Guard::nothing : sim::Guard::dead;
-  out.push_back(outcome(state, StepKind::migrate_is_refused, guard, kTick));
+void enable_connection_refused(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
+  const WaitState waiting_for = wait_state(state, settings);
+  if (waiting_for != WaitState::no_target && waiting_for != WaitState::connection) return;
+  const sim::Guard guard = waiting_for == WaitState::no_target ? sim::Guard::none : sim::Guard::dead;
+  out.push_back(make_migrate_step(state, StepKind::migrate_refused, guard, kTick));
 }
 
-void offer_no_way(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
-  if (awaits(state, settings) != Awaits::connection) return;
+void enable_connect_timeout(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
+  if (wait_state(state, settings) != WaitState::connection) return;
   out.push_back(
-      outcome(state, StepKind::migrate_finds_no_way, sim::Guard::cut_off, timeout_of(state)));
+      make_migrate_step(state, StepKind::migrate_connect_timeout, sim::Guard::unresponsive, migrate_timeout(state)));
 }
 
-void offer_timeout(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
-  const Awaits what = awaits(state, settings);
-  if (what != Awaits::myself && what != Awaits::answers) return;
-  const sim::Guard guard = what == Awaits::myself ? sim::Guard::nothing : sim::Guard::cut_off;
-  out.push_back(outcome(state, StepKind::migrate_times_out, guard, timeout_of(state)));
+void enable_read_timeout(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
+  const WaitState waiting_for = wait_state(state, settings);
+  if (waiting_for != WaitState::myself && waiting_for != WaitState::replies) return;
+  const sim::Guard guard = waiting_for == WaitState::myself ? sim::Guard::none : sim::Guard::unresponsive;
+  out.push_back(make_migrate_step(state, StepKind::migrate_read_timeout, guard, migrate_timeout(state)));
 }
 
-void offer_giving_up(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
-  if (awaits(state, settings) != Awaits::answers) return;
-  if (settings.slow_target_budget == sim::kNoBudget) return;
+void enable_slow_target_timeout(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
+  if (wait_state(state, settings) != WaitState::replies) return;
+  if (settings.migrate_timeout_budget == sim::kNoBudget) return;
   out.push_back(
-      outcome(state, StepKind::migrate_gives_up, sim::Guard::reachable, timeout_of(state)));
-  out.back().budget = settings.slow_target_budget;
+      make_migrate_step(state, StepKind::migrate_slow_target, sim::Guard::reachable, migrate_timeout(state)));
+  out.back().budget = settings.migrate_timeout_budget;
 }
 
-void offer_break(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
-  if (awaits(state, settings) != Awaits::answers) return;
-  out.push_back(outcome(state, StepKind::migrate_breaks, sim::Guard::dead, kTick));
+void enable_connection_reset(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
+  if (wait_state(state, settings) != WaitState::replies) return;
+  out.push_back(make_migrate_step(state, StepKind::migrate_reset, sim::Guard::dead, kTick));
 }
 
 void take_migrate_step(Context& context, sim::StepCode code) {
   switch (step_kind(code)) {
-    case StepKind::migrate_connects:
+    case StepKind::migrate_connect:
       return send_all(context);
-    case StepKind::migrate_is_refused:
-      context.migrated = io_error(context, "writing to target instance");
+    case StepKind::migrate_refused:
+      context.migrate_reply = io_error(context, "writing to target instance");
       return;
-    case StepKind::migrate_finds_no_way:
-      context.migrated = io_error(context, "connecting to the client");
+    case StepKind::migrate_connect_timeout:
+      context.migrate_reply = io_error(context, "connecting to the client");
       return;
-    case StepKind::migrate_breaks:
-      context.migrated = on_broken(context);
+    case StepKind::migrate_reset:
+      context.migrate_reply = on_connection_reset(context);
       return;
     default:
-      context.migrated = io_error(context, "reading to target instance");
+      context.migrate_reply = io_error(context, "reading to target instance");
   }
 }
 
-std::string migrate_text(const NodeState& state, const NodeSettings&, sim::StepCode code) {
+std::string format_migrate_step(const NodeState& state, const NodeSettings&, sim::StepCode code) {
   const Migration& migration = *state.memory.migration;
   const std::string& target = migration.address;
   switch (step_kind(code)) {
-    case StepKind::migrate_connects:
+    case StepKind::migrate_connect:
       return fmt::format("connects to {} and sends {} key(s)", target, migration.keys.size());
-    case StepKind::migrate_is_refused:
+    case StepKind::migrate_refused:
       return fmt::format("connection to {} is refused", target);
-    case StepKind::migrate_finds_no_way:
+    case StepKind::migrate_connect_timeout:
       return fmt::format("cannot connect to {}", target);
-    case StepKind::migrate_times_out:
+    case StepKind::migrate_read_timeout:
       return fmt::format("times out waiting for {}", target);
-    case StepKind::migrate_gives_up:
+    case StepKind::migrate_slow_target:
       return fmt::format("times out waiting for {}, although it is reachable", target);
     default:
       return fmt::format("loses its connection to {}", target);
   }
 }
 
-void on_target_answer(Context& context, Sender from, const protocol::ReplyMessage& answer) {
+void on_target_reply(Context& context, Sender from, const protocol::ReplyMessage& message) {
   std::optional<Migration>& migration = context.memory().migration;
   if (!migration || migration->target != from.actor || migration->phase != Phase::reading ||
-      answer.connection != context.memory().data_connection) {
+      message.connection != context.memory().data_connection) {
     context.effects.note("reply ignored: the MIGRATE has ended");
     return;
   }
-  if (migration->greeted < migration->greeting.size()) {
-    on_greeting_answer(*migration, answer.reply);
+  if (migration->preamble_replies < migration->preamble.size()) {
+    on_preamble_reply(*migration, message.reply);
   } else {
-    on_key_answer(context, answer.reply);
+    on_key_reply(context, message.reply);
   }
-  if (migration->keys.empty()) context.migrated = end_of_answers(context);
+  if (migration->keys.empty()) context.migrate_reply = finish_after_replies(context);
 }
 
-void on_target_gone(Context& context, Sender from, const protocol::Disconnected&) {
+void on_target_disconnected(Context& context, Sender from, const protocol::Disconnected&) {
   const std::optional<Migration>& migration = context.memory().migration;
   if (!migration || migration->target != from.actor || migration->phase != Phase::reading) return;
-  context.migrated = on_broken(context);
+  context.migrate_reply = on_connection_reset(context);
 }
 
-Reply migrate(Context& context, const Words& words) {
+Reply migrate(Context& context, const Args& args) {
   Options options;
-  if (auto refused = read_options(context, words, options)) return *std::move(refused);
-  const auto timeout = read_number<std::int64_t>(words[5]);
-  const auto db = read_number<std::int64_t>(words[4]);
+  if (auto rejection = read_options(context, args, options)) return *std::move(rejection);
+  const auto timeout = read_number<std::int64_t>(args[5]);
+  const auto db = read_number<std::int64_t>(args[4]);
   if (!timeout || !db) return not_an_integer();
   Migration migration;
   migration.caller = context.caller;
@@ -319,17 +319,17 @@ Reply migrate(Context& context, const Words& words) {
     if (read_key(context, key) != nullptr) migration.keys.push_back(key);
   }
   if (migration.keys.empty()) return Reply::status("NOKEY");
-  migration.slot = *class_of_key(context.settings, migration.keys.front());
-  migration.target = actor_at(context.settings, words[1], words[2]);
-  migration.address = name_at(context.settings, migration.target, words);
-  migration.keyed = options.keyed;
+  migration.slot = *find_key_class(context.settings, migration.keys.front());
+  migration.target = find_target_actor(context.settings, args[1], args[2]);
+  migration.address = format_target(context.settings, migration.target, args);
+  migration.has_keys_option = options.has_keys_option;
   migration.copy = options.copy;
   migration.replace = options.replace;
   migration.timeout_ms = *timeout <= 0 ? 1000 : static_cast<std::uint64_t>(*timeout);
-  if (!options.auth.empty()) migration.greeting.push_back(options.auth);
-  if (*db != 0) migration.greeting.push_back({"SELECT", std::to_string(*db)});
+  if (!options.auth.empty()) migration.preamble.push_back(options.auth);
+  if (*db != 0) migration.preamble.push_back({"SELECT", std::to_string(*db)});
   context.memory().migration = std::move(migration);
-  if (goes_to_myself(context.state, context.settings)) {
+  if (is_self_migration(context.state, context.settings)) {
     context.memory().migration->phase = Phase::reading;  // connected, but blocked and cannot reply
   }
   context.reply_later = true;
@@ -338,30 +338,30 @@ Reply migrate(Context& context, const Words& words) {
 
 }  // namespace
 
-std::vector<CommandRow> migrate_commands() {
+std::vector<CommandSpec> migrate_commands() {
   return {{.name = "migrate",
            .arity = -6,
            .flags = "w",
            .run = migrate,
-           .names = CommandRow::Names::migrate}};
+           .arg_kind = CommandSpec::ArgKind::migrate}};
 }
 
-std::span<const StepRow> migrate_steps() {
-  static constexpr auto row = [](StepKind kind, decltype(StepRow::offer) offer) {
-    return StepRow{kind, offer, take_migrate_step, migrate_text, true};
+std::span<const TimerHandler> migrate_steps() {
+  static constexpr auto make_handler = [](StepKind kind, decltype(TimerHandler::append_enabled) append_enabled) {
+    return TimerHandler{kind, append_enabled, take_migrate_step, format_migrate_step, true};
   };
-  static constexpr StepRow kRows[] = {row(StepKind::migrate_connects, offer_connection),
-                                      row(StepKind::migrate_is_refused, offer_refusal),
-                                      row(StepKind::migrate_finds_no_way, offer_no_way),
-                                      row(StepKind::migrate_times_out, offer_timeout),
-                                      row(StepKind::migrate_gives_up, offer_giving_up),
-                                      row(StepKind::migrate_breaks, offer_break)};
-  return kRows;
+  static constexpr TimerHandler kHandlers[] = {make_handler(StepKind::migrate_connect, enable_connect),
+                                      make_handler(StepKind::migrate_refused, enable_connection_refused),
+                                      make_handler(StepKind::migrate_connect_timeout, enable_connect_timeout),
+                                      make_handler(StepKind::migrate_read_timeout, enable_read_timeout),
+                                      make_handler(StepKind::migrate_slow_target, enable_slow_target_timeout),
+                                      make_handler(StepKind::migrate_reset, enable_connection_reset)};
+  return kHandlers;
 }
 
-std::vector<MessageRow> migrate_messages() {
-  return {message_row<protocol::ReplyMessage, on_target_answer>(),
-          message_row<protocol::Disconnected, on_target_gone>()};
+std::vector<MessageHandler> migrate_messages() {
+  return {make_message_handler<protocol::ReplyMessage, on_target_reply>(),
+          make_message_handler<protocol::Disconnected, on_target_disconnected>()};
 }
 
 }  // namespace slotlab::node

@@ -12,11 +12,11 @@ namespace slotlab::node {
 
 // The MIGRATE command. It replies immediately with an error or NOKEY, or else sets
 // VolatileState::migration and Context::reply_later.
-std::vector<CommandRow> migrate_commands();
+std::vector<CommandSpec> migrate_commands();
 
 // Timer and message handlers for a MIGRATE in progress. They set Context::migrate_reply when it
 // ends.
-std::span<const StepRow> migrate_steps();
-std::vector<MessageRow> migrate_messages();
+std::span<const TimerHandler> migrate_steps();
+std::vector<MessageHandler> migrate_messages();
 
 }  // namespace slotlab::node

@@ -14,7 +14,7 @@ namespace slotlab::node {
 struct RoutedRequest {
   std::vector<std::string> keys;  // in argument order, including duplicates
   bool write = false;  // the command has the write flag (EXEC does not)
-  bool writes_inside = false;  // EXEC: a queued command has the write flag
+  bool has_queued_writes = false;  // EXEC: a queued command has the write flag
   bool readonly_flag = false;  // the readonly command flag; 3.0 requires it on replicas
   bool asking_flag = false;       // RESTORE-ASKING
   bool migrate = false;

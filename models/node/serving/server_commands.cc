@@ -13,27 +13,27 @@
 namespace slotlab::node {
 namespace {
 
-Reply dbsize(Context& context, const Words&) {
+Reply dbsize(Context& context, const Args&) {
   return Reply::integer(static_cast<std::int64_t>(listed_keys(context).size()));
 }
 
-Reply list_keys(Context& context, const Words& words) {
+Reply list_keys(Context& context, const Args& args) {
   std::vector<Reply> names;
   for (std::string& name : listed_keys(context)) {
-    if (fnmatch(words[1].c_str(), name.c_str(), 0) == 0) {
+    if (fnmatch(args[1].c_str(), name.c_str(), 0) == 0) {
       names.push_back(Reply::bulk(std::move(name)));
     }
   }
   return Reply::array(std::move(names));
 }
 
-Reply flush(Context& context, const Words& words) {
+Reply flush(Context& context, const Args& args) {
   const bool known =
-      words.size() == 1 ||
-      (words.size() == 2 && (same_word(words[1], "SYNC") || same_word(words[1], "ASYNC")));
+      args.size() == 1 ||
+      (args.size() == 2 && (equals_ignore_case(args[1], "SYNC") || equals_ignore_case(args[1], "ASYNC")));
   if (!known) return err("syntax error");
   remove_all_keys(context);
-  context.todo.end_jobs = words[0];
+  context.todo.cancel_jobs_reason = args[0];
   return Reply::ok();
 }
 
@@ -43,15 +43,15 @@ struct ScanOptions {
   bool strings = true;  // false if TYPE selects another type, which matches no key
 };
 
-std::optional<Reply> read_options(const Words& words, ScanOptions& options) {
-  for (std::size_t i = 2; i < words.size(); i += 2) {
-    if (i + 1 == words.size()) return err("syntax error");
-    const std::string& value = words[i + 1];
-    if (same_word(words[i], "MATCH")) {
+std::optional<Reply> read_options(const Args& args, ScanOptions& options) {
+  for (std::size_t i = 2; i < args.size(); i += 2) {
+    if (i + 1 == args.size()) return err("syntax error");
+    const std::string& value = args[i + 1];
+    if (equals_ignore_case(args[i], "MATCH")) {
       options.pattern = &value;
-    } else if (same_word(words[i], "TYPE")) {
-      options.strings = same_word(value, "string");
-    } else if (same_word(words[i], "COUNT")) {
+    } else if (equals_ignore_case(args[i], "TYPE")) {
+      options.strings = equals_ignore_case(value, "string");
+    } else if (equals_ignore_case(args[i], "COUNT")) {
       const auto count = read_number<std::int64_t>(value);
       if (!count) return not_an_integer();
       if (*count < 1) return err("syntax error");
@@ -64,17 +64,17 @@ std::optional<Reply> read_options(const Words& words, ScanOptions& options) {
 }
 
 // The cursor is the next slot class, so a key that exists throughout the scan is always returned.
-Reply scan(Context& context, const Words& words) {
-  const auto cursor = read_digits<std::uint64_t>(words[1]);
+Reply scan(Context& context, const Args& args) {
+  const auto cursor = read_digits<std::uint64_t>(args[1]);
   if (!cursor) return err("invalid cursor");
   ScanOptions options;
-  if (auto refused = read_options(words, options)) return *std::move(refused);
+  if (auto rejection = read_options(args, options)) return *std::move(rejection);
   std::vector<Reply> found;
-  std::size_t seen = 0, slot = std::min<std::size_t>(*cursor, context.slot_classes());
-  for (; slot < context.slot_classes() && seen < options.count; ++slot) {
-    if (!lists_keys(context, static_cast<SlotClass>(slot))) continue;
+  std::size_t visited = 0, slot = std::min<std::size_t>(*cursor, context.slot_classes());
+  for (; slot < context.slot_classes() && visited < options.count; ++slot) {
+    if (!can_list_keys(context, static_cast<SlotClass>(slot))) continue;
     for (const auto& [key, value] : context.state.keys[slot]) {
-      ++seen;
+      ++visited;
       const bool matches =
           options.pattern == nullptr || fnmatch(options.pattern->c_str(), key.c_str(), 0) == 0;
       if (options.strings && matches && key_exists(context, key)) found.push_back(Reply::bulk(key));
@@ -84,19 +84,19 @@ Reply scan(Context& context, const Words& words) {
   return Reply::array({Reply::bulk(std::to_string(next)), Reply::array(std::move(found))});
 }
 
-const protocol::Identity* master_of(const Context& context) {
+const protocol::Identity* find_my_master(const Context& context) {
   const NodeRecord& mine = context.state.config.nodes.at(context.me());
   if (!mine.replica || mine.master == kNoNode) return nullptr;
   return &context.settings.directory[mine.master];
 }
 
-std::string replication_text(const Context& context) {
-  const Volatile& memory = context.state.memory;
-  if (const protocol::Identity* master = master_of(context)) {
+std::string format_replication_info(const Context& context) {
+  const VolatileState& memory = context.state.memory;
+  if (const protocol::Identity* master = find_my_master(context)) {
     return fmt::format(
         "role:slave\r\nmaster_host:{}\r\nmaster_port:{}\r\nmaster_link_status:{}\r\n"
         "slave_repl_offset:{}\r\n",
-        master->ip, master->port, wants_copy(context.state) ? "down" : "up", memory.offset);
+        master->ip, master->port, needs_full_sync(context.state) ? "down" : "up", memory.offset);
   }
   std::string text = fmt::format("role:master\r\nconnected_slaves:{}\r\n", memory.attached.size());
   std::size_t number = 0;
@@ -108,14 +108,14 @@ std::string replication_text(const Context& context) {
   return text + fmt::format("master_repl_offset:{}\r\n", memory.offset);
 }
 
-std::string keyspace_text(const Context& context) {
+std::string format_keyspace_info(const Context& context) {
   const std::size_t keys = listed_keys(context).size();
   if (keys == 0) return {};
   return fmt::format("db0:keys={},expires={},avg_ttl=0\r\n", keys, context.state.expires.size());
 }
 
-std::string server_text(const Context& context) {
-  return say(context, protocol::Text::versions, {say(context, protocol::Text::server_version)}) +
+std::string format_server_info(const Context& context) {
+  return format_dialect_text(context, protocol::ServerString::versions, {format_dialect_text(context, protocol::ServerString::server_version)}) +
          fmt::format("redis_mode:cluster\r\ntcp_port:{}\r\n",
                      context.settings.directory[context.me()].port);
 }
@@ -123,39 +123,39 @@ std::string server_text(const Context& context) {
 // An INFO section. Only those that tools and clients read are modelled.
 struct Section {
   std::string_view name;
-  std::string (*text)(const Context&);
+  std::string (*format)(const Context&);
 };
 constexpr Section kSections[] = {
-    {"Server", server_text},
+    {"Server", format_server_info},
     {"Persistence", [](const Context&) { return std::string("loading:0\r\n"); }},
-    {"Replication", replication_text},
+    {"Replication", format_replication_info},
     {"Cluster", [](const Context&) { return std::string("cluster_enabled:1\r\n"); }},
-    {"Keyspace", keyspace_text},
+    {"Keyspace", format_keyspace_info},
 };
 
-Reply info(Context& context, const Words& words) {
+Reply info(Context& context, const Args& args) {
   const auto wanted = [&](std::string_view section) {
-    return words.size() == 1 || std::any_of(words.begin() + 1, words.end(), [&](const auto& word) {
-             return same_word(word, section) || same_word(word, "all") ||
-                    same_word(word, "default") || same_word(word, "everything");
+    return args.size() == 1 || std::any_of(args.begin() + 1, args.end(), [&](const auto& arg) {
+             return equals_ignore_case(arg, section) || equals_ignore_case(arg, "all") ||
+                    equals_ignore_case(arg, "default") || equals_ignore_case(arg, "everything");
            });
   };
   std::string text;
   for (const Section& section : kSections) {
     if (!wanted(section.name)) continue;
     text += fmt::format("{}# {}\r\n{}", text.empty() ? "" : "\r\n", section.name,
-                        section.text(context));
+                        section.format(context));
   }
-  return Reply::bulk(std::move(text)).as(Reply::Shape::verbatim);
+  return Reply::bulk(std::move(text)).as(Reply::WireType::verbatim);
 }
 
-Reply role(Context& context, const Words&) {
-  const Volatile& memory = context.memory();
+Reply role(Context& context, const Args&) {
+  const VolatileState& memory = context.memory();
   const auto offset = static_cast<std::int64_t>(memory.offset);
-  if (const protocol::Identity* master = master_of(context)) {
+  if (const protocol::Identity* master = find_my_master(context)) {
     return Reply::array(
         {Reply::bulk("slave"), Reply::bulk(master->ip), Reply::integer(master->port),
-         Reply::bulk(wants_copy(context.state) ? "connect" : "connected"), Reply::integer(offset)});
+         Reply::bulk(needs_full_sync(context.state) ? "connect" : "connected"), Reply::integer(offset)});
   }
   std::vector<Reply> replicas;
   for (const NodeId replica : memory.attached) {
@@ -169,7 +169,7 @@ Reply role(Context& context, const Words&) {
 }
 
 // Reports the scenario's settings and those that tools use to detect persistence.
-Reply config_get(Context& context, const Words& words) {
+Reply config_get(Context& context, const Args& args) {
   const NodeSettings& settings = context.settings;
   const auto yes_or_no = [](bool on) { return std::string(on ? "yes" : "no"); };
   std::vector<std::pair<std::string_view, std::string>> values = {
@@ -185,28 +185,28 @@ Reply config_get(Context& context, const Words& words) {
   }
   std::vector<Reply> found;
   for (const auto& [name, value] : values) {
-    const bool asked =
-        std::any_of(words.begin() + 2, words.end(), [&, known = name](const std::string& pattern) {
-          return fnmatch(lower(pattern).c_str(), known.data(), 0) == 0;
+    const bool matches =
+        std::any_of(args.begin() + 2, args.end(), [&, known = name](const std::string& pattern) {
+          return fnmatch(to_lower(pattern).c_str(), known.data(), 0) == 0;
         });
-    if (!asked) continue;
+    if (!matches) continue;
     found.push_back(Reply::bulk(std::string(name)));
     found.push_back(Reply::bulk(value));
   }
-  return Reply::array(std::move(found)).as(Reply::Shape::map);
+  return Reply::array(std::move(found)).as(Reply::WireType::map);
 }
 
-Reply blocking_pop(Context& context, const Words& words) {
-  for (std::size_t i = 1; i + 1 < words.size(); ++i) {
-    if (read_key(context, words[i]) == nullptr) continue;
+Reply blocking_pop(Context& context, const Args& args) {
+  for (std::size_t i = 1; i + 1 < args.size(); ++i) {
+    if (read_key(context, args[i]) == nullptr) continue;
     return Reply::error("WRONGTYPE Operation against a key holding the wrong kind of value");
   }
-  return err(fmt::format("{} would block, which is not modelled", words[0]));
+  return err(fmt::format("{} would block, which is not modelled", args[0]));
 }
 
 }  // namespace
 
-std::vector<CommandRow> server_commands() {
+std::vector<CommandSpec> server_commands() {
   return {{"dbsize", 1, "r", dbsize},
           {"keys", 2, "r", list_keys},
           {"scan", -2, "r", scan},

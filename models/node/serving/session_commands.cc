@@ -10,110 +10,110 @@
 namespace slotlab::node {
 namespace {
 
-Connection& session_of(Context& context) { return context.memory().connections[context.caller]; }
+Connection& current_session(Context& context) { return context.memory().connections[context.caller]; }
 
 // A RESP2 subscriber receives the reply in Pub/Sub message format.
-Reply ping(Context& context, const Words& words) {
-  if (words.size() > 2) return wrong_number_of_arguments(lower(words[0]));
-  const Connection& connection = session_of(context);
+Reply ping(Context& context, const Args& args) {
+  if (args.size() > 2) return wrong_number_of_arguments(to_lower(args[0]));
+  const Connection& connection = current_session(context);
   if (connection.protocol == 2 && !connection.subscriptions.empty()) {
-    return Reply::array({Reply::bulk("pong"), Reply::bulk(words.size() == 2 ? words[1] : "")});
+    return Reply::array({Reply::bulk("pong"), Reply::bulk(args.size() == 2 ? args[1] : "")});
   }
-  return words.size() == 2 ? Reply::bulk(words[1]) : Reply::status("PONG");
+  return args.size() == 2 ? Reply::bulk(args[1]) : Reply::status("PONG");
 }
 
-Reply echo(Context&, const Words& words) { return Reply::bulk(words[1]); }
+Reply echo(Context&, const Args& args) { return Reply::bulk(args[1]); }
 
-Reply select(Context& context, const Words& words) {
-  const auto number = read_number<std::int64_t>(words[1]);
-  if (!number) return err(say(context, protocol::Text::invalid_database));
-  return *number == 0 ? Reply::ok() : err(say(context, protocol::Text::other_database));
+Reply select(Context& context, const Args& args) {
+  const auto number = read_number<std::int64_t>(args[1]);
+  if (!number) return err(format_dialect_text(context, protocol::ServerString::invalid_database));
+  return *number == 0 ? Reply::ok() : err(format_dialect_text(context, protocol::ServerString::other_database));
 }
 
 // Model nodes have only the default user, with no password.
-Reply log_in(std::string_view user) {
+Reply authenticate(std::string_view user) {
   if (user == "default") return Reply::ok();
   return Reply::error("WRONGPASS invalid username-password pair or user is disabled.");
 }
 
-Reply auth(Context& context, const Words& words) {
-  if (!context.rule(protocol::Rule::later_options)) {
-    return words.size() == 2 ? err("Client sent AUTH, but no password is set")
-                             : wrong_number_of_arguments(lower(words[0]));
+Reply auth(Context& context, const Args& args) {
+  if (!context.rule(protocol::Rule::extended_command_options)) {
+    return args.size() == 2 ? err("Client sent AUTH, but no password is set")
+                             : wrong_number_of_arguments(to_lower(args[0]));
   }
-  if (words.size() > 3) return err("syntax error");
-  if (words.size() == 2) {
+  if (args.size() > 3) return err("syntax error");
+  if (args.size() == 2) {
     return err(
         "AUTH <password> called without any password configured for the default user. Are you sure "
         "your configuration is correct?");
   }
-  return log_in(words[1]);
+  return authenticate(args[1]);
 }
 
 Reply set_name(Context& context, const std::string& name) {
-  const bool plain =
-      std::ranges::all_of(name, [](char letter) { return letter >= '!' && letter <= '~'; });
-  if (!plain) {
+  const bool printable =
+      std::ranges::all_of(name, [](char c) { return c >= '!' && c <= '~'; });
+  if (!printable) {
     return err("Client names cannot contain spaces, newlines or special characters.");
   }
-  session_of(context).name = name;
+  current_session(context).name = name;
   return Reply::ok();
 }
 
-Reply greeting(Context& context) {
-  const auto text = [&](protocol::Text what) { return Reply::bulk(say(context, what)); };
-  return Reply::array({Reply::bulk("server"), text(protocol::Text::server), Reply::bulk("version"),
-                       text(protocol::Text::server_version), Reply::bulk("proto"),
-                       Reply::integer(session_of(context).protocol), Reply::bulk("id"),
+Reply make_hello_reply(Context& context) {
+  const auto text = [&](protocol::ServerString id) { return Reply::bulk(format_dialect_text(context, id)); };
+  return Reply::array({Reply::bulk("server"), text(protocol::ServerString::server), Reply::bulk("version"),
+                       text(protocol::ServerString::server_version), Reply::bulk("proto"),
+                       Reply::integer(current_session(context).protocol), Reply::bulk("id"),
                        Reply::integer(context.caller.connection), Reply::bulk("mode"),
                        Reply::bulk("cluster"), Reply::bulk("role"),
                        Reply::bulk(context.my_record().replica ? "replica" : "master"),
                        Reply::bulk("modules"), Reply::array({})})
-      .as(Reply::Shape::map);
+      .as(Reply::WireType::map);
 }
 
-Reply hello(Context& context, const Words& words) {
-  if (words.size() == 1) return greeting(context);
-  const auto version = read_number<std::int64_t>(words[1]);
+Reply hello(Context& context, const Args& args) {
+  if (args.size() == 1) return make_hello_reply(context);
+  const auto version = read_number<std::int64_t>(args[1]);
   if (!version) return err("Protocol version is not an integer or out of range");
   if (*version != 2 && *version != 3) {
     return Reply::error("NOPROTO unsupported protocol version");
   }
-  for (std::size_t i = 2; i < words.size(); ++i) {
-    const std::size_t left = words.size() - i - 1;
-    if (same_word(words[i], "AUTH") && left >= 2) {
-      if (Reply refused = log_in(words[i + 1]); refused.is_error()) return refused;
+  for (std::size_t i = 2; i < args.size(); ++i) {
+    const std::size_t remaining = args.size() - i - 1;
+    if (equals_ignore_case(args[i], "AUTH") && remaining >= 2) {
+      if (Reply rejection = authenticate(args[i + 1]); rejection.is_error()) return rejection;
       i += 2;
-    } else if (same_word(words[i], "SETNAME") && left >= 1) {
-      if (Reply refused = set_name(context, words[++i]); refused.is_error()) return refused;
+    } else if (equals_ignore_case(args[i], "SETNAME") && remaining >= 1) {
+      if (Reply rejection = set_name(context, args[++i]); rejection.is_error()) return rejection;
     } else {
-      return err(fmt::format("Syntax error in HELLO option '{}'", words[i]));
+      return err(fmt::format("Syntax error in HELLO option '{}'", args[i]));
     }
   }
-  session_of(context).protocol = static_cast<std::uint8_t>(*version);
-  return greeting(context);
+  current_session(context).protocol = static_cast<std::uint8_t>(*version);
+  return make_hello_reply(context);
 }
 
-Reply client_set_name(Context& context, const Words& words) { return set_name(context, words[2]); }
+Reply client_set_name(Context& context, const Args& args) { return set_name(context, args[2]); }
 
-Reply client_get_name(Context& context, const Words&) {
-  const std::string& name = session_of(context).name;
+Reply client_get_name(Context& context, const Args&) {
+  const std::string& name = current_session(context).name;
   return name.empty() ? Reply::nil() : Reply::bulk(name);
 }
 
-Reply client_id(Context& context, const Words&) {
+Reply client_id(Context& context, const Args&) {
   return Reply::integer(context.caller.connection);
 }
 
 // Accepts and discards the library name and version.
-Reply client_set_info(Context&, const Words& words) {
-  if (same_word(words[2], "LIB-NAME") || same_word(words[2], "LIB-VER")) return Reply::ok();
-  return err(fmt::format("Unrecognized option '{}'", words[2]));
+Reply client_set_info(Context&, const Args& args) {
+  if (equals_ignore_case(args[2], "LIB-NAME") || equals_ignore_case(args[2], "LIB-VER")) return Reply::ok();
+  return err(fmt::format("Unrecognized option '{}'", args[2]));
 }
 
 }  // namespace
 
-std::vector<CommandRow> session_commands() {
+std::vector<CommandSpec> session_commands() {
   constexpr auto k70 = protocol::Release::redis_7_0;
   return {{"ping", -1, "s", ping},
           {"echo", 2, "", echo},

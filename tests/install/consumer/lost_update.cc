@@ -13,21 +13,21 @@ namespace sim = slotlab::sim;
 
 class LostUpdate {
  public:
-  enum Step : std::uint32_t { begins, has_read, is_done };
+  enum Step : std::uint32_t { ready, has_read, is_done };
   struct Process {
-    Step step = begins;
+    Step step = ready;
     std::uint32_t read = 0;
     bool operator==(const Process&) const = default;
   };
   struct State {
-    std::uint32_t number = 0;
+    std::uint32_t counter = 0;
     std::array<Process, 2> processes{};
     bool operator==(const State&) const = default;
   };
 
-  explicit LostUpdate(std::uint32_t first) : first_(first) {}
+  explicit LostUpdate(std::uint32_t initial) : initial_(initial) {}
 
-  std::vector<State> initial_states() const { return {State{first_, {}}}; }
+  std::vector<State> initial_states() const { return {State{initial_, {}}}; }
 
   // Either process can take its next step.
   template <class Emit>
@@ -36,10 +36,10 @@ class LostUpdate {
       if (now.processes[i].step == is_done) continue;
       State next = now;
       Process& process = next.processes[i];
-      if (process.step == begins) {
-        process = {has_read, now.number};
+      if (process.step == ready) {
+        process = {has_read, now.counter};
       } else {
-        next.number = process.read + 1;
+        next.counter = process.read + 1;
         process = {is_done, 0};  // reset the dead variable to reduce the state count
       }
       emit(sim::Action{i}, next);
@@ -47,7 +47,7 @@ class LostUpdate {
   }
 
   std::string describe(const State& now, sim::Action action) const {
-    const bool reads = now.processes[action.bits].step == begins;
+    const bool reads = now.processes[action.bits].step == ready;
     return "process " + std::to_string(action.bits + 1) + (reads ? " reads" : " writes");
   }
 
@@ -55,23 +55,23 @@ class LostUpdate {
     const auto done = [](const State& s) {
       return s.processes[0].step == is_done && s.processes[1].step == is_done;
     };
-    const std::uint32_t right = first_ + 2;
+    const std::uint32_t expected = initial_ + 2;
     return {sim::always<State>(
-                "nothing-lost", [=](const State& s) { return !done(s) || s.number == right; },
-                [](const State& s) { return "both wrote " + std::to_string(s.number); }),
+                "nothing-lost", [=](const State& s) { return !done(s) || s.counter == expected; },
+                [](const State& s) { return "both wrote " + std::to_string(s.counter); }),
             sim::sometimes<State>("all-done", done)};
   }
 
  private:
-  std::uint32_t first_;
+  std::uint32_t initial_;
 };
 
 int main() {
   const LostUpdate model(5);
   sim::ModelSpace<LostUpdate> space(model);
-  const sim::ExploreResult found = sim::explore(space, {});
-  std::printf("%llu states\n", static_cast<unsigned long long>(found.states));
-  for (const sim::PropertyResult& property : found.properties) {
+  const sim::ExploreResult result = sim::explore(space, {});
+  std::printf("%llu states\n", static_cast<unsigned long long>(result.states));
+  for (const sim::PropertyResult& property : result.properties) {
     const bool holds = property.verdict == sim::Verdict::holds;
     std::printf("%s: %s%s\n", property.name.c_str(), holds ? "holds" : "VIOLATED, ",
                 property.explanation.c_str());
@@ -80,8 +80,8 @@ int main() {
     for (const sim::Action action : property.run->actions) {
       const LostUpdate::State before = state;
       std::printf("  %s\n", model.describe(before, action).c_str());
-      model.successors(before, [&](sim::Action possible, const LostUpdate::State& next) {
-        if (possible == action) state = next;
+      model.successors(before, [&](sim::Action enabled, const LostUpdate::State& next) {
+        if (enabled == action) state = next;
       });
     }
   }

@@ -20,15 +20,15 @@ const std::string kMovedToB = "MOVED 3300 127.0.0.1:7002";
 const std::string kMovedToC = "MOVED 3300 127.0.0.1:7003";
 const std::string kAskB = "ASK 3300 127.0.0.1:7002";
 
-Policy named(const std::string& name) { return policy_named(name).value(); }
-Item one(Words words) { return {.kind = Item::Kind::commands, .commands = {std::move(words)}}; }
-const Item kGet = one({"GET", "{b}1"});
+Policy get_policy(const std::string& name) { return find_policy(name).value(); }
+ProgramItem single_command(Args args) { return {.kind = ProgramItem::Kind::commands, .commands = {std::move(args)}}; }
+const ProgramItem kGet = single_command({"GET", "{b}1"});
 
 // One session with nodes A, B and C. By default, its slot map assigns the slot of {b} to A.
-class Talk {
+class ClientHarness {
  public:
-  explicit Talk(Policy policy, std::vector<Item> program = {kGet, kGet}, bool with_map = true,
-                std::uint8_t reads_from = kNowhere) {
+  explicit ClientHarness(Policy policy, std::vector<ProgramItem> program = {kGet, kGet}, bool with_map = true,
+                std::uint8_t reads_from = kUnknownNode) {
     ClientsSpec spec;
     for (std::uint8_t i = 0; i < 3; ++i) {
       spec.nodes.push_back({std::string(1, static_cast<char>('A' + i)), sim::ActorId{i},
@@ -38,36 +38,36 @@ class Talk {
     session.name = "c";
     session.policy = std::move(policy);
     session.program = std::move(program);
-    if (with_map) session.map[3300] = 0;
-    session.asks = {0, 1, 2};
+    if (with_map) session.slot_map[3300] = 0;
+    session.seed_nodes = {0, 1, 2};
     session.reads_from = reads_from;
     spec.sessions = {session};
-    spec.keys_at_start = {"{b}1"};
-    spec.redirects_max = 100;
+    spec.initial_keys = {"{b}1"};
+    spec.max_redirects = 100;
     clients_ = std::make_unique<Clients>(std::make_shared<const ClientsSpec>(std::move(spec)));
   }
 
   // Takes the step whose label starts with `prefix` and returns the requests sent in that event.
-  std::vector<std::string> takes(const std::string& begins) {
+  std::vector<std::string> take_step(const std::string& prefix) {
     std::vector<sim::EnabledStep> enabled_steps;
     clients_->enabled_steps(enabled_steps);
     const auto enabled =
         std::find_if(enabled_steps.begin(), enabled_steps.end(), [&](const sim::EnabledStep& each) {
-          return clients_->step_text(each.code).text().starts_with(begins);
+          return clients_->describe_step(each.code).text().starts_with(prefix);
         });
-    if (enabled == enabled_steps.end()) return {"no such step: " + begins};
+    if (enabled == enabled_steps.end()) return {"no such step: " + prefix};
     sim::Effects effects;
     clients_->take(enabled->code, effects);
     std::vector<std::string> sent;
     collect(effects, sent);
     return sent;
   }
-  std::vector<std::string> sends() { return takes("c -> "); }
+  std::vector<std::string> send_next() { return take_step("c -> "); }
 
   // Replies to the oldest outstanding request and returns the requests sent in the same event.
-  std::vector<std::string> answered(Reply reply) {
-    const auto [node, connection] = open_.front();
-    open_.pop_front();
+  std::vector<std::string> deliver_reply(Reply reply) {
+    const auto [node, connection] = outstanding_.front();
+    outstanding_.pop_front();
     protocol::ReplyMessage message;
     message.reply = std::move(reply);
     message.connection = connection;
@@ -77,18 +77,18 @@ class Talk {
     collect(effects, sent);
     return sent;
   }
-  std::vector<std::string> fails(const std::string& error) { return answered(Reply::error(error)); }
-  void is_lost() {
-    const auto [node, connection] = open_.front();
-    open_.pop_front();
+  std::vector<std::string> deliver_error(const std::string& error) { return deliver_reply(Reply::error(error)); }
+  void drop_reply() {
+    const auto [node, connection] = outstanding_.front();
+    outstanding_.pop_front();
     protocol::Command request;
     request.connection = connection;
     sim::Effects effects;
-    clients_->no_answer(node, request, effects);
+    clients_->on_call_failed(node, request, effects);
   }
 
   // Delivers a reply from A on the given connection, regardless of the outstanding requests.
-  void comes_late(Reply reply, std::uint8_t connection) {
+  void deliver_late_reply(Reply reply, std::uint8_t connection) {
     protocol::ReplyMessage message;
     message.reply = std::move(reply);
     message.connection = connection;
@@ -96,21 +96,21 @@ class Talk {
     clients_->receive(sim::ActorId{0}, 0, message, effects);
   }
 
-  bool ended() const { return clients_->ended(0); }
+  bool is_finished() const { return clients_->is_finished(0); }
   const Session& session() const { return clients_->state().sessions[0]; }
-  bool broken() const { return !clients_->state().first_break.empty(); }
+  bool is_violated() const { return !clients_->state().first_violation.empty(); }
 
  private:
   void collect(const sim::Effects& effects, std::vector<std::string>& sent) {
     for (const sim::Output& output : effects.outputs) {
       const auto& command = dynamic_cast<const protocol::Command&>(*output.message);
       sent.push_back(std::string(1, "ABC"[index(output.to)]) + ": " + protocol::text(command));
-      open_.emplace_back(output.to, command.connection);
+      outstanding_.emplace_back(output.to, command.connection);
     }
   }
 
   std::unique_ptr<Clients> clients_;
-  std::deque<std::pair<sim::ActorId, std::uint8_t>> open_;
+  std::deque<std::pair<sim::ActorId, std::uint8_t>> outstanding_;
 };
 
 using Sent = std::vector<std::string>;
@@ -119,92 +119,92 @@ const Sent kAskingToB = {"B: ASKING", "B: GET {b}1"};
 const Reply kV0 = Reply::bulk("v0");
 
 TEST(Client, RoutesBySlotMapAndFinishes) {
-  Talk talk(named("careful"));
-  EXPECT_EQ(talk.sends(), kToA);
-  talk.answered(kV0);
-  EXPECT_EQ(talk.sends(), kToA);
-  EXPECT_FALSE(talk.ended());
-  talk.answered(kV0);
-  EXPECT_TRUE(talk.ended());
-  EXPECT_FALSE(talk.broken());
-  EXPECT_EQ(talk.session().most_redirects, 0);
+  ClientHarness harness(get_policy("careful"));
+  EXPECT_EQ(harness.send_next(), kToA);
+  harness.deliver_reply(kV0);
+  EXPECT_EQ(harness.send_next(), kToA);
+  EXPECT_FALSE(harness.is_finished());
+  harness.deliver_reply(kV0);
+  EXPECT_TRUE(harness.is_finished());
+  EXPECT_FALSE(harness.is_violated());
+  EXPECT_EQ(harness.session().peak_redirects, 0);
 }
 
 TEST(Client, MovedUpdatesSlotMap) {
-  Talk talk(named("careful"));
-  talk.sends();
-  talk.fails(kMovedToB);
-  EXPECT_EQ(talk.sends(), kToB);
-  talk.answered(kV0);
-  EXPECT_EQ(talk.sends(), kToB);
-  EXPECT_EQ(talk.session().most_redirects, 1);
+  ClientHarness harness(get_policy("careful"));
+  harness.send_next();
+  harness.deliver_error(kMovedToB);
+  EXPECT_EQ(harness.send_next(), kToB);
+  harness.deliver_reply(kV0);
+  EXPECT_EQ(harness.send_next(), kToB);
+  EXPECT_EQ(harness.session().peak_redirects, 1);
 }
 
 TEST(Client, AskAppliesToOneCommand) {
-  Talk talk(named("careful"));
-  talk.sends();
-  talk.fails(kAskB);
-  EXPECT_EQ(talk.sends(), kAskingToB);
-  talk.answered(Reply::ok());
-  talk.answered(kV0);
-  EXPECT_EQ(talk.sends(), kToA);
+  ClientHarness harness(get_policy("careful"));
+  harness.send_next();
+  harness.deliver_error(kAskB);
+  EXPECT_EQ(harness.send_next(), kAskingToB);
+  harness.deliver_reply(Reply::ok());
+  harness.deliver_reply(kV0);
+  EXPECT_EQ(harness.send_next(), kToA);
 }
 
 TEST(Client, NoAskingPolicyOmitsAsking) {
-  Talk talk(named("no-asking"));
-  talk.sends();
-  talk.fails(kAskB);
-  EXPECT_EQ(talk.sends(), kToB);
+  ClientHarness harness(get_policy("no-asking"));
+  harness.send_next();
+  harness.deliver_error(kAskB);
+  EXPECT_EQ(harness.send_next(), kToB);
 }
 
 TEST(Client, SendsUnpipelinedAskingInSeparateEvent) {
-  Talk talk(named("unpipelined-asking"));
-  talk.sends();
-  talk.fails(kAskB);
-  EXPECT_EQ(talk.sends(), Sent{"B: ASKING"});
-  talk.answered(Reply::ok());
-  EXPECT_EQ(talk.sends(), kToB);
+  ClientHarness harness(get_policy("unpipelined-asking"));
+  harness.send_next();
+  harness.deliver_error(kAskB);
+  EXPECT_EQ(harness.send_next(), Sent{"B: ASKING"});
+  harness.deliver_reply(Reply::ok());
+  EXPECT_EQ(harness.send_next(), kToB);
 }
 
 TEST(Client, MapOnAskPolicyTreatsAskAsMoved) {
-  Talk talk(named("map-on-ask"));
-  talk.sends();
-  talk.fails(kAskB);
-  EXPECT_EQ(talk.sends(), kAskingToB);
-  talk.answered(Reply::ok());
-  talk.answered(kV0);
-  EXPECT_EQ(talk.sends(), kToB);
+  ClientHarness harness(get_policy("map-on-ask"));
+  harness.send_next();
+  harness.deliver_error(kAskB);
+  EXPECT_EQ(harness.send_next(), kAskingToB);
+  harness.deliver_reply(Reply::ok());
+  harness.deliver_reply(kV0);
+  EXPECT_EQ(harness.send_next(), kToB);
 }
 
 TEST(Client, StickyPolicyStaysOnRedirectionTarget) {
   for (const char* name : {"redisc", "redis-cli"}) {
-    Talk talk(named(name));
-    talk.sends();
-    talk.fails(kAskB);
-    EXPECT_EQ(talk.sends(), kAskingToB) << name;
-    talk.answered(Reply::ok());
-    talk.answered(kV0);
-    EXPECT_EQ(talk.sends(), kToB) << name;
+    ClientHarness harness(get_policy(name));
+    harness.send_next();
+    harness.deliver_error(kAskB);
+    EXPECT_EQ(harness.send_next(), kAskingToB) << name;
+    harness.deliver_reply(Reply::ok());
+    harness.deliver_reply(kV0);
+    EXPECT_EQ(harness.send_next(), kToB) << name;
   }
 }
 
 TEST(Client, RedisCliDoesNotUpdateSlotMap) {
-  Talk redis_cli(named("redis-cli"));
-  redis_cli.sends();
-  redis_cli.fails(kMovedToC);
-  EXPECT_EQ(redis_cli.session().map.at(3300), 0);
-  EXPECT_EQ(redis_cli.sends(), kToC);
-  Talk redisc(named("redisc"));
-  redisc.sends();
-  redisc.fails(kMovedToC);
-  EXPECT_EQ(redisc.session().map.at(3300), 2);
+  ClientHarness redis_cli(get_policy("redis-cli"));
+  redis_cli.send_next();
+  redis_cli.deliver_error(kMovedToC);
+  EXPECT_EQ(redis_cli.session().slot_map.at(3300), 0);
+  EXPECT_EQ(redis_cli.send_next(), kToC);
+  ClientHarness redisc(get_policy("redisc"));
+  redisc.send_next();
+  redisc.deliver_error(kMovedToC);
+  EXPECT_EQ(redisc.session().slot_map.at(3300), 2);
 }
 
 TEST(Client, KnownNodesOnlyPolicyIgnoresUnknownTarget) {
-  Talk talk(named("known-nodes-only"));
-  talk.sends();
-  talk.fails(kMovedToB);
-  EXPECT_EQ(talk.sends(), kToA);
+  ClientHarness harness(get_policy("known-nodes-only"));
+  harness.send_next();
+  harness.deliver_error(kMovedToB);
+  EXPECT_EQ(harness.send_next(), kToA);
 }
 
 // A CLUSTER SLOTS reply that assigns all slots to C.
@@ -213,161 +213,161 @@ const Reply kAllAtC = Reply::array({Reply::array(
      Reply::array({Reply::bulk("127.0.0.1"), Reply::integer(7003), Reply::bulk("id")})})});
 
 TEST(Client, RefreshingPolicyReloadsSlotMap) {
-  Talk talk(named("refreshing"));
-  talk.sends();
-  talk.fails(kMovedToB);
-  EXPECT_EQ(talk.takes("c -> C: CLUSTER SLOTS"), Sent{"C: CLUSTER SLOTS"});
-  talk.answered(kAllAtC);
-  EXPECT_EQ(talk.session().map.at(3300), 2);
-  EXPECT_FALSE(talk.session().refresh_due);
+  ClientHarness harness(get_policy("refreshing"));
+  harness.send_next();
+  harness.deliver_error(kMovedToB);
+  EXPECT_EQ(harness.take_step("c -> C: CLUSTER SLOTS"), Sent{"C: CLUSTER SLOTS"});
+  harness.deliver_reply(kAllAtC);
+  EXPECT_EQ(harness.session().slot_map.at(3300), 2);
+  EXPECT_FALSE(harness.session().refresh_due);
 }
 
 TEST(Client, LoadsMissingSlotMapFirst) {
-  Talk talk(named("careful"), {kGet}, false);
-  EXPECT_EQ(talk.takes("c -> B: CLUSTER SLOTS"), Sent{"B: CLUSTER SLOTS"});
-  talk.answered(Reply::array({}));  // No slot is assigned.
-  EXPECT_TRUE(talk.session().map.empty());
+  ClientHarness harness(get_policy("careful"), {kGet}, false);
+  EXPECT_EQ(harness.take_step("c -> B: CLUSTER SLOTS"), Sent{"B: CLUSTER SLOTS"});
+  harness.deliver_reply(Reply::array({}));  // No slot is assigned.
+  EXPECT_TRUE(harness.session().slot_map.empty());
 }
 
 TEST(Client, RetriesFromSlotMapAfterTryAgain) {
-  Talk talk(named("careful"), {one({"MGET", "{b}1", "{b}2"})});
-  talk.sends();
-  talk.fails(kAskB);
-  EXPECT_EQ(talk.sends(), (Sent{"B: ASKING", "B: MGET {b}1 {b}2"}));
-  talk.answered(Reply::ok());
-  talk.fails("TRYAGAIN Multiple keys request during rehashing of slot");
-  EXPECT_EQ(talk.sends(), Sent{"A: MGET {b}1 {b}2"});
+  ClientHarness harness(get_policy("careful"), {single_command({"MGET", "{b}1", "{b}2"})});
+  harness.send_next();
+  harness.deliver_error(kAskB);
+  EXPECT_EQ(harness.send_next(), (Sent{"B: ASKING", "B: MGET {b}1 {b}2"}));
+  harness.deliver_reply(Reply::ok());
+  harness.deliver_error("TRYAGAIN Multiple keys request during rehashing of slot");
+  EXPECT_EQ(harness.send_next(), Sent{"A: MGET {b}1 {b}2"});
 }
 
 TEST(Client, FailsAfterMaxAttempts) {
-  Talk talk(named("careful"), {kGet});
+  ClientHarness harness(get_policy("careful"), {kGet});
   for (int i = 0; i < 5; ++i) {
-    EXPECT_EQ(talk.sends(), kToA) << i;
-    talk.fails("CLUSTERDOWN The cluster is down");
+    EXPECT_EQ(harness.send_next(), kToA) << i;
+    harness.deliver_error("CLUSTERDOWN The cluster is down");
   }
-  EXPECT_TRUE(talk.ended());
-  EXPECT_EQ(talk.session().errors, 1);
+  EXPECT_TRUE(harness.is_finished());
+  EXPECT_EQ(harness.session().errors, 1);
 }
 
 TEST(Client, KeepsRetryingWithUnlimitedAttempts) {
-  Policy patient = named("careful");
-  patient.sends_max = 0;
-  Talk talk(patient, {kGet});
+  Policy unlimited = get_policy("careful");
+  unlimited.max_attempts = 0;
+  ClientHarness harness(unlimited, {kGet});
   for (int i = 0; i < 300; ++i) {
-    ASSERT_EQ(talk.sends(), i % 2 == 0 ? kToA : kToB) << i;
-    talk.fails(i % 2 == 0 ? kMovedToB : "MOVED 3300 127.0.0.1:7001");
+    ASSERT_EQ(harness.send_next(), i % 2 == 0 ? kToA : kToB) << i;
+    harness.deliver_error(i % 2 == 0 ? kMovedToB : "MOVED 3300 127.0.0.1:7001");
   }
-  EXPECT_EQ(talk.session().most_redirects, 101);  // Saturates at the bound + 1.
+  EXPECT_EQ(harness.session().peak_redirects, 101);  // Saturates at the bound + 1.
 }
 
 TEST(Client, DoesNotRetryOtherErrors) {
-  Talk talk(named("careful"), {kGet});
-  talk.sends();
-  talk.fails("ERR unknown");
-  EXPECT_TRUE(talk.ended());
-  EXPECT_EQ(talk.session().errors, 1);
+  ClientHarness harness(get_policy("careful"), {kGet});
+  harness.send_next();
+  harness.deliver_error("ERR unknown");
+  EXPECT_TRUE(harness.is_finished());
+  EXPECT_EQ(harness.session().errors, 1);
 }
 
 TEST(Client, RetriesLostReplyOnlyWithResendingPolicy) {
-  Talk careful(named("careful"), {one({"SET", "{b}1", "x"}), kGet});
-  careful.sends();
-  careful.is_lost();
+  ClientHarness careful(get_policy("careful"), {single_command({"SET", "{b}1", "x"}), kGet});
+  careful.send_next();
+  careful.drop_reply();
   EXPECT_EQ(careful.session().errors, 1);
-  EXPECT_EQ(careful.sends(), kToA);
-  careful.answered(Reply::bulk("x"));  // The SET may have been executed.
-  EXPECT_FALSE(careful.broken());
-  Talk resending(named("resending"), {one({"SET", "{b}1", "x"})});
-  resending.sends();
-  resending.is_lost();
-  EXPECT_EQ(resending.sends(), Sent{"A: SET {b}1 x"});
+  EXPECT_EQ(careful.send_next(), kToA);
+  careful.deliver_reply(Reply::bulk("x"));  // The SET may have been executed.
+  EXPECT_FALSE(careful.is_violated());
+  ClientHarness resending(get_policy("resending"), {single_command({"SET", "{b}1", "x"})});
+  resending.send_next();
+  resending.drop_reply();
+  EXPECT_EQ(resending.send_next(), Sent{"A: SET {b}1 x"});
 }
 
 TEST(Client, IgnoresLateReplyOnDroppedConnection) {
-  Talk talk(named("resending"), {one({"SET", "{b}1", "x"})});
-  talk.sends();
-  talk.is_lost();
-  EXPECT_EQ(talk.sends(), Sent{"A: SET {b}1 x"});
-  talk.comes_late(Reply::error("ERR late reply to the first attempt"), 0);
-  EXPECT_FALSE(talk.ended());
-  talk.answered(Reply::ok());
-  EXPECT_TRUE(talk.ended());
-  EXPECT_EQ(talk.session().errors, 0);
+  ClientHarness harness(get_policy("resending"), {single_command({"SET", "{b}1", "x"})});
+  harness.send_next();
+  harness.drop_reply();
+  EXPECT_EQ(harness.send_next(), Sent{"A: SET {b}1 x"});
+  harness.deliver_late_reply(Reply::error("ERR late reply to the first attempt"), 0);
+  EXPECT_FALSE(harness.is_finished());
+  harness.deliver_reply(Reply::ok());
+  EXPECT_TRUE(harness.is_finished());
+  EXPECT_EQ(harness.session().errors, 0);
 }
 
 TEST(Client, LostReplyFailsWholePipeline) {
-  Talk talk(
-      named("careful"),
-      {{.kind = Item::Kind::commands, .commands = {{"GET", "{b}1"}, {"SET", "{b}1", "x"}}}, kGet});
-  talk.sends();
-  talk.is_lost();
-  EXPECT_EQ(talk.session().errors, 2);
-  EXPECT_EQ(talk.session().item, 1);
+  ClientHarness harness(
+      get_policy("careful"),
+      {{.kind = ProgramItem::Kind::commands, .commands = {{"GET", "{b}1"}, {"SET", "{b}1", "x"}}}, kGet});
+  harness.send_next();
+  harness.drop_reply();
+  EXPECT_EQ(harness.session().errors, 2);
+  EXPECT_EQ(harness.session().item, 1);
 }
 
 TEST(Client, PipelineRetriesOnlyRedirectedCommands) {
-  Talk talk(named("careful"),
-            {{.kind = Item::Kind::commands, .commands = {{"GET", "{b}1"}, {"SET", "{b}2", "x"}}}});
-  EXPECT_EQ(talk.sends(), (Sent{"A: GET {b}1", "A: SET {b}2 x"}));
-  talk.answered(kV0);
-  talk.fails(kAskB);
-  EXPECT_EQ(talk.sends(), (Sent{"B: ASKING", "B: SET {b}2 x"}));
+  ClientHarness harness(get_policy("careful"),
+            {{.kind = ProgramItem::Kind::commands, .commands = {{"GET", "{b}1"}, {"SET", "{b}2", "x"}}}});
+  EXPECT_EQ(harness.send_next(), (Sent{"A: GET {b}1", "A: SET {b}2 x"}));
+  harness.deliver_reply(kV0);
+  harness.deliver_error(kAskB);
+  EXPECT_EQ(harness.send_next(), (Sent{"B: ASKING", "B: SET {b}2 x"}));
 }
 
 TEST(Client, ReadsGoToTheReplicaFirstAndWritesToTheMaster) {
-  Talk talk(named("careful"), {kGet, one({"SET", "{b}1", "x"}), kGet}, true, 2);
-  EXPECT_EQ(talk.sends(), (Sent{"C: READONLY", "C: GET {b}1"}));
-  talk.answered(Reply::ok());
-  talk.fails("LOADING the data set");
-  EXPECT_EQ(talk.sends(), Sent{"A: GET {b}1"});
-  talk.answered(kV0);
-  EXPECT_EQ(talk.sends(), Sent{"A: SET {b}1 x"});
-  talk.answered(Reply::ok());
-  EXPECT_EQ(talk.sends(), (Sent{"C: READONLY", "C: GET {b}1"}));
-  talk.answered(Reply::ok());
-  talk.answered(kV0);  // The replica returns a stale value.
-  EXPECT_TRUE(talk.broken());
+  ClientHarness harness(get_policy("careful"), {kGet, single_command({"SET", "{b}1", "x"}), kGet}, true, 2);
+  EXPECT_EQ(harness.send_next(), (Sent{"C: READONLY", "C: GET {b}1"}));
+  harness.deliver_reply(Reply::ok());
+  harness.deliver_error("LOADING the data set");
+  EXPECT_EQ(harness.send_next(), Sent{"A: GET {b}1"});
+  harness.deliver_reply(kV0);
+  EXPECT_EQ(harness.send_next(), Sent{"A: SET {b}1 x"});
+  harness.deliver_reply(Reply::ok());
+  EXPECT_EQ(harness.send_next(), (Sent{"C: READONLY", "C: GET {b}1"}));
+  harness.deliver_reply(Reply::ok());
+  harness.deliver_reply(kV0);  // The replica returns a stale value.
+  EXPECT_TRUE(harness.is_violated());
 }
 
 TEST(Client, SplitsBatchByNode) {
-  const std::vector<Words> commands = {{"GET", "{b}1"}, {"GET", "foo"}, {"SET", "{b}2", "x"}};
-  Talk talk(named("careful"), {{.kind = Item::Kind::batch, .commands = commands}});
-  EXPECT_EQ(talk.sends(), (Sent{"A: GET {b}1", "A: SET {b}2 x"}));
-  talk.answered(kV0);
-  talk.fails(kAskB);
+  const std::vector<Args> commands = {{"GET", "{b}1"}, {"GET", "foo"}, {"SET", "{b}2", "x"}};
+  ClientHarness harness(get_policy("careful"), {{.kind = ProgramItem::Kind::batch, .commands = commands}});
+  EXPECT_EQ(harness.send_next(), (Sent{"A: GET {b}1", "A: SET {b}2 x"}));
+  harness.deliver_reply(kV0);
+  harness.deliver_error(kAskB);
   // The slot of foo is not in the map.
-  EXPECT_EQ(talk.takes("c -> B: CLUSTER"), Sent{"B: CLUSTER SLOTS"});
-  talk.answered(kAllAtC);
-  EXPECT_EQ(talk.sends(), Sent{"C: GET foo"});
-  talk.answered(Reply::nil());
-  EXPECT_EQ(talk.sends(), (Sent{"B: ASKING", "B: SET {b}2 x"}));
-  talk.answered(Reply::ok());
-  talk.answered(Reply::ok());
-  EXPECT_TRUE(talk.ended());
+  EXPECT_EQ(harness.take_step("c -> B: CLUSTER"), Sent{"B: CLUSTER SLOTS"});
+  harness.deliver_reply(kAllAtC);
+  EXPECT_EQ(harness.send_next(), Sent{"C: GET foo"});
+  harness.deliver_reply(Reply::nil());
+  EXPECT_EQ(harness.send_next(), (Sent{"B: ASKING", "B: SET {b}2 x"}));
+  harness.deliver_reply(Reply::ok());
+  harness.deliver_reply(Reply::ok());
+  EXPECT_TRUE(harness.is_finished());
 }
 
 TEST(Client, RetriesWholeTransaction) {
-  Talk talk(named("careful"),
-            {{.kind = Item::Kind::transaction, .commands = {{"SET", "{b}1", "x"}}}});
-  EXPECT_EQ(talk.sends(), Sent{"A: MULTI"});
-  talk.answered(Reply::ok());
-  EXPECT_EQ(talk.sends(), Sent{"A: SET {b}1 x"});
-  EXPECT_EQ(talk.fails(kMovedToB), Sent{"A: DISCARD"});
-  talk.answered(Reply::ok());
-  EXPECT_EQ(talk.sends(), Sent{"B: MULTI"});
-  talk.answered(Reply::ok());
-  EXPECT_EQ(talk.sends(), Sent{"B: SET {b}1 x"});
-  talk.answered(Reply::status("QUEUED"));
-  EXPECT_EQ(talk.sends(), Sent{"B: EXEC"});
-  talk.answered(Reply::array({Reply::ok()}));
-  EXPECT_TRUE(talk.ended());
-  EXPECT_FALSE(talk.broken());
+  ClientHarness harness(get_policy("careful"),
+            {{.kind = ProgramItem::Kind::transaction, .commands = {{"SET", "{b}1", "x"}}}});
+  EXPECT_EQ(harness.send_next(), Sent{"A: MULTI"});
+  harness.deliver_reply(Reply::ok());
+  EXPECT_EQ(harness.send_next(), Sent{"A: SET {b}1 x"});
+  EXPECT_EQ(harness.deliver_error(kMovedToB), Sent{"A: DISCARD"});
+  harness.deliver_reply(Reply::ok());
+  EXPECT_EQ(harness.send_next(), Sent{"B: MULTI"});
+  harness.deliver_reply(Reply::ok());
+  EXPECT_EQ(harness.send_next(), Sent{"B: SET {b}1 x"});
+  harness.deliver_reply(Reply::status("QUEUED"));
+  EXPECT_EQ(harness.send_next(), Sent{"B: EXEC"});
+  harness.deliver_reply(Reply::array({Reply::ok()}));
+  EXPECT_TRUE(harness.is_finished());
+  EXPECT_FALSE(harness.is_violated());
 }
 
 TEST(Client, DetectsNonLinearizableReply) {
-  Talk talk(named("careful"), {kGet});
-  talk.sends();
-  talk.answered(Reply::bulk("never written"));
-  EXPECT_TRUE(talk.broken());
+  ClientHarness harness(get_policy("careful"), {kGet});
+  harness.send_next();
+  harness.deliver_reply(Reply::bulk("never written"));
+  EXPECT_TRUE(harness.is_violated());
 }
 
 }  // namespace

@@ -11,22 +11,22 @@ namespace slotlab::client {
 namespace {
 
 // A state consists of the key's value and the result of each pending operation that took effect.
-struct Plain {
-  using State = std::pair<Held, std::map<OpId, Held>>;
-  std::map<OpId, Op> open;
+struct BruteForceChecker {
+  using State = std::pair<RegisterValue, std::map<OpId, RegisterValue>>;
+  std::map<OpId, Op> pending;
   std::set<State> states;
 
-  explicit Plain(Held held) : states{{std::move(held), {}}} {}
+  explicit BruteForceChecker(RegisterValue value) : states{{std::move(value), {}}} {}
 
-  void let_happen() {
+  void apply_pending() {
     std::vector<State> work(states.begin(), states.end());
     while (!work.empty()) {
       const State state = work.back();
       work.pop_back();
-      for (const auto& [id, op] : open) {
+      for (const auto& [id, op] : pending) {
         if (state.second.contains(id)) continue;
         State next = state;
-        next.second[id] = op.kind == OpKind::write ? Held() : state.first;
+        next.second[id] = op.kind == OpKind::write ? RegisterValue() : state.first;
         if (op.kind == OpKind::write) next.first = op.value;
         if (op.kind == OpKind::remove) next.first.reset();
         if (states.insert(next).second) work.push_back(next);
@@ -34,79 +34,79 @@ struct Plain {
     }
   }
 
-  bool answered(OpId id, const Held& seen) {
-    let_happen();
-    const OpKind kind = open.at(id).kind;
-    std::set<State> left;
+  bool complete(OpId id, const RegisterValue& observed) {
+    apply_pending();
+    const OpKind kind = pending.at(id).kind;
+    std::set<State> remaining;
     for (State state : states) {
       const auto found = state.second.find(id);
       if (found == state.second.end()) continue;
-      if (kind == OpKind::read && found->second != seen) continue;
-      if (kind == OpKind::remove && found->second.has_value() != seen.has_value()) continue;
+      if (kind == OpKind::read && found->second != observed) continue;
+      if (kind == OpKind::remove && found->second.has_value() != observed.has_value()) continue;
       state.second.erase(found);
-      left.insert(state);
+      remaining.insert(state);
     }
-    return settle(id, left);
+    return retire(id, remaining);
   }
 
-  bool refused(OpId id) {
-    std::set<State> left;
+  bool reject(OpId id) {
+    std::set<State> remaining;
     for (const State& state : states) {
-      if (!state.second.contains(id)) left.insert(state);
+      if (!state.second.contains(id)) remaining.insert(state);
     }
-    return settle(id, left);
+    return retire(id, remaining);
   }
 
-  bool settle(OpId id, const std::set<State>& left) {
-    if (left.empty()) return false;
-    states = left;
-    open.erase(id);
+  bool retire(OpId id, const std::set<State>& remaining) {
+    if (remaining.empty()) return false;
+    states = remaining;
+    pending.erase(id);
     return true;
   }
 
-  std::set<Held> acceptable() {
-    let_happen();
-    std::set<Held> out;
+  std::set<RegisterValue> possible_values() {
+    apply_pending();
+    std::set<RegisterValue> out;
     for (const State& state : states) out.insert(state.first);
     return out;
   }
 };
 
-struct Drawn {
+struct HistoryOptions {
   int events = 30;
   int values = 0;  // Number of distinct values to write; 0 makes every write unique.
   bool removes = false;
-  std::size_t open_max = 0;
+  std::size_t max_pending = 0;
   // Generate only valid histories and skip the brute-force checker, which cannot handle many
   // pending operations.
-  bool honest = false;
+  bool valid_only = false;
 };
 
 // Feeds a random history to both checkers, up to the first violation. Most replies come from a real
 // register, so that histories grow long; the rest are corrupted.
-class Play {
+class HistoryRunner {
  public:
-  Play(std::uint32_t seed, const Drawn& drawn)
+  HistoryRunner(std::uint32_t seed, const HistoryOptions& options)
       : random_(seed),
-        drawn_(drawn),
-        held_(below(2) == 0 ? Held("v0") : Held()),
-        plain_(held_),
-        judge_(held_),
-        story_("starts with " + held_text(held_)) {}
+        options_(options),
+        value_(below(2) == 0 ? RegisterValue("v0") : RegisterValue()),
+        oracle_(value_),
+        checker_(value_),
+        log_("starts with " + format_value(value_)) {}
 
   void run() {
-    for (int event = 0; event < drawn_.events && !judge_.broken(); ++event) {
-      if (below(8) < 3 && plain_.open.size() < drawn_.open_max) {
+    for (int event = 0; event < options_.events && !checker_.is_violated(); ++event) {
+      if (below(8) < 3 && oracle_.pending.size() < options_.max_pending) {
         begin();
-      } else if (!plain_.open.empty()) {
-        go_on(std::next(plain_.open.begin(), below(static_cast<int>(plain_.open.size())))->first);
+      } else if (!oracle_.pending.empty()) {
+        advance(std::next(oracle_.pending.begin(), below(static_cast<int>(oracle_.pending.size())))->first);
       }
       if (testing::Test::HasFatalFailure()) return;
-      const std::set<Held> acceptable = judge_.acceptable();
-      if (drawn_.honest) {
-        ASSERT_TRUE(acceptable.contains(held_)) << story_;
+      const std::set<RegisterValue> possible_values = checker_.possible_values();
+      if (options_.valid_only) {
+        ASSERT_TRUE(possible_values.contains(value_)) << log_;
       } else {
-        ASSERT_EQ(held_text(acceptable), held_text(plain_.acceptable())) << story_;
+        ASSERT_EQ(format_value(possible_values), format_value(oracle_.possible_values())) << log_;
       }
     }
   }
@@ -116,71 +116,71 @@ class Play {
 
   void begin() {
     Op op;
-    const int which = below(drawn_.removes ? 5 : 4);
+    const int which = below(options_.removes ? 5 : 4);
     op.kind = which < 2 ? OpKind::write : which < 4 ? OpKind::read : OpKind::remove;
     if (op.kind == OpKind::write) {
-      op.value = "v" + std::to_string(drawn_.values > 0 ? below(drawn_.values) : ++written_);
+      op.value = "v" + std::to_string(options_.values > 0 ? below(options_.values) : ++written_);
     }
-    const OpId id = judge_.begin(op);
-    plain_.open[id] = op;
+    const OpId id = checker_.begin(op);
+    oracle_.pending[id] = op;
     const char* const names[] = {" reads", " writes ", " removes"};
-    story_ += "; " + std::to_string(id) + names[static_cast<int>(op.kind)] + op.value;
+    log_ += "; " + std::to_string(id) + names[static_cast<int>(op.kind)] + op.value;
   }
 
   // Rejects the operation, applies it, or completes it once it has been applied.
-  void go_on(OpId id) {
-    const Op op = plain_.open.at(id);
-    const bool effective = told_.contains(id);
-    const bool refuse = below(12) == 0 && (!effective || (!drawn_.honest && below(8) == 0));
-    if (!refuse && !effective) {
-      told_[id] = held_;
-      if (op.kind == OpKind::write) held_ = op.value;
-      if (op.kind == OpKind::remove) held_.reset();
+  void advance(OpId id) {
+    const Op op = oracle_.pending.at(id);
+    const bool effective = results_.contains(id);
+    const bool rejected = below(12) == 0 && (!effective || (!options_.valid_only && below(8) == 0));
+    if (!rejected && !effective) {
+      results_[id] = value_;
+      if (op.kind == OpKind::write) value_ = op.value;
+      if (op.kind == OpKind::remove) value_.reset();
       if (below(4) > 0) return;
     }
-    Held seen = told_[id];
-    if (!drawn_.honest && below(10) == 0) {
-      seen = below(3) == 0 ? Held() : "v" + std::to_string(below(4));
+    RegisterValue observed = results_[id];
+    if (!options_.valid_only && below(10) == 0) {
+      observed = below(3) == 0 ? RegisterValue() : "v" + std::to_string(below(4));
     }
-    told_.erase(id);
-    story_ += "; " + std::to_string(id) + (refuse ? " rejected" : " returned " + held_text(seen));
-    bool right = true;
-    if (drawn_.honest) {
-      plain_.open.erase(id);
+    results_.erase(id);
+    log_ += "; " + std::to_string(id) + (rejected ? " rejected" : " returned " + format_value(observed));
+    bool linearizable = true;
+    if (options_.valid_only) {
+      oracle_.pending.erase(id);
     } else {
-      right = refuse ? plain_.refused(id) : plain_.answered(id, seen);
+      linearizable = rejected ? oracle_.reject(id) : oracle_.complete(id, observed);
     }
-    ASSERT_EQ(refuse ? judge_.refused(id) : judge_.answered(id, seen), right) << story_;
-    ASSERT_EQ(judge_.bad_read(), !right && !refuse && op.kind == OpKind::read) << story_;
+    ASSERT_EQ(rejected ? checker_.reject(id) : checker_.complete(id, observed), linearizable) << log_;
+    ASSERT_EQ(checker_.has_invalid_read(), !linearizable && !rejected && op.kind == OpKind::read) << log_;
   }
 
   std::mt19937 random_;
-  Drawn drawn_;
-  Held held_;
-  Plain plain_;
-  Register judge_;
-  std::string story_;
-  std::map<OpId, Held> told_;  // Results of applied operations that are still pending.
+  HistoryOptions options_;
+  RegisterValue value_;
+  BruteForceChecker oracle_;
+  Register checker_;
+  std::string log_;
+  std::map<OpId, RegisterValue> results_;  // Results of applied operations that are still pending.
   int written_ = 0;
 };
 
-void play_many(const Drawn& drawn) {
+void check_random_histories(const HistoryOptions& options) {
   for (std::uint32_t seed = 0; seed < 600 && !testing::Test::HasFatalFailure(); ++seed) {
-    Play(seed, drawn).run();
+    HistoryRunner(seed, options).run();
   }
 }
 
-TEST(RandomHistories, MatchBruteForceWithUniqueValues) { play_many({.open_max = 4}); }
+TEST(RandomHistories, MatchBruteForceWithUniqueValues) { check_random_histories({.max_pending = 4}); }
 
-TEST(RandomHistories, MatchBruteForceWithRepeatedValues) { play_many({.values = 2, .open_max = 4}); }
+TEST(RandomHistories, MatchBruteForceWithRepeatedValues) { check_random_histories({.values = 2, .max_pending = 4}); }
 
-TEST(RandomHistories, MatchBruteForceWithRemoves) { play_many({.removes = true, .open_max = 4}); }
+TEST(RandomHistories, MatchBruteForceWithRemoves) { check_random_histories({.removes = true, .max_pending = 4}); }
 
-TEST(RandomHistories, MatchBruteForceWithRepeatedValuesAndRemoves) { play_many({.values = 3, .removes = true, .open_max = 4}); }
+TEST(RandomHistories, MatchBruteForceWithRepeatedValuesAndRemoves) { check_random_histories({.values = 3, .removes = true, .max_pending = 4}); }
 
 // Beyond its mapping limit the checker may miss violations, but it must accept valid histories.
 TEST(RandomHistories, NoFalseViolationWithManyPendingOperations) {
-  play_many({.events = 100, .values = 3, .removes = true, .open_max = 20, .honest = true});
+  check_random_histories({.events = 100, .values = 3, .removes = true, .max_pending = 20, .valid_only = true});
 }
 
 }  // namespace

@@ -12,63 +12,63 @@ Op remove() { return {.kind = OpKind::remove, .value = {}}; }
 
 TEST(Register, AcceptsReadOfLastWrite) {
   Register reg("v0");
-  EXPECT_TRUE(reg.answered(reg.begin(write("v1")), "OK"));
-  EXPECT_TRUE(reg.answered(reg.begin(read()), "v1"));
-  EXPECT_EQ(reg.acceptable(), (std::set<Held>{"v1"}));
+  EXPECT_TRUE(reg.complete(reg.begin(write("v1")), "OK"));
+  EXPECT_TRUE(reg.complete(reg.begin(read()), "v1"));
+  EXPECT_EQ(reg.possible_values(), (std::set<RegisterValue>{"v1"}));
 }
 
 TEST(Register, DetectsStaleRead) {
   Register reg("v0");
-  EXPECT_TRUE(reg.answered(reg.begin(write("v1")), "OK"));
-  EXPECT_FALSE(reg.answered(reg.begin(read()), "v0"));
-  EXPECT_TRUE(reg.broken());
-  EXPECT_TRUE(reg.bad_read());
-  EXPECT_EQ(reg.acceptable(), (std::set<Held>{"v1"}));
+  EXPECT_TRUE(reg.complete(reg.begin(write("v1")), "OK"));
+  EXPECT_FALSE(reg.complete(reg.begin(read()), "v0"));
+  EXPECT_TRUE(reg.is_violated());
+  EXPECT_TRUE(reg.has_invalid_read());
+  EXPECT_EQ(reg.possible_values(), (std::set<RegisterValue>{"v1"}));
 }
 
 TEST(Register, DetectsReadOfDeletedValue) {
   Register reg("v0");
-  EXPECT_TRUE(reg.answered(reg.begin(remove()), "1"));
-  EXPECT_FALSE(reg.answered(reg.begin(read()), "v0"));
+  EXPECT_TRUE(reg.complete(reg.begin(remove()), "1"));
+  EXPECT_FALSE(reg.complete(reg.begin(read()), "v0"));
 }
 
 TEST(Register, PendingWriteMayTakeEffectLater) {
   Register reg("v0");
   const OpId lost = reg.begin(write("v1"));
-  EXPECT_TRUE(reg.answered(reg.begin(read()), "v0"));
-  EXPECT_TRUE(reg.answered(reg.begin(read()), "v1"));
-  EXPECT_FALSE(reg.answered(reg.begin(read()), "v0"));  // The write cannot be undone.
+  EXPECT_TRUE(reg.complete(reg.begin(read()), "v0"));
+  EXPECT_TRUE(reg.complete(reg.begin(read()), "v1"));
+  EXPECT_FALSE(reg.complete(reg.begin(read()), "v0"));  // The write cannot be undone.
   (void)lost;
 }
 
 TEST(Register, DetectsReadOfRejectedWrite) {
   Register reg("v0");
   const OpId id = reg.begin(write("v1"));
-  EXPECT_TRUE(reg.refused(id));
-  EXPECT_FALSE(reg.answered(reg.begin(read()), "v1"));
+  EXPECT_TRUE(reg.reject(id));
+  EXPECT_FALSE(reg.complete(reg.begin(read()), "v1"));
 }
 
 TEST(Register, DetectsRejectionOfObservedWrite) {
   Register reg("v0");
   const OpId id = reg.begin(write("v1"));
-  EXPECT_TRUE(reg.answered(reg.begin(read()), "v1"));
-  EXPECT_FALSE(reg.refused(id));
-  EXPECT_FALSE(reg.bad_read());
+  EXPECT_TRUE(reg.complete(reg.begin(read()), "v1"));
+  EXPECT_FALSE(reg.reject(id));
+  EXPECT_FALSE(reg.has_invalid_read());
 }
 
 TEST(Register, AllowsConcurrentWritesInEitherOrder) {
   Register reg;
   const OpId a = reg.begin(write("a"));
   const OpId b = reg.begin(write("b"));
-  EXPECT_EQ(reg.acceptable(), (std::set<Held>{std::nullopt, "a", "b"}));
-  EXPECT_TRUE(reg.answered(a, "OK"));
-  EXPECT_TRUE(reg.answered(b, "OK"));
-  EXPECT_EQ(reg.acceptable(), (std::set<Held>{"a", "b"}));
+  EXPECT_EQ(reg.possible_values(), (std::set<RegisterValue>{std::nullopt, "a", "b"}));
+  EXPECT_TRUE(reg.complete(a, "OK"));
+  EXPECT_TRUE(reg.complete(b, "OK"));
+  EXPECT_EQ(reg.possible_values(), (std::set<RegisterValue>{"a", "b"}));
 }
 
 TEST(Register, DiscardsLostRead) {
   Register reg("v0");
-  reg.lost(reg.begin(read()));
+  reg.mark_lost(reg.begin(read()));
   EXPECT_EQ(reg, Register("v0"));
 }
 
@@ -82,25 +82,25 @@ TEST(Register, HandlesHundredsOfPendingOperations) {
     reads.push_back(reg.begin(read()));
   }
   for (std::size_t i = 0; i < 200; ++i) {
-    EXPECT_TRUE(reg.answered(writes[i], "OK"));
-    EXPECT_TRUE(reg.answered(reads[i], std::to_string(i)));
+    EXPECT_TRUE(reg.complete(writes[i], "OK"));
+    EXPECT_TRUE(reg.complete(reads[i], std::to_string(i)));
   }
-  EXPECT_EQ(reg.acceptable().size(), 200u);
-  EXPECT_TRUE(reg.answered(reg.begin(read()), "7"));
-  EXPECT_FALSE(reg.answered(reg.begin(read()), "8"));
+  EXPECT_EQ(reg.possible_values().size(), 200u);
+  EXPECT_TRUE(reg.complete(reg.begin(read()), "7"));
+  EXPECT_FALSE(reg.complete(reg.begin(read()), "8"));
 }
 
 // Each remove may have deleted any write, which gives too many mappings to enumerate.
 TEST(Register, OverApproximatesBeyondMappingLimit) {
   Register reg;
-  std::vector<OpId> open;
+  std::vector<OpId> pending;
   for (int i = 0; i < 100; ++i) {
-    open.push_back(reg.begin(write("v")));
-    open.push_back(reg.begin(remove()));
+    pending.push_back(reg.begin(write("v")));
+    pending.push_back(reg.begin(remove()));
   }
-  for (const OpId id : open) EXPECT_TRUE(reg.answered(id, "1"));
-  EXPECT_EQ(reg.acceptable(), (std::set<Held>{std::nullopt, "v"}));
-  EXPECT_FALSE(reg.answered(reg.begin(read()), "w"));
+  for (const OpId id : pending) EXPECT_TRUE(reg.complete(id, "1"));
+  EXPECT_EQ(reg.possible_values(), (std::set<RegisterValue>{std::nullopt, "v"}));
+  EXPECT_FALSE(reg.complete(reg.begin(read()), "w"));
 }
 
 }  // namespace

@@ -23,7 +23,7 @@ const Groups kBySlot = {{"hello"}, {"b", "b"},    {"bar"}, {"abc"},
 
 std::string owner_of(Slot slot) { return slot <= 5460 ? "A" : slot <= 10922 ? "B" : "C"; }
 
-SlotMap complete() {
+SlotMap complete_map() {
   SlotMap map;
   for (Slot slot = 0; slot < protocol::kSlots; ++slot) map[slot] = owner_of(slot);
   return map;
@@ -33,11 +33,11 @@ TEST(Split, BySlot) { EXPECT_EQ(split_by_slot(kKeys), kBySlot); }
 
 TEST(Split, NoKeysNoGroups) {
   EXPECT_TRUE(split_by_slot({}).empty());
-  EXPECT_TRUE(split_by_node({}, complete()).empty());
+  EXPECT_TRUE(split_by_node({}, complete_map()).empty());
 }
 
 TEST(Split, WithACompleteMap) {
-  EXPECT_EQ(split_by_node(kKeys, complete()),
+  EXPECT_EQ(split_by_node(kKeys, complete_map()),
             (Groups{{"b", "bar", "hello", "b"}, {"abc"}, {"a", "foo", "ab", "123456789", "{a}x"}}));
 }
 
@@ -46,10 +46,10 @@ TEST(Split, GroupsBySlotWithEmptyMap) { EXPECT_EQ(split_by_node(kKeys, {}), kByS
 TEST(Split, OneMappedSlotIsItsOwnGroup) { EXPECT_EQ(split_by_node(kKeys, {{3300, "A"}}), kBySlot); }
 
 TEST(Split, SomeSlotsUnmapped) {
-  SlotMap map = complete();
+  SlotMap map = complete_map();
   for (auto at = map.begin(); at != map.end();) {
-    const bool gone = at->first == 866 || at->first == 12182 || at->first > 13000;
-    at = gone ? map.erase(at) : std::next(at);
+    const bool unmapped = at->first == 866 || at->first == 12182 || at->first > 13000;
+    at = unmapped ? map.erase(at) : std::next(at);
   }
   EXPECT_EQ(
       split_by_node(kKeys, map),
@@ -58,21 +58,21 @@ TEST(Split, SomeSlotsUnmapped) {
 }
 
 TEST(Split, AfterOneMoved) {
-  SlotMap map = complete();
+  SlotMap map = complete_map();
   map[12182] = "A";
   EXPECT_EQ(split_by_node(kKeys, map),
             (Groups{{"b", "foo", "bar", "hello", "b"}, {"abc"}, {"a", "ab", "123456789", "{a}x"}}));
 }
 
 // Generates keys from a small set, so that slots repeat.
-Keys drawn_keys() {
-  const auto one = rc::gen::map(rc::gen::inRange(0, 60), [](int i) {
+Keys random_keys() {
+  const auto key_generator = rc::gen::map(rc::gen::inRange(0, 60), [](int i) {
     return i % 3 == 0 ? "k{" + std::to_string(i % 10) + "}" + std::to_string(i) : std::to_string(i);
   });
-  return *rc::gen::container<Keys>(one).as("keys");
+  return *rc::gen::container<Keys>(key_generator).as("keys");
 }
 
-SlotMap drawn_map(const Keys& keys) {
+SlotMap random_map(const Keys& keys) {
   SlotMap map;
   for (const std::string& key : keys) {
     const int node = *rc::gen::inRange(0, 5);
@@ -82,8 +82,8 @@ SlotMap drawn_map(const Keys& keys) {
 }
 
 RC_GTEST_PROP(SplitByNode, UnionOfSlotGroups, ()) {
-  const Keys keys = drawn_keys();
-  const SlotMap map = drawn_map(keys);
+  const Keys keys = random_keys();
+  const SlotMap map = random_map(keys);
   std::map<Slot, std::size_t> group_of;
   const Groups groups = split_by_node(keys, map);
   for (std::size_t i = 0; i < groups.size(); ++i) {
@@ -94,9 +94,9 @@ RC_GTEST_PROP(SplitByNode, UnionOfSlotGroups, ()) {
 }
 
 RC_GTEST_PROP(SplitByNode, EachKeyExactlyOnceInOrder, ()) {
-  const Keys keys = drawn_keys();
-  Keys joined;
-  for (const Keys& group : split_by_node(keys, drawn_map(keys))) {
+  const Keys keys = random_keys();
+  Keys flattened;
+  for (const Keys& group : split_by_node(keys, random_map(keys))) {
     // A group is a subsequence of the input.
     std::size_t at = 0;
     for (const std::string& key : group) {
@@ -104,17 +104,17 @@ RC_GTEST_PROP(SplitByNode, EachKeyExactlyOnceInOrder, ()) {
       RC_ASSERT(at < keys.size());
       ++at;
     }
-    joined.insert(joined.end(), group.begin(), group.end());
+    flattened.insert(flattened.end(), group.begin(), group.end());
   }
   Keys expected = keys;
   std::sort(expected.begin(), expected.end());
-  std::sort(joined.begin(), joined.end());
-  RC_ASSERT(joined == expected);
+  std::sort(flattened.begin(), flattened.end());
+  RC_ASSERT(flattened == expected);
 }
 
 RC_GTEST_PROP(SplitByNode, OneGroupPerNodeAndPerUnmappedSlot, ()) {
-  const Keys keys = drawn_keys();
-  const SlotMap map = drawn_map(keys);
+  const Keys keys = random_keys();
+  const SlotMap map = random_map(keys);
   std::set<std::string> nodes;
   std::set<Slot> unmapped;
   for (const std::string& key : keys) {
@@ -128,19 +128,19 @@ RC_GTEST_PROP(SplitByNode, OneGroupPerNodeAndPerUnmappedSlot, ()) {
   const Groups groups = split_by_node(keys, map);
   RC_ASSERT(groups.size() == nodes.size() + unmapped.size());
   for (const Keys& group : groups) {
-    std::set<std::string> of_group;
+    std::set<std::string> destinations;
     for (const std::string& key : group) {
       const auto at = map.find(key_slot(key));
-      of_group.insert(at == map.end() ? "slot " + std::to_string(key_slot(key)) : at->second);
+      destinations.insert(at == map.end() ? "slot " + std::to_string(key_slot(key)) : at->second);
     }
-    RC_ASSERT(of_group.size() == 1u);
+    RC_ASSERT(destinations.size() == 1u);
   }
 }
 
 RC_GTEST_PROP(SplitByNode, OrderedBySmallestSlot, ()) {
-  const Keys keys = drawn_keys();
+  const Keys keys = random_keys();
   int last = -1;
-  for (const Keys& group : split_by_node(keys, drawn_map(keys))) {
+  for (const Keys& group : split_by_node(keys, random_map(keys))) {
     int smallest = protocol::kSlots;
     for (const std::string& key : group) smallest = std::min<int>(smallest, key_slot(key));
     RC_ASSERT(last < smallest);
@@ -149,8 +149,8 @@ RC_GTEST_PROP(SplitByNode, OrderedBySmallestSlot, ()) {
 }
 
 RC_GTEST_PROP(SplitByNode, IsDeterministic, ()) {
-  const Keys keys = drawn_keys();
-  const SlotMap map = drawn_map(keys);
+  const Keys keys = random_keys();
+  const SlotMap map = random_map(keys);
   const Keys copied(keys.begin(), keys.end());
   SlotMap rebuilt;  // The same entries, inserted in reverse order.
   for (auto at = map.rbegin(); at != map.rend(); ++at) rebuilt[at->first] = at->second;
@@ -159,10 +159,10 @@ RC_GTEST_PROP(SplitByNode, IsDeterministic, ()) {
 
 // Counts the MOVED replies when a client sends one command per key, in order, and stays connected
 // to each redirection target. Assumes that every node knows the actual owners.
-int moved_count(const Keys& group, std::string connected, const SlotMap& truth) {
+int count_moved(const Keys& group, std::string connected, const SlotMap& owners) {
   int moved = 0;
   for (const std::string& key : group) {
-    const std::string& owner = truth.at(key_slot(key));
+    const std::string& owner = owners.at(key_slot(key));
     moved += owner != connected ? 1 : 0;
     connected = owner;
   }
@@ -170,18 +170,18 @@ int moved_count(const Keys& group, std::string connected, const SlotMap& truth) 
 }
 
 RC_GTEST_PROP(SplitByNode, AtMostOneMovedPerGroupOfOneOwner, ()) {
-  const Keys keys = drawn_keys();
-  const SlotMap map = drawn_map(keys);
+  const Keys keys = random_keys();
+  const SlotMap map = random_map(keys);
   const int new_owner = *rc::gen::inRange(0, 5);
   for (const Keys& group : split_by_node(keys, map)) {
-    SlotMap truth;  // One node owns all slots of the group.
+    SlotMap owners;  // One node owns all slots of the group.
     for (const std::string& key : group) {
-      truth[key_slot(key)] = std::string(1, static_cast<char>('A' + new_owner));
+      owners[key_slot(key)] = std::string(1, static_cast<char>('A' + new_owner));
     }
     const auto mapped = map.find(key_slot(group.front()));
     const std::string start = mapped == map.end() ? "E" : mapped->second;
-    const int moved = moved_count(group, start, truth);
-    RC_ASSERT(moved == (truth.begin()->second == start ? 0 : 1));
+    const int moved = count_moved(group, start, owners);
+    RC_ASSERT(moved == (owners.begin()->second == start ? 0 : 1));
   }
 }
 
@@ -191,11 +191,11 @@ TEST(SplitByNode, AlternatingOwnersCostOneMovedEach) {
   const SlotMap map = {{key_slot("b"), "A"}, {key_slot("bar"), "A"}};
   const Groups groups = split_by_node(keys, map);
   ASSERT_EQ(groups.size(), 1u);
-  SlotMap truth = map;
-  truth[key_slot("b")] = "B";
-  EXPECT_EQ(moved_count(groups[0], "A", truth), 4);
+  SlotMap owners = map;
+  owners[key_slot("b")] = "B";
+  EXPECT_EQ(count_moved(groups[0], "A", owners), 4);
   const Keys by_slot = {"b", "{b}2", "bar", "{bar}2"};
-  EXPECT_EQ(moved_count(by_slot, "A", truth), 2);
+  EXPECT_EQ(count_moved(by_slot, "A", owners), 2);
 }
 
 }  // namespace

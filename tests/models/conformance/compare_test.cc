@@ -10,21 +10,21 @@
 namespace slotlab::conform {
 namespace {
 
-Outcome outcome_of(const std::string& text) {
-  return conform_one(parse_transcript(text, "small.json"), ConformOptions{});
+Outcome check_text(const std::string& text) {
+  return check_transcript(parse_transcript(text, "small.json"), ConformOptions{});
 }
 
 TEST(Conform, PassesMatchingTranscript) {
-  const Outcome outcome = outcome_of(small_transcript());
-  EXPECT_EQ(outcome.verdict, Verdict::passed) << outcome_text(outcome);
+  const Outcome outcome = check_text(small_transcript());
+  EXPECT_EQ(outcome.verdict, Verdict::passed) << format_outcome(outcome);
   EXPECT_EQ(outcome.dialect, "redis-7.0");
   EXPECT_EQ(outcome.compared, 5u);  // two replies, one view, two final views
 }
 
 TEST(Conform, DetectsReplyMismatch) {
-  const Outcome outcome = outcome_of(small_with("\"value\": \"OK\"", "\"value\": \"KO\""));
+  const Outcome outcome = check_text(edit_small_transcript("\"value\": \"OK\"", "\"value\": \"KO\""));
   EXPECT_EQ(outcome.verdict, Verdict::differs);
-  EXPECT_EQ(outcome_text(outcome),
+  EXPECT_EQ(format_outcome(outcome),
             "differs          small.json  (redis-7.0)\n"
             "  step 1 (line 12)  {\"at\": \"B\", \"cmd\": [\"CLUSTER\", \"SETSLOT\", \"100\", "
             "\"IMPORTING\", \"@A\"]}\n"
@@ -34,7 +34,7 @@ TEST(Conform, DetectsReplyMismatch) {
 }
 
 TEST(Conform, ReportsViewMismatchPerField) {
-  const Outcome outcome = outcome_of(small_with("\"currentEpoch\": 2", "\"currentEpoch\": 3"));
+  const Outcome outcome = check_text(edit_small_transcript("\"currentEpoch\": 2", "\"currentEpoch\": 3"));
   ASSERT_EQ(outcome.differences.size(), 1u);
   EXPECT_EQ(outcome.differences[0].step, 3u);
   EXPECT_EQ(outcome.differences[0].where, "B.currentEpoch");
@@ -43,18 +43,18 @@ TEST(Conform, ReportsViewMismatchPerField) {
 }
 
 TEST(Conform, DetectsMissingAndExtraFields) {
-  const Outcome missing = outcome_of(small_with("\"state\": \"ok\", ", ""));
+  const Outcome missing = check_text(edit_small_transcript("\"state\": \"ok\", ", ""));
   ASSERT_EQ(missing.differences.size(), 1u);
   EXPECT_TRUE(missing.differences[0].expected.is_null());
-  const Outcome too_many = outcome_of(small_with("\"keys\"", "\"unassigned\": \"7\", \"keys\""));
-  ASSERT_EQ(too_many.differences.size(), 1u);
-  EXPECT_TRUE(too_many.differences[0].got.is_null());
+  const Outcome extra = check_text(edit_small_transcript("\"keys\"", "\"unassigned\": \"7\", \"keys\""));
+  ASSERT_EQ(extra.differences.size(), 1u);
+  EXPECT_TRUE(extra.differences[0].got.is_null());
 }
 
 TEST(Conform, DetectsFinalViewMismatch) {
   std::string text = small_transcript();
   text.replace(text.rfind("{\"100\": \"A\"}"), 12, "{}");
-  const Outcome outcome = outcome_of(text);
+  const Outcome outcome = check_text(text);
   ASSERT_EQ(outcome.differences.size(), 1u);
   EXPECT_EQ(outcome.differences[0].step, 0u);
   EXPECT_EQ(outcome.differences[0].where, "B.importing");
@@ -62,8 +62,8 @@ TEST(Conform, DetectsFinalViewMismatch) {
 }
 
 TEST(Conform, DetectsWaitTimeout) {
-  const Outcome outcome = outcome_of(
-      small_with("{\"wait\": \"converged\"}", "{\"wait\": \"A is down\", \"timeout_s\": 5}"));
+  const Outcome outcome = check_text(
+      edit_small_transcript("{\"wait\": \"converged\"}", "{\"wait\": \"A is down\", \"timeout_s\": 5}"));
   ASSERT_EQ(outcome.differences.size(), 1u);
   EXPECT_EQ(outcome.differences[0].step, 4u);
   EXPECT_EQ(outcome.differences[0].where, "wait");
@@ -74,45 +74,45 @@ TEST(Conform, UsesRequestedDialect) {
   ConformOptions options;
   options.dialect = "redis-3.0";
   const Transcript transcript =
-      parse_transcript(small_with("[\"CLUSTER\", \"SETSLOT\", \"100\", \"IMPORTING\", \"@A\"]",
+      parse_transcript(edit_small_transcript("[\"CLUSTER\", \"SETSLOT\", \"100\", \"IMPORTING\", \"@A\"]",
                                   "[\"CLUSTER\", \"ADDSLOTSRANGE\", \"0\"]"),
                        "small.json");
-  const Outcome outcome = conform_one(transcript, options);
+  const Outcome outcome = check_transcript(transcript, options);
   ASSERT_FALSE(outcome.differences.empty());
   EXPECT_EQ(outcome.differences[0].got["value"],
             "ERR Wrong CLUSTER subcommand or number of arguments");
   options.dialect = "redis-9.9";
-  EXPECT_THROW(conform_one(transcript, options), InputError);
+  EXPECT_THROW(check_transcript(transcript, options), InputError);
 }
 
 TEST(Conform, ReportsUnimplementedCommands) {
   const std::string known_to_the_server =
-      small_with("[\"CLUSTER\", \"MYID\"], \"reply\": {\"type\": \"bulk\", \"value\": \"@A\"}",
+      edit_small_transcript("[\"CLUSTER\", \"MYID\"], \"reply\": {\"type\": \"bulk\", \"value\": \"@A\"}",
                  "[\"FROBNICATE\", \"k\"], \"reply\": {\"type\": \"status\", \"value\": \"OK\"}");
-  const Outcome outcome = outcome_of(known_to_the_server);
+  const Outcome outcome = check_text(known_to_the_server);
   EXPECT_EQ(outcome.verdict, Verdict::not_run);
   EXPECT_EQ(outcome.unknown_commands, std::vector<std::string>{"FROBNICATE"});
   EXPECT_EQ(report_json({{outcome}})["not_run"], 1);
   // If the server also rejects the command as unknown, the replies are compared as usual.
-  const std::string unknown_to_the_server = small_with(
+  const std::string unknown_to_the_server = edit_small_transcript(
       "[\"CLUSTER\", \"MYID\"], \"reply\": {\"type\": \"bulk\", \"value\": \"@A\"}",
       "[\"FROBNICATE\"], \"reply\": {\"type\": \"error\", \"value\": \"ERR unknown command\"}");
-  EXPECT_NE(outcome_of(unknown_to_the_server).verdict, Verdict::not_run);
+  EXPECT_NE(check_text(unknown_to_the_server).verdict, Verdict::not_run);
 }
 
 TEST(ReduceReply, AppliesRecordMode) {
   const auto bulk = [](const char* text) { return protocol::Reply::bulk(text); };
   const Json reply = reply_json(protocol::Reply::array({bulk("b"), bulk("a")}));
-  EXPECT_EQ(recorded(reply, Record::all), reply);
-  EXPECT_EQ(recorded(reply, Record::length).dump(), R"({"type":"array","length":2})");
-  EXPECT_EQ(recorded(reply, Record::type).dump(), R"({"type":"array"})");
-  EXPECT_EQ(recorded(reply, Record::sorted),
+  EXPECT_EQ(reduce_reply(reply, RecordMode::all), reply);
+  EXPECT_EQ(reduce_reply(reply, RecordMode::length).dump(), R"({"type":"array","length":2})");
+  EXPECT_EQ(reduce_reply(reply, RecordMode::type).dump(), R"({"type":"array"})");
+  EXPECT_EQ(reduce_reply(reply, RecordMode::sorted),
             reply_json(protocol::Reply::array({bulk("a"), bulk("b")})));
   const Json error = reply_json(protocol::Reply::error("ERR no"));
-  EXPECT_EQ(recorded(error, Record::sorted), error);
-  EXPECT_EQ(recorded(error, Record::length), error);
-  const Json length = recorded(reply, Record::length);
-  EXPECT_EQ(recorded(length, Record::length), length);
+  EXPECT_EQ(reduce_reply(error, RecordMode::sorted), error);
+  EXPECT_EQ(reduce_reply(error, RecordMode::length), error);
+  const Json length = reduce_reply(reply, RecordMode::length);
+  EXPECT_EQ(reduce_reply(length, RecordMode::length), length);
 }
 
 }  // namespace

@@ -10,9 +10,9 @@ namespace {
 
 constexpr const char* kServer = "redis-server";
 
-bool installed() {
+bool is_server_installed() {
   try {
-    live::version_of(kServer);
+    live::query_version(kServer);
   } catch (const InputError&) {
     return false;
   }
@@ -20,50 +20,50 @@ bool installed() {
 }
 
 TEST(Live, RejectsNonServerBinary) {
-  EXPECT_THROW(live::version_of("no-such-server"), InputError);
-  EXPECT_THROW(live::version_of("true"), InputError);
+  EXPECT_THROW(live::query_version("no-such-server"), InputError);
+  EXPECT_THROW(live::query_version("true"), InputError);
 }
 
 TEST(Live, FormatsSlotRanges) {
-  EXPECT_EQ(ranges_text({}), "");
-  EXPECT_EQ(ranges_text({{0, 2}, {7, 7}, {16383, 16383}}), "0-2,7,16383");
+  EXPECT_EQ(format_ranges({}), "");
+  EXPECT_EQ(format_ranges({{0, 2}, {7, 7}, {16383, 16383}}), "0-2,7,16383");
 }
 
 TEST(Live, FreePortsAreDistinctAndHaveValidBusPorts) {
-  const std::vector<std::uint16_t> ports = live::free_ports(5);
+  const std::vector<std::uint16_t> ports = live::find_free_ports(5);
   ASSERT_EQ(ports.size(), 5u);
   for (std::size_t i = 1; i < ports.size(); ++i) EXPECT_LT(ports[i - 1], ports[i]);
   EXPECT_LT(ports.back(), 65535 - 10000);
 }
 
 TEST(Live, ServersMatchTranscript) {
-  if (!installed()) GTEST_SKIP() << "redis-server is not installed";
+  if (!is_server_installed()) GTEST_SKIP() << "redis-server is not installed";
   const Transcript transcript = parse_transcript(small_transcript(), "small.json");
-  Recording recording;
+  RunOutput output;
   {
-    RealTarget cluster(transcript, kServer, "redis-7.0");
-    recording = run_steps(transcript, cluster);
-    cluster.fault({.kind = FaultStep::Kind::pause, .node = "A"});
+    LiveTarget cluster(transcript, kServer, "redis-7.0");
+    output = run_steps(transcript, cluster);
+    cluster.inject_fault({.kind = FaultStep::Kind::pause, .node = "A"});
     EXPECT_EQ(cluster.view("A").dump(), R"({"paused":true})");
-    cluster.fault({.kind = FaultStep::Kind::kill, .node = "A"});
+    cluster.inject_fault({.kind = FaultStep::Kind::kill, .node = "A"});
     EXPECT_EQ(cluster.view("A").dump(), R"({"down":true})");
     CommandStep ping;
-    ping.at = "A";
-    ping.words = {"PING"};
-    EXPECT_EQ(cluster.command(ping)["type"], "none");
+    ping.node = "A";
+    ping.args = {"PING"};
+    EXPECT_EQ(cluster.execute(ping)["type"], "none");
   }
-  EXPECT_TRUE(differences(transcript, expected_of(transcript), recording).empty());
+  EXPECT_TRUE(find_differences(transcript, get_recorded_output(transcript), output).empty());
 }
 
 TEST(Live, ServersMatchSimulatedNodes) {
-  if (!installed()) GTEST_SKIP() << "redis-server is not installed";
+  if (!is_server_installed()) GTEST_SKIP() << "redis-server is not installed";
   ConformOptions options;
   options.live = kServer;
   // The recorded reply is deliberately wrong: a live run must use only the servers' replies.
   const Transcript transcript =
-      parse_transcript(small_with("\"value\": \"OK\"", "\"value\": \"KO\""), "small.json");
-  const Outcome outcome = conform_one(transcript, options);
-  EXPECT_EQ(outcome.verdict, Verdict::passed) << outcome_text(outcome);
+      parse_transcript(edit_small_transcript("\"value\": \"OK\"", "\"value\": \"KO\""), "small.json");
+  const Outcome outcome = check_transcript(transcript, options);
+  EXPECT_EQ(outcome.verdict, Verdict::passed) << format_outcome(outcome);
 }
 
 }  // namespace

@@ -14,31 +14,31 @@ constexpr const char* kDialect = "redis-7.0";
 TEST(ReferencedSlots, IncludeWatchedSlotsArgumentsAndKeys) {
   const protocol::SlotRange watched{100, 100};
   const Transcript transcript =
-      parse_transcript(small_with("[\"CLUSTER\", \"MYID\"]", "[\"GET\", \"foo\"]"), "t");
+      parse_transcript(edit_small_transcript("[\"CLUSTER\", \"MYID\"]", "[\"GET\", \"foo\"]"), "t");
   const protocol::Slot get = protocol::key_slot("GET"), foo = protocol::key_slot("foo");
-  EXPECT_EQ(slots_named(transcript),
+  EXPECT_EQ(find_referenced_slots(transcript),
             (std::vector<protocol::SlotRange>{watched, watched, {get, get}, {foo, foo}}));
 }
 
 TEST(SimulatedTarget, ReportsDownAndPausedNodes) {
   const Transcript transcript = parse_transcript(small_transcript(), "t");
-  VirtualTarget cluster(transcript, kDialect);
-  cluster.fault({.kind = FaultStep::Kind::pause, .node = "A"});
+  SimulatedTarget cluster(transcript, kDialect);
+  cluster.inject_fault({.kind = FaultStep::Kind::pause, .node = "A"});
   EXPECT_EQ(cluster.view("A").dump(), R"({"paused":true})");
-  cluster.fault({.kind = FaultStep::Kind::kill, .node = "A"});
+  cluster.inject_fault({.kind = FaultStep::Kind::kill, .node = "A"});
   EXPECT_EQ(cluster.view("A").dump(), R"({"down":true})");
 }
 
 TEST(SimulatedTarget, SuspectsKilledNodeAndConvergesAfterRestart) {
   const Transcript transcript = parse_transcript(small_transcript(), "t");
-  VirtualTarget cluster(transcript, kDialect);
-  const WaitStep settled{.condition = {}, .text = "converged"};
-  cluster.fault({.kind = FaultStep::Kind::kill, .node = "A"});
-  ASSERT_EQ(cluster.wait(settled), std::nullopt);
+  SimulatedTarget cluster(transcript, kDialect);
+  const WaitStep converged{.condition = {}, .text = "converged"};
+  cluster.inject_fault({.kind = FaultStep::Kind::kill, .node = "A"});
+  ASSERT_EQ(cluster.wait(converged), std::nullopt);
   EXPECT_EQ(cluster.view("B")["failed"].dump(), R"({"A":"fail?"})");
   EXPECT_EQ(cluster.view("B")["state"], "fail");
-  cluster.fault({.kind = FaultStep::Kind::restart, .node = "A"});
-  ASSERT_EQ(cluster.wait(settled), std::nullopt);
+  cluster.inject_fault({.kind = FaultStep::Kind::restart, .node = "A"});
+  ASSERT_EQ(cluster.wait(converged), std::nullopt);
   EXPECT_EQ(cluster.view("B")["failed"].dump(), "{}");
   EXPECT_EQ(cluster.view("A")["state"], "ok");
 }
@@ -46,10 +46,10 @@ TEST(SimulatedTarget, SuspectsKilledNodeAndConvergesAfterRestart) {
 TEST(SimulatedTarget, IsDeterministicForSameSeed) {
   const Transcript transcript = parse_transcript(small_transcript(), "t");
   const auto bytes = [&](std::uint64_t seed) {
-    VirtualTarget cluster(transcript, kDialect, seed);
-    cluster.fault({.kind = FaultStep::Kind::kill, .node = "A"});
+    SimulatedTarget cluster(transcript, kDialect, seed);
+    cluster.inject_fault({.kind = FaultStep::Kind::kill, .node = "A"});
     cluster.wait({.condition = {}, .text = "converged"});
-    return cluster.world().canonical();
+    return cluster.world().encode_state();
   };
   EXPECT_EQ(bytes(7), bytes(7));
 }
@@ -58,23 +58,23 @@ TEST(SimulatedTarget, IsDeterministicForSameSeed) {
 // any message that they send it earlier is lost.
 TEST(SimulatedTarget, RestartedNodePingsFirst) {
   const Transcript transcript = parse_transcript(small_transcript(), "t");
-  std::vector<std::string> seen;
-  const sim::Watch watch = [&](const sim::World& world, const sim::RunStep& step) {
+  std::vector<std::string> deliveries;
+  const sim::StepObserver observer = [&](const sim::World& world, const sim::RunStep& step) {
     if (step.event.action.kind() != sim::ActionKind::deliver) return;
     const auto& link = world.system().spec().links[step.event.action.a()];
-    seen.push_back(world.system().name(link.from) + ">" + world.system().name(link.to));
+    deliveries.push_back(world.system().name(link.from) + ">" + world.system().name(link.to));
   };
-  VirtualTarget cluster(transcript, kDialect, 1, watch);
-  cluster.fault({.kind = FaultStep::Kind::kill, .node = "A"});
+  SimulatedTarget cluster(transcript, kDialect, 1, observer);
+  cluster.inject_fault({.kind = FaultStep::Kind::kill, .node = "A"});
   cluster.wait({.condition = {}, .text = "converged"});
-  seen.clear();
-  cluster.fault({.kind = FaultStep::Kind::restart, .node = "A"});
+  deliveries.clear();
+  cluster.inject_fault({.kind = FaultStep::Kind::restart, .node = "A"});
   cluster.wait({.condition = {}, .text = "converged"});
-  ASSERT_GE(seen.size(), 4u);
-  EXPECT_EQ(seen[0], "A>B");  // PING
-  EXPECT_EQ(seen[1], "B>A");  // PONG
-  EXPECT_EQ(seen[2], "B>A");  // B's PING after it has reconnected
-  EXPECT_EQ(seen[3], "A>B");
+  ASSERT_GE(deliveries.size(), 4u);
+  EXPECT_EQ(deliveries[0], "A>B");  // PING
+  EXPECT_EQ(deliveries[1], "B>A");  // PONG
+  EXPECT_EQ(deliveries[2], "B>A");  // B's PING after it has reconnected
+  EXPECT_EQ(deliveries[3], "A>B");
 }
 
 }  // namespace

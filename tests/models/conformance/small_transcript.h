@@ -17,11 +17,11 @@ inline std::string small_transcript() {
 }
 
 // Returns the small transcript with the first occurrence of `from` replaced by `to`.
-inline std::string small_with(std::string_view from, std::string_view to) {
+inline std::string edit_small_transcript(std::string_view from, std::string_view to) {
   std::string text = small_transcript();
-  const std::size_t at = text.find(from);
-  if (at == std::string::npos) return "substring not found in the small transcript";
-  return text.replace(at, from.size(), to);
+  const std::size_t pos = text.find(from);
+  if (pos == std::string::npos) return "substring not found in the small transcript";
+  return text.replace(pos, from.size(), to);
 }
 
 }  // namespace slotlab::conform

@@ -14,11 +14,11 @@ namespace {
 
 namespace fs = std::filesystem;
 
-const std::string kFolder = std::string(SLOTLAB_SOURCE_DIR) + "/tests/data/transcripts";
+const std::string kTranscriptDirectory = std::string(SLOTLAB_SOURCE_DIR) + "/tests/data/transcripts";
 
-std::vector<std::string> files_in(const std::string& version) {
+std::vector<std::string> list_transcripts(const std::string& version) {
   std::vector<std::string> files;
-  for (const std::string& file : transcript_files({kFolder})) {
+  for (const std::string& file : find_transcript_files({kTranscriptDirectory})) {
     if (fs::path(file).parent_path().filename() == version) files.push_back(file);
   }
   return files;
@@ -35,46 +35,46 @@ std::string test_name(const testing::TestParamInfo<std::string>& info) {
 class Transcripts : public testing::TestWithParam<std::string> {};
 
 TEST_P(Transcripts, SimulatedNodesMatchServers) {
-  const Outcome outcome = conform_one(load_transcript(GetParam()), ConformOptions{});
+  const Outcome outcome = check_transcript(load_transcript(GetParam()), ConformOptions{});
   EXPECT_EQ(outcome.verdict, Verdict::passed)
-      << outcome_text(outcome) << fmt::format("{}", fmt::join(outcome.unknown_commands, ", "));
+      << format_outcome(outcome) << fmt::format("{}", fmt::join(outcome.unknown_commands, ", "));
 }
 
-INSTANTIATE_TEST_SUITE_P(Redis7_0_15, Transcripts, testing::ValuesIn(files_in("transcripts")),
+INSTANTIATE_TEST_SUITE_P(Redis7_0_15, Transcripts, testing::ValuesIn(list_transcripts("transcripts")),
                          test_name);
-INSTANTIATE_TEST_SUITE_P(Redis7_2_6, Transcripts, testing::ValuesIn(files_in("redis-7.2.6")),
+INSTANTIATE_TEST_SUITE_P(Redis7_2_6, Transcripts, testing::ValuesIn(list_transcripts("redis-7.2.6")),
                          test_name);
-INSTANTIATE_TEST_SUITE_P(Redis3_0_7, Transcripts, testing::ValuesIn(files_in("redis-3.0.7")),
+INSTANTIATE_TEST_SUITE_P(Redis3_0_7, Transcripts, testing::ValuesIn(list_transcripts("redis-3.0.7")),
                          test_name);
-INSTANTIATE_TEST_SUITE_P(Valkey8_0_1, Transcripts, testing::ValuesIn(files_in("valkey-8.0.1")),
+INSTANTIATE_TEST_SUITE_P(Valkey8_0_1, Transcripts, testing::ValuesIn(list_transcripts("valkey-8.0.1")),
                          test_name);
-INSTANTIATE_TEST_SUITE_P(Redis8_6_2, Transcripts, testing::ValuesIn(files_in("redis-8.6.2")),
+INSTANTIATE_TEST_SUITE_P(Redis8_6_2, Transcripts, testing::ValuesIn(list_transcripts("redis-8.6.2")),
                          test_name);
-INSTANTIATE_TEST_SUITE_P(Valkey9_1_0, Transcripts, testing::ValuesIn(files_in("valkey-9.1.0")),
+INSTANTIATE_TEST_SUITE_P(Valkey9_1_0, Transcripts, testing::ValuesIn(list_transcripts("valkey-9.1.0")),
                          test_name);
-INSTANTIATE_TEST_SUITE_P(Redis6_2_6, Transcripts, testing::ValuesIn(files_in("redis-6.2.6")),
+INSTANTIATE_TEST_SUITE_P(Redis6_2_6, Transcripts, testing::ValuesIn(list_transcripts("redis-6.2.6")),
                          test_name);
-INSTANTIATE_TEST_SUITE_P(Redis7_2_11, Transcripts, testing::ValuesIn(files_in("redis-7.2.11")),
+INSTANTIATE_TEST_SUITE_P(Redis7_2_11, Transcripts, testing::ValuesIn(list_transcripts("redis-7.2.11")),
                          test_name);
-INSTANTIATE_TEST_SUITE_P(Redis7_4_7, Transcripts, testing::ValuesIn(files_in("redis-7.4.7")),
+INSTANTIATE_TEST_SUITE_P(Redis7_4_7, Transcripts, testing::ValuesIn(list_transcripts("redis-7.4.7")),
                          test_name);
-INSTANTIATE_TEST_SUITE_P(Valkey9_0_3, Transcripts, testing::ValuesIn(files_in("valkey-9.0.3")),
+INSTANTIATE_TEST_SUITE_P(Valkey9_0_3, Transcripts, testing::ValuesIn(list_transcripts("valkey-9.0.3")),
                          test_name);
 // Regression tests for differences found by `slotlab conform --random`.
-INSTANTIATE_TEST_SUITE_P(Random, Transcripts, testing::ValuesIn(files_in("drawn")), test_name);
+INSTANTIATE_TEST_SUITE_P(Random, Transcripts, testing::ValuesIn(list_transcripts("drawn")), test_name);
 
 TEST(TranscriptDirectories, HaveExpectedCountsAndServerVersions) {
-  const std::map<std::string, std::pair<std::string, std::size_t>> folders = {
+  const std::map<std::string, std::pair<std::string, std::size_t>> directories = {
       {"transcripts", {"redis 7.0.15", 128}}, {"redis-7.2.6", {"redis 7.2.6", 113}},
       {"redis-3.0.7", {"redis 3.0.7", 113}},  {"valkey-8.0.1", {"valkey 8.0.1", 112}},
       {"redis-8.6.2", {"redis 8.6.2", 141}},  {"valkey-9.1.0", {"valkey 9.1.0", 137}},
       {"redis-6.2.6", {"redis 6.2.6", 8}},    {"redis-7.2.11", {"redis 7.2.11", 2}},
       {"redis-7.4.7", {"redis 7.4.7", 5}},    {"valkey-9.0.3", {"valkey 9.0.3", 2}}};
-  for (const auto& [folder, wanted] : folders) {
-    const std::vector<std::string> files = files_in(folder);
-    EXPECT_EQ(files.size(), wanted.second) << folder;
+  for (const auto& [directory, expected] : directories) {
+    const std::vector<std::string> files = list_transcripts(directory);
+    EXPECT_EQ(files.size(), expected.second) << directory;
     for (const std::string& file : files) {
-      EXPECT_EQ(load_transcript(file).server, wanted.first) << file;
+      EXPECT_EQ(load_transcript(file).server, expected.first) << file;
     }
   }
 }

@@ -8,31 +8,31 @@ namespace {
 
 using protocol::Reply;
 
-Reply entry_of(NodeId node, std::int64_t port) {
+Reply make_slots_entry(NodeId node, std::int64_t port) {
   return Reply::array(
-      {Reply::bulk("127.0.0.1"), Reply::integer(port), Reply::bulk(id_of(node)), Reply::array({})});
+      {Reply::bulk("127.0.0.1"), Reply::integer(port), Reply::bulk(hex_id(node)), Reply::array({})});
 }
 
 TEST(Slots, ListsRangesWithOwnerAndReplicas) {
-  Bench a(A);
+  Harness a(A);
   const Reply slots = a.run("CLUSTER SLOTS");
   ASSERT_EQ(slots.items.size(), 5u);
-  EXPECT_EQ(slots.items[0], Reply::array({Reply::integer(1), Reply::integer(1), entry_of(A, 7001),
-                                          entry_of(A1, 7004)}));
+  EXPECT_EQ(slots.items[0], Reply::array({Reply::integer(1), Reply::integer(1), make_slots_entry(A, 7001),
+                                          make_slots_entry(A1, 7004)}));
   EXPECT_EQ(slots.items[3].items[0], Reply::integer(7));
-  a.config().owner[kHomeB] = A;
-  a.config().owner[kSeven] = kNoNode;
+  a.config().owner[kAnchorB] = A;
+  a.config().owner[kSlot7] = kNoNode;
   a.record(A1).fail = true;
   const Reply changed = a.run("CLUSTER SLOTS");
   ASSERT_EQ(changed.items.size(), 3u);
   EXPECT_EQ(changed.items[0],
-            Reply::array({Reply::integer(1), Reply::integer(2), entry_of(A, 7001)}));
+            Reply::array({Reply::integer(1), Reply::integer(2), make_slots_entry(A, 7001)}));
 }
 
 TEST(Slots, GroupsByNodeAndOmitsIdsInRedis30) {
-  LabOptions options = failing_lab("redis-3.0");
+  TestOptions options = failover_options("redis-3.0");
   options.replicas = false;
-  Bench a(A, options);
+  Harness a(A, options);
   a.record(B).replica = true;  // slots of a replica are not listed
   const Reply slots = a.run("CLUSTER SLOTS");
   ASSERT_EQ(slots.items.size(), 4u);
@@ -43,7 +43,7 @@ TEST(Slots, GroupsByNodeAndOmitsIdsInRedis30) {
 
 TEST(Shards, ListsMasterAndReplicas) {
   for (const std::string dialect : {"redis-7.0", "redis-7.2"}) {
-    Bench a(A, failing_lab(dialect));
+    Harness a(A, failover_options(dialect));
     a.record(B).fail = true;
     const Reply shards = a.run("CLUSTER SHARDS");
     ASSERT_EQ(shards.items.size(), 3u) << dialect;
@@ -53,7 +53,7 @@ TEST(Shards, ListsMasterAndReplicas) {
                                             Reply::integer(7)}));
     ASSERT_EQ(first.items[3].items.size(), 2u);
     EXPECT_EQ(first.items[3].items[1],
-              Reply::array({Reply::bulk("id"), Reply::bulk(id_of(A1)), Reply::bulk("port"),
+              Reply::array({Reply::bulk("id"), Reply::bulk(hex_id(A1)), Reply::bulk("port"),
                             Reply::integer(7004), Reply::bulk("ip"), Reply::bulk("127.0.0.1"),
                             Reply::bulk("endpoint"), Reply::bulk("127.0.0.1"), Reply::bulk("role"),
                             Reply::bulk("replica"), Reply::bulk("replication-offset"),
@@ -63,7 +63,7 @@ TEST(Shards, ListsMasterAndReplicas) {
 }
 
 TEST(Shards, ShowsOwnOffsetAndOmitsHandshakeNodes) {
-  Bench a(A, failing_lab("redis-7.2"));
+  Harness a(A, failover_options("redis-7.2"));
   a.state.memory.offset = 5;
   a.record(C).handshake = true;
   const Reply shards = a.run("CLUSTER SHARDS");
@@ -73,24 +73,24 @@ TEST(Shards, ShowsOwnOffsetAndOmitsHandshakeNodes) {
 }
 
 TEST(Shards, ReportsLoadingReplica) {
-  for (const bool copied : {true, false}) {
-    Bench a1(A1);
-    a1.state.memory.replicating_from = copied ? A : kNoNode;
+  for (const bool synced : {true, false}) {
+    Harness a1(A1);
+    a1.state.memory.replicating_from = synced ? A : kNoNode;
     const Reply shards = a1.run("CLUSTER SHARDS");
     const std::vector<Reply>& nodes = shards.items[0].items[3].items;
     EXPECT_EQ(nodes.at(0).items.back(), Reply::bulk("online"));
-    EXPECT_EQ(nodes.at(1).items.back(), Reply::bulk(copied ? "online" : "loading"));
-    EXPECT_EQ(a1.run("ROLE").items.at(3), Reply::bulk(copied ? "connected" : "connect"));
-    EXPECT_NE(a1.answer("INFO replication").find(copied ? "status:up" : "status:down"),
+    EXPECT_EQ(nodes.at(1).items.back(), Reply::bulk(synced ? "online" : "loading"));
+    EXPECT_EQ(a1.run("ROLE").items.at(3), Reply::bulk(synced ? "connected" : "connect"));
+    EXPECT_NE(a1.run_text("INFO replication").find(synced ? "status:up" : "status:down"),
               std::string::npos);
   }
 }
 
 TEST(Info, CountsSlotsByOwnerState) {
-  Bench a(A);
+  Harness a(A);
   a.record(B).pfail = true;
   a.record(C).fail = true;
-  a.config().owner[kSeven] = kNoNode;
+  a.config().owner[kSlot7] = kNoNode;
   EXPECT_EQ(a.run("CLUSTER INFO").text,
             "cluster_state:ok\r\ncluster_slots_assigned:4\r\ncluster_slots_ok:1\r\n"
             "cluster_slots_pfail:1\r\ncluster_slots_fail:2\r\ncluster_known_nodes:5\r\n"
@@ -100,36 +100,36 @@ TEST(Info, CountsSlotsByOwnerState) {
 }
 
 TEST(Info, ShowsMasterEpochOnReplica) {
-  Bench b1(B1, failing_lab("redis-3.0"));
-  const std::string text = b1.answer("CLUSTER INFO");
+  Harness b1(B1, failover_options("redis-3.0"));
+  const std::string text = b1.run_text("CLUSTER INFO");
   EXPECT_NE(text.find("cluster_my_epoch:2\r\n"), std::string::npos);
   EXPECT_EQ(text.find("buffer_limit"), std::string::npos);
 }
 
 TEST(Replicas, ReturnsClusterNodesLines) {
-  Bench a(A);
+  Harness a(A);
   EXPECT_EQ(a.run("CLUSTER REPLICAS A"),
-            Reply::array({Reply::bulk(id_of(A1) + " 127.0.0.1:7004@17004 slave " + id_of(A) +
+            Reply::array({Reply::bulk(hex_id(A1) + " 127.0.0.1:7004@17004 slave " + hex_id(A) +
                                       " 0 0 1 connected")}));
   EXPECT_EQ(a.run("CLUSTER SLAVES B").items.size(), 1u);
-  EXPECT_EQ(a.answer("CLUSTER REPLICAS B1"), "ERR The specified node is not a master");
-  EXPECT_EQ(a.answer("CLUSTER REPLICAS D"), "ERR Unknown node " + id_of(D));
+  EXPECT_EQ(a.run_text("CLUSTER REPLICAS B1"), "ERR The specified node is not a master");
+  EXPECT_EQ(a.run_text("CLUSTER REPLICAS D"), "ERR Unknown node " + hex_id(D));
 }
 
 TEST(Nodes, ReturnsOneBulkString) {
-  Bench a(A);
+  Harness a(A);
   const Reply reply = a.run("CLUSTER NODES");
   EXPECT_EQ(reply.type, Reply::Type::bulk);
   EXPECT_EQ(reply.text.substr(0, reply.text.find('\n')),
-            id_of(A) + " 127.0.0.1:7001@17001 myself,master - 0 0 1 connected 1 7");
+            hex_id(A) + " 127.0.0.1:7001@17001 myself,master - 0 0 1 connected 1 7");
 }
 
 TEST(Ids, ReturnsNodeIdAndShardId) {
-  Bench a1(A1, failing_lab("redis-7.2"));
-  EXPECT_EQ(a1.run("CLUSTER MYID"), Reply::bulk(id_of(A1)));
-  EXPECT_EQ(a1.run("CLUSTER MYSHARDID"), Reply::bulk(id_of(A)));
-  Bench without(A1, failing_lab("redis-7.2-shard-ids"));
-  EXPECT_EQ(without.run("CLUSTER MYSHARDID"), Reply::bulk(id_of(A1)));
+  Harness a1(A1, failover_options("redis-7.2"));
+  EXPECT_EQ(a1.run("CLUSTER MYID"), Reply::bulk(hex_id(A1)));
+  EXPECT_EQ(a1.run("CLUSTER MYSHARDID"), Reply::bulk(hex_id(A)));
+  Harness no_shard_ids(A1, failover_options("redis-7.2-shard-ids"));
+  EXPECT_EQ(no_shard_ids.run("CLUSTER MYSHARDID"), Reply::bulk(hex_id(A1)));
 }
 
 }  // namespace

@@ -17,60 +17,60 @@ namespace {
 using protocol::PacketType;
 using protocol::Rule;
 
-class Candidate : public Bench {
+class Candidate : public Harness {
  public:
   explicit Candidate(const std::string& dialect = "redis-7.0")
-      : Bench(A1, failing_lab(dialect), true) {
+      : Harness(A1, failover_options(dialect), true) {
     config().nodes[D] = {.replica = true, .master = A};
     state.memory.offset = 5;
-    master_fails(*this);
+    fail_master(*this);
   }
   std::uint8_t rank() const { return state.memory.election.rank; }
-  void offset_of_d_is(std::uint64_t offset) { state.memory.peers[D].offset = offset; }
-  void looks_again() {
-    act([](Context& context) { election_step(context); });
+  void set_sibling_offset(std::uint64_t offset) { state.memory.peers[D].offset = offset; }
+  void run_election_step() {
+    run_handler([](Context& context) { election_step(context); });
   }
 };
 
 TEST(Rank, IncreasesWhenAnotherReplicaIsAhead) {
   Candidate a1;
-  a1.take(kBegin);
+  a1.take(kScheduleElection);
   EXPECT_EQ(a1.rank(), 0);
-  EXPECT_EQ(a1.packets_of(PacketType::heartbeat), 1u);  // A1 sends its offset only to D
-  a1.looks_again();
+  EXPECT_EQ(a1.count_packets(PacketType::heartbeat), 1u);  // A1 sends its offset only to D
+  a1.run_election_step();
   EXPECT_TRUE(a1.effects.rearmed.empty());
-  a1.offset_of_d_is(6);
-  a1.looks_again();
+  a1.set_sibling_offset(6);
+  a1.run_election_step();
   EXPECT_EQ(a1.rank(), 1);
-  EXPECT_EQ(a1.effects.rearmed, std::vector<sim::StepCode>{kDue});
-  a1.offset_of_d_is(5);
-  a1.looks_again();
+  EXPECT_EQ(a1.effects.rearmed, std::vector<sim::StepCode>{kElectionDue});
+  a1.set_sibling_offset(5);
+  a1.run_election_step();
   EXPECT_EQ(a1.rank(), 1);  // only Valkey lowers the rank
 }
 
 TEST(Rank, AlsoDecreasesInValkey) {
   Candidate a1("valkey-8.0");
-  a1.offset_of_d_is(6);
-  a1.take(kBegin);
+  a1.set_sibling_offset(6);
+  a1.take(kScheduleElection);
   EXPECT_EQ(a1.rank(), 1);
-  a1.offset_of_d_is(5);  // A1 has the smaller id
-  a1.looks_again();
+  a1.set_sibling_offset(5);  // A1 has the smaller id
+  a1.run_election_step();
   EXPECT_EQ(a1.rank(), 0);
-  EXPECT_EQ(a1.effects.rearmed, std::vector<sim::StepCode>{kDue});
+  EXPECT_EQ(a1.effects.rearmed, std::vector<sim::StepCode>{kElectionDue});
 }
 
 TEST(Rank, IsFixedAfterVoteRequest) {
   Candidate a1;
-  a1.take(kBegin);
-  a1.take(kDue);
-  a1.offset_of_d_is(6);
-  a1.looks_again();
+  a1.take(kScheduleElection);
+  a1.take(kElectionDue);
+  a1.set_sibling_offset(6);
+  a1.run_election_step();
   EXPECT_EQ(a1.rank(), 0);
 }
 
 TEST(Rank, CountsOnlyEligibleReplicas) {
   Candidate a1;
-  a1.offset_of_d_is(6);
+  a1.set_sibling_offset(6);
   EXPECT_EQ(election_rank(a1.state, *a1.settings), 1);
   a1.record(D).no_failover = true;
   EXPECT_EQ(election_rank(a1.state, *a1.settings), 0);
@@ -80,9 +80,9 @@ TEST(Rank, CountsOnlyEligibleReplicas) {
 
 TEST(Rank, IsIgnoredInManualFailover) {
   Candidate a1;
-  a1.offset_of_d_is(6);
+  a1.set_sibling_offset(6);
   a1.state.memory.manual = {.running = true, .can_start = true};
-  a1.take(kBegin);
+  a1.take(kScheduleElection);
   EXPECT_EQ(a1.rank(), 0);
   EXPECT_TRUE(a1.state.memory.election.sent);
 }
@@ -90,21 +90,21 @@ TEST(Rank, IsIgnoredInManualFailover) {
 // A failed master does not delay the election if it has no replicas, no slots or a greater shard
 // id.
 TEST(Rank, CountsFailedMastersWithHigherPriority) {
-  LabOptions options = failing_lab("valkey-9");
-  options.rules = {{Rule::best_replica_at_once, false}};
-  const auto rank_of_b1 = [&](const std::function<void(Bench&)>& change) {
-    Bench b1(B1, options, true);
-    master_fails(b1, A);
-    master_fails(b1, B);
+  TestOptions options = failover_options("valkey-9");
+  options.rules = {{Rule::best_replica_skips_delay, false}};
+  const auto rank_of_b1 = [&](const std::function<void(Harness&)>& change) {
+    Harness b1(B1, options, true);
+    fail_master(b1, A);
+    fail_master(b1, B);
     change(b1);
-    b1.take(kBegin);
+    b1.take(kScheduleElection);
     return b1.state.memory.election.rank;
   };
-  EXPECT_EQ(rank_of_b1([](Bench&) {}), 1);
-  EXPECT_EQ(rank_of_b1([](Bench& b1) { b1.record(A).fail = false; }), 0);
-  EXPECT_EQ(rank_of_b1([](Bench& b1) { b1.record(A1).master = C; }), 0);
-  EXPECT_EQ(rank_of_b1([](Bench& b1) { b1.config().owner.replace(A, C); }), 0);
-  EXPECT_EQ(rank_of_b1([](Bench& b1) {  // a replica with a greater offset adds 2
+  EXPECT_EQ(rank_of_b1([](Harness&) {}), 1);
+  EXPECT_EQ(rank_of_b1([](Harness& b1) { b1.record(A).fail = false; }), 0);
+  EXPECT_EQ(rank_of_b1([](Harness& b1) { b1.record(A1).master = C; }), 0);
+  EXPECT_EQ(rank_of_b1([](Harness& b1) { b1.config().owner.replace(A, C); }), 0);
+  EXPECT_EQ(rank_of_b1([](Harness& b1) {  // a replica with a greater offset adds 2
               b1.config().nodes[D] = {.replica = true, .master = B};
               b1.state.memory.peers[D].offset = 9;
             }),
@@ -114,180 +114,180 @@ TEST(Rank, CountsFailedMastersWithHigherPriority) {
 TEST(Election, KeepsPreviousEpochUntilVoteRequest) {
   Candidate a1;
   a1.state.memory.election.epoch = 2;
-  a1.take(kBegin);
+  a1.take(kScheduleElection);
   EXPECT_EQ(a1.state.memory.election.epoch, 2u);
   EXPECT_EQ(a1.state.memory.election.votes, 0);
-  a1.take(kDue);
+  a1.take(kElectionDue);
   EXPECT_EQ(a1.state.memory.election.epoch, 4u);
   EXPECT_EQ(a1.state.synced.current_epoch, a1.state.written.current_epoch);
 }
 
 TEST(Election, NoFailoverReplicaRequiresManualFailover) {
   Candidate a1;
-  a1.mine().no_failover = true;
-  EXPECT_FALSE(election_possible(a1.state, *a1.settings));
+  a1.myself().no_failover = true;
+  EXPECT_FALSE(can_run_election(a1.state, *a1.settings));
   a1.state.memory.manual = {.running = true};
-  EXPECT_FALSE(election_possible(a1.state, *a1.settings));
+  EXPECT_FALSE(can_run_election(a1.state, *a1.settings));
   a1.state.memory.manual.can_start = true;
-  EXPECT_TRUE(election_possible(a1.state, *a1.settings));
+  EXPECT_TRUE(can_run_election(a1.state, *a1.settings));
   a1.record(A).fail = false;
-  EXPECT_TRUE(election_possible(a1.state, *a1.settings));
+  EXPECT_TRUE(can_run_election(a1.state, *a1.settings));
   a1.state.memory.manual.running = false;  // can_start alone is not sufficient
-  EXPECT_FALSE(election_possible(a1.state, *a1.settings));
+  EXPECT_FALSE(can_run_election(a1.state, *a1.settings));
 }
 
 TEST(Vote, RejectsStaleEpoch) {
-  Bench b(B);
-  master_fails(b);
+  Harness b(B);
+  fail_master(b);
   b.config().current_epoch = 4;
-  const auto ask = [&](Epoch epoch) {
-    protocol::Packet request = with_type(b.header_of(A1), PacketType::auth_request);
+  const auto request_vote = [&](Epoch epoch) {
+    protocol::Packet request = with_type(b.heartbeat_from(A1), PacketType::auth_request);
     request.header.current_epoch = epoch;
-    b.hears(request);
-    return b.packets_of(PacketType::auth_ack);
+    b.receive(request);
+    return b.count_packets(PacketType::auth_ack);
   };
-  EXPECT_EQ(ask(3), 0u);
-  EXPECT_EQ(ask(4), 1u);
+  EXPECT_EQ(request_vote(3), 0u);
+  EXPECT_EQ(request_vote(4), 1u);
 }
 
 TEST(Vote, IsDeniedRightAfterStartupInValkey9) {
-  for (const Rejoins rejoins : {Rejoins::after_start, Rejoins::after_minority}) {
+  for (const RejoinDelay rejoin_mode : {RejoinDelay::after_start, RejoinDelay::after_minority}) {
     for (const bool ok : {true, false}) {
-      Bench b(B, failing_lab("valkey-9"), true);
-      master_fails(b);
+      Harness b(B, failover_options("valkey-9"), true);
+      fail_master(b);
       b.state.memory.state_ok = ok;
-      b.state.memory.rejoins = rejoins;
-      protocol::Packet request = with_type(b.header_of(A1), PacketType::auth_request);
-      b.act([&](Context& context) { on_auth_request(context, request); });
-      const bool withheld = rejoins == Rejoins::after_start && !ok;
-      EXPECT_EQ(b.packets_of(PacketType::auth_ack), withheld ? 0u : 1u);
+      b.state.memory.rejoin_delay = rejoin_mode;
+      protocol::Packet request = with_type(b.heartbeat_from(A1), PacketType::auth_request);
+      b.run_handler([&](Context& context) { on_auth_request(context, request); });
+      const bool denied = rejoin_mode == RejoinDelay::after_start && !ok;
+      EXPECT_EQ(b.count_packets(PacketType::auth_ack), denied ? 0u : 1u);
     }
   }
 }
 
 TEST(Vote, RearmsVoteExpiryTimer) {
-  Bench b(B, failing_lab(), true);
-  master_fails(b);
+  Harness b(B, failover_options(), true);
+  fail_master(b);
   b.config().current_epoch = 4;
-  protocol::Packet request = with_type(b.header_of(A1), PacketType::auth_request);
-  b.act([&](Context& context) { on_auth_request(context, request); });
-  EXPECT_EQ(b.effects.rearmed, std::vector<sim::StepCode>{make_step(StepKind::vote_gets_old, A)});
-  EXPECT_TRUE(b.remembers(A).voted_recently);
+  protocol::Packet request = with_type(b.heartbeat_from(A1), PacketType::auth_request);
+  b.run_handler([&](Context& context) { on_auth_request(context, request); });
+  EXPECT_EQ(b.effects.rearmed, std::vector<sim::StepCode>{make_step(StepKind::vote_cooldown, A)});
+  EXPECT_TRUE(b.peer(A).voted_recently);
 }
 
 // A vote counts if its epoch is at least the election's epoch.
 TEST(VoteCount, AcceptsVoteForElectionEpoch) {
   Candidate a1;
-  a1.take(kBegin);
-  a1.take(kDue);
-  protocol::Packet vote = with_type(a1.header_of(B), PacketType::auth_ack);
+  a1.take(kScheduleElection);
+  a1.take(kElectionDue);
+  protocol::Packet vote = with_type(a1.heartbeat_from(B), PacketType::auth_ack);
   vote.header.current_epoch = 4;
-  a1.act([&](Context& context) { on_auth_ack(context, vote); });
+  a1.run_handler([&](Context& context) { on_auth_ack(context, vote); });
   EXPECT_EQ(a1.state.memory.election.votes, 1);
 }
 
 TEST(Takeover, RequiresKnownMaster) {
-  Bench a(A);
-  a.act([](Context& context) { take_over(context); });
-  EXPECT_TRUE(a.noted("no takeover: not a replica of a known master"));
-  Bench a1(A1);
-  a1.mine().master = kNoNode;
-  a1.act([](Context& context) { take_over(context); });
-  EXPECT_TRUE(a1.mine().replica);
+  Harness a(A);
+  a.run_handler([](Context& context) { take_over(context); });
+  EXPECT_TRUE(a.has_note("no takeover: not a replica of a known master"));
+  Harness a1(A1);
+  a1.myself().master = kNoNode;
+  a1.run_handler([](Context& context) { take_over(context); });
+  EXPECT_TRUE(a1.myself().replica);
 }
 
 TEST(Takeover, SavesConfigAndEndsManualFailover) {
-  Bench a1(A1);
+  Harness a1(A1);
   a1.state.memory.manual = {.running = true, .can_start = true};
-  a1.act([](Context& context) { take_over(context); });
-  EXPECT_TRUE(a1.asked.save && a1.asked.fsync);
+  a1.run_handler([](Context& context) { take_over(context); });
+  EXPECT_TRUE(a1.todo.save && a1.todo.fsync);
   EXPECT_EQ(a1.state.memory.manual, ManualFailover{});
   EXPECT_EQ(a1.state.memory.replicating_from, kNoNode);
   EXPECT_FALSE(a1.state.written.nodes.at(A1).replica);
 }
 
 TEST(ClusterHealth, ComputesSizeCoverageAndMajority) {
-  Bench a(A);
-  const auto verdict = [&] { return judge_cluster(a.state, *a.settings); };
-  EXPECT_TRUE(verdict().covered && verdict().majority);
-  EXPECT_EQ(verdict().size, 3);
+  Harness a(A);
+  const auto health = [&] { return evaluate_cluster(a.state, *a.settings); };
+  EXPECT_TRUE(health().covered && health().majority);
+  EXPECT_EQ(health().size, 3);
   a.record(C).pfail = true;  // two of three are a majority
-  EXPECT_TRUE(verdict().covered && verdict().majority);
+  EXPECT_TRUE(health().covered && health().majority);
   a.record(B).pfail = true;
-  EXPECT_TRUE(verdict().covered);
-  EXPECT_FALSE(verdict().majority);
+  EXPECT_TRUE(health().covered);
+  EXPECT_FALSE(health().majority);
   a.record(B).pfail = false;
   a.record(C).fail = true;
-  EXPECT_FALSE(verdict().covered);
+  EXPECT_FALSE(health().covered);
   a.config().owner.replace(C, B);
-  EXPECT_TRUE(verdict().covered && verdict().majority);
-  EXPECT_EQ(verdict().size, 2);
+  EXPECT_TRUE(health().covered && health().majority);
+  EXPECT_EQ(health().size, 2);
   a.record(B).pfail = true;  // one of two is not a majority
-  EXPECT_FALSE(verdict().majority);
+  EXPECT_FALSE(health().majority);
   a.config().owner.assign(a.config().owner.size(), kNoNode);
-  EXPECT_EQ(verdict().size, 0);
+  EXPECT_EQ(health().size, 0);
 }
 
 TEST(ClusterState, ReplicaHasNoRejoinDelay) {
-  Bench a1(A1, failing_lab(), true);
+  Harness a1(A1, failover_options(), true);
   a1.state.memory.state_ok = false;
-  a1.state.memory.rejoins = Rejoins::after_minority;
-  a1.act([](Context& context) { update_state(context); });
+  a1.state.memory.rejoin_delay = RejoinDelay::after_minority;
+  a1.run_handler([](Context& context) { update_state(context); });
   EXPECT_TRUE(a1.state.memory.state_ok);
-  EXPECT_EQ(a1.state.memory.rejoins, Rejoins::at_once);
+  EXPECT_EQ(a1.state.memory.rejoin_delay, RejoinDelay::none);
 }
 
 TEST(ManualFailover, OnlyRequestingReplicaEndsPause) {
-  Bench a(A);
+  Harness a(A);
   a.state.memory.manual = {.running = true, .replica = A1};
-  a.act([](Context& context) { on_calm_header(context, B1); });
+  a.run_handler([](Context& context) { on_header_without_force_ack(context, B1); });
   EXPECT_TRUE(writes_are_paused(a.state));
-  a.act([](Context& context) { on_calm_header(context, A1); });
+  a.run_handler([](Context& context) { on_header_without_force_ack(context, A1); });
   EXPECT_FALSE(writes_are_paused(a.state));
-  Bench timed(A, failing_lab(), true);  // with timed guards, a timeout ends the pause
+  Harness timed(A, failover_options(), true);  // with timed guards, a timeout ends the pause
   timed.state.memory.manual = {.running = true, .replica = A1};
-  timed.act([](Context& context) { on_calm_header(context, A1); });
+  timed.run_handler([](Context& context) { on_header_without_force_ack(context, A1); });
   EXPECT_TRUE(writes_are_paused(timed.state));
 }
 
 TEST(ManualFailover, RepliesOnRequestConnection) {
   for (const std::uint8_t streams : {std::uint8_t{1}, std::uint8_t{2}}) {
-    LabOptions options = failing_lab();
+    TestOptions options = failover_options();
     options.streams = streams;
     options.heartbeats = Heartbeats::ping_pong;
-    Bench a(A, options, true);
-    a.act([](Context& context) { on_mfstart(context, A1); });
+    Harness a(A, options, true);
+    a.run_handler([](Context& context) { on_mfstart(context, A1); });
     ASSERT_EQ(a.effects.outputs.size(), 1u);
     EXPECT_EQ(a.effects.outputs[0].stream, streams == 1 ? protocol::kOutbound : protocol::kReplies);
     EXPECT_EQ(a.sent_to(A1).front().header.type, PacketType::ping);
-    EXPECT_EQ(a.effects.rearmed, std::vector<sim::StepCode>{make_step(StepKind::manual_ends)});
+    EXPECT_EQ(a.effects.rearmed, std::vector<sim::StepCode>{make_step(StepKind::manual_failover_timeout)});
   }
 }
 
 // There are three masters. A has two replicas, and B has lost its only replica.
 TEST(ReplicaMigration, RequiresHealthyOrphanedMasterWithSlots) {
-  const auto moves = [](const std::function<void(Bench&)>& change) {
-    Bench a1(A1);
+  const auto can_migrate = [](const std::function<void(Harness&)>& change) {
+    Harness a1(A1);
     a1.record(B1).master = A;
     a1.state.memory.peers[B].migrate_target = true;
     change(a1);
     return !replica_migration_targets(a1.state, *a1.settings).empty();
   };
-  EXPECT_TRUE(moves([](Bench&) {}));
-  EXPECT_FALSE(moves([](Bench& a1) { a1.state.memory.peers.clear(); }));
-  EXPECT_FALSE(moves([](Bench& a1) { a1.state.memory.state_ok = false; }));
-  EXPECT_FALSE(moves([](Bench& a1) { a1.record(B).handshake = true; }));
-  EXPECT_FALSE(moves([](Bench& a1) { a1.record(B1).pfail = true; }));
-  EXPECT_FALSE(moves([](Bench& a1) { a1.config().owner.replace(B, C); }));
-  EXPECT_FALSE(moves([](Bench& a1) {  // C has more replicas than A
+  EXPECT_TRUE(can_migrate([](Harness&) {}));
+  EXPECT_FALSE(can_migrate([](Harness& a1) { a1.state.memory.peers.clear(); }));
+  EXPECT_FALSE(can_migrate([](Harness& a1) { a1.state.memory.state_ok = false; }));
+  EXPECT_FALSE(can_migrate([](Harness& a1) { a1.record(B).handshake = true; }));
+  EXPECT_FALSE(can_migrate([](Harness& a1) { a1.record(B1).pfail = true; }));
+  EXPECT_FALSE(can_migrate([](Harness& a1) { a1.config().owner.replace(B, C); }));
+  EXPECT_FALSE(can_migrate([](Harness& a1) {  // C has more replicas than A
     for (const NodeId node : {D, NodeId{6}, NodeId{7}}) {
       a1.config().nodes[node] = {.replica = true, .master = C};
     }
   }));
   for (const bool allowed : {true, false}) {
-    LabOptions options = failing_lab();
+    TestOptions options = failover_options();
     options.replica_migration = allowed;
-    Bench a1(A1, options);
+    Harness a1(A1, options);
     a1.record(B1).master = A;
     a1.state.memory.peers[B].migrate_target = true;
     EXPECT_EQ(!replica_migration_targets(a1.state, *a1.settings).empty(), allowed);

@@ -14,11 +14,11 @@ constexpr std::uint8_t kNodes = 6;
 constexpr std::uint64_t kSeeds = 3;
 
 // A client that sends one command to one node after 2 s.
-class Typist final : public sim::Actor {
+class OneShotClient final : public sim::Actor {
  public:
-  Typist(NodeId at, std::vector<std::string> words) : at_(at), words_(std::move(words)) {}
-  std::unique_ptr<Actor> clone() const override { return std::make_unique<Typist>(*this); }
-  void encode(sim::Encoder& out) const override { sim::encode(out, std::tie(done_, answer)); }
+  OneShotClient(NodeId target, std::vector<std::string> args) : target_(target), args_(std::move(args)) {}
+  std::unique_ptr<Actor> clone() const override { return std::make_unique<OneShotClient>(*this); }
+  void encode(sim::Encoder& out) const override { sim::encode(out, std::tie(done_, last_reply)); }
   void enabled_steps(std::vector<sim::EnabledStep>& out) const override {
     if (done_) return;
     sim::EnabledStep enabled;
@@ -28,19 +28,19 @@ class Typist final : public sim::Actor {
   void take(sim::StepCode, sim::Effects& effects) override {
     done_ = true;
     auto command = std::make_shared<protocol::Command>();
-    command->words = words_;
-    effects.call(actor_of(at_), std::move(command));
+    command->args = args_;
+    effects.call(to_actor(target_), std::move(command));
   }
   void receive(sim::ActorId, std::uint8_t, const sim::Message& message, sim::Effects&) override {
-    answer = dynamic_cast<const protocol::ReplyMessage&>(message).reply.text;
+    last_reply = dynamic_cast<const protocol::ReplyMessage&>(message).reply.text;
   }
-  sim::Sentence step_text(sim::StepCode) const override { return {.what = words_.back()}; }
+  sim::EventLabel describe_step(sim::StepCode) const override { return {.description = args_.back()}; }
 
-  std::string answer;
+  std::string last_reply;
 
  private:
-  NodeId at_;
-  std::vector<std::string> words_;
+  NodeId target_;
+  std::vector<std::string> args_;
   bool done_ = false;
 };
 
@@ -48,67 +48,67 @@ struct ClusterOptions {
   std::string dialect = "redis-7.0";
   std::vector<NodeId> crashes;  // nodes that may crash, once each
   bool restarts = false;
-  NodeId at = A1;  // the node that receives `command`
+  NodeId target = A1;  // the node that receives `command`
   std::vector<std::string> command;  // empty for no command
 };
 
-sim::World cluster(const ClusterOptions& options) {
-  LabOptions lab = failing_lab(options.dialect);
-  lab.heartbeats = Heartbeats::ping_pong;
-  lab.streams = 2;
-  auto settings = std::make_shared<NodeSettings>(*lab_settings(lab));
+sim::World make_world(const ClusterOptions& options) {
+  TestOptions node_options = failover_options(options.dialect);
+  node_options.heartbeats = Heartbeats::ping_pong;
+  node_options.streams = 2;
+  auto settings = std::make_shared<NodeSettings>(*test_settings(node_options));
   settings->timed_guards = true;
   settings->node_timeout = sim::seconds(1);
-  const InitialCluster all = lab_cluster(lab);
-  InitialCluster stranger;
-  stranger.nodes[D] = {.owned = {}};
+  const InitialCluster all = test_cluster(node_options);
+  InitialCluster standalone;
+  standalone.nodes[D] = {.owned = {}};
   sim::SystemSpec spec;
   for (std::uint8_t i = 0; i < kNodes; ++i) {
     const NodeId node{i};
     spec.names.push_back(settings->directory[node].name);
     spec.actors.push_back(std::make_shared<const Node>(
-        settings, initial_state(*settings, node, node == D ? stranger : all)));
+        settings, initial_state(*settings, node, node == D ? standalone : all)));
     for (std::uint8_t j = 0; j < kNodes; ++j) {
       for (std::uint8_t stream = 0; i != j && stream < 3; ++stream) {
         spec.links.push_back({.from = sim::ActorId{i},
                               .to = sim::ActorId{j},
                               .stream = stream,
-                              .room = 20,
+                              .max_in_flight = 20,
                               .capacity = 100});
       }
     }
   }
   if (!options.command.empty()) {
     spec.names.push_back("operator");
-    spec.actors.push_back(std::make_shared<const Typist>(options.at, options.command));
+    spec.actors.push_back(std::make_shared<const OneShotClient>(options.target, options.command));
   }
   for (const NodeId node : options.crashes) {
     sim::FaultRule rule;
     rule.name = "crash";
-    rule.actors = {actor_of(node)};
-    rule.mends = options.restarts;
+    rule.actors = {to_actor(node)};
+    rule.recovers = options.restarts;
     spec.faults.push_back(rule);
   }
   return sim::World(std::make_shared<const sim::System>(spec));
 }
 
-const Node& node_of(const sim::World& world, NodeId node) {
-  return dynamic_cast<const Node&>(world.actor(actor_of(node)));
+const Node& get_node(const sim::World& world, NodeId node) {
+  return dynamic_cast<const Node&>(world.actor(to_actor(node)));
 }
-const NodeRecord& record_at(const sim::World& world, NodeId at, NodeId about) {
-  return node_of(world, at).state().config.nodes.at(about);
+const NodeRecord& get_record(const sim::World& world, NodeId observer, NodeId subject) {
+  return get_node(world, observer).state().config.nodes.at(subject);
 }
 
-sim::TimedOptions timed(std::uint64_t seed, std::uint64_t seconds) {
+sim::TimedOptions make_timed_options(std::uint64_t seed, std::uint64_t seconds) {
   sim::TimedOptions options;
   options.seed = seed;
   options.horizon = sim::seconds(seconds);
-  options.mend_min = options.mend_max = sim::seconds(10);
+  options.recovery_delay_min = options.recovery_delay_max = sim::seconds(10);
   return options;
 }
 
-sim::PlannedEvent after_one_second(const std::string& sentence) {
-  return {.at = sim::Instant{1'000'000}, .sentence = sentence};
+sim::PlannedEvent after_one_second(const std::string& label) {
+  return {.at = sim::Instant{1'000'000}, .label = label};
 }
 
 class FailoverInEachDialect : public testing::TestWithParam<std::string> {};
@@ -123,14 +123,14 @@ INSTANTIATE_TEST_SUITE_P(Dialects, FailoverInEachDialect,
 
 TEST_P(FailoverInEachDialect, PromotesReplicaOfCrashedMaster) {
   for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
-    sim::World world = cluster({.dialect = GetParam(), .crashes = {A}, .command = {}});
-    sim::TimedOptions options = timed(seed, 30);
+    sim::World world = make_world({.dialect = GetParam(), .crashes = {A}, .command = {}});
+    sim::TimedOptions options = make_timed_options(seed, 30);
     options.plan = {after_one_second("A crashes permanently")};
     const sim::RunResult result = run_timed(world, options);
-    ASSERT_TRUE(result.unused.empty());
-    for (const NodeId at : {B, C, A1}) {
-      const NodeState& state = node_of(world, at).state();
-      EXPECT_EQ(state.config.owner[kSeven], A1) << "seed " << seed;
+    ASSERT_TRUE(result.skipped.empty());
+    for (const NodeId observer : {B, C, A1}) {
+      const NodeState& state = get_node(world, observer).state();
+      EXPECT_EQ(state.config.owner[kSlot7], A1) << "seed " << seed;
       EXPECT_EQ(state.config.nodes.at(A1).config_epoch, 4u) << "seed " << seed;
       EXPECT_TRUE(state.config.nodes.at(A).fail) << "seed " << seed;
       EXPECT_TRUE(state.memory.state_ok) << "seed " << seed;
@@ -142,62 +142,62 @@ TEST_P(FailoverInEachDialect, PromotesReplicaOfCrashedMaster) {
 TEST_P(FailoverInEachDialect, RestartedMasterBecomesReplicaOfSuccessor) {
   for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
     sim::World world =
-        cluster({.dialect = GetParam(), .crashes = {A}, .restarts = true, .command = {}});
-    sim::TimedOptions options = timed(seed, 60);
+        make_world({.dialect = GetParam(), .crashes = {A}, .restarts = true, .command = {}});
+    sim::TimedOptions options = make_timed_options(seed, 60);
     options.plan = {after_one_second("A crashes")};
     const sim::RunResult result = run_timed(world, options);
-    ASSERT_TRUE(result.unused.empty());
-    EXPECT_TRUE(record_at(world, A, A).replica) << "seed " << seed;
-    EXPECT_EQ(record_at(world, A, A).master, A1) << "seed " << seed;
-    EXPECT_EQ(node_of(world, A).state().memory.replicating_from, A1) << "seed " << seed;
-    for (const NodeId at : {A, B, C, A1}) {
-      EXPECT_FALSE(record_at(world, at, A).fail) << "seed " << seed;
-      EXPECT_TRUE(node_of(world, at).state().memory.state_ok) << "seed " << seed;
+    ASSERT_TRUE(result.skipped.empty());
+    EXPECT_TRUE(get_record(world, A, A).replica) << "seed " << seed;
+    EXPECT_EQ(get_record(world, A, A).master, A1) << "seed " << seed;
+    EXPECT_EQ(get_node(world, A).state().memory.replicating_from, A1) << "seed " << seed;
+    for (const NodeId observer : {A, B, C, A1}) {
+      EXPECT_FALSE(get_record(world, observer, A).fail) << "seed " << seed;
+      EXPECT_TRUE(get_node(world, observer).state().memory.state_ok) << "seed " << seed;
     }
   }
 }
 
 TEST_P(FailoverInEachDialect, DoesNotPromoteWithoutMajority) {
   for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
-    sim::World world = cluster({.dialect = GetParam(), .crashes = {A, C}, .command = {}});
-    sim::TimedOptions options = timed(seed, 60);
+    sim::World world = make_world({.dialect = GetParam(), .crashes = {A, C}, .command = {}});
+    sim::TimedOptions options = make_timed_options(seed, 60);
     options.plan = {after_one_second("A crashes permanently"), after_one_second("C crashes permanently")};
     const sim::RunResult result = run_timed(world, options);
-    ASSERT_TRUE(result.unused.empty());
-    EXPECT_TRUE(record_at(world, A1, A1).replica) << "seed " << seed;
-    EXPECT_FALSE(node_of(world, B).state().memory.state_ok) << "seed " << seed;
-    EXPECT_TRUE(record_at(world, B, A).pfail) << "seed " << seed;
-    EXPECT_FALSE(record_at(world, B, A).fail) << "seed " << seed;
+    ASSERT_TRUE(result.skipped.empty());
+    EXPECT_TRUE(get_record(world, A1, A1).replica) << "seed " << seed;
+    EXPECT_FALSE(get_node(world, B).state().memory.state_ok) << "seed " << seed;
+    EXPECT_TRUE(get_record(world, B, A).pfail) << "seed " << seed;
+    EXPECT_FALSE(get_record(world, B, A).fail) << "seed " << seed;
   }
 }
 
 TEST_P(FailoverInEachDialect, ManualFailoverSwapsRolesAndUsesOneEpoch) {
   for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
     sim::World world =
-        cluster({.dialect = GetParam(), .crashes = {}, .command = {"CLUSTER", "FAILOVER"}});
-    run_timed(world, timed(seed, 30));
-    EXPECT_EQ(dynamic_cast<const Typist&>(world.actor(sim::ActorId{kNodes})).answer, "OK");
-    for (const NodeId at : {A, B, C, A1}) {
-      EXPECT_EQ(record_at(world, at, A).master, A1) << "seed " << seed;
-      EXPECT_EQ(record_at(world, at, A1).config_epoch, 4u) << "seed " << seed;
-      EXPECT_EQ(node_of(world, at).state().config.owner[kHomeA], A1) << "seed " << seed;
-      EXPECT_EQ(node_of(world, at).state().memory.manual, ManualFailover{}) << "seed " << seed;
+        make_world({.dialect = GetParam(), .crashes = {}, .command = {"CLUSTER", "FAILOVER"}});
+    run_timed(world, make_timed_options(seed, 30));
+    EXPECT_EQ(dynamic_cast<const OneShotClient&>(world.actor(sim::ActorId{kNodes})).last_reply, "OK");
+    for (const NodeId observer : {A, B, C, A1}) {
+      EXPECT_EQ(get_record(world, observer, A).master, A1) << "seed " << seed;
+      EXPECT_EQ(get_record(world, observer, A1).config_epoch, 4u) << "seed " << seed;
+      EXPECT_EQ(get_node(world, observer).state().config.owner[kAnchorA], A1) << "seed " << seed;
+      EXPECT_EQ(get_node(world, observer).state().memory.manual, ManualFailover{}) << "seed " << seed;
     }
   }
 }
 
 TEST_P(FailoverInEachDialect, OneMeetIntroducesNodeToWholeCluster) {
   for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
-    sim::World world = cluster({.dialect = GetParam(),
+    sim::World world = make_world({.dialect = GetParam(),
                                 .crashes = {},
-                                .at = A,
+                                .target = A,
                                 .command = {"CLUSTER", "MEET", "127.0.0.1", "7006"}});
-    run_timed(world, timed(seed, 30));
-    for (const NodeId at : {A, B, C, A1, B1, D}) {
-      const NodeState& state = node_of(world, at).state();
+    run_timed(world, make_timed_options(seed, 30));
+    for (const NodeId observer : {A, B, C, A1, B1, D}) {
+      const NodeState& state = get_node(world, observer).state();
       ASSERT_EQ(state.config.nodes.size(), 6u) << "seed " << seed;
       EXPECT_FALSE(state.config.nodes.at(D).handshake) << "seed " << seed;
-      EXPECT_EQ(state.config.owner[kSeven], A) << "seed " << seed;
+      EXPECT_EQ(state.config.owner[kSlot7], A) << "seed " << seed;
       EXPECT_EQ(state.config.current_epoch, 3u) << "seed " << seed;
       EXPECT_EQ(state.config.nodes.at(A1).master, A) << "seed " << seed;
     }
@@ -206,27 +206,27 @@ TEST_P(FailoverInEachDialect, OneMeetIntroducesNodeToWholeCluster) {
 
 TEST_P(FailoverInEachDialect, ResetReplicaBecomesEmptyMaster) {
   sim::World world =
-      cluster({.dialect = GetParam(), .crashes = {}, .command = {"CLUSTER", "RESET"}});
-  run_timed(world, timed(1, 30));
+      make_world({.dialect = GetParam(), .crashes = {}, .command = {"CLUSTER", "RESET"}});
+  run_timed(world, make_timed_options(1, 30));
   // In Valkey 9 the node rejoins, because the peers that still know it repeat the handshake.
   const std::size_t known = GetParam() == "valkey-9" ? 5u : 1u;
-  EXPECT_EQ(node_of(world, A1).state().config.nodes.size(), known);
-  EXPECT_FALSE(record_at(world, A1, A1).replica);
-  for (const NodeId at : {A, B, C, B1}) {
-    EXPECT_FALSE(record_at(world, at, A1).replica);
+  EXPECT_EQ(get_node(world, A1).state().config.nodes.size(), known);
+  EXPECT_FALSE(get_record(world, A1, A1).replica);
+  for (const NodeId observer : {A, B, C, B1}) {
+    EXPECT_FALSE(get_record(world, observer, A1).replica);
     // Redis keeps the master's config epoch that the replica advertised in its headers.
-    EXPECT_EQ(record_at(world, at, A1).config_epoch, GetParam().starts_with("valkey") ? 0u : 1u);
+    EXPECT_EQ(get_record(world, observer, A1).config_epoch, GetParam().starts_with("valkey") ? 0u : 1u);
   }
 }
 
 TEST_P(FailoverInEachDialect, HealthyClusterHasNoSuspicions) {
   for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
-    sim::World world = cluster({.dialect = GetParam(), .crashes = {}, .command = {}});
-    run_timed(world, timed(seed, 60));
-    for (const NodeId at : {A, B, C, A1}) {
-      EXPECT_EQ(node_of(world, at).state().config.current_epoch, 3u) << "seed " << seed;
-      for (const NodeId about : {A, B, C, A1}) {
-        EXPECT_FALSE(record_at(world, at, about).pfail) << "seed " << seed;
+    sim::World world = make_world({.dialect = GetParam(), .crashes = {}, .command = {}});
+    run_timed(world, make_timed_options(seed, 60));
+    for (const NodeId observer : {A, B, C, A1}) {
+      EXPECT_EQ(get_node(world, observer).state().config.current_epoch, 3u) << "seed " << seed;
+      for (const NodeId subject : {A, B, C, A1}) {
+        EXPECT_FALSE(get_record(world, observer, subject).pfail) << "seed " << seed;
       }
     }
   }

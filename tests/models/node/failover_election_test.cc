@@ -12,262 +12,262 @@ namespace {
 using protocol::PacketType;
 using protocol::Rule;
 
-protocol::Packet request_of(Bench& bench, NodeId candidate) {
-  protocol::Packet packet = bench.header_of(candidate);
+protocol::Packet make_vote_request(Harness& harness, NodeId candidate) {
+  protocol::Packet packet = harness.heartbeat_from(candidate);
   packet.header.type = PacketType::auth_request;
-  packet.header.current_epoch = bench.config().current_epoch;
+  packet.header.current_epoch = harness.config().current_epoch;
   return packet;
 }
 
-protocol::Packet vote_of(Bench& bench, NodeId voter) {
-  protocol::Packet packet = bench.header_of(voter);
+protocol::Packet make_vote(Harness& harness, NodeId voter) {
+  protocol::Packet packet = harness.heartbeat_from(voter);
   packet.header.type = PacketType::auth_ack;
   return packet;
 }
 
-constexpr sim::StepCode kExpires = make_step(StepKind::election_expires, std::uint32_t{0}, 0);
-constexpr sim::StepCode kRested = make_step(StepKind::election_expires, std::uint32_t{0}, 1);
+constexpr sim::StepCode kElectionExpires = make_step(StepKind::election_timeout, std::uint32_t{0}, 0);
+constexpr sim::StepCode kRetryAllowed = make_step(StepKind::election_timeout, std::uint32_t{0}, 1);
 
 TEST(Election, StartsWhenMasterFails) {
-  Bench a1(A1);
-  EXPECT_EQ(a1.offered(kBegin), nullptr);
-  master_fails(a1);
-  ASSERT_NE(a1.offered(kBegin), nullptr);
-  EXPECT_EQ(a1.offered(kBegin)->budget, kElectionBudget);
-  a1.take(kBegin);
+  Harness a1(A1);
+  EXPECT_EQ(a1.find_step(kScheduleElection), nullptr);
+  fail_master(a1);
+  ASSERT_NE(a1.find_step(kScheduleElection), nullptr);
+  EXPECT_EQ(a1.find_step(kScheduleElection)->budget, kElectionBudget);
+  a1.take(kScheduleElection);
   EXPECT_TRUE(a1.state.memory.election.scheduled);
-  EXPECT_EQ(a1.offered(kBegin), nullptr);
+  EXPECT_EQ(a1.find_step(kScheduleElection), nullptr);
   EXPECT_EQ(a1.config().current_epoch, 3u);
-  a1.take(kDue);
+  a1.take(kElectionDue);
   EXPECT_EQ(a1.config().current_epoch, 4u);
   EXPECT_EQ(a1.state.written.current_epoch, 4u);
-  EXPECT_EQ(a1.packets_of(PacketType::auth_request), 4u);  // to masters and replicas
+  EXPECT_EQ(a1.count_packets(PacketType::auth_request), 4u);  // to masters and replicas
   EXPECT_FALSE(a1.sent_to(B).front().header.force_ack);
   EXPECT_EQ(a1.sent_to(B).front().header.current_epoch, 4u);
 }
 
 TEST(Election, WinsWithMajorityAndClaimsMasterSlots) {
-  Bench a1(A1);
-  master_fails(a1);
-  a1.take(kBegin);
-  a1.take(kDue);
-  a1.hears(vote_of(a1, B));
-  EXPECT_TRUE(a1.noted("election: no majority of votes yet"));
-  EXPECT_TRUE(a1.mine().replica);
-  a1.hears(vote_of(a1, C));
-  EXPECT_FALSE(a1.mine().replica);
-  EXPECT_EQ(a1.mine().config_epoch, 4u);
-  EXPECT_EQ(a1.owner(kHomeA), A1);
-  EXPECT_EQ(a1.owner(kSeven), A1);
-  EXPECT_EQ(a1.owner(kHomeB), B);
-  EXPECT_EQ(a1.state.written.owner[kSeven], A1);
+  Harness a1(A1);
+  fail_master(a1);
+  a1.take(kScheduleElection);
+  a1.take(kElectionDue);
+  a1.receive(make_vote(a1, B));
+  EXPECT_TRUE(a1.has_note("election: no majority of votes yet"));
+  EXPECT_TRUE(a1.myself().replica);
+  a1.receive(make_vote(a1, C));
+  EXPECT_FALSE(a1.myself().replica);
+  EXPECT_EQ(a1.myself().config_epoch, 4u);
+  EXPECT_EQ(a1.owner(kAnchorA), A1);
+  EXPECT_EQ(a1.owner(kSlot7), A1);
+  EXPECT_EQ(a1.owner(kAnchorB), B);
+  EXPECT_EQ(a1.state.written.owner[kSlot7], A1);
   ASSERT_FALSE(a1.sent_to(B).empty());
-  EXPECT_TRUE(a1.sent_to(B).back().header.slots.has(kSeven));
+  EXPECT_TRUE(a1.sent_to(B).back().header.slots.has(kSlot7));
   EXPECT_EQ(a1.sent_to(B).back().header.config_epoch, 4u);
   EXPECT_TRUE(a1.state.memory.state_ok);
 }
 
 TEST(Election, DoesNotClaimMigratedSlot) {
-  Bench a1(A1);
-  a1.config().owner[kSeven] = B;  // A1 learned this before the failure
-  master_fails(a1);
-  a1.take(kBegin);
-  a1.take(kDue);
-  a1.hears(vote_of(a1, B));
-  a1.hears(vote_of(a1, C));
-  EXPECT_EQ(a1.owner(kHomeA), A1);
-  EXPECT_EQ(a1.owner(kSeven), B);
+  Harness a1(A1);
+  a1.config().owner[kSlot7] = B;  // A1 learned this before the failure
+  fail_master(a1);
+  a1.take(kScheduleElection);
+  a1.take(kElectionDue);
+  a1.receive(make_vote(a1, B));
+  a1.receive(make_vote(a1, C));
+  EXPECT_EQ(a1.owner(kAnchorA), A1);
+  EXPECT_EQ(a1.owner(kSlot7), B);
 }
 
 TEST(Election, RecordsReasonWhenNotStarted) {
-  Bench a(A);
-  const auto step = [](Bench& bench) { bench.act([](Context& c) { election_step(c); }); };
+  Harness a(A);
+  const auto step = [](Harness& harness) { harness.run_handler([](Context& c) { election_step(c); }); };
   step(a);
-  EXPECT_TRUE(a.noted("no election: this node is a master"));
-  Bench a1(A1);
+  EXPECT_TRUE(a.has_note("no election: this node is a master"));
+  Harness a1(A1);
   step(a1);
-  EXPECT_TRUE(a1.noted("no election: the master has not failed"));
-  master_fails(a1);
-  a1.mine().no_failover = true;
+  EXPECT_TRUE(a1.has_note("no election: the master has not failed"));
+  fail_master(a1);
+  a1.myself().no_failover = true;
   step(a1);
-  EXPECT_TRUE(a1.noted("no election: failover is disabled on this replica"));
-  a1.mine().no_failover = false;
-  a1.mine().master = kNoNode;
+  EXPECT_TRUE(a1.has_note("no election: failover is disabled on this replica"));
+  a1.myself().no_failover = false;
+  a1.myself().master = kNoNode;
   step(a1);
-  EXPECT_TRUE(a1.noted("no election: the master is unknown"));
+  EXPECT_TRUE(a1.has_note("no election: the master is unknown"));
 }
 
 TEST(Election, ReplacesEmptyMasterOnlyInValkey) {
   for (const std::string dialect : {"redis-7.2", "valkey-8.0"}) {
-    Bench a1(A1, failing_lab(dialect));
+    Harness a1(A1, failover_options(dialect));
     a1.config().owner.replace(A, B);
-    master_fails(a1);
-    EXPECT_EQ(a1.offered(kBegin) != nullptr, dialect == "valkey-8.0") << dialect;
+    fail_master(a1);
+    EXPECT_EQ(a1.find_step(kScheduleElection) != nullptr, dialect == "valkey-8.0") << dialect;
   }
 }
 
 TEST(Election, ExpiresAndCanBeRetried) {
-  Bench a1(A1);
-  master_fails(a1);
-  a1.take(kBegin);
-  EXPECT_EQ(a1.offered(kExpires), nullptr);
-  a1.take(kDue);
-  ASSERT_NE(a1.offered(kExpires), nullptr);
-  a1.take(kExpires);
+  Harness a1(A1);
+  fail_master(a1);
+  a1.take(kScheduleElection);
+  EXPECT_EQ(a1.find_step(kElectionExpires), nullptr);
+  a1.take(kElectionDue);
+  ASSERT_NE(a1.find_step(kElectionExpires), nullptr);
+  a1.take(kElectionExpires);
   EXPECT_EQ(a1.state.memory.election, Election{});
-  a1.hears(vote_of(a1, B));
-  EXPECT_TRUE(a1.noted("vote ignored: no election"));
-  ASSERT_NE(a1.offered(kBegin), nullptr);
+  a1.receive(make_vote(a1, B));
+  EXPECT_TRUE(a1.has_note("vote ignored: no election"));
+  ASSERT_NE(a1.find_step(kScheduleElection), nullptr);
 }
 
 TEST(Election, DelaysRetryWithTimedGuards) {
-  Bench a1(A1, failing_lab(), true);
-  master_fails(a1);
-  EXPECT_EQ(a1.offered(kBegin)->budget, sim::kNoBudget);
-  a1.take(kBegin);
-  a1.take(kDue);
-  EXPECT_EQ(a1.offered(kExpires)->delay_min, sim::milliseconds(30000));
-  a1.take(kExpires);
-  EXPECT_EQ(a1.offered(kBegin), nullptr);
-  a1.act([](Context& context) { election_step(context); });
-  EXPECT_TRUE(a1.noted("no election: the last attempt is too recent"));
-  a1.take(kRested);
-  EXPECT_NE(a1.offered(kBegin), nullptr);
+  Harness a1(A1, failover_options(), true);
+  fail_master(a1);
+  EXPECT_EQ(a1.find_step(kScheduleElection)->budget, sim::kNoBudget);
+  a1.take(kScheduleElection);
+  a1.take(kElectionDue);
+  EXPECT_EQ(a1.find_step(kElectionExpires)->delay_min, sim::milliseconds(30000));
+  a1.take(kElectionExpires);
+  EXPECT_EQ(a1.find_step(kScheduleElection), nullptr);
+  a1.run_handler([](Context& context) { election_step(context); });
+  EXPECT_TRUE(a1.has_note("no election: the last attempt is too recent"));
+  a1.take(kRetryAllowed);
+  EXPECT_NE(a1.find_step(kScheduleElection), nullptr);
 }
 
 TEST(Election, WaitsOneSecondPerRank) {
-  Bench a1(A1, failing_lab(), true);
+  Harness a1(A1, failover_options(), true);
   a1.record(B1).master = A;
   a1.state.memory.peers[B1].offset = 5;
   a1.state.memory.offset = 4;
-  master_fails(a1);
-  a1.take(kBegin);
+  fail_master(a1);
+  a1.take(kScheduleElection);
   EXPECT_EQ(a1.state.memory.election.rank, 1);
-  EXPECT_EQ(a1.offered(kDue)->delay_min, sim::milliseconds(1500));
-  EXPECT_EQ(a1.offered(kDue)->delay_max, sim::milliseconds(2099));
+  EXPECT_EQ(a1.find_step(kElectionDue)->delay_min, sim::milliseconds(1500));
+  EXPECT_EQ(a1.find_step(kElectionDue)->delay_max, sim::milliseconds(2099));
 }
 
 TEST(Election, EqualOffsetsAreRankedByIdInValkey) {
   for (const std::string dialect : {"redis-7.0", "valkey-8.0"}) {
-    Bench b1(B1, failing_lab(dialect), true);
+    Harness b1(B1, failover_options(dialect), true);
     b1.record(A1).master = B;  // A1 has the smaller id
     EXPECT_EQ(election_rank(b1.state, *b1.settings), dialect == "valkey-8.0" ? 1 : 0) << dialect;
   }
 }
 
 TEST(Vote, IsGrantedOncePerEpochAndPersisted) {
-  Bench b(B);
-  master_fails(b);
+  Harness b(B);
+  fail_master(b);
   b.config().current_epoch = 4;
-  b.hears(request_of(b, A1));
+  b.receive(make_vote_request(b, A1));
   ASSERT_EQ(b.sent_to(A1).size(), 1u);
   EXPECT_EQ(b.sent_to(A1).front().header.type, PacketType::auth_ack);
   EXPECT_EQ(b.config().last_vote_epoch, 4u);
-  EXPECT_TRUE(b.asked.fsync);
+  EXPECT_TRUE(b.todo.fsync);
   EXPECT_EQ(b.state.written.last_vote_epoch, 4u);
-  b.hears(request_of(b, A1));
-  EXPECT_TRUE(b.noted("no vote: already voted in this epoch"));
+  b.receive(make_vote_request(b, A1));
+  EXPECT_TRUE(b.has_note("no vote: already voted in this epoch"));
   EXPECT_TRUE(b.effects.outputs.empty());
 }
 
 TEST(Vote, IsNotPersistedInRedis30) {
-  Bench b(B, failing_lab("redis-3.0"));
-  master_fails(b);
+  Harness b(B, failover_options("redis-3.0"));
+  fail_master(b);
   b.record(A1).config_epoch = 1;  // otherwise the header itself would trigger a save
   b.config().current_epoch = 4;
-  b.hears(request_of(b, A1));
+  b.receive(make_vote_request(b, A1));
   EXPECT_EQ(b.config().last_vote_epoch, 4u);
   EXPECT_EQ(b.state.written.last_vote_epoch, 0u);
-  EXPECT_EQ(b.packets_of(PacketType::auth_ack), 1u);
+  EXPECT_EQ(b.count_packets(PacketType::auth_ack), 1u);
 }
 
 TEST(Vote, RecordsReasonWhenDenied) {
-  Bench a1(A1);
-  a1.hears(request_of(a1, B1));
-  EXPECT_TRUE(a1.noted("no vote: this node is not a master with slots"));
-  Bench b(B);
-  b.hears(request_of(b, A1));
-  EXPECT_TRUE(b.noted("no vote: its master has not failed"));
-  b.hears(request_of(b, C));
-  EXPECT_TRUE(b.noted("no vote: the candidate is a master"));
-  protocol::Packet old = request_of(b, A1);
-  old.header.current_epoch = 2;
-  b.hears(old);
-  EXPECT_TRUE(b.noted("no vote: stale epoch"));
+  Harness a1(A1);
+  a1.receive(make_vote_request(a1, B1));
+  EXPECT_TRUE(a1.has_note("no vote: this node is not a master with slots"));
+  Harness b(B);
+  b.receive(make_vote_request(b, A1));
+  EXPECT_TRUE(b.has_note("no vote: its master has not failed"));
+  b.receive(make_vote_request(b, C));
+  EXPECT_TRUE(b.has_note("no vote: the candidate is a master"));
+  protocol::Packet stale = make_vote_request(b, A1);
+  stale.header.current_epoch = 2;
+  b.receive(stale);
+  EXPECT_TRUE(b.has_note("no vote: stale epoch"));
   b.record(A1).master = kNoNode;
-  b.hears(request_of(b, A1));
-  EXPECT_TRUE(b.noted("no vote: the candidate's master is unknown"));
+  b.receive(make_vote_request(b, A1));
+  EXPECT_TRUE(b.has_note("no vote: the candidate's master is unknown"));
 }
 
 TEST(Vote, IsGrantedToForcedRequestWhileMasterIsUp) {
-  Bench b(B);
-  protocol::Packet request = request_of(b, A1);
+  Harness b(B);
+  protocol::Packet request = make_vote_request(b, A1);
   request.header.force_ack = true;
-  b.hears(request);
-  EXPECT_EQ(b.packets_of(PacketType::auth_ack), 1u);
+  b.receive(request);
+  EXPECT_EQ(b.count_packets(PacketType::auth_ack), 1u);
 }
 
 TEST(Vote, IsDeniedForStaleSlotClaim) {
-  Bench b(B);
-  master_fails(b);
-  b.config().owner[kSeven] = B;
-  protocol::Packet request = request_of(b, A1);
-  request.header.slots.add(kSeven);
+  Harness b(B);
+  fail_master(b);
+  b.config().owner[kSlot7] = B;
+  protocol::Packet request = make_vote_request(b, A1);
+  request.header.slots.add(kSlot7);
   request.header.config_epoch = 1;  // B owns slot 7 at epoch 2
-  b.hears(request);
-  EXPECT_TRUE(b.noted("no vote: a slot is claimed at a greater epoch"));
-  b.state.memory.not_claiming.add(kSeven);  // the epoch check skips unclaimed slots
-  b.hears(request);
-  EXPECT_EQ(b.packets_of(PacketType::auth_ack), 1u);
+  b.receive(request);
+  EXPECT_TRUE(b.has_note("no vote: a slot is claimed at a greater epoch"));
+  b.state.memory.not_claiming.add(kSlot7);  // the epoch check skips unclaimed slots
+  b.receive(request);
+  EXPECT_EQ(b.count_packets(PacketType::auth_ack), 1u);
 }
 
 TEST(Vote, IsRateLimitedPerMasterWithTimedGuards) {
-  Bench b(B, failing_lab(), true);
-  master_fails(b);
+  Harness b(B, failover_options(), true);
+  fail_master(b);
   b.config().current_epoch = 4;
-  b.hears(request_of(b, A1));
+  b.receive(make_vote_request(b, A1));
   b.config().current_epoch = 5;
-  b.hears(request_of(b, A1));
-  EXPECT_TRUE(b.noted("no vote: recently voted for a replica of this master"));
-  b.take(make_step(StepKind::vote_gets_old, A));
-  b.hears(request_of(b, A1));
-  EXPECT_EQ(b.packets_of(PacketType::auth_ack), 1u);
+  b.receive(make_vote_request(b, A1));
+  EXPECT_TRUE(b.has_note("no vote: recently voted for a replica of this master"));
+  b.take(make_step(StepKind::vote_cooldown, A));
+  b.receive(make_vote_request(b, A1));
+  EXPECT_EQ(b.count_packets(PacketType::auth_ack), 1u);
 }
 
 TEST(VoteCount, IgnoresReplicasAndStaleEpochs) {
-  Bench a1(A1);
-  master_fails(a1);
-  a1.take(kBegin);
-  a1.take(kDue);
-  a1.hears(vote_of(a1, B1));
-  EXPECT_TRUE(a1.noted("vote ignored: not from a master with slots"));
-  protocol::Packet old = vote_of(a1, B);
-  old.header.current_epoch = 3;
-  a1.hears(old);
-  EXPECT_TRUE(a1.noted("vote ignored: stale epoch"));
+  Harness a1(A1);
+  fail_master(a1);
+  a1.take(kScheduleElection);
+  a1.take(kElectionDue);
+  a1.receive(make_vote(a1, B1));
+  EXPECT_TRUE(a1.has_note("vote ignored: not from a master with slots"));
+  protocol::Packet stale = make_vote(a1, B);
+  stale.header.current_epoch = 3;
+  a1.receive(stale);
+  EXPECT_TRUE(a1.has_note("vote ignored: stale epoch"));
   EXPECT_EQ(a1.state.memory.election.votes, 0);
 }
 
 TEST(VoteCount, DoesNotDeduplicateVoters) {
-  Bench a1(A1);
-  master_fails(a1);
-  a1.take(kBegin);
-  a1.take(kDue);
-  a1.hears(vote_of(a1, B));
-  a1.hears(vote_of(a1, B));
-  EXPECT_FALSE(a1.mine().replica);
+  Harness a1(A1);
+  fail_master(a1);
+  a1.take(kScheduleElection);
+  a1.take(kElectionDue);
+  a1.receive(make_vote(a1, B));
+  a1.receive(make_vote(a1, B));
+  EXPECT_FALSE(a1.myself().replica);
 }
 
 TEST(Election, KeepsGreaterEpochFromConcurrentBumpepoch) {
-  Bench a1(A1);
-  master_fails(a1);
-  a1.take(kBegin);
-  a1.take(kDue);
-  EXPECT_EQ(a1.answer("CLUSTER BUMPEPOCH"), "BUMPED 5");
-  a1.hears(vote_of(a1, B));
-  a1.hears(vote_of(a1, C));
-  EXPECT_FALSE(a1.mine().replica);
-  EXPECT_EQ(a1.mine().config_epoch, 5u);
+  Harness a1(A1);
+  fail_master(a1);
+  a1.take(kScheduleElection);
+  a1.take(kElectionDue);
+  EXPECT_EQ(a1.run_text("CLUSTER BUMPEPOCH"), "BUMPED 5");
+  a1.receive(make_vote(a1, B));
+  a1.receive(make_vote(a1, C));
+  EXPECT_FALSE(a1.myself().replica);
+  EXPECT_EQ(a1.myself().config_epoch, 5u);
 }
 
 }  // namespace

@@ -21,18 +21,18 @@
 namespace slotlab::node {
 
 // Returns options with replicas and failure detection enabled.
-inline LabOptions failing_lab(std::string dialect = "redis-7.0") {
-  LabOptions options;
+inline TestOptions failover_options(std::string dialect = "redis-7.0") {
+  TestOptions options;
   options.dialect = std::move(dialect);
   options.replicas = true;
   options.failure_detection = true;
   return options;
 }
 
-class Bench : public Lab {
+class Harness : public TestNode {
  public:
-  explicit Bench(NodeId me, const LabOptions& options = failing_lab(), bool timed_guards = false)
-      : Lab(me, options) {
+  explicit Harness(NodeId me, const TestOptions& options = failover_options(), bool timed_guards = false)
+      : TestNode(me, options) {
     auto changed = std::make_shared<NodeSettings>(*settings);
     changed->timed_guards = timed_guards;
     changed->directory.after_reset[protocol::index(C)] = D;
@@ -41,37 +41,37 @@ class Bench : public Lab {
 
   // Runs `handler` as one event, followed by the before-sleep processing.
   template <class Handler>
-  void act(Handler handler) {
+  void run_handler(Handler handler) {
     effects = {};
     Context context{state, *settings, effects};
     handler(context);
-    asked = context.todo;
-    finish(context);
+    todo = context.todo;
+    before_sleep(context);
   }
 
   // Runs a command such as "CLUSTER FORGET B". Node names are replaced with node ids.
   protocol::Reply run(std::string_view text) {
     protocol::Command command;
     std::istringstream in{std::string(text)};
-    for (std::string word; in >> word;) {
-      const NodeId node = settings->directory.by_name(word);
-      command.words.push_back(node == kNoNode ? word : settings->directory[node].id);
+    for (std::string arg; in >> arg;) {
+      const NodeId node = settings->directory.by_name(arg);
+      command.args.push_back(node == kNoNode ? arg : settings->directory[node].id);
     }
     protocol::Reply reply;
-    act([&](Context& context) {
+    run_handler([&](Context& context) {
       context.caller = {.actor = sim::ActorId{100}};
-      reply = serve(context, command.words);
+      reply = serve(context, command.args);
     });
     return reply;
   }
-  std::string answer(std::string_view text) { return run(text).text; }
+  std::string run_text(std::string_view text) { return run(text).text; }
 
   std::vector<sim::EnabledStep> enabled_steps() const {
     std::vector<sim::EnabledStep> out;
-    for (const StepRow& row : failover_steps()) row.offer(state, *settings, out);
+    for (const TimerHandler& handler : failover_steps()) handler.append_enabled(state, *settings, out);
     return out;
   }
-  const sim::EnabledStep* offered(sim::StepCode code) const {
+  const sim::EnabledStep* find_step(sim::StepCode code) const {
     last_steps_ = enabled_steps();
     const auto at =
         std::find_if(last_steps_.begin(), last_steps_.end(),
@@ -79,11 +79,11 @@ class Bench : public Lab {
     return at == last_steps_.end() ? nullptr : &*at;
   }
   void take(sim::StepCode code) {
-    act([&](Context& context) { row_of(code).take(context, code); });
+    run_handler([&](Context& context) { find_handler(code).fire(context, code); });
   }
 
-  PeerMemory remembers(NodeId node) const { return peer_memory(state, node); }
-  std::size_t packets_of(protocol::PacketType type) const {
+  PeerState peer(NodeId node) const { return peer_state(state, node); }
+  std::size_t count_packets(protocol::PacketType type) const {
     std::size_t count = 0;
     for (const sim::Output& output : effects.outputs) {
       const auto* packet = dynamic_cast<const protocol::Packet*>(output.message.get());
@@ -97,12 +97,12 @@ class Bench : public Lab {
 };
 
 // The steps that schedule an election and end its delay.
-inline constexpr sim::StepCode kBegin = make_step(StepKind::election_scheduled);
-inline constexpr sim::StepCode kDue = make_step(StepKind::election_due);
+inline constexpr sim::StepCode kScheduleElection = make_step(StepKind::election_scheduled);
+inline constexpr sim::StepCode kElectionDue = make_step(StepKind::election_due);
 
 // Processes a FAIL packet from C about `master`.
-inline void master_fails(Bench& bench, NodeId master = A) {
-  bench.act([&](Context& context) { on_fail_packet(context, C, master); });
+inline void fail_master(Harness& harness, NodeId master = A) {
+  harness.run_handler([&](Context& context) { on_fail_packet(context, C, master); });
 }
 
 }  // namespace slotlab::node

@@ -16,42 +16,42 @@ TEST(MigrationCommands, ReportsServerStateNames) {
     std::string source, target;
   };
   const Row valkey[] = {
-      {JobPhase::asks, "reading-establish-response", "reading-establish-response"},
-      {JobPhase::streams, "waiting-to-pause", "waiting-for-paused"},
+      {JobPhase::handshake, "reading-establish-response", "reading-establish-response"},
+      {JobPhase::streaming, "waiting-to-pause", "waiting-for-paused"},
       {JobPhase::paused, "failover-paused", "failover-requested"},
       {JobPhase::granted, "failover-granted", "failover-granted"},
-      {JobPhase::followed, "occurring-on-primary", "occurring-on-primary"},
+      {JobPhase::replicated, "occurring-on-primary", "occurring-on-primary"},
       {JobPhase::done, "success", "success"},
       {JobPhase::failed, "failed", "failed"},
       {JobPhase::cancelled, "cancelled", "cancelled"}};
-  const Row redis[] = {{JobPhase::waits, "none", "none"},
-                       {JobPhase::asks, "send-bulk-and-stream", "send-syncslots"},
-                       {JobPhase::streams, "send-stream", "wait-stream-eof"},
+  const Row redis[] = {{JobPhase::pending, "none", "none"},
+                       {JobPhase::handshake, "send-bulk-and-stream", "send-syncslots"},
+                       {JobPhase::streaming, "send-stream", "wait-stream-eof"},
                        {JobPhase::granted, "stream-eof", "wait-stream-eof"},
                        {JobPhase::done, "completed", "completed"},
-                       {JobPhase::broken, "failed", "failed"},
+                       {JobPhase::retry_pending, "failed", "failed"},
                        {JobPhase::cancelled, "canceled", "canceled"}};
-  const auto names = [](Migrations driven, const Row& row) {
+  const auto expect_names = [](AtomicMigration mode, const Row& row) {
     Job job{.id = kJob, .phase = row.phase};
-    EXPECT_EQ(state_name(driven, job), row.source);
-    job.imports = true;
-    EXPECT_EQ(state_name(driven, job), row.target);
+    EXPECT_EQ(state_name(mode, job), row.source);
+    job.is_import = true;
+    EXPECT_EQ(state_name(mode, job), row.target);
   };
-  for (const Row& row : valkey) names(Migrations::by_source, row);
-  for (const Row& row : redis) names(Migrations::by_target, row);
-  EXPECT_EQ(state_name(Migrations::by_target, {.id = kJob, .phase = JobPhase::waits, .attempt = 1}),
+  for (const Row& row : valkey) expect_names(AtomicMigration::by_source, row);
+  for (const Row& row : redis) expect_names(AtomicMigration::by_target, row);
+  EXPECT_EQ(state_name(AtomicMigration::by_target, {.id = kJob, .phase = JobPhase::pending, .attempt = 1}),
             "send-syncslots");
 }
 
 // ID selects one task. A finished task cannot be cancelled.
 TEST(MigrationCommands, SelectsOneTaskOrAllInRedis) {
-  Mover b(B, "redis-8");
-  b.is_in(JobPhase::streams);
-  const std::string id = protocol::job_name(kJob), other = protocol::job_name({.maker = C});
+  MigrationHarness b(B, "redis-8");
+  b.set_phase(JobPhase::streaming);
+  const std::string id = protocol::format_job_id(kJob), other = protocol::format_job_id({.initiator = C});
   EXPECT_TRUE(b.run("CLUSTER MIGRATION STATUS ID " + other).items.empty());
   EXPECT_EQ(b.run("CLUSTER MIGRATION STATUS ID " + id).items.size(), 1u);
   EXPECT_EQ(b.run("CLUSTER MIGRATION CANCEL ID " + other), protocol::Reply::integer(0));
-  EXPECT_EQ(b.job().phase, JobPhase::streams);
+  EXPECT_EQ(b.job().phase, JobPhase::streaming);
   EXPECT_EQ(b.run("CLUSTER MIGRATION CANCEL ID " + id), protocol::Reply::integer(1));
   EXPECT_EQ(b.job().phase, JobPhase::cancelled);
   EXPECT_EQ(b.run("CLUSTER MIGRATION CANCEL ALL"), protocol::Reply::integer(0));
@@ -60,77 +60,77 @@ TEST(MigrationCommands, SelectsOneTaskOrAllInRedis) {
 
 TEST(MigrationCommands, ReportsWhetherTaskStartedInRedis) {
   for (const std::uint8_t attempt : {std::uint8_t{0}, std::uint8_t{1}}) {
-    Mover b(B, "redis-8");
-    b.is_in(JobPhase::waits).attempt = attempt;
+    MigrationHarness b(B, "redis-8");
+    b.set_phase(JobPhase::pending).attempt = attempt;
     const protocol::Reply status = b.run("CLUSTER MIGRATION STATUS ALL");
     EXPECT_EQ(status.items.at(0).items.at(19), protocol::Reply::integer(attempt == 0 ? -1 : 1));
   }
 }
 
 TEST(MigrationCommands, NewImportCancelsFailedImport) {
-  Mover b(B, "redis-8");
-  b.is_in(JobPhase::broken);
-  EXPECT_EQ(b.answer("CLUSTER MIGRATION IMPORT 1 1"),
-            protocol::job_name({.maker = B, .number = 1}));
+  MigrationHarness b(B, "redis-8");
+  b.set_phase(JobPhase::retry_pending);
+  EXPECT_EQ(b.run_text("CLUSTER MIGRATION IMPORT 1 1"),
+            protocol::format_job_id({.initiator = B, .number = 1}));
   ASSERT_EQ(b.state.jobs.list.size(), 2u);
   EXPECT_EQ(b.state.jobs.list.back().phase, JobPhase::cancelled);
-  EXPECT_EQ(b.state.jobs.list.back().why,
+  EXPECT_EQ(b.state.jobs.list.back().last_error,
             "Cancelled due to new import requested (state: failed, rdb_channel_state: completed)");
 }
 
 TEST(MigrationCommands, SyncslotsValidatesArguments) {
-  Mover b(B, "valkey-9");
-  for (const char* const words : {"SOURCE", "SOURCE A NAME", "NAME n SLOTSRANGE 7 7"}) {
-    EXPECT_EQ(b.answer(std::string("CLUSTER SYNCSLOTS ESTABLISH ") + words), "ERR syntax error");
+  MigrationHarness b(B, "valkey-9");
+  for (const char* const args : {"SOURCE", "SOURCE A NAME", "NAME n SLOTSRANGE 7 7"}) {
+    EXPECT_EQ(b.run_text(std::string("CLUSTER SYNCSLOTS ESTABLISH ") + args), "ERR syntax error");
   }
-  EXPECT_EQ(b.answer("CLUSTER SYNCSLOTS ESTABLISH SOURCE B"),
+  EXPECT_EQ(b.run_text("CLUSTER SYNCSLOTS ESTABLISH SOURCE B"),
             "ERR Source node is target node itself");
-  EXPECT_EQ(b.answer("CLUSTER SYNCSLOTS CAPA any"), "OK");  // the argument is ignored
+  EXPECT_EQ(b.run_text("CLUSTER SYNCSLOTS CAPA any"), "OK");  // the argument is ignored
 }
 
 TEST(MigrationCommands, ListsJobFieldsInValkey) {
-  Mover a(A, "valkey-9");
-  a.is_in(JobPhase::streams);
-  std::string names;
+  MigrationHarness a(A, "valkey-9");
+  a.set_phase(JobPhase::streaming);
+  std::string expect_names;
   const protocol::Reply jobs = a.run("CLUSTER GETSLOTMIGRATIONS");
   const std::vector<protocol::Reply>& fields = jobs.items.at(0).items;
-  for (std::size_t i = 0; i < fields.size(); i += 2) names += fields[i].text + " ";
-  EXPECT_EQ(names,
+  for (std::size_t i = 0; i < fields.size(); i += 2) expect_names += fields[i].text + " ";
+  EXPECT_EQ(expect_names,
             "name operation slot_ranges target_node source_node create_time last_update_time "
             "last_ack_time state message cow_size remaining_repl_size ");
 }
 
 TEST(MigrationCommands, TrimslotsDeletesOnlyUnownedSlots) {
-  Mover b(B, "redis-8");
-  b.put_key(kSeven);
+  MigrationHarness b(B, "redis-8");
+  b.put_key(kSlot7);
   const std::pair<std::string, std::string> cases[] = {
       {"SLOTS 1 7 7", "ERR missing ranges argument"},
       {"RANGES 0 7 7", "ERR invalid number of ranges"},
       {"RANGES 2 7 7", "ERR invalid number of ranges"},
       {"RANGES 1 7 x", "ERR Invalid or out of range slot"},
       {"RANGES 1 2 2", "ERR the slot 2 is served by this node"}};
-  for (const auto& [words, error] : cases) EXPECT_EQ(b.answer("TRIMSLOTS " + words), error);
-  EXPECT_FALSE(b.state.keys[kSeven].empty());
-  EXPECT_EQ(b.answer("TRIMSLOTS RANGES 1 7 7"), "OK");
-  EXPECT_TRUE(b.state.keys[kSeven].empty());
+  for (const auto& [args, error] : cases) EXPECT_EQ(b.run_text("TRIMSLOTS " + args), error);
+  EXPECT_FALSE(b.state.keys[kSlot7].empty());
+  EXPECT_EQ(b.run_text("TRIMSLOTS RANGES 1 7 7"), "OK");
+  EXPECT_TRUE(b.state.keys[kSlot7].empty());
 }
 
 TEST(MigrationCommands, DebugValidatesArguments) {
-  Mover a(A, "redis-8");
-  for (const char* const word : {"SLOTMIGRATION", "DROP-CLUSTER-PACKET-FILTER"}) {
-    EXPECT_EQ(a.answer(std::string("DEBUG ") + word),
+  MigrationHarness a(A, "redis-8");
+  for (const char* const arg : {"SLOTMIGRATION", "DROP-CLUSTER-PACKET-FILTER"}) {
+    EXPECT_EQ(a.run_text(std::string("DEBUG ") + arg),
               "ERR unknown subcommand or wrong number of arguments for DEBUG");
   }
-  EXPECT_EQ(a.answer("DEBUG DROP-CLUSTER-PACKET-FILTER 5"), "ERR only -1 and -2 are modelled");
+  EXPECT_EQ(a.run_text("DEBUG DROP-CLUSTER-PACKET-FILTER 5"), "ERR only -1 and -2 are modelled");
 }
 
 TEST(MigrationCommands, MigrateslotsReportsFirstError) {
-  Mover a(A, "valkey-9");
-  const std::string ask = "CLUSTER MIGRATESLOTS SLOTSRANGE ";
+  MigrationHarness a(A, "valkey-9");
+  const std::string prefix = "CLUSTER MIGRATESLOTS SLOTSRANGE ";
   const std::pair<std::string, std::string> cases[] = {
       {"7 7 NODE A", "ERR Target node can not be this node."},
       {"7 7 NODE short", "ERR Invalid node name: short"},
-      {"7 7 NODE D", "ERR Unknown node name: " + id_of(D)},
+      {"7 7 NODE D", "ERR Unknown node name: " + hex_id(D)},
       {"7 7 NODE", "ERR syntax error"},
       {"7 7 TO B", "ERR syntax error"},
       {"7 7 NODE B SLOTSRANGE 7 7 NODE C", "ERR Slot ranges in migrations overlap"},
@@ -142,14 +142,14 @@ TEST(MigrationCommands, MigrateslotsReportsFirstError) {
       {"NODE B", "ERR No slot ranges specified"},
       {"2 2 NODE B", "ERR Slots are not served by this node."},
       {"1 3 NODE B", "ERR Requested slots span multiple shards"}};
-  for (const auto& [words, error] : cases) EXPECT_EQ(a.answer(ask + words), error) << words;
+  for (const auto& [args, error] : cases) EXPECT_EQ(a.run_text(prefix + args), error) << args;
   EXPECT_TRUE(a.state.jobs.list.empty());
-  EXPECT_EQ(a.answer(ask + "7 7 1 1 NODE B"), "OK");
-  EXPECT_EQ(a.told(B), std::vector{Kind::copy});
-  EXPECT_EQ(a.answer(ask + "7 7 NODE B"), "ERR I am already migrating slot 7.");
-  EXPECT_EQ(a.answer("CLUSTER CANCELSLOTMIGRATIONS"), "OK");
-  EXPECT_EQ(a.told(B), std::vector{Kind::close});
-  EXPECT_EQ(a.answer("CLUSTER CANCELSLOTMIGRATIONS"), "ERR No migrations ongoing");
+  EXPECT_EQ(a.run_text(prefix + "7 7 1 1 NODE B"), "OK");
+  EXPECT_EQ(a.sent_kinds(B), std::vector{Kind::snapshot});
+  EXPECT_EQ(a.run_text(prefix + "7 7 NODE B"), "ERR I am already migrating slot 7.");
+  EXPECT_EQ(a.run_text("CLUSTER CANCELSLOTMIGRATIONS"), "OK");
+  EXPECT_EQ(a.sent_kinds(B), std::vector{Kind::close});
+  EXPECT_EQ(a.run_text("CLUSTER CANCELSLOTMIGRATIONS"), "ERR No migrations ongoing");
 }
 
 }  // namespace

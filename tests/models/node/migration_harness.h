@@ -14,52 +14,52 @@ namespace slotlab::node {
 
 using protocol::JobMessage;
 
-inline constexpr JobId kJob{.maker = A, .number = 1};
+inline constexpr JobId kJob{.initiator = A, .number = 1};
 
-class Mover : public Bench {
+class MigrationHarness : public Harness {
  public:
-  Mover(NodeId me, const std::string& dialect, bool timed = false)
-      : Bench(me, failing_lab(dialect), timed) {
-    change([&](NodeSettings& changed) {
-      changed.migrations = dialect == "valkey-9" ? Migrations::by_source : Migrations::by_target;
-      changed.lists_migrations = true;
+  MigrationHarness(NodeId me, const std::string& dialect, bool timed = false)
+      : Harness(me, failover_options(dialect), timed) {
+    edit_settings([&](NodeSettings& changed) {
+      changed.migrations = dialect == "valkey-9" ? AtomicMigration::by_source : AtomicMigration::by_target;
+      changed.keep_finished_jobs = true;
     });
   }
-  void change(const std::function<void(NodeSettings&)>& how) {
+  void edit_settings(const std::function<void(NodeSettings&)>& edit) {
     auto changed = std::make_shared<NodeSettings>(*settings);
-    how(*changed);
+    edit(*changed);
     settings = changed;
   }
   // Replaces the job list with one job in `phase` and returns that job.
-  Job& is_in(JobPhase phase) {
-    Job job{.id = kJob, .imports = state.config.me == B, .source = A, .target = B, .phase = phase};
-    job.slots.add(kSeven);
+  Job& set_phase(JobPhase phase) {
+    Job job{.id = kJob, .is_import = state.config.me == B, .source = A, .target = B, .phase = phase};
+    job.slots.add(kSlot7);
     job.attempt = 1;
     state.jobs.list = {job};
     return state.jobs.list.front();
   }
   Job& job() { return state.jobs.list.front(); }
-  void hears_of_job(JobMessage::Kind kind, NodeId from,
-                    const std::function<void(JobMessage&)>& more = {}) {
+  void receive_job_message(JobMessage::Kind kind, NodeId from,
+                    const std::function<void(JobMessage&)>& edit = {}) {
     JobMessage message;
     message.kind = kind;
     message.job = kJob;
     message.attempt = 1;
-    if (more) more(message);
-    act([&](Context& context) {
-      row_of(message).receive(context, {.actor = actor_of(from)}, message);
+    if (edit) edit(message);
+    run_handler([&](Context& context) {
+      find_handler(message).receive(context, {.actor = to_actor(from)}, message);
     });
   }
   // Returns the kinds of the job messages that the last event sent to `to`, in order.
-  std::vector<JobMessage::Kind> told(NodeId to) const {
+  std::vector<JobMessage::Kind> sent_kinds(NodeId to) const {
     std::vector<JobMessage::Kind> kinds;
     for (const sim::Output& output : effects.outputs) {
       const auto* message = dynamic_cast<const JobMessage*>(output.message.get());
-      if (message != nullptr && output.to == actor_of(to)) kinds.push_back(message->kind);
+      if (message != nullptr && output.to == to_actor(to)) kinds.push_back(message->kind);
     }
     return kinds;
   }
-  Lines waits_for() const { return lines_of(job_steps(), *this); }
+  Lines timers() const { return format_timers(job_steps(), *this); }
 };
 
 }  // namespace slotlab::node

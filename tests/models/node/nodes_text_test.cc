@@ -10,67 +10,67 @@
 namespace slotlab::node {
 namespace {
 
-std::string line_of(const Bench& bench, NodeId node) {
-  return node_line(bench.state.config, *bench.settings, node);
+std::string format_test_line(const Harness& harness, NodeId node) {
+  return format_node_line(harness.state.config, *harness.settings, node);
 }
 
 TEST(NodeLine, MatchesServerColumns) {
-  Bench a(A);
-  EXPECT_EQ(line_of(a, A), id_of(A) + " 127.0.0.1:7001@17001 myself,master - 0 0 1 connected 1 7");
+  Harness a(A);
+  EXPECT_EQ(format_test_line(a, A), hex_id(A) + " 127.0.0.1:7001@17001 myself,master - 0 0 1 connected 1 7");
   a.record(B1).config_epoch = 0;  // the master's epoch is shown instead
-  EXPECT_EQ(line_of(a, B1),
-            id_of(B1) + " 127.0.0.1:7005@17005 slave " + id_of(B) + " 0 0 2 connected");
+  EXPECT_EQ(format_test_line(a, B1),
+            hex_id(B1) + " 127.0.0.1:7005@17005 slave " + hex_id(B) + " 0 0 2 connected");
   a.record(B1).fail = true;
   a.record(B1).no_failover = true;
-  EXPECT_EQ(line_of(a, B1), id_of(B1) + " 127.0.0.1:7005@17005 slave,fail,nofailover " + id_of(B) +
+  EXPECT_EQ(format_test_line(a, B1), hex_id(B1) + " 127.0.0.1:7005@17005 slave,fail,nofailover " + hex_id(B) +
                                 " 0 0 2 disconnected");
   a.record(C).no_addr = true;
   a.record(C).pfail = true;
-  EXPECT_EQ(line_of(a, C), id_of(C) + " :0@0 master,fail?,noaddr - 0 0 3 disconnected 3 8");
+  EXPECT_EQ(format_test_line(a, C), hex_id(C) + " :0@0 master,fail?,noaddr - 0 0 3 disconnected 3 8");
 }
 
 TEST(NodeLine, OmitsBusPortAndShowsReplicaEpochInRedis30) {
-  Bench a(A, failing_lab("redis-3.0"));
+  Harness a(A, failover_options("redis-3.0"));
   a.record(B1).config_epoch = 0;
-  EXPECT_EQ(line_of(a, B1), id_of(B1) + " 127.0.0.1:7005 slave " + id_of(B) + " 0 0 0 connected");
+  EXPECT_EQ(format_test_line(a, B1), hex_id(B1) + " 127.0.0.1:7005 slave " + hex_id(B) + " 0 0 0 connected");
 }
 
 TEST(NodeLine, ShowsOwnOpenSlotsAndPrefersMigrating) {
-  Bench a(A);
-  a.config().migrating_to[kSeven] = B;
-  a.config().importing_from[kSeven] = C;
-  a.config().importing_from[kEight] = C;
-  EXPECT_EQ(line_of(a, A), id_of(A) +
+  Harness a(A);
+  a.config().migrating_to[kSlot7] = B;
+  a.config().importing_from[kSlot7] = C;
+  a.config().importing_from[kSlot8] = C;
+  EXPECT_EQ(format_test_line(a, A), hex_id(A) +
                                " 127.0.0.1:7001@17001 myself,master - 0 0 1 connected 1 7 [7->-" +
-                               id_of(B) + "] [8-<-" + id_of(C) + "]");
+                               hex_id(B) + "] [8-<-" + hex_id(C) + "]");
 }
 
 TEST(NodeLine, JoinsAdjacentSlots) {
-  Bench a(A);
+  Harness a(A);
   a.config().owner.assign(a.config().owner.size(), A);
-  EXPECT_TRUE(line_of(a, A).ends_with("connected 1-3 7-8"));
+  EXPECT_TRUE(format_test_line(a, A).ends_with("connected 1-3 7-8"));
 }
 
 TEST(NodesConf, EndsWithEpochsAndOmitsHandshakeNodes) {
-  Bench a(A);
-  ASSERT_EQ(a.answer("CLUSTER MEET 127.0.0.1 7006"), "OK");
-  EXPECT_NE(nodes_text(a.state.config, *a.settings).find(" handshake "), std::string::npos);
-  const std::string file = nodes_conf_text(a.state.config, *a.settings);
+  Harness a(A);
+  ASSERT_EQ(a.run_text("CLUSTER MEET 127.0.0.1 7006"), "OK");
+  EXPECT_NE(format_nodes(a.state.config, *a.settings).find(" handshake "), std::string::npos);
+  const std::string file = format_nodes_conf(a.state.config, *a.settings);
   EXPECT_EQ(file.find("handshake"), std::string::npos);
   EXPECT_TRUE(file.ends_with("vars currentEpoch 3 lastVoteEpoch 0\n"));
 }
 
 TEST(NodesConf, IncludesShardIdSinceRedis72) {
   for (const std::string dialect : {"redis-7.0", "redis-7.2"}) {
-    Bench a(A, failing_lab(dialect));
-    const std::string shard = dialect == "redis-7.0" ? "" : ",,tls-port=0,shard-id=" + id_of(B);
-    EXPECT_NE(nodes_conf_text(a.state.config, *a.settings)
+    Harness a(A, failover_options(dialect));
+    const std::string shard = dialect == "redis-7.0" ? "" : ",,tls-port=0,shard-id=" + hex_id(B);
+    EXPECT_NE(format_nodes_conf(a.state.config, *a.settings)
                   .find("127.0.0.1:7005@17005" + shard + " slave"),
               std::string::npos);
   }
 }
 
-std::string error_of(const std::string& text) {
+std::string nodes_parse_error(const std::string& text) {
   try {
     parse_nodes_text(text, "f");
   } catch (const InputError& error) {
@@ -82,31 +82,31 @@ std::string error_of(const std::string& text) {
 TEST(NodesText, ReportsParseErrors) {
   const std::string id(40, 'a'),
       good = id + " 127.0.0.1:7001@17001 myself,master - 0 0 1 connected";
-  EXPECT_EQ(error_of(good + " 1 7\r\nvars currentEpoch 3 lastVoteEpoch 2\r\n"),
+  EXPECT_EQ(nodes_parse_error(good + " 1 7\r\nvars currentEpoch 3 lastVoteEpoch 2\r\n"),
             "read without error");
-  EXPECT_EQ(error_of(""), "f: expected at least one node, found none");
-  EXPECT_EQ(error_of("abc"), "f:1:1: expected at least 8 columns, found 1");
-  EXPECT_EQ(error_of(good + "\nx 127.0.0.1:1 master - 0 0 1 connected"),
+  EXPECT_EQ(nodes_parse_error(""), "f: expected at least one node, found none");
+  EXPECT_EQ(nodes_parse_error("abc"), "f:1:1: expected at least 8 columns, found 1");
+  EXPECT_EQ(nodes_parse_error(good + "\nx 127.0.0.1:1 master - 0 0 1 connected"),
             "f:2:1: expected a node id of 40 letters and digits, found 'x'");
   EXPECT_EQ(
-      error_of(std::string(40, 'A') + " 127.0.0.1:1 master - 0 0 1 connected"),
+      nodes_parse_error(std::string(40, 'A') + " 127.0.0.1:1 master - 0 0 1 connected"),
       "f:1:1: expected a node id of 40 letters and digits, found '" + std::string(40, 'A') + "'");
-  EXPECT_EQ(error_of(id + " 127.0.0.1 myself,master - 0 0 1 connected"),
+  EXPECT_EQ(nodes_parse_error(id + " 127.0.0.1 myself,master - 0 0 1 connected"),
             "f:1:1: expected an address ip:port, found '127.0.0.1'");
-  EXPECT_EQ(error_of(id + " 127.0.0.1:1 myself,king - 0 0 1 connected"),
+  EXPECT_EQ(nodes_parse_error(id + " 127.0.0.1:1 myself,king - 0 0 1 connected"),
             "f:1:1: expected a flag, found 'king'");
-  EXPECT_EQ(error_of(id + " 127.0.0.1:1 myself,slave B 0 0 1 connected"),
+  EXPECT_EQ(nodes_parse_error(id + " 127.0.0.1:1 myself,slave B 0 0 1 connected"),
             "f:1:1: expected '-' or a master's id, found 'B'");
-  EXPECT_EQ(error_of(id + " 127.0.0.1:1 myself - 0 0 -1 connected"),
+  EXPECT_EQ(nodes_parse_error(id + " 127.0.0.1:1 myself - 0 0 -1 connected"),
             "f:1:1: expected a config epoch, found '-1'");
-  EXPECT_EQ(error_of(good + " 7-6"),
+  EXPECT_EQ(nodes_parse_error(good + " 7-6"),
             "f:1:1: expected a slot or a range of slots within 0-16383, found '7-6'");
-  EXPECT_EQ(error_of(good + " [7->-B]"), "f:1:1: expected an open slot [slot->-id] or [slot-<-id]");
-  EXPECT_EQ(error_of(good + "\n" + id + " 127.0.0.1:1,h\xf6me slave"),
+  EXPECT_EQ(nodes_parse_error(good + " [7->-B]"), "f:1:1: expected an open slot [slot->-id] or [slot-<-id]");
+  EXPECT_EQ(nodes_parse_error(good + "\n" + id + " 127.0.0.1:1,h\xf6me slave"),
             "f:2:55: byte 0xf6 is not UTF-8; expected UTF-8 text");
-  EXPECT_EQ(error_of(good + "\n" + id + " 127.0.0.1:1,\x1b[7m slave"),
+  EXPECT_EQ(nodes_parse_error(good + "\n" + id + " 127.0.0.1:1,\x1b[7m slave"),
             "f:2:54: control character 0x1b; expected plain text");
-  EXPECT_EQ(error_of(good + "\nvars currentEpoch x"),
+  EXPECT_EQ(nodes_parse_error(good + "\nvars currentEpoch x"),
             "f:2:1: expected a number after 'currentEpoch'");
 }
 
@@ -146,10 +146,10 @@ TEST(NodesText, ParsesOpenSlotsAndDerivesBusPortIfInRange) {
   EXPECT_EQ(read("10.0.0.1:55535", "1").bus_port, 65535);
   EXPECT_EQ(read("10.0.0.1:55537", "1").bus_port, 0);
   EXPECT_EQ(read(":0", "1").bus_port, 0);
-  const std::vector<std::string> wrong_ones = {"[7-]", "[7]", "[x->-" + id + "]",
+  const std::vector<std::string> invalid_slots = {"[7-]", "[7]", "[x->-" + id + "]",
                                                "[7-=-" + id + "]"};
-  for (const std::string& wrong : wrong_ones) {
-    EXPECT_THROW(read("10.0.0.1:7001", wrong), InputError) << wrong;
+  for (const std::string& invalid : invalid_slots) {
+    EXPECT_THROW(read("10.0.0.1:7001", invalid), InputError) << invalid;
   }
 }
 
@@ -161,19 +161,19 @@ TEST(NodesText, ParsesEachFlag) {
       {"fail", &NodeLine::fail},        {"handshake", &NodeLine::handshake},
       {"noaddr", &NodeLine::no_addr},   {"nofailover", &NodeLine::no_failover},
       {"noflags", &NodeLine::connected}};  // `connected` comes from another column
-  for (const auto& [word, flag] : flags) {
+  for (const auto& [name, flag] : flags) {
     const NodeLine line =
-        parse_nodes_text(id + " h:1 " + word + " - 0 0 1 connected", "f").nodes.at(0);
+        parse_nodes_text(id + " h:1 " + name + " - 0 0 1 connected", "f").nodes.at(0);
     for (const auto& [other, read] : flags) {
-      const bool wanted = read == flag || read == &NodeLine::connected;
-      EXPECT_EQ(line.*read, wanted) << word << " " << other;
+      const bool expected = read == flag || read == &NodeLine::connected;
+      EXPECT_EQ(line.*read, expected) << name << " " << other;
     }
   }
 }
 
 TEST(NodesText, ReportsInvalidColumn) {
   const std::string id(40, 'z');
-  const auto error = [](const std::string& line) { return error_of(line).substr(16); };
+  const auto error = [](const std::string& line) { return nodes_parse_error(line).substr(16); };
   EXPECT_EQ(error(id + " h:1@x master - 0 0 1 connected"), "a bus port after '@', found 'h:1@x'");
   EXPECT_EQ(error(id + " h:x master - 0 0 1 connected"), "a port after ':', found 'h:x'");
   EXPECT_EQ(error(id + " h:1 master - x 0 1 connected"), "a time in milliseconds, found 'x'");
@@ -181,9 +181,9 @@ TEST(NodesText, ReportsInvalidColumn) {
   EXPECT_EQ(error(id + " h:1 master - 0 0 1 perhaps"),
             "'connected' or 'disconnected', found 'perhaps'");
   for (const char outside : {'/', ':', '`', '{'}) {
-    const std::string wrong(40, outside);
-    EXPECT_EQ(error(wrong + " h:1 master - 0 0 1 connected"),
-              "a node id of 40 letters and digits, found '" + wrong + "'");
+    const std::string invalid(40, outside);
+    EXPECT_EQ(error(invalid + " h:1 master - 0 0 1 connected"),
+              "a node id of 40 letters and digits, found '" + invalid + "'");
   }
   EXPECT_EQ(error(id + "z h:1 master - 0 0 1 connected").substr(0, 9), "a node id");
 }
@@ -204,15 +204,15 @@ TEST(NodesText, ParsesEpochsAndLineNumbers) {
 }
 
 TEST(NodesConf, IncludesShardIdForEveryNode) {
-  Bench a(A, failing_lab("redis-7.2"));
+  Harness a(A, failover_options("redis-7.2"));
   a.record(C).shard = kNoNode;  // the shard id has not been received yet
-  const std::string text = nodes_conf_text(a.config(), *a.settings);
-  EXPECT_NE(text.find("shard-id=" + id_of(C)), std::string::npos);
+  const std::string text = format_nodes_conf(a.config(), *a.settings);
+  EXPECT_NE(text.find("shard-id=" + hex_id(C)), std::string::npos);
 }
 
 TEST(NodesConf, ParsesEpochsInAnyOrder) {
   const NodesText text =
-      parse_nodes_text(id_of(A) +
+      parse_nodes_text(hex_id(A) +
                            " 127.0.0.1:7001@17001 myself,master - 0 0 1 connected\n"
                            "vars lastVoteEpoch 2 currentEpoch 3\n",
                        "nodes.conf");

@@ -18,11 +18,11 @@ namespace {
 constexpr NodeId kA{0}, kB{1}, kC{2}, kR{3};
 constexpr sim::ActorId kClient{100}, kOther{101};
 
-enum class Situation { stable, open, down, down_reads, part_unassigned };
+enum class ClusterMode { stable, open, down, down_reads, part_unassigned };
 
 struct Row {
   NodeId at;
-  Situation situation;
+  ClusterMode mode;
   std::vector<std::string> keys;  // initial keys
   std::vector<std::pair<std::string, std::string>> exchange;  // command, reply
 };
@@ -32,9 +32,9 @@ std::ostream& operator<<(std::ostream& out, const Row& row) {
   return out;
 }
 
-Settings settings_for(const Row& row) {
+Settings make_settings(const Row& row) {
   auto settings = std::make_shared<NodeSettings>();
-  settings->dialect = protocol::dialect_named("redis-7.0").value();
+  settings->dialect = protocol::find_dialect("redis-7.0").value();
   for (std::uint8_t i = 0; i < 4; ++i) {
     settings->directory.identities.push_back({.name = std::string(1, "ABCR"[i]),
                                               .id = std::string(40, "abcd"[i]),
@@ -43,14 +43,14 @@ Settings settings_for(const Row& row) {
   }
   settings->directory.after_reset.assign(4, kNoNode);
   settings->slots =
-      protocol::SlotClasses::cut({{866, 866}, {3300, 3300}, {5061, 5061}, {12182, 12182}});
-  settings->reads_when_down = row.situation == Situation::down_reads;
-  settings->full_coverage = row.situation != Situation::part_unassigned;
+      protocol::SlotClasses::partition({{866, 866}, {3300, 3300}, {5061, 5061}, {12182, 12182}});
+  settings->reads_when_down = row.mode == ClusterMode::down_reads;
+  settings->full_coverage = row.mode != ClusterMode::part_unassigned;
   return settings;
 }
 
-NodeState state_for(const Row& row, const NodeSettings& settings) {
-  const auto slot = [&](protocol::Slot s) { return *settings.slots.of(s); };
+NodeState make_state(const Row& row, const NodeSettings& settings) {
+  const auto slot = [&](protocol::Slot s) { return *settings.slots.find_class(s); };
   InitialCluster cluster;
   cluster.nodes[kA] = {.config_epoch = 1, .owned = {}};
   cluster.nodes[kB] = {.config_epoch = 2, .owned = {slot(0)}};
@@ -58,29 +58,29 @@ NodeState state_for(const Row& row, const NodeSettings& settings) {
   cluster.nodes[kR] = {.master = kA, .owned = {}};
   for (std::size_t c = 0; c < settings.slots.count(); ++c) {
     const auto in = static_cast<SlotClass>(c);
-    const bool hello = in == slot(866) && row.situation >= Situation::down;
-    if (in != slot(0) && in != slot(12182) && !hello) cluster.nodes[kA].owned.push_back(in);
+    const bool skipped = in == slot(866) && row.mode >= ClusterMode::down;
+    if (in != slot(0) && in != slot(12182) && !skipped) cluster.nodes[kA].owned.push_back(in);
   }
   NodeState state = initial_state(settings, row.at, cluster);
-  if (row.situation == Situation::open || row.situation == Situation::down ||
-      row.situation == Situation::down_reads) {
+  if (row.mode == ClusterMode::open || row.mode == ClusterMode::down ||
+      row.mode == ClusterMode::down_reads) {
     if (row.at == kA) state.config.migrating_to[slot(3300)] = kB;
     if (row.at == kB) state.config.importing_from[slot(3300)] = kA;
   }
-  if (row.situation == Situation::part_unassigned && row.at == kB) {
+  if (row.mode == ClusterMode::part_unassigned && row.at == kB) {
     state.config.importing_from[slot(866)] = kA;
   }
   for (const std::string& key : row.keys) {
     // "1" creates {b}1 with value v1. "-1" creates the same key, expired but not yet deleted.
-    const bool passed = key.starts_with('-');
-    const std::string number = key.substr(passed ? 1 : 0);
+    const bool expired = key.starts_with('-');
+    const std::string number = key.substr(expired ? 1 : 0);
     state.keys[slot(3300)]["{b}" + number] = "v" + number;
-    if (passed) state.expires["{b}" + number] = {.ttl_ms = 5, .passed = true};
+    if (expired) state.expires["{b}" + number] = {.ttl_ms = 5, .expired = true};
   }
   return state;
 }
 
-std::string shown(const Reply& reply) {
+std::string render_reply(const Reply& reply) {
   switch (reply.type) {
     case Reply::Type::status:
       return "+" + reply.text;
@@ -96,15 +96,15 @@ std::string shown(const Reply& reply) {
       break;
   }
   std::string out = "[";
-  for (const Reply& item : reply.items) out += (out.size() > 1 ? ", " : "") + shown(item);
+  for (const Reply& item : reply.items) out += (out.size() > 1 ? ", " : "") + render_reply(item);
   return out + "]";
 }
 
 // One node with two clients. The target of a MIGRATE accepts every key.
-class Bench {
+class RoutingHarness {
  public:
-  explicit Bench(const Row& row)
-      : settings_(settings_for(row)), node_(settings_, state_for(row, *settings_)) {}
+  explicit RoutingHarness(const Row& row)
+      : settings_(make_settings(row)), node_(settings_, make_state(row, *settings_)) {}
 
   // Returns the formatted reply. The prefix "other: " selects the second client.
   std::string run(std::string text) {
@@ -112,21 +112,21 @@ class Bench {
     const bool is_other = text.starts_with(other);
     std::istringstream in(is_other ? text.substr(other.size()) : text);
     protocol::Command command;
-    for (std::string word; in >> word;) command.words.push_back(word);
+    for (std::string arg; in >> arg;) command.args.push_back(arg);
     sim::Effects effects;
     node_.receive(is_other ? kOther : kClient, 0, command, effects);
-    while (node_.busy()) effects = target_answers();
+    while (node_.is_blocked()) effects = acknowledge_keys();
     for (const sim::Output& output : effects.outputs) {
-      const auto* answer = dynamic_cast<const protocol::ReplyMessage*>(output.message.get());
-      if (answer != nullptr) return shown(answer->reply);
+      const auto* message = dynamic_cast<const protocol::ReplyMessage*>(output.message.get());
+      if (message != nullptr) return render_reply(message->reply);
     }
     return "no reply";
   }
 
  private:
-  sim::Effects target_answers() {
+  sim::Effects acknowledge_keys() {
     sim::Effects sent, got;
-    node_.take(make_step(StepKind::migrate_connects), sent);
+    node_.take(make_step(StepKind::migrate_connect), sent);
     for (const sim::Output& output : sent.outputs) {
       const auto* command = dynamic_cast<const protocol::Command*>(output.message.get());
       if (command == nullptr || output.stream != protocol::kData) continue;
@@ -145,16 +145,16 @@ class Bench {
 class RoutingTable : public testing::TestWithParam<Row> {};
 
 TEST_P(RoutingTable, MatchesServerReplies) {
-  Bench bench(GetParam());
+  RoutingHarness harness(GetParam());
   for (const auto& [command, reply] : GetParam().exchange) {
-    EXPECT_EQ(bench.run(command), reply) << command;
+    EXPECT_EQ(harness.run(command), reply) << command;
   }
 }
 
 constexpr const char* kToA = "-MOVED 3300 127.0.0.1:7500";
 constexpr const char* kAskB = "-ASK 3300 127.0.0.1:7501";
 constexpr const char* kCross = "-CROSSSLOT Keys in request don't hash to the same slot";
-constexpr const char* kAgain = "-TRYAGAIN Multiple keys request during rehashing of slot";
+constexpr const char* kTryAgain = "-TRYAGAIN Multiple keys request during rehashing of slot";
 constexpr const char* kAborted = "-EXECABORT Transaction discarded because of previous errors.";
 constexpr const char* kBusy = "-BUSYKEY Target key name already exists.";
 constexpr const char* kDown = "-CLUSTERDOWN The cluster is down";
@@ -164,8 +164,8 @@ constexpr const char* kUnserved = "-CLUSTERDOWN Hash slot not served";
 constexpr const char* kOk = "+OK";
 constexpr const char* kQueued = "+QUEUED";
 
-constexpr auto kStable = Situation::stable;
-constexpr auto kOpen = Situation::open;
+constexpr auto kStable = ClusterMode::stable;
+constexpr auto kOpen = ClusterMode::open;
 
 INSTANTIATE_TEST_SUITE_P(
     StableSlot, RoutingTable,
@@ -246,12 +246,12 @@ INSTANTIATE_TEST_SUITE_P(
         Row{kA,
             kOpen,
             {"1", "2"},
-            {{"MGET {b}1 {b}9", kAgain},
-             {"MGET {b}9 {b}1", kAgain},
-             {"MSET {b}1 v {b}9 v", kAgain},
-             {"DEL {b}1 {b}9", kAgain},
-             {"RENAME {b}1 {b}9", kAgain},
-             {"COPY {b}1 {b}9", kAgain}}},
+            {{"MGET {b}1 {b}9", kTryAgain},
+             {"MGET {b}9 {b}1", kTryAgain},
+             {"MSET {b}1 v {b}9 v", kTryAgain},
+             {"DEL {b}1 {b}9", kTryAgain},
+             {"RENAME {b}1 {b}9", kTryAgain},
+             {"COPY {b}1 {b}9", kTryAgain}}},
         Row{kA, kOpen, {"1", "2"}, {{"MGET {b}9 bar", kCross}}},
         Row{kA, kOpen, {"1"}, {{"ASKING", kOk}, {"GET {b}9", kAskB}}},
         Row{kA, kOpen, {"1"}, {{"READONLY", kOk}, {"GET {b}9", kAskB}}},
@@ -274,7 +274,7 @@ INSTANTIATE_TEST_SUITE_P(
              {"GET {b}1", kQueued},
              {"SET {b}2 z", kQueued},
              {"other: MIGRATE 127.0.0.1 7501 {b}1 0 1000", kOk},
-             {"EXEC", kAgain},
+             {"EXEC", kTryAgain},
              {"EXEC", "-ERR EXEC without MULTI"},
              {"GET {b}2", "v2"}}},
         Row{kA,
@@ -314,14 +314,14 @@ INSTANTIATE_TEST_SUITE_P(
     testing::Values(
         Row{kB, kOpen, {}, {{"GET {b}1", kToA}, {"SET {b}7 x", kToA}, {"RESTORE {b}9 0 p", kToA}}},
         Row{kB, kOpen, {}, {{"ASKING", kOk}, {"GET {b}9", "nil"}}},
-        Row{kB, kOpen, {}, {{"ASKING", kOk}, {"MGET {b}8 {b}9", kAgain}}},
-        Row{kB, kOpen, {}, {{"ASKING", kOk}, {"MSET {b}8 1 {b}7 1", kAgain}}},
+        Row{kB, kOpen, {}, {{"ASKING", kOk}, {"MGET {b}8 {b}9", kTryAgain}}},
+        Row{kB, kOpen, {}, {{"ASKING", kOk}, {"MSET {b}8 1 {b}7 1", kTryAgain}}},
         Row{kB, kOpen, {}, {{"ASKING", kOk}, {"MGET {b}9 {b}9", "[nil, nil]"}}},
         Row{kB,
             kOpen,
             {},
             {{"ASKING", kOk}, {"SET {b}9 n9", kOk}, {"ASKING", kOk}, {"GET {b}9", "n9"}}},
-        Row{kB, kOpen, {"9"}, {{"ASKING", kOk}, {"MGET {b}9 {b}8", kAgain}}},
+        Row{kB, kOpen, {"9"}, {{"ASKING", kOk}, {"MGET {b}9 {b}8", kTryAgain}}},
         Row{kB, kOpen, {"8", "9"}, {{"ASKING", kOk}, {"MGET {b}9 {b}8", "[v9, v8]"}}},
         Row{kB, kOpen, {"9"}, {{"ASKING", kOk}, {"MGET {b}9 bar", kCross}}},
         Row{kB, kOpen, {}, {{"ASKING", kOk}, {"PING", "+PONG"}, {"GET {b}9", kToA}}},
@@ -368,7 +368,7 @@ INSTANTIATE_TEST_SUITE_P(
              {"MULTI", kOk},
              {"GET {b}8", kQueued},
              {"GET {b}9", kQueued},
-             {"EXEC", kAgain}}},
+             {"EXEC", kTryAgain}}},
         Row{kB,
             kOpen,
             {},
@@ -413,9 +413,9 @@ INSTANTIATE_TEST_SUITE_P(
              {"CLUSTER COUNTKEYSINSLOT 3300", ":1"}}},
         Row{kC, kOpen, {}, {{"GET {b}1", kToA}}}));
 
-constexpr auto kNoReads = Situation::down;
-constexpr auto kReads = Situation::down_reads;
-constexpr auto kPart = Situation::part_unassigned;
+constexpr auto kNoReads = ClusterMode::down;
+constexpr auto kReads = ClusterMode::down_reads;
+constexpr auto kPartial = ClusterMode::part_unassigned;
 
 INSTANTIATE_TEST_SUITE_P(
     ClusterDown, RoutingTable,
@@ -484,10 +484,10 @@ INSTANTIATE_TEST_SUITE_P(
         Row{kA, kReads, {"1"}, {{"MULTI", kOk}, {"GET {b}1", kQueued}, {"EXEC", "[v1]"}}},
         Row{kA, kReads, {"1"}, {{"MULTI", kOk}, {"SET {b}1 x", kReadsOnly}, {"EXEC", kAborted}}},
         Row{kA,
-            kPart,
+            kPartial,
             {"1"},
             {{"GET hello", kUnserved}, {"SET hello x", kUnserved}, {"GET {b}1", "v1"}}},
-        Row{kB, kPart, {}, {{"ASKING", kOk}, {"GET hello", kUnserved}}}));
+        Row{kB, kPartial, {}, {{"ASKING", kOk}, {"GET hello", kUnserved}}}));
 
 }  // namespace
 }  // namespace slotlab::node

@@ -9,67 +9,67 @@ namespace slotlab::node {
 namespace {
 
 template <class Handler>
-auto at(Lab& lab, Handler handler) {
-  lab.effects = {};
-  Context context{lab.state, *lab.settings, lab.effects};
+auto run_on(TestNode& test_node, Handler handler) {
+  test_node.effects = {};
+  Context context{test_node.state, *test_node.settings, test_node.effects};
   return handler(context);
 }
 
 TEST(SlotTable, RejectsDuplicateAddAndDelete) {
-  Lab c(C);
-  EXPECT_FALSE(at(c, [](Context& context) { return add_slot(context, B, kSeven); }));
-  EXPECT_EQ(c.owner(kSeven), A);
-  EXPECT_TRUE(at(c, [](Context& context) { return del_slot(context, kSeven); }));
-  EXPECT_FALSE(at(c, [](Context& context) { return del_slot(context, kSeven); }));
-  EXPECT_TRUE(at(c, [](Context& context) { return add_slot(context, B, kSeven); }));
-  EXPECT_EQ(c.owner(kSeven), B);
+  TestNode c(C);
+  EXPECT_FALSE(run_on(c, [](Context& context) { return add_slot(context, B, kSlot7); }));
+  EXPECT_EQ(c.owner(kSlot7), A);
+  EXPECT_TRUE(run_on(c, [](Context& context) { return del_slot(context, kSlot7); }));
+  EXPECT_FALSE(run_on(c, [](Context& context) { return del_slot(context, kSlot7); }));
+  EXPECT_TRUE(run_on(c, [](Context& context) { return add_slot(context, B, kSlot7); }));
+  EXPECT_EQ(c.owner(kSlot7), B);
 }
 
 TEST(SlotTable, AddSlotClearsNotClaimingFlagOnlyInValkey) {
   for (const auto& [dialect, kept] :
        {std::pair{"redis-7.2", true}, std::pair{"valkey-8.0", false}}) {
-    Lab c(C, {.dialect = dialect, .of_a = {}});
-    c.state.memory.not_claiming.add(kSeven);
-    at(c, [](Context& context) { return add_slot(context, B, kSeven); });
-    EXPECT_EQ(c.state.memory.not_claiming.has(kSeven), kept) << dialect;
+    TestNode c(C, {.dialect = dialect, .slots_a = {}});
+    c.state.memory.not_claiming.add(kSlot7);
+    run_on(c, [](Context& context) { return add_slot(context, B, kSlot7); });
+    EXPECT_EQ(c.state.memory.not_claiming.has(kSlot7), kept) << dialect;
   }
 }
 
 TEST(SlotTable, DeletingNodeRemovesAllReferences) {
-  Lab c(C, {.replicas = true});
-  c.config().migrating_to[kEight] = A;
-  c.config().importing_from[kSeven] = A;
+  TestNode c(C, {.replicas = true});
+  c.config().migrating_to[kSlot8] = A;
+  c.config().importing_from[kSlot7] = A;
   c.state.memory.peers[B].fail_reports = {A};
-  c.state.memory.peers[A].fail_is_old = true;
-  at(c, [](Context& context) { del_node(context, A); });
+  c.state.memory.peers[A].fail_undo_elapsed = true;
+  run_on(c, [](Context& context) { del_node(context, A); });
   EXPECT_EQ(c.config().nodes.count(A), 0u);
-  EXPECT_EQ(c.owner(kSeven), kNoNode);
-  EXPECT_EQ(c.config().migrating_to[kEight], kNoNode);
-  EXPECT_EQ(c.config().importing_from[kSeven], kNoNode);
+  EXPECT_EQ(c.owner(kSlot7), kNoNode);
+  EXPECT_EQ(c.config().migrating_to[kSlot8], kNoNode);
+  EXPECT_EQ(c.config().importing_from[kSlot7], kNoNode);
   EXPECT_EQ(c.record(A1).master, kNoNode);
   EXPECT_TRUE(c.state.memory.peers.empty());
 }
 
 TEST(SlotTable, NodeWithSlotsCannotBecomeReplica) {
-  Lab a(A);
-  at(a, [](Context& context) { set_my_master(context, {.master = B}); });
-  EXPECT_FALSE(a.mine().replica);
-  EXPECT_TRUE(a.noted("the server would abort here: a replica must not own slots"));
+  TestNode a(A);
+  run_on(a, [](Context& context) { set_my_master(context, {.master = B}); });
+  EXPECT_FALSE(a.myself().replica);
+  EXPECT_TRUE(a.has_note("the server would abort here: a replica must not own slots"));
 }
 
 TEST(SlotTable, NewMasterCancelsElectionOnlyInValkey) {
-  for (const auto& [dialect, goes_on] :
+  for (const auto& [dialect, still_scheduled] :
        {std::pair{"redis-7.2", true}, std::pair{"valkey-8.0", false}}) {
-    Lab a1(A1, {.dialect = dialect, .replicas = true});
+    TestNode a1(A1, {.dialect = dialect, .replicas = true});
     a1.state.memory.election.scheduled = true;
-    at(a1, [](Context& context) { set_my_master(context, {.master = B}); });
-    EXPECT_EQ(a1.state.memory.election.scheduled, goes_on) << dialect;
-    EXPECT_EQ(a1.mine().shard, B);
+    run_on(a1, [](Context& context) { set_my_master(context, {.master = B}); });
+    EXPECT_EQ(a1.state.memory.election.scheduled, still_scheduled) << dialect;
+    EXPECT_EQ(a1.myself().shard, B);
   }
 }
 
 TEST(SlotTable, RootMasterLookupTerminatesOnCycle) {
-  Lab c(C, {.replicas = true});
+  TestNode c(C, {.replicas = true});
   EXPECT_EQ(top_master(c.state, A1), A);
   EXPECT_EQ(top_master(c.state, B), B);
   c.record(A).master = A1;
@@ -78,8 +78,8 @@ TEST(SlotTable, RootMasterLookupTerminatesOnCycle) {
 }
 
 TEST(SlotTable, ShardIsMasterAndReplicasWithoutShardIds) {
-  Lab c(C, {.replicas = true});
-  at(c, [](Context& context) {
+  TestNode c(C, {.replicas = true});
+  run_on(c, [](Context& context) {
     EXPECT_TRUE(same_shard(context, A, A1));
     EXPECT_FALSE(same_shard(context, B, A1));
   });
@@ -87,11 +87,11 @@ TEST(SlotTable, ShardIsMasterAndReplicasWithoutShardIds) {
 
 TEST(SlotTable, FirstSlotMakesMasterReplicaMigrationTarget) {
   for (const bool replicas : {false, true}) {
-    Lab c(C, {.replicas = replicas, .of_a = {}, .of_b = {}, .failure_detection = true});
-    at(c, [](Context& context) { return add_slot(context, B, kHomeB); });
+    TestNode c(C, {.replicas = replicas, .slots_a = {}, .slots_b = {}, .failure_detection = true});
+    run_on(c, [](Context& context) { return add_slot(context, B, kAnchorB); });
     EXPECT_EQ(c.state.memory.peers.contains(B), replicas);
     c.state.memory.peers.clear();
-    at(c, [](Context& context) { return add_slot(context, B, kSeven); });
+    run_on(c, [](Context& context) { return add_slot(context, B, kSlot7); });
     EXPECT_TRUE(c.state.memory.peers.empty());
   }
 }

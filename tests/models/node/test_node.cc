@@ -16,43 +16,43 @@ namespace {
 
 constexpr const char* kNames[] = {"A", "B", "C", "A1", "B1", "D"};
 
-std::vector<std::string> words_of(const protocol::Directory& directory, std::string_view text) {
+std::vector<std::string> make_setslot_args(const protocol::Directory& directory, std::string_view text) {
   std::istringstream in{std::string(text)};
-  std::vector<std::string> words = {"CLUSTER", "SETSLOT"};
-  for (std::string word; in >> word;) {
-    const NodeId node = directory.by_name(word);
-    words.push_back(node == kNoNode ? word : directory[node].id);
+  std::vector<std::string> args = {"CLUSTER", "SETSLOT"};
+  for (std::string arg; in >> arg;) {
+    const NodeId node = directory.by_name(arg);
+    args.push_back(node == kNoNode ? arg : directory[node].id);
   }
-  return words;
+  return args;
 }
 
 constexpr sim::ActorId kOperator{100};
 
 }  // namespace
 
-std::string id_of(NodeId node) {
+std::string hex_id(NodeId node) {
   return std::string(39, '0') + static_cast<char>('a' + protocol::index(node));
 }
 
-sim::ActorId actor_of(NodeId node) {
+sim::ActorId to_actor(NodeId node) {
   return sim::ActorId{static_cast<std::uint8_t>(protocol::index(node))};
 }
 
-Settings lab_settings(const LabOptions& options) {
+Settings test_settings(const TestOptions& options) {
   auto settings = std::make_shared<NodeSettings>();
-  settings->dialect = protocol::dialect_named(options.dialect).value();
+  settings->dialect = protocol::find_dialect(options.dialect).value();
   for (const auto& [rule, on] : options.rules) {
     settings->dialect = settings->dialect.with(rule, on);
   }
   for (std::uint8_t i = 0; i < std::size(kNames); ++i) {
     settings->directory.identities.push_back({.name = kNames[i],
-                                              .id = id_of(NodeId{i}),
-                                              .actor = actor_of(NodeId{i}),
+                                              .id = hex_id(NodeId{i}),
+                                              .actor = to_actor(NodeId{i}),
                                               .port = static_cast<std::uint16_t>(7001 + i)});
   }
   settings->directory.after_reset.assign(std::size(kNames), kNoNode);
   const std::vector<protocol::SlotRange> slots = {{1, 1}, {2, 2}, {3, 3}, {7, 7}, {8, 8}};
-  settings->slots = protocol::SlotClasses::cut(slots, slots);
+  settings->slots = protocol::SlotClasses::partition(slots, slots);
   settings->heartbeats = options.heartbeats;
   settings->streams = options.streams;
   settings->failure_detection = options.failure_detection;
@@ -62,11 +62,11 @@ Settings lab_settings(const LabOptions& options) {
   return settings;
 }
 
-InitialCluster lab_cluster(const LabOptions& options) {
+InitialCluster test_cluster(const TestOptions& options) {
   InitialCluster cluster;
-  cluster.nodes[A] = {.config_epoch = options.epoch_a, .owned = options.of_a};
-  cluster.nodes[B] = {.config_epoch = options.epoch_b, .owned = options.of_b};
-  cluster.nodes[C] = {.config_epoch = options.epoch_c, .owned = {kHomeC, kEight}};
+  cluster.nodes[A] = {.config_epoch = options.epoch_a, .owned = options.slots_a};
+  cluster.nodes[B] = {.config_epoch = options.epoch_b, .owned = options.slots_b};
+  cluster.nodes[C] = {.config_epoch = options.epoch_c, .owned = {kAnchorC, kSlot8}};
   if (options.replicas) {
     cluster.nodes[A1] = {.master = A, .owned = {}};
     cluster.nodes[B1] = {.master = B, .owned = {}};
@@ -75,32 +75,32 @@ InitialCluster lab_cluster(const LabOptions& options) {
   return cluster;
 }
 
-Lab::Lab(NodeId me, const LabOptions& options)
-    : settings(lab_settings(options)), state(initial_state(*settings, me, lab_cluster(options))) {}
+TestNode::TestNode(NodeId me, const TestOptions& options)
+    : settings(test_settings(options)), state(initial_state(*settings, me, test_cluster(options))) {}
 
 template <class Handler>
-auto Lab::event(Handler handler) {
+auto TestNode::run_event(Handler handler) {
   effects = {};
   Context context{state, *settings, effects};
-  struct AtEnd {
+  struct FinishGuard {
     Context& context;
-    Todo& asked;
-    ~AtEnd() noexcept(false) {
-      asked = context.todo;
-      finish(context);
+    Todo& todo;
+    ~FinishGuard() noexcept(false) {
+      todo = context.todo;
+      before_sleep(context);
     }
-  } at_end{context, asked};
+  } guard{context, todo};
   return handler(context);
 }
 
-protocol::Reply Lab::setslot(std::string_view words) {
-  return event([&](Context& context) {
+protocol::Reply TestNode::setslot(std::string_view args) {
+  return run_event([&](Context& context) {
     context.caller.actor = kOperator;
-    return node::setslot(context, words_of(settings->directory, words));
+    return node::setslot(context, make_setslot_args(settings->directory, args));
   });
 }
 
-protocol::Packet Lab::header_of(NodeId node) const {
+protocol::Packet TestNode::heartbeat_from(NodeId node) const {
   NodeState other = state;
   other.config.me = node;
   other.memory = {};
@@ -109,31 +109,31 @@ protocol::Packet Lab::header_of(NodeId node) const {
   return build_packet(context, protocol::PacketType::heartbeat);
 }
 
-void Lab::hears(const protocol::Packet& packet, std::uint8_t stream) {
-  hears_from(settings->directory[packet.header.sender].actor, packet, stream);
+void TestNode::receive(const protocol::Packet& packet, std::uint8_t stream) {
+  receive_from(settings->directory[packet.header.sender].actor, packet, stream);
 }
 
-void Lab::hears_from(sim::ActorId from, const protocol::Packet& packet, std::uint8_t stream) {
-  event([&](Context& context) { receive_packet(context, {from, stream}, packet); });
+void TestNode::receive_from(sim::ActorId from, const protocol::Packet& packet, std::uint8_t stream) {
+  run_event([&](Context& context) { receive_packet(context, {from, stream}, packet); });
 }
 
-void Lab::dies(sim::CrashKind kind) { lose_volatile(state, *settings, kind); }
+void TestNode::crash(sim::CrashKind kind) { discard_volatile_state(state, *settings, kind); }
 
-void Lab::starts() {
-  event([&](Context& context) {
+void TestNode::restart() {
+  run_event([&](Context& context) {
     load_config(context);
     verify_config_with_data(context);
   });
 }
 
-bool Lab::noted(std::string_view reason) const {
+bool TestNode::has_note(std::string_view reason) const {
   return std::find(effects.notes.begin(), effects.notes.end(), reason) != effects.notes.end();
 }
 
-std::vector<protocol::Packet> Lab::sent_to(NodeId node) const {
+std::vector<protocol::Packet> TestNode::sent_to(NodeId node) const {
   std::vector<protocol::Packet> packets;
   for (const sim::Output& output : effects.outputs) {
-    if (output.kind != sim::Output::Kind::send || output.to != node::actor_of(node)) continue;
+    if (output.kind != sim::Output::Kind::send || output.to != node::to_actor(node)) continue;
     const auto* packet = dynamic_cast<const protocol::Packet*>(output.message.get());
     if (packet != nullptr) packets.push_back(*packet);
   }

@@ -18,20 +18,20 @@ namespace slotlab::node {
 
 inline constexpr NodeId A{0}, B{1}, C{2}, A1{3}, B1{4}, D{5};  // D is not in the cluster
 // The slot classes, one each for slots 1, 2, 3, 7 and 8.
-inline constexpr SlotClass kHomeA = 0, kHomeB = 1, kHomeC = 2, kSeven = 3, kEight = 4;
+inline constexpr SlotClass kAnchorA = 0, kAnchorB = 1, kAnchorC = 2, kSlot7 = 3, kSlot8 = 4;
 
-std::string id_of(NodeId node);  // ids sort in node index order
-sim::ActorId actor_of(NodeId node);
+std::string hex_id(NodeId node);  // ids sort in node index order
+sim::ActorId to_actor(NodeId node);
 
-struct LabOptions {
+struct TestOptions {
   std::string dialect = "redis-7.0";
   std::vector<std::pair<protocol::Rule, bool>> rules =
       {};  // overrides of the dialect's rules
   Epoch epoch_a = 1, epoch_b = 2, epoch_c = 3;
   Epoch current_epoch = 0;  // raised to the greatest config epoch
   bool replicas = false;  // adds A1 and B1
-  std::vector<SlotClass> of_a = {kHomeA, kSeven};
-  std::vector<SlotClass> of_b = {kHomeB};
+  std::vector<SlotClass> slots_a = {kAnchorA, kSlot7};
+  std::vector<SlotClass> slots_b = {kAnchorB};
   bool replica_migration = true;
   bool power_loss = false;
   bool persist_keys = true;
@@ -40,8 +40,8 @@ struct LabOptions {
   std::uint8_t streams = 1;
 };
 
-Settings lab_settings(const LabOptions& options);
-InitialCluster lab_cluster(const LabOptions& options);
+Settings test_settings(const TestOptions& options);
+InitialCluster test_cluster(const TestOptions& options);
 
 inline protocol::Packet with_type(protocol::Packet packet, protocol::PacketType type) {
   packet.header.type = type;
@@ -49,40 +49,40 @@ inline protocol::Packet with_type(protocol::Packet packet, protocol::PacketType 
 }
 
 // The state of one node and the effects of its last event.
-class Lab {
+class TestNode {
  public:
-  explicit Lab(NodeId me, const LabOptions& options = {});
+  explicit TestNode(NodeId me, const TestOptions& options = {});
 
   // Runs CLUSTER SETSLOT with `args`, such as "7 IMPORTING A", followed by the before-sleep
   // processing. Node names are replaced with node ids.
-  protocol::Reply setslot(std::string_view words);
+  protocol::Reply setslot(std::string_view args);
   // Returns the heartbeat that `node` would send according to this node's local view. Tests modify
   // it and pass it to receive().
-  protocol::Packet header_of(NodeId node) const;
-  void hears(const protocol::Packet& packet, std::uint8_t stream = protocol::kOutbound);
-  void hears_from(sim::ActorId from, const protocol::Packet& packet,
+  protocol::Packet heartbeat_from(NodeId node) const;
+  void receive(const protocol::Packet& packet, std::uint8_t stream = protocol::kOutbound);
+  void receive_from(sim::ActorId from, const protocol::Packet& packet,
                   std::uint8_t stream = protocol::kOutbound);
   // crash() discards the volatile state. restart() loads nodes.conf and checks it against the keys.
-  void dies(sim::CrashKind kind = sim::CrashKind::process_kill);
-  void starts();
+  void crash(sim::CrashKind kind = sim::CrashKind::process_kill);
+  void restart();
 
-  Durable& config() { return state.config; }
+  DurableState& config() { return state.config; }
   NodeId owner(SlotClass slot) const { return state.config.owner[slot]; }
   NodeRecord& record(NodeId node) { return state.config.nodes.at(node); }
-  NodeRecord& mine() { return record(state.config.me); }
+  NodeRecord& myself() { return record(state.config.me); }
   void put_key(SlotClass slot, const std::string& key = "k") { state.keys[slot][key] = "v"; }
 
-  bool noted(std::string_view reason) const;  // searches the notes of the last event
+  bool has_note(std::string_view reason) const;  // searches the notes of the last event
   std::vector<protocol::Packet> sent_to(NodeId node) const;
 
   Settings settings;
   NodeState state;
   sim::Effects effects;  // effects of the last event
-  Todo asked;  // before-sleep work that the last handler requested
+  Todo todo;  // before-sleep work that the last handler requested
 
  private:
   template <class Handler>
-  auto event(Handler handler);
+  auto run_event(Handler handler);
 };
 
 }  // namespace slotlab::node

@@ -11,326 +11,326 @@ using protocol::Packet;
 using protocol::Rule;
 
 // Returns a heartbeat in which `node` claims `slot` in addition to its own slots, at `epoch`.
-Packet claim(const Lab& lab, NodeId node, Epoch epoch, SlotClass slot = kSeven) {
-  Packet packet = lab.header_of(node);
+Packet heartbeat_claiming(const TestNode& test_node, NodeId node, Epoch epoch, SlotClass slot = kSlot7) {
+  Packet packet = test_node.heartbeat_from(node);
   packet.header.slots.add(slot);
   packet.header.config_epoch = epoch;
   packet.header.current_epoch = std::max(packet.header.current_epoch, epoch);
   return packet;
 }
 
-Packet drop(const Lab& lab, NodeId node, SlotClass slot = kSeven) {
-  Packet packet = lab.header_of(node);
+Packet heartbeat_without(const TestNode& test_node, NodeId node, SlotClass slot = kSlot7) {
+  Packet packet = test_node.heartbeat_from(node);
   packet.header.slots.remove(slot);
   return packet;
 }
 
 TEST(UpdateSlots, GreaterEpochWinsSlot) {
-  Lab c(C);
-  c.hears(claim(c, B, 4));
-  EXPECT_EQ(c.owner(kSeven), B);
-  EXPECT_TRUE(c.asked.save && c.asked.fsync && c.asked.update_state);
+  TestNode c(C);
+  c.receive(heartbeat_claiming(c, B, 4));
+  EXPECT_EQ(c.owner(kSlot7), B);
+  EXPECT_TRUE(c.todo.save && c.todo.fsync && c.todo.update_state);
 }
 
 // Up to Redis 7.0 the deletion is not written to the AOF, so a restart restores the keys.
 TEST(UpdateSlots, KeyDeletionSurvivesCrashSinceRedis72) {
   for (const std::string dialect : {"redis-7.0", "redis-7.2"}) {
-    Lab a(A, {.dialect = dialect});
-    a.put_key(kSeven);
-    a.hears(claim(a, B, 4));
-    EXPECT_TRUE(a.state.keys[kSeven].empty());
-    a.dies();
-    EXPECT_EQ(a.state.keys[kSeven].size(), dialect == "redis-7.0" ? 1u : 0u) << dialect;
+    TestNode a(A, {.dialect = dialect});
+    a.put_key(kSlot7);
+    a.receive(heartbeat_claiming(a, B, 4));
+    EXPECT_TRUE(a.state.keys[kSlot7].empty());
+    a.crash();
+    EXPECT_EQ(a.state.keys[kSlot7].size(), dialect == "redis-7.0" ? 1u : 0u) << dialect;
   }
 }
 
 TEST(UpdateSlots, EqualEpochDoesNotWinSlot) {
-  Lab c(C, {.epoch_a = 2});
-  c.hears(claim(c, B, 2));
-  EXPECT_EQ(c.owner(kSeven), A);
-  EXPECT_TRUE(c.noted("slot 7: claim ignored: the owner's epoch is not smaller"));
+  TestNode c(C, {.epoch_a = 2});
+  c.receive(heartbeat_claiming(c, B, 2));
+  EXPECT_EQ(c.owner(kSlot7), A);
+  EXPECT_TRUE(c.has_note("slot 7: claim ignored: the owner's epoch is not smaller"));
 }
 
 TEST(UpdateSlots, AnyClaimWinsUnassignedSlot) {
-  Lab c(C, {.of_a = {kHomeA}});
-  ASSERT_EQ(c.owner(kSeven), kNoNode);
-  c.hears(claim(c, A, 1));
-  EXPECT_EQ(c.owner(kSeven), A);
+  TestNode c(C, {.slots_a = {kAnchorA}});
+  ASSERT_EQ(c.owner(kSlot7), kNoNode);
+  c.receive(heartbeat_claiming(c, A, 1));
+  EXPECT_EQ(c.owner(kSlot7), A);
 }
 
 TEST(UpdateSlots, AnyClaimWinsAfterOwnerStopsClaiming) {
-  Lab c(C, {.epoch_a = 5});
-  c.hears(drop(c, A));
-  EXPECT_EQ(c.owner(kSeven), A);
-  EXPECT_TRUE(c.state.memory.not_claiming.has(kSeven));
-  EXPECT_TRUE(c.noted("slot 7: the owner stopped claiming it"));
-  c.hears(claim(c, B, 2));  // smaller than A's 5
-  EXPECT_EQ(c.owner(kSeven), B);
-  EXPECT_FALSE(c.state.memory.not_claiming.has(kSeven));
+  TestNode c(C, {.epoch_a = 5});
+  c.receive(heartbeat_without(c, A));
+  EXPECT_EQ(c.owner(kSlot7), A);
+  EXPECT_TRUE(c.state.memory.not_claiming.has(kSlot7));
+  EXPECT_TRUE(c.has_note("slot 7: the owner stopped claiming it"));
+  c.receive(heartbeat_claiming(c, B, 2));  // smaller than A's 5
+  EXPECT_EQ(c.owner(kSlot7), B);
+  EXPECT_FALSE(c.state.memory.not_claiming.has(kSlot7));
 }
 
 TEST(UpdateSlots, OnlyEpochDecidesInRedis30) {
-  Lab c(C, {.dialect = "redis-3.0", .epoch_a = 5});
-  c.hears(drop(c, A));
-  EXPECT_FALSE(c.state.memory.not_claiming.has(kSeven));
-  c.hears(claim(c, B, 2));
-  EXPECT_EQ(c.owner(kSeven), A);
+  TestNode c(C, {.dialect = "redis-3.0", .epoch_a = 5});
+  c.receive(heartbeat_without(c, A));
+  EXPECT_FALSE(c.state.memory.not_claiming.has(kSlot7));
+  c.receive(heartbeat_claiming(c, B, 2));
+  EXPECT_EQ(c.owner(kSlot7), A);
 }
 
 TEST(UpdateSlots, RenewedClaimClearsNotClaimingFlagOnUpdate) {
-  Lab c(C);
-  c.hears(drop(c, A));
-  c.state.config.owner[kHomeA] = kNoNode;  // so that A's bitmap differs and the update runs
-  Packet all = c.header_of(A);
-  all.header.slots.add(kHomeA);
-  c.hears(all);
-  EXPECT_FALSE(c.state.memory.not_claiming.has(kSeven));
+  TestNode c(C);
+  c.receive(heartbeat_without(c, A));
+  c.state.config.owner[kAnchorA] = kNoNode;  // so that A's bitmap differs and the update runs
+  Packet all = c.heartbeat_from(A);
+  all.header.slots.add(kAnchorA);
+  c.receive(all);
+  EXPECT_FALSE(c.state.memory.not_claiming.has(kSlot7));
 }
 
 TEST(UpdateSlots, UnchangedClaimLeavesStaleNotClaimingFlag) {
-  Lab c(C);
-  c.hears(drop(c, A));
-  c.hears(c.header_of(A));  // the claim matches C's view, so the update does not run
-  EXPECT_TRUE(c.state.memory.not_claiming.has(kSeven));
+  TestNode c(C);
+  c.receive(heartbeat_without(c, A));
+  c.receive(c.heartbeat_from(A));  // the claim matches C's view, so the update does not run
+  EXPECT_TRUE(c.state.memory.not_claiming.has(kSlot7));
 }
 
 TEST(UpdateSlots, IgnoresClaimForImportingSlot) {
-  Lab b(B);
+  TestNode b(B);
   b.setslot("7 IMPORTING A");
-  b.hears(claim(b, C, 9));
-  EXPECT_EQ(b.owner(kSeven), A);
-  EXPECT_TRUE(b.noted("slot 7: claim ignored: importing it"));
+  b.receive(heartbeat_claiming(b, C, 9));
+  EXPECT_EQ(b.owner(kSlot7), A);
+  EXPECT_TRUE(b.has_note("slot 7: claim ignored: importing it"));
 
-  Lab free(B, {.rules = {{Rule::importing_slot_pinned, false}}});
-  free.setslot("7 IMPORTING A");
-  free.hears(claim(free, C, 9));
-  EXPECT_EQ(free.owner(kSeven), C);
+  TestNode unpinned(B, {.rules = {{Rule::importing_slot_pinned, false}}});
+  unpinned.setslot("7 IMPORTING A");
+  unpinned.receive(heartbeat_claiming(unpinned, C, 9));
+  EXPECT_EQ(unpinned.owner(kSlot7), C);
 }
 
 TEST(UpdateSlots, MigratingStateSurvivesSlotLoss) {
-  Lab a(A);
+  TestNode a(A);
   a.setslot("7 MIGRATING B");
-  a.hears(claim(a, B, 4));
-  EXPECT_EQ(a.owner(kSeven), B);
-  EXPECT_EQ(a.config().migrating_to[kSeven], B);
+  a.receive(heartbeat_claiming(a, B, 4));
+  EXPECT_EQ(a.owner(kSlot7), B);
+  EXPECT_EQ(a.config().migrating_to[kSlot7], B);
 }
 
 TEST(UpdateSlots, SlotLossClearsMigratingStateInValkey) {
-  Lab a(A, {.dialect = "valkey-8.0"});
+  TestNode a(A, {.dialect = "valkey-8.0"});
   a.setslot("7 MIGRATING B");
-  a.hears(claim(a, B, 4));
-  EXPECT_EQ(a.config().migrating_to[kSeven], kNoNode);
-  EXPECT_TRUE(a.noted("slot 7: migrating state cleared: another shard took it"));
+  a.receive(heartbeat_claiming(a, B, 4));
+  EXPECT_EQ(a.config().migrating_to[kSlot7], kNoNode);
+  EXPECT_TRUE(a.has_note("slot 7: migrating state cleared: another shard took it"));
 }
 
 TEST(UpdateSlots, DeletesKeysOfLostSlot) {
-  Lab a(A);
-  a.put_key(kSeven);
-  a.put_key(kHomeA);
-  a.hears(claim(a, B, 4));
-  EXPECT_TRUE(a.state.keys[kSeven].empty());
-  EXPECT_FALSE(a.state.keys[kHomeA].empty());
-  EXPECT_TRUE(a.noted("keys of a lost slot deleted"));
+  TestNode a(A);
+  a.put_key(kSlot7);
+  a.put_key(kAnchorA);
+  a.receive(heartbeat_claiming(a, B, 4));
+  EXPECT_TRUE(a.state.keys[kSlot7].empty());
+  EXPECT_FALSE(a.state.keys[kAnchorA].empty());
+  EXPECT_TRUE(a.has_note("keys of a lost slot deleted"));
 }
 
 TEST(UpdateSlots, KeepsKeysOfSlotLostByAnotherNode) {
-  Lab c(C);
-  c.put_key(kSeven);
-  c.hears(claim(c, B, 4));
-  EXPECT_FALSE(c.state.keys[kSeven].empty());
+  TestNode c(C);
+  c.put_key(kSlot7);
+  c.receive(heartbeat_claiming(c, B, 4));
+  EXPECT_FALSE(c.state.keys[kSlot7].empty());
 }
 
 TEST(UpdateSlots, EmptiedMasterBecomesReplicaOfNewOwner) {
-  Lab a(A, {.of_a = {kSeven}});
-  a.put_key(kSeven);
-  a.hears(claim(a, B, 4));
-  EXPECT_TRUE(a.mine().replica);
-  EXPECT_EQ(a.mine().master, B);
-  EXPECT_FALSE(a.state.keys[kSeven].empty());  // kept until the full sync from B
-  EXPECT_TRUE(a.noted("became a replica"));
+  TestNode a(A, {.slots_a = {kSlot7}});
+  a.put_key(kSlot7);
+  a.receive(heartbeat_claiming(a, B, 4));
+  EXPECT_TRUE(a.myself().replica);
+  EXPECT_EQ(a.myself().master, B);
+  EXPECT_FALSE(a.state.keys[kSlot7].empty());  // kept until the full sync from B
+  EXPECT_TRUE(a.has_note("became a replica"));
 }
 
 TEST(UpdateSlots, DemotionWithoutReplicaMigrationDependsOnClaimAndDialect) {
-  const LabOptions off{.of_a = {kSeven}, .replica_migration = false};
-  Lab a(A, off);
-  a.put_key(kSeven);
-  a.hears(claim(a, B, 4));  // B also claims its anchor slot
-  EXPECT_FALSE(a.mine().replica);
-  EXPECT_TRUE(a.state.keys[kSeven].empty());
+  const TestOptions off{.slots_a = {kSlot7}, .replica_migration = false};
+  TestNode a(A, off);
+  a.put_key(kSlot7);
+  a.receive(heartbeat_claiming(a, B, 4));  // B also claims its anchor slot
+  EXPECT_FALSE(a.myself().replica);
+  EXPECT_TRUE(a.state.keys[kSlot7].empty());
 
-  LabOptions all_taken = off;
-  all_taken.of_b = {};
-  Lab follower(A, all_taken);
-  follower.hears(claim(follower, B, 4));
-  EXPECT_TRUE(follower.mine().replica);
+  TestOptions all_taken = off;
+  all_taken.slots_b = {};
+  TestNode follower(A, all_taken);
+  follower.receive(heartbeat_claiming(follower, B, 4));
+  EXPECT_TRUE(follower.myself().replica);
 
-  LabOptions old = off;
-  old.dialect = "redis-3.0";
-  Lab always(A, old);
-  always.hears(claim(always, B, 4));
-  EXPECT_TRUE(always.mine().replica);
+  TestOptions redis30 = off;
+  redis30.dialect = "redis-3.0";
+  TestNode demoted(A, redis30);
+  demoted.receive(heartbeat_claiming(demoted, B, 4));
+  EXPECT_TRUE(demoted.myself().replica);
 
-  LabOptions valkey = off;
+  TestOptions valkey = off;
   valkey.dialect = "valkey-8.0";
-  Lab stays(A, valkey);
-  stays.put_key(kSeven);
-  stays.hears(claim(stays, B, 4));
-  EXPECT_FALSE(stays.mine().replica);
-  EXPECT_TRUE(stays.noted("stays an empty master: replica migration is off"));
-  EXPECT_FALSE(stays.state.keys[kSeven].empty());  // the keys are kept too
+  TestNode not_demoted(A, valkey);
+  not_demoted.put_key(kSlot7);
+  not_demoted.receive(heartbeat_claiming(not_demoted, B, 4));
+  EXPECT_FALSE(not_demoted.myself().replica);
+  EXPECT_TRUE(not_demoted.has_note("stays an empty master: replica migration is off"));
+  EXPECT_FALSE(not_demoted.state.keys[kSlot7].empty());  // the keys are kept too
 }
 
 TEST(UpdateSlots, ReplicaFollowsNewOwnerWhenMasterLosesAllSlots) {
-  Lab a1(A1, {.replicas = true, .of_a = {kSeven}});
-  a1.hears(claim(a1, B, 4));
-  EXPECT_EQ(a1.mine().master, B);
+  TestNode a1(A1, {.replicas = true, .slots_a = {kSlot7}});
+  a1.receive(heartbeat_claiming(a1, B, 4));
+  EXPECT_EQ(a1.myself().master, B);
 }
 
 TEST(UpdateSlots, SubReplicaSwitchesToRootMaster) {
-  Lab a1(A1, {.replicas = true});
+  TestNode a1(A1, {.replicas = true});
   a1.record(A).replica = true;
   a1.record(A).master = B;
-  a1.hears(claim(a1, C, 9, kHomeB));
-  EXPECT_EQ(a1.mine().master, B);
+  a1.receive(heartbeat_claiming(a1, C, 9, kAnchorB));
+  EXPECT_EQ(a1.myself().master, B);
 
-  Lab old(A1, {.dialect = "redis-3.0", .replicas = true});
-  old.record(A).replica = true;
-  old.record(A).master = B;
-  old.hears(claim(old, C, 9, kHomeB));
-  EXPECT_EQ(old.mine().master, A);
+  TestNode redis30(A1, {.dialect = "redis-3.0", .replicas = true});
+  redis30.record(A).replica = true;
+  redis30.record(A).master = B;
+  redis30.receive(heartbeat_claiming(redis30, C, 9, kAnchorB));
+  EXPECT_EQ(redis30.myself().master, A);
 }
 
 TEST(UpdateSlots, IgnoresUpdateAboutSelf) {
-  Lab a(A);
-  Packet update = a.header_of(C);
+  TestNode a(A);
+  Packet update = a.heartbeat_from(C);
   update.header.type = protocol::PacketType::update;
   update.subject = A;
   update.subject_epoch = 9;
-  a.hears(update);
-  EXPECT_EQ(a.owner(kSeven), A);
-  EXPECT_TRUE(a.noted("claim ignored: refers to this node"));
+  a.receive(update);
+  EXPECT_EQ(a.owner(kSlot7), A);
+  EXPECT_TRUE(a.has_note("claim ignored: refers to this node"));
 }
 
 // In Valkey 8.0 an importing node completes the migration without SETSLOT NODE. This repairs a slot
 // that the source gave up first.
 TEST(UpdateSlotsValkey, CompletesImportWhenSourceDropsSlot) {
-  Lab b(B, {.dialect = "valkey-8.0"});
+  TestNode b(B, {.dialect = "valkey-8.0"});
   b.setslot("7 IMPORTING A");
-  b.hears(drop(b, A));
-  EXPECT_EQ(b.owner(kSeven), B);
-  EXPECT_EQ(b.mine().config_epoch, 4u);
-  EXPECT_EQ(b.config().importing_from[kSeven], kNoNode);
+  b.receive(heartbeat_without(b, A));
+  EXPECT_EQ(b.owner(kSlot7), B);
+  EXPECT_EQ(b.myself().config_epoch, 4u);
+  EXPECT_EQ(b.config().importing_from[kSlot7], kNoNode);
   EXPECT_TRUE(b.effects.outputs.empty());  // no broadcast
 
-  Lab redis(B);
+  TestNode redis(B);
   redis.setslot("7 IMPORTING A");
-  redis.hears(drop(redis, A));
-  EXPECT_EQ(redis.owner(kSeven), A);
+  redis.receive(heartbeat_without(redis, A));
+  EXPECT_EQ(redis.owner(kSlot7), A);
 }
 
 TEST(UpdateSlotsValkey, ReplicaDoesNotCompleteImport) {
-  Lab b1(B1, {.dialect = "valkey-8.0", .replicas = true});
-  b1.config().importing_from[kSeven] = A;
-  b1.hears(drop(b1, A));
-  EXPECT_EQ(b1.owner(kSeven), A);
-  EXPECT_EQ(b1.config().importing_from[kSeven], A);
+  TestNode b1(B1, {.dialect = "valkey-8.0", .replicas = true});
+  b1.config().importing_from[kSlot7] = A;
+  b1.receive(heartbeat_without(b1, A));
+  EXPECT_EQ(b1.owner(kSlot7), A);
+  EXPECT_EQ(b1.config().importing_from[kSlot7], A);
 }
 
 TEST(UpdateSlotsValkey, MigratingStateFollowsTargetFailover) {
-  Lab a(A, {.dialect = "valkey-8.0", .replicas = true});
-  a.config().migrating_to[kSeven] = B;
-  Packet promoted = a.header_of(B1);
+  TestNode a(A, {.dialect = "valkey-8.0", .replicas = true});
+  a.config().migrating_to[kSlot7] = B;
+  Packet promoted = a.heartbeat_from(B1);
   promoted.header.replica = false;
-  promoted.header.master_of = kNoNode;
+  promoted.header.replica_of = kNoNode;
   promoted.header.slots = {};
-  promoted.header.slots.add(kHomeB);
+  promoted.header.slots.add(kAnchorB);
   promoted.header.config_epoch = promoted.header.current_epoch = 4;
-  a.hears(promoted);
-  EXPECT_EQ(a.config().migrating_to[kSeven], B1);
-  EXPECT_TRUE(a.noted("slot 7: migrating state follows the target's failover"));
+  a.receive(promoted);
+  EXPECT_EQ(a.config().migrating_to[kSlot7], B1);
+  EXPECT_TRUE(a.has_note("slot 7: migrating state follows the target's failover"));
 }
 
 TEST(UpdateSlotsValkey, MigratingStateFollowsDemotedTargetRegardlessOfEpoch) {
   for (const bool demoted : {true, false}) {
-    Lab a(A, {.dialect = "valkey-8.0", .epoch_b = 9, .replicas = true});
-    a.config().migrating_to[kSeven] = B;
+    TestNode a(A, {.dialect = "valkey-8.0", .epoch_b = 9, .replicas = true});
+    a.config().migrating_to[kSlot7] = B;
     a.record(B).replica = demoted;
-    Packet promoted = a.header_of(B1);
+    Packet promoted = a.heartbeat_from(B1);
     promoted.header.replica = false;
-    promoted.header.master_of = kNoNode;
+    promoted.header.replica_of = kNoNode;
     promoted.header.slots = {};
-    promoted.header.slots.add(kHomeB);
+    promoted.header.slots.add(kAnchorB);
     promoted.header.config_epoch = 4;
-    a.hears(promoted);
-    EXPECT_EQ(a.config().migrating_to[kSeven], demoted ? B1 : B);
+    a.receive(promoted);
+    EXPECT_EQ(a.config().migrating_to[kSlot7], demoted ? B1 : B);
   }
 }
 
 TEST(UpdateSlotsValkey, ImportingStateFollowsSourceFailover) {
-  Lab b(B, {.dialect = "valkey-8.0", .replicas = true});
-  b.config().importing_from[kSeven] = A;
-  Packet promoted = b.header_of(A1);
+  TestNode b(B, {.dialect = "valkey-8.0", .replicas = true});
+  b.config().importing_from[kSlot7] = A;
+  Packet promoted = b.heartbeat_from(A1);
   promoted.header.replica = false;
-  promoted.header.master_of = kNoNode;
+  promoted.header.replica_of = kNoNode;
   promoted.header.config_epoch = promoted.header.current_epoch = 4;  // claims all of A's slots
-  b.hears(promoted);
-  EXPECT_EQ(b.owner(kSeven), A1);
-  EXPECT_EQ(b.config().importing_from[kSeven], A1);
+  b.receive(promoted);
+  EXPECT_EQ(b.owner(kSlot7), A1);
+  EXPECT_EQ(b.config().importing_from[kSlot7], A1);
 }
 
 TEST(UpdateSlotsValkey, ClearsImportingStateWhenThirdShardWinsSlot) {
-  Lab b(B, {.dialect = "valkey-8.0"});
+  TestNode b(B, {.dialect = "valkey-8.0"});
   b.setslot("7 IMPORTING A");
-  b.hears(claim(b, C, 9));
-  EXPECT_EQ(b.owner(kSeven), C);
-  EXPECT_EQ(b.config().importing_from[kSeven], kNoNode);
+  b.receive(heartbeat_claiming(b, C, 9));
+  EXPECT_EQ(b.owner(kSlot7), C);
+  EXPECT_EQ(b.config().importing_from[kSlot7], kNoNode);
 }
 
 TEST(UpdateSlotsValkey, MasterDemotedWithinShardKeepsOpenSlots) {
   for (const auto& [dialect, kept] :
        {std::pair{"valkey-8.0", true}, std::pair{"redis-7.2", false}}) {
-    Lab a(A, {.dialect = dialect, .replicas = true});
-    a.config().migrating_to[kSeven] = B;
-    Packet promoted = a.header_of(A1);
+    TestNode a(A, {.dialect = dialect, .replicas = true});
+    a.config().migrating_to[kSlot7] = B;
+    Packet promoted = a.heartbeat_from(A1);
     promoted.header.replica = false;
-    promoted.header.master_of = kNoNode;
+    promoted.header.replica_of = kNoNode;
     promoted.header.config_epoch = promoted.header.current_epoch = 4;
-    a.hears(promoted);
-    EXPECT_EQ(a.mine().master, A1) << dialect;
-    EXPECT_EQ(a.config().migrating_to[kSeven] == B, kept) << dialect;
+    a.receive(promoted);
+    EXPECT_EQ(a.myself().master, A1) << dialect;
+    EXPECT_EQ(a.config().migrating_to[kSlot7] == B, kept) << dialect;
   }
 }
 
 TEST(UpdateSlotsValkey, EmptyMasterFollowsSlotlessSuccessorInShard) {
-  LabOptions options{.dialect = "valkey-8.0", .replicas = true, .of_a = {}};
-  Lab a(A, options);
-  Packet promoted = a.header_of(A1);
+  TestOptions options{.dialect = "valkey-8.0", .replicas = true, .slots_a = {}};
+  TestNode a(A, options);
+  Packet promoted = a.heartbeat_from(A1);
   promoted.header.replica = false;
-  promoted.header.master_of = kNoNode;
+  promoted.header.replica_of = kNoNode;
   promoted.header.config_epoch = promoted.header.current_epoch = 4;
-  a.hears(promoted);
-  EXPECT_EQ(a.mine().master, A1);
+  a.receive(promoted);
+  EXPECT_EQ(a.myself().master, A1);
 
   Packet equal = promoted;
   equal.header.config_epoch = 1;  // equal to A's epoch
-  Lab waits(A, options);
-  waits.hears(equal);
-  EXPECT_FALSE(waits.mine().replica);
+  TestNode same_epoch(A, options);
+  same_epoch.receive(equal);
+  EXPECT_FALSE(same_epoch.myself().replica);
 
   options.rules = {{Rule::slotless_master_failover, false}};
-  Lab stays(A, options);
-  stays.hears(promoted);
-  EXPECT_FALSE(stays.mine().replica);
+  TestNode not_demoted(A, options);
+  not_demoted.receive(promoted);
+  EXPECT_FALSE(not_demoted.myself().replica);
 }
 
 TEST(UpdateSlots, ReplicatesDeletionsSinceRedis72) {
   for (const auto& [dialect, count] : {std::pair{"redis-7.0", 0u}, std::pair{"redis-7.2", 1u}}) {
-    Lab a(A, {.dialect = dialect, .replicas = true});
-    a.put_key(kSeven);
-    a.hears(claim(a, B, 4));
+    TestNode a(A, {.dialect = dialect, .replicas = true});
+    a.put_key(kSlot7);
+    a.receive(heartbeat_claiming(a, B, 4));
     std::size_t replicated = 0;
     for (const sim::Output& output : a.effects.outputs) {
-      if (output.to == actor_of(A1) && output.stream == protocol::kReplication) ++replicated;
+      if (output.to == to_actor(A1) && output.stream == protocol::kReplication) ++replicated;
     }
     EXPECT_EQ(replicated, count) << dialect;
   }

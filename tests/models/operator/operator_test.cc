@@ -24,42 +24,42 @@ constexpr ActorId kB{1};
 constexpr ActorId kOperator{2};
 const std::string kIdOfB(40, 'b');
 
-Step send_step(const std::string& label, ActorId target, Reaction reaction = {}) {
+Step make_send_step(const std::string& label, ActorId target, ErrorPolicy policy = {}) {
   Step step;
   step.label = label;
   step.target = target;
   step.target_name = target == kA ? "A" : "B";
-  step.words = {"CLUSTER", "SETSLOT", "7", "NODE", kIdOfB};
-  step.typed = "CLUSTER SETSLOT 7 NODE B";
-  step.reaction = reaction;
+  step.args = {"CLUSTER", "SETSLOT", "7", "NODE", kIdOfB};
+  step.display_text = "CLUSTER SETSLOT 7 NODE B";
+  step.policy = policy;
   return step;
 }
 
-Step move_step(const std::string& label, Reaction reaction = {}) {
+Step make_migrate_step(const std::string& label, ErrorPolicy policy = {}) {
   Step step;
   step.label = label;
   step.target = kA;
   step.target_name = "A";
-  step.move = MoveKeys{.slot = 7, .to = kB, .to_name = "B", .host = "127.0.0.1", .port = 7002};
-  step.reaction = reaction;
+  step.move = MigrateKeys{.slot = 7, .to = kB, .to_name = "B", .host = "127.0.0.1", .port = 7002};
+  step.policy = policy;
   return step;
 }
 
-ProcedurePtr procedure(std::vector<Step> steps, bool fair = false) {
-  Procedure out;
+PlanPtr make_plan(std::vector<Step> steps, bool fair = false) {
+  Plan out;
   out.steps = std::move(steps);
   out.fair = fair;
   out.names = {{kIdOfB, "B"}};
-  return std::make_shared<const Procedure>(std::move(out));
+  return std::make_shared<const Plan>(std::move(out));
 }
 
-ReplyMessage answer(Reply reply) {
+ReplyMessage make_reply_message(Reply reply) {
   ReplyMessage message;
   message.reply = std::move(reply);
   return message;
 }
 
-std::vector<sim::EnabledStep> enabled_steps_of(const Operator& op) {
+std::vector<sim::EnabledStep> get_enabled_steps(const Operator& op) {
   std::vector<sim::EnabledStep> out;
   op.enabled_steps(out);
   return out;
@@ -71,216 +71,216 @@ std::vector<std::string> step(Operator& op, const Reply& reply) {
   op.take(Operator::kNextCommand, effects);
   SIM_ASSERT(effects.outputs.size() == 1);
   const auto& command = dynamic_cast<const Command&>(*effects.outputs[0].message);
-  op.receive(effects.outputs[0].to, 0, answer(reply), effects);
-  return command.words;
+  op.receive(effects.outputs[0].to, 0, make_reply_message(reply), effects);
+  return command.args;
 }
 
 // Polls the other operator once and delivers its reply.
-void look(Operator& op, Operator& other) {
-  sim::Effects question, answered;
-  ASSERT_EQ(enabled_steps_of(op).at(0).code, Operator::kLookAtOther);
-  op.take(Operator::kLookAtOther, question);
-  ASSERT_EQ(question.outputs.size(), 1u);
-  other.receive(kOperator, 0, *question.outputs[0].message, answered);
-  ASSERT_EQ(answered.outputs.size(), 1u);
-  op.receive(ActorId{3}, 0, *answered.outputs[0].message, question);
+void poll_dependency(Operator& op, Operator& other) {
+  sim::Effects query, response;
+  ASSERT_EQ(get_enabled_steps(op).at(0).code, Operator::kPollDependency);
+  op.take(Operator::kPollDependency, query);
+  ASSERT_EQ(query.outputs.size(), 1u);
+  other.receive(kOperator, 0, *query.outputs[0].message, response);
+  ASSERT_EQ(response.outputs.size(), 1u);
+  op.receive(ActorId{3}, 0, *response.outputs[0].message, query);
 }
 
 TEST(Operator, WaitsForProgressOfAnotherOperator) {
-  for (const std::uint16_t awaited : {std::uint16_t{1}, std::uint16_t{0}}) {
-    Step held = send_step("late", kA);
-    held.after = Awaited{.who = ActorId{3}, .finished = awaited, .text = "the dependency is met"};
-    Operator op(procedure({held}));
-    Operator other(procedure({send_step("4", kB), send_step("5", kB)}));
-    look(op, other);
-    EXPECT_EQ(enabled_steps_of(op).at(0).code, Operator::kLookAtOther) << "dependency not met yet";
+  for (const std::uint16_t required_steps : {std::uint16_t{1}, std::uint16_t{0}}) {
+    Step dependent = make_send_step("late", kA);
+    dependent.after = Dependency{.actor = ActorId{3}, .finished = required_steps, .description = "the dependency is met"};
+    Operator op(make_plan({dependent}));
+    Operator other(make_plan({make_send_step("4", kB), make_send_step("5", kB)}));
+    poll_dependency(op, other);
+    EXPECT_EQ(get_enabled_steps(op).at(0).code, Operator::kPollDependency) << "dependency not met yet";
     step(other, Reply::ok());
-    look(op, other);
-    EXPECT_EQ(enabled_steps_of(op).at(0).code == Operator::kNextCommand, awaited == 1);
-    if (awaited == 1) continue;
-    other.stop();  // aborting also counts as ending
-    look(op, other);
-    EXPECT_EQ(enabled_steps_of(op).at(0).code, Operator::kNextCommand);
+    poll_dependency(op, other);
+    EXPECT_EQ(get_enabled_steps(op).at(0).code == Operator::kNextCommand, required_steps == 1);
+    if (required_steps == 1) continue;
+    other.abort();  // aborting also counts as ending
+    poll_dependency(op, other);
+    EXPECT_EQ(get_enabled_steps(op).at(0).code, Operator::kNextCommand);
   }
 }
 
 TEST(Operator, SendsCommandsInOrder) {
-  Operator op(procedure({send_step("4", kB), send_step("5", kA)}));
+  Operator op(make_plan({make_send_step("4", kB), make_send_step("5", kA)}));
   EXPECT_EQ(op.phase(), 0u);
-  EXPECT_EQ(told(op.beliefs()), std::vector<std::string>{"step 4 next"});
-  EXPECT_EQ(op.step_text(Operator::kNextCommand).what, "CLUSTER SETSLOT 7 NODE B");
+  EXPECT_EQ(format_fact(op.local_view()), std::vector<std::string>{"step 4 next"});
+  EXPECT_EQ(op.describe_step(Operator::kNextCommand).description, "CLUSTER SETSLOT 7 NODE B");
   EXPECT_EQ(step(op, Reply::ok()),
             (std::vector<std::string>{"CLUSTER", "SETSLOT", "7", "NODE", kIdOfB}));
   EXPECT_EQ(op.phase(), 1u);
-  ASSERT_EQ(enabled_steps_of(op).size(), 1u);
-  EXPECT_EQ(enabled_steps_of(op)[0].peer, kA);
-  EXPECT_EQ(enabled_steps_of(op)[0].guard, sim::Guard::reachable);
-  EXPECT_FALSE(enabled_steps_of(op)[0].fair);
+  ASSERT_EQ(get_enabled_steps(op).size(), 1u);
+  EXPECT_EQ(get_enabled_steps(op)[0].peer, kA);
+  EXPECT_EQ(get_enabled_steps(op)[0].guard, sim::Guard::reachable);
+  EXPECT_FALSE(get_enabled_steps(op)[0].fair);
   step(op, Reply::ok());
-  EXPECT_TRUE(op.done());
+  EXPECT_TRUE(op.is_done());
   EXPECT_EQ(op.phase(), 2u);
-  EXPECT_TRUE(enabled_steps_of(op).empty());
-  EXPECT_FALSE(op.can_stop());
-  EXPECT_EQ(told(op.beliefs()), std::vector<std::string>{"done"});
+  EXPECT_TRUE(get_enabled_steps(op).empty());
+  EXPECT_FALSE(op.can_abort());
+  EXPECT_EQ(format_fact(op.local_view()), std::vector<std::string>{"done"});
 }
 
 TEST(Operator, InheritsFairnessFromPlan) {
-  Operator op(procedure({send_step("4", kB)}, true));
-  EXPECT_TRUE(enabled_steps_of(op)[0].fair);
+  Operator op(make_plan({make_send_step("4", kB)}, true));
+  EXPECT_TRUE(get_enabled_steps(op)[0].fair);
 }
 
 TEST(Operator, StopsOnErrorAndReportsNodeNames) {
-  Operator op(procedure({send_step("4", kB), send_step("5", kA)}));
+  Operator op(make_plan({make_send_step("4", kB), make_send_step("5", kA)}));
   step(op, Reply::ok());
   step(op, Reply::error("ERR Unknown node " + kIdOfB));
-  EXPECT_TRUE(op.refused());
+  EXPECT_TRUE(op.is_refused());
   EXPECT_EQ(op.phase(), 1u);
-  EXPECT_EQ(op.error_text(), "ERR Unknown node B");
-  EXPECT_EQ(told(op.beliefs()), std::vector<std::string>{"step 5 refused: ERR Unknown node B"});
-  EXPECT_TRUE(enabled_steps_of(op).empty());
+  EXPECT_EQ(op.format_error(), "ERR Unknown node B");
+  EXPECT_EQ(format_fact(op.local_view()), std::vector<std::string>{"step 5 refused: ERR Unknown node B"});
+  EXPECT_TRUE(get_enabled_steps(op).empty());
 }
 
 TEST(Operator, ContinuesAfterErrorIfConfigured) {
-  Operator op(procedure({send_step("4", kB, {.on_error = OnError::carry_on})}));
+  Operator op(make_plan({make_send_step("4", kB, {.on_error = OnError::proceed})}));
   step(op, Reply::error("ERR no"));
-  EXPECT_TRUE(op.done());
+  EXPECT_TRUE(op.is_done());
 }
 
 TEST(Operator, RetriesErrorsUpToLimit) {
-  Operator op(procedure({send_step("4", kB, {.on_error = OnError::retry, .retries_max = 2})}));
+  Operator op(make_plan({make_send_step("4", kB, {.on_error = OnError::retry, .max_retries = 2})}));
   step(op, Reply::error("ERR no"));
   step(op, Reply::error("ERR no"));
-  EXPECT_TRUE(op.working());
-  EXPECT_EQ(told(op.beliefs()), (std::vector<std::string>{"step 4 next", "failed attempts: 2"}));
+  EXPECT_TRUE(op.is_running());
+  EXPECT_EQ(format_fact(op.local_view()), (std::vector<std::string>{"step 4 next", "failed attempts: 2"}));
   step(op, Reply::error("ERR still no"));
-  EXPECT_TRUE(op.refused());
-  EXPECT_EQ(op.error_text(), "ERR still no");
+  EXPECT_TRUE(op.is_refused());
+  EXPECT_EQ(op.format_error(), "ERR still no");
 }
 
 TEST(Operator, ResetsAttemptCountOnSuccess) {
-  Operator op(procedure({send_step("4", kB, {.on_error = OnError::retry}), send_step("5", kA)}));
+  Operator op(make_plan({make_send_step("4", kB, {.on_error = OnError::retry}), make_send_step("5", kA)}));
   step(op, Reply::error("ERR no"));
   step(op, Reply::ok());
-  EXPECT_EQ(op.state().tries, 0);
+  EXPECT_EQ(op.state().failed_attempts, 0);
 }
 
 TEST(Operator, WaitPolicyResendsCommand) {
-  Operator op(procedure({send_step("4", kB)}));
+  Operator op(make_plan({make_send_step("4", kB)}));
   OperatorState before = op.state();
   sim::Effects effects;
   op.take(Operator::kNextCommand, effects);
-  op.no_answer(kB, *effects.outputs[0].message, effects);
+  op.on_call_failed(kB, *effects.outputs[0].message, effects);
   before.connection = 1;  // the reply may still arrive on the old connection
   EXPECT_TRUE(op.state() == before);
   EXPECT_EQ(effects.notes, std::vector<std::string>{"no reply; will resend the command"});
-  EXPECT_EQ(enabled_steps_of(op).size(), 1u);  // giving up is not enabled
+  EXPECT_EQ(get_enabled_steps(op).size(), 1u);  // giving up is not enabled
 }
 
 TEST(Operator, IgnoresLateReply) {
-  Operator op(procedure({send_step("4", kB), send_step("5", kB)}));
+  Operator op(make_plan({make_send_step("4", kB), make_send_step("5", kB)}));
   sim::Effects effects;
   op.take(Operator::kNextCommand, effects);
-  op.no_answer(kB, *effects.outputs[0].message, effects);
+  op.on_call_failed(kB, *effects.outputs[0].message, effects);
   op.take(Operator::kNextCommand, effects);
-  ReplyMessage late = answer(Reply::error("ERR no"));
+  ReplyMessage late = make_reply_message(Reply::error("ERR no"));
   op.receive(kB, 0, late, effects);
   EXPECT_EQ(effects.notes.back(), "unexpected reply ignored");
   EXPECT_TRUE(op.state().waiting);
-  ReplyMessage now = answer(Reply::ok());
+  ReplyMessage now = make_reply_message(Reply::ok());
   now.connection = 1;
   op.receive(kB, 0, now, effects);
   EXPECT_EQ(op.phase(), 1u);
 }
 
 TEST(Operator, OtherPoliciesTimeOutOnUnreachableNode) {
-  for (OnNoAnswer how : {OnNoAnswer::stop, OnNoAnswer::skip, OnNoAnswer::retry}) {
-    Operator op(procedure({send_step("4", kB, {.on_no_answer = how, .retries_max = 1})}));
-    const std::vector<sim::EnabledStep> enabled_steps = enabled_steps_of(op);
+  for (OnNoReply policy : {OnNoReply::stop, OnNoReply::skip, OnNoReply::retry}) {
+    Operator op(make_plan({make_send_step("4", kB, {.on_no_reply = policy, .max_retries = 1})}));
+    const std::vector<sim::EnabledStep> enabled_steps = get_enabled_steps(op);
     ASSERT_EQ(enabled_steps.size(), 2u);
     EXPECT_EQ(enabled_steps[1].code, Operator::kGiveUpWaiting);
     EXPECT_EQ(enabled_steps[1].guard, sim::Guard::unreachable);
-    EXPECT_EQ(op.step_text(Operator::kGiveUpWaiting).what, "gives up waiting for B");
+    EXPECT_EQ(op.describe_step(Operator::kGiveUpWaiting).description, "gives up waiting for B");
     sim::Effects effects;
     op.take(Operator::kGiveUpWaiting, effects);
-    EXPECT_EQ(op.stopped(), how == OnNoAnswer::stop);
-    EXPECT_EQ(op.done(), how == OnNoAnswer::skip);
-    EXPECT_EQ(op.working(), how == OnNoAnswer::retry);
-    if (how != OnNoAnswer::retry) continue;
+    EXPECT_EQ(op.is_aborted(), policy == OnNoReply::stop);
+    EXPECT_EQ(op.is_done(), policy == OnNoReply::skip);
+    EXPECT_EQ(op.is_running(), policy == OnNoReply::retry);
+    if (policy != OnNoReply::retry) continue;
     op.take(Operator::kGiveUpWaiting, effects);
-    EXPECT_TRUE(op.stopped());
-    EXPECT_EQ(told(op.beliefs()), std::vector<std::string>{"aborted before the first step"});
+    EXPECT_TRUE(op.is_aborted());
+    EXPECT_EQ(format_fact(op.local_view()), std::vector<std::string>{"aborted before the first step"});
   }
 }
 
 TEST(Operator, AbortIsFinalAndClearsTransientState) {
-  Operator a(procedure({send_step("1", kB), move_step("3")}));
+  Operator a(make_plan({make_send_step("1", kB), make_migrate_step("3")}));
   step(a, Reply::ok());
   Operator b = a;
   step(b, Reply::array({Reply::bulk("k1")}));  // b now has a pending batch of keys
-  a.stop();
-  b.stop();
+  a.abort();
+  b.abort();
   EXPECT_EQ(a.state(), b.state());
   EXPECT_EQ(sim::canonical_bytes(a.state()), sim::canonical_bytes(b.state()));
-  EXPECT_TRUE(a.stopped());
-  EXPECT_EQ(told(a.beliefs()), std::vector<std::string>{"aborted after step 1"});
-  EXPECT_TRUE(enabled_steps_of(a).empty());
-  EXPECT_FALSE(a.can_stop());
+  EXPECT_TRUE(a.is_aborted());
+  EXPECT_EQ(format_fact(a.local_view()), std::vector<std::string>{"aborted after step 1"});
+  EXPECT_TRUE(get_enabled_steps(a).empty());
+  EXPECT_FALSE(a.can_abort());
 }
 
 TEST(Operator, MigratesKeysUntilSlotIsEmpty) {
-  Operator op(procedure({move_step("3")}));
-  EXPECT_EQ(enabled_steps_of(op)[0].peer, kA);
-  EXPECT_EQ(enabled_steps_of(op)[0].also_reachable, sim::kNoActor);  // only A is queried
-  EXPECT_EQ(op.step_text(Operator::kNextCommand).what, "CLUSTER GETKEYSINSLOT 7 10");
+  Operator op(make_plan({make_migrate_step("3")}));
+  EXPECT_EQ(get_enabled_steps(op)[0].peer, kA);
+  EXPECT_EQ(get_enabled_steps(op)[0].also_reachable, sim::kNoActor);  // only A is queried
+  EXPECT_EQ(op.describe_step(Operator::kNextCommand).description, "CLUSTER GETKEYSINSLOT 7 10");
   EXPECT_EQ(step(op, Reply::array({Reply::bulk("k1"), Reply::bulk("k2")})),
             (std::vector<std::string>{"CLUSTER", "GETKEYSINSLOT", "7", "10"}));
   EXPECT_EQ(op.phase(), 0u);
-  EXPECT_EQ(op.step_text(Operator::kNextCommand).what, "MIGRATE B \"\" 0 60000 KEYS k1 k2");
+  EXPECT_EQ(op.describe_step(Operator::kNextCommand).description, "MIGRATE B \"\" 0 60000 KEYS k1 k2");
   EXPECT_EQ(step(op, Reply::ok()), (std::vector<std::string>{"MIGRATE", "127.0.0.1", "7002", "",
                                                              "0", "60000", "KEYS", "k1", "k2"}));
-  EXPECT_TRUE(op.working());
+  EXPECT_TRUE(op.is_running());
   step(op, Reply::array({}));
-  EXPECT_TRUE(op.done());
+  EXPECT_TRUE(op.is_done());
 }
 
 TEST(Operator, ListsKeysAgainAfterFailedMigrate) {
-  Operator op(procedure({move_step("3", {.on_error = OnError::retry, .retries_max = 1})}));
+  Operator op(make_plan({make_migrate_step("3", {.on_error = OnError::retry, .max_retries = 1})}));
   step(op, Reply::array({Reply::bulk("k1")}));
   step(op, Reply::error("IOERR error or timeout writing to target instance"));
-  EXPECT_TRUE(op.working());
+  EXPECT_TRUE(op.is_running());
   EXPECT_TRUE(op.state().keys.empty());
-  EXPECT_EQ(op.step_text(Operator::kNextCommand).what, "CLUSTER GETKEYSINSLOT 7 10");
+  EXPECT_EQ(op.describe_step(Operator::kNextCommand).description, "CLUSTER GETKEYSINSLOT 7 10");
 }
 
 TEST(Operator, IgnoresUnexpectedReplies) {
-  Operator op(procedure({send_step("4", kB)}));
+  Operator op(make_plan({make_send_step("4", kB)}));
   const OperatorState before = op.state();
   sim::Effects effects;
-  op.receive(kB, 0, answer(Reply::ok()), effects);
+  op.receive(kB, 0, make_reply_message(Reply::ok()), effects);
   EXPECT_EQ(op.state(), before);
   EXPECT_EQ(effects.notes, std::vector<std::string>{"unexpected reply ignored"});
   op.take(Operator::kNextCommand, effects);
-  op.receive(kA, 0, answer(Reply::ok()), effects);  // from another node
+  op.receive(kA, 0, make_reply_message(Reply::ok()), effects);  // from another node
   EXPECT_TRUE(op.state().waiting);
 }
 
 TEST(Operator, RejectsInvalidPlans) {
   EXPECT_THROW(Operator(nullptr), std::invalid_argument);
-  EXPECT_THROW(Operator(procedure({send_step("1", kA), send_step("1", kB)})),
+  EXPECT_THROW(Operator(make_plan({make_send_step("1", kA), make_send_step("1", kB)})),
                std::invalid_argument);
-  EXPECT_THROW(Operator(procedure({send_step("1", kA, {.retries_max = 255})})),
+  EXPECT_THROW(Operator(make_plan({make_send_step("1", kA, {.max_retries = 255})})),
                std::invalid_argument);
-  Step both = send_step("1", kA);
-  both.move = MoveKeys{};
-  EXPECT_THROW(Operator(procedure({both})), std::invalid_argument);
-  EXPECT_TRUE(Operator(procedure({})).done());
+  Step both = make_send_step("1", kA);
+  both.move = MigrateKeys{};
+  EXPECT_THROW(Operator(make_plan({both})), std::invalid_argument);
+  EXPECT_TRUE(Operator(make_plan({})).is_done());
 }
 
 // Records every command and sends a fixed reply.
-class ToyNode final : public sim::Actor {
+class StubNode final : public sim::Actor {
  public:
-  explicit ToyNode(Reply reply) : reply_(std::move(reply)) {}
-  std::unique_ptr<sim::Actor> clone() const override { return std::make_unique<ToyNode>(*this); }
+  explicit StubNode(Reply reply) : reply_(std::move(reply)) {}
+  std::unique_ptr<sim::Actor> clone() const override { return std::make_unique<StubNode>(*this); }
   void encode(sim::Encoder& out) const override { sim::encode(out, commands_); }
   void enabled_steps(std::vector<sim::EnabledStep>&) const override {}
   void take(sim::StepCode, sim::Effects&) override {}
@@ -293,7 +293,7 @@ class ToyNode final : public sim::Actor {
     reply->connection = command.connection;
     effects.reply(from, std::move(reply));
   }
-  sim::Sentence step_text(sim::StepCode) const override { return {.what = ""}; }
+  sim::EventLabel describe_step(sim::StepCode) const override { return {.description = ""}; }
   const std::vector<std::string>& commands() const { return commands_; }
 
  private:
@@ -301,37 +301,37 @@ class ToyNode final : public sim::Actor {
   std::vector<std::string> commands_;
 };
 
-sim::SystemSpec toy_system(ProcedurePtr steps) {
+sim::SystemSpec make_stub_system(PlanPtr steps) {
   sim::SystemSpec spec;
   spec.names = {"A", "B", "operator"};
-  spec.actors = {std::make_shared<const ToyNode>(Reply::array({})),
-                 std::make_shared<const ToyNode>(Reply::ok()),
+  spec.actors = {std::make_shared<const StubNode>(Reply::array({})),
+                 std::make_shared<const StubNode>(Reply::ok()),
                  std::make_shared<const Operator>(std::move(steps))};
   return spec;
 }
 
-const Operator& operator_in(const sim::World& world) {
+const Operator& get_operator(const sim::World& world) {
   return dynamic_cast<const Operator&>(world.actor(kOperator));
 }
 
 TEST(OperatorInSystem, CommandAndReplyAreOneEvent) {
   sim::World world(std::make_shared<const sim::System>(
-      toy_system(procedure({send_step("4", kB), move_step("3")}))));
-  ASSERT_EQ(world.possible().size(), 1u);
-  const sim::World::Event event = world.take(world.possible()[0], sim::Telling::beliefs);
-  EXPECT_EQ(event.sentence.text(), "operator -> B: CLUSTER SETSLOT 7 NODE B");
-  EXPECT_EQ(dynamic_cast<const ToyNode&>(world.actor(kB)).commands(),
+      make_stub_system(make_plan({make_send_step("4", kB), make_migrate_step("3")}))));
+  ASSERT_EQ(world.enabled_actions().size(), 1u);
+  const sim::World::Event event = world.take(world.enabled_actions()[0], sim::TraceLevel::local_views);
+  EXPECT_EQ(event.label.text(), "operator -> B: CLUSTER SETSLOT 7 NODE B");
+  EXPECT_EQ(dynamic_cast<const StubNode&>(world.actor(kB)).commands(),
             std::vector<std::string>{"CLUSTER SETSLOT 7 NODE " + kIdOfB});
-  EXPECT_EQ(operator_in(world).phase(), 1u);
-  EXPECT_FALSE(operator_in(world).state().waiting);
-  world.take(world.possible()[0]);
-  EXPECT_TRUE(operator_in(world).done());
-  EXPECT_TRUE(world.possible().empty());
+  EXPECT_EQ(get_operator(world).phase(), 1u);
+  EXPECT_FALSE(get_operator(world).state().waiting);
+  world.take(world.enabled_actions()[0]);
+  EXPECT_TRUE(get_operator(world).is_done());
+  EXPECT_TRUE(world.enabled_actions().empty());
 }
 
 TEST(OperatorInSystem, StopPolicyAbortsWhenNodeIsDown) {
   sim::SystemSpec spec =
-      toy_system(procedure({send_step("4", kB, {.on_no_answer = OnNoAnswer::stop})}));
+      make_stub_system(make_plan({make_send_step("4", kB, {.on_no_reply = OnNoReply::stop})}));
   sim::FaultRule crash;
   crash.kind = sim::FaultKind::crash;
   crash.name = "crash of B";
@@ -339,40 +339,40 @@ TEST(OperatorInSystem, StopPolicyAbortsWhenNodeIsDown) {
   crash.window = sim::Window{.actor = kOperator, .first = 0, .last = 0};
   spec.faults = {crash};
   sim::World world(std::make_shared<const sim::System>(std::move(spec)));
-  const std::vector<sim::Action> first = world.possible();
+  const std::vector<sim::Action> first = world.enabled_actions();
   ASSERT_EQ(first.size(), 2u);  // the command, the crash
   world.take(first[1]);
   std::vector<std::string> texts;
-  for (sim::Action action : world.possible()) texts.push_back(world.describe(action).text());
+  for (sim::Action action : world.enabled_actions()) texts.push_back(world.describe(action).text());
   ASSERT_EQ(texts.size(), 2u);
   EXPECT_EQ(texts[0], "operator gives up waiting for B");
-  world.take(world.possible()[0]);
-  EXPECT_TRUE(operator_in(world).stopped());
+  world.take(world.enabled_actions()[0]);
+  EXPECT_TRUE(get_operator(world).is_aborted());
 }
 
 TEST(OperatorInSystem, ResendsAfterDroppedReply) {
-  sim::SystemSpec spec = toy_system(procedure({send_step("4", kB)}));
+  sim::SystemSpec spec = make_stub_system(make_plan({make_send_step("4", kB)}));
   sim::FaultRule lost;
-  lost.kind = sim::FaultKind::lose_reply;
+  lost.kind = sim::FaultKind::drop_reply;
   lost.name = "dropped reply";
   lost.actors = {kOperator};
   spec.faults = {lost};
   sim::World world(std::make_shared<const sim::System>(std::move(spec)));
-  const std::vector<sim::Action> first = world.possible();
+  const std::vector<sim::Action> first = world.enabled_actions();
   ASSERT_EQ(first.size(), 2u);
-  EXPECT_EQ(first[1].kind(), sim::ActionKind::lose_reply);
+  EXPECT_EQ(first[1].kind(), sim::ActionKind::drop_reply);
   world.take(first[1]);
-  EXPECT_TRUE(operator_in(world).working());
-  ASSERT_EQ(world.possible().size(), 1u);
-  world.take(world.possible()[0]);
-  EXPECT_TRUE(operator_in(world).done());
-  EXPECT_EQ(dynamic_cast<const ToyNode&>(world.actor(kB)).commands().size(), 2u);
+  EXPECT_TRUE(get_operator(world).is_running());
+  ASSERT_EQ(world.enabled_actions().size(), 1u);
+  world.take(world.enabled_actions()[0]);
+  EXPECT_TRUE(get_operator(world).is_done());
+  EXPECT_EQ(dynamic_cast<const StubNode&>(world.actor(kB)).commands().size(), 2u);
 }
 
-Condition condition(const char* text) { return condition_of(text).value(); }
+Condition condition(const char* text) { return parse_condition(text).value(); }
 
-Step if_step(const std::string& label, std::uint16_t step, const char* text) {
-  Step out = send_step(label, kB);
+Step make_conditional_step(const std::string& label, std::uint16_t step, const char* text) {
+  Step out = make_send_step(label, kB);
   out.only_if = OnlyIf{.step = step, .condition = condition(text)};
   return out;
 }
@@ -380,86 +380,86 @@ Step if_step(const std::string& label, std::uint16_t step, const char* text) {
 TEST(Condition, ParsesAndFormats) {
   for (const char* text : {"is 0", "is not 0", "contains a b", "lacks x", "begins with ERR",
                            "failed", "succeeded", "is not", "is  x"}) {
-    EXPECT_EQ(condition_text(condition(text)), text);
+    EXPECT_EQ(format_condition(condition(text)), text);
   }
   EXPECT_EQ(condition("is not").test, Condition::Test::is);
   EXPECT_EQ(condition("is not 0").test, Condition::Test::is_not);
   for (const char* text : {"", "is", "is ", "contains", "failed 0", "equals 0", "isnot 0"}) {
-    EXPECT_FALSE(condition_of(text).has_value()) << text;
+    EXPECT_FALSE(parse_condition(text).has_value()) << text;
   }
 }
 
 TEST(Condition, MatchesStepResults) {
-  using How = Answered::How;
-  const Answered zero{.how = How::well, .text = "0"}, error{.how = How::error, .text = "ERR no"};
-  const Answered none;
-  EXPECT_TRUE(meets(zero, condition("is 0")));
-  EXPECT_FALSE(meets(zero, condition("is not 0")));
-  EXPECT_TRUE(meets(error, condition("begins with ERR")));
-  EXPECT_TRUE(meets(error, condition("lacks 0")));
-  EXPECT_TRUE(meets(zero, condition("succeeded")));
-  EXPECT_FALSE(meets(error, condition("succeeded")));
+  using Status = StepResult::Status;
+  const StepResult zero{.status = Status::ok, .text = "0"}, error{.status = Status::error, .text = "ERR no"};
+  const StepResult none;
+  EXPECT_TRUE(matches(zero, condition("is 0")));
+  EXPECT_FALSE(matches(zero, condition("is not 0")));
+  EXPECT_TRUE(matches(error, condition("begins with ERR")));
+  EXPECT_TRUE(matches(error, condition("lacks 0")));
+  EXPECT_TRUE(matches(zero, condition("succeeded")));
+  EXPECT_FALSE(matches(error, condition("succeeded")));
   for (const char* text : {"is 0", "is not 0", "contains 0", "lacks 0", "begins with 0"}) {
-    EXPECT_FALSE(meets(none, condition(text))) << text;
+    EXPECT_FALSE(matches(none, condition(text))) << text;
   }
-  EXPECT_TRUE(meets(none, condition("failed")));
+  EXPECT_TRUE(matches(none, condition("failed")));
 }
 
 TEST(Operator, SkipsStepsWithUnmetCondition) {
   const auto steps = [] {
-    return std::vector<Step>{send_step("count", kA), if_step("4", 0, "is 0"),
-                             if_step("5", 1, "succeeded"), if_step("undo", 0, "is not 0"),
-                             if_step("last", 1, "failed")};
+    return std::vector<Step>{make_send_step("count", kA), make_conditional_step("4", 0, "is 0"),
+                             make_conditional_step("5", 1, "succeeded"), make_conditional_step("undo", 0, "is not 0"),
+                             make_conditional_step("last", 1, "failed")};
   };
-  Operator empty(procedure(steps()));
+  Operator empty(make_plan(steps()));
   step(empty, Reply::integer(0));
-  EXPECT_EQ(empty.step_text(Operator::kNextCommand).what, "CLUSTER SETSLOT 7 NODE B");
+  EXPECT_EQ(empty.describe_step(Operator::kNextCommand).description, "CLUSTER SETSLOT 7 NODE B");
   EXPECT_EQ(empty.phase(), 1u);
   step(empty, Reply::ok());
   EXPECT_EQ(empty.phase(), 2u);
   step(empty, Reply::ok());
-  EXPECT_TRUE(empty.done());  // "undo" is skipped, and step 4 did not fail
-  Operator full(procedure(steps()));
+  EXPECT_TRUE(empty.is_done());  // "undo" is skipped, and step 4 did not fail
+  Operator full(make_plan(steps()));
   step(full, Reply::integer(2));
   EXPECT_EQ(full.phase(), 3u);
   step(full, Reply::ok());
   EXPECT_EQ(full.phase(), 4u);  // step 4 was skipped, which counts as failed
   step(full, Reply::ok());
-  EXPECT_TRUE(full.done());
-  EXPECT_TRUE(full.state().wanted.empty());
+  EXPECT_TRUE(full.is_done());
+  EXPECT_TRUE(full.state().enabled_conditionals.empty());
 }
 
 TEST(Operator, ConditionsMatchNodeNamesAndToleratedErrors) {
-  Operator named(procedure({send_step("query", kA), if_step("then", 0, "contains at B")}));
+  Operator named(make_plan({make_send_step("query", kA), make_conditional_step("then", 0, "contains at B")}));
   step(named, Reply::bulk("slot at " + kIdOfB));
-  EXPECT_TRUE(named.working());
-  Operator carried(procedure({send_step("try", kA, {.on_error = OnError::carry_on}),
-                              if_step("then", 0, "begins with ERR I'm")}));
-  step(carried, Reply::error("ERR I'm not the owner"));
-  EXPECT_TRUE(carried.working());
-  Operator other(procedure({send_step("try", kA, {.on_error = OnError::carry_on}),
-                            if_step("then", 0, "begins with ERR I'm")}));
+  EXPECT_TRUE(named.is_running());
+  Operator tolerant(make_plan({make_send_step("try", kA, {.on_error = OnError::proceed}),
+                              make_conditional_step("then", 0, "begins with ERR I'm")}));
+  step(tolerant, Reply::error("ERR I'm not the owner"));
+  EXPECT_TRUE(tolerant.is_running());
+  Operator other(make_plan({make_send_step("try", kA, {.on_error = OnError::proceed}),
+                            make_conditional_step("then", 0, "begins with ERR I'm")}));
   step(other, Reply::error("ERR no"));
-  EXPECT_TRUE(other.done());
+  EXPECT_TRUE(other.is_done());
 }
 
 TEST(Operator, PollsUntilReplyMatches) {
-  Step wait = send_step("wait", kA, {.retries_max = 2});
+  Step wait = make_send_step("wait", kA, {.max_retries = 2});
   wait.until = condition("is 0");
-  Operator op(procedure({wait, send_step("4", kB)}));
+  Operator op(make_plan({wait, make_send_step("4", kB)}));
   step(op, Reply::integer(2));
   step(op, Reply::integer(1));
   EXPECT_EQ(op.phase(), 0u);
   step(op, Reply::integer(0));
   EXPECT_EQ(op.phase(), 1u);
-  Operator gives_up(procedure({wait, send_step("4", kB)}));
+  Operator gives_up(make_plan({wait, make_send_step("4", kB)}));
   for (int i = 0; i < 3; ++i) step(gives_up, Reply::integer(2));
-  EXPECT_TRUE(gives_up.stopped());
-  wait.reaction.retries_max = 0;
-  Operator patient(procedure({wait}));
-  const Operator at_first = patient;
-  for (int i = 0; i < 1000; ++i) step(patient, Reply::integer(2));
-  EXPECT_TRUE(patient.state() == at_first.state());  // attempts are not counted
+  EXPECT_TRUE(gives_up.is_aborted());
+  wait.policy.max_retries = 0;
+  Operator unlimited(make_plan({wait}));
+  const Operator initial = unlimited;
+  for (int i = 0; i < 1000; ++i) step(unlimited, Reply::integer(2));
+  EXPECT_TRUE(unlimited.state() == initial.state());  // attempts are not counted
 }
 
 }  // namespace

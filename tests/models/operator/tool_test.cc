@@ -15,12 +15,12 @@ namespace slotlab::oper {
 namespace {
 
 constexpr std::uint8_t kA = 0, kB = 1;
-const Seen kHealthy{.answered = true, .master = true, .keys = 0, .slots = {}};
+const NodeSnapshot kHealthy{.replied = true, .master = true, .keys = 0, .slots = {}};
 
-Tool tool_of(ToolKind kind, Flavour flavour = Flavour::redis_cli_7_0) {
+Tool make_tool(ToolKind kind, ToolVersion version = ToolVersion::redis_cli_7_0) {
   Tool tool;
   tool.kind = kind;
-  tool.flavour = flavour;
+  tool.version = version;
   tool.slot = 3300;
   tool.from = kA;
   tool.to = kB;
@@ -33,20 +33,20 @@ Tool tool_of(ToolKind kind, Flavour flavour = Flavour::redis_cli_7_0) {
 }
 
 // A owns the slot and is migrating it to B, which is importing it.
-std::vector<Seen> open_slot(std::uint16_t keys_a, std::uint16_t keys_b) {
-  std::vector<Seen> seen(3, kHealthy);
-  seen[kA].owns = true;
-  seen[kA].migrating_to = kB;
-  seen[kA].keys = keys_a;
-  seen[kB].importing_from = kA;
-  seen[kB].keys = keys_b;
-  return seen;
+std::vector<NodeSnapshot> open_slot(std::uint16_t keys_a, std::uint16_t keys_b) {
+  std::vector<NodeSnapshot> snapshots(3, kHealthy);
+  snapshots[kA].owns = true;
+  snapshots[kA].migrating_to = kB;
+  snapshots[kA].keys = keys_a;
+  snapshots[kB].importing_from = kA;
+  snapshots[kB].keys = keys_b;
+  return snapshots;
 }
 
-std::vector<std::string> texts(const ToolPlan& plan) {
+std::vector<std::string> format_steps(const ToolPlan& plan) {
   std::vector<std::string> out;
   for (const Step& step : plan.steps) {
-    std::string text = step.move ? "MIGRATE to " + step.move->to_name : step.typed;
+    std::string text = step.move ? "MIGRATE to " + step.move->to_name : step.display_text;
     for (const std::string_view prefix : {"CLUSTER SETSLOT 3300 ", "CLUSTER "}) {
       if (text.rfind(prefix, 0) == 0) text = text.substr(prefix.size());
     }
@@ -55,169 +55,169 @@ std::vector<std::string> texts(const ToolPlan& plan) {
   return out;
 }
 
-using Texts = std::vector<std::string>;
+using Lines = std::vector<std::string>;
 
 TEST(Fix, ResumesMigrationIfTargetHasNoKeys) {
-  EXPECT_EQ(texts(plan_of(tool_of(ToolKind::fix), open_slot(3, 0))),
-            (Texts{"B IMPORTING A", "A MIGRATING B", "A MIGRATE to B", "B NODE B", "A NODE B",
+  EXPECT_EQ(format_steps(compute_plan(make_tool(ToolKind::fix), open_slot(3, 0))),
+            (Lines{"B IMPORTING A", "A MIGRATING B", "A MIGRATE to B", "B NODE B", "A NODE B",
                    "C NODE B"}));
 }
 
 TEST(Fix, RollsBackIfSourceHasMoreKeys) {
-  EXPECT_EQ(texts(plan_of(tool_of(ToolKind::fix), open_slot(2, 1))),
-            (Texts{"A STABLE", "A MULTI", "A DELSLOTS 3300", "A ADDSLOTS 3300", "A BUMPEPOCH",
+  EXPECT_EQ(format_steps(compute_plan(make_tool(ToolKind::fix), open_slot(2, 1))),
+            (Lines{"A STABLE", "A MULTI", "A DELSLOTS 3300", "A ADDSLOTS 3300", "A BUMPEPOCH",
                    "A EXEC", "B DELSLOTS 3300", "B NODE A", "B IMPORTING A", "B MIGRATE to A",
                    "B STABLE", "B NODE A", "C NODE A"}));
 }
 
 TEST(Fix, ChoosesTargetIfItHasMoreKeys) {
-  const Texts steps = texts(plan_of(tool_of(ToolKind::fix), open_slot(1, 2)));
+  const Lines steps = format_steps(compute_plan(make_tool(ToolKind::fix), open_slot(1, 2)));
   EXPECT_EQ(steps.front(), "B STABLE");
   EXPECT_NE(std::find(steps.begin(), steps.end(), "A MIGRATE to B"), steps.end());
 }
 
 TEST(Fix, BreaksTiesByListOrder) {
-  EXPECT_EQ(texts(plan_of(tool_of(ToolKind::fix), open_slot(1, 1))).front(), "A STABLE");
+  EXPECT_EQ(format_steps(compute_plan(make_tool(ToolKind::fix), open_slot(1, 1))).front(), "A STABLE");
 }
 
 TEST(Fix, RedisTribKeepsMigrationDirection) {
-  EXPECT_EQ(texts(plan_of(tool_of(ToolKind::fix, Flavour::redis_trib_3_0), open_slot(2, 1))),
-            (Texts{"B IMPORTING A", "A MIGRATING B", "A MIGRATE to B", "A NODE B", "B NODE B",
+  EXPECT_EQ(format_steps(compute_plan(make_tool(ToolKind::fix, ToolVersion::redis_trib_3_0), open_slot(2, 1))),
+            (Lines{"B IMPORTING A", "A MIGRATING B", "A MIGRATE to B", "A NODE B", "B NODE B",
                    "C NODE B"}));
 }
 
 TEST(Fix, ClearsMigratingStateOnOwner) {
-  std::vector<Seen> seen = open_slot(2, 0);
-  seen[kB].importing_from = kNobody;
-  EXPECT_EQ(texts(plan_of(tool_of(ToolKind::fix), seen)), (Texts{"A STABLE"}));
+  std::vector<NodeSnapshot> snapshots = open_slot(2, 0);
+  snapshots[kB].importing_from = kNoNodeIndex;
+  EXPECT_EQ(format_steps(compute_plan(make_tool(ToolKind::fix), snapshots)), (Lines{"A STABLE"}));
 }
 
 TEST(Fix, ClearsUnmatchedImportingState) {
-  std::vector<Seen> seen = open_slot(0, 0);
-  seen[kA].migrating_to = kNobody;
-  EXPECT_EQ(texts(plan_of(tool_of(ToolKind::fix), seen)),
-            (Texts{"B MIGRATE to A", "B STABLE", "B NODE A", "C NODE A"}));
+  std::vector<NodeSnapshot> snapshots = open_slot(0, 0);
+  snapshots[kA].migrating_to = kNoNodeIndex;
+  EXPECT_EQ(format_steps(compute_plan(make_tool(ToolKind::fix), snapshots)),
+            (Lines{"B MIGRATE to A", "B STABLE", "B NODE A", "C NODE A"}));
 }
 
 TEST(Fix, LeavesHealthySlotUnchanged) {
-  std::vector<Seen> seen(3, kHealthy);
-  seen[kA].owns = true;
-  const ToolPlan plan = plan_of(tool_of(ToolKind::fix), seen);
+  std::vector<NodeSnapshot> snapshots(3, kHealthy);
+  snapshots[kA].owns = true;
+  const ToolPlan plan = compute_plan(make_tool(ToolKind::fix), snapshots);
   EXPECT_TRUE(plan.steps.empty());
-  EXPECT_TRUE(plan.complaint.empty());
+  EXPECT_TRUE(plan.error.empty());
 }
 
 // If COUNTKEYSINSLOT gets no reply, redis-cli 7.0.15 reports an error and changes nothing.
 TEST(Fix, FailsIfKeyCountIsMissing) {
-  for (const std::uint8_t silent : {kA, kB}) {
-    std::vector<Seen> seen = open_slot(1, 1);
-    seen[silent].keys.reset();
-    const ToolPlan plan = plan_of(tool_of(ToolKind::fix), seen);
-    EXPECT_EQ(plan.complaint, "Can't select a slot owner. Impossible to fix.");
+  for (const std::uint8_t unresponsive : {kA, kB}) {
+    std::vector<NodeSnapshot> snapshots = open_slot(1, 1);
+    snapshots[unresponsive].keys.reset();
+    const ToolPlan plan = compute_plan(make_tool(ToolKind::fix), snapshots);
+    EXPECT_EQ(plan.error, "Can't select a slot owner. Impossible to fix.");
     EXPECT_TRUE(plan.steps.empty());
   }
   // A missing count is harmless if the tool does not need it.
-  std::vector<Seen> seen = open_slot(2, 0);
-  seen[kB].importing_from = kNobody;
-  seen[kA].keys.reset();
-  EXPECT_EQ(texts(plan_of(tool_of(ToolKind::fix), seen)), (Texts{"A STABLE"}));
+  std::vector<NodeSnapshot> snapshots = open_slot(2, 0);
+  snapshots[kB].importing_from = kNoNodeIndex;
+  snapshots[kA].keys.reset();
+  EXPECT_EQ(format_steps(compute_plan(make_tool(ToolKind::fix), snapshots)), (Lines{"A STABLE"}));
 }
 
 TEST(Fix, FailsIfListedMasterIsUnreachable) {
-  Tool tool = tool_of(ToolKind::fix);
-  std::vector<Seen> seen = open_slot(2, 0);
-  for (Seen& each : seen) each.listed = true;
-  seen[2].answered = false;
-  EXPECT_NE(plan_of(tool, seen).complaint.find("a master is unreachable"), std::string::npos);
-  EXPECT_TRUE(plan_of(tool, seen).steps.empty());
+  Tool tool = make_tool(ToolKind::fix);
+  std::vector<NodeSnapshot> snapshots = open_slot(2, 0);
+  for (NodeSnapshot& each : snapshots) each.listed = true;
+  snapshots[2].replied = false;
+  EXPECT_NE(compute_plan(tool, snapshots).error.find("a master is unreachable"), std::string::npos);
+  EXPECT_TRUE(compute_plan(tool, snapshots).steps.empty());
   tool.unreachable_masters = true;
-  EXPECT_EQ(texts(plan_of(tool, seen)),
-            (Texts{"B IMPORTING A", "A MIGRATING B", "A MIGRATE to B", "B NODE B", "A NODE B"}));
+  EXPECT_EQ(format_steps(compute_plan(tool, snapshots)),
+            (Lines{"B IMPORTING A", "A MIGRATING B", "A MIGRATE to B", "B NODE B", "A NODE B"}));
   tool.unreachable_masters = false;
-  seen[2].listed = false;  // a replica
-  EXPECT_EQ(plan_of(tool, seen).complaint, "");
-  seen[2].listed = true;
-  tool.flavour = Flavour::redis_trib_3_0;
-  EXPECT_EQ(plan_of(tool, seen).complaint, "");
+  snapshots[2].listed = false;  // a replica
+  EXPECT_EQ(compute_plan(tool, snapshots).error, "");
+  snapshots[2].listed = true;
+  tool.version = ToolVersion::redis_trib_3_0;
+  EXPECT_EQ(compute_plan(tool, snapshots).error, "");
 }
 
 // redis-cli sends MIGRATE to the other owners without setting them to importing.
 TEST(Fix, ResolvesMultipleOwnersByKeyCount) {
-  Tool tool = tool_of(ToolKind::fix);
-  std::vector<Seen> seen(3, kHealthy);
-  seen[kA].owns = true;
-  seen[kA].keys = 1;
-  seen[kB].keys = 2;
-  EXPECT_TRUE(plan_of(tool, seen).steps.empty());
-  tool.several_owners = true;
+  Tool tool = make_tool(ToolKind::fix);
+  std::vector<NodeSnapshot> snapshots(3, kHealthy);
+  snapshots[kA].owns = true;
+  snapshots[kA].keys = 1;
+  snapshots[kB].keys = 2;
+  EXPECT_TRUE(compute_plan(tool, snapshots).steps.empty());
+  tool.search_multiple_owners = true;
   EXPECT_EQ(
-      texts(plan_of(tool, seen)),
-      (Texts{"B MULTI", "B DELSLOTS 3300", "B ADDSLOTS 3300", "B BUMPEPOCH", "B EXEC",
+      format_steps(compute_plan(tool, snapshots)),
+      (Lines{"B MULTI", "B DELSLOTS 3300", "B ADDSLOTS 3300", "B BUMPEPOCH", "B EXEC",
              "A DELSLOTS 3300", "A NODE B", "A MIGRATE to B", "C DELSLOTS 3300", "C NODE B"}));
-  seen[kB].keys = 0;
-  EXPECT_TRUE(plan_of(tool, seen).steps.empty());
+  snapshots[kB].keys = 0;
+  EXPECT_TRUE(compute_plan(tool, snapshots).steps.empty());
 }
 
 // Case 2 treats the only node with keys as the owner and sends it no command. The subsequent
 // coverage check finds the slot unassigned and assigns it to that node.
 TEST(Fix, CoversSlotOfUnreachableOwner) {
-  Tool tool = tool_of(ToolKind::fix);
+  Tool tool = make_tool(ToolKind::fix);
   tool.unreachable_masters = true;
-  std::vector<Seen> seen(3, kHealthy);
-  seen[kA].answered = false;
-  seen[kB].importing_from = kA;
-  seen[kB].keys = 1;
-  EXPECT_EQ(texts(plan_of(tool, seen)), (Texts{"C NODE B", "B MULTI", "B DELSLOTS 3300",
+  std::vector<NodeSnapshot> snapshots(3, kHealthy);
+  snapshots[kA].replied = false;
+  snapshots[kB].importing_from = kA;
+  snapshots[kB].keys = 1;
+  EXPECT_EQ(format_steps(compute_plan(tool, snapshots)), (Lines{"C NODE B", "B MULTI", "B DELSLOTS 3300",
                                                "B ADDSLOTS 3300", "B BUMPEPOCH", "B EXEC"}));
-  tool.flavour = Flavour::redis_trib_3_0;
-  seen[kB].importing_from = kNobody;
-  EXPECT_EQ(texts(plan_of(tool, seen)), (Texts{"B ADDSLOTS 3300"}));
+  tool.version = ToolVersion::redis_trib_3_0;
+  snapshots[kB].importing_from = kNoNodeIndex;
+  EXPECT_EQ(format_steps(compute_plan(tool, snapshots)), (Lines{"B ADDSLOTS 3300"}));
 }
 
 TEST(Reshard, RejectsOpenSlot) {
-  EXPECT_FALSE(plan_of(tool_of(ToolKind::reshard), open_slot(1, 0)).complaint.empty());
+  EXPECT_FALSE(compute_plan(make_tool(ToolKind::reshard), open_slot(1, 0)).error.empty());
 }
 
 TEST(Controller, PlansOneStepAtATime) {
-  std::vector<Seen> seen(3, kHealthy);
-  seen[kA].owns = true;
-  seen[kA].keys = 1;
-  const Tool tool = tool_of(ToolKind::controller);
-  EXPECT_EQ(texts(plan_of(tool, seen)), (Texts{"B IMPORTING A"}));
-  EXPECT_EQ(texts(plan_of(tool, open_slot(1, 0))), (Texts{"A MIGRATE to B"}));
-  EXPECT_EQ(texts(plan_of(tool, open_slot(0, 1))), (Texts{"B NODE B"}));
+  std::vector<NodeSnapshot> snapshots(3, kHealthy);
+  snapshots[kA].owns = true;
+  snapshots[kA].keys = 1;
+  const Tool tool = make_tool(ToolKind::controller);
+  EXPECT_EQ(format_steps(compute_plan(tool, snapshots)), (Lines{"B IMPORTING A"}));
+  EXPECT_EQ(format_steps(compute_plan(tool, open_slot(1, 0))), (Lines{"A MIGRATE to B"}));
+  EXPECT_EQ(format_steps(compute_plan(tool, open_slot(0, 1))), (Lines{"B NODE B"}));
 }
 
 TEST(Probe, ParsesMyselfLine) {
-  const Tool tool = tool_of(ToolKind::fix);
-  std::vector<Seen> seen;
+  const Tool tool = make_tool(ToolKind::fix);
+  std::vector<NodeSnapshot> snapshots;
   const std::string b(40, 'b');
-  read_answer(tool, 0,
+  record_probe_reply(tool, 0,
               std::string(40, 'a') +
                   " 127.0.0.1:7001@17001 myself,master - 0 0 1 connected 0-5460 [3300->-" + b +
                   "]\n" + b + " 127.0.0.1:7002@17002 master - 0 0 2 connected 5461-10922\n",
-              0, seen);
-  read_answer(tool, 1, "", 4, seen);
-  EXPECT_EQ(seen[kA], (Seen{.answered = true,
+              0, snapshots);
+  record_probe_reply(tool, 1, "", 4, snapshots);
+  EXPECT_EQ(snapshots[kA], (NodeSnapshot{.replied = true,
                             .master = true,
                             .owns = true,
                             .migrating_to = kB,
                             .keys = 4,
                             .open = true,
                             .slots = {}}));
-  EXPECT_FALSE(seen[kB].answered);
-  EXPECT_TRUE(seen[kB].listed);
+  EXPECT_FALSE(snapshots[kB].replied);
+  EXPECT_TRUE(snapshots[kB].listed);
   // The second node's view of other nodes is ignored.
-  read_answer(tool, 2,
+  record_probe_reply(tool, 2,
               b + " 127.0.0.1:7002@17002 myself,master - 0 0 2 connected 5461-10922\n" +
                   std::string(40, 'c') + " 127.0.0.1:7003@17003 master - 0 0 3 connected\n",
-              0, seen);
-  EXPECT_TRUE(seen[kB].answered);
-  EXPECT_FALSE(seen[2].listed);
+              0, snapshots);
+  EXPECT_TRUE(snapshots[kB].replied);
+  EXPECT_FALSE(snapshots[2].listed);
 }
 
-Share share(std::uint8_t node, protocol::Slot first, std::size_t count, std::uint16_t weight = 1) {
-  Share out{.node = node, .slots = {}, .weight = weight};
+NodeSlots make_node_slots(std::uint8_t node, protocol::Slot first, std::size_t count, std::uint16_t weight = 1) {
+  NodeSlots out{.node = node, .slots = {}, .weight = weight};
   for (std::size_t i = 0; i < count; ++i) {
     out.slots.push_back(static_cast<protocol::Slot>(first + i));
   }
@@ -236,30 +236,30 @@ std::string text(const std::vector<SlotMove>& moves) {
 
 TEST(SlotSelection, ReshardTakesLowestSlotsProportionally) {
   // Requesting 5 slots from three equal sources yields 2 + 1 + 1.
-  EXPECT_EQ(text(reshard_moves({share(0, 0, 9), share(1, 10, 9), share(2, 20, 9)}, 3, 5)),
+  EXPECT_EQ(text(compute_reshard_moves({make_node_slots(0, 0, 9), make_node_slots(1, 10, 9), make_node_slots(2, 20, 9)}, 3, 5)),
             "0:0>3 1:0>3 10:1>3 20:2>3");
   // The largest source goes first, regardless of list order.
-  EXPECT_EQ(text(reshard_moves({share(0, 0, 2), share(1, 10, 6)}, 2, 3)), "10:1>2 11:1>2 12:1>2");
-  EXPECT_EQ(text(reshard_moves({share(0, 0, 2)}, 1, 9)), "0:0>1 1:0>1");
-  EXPECT_EQ(text(reshard_moves({share(0, 0, 0)}, 1, 9)), "");
-  EXPECT_EQ(text(reshard_moves({}, 1, 9)), "");
+  EXPECT_EQ(text(compute_reshard_moves({make_node_slots(0, 0, 2), make_node_slots(1, 10, 6)}, 2, 3)), "10:1>2 11:1>2 12:1>2");
+  EXPECT_EQ(text(compute_reshard_moves({make_node_slots(0, 0, 2)}, 1, 9)), "0:0>1 1:0>1");
+  EXPECT_EQ(text(compute_reshard_moves({make_node_slots(0, 0, 0)}, 1, 9)), "");
+  EXPECT_EQ(text(compute_reshard_moves({}, 1, 9)), "");
 }
 
 TEST(SlotSelection, RebalanceDistributesByWeight) {
-  EXPECT_EQ(text(rebalance_moves({share(0, 0, 4), share(1, 10, 0)}, 2)), "0:0>1 1:0>1");
-  EXPECT_EQ(text(rebalance_moves({share(0, 0, 2), share(1, 10, 2)}, 2)), "");
+  EXPECT_EQ(text(compute_rebalance_moves({make_node_slots(0, 0, 4), make_node_slots(1, 10, 0)}, 2)), "0:0>1 1:0>1");
+  EXPECT_EQ(text(compute_rebalance_moves({make_node_slots(0, 0, 2), make_node_slots(1, 10, 2)}, 2)), "");
   // With weights 1 and 3, the second node gets three quarters.
-  EXPECT_EQ(text(rebalance_moves({share(0, 0, 4), share(1, 10, 4, 3)}, 2)), "0:0>1 1:0>1");
+  EXPECT_EQ(text(compute_rebalance_moves({make_node_slots(0, 0, 4), make_node_slots(1, 10, 4, 3)}, 2)), "0:0>1 1:0>1");
   // Weight 0 drains a node. The remainder goes to the nodes with a deficit.
-  EXPECT_EQ(text(rebalance_moves({share(0, 0, 3, 0), share(1, 10, 1), share(2, 20, 1)}, 2)),
+  EXPECT_EQ(text(compute_rebalance_moves({make_node_slots(0, 0, 3, 0), make_node_slots(1, 10, 1), make_node_slots(2, 20, 1)}, 2)),
             "0:0>1 1:0>1 2:0>2");
-  EXPECT_EQ(text(rebalance_moves({share(0, 0, 3, 0)}, 2)), "");
+  EXPECT_EQ(text(compute_rebalance_moves({make_node_slots(0, 0, 3, 0)}, 2)), "");
 }
 
 TEST(SlotSelection, RebalanceRespectsThreshold) {
-  const std::vector<Share> uneven = {share(0, 0, 52), share(1, 100, 48)};
-  EXPECT_EQ(rebalance_moves(uneven, 5).size(), 0u);
-  EXPECT_EQ(rebalance_moves(uneven, 3).size(), 2u);
+  const std::vector<NodeSlots> uneven = {make_node_slots(0, 0, 52), make_node_slots(1, 100, 48)};
+  EXPECT_EQ(compute_rebalance_moves(uneven, 5).size(), 0u);
+  EXPECT_EQ(compute_rebalance_moves(uneven, 3).size(), 2u);
 }
 
 TEST(SlotSelection, RebalanceReachesTargetsFromAnyDistribution) {
@@ -267,21 +267,21 @@ TEST(SlotSelection, RebalanceReachesTargetsFromAnyDistribution) {
     for (std::size_t b = 0; b < 12; ++b) {
       for (const unsigned each : {1u, 2u, 5u}) {
         const auto weight = static_cast<std::uint16_t>(each);
-        const std::vector<Share> before = {share(0, 0, a), share(1, 100, b, weight),
-                                           share(2, 200, 7)};
-        std::vector<std::size_t> has = {a, b, 7};
-        const auto moves = rebalance_moves(before, 0);
+        const std::vector<NodeSlots> before = {make_node_slots(0, 0, a), make_node_slots(1, 100, b, weight),
+                                           make_node_slots(2, 200, 7)};
+        std::vector<std::size_t> counts = {a, b, 7};
+        const auto moves = compute_rebalance_moves(before, 0);
         for (const SlotMove& move : moves) {
           ASSERT_NE(move.from, move.to);
-          --has[move.from];
-          ++has[move.to];
+          --counts[move.from];
+          ++counts[move.to];
         }
         if (moves.empty()) continue;
-        const std::size_t all = a + b + 7, weights = 2u + weight;
+        const std::size_t total = a + b + 7, weights = 2u + weight;
         for (std::size_t i = 0; i < 3; ++i) {
-          const std::size_t should = all * (i == 1 ? weight : 1u) / weights;
-          EXPECT_GE(has[i], should) << a << " " << b << " " << weight;
-          EXPECT_LE(has[i], should + 2) << a << " " << b << " " << weight;
+          const std::size_t expected = total * (i == 1 ? weight : 1u) / weights;
+          EXPECT_GE(counts[i], expected) << a << " " << b << " " << weight;
+          EXPECT_LE(counts[i], expected + 2) << a << " " << b << " " << weight;
         }
       }
     }
@@ -289,51 +289,51 @@ TEST(SlotSelection, RebalanceReachesTargetsFromAnyDistribution) {
 }
 
 TEST(Rebalance, MovesSlotsSequentiallyAndRejectsOpenSlots) {
-  Tool tool = tool_of(ToolKind::rebalance);
-  tool.use_empty = true;
-  std::vector<Seen> seen(3, kHealthy);
-  seen[kA].slots = {1, 2, 3};
-  const ToolPlan plan = plan_of(tool, seen);
-  ASSERT_EQ(plan.complaint, "");
+  Tool tool = make_tool(ToolKind::rebalance);
+  tool.use_empty_masters = true;
+  std::vector<NodeSnapshot> snapshots(3, kHealthy);
+  snapshots[kA].slots = {1, 2, 3};
+  const ToolPlan plan = compute_plan(tool, snapshots);
+  ASSERT_EQ(plan.error, "");
   std::vector<std::string> sent;
   for (const Step& step : plan.steps) {
-    sent.push_back(step.target_name + " " + (step.move ? "move" : step.typed.substr(16)));
+    sent.push_back(step.target_name + " " + (step.move ? "move" : step.display_text.substr(16)));
   }
-  EXPECT_EQ(sent, (Texts{"B 1 IMPORTING A", "A 1 MIGRATING B", "A move", "B 1 NODE B", "A 1 NODE B",
+  EXPECT_EQ(sent, (Lines{"B 1 IMPORTING A", "A 1 MIGRATING B", "A move", "B 1 NODE B", "A 1 NODE B",
                          "C 1 NODE B", "C 2 IMPORTING A", "A 2 MIGRATING C", "A move", "C 2 NODE C",
                          "A 2 NODE C", "B 2 NODE C"}));
   EXPECT_EQ(plan.steps[2].move->slot, 1);
   EXPECT_EQ(plan.steps[8].move->slot, 2);
-  tool.use_empty = false;
-  EXPECT_TRUE(plan_of(tool, seen).steps.empty());
-  seen[2].open = true;
-  EXPECT_EQ(plan_of(tool, seen).complaint, "Please fix your cluster problems before rebalancing");
+  tool.use_empty_masters = false;
+  EXPECT_TRUE(compute_plan(tool, snapshots).steps.empty());
+  snapshots[2].open = true;
+  EXPECT_EQ(compute_plan(tool, snapshots).error, "Please fix your cluster problems before rebalancing");
 }
 
 TEST(Reshard, SelectsSlotsOnlyFromSources) {
-  Tool tool = tool_of(ToolKind::reshard);
+  Tool tool = make_tool(ToolKind::reshard);
   tool.count = 1;
   tool.sources = {2};
-  std::vector<Seen> seen(3, kHealthy);
-  seen[kA].slots = {1, 2, 3};
-  seen[2].slots = {9};
-  EXPECT_EQ(plan_of(tool, seen).steps.front().typed, "CLUSTER SETSLOT 9 IMPORTING C");
-  seen[kB].master = false;
-  EXPECT_EQ(plan_of(tool, seen).complaint, "The specified node is not known or not a master");
+  std::vector<NodeSnapshot> snapshots(3, kHealthy);
+  snapshots[kA].slots = {1, 2, 3};
+  snapshots[2].slots = {9};
+  EXPECT_EQ(compute_plan(tool, snapshots).steps.front().display_text, "CLUSTER SETSLOT 9 IMPORTING C");
+  snapshots[kB].master = false;
+  EXPECT_EQ(compute_plan(tool, snapshots).error, "The specified node is not known or not a master");
 }
 
 TEST(Probe, RecordsAllSlotsForRebalance) {
-  Tool tool = tool_of(ToolKind::rebalance);
-  EXPECT_EQ(look_steps(tool).size(), 3u);
-  std::vector<Seen> seen;
-  read_answer(tool, 1,
+  Tool tool = make_tool(ToolKind::rebalance);
+  EXPECT_EQ(make_probe_steps(tool).size(), 3u);
+  std::vector<NodeSnapshot> snapshots;
+  record_probe_reply(tool, 1,
               std::string(40, 'b') +
                   " 127.0.0.1:7002@17002 myself,master - 0 0 2 connected 5-7 9 [9->-" +
                   std::string(40, 'a') + "]\n",
-              0, seen);
-  EXPECT_EQ(seen[kB].slots, (std::vector<protocol::Slot>{5, 6, 7, 9}));
-  EXPECT_TRUE(seen[kB].open);
-  EXPECT_FALSE(seen[kA].answered);
+              0, snapshots);
+  EXPECT_EQ(snapshots[kB].slots, (std::vector<protocol::Slot>{5, 6, 7, 9}));
+  EXPECT_TRUE(snapshots[kB].open);
+  EXPECT_FALSE(snapshots[kA].replied);
 }
 
 }  // namespace

@@ -24,7 +24,7 @@ using sim::ActorId;
 using sim::Status;
 
 constexpr NodeId kA{0}, kB{1}, kC{2};
-constexpr std::size_t kSlot7 = 0, kHomeOfC = 1, kHomeOfB = 2, kHomeOfA = 3;
+constexpr std::size_t kSlot7 = 0, kAnchorC = 1, kAnchorB = 2, kAnchorA = 3;
 constexpr ActorId kOperator{3}, kClients{4};
 inline const std::string kKey = "k{41432}";  // hashes to slot 7
 
@@ -34,7 +34,7 @@ class Properties : public ::testing::Test, public sim::SystemView {
  protected:
   Properties() {
     node::NodeSettings settings;
-    settings.dialect = *protocol::dialect_named("redis-7.0");
+    settings.dialect = *protocol::find_dialect("redis-7.0");
     for (std::uint8_t i = 0; i < 3; ++i) {
       protocol::Identity identity;
       identity.name = std::string(1, static_cast<char>('A' + i));
@@ -43,33 +43,33 @@ class Properties : public ::testing::Test, public sim::SystemView {
       settings.directory.identities.push_back(identity);
       settings.directory.after_reset.push_back(kNoNode);
     }
-    settings.slots = protocol::SlotClasses::cut({{7, 7}, {16381, 16381}, {16382, 16382}},
+    settings.slots = protocol::SlotClasses::partition({{7, 7}, {16381, 16381}, {16382, 16382}},
                                                 {{{7, 7}, {16381, 16383}}});
     settings_ = std::make_shared<const node::NodeSettings>(settings);
     node::InitialCluster cluster;
-    cluster.nodes[kA] = {.config_epoch = 1, .owned = {kSlot7, kHomeOfA}};
-    cluster.nodes[kB] = {.config_epoch = 2, .owned = {kHomeOfB}};
-    cluster.nodes[kC] = {.config_epoch = 3, .owned = {kHomeOfC}};
+    cluster.nodes[kA] = {.config_epoch = 1, .owned = {kSlot7, kAnchorA}};
+    cluster.nodes[kB] = {.config_epoch = 2, .owned = {kAnchorB}};
+    cluster.nodes[kC] = {.config_epoch = 3, .owned = {kAnchorC}};
     for (NodeId id : {kA, kB, kC}) {
       states.push_back(node::initial_state(*settings_, id, cluster));
     }
-    auto cast = std::make_shared<Cast>();
-    cast->nodes = {ActorId{0}, ActorId{1}, ActorId{2}};
-    cast->operators = {kOperator};
-    cast->slots = settings_->slots;
-    cast->directory = settings_->directory;
-    cast->first_owner = states[0].config.owner;
-    cast->home_of = {sim::kNoActor, ActorId{2}, ActorId{1}, ActorId{0}};
-    cast_ = cast;
-    oper::Procedure procedure;
+    auto roles = std::make_shared<ActorRoles>();
+    roles->nodes = {ActorId{0}, ActorId{1}, ActorId{2}};
+    roles->operators = {kOperator};
+    roles->slots = settings_->slots;
+    roles->directory = settings_->directory;
+    roles->initial_owner = states[0].config.owner;
+    roles->anchor_owner = {sim::kNoActor, ActorId{2}, ActorId{1}, ActorId{0}};
+    roles_ = roles;
+    oper::Plan plan;
     oper::Step step;
     step.label = "1";
     step.target = ActorId{1};
-    step.words = {"PING"};
-    procedure.steps = {step};
-    op = std::make_unique<oper::Operator>(std::make_shared<const oper::Procedure>(procedure));
+    step.args = {"PING"};
+    plan.steps = {step};
+    op = std::make_unique<oper::Operator>(std::make_shared<const oper::Plan>(plan));
     env_.status.assign(4, Status::up);
-    env_.cut.assign(16, sim::Cut::open);
+    env_.link_status.assign(16, sim::LinkStatus::open);
     sim::SystemSpec spec;
     spec.names = {"A", "B", "C", "operator"};
     for (std::size_t i = 0; i < 3; ++i) {
@@ -79,9 +79,9 @@ class Properties : public ::testing::Test, public sim::SystemView {
     system_ = std::make_shared<const sim::System>(std::move(spec));
   }
 
-  Picture picture() {
+  ClusterSummary summarize() {
     make_nodes();
-    return picture_of(*cast_, *this);
+    return summarize_cluster(*roles_, *this);
   }
   void make_nodes() {
     nodes_.clear();
@@ -90,29 +90,29 @@ class Properties : public ::testing::Test, public sim::SystemView {
     }
   }
   // Returns "holds", the explanation of the violation, or "violated" if there is no explanation.
-  std::string ask(const std::string& name) {
+  std::string evaluate(const std::string& name) {
     make_nodes();
-    const sim::Property property = make(name, sim::Modality::always, cast_);
-    const std::string why = property.explain(*this);
+    const sim::Property property = make_property(name, sim::Modality::always, roles_);
+    const std::string explanation = property.explain(*this);
     if (property.holds(*this)) {
-      EXPECT_EQ(why, "") << name << " holds but returned an explanation";
+      EXPECT_EQ(explanation, "") << name << " holds but returned an explanation";
       return "holds";
     }
-    return why.empty() ? "violated" : why;
+    return explanation.empty() ? "violated" : explanation;
   }
 
-  sim::Property property_named(std::string_view name) {
-    return make(name, sim::Modality::always, cast_);
+  sim::Property make_invariant(std::string_view name) {
+    return make_property(name, sim::Modality::always, roles_);
   }
-  node::Durable& config(NodeId id) { return states[index(id)].config; }
-  void everybody_says(std::size_t slot, NodeId owner) {
+  node::DurableState& config(NodeId id) { return states[index(id)].config; }
+  void set_owner_in_all_views(std::size_t slot, NodeId owner) {
     for (NodeState& state : states) state.config.owner[slot] = owner;
   }
   template <class Change>
-  void change_cast(Change change) {
-    auto changed = std::make_shared<Cast>(*cast_);
+  void modify_roles(Change change) {
+    auto changed = std::make_shared<ActorRoles>(*roles_);
     change(*changed);
-    cast_ = changed;
+    roles_ = changed;
   }
   void set(NodeId id, Status status) { env_.status[index(id)] = status; }
 
@@ -129,36 +129,36 @@ class Properties : public ::testing::Test, public sim::SystemView {
   std::unique_ptr<client::Clients> clients;  // initially null
   sim::Environment env_;
 
-  NodeState& node_of(NodeId id) { return states[index(id)]; }
-  void put_key(NodeId id, const std::string& value) { node_of(id).keys[kSlot7][kKey] = value; }
-  void take_key(NodeId id) { node_of(id).keys[kSlot7].erase(kKey); }
+  NodeState& mutable_state(NodeId id) { return states[index(id)]; }
+  void put_key(NodeId id, const std::string& value) { mutable_state(id).keys[kSlot7][kKey] = value; }
+  void remove_key(NodeId id) { mutable_state(id).keys[kSlot7].erase(kKey); }
   // Stores kKey on A and registers it as an initial key.
-  void begin_with_a_key() {
-    put_key(kA, client::kFirstValue);
-    change_cast([](Cast& cast) { cast.first_keys = {{kSlot7, kKey}}; });
+  void add_initial_key() {
+    put_key(kA, client::kInitialValue);
+    modify_roles([](ActorRoles& roles) { roles.initial_keys = {{kSlot7, kKey}}; });
   }
   // Adds one client session that routes to A and allows one redirection per command and one MOVED.
-  void begin_with_a_client(std::vector<client::Words> commands) {
+  void add_client(std::vector<client::Args> commands) {
     client::ClientsSpec spec;
     for (std::uint8_t i = 0; i < 3; ++i) {
       spec.nodes.push_back({std::string(1, static_cast<char>('A' + i)), ActorId{i}, "127.0.0.1",
                             static_cast<std::uint16_t>(7001 + i)});
     }
     client::SessionSpec session{
-        .name = "c", .policy = {}, .program = {}, .map = {{7, 0}}, .asks = {0}};
-    for (client::Words& words : commands) {
-      session.program.push_back({.kind = client::Item::Kind::commands, .commands = {words}});
+        .name = "c", .policy = {}, .program = {}, .slot_map = {{7, 0}}, .seed_nodes = {0}};
+    for (client::Args& args : commands) {
+      session.program.push_back({.kind = client::ProgramItem::Kind::commands, .commands = {args}});
     }
     spec.sessions = {session};
-    spec.keys_at_start = {kKey};
-    spec.redirects_max = 1;
-    spec.moved_max = 1;
+    spec.initial_keys = {kKey};
+    spec.max_redirects = 1;
+    spec.max_moved = 1;
     clients = std::make_unique<client::Clients>(
         std::make_shared<const client::ClientsSpec>(std::move(spec)));
-    change_cast([](Cast& cast) { cast.clients = kClients; });
+    modify_roles([](ActorRoles& roles) { roles.clients = kClients; });
   }
   // Makes the client send or resend its command, and delivers `reply` from the addressed node.
-  void client_is_told(const protocol::Reply& reply) {
+  void reply_to_client(const protocol::Reply& reply) {
     std::vector<sim::EnabledStep> enabled_steps;
     clients->enabled_steps(enabled_steps);
     sim::Effects effects;
@@ -173,7 +173,7 @@ class Properties : public ::testing::Test, public sim::SystemView {
 
  private:
   node::Settings settings_;
-  CastPtr cast_;
+  ActorRolesPtr roles_;
   std::vector<std::unique_ptr<node::Node>> nodes_;
   std::shared_ptr<const sim::System> system_;
 };

@@ -8,303 +8,303 @@ namespace {
 
 TEST_F(Properties, InitialStateSatisfiesAllButTermination) {
   for (const char* name : {"slot-has-owner", "one-owner", "unique-epochs", "views-agree", "no-open-slots"}) {
-    EXPECT_EQ(ask(name), "holds") << name;
+    EXPECT_EQ(evaluate(name), "holds") << name;
   }
-  EXPECT_EQ(ask("procedure-terminates"),
+  EXPECT_EQ(evaluate("procedure-terminates"),
             "operator is still at step 1, where it may idle ('fair: true' forbids it)");
 }
 
 TEST_F(Properties, InitialStateReachesNoGoal) {
-  for (const Entry& entry : registry()) {
+  for (const PropertyInfo& entry : registry()) {
     if (entry.modality == sim::Modality::sometimes) {
-      EXPECT_NE(ask(std::string(entry.name)), "holds") << entry.name;
+      EXPECT_NE(evaluate(std::string(entry.name)), "holds") << entry.name;
     }
   }
 }
 
 TEST_F(Properties, SlotHasOwnerRequiresSelfClaim) {
   config(kA).owner[kSlot7] = kB;  // step 5 before step 4: the owner is B on A and A on B
-  EXPECT_EQ(ask("slot-has-owner"), "slot 7 has no owner");
-  EXPECT_EQ(ask("unowned"), "holds");
+  EXPECT_EQ(evaluate("slot-has-owner"), "slot 7 has no owner");
+  EXPECT_EQ(evaluate("unowned"), "holds");
   config(kB).owner[kSlot7] = kB;
-  EXPECT_EQ(ask("slot-has-owner"), "holds");
+  EXPECT_EQ(evaluate("slot-has-owner"), "holds");
 }
 
 TEST_F(Properties, SlotHasOwnerUsesPersistedConfigOfDownNode) {
   set(kA, Status::down);
-  EXPECT_EQ(ask("slot-has-owner"), "holds");
+  EXPECT_EQ(evaluate("slot-has-owner"), "holds");
   states[0].written.owner[kSlot7] = kB;  // a restart loads this, not the in-memory view
-  EXPECT_EQ(ask("slot-has-owner"), "slot 7 has no owner");
+  EXPECT_EQ(evaluate("slot-has-owner"), "slot 7 has no owner");
   states[0].written.owner[kSlot7] = kA;
-  set(kA, Status::gone);
-  EXPECT_EQ(ask("slot-has-owner"), "slot 7 has no owner");
+  set(kA, Status::permanently_down);
+  EXPECT_EQ(evaluate("slot-has-owner"), "slot 7 has no owner");
 }
 
 // B is permanently down. C becomes its replica, and A is the only voter.
 TEST_F(Properties, FailoverIsImpossibleWithStaleConfigEpoch) {
-  set(kB, Status::gone);
-  EXPECT_EQ(ask("failover-possible"), "holds");  // holds trivially: B has no replica
+  set(kB, Status::permanently_down);
+  EXPECT_EQ(evaluate("failover-possible"), "holds");  // holds trivially: B has no replica
   node::NodeRecord& me = config(kC).nodes.at(kC);
   me.replica = true;
   me.master = kB;
   config(kC).owner.replace(kC, kA);
   states[2].memory.size = 1;
-  EXPECT_EQ(ask("failover-possible"), "holds");
-  EXPECT_NE(ask("failover-impossible"), "holds");
+  EXPECT_EQ(evaluate("failover-possible"), "holds");
+  EXPECT_NE(evaluate("failover-impossible"), "holds");
   ++config(kA).nodes.at(kB).config_epoch;  // A knows a newer epoch than C does
-  EXPECT_EQ(ask("failover-possible"),
+  EXPECT_EQ(evaluate("failover-possible"),
             "B is permanently down, and 1 of 1 voters would reject C, which claims its slots with"
        " a stale config epoch");
-  EXPECT_EQ(ask("failover-impossible"), "holds");
+  EXPECT_EQ(evaluate("failover-impossible"), "holds");
   config(kC).nodes.at(kB).config_epoch = config(kA).nodes.at(kB).config_epoch;
-  EXPECT_EQ(ask("failover-possible"), "holds");
+  EXPECT_EQ(evaluate("failover-possible"), "holds");
 }
 
 TEST_F(Properties, AnchorSlotIsExemptOnlyIfNodeIsPermanentlyDown) {
-  set(kB, Status::gone);
-  EXPECT_EQ(ask("slot-has-owner"), "holds");
-  EXPECT_EQ(ask("views-agree"), "holds");
+  set(kB, Status::permanently_down);
+  EXPECT_EQ(evaluate("slot-has-owner"), "holds");
+  EXPECT_EQ(evaluate("views-agree"), "holds");
   set(kB, Status::up);
-  everybody_says(kHomeOfB, kA);
-  config(kA).owner[kHomeOfB] = kB;
-  EXPECT_EQ(ask("slot-has-owner"), "slot 16382 has no owner");
+  set_owner_in_all_views(kAnchorB, kA);
+  config(kA).owner[kAnchorB] = kB;
+  EXPECT_EQ(evaluate("slot-has-owner"), "slot 16382 has no owner");
 }
 
 TEST_F(Properties, OneOwnerAllowsTwoClaimsWithDifferentEpochsOnly) {
   config(kB).owner[kSlot7] = kB;
-  EXPECT_EQ(ask("one-owner"), "holds");
-  EXPECT_EQ(ask("conflicting-claims"), "holds");
+  EXPECT_EQ(evaluate("one-owner"), "holds");
+  EXPECT_EQ(evaluate("conflicting-claims"), "holds");
   config(kB).nodes.at(kB).config_epoch = 1;
-  EXPECT_EQ(ask("one-owner"), "slot 7 is claimed by A and B with config epoch 1");
+  EXPECT_EQ(evaluate("one-owner"), "slot 7 is claimed by A and B with config epoch 1");
   set(kA, Status::paused);
-  EXPECT_NE(ask("one-owner"), "holds");
+  EXPECT_NE(evaluate("one-owner"), "holds");
   set(kA, Status::down);
-  EXPECT_EQ(ask("one-owner"), "holds");
+  EXPECT_EQ(evaluate("one-owner"), "holds");
   set(kA, Status::up);
   config(kB).nodes.at(kB).replica = true;
-  EXPECT_EQ(ask("one-owner"), "holds");
+  EXPECT_EQ(evaluate("one-owner"), "holds");
 }
 
 TEST_F(Properties, UniqueEpochsComparesOwnEpochsOfLiveMasters) {
   config(kA).nodes.at(kC).config_epoch = 1;  // A's view of C is irrelevant
-  EXPECT_EQ(ask("unique-epochs"), "holds");
+  EXPECT_EQ(evaluate("unique-epochs"), "holds");
   config(kC).nodes.at(kC).config_epoch = 2;
-  EXPECT_EQ(ask("unique-epochs"), "B and C both have config epoch 2");
-  EXPECT_EQ(ask("epoch-collision"), "holds");
+  EXPECT_EQ(evaluate("unique-epochs"), "B and C both have config epoch 2");
+  EXPECT_EQ(evaluate("epoch-collision"), "holds");
   set(kB, Status::down);
-  EXPECT_EQ(ask("unique-epochs"), "holds");
+  EXPECT_EQ(evaluate("unique-epochs"), "holds");
 }
 
 TEST_F(Properties, ViewsAgreeComparesAllLiveNodes) {
   config(kC).owner[kSlot7] = kB;
-  EXPECT_EQ(ask("views-agree"), "slot 7: owner is A on A, B on C");
+  EXPECT_EQ(evaluate("views-agree"), "slot 7: owner is A on A, B on C");
   set(kC, Status::down);
-  EXPECT_EQ(ask("views-agree"), "holds");
+  EXPECT_EQ(evaluate("views-agree"), "holds");
   set(kC, Status::up);
   config(kC).owner[kSlot7] = kNoNode;
-  EXPECT_EQ(ask("views-agree"), "slot 7: unassigned on C");
+  EXPECT_EQ(evaluate("views-agree"), "slot 7: unassigned on C");
 }
 
 TEST_F(Properties, ViewsAgreeRequiresOwnerToClaimSlot) {
-  everybody_says(kSlot7, kB);
-  EXPECT_EQ(ask("views-agree"), "holds");
+  set_owner_in_all_views(kSlot7, kB);
+  EXPECT_EQ(evaluate("views-agree"), "holds");
   set(kB, Status::down);
   states[1].written.owner[kSlot7] = kA;
-  EXPECT_EQ(ask("views-agree"), "slot 7: assigned to B, which does not claim it");
+  EXPECT_EQ(evaluate("views-agree"), "slot 7: assigned to B, which does not claim it");
   states[1].written.owner[kSlot7] = kB;
-  EXPECT_EQ(ask("views-agree"), "holds");
-  set(kB, Status::gone);
-  EXPECT_EQ(ask("views-agree"), "slot 7: assigned to B, which is permanently down");
+  EXPECT_EQ(evaluate("views-agree"), "holds");
+  set(kB, Status::permanently_down);
+  EXPECT_EQ(evaluate("views-agree"), "slot 7: assigned to B, which is permanently down");
 }
 
 TEST_F(Properties, NoOpenSlotsChecksLiveAndRestartableNodes) {
   config(kA).migrating_to[kSlot7] = kB;
-  EXPECT_EQ(ask("no-open-slots"), "slot 7 is still open on A: migrating to B");
+  EXPECT_EQ(evaluate("no-open-slots"), "slot 7 is still open on A: migrating to B");
   set(kA, Status::down);
-  EXPECT_EQ(ask("no-open-slots"), "holds");  // the migrating state was not persisted
+  EXPECT_EQ(evaluate("no-open-slots"), "holds");  // the migrating state was not persisted
   set(kA, Status::up);
   config(kA).migrating_to[kSlot7] = kNoNode;
   config(kB).importing_from[kSlot7] = kA;
-  EXPECT_EQ(ask("no-open-slots"), "slot 7 is still open on B: importing from A");
-  set(kB, Status::gone);
-  EXPECT_EQ(ask("no-open-slots"), "holds");
+  EXPECT_EQ(evaluate("no-open-slots"), "slot 7 is still open on B: importing from A");
+  set(kB, Status::permanently_down);
+  EXPECT_EQ(evaluate("no-open-slots"), "holds");
 }
 
 TEST_F(Properties, AbortCountsAsTermination) {
-  op->stop();
-  EXPECT_EQ(ask("procedure-terminates"), "holds");
-  EXPECT_EQ(ask("operator-aborted"), "holds");
-  EXPECT_NE(ask("procedure-done"), "holds");
+  op->abort();
+  EXPECT_EQ(evaluate("procedure-terminates"), "holds");
+  EXPECT_EQ(evaluate("operator-aborted"), "holds");
+  EXPECT_NE(evaluate("procedure-done"), "holds");
 }
 
 TEST_F(Properties, DetectsReachabilityGoals) {
   set(kC, Status::down);
-  EXPECT_EQ(ask("crashed"), "holds");
+  EXPECT_EQ(evaluate("crashed"), "holds");
   set(kC, Status::paused);
-  EXPECT_EQ(ask("paused"), "holds");
-  EXPECT_NE(ask("crashed"), "holds");
-  env_.cut[1] = sim::Cut::severed;
-  EXPECT_EQ(ask("partitioned"), "holds");
+  EXPECT_EQ(evaluate("paused"), "holds");
+  EXPECT_NE(evaluate("crashed"), "holds");
+  env_.link_status[1] = sim::LinkStatus::permanently_partitioned;
+  EXPECT_EQ(evaluate("partitioned"), "holds");
   config(kB).owner[kSlot7] = kB;
-  EXPECT_EQ(ask("owner-changed"), "holds");
+  EXPECT_EQ(evaluate("owner-changed"), "holds");
   set(kB, Status::down);
-  EXPECT_NE(ask("owner-changed"), "holds");
+  EXPECT_NE(evaluate("owner-changed"), "holds");
   config(kA).nodes.at(kA).replica = true;
-  EXPECT_EQ(ask("demoted"), "holds");
+  EXPECT_EQ(evaluate("demoted"), "holds");
 }
 
 TEST_F(Properties, NoOrphanedKeysChecksOnlyLiveMasters) {
-  begin_with_a_key();
-  EXPECT_EQ(ask("no-orphaned-keys"), "holds");
+  add_initial_key();
+  EXPECT_EQ(evaluate("no-orphaned-keys"), "holds");
   put_key(kB, "v0");
-  EXPECT_EQ(ask("no-orphaned-keys"), "B stores k{41432} but does not own slot 7");
+  EXPECT_EQ(evaluate("no-orphaned-keys"), "B stores k{41432} but does not own slot 7");
   set(kB, Status::down);
-  EXPECT_EQ(ask("no-orphaned-keys"), "holds");
+  EXPECT_EQ(evaluate("no-orphaned-keys"), "holds");
   set(kB, Status::up);
   config(kB).nodes.at(kB).replica = true;
-  EXPECT_EQ(ask("no-orphaned-keys"), "holds");
+  EXPECT_EQ(evaluate("no-orphaned-keys"), "holds");
 }
 
 TEST_F(Properties, NoKeyLossAcceptsCopyOnAnyNode) {
-  begin_with_a_key();
-  EXPECT_EQ(ask("no-key-loss"), "holds");
-  take_key(kA);
-  EXPECT_EQ(ask("no-key-loss"), "k{41432} is lost");
+  add_initial_key();
+  EXPECT_EQ(evaluate("no-key-loss"), "holds");
+  remove_key(kA);
+  EXPECT_EQ(evaluate("no-key-loss"), "k{41432} is lost");
   put_key(kC, "another value");
-  EXPECT_EQ(ask("no-key-loss"), "holds");
+  EXPECT_EQ(evaluate("no-key-loss"), "holds");
   set(kC, Status::down);
-  EXPECT_EQ(ask("no-key-loss"), "holds");
-  set(kC, Status::gone);
-  EXPECT_EQ(ask("no-key-loss"), "k{41432} is lost");
+  EXPECT_EQ(evaluate("no-key-loss"), "holds");
+  set(kC, Status::permanently_down);
+  EXPECT_EQ(evaluate("no-key-loss"), "k{41432} is lost");
 }
 
 TEST_F(Properties, NoLostWritesFollowsAskRedirection) {
-  begin_with_a_key();
-  EXPECT_EQ(ask("no-lost-writes"), "holds");
-  take_key(kA);
+  add_initial_key();
+  EXPECT_EQ(evaluate("no-lost-writes"), "holds");
+  remove_key(kA);
   put_key(kB, "v0");  // no redirection leads to B
-  EXPECT_EQ(ask("no-lost-writes"), "k{41432}: expected v0 to be readable, found v0 on B");
+  EXPECT_EQ(evaluate("no-lost-writes"), "k{41432}: expected v0 to be readable, found v0 on B");
   config(kA).migrating_to[kSlot7] = kB;
-  EXPECT_NE(ask("no-lost-writes"), "holds");  // B is not importing, so it redirects
+  EXPECT_NE(evaluate("no-lost-writes"), "holds");  // B is not importing, so it redirects
   config(kB).importing_from[kSlot7] = kA;
-  EXPECT_EQ(ask("no-lost-writes"), "holds");
+  EXPECT_EQ(evaluate("no-lost-writes"), "holds");
   put_key(kB, "older");
-  EXPECT_EQ(ask("no-lost-writes"), "k{41432}: expected v0 to be readable, found older on B");
+  EXPECT_EQ(evaluate("no-lost-writes"), "k{41432}: expected v0 to be readable, found older on B");
 }
 
 TEST_F(Properties, NoLostWritesExemptsPermanentlyDownNodes) {
-  begin_with_a_key();
-  set(kA, Status::gone);
-  EXPECT_EQ(ask("no-lost-writes"), "holds");
-  EXPECT_EQ(ask("no-key-loss"), "k{41432} is lost");
+  add_initial_key();
+  set(kA, Status::permanently_down);
+  EXPECT_EQ(evaluate("no-lost-writes"), "holds");
+  EXPECT_EQ(evaluate("no-key-loss"), "k{41432} is lost");
 }
 
 TEST_F(Properties, DuplicateKeyCountsOnlyMasters) {
-  begin_with_a_key();
-  EXPECT_NE(ask("duplicate-key"), "holds");
+  add_initial_key();
+  EXPECT_NE(evaluate("duplicate-key"), "holds");
   put_key(kB, "older");
-  EXPECT_EQ(ask("duplicate-key"), "holds");
+  EXPECT_EQ(evaluate("duplicate-key"), "holds");
   config(kB).nodes.at(kB).replica = true;
   states[1].written.nodes.at(kB).replica = true;
-  EXPECT_NE(ask("duplicate-key"), "holds");
+  EXPECT_NE(evaluate("duplicate-key"), "holds");
 }
 
 TEST_F(Properties, StateOkChecksOnlyLiveNodes) {
   states[2].memory.state_ok = false;
-  EXPECT_EQ(ask("state-ok"), "C is in cluster state fail");
+  EXPECT_EQ(evaluate("state-ok"), "C is in cluster state fail");
   set(kC, Status::down);
-  EXPECT_EQ(ask("state-ok"), "holds");
+  EXPECT_EQ(evaluate("state-ok"), "holds");
 }
 
 TEST_F(Properties, MigrationPeerMustBeKnownMaster) {
   config(kA).migrating_to[kSlot7] = kB;
-  EXPECT_EQ(ask("migration-peers-are-masters"), "holds");
+  EXPECT_EQ(evaluate("migration-peers-are-masters"), "holds");
   config(kA).nodes.at(kB).replica = true;
-  EXPECT_EQ(ask("migration-peers-are-masters"), "slot 7 is open on A: migrating to B, which is not a master");
+  EXPECT_EQ(evaluate("migration-peers-are-masters"), "slot 7 is open on A: migrating to B, which is not a master");
   config(kA).nodes.erase(kB);
-  EXPECT_NE(ask("migration-peers-are-masters"), "holds");
+  EXPECT_NE(evaluate("migration-peers-are-masters"), "holds");
   config(kA).migrating_to[kSlot7] = kNoNode;
-  EXPECT_EQ(ask("migration-peers-are-masters"), "holds");
+  EXPECT_EQ(evaluate("migration-peers-are-masters"), "holds");
 }
 
 TEST_F(Properties, ClientPropertiesHoldWithoutClients) {
   for (const char* name : {"linearizable", "bounded-redirects", "clients-terminate", "no-lost-writes"}) {
-    EXPECT_EQ(ask(name), "holds") << name;
+    EXPECT_EQ(evaluate(name), "holds") << name;
   }
 }
 
 TEST_F(Properties, ClientsTerminateWhenProgramsFinish) {
-  begin_with_a_client({{"GET", kKey}});
-  EXPECT_EQ(ask("clients-terminate"), "c has not finished its program");
-  client_is_told(protocol::Reply::bulk("v0"));
-  EXPECT_EQ(ask("clients-terminate"), "holds");
-  EXPECT_NE(ask("client-error"), "holds");
+  add_client({{"GET", kKey}});
+  EXPECT_EQ(evaluate("clients-terminate"), "c has not finished its program");
+  reply_to_client(protocol::Reply::bulk("v0"));
+  EXPECT_EQ(evaluate("clients-terminate"), "holds");
+  EXPECT_NE(evaluate("client-error"), "holds");
 }
 
 TEST_F(Properties, BoundedRedirectsCountsPerCommand) {
-  begin_with_a_client({{"GET", kKey}, {"GET", kKey}});
-  client_is_told(protocol::Reply::error("ASK 7 127.0.0.1:7002"));
-  client_is_told(protocol::Reply::bulk("v0"));
-  EXPECT_EQ(ask("bounded-redirects"), "holds");
-  client_is_told(protocol::Reply::error("ASK 7 127.0.0.1:7002"));
-  client_is_told(protocol::Reply::error("MOVED 7 127.0.0.1:7001"));
-  EXPECT_EQ(ask("bounded-redirects"), "a command from c exceeded the redirection limit of 1");
+  add_client({{"GET", kKey}, {"GET", kKey}});
+  reply_to_client(protocol::Reply::error("ASK 7 127.0.0.1:7002"));
+  reply_to_client(protocol::Reply::bulk("v0"));
+  EXPECT_EQ(evaluate("bounded-redirects"), "holds");
+  reply_to_client(protocol::Reply::error("ASK 7 127.0.0.1:7002"));
+  reply_to_client(protocol::Reply::error("MOVED 7 127.0.0.1:7001"));
+  EXPECT_EQ(evaluate("bounded-redirects"), "a command from c exceeded the redirection limit of 1");
 }
 
 TEST_F(Properties, BoundedRedirectsCountsMovedPerSession) {
-  begin_with_a_client({{"GET", kKey}, {"GET", kKey}});
-  client_is_told(protocol::Reply::error("MOVED 7 127.0.0.1:7002"));
-  client_is_told(protocol::Reply::bulk("v0"));
-  client_is_told(protocol::Reply::error("MOVED 7 127.0.0.1:7001"));
-  EXPECT_EQ(ask("bounded-redirects"), "c exceeded the MOVED limit of 1");
+  add_client({{"GET", kKey}, {"GET", kKey}});
+  reply_to_client(protocol::Reply::error("MOVED 7 127.0.0.1:7002"));
+  reply_to_client(protocol::Reply::bulk("v0"));
+  reply_to_client(protocol::Reply::error("MOVED 7 127.0.0.1:7001"));
+  EXPECT_EQ(evaluate("bounded-redirects"), "c exceeded the MOVED limit of 1");
 }
 
 TEST_F(Properties, LostWriteViolatesLinearizabilityOnlyAfterRead) {
-  begin_with_a_key();
-  begin_with_a_client({{"SET", kKey, "v1"}, {"GET", kKey}});
+  add_initial_key();
+  add_client({{"SET", kKey, "v1"}, {"GET", kKey}});
   put_key(kA, "v1");
-  client_is_told(protocol::Reply::ok());
-  EXPECT_EQ(ask("linearizable"), "holds");
-  EXPECT_EQ(ask("no-lost-writes"), "holds");
+  reply_to_client(protocol::Reply::ok());
+  EXPECT_EQ(evaluate("linearizable"), "holds");
+  EXPECT_EQ(evaluate("no-lost-writes"), "holds");
   put_key(kA, "v0");  // the acknowledged write is lost
-  EXPECT_EQ(ask("no-lost-writes"), "k{41432}: expected v1 to be readable, found v0 on A");
-  EXPECT_EQ(ask("linearizable"), "holds");  // no client has read the stale value yet
-  client_is_told(protocol::Reply::bulk("v0"));
-  EXPECT_EQ(ask("linearizable"), "GET k{41432} by c returned v0, expected v1");
+  EXPECT_EQ(evaluate("no-lost-writes"), "k{41432}: expected v1 to be readable, found v0 on A");
+  EXPECT_EQ(evaluate("linearizable"), "holds");  // no client has read the stale value yet
+  reply_to_client(protocol::Reply::bulk("v0"));
+  EXPECT_EQ(evaluate("linearizable"), "GET k{41432} by c returned v0, expected v1");
 }
 
 TEST_F(Properties, FailedCommandIsClientError) {
-  begin_with_a_client({{"GET", kKey}});
-  client_is_told(protocol::Reply::error("ERR no"));
-  EXPECT_EQ(ask("client-error"), "holds");
-  EXPECT_EQ(ask("linearizable"), "holds");
+  add_client({{"GET", kKey}});
+  reply_to_client(protocol::Reply::error("ERR no"));
+  EXPECT_EQ(evaluate("client-error"), "holds");
+  EXPECT_EQ(evaluate("linearizable"), "holds");
 }
 
 TEST_F(Properties, SummaryListsOwnersOpenSlotsAndKeys) {
-  begin_with_a_key();
-  EXPECT_EQ(picture_text(picture()), "7: owner is A on all live nodes; k{41432} on A");
+  add_initial_key();
+  EXPECT_EQ(format_summary(summarize()), "7: owner is A on all live nodes; k{41432} on A");
   config(kA).migrating_to[kSlot7] = kB;
   config(kB).owner[kSlot7] = kB;
   put_key(kB, "older");
-  const Picture two = picture();
-  EXPECT_EQ(picture_text(two),
+  const ClusterSummary split_summary = summarize();
+  EXPECT_EQ(format_summary(split_summary),
             "7: owner is A on A and C, B on B; A migrating 7 to B; k{41432} on A and B");
-  ASSERT_EQ(two.slots.size(), 1u);  // anchor slots are omitted
-  EXPECT_EQ(owner_text(two.slots[0]), "split");
-  EXPECT_TRUE(two.slots[0].owned);
-  EXPECT_EQ(two.operators,
+  ASSERT_EQ(split_summary.slots.size(), 1u);  // anchor slots are omitted
+  EXPECT_EQ(format_owner(split_summary.slots[0]), "split");
+  EXPECT_TRUE(split_summary.slots[0].owned);
+  EXPECT_EQ(split_summary.operators,
             (std::vector<std::pair<std::string, std::string>>{{"operator", "step 1 next"}}));
-  set(kA, Status::gone);
+  set(kA, Status::permanently_down);
   set(kB, Status::down);
-  take_key(kB);
+  remove_key(kB);
   states[1].written.owner[kSlot7] = kA;
-  const Picture lost = picture();
-  EXPECT_EQ(picture_text(lost), "7: owner is A on all live nodes; k{41432} on no node; B down; A permanently down");
+  const ClusterSummary lost = summarize();
+  EXPECT_EQ(format_summary(lost), "7: owner is A on all live nodes; k{41432} on no node; B down; A permanently down");
   EXPECT_FALSE(lost.slots[0].owned);
 }
 
 TEST_F(Properties, LeadsToCombinesTwoProperties) {
-  const sim::Property property = make_leads_to("crashed", "slot-has-owner", std::make_shared<const Cast>());
+  const sim::Property property = make_leads_to("crashed", "slot-has-owner", std::make_shared<const ActorRoles>());
   EXPECT_EQ(property.name, "crashed leads to slot-has-owner");
   EXPECT_EQ(property.modality, sim::Modality::leads_to);
   EXPECT_TRUE(property.then(*this));  // holds trivially without slots
@@ -312,12 +312,12 @@ TEST_F(Properties, LeadsToCombinesTwoProperties) {
 
 TEST(Registry, EntriesHaveUniqueNamesAndDescriptions) {
   std::set<std::string_view> names;
-  for (const Entry& entry : registry()) {
+  for (const PropertyInfo& entry : registry()) {
     EXPECT_TRUE(names.insert(entry.name).second) << entry.name;
-    EXPECT_TRUE(entry.sentence.ends_with('.')) << entry.name;
-    EXPECT_EQ(find(entry.name), &entry);
+    EXPECT_TRUE(entry.description.ends_with('.')) << entry.name;
+    EXPECT_EQ(find_property(entry.name), &entry);
   }
-  EXPECT_EQ(find("no-such-property"), nullptr);
+  EXPECT_EQ(find_property("no-such-property"), nullptr);
 }
 
 }  // namespace

@@ -22,45 +22,45 @@ std::vector<SlotRange> ranges(const SlotClasses& classes) {
 }
 
 TEST(SlotClasses, DefaultsToSingleClass) {
-  const SlotClasses classes = SlotClasses::cut({});
+  const SlotClasses classes = SlotClasses::partition({});
   EXPECT_EQ(ranges(classes), (std::vector<SlotRange>{{0, 16383}}));
   EXPECT_EQ(classes.size(0), 16384u);
-  EXPECT_EQ(classes.of(16383), SlotClass{0});
+  EXPECT_EQ(classes.find_class(16383), SlotClass{0});
 }
 
 TEST(SlotClasses, SplitsAtRangeBoundaries) {
-  const SlotClasses classes = SlotClasses::cut({{0, 5460}, {7, 7}, {5000, 6000}});
+  const SlotClasses classes = SlotClasses::partition({{0, 5460}, {7, 7}, {5000, 6000}});
   EXPECT_EQ(ranges(classes),
             (std::vector<SlotRange>{
                 {0, 6}, {7, 7}, {8, 4999}, {5000, 5460}, {5461, 6000}, {6001, 16383}}));
-  EXPECT_EQ(classes.of(7), SlotClass{1});
+  EXPECT_EQ(classes.find_class(7), SlotClass{1});
   EXPECT_EQ(classes.size(1), 1u);
 }
 
 TEST(SlotClasses, OnlyCoveredSlotsHaveAClass) {
-  const SlotClasses classes = SlotClasses::cut({{7, 7}}, std::vector<SlotRange>{{1, 1}, {7, 8}});
+  const SlotClasses classes = SlotClasses::partition({{7, 7}}, std::vector<SlotRange>{{1, 1}, {7, 8}});
   EXPECT_EQ(ranges(classes), (std::vector<SlotRange>{{1, 1}, {7, 7}, {8, 8}}));
-  EXPECT_EQ(classes.of(2), std::nullopt);
+  EXPECT_EQ(classes.find_class(2), std::nullopt);
 }
 
 RC_GTEST_PROP(SlotClasses, EachDistinguishedRangeIsUnionOfClasses, ()) {
-  std::vector<SlotRange> told_apart;
+  std::vector<SlotRange> distinguished;
   for (int i = 0; i < 4; ++i) {
     const auto a = *rc::gen::inRange<int>(0, kSlots);
     const auto b = *rc::gen::inRange<int>(a, kSlots);
-    told_apart.push_back({static_cast<Slot>(a), static_cast<Slot>(b)});
+    distinguished.push_back({static_cast<Slot>(a), static_cast<Slot>(b)});
   }
-  const SlotClasses classes = SlotClasses::cut(told_apart);
+  const SlotClasses classes = SlotClasses::partition(distinguished);
   std::uint32_t total = 0;
   for (std::size_t i = 0; i < classes.count(); ++i) {
     const auto c = static_cast<SlotClass>(i);
     const SlotRange range = classes.range(c);
     total += classes.size(c);
-    RC_ASSERT(classes.of(range.first) == c);
-    RC_ASSERT(classes.of(range.last) == c);
-    for (const SlotRange& told : told_apart) {
-      const bool inside = told.first <= range.first && range.last <= told.last;
-      const bool outside = range.last < told.first || told.last < range.first;
+    RC_ASSERT(classes.find_class(range.first) == c);
+    RC_ASSERT(classes.find_class(range.last) == c);
+    for (const SlotRange& named_range : distinguished) {
+      const bool inside = named_range.first <= range.first && range.last <= named_range.last;
+      const bool outside = range.last < named_range.first || named_range.last < range.first;
       RC_ASSERT(inside || outside);
     }
   }
@@ -83,20 +83,20 @@ RC_GTEST_PROP(SlotSet, MatchesStdSetAndIsCanonical, ()) {
   RC_ASSERT(set.count() == expected.size());
   RC_ASSERT(set.empty() == expected.empty());
   for (SlotClass c = 0; c < 210; ++c) RC_ASSERT(set.has(c) == expected.contains(c));
-  SlotSet again;
-  for (const SlotClass c : expected) again.add(c);
-  RC_ASSERT(set == again);
+  SlotSet rebuilt;
+  for (const SlotClass c : expected) rebuilt.add(c);
+  RC_ASSERT(set == rebuilt);
 }
 
 RC_GTEST_PROP(SlotSet, BulkOperationsMatchElementwiseOperations, ()) {
-  const auto any_set = [] {
+  const auto random_set = [] {
     SlotSet set;
     const auto first = *rc::gen::inRange<std::size_t>(0, 200);
     set.add(first, *rc::gen::inRange<std::size_t>(0, 200));
     set.add(*rc::gen::inRange<SlotClass>(0, 200));
     return set;
   };
-  const SlotSet a = any_set(), b = any_set();
+  const SlotSet a = random_set(), b = random_set();
   SlotSet both = a, without = a, either = a, one;
   both.add_all(b);
   without.remove_all(b);
@@ -116,27 +116,27 @@ RC_GTEST_PROP(SlotSet, BulkOperationsMatchElementwiseOperations, ()) {
 }
 
 RC_GTEST_PROP(SlotMap, MatchesVectorAndIsCanonical, ()) {
-  const auto any_node = [] { return NodeId{*rc::gen::inRange<std::uint8_t>(0, 3)}; };
+  const auto random_node = [] { return NodeId{*rc::gen::inRange<std::uint8_t>(0, 3)}; };
   SlotMap map;
   map.assign(12, kNoNode);
   std::vector<NodeId> table(12, kNoNode);
   for (int i = 0; i < 40; ++i) {
     const auto slot = *rc::gen::inRange<std::size_t>(0, 12);
-    map[slot] = table[slot] = any_node();
+    map[slot] = table[slot] = random_node();
     if (i % 10 != 9) continue;
-    const NodeId from = any_node(), to = any_node();
+    const NodeId from = random_node(), to = random_node();
     map.replace(from, to);
     std::replace(table.begin(), table.end(), from, to);
   }
   RC_ASSERT(std::vector<NodeId>(map.begin(), map.end()) == table);
-  SlotMap again;
-  again.assign(12, table[0]);
+  SlotMap rebuilt;
+  rebuilt.assign(12, table[0]);
   for (std::size_t slot = 0; slot < 12; ++slot) {
-    again[slot] = table[slot];
+    rebuilt[slot] = table[slot];
     RC_ASSERT(std::as_const(map)[slot] == table[slot]);
     RC_ASSERT(map.slots_of(table[slot]).has(static_cast<SlotClass>(slot)));
   }
-  RC_ASSERT(map == again);
+  RC_ASSERT(map == rebuilt);
   for (const NodeId node : {NodeId{0}, NodeId{1}, NodeId{2}, kNoNode}) {
     const auto n = static_cast<std::size_t>(std::count(table.begin(), table.end(), node));
     RC_ASSERT(map.slots_of(node).count() == n);
@@ -146,13 +146,13 @@ RC_GTEST_PROP(SlotMap, MatchesVectorAndIsCanonical, ()) {
 }
 
 TEST(SlotsText, MergesAdjacentRanges) {
-  const SlotClasses classes = SlotClasses::cut({{0, 9}, {10, 10}, {20, 29}});
+  const SlotClasses classes = SlotClasses::partition({{0, 9}, {10, 10}, {20, 29}});
   SlotSet set;
-  set.add(*classes.of(0));
-  set.add(*classes.of(10));
-  set.add(*classes.of(20));
-  EXPECT_EQ(slots_text(classes, set), "0-10,20-29");
-  EXPECT_EQ(slots_text(classes, {}), "");
+  set.add(*classes.find_class(0));
+  set.add(*classes.find_class(10));
+  set.add(*classes.find_class(20));
+  EXPECT_EQ(format_slots(classes, set), "0-10,20-29");
+  EXPECT_EQ(format_slots(classes, {}), "");
 }
 
 TEST(Directory, FindsIdentitiesAndOrdersThemById) {
@@ -167,7 +167,7 @@ TEST(Directory, FindsIdentitiesAndOrdersThemById) {
   EXPECT_EQ(directory.by_id(std::string(39, 'a')), kNoNode);
   EXPECT_EQ(directory.by_address("127.0.0.1", 7002), b);
   EXPECT_EQ(directory.by_address("127.0.0.1", 7003), kNoNode);
-  EXPECT_TRUE(directory.smaller(b, a));  // by id, not by index
+  EXPECT_TRUE(directory.has_smaller_id(b, a));  // by id, not by index
 }
 
 }  // namespace

@@ -19,10 +19,10 @@ class Texts : public testing::Test {
     packet.header.sender = NodeId{0};
     packet.header.slots.add(1);
   }
-  std::string shown() const { return text(packet, directory, classes); }
+  std::string format_packet() const { return text(packet, directory, classes); }
 
   Directory directory;
-  SlotClasses classes = SlotClasses::cut({{1, 1}, {7, 7}}, std::vector<SlotRange>{{1, 1}, {7, 7}});
+  SlotClasses classes = SlotClasses::partition({{1, 1}, {7, 7}}, std::vector<SlotRange>{{1, 1}, {7, 7}});
   Packet packet;
 };
 
@@ -38,28 +38,28 @@ TEST(ReplyText, FormatsEveryReplyType) {
 
 TEST(CommandText, JoinsArguments) {
   Command command;
-  command.words = {"CLUSTER", "SETSLOT", "7", "STABLE"};
+  command.args = {"CLUSTER", "SETSLOT", "7", "STABLE"};
   EXPECT_EQ(text(command), "CLUSTER SETSLOT 7 STABLE");
 }
 
 TEST_F(Texts, PingShowsEpochsAndSlots) {
   packet.header.type = PacketType::ping;
   packet.header.slots.add(0);
-  EXPECT_EQ(shown(), "PING currentEpoch 4 configEpoch 3 slots {1,7}");
+  EXPECT_EQ(format_packet(), "PING currentEpoch 4 configEpoch 3 slots {1,7}");
 }
 
 TEST_F(Texts, ReplicaHeaderShowsMaster) {
   packet.header.replica = true;
-  packet.header.master_of = NodeId{1};
-  EXPECT_EQ(shown(), "HEARTBEAT currentEpoch 4 configEpoch 3 slots {7} replica of B");
-  packet.header.master_of = kNoNode;
-  EXPECT_EQ(shown(), "HEARTBEAT currentEpoch 4 configEpoch 3 slots {7} replica of unknown master");
+  packet.header.replica_of = NodeId{1};
+  EXPECT_EQ(format_packet(), "HEARTBEAT currentEpoch 4 configEpoch 3 slots {7} replica of B");
+  packet.header.replica_of = kNoNode;
+  EXPECT_EQ(format_packet(), "HEARTBEAT currentEpoch 4 configEpoch 3 slots {7} replica of unknown master");
 }
 
 TEST_F(Texts, GossipOmitsHealthyNodes) {
   packet.gossip = {{.node = NodeId{1}, .pfail = true}, {.node = NodeId{2}}};
   packet.forgotten = {NodeId{2}};
-  EXPECT_EQ(shown(), "HEARTBEAT currentEpoch 4 configEpoch 3 slots {7} B fail? forgets C");
+  EXPECT_EQ(format_packet(), "HEARTBEAT currentEpoch 4 configEpoch 3 slots {7} B fail? forgets C");
 }
 
 TEST_F(Texts, UpdateShowsSubject) {
@@ -67,26 +67,26 @@ TEST_F(Texts, UpdateShowsSubject) {
   packet.subject = NodeId{1};
   packet.subject_epoch = 9;
   packet.subject_slots.add(1);
-  EXPECT_EQ(shown(),
+  EXPECT_EQ(format_packet(),
             "UPDATE about B configEpoch 9 slots {7}, currentEpoch 4 configEpoch 3 slots {7}");
 }
 
 TEST_F(Texts, ShowsFailoverFlags) {
   packet.header.type = PacketType::auth_request;
   packet.header.force_ack = true;
-  EXPECT_EQ(shown(), "AUTH_REQUEST currentEpoch 4 configEpoch 3 slots {7} forceack");
+  EXPECT_EQ(format_packet(), "AUTH_REQUEST currentEpoch 4 configEpoch 3 slots {7} forceack");
   packet.header = {.type = PacketType::fail, .sender = NodeId{0}};
   packet.subject = NodeId{2};
-  EXPECT_EQ(shown(), "FAIL of C, currentEpoch 0 configEpoch 0 slots {}");
+  EXPECT_EQ(format_packet(), "FAIL of C, currentEpoch 0 configEpoch 0 slots {}");
 }
 
 TEST_F(Texts, ShowsReplicationMessages) {
-  Replicated command;
-  command.kind = Replicated::Kind::setslot;
-  command.words = {"CLUSTER", "SETSLOT", "7", "STABLE"};
+  ReplicatedCommand command;
+  command.kind = ReplicatedCommand::Kind::setslot;
+  command.args = {"CLUSTER", "SETSLOT", "7", "STABLE"};
   command.offset = 3;
   EXPECT_EQ(text(command, directory), "replicated CLUSTER SETSLOT 7 STABLE (offset 3)");
-  Acknowledged ack;
+  ReplicationAck ack;
   ack.replica = NodeId{1};
   ack.offset = 3;
   EXPECT_EQ(text(ack, directory), "B acknowledges offset 3");

@@ -69,7 +69,7 @@ TEST(Aliases, CanonicalNamesResolveToThemselves) {
     EXPECT_EQ(resolve_property_name(entry.name), entry.name);
     EXPECT_EQ(resolve_goal_word(entry.name), entry.name);
   }
-  for (std::size_t i = 0; i < protocol::kRules; ++i) {
+  for (std::size_t i = 0; i < protocol::kRuleCount; ++i) {
     std::string dialect = "redis-7.0+";
     dialect += protocol::rule_name(static_cast<protocol::Rule>(i));
     EXPECT_EQ(resolve_dialect_name(dialect), dialect);
@@ -82,7 +82,7 @@ TEST(Aliases, PreserveUserChosenNames) {
   EXPECT_EQ(scenario.views[0].owners[0].node, "nobody");
   EXPECT_EQ(scenario.operators[0].name.value, "cut");
   EXPECT_EQ(scenario.operators[0].steps[0].label.value, "on");
-  EXPECT_EQ(scenario.operators[0].steps[0].send->words[1].text, "home");
+  EXPECT_EQ(scenario.operators[0].steps[0].send->args[1].text, "home");
   EXPECT_EQ(scenario.clients.sessions[0].name.value, "like");
   EXPECT_EQ(scenario.clients.sessions[0].program[0].commands[0][1], "owned");
   EXPECT_EQ(scenario.faults[0].actors[0].value, "cut");
@@ -92,7 +92,7 @@ TEST(Aliases, PreserveUserChosenNames) {
 bool goal_holds_initially(const Scenario& scenario, const std::string& goal) {
   const auto compiled = build(scenario);
   const sim::World world(compiled.system);
-  return properties::parse_goal(goal, compiled.cast, compiled.system->spec().names,
+  return properties::parse_goal(goal, compiled.roles, compiled.system->spec().names,
                                 resolve_goal_word)(world);
 }
 

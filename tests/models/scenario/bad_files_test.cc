@@ -13,8 +13,8 @@ namespace {
 struct BadFile {
   const char* name;
   Position at;
-  const char* says;  // expected start of the message
-  const char* ends = "";  // expected end of the message
+  const char* prefix;  // expected start of the message
+  const char* suffix = "";  // expected end of the message
 };
 
 void PrintTo(const BadFile& file, std::ostream* out) { *out << file.name; }
@@ -351,7 +351,7 @@ const BadFile kBadFiles[] = {
      "'wait-for': expected another operator or one of its steps: 'one' or '1', found '2'"},
 };
 
-std::filesystem::path folder() {
+std::filesystem::path bad_files_directory() {
   return std::filesystem::path(SLOTLAB_SOURCE_DIR) / "tests" / "data" / "bad";
 }
 
@@ -359,7 +359,7 @@ class BadScenarioFile : public ::testing::TestWithParam<BadFile> {};
 
 TEST_P(BadScenarioFile, ReportsPositionAndCause) {
   const BadFile& bad = GetParam();
-  const std::string path = (folder() / (std::string(bad.name) + ".yaml")).string();
+  const std::string path = (bad_files_directory() / (std::string(bad.name) + ".yaml")).string();
   try {
     load_file(path);
     FAIL() << "no error";
@@ -368,8 +368,8 @@ TEST_P(BadScenarioFile, ReportsPositionAndCause) {
     EXPECT_EQ(error.at().line, bad.at.line);
     EXPECT_EQ(error.at().column, bad.at.column);
     const std::string& message = error.message();
-    EXPECT_TRUE(message.starts_with(bad.says)) << message;
-    EXPECT_TRUE(message.ends_with(bad.ends)) << message;
+    EXPECT_TRUE(message.starts_with(bad.prefix)) << message;
+    EXPECT_TRUE(message.ends_with(bad.suffix)) << message;
     EXPECT_EQ(message.find('\n'), std::string::npos) << "more than one line";
   }
 }
@@ -384,7 +384,7 @@ INSTANTIATE_TEST_SUITE_P(Files, BadScenarioFile, ::testing::ValuesIn(kBadFiles),
 TEST(BadScenarioFiles, TableListsEveryFile) {
   std::set<std::string> known, found;
   for (const BadFile& bad : kBadFiles) known.insert(std::string(bad.name) + ".yaml");
-  for (const auto& entry : std::filesystem::directory_iterator(folder())) {
+  for (const auto& entry : std::filesystem::directory_iterator(bad_files_directory())) {
     found.insert(entry.path().filename().string());
   }
   EXPECT_EQ(found, known);

@@ -24,7 +24,7 @@ std::string line(const std::string& id, const std::string& flags, const std::str
 }
 
 // The state that the Redis manual warns about: A has received SETSLOT 100 NODE B, but B has not.
-std::vector<NodesDump> hand_over_half_done() {
+std::vector<NodesDump> half_migrated_dumps() {
   return {{"a.txt", line(kA, "myself,master", "-", 1, "0-99 101-5460") +
                         line(kB, "master", "-", 2, "100 5461-10922") +
                         line(kC, "master,fail?", "-", 3, "10923-16383") +
@@ -35,20 +35,20 @@ std::vector<NodesDump> hand_over_half_done() {
                         "vars currentEpoch 7 lastVoteEpoch 5\n"}};
 }
 
-Scenario imported(const std::vector<NodesDump>& dumps, const ImportChoices& choices) {
-  return load_text(imported_text(import_dumps(dumps, choices)), "imported.yaml");
+Scenario import_and_load(const std::vector<NodesDump>& dumps, const ImportOptions& options) {
+  return load_text(format_import(import_dumps(dumps, options)), "imported.yaml");
 }
 
 TEST(Import, ReproducesClusterState) {
-  const Scenario scenario = imported(hand_over_half_done(), {.dialect = "redis-7.0"});
+  const Scenario scenario = import_and_load(half_migrated_dumps(), {.dialect = "redis-7.0"});
   EXPECT_EQ(scenario.node_names(), (std::vector<std::string>{"A", "A1", "B", "C"}));
   EXPECT_EQ(scenario.node("A1")->replica_of->value, "A");
   EXPECT_EQ(scenario.node("B")->epoch->value, 2u);
-  const Built built = build(scenario, {});
-  const auto slot = built.node_settings->slots.of(100);
+  const CompiledScenario compiled = build(scenario, {});
+  const auto slot = compiled.node_settings->slots.find_class(100);
   ASSERT_TRUE(slot);
-  const auto& at_a = state_of(built, 0).config;
-  const auto& at_b = state_of(built, 2).config;
+  const auto& at_a = initial_node_state(compiled, 0).config;
+  const auto& at_b = initial_node_state(compiled, 2).config;
   const protocol::NodeId a{0}, b{2}, c{3};
   EXPECT_EQ(at_a.owner[*slot], b);
   EXPECT_EQ(at_b.owner[*slot], a);
@@ -60,13 +60,13 @@ TEST(Import, ReproducesClusterState) {
   EXPECT_EQ(at_b.last_vote_epoch, 5u);
   EXPECT_EQ(at_a.current_epoch, 3u);
   // C has no dump and takes its view from the first one, A's. A1 takes its master's view.
-  EXPECT_EQ(state_of(built, 3).config.owner[*slot], b);
-  EXPECT_EQ(state_of(built, 3).config.last_vote_epoch, 0u);
-  EXPECT_EQ(state_of(built, 1).config.owner[*slot], b);
+  EXPECT_EQ(initial_node_state(compiled, 3).config.owner[*slot], b);
+  EXPECT_EQ(initial_node_state(compiled, 3).config.last_vote_epoch, 0u);
+  EXPECT_EQ(initial_node_state(compiled, 1).config.owner[*slot], b);
 }
 
 // Wraps lines at the last space before `width`, as a chat client does.
-std::string broken_at(std::size_t width, std::string text) {
+std::string wrap_lines(std::size_t width, std::string text) {
   for (std::size_t begin = 0, blank = 0, i = 0; i < text.size(); ++i) {
     if (text[i] == '\n') begin = blank = i + 1;
     if (text[i] == ' ') blank = i;
@@ -78,41 +78,41 @@ std::string broken_at(std::size_t width, std::string text) {
 }
 
 TEST(Import, RejoinsWrappedLines) {
-  const std::string whole = hand_over_half_done()[0].text + hand_over_half_done()[1].text;
-  const auto expected = import_dumps(dumps_in("chat", whole), {.dialect = "redis-7.0"});
+  const std::string original = half_migrated_dumps()[0].text + half_migrated_dumps()[1].text;
+  const auto expected = import_dumps(split_dumps("chat", original), {.dialect = "redis-7.0"});
   for (const std::size_t width : {72u, 80u, 100u}) {
-    const std::string broken = broken_at(width, whole);
-    ASSERT_NE(broken, whole);
-    const auto read = import_dumps(dumps_in("chat", broken), {.dialect = "redis-7.0"});
-    EXPECT_EQ(read.scenario, expected.scenario) << broken;
+    const std::string wrapped = wrap_lines(width, original);
+    ASSERT_NE(wrapped, original);
+    const auto read = import_dumps(split_dumps("chat", wrapped), {.dialect = "redis-7.0"});
+    EXPECT_EQ(read.scenario, expected.scenario) << wrapped;
   }
-  const std::string answered = whole + "12\n";  // a COUNTKEYSINSLOT reply, not a slot
-  EXPECT_EQ(import_dumps(dumps_in("chat", answered), {.dialect = "redis-7.0"}).scenario,
+  const std::string with_reply = original + "12\n";  // a COUNTKEYSINSLOT reply, not a slot
+  EXPECT_EQ(import_dumps(split_dumps("chat", with_reply), {.dialect = "redis-7.0"}).scenario,
             expected.scenario);
 }
 
 TEST(Import, RoundTripsNodesConf) {
-  const Scenario once = imported(hand_over_half_done(), {.dialect = "redis-7.2"});
-  const Built built = build(once, {});
+  const Scenario once = import_and_load(half_migrated_dumps(), {.dialect = "redis-7.2"});
+  const CompiledScenario compiled = build(once, {});
   std::vector<NodesDump> printed;
   for (std::size_t i = 0; i < once.nodes.size(); ++i) {
     printed.push_back({once.nodes[i].name.value,
-                       node::nodes_conf_text(state_of(built, i).config, *built.node_settings)});
+                       node::format_nodes_conf(initial_node_state(compiled, i).config, *compiled.node_settings)});
   }
-  const Scenario twice = imported(printed, {.dialect = "redis-7.2"});
-  const Built again = build(twice, {});
+  const Scenario twice = import_and_load(printed, {.dialect = "redis-7.2"});
+  const CompiledScenario again = build(twice, {});
   for (std::size_t i = 0; i < once.nodes.size(); ++i) {
-    EXPECT_EQ(node::nodes_conf_text(state_of(again, i).config, *again.node_settings),
+    EXPECT_EQ(node::format_nodes_conf(initial_node_state(again, i).config, *again.node_settings),
               printed[i].text);
   }
 }
 
 // The imported scenario must load even if membership differs between dumps.
 TEST(Import, AcceptsInconsistentMembership) {
-  const std::string stranger = line(kC, "myself,master", "-", 1, "0-99 101-5460");
+  const std::string isolated = line(kC, "myself,master", "-", 1, "0-99 101-5460");
   const std::vector<std::vector<NodesDump>> all = {
       // A1 and its master A appear only in the second dump.
-      {{"c.txt", stranger},
+      {{"c.txt", isolated},
        {"b.txt", line(kA, "master", "-", 1, "0-5460") +
                      line(kB, "myself,master", "-", 3, "5461-10922 [100-<-" + kA + "]") +
                      line(kA1, "slave", kA, 1, "")}},
@@ -120,9 +120,9 @@ TEST(Import, AcceptsInconsistentMembership) {
       {{"a1.txt", line(kA1, "myself,slave", kA, 1, "")},
        {"a.txt", line(kA, "myself,master", "-", 1, "0-16383")}}};
   for (const std::vector<NodesDump>& dumps : all) {
-    const Scenario scenario = imported(dumps, {.dialect = "redis-7.0"});
-    const Built built = build(scenario, {});
-    const node::Durable& at_a1 = state_of(built, 1).config;
+    const Scenario scenario = import_and_load(dumps, {.dialect = "redis-7.0"});
+    const CompiledScenario compiled = build(scenario, {});
+    const node::DurableState& at_a1 = initial_node_state(compiled, 1).config;
     EXPECT_EQ(scenario.nodes[1].name.value, "A1");
     EXPECT_TRUE(at_a1.nodes.contains(at_a1.nodes.at(at_a1.me).master));
   }
@@ -130,30 +130,30 @@ TEST(Import, AcceptsInconsistentMembership) {
 
 // An unfinished migration must be reported.
 TEST(Import, ChecksForOpenSlots) {
-  const Scenario scenario = imported(hand_over_half_done(), {.dialect = "redis-7.0"});
+  const Scenario scenario = import_and_load(half_migrated_dumps(), {.dialect = "redis-7.0"});
   EXPECT_TRUE(std::ranges::any_of(scenario.checks, [](const CheckSpec& check) {
     return check.property.value == "no-open-slots" && check.modality == sim::Modality::eventually_always;
   }));
 }
 
 TEST(Import, ListsAssumptions) {
-  const Imported out = import_dumps(hand_over_half_done(), {.dialect = "redis-7.0"});
-  const auto says = [&](const std::string& part) {
-    return std::any_of(out.filled_in.begin(), out.filled_in.end(), [&](const std::string& each) {
+  const ImportResult out = import_dumps(half_migrated_dumps(), {.dialect = "redis-7.0"});
+  const auto has_note = [&](const std::string& part) {
+    return std::any_of(out.notes.begin(), out.notes.end(), [&](const std::string& each) {
       return each.find(part) != std::string::npos;
     });
   };
-  EXPECT_TRUE(says("No dump from C"));
-  EXPECT_TRUE(says("No dump from A1"));
-  EXPECT_FALSE(says("No dump from B"));
-  EXPECT_TRUE(says("current epoch of A is not in its dump; assuming 3"));
-  EXPECT_FALSE(says("current epoch of B"));
-  EXPECT_TRUE(says("16383 slots are not open"));
+  EXPECT_TRUE(has_note("No dump from C"));
+  EXPECT_TRUE(has_note("No dump from A1"));
+  EXPECT_FALSE(has_note("No dump from B"));
+  EXPECT_TRUE(has_note("current epoch of A is not in its dump; assuming 3"));
+  EXPECT_FALSE(has_note("current epoch of B"));
+  EXPECT_TRUE(has_note("16383 slots are not open"));
 }
 
 TEST(Import, ModelsRequestedSlotsIndividually) {
   const Scenario scenario =
-      imported(hand_over_half_done(), {.dialect = "redis-7.0", .slots = {{200, 203}}});
+      import_and_load(half_migrated_dumps(), {.dialect = "redis-7.0", .slots = {{200, 203}}});
   const auto& slots = scenario.node("A")->slots;
   ASSERT_EQ(slots.size(), 1u);
   EXPECT_EQ(slots[0].value.first, 200);
@@ -161,7 +161,7 @@ TEST(Import, ModelsRequestedSlotsIndividually) {
 }
 
 struct BadDump {
-  std::string text, says;
+  std::string text, message;
 };
 
 TEST(Import, RejectsInvalidDumps) {
@@ -180,7 +180,7 @@ TEST(Import, RejectsInvalidDumps) {
       import_dumps({{"x.txt", each.text}}, {.dialect = "redis-7.0"});
       ADD_FAILURE() << each.text;
     } catch (const InputError& error) {
-      EXPECT_NE(std::string(error.what()).find(each.says), std::string::npos) << error.what();
+      EXPECT_NE(std::string(error.what()).find(each.message), std::string::npos) << error.what();
     }
   }
   EXPECT_THROW(import_dumps({{"x", good}, {"y", good}}, {.dialect = "redis-7.0"}), InputError);
@@ -212,10 +212,10 @@ check: {always: [slot-has-owner]}
 expect: {slot-has-owner: violated}
 )";
   const Scenario scenario = load_text(text, "views.yaml");
-  const Built built = build(scenario, {});
-  const auto& at_b = state_of(built, 1).config;
+  const CompiledScenario compiled = build(scenario, {});
+  const auto& at_b = initial_node_state(compiled, 1).config;
   const auto slot = [&](int number) {
-    return *built.node_settings->slots.of(static_cast<protocol::Slot>(number));
+    return *compiled.node_settings->slots.find_class(static_cast<protocol::Slot>(number));
   };
   const protocol::NodeId a{0}, b{1}, a1{2}, c{3};
   EXPECT_EQ(at_b.current_epoch, 9u);
@@ -231,8 +231,8 @@ expect: {slot-has-owner: violated}
   EXPECT_TRUE(at_b.nodes.at(a1).fail);
   EXPECT_TRUE(at_b.nodes.at(a).pfail);
   EXPECT_FALSE(at_b.nodes.contains(c));
-  EXPECT_TRUE(state_of(built, 0).config.nodes.at(b).replica);
-  EXPECT_EQ(state_of(built, 0).config.nodes.at(b).master, a1);
+  EXPECT_TRUE(initial_node_state(compiled, 0).config.nodes.at(b).replica);
+  EXPECT_EQ(initial_node_state(compiled, 0).config.nodes.at(b).master, a1);
 }
 
 }  // namespace

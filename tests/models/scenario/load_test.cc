@@ -17,7 +17,7 @@ namespace slotlab::scenario {
 namespace {
 
 // Contains only the required keys.
-const std::string kLeast = R"(title: Minimal
+const std::string kMinimal = R"(title: Minimal
 cluster:
   A: {}
 check:
@@ -30,18 +30,18 @@ const std::string kFull =
     read_file(std::string(SLOTLAB_SOURCE_DIR) + "/tests/data/format/everything.yaml");
 
 TEST(ScenarioLoad, UsesDocumentedDefaults) {
-  const Scenario s = load_text(kLeast, "minimal");
+  const Scenario s = load_text(kMinimal, "minimal");
   EXPECT_EQ(s.file, "minimal");
   ASSERT_EQ(s.dialects.size(), 1u);
   EXPECT_EQ(s.dialects[0].value, "redis-7.0");
   ASSERT_EQ(s.nodes.size(), 1u);
   EXPECT_FALSE(s.nodes[0].epoch.has_value());
-  EXPECT_FALSE(s.nodes[0].home);
+  EXPECT_FALSE(s.nodes[0].anchor);
   EXPECT_TRUE(s.operators.empty());
   EXPECT_TRUE(s.faults.empty());
   EXPECT_EQ(s.network.streams, 1);
-  EXPECT_EQ(s.network.heartbeats_in_flight, 1);
-  EXPECT_EQ(s.network.messages_in_flight, 8);
+  EXPECT_EQ(s.network.max_heartbeats_in_flight, 1);
+  EXPECT_EQ(s.network.max_messages_in_flight, 8);
   EXPECT_TRUE(s.network.merged_heartbeats);
   EXPECT_FALSE(s.servers.failure_detection);
   EXPECT_EQ(s.servers.node_timeout_ms, 15000u);
@@ -58,11 +58,11 @@ check: {always: [slot-has-owner]}
 expect: {slot-has-owner: holds, redis-7.0-bump-on-import: {slot-has-owner: violated}}
 )";
   const Scenario s = load_text(text, "suppress-heartbeats");
-  ASSERT_EQ(s.network.silent.size(), 2u);
-  EXPECT_EQ(s.network.silent[0].from.value, "A");
-  EXPECT_FALSE(s.network.silent[0].to.has_value());
-  EXPECT_EQ(s.network.silent[1].from.value, "B");
-  EXPECT_EQ(s.network.silent[1].to->value, "A");
+  ASSERT_EQ(s.network.suppressed_heartbeats.size(), 2u);
+  EXPECT_EQ(s.network.suppressed_heartbeats[0].from.value, "A");
+  EXPECT_FALSE(s.network.suppressed_heartbeats[0].to.has_value());
+  EXPECT_EQ(s.network.suppressed_heartbeats[1].from.value, "B");
+  EXPECT_EQ(s.network.suppressed_heartbeats[1].to->value, "A");
   EXPECT_EQ(s.expected("slot-has-owner", "redis-7.0-bump-on-import"), Expectation::violated);
   EXPECT_EQ(load_text(to_yaml(s), "again"), s);
 }
@@ -77,7 +77,7 @@ TEST(ScenarioLoad, ReadsNodes) {
   ASSERT_EQ(a.slots.size(), 2u);
   EXPECT_EQ(a.slots[0].value, (protocol::SlotRange{7, 7}));
   EXPECT_EQ(a.slots[1].value, (protocol::SlotRange{100, 200}));
-  EXPECT_TRUE(a.home);
+  EXPECT_TRUE(a.anchor);
   ASSERT_EQ(a.keys.size(), 2u);
   EXPECT_EQ(a.keys[0].names.size(), 2u);
   EXPECT_EQ(a.keys[1].names[0].value, "foo");
@@ -90,33 +90,33 @@ TEST(ScenarioLoad, ReadsOperatorsAndErrorPolicies) {
   const Scenario s = load_text(kFull, "full");
   ASSERT_EQ(s.operators.size(), 2u);
   const OperatorSpec& first = s.operators[0];
-  EXPECT_TRUE(first.may_stop);
+  EXPECT_TRUE(first.may_abort);
   EXPECT_TRUE(first.fair);
   ASSERT_EQ(first.steps.size(), 3u);
-  EXPECT_EQ(first.steps[0].reaction.on_error, oper::OnError::retry);
-  EXPECT_EQ(first.steps[0].reaction.retries_max, 5);
-  EXPECT_EQ(first.steps[1].reaction.on_error, oper::OnError::carry_on);
-  EXPECT_EQ(first.steps[1].reaction.on_no_answer, oper::OnNoAnswer::skip);
+  EXPECT_EQ(first.steps[0].error_policy.on_error, oper::OnError::retry);
+  EXPECT_EQ(first.steps[0].error_policy.max_retries, 5);
+  EXPECT_EQ(first.steps[1].error_policy.on_error, oper::OnError::proceed);
+  EXPECT_EQ(first.steps[1].error_policy.on_no_reply, oper::OnNoReply::skip);
   EXPECT_TRUE(first.steps[1].move->replace);
   EXPECT_EQ(first.steps[1].to.value, "A");
-  EXPECT_EQ(first.steps[2].reaction.on_error, oper::OnError::stop);
-  EXPECT_FALSE(s.operators[1].may_stop);
+  EXPECT_EQ(first.steps[2].error_policy.on_error, oper::OnError::stop);
+  EXPECT_FALSE(s.operators[1].may_abort);
 }
 
 TEST(ScenarioLoad, ParsesCommandArguments) {
   const Scenario s = load_text(kFull, "full");
   const CommandSpec& importing = *s.operators[0].steps[0].send;
-  ASSERT_EQ(importing.words.size(), 5u);
-  EXPECT_EQ(importing.words[4].kind, CommandWord::Kind::node_id);
-  EXPECT_EQ(importing.words[4].text, "A");
+  ASSERT_EQ(importing.args.size(), 5u);
+  EXPECT_EQ(importing.args[4].kind, CommandArg::Kind::node_id);
+  EXPECT_EQ(importing.args[4].text, "A");
   EXPECT_EQ(importing.slots, (std::vector<protocol::SlotRange>{{7, 7}}));
   const CommandSpec& bad = *s.operators[0].steps[2].send;
-  EXPECT_EQ(bad.words[2].text, "16384");  // single quotes skip validation
+  EXPECT_EQ(bad.args[2].text, "16384");  // single quotes skip validation
   EXPECT_TRUE(bad.slots.empty());
-  EXPECT_EQ(s.operators[1].steps[0].send->words[2].kind, CommandWord::Kind::node_address);
+  EXPECT_EQ(s.operators[1].steps[0].send->args[2].kind, CommandArg::Kind::node_address);
   const CommandSpec& migrate = *s.operators[1].steps[1].send;
-  EXPECT_EQ(migrate.words[1].kind, CommandWord::Kind::node_address);
-  EXPECT_EQ(migrate.words[2].text, "");
+  EXPECT_EQ(migrate.args[1].kind, CommandArg::Kind::node_address);
+  EXPECT_EQ(migrate.args[2].text, "");
   EXPECT_EQ(migrate.slots, (std::vector<protocol::SlotRange>{{12182, 12182}}));
 }
 
@@ -124,22 +124,22 @@ TEST(ScenarioLoad, ReadsFaultsAndWindows) {
   const Scenario s = load_text(kFull, "full");
   ASSERT_EQ(s.faults.size(), 7u);
   EXPECT_EQ(s.faults[0].actors.size(), 2u);
-  EXPECT_EQ(s.faults[0].at_most, 2);
-  EXPECT_FALSE(s.faults[0].mends);
+  EXPECT_EQ(s.faults[0].max_count, 2);
+  EXPECT_FALSE(s.faults[0].recovers);
   EXPECT_TRUE(s.faults[0].power_loss);
   EXPECT_EQ(s.faults[0].window->operator_name, "first");
   EXPECT_EQ(s.faults[0].window->after->value, "1");
   EXPECT_EQ(s.faults[0].window->before->value, "bad");
   EXPECT_TRUE(s.faults[1].any);
-  EXPECT_TRUE(s.faults[1].mends);
+  EXPECT_TRUE(s.faults[1].recovers);
   EXPECT_FALSE(s.faults[1].window.has_value());
-  EXPECT_EQ(s.faults[2].kind, sim::FaultKind::cut);
-  EXPECT_FALSE(s.faults[2].both_ways);
+  EXPECT_EQ(s.faults[2].kind, sim::FaultKind::partition);
+  EXPECT_FALSE(s.faults[2].symmetric);
   EXPECT_FALSE(s.faults[2].window->before.has_value());
   EXPECT_FALSE(s.faults[3].window->after.has_value());
   EXPECT_EQ(s.faults[4].kind, sim::FaultKind::pause);
   EXPECT_EQ(s.faults[5].window->operator_name, "second");
-  EXPECT_EQ(s.faults[6].kind, sim::FaultKind::lose_reply);
+  EXPECT_EQ(s.faults[6].kind, sim::FaultKind::drop_reply);
 }
 
 TEST(ScenarioLoad, DialectExpectationsOverrideDefaults) {
@@ -149,11 +149,11 @@ TEST(ScenarioLoad, DialectExpectationsOverrideDefaults) {
   EXPECT_EQ(s.expected("slot-has-owner", "redis-7.0"), Expectation::violated);
   EXPECT_EQ(s.expected("slot-has-owner", "valkey-8.0"), Expectation::holds);
   EXPECT_EQ(s.expected("views-agree", "valkey-8.0"), Expectation::violated);
-  EXPECT_EQ(s.expected("owner-changed", "valkey-8.0"), Expectation::not_reached);
+  EXPECT_EQ(s.expected("owner-changed", "valkey-8.0"), Expectation::unreachable);
 }
 
 TEST(ScenarioLoad, RoundTripsThroughYaml) {
-  for (const std::string& text : {kLeast, kFull}) {
+  for (const std::string& text : {kMinimal, kFull}) {
     const Scenario once = load_text(text, "once");
     const std::string written = to_yaml(once);
     const Scenario twice = load_text(written, "twice");
@@ -182,17 +182,17 @@ TEST(ScenarioLoad, EqualityDetectsChangedValues) {
 // A step may send any command that the node model implements.
 TEST(ScenarioLoad, AcceptsEveryModelledCommand) {
   std::size_t commands = 0;
-  for (const node::CommandRow& row : node::command_rows()) {
-    std::string words(row.name);
-    std::ranges::replace(words, '|', ' ');
-    if (row.name == "cluster|setslot") words += " 7 STABLE";
-    if (row.name == "cluster") words += " NODES";
+  for (const node::CommandSpec& spec : node::command_specs()) {
+    std::string command(spec.name);
+    std::ranges::replace(command, '|', ' ');
+    if (spec.name == "cluster|setslot") command += " 7 STABLE";
+    if (spec.name == "cluster") command += " NODES";
     const std::string text =
-        kLeast + "operator:\n  steps: [{step: 1, to: A, send: '" + words + "'}]\n";
-    if (row.has('?')) {
-      EXPECT_THROW(load_text(text, "unknown"), InputError) << words;
+        kMinimal + "operator:\n  steps: [{step: 1, to: A, send: '" + command + "'}]\n";
+    if (spec.has('?')) {
+      EXPECT_THROW(load_text(text, "unknown"), InputError) << command;
     } else {
-      EXPECT_EQ(load_text(text, "known").operators[0].steps.size(), 1u) << words;
+      EXPECT_EQ(load_text(text, "known").operators[0].steps.size(), 1u) << command;
       ++commands;
     }
   }
@@ -201,8 +201,8 @@ TEST(ScenarioLoad, AcceptsEveryModelledCommand) {
 
 TEST(BuiltinScenarios, LoadAndRoundTrip) {
   std::size_t files = 0;
-  const auto folder = std::filesystem::path(SLOTLAB_SOURCE_DIR) / "scenarios";
-  for (const auto& entry : std::filesystem::recursive_directory_iterator(folder)) {
+  const auto directory = std::filesystem::path(SLOTLAB_SOURCE_DIR) / "scenarios";
+  for (const auto& entry : std::filesystem::recursive_directory_iterator(directory)) {
     if (entry.path().extension() != ".yaml") continue;
     ++files;
     const Scenario scenario = load_file(entry.path().string());

@@ -16,7 +16,7 @@ namespace slotlab::scenario {
 namespace {
 
 // Returns a scenario in which slot 7 is migrating from A to B, with the given keys on each node.
-std::string cluster(const std::string& at_a, const std::string& at_b, const std::string& migrate) {
+std::string make_scenario_yaml(const std::string& at_a, const std::string& at_b, const std::string& migrate) {
   const auto keys = [](const std::string& names) {
     return names.empty() ? std::string() : ", keys: {7: [" + names + "]}";
   };
@@ -45,224 +45,224 @@ const std::string kOneReplaced = "MIGRATE B \"\" 0 400 REPLACE KEYS a{41432}";
 const std::string kThree = "MIGRATE B \"\" 0 400 KEYS a{41432} b{41432} c{41432}";
 const std::string kThreeReplaced = "MIGRATE B \"\" 0 400 REPLACE KEYS a{41432} b{41432} c{41432}";
 
-const std::string kReading = "-IOERR error or timeout reading to target instance";
-const std::string kWriting = "-IOERR error or timeout writing to target instance";
+const std::string kReadError = "-IOERR error or timeout reading to target instance";
+const std::string kWriteError = "-IOERR error or timeout writing to target instance";
 const std::string kBusy =
     "-ERR Target instance replied with error: BUSYKEY Target key name already exists.";
 
-class Play {
+class MigrateRun {
  public:
-  Play(const std::string& at_a, const std::string& at_b, const std::string& migrate,
+  MigrateRun(const std::string& at_a, const std::string& at_b, const std::string& migrate,
        const std::string& first = "operator -> A")
-      : built_(build(load_text(cluster(at_a, at_b, migrate), "play"))), world_(built_.system) {
-    takes(first);
+      : compiled_(build(load_text(make_scenario_yaml(at_a, at_b, migrate), "play"))), world_(compiled_.system) {
+    take(first);
   }
 
   // Takes the first enabled action whose label contains `part`.
-  void takes(const std::string& part) {
-    const std::vector<sim::Action> possible = world_.possible();
-    const auto at = std::find_if(possible.begin(), possible.end(), [&](sim::Action action) {
+  void take(const std::string& part) {
+    const std::vector<sim::Action> enabled = world_.enabled_actions();
+    const auto it = std::find_if(enabled.begin(), enabled.end(), [&](sim::Action action) {
       return world_.describe(action).text().find(part) != std::string::npos;
     });
-    ASSERT_NE(at, possible.end()) << "no action matches '" << part << "'; enabled:\n"
-                                  << sentences(possible);
-    note(world_.take(*at));
+    ASSERT_NE(it, enabled.end()) << "no action matches '" << part << "'; enabled:\n"
+                                  << format_actions(enabled);
+    record_reply(world_.take(*it));
   }
   // Delivers messages until none is in flight or MIGRATE has replied.
-  void goes_on() {
-    for (int i = 0; i < 100 && answer_.empty(); ++i) {
-      const std::vector<sim::Action> possible = world_.possible();
-      const auto at = std::find_if(possible.begin(), possible.end(), [&](sim::Action action) {
+  void run_until_reply() {
+    for (int i = 0; i < 100 && reply_.empty(); ++i) {
+      const std::vector<sim::Action> enabled = world_.enabled_actions();
+      const auto it = std::find_if(enabled.begin(), enabled.end(), [&](sim::Action action) {
         const std::string text = world_.describe(action).text();
         return action.kind() == sim::ActionKind::deliver ||
                text.find("connects to") != std::string::npos;
       });
-      if (at == possible.end()) return;
-      note(world_.take(*at));
+      if (it == enabled.end()) return;
+      record_reply(world_.take(*it));
     }
   }
 
-  const std::string& answer() const { return answer_; }
-  std::string operator_says() const {
-    return properties::picture_of(*built_.cast, world_).operators.front().second;
+  const std::string& reply() const { return reply_; }
+  std::string operator_status() const {
+    return properties::summarize_cluster(*compiled_.roles, world_).operators.front().second;
   }
   // Lists the nodes that hold each key, without hash tags: "a:AB b:B".
   std::string keys() const {
     std::string out;
-    for (const auto& key : properties::picture_of(*built_.cast, world_).keys) {
+    for (const auto& key : properties::summarize_cluster(*compiled_.roles, world_).keys) {
       out += (out.empty() ? "" : " ") + key.key.substr(0, 1) + ":";
-      for (const std::string& node : key.at) out += node;
+      for (const std::string& node : key.nodes) out += node;
     }
     return out;
   }
 
  private:
-  std::string sentences(const std::vector<sim::Action>& possible) const {
+  std::string format_actions(const std::vector<sim::Action>& enabled) const {
     std::string out;
-    for (const sim::Action action : possible) out += "  " + world_.describe(action).text() + "\n";
+    for (const sim::Action action : enabled) out += "  " + world_.describe(action).text() + "\n";
     return out;
   }
-  void note(const sim::World::Event& event) {
+  void record_reply(const sim::World::Event& event) {
     for (const auto& [actor, text] : event.replies) {
-      if (world_.system().name(actor) == "operator") answer_ = text;
+      if (world_.system().name(actor) == "operator") reply_ = text;
     }
   }
 
-  Built built_;
+  CompiledScenario compiled_;
   sim::World world_;
-  std::string answer_;
+  std::string reply_;
 };
 
 TEST(Migrate, MovesKeysAndRepliesOk) {
-  Play play(kAll, "", kThree);
-  play.goes_on();
-  EXPECT_EQ(play.answer(), "+OK");
-  EXPECT_EQ(play.keys(), "a:B b:B c:B");
+  MigrateRun run(kAll, "", kThree);
+  run.run_until_reply();
+  EXPECT_EQ(run.reply(), "+OK");
+  EXPECT_EQ(run.keys(), "a:B b:B c:B");
 }
 
 TEST(Migrate, RepliesNokeyForMissingKey) {
-  Play play("", kK1, kOne);
-  EXPECT_EQ(play.answer(), "+NOKEY");
+  MigrateRun run("", kK1, kOne);
+  EXPECT_EQ(run.reply(), "+NOKEY");
 }
 
 TEST(Migrate, StalledTargetRestoresKeyAfterTimeout) {
-  Play play(kK1, "", kOne);
-  play.takes("connects to B");
-  play.takes("times out waiting for B, although it is reachable");
-  EXPECT_EQ(play.answer(), kReading);
-  EXPECT_EQ(play.keys(), "a:A");
-  play.takes("RESTORE-ASKING");
-  EXPECT_EQ(play.keys(), "a:AB");
+  MigrateRun run(kK1, "", kOne);
+  run.take("connects to B");
+  run.take("times out waiting for B, although it is reachable");
+  EXPECT_EQ(run.reply(), kReadError);
+  EXPECT_EQ(run.keys(), "a:A");
+  run.take("RESTORE-ASKING");
+  EXPECT_EQ(run.keys(), "a:AB");
 }
 
 // Breaks the connection by crashing B, then restarts B so that the retry can connect.
-void breaks_and_is_there_again(Play& play) {
-  play.takes("B crashes");
-  play.takes("loses its connection to B");
-  play.takes("B restarts");
+void crash_and_restart_target(MigrateRun& run) {
+  run.take("B crashes");
+  run.take("loses its connection to B");
+  run.take("B restarts");
 }
 
-void stores_all(Play& play) {
-  play.takes("connects to B");
+void restore_all_keys(MigrateRun& run) {
+  run.take("connects to B");
   for (const char* key : {"RESTORE-ASKING a", "RESTORE-ASKING b", "RESTORE-ASKING c"}) {
-    play.takes(key);
+    run.take(key);
   }
 }
 
 TEST(Migrate, RetryFailsWithBusykey) {
-  Play play(kK1, "", kOne);
-  play.takes("connects to B");
-  play.takes("RESTORE-ASKING a");
-  breaks_and_is_there_again(play);
-  play.goes_on();
-  EXPECT_EQ(play.answer(), kBusy);
-  EXPECT_EQ(play.keys(), "a:AB");
+  MigrateRun run(kK1, "", kOne);
+  run.take("connects to B");
+  run.take("RESTORE-ASKING a");
+  crash_and_restart_target(run);
+  run.run_until_reply();
+  EXPECT_EQ(run.reply(), kBusy);
+  EXPECT_EQ(run.keys(), "a:AB");
 }
 
 TEST(Migrate, RetryWithReplaceOverwritesKey) {
-  Play play(kK1, "", kOneReplaced);
-  play.takes("connects to B");
-  play.takes("RESTORE-ASKING a");
-  breaks_and_is_there_again(play);
-  play.goes_on();
-  EXPECT_EQ(play.answer(), "+OK");
-  EXPECT_EQ(play.keys(), "a:B");
+  MigrateRun run(kK1, "", kOneReplaced);
+  run.take("connects to B");
+  run.take("RESTORE-ASKING a");
+  crash_and_restart_target(run);
+  run.run_until_reply();
+  EXPECT_EQ(run.reply(), "+OK");
+  EXPECT_EQ(run.keys(), "a:B");
 }
 
 TEST(Migrate, FailsAfterSecondDisconnect) {
-  Play play(kK1, "", kOne);
-  play.takes("connects to B");
-  play.takes("RESTORE-ASKING a");
-  breaks_and_is_there_again(play);
-  play.takes("connects to B");
-  play.takes("RESTORE-ASKING a");
-  play.takes("B crashes");
-  play.takes("loses its connection to B");
-  EXPECT_EQ(play.answer(), kReading);
-  EXPECT_EQ(play.keys(), "a:AB");
+  MigrateRun run(kK1, "", kOne);
+  run.take("connects to B");
+  run.take("RESTORE-ASKING a");
+  crash_and_restart_target(run);
+  run.take("connects to B");
+  run.take("RESTORE-ASKING a");
+  run.take("B crashes");
+  run.take("loses its connection to B");
+  EXPECT_EQ(run.reply(), kReadError);
+  EXPECT_EQ(run.keys(), "a:AB");
 }
 
 TEST(Migrate, DoesNotRetryAfterFirstAck) {
-  Play play(kAll, "", kThree);
-  stores_all(play);
-  play.takes("B -> A: +OK");
-  play.takes("B crashes");
-  play.takes("loses its connection to B");
-  EXPECT_EQ(play.answer(), kReading);
-  EXPECT_EQ(play.keys(), "a:B b:AB c:AB");
+  MigrateRun run(kAll, "", kThree);
+  restore_all_keys(run);
+  run.take("B -> A: +OK");
+  run.take("B crashes");
+  run.take("loses its connection to B");
+  EXPECT_EQ(run.reply(), kReadError);
+  EXPECT_EQ(run.keys(), "a:B b:AB c:AB");
 }
 
 TEST(Migrate, DisconnectBeforeAckDuplicatesKeys) {
-  Play play(kAll, "", kThree);
-  stores_all(play);
-  breaks_and_is_there_again(play);
-  play.goes_on();
-  EXPECT_EQ(play.answer(), kBusy);
-  EXPECT_EQ(play.keys(), "a:AB b:AB c:AB");
+  MigrateRun run(kAll, "", kThree);
+  restore_all_keys(run);
+  crash_and_restart_target(run);
+  run.run_until_reply();
+  EXPECT_EQ(run.reply(), kBusy);
+  EXPECT_EQ(run.keys(), "a:AB b:AB c:AB");
 }
 
 TEST(Migrate, DisconnectBeforeAckSucceedsWithReplace) {
-  Play play(kAll, "", kThreeReplaced);
-  stores_all(play);
-  breaks_and_is_there_again(play);
-  play.goes_on();
-  EXPECT_EQ(play.answer(), "+OK");
-  EXPECT_EQ(play.keys(), "a:B b:B c:B");
+  MigrateRun run(kAll, "", kThreeReplaced);
+  restore_all_keys(run);
+  crash_and_restart_target(run);
+  run.run_until_reply();
+  EXPECT_EQ(run.reply(), "+OK");
+  EXPECT_EQ(run.keys(), "a:B b:B c:B");
 }
 
 TEST(Migrate, MovesOtherKeysWhenOneFails) {
-  Play play(kAll, kK2, kThree);
-  play.goes_on();
-  EXPECT_EQ(play.answer(), kBusy);
-  EXPECT_EQ(play.keys(), "a:B b:AB c:B");
+  MigrateRun run(kAll, kK2, kThree);
+  run.run_until_reply();
+  EXPECT_EQ(run.reply(), kBusy);
+  EXPECT_EQ(run.keys(), "a:B b:AB c:B");
 }
 
 TEST(Migrate, CrashedTargetCausesWriteError) {
-  Play play(kAll, "", kThree);
-  play.takes("B crashes");
-  play.takes("A ");  // A's only enabled action is to detect the failure
-  EXPECT_EQ(play.answer(), kWriting);
-  EXPECT_EQ(play.keys(), "a:A b:A c:A");
+  MigrateRun run(kAll, "", kThree);
+  run.take("B crashes");
+  run.take("A ");  // A's only enabled action is to detect the failure
+  EXPECT_EQ(run.reply(), kWriteError);
+  EXPECT_EQ(run.keys(), "a:A b:A c:A");
 }
 
 // The reply to MIGRATE can be dropped even though it is sent in a later event than the request.
 TEST(Migrate, ReplyToOperatorCanBeDropped) {
-  Play play(kK1, "", kOne, "(the reply is lost)");
-  play.goes_on();
-  EXPECT_EQ(play.answer(), "+OK");  // sent, but the operator does not receive it
-  EXPECT_EQ(play.operator_says(), "step m next");
-  EXPECT_EQ(play.keys(), "a:B");
-  play.takes("operator -> A");  // the operator resends the command
-  EXPECT_EQ(play.answer(), "+NOKEY");
-  EXPECT_EQ(play.operator_says(), "done");
+  MigrateRun run(kK1, "", kOne, "(the reply is lost)");
+  run.run_until_reply();
+  EXPECT_EQ(run.reply(), "+OK");  // sent, but the operator does not receive it
+  EXPECT_EQ(run.operator_status(), "step m next");
+  EXPECT_EQ(run.keys(), "a:B");
+  run.take("operator -> A");  // the operator resends the command
+  EXPECT_EQ(run.reply(), "+NOKEY");
+  EXPECT_EQ(run.operator_status(), "done");
 }
 
 TEST(Migrate, ToItselfTimesOut) {
-  Play play(kK1, "", "MIGRATE A \"\" 0 200 KEYS a{41432}");
-  play.takes("times out waiting for A");
-  EXPECT_EQ(play.answer(), kReading);
-  EXPECT_EQ(play.keys(), "a:A");
+  MigrateRun run(kK1, "", "MIGRATE A \"\" 0 200 KEYS a{41432}");
+  run.take("times out waiting for A");
+  EXPECT_EQ(run.reply(), kReadError);
+  EXPECT_EQ(run.keys(), "a:A");
 }
 
 TEST(Migrate, TimesOutDuringPartitionWithoutRetry) {
-  Play play(kK1, "", kOne);
-  play.takes("connects to B");
-  play.takes("RESTORE-ASKING a");
-  play.takes("the links between A and B are partitioned");
-  play.takes("times out waiting for B");
-  EXPECT_EQ(play.answer(), kReading);
-  EXPECT_EQ(play.keys(), "a:AB");
+  MigrateRun run(kK1, "", kOne);
+  run.take("connects to B");
+  run.take("RESTORE-ASKING a");
+  run.take("the links between A and B are partitioned");
+  run.take("times out waiting for B");
+  EXPECT_EQ(run.reply(), kReadError);
+  EXPECT_EQ(run.keys(), "a:AB");
 }
 
 // As TCP does: what was sent waits for the link.
 TEST(Migrate, SucceedsAfterPartitionHeals) {
-  Play play(kK1, "", kOne);
-  play.takes("connects to B");
-  play.takes("the links between A and B are partitioned");
-  play.takes("the links between A and B heal");
-  play.goes_on();
-  EXPECT_EQ(play.answer(), "+OK");
-  EXPECT_EQ(play.keys(), "a:B");
+  MigrateRun run(kK1, "", kOne);
+  run.take("connects to B");
+  run.take("the links between A and B are partitioned");
+  run.take("the links between A and B heal");
+  run.run_until_reply();
+  EXPECT_EQ(run.reply(), "+OK");
+  EXPECT_EQ(run.keys(), "a:B");
 }
 
 }  // namespace

@@ -6,8 +6,8 @@
 
 namespace slotlab::scenario {
 
-inline const node::NodeState& state_of(const Built& built, std::size_t i) {
-  return dynamic_cast<const node::Node&>(*built.system->spec().actors.at(i)).state();
+inline const node::NodeState& initial_node_state(const CompiledScenario& compiled, std::size_t i) {
+  return dynamic_cast<const node::Node&>(*compiled.system->spec().actors.at(i)).state();
 }
 
 }  // namespace slotlab::scenario

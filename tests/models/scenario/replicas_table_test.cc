@@ -17,37 +17,37 @@ namespace {
 const std::filesystem::path kRoot = SLOTLAB_SOURCE_DIR;
 const std::vector<std::string> kColumns = {"redis-3.0", "redis-7.0", "redis-7.2", "valkey-8.0"};
 
-std::vector<std::string> cells_of(const std::string& line) {
+std::vector<std::string> split_cells(const std::string& line) {
   std::vector<std::string> cells;
   std::istringstream in(line.substr(1));
   for (std::string cell; std::getline(in, cell, '|');) cells.push_back(cell);
   return cells;
 }
 
-std::vector<std::string> words_in_backticks(const std::string& text) {
-  std::vector<std::string> words;
-  std::size_t at = text.find('`');
-  while (at != std::string::npos) {
-    const std::size_t end = text.find('`', at + 1);
-    words.push_back(text.substr(at + 1, end - at - 1));
-    at = text.find('`', end + 1);
+std::vector<std::string> find_code_spans(const std::string& text) {
+  std::vector<std::string> spans;
+  std::size_t pos = text.find('`');
+  while (pos != std::string::npos) {
+    const std::size_t end = text.find('`', pos + 1);
+    spans.push_back(text.substr(pos + 1, end - pos - 1));
+    pos = text.find('`', end + 1);
   }
-  return words;
+  return spans;
 }
 
 TEST(ReplicasTable, MatchesScenarioExpectations) {
   std::ifstream document(kRoot / "docs/replicas.md");
-  std::set<std::string> said;
+  std::set<std::string> documented;
   std::string file;
   for (std::string line; std::getline(document, line);) {
-    const std::vector<std::string> cells = line.starts_with("|") ? cells_of(line) : kColumns;
-    if (cells.size() != 2 + kColumns.size() || words_in_backticks(cells[1]).empty()) continue;
-    if (!words_in_backticks(cells[0]).empty()) file = words_in_backticks(cells[0])[0];
+    const std::vector<std::string> cells = line.starts_with("|") ? split_cells(line) : kColumns;
+    if (cells.size() != 2 + kColumns.size() || find_code_spans(cells[1]).empty()) continue;
+    if (!find_code_spans(cells[0]).empty()) file = find_code_spans(cells[0])[0];
     const auto scenario = load_file((kRoot / "scenarios/replicas" / (file + ".yaml")).string());
-    for (const std::string& property : words_in_backticks(cells[1])) {
-      said.insert(file + " " + property);
+    for (const std::string& property : find_code_spans(cells[1])) {
+      documented.insert(file + " " + property);
       for (std::size_t i = 0; i < kColumns.size(); ++i) {
-        const char* expected = expectation_text(scenario.expected(property, kColumns[i]));
+        const char* expected = expectation_name(scenario.expected(property, kColumns[i]));
         EXPECT_NE(cells[2 + i].find(expected), std::string::npos) << line << "\n" << expected;
       }
     }
@@ -55,7 +55,7 @@ TEST(ReplicasTable, MatchesScenarioExpectations) {
   for (const auto& each : std::filesystem::directory_iterator(kRoot / "scenarios/replicas")) {
     for (const CheckSpec& check : load_file(each.path().string()).checks) {
       if (check.modality == sim::Modality::sometimes) continue;
-      EXPECT_TRUE(said.contains(each.path().stem().string() + " " + check.name()))
+      EXPECT_TRUE(documented.contains(each.path().stem().string() + " " + check.name()))
           << each.path() << " " << check.name();
     }
   }

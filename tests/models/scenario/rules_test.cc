@@ -16,20 +16,20 @@ using protocol::Rule;
 
 Rule rule_number(std::size_t i) { return static_cast<Rule>(i); }
 
-std::string switched(const std::string& dialect, Rule rule) {
-  const auto base = protocol::dialect_named(dialect);
+std::string toggle_rule(const std::string& dialect, Rule rule) {
+  const auto base = protocol::find_dialect(dialect);
   return base->with(rule, !base->has(rule)).name;
 }
 
 // Returns each rule that is the only difference between two of the scenario's dialects and changes
 // an expected verdict.
-std::set<Rule> shown_by(const Scenario& scenario) {
-  std::set<Rule> shown;
-  const auto& own = scenario.dialects;
-  for (const auto& dialect : own) {
-    for (std::size_t i = 0; i < protocol::kRules; ++i) {
-      const std::string other = switched(dialect.value, rule_number(i));
-      if (std::none_of(own.begin(), own.end(), [&](const auto& d) { return d.value == other; })) {
+std::set<Rule> find_covered_rules(const Scenario& scenario) {
+  std::set<Rule> covered;
+  const auto& dialects = scenario.dialects;
+  for (const auto& dialect : dialects) {
+    for (std::size_t i = 0; i < protocol::kRuleCount; ++i) {
+      const std::string other = toggle_rule(dialect.value, rule_number(i));
+      if (std::none_of(dialects.begin(), dialects.end(), [&](const auto& d) { return d.value == other; })) {
         continue;
       }
       const bool differs =
@@ -37,29 +37,29 @@ std::set<Rule> shown_by(const Scenario& scenario) {
             return scenario.expected(check.name(), dialect.value) !=
                    scenario.expected(check.name(), other);
           });
-      if (differs) shown.insert(rule_number(i));
+      if (differs) covered.insert(rule_number(i));
     }
   }
-  return shown;
+  return covered;
 }
 
 TEST(Rules, EveryOwnershipRuleHasScenario) {
-  std::set<Rule> shown;
-  const auto folder = std::filesystem::path(SLOTLAB_SOURCE_DIR) / "scenarios/rules";
-  for (const auto& file : std::filesystem::directory_iterator(folder)) {
-    const std::set<Rule> found = shown_by(load_file(file.path().string()));
-    shown.insert(found.begin(), found.end());
+  std::set<Rule> covered;
+  const auto directory = std::filesystem::path(SLOTLAB_SOURCE_DIR) / "scenarios/rules";
+  for (const auto& file : std::filesystem::directory_iterator(directory)) {
+    const std::set<Rule> found = find_covered_rules(load_file(file.path().string()));
+    covered.insert(found.begin(), found.end());
   }
-  for (std::size_t i = 0; i < protocol::kRules; ++i) {
-    if (!protocol::rule_decides_ownership(rule_number(i))) continue;
-    EXPECT_TRUE(shown.contains(rule_number(i))) << protocol::rule_name(rule_number(i));
+  for (std::size_t i = 0; i < protocol::kRuleCount; ++i) {
+    if (!protocol::rule_affects_ownership(rule_number(i))) continue;
+    EXPECT_TRUE(covered.contains(rule_number(i))) << protocol::rule_name(rule_number(i));
   }
 }
 
 TEST(Rules, AtLeastTwentyAffectOwnership) {
   std::size_t count = 0;
-  for (std::size_t i = 0; i < protocol::kRules; ++i) {
-    if (protocol::rule_decides_ownership(rule_number(i))) ++count;
+  for (std::size_t i = 0; i < protocol::kRuleCount; ++i) {
+    if (protocol::rule_affects_ownership(rule_number(i))) ++count;
   }
   EXPECT_GE(count, 20u);
 }

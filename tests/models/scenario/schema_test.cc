@@ -18,7 +18,7 @@ using Json = nlohmann::ordered_json;
 const std::filesystem::path kRoot = SLOTLAB_SOURCE_DIR;
 
 // Returns the key descriptions from the tables of the reference, by section and key.
-std::map<std::pair<std::string, std::string>, std::string> meanings() {
+std::map<std::pair<std::string, std::string>, std::string> read_descriptions() {
   std::map<std::pair<std::string, std::string>, std::string> out;
   const std::string text = read_file((kRoot / "docs/scenario-format.md").string());
   std::string section;
@@ -29,92 +29,92 @@ std::map<std::pair<std::string, std::string>, std::string> meanings() {
     }
     const auto cells = split(line, '|');
     if (cells.size() < 4 || !line.starts_with("| `")) continue;
-    const std::string_view meaning = cells[cells.size() - 2];
+    const std::string_view description = cells[cells.size() - 2];
     const auto keys = split(cells[1], '`');
     for (std::size_t i = 1; i < keys.size(); i += 2) {
-      out.try_emplace({section, std::string(keys[i])}, meaning.substr(1, meaning.size() - 2));
+      out.try_emplace({section, std::string(keys[i])}, description.substr(1, description.size() - 2));
     }
   }
   return out;
 }
 
 // Extends `to` to accept everything that `from` accepts.
-void merge(Shape& to, const Shape& from) {
+void merge(SchemaNode& to, const SchemaNode& from) {
   to.text |= from.text;
   to.flag |= from.flag;
-  to.other_words |= from.other_words;
-  to.words.insert(from.words.begin(), from.words.end());
+  to.allow_others |= from.allow_others;
+  to.choices.insert(from.choices.begin(), from.choices.end());
   if (from.number) to.add_number(from.number->first, from.number->second);
   for (const auto& [key, value] : from.keys) merge(to.keys[key], value);
-  for (const auto part : {&Shape::item, &Shape::named}) {
+  for (const auto part : {&SchemaNode::item, &SchemaNode::additional}) {
     if (from.*part == nullptr) continue;
-    if (to.*part == nullptr) to.*part = std::make_unique<Shape>();
+    if (to.*part == nullptr) to.*part = std::make_unique<SchemaNode>();
     merge(*(to.*part), *(from.*part));
   }
 }
 
-class Schema {
+class SchemaWriter {
  public:
-  Json of(const Shape& shape, const std::string& section) {
+  Json convert(const SchemaNode& schema_node, const std::string& section) {
     Json kinds = Json::array();
-    if (shape.flag) kinds.push_back({{"type", "boolean"}});
-    if (shape.number) {
-      const auto [min, max] = *shape.number;
+    if (schema_node.flag) kinds.push_back({{"type", "boolean"}});
+    if (schema_node.number) {
+      const auto [min, max] = *schema_node.number;
       kinds.push_back({{"type", "integer"}, {"minimum", min}, {"maximum", max}});
     }
-    if (!shape.words.empty()) kinds.push_back({{"enum", shape.words}});
+    if (!schema_node.choices.empty()) kinds.push_back({{"enum", schema_node.choices}});
     // An editor may parse an unquoted string as a number.
-    if (shape.text && (shape.words.empty() || shape.other_words)) {
+    if (schema_node.text && (schema_node.choices.empty() || schema_node.allow_others)) {
       kinds.push_back({{"type", {"string", "number"}}});
     }
-    if (shape.item) kinds.push_back({{"type", "array"}, {"items", of(*shape.item, section)}});
-    if (shape.named) {
-      kinds.push_back({{"type", "object"}, {"additionalProperties", of(*shape.named, section)}});
+    if (schema_node.item) kinds.push_back({{"type", "array"}, {"items", convert(*schema_node.item, section)}});
+    if (schema_node.additional) {
+      kinds.push_back({{"type", "object"}, {"additionalProperties", convert(*schema_node.additional, section)}});
     }
-    if (!shape.keys.empty()) kinds.push_back(map_of(shape, section));
+    if (!schema_node.keys.empty()) kinds.push_back(convert_map(schema_node, section));
     EXPECT_FALSE(kinds.empty()) << "no scenario uses this key of section '" << section
                                 << "'";
     return kinds.size() == 1 ? kinds[0] : Json{{"anyOf", kinds}};
   }
 
  private:
-  Json map_of(const Shape& shape, const std::string& section) {
+  Json convert_map(const SchemaNode& schema_node, const std::string& section) {
     Json map = {{"type", "object"}, {"additionalProperties", false}};
-    for (const auto& [key, value] : shape.keys) {
-      const std::string below = section.empty() ? (key == "operators" ? "operator" : key) : section;
+    for (const auto& [key, value] : schema_node.keys) {
+      const std::string child_section = section.empty() ? (key == "operators" ? "operator" : key) : section;
       SCOPED_TRACE(key);
-      Json& json = map["properties"][key] = of(value, below);
-      const auto meaning = meanings_.find({section, key});
-      if (meaning != meanings_.end()) json["description"] = meaning->second;
+      Json& json = map["properties"][key] = convert(value, child_section);
+      const auto description = descriptions_.find({section, key});
+      if (description != descriptions_.end()) json["description"] = description->second;
     }
-    if (section.empty()) map["required"] = shape.needed;
+    if (section.empty()) map["required"] = schema_node.required;
     return map;
   }
 
-  const std::map<std::pair<std::string, std::string>, std::string> meanings_ = meanings();
+  const std::map<std::pair<std::string, std::string>, std::string> descriptions_ = read_descriptions();
 };
 
 TEST(ScenarioSchema, MatchesLoader) {
-  Shape shape;
-  for (const char* folder : {"scenarios", "tests/data/format"}) {
-    for (const auto& entry : std::filesystem::recursive_directory_iterator(kRoot / folder)) {
+  SchemaNode schema_node;
+  for (const char* directory : {"scenarios", "tests/data/format"}) {
+    for (const auto& entry : std::filesystem::recursive_directory_iterator(kRoot / directory)) {
       if (entry.path().extension() != ".yaml") continue;
-      load_text(read_file(entry.path().string()), entry.path().string(), &shape);
+      load_text(read_file(entry.path().string()), entry.path().string(), &schema_node);
     }
   }
   // 'operator' and the entries of 'operators' share one schema.
-  merge(shape.keys["operator"], *shape.keys["operators"].named);
-  shape.keys["operators"] = Shape();
-  shape.keys["operators"].flag = true;  // replaced below
+  merge(schema_node.keys["operator"], *schema_node.keys["operators"].additional);
+  schema_node.keys["operators"] = SchemaNode();
+  schema_node.keys["operators"].flag = true;  // replaced below
   Json schema = {{"$schema", "http://json-schema.org/draft-07/schema#"},
                  {"title", "Slotlab scenario"}};
-  schema.update(Schema().of(shape, ""));
+  schema.update(SchemaWriter().convert(schema_node, ""));
   schema["properties"]["operators"] = {
       {"type", "object"}, {"additionalProperties", {{"$ref", "#/properties/operator"}}}};
-  const std::string now = schema.dump(1) + "\n";
+  const std::string generated = schema.dump(1) + "\n";
   const auto committed = kRoot / "docs/scenario.schema.json";
-  if (std::filesystem::exists(committed) && read_file(committed.string()) == now) return;
-  std::ofstream("scenario.schema.json") << now;
+  if (std::filesystem::exists(committed) && read_file(committed.string()) == generated) return;
+  std::ofstream("scenario.schema.json") << generated;
   FAIL() << "the schema is out of date; copy " << std::filesystem::absolute("scenario.schema.json")
          << " to docs/";
 }

@@ -15,10 +15,10 @@ namespace {
 // Provides a temporary directory for each test.
 class TreeFiles : public ::testing::Test {
  protected:
-  void SetUp() override { std::filesystem::create_directories(folder_); }
-  void TearDown() override { std::filesystem::remove_all(folder_); }
-  std::string path(const std::string& name) const { return (folder_ / name).string(); }
-  std::string error_of(const std::string& file) {
+  void SetUp() override { std::filesystem::create_directories(directory_); }
+  void TearDown() override { std::filesystem::remove_all(directory_); }
+  std::string path(const std::string& name) const { return (directory_ / name).string(); }
+  std::string load_error(const std::string& file) {
     try {
       load_file(file);
     } catch (const InputError& error) {
@@ -28,7 +28,7 @@ class TreeFiles : public ::testing::Test {
   }
 
  private:
-  std::filesystem::path folder_ =
+  std::filesystem::path directory_ =
       std::filesystem::path(::testing::TempDir()) / "slotlab_tree_files_test";
 };
 
@@ -40,7 +40,7 @@ TEST_F(TreeFiles, RejectsOversizedFile) {
     for (int i = 0; i < 50 * 1024; ++i) out << line;
   }
   ASSERT_EQ(std::filesystem::file_size(file), 50u * 1024u * 1024u);
-  EXPECT_EQ(error_of(file), file + ": larger than 1048576 bytes (1 MiB)");
+  EXPECT_EQ(load_error(file), file + ": larger than 1048576 bytes (1 MiB)");
 }
 
 TEST_F(TreeFiles, RejectsAliasBombBeforeExpansion) {
@@ -54,21 +54,21 @@ TEST_F(TreeFiles, RejectsAliasBombBeforeExpansion) {
       out << "]\n";
     }
   }
-  EXPECT_EQ(error_of(file), file +
+  EXPECT_EQ(load_error(file), file +
                                 ":1:8: anchor '&a0': anchors are not allowed; write "
                                 "the value out");
 }
 
 TEST_F(TreeFiles, ReportsCauseOfReadFailure) {
-  EXPECT_EQ(error_of(path("nothing.yaml")),
+  EXPECT_EQ(load_error(path("nothing.yaml")),
             path("nothing.yaml") + ": cannot be read: No such file or directory");
   std::filesystem::create_directories(path("directory.yaml"));
-  EXPECT_EQ(error_of(path("directory.yaml")).find(path("directory.yaml") + ": cannot be read"), 0u);
+  EXPECT_EQ(load_error(path("directory.yaml")).find(path("directory.yaml") + ": cannot be read"), 0u);
 }
 
 TEST(Tree, RejectsTooManyValues) {
   std::string text = "[";
-  for (std::size_t i = 0; i <= kValuesMax; ++i) text += "1,";
+  for (std::size_t i = 0; i <= kMaxValues; ++i) text += "1,";
   try {
     parse_tree(text + "]", "many");
     FAIL();
@@ -79,7 +79,7 @@ TEST(Tree, RejectsTooManyValues) {
 
 TEST(Tree, RejectsTooManyKeysInOneMap) {
   std::string text;
-  for (std::size_t i = 0; i <= kKeysMax; ++i) text += "k" + std::to_string(i) + ": 1\n";
+  for (std::size_t i = 0; i <= kMaxKeys; ++i) text += "k" + std::to_string(i) + ": 1\n";
   try {
     parse_tree(text, "many");
     FAIL();

@@ -18,7 +18,7 @@ namespace slotlab {
 namespace {
 
 // Returns a callback that asserts that each event is an edge from `state`, and advances `state`.
-sim::Watch on_the_graph(sim::SystemSpace& space, std::vector<std::uint32_t>& state) {
+sim::StepObserver make_edge_checker(sim::SystemSpace& space, std::vector<std::uint32_t>& state) {
   return [&space, &state](const sim::World& world, const sim::RunStep& step) {
     sim::Successors successors;
     space.expand(state, space.fingerprint(state), successors);
@@ -26,17 +26,17 @@ sim::Watch on_the_graph(sim::SystemSpace& space, std::vector<std::uint32_t>& sta
         std::find_if(successors.entries.begin(), successors.entries.end(),
                      [&](const auto& entry) { return entry.action == step.event.action; });
     RC_ASSERT(edge != successors.entries.end());
-    RC_ASSERT(space.describe(state, step.event.action).text() == step.event.sentence.text());
+    RC_ASSERT(space.describe(state, step.event.action).text() == step.event.label.text());
     for (std::uint32_t c = 0; c < edge->change_count; ++c) {
       const sim::Change& change = successors.changes[edge->first_change + c];
       state[change.component] = change.value;
     }
-    RC_ASSERT(state == space.state_of(world));
+    RC_ASSERT(state == space.intern_state(world));
   };
 }
 
 // Serializes, parses and replays the run, and asserts that the resulting trace is identical.
-void replays_to_the_same_bytes(const std::string& scenario, const sim::RunResult& run,
+void check_replay_round_trip(const std::string& scenario, const sim::RunResult& run,
                                const std::string& driver, sim::Clock clock) {
   sim::Trace trace;
   trace.scenario_path = "generated";
@@ -44,46 +44,46 @@ void replays_to_the_same_bytes(const std::string& scenario, const sim::RunResult
   trace.seed = 1;
   trace.events = sim::trace_events(run, clock);
   trace.scenario_text = scenario;
-  const std::string text = sim::print_trace(trace);
+  const std::string text = sim::format_trace(trace);
 
-  sim::Trace again = sim::parse_trace(text, "generated.trace");
-  const scenario::Built built = scenario::build(scenario::load_text(again.scenario_text, "generated"));
-  sim::World world(built.system);
-  const sim::ReplayResult replayed = sim::replay(world, sim::sentences_of(again));
+  sim::Trace parsed = sim::parse_trace(text, "generated.trace");
+  const scenario::CompiledScenario compiled = scenario::build(scenario::load_text(parsed.scenario_text, "generated"));
+  sim::World world(compiled.system);
+  const sim::ReplayResult replayed = sim::replay(world, sim::extract_labels(parsed));
   RC_ASSERT(!replayed.error);
   const auto events = sim::trace_events(replayed.run, sim::Clock::none);
-  RC_ASSERT(events.size() == again.events.size());
-  for (std::size_t i = 0; i < events.size(); ++i) again.events[i].sentence = events[i].sentence;
-  RC_ASSERT(sim::print_trace(again) == text);
+  RC_ASSERT(events.size() == parsed.events.size());
+  for (std::size_t i = 0; i < events.size(); ++i) parsed.events[i].label = events[i].label;
+  RC_ASSERT(sim::format_trace(parsed) == text);
 }
 
 RC_GTEST_PROP(Drivers, RunsFollowStateGraphAndReplay, ()) {
-  const std::string text = generators::drawn_scenario();
+  const std::string text = generators::random_scenario();
   RC_LOG() << text;
-  const scenario::Built built = scenario::build(scenario::load_text(text, "generated"));
+  const scenario::CompiledScenario compiled = scenario::build(scenario::load_text(text, "generated"));
   const std::uint64_t seed = *rc::gen::arbitrary<std::uint64_t>();
 
-  sim::SystemSpace space(built.system, built.properties);
-  std::vector<std::uint32_t> state = space.state_of(sim::World(built.system));
-  sim::World random(built.system);
-  sim::RandomOptions draw;
-  draw.seed = seed;
-  draw.steps_max = 60;
-  draw.record.watch = on_the_graph(space, state);
-  const sim::RunResult random_run = sim::run_random(random, draw);
+  sim::SystemSpace space(compiled.system, compiled.properties);
+  std::vector<std::uint32_t> state = space.intern_state(sim::World(compiled.system));
+  sim::World random(compiled.system);
+  sim::RandomOptions random_options;
+  random_options.seed = seed;
+  random_options.max_steps = 60;
+  random_options.record.observer = make_edge_checker(space, state);
+  const sim::RunResult random_run = sim::run_random(random, random_options);
   RC_ASSERT(random_run.events > 0u);
-  replays_to_the_same_bytes(text, random_run, "random", sim::Clock::none);
+  check_replay_round_trip(text, random_run, "random", sim::Clock::none);
 
-  state = space.state_of(sim::World(built.system));
-  sim::World timed(built.system);
+  state = space.intern_state(sim::World(compiled.system));
+  sim::World timed(compiled.system);
   sim::TimedOptions clock;
   clock.seed = seed;
-  clock.draw_faults = true;
-  clock.events_max = 60;
-  clock.record.watch = on_the_graph(space, state);
+  clock.random_faults = true;
+  clock.max_events = 60;
+  clock.record.observer = make_edge_checker(space, state);
   const sim::RunResult timed_run = sim::run_timed(timed, clock);
   RC_ASSERT(timed_run.events > 0u);
-  replays_to_the_same_bytes(text, timed_run, "timed", sim::Clock::virtual_time);
+  check_replay_round_trip(text, timed_run, "timed", sim::Clock::virtual_time);
 }
 
 // World caches enabled steps by Actor::append_enabled_cache_key(). Injects many faults and compares
@@ -121,25 +121,25 @@ check:
 expect: {slot-has-owner: holds}
 )",
                                                           "many-faults.yaml");
-  std::size_t asked = 0;
+  std::size_t comparisons = 0;
   for (const std::string& dialect : protocol::dialect_names()) {
-    const scenario::Built built =
+    const scenario::CompiledScenario compiled =
         scenario::build(scenario, {.dialect = dialect, .timed_guards = true});
     for (std::uint64_t seed = 1; seed <= 2; ++seed) {
-      sim::World world(built.system);
-      sim::TimedOptions how{.seed = seed, .horizon = sim::seconds(200), .draw_faults = true};
-      how.record.watch = [&](const sim::World& now, const sim::RunStep& step) {
+      sim::World world(compiled.system);
+      sim::TimedOptions options{.seed = seed, .horizon = sim::seconds(200), .random_faults = true};
+      options.record.observer = [&](const sim::World& current, const sim::RunStep& step) {
         for (const sim::ActorId id : step.event.touched) {
-          std::vector<sim::EnabledStep> offered;
-          now.actor(id).enabled_steps(offered);
-          ASSERT_EQ(now.enabled_steps(id), offered) << dialect << ", seed " << seed;
-          ++asked;
+          std::vector<sim::EnabledStep> recomputed;
+          current.actor(id).enabled_steps(recomputed);
+          ASSERT_EQ(current.enabled_steps(id), recomputed) << dialect << ", seed " << seed;
+          ++comparisons;
         }
       };
-      sim::run_timed(world, how);
+      sim::run_timed(world, options);
     }
   }
-  EXPECT_GT(asked, 5'000u);
+  EXPECT_GT(comparisons, 5'000u);
 }
 
 }  // namespace

@@ -16,7 +16,7 @@
 namespace slotlab {
 namespace {
 
-scenario::Built built_from(const std::string& file) {
+scenario::CompiledScenario compile_manual_scenario(const std::string& file) {
   const std::string path = std::string(SLOTLAB_SOURCE_DIR) + "/scenarios/manual/" + file;
   std::ifstream in(path);
   std::stringstream text;
@@ -27,21 +27,21 @@ scenario::Built built_from(const std::string& file) {
 // Runs a schedule. Each element selects an enabled action; 0 selects the operator's next command if
 // it is enabled. Returns the event labels up to the first state in which a slot has no owner, or an
 // empty list if no such state is reached.
-std::vector<std::string> ownerless_story(const scenario::Built& built,
+std::vector<std::string> find_counterexample(const scenario::CompiledScenario& compiled,
                                          const std::vector<std::uint8_t>& schedule) {
-  const sim::ActorId op{static_cast<std::uint8_t>(built.system->actor_count() - 1)};
-  const auto owned = std::find_if(built.properties.begin(), built.properties.end(),
+  const sim::ActorId op{static_cast<std::uint8_t>(compiled.system->actor_count() - 1)};
+  const auto has_owner = std::find_if(compiled.properties.begin(), compiled.properties.end(),
                                   [](const sim::Property& p) { return p.name == "slot-has-owner"; });
-  sim::World world(built.system);
-  std::vector<std::string> story;
+  sim::World world(compiled.system);
+  std::vector<std::string> trace;
   for (const std::uint8_t choice : schedule) {
-    std::vector<sim::Action> possible = world.possible();
-    if (possible.empty()) break;
-    std::stable_partition(possible.begin(), possible.end(), [&](sim::Action action) {
+    std::vector<sim::Action> enabled = world.enabled_actions();
+    if (enabled.empty()) break;
+    std::stable_partition(enabled.begin(), enabled.end(), [&](sim::Action action) {
       return action.kind() == sim::ActionKind::step && action.a() == sim::index(op);
     });
-    story.push_back(world.take(possible[choice % possible.size()]).sentence.text());
-    if (!owned->holds(world)) return story;
+    trace.push_back(world.take(enabled[choice % enabled.size()]).label.text());
+    if (!has_owner->holds(world)) return trace;
   }
   return {};
 }
@@ -55,24 +55,24 @@ rc::Gen<std::vector<std::uint8_t>> schedules() {
 }
 
 RC_GTEST_PROP(RightOrder, SlotHasOwnerUnderRandomFaults, ()) {
-  static const scenario::Built built = built_from("right-order.yaml");
-  for (int i = 0; i < 20; ++i) RC_ASSERT(ownerless_story(built, *schedules()).empty());
+  static const scenario::CompiledScenario compiled = compile_manual_scenario("right-order.yaml");
+  for (int i = 0; i < 20; ++i) RC_ASSERT(find_counterexample(compiled, *schedules()).empty());
 }
 
 TEST(WrongOrder, ShrinksToKnownCounterexample) {
-  const scenario::Built built = built_from("wrong-order.yaml");
+  const scenario::CompiledScenario compiled = compile_manual_scenario("wrong-order.yaml");
   std::vector<std::string> last;  // the last counterexample is the fully shrunk one
-  const bool held = rc::check("the wrong order keeps the slot owned (must fail)", [&] {
-    const std::vector<std::string> story = ownerless_story(built, *schedules());
-    if (!story.empty()) last = story;
-    RC_ASSERT(story.empty());
+  const bool passed = rc::check("the wrong order keeps the slot owned (must fail)", [&] {
+    const std::vector<std::string> trace = find_counterexample(compiled, *schedules());
+    if (!trace.empty()) last = trace;
+    RC_ASSERT(trace.empty());
   });
-  EXPECT_FALSE(held);
-  const std::vector<std::string> known = {"operator -> B: CLUSTER SETSLOT 7 IMPORTING A",
+  EXPECT_FALSE(passed);
+  const std::vector<std::string> expected = {"operator -> B: CLUSTER SETSLOT 7 IMPORTING A",
                                           "operator -> A: CLUSTER SETSLOT 7 MIGRATING B",
                                           "operator -> A: CLUSTER GETKEYSINSLOT 7 10",
                                           "operator -> A: CLUSTER SETSLOT 7 NODE B"};
-  EXPECT_EQ(last, known);
+  EXPECT_EQ(last, expected);
 }
 
 }  // namespace

@@ -12,17 +12,17 @@ namespace slotlab {
 namespace {
 
 RC_GTEST_PROP(InertMessages, PreservesReachableLocalStatesInRandomScenarios, ()) {
-  const std::string text = generators::drawn_scenario();
+  const std::string text = generators::random_scenario();
   RC_LOG() << text;
-  const scenario::Built built = scenario::build(scenario::load_text(text, "generated"));
-  const sim::testing::Reached full = sim::testing::explore_all(built.system, {}, 20000);
+  const scenario::CompiledScenario compiled = scenario::build(scenario::load_text(text, "generated"));
+  const sim::testing::ReachableSet full = sim::testing::explore_all(compiled.system, {}, 20000);
   // The soundness argument assumes that no link overflows (docs/internals/reductions.md).
   RC_PRE(!full.too_large && !full.capacity_hit);
-  const sim::testing::Reached dropped =
-      sim::testing::explore_all(built.system, {.drop_inert = true});
-  RC_ASSERT(dropped.combinations == full.combinations);
-  RC_ASSERT(dropped.states <= full.states);
-  RC_CLASSIFY(dropped.states * 2 <= full.states, "reduced by at least 50 %");
+  const sim::testing::ReachableSet reduced =
+      sim::testing::explore_all(compiled.system, {.drop_inert = true});
+  RC_ASSERT(reduced.combinations == full.combinations);
+  RC_ASSERT(reduced.states <= full.states);
+  RC_CLASSIFY(reduced.states * 2 <= full.states, "reduced by at least 50 %");
 }
 
 }  // namespace

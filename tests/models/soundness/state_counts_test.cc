@@ -21,36 +21,36 @@ namespace fs = std::filesystem;
 
 const fs::path kRoot = SLOTLAB_SOURCE_DIR;
 
-std::vector<std::string> scenarios() {
+std::vector<std::string> list_scenarios() {
   std::vector<std::string> files;
-  for (const auto& each : fs::recursive_directory_iterator(kRoot / "scenarios")) {
-    if (each.path().extension() == ".yaml" && each.path().parent_path().filename() != "large") {
-      files.push_back(fs::relative(each.path(), kRoot).generic_string());
+  for (const auto& entry : fs::recursive_directory_iterator(kRoot / "scenarios")) {
+    if (entry.path().extension() == ".yaml" && entry.path().parent_path().filename() != "large") {
+      files.push_back(fs::relative(entry.path(), kRoot).generic_string());
     }
   }
   std::sort(files.begin(), files.end());
   return files;
 }
 
-constexpr std::uint64_t kStatesMax = 2000;
+constexpr std::uint64_t kMaxStates = 2000;
 
 // Returns the formatted counts. The search is truncated at kMaxStates.
-std::string count(const scenario::Built& built) {
-  sim::SystemSpace space(built.system, built.properties);
-  const sim::ExploreResult seen =
-      sim::explore(space, {.threads = 1, .states_max = kStatesMax, .skip_long_run = true});
-  return fmt::format("{}{} states, {} transitions", seen.complete ? "" : "more than ", seen.states,
-                     seen.transitions);
+std::string count_states(const scenario::CompiledScenario& compiled) {
+  sim::SystemSpace space(compiled.system, compiled.properties);
+  const sim::ExploreResult result =
+      sim::explore(space, {.threads = 1, .max_states = kMaxStates, .skip_liveness = true});
+  return fmt::format("{}{} states, {} transitions", result.complete ? "" : "more than ", result.states,
+                     result.transitions);
 }
 
 class StateCounts : public testing::TestWithParam<std::string> {};
 
 TEST_P(StateCounts, MatchGoldenFile) {
-  static Listed listed("state_counts.txt");
+  static GoldenFile golden("state_counts.txt");
   const scenario::Scenario scenario = scenario::load_file((kRoot / GetParam()).string());
   for (const auto& dialect : scenario.dialects) {
-    const std::string subject = fmt::format("{} {}", GetParam(), dialect.value);
-    listed.expect(subject, count(scenario::build(scenario, {.dialect = dialect.value})));
+    const std::string key = fmt::format("{} {}", GetParam(), dialect.value);
+    golden.expect(key, count_states(scenario::build(scenario, {.dialect = dialect.value})));
   }
 }
 
@@ -63,7 +63,7 @@ std::string test_name(const testing::TestParamInfo<std::string>& info) {
   return name;
 }
 
-INSTANTIATE_TEST_SUITE_P(Scenarios, StateCounts, testing::ValuesIn(scenarios()), test_name);
+INSTANTIATE_TEST_SUITE_P(Scenarios, StateCounts, testing::ValuesIn(list_scenarios()), test_name);
 
 }  // namespace
 }  // namespace slotlab

@@ -30,7 +30,7 @@ constexpr Row kAgreementRows[] = {
     {false, InitialEpochs::all_equal, "--", "-+", "--", "--"},
 };
 
-char agreement(const MigrateCore& core) {
+char check_agreement(const MigrateCore& core) {
   const auto space = make_migrate_core(core);
   const sim::ExploreResult result = sim::explore(*space, {});
   switch (result.properties[2].verdict) {
@@ -52,11 +52,11 @@ void expect_table(bool drop_inert) {
     core.right_order = row.right_order;
     core.epochs = row.epochs;
     core.drop_inert = drop_inert;
-    const auto both = [&](MigrateCore variant) {
+    const auto check_variant = [&](MigrateCore variant) {
       std::string text;
       for (const bool fair : {false, true}) {
         variant.fair_admin = fair;
-        text += agreement(variant);
+        text += check_agreement(variant);
       }
       return text;
     };
@@ -64,13 +64,13 @@ void expect_table(bool drop_inert) {
     no_collision.collision = false;
     no_pins.importing_pins = false;
     no_bump.bump = false;
-    const std::string where = std::string(row.right_order ? "right" : "wrong") + " order, epochs " +
+    const std::string context = std::string(row.right_order ? "right" : "wrong") + " order, epochs " +
                               std::to_string(static_cast<int>(row.epochs)) +
                               (drop_inert ? ", inert dropped" : "");
-    EXPECT_EQ(both(core), row.all_on) << where;
-    EXPECT_EQ(both(no_collision), row.collision_off) << where;
-    EXPECT_EQ(both(no_pins), row.pins_off) << where;
-    EXPECT_EQ(both(no_bump), row.bump_off) << where;
+    EXPECT_EQ(check_variant(core), row.all_on) << context;
+    EXPECT_EQ(check_variant(no_collision), row.collision_off) << context;
+    EXPECT_EQ(check_variant(no_pins), row.pins_off) << context;
+    EXPECT_EQ(check_variant(no_bump), row.bump_off) << context;
   }
 }
 
@@ -80,17 +80,17 @@ TEST(MigrateCoreAgreement, WithInertMessagesDropped) { expect_table(true); }
 TEST(MigrateCoreAgreement, MatchesExpectedVerdictsUnderFaults) {
   for (const bool right : {true, false}) {
     for (const std::uint8_t crashes : {std::uint8_t{0}, std::uint8_t{1}}) {
-      for (const std::uint8_t stops : {std::uint8_t{0}, std::uint8_t{1}}) {
+      for (const std::uint8_t aborts : {std::uint8_t{0}, std::uint8_t{1}}) {
         for (const bool fair : {false, true}) {
           MigrateCore core;
           core.right_order = right;
-          core.crashes_max = crashes;
-          core.admin_stops_max = stops;
+          core.max_crashes = crashes;
+          core.max_admin_aborts = aborts;
           core.fair_admin = fair;
-          const bool holds = right || (stops == 0 && fair);
-          EXPECT_EQ(agreement(core), holds ? '+' : '-');
+          const bool holds = right || (aborts == 0 && fair);
+          EXPECT_EQ(check_agreement(core), holds ? '+' : '-');
           core.drop_inert = true;
-          EXPECT_EQ(agreement(core), holds ? '+' : '-');
+          EXPECT_EQ(check_agreement(core), holds ? '+' : '-');
         }
       }
     }

@@ -8,24 +8,24 @@
 namespace slotlab::textbook {
 namespace {
 
-struct SmallEnough {
+struct ExpectedSize {
   const char* spec;
-  std::uint64_t states_max;
+  std::uint64_t max_states;
   std::uint64_t not_owned;
 };
 
 TEST(MigrateCoreInert, StaysWithinExpectedStateCounts) {
-  const SmallEnough searches[] = {{"3-right-1-1", 309, 0},
+  const ExpectedSize searches[] = {{"3-right-1-1", 309, 0},
                                   {"3-wrong-1-1", 225, 10},
                                   {"3-right-1-1-ab-equal", 11913, 955},
                                   {"3-right-1-1-bc-equal", 1667, 0},
                                   {"4-right-1-1", 4403, 0},
                                   {"5-right-1-1", 104353, 0}};
-  for (const SmallEnough& row : searches) {
+  for (const ExpectedSize& row : searches) {
     const auto space = make_migrate_core_space(row.spec, true);
     const sim::ExploreResult result = sim::explore(*space, {});
     EXPECT_TRUE(result.complete) << row.spec;
-    EXPECT_LE(result.states, row.states_max) << row.spec;
+    EXPECT_LE(result.states, row.max_states) << row.spec;
     EXPECT_EQ(result.properties[0].states != 0, row.not_owned != 0) << row.spec;
   }
 }
@@ -37,8 +37,8 @@ TEST(MigrateCoreInert, PreservesVerdictsForAllInitialEpochs) {
       MigrateCore core;
       core.right_order = right;
       core.epochs = epochs;
-      core.crashes_max = 1;
-      core.admin_stops_max = 1;
+      core.max_crashes = 1;
+      core.max_admin_aborts = 1;
       core.drop_inert = true;
       const auto space = make_migrate_core(core);
       const sim::ExploreResult result = sim::explore(*space, {});

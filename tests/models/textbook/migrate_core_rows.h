@@ -17,9 +17,9 @@ struct MigrateCoreRow {
   std::uint64_t transitions;  // the initial state counts as one
   std::uint32_t depth;
   std::uint64_t not_owned;
-  std::uint32_t not_owned_at;  // depth of the nearest such state; 0 if there is none
+  std::uint32_t not_owned_depth;  // depth of the nearest such state; 0 if there is none
   std::uint64_t two_owners;
-  std::uint32_t two_owners_at;
+  std::uint32_t two_owners_depth;
 };
 
 inline std::ostream& operator<<(std::ostream& out, const MigrateCoreRow& row) {
@@ -44,9 +44,9 @@ inline void expect_row(const MigrateCoreRow& row, unsigned threads) {
   EXPECT_EQ(result.transitions + 1, row.transitions);
   EXPECT_EQ(result.depth, row.depth);
   EXPECT_EQ(result.properties[0].states, row.not_owned);
-  EXPECT_EQ(result.properties[0].depth.value_or(0), row.not_owned_at);
+  EXPECT_EQ(result.properties[0].depth.value_or(0), row.not_owned_depth);
   EXPECT_EQ(result.properties[1].states, row.two_owners);
-  EXPECT_EQ(result.properties[1].depth.value_or(0), row.two_owners_at);
+  EXPECT_EQ(result.properties[1].depth.value_or(0), row.two_owners_depth);
 }
 
 }  // namespace slotlab::textbook

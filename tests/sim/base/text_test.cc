@@ -10,7 +10,7 @@
 namespace slotlab {
 namespace {
 
-using Words = std::vector<std::string_view>;
+using Tokens = std::vector<std::string_view>;
 
 TEST(Text, ParsesOnlyCanonicalIntegers) {
   EXPECT_EQ(read_number<std::uint16_t>("65535"), 65535);
@@ -26,13 +26,13 @@ TEST(Text, ParsesOnlyCanonicalIntegers) {
 }
 
 TEST(Text, SplitsAndConvertsCase) {
-  EXPECT_EQ(split("a,,b,", ','), (Words{"a", "", "b", ""}));
-  EXPECT_EQ(split("", ','), (Words{""}));
-  EXPECT_EQ(split_words(" a\t bc\r\n"), (Words{"a", "bc"}));
-  EXPECT_EQ(split_words(" "), Words{});
-  EXPECT_EQ(lower("SetSlot \xc3\x89"), "setslot \xc3\x89");
-  EXPECT_EQ(upper("az{"), "AZ{");
-  EXPECT_TRUE(same_word("Force", "FORCE"));
+  EXPECT_EQ(split("a,,b,", ','), (Tokens{"a", "", "b", ""}));
+  EXPECT_EQ(split("", ','), (Tokens{""}));
+  EXPECT_EQ(split_whitespace(" a\t bc\r\n"), (Tokens{"a", "bc"}));
+  EXPECT_EQ(split_whitespace(" "), Tokens{});
+  EXPECT_EQ(to_lower("SetSlot \xc3\x89"), "setslot \xc3\x89");
+  EXPECT_EQ(to_upper("az{"), "AZ{");
+  EXPECT_TRUE(equals_ignore_case("Force", "FORCE"));
 }
 
 TEST(Utf8, FindsFirstInvalidByte) {
@@ -64,20 +64,20 @@ TEST(Errors, PrefixesMessageWithLocation) {
 }
 
 TEST(Errors, SuggestsOnlyCloseMatches) {
-  const std::vector<std::string> words = {"may stop", "steps", "on error"};
-  EXPECT_EQ(did_you_mean("may_stop", words), "; did you mean 'may stop'?");
-  EXPECT_EQ(did_you_mean("step", words), "; did you mean 'steps'?");
-  EXPECT_EQ(did_you_mean("stpes", words), "; did you mean 'steps'?");
-  EXPECT_EQ(did_you_mean("banana", words), "");
+  const std::vector<std::string> candidates = {"may stop", "steps", "on error"};
+  EXPECT_EQ(did_you_mean("may_stop", candidates), "; did you mean 'may stop'?");
+  EXPECT_EQ(did_you_mean("step", candidates), "; did you mean 'steps'?");
+  EXPECT_EQ(did_you_mean("stpes", candidates), "; did you mean 'steps'?");
+  EXPECT_EQ(did_you_mean("banana", candidates), "");
   EXPECT_EQ(did_you_mean("D", {"A", "B"}), "");
   EXPECT_EQ(did_you_mean("a1", {"A1", "B1"}), "; did you mean 'A1'?");
 }
 
 TEST(Errors, SanitizesAndTruncatesQuotedInput) {
-  EXPECT_EQ(in_quotes("a\nb"), "'a.b'");
-  EXPECT_EQ(in_quotes(std::string(50, 'x')), "'" + std::string(40, 'x') + "...'");
-  EXPECT_EQ(in_quotes(std::string(39, 'x') + "é"), "'" + std::string(39, 'x') + "...'");
-  EXPECT_EQ(one_of({"a", "b", "c"}), "'a', 'b' or 'c'");
+  EXPECT_EQ(quote_input("a\nb"), "'a.b'");
+  EXPECT_EQ(quote_input(std::string(50, 'x')), "'" + std::string(40, 'x') + "...'");
+  EXPECT_EQ(quote_input(std::string(39, 'x') + "é"), "'" + std::string(39, 'x') + "...'");
+  EXPECT_EQ(format_alternatives({"a", "b", "c"}), "'a', 'b' or 'c'");
 }
 
 }  // namespace

@@ -10,18 +10,18 @@ namespace slotlab::sim {
 namespace {
 
 using testing::explore_all;
-using testing::Reached;
+using testing::ReachableSet;
 
 RC_GTEST_PROP(InertMessages, PreservesReachableLocalStates, ()) {
   const std::shared_ptr<const System> system = testing::random_system();
-  const Reached full = explore_all(system, {});
+  const ReachableSet full = explore_all(system, {});
   // The soundness argument assumes that no link overflows (docs/internals/reductions.md).
   RC_PRE(!full.capacity_hit);
-  const Reached dropped = explore_all(system, {.drop_inert = true});
-  RC_ASSERT(dropped.combinations == full.combinations);
-  RC_ASSERT(dropped.states <= full.states);
-  RC_CLASSIFY(dropped.states < full.states, "smaller");
-  RC_CLASSIFY(dropped.rounds > 1, "more than one round");
+  const ReachableSet reduced = explore_all(system, {.drop_inert = true});
+  RC_ASSERT(reduced.combinations == full.combinations);
+  RC_ASSERT(reduced.states <= full.states);
+  RC_CLASSIFY(reduced.states < full.states, "smaller");
+  RC_CLASSIFY(reduced.rounds > 1, "more than one round");
 }
 
 }  // namespace

@@ -13,7 +13,7 @@
 namespace slotlab::sim::testing {
 
 // The transition for one (state, input).
-struct Move {
+struct TableEntry {
   std::uint8_t next = 0;  // next state
   std::int8_t send_to = -1;  // -1: no output
   std::uint8_t message = 0;
@@ -22,8 +22,8 @@ struct Move {
 struct Table {
   std::uint8_t states = 2;
   std::uint8_t messages = 2;
-  std::vector<Move> on_message;           // by state * messages + message
-  std::vector<Move> on_step;  // by state; needs link capacity if send_to >= 0
+  std::vector<TableEntry> on_message;           // by state * messages + message
+  std::vector<TableEntry> on_step;  // by state; needs link capacity if send_to >= 0
   std::vector<std::uint8_t> after_crash;  // by state
 };
 
@@ -36,81 +36,81 @@ class TableActor final : public Actor {
  public:
   TableActor(std::shared_ptr<const Table> table) : table_(std::move(table)) {}
   std::unique_ptr<Actor> clone() const override { return std::make_unique<TableActor>(*this); }
-  void encode(Encoder& out) const override { sim::encode(out, std::pair(state_, stopped_)); }
+  void encode(Encoder& out) const override { sim::encode(out, std::pair(state_, aborted_)); }
   void enabled_steps(std::vector<EnabledStep>& out) const override {
-    if (stopped_) return;
-    const Move& move = table_->on_step[state_];
-    if (move.send_to < 0) {
-      if (move.next != state_) out.push_back({.code = 99, .guard = Guard::nothing});
+    if (aborted_) return;
+    const TableEntry& entry = table_->on_step[state_];
+    if (entry.send_to < 0) {
+      if (entry.next != state_) out.push_back({.code = 99, .guard = Guard::none});
       return;
     }
-    out.push_back({.code = static_cast<StepCode>(move.send_to),
-                   .guard = Guard::room,
-                   .peer = ActorId{static_cast<std::uint8_t>(move.send_to)}});
+    out.push_back({.code = static_cast<StepCode>(entry.send_to),
+                   .guard = Guard::can_send,
+                   .peer = ActorId{static_cast<std::uint8_t>(entry.send_to)}});
   }
-  void take(StepCode, Effects& effects) override { make(table_->on_step[state_], effects); }
+  void take(StepCode, Effects& effects) override { apply(table_->on_step[state_], effects); }
   void receive(ActorId, std::uint8_t, const Message& message, Effects& effects) override {
     const auto& number = dynamic_cast<const Number&>(message);
-    make(table_->on_message[std::size_t{state_} * table_->messages + number.value], effects);
+    apply(table_->on_message[std::size_t{state_} * table_->messages + number.value], effects);
   }
   void crash(CrashKind) override { state_ = table_->after_crash[state_]; }
-  bool can_stop() const override { return !stopped_; }
-  void stop() override { stopped_ = true; }
-  Sentence step_text(StepCode code) const override {
-    return {.what = "step " + std::to_string(code)};
+  bool can_abort() const override { return !aborted_; }
+  void abort() override { aborted_ = true; }
+  EventLabel describe_step(StepCode code) const override {
+    return {.description = "step " + std::to_string(code)};
   }
-  std::vector<Fact> beliefs() const override {
-    return {plain("state " + std::to_string(state_) + (stopped_ ? ", aborted" : ""))};
+  std::vector<Fact> local_view() const override {
+    return {make_flag_fact("state " + std::to_string(state_) + (aborted_ ? ", aborted" : ""))};
   }
   std::uint8_t state() const { return state_; }
-  bool stopped() const { return stopped_; }
+  bool aborted() const { return aborted_; }
   const Table& table() const { return *table_; }
 
  private:
-  void make(const Move& move, Effects& effects) {
-    if (move.send_to >= 0) {
+  void apply(const TableEntry& entry, Effects& effects) {
+    if (entry.send_to >= 0) {
       auto number = std::make_shared<Number>();
-      number->value = move.message;
-      effects.send(ActorId{static_cast<std::uint8_t>(move.send_to)}, 0, std::move(number));
+      number->value = entry.message;
+      effects.send(ActorId{static_cast<std::uint8_t>(entry.send_to)}, 0, std::move(number));
     }
-    state_ = move.next;
+    state_ = entry.next;
   }
   std::shared_ptr<const Table> table_;
   std::uint8_t state_ = 0;
-  bool stopped_ = false;
+  bool aborted_ = false;
 };
 
 // Generates two or three fully connected actors with max_in_flight 1, at most one crash and at most
 // one partition. With `duplicate_states`, state s + half is an equivalent or nearly equivalent copy
 // of state s, and the last actor may abort, in which case it usually has no incoming links.
-inline std::shared_ptr<const System> random_system(bool twins = false) {
+inline std::shared_ptr<const System> random_system(bool duplicate_states = false) {
   // Always use RapidCheck's full size: small sizes generate trivial systems.
   const auto below = [](int n) { return *rc::gen::resize(100, rc::gen::inRange(0, n)); };
   SystemSpec spec;
   const int actors = 2 + below(2);
-  const bool stops = twins && below(2) == 0;
-  const bool last_is_told = !stops || below(4) == 0;
+  const bool may_abort = duplicate_states && below(2) == 0;
+  const bool last_has_inputs = !may_abort || below(4) == 0;
   for (int a = 0; a < actors; ++a) {
     auto table = std::make_shared<Table>();
     table->states = static_cast<std::uint8_t>(2 + below(3));
     table->messages = 2;
-    const auto move = [&](std::uint8_t state, int silent_percent) {
-      Move m;
+    const auto random_entry = [&](std::uint8_t state, int no_op_percent) {
+      TableEntry m;
       // Most deliveries are no-ops, as in a gossip protocol.
       m.next =
-          below(100) < silent_percent ? state : static_cast<std::uint8_t>(below(table->states));
-      if (below(100) >= silent_percent) {
+          below(100) < no_op_percent ? state : static_cast<std::uint8_t>(below(table->states));
+      if (below(100) >= no_op_percent) {
         m.send_to = static_cast<std::int8_t>((a + 1 + below(actors - 1)) % actors);
       }
       m.message = static_cast<std::uint8_t>(below(2));
       return m;
     };
     for (std::uint8_t s = 0; s < table->states; ++s) {
-      for (int message = 0; message < 2; ++message) table->on_message.push_back(move(s, 70));
-      table->on_step.push_back(move(s, 30));
+      for (int message = 0; message < 2; ++message) table->on_message.push_back(random_entry(s, 70));
+      table->on_step.push_back(random_entry(s, 30));
       table->after_crash.push_back(static_cast<std::uint8_t>(below(table->states)));
     }
-    if (twins) {
+    if (duplicate_states) {
       const std::uint8_t half = table->states;
       table->states = static_cast<std::uint8_t>(2 * half);
       for (std::uint8_t s = 0; s < half; ++s) {
@@ -121,40 +121,40 @@ inline std::shared_ptr<const System> random_system(bool twins = false) {
         table->on_step.push_back(table->on_step[s]);
         table->after_crash.push_back(table->after_crash[s]);
       }
-      const auto spread = [&](std::uint8_t state, std::uint8_t next) {
+      const auto pick_copy = [&](std::uint8_t state, std::uint8_t next) {
         const bool stays = next == state % half;
         if (stays) return state;
         return static_cast<std::uint8_t>(next + (below(2) == 0 ? half : 0));
       };
       for (std::uint8_t s = 0; s < table->states; ++s) {
         for (std::size_t message = 0; message < 2; ++message) {
-          Move& m = table->on_message[std::size_t{s} * 2 + message];
-          m.next = spread(s, m.next);
+          TableEntry& m = table->on_message[std::size_t{s} * 2 + message];
+          m.next = pick_copy(s, m.next);
         }
-        table->on_step[s].next = spread(s, table->on_step[s].next);
+        table->on_step[s].next = pick_copy(s, table->on_step[s].next);
         if (below(2) == 0)
           table->after_crash[s] = static_cast<std::uint8_t>(
               table->after_crash[s] + (table->after_crash[s] < half ? half : 0));
       }
       if (below(2) == 0) {  // make one state differ from its copy
-        const auto odd = static_cast<std::uint8_t>(below(table->states));
-        table->on_message[std::size_t{odd} * 2].message ^= 1;
-        table->on_message[std::size_t{odd} * 2].next =
+        const auto perturbed = static_cast<std::uint8_t>(below(table->states));
+        table->on_message[std::size_t{perturbed} * 2].message ^= 1;
+        table->on_message[std::size_t{perturbed} * 2].next =
             static_cast<std::uint8_t>(below(table->states));
       }
     }
     spec.names.push_back(std::string(1, static_cast<char>('A' + a)));
     spec.actors.push_back(std::make_shared<TableActor>(table));
     for (int b = 0; b < actors; ++b) {
-      if (a == b || (b == actors - 1 && !last_is_told)) continue;
+      if (a == b || (b == actors - 1 && !last_has_inputs)) continue;
       const bool persistent = below(4) != 0;
       spec.links.push_back({.from = ActorId{static_cast<std::uint8_t>(a)},
                             .to = ActorId{static_cast<std::uint8_t>(b)},
-                            .room = 1,
+                            .max_in_flight = 1,
                             .capacity = 2,
                             .persistent = persistent,
-                            .outlasts_cuts = !persistent && below(2) == 0,
-                            .outlasts_sender = !persistent && below(2) == 0});
+                            .survives_partition = !persistent && below(2) == 0,
+                            .survives_sender_crash = !persistent && below(2) == 0});
     }
   }
   const auto actor = [](int a) { return ActorId{static_cast<std::uint8_t>(a)}; };
@@ -162,30 +162,30 @@ inline std::shared_ptr<const System> random_system(bool twins = false) {
   crash.kind = FaultKind::crash;
   crash.name = "crash(es)";
   crash.actors = {actor(0), actor(1)};
-  crash.at_most = static_cast<std::uint8_t>(below(2));
-  crash.mends = below(2) == 0;
-  FaultRule cut;
-  cut.kind = FaultKind::cut;
-  cut.name = "partition(s)";
-  cut.pairs = {{actor(0), actor(1)}};
-  cut.both_ways = below(2) == 0;
-  cut.at_most = static_cast<std::uint8_t>(below(2));
-  spec.faults = {crash, cut};
-  if (stops) {
-    FaultRule stop;
-    stop.kind = FaultKind::stop;
-    stop.name = "abort(s)";
-    stop.actors = {actor(actors - 1)};
-    stop.at_most = 1;
-    spec.faults.push_back(stop);
+  crash.max_count = static_cast<std::uint8_t>(below(2));
+  crash.recovers = below(2) == 0;
+  FaultRule partition;
+  partition.kind = FaultKind::partition;
+  partition.name = "partition(s)";
+  partition.pairs = {{actor(0), actor(1)}};
+  partition.symmetric = below(2) == 0;
+  partition.max_count = static_cast<std::uint8_t>(below(2));
+  spec.faults = {crash, partition};
+  if (may_abort) {
+    FaultRule abort_rule;
+    abort_rule.kind = FaultKind::abort;
+    abort_rule.name = "abort(s)";
+    abort_rule.actors = {actor(actors - 1)};
+    abort_rule.max_count = 1;
+    spec.faults.push_back(abort_rule);
   }
   return std::make_shared<const System>(std::move(spec));
 }
 
 // Formats the system for a test failure message.
-inline std::string described(const System& system) {
+inline std::string format_system(const System& system) {
   std::string text;
-  const auto move = [&](const Move& m) {
+  const auto append_entry = [&](const TableEntry& m) {
     text += "->" + std::to_string(m.next);
     if (m.send_to >= 0) {
       text += " sends " + std::to_string(m.message) + " to " +
@@ -198,10 +198,10 @@ inline std::string described(const System& system) {
     text += "\n" + system.spec().names[a] + ":";
     for (std::uint8_t s = 0; s < table.states; ++s) {
       text += "\n  state " + std::to_string(s) + " step ";
-      move(table.on_step[s]);
+      append_entry(table.on_step[s]);
       for (std::uint8_t m = 0; m < table.messages; ++m) {
         text += "on " + std::to_string(m) + " ";
-        move(table.on_message[std::size_t{s} * table.messages + m]);
+        append_entry(table.on_message[std::size_t{s} * table.messages + m]);
       }
       text += "after a crash " + std::to_string(table.after_crash[s]);
     }
@@ -211,8 +211,8 @@ inline std::string described(const System& system) {
             (link.persistent ? " persistent" : " in order");
   }
   for (const FaultRule& rule : system.spec().faults) {
-    text += "\n" + std::to_string(rule.at_most) + " " + rule.name + (rule.mends ? " recovers" : "") +
-            (rule.both_ways ? " symmetric" : "");
+    text += "\n" + std::to_string(rule.max_count) + " " + rule.name + (rule.recovers ? " recovers" : "") +
+            (rule.symmetric ? " symmetric" : "");
   }
   return text;
 }

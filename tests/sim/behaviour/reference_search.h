@@ -15,7 +15,7 @@ namespace slotlab::sim::testing {
 
 using State = std::vector<std::uint32_t>;
 
-struct Reached {
+struct ReachableSet {
   std::set<std::vector<std::string>> combinations;  // local views and statuses of all actors
   std::size_t states = 0;
   int rounds = 1;
@@ -24,23 +24,23 @@ struct Reached {
 };
 
 // Explores `space`. Stops and sets `too_large` after more than `max_states` states.
-inline Reached explore_all(Space& space, std::size_t states_max = SIZE_MAX) {
-  Reached reached;
+inline ReachableSet explore_all(Space& space, std::size_t max_states = SIZE_MAX) {
+  ReachableSet reached;
   for (;; ++reached.rounds) {
     reached.combinations.clear();
     std::set<State> seen;
-    std::deque<State> waiting;
+    std::deque<State> frontier;
     for (State& state : space.initial()) {
-      if (seen.insert(state).second) waiting.push_back(state);
+      if (seen.insert(state).second) frontier.push_back(state);
     }
-    while (!waiting.empty()) {
-      if (seen.size() > states_max) {
+    while (!frontier.empty()) {
+      if (seen.size() > max_states) {
         reached.too_large = true;
         break;
       }
-      const State state = waiting.front();
-      waiting.pop_front();
-      reached.combinations.insert(told(space.beliefs(state)));
+      const State state = frontier.front();
+      frontier.pop_front();
+      reached.combinations.insert(format_fact(space.local_view(state)));
       Successors out;
       space.expand(state, space.fingerprint(state), out);
       for (const Successors::Entry& entry : out.entries) {
@@ -50,7 +50,7 @@ inline Reached explore_all(Space& space, std::size_t states_max = SIZE_MAX) {
           next[change.component] = change.value;
         }
         RC_ASSERT(space.fingerprint(next) == entry.fingerprint);
-        if (seen.insert(next).second) waiting.push_back(next);
+        if (seen.insert(next).second) frontier.push_back(next);
       }
     }
     reached.states = seen.size();
@@ -62,10 +62,10 @@ inline Reached explore_all(Space& space, std::size_t states_max = SIZE_MAX) {
   return reached;
 }
 
-inline Reached explore_all(const std::shared_ptr<const System>& system, SystemSpaceOptions options,
-                           std::size_t states_max = SIZE_MAX) {
+inline ReachableSet explore_all(const std::shared_ptr<const System>& system, SystemSpaceOptions options,
+                           std::size_t max_states = SIZE_MAX) {
   SystemSpace space(system, {}, options);
-  return explore_all(space, states_max);
+  return explore_all(space, max_states);
 }
 
 }  // namespace slotlab::sim::testing

@@ -17,32 +17,32 @@ namespace {
 
 using namespace toys;
 
-constexpr Choice kChoices[] = {Choice::by_kind, Choice::uniform, Choice::pct};
+constexpr ChooserKind kChooserKinds[] = {ChooserKind::by_kind, ChooserKind::uniform, ChooserKind::pct};
 
-FaultRule crash_of(std::vector<ActorId> actors, std::uint8_t at_most = 1) {
+FaultRule make_crash_rule(std::vector<ActorId> actors, std::uint8_t max_count = 1) {
   FaultRule rule;
   rule.kind = FaultKind::crash;
   rule.name = "crash";
   rule.actors = std::move(actors);
-  rule.at_most = at_most;
+  rule.max_count = max_count;
   return rule;
 }
 
-RunResult run_drawn(SystemSpec spec, const RandomOptions& options) {
+RunResult run_random_spec(SystemSpec spec, const RandomOptions& options) {
   World world(make_system(std::move(spec)));
   return run_random(world, options);
 }
 
 TEST(RandomDriver, SequentialSystemIsIndependentOfSeedAndChooser) {
   std::set<std::uint64_t> fingerprints;
-  for (const Choice choice : kChoices) {
+  for (const ChooserKind chooser_kind : kChooserKinds) {
     for (std::uint64_t seed = 0; seed < 10; ++seed) {
-      const RunResult result = run_drawn(ring_spec(), {.seed = seed, .choice = choice});
+      const RunResult result = run_random_spec(ring_spec(), {.seed = seed, .chooser_kind = chooser_kind});
       // Three actors each pass the token twice. A pass is one step and one delivery.
       EXPECT_EQ(result.steps.size(), 12u);
-      EXPECT_EQ(result.stopped, StopReason::nothing_possible);
-      EXPECT_EQ(result.steps[0].event.sentence.text(), "A passes the token");
-      EXPECT_EQ(result.steps[11].event.sentence.text(), "C -> A: the token");
+      EXPECT_EQ(result.stop_reason, StopReason::no_enabled_action);
+      EXPECT_EQ(result.steps[0].event.label.text(), "A passes the token");
+      EXPECT_EQ(result.steps[11].event.label.text(), "C -> A: the token");
       fingerprints.insert(result.fingerprint);
     }
   }
@@ -50,15 +50,15 @@ TEST(RandomDriver, SequentialSystemIsIndependentOfSeedAndChooser) {
 }
 
 TEST(RandomDriver, RunsAreReproducibleAndVaryBySeed) {
-  for (const Choice choice : kChoices) {
+  for (const ChooserKind chooser_kind : kChooserKinds) {
     std::set<std::uint64_t> fingerprints;
     for (std::uint64_t seed = 0; seed < 20; ++seed) {
-      const SystemSpec spec = beaters_spec({.faults = {crash_of({id(0), id(1)}, 2)}});
-      const RandomOptions options{.seed = seed, .steps_max = 200, .choice = choice};
-      const RunResult first = run_drawn(spec, options);
-      const RunResult second = run_drawn(spec, options);
+      const SystemSpec spec = heartbeat_spec({.faults = {make_crash_rule({id(0), id(1)}, 2)}});
+      const RandomOptions options{.seed = seed, .max_steps = 200, .chooser_kind = chooser_kind};
+      const RunResult first = run_random_spec(spec, options);
+      const RunResult second = run_random_spec(spec, options);
       ASSERT_EQ(first.steps.size(), 200u);
-      EXPECT_EQ(first.stopped, StopReason::steps);
+      EXPECT_EQ(first.stop_reason, StopReason::event_limit);
       for (std::size_t i = 0; i < 200; ++i) {
         ASSERT_EQ(first.steps[i].event.action, second.steps[i].event.action) << "step " << i;
       }
@@ -72,8 +72,8 @@ TEST(RandomDriver, UniformChooserSelectsActionsEqually) {
   // Initially, 6 heartbeats and 3 crashes are enabled.
   std::map<std::uint64_t, int> first;
   for (std::uint64_t seed = 0; seed < 4500; ++seed) {
-    const RunResult result = run_drawn(beaters_spec({.faults = {crash_of({id(0), id(1), id(2)})}}),
-                                       {.seed = seed, .steps_max = 1, .choice = Choice::uniform});
+    const RunResult result = run_random_spec(heartbeat_spec({.faults = {make_crash_rule({id(0), id(1), id(2)})}}),
+                                       {.seed = seed, .max_steps = 1, .chooser_kind = ChooserKind::uniform});
     ++first[result.steps.at(0).event.action.bits];
   }
   EXPECT_EQ(first.size(), 9u);
@@ -84,12 +84,12 @@ TEST(RandomDriver, UniformChooserSelectsActionsEqually) {
 }
 
 TEST(RandomDriver, SelectsKindByWeightRegardlessOfActionCount) {
-  RandomOptions options{.steps_max = 1};
+  RandomOptions options{.max_steps = 1};
   options.weights.step = 3;
   options.weights.fault = 1;
   int crashes = 0;
   for (options.seed = 0; options.seed < 4000; ++options.seed) {
-    const RunResult result = run_drawn(beaters_spec({.faults = {crash_of({id(0)})}}), options);
+    const RunResult result = run_random_spec(heartbeat_spec({.faults = {make_crash_rule({id(0)})}}), options);
     crashes += result.steps.at(0).event.action.kind() == ActionKind::fault ? 1 : 0;
   }
   EXPECT_GT(crashes, 900);
@@ -99,36 +99,36 @@ TEST(RandomDriver, SelectsKindByWeightRegardlessOfActionCount) {
 TEST(RandomDriver, SelectsZeroWeightKindOnlyAsLastResort) {
   RandomOptions options;
   options.weights.fault = 0;
-  options.weights.mending = 0;
+  options.weights.recovery = 0;
   for (options.seed = 0; options.seed < 50; ++options.seed) {
     const RunResult result =
-        run_drawn(ping_pong_spec({.serves = 1, .faults = {crash_of({id(1)})}}), options);
+        run_random_spec(ping_pong_spec({.serves = 1, .faults = {make_crash_rule({id(1)})}}), options);
     ASSERT_EQ(result.steps.size(), 5u);
-    EXPECT_EQ(result.steps[2].event.sentence.text(), "B -> A: ball 1");
-    EXPECT_EQ(result.steps[3].event.sentence.text(), "B crashes");
-    EXPECT_EQ(result.steps[4].event.sentence.text(), "B restarts");
+    EXPECT_EQ(result.steps[2].event.label.text(), "B -> A: ball 1");
+    EXPECT_EQ(result.steps[3].event.label.text(), "B crashes");
+    EXPECT_EQ(result.steps[4].event.label.text(), "B restarts");
   }
 }
 
 TEST(RandomDriver, StopsWhenTheConditionHolds) {
   RandomOptions options;
   options.record.until = [](const World& world) { return as<Player>(world, 0).returned() == 1; };
-  const RunResult result = run_drawn(ping_pong_spec(), options);
-  EXPECT_EQ(result.stopped, StopReason::until);
+  const RunResult result = run_random_spec(ping_pong_spec(), options);
+  EXPECT_EQ(result.stop_reason, StopReason::condition_met);
   EXPECT_EQ(result.steps.size(), 3u);
   EXPECT_EQ(result.steps[2].event.notes, std::vector<std::string>{"A: caught"});
 }
 
 TEST(PctChooser, HeartbeatsDoNotStarveOtherThreads) {
   for (std::uint64_t seed = 0; seed < 8; ++seed) {
-    World world(make_system(beaters_spec({.actors = 4})));
-    run_random(world, {.seed = seed, .steps_max = 2000, .choice = Choice::pct});
-    for (std::size_t a = 0; a < 4; ++a) EXPECT_EQ(as<Beater>(world, a).heard(), 3u) << seed;
+    World world(make_system(heartbeat_spec({.actors = 4})));
+    run_random(world, {.seed = seed, .max_steps = 2000, .chooser_kind = ChooserKind::pct});
+    for (std::size_t a = 0; a < 4; ++a) EXPECT_EQ(as<HeartbeatSender>(world, a).sender_count(), 3u) << seed;
   }
 }
 
 // Counts the context switches between actors.
-std::size_t switches_in(const RunResult& run) {
+std::size_t count_switches(const RunResult& run) {
   std::size_t switches = 0;
   for (std::size_t i = 1; i < run.steps.size(); ++i) {
     if (run.steps[i].event.action.a() != run.steps[i - 1].event.action.a()) ++switches;
@@ -139,29 +139,29 @@ std::size_t switches_in(const RunResult& run) {
 TEST(PctChooser, DoesNotPreemptWithoutChangePoints) {
   // The counter with the higher priority runs to completion before the other starts.
   SystemSpec spec;
-  spec.names = letters(2);
-  const auto counter = std::make_shared<Counter>(3, Times{}, Times{});
+  spec.names = make_actor_names(2);
+  const auto counter = std::make_shared<Counter>(3, DelayRange{}, DelayRange{});
   spec.actors = {counter, counter};
   for (std::uint64_t seed = 0; seed < 20; ++seed) {
-    const RunResult result = run_drawn(
-        spec, {.seed = seed, .choice = Choice::pct, .pct = {.depth = 1, .patience = 100}});
-    const std::size_t switches = switches_in(result);
+    const RunResult result = run_random_spec(
+        spec, {.seed = seed, .chooser_kind = ChooserKind::pct, .pct = {.depth = 1, .quantum = 100}});
+    const std::size_t switches = count_switches(result);
     EXPECT_EQ(switches, 1u) << seed;
   }
 }
 
 TEST(PctChooser, ChangePointPreemptsRunningThread) {
   SystemSpec spec;
-  spec.names = letters(2);
-  const auto counter = std::make_shared<Counter>(10, Times{}, Times{});
+  spec.names = make_actor_names(2);
+  const auto counter = std::make_shared<Counter>(10, DelayRange{}, DelayRange{});
   spec.actors = {counter, counter};
   std::size_t interrupted = 0;
   for (std::uint64_t seed = 0; seed < 50; ++seed) {
     const RunResult result =
-        run_drawn(spec, {.seed = seed,
-                         .choice = Choice::pct,
-                         .pct = {.depth = 2, .steps_expected = 12, .patience = 1000}});
-    const std::size_t switches = switches_in(result);
+        run_random_spec(spec, {.seed = seed,
+                         .chooser_kind = ChooserKind::pct,
+                         .pct = {.depth = 2, .expected_steps = 12, .quantum = 1000}});
+    const std::size_t switches = count_switches(result);
     EXPECT_LE(switches, 2u);
     if (switches == 2) ++interrupted;
   }
@@ -170,8 +170,8 @@ TEST(PctChooser, ChangePointPreemptsRunningThread) {
 
 TEST(PctChooser, RejectsOutOfRangeOptions) {
   EXPECT_THROW(PctChooser(1, {.depth = 0}), std::invalid_argument);
-  EXPECT_THROW(PctChooser(1, {.steps_expected = 0}), std::invalid_argument);
-  EXPECT_THROW(PctChooser(1, {.patience = 0}), std::invalid_argument);
+  EXPECT_THROW(PctChooser(1, {.expected_steps = 0}), std::invalid_argument);
+  EXPECT_THROW(PctChooser(1, {.quantum = 0}), std::invalid_argument);
 }
 
 }  // namespace

@@ -22,9 +22,9 @@ World ring_world(std::vector<FaultRule> faults = {}) {
 }
 
 TEST(RandomSearch, CancellationStopsBeforeNextEvent) {
-  int asked = 0;
-  const HuntRun run = hunt_once(
-      ring_world(), {.seed = 1, .cancelled = [&] { return ++asked > 3; }, .settle = true});
+  int calls = 0;
+  const RandomSearchResult run = run_random_search(
+      ring_world(), {.seed = 1, .cancelled = [&] { return ++calls > 3; }, .settle = true});
   EXPECT_TRUE(run.cancelled);
   EXPECT_FALSE(run.violated);
   EXPECT_EQ(run.actions.size(), 3u);
@@ -32,7 +32,7 @@ TEST(RandomSearch, CancellationStopsBeforeNextEvent) {
 }
 
 TEST(RandomSearch, ViolationTakesPrecedenceOverCancellation) {
-  const HuntRun run = hunt_once(
+  const RandomSearchResult run = run_random_search(
       ring_world(),
       {.seed = 1, .violated = [](const World&) { return true; }, .cancelled = [] { return true; }});
   EXPECT_TRUE(run.violated);
@@ -45,10 +45,10 @@ TEST(RandomSearch, InjectsPlannedFaultsWhenNothingElseIsEnabled) {
   crash.kind = FaultKind::crash;
   crash.name = "crash";
   crash.actors = {ActorId{0}};
-  crash.at_most = 1;
+  crash.max_count = 1;
   int planned = 0;
   for (std::uint64_t seed = 1; seed <= 50; ++seed) {
-    const HuntRun run = hunt_once(ring_world({crash}), {.seed = seed, .events_max = 1000});
+    const RandomSearchResult run = run_random_search(ring_world({crash}), {.seed = seed, .max_events = 1000});
     for (const PlannedFault& fault : run.plan) {
       ++planned;
       EXPECT_TRUE(fault.fired) << "seed " << seed << ", due " << fault.due;

@@ -17,17 +17,17 @@ namespace {
 using namespace toys;
 using Lines = std::vector<std::string>;
 
-SystemSpec beaters_that_crash_and_lose_links() {
+SystemSpec crash_and_partition_spec() {
   FaultRule crash;
   crash.name = "crash";
   crash.actors = {id(0), id(1), id(2)};
-  crash.at_most = 2;
-  FaultRule cut;
-  cut.kind = FaultKind::cut;
-  cut.name = "partition";
-  cut.pairs = {{id(0), id(1)}, {id(1), id(2)}};
-  cut.at_most = 2;
-  return beaters_spec({.faults = {crash, cut}});
+  crash.max_count = 2;
+  FaultRule partition;
+  partition.kind = FaultKind::partition;
+  partition.name = "partition";
+  partition.pairs = {{id(0), id(1)}, {id(1), id(2)}};
+  partition.max_count = 2;
+  return heartbeat_spec({.faults = {crash, partition}});
 }
 
 TEST(Replay, ExecutesListedEvents) {
@@ -35,7 +35,7 @@ TEST(Replay, ExecutesListedEvents) {
   const ReplayResult result =
       replay(world, {"A serves ball 3", "A -> B: ball 3", "B -> A: ball 3"});
   EXPECT_FALSE(result.error);
-  EXPECT_EQ(result.run.stopped, StopReason::list_end);
+  EXPECT_EQ(result.run.stop_reason, StopReason::end_of_trace);
   EXPECT_EQ(result.run.steps.size(), 3u);
   EXPECT_EQ(as<Player>(world, 0).returned(), 1u);
 }
@@ -44,7 +44,7 @@ TEST(Replay, RejectsDisabledEventAndListsAlternatives) {
   World world(make_system(ping_pong_spec()));
   const ReplayResult result = replay(world, {"A serves ball 3", "B -> A: ball 3"});
   ASSERT_TRUE(result.error);
-  EXPECT_EQ(result.run.stopped, StopReason::not_possible);
+  EXPECT_EQ(result.run.stop_reason, StopReason::not_enabled);
   EXPECT_EQ(result.run.steps.size(), 1u);
   EXPECT_EQ(result.error->step, 1u);
   EXPECT_EQ(result.error->text(),
@@ -54,12 +54,12 @@ TEST(Replay, RejectsDisabledEventAndListsAlternatives) {
 }
 
 TEST(Replay, ListsFirstTenEnabledEvents) {
-  World world(make_system(beaters_spec({.actors = 4})));
+  World world(make_system(heartbeat_spec({.actors = 4})));
   const ReplayResult result = replay(world, {"n9 sends its heartbeat 0"});
   ASSERT_TRUE(result.error);
-  EXPECT_EQ(result.error->possible_count, 12u);
-  ASSERT_EQ(result.error->possible.size(), 10u);
-  EXPECT_EQ(result.error->possible[0], "n0 sends its heartbeat 1");
+  EXPECT_EQ(result.error->enabled_count, 12u);
+  ASSERT_EQ(result.error->enabled.size(), 10u);
+  EXPECT_EQ(result.error->enabled[0], "n0 sends its heartbeat 1");
   EXPECT_NE(result.error->text().find("  and 2 more\n"), std::string::npos);
 }
 
@@ -74,27 +74,27 @@ TEST(Replay, ReportsThatNoEventIsEnabled) {
 TEST(Replay, StopsEarlyWhenTheConditionHolds) {
   World world(make_system(ping_pong_spec()));
   RecordOptions record;
-  record.until = [](const World& now) { return !now.link(0).empty(); };
+  record.until = [](const World& current) { return !current.link(0).empty(); };
   const ReplayResult result = replay(world, {"A serves ball 3", "A -> B: ball 3"}, record);
-  EXPECT_EQ(result.run.stopped, StopReason::until);
+  EXPECT_EQ(result.run.stop_reason, StopReason::condition_met);
   EXPECT_EQ(result.run.steps.size(), 1u);
 }
 
 TEST(Replay, ReproducesFinalStateOfTimedAndRandomRuns) {
-  const auto system = make_system(beaters_that_crash_and_lose_links());
+  const auto system = make_system(crash_and_partition_spec());
   for (std::uint64_t seed = 0; seed < 20; ++seed) {
     World timed(system), random(system);
     const RunResult timed_run =
-        run_timed(timed, {.seed = seed, .horizon = seconds(2), .draw_faults = true});
-    const RunResult random_run = run_random(random, {.seed = seed, .steps_max = 300});
+        run_timed(timed, {.seed = seed, .horizon = seconds(2), .random_faults = true});
+    const RunResult random_run = run_random(random, {.seed = seed, .max_steps = 300});
     for (const auto& [end, run] : {std::pair{&timed, &timed_run}, {&random, &random_run}}) {
-      World again(system);
+      World replayed(system);
       Trace trace;
       trace.events = trace_events(*run, Clock::none);
-      const ReplayResult result = replay(again, sentences_of(trace));
+      const ReplayResult result = replay(replayed, extract_labels(trace));
       ASSERT_FALSE(result.error) << result.error->text();
       EXPECT_EQ(result.run.events, run->events);
-      EXPECT_EQ(again.canonical(), end->canonical());
+      EXPECT_EQ(replayed.encode_state(), end->encode_state());
     }
   }
 }
@@ -103,10 +103,10 @@ TEST(ExecuteActions, ReturnsLabelledEvents) {
   World world(make_system(ping_pong_spec()));
   const std::vector<Action> actions = {Action::make(ActionKind::step, 0, 0),
                                        Action::make(ActionKind::deliver, 0)};
-  const std::vector<RunStep> steps = follow(world, actions);
+  const std::vector<RunStep> steps = execute_actions(world, actions);
   ASSERT_EQ(steps.size(), 2u);
-  EXPECT_EQ(steps[0].event.sentence.text(), "A serves ball 3");
-  EXPECT_EQ(steps[1].event.sentence.text(), "A -> B: ball 3");
+  EXPECT_EQ(steps[0].event.label.text(), "A serves ball 3");
+  EXPECT_EQ(steps[1].event.label.text(), "A -> B: ball 3");
 }
 
 TEST(TraceEvents, IncludeTimesOnlyWithVirtualClock) {

@@ -21,7 +21,7 @@ using namespace toys;
 class PathChecker {
  public:
   explicit PathChecker(std::shared_ptr<const System> system)
-      : space_(system, {}), state_(space_.state_of(World(system))) {
+      : space_(system, {}), state_(space_.intern_state(World(system))) {
     const auto initial = space_.initial();
     EXPECT_NE(std::find(initial.begin(), initial.end(), state_), initial.end());
   }
@@ -32,23 +32,23 @@ class PathChecker {
     const auto edge = std::find_if(
         successors_.entries.begin(), successors_.entries.end(),
         [&](const Successors::Entry& entry) { return entry.action == step.event.action; });
-    ASSERT_NE(edge, successors_.entries.end()) << step.event.sentence.text();
-    EXPECT_EQ(space_.describe(state_, step.event.action).text(), step.event.sentence.text());
+    ASSERT_NE(edge, successors_.entries.end()) << step.event.label.text();
+    EXPECT_EQ(space_.describe(state_, step.event.action).text(), step.event.label.text());
     for (std::uint32_t c = 0; c < edge->change_count; ++c) {
       const Change& change = successors_.changes[edge->first_change + c];
       state_[change.component] = change.value;
     }
-    ASSERT_EQ(state_, space_.state_of(world)) << step.event.sentence.text();
-    EXPECT_EQ(edge->fingerprint, space_.fingerprint(state_)) << step.event.sentence.text();
+    ASSERT_EQ(state_, space_.intern_state(world)) << step.event.label.text();
+    EXPECT_EQ(edge->fingerprint, space_.fingerprint(state_)) << step.event.label.text();
     successors_.clear();
     space_.expand(state_, space_.fingerprint(state_), successors_);
     std::vector<Action> edges;
     for (const Successors::Entry& entry : successors_.entries) edges.push_back(entry.action);
-    EXPECT_EQ(edges, world.possible()) << "after " << step.event.sentence.text();
+    EXPECT_EQ(edges, world.enabled_actions()) << "after " << step.event.label.text();
     ++checked_;
   }
 
-  Watch watch() {
+  StepObserver observer() {
     return [this](const World& world, const RunStep& step) { check(world, step); };
   }
   std::size_t checked() const { return checked_; }
@@ -61,23 +61,23 @@ class PathChecker {
 };
 
 std::vector<FaultRule> all_faults(std::size_t actors) {
-  std::vector<ActorId> everybody;
-  for (std::size_t i = 0; i < actors; ++i) everybody.push_back(id(i));
+  std::vector<ActorId> all_actors;
+  for (std::size_t i = 0; i < actors; ++i) all_actors.push_back(id(i));
   std::vector<FaultRule> rules;
-  for (const FaultKind kind : {FaultKind::crash, FaultKind::pause, FaultKind::lose_reply}) {
+  for (const FaultKind kind : {FaultKind::crash, FaultKind::pause, FaultKind::drop_reply}) {
     FaultRule rule;
     rule.kind = kind;
     rule.name = "fault";
-    rule.actors = everybody;
-    rule.at_most = 2;
+    rule.actors = all_actors;
+    rule.max_count = 2;
     rules.push_back(rule);
   }
   if (actors > 1) {
-    FaultRule cut;
-    cut.kind = FaultKind::cut;
-    cut.name = "partition";
-    cut.pairs = {{id(0), id(1)}};
-    rules.push_back(cut);
+    FaultRule partition;
+    partition.kind = FaultKind::partition;
+    partition.name = "partition";
+    partition.pairs = {{id(0), id(1)}};
+    rules.push_back(partition);
   }
   return rules;
 }
@@ -85,29 +85,29 @@ std::vector<FaultRule> all_faults(std::size_t actors) {
 // Two callers with drop-reply faults. The fault windows depend on the phase of a caller or of an
 // unrelated actor.
 SystemSpec windows_spec() {
-  SystemSpec spec = caller_spec({.wanted = 5});
+  SystemSpec spec = caller_spec({.reply_count = 5});
   spec.names.insert(spec.names.end(), {"other client", "counter"});
   spec.actors.push_back(
-      std::make_shared<Caller>(id(1), 5, Times{milliseconds(3), milliseconds(9)}));
-  spec.actors.push_back(counter_spec({.count_max = 4}).actors.front());
-  const auto lost = [&](std::vector<ActorId> callers, std::optional<Window> window) {
+      std::make_shared<Caller>(id(1), 5, DelayRange{milliseconds(3), milliseconds(9)}));
+  spec.actors.push_back(counter_spec({.max_count = 4}).actors.front());
+  const auto add_drop_reply_rule = [&](std::vector<ActorId> callers, std::optional<Window> window) {
     FaultRule rule;
-    rule.kind = FaultKind::lose_reply;
+    rule.kind = FaultKind::drop_reply;
     rule.name = "fault";
     rule.actors = std::move(callers);
     rule.window = window;
     spec.faults.push_back(rule);
   };
-  lost({id(0)}, Window{.actor = id(3), .first = 1, .last = 2});
-  lost({id(0), id(2)}, Window{.actor = id(3), .first = 3});
-  lost({id(2)}, Window{.actor = id(0), .first = 2, .last = 3});
-  lost({id(2)}, Window{.actor = id(2), .first = 4});
+  add_drop_reply_rule({id(0)}, Window{.actor = id(3), .first = 1, .last = 2});
+  add_drop_reply_rule({id(0), id(2)}, Window{.actor = id(3), .first = 3});
+  add_drop_reply_rule({id(2)}, Window{.actor = id(0), .first = 2, .last = 3});
+  add_drop_reply_rule({id(2)}, Window{.actor = id(2), .first = 4});
   return spec;
 }
 
 std::vector<SystemSpec> systems() {
   FaultRule stop;
-  stop.kind = FaultKind::stop;
+  stop.kind = FaultKind::abort;
   stop.name = "stop";
   stop.actors = {id(0)};
   SystemSpec counter = counter_spec({.faults = all_faults(1)});
@@ -115,8 +115,8 @@ std::vector<SystemSpec> systems() {
   return {ping_pong_spec({.faults = all_faults(2)}),
           ring_spec({.faults = all_faults(3)}),
           counter,
-          beaters_spec({.room = 2, .faults = all_faults(3)}),
-          caller_spec({.wanted = 5, .faults = all_faults(2)}),
+          heartbeat_spec({.max_in_flight = 2, .faults = all_faults(3)}),
+          caller_spec({.reply_count = 5, .faults = all_faults(2)}),
           windows_spec()};
 }
 
@@ -126,8 +126,8 @@ TEST(DriverSoundness, EveryTimedRunIsAPathOfTheGraph) {
       const auto system = make_system(spec);
       PathChecker path(system);
       World world(system);
-      TimedOptions options{.seed = seed, .horizon = seconds(5), .draw_faults = true};
-      options.record.watch = path.watch();
+      TimedOptions options{.seed = seed, .horizon = seconds(5), .random_faults = true};
+      options.record.observer = path.observer();
       const RunResult result = run_timed(world, options);
       ASSERT_FALSE(HasFatalFailure());
       EXPECT_EQ(path.checked(), result.events);
@@ -138,13 +138,13 @@ TEST(DriverSoundness, EveryTimedRunIsAPathOfTheGraph) {
 
 TEST(DriverSoundness, EveryRandomRunIsAPathOfTheGraph) {
   for (const SystemSpec& spec : systems()) {
-    for (const Choice choice : {Choice::by_kind, Choice::uniform, Choice::pct}) {
+    for (const ChooserKind choice : {ChooserKind::by_kind, ChooserKind::uniform, ChooserKind::pct}) {
       for (std::uint64_t seed = 0; seed < 20; ++seed) {
         const auto system = make_system(spec);
         PathChecker path(system);
         World world(system);
-        RandomOptions options{.seed = seed, .steps_max = 300, .choice = choice};
-        options.record.watch = path.watch();
+        RandomOptions options{.seed = seed, .max_steps = 300, .chooser_kind = choice};
+        options.record.observer = path.observer();
         const RunResult result = run_random(world, options);
         ASSERT_FALSE(HasFatalFailure());
         EXPECT_EQ(path.checked(), result.events);

@@ -20,12 +20,12 @@ TEST(TimedFaults, CrashCancelsTimersAndRestartRearmsThem) {
   options.plan = {{Instant{50'000}, "A restarts"}, {Instant{20'000}, "A crashes"}};
   const RunResult result =
       run(counter_spec({.faults = {fault(FaultKind::crash, {id(0)})}}), options);
-  EXPECT_EQ(lines(result),
+  EXPECT_EQ(format_events(result),
             (Lines{"+10.000ms A counts to 1", "+20.000ms A crashes", "+50.000ms A restarts",
                    "+60.000ms A counts to 1", "+70.000ms A counts to 2", "+80.000ms A counts to 3",
                    "+85.000ms A saves 3"}));
   EXPECT_EQ(result.steps[2].event.notes, Lines{"A: reads back 0"});
-  EXPECT_TRUE(result.unused.empty());
+  EXPECT_TRUE(result.skipped.empty());
 }
 
 TEST(TimedFaults, DoesNotReuseArrivalTimeOfLostMessage) {
@@ -33,12 +33,12 @@ TEST(TimedFaults, DoesNotReuseArrivalTimeOfLostMessage) {
   options.horizon = milliseconds(8);
   options.plan = {{Instant{1500}, "the links between n0 and n1 are partitioned"},
                   {Instant{1600}, "the links between n0 and n1 heal"}};
-  SystemSpec spec = beaters_spec({.actors = 2, .delay = {milliseconds(1), milliseconds(1)}});
-  spec.faults = {cut_of_a_and_b()};
+  SystemSpec spec = heartbeat_spec({.actors = 2, .delay = {milliseconds(1), milliseconds(1)}});
+  spec.faults = {partition_a_b()};
   const RunResult result = run(std::move(spec), options);
   const auto arrival = std::find_if(
       result.steps.begin(), result.steps.end(),
-      [](const RunStep& step) { return step.event.sentence.text() == "n0 -> n1: heartbeat"; });
+      [](const RunStep& step) { return step.event.label.text() == "n0 -> n1: heartbeat"; });
   ASSERT_NE(arrival, result.steps.end());
   // Sent at 1 ms and lost at 1.5 ms. Timers restart at 1.6 ms, so the next is sent at 2.6 ms.
   EXPECT_EQ(arrival->at, Instant{7600});
@@ -49,7 +49,7 @@ TEST(TimedFaults, MessagesToAPausedActorWaitUntilItResumes) {
   options.plan = {{Instant{1100}, "B pauses"}, {Instant{5000}, "B resumes"}};
   const RunResult result =
       run(ping_pong_spec({.serves = 1, .faults = {fault(FaultKind::pause, {id(1)})}}), options);
-  EXPECT_EQ(lines(result),
+  EXPECT_EQ(format_events(result),
             (Lines{"+1.000ms A serves ball 1", "+1.100ms B pauses", "+5.000ms B resumes",
                    "+5.000ms A -> B: ball 1", "+5.200ms B -> A: ball 1"}));
 }
@@ -64,7 +64,7 @@ TEST(TimedFaults, TimersKeepRunningWhileActorIsPaused) {
         run(counter_spec({.faults = {fault(FaultKind::pause, {id(0)})}}), options);
     ASSERT_GE(result.steps.size(), 3u);
     EXPECT_EQ(result.steps[1].at, Instant{resumes});
-    EXPECT_EQ(result.steps[2].event.sentence.text(), "A counts to 1");
+    EXPECT_EQ(result.steps[2].event.label.text(), "A counts to 1");
     EXPECT_EQ(result.steps[2].at, Instant{std::max<std::uint64_t>(10'000, resumes)});
   }
 }
@@ -72,17 +72,17 @@ TEST(TimedFaults, TimersKeepRunningWhileActorIsPaused) {
 TEST(TimedFaults, PartitionDropsInFlightMessagesAndDelaysSends) {
   TimedOptions options = fixed_latency(microseconds(200));
   options.plan = {{Instant{1100}, "the links between A and B are partitioned"}};
-  const RunResult lost = run(ping_pong_spec({.faults = {cut_of_a_and_b()}}), options);
-  EXPECT_EQ(lines(lost),
+  const RunResult lost = run(ping_pong_spec({.faults = {partition_a_b()}}), options);
+  EXPECT_EQ(format_events(lost),
             (Lines{"+1.000ms A serves ball 3", "+1.100ms the links between A and B are partitioned"}));
-  EXPECT_EQ(lost.stopped, StopReason::nothing_possible);
+  EXPECT_EQ(lost.stop_reason, StopReason::no_enabled_action);
 
   options.plan = {{Instant{500}, "the links between A and B are partitioned"},
                   {Instant{900}, "the links between A and B heal"}};
   const RunResult healed =
-      run(ping_pong_spec({.serves = 1, .faults = {cut_of_a_and_b()}}), options);
+      run(ping_pong_spec({.serves = 1, .faults = {partition_a_b()}}), options);
   // The serve is disabled during the partition, so its timer starts when the partition heals.
-  EXPECT_EQ(lines(healed),
+  EXPECT_EQ(format_events(healed),
             (Lines{"+0.500ms the links between A and B are partitioned",
                    "+0.900ms the links between A and B heal", "+1.900ms A serves ball 1",
                    "+2.100ms A -> B: ball 1", "+2.300ms B -> A: ball 1"}));
@@ -92,12 +92,12 @@ TEST(TimedFaults, RetransmitsAfterPartitionHeals) {
   TimedOptions options = fixed_latency(microseconds(200));
   options.plan = {{Instant{1100}, "the links between A and B are partitioned"},
                   {Instant{5000}, "the links between A and B heal"}};
-  SystemSpec spec = ping_pong_spec({.faults = {cut_of_a_and_b()}});
+  SystemSpec spec = ping_pong_spec({.faults = {partition_a_b()}});
   for (LinkSpec& link : spec.links) {
     link.persistent = false;
-    link.outlasts_cuts = true;
+    link.survives_partition = true;
   }
-  const Lines all = lines(run(std::move(spec), options));
+  const Lines all = format_events(run(std::move(spec), options));
   ASSERT_GE(all.size(), 4u);
   EXPECT_EQ(all[2], "+5.000ms the links between A and B heal");
   EXPECT_EQ(all[3], "+5.000ms A -> B: ball 3");
@@ -105,17 +105,17 @@ TEST(TimedFaults, RetransmitsAfterPartitionHeals) {
 
 TEST(TimedFaults, PlannedRecoveryCancelsAutomaticRecovery) {
   FaultRule crash = fault(FaultKind::crash, {id(0)});
-  crash.at_most = 2;
+  crash.max_count = 2;
   TimedOptions options = fixed_latency(milliseconds(1));
-  options.mend = true;
-  options.mend_min = options.mend_max = milliseconds(100);
+  options.auto_recover = true;
+  options.recovery_delay_min = options.recovery_delay_max = milliseconds(100);
   options.horizon = milliseconds(155);
   options.plan = {{Instant{5'000}, "A crashes"},
                   {Instant{6'000}, "A restarts"},
                   {Instant{15'000}, "A crashes"}};
   const RunResult result =
       run(counter_spec({.count = {seconds(1), seconds(1)}, .faults = {crash}}), options);
-  EXPECT_EQ(lines(result), (Lines{"+5.000ms A crashes", "+6.000ms A restarts",
+  EXPECT_EQ(format_events(result), (Lines{"+5.000ms A crashes", "+6.000ms A restarts",
                                   "+15.000ms A crashes", "+115.000ms A restarts"}));
 }
 
@@ -124,13 +124,13 @@ TEST(TimedFaults, RecoversAfterRandomDelay) {
   for (std::uint64_t seed = 0; seed < 50; ++seed) {
     TimedOptions options = fixed_latency(microseconds(200));
     options.seed = seed;
-    options.mend = true;
-    options.mend_min = milliseconds(100);
-    options.mend_max = milliseconds(300);
+    options.auto_recover = true;
+    options.recovery_delay_min = milliseconds(100);
+    options.recovery_delay_max = milliseconds(300);
     options.plan = {{Instant{500}, "the links between A and B are partitioned"}};
-    const RunResult result = run(ping_pong_spec({.faults = {cut_of_a_and_b()}}), options);
+    const RunResult result = run(ping_pong_spec({.faults = {partition_a_b()}}), options);
     ASSERT_GE(result.steps.size(), 2u);
-    EXPECT_EQ(result.steps[1].event.sentence.text(), "the links between A and B heal");
+    EXPECT_EQ(result.steps[1].event.label.text(), "the links between A and B heal");
     EXPECT_GE(result.steps[1].at, Instant{100'500});
     EXPECT_LE(result.steps[1].at, Instant{300'500});
     instants.insert(result.steps[1].at);
@@ -145,42 +145,42 @@ TEST(TimedFaults, PlannedEventsWinTiesAndAreReportedIfSkipped) {
                   {Instant{1300}, "no such event"}};
   const RunResult result =
       run(ping_pong_spec({.faults = {fault(FaultKind::crash, {id(1)})}}), options);
-  EXPECT_EQ(lines(result), (Lines{"+1.000ms A serves ball 3", "+1.200ms B crashes"}));
-  EXPECT_EQ(result.unused, (Lines{"B crashes", "no such event"}));
+  EXPECT_EQ(format_events(result), (Lines{"+1.000ms A serves ball 3", "+1.200ms B crashes"}));
+  EXPECT_EQ(result.skipped, (Lines{"B crashes", "no such event"}));
 }
 
 TEST(TimedFaults, PlannedStepReplacesArmedTimer) {
   TimedOptions options = fixed_latency(microseconds(200));
   options.plan = {{Instant{300}, "A serves ball 1"}, {Instant{400}, "A -> B: ball 1"}};
   const RunResult result = run(ping_pong_spec({.serves = 1}), options);
-  EXPECT_EQ(lines(result), (Lines{"+0.300ms A serves ball 1", "+0.400ms A -> B: ball 1",
+  EXPECT_EQ(format_events(result), (Lines{"+0.300ms A serves ball 1", "+0.400ms A -> B: ball 1",
                                   "+0.600ms B -> A: ball 1"}));
 }
 
 TEST(TimedFaults, CallerRetriesAfterDroppedReply) {
-  FaultRule rule = fault(FaultKind::lose_reply, {id(0)});
+  FaultRule rule = fault(FaultKind::drop_reply, {id(0)});
   TimedOptions options = fixed_latency(microseconds(200));
   options.plan = {{Instant{3000}, "client calls (the reply is lost)"}};
   World world(make_system(caller_spec({.faults = {rule}})));
   const RunResult result = run_timed(world, options);
-  EXPECT_EQ(lines(result), (Lines{"+3.000ms client calls (the reply is lost)",
+  EXPECT_EQ(format_events(result), (Lines{"+3.000ms client calls (the reply is lost)",
                                   "+8.000ms client calls", "+13.000ms client calls"}));
-  EXPECT_EQ(as<Caller>(world, 0).answers(), 2u);
+  EXPECT_EQ(as<Caller>(world, 0).replies(), 2u);
   EXPECT_EQ(as<Caller>(world, 0).failures(), 1u);
   EXPECT_EQ(as<Server>(world, 1).served(), 3u);
 }
 
 TEST(TimedFaults, RandomFaultsDropReplies) {
-  FaultRule rule = fault(FaultKind::lose_reply, {id(0)});
-  rule.at_most = 2;
+  FaultRule rule = fault(FaultKind::drop_reply, {id(0)});
+  rule.max_count = 2;
   std::map<std::uint32_t, std::size_t> runs_by_losses;
   for (std::uint64_t seed = 0; seed < 150; ++seed) {
     TimedOptions options;
     options.seed = seed;
-    options.draw_faults = true;
-    World world(make_system(caller_spec({.wanted = 5, .faults = {rule}})));
+    options.random_faults = true;
+    World world(make_system(caller_spec({.reply_count = 5, .faults = {rule}})));
     run_timed(world, options);
-    EXPECT_EQ(as<Caller>(world, 0).answers(), 5u);
+    EXPECT_EQ(as<Caller>(world, 0).replies(), 5u);
     ++runs_by_losses[as<Caller>(world, 0).failures()];
   }
   EXPECT_GT(runs_by_losses[0], 10u);
@@ -191,23 +191,23 @@ TEST(TimedFaults, RandomFaultsDropReplies) {
 
 TEST(TimedFaults, RandomFaultsRespectBudgetAndWindow) {
   FaultRule rule = fault(FaultKind::crash, {id(0)});
-  rule.at_most = 2;
+  rule.max_count = 2;
   rule.window = Window{id(0), 2, 3};
   std::map<std::size_t, std::size_t> runs_by_crashes;
   for (std::uint64_t seed = 0; seed < 300; ++seed) {
     TimedOptions options;
     options.seed = seed;
-    options.draw_faults = true;
-    World world(make_system(counter_spec({.count_max = 5, .faults = {rule}})));
+    options.random_faults = true;
+    World world(make_system(counter_spec({.max_count = 5, .faults = {rule}})));
     std::uint32_t value = 0;
     std::size_t crashes = 0;
-    options.record.watch = [&](const World& now, const RunStep& step) {
-      if (step.event.sentence.text() == "A crashes") {
+    options.record.observer = [&](const World& current, const RunStep& step) {
+      if (step.event.label.text() == "A crashes") {
         ++crashes;
         EXPECT_GE(value, 2u);
         EXPECT_LE(value, 3u);
       }
-      value = as<Counter>(now, 0).value();
+      value = as<Counter>(current, 0).value();
     };
     run_timed(world, options);
     EXPECT_EQ(value, 5u);  // The counter restarted after every crash and finished.
@@ -220,27 +220,27 @@ TEST(TimedFaults, RandomFaultsRespectBudgetAndWindow) {
 }
 
 TEST(TimedFaults, RandomFaultsCoverAllTargetsAndTimeScales) {
-  std::map<std::string, std::size_t> victims;
+  std::map<std::string, std::size_t> crashes_by_target;
   std::size_t within_a_millisecond = 0, after_a_second = 0;
   for (std::uint64_t seed = 0; seed < 200; ++seed) {
     TimedOptions options;
     options.seed = seed;
-    options.draw_faults = true;
-    options.mend = false;
+    options.random_faults = true;
+    options.auto_recover = false;
     options.horizon = seconds(10);
-    options.record.until = [](const World& world) { return world.environment().spent[0] > 0; };
+    options.record.until = [](const World& world) { return world.environment().faults_used[0] > 0; };
     const RunResult result =
-        run(beaters_spec({.delay = {seconds(1), seconds(1)},
+        run(heartbeat_spec({.delay = {seconds(1), seconds(1)},
                           .faults = {fault(FaultKind::crash, {id(0), id(1), id(2)})}}),
             options);
-    if (result.stopped != StopReason::until) continue;
-    ++victims[result.steps.back().event.sentence.text()];
+    if (result.stop_reason != StopReason::condition_met) continue;
+    ++crashes_by_target[result.steps.back().event.label.text()];
     if (result.end < Instant{1000}) ++within_a_millisecond;
     if (result.end > Instant{1'000'000}) ++after_a_second;
   }
-  EXPECT_GT(victims["n0 crashes"], 10u);
-  EXPECT_GT(victims["n1 crashes"], 10u);
-  EXPECT_GT(victims["n2 crashes"], 10u);
+  EXPECT_GT(crashes_by_target["n0 crashes"], 10u);
+  EXPECT_GT(crashes_by_target["n1 crashes"], 10u);
+  EXPECT_GT(crashes_by_target["n2 crashes"], 10u);
   EXPECT_GT(within_a_millisecond, 10u);
   EXPECT_GT(after_a_second, 5u);
 }

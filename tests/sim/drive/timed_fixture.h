@@ -15,17 +15,17 @@ namespace slotlab::sim::toys {
 using Lines = std::vector<std::string>;
 
 // Formats each event like "+1.200ms A -> B: ball 2".
-inline Lines lines(const RunResult& run) {
+inline Lines format_events(const RunResult& run) {
   Lines out;
   for (const RunStep& step : run.steps)
-    out.push_back(to_text(step.at) + " " + step.event.sentence.text());
+    out.push_back(to_text(step.at) + " " + step.event.label.text());
   return out;
 }
 
 inline TimedOptions fixed_latency(Duration latency) {
   TimedOptions options;
   options.latency_min = options.latency_max = latency;
-  options.mend = false;
+  options.auto_recover = false;
   return options;
 }
 
@@ -37,9 +37,9 @@ inline FaultRule fault(FaultKind kind, std::vector<ActorId> actors) {
   return rule;
 }
 
-inline FaultRule cut_of_a_and_b() {
+inline FaultRule partition_a_b() {
   FaultRule rule;
-  rule.kind = FaultKind::cut;
+  rule.kind = FaultKind::partition;
   rule.name = "partition";
   rule.pairs = {{id(0), id(1)}};
   return rule;

@@ -19,10 +19,10 @@ using namespace toys;
 
 TEST(TimedDriver, EventsOccurAtExpectedTimes) {
   const RunResult result = run(ping_pong_spec({.serves = 2}), fixed_latency(microseconds(200)));
-  EXPECT_EQ(lines(result), (Lines{"+1.000ms A serves ball 2", "+1.200ms A -> B: ball 2",
+  EXPECT_EQ(format_events(result), (Lines{"+1.000ms A serves ball 2", "+1.200ms A -> B: ball 2",
                                   "+1.400ms B -> A: ball 2", "+2.400ms A serves ball 1",
                                   "+2.600ms A -> B: ball 1", "+2.800ms B -> A: ball 1"}));
-  EXPECT_EQ(result.stopped, StopReason::nothing_possible);
+  EXPECT_EQ(result.stop_reason, StopReason::no_enabled_action);
   EXPECT_EQ(result.end, Instant{2800});
   EXPECT_EQ(result.events, 6u);
 }
@@ -31,12 +31,12 @@ TEST(TimedDriver, BreaksTiesByKindThenSchedulingOrder) {
   TimedOptions options = fixed_latency(milliseconds(1));
   options.horizon = milliseconds(2);
   const RunResult result =
-      run(beaters_spec({.actors = 2, .delay = {milliseconds(1), milliseconds(1)}}), options);
-  EXPECT_EQ(lines(result),
+      run(heartbeat_spec({.actors = 2, .delay = {milliseconds(1), milliseconds(1)}}), options);
+  EXPECT_EQ(format_events(result),
             (Lines{"+1.000ms n0 sends its heartbeat 1", "+1.000ms n1 sends its heartbeat 0",
                    "+2.000ms n0 -> n1: heartbeat", "+2.000ms n1 -> n0: heartbeat",
                    "+2.000ms n0 sends its heartbeat 1", "+2.000ms n1 sends its heartbeat 0"}));
-  EXPECT_EQ(result.stopped, StopReason::horizon);
+  EXPECT_EQ(result.stop_reason, StopReason::horizon);
   EXPECT_EQ(result.end, Instant{2000});
 }
 
@@ -46,38 +46,38 @@ TEST(TimedDriver, DeliveryRespectsLatencyAndFifoOrder) {
   options.latency_max = milliseconds(5);
   options.horizon = milliseconds(500);
   const RunResult result =
-      run(beaters_spec({.actors = 2, .delay = {microseconds(300), milliseconds(3)}, .room = 4}),
+      run(heartbeat_spec({.actors = 2, .delay = {microseconds(300), milliseconds(3)}, .max_in_flight = 4}),
           options);
   std::map<std::string, std::vector<Instant>> sent, arrived;
   for (const RunStep& step : result.steps) {
-    if (step.event.sentence.text() == "n0 sends its heartbeat 1") sent["0-1"].push_back(step.at);
-    if (step.event.sentence.text() == "n1 sends its heartbeat 0") sent["1-0"].push_back(step.at);
-    if (step.event.sentence.text() == "n0 -> n1: heartbeat") arrived["0-1"].push_back(step.at);
-    if (step.event.sentence.text() == "n1 -> n0: heartbeat") arrived["1-0"].push_back(step.at);
+    if (step.event.label.text() == "n0 sends its heartbeat 1") sent["0-1"].push_back(step.at);
+    if (step.event.label.text() == "n1 sends its heartbeat 0") sent["1-0"].push_back(step.at);
+    if (step.event.label.text() == "n0 -> n1: heartbeat") arrived["0-1"].push_back(step.at);
+    if (step.event.label.text() == "n1 -> n0: heartbeat") arrived["1-0"].push_back(step.at);
   }
-  std::size_t held_up = 0;
+  std::size_t delayed = 0;
   for (const auto& [link, arrivals] : arrived) {
     ASSERT_GT(arrivals.size(), 100u);
-    Instant before;
+    Instant previous;
     for (std::size_t i = 0; i < arrivals.size(); ++i) {
       EXPECT_GE(arrivals[i], sent[link][i] + options.latency_min) << link << i;
-      EXPECT_LE(arrivals[i], std::max(before, sent[link][i] + options.latency_max)) << link << i;
-      EXPECT_GE(arrivals[i], before) << link << i;
-      if (arrivals[i] == before) ++held_up;
-      before = arrivals[i];
+      EXPECT_LE(arrivals[i], std::max(previous, sent[link][i] + options.latency_max)) << link << i;
+      EXPECT_GE(arrivals[i], previous) << link << i;
+      if (arrivals[i] == previous) ++delayed;
+      previous = arrivals[i];
     }
   }
-  EXPECT_GT(held_up, 10u);  // Ensures that the test exercises FIFO order.
+  EXPECT_GT(delayed, 10u);  // Ensures that the test exercises FIFO order.
 }
 
 TEST(TimedDriver, RetriesStepWhileLinkIsFull) {
   TimedOptions options = fixed_latency(milliseconds(10));
   options.horizon = milliseconds(33);
   const RunResult result =
-      run(beaters_spec({.actors = 2, .delay = {milliseconds(1), milliseconds(1)}}), options);
+      run(heartbeat_spec({.actors = 2, .delay = {milliseconds(1), milliseconds(1)}}), options);
   std::vector<std::uint64_t> sends;
   for (const RunStep& step : result.steps) {
-    if (step.event.sentence.text() == "n0 sends its heartbeat 1") sends.push_back(step.at.us);
+    if (step.event.label.text() == "n0 sends its heartbeat 1") sends.push_back(step.at.us);
   }
   // The message sent at 1 ms fills the link until 11 ms. The attempt at 2 ms is retried after the
   // minimum latency of 10 ms.
@@ -88,10 +88,10 @@ TEST(TimedDriver, RearmRestartsStepTimer) {
   for (const bool rearms : {false, true}) {
     TimedOptions options = fixed_latency(milliseconds(1));
     options.horizon = milliseconds(210);
-    const RunResult result = run(beaters_spec({.actors = 2, .hearing_rearms = rearms}), options);
+    const RunResult result = run(heartbeat_spec({.actors = 2, .rearm_on_receive = rearms}), options);
     std::vector<std::uint64_t> sends;
     for (const RunStep& step : result.steps) {
-      if (step.event.sentence.text() == "n0 sends its heartbeat 1") sends.push_back(step.at.us);
+      if (step.event.label.text() == "n0 sends its heartbeat 1") sends.push_back(step.at.us);
     }
     EXPECT_EQ(sends, (std::vector<std::uint64_t>{100'000, rearms ? 201'000u : 200'000u}));
   }
@@ -101,25 +101,25 @@ TEST(TimedDriver, SlicedRunEqualsContinuousRun) {
   // Each slice is shorter than any timer, so timers would never fire if run() restarted them.
   TimedOptions options = fixed_latency(milliseconds(1));
   options.horizon = milliseconds(300);
-  const RunResult whole = run(beaters_spec({.actors = 3}), options);
-  World world(make_system(beaters_spec({.actors = 3})));
+  const RunResult continuous = run(heartbeat_spec({.actors = 3}), options);
+  World world(make_system(heartbeat_spec({.actors = 3})));
   class TimedDriver driver(world, options);
-  Lines pieces;
+  Lines sliced;
   for (int i = 0; i < 300; ++i) {
-    for (const std::string& line : lines(driver.run(milliseconds(1), {}))) pieces.push_back(line);
+    for (const std::string& line : format_events(driver.run(milliseconds(1), {}))) sliced.push_back(line);
   }
   EXPECT_EQ(driver.now().us, 300'000u);
-  EXPECT_EQ(pieces, lines(whole));
-  EXPECT_GT(pieces.size(), 10u);
+  EXPECT_EQ(sliced, format_events(continuous));
+  EXPECT_GT(sliced.size(), 10u);
 }
 
 TEST(TimedDriver, AppliesCallerActionsBetweenSlices) {
   TimedOptions options = fixed_latency(milliseconds(1));
-  World world(make_system(counter_spec({.faults = {fault(FaultKind::stop, {id(0)})}})));
+  World world(make_system(counter_spec({.faults = {fault(FaultKind::abort, {id(0)})}})));
   class TimedDriver driver(world, options);
-  Lines seen = lines(driver.run(milliseconds(15), {}));
+  Lines seen = format_events(driver.run(milliseconds(15), {}));
   driver.take(*find_action(world, "A aborts"));
-  for (const std::string& line : lines(driver.run(milliseconds(100), {}))) seen.push_back(line);
+  for (const std::string& line : format_events(driver.run(milliseconds(100), {}))) seen.push_back(line);
   EXPECT_EQ(seen, (Lines{"+10.000ms A counts to 1", "+35.000ms A saves 1"}));
 }
 
@@ -128,72 +128,72 @@ TEST(TimedDriver, CancelsTimerOfDisabledStep) {
   TimedOptions options = fixed_latency(milliseconds(1));
   options.plan = {{Instant{15'000}, "A aborts"}};
   const RunResult result =
-      run(counter_spec({.faults = {fault(FaultKind::stop, {id(0)})}}), options);
-  EXPECT_EQ(lines(result),
+      run(counter_spec({.faults = {fault(FaultKind::abort, {id(0)})}}), options);
+  EXPECT_EQ(format_events(result),
             (Lines{"+10.000ms A counts to 1", "+15.000ms A aborts", "+35.000ms A saves 1"}));
 }
 
 TEST(TimedDriver, RestartsTimerWhenDelayRangeChanges) {
   SystemSpec spec;
-  spec.names = letters(2);
-  spec.actors = {std::make_shared<Player>(id(1), 1, Times{milliseconds(5), milliseconds(5)}),
-                 std::make_shared<Guest>(seconds(1), milliseconds(10))};
+  spec.names = make_actor_names(2);
+  spec.actors = {std::make_shared<Player>(id(1), 1, DelayRange{milliseconds(5), milliseconds(5)}),
+                 std::make_shared<OneShotTimer>(seconds(1), milliseconds(10))};
   spec.links = {{.from = id(0), .to = id(1)}};
   EXPECT_EQ(
-      lines(run(spec, fixed_latency(milliseconds(1)))),
+      format_events(run(spec, fixed_latency(milliseconds(1)))),
       (Lines{"+5.000ms A serves ball 1", "+6.000ms A -> B: a message", "+16.000ms B fires"}));
 }
 
 TEST(TimedDriver, CancelsStepWhenSharedBudgetIsExhausted) {
   SystemSpec spec;
-  spec.names = letters(2);
-  spec.actors = {std::make_shared<Guest>(seconds(1), seconds(1), std::uint8_t{0}),
-                 std::make_shared<Guest>(seconds(2), seconds(2), std::uint8_t{0})};
-  spec.step_budgets = {{.name = "seats", .at_most = 1}};
+  spec.names = make_actor_names(2);
+  spec.actors = {std::make_shared<OneShotTimer>(seconds(1), seconds(1), std::uint8_t{0}),
+                 std::make_shared<OneShotTimer>(seconds(2), seconds(2), std::uint8_t{0})};
+  spec.step_budgets = {{.name = "seats", .max_count = 1}};
   const RunResult result = run(std::move(spec), fixed_latency(milliseconds(1)));
-  EXPECT_EQ(lines(result), Lines{"+1000.000ms A fires"});
-  EXPECT_EQ(result.stopped, StopReason::nothing_possible);
+  EXPECT_EQ(format_events(result), Lines{"+1000.000ms A fires"});
+  EXPECT_EQ(result.stop_reason, StopReason::no_enabled_action);
 }
 
 TEST(TimedDriver, QuiescencePeriodStartsAfterAllFairTimersFire) {
   TimedOptions options = fixed_latency(milliseconds(1));
-  options.quiet_for = seconds(1);
+  options.quiescence_period = seconds(1);
   // The last state change is at 101 ms. All timers armed before then have fired by 200 ms.
-  const RunResult result = run(beaters_spec(), options);
-  EXPECT_EQ(result.stopped, StopReason::quiet);
+  const RunResult result = run(heartbeat_spec(), options);
+  EXPECT_EQ(result.stop_reason, StopReason::quiescent);
   EXPECT_EQ(result.end, Instant{1'200'000});
 }
 
 TEST(TimedDriver, NotQuiescentWhilePlannedEventOrRecoveryIsPending) {
   TimedOptions options = fixed_latency(milliseconds(1));
-  options.quiet_for = seconds(1);
-  options.mend = true;
-  options.mend_min = options.mend_max = seconds(4);
+  options.quiescence_period = seconds(1);
+  options.auto_recover = true;
+  options.recovery_delay_min = options.recovery_delay_max = seconds(4);
   options.plan = {{Instant{3'000'000}, "n0 crashes"}};
   const RunResult result =
-      run(beaters_spec({.faults = {fault(FaultKind::crash, {id(0)})}}), options);
-  EXPECT_EQ(result.stopped, StopReason::quiet);
+      run(heartbeat_spec({.faults = {fault(FaultKind::crash, {id(0)})}}), options);
+  EXPECT_EQ(result.stop_reason, StopReason::quiescent);
   EXPECT_GE(result.end, Instant{8'000'000});
   EXPECT_LE(result.end, Instant{8'300'000});
 }
 
 TEST(TimedDriver, NotQuiescentBeforeSlowFairStep) {
   SystemSpec spec = counter_spec(
-      {.count_max = 2, .count = {seconds(10), seconds(10)}, .save = {seconds(5), seconds(5)}});
+      {.max_count = 2, .count = {seconds(10), seconds(10)}, .save = {seconds(5), seconds(5)}});
   TimedOptions options;
-  options.quiet_for = milliseconds(10);
+  options.quiescence_period = milliseconds(10);
   World world(make_system(std::move(spec)));
   const RunResult result = run_timed(world, options);
   EXPECT_EQ(as<Counter>(world, 0).value(), 2u);
-  EXPECT_EQ(result.stopped, StopReason::nothing_possible);
+  EXPECT_EQ(result.stop_reason, StopReason::no_enabled_action);
 }
 
 TEST(TimedDriver, StopsAtHorizonBeforeQuiescence) {
   TimedOptions options = fixed_latency(milliseconds(1));
-  options.quiet_for = milliseconds(1050);  // The run would be quiescent at 1250 ms.
+  options.quiescence_period = milliseconds(1050);  // The run would be quiescent at 1250 ms.
   options.horizon = milliseconds(1220);
-  const RunResult result = run(beaters_spec(), options);
-  EXPECT_EQ(result.stopped, StopReason::horizon);
+  const RunResult result = run(heartbeat_spec(), options);
+  EXPECT_EQ(result.stop_reason, StopReason::horizon);
   EXPECT_EQ(result.end, Instant{1'220'000});
 }
 
@@ -205,7 +205,7 @@ TEST(TimedDriver, LatencyDoesNotAffectStepDelays) {
     options.horizon = seconds(1);
     std::vector<std::uint64_t> times;
     const RunResult result =
-        run(beaters_spec({.delay = {milliseconds(5), milliseconds(50)}, .room = 4}), options);
+        run(heartbeat_spec({.delay = {milliseconds(5), milliseconds(50)}, .max_in_flight = 4}), options);
     for (const RunStep& step : result.steps) {
       if (step.event.action.kind() == ActionKind::step) times.push_back(step.at.us);
     }
@@ -214,44 +214,44 @@ TEST(TimedDriver, LatencyDoesNotAffectStepDelays) {
   EXPECT_EQ(sends(microseconds(20)), sends(milliseconds(4)));
 }
 
-SystemSpec faulty_beaters() {
+SystemSpec faulty_heartbeat_spec() {
   FaultRule crash = fault(FaultKind::crash, {id(0), id(1), id(2)});
-  crash.at_most = 3;
+  crash.max_count = 3;
   FaultRule pause = fault(FaultKind::pause, {id(0), id(2)});
-  return beaters_spec(
-      {.delay = {milliseconds(5), milliseconds(50)}, .faults = {crash, pause, cut_of_a_and_b()}});
+  return heartbeat_spec(
+      {.delay = {milliseconds(5), milliseconds(50)}, .faults = {crash, pause, partition_a_b()}});
 }
 
 TEST(TimedDriver, SameSeedGivesSameRun) {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     TimedOptions options;
     options.seed = seed;
-    options.draw_faults = true;
+    options.random_faults = true;
     options.horizon = seconds(5);
-    const RunResult first = run(faulty_beaters(), options);
-    const RunResult second = run(faulty_beaters(), options);
+    const RunResult first = run(faulty_heartbeat_spec(), options);
+    const RunResult second = run(faulty_heartbeat_spec(), options);
     ASSERT_EQ(first.steps.size(), second.steps.size());
     for (std::size_t i = 0; i < first.steps.size(); ++i) {
       ASSERT_EQ(first.steps[i].at, second.steps[i].at) << "step " << i;
       ASSERT_EQ(first.steps[i].event.action, second.steps[i].event.action) << "step " << i;
-      ASSERT_EQ(first.steps[i].event.sentence.text(), second.steps[i].event.sentence.text())
+      ASSERT_EQ(first.steps[i].event.label.text(), second.steps[i].event.label.text())
           << "step " << i;
     }
     EXPECT_EQ(first.fingerprint, second.fingerprint);
     options.seed += 1000;
-    EXPECT_NE(run(faulty_beaters(), options).fingerprint, first.fingerprint);
+    EXPECT_NE(run(faulty_heartbeat_spec(), options).fingerprint, first.fingerprint);
   }
 }
 
 TEST(TimedDriver, DiscardedStepsAreCountedAndObserved) {
   TimedOptions options;
-  options.draw_faults = true;
+  options.random_faults = true;
   options.horizon = seconds(2);
-  const RunResult kept = run(faulty_beaters(), options);
+  const RunResult kept = run(faulty_heartbeat_spec(), options);
   options.record.keep_steps = false;
   std::size_t seen = 0;
-  options.record.watch = [&](const World&, const RunStep&) { ++seen; };
-  const RunResult dropped = run(faulty_beaters(), options);
+  options.record.observer = [&](const World&, const RunStep&) { ++seen; };
+  const RunResult dropped = run(faulty_heartbeat_spec(), options);
   EXPECT_TRUE(dropped.steps.empty());
   EXPECT_EQ(dropped.events, kept.events);
   EXPECT_EQ(dropped.fingerprint, kept.fingerprint);
@@ -260,25 +260,25 @@ TEST(TimedDriver, DiscardedStepsAreCountedAndObserved) {
 
 TEST(TimedDriver, StopsAtEventLimitOrStopCondition) {
   TimedOptions options;
-  options.events_max = 4;
+  options.max_events = 4;
   const RunResult four = run(ping_pong_spec(), options);
-  EXPECT_EQ(four.stopped, StopReason::steps);
+  EXPECT_EQ(four.stop_reason, StopReason::event_limit);
   EXPECT_EQ(four.steps.size(), 4u);
-  options.events_max = 100;
+  options.max_events = 100;
   options.record.until = [](const World& w) { return as<Player>(w, 0).returned() == 2; };
   const RunResult two = run(ping_pong_spec(), options);
-  EXPECT_EQ(two.stopped, StopReason::until);
+  EXPECT_EQ(two.stop_reason, StopReason::condition_met);
   EXPECT_EQ(two.steps.size(), 6u);
 }
 
 TEST(TimedDriver, RejectsOutOfRangeOptions) {
   World world(make_system(ping_pong_spec()));
-  TimedOptions latency, mending, span;
+  TimedOptions latency, recovery, span;
   latency.latency_min = latency.latency_max + microseconds(1);
-  mending.mend_min = mending.mend_max + microseconds(1);
-  span.fault_span = microseconds(0);
+  recovery.recovery_delay_min = recovery.recovery_delay_max + microseconds(1);
+  span.max_fault_delay = microseconds(0);
   EXPECT_THROW(run_timed(world, latency), std::invalid_argument);
-  EXPECT_THROW(run_timed(world, mending), std::invalid_argument);
+  EXPECT_THROW(run_timed(world, recovery), std::invalid_argument);
   EXPECT_THROW(run_timed(world, span), std::invalid_argument);
 }
 

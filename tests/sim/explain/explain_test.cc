@@ -18,7 +18,7 @@
 
 namespace slotlab::sim {
 
-std::ostream& operator<<(std::ostream& out, const ListedEdge& edge) {
+std::ostream& operator<<(std::ostream& out, const GraphEdge& edge) {
   return out << edge.from << "->" << edge.to;
 }
 
@@ -29,28 +29,28 @@ class LetterSpace : public GraphSpace {
  public:
   std::vector<std::uint8_t> letters;  // Indexed by edge.
   static constexpr std::size_t kSubjects = 4;
-  std::vector<std::array<std::uint8_t, kSubjects>> opinions;  // [node][subject]; 0: no fact.
+  std::vector<std::array<std::uint8_t, kSubjects>> views;  // [node][subject]; 0: no fact.
   static constexpr std::uint8_t kFirstFault = 4;
 
   void expand(std::span<const std::uint32_t> state, const Fingerprint& fingerprint,
               Successors& out) const override {
-    const std::size_t known = out.entries.size();
+    const std::size_t first_new = out.entries.size();
     GraphSpace::expand(state, fingerprint, out);
-    for (std::size_t i = known; i < out.entries.size(); ++i) {
+    for (std::size_t i = first_new; i < out.entries.size(); ++i) {
       auto& entry = out.entries[i];
       const std::uint32_t edge = entry.action.a();
       if (letters[edge] >= kFirstFault) entry.action = Action::fault(FaultKind::crash, 0, edge);
     }
   }
-  Sentence describe(std::span<const std::uint32_t>, Action action) const override {
+  EventLabel describe(std::span<const std::uint32_t>, Action action) const override {
     const std::size_t edge = action.kind() == ActionKind::fault ? action.b() : action.bits;
-    return {.what = std::string(1, static_cast<char>('a' + letters[edge]))};
+    return {.description = std::string(1, static_cast<char>('a' + letters[edge]))};
   }
-  std::vector<Fact> beliefs(std::span<const std::uint32_t> state) const override {
+  std::vector<Fact> local_view(std::span<const std::uint32_t> state) const override {
     std::vector<Fact> facts;
-    for (std::size_t subject = 0; subject < kSubjects && !opinions.empty(); ++subject) {
-      const std::uint8_t opinion = opinions[state[0]][subject];
-      if (opinion != 0) facts.push_back(labelled(std::to_string(subject), std::to_string(opinion)));
+    for (std::size_t subject = 0; subject < kSubjects && !views.empty(); ++subject) {
+      const std::uint8_t view_value = views[state[0]][subject];
+      if (view_value != 0) facts.push_back(make_labelled_fact(std::to_string(subject), std::to_string(view_value)));
     }
     return facts;
   }
@@ -58,54 +58,54 @@ class LetterSpace : public GraphSpace {
 
 struct CompleteRun {
   std::vector<std::uint32_t> edges;
-  std::vector<Label> labels;
+  std::vector<LabelId> labels;
   bool bad = false;
 };
 
 // Enumerates the complete runs of an acyclic graph. In a quiescent state, a run may either end or
 // continue with a fault.
-class Lister {
+class RunEnumerator {
  public:
-  Lister(const EventGraph& graph, std::size_t property, Question question)
-      : graph_(graph), property_(property), question_(question) {}
+  RunEnumerator(const EventGraph& graph, std::size_t property, ViolationKind violation_kind)
+      : graph_(graph), property_(property), violation_kind_(violation_kind) {}
 
   // Returns nullopt if there are more than `max_runs`.
-  std::optional<std::vector<CompleteRun>> list(std::size_t most) {
-    most_ = most;
+  std::optional<std::vector<CompleteRun>> enumerate(std::size_t max_runs) {
+    max_runs_ = max_runs;
     for (std::uint32_t s = 0; s < graph_.initial_count; ++s) visit(s);
-    if (runs_.size() > most) return std::nullopt;
+    if (runs_.size() > max_runs) return std::nullopt;
     return runs_;
   }
 
  private:
   void visit(std::uint32_t state) {
-    if (runs_.size() > most_) return;
-    const bool lacks = !graph_.holds(state, property_);
-    if (question_ == Question::at_any_moment && lacks) return add(true);
-    bool at_rest = true;
+    if (runs_.size() > max_runs_) return;
+    const bool violates = !graph_.holds(state, property_);
+    if (violation_kind_ == ViolationKind::any_state && violates) return add(true);
+    bool quiescent = true;
     for (std::uint32_t e = graph_.first_edge[state]; e < graph_.first_edge[state + 1]; ++e) {
-      if (graph_.target[e] != state && graph_.fault[graph_.label[e]] == 0) at_rest = false;
+      if (graph_.target[e] != state && graph_.fault[graph_.label[e]] == 0) quiescent = false;
     }
-    if (at_rest) add(lacks);
+    if (quiescent) add(violates);
     for (std::uint32_t e = graph_.first_edge[state]; e < graph_.first_edge[state + 1]; ++e) {
       if (graph_.target[e] == state) continue;
-      now_.edges.push_back(e);
-      now_.labels.push_back(graph_.label[e]);
+      current_.edges.push_back(e);
+      current_.labels.push_back(graph_.label[e]);
       visit(graph_.target[e]);
-      now_.edges.pop_back();
-      now_.labels.pop_back();
+      current_.edges.pop_back();
+      current_.labels.pop_back();
     }
   }
   void add(bool bad) {
-    now_.bad = bad;
-    runs_.push_back(now_);
+    current_.bad = bad;
+    runs_.push_back(current_);
   }
 
   const EventGraph& graph_;
   const std::size_t property_;
-  const Question question_;
-  std::size_t most_ = 0;
-  CompleteRun now_;
+  const ViolationKind violation_kind_;
+  std::size_t max_runs_ = 0;
+  CompleteRun current_;
   std::vector<CompleteRun> runs_;
 };
 
@@ -121,10 +121,10 @@ bool all_true(const std::vector<Ordering>& orderings, const CompleteRun& run) {
                      [&](const Ordering& each) { return is_true(each, run); });
 }
 
-bool only_faults_of(const FaultCase& one, const EventGraph& graph, const CompleteRun& run) {
-  return std::all_of(run.labels.begin(), run.labels.end(), [&](Label label) {
+bool has_only_case_faults(const FaultCase& fault_case, const EventGraph& graph, const CompleteRun& run) {
+  return std::all_of(run.labels.begin(), run.labels.end(), [&](LabelId label) {
     return graph.fault[label] == 0 ||
-           std::find(one.faults.begin(), one.faults.end(), label) != one.faults.end();
+           std::find(fault_case.faults.begin(), fault_case.faults.end(), label) != fault_case.faults.end();
   });
 }
 
@@ -136,60 +136,60 @@ bool begins_with(const CompleteRun& run, const std::vector<std::uint32_t>& edges
 }
 
 // Describes the first claim of the explanation that the runs refute, or returns an empty string.
-std::string contradiction(const EventGraph& graph, const Explanation& why,
+std::string find_contradiction(const EventGraph& graph, const Explanation& explanation,
                           const std::vector<CompleteRun>& runs) {
-  for (const FaultCase& one : why.cases) {
+  for (const FaultCase& fault_case : explanation.cases) {
     bool some_bad = false;
     for (const CompleteRun& run : runs) {
-      if (!only_faults_of(one, graph, run)) continue;
+      if (!has_only_case_faults(fault_case, graph, run)) continue;
       some_bad = some_bad || run.bad;
-      const bool said = all_true(one.orderings, run);
-      if (run.bad && !said) return "a violating run without the necessary orderings";
-      if (one.exact && said && !run.bad) return "a safe run with the deciding orderings";
-      if (run.bad && !all_true(one.around, run)) return "a violating run outside the fault window";
-      for (const Ordering& each : one.single) {
+      const bool predicted = all_true(fault_case.orderings, run);
+      if (run.bad && !predicted) return "a violating run without the necessary orderings";
+      if (fault_case.exact && predicted && !run.bad) return "a safe run with the deciding orderings";
+      if (run.bad && !all_true(fault_case.fault_window, run)) return "a violating run outside the fault window";
+      for (const Ordering& each : fault_case.decisive) {
         if (is_true(each, run) != run.bad) return "a decisive ordering misclassifies a run";
       }
     }
     if (!some_bad) return "a set of faults without a violating run";
   }
   bool safe_extension_late = false;
-  bool safe_extension_before = why.no_return == 0;
+  bool safe_extension_before = explanation.point_of_no_return == 0;
   for (const CompleteRun& run : runs) {
-    if (why.exact.value_or(false)) {
-      const bool said = std::any_of(why.cases.begin(), why.cases.end(), [&](const FaultCase& one) {
-        return all_true(one.orderings, run) && all_true(one.around, run);
+    if (explanation.exact.value_or(false)) {
+      const bool predicted = std::any_of(explanation.cases.begin(), explanation.cases.end(), [&](const FaultCase& fault_case) {
+        return all_true(fault_case.orderings, run) && all_true(fault_case.fault_window, run);
       });
-      const bool shorter = std::any_of(why.cases.begin(), why.cases.end(), [&](const FaultCase& one) {
-        return all_true(one.orderings, run);
+      const bool predicted_without_window = std::any_of(explanation.cases.begin(), explanation.cases.end(), [&](const FaultCase& fault_case) {
+        return all_true(fault_case.orderings, run);
       });
-      if (said != run.bad && shorter != run.bad) return "the combined cases are not exact";
+      if (predicted != run.bad && predicted_without_window != run.bad) return "the combined cases are not exact";
     }
     if (run.bad) {
-      for (const Label label : why.unavoidable) {
+      for (const LabelId label : explanation.unavoidable) {
         if (std::find(run.labels.begin(), run.labels.end(), label) == run.labels.end()) {
           return "an unavoidable event that a violating run avoids";
         }
       }
       continue;
     }
-    if (begins_with(run, why.run, why.no_return)) safe_extension_late = true;
-    if (why.no_return > 0 && begins_with(run, why.run, why.no_return - 1)) {
+    if (begins_with(run, explanation.run, explanation.point_of_no_return)) safe_extension_late = true;
+    if (explanation.point_of_no_return > 0 && begins_with(run, explanation.run, explanation.point_of_no_return - 1)) {
       safe_extension_before = true;
     }
   }
-  if (why.is_final && safe_extension_late) return "a safe run beyond the point of no return";
+  if (explanation.is_final && safe_extension_late) return "a safe run beyond the point of no return";
   if (!safe_extension_before) return "no safe run just before the point of no return";
-  if (why.safe_run) {
-    const auto same = [&](const CompleteRun& run) { return run.edges == *why.safe_run; };
+  if (explanation.safe_run) {
+    const auto same = [&](const CompleteRun& run) { return run.edges == *explanation.safe_run; };
     const auto at = std::find_if(runs.begin(), runs.end(), same);
     if (at == runs.end() || at->bad) return "the nearest safe run is not a safe complete run";
-    if (!begins_with(*at, why.run, why.no_return - 1)) return "the safe run diverges too early";
+    if (!begins_with(*at, explanation.run, explanation.point_of_no_return - 1)) return "the safe run diverges too early";
   }
   return "";
 }
 
-EventGraph graph_of(Space& space) {
+EventGraph build_graph(Space& space) {
   EventGraph graph;
   explore(space, {});
   EXPECT_EQ(build_event_graph(space, {}, graph), "");
@@ -217,47 +217,47 @@ LetterSpace random_space() {
   return space;
 }
 
-RC_GTEST_PROP(Explain, MatchesBruteForce, (bool for_good)) {
+RC_GTEST_PROP(Explain, MatchesBruteForce, (bool permanent)) {
   LetterSpace space = random_space();
-  const EventGraph graph = graph_of(space);
-  const Question question = for_good ? Question::for_good : Question::at_any_moment;
-  const auto runs = Lister(graph, 0, question).list(20'000);
+  const EventGraph graph = build_graph(space);
+  const ViolationKind violation_kind = permanent ? ViolationKind::permanent : ViolationKind::any_state;
+  const auto runs = RunEnumerator(graph, 0, violation_kind).enumerate(20'000);
   RC_PRE(runs.has_value());
-  const auto why = explain(graph, {.property = 0, .question = question});
+  const auto explanation = explain(graph, {.property = 0, .violation_kind = violation_kind});
   const bool some_bad =
       std::any_of(runs->begin(), runs->end(), [](const auto& run) { return run.bad; });
-  RC_ASSERT(why.has_value() == some_bad);
-  if (!why) return;
-  RC_CLASSIFY(why->exact.value_or(false), "exact");
-  RC_ASSERT(contradiction(graph, *why, *runs) == std::string());
+  RC_ASSERT(explanation.has_value() == some_bad);
+  if (!explanation) return;
+  RC_CLASSIFY(explanation->exact.value_or(false), "exact");
+  RC_ASSERT(find_contradiction(graph, *explanation, *runs) == std::string());
 }
 
 // Finds the smallest sets of subjects that distinguish `from` from every state in which the same
 // event is safe.
-std::set<std::set<std::string>> reasons_by_trying(const LetterSpace& space, const EventGraph& graph,
+std::set<std::set<std::string>> brute_force_reasons(const LetterSpace& space, const EventGraph& graph,
                                                   const Outcome& outcome, std::uint32_t from,
                                                   std::uint32_t edge) {
-  std::vector<std::uint32_t> harmless;
+  std::vector<std::uint32_t> safe_states;
   for (std::uint32_t s = 0; s < graph.state_count(); ++s) {
-    if (outcome.reached[s] == 0 || outcome.doomed[s] != 0) continue;
+    if (outcome.reached[s] == 0 || outcome.must_violate[s] != 0) continue;
     for (std::uint32_t e = graph.first_edge[s]; e < graph.first_edge[s + 1]; ++e) {
-      if (graph.label[e] == graph.label[edge] && outcome.doomed[graph.target[e]] == 0) {
-        harmless.push_back(graph.state(s)[0]);
+      if (graph.label[e] == graph.label[edge] && outcome.must_violate[graph.target[e]] == 0) {
+        safe_states.push_back(graph.state(s)[0]);
       }
     }
   }
   std::set<std::set<std::string>> found;
-  const auto& here = space.opinions[graph.state(from)[0]];
-  for (int size = 1; size <= 3 && found.empty() && !harmless.empty(); ++size) {
+  const auto& current_view = space.views[graph.state(from)[0]];
+  for (int size = 1; size <= 3 && found.empty() && !safe_states.empty(); ++size) {
     for (unsigned set = 0; set < 1u << LetterSpace::kSubjects; ++set) {
       std::set<std::string> subjects;
       for (std::size_t i = 0; i < LetterSpace::kSubjects; ++i) {
         if ((set >> i & 1) != 0) subjects.insert(std::to_string(i));
       }
-      const bool agrees = std::any_of(harmless.begin(), harmless.end(), [&](std::uint32_t node) {
+      const bool agrees = std::any_of(safe_states.begin(), safe_states.end(), [&](std::uint32_t node) {
         return std::all_of(subjects.begin(), subjects.end(), [&](const std::string& subject) {
           const auto i = static_cast<std::size_t>(subject[0] - '0');
-          return space.opinions[node][i] == here[i];
+          return space.views[node][i] == current_view[i];
         });
       });
       if (std::popcount(set) == size && !agrees) found.insert(subjects);
@@ -268,25 +268,25 @@ std::set<std::set<std::string>> reasons_by_trying(const LetterSpace& space, cons
 
 RC_GTEST_PROP(Reasons, AreSmallestDistinguishingSets, ()) {
   LetterSpace space = random_space();
-  const auto opinion = rc::gen::inRange<std::uint8_t>(0, 3);
-  space.opinions.resize(10);
-  for (auto& node : space.opinions) {
-    for (std::uint8_t& each : node) each = *opinion;
+  const auto view_value = rc::gen::inRange<std::uint8_t>(0, 3);
+  space.views.resize(10);
+  for (auto& node : space.views) {
+    for (std::uint8_t& each : node) each = *view_value;
   }
-  const EventGraph graph = graph_of(space);
-  const auto why = explain(graph, {.property = 0, .question = Question::at_any_moment});
-  RC_PRE(why && why->no_return > 0 && why->is_final);
+  const EventGraph graph = build_graph(space);
+  const auto explanation = explain(graph, {.property = 0, .violation_kind = ViolationKind::any_state});
+  RC_PRE(explanation && explanation->point_of_no_return > 0 && explanation->is_final);
   std::uint32_t from = 0;
-  for (std::size_t i = 0; i + 1 < why->no_return; ++i) from = graph.target[why->run[i]];
-  const std::uint32_t edge = why->run[why->no_return - 1];
-  const Outcome outcome = outcome_of(graph, 0, Question::at_any_moment, allow_all(graph));
+  for (std::size_t i = 0; i + 1 < explanation->point_of_no_return; ++i) from = graph.target[explanation->run[i]];
+  const std::uint32_t edge = explanation->run[explanation->point_of_no_return - 1];
+  const Outcome outcome = compute_outcome(graph, 0, ViolationKind::any_state, allow_all(graph));
   std::set<std::set<std::string>> found;
-  for (const auto& set : reasons(space, graph, outcome, outcome.doomed, from, edge)) {
+  for (const auto& set : find_reasons(space, graph, outcome, outcome.must_violate, from, edge)) {
     std::set<std::string> subjects;
     for (const Reason& reason : set) subjects.insert(reason.subject);
     found.insert(subjects);
   }
-  const auto expected = reasons_by_trying(space, graph, outcome, from, edge);
+  const auto expected = brute_force_reasons(space, graph, outcome, from, edge);
   RC_CLASSIFY(!expected.empty(), "with reasons");
   RC_ASSERT(found == expected);
 }
@@ -295,14 +295,14 @@ class OnTextbook : public testing::TestWithParam<std::string> {};
 
 TEST_P(OnTextbook, MatchesBruteForce) {
   const auto space = textbook::make_textbook_space(GetParam(), true);
-  const EventGraph graph = graph_of(*space);
-  const Question question = question_of(graph, 0, Modality::always);
-  const auto runs = Lister(graph, 0, question).list(2'000'000);
+  const EventGraph graph = build_graph(*space);
+  const ViolationKind violation_kind = select_violation_kind(graph, 0, Modality::always);
+  const auto runs = RunEnumerator(graph, 0, violation_kind).enumerate(2'000'000);
   ASSERT_TRUE(runs.has_value());
-  const auto why = explain(graph, {.property = 0, .question = question});
-  ASSERT_TRUE(why.has_value());
-  EXPECT_EQ(contradiction(graph, *why, *runs), "");
-  EXPECT_EQ(why->exact, true);
+  const auto explanation = explain(graph, {.property = 0, .violation_kind = violation_kind});
+  ASSERT_TRUE(explanation.has_value());
+  EXPECT_EQ(find_contradiction(graph, *explanation, *runs), "");
+  EXPECT_EQ(explanation->exact, true);
 }
 
 INSTANTIATE_TEST_SUITE_P(MigrateCore, OnTextbook,

@@ -20,7 +20,7 @@ std::vector<std::uint32_t> nodes_along(const Space& space, const Run& run) {
   return nodes;
 }
 
-PropertyResult settles(std::vector<ListedEdge> edges, std::vector<std::uint32_t> holds_in) {
+PropertyResult explore_eventually_always(std::vector<GraphEdge> edges, std::vector<std::uint32_t> holds_in) {
   GraphSpace space;
   space.edges = std::move(edges);
   space.properties = {{.name = "converges",
@@ -30,7 +30,7 @@ PropertyResult settles(std::vector<ListedEdge> edges, std::vector<std::uint32_t>
   return explore(space, {}).properties[0];
 }
 
-PropertyResult leads_to(std::vector<ListedEdge> edges, std::vector<std::uint32_t> p,
+PropertyResult explore_leads_to(std::vector<GraphEdge> edges, std::vector<std::uint32_t> p,
                         std::vector<std::uint32_t> q) {
   GraphSpace space;
   space.edges = std::move(edges);
@@ -42,11 +42,11 @@ PropertyResult leads_to(std::vector<ListedEdge> edges, std::vector<std::uint32_t
 }
 
 TEST(EventuallyAlways, HoldsIfTerminalStateSatisfiesP) {
-  EXPECT_EQ(settles({{0, 1}, {1, 2}}, {2}).verdict, Verdict::holds);
+  EXPECT_EQ(explore_eventually_always({{0, 1}, {1, 2}}, {2}).verdict, Verdict::holds);
 }
 
 TEST(EventuallyAlways, IsViolatedByTerminalStateWithoutP) {
-  const PropertyResult result = settles({{0, 1}, {1, 2}, {1, 3}}, {2});
+  const PropertyResult result = explore_eventually_always({{0, 1}, {1, 2}, {1, 3}}, {2});
   EXPECT_EQ(result.verdict, Verdict::violated);
   EXPECT_EQ(result.states, 1u);
   EXPECT_EQ(result.depth, 2u);
@@ -57,11 +57,11 @@ TEST(EventuallyAlways, IsViolatedByTerminalStateWithoutP) {
 }
 
 TEST(EventuallyAlways, IgnoresTransientStates) {
-  EXPECT_EQ(settles({{0, 1, kA}, {1, 2, kA}}, {2}).verdict, Verdict::holds);
+  EXPECT_EQ(explore_eventually_always({{0, 1, kA}, {1, 2, kA}}, {2}).verdict, Verdict::holds);
 }
 
 TEST(EventuallyAlways, TreatsSelfLoopAsCycle) {
-  const PropertyResult result = settles({{0, 1}, {1, 1}, {1, 2}}, {0, 2});
+  const PropertyResult result = explore_eventually_always({{0, 1}, {1, 1}, {1, 2}}, {0, 2});
   EXPECT_EQ(result.verdict, Verdict::violated);
   ASSERT_TRUE(result.run);
   EXPECT_EQ(result.run->actions, (std::vector<Action>{Action{0}, Action{1}}));
@@ -69,25 +69,25 @@ TEST(EventuallyAlways, TreatsSelfLoopAsCycle) {
 }
 
 TEST(EventuallyAlways, FairnessForcesExitFromSelfLoop) {
-  EXPECT_EQ(settles({{0, 1}, {1, 1, kA}, {1, 2, kB}}, {0, 2}).verdict, Verdict::holds);
+  EXPECT_EQ(explore_eventually_always({{0, 1}, {1, 1, kA}, {1, 2, kB}}, {0, 2}).verdict, Verdict::holds);
 }
 
 TEST(EventuallyAlways, DoesNotForceExitInSameClassAsLoop) {
-  EXPECT_EQ(settles({{0, 1}, {1, 1, kA}, {1, 2, kA}}, {0, 2}).verdict, Verdict::violated);
+  EXPECT_EQ(explore_eventually_always({{0, 1}, {1, 1, kA}, {1, 2, kA}}, {0, 2}).verdict, Verdict::violated);
 }
 
 TEST(EventuallyAlways, DoesNotForceIntermittentlyEnabledExit) {
   // The cycle between 1 and 2 is fair, because class B is enabled only in 1.
-  const PropertyResult result = settles({{0, 1}, {1, 2, kA}, {2, 1, kA}, {1, 3, kB}}, {0, 2, 3});
+  const PropertyResult result = explore_eventually_always({{0, 1}, {1, 2, kA}, {2, 1, kA}, {1, 3, kB}}, {0, 2, 3});
   EXPECT_EQ(result.verdict, Verdict::violated);
   EXPECT_EQ(result.states, 1u);
   // If B is enabled in both states, fairness forces the exit.
-  EXPECT_EQ(settles({{0, 1}, {1, 2, kA}, {2, 1, kA}, {1, 3, kB}, {2, 3, kB}}, {0, 2, 3}).verdict,
+  EXPECT_EQ(explore_eventually_always({{0, 1}, {1, 2, kA}, {2, 1, kA}, {1, 3, kB}, {2, 3, kB}}, {0, 2, 3}).verdict,
             Verdict::holds);
 }
 
 TEST(EventuallyAlways, TransientStateDoesNotAffectNextComponent) {
-  EXPECT_EQ(settles({{0, 0, kB}, {0, 1, kA}, {1, 2, kA}}, {2}).verdict, Verdict::holds);
+  EXPECT_EQ(explore_eventually_always({{0, 0, kB}, {0, 1, kA}, {1, 2, kA}}, {2}).verdict, Verdict::holds);
 }
 
 TEST(EventuallyAlways, LassoCycleVisitsViolatingState) {
@@ -118,27 +118,27 @@ TEST(EventuallyAlways, LassoCycleVisitsViolatingState) {
 }
 
 TEST(EventuallyAlways, HoldsIfWholeCycleSatisfiesP) {
-  EXPECT_EQ(settles({{0, 1}, {1, 2}, {2, 1}}, {1, 2}).verdict, Verdict::holds);
+  EXPECT_EQ(explore_eventually_always({{0, 1}, {1, 2}, {2, 1}}, {1, 2}).verdict, Verdict::holds);
 }
 
 TEST(LeadsTo, HoldsIfEveryPathReachesQ) {
-  EXPECT_EQ(leads_to({{0, 1}, {1, 2}, {1, 3}, {2, 4}, {3, 4}}, {1}, {4}).verdict, Verdict::holds);
+  EXPECT_EQ(explore_leads_to({{0, 1}, {1, 2}, {1, 3}, {2, 4}, {3, 4}}, {1}, {4}).verdict, Verdict::holds);
 }
 
 TEST(LeadsTo, HoldsVacuouslyIfPIsUnreachable) {
-  const PropertyResult result = leads_to({{0, 1}, {1, 1}}, {7}, {8});
+  const PropertyResult result = explore_leads_to({{0, 1}, {1, 1}}, {7}, {8});
   EXPECT_EQ(result.verdict, Verdict::holds);
   EXPECT_EQ(result.explanation, "vacuously: its premise is never reached");
 }
 
 TEST(LeadsTo, HoldsIfPAndQHoldInSameState) {
-  const PropertyResult result = leads_to({{0, 1}, {1, 2}}, {1}, {1});
+  const PropertyResult result = explore_leads_to({{0, 1}, {1, 2}}, {1}, {1});
   EXPECT_EQ(result.verdict, Verdict::holds);
   EXPECT_EQ(result.explanation, "");
 }
 
 TEST(LeadsTo, IsViolatedByTerminalStateBeforeQ) {
-  const PropertyResult result = leads_to({{0, 1}, {1, 2}, {1, 3}}, {1}, {2});
+  const PropertyResult result = explore_leads_to({{0, 1}, {1, 2}, {1, 3}}, {1}, {2});
   EXPECT_EQ(result.verdict, Verdict::violated);
   EXPECT_EQ(result.states, 1u);
   EXPECT_EQ(result.depth, 1u);
@@ -147,28 +147,28 @@ TEST(LeadsTo, IsViolatedByTerminalStateBeforeQ) {
 }
 
 TEST(LeadsTo, IsViolatedByALoopBeforeQ) {
-  const PropertyResult result = leads_to({{0, 1}, {1, 2}, {2, 2}, {2, 3}}, {1}, {3});
+  const PropertyResult result = explore_leads_to({{0, 1}, {1, 2}, {2, 2}, {2, 3}}, {1}, {3});
   EXPECT_EQ(result.verdict, Verdict::violated);
   EXPECT_EQ(result.run->actions, (std::vector<Action>{Action{0}, Action{1}, Action{2}}));
   EXPECT_EQ(result.run->cycle_start, 2u);
 }
 
 TEST(LeadsTo, FairnessForcesQ) {
-  EXPECT_EQ(leads_to({{0, 1}, {1, 2}, {2, 2, kA}, {2, 3, kB}}, {1}, {3}).verdict, Verdict::holds);
+  EXPECT_EQ(explore_leads_to({{0, 1}, {1, 2}, {2, 2, kA}, {2, 3, kB}}, {1}, {3}).verdict, Verdict::holds);
 }
 
 TEST(LeadsTo, IsViolatedOnlyByCyclesThatAvoidQ) {
-  EXPECT_EQ(leads_to({{0, 1}, {1, 2}, {2, 0}}, {0}, {2}).verdict, Verdict::holds);
-  EXPECT_EQ(leads_to({{0, 1}, {1, 2}, {2, 0}, {1, 1}}, {0}, {2}).verdict, Verdict::violated);
+  EXPECT_EQ(explore_leads_to({{0, 1}, {1, 2}, {2, 0}}, {0}, {2}).verdict, Verdict::holds);
+  EXPECT_EQ(explore_leads_to({{0, 1}, {1, 2}, {2, 0}, {1, 1}}, {0}, {2}).verdict, Verdict::violated);
 }
 
 TEST(LeadsTo, CountsEdgesIntoQAsEnabled) {
   // Class B is enabled in 1 and 2 and leads to Q, so cycling between them forever is unfair.
-  const std::vector<ListedEdge> edges = {{0, 1}, {1, 2, kA}, {2, 1, kA}, {1, 3, kB}, {2, 3, kB}};
-  EXPECT_EQ(leads_to(edges, {0}, {3}).verdict, Verdict::holds);
-  auto once = edges;
-  once.pop_back();
-  EXPECT_EQ(leads_to(once, {0}, {3}).verdict, Verdict::violated);
+  const std::vector<GraphEdge> edges = {{0, 1}, {1, 2, kA}, {2, 1, kA}, {1, 3, kB}, {2, 3, kB}};
+  EXPECT_EQ(explore_leads_to(edges, {0}, {3}).verdict, Verdict::holds);
+  auto single_exit = edges;
+  single_exit.pop_back();
+  EXPECT_EQ(explore_leads_to(single_exit, {0}, {3}).verdict, Verdict::violated);
 }
 
 TEST(Liveness, ReportsGraphExceedingMemoryBudget) {
@@ -178,10 +178,10 @@ TEST(Liveness, ReportsGraphExceedingMemoryBudget) {
                        .modality = Modality::eventually_always,
                        .holds_in = {2000},
                        .then_in = {}}};
-  const ExploreResult whole = explore(space, {});
-  EXPECT_EQ(whole.properties[0].verdict, Verdict::holds);
+  const ExploreResult result = explore(space, {});
+  EXPECT_EQ(result.properties[0].verdict, Verdict::holds);
   StateGraph graph;
-  EXPECT_EQ(build_state_graph(space, {.memory_max_bytes = 20'000}, graph),
+  EXPECT_EQ(build_state_graph(space, {.max_memory_bytes = 20'000}, graph),
             "the state graph exceeds the memory budget");
 }
 

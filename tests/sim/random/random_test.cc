@@ -90,12 +90,12 @@ TEST(Random, BetweenCoversInclusiveRange) {
 TEST(Random, BernoulliMatchesProbability) {
   Random random(5);
   int hits = 0;
-  for (int i = 0; i < 30'000; ++i) hits += random.chance(1, 3) ? 1 : 0;
+  for (int i = 0; i < 30'000; ++i) hits += random.bernoulli(1, 3) ? 1 : 0;
   EXPECT_GT(hits, 9'600);
   EXPECT_LT(hits, 10'400);
   for (int i = 0; i < 100; ++i) {
-    EXPECT_FALSE(random.chance(0, 3));
-    EXPECT_TRUE(random.chance(3, 3));
+    EXPECT_FALSE(random.bernoulli(0, 3));
+    EXPECT_TRUE(random.bernoulli(3, 3));
   }
 }
 
@@ -103,16 +103,16 @@ TEST(Random, AssertsOnInvalidRange) {
   Random random(6);
   EXPECT_THROW(random.below(0), InternalError);
   EXPECT_THROW(random.between(2, 1), InternalError);
-  EXPECT_THROW(random.chance(1, 0), InternalError);
-  EXPECT_THROW(random.chance(4, 3), InternalError);
+  EXPECT_THROW(random.bernoulli(1, 0), InternalError);
+  EXPECT_THROW(random.bernoulli(4, 3), InternalError);
 }
 
 RC_GTEST_PROP(Random, SamplesStayInRange,
               (std::uint64_t seed, std::uint64_t a, std::uint64_t b)) {
   Random random(seed);
   const std::uint64_t low = std::min(a, b), high = std::max(a, b);
-  const std::uint64_t drawn = random.between(low, high);
-  RC_ASSERT(low <= drawn && drawn <= high);
+  const std::uint64_t sample = random.between(low, high);
+  RC_ASSERT(low <= sample && sample <= high);
 }
 
 }  // namespace

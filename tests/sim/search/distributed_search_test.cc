@@ -15,106 +15,106 @@ namespace {
 
 using namespace toys;
 
-constexpr unsigned kSizes[] = {1, 2, 3, 4, 7};
+constexpr unsigned kRankCounts[] = {1, 2, 3, 4, 7};
 
 // Emulates separate processes with threads that do not share a Space.
-void as_ranks(unsigned size, const std::function<void(Ranks&)>& what) {
-  ThreadRanks ranks(size, false);
-  ranks.run([&](unsigned rank) { what(ranks.rank(rank)); });
+void run_on_ranks(unsigned size, const std::function<void(Communicator&)>& task) {
+  ThreadGroup group(size, false);
+  group.run([&](unsigned rank) { task(group.rank(rank)); });
 }
 
 using MakeSpace = std::function<std::unique_ptr<Space>()>;
 
 // Checks that every rank reports the single-process result.
-void expect_result_of_one(const MakeSpace& make, const ExploreOptions& options) {
-  const ExploreResult alone = explore(*make(), options);
-  for (const unsigned size : kSizes) {
+void expect_single_process_result(const MakeSpace& make, const ExploreOptions& options) {
+  const ExploreResult serial = explore(*make(), options);
+  for (const unsigned size : kRankCounts) {
     SCOPED_TRACE(size);
     std::vector<ExploreResult> results(size);
-    as_ranks(size, [&](Ranks& ranks) {
-      ExploreOptions together = options;
-      together.ranks = &ranks;
-      results[ranks.rank()] = explore(*make(), together);
+    run_on_ranks(size, [&](Communicator& communicator) {
+      ExploreOptions distributed = options;
+      distributed.communicator = &communicator;
+      results[communicator.rank()] = explore(*make(), distributed);
     });
     for (const ExploreResult& result : results) {
-      expect_same_result(result, alone);
-      for (std::size_t i = 0; i < alone.bounds.size(); ++i) {
-        EXPECT_EQ(result.bounds[i].hit, alone.bounds[i].hit) << alone.bounds[i].name;
+      expect_same_result(result, serial);
+      for (std::size_t i = 0; i < serial.bounds.size(); ++i) {
+        EXPECT_EQ(result.bounds[i].hit, serial.bounds[i].hit) << serial.bounds[i].name;
       }
-      for (std::size_t i = 0; i < alone.figures.size(); ++i) {
-        EXPECT_EQ(result.figures[i].value, alone.figures[i].value) << alone.figures[i].name;
+      for (std::size_t i = 0; i < serial.statistics.size(); ++i) {
+        EXPECT_EQ(result.statistics[i].value, serial.statistics[i].value) << serial.statistics[i].name;
       }
     }
   }
 }
 
-Property both_heard(const char* name, Modality modality, std::size_t count) {
+Property make_total_received_property(const char* name, Modality modality, std::size_t count) {
   const auto holds = [count](const SystemView& view) {
-    return as<Beater>(view, 0).heard() + as<Beater>(view, 1).heard() >= count;
+    return as<HeartbeatSender>(view, 0).sender_count() + as<HeartbeatSender>(view, 1).sender_count() >= count;
   };
   return {.name = name, .modality = modality, .holds = holds, .then = holds, .explain = nullptr};
 }
 
-std::vector<Property> of_every_kind() {
-  return {both_heard("always 1", Modality::always, 1), both_heard("once 4", Modality::sometimes, 4),
-          both_heard("once 5", Modality::sometimes, 5),
-          both_heard("converges", Modality::eventually_always, 2),
-          both_heard("converges to 4", Modality::eventually_always, 4)};
+std::vector<Property> make_mixed_properties() {
+  return {make_total_received_property("always 1", Modality::always, 1), make_total_received_property("once 4", Modality::sometimes, 4),
+          make_total_received_property("once 5", Modality::sometimes, 5),
+          make_total_received_property("converges", Modality::eventually_always, 2),
+          make_total_received_property("converges to 4", Modality::eventually_always, 4)};
 }
 
-std::shared_ptr<const System> beaters() {
+std::shared_ptr<const System> make_crashing_heartbeat_system() {
   FaultRule crash;
   crash.name = "crash";
   crash.actors = {id(0)};
-  return make_system(beaters_spec({.faults = {crash}}));
+  return make_system(heartbeat_spec({.faults = {crash}}));
 }
 
 TEST(DistributedSearch, MatchesSingleProcessResult) {
-  const MakeSpace make = [] { return std::make_unique<SystemSpace>(beaters(), of_every_kind()); };
-  expect_result_of_one(make, {});
-  expect_result_of_one(make, {.states_max = 1500});
-  expect_result_of_one(make, {.depth_max = 7});
+  const MakeSpace make = [] { return std::make_unique<SystemSpace>(make_crashing_heartbeat_system(), make_mixed_properties()); };
+  expect_single_process_result(make, {});
+  expect_single_process_result(make, {.max_states = 1500});
+  expect_single_process_result(make, {.max_depth = 7});
 }
 
 TEST(DistributedSearch, StopsAtDecidingLevel) {
   const MakeSpace make = [] {
     return std::make_unique<SystemSpace>(
-        beaters(), std::vector<Property>{both_heard("always 1", Modality::always, 1),
-                                         both_heard("once 2", Modality::sometimes, 2)});
+        make_crashing_heartbeat_system(), std::vector<Property>{make_total_received_property("always 1", Modality::always, 1),
+                                         make_total_received_property("once 2", Modality::sometimes, 2)});
   };
-  expect_result_of_one(make, {.stop_when_decided = true});
+  expect_single_process_result(make, {.stop_when_decided = true});
 }
 
 TEST(DistributedSearch, MatchesSingleProcessOnTwoPhaseCommit) {
-  expect_result_of_one([] { return textbook::make_two_phase_commit_space(5); }, {});
+  expect_single_process_result([] { return textbook::make_two_phase_commit_space(5); }, {});
 }
 
 TEST(DistributedSearch, ResumesWithDifferentRankCount) {
-  const auto make = [] { return SystemSpace(beaters(), of_every_kind()); };
-  SystemSpace left_alone = make();
-  const ExploreResult whole = explore(left_alone, {});
+  const auto make = [] { return SystemSpace(make_crashing_heartbeat_system(), make_mixed_properties()); };
+  SystemSpace uninterrupted = make();
+  const ExploreResult expected = explore(uninterrupted, {});
   const std::string file = ::testing::TempDir() + "ranks.checkpoint";
-  const auto part = [&](unsigned size, bool resume, std::uint64_t states_max) {
+  const auto run_stage = [&](unsigned size, bool resume, std::uint64_t max_states) {
     ExploreResult first;
-    as_ranks(size, [&](Ranks& ranks) {
-      ExploreOptions options{.states_max = states_max, .ranks = &ranks};
+    run_on_ranks(size, [&](Communicator& communicator) {
+      ExploreOptions options{.max_states = max_states, .communicator = &communicator};
       options.checkpoint = {
-          .file = file, .seconds = 1000, .resume = resume ? file : "", .subject = "heartbeats"};
+          .file = file, .seconds = 1000, .resume = resume ? file : "", .model_id = "heartbeats"};
       SystemSpace space = make();
       const ExploreResult result = explore(space, options);
-      if (ranks.rank() == 0) first = result;
+      if (communicator.rank() == 0) first = result;
     });
     return first;
   };
-  EXPECT_EQ(part(3, false, 1000).stopped_by, "states");
-  EXPECT_EQ(part(2, true, 3000).stopped_by, "states");
-  expect_same_result(part(4, true, UINT64_MAX), whole);
+  EXPECT_EQ(run_stage(3, false, 1000).stopped_by, "states");
+  EXPECT_EQ(run_stage(2, true, 3000).stopped_by, "states");
+  expect_same_result(run_stage(4, true, UINT64_MAX), expected);
 
-  part(3, false, 2000);
-  SystemSpace again = make();
+  run_stage(3, false, 2000);
+  SystemSpace resumed = make();
   ExploreOptions options;
-  options.checkpoint = {.file = {}, .seconds = 1000, .resume = file, .subject = "heartbeats"};
-  expect_same_result(explore(again, options), whole);
+  options.checkpoint = {.file = {}, .seconds = 1000, .resume = file, .model_id = "heartbeats"};
+  expect_same_result(explore(resumed, options), expected);
   std::remove(file.c_str());
 }
 

@@ -43,8 +43,8 @@ TEST(Explorer, CountsStatesTransitionsAndDepth) {
   EXPECT_EQ(result.rounds, 1u);
   ASSERT_EQ(result.bounds.size(), 1u);
   EXPECT_TRUE(result.bounds[0].hit);
-  ASSERT_EQ(result.figures.size(), 1u);
-  EXPECT_EQ(result.figures[0].value, 7u);
+  ASSERT_EQ(result.statistics.size(), 1u);
+  EXPECT_EQ(result.statistics[0].value, 7u);
 }
 
 TEST(Explorer, SearchesFromEveryInitialState) {
@@ -125,7 +125,7 @@ TEST(Explorer, DepthBoundMakesVerdictsInconclusive) {
        .modality = Modality::eventually_always,
        .holds_in = {10},
        .then_in = {}}};
-  const ExploreResult result = explore(space, {.depth_max = 5});
+  const ExploreResult result = explore(space, {.max_depth = 5});
   EXPECT_FALSE(result.complete);
   EXPECT_EQ(result.stopped_by, "depth");
   EXPECT_EQ(result.states, 6u);
@@ -141,7 +141,7 @@ TEST(Explorer, DepthBoundMakesVerdictsInconclusive) {
 TEST(Explorer, ReportsViolationFromIncompleteSearch) {
   GraphSpace space = chain(10);
   space.properties = {{.name = "not 3", .holds_in = {0, 1, 2}, .then_in = {}}};
-  const ExploreResult result = explore(space, {.depth_max = 3});
+  const ExploreResult result = explore(space, {.max_depth = 3});
   EXPECT_FALSE(result.complete);
   EXPECT_EQ(result.properties[0].verdict, Verdict::violated);
   EXPECT_EQ(result.properties[0].depth, 3u);
@@ -149,10 +149,10 @@ TEST(Explorer, ReportsViolationFromIncompleteSearch) {
 
 TEST(Explorer, CompletesIfNoLimitIsReached) {
   GraphSpace space = diamond();
-  EXPECT_TRUE(explore(space, {.depth_max = 4}).complete);
-  EXPECT_TRUE(explore(space, {.states_max = 6}).complete);
-  EXPECT_TRUE(explore(space, {.budget = {.memory_max_bytes = std::uint64_t{1} << 30}}).complete);
-  EXPECT_TRUE(explore(space, {.budget = {.seconds_max = 600}}).complete);
+  EXPECT_TRUE(explore(space, {.max_depth = 4}).complete);
+  EXPECT_TRUE(explore(space, {.max_states = 6}).complete);
+  EXPECT_TRUE(explore(space, {.budget = {.max_memory_bytes = std::uint64_t{1} << 30}}).complete);
+  EXPECT_TRUE(explore(space, {.budget = {.max_seconds = 600}}).complete);
 }
 
 TEST(Explorer, StopsAtStateLimit) {
@@ -160,7 +160,7 @@ TEST(Explorer, StopsAtStateLimit) {
   space.properties = {{.name = "not 50", .holds_in = {}, .then_in = {}}};
   space.properties[0].holds_in.resize(50);
   for (std::uint32_t i = 0; i < 50; ++i) space.properties[0].holds_in[i] = i;
-  const ExploreResult result = explore(space, {.states_max = 20});
+  const ExploreResult result = explore(space, {.max_states = 20});
   EXPECT_FALSE(result.complete);
   EXPECT_EQ(result.stopped_by, "states");
   EXPECT_EQ(result.states, 20u);
@@ -169,7 +169,7 @@ TEST(Explorer, StopsAtStateLimit) {
 
 TEST(Explorer, StopsAtMemoryBudget) {
   GraphSpace space = chain(50);
-  const ExploreResult result = explore(space, {.budget = {.memory_max_bytes = 1000}});
+  const ExploreResult result = explore(space, {.budget = {.max_memory_bytes = 1000}});
   EXPECT_FALSE(result.complete);
   EXPECT_EQ(result.stopped_by, "memory");
   EXPECT_LT(result.states, 51u);
@@ -177,7 +177,7 @@ TEST(Explorer, StopsAtMemoryBudget) {
 
 TEST(Explorer, StopsAtTimeBudget) {
   GraphSpace space = chain(50);
-  const ExploreResult result = explore(space, {.budget = {.seconds_max = 1e-9}});
+  const ExploreResult result = explore(space, {.budget = {.max_seconds = 1e-9}});
   EXPECT_FALSE(result.complete);
   EXPECT_EQ(result.stopped_by, "time");
 }
@@ -207,9 +207,9 @@ TEST(Explorer, StopsWhenDecidedAtTheEndOfALevel) {
                               .modality = Modality::eventually_always,
                               .holds_in = {50},
                               .then_in = {}});
-  const ExploreResult whole = explore(space, {.stop_when_decided = true});
-  EXPECT_TRUE(whole.complete);
-  EXPECT_EQ(whole.properties[2].verdict, Verdict::holds);
+  const ExploreResult full = explore(space, {.stop_when_decided = true});
+  EXPECT_TRUE(full.complete);
+  EXPECT_EQ(full.properties[2].verdict, Verdict::holds);
 }
 
 TEST(Explorer, SkipsLivenessOnRequest) {
@@ -217,7 +217,7 @@ TEST(Explorer, SkipsLivenessOnRequest) {
   space.properties = {
       {.name = "converges", .modality = Modality::eventually_always, .holds_in = {50}, .then_in = {}},
       {.name = "at 5", .modality = Modality::sometimes, .holds_in = {5}, .then_in = {}}};
-  const ExploreResult result = explore(space, {.stop_when_decided = true, .skip_long_run = true});
+  const ExploreResult result = explore(space, {.stop_when_decided = true, .skip_liveness = true});
   EXPECT_EQ(result.stopped_by, "decided");
   EXPECT_EQ(result.properties[0].verdict, Verdict::inconclusive);
   EXPECT_EQ(result.properties[0].explanation,
@@ -242,8 +242,8 @@ TEST(Explorer, RejectsOutOfRangeOptions) {
   GraphSpace space = diamond();
   EXPECT_THROW(explore(space, {.threads = 0}), std::invalid_argument);
   EXPECT_THROW(explore(space, {.threads = 65}), std::invalid_argument);
-  EXPECT_THROW(explore(space, {.budget = {.seconds_max = -1}}), std::invalid_argument);
-  EXPECT_THROW(explore(space, {.states_max = 0}), std::invalid_argument);
+  EXPECT_THROW(explore(space, {.budget = {.max_seconds = -1}}), std::invalid_argument);
+  EXPECT_THROW(explore(space, {.max_states = 0}), std::invalid_argument);
 }
 
 TEST(StatesAlong, RejectsInvalidRun) {

@@ -6,7 +6,7 @@
 
 namespace slotlab::sim {
 
-bool lists(const std::vector<std::uint32_t>& nodes, std::uint32_t node) {
+bool contains_node(const std::vector<std::uint32_t>& nodes, std::uint32_t node) {
   return std::find(nodes.begin(), nodes.end(), node) != nodes.end();
 }
 
@@ -41,8 +41,8 @@ void GraphSpace::expand(std::span<const std::uint32_t> state, const Fingerprint&
 PropertyBits GraphSpace::check(std::span<const std::uint32_t> state) const {
   PropertyBits bits = 0;
   for (std::size_t p = 0; p < properties.size(); ++p) {
-    if (lists(properties[p].holds_in, state[0])) bits |= PropertyBits{1} << p;
-    if (lists(properties[p].then_in, state[0])) bits |= PropertyBits{1} << (kPropertiesMax + p);
+    if (contains_node(properties[p].holds_in, state[0])) bits |= PropertyBits{1} << p;
+    if (contains_node(properties[p].then_in, state[0])) bits |= PropertyBits{1} << (kMaxProperties + p);
   }
   return bits;
 }
@@ -51,8 +51,8 @@ std::string GraphSpace::explain(std::size_t, std::span<const std::uint32_t> stat
   return "at node " + std::to_string(state[0]);
 }
 
-Sentence GraphSpace::describe(std::span<const std::uint32_t>, Action action) const {
-  return {.what = "edge " + std::to_string(action.bits)};
+EventLabel GraphSpace::describe(std::span<const std::uint32_t>, Action action) const {
+  return {.description = "edge " + std::to_string(action.bits)};
 }
 
 }  // namespace slotlab::sim

@@ -10,26 +10,26 @@
 
 namespace slotlab::sim {
 
-struct ListedEdge {
+struct GraphEdge {
   std::uint32_t from = 0;
   std::uint32_t to = 0;
   std::uint16_t fairness = kUnfair;
 };
 
-struct ListedProperty {
+struct GraphProperty {
   std::string name;
   Modality modality = Modality::always;
   std::vector<std::uint32_t> holds_in;  // P
   std::vector<std::uint32_t> then_in;   // Q
 };
 
-bool lists(const std::vector<std::uint32_t>& nodes, std::uint32_t node);
+bool contains_node(const std::vector<std::uint32_t>& nodes, std::uint32_t node);
 
 class GraphSpace : public Space {
  public:
   std::vector<std::uint32_t> start = {0};
-  std::vector<ListedEdge> edges;
-  std::vector<ListedProperty> properties;
+  std::vector<GraphEdge> edges;
+  std::vector<GraphProperty> properties;
   int rounds_needed = 1;
 
   std::size_t width() const override { return 1; }
@@ -43,11 +43,11 @@ class GraphSpace : public Space {
   const std::string& property_name(std::size_t p) const override { return properties[p].name; }
   Modality property_modality(std::size_t p) const override { return properties[p].modality; }
   std::string explain(std::size_t p, std::span<const std::uint32_t> state) const override;
-  Sentence describe(std::span<const std::uint32_t> state, Action action) const override;
-  std::vector<Fact> beliefs(std::span<const std::uint32_t>) const override { return {}; }
+  EventLabel describe(std::span<const std::uint32_t> state, Action action) const override;
+  std::vector<Fact> local_view(std::span<const std::uint32_t>) const override { return {}; }
   std::vector<Bound> bounds() const override { return {{.name = "test bound", .hit = true}}; }
-  bool confirm(std::uint64_t, bool all) override { return !all || --rounds_needed <= 0; }
-  std::vector<Figure> figures() const override {
+  bool confirm(std::uint64_t, bool complete) override { return !complete || --rounds_needed <= 0; }
+  std::vector<Statistic> statistics() const override {
     return {{.name = "edges", .value = edges.size()}};
   }
 };

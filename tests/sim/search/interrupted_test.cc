@@ -15,29 +15,29 @@ namespace {
 
 using namespace toys;
 
-Property heard(const char* name, Modality modality, std::size_t p, std::size_t q = 0) {
-  const auto by = [](std::size_t count) {
+Property make_received_property(const char* name, Modality modality, std::size_t p, std::size_t q = 0) {
+  const auto received_at_least = [](std::size_t count) {
     return [count](const SystemView& view) {
-      return as<Beater>(view, 0).heard() + as<Beater>(view, 1).heard() >= count;
+      return as<HeartbeatSender>(view, 0).sender_count() + as<HeartbeatSender>(view, 1).sender_count() >= count;
     };
   };
-  return {.name = name, .modality = modality, .holds = by(p), .then = by(q), .explain = nullptr};
+  return {.name = name, .modality = modality, .holds = received_at_least(p), .then = received_at_least(q), .explain = nullptr};
 }
 
 // Three actors exchange heartbeats, and one may crash and lose its state (about 5,000 states). For
 // each modality, one property holds and one is violated.
-class Interrupted : public SystemSpace {
+class InterruptibleSpace : public SystemSpace {
  public:
   // `interrupt` is called before each expansion that is subject to a budget.
-  explicit Interrupted(std::function<void()> interrupt = nullptr)
+  explicit InterruptibleSpace(std::function<void()> interrupt = nullptr)
       : SystemSpace(
-            make_system(beaters_spec({.faults = {crash()}})),
-            {heard("never 5", Modality::always, 0), heard("always 1", Modality::always, 1),
-             heard("once 4", Modality::sometimes, 4), heard("once 5", Modality::sometimes, 5),
-             heard("converges", Modality::eventually_always, 2),
-             heard("converges to 4", Modality::eventually_always, 4),
-             heard("leads to 4", Modality::leads_to, 1, 4),
-             heard("leads to 5", Modality::leads_to, 1, 5)}),
+            make_system(heartbeat_spec({.faults = {crash()}})),
+            {make_received_property("never 5", Modality::always, 0), make_received_property("always 1", Modality::always, 1),
+             make_received_property("once 4", Modality::sometimes, 4), make_received_property("once 5", Modality::sometimes, 5),
+             make_received_property("converges", Modality::eventually_always, 2),
+             make_received_property("converges to 4", Modality::eventually_always, 4),
+             make_received_property("leads to 4", Modality::leads_to, 1, 4),
+             make_received_property("leads to 5", Modality::leads_to, 1, 5)}),
         interrupt_(std::move(interrupt)) {}
   void expand(std::span<const std::uint32_t> state, const Fingerprint& fingerprint,
               Successors& out) const override {
@@ -56,22 +56,22 @@ class Interrupted : public SystemSpace {
 };
 
 TEST(InterruptedSearch, ContinuesWithAnyThreadCount) {
-  Interrupted left_alone;
-  const ExploreResult whole = explore(left_alone, {.skip_long_run = true});
-  EXPECT_TRUE(whole.complete);
-  EXPECT_GT(whole.states, 4000u);
+  InterruptibleSpace uninterrupted;
+  const ExploreResult expected = explore(uninterrupted, {.skip_liveness = true});
+  EXPECT_TRUE(expected.complete);
+  EXPECT_GT(expected.states, 4000u);
   for (const unsigned threads : {1u, 2u, 3u}) {
-    for (const int every : {301, 1013, 2500}) {
+    for (const int interval : {301, 1013, 2500}) {
       std::atomic<int> count = 0;
-      Interrupted space([&] {
-        if (++count % every == 0) throw Spent{"injected by the test"};
+      InterruptibleSpace space([&] {
+        if (++count % interval == 0) throw BudgetExceeded{"injected by the test"};
       });
       const ExploreResult result =
-          explore(space, {.threads = threads, .alone_below = 100, .skip_long_run = true});
-      EXPECT_GT(count, static_cast<int>(whole.states));
-      expect_same_result(result, whole);
-      for (std::size_t i = 0; i < whole.figures.size(); ++i) {
-        EXPECT_EQ(result.figures[i].value, whole.figures[i].value) << whole.figures[i].name;
+          explore(space, {.threads = threads, .parallel_threshold = 100, .skip_liveness = true});
+      EXPECT_GT(count, static_cast<int>(expected.states));
+      expect_same_result(result, expected);
+      for (std::size_t i = 0; i < expected.statistics.size(); ++i) {
+        EXPECT_EQ(result.statistics[i].value, expected.statistics[i].value) << expected.statistics[i].name;
       }
     }
   }
@@ -84,48 +84,48 @@ struct Killed : std::runtime_error {
 TEST(InterruptedSearch, ExceptionInOneThreadStopsAll) {
   for (const int after : {1, 1000, 4000}) {
     std::atomic<int> count = 0;
-    Interrupted killed([&] {
+    InterruptibleSpace killed([&] {
       if (++count == after) throw Killed();
     });
-    EXPECT_THROW(explore(killed, {.threads = 4, .alone_below = 0}), Killed);
+    EXPECT_THROW(explore(killed, {.threads = 4, .parallel_threshold = 0}), Killed);
   }
 }
 
 TEST(InterruptedSearch, ResumesFromLastCheckpointInEveryPhase) {
   int expansions = 0;
-  Interrupted left_alone([&] { ++expansions; });
-  const ExploreResult whole = explore(left_alone, {});
-  EXPECT_GT(expansions, 2 * static_cast<int>(whole.states) - 1) << "liveness checking needs a second pass";
+  InterruptibleSpace uninterrupted([&] { ++expansions; });
+  const ExploreResult expected = explore(uninterrupted, {});
+  EXPECT_GT(expansions, 2 * static_cast<int>(expected.states) - 1) << "liveness checking needs a second pass";
   const std::string file = ::testing::TempDir() + "killed.checkpoint";
   for (int part = 1; part < 10; ++part) {
     SCOPED_TRACE(part);
     std::remove(file.c_str());
-    const int until = expansions * part / 10;
+    const int kill_at = expansions * part / 10;
     int count = 0;
     ExploreOptions options;
-    options.checkpoint = {.file = file, .seconds = 0, .resume = {}, .subject = "heartbeats"};
-    Interrupted killed([&] {
-      if (++count == until) throw Killed();
+    options.checkpoint = {.file = file, .seconds = 0, .resume = {}, .model_id = "heartbeats"};
+    InterruptibleSpace killed([&] {
+      if (++count == kill_at) throw Killed();
     });
     EXPECT_THROW(explore(killed, options), Killed);
     count = 0;
-    Interrupted again([&] { ++count; });
+    InterruptibleSpace resumed([&] { ++count; });
     options.checkpoint.resume = file;
-    expect_same_result(explore(again, options), whole);
+    expect_same_result(explore(resumed, options), expected);
     // At most 4096 expansions are repeated since the last checkpoint.
-    EXPECT_LE(count, expansions - until + 4096);
+    EXPECT_LE(count, expansions - kill_at + 4096);
   }
   std::remove(file.c_str());
 }
 
 TEST(Checkpoint, WriteFailureWarnsWithoutStoppingSearch) {
-  Interrupted left_alone, space;
+  InterruptibleSpace uninterrupted, space;
   std::vector<std::string> warnings;
   ExploreOptions options;
   options.checkpoint = {
-      .file = "/dev/full/no.checkpoint", .seconds = 0, .resume = {}, .subject = ""};
-  options.warn = [&](const std::string& what) { warnings.push_back(what); };
-  expect_same_result(explore(space, options), explore(left_alone, {}));
+      .file = "/dev/full/no.checkpoint", .seconds = 0, .resume = {}, .model_id = ""};
+  options.warn = [&](const std::string& message) { warnings.push_back(message); };
+  expect_same_result(explore(space, options), explore(uninterrupted, {}));
   ASSERT_EQ(warnings.size(), 1u);
   EXPECT_NE(warnings[0].find("cannot write the checkpoint"), std::string::npos);
 }

@@ -63,7 +63,7 @@ TEST(VisitedSet, KeepsEntriesAcrossGrowth) {
   constexpr std::uint32_t kCount = 300'000;
   for (std::uint32_t i = 0; i < kCount; ++i) {
     const Fingerprint fingerprint = component_fingerprint(0, i);
-    if (!visited.has_room()) visited.grow();
+    if (!visited.has_capacity()) visited.grow();
     ASSERT_TRUE(visited.insert(fingerprint));
   }
   EXPECT_EQ(visited.size(), kCount);
@@ -107,22 +107,22 @@ TEST(Fingerprint, UpdatesIncrementally) {
 
 TEST(RecentSet, EvictsEntryOnCollision) {
   RecentSet recent;
-  EXPECT_FALSE(recent.meet(0));
-  EXPECT_TRUE(recent.meet(0));
-  EXPECT_FALSE(recent.meet(5));
-  const std::uint64_t beside = 5 + RecentSet::bytes() / sizeof(std::uint64_t);
-  EXPECT_FALSE(recent.meet(beside));
-  EXPECT_FALSE(recent.meet(5)) << "an evicted key must not match its replacement";
+  EXPECT_FALSE(recent.test_and_insert(0));
+  EXPECT_TRUE(recent.test_and_insert(0));
+  EXPECT_FALSE(recent.test_and_insert(5));
+  const std::uint64_t colliding = 5 + RecentSet::bytes() / sizeof(std::uint64_t);
+  EXPECT_FALSE(recent.test_and_insert(colliding));
+  EXPECT_FALSE(recent.test_and_insert(5)) << "an evicted key must not match its replacement";
   for (unsigned bit = 15; bit < 64; ++bit) {
     const std::uint64_t other = 5 ^ std::uint64_t{1} << bit;
-    EXPECT_FALSE(recent.meet(other)) << "differs in bit " << bit;
-    EXPECT_TRUE(recent.meet(other));
+    EXPECT_FALSE(recent.test_and_insert(other)) << "differs in bit " << bit;
+    EXPECT_TRUE(recent.test_and_insert(other));
   }
 }
 
 TEST(RecentSet, StartsEmpty) {
   RecentSet recent;
-  for (std::uint64_t key = 2; key < RecentSet::bytes(); ++key) ASSERT_FALSE(recent.meet(key));
+  for (std::uint64_t key = 2; key < RecentSet::bytes(); ++key) ASSERT_FALSE(recent.test_and_insert(key));
 }
 
 TEST(WorkerPool, RunsEveryTaskOnceWithAnyNumberOfThreads) {

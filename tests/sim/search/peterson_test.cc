@@ -24,7 +24,7 @@ TEST(Peterson, IsMutuallyExclusiveAndStarvationFree) {
   }
   EXPECT_EQ(result.properties[1].run->actions.size(), 4u);
   for (const unsigned threads : {2u, 5u}) {
-    expect_same_result(explore(*space, {.threads = threads, .alone_below = 0}), result);
+    expect_same_result(explore(*space, {.threads = threads, .parallel_threshold = 0}), result);
   }
 }
 
@@ -60,14 +60,14 @@ TEST(ModelSpace, SupportsMultipleInitialStatesAndFairness) {
   EXPECT_EQ(result.states, 2u);
   EXPECT_EQ(result.transitions, 4u);
   EXPECT_EQ(result.depth, 0u);
-  const sim::Run heads_for_ever = {.initial = 0, .actions = {Action{0}}, .cycle_start = 0};
+  const sim::Run heads_forever = {.initial = 0, .actions = {Action{0}}, .cycle_start = 0};
   EXPECT_EQ(result.properties[0].verdict, Verdict::violated);
-  EXPECT_EQ(result.properties[0].run, heads_for_ever);
+  EXPECT_EQ(result.properties[0].run, heads_forever);
   EXPECT_EQ(result.properties[1].verdict, Verdict::violated);
-  EXPECT_EQ(result.properties[1].run, heads_for_ever);
+  EXPECT_EQ(result.properties[1].run, heads_forever);
   EXPECT_EQ(result.properties[2].verdict, Verdict::violated);
   EXPECT_EQ(result.properties[2].explanation, "it shows heads");
-  EXPECT_EQ(space.describe(space.initial()[0], Action{1}).what, "tails");
+  EXPECT_EQ(space.describe(space.initial()[0], Action{1}).description, "tails");
 }
 
 }  // namespace

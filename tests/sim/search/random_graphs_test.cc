@@ -14,27 +14,27 @@
 
 namespace slotlab::sim {
 
-std::ostream& operator<<(std::ostream& out, const ListedEdge& edge) {
+std::ostream& operator<<(std::ostream& out, const GraphEdge& edge) {
   return out << edge.from << "->" << edge.to << " class " << edge.fairness;
 }
 
 namespace {
 
-constexpr std::uint32_t kNodesMax = 10;
+constexpr std::uint32_t kMaxGraphNodes = 10;
 
 GraphSpace random_graph(Modality modality) {
   GraphSpace space;
   // Override the generator size, because RapidCheck's initial sizes give too few distinct nodes.
   const auto node = rc::gen::noShrink(
-      rc::gen::resize(100, rc::gen::inRange<std::uint32_t>(0, *rc::gen::inRange(2u, kNodesMax))));
+      rc::gen::resize(100, rc::gen::inRange<std::uint32_t>(0, *rc::gen::inRange(2u, kMaxGraphNodes))));
   const auto edge =
       rc::gen::map(rc::gen::tuple(node, node, rc::gen::element<std::uint16_t>(0, 1, 2, kUnfair)),
                    [](const auto& parts) {
-                     return ListedEdge{std::get<0>(parts), std::get<1>(parts), std::get<2>(parts)};
+                     return GraphEdge{std::get<0>(parts), std::get<1>(parts), std::get<2>(parts)};
                    });
-  space.edges = *rc::gen::resize(25, rc::gen::container<std::vector<ListedEdge>>(edge));
-  const auto some = rc::gen::resize(8, rc::gen::container<std::vector<std::uint32_t>>(node));
-  space.properties = {{.name = "p", .modality = modality, .holds_in = *some, .then_in = *some}};
+  space.edges = *rc::gen::resize(25, rc::gen::container<std::vector<GraphEdge>>(edge));
+  const auto node_list = rc::gen::resize(8, rc::gen::container<std::vector<std::uint32_t>>(node));
+  space.properties = {{.name = "p", .modality = modality, .holds_in = *node_list, .then_in = *node_list}};
   return space;
 }
 
@@ -72,26 +72,26 @@ Nodes naive_reach(const GraphSpace& space, std::uint32_t from, const Nodes& insi
 
 // Returns the component of `node` within `inside` if it is fair, otherwise an empty set.
 Nodes naive_fair_component(const GraphSpace& space, std::uint32_t node, const Nodes& inside) {
-  const auto possible = [&](std::uint32_t at, std::uint16_t name) {
-    return std::any_of(space.edges.begin(), space.edges.end(), [&](const ListedEdge& edge) {
-      return edge.from == at && edge.fairness == name;
+  const auto is_enabled = [&](std::uint32_t at, std::uint16_t fairness_class) {
+    return std::any_of(space.edges.begin(), space.edges.end(), [&](const GraphEdge& edge) {
+      return edge.from == at && edge.fairness == fairness_class;
     });
   };
-  const bool ends = std::none_of(space.edges.begin(), space.edges.end(),
-                                 [&](const ListedEdge& edge) { return edge.from == node; });
-  if (ends) return {node};
+  const bool terminal = std::none_of(space.edges.begin(), space.edges.end(),
+                                 [&](const GraphEdge& edge) { return edge.from == node; });
+  if (terminal) return {node};
   Nodes component;
   for (const std::uint32_t other : naive_reach(space, node, inside)) {
     if (naive_reach(space, other, inside).count(node) != 0) component.insert(other);
   }
-  for (std::uint16_t name = 0; name < 3; ++name) {
+  for (std::uint16_t fairness_class = 0; fairness_class < 3; ++fairness_class) {
     const bool taken = std::any_of(space.edges.begin(), space.edges.end(), [&](const auto& edge) {
-      return edge.fairness == name && component.count(edge.from) != 0 &&
+      return edge.fairness == fairness_class && component.count(edge.from) != 0 &&
              component.count(edge.to) != 0;
     });
-    const bool missing = std::any_of(component.begin(), component.end(),
-                                     [&](std::uint32_t at) { return !possible(at, name); });
-    if (!taken && !missing) return {};
+    const bool disabled = std::any_of(component.begin(), component.end(),
+                                     [&](std::uint32_t at) { return !is_enabled(at, fairness_class); });
+    if (!taken && !disabled) return {};
   }
   return component;
 }
@@ -101,23 +101,23 @@ void check_lasso(const GraphSpace& space, const Run& run) {
   const auto states = states_along(space, run);
   if (run.cycle_start == SIZE_MAX) {
     RC_ASSERT(std::none_of(space.edges.begin(), space.edges.end(),
-                           [&](const ListedEdge& edge) { return edge.from == states.back()[0]; }));
+                           [&](const GraphEdge& edge) { return edge.from == states.back()[0]; }));
     return;
   }
   RC_ASSERT(run.cycle_start < run.actions.size());
   RC_ASSERT(states[run.cycle_start] == states.back());
-  for (std::uint16_t name = 0; name < 3; ++name) {
-    bool settled = false;
+  for (std::uint16_t fairness_class = 0; fairness_class < 3; ++fairness_class) {
+    bool satisfied = false;
     for (std::size_t i = run.cycle_start; i < run.actions.size(); ++i) {
-      if (space.edges[run.actions[i].bits].fairness == name) settled = true;
+      if (space.edges[run.actions[i].bits].fairness == fairness_class) satisfied = true;
       const std::uint32_t at = states[i][0];
-      if (std::none_of(space.edges.begin(), space.edges.end(), [&](const ListedEdge& edge) {
-            return edge.from == at && edge.fairness == name;
+      if (std::none_of(space.edges.begin(), space.edges.end(), [&](const GraphEdge& edge) {
+            return edge.from == at && edge.fairness == fairness_class;
           })) {
-        settled = true;
+        satisfied = true;
       }
     }
-    RC_ASSERT(settled);
+    RC_ASSERT(satisfied);
   }
 }
 
@@ -125,7 +125,7 @@ RC_GTEST_PROP(RandomGraphs, SearchMatchesNaiveImplementation, ()) {
   GraphSpace space = random_graph(Modality::always);
   const auto depth = naive_depths(space);
   const ExploreResult result = explore(
-      space, {.threads = *rc::gen::inRange(1u, 4u), .alone_below = *rc::gen::inRange(0u, 9u)});
+      space, {.threads = *rc::gen::inRange(1u, 4u), .parallel_threshold = *rc::gen::inRange(0u, 9u)});
   std::uint64_t transitions = 0;
   for (const auto& edge : space.edges) transitions += depth.count(edge.from);
   std::uint32_t farthest = 0;
@@ -133,7 +133,7 @@ RC_GTEST_PROP(RandomGraphs, SearchMatchesNaiveImplementation, ()) {
   std::optional<std::uint32_t> nearest;
   for (const auto& [node, steps] : depth) {
     farthest = std::max(farthest, steps);
-    if (lists(space.properties[0].holds_in, node)) continue;
+    if (contains_node(space.properties[0].holds_in, node)) continue;
     ++violating;
     nearest = std::min(nearest.value_or(steps), steps);
   }
@@ -147,7 +147,7 @@ RC_GTEST_PROP(RandomGraphs, SearchMatchesNaiveImplementation, ()) {
   RC_ASSERT(property.run.has_value() == nearest.has_value());
   if (!property.run) return;
   RC_ASSERT(property.run->actions.size() == *nearest);
-  RC_ASSERT(!lists(space.properties[0].holds_in, states_along(space, *property.run).back()[0]));
+  RC_ASSERT(!contains_node(space.properties[0].holds_in, states_along(space, *property.run).back()[0]));
 }
 
 RC_GTEST_PROP(RandomGraphs, EventuallyAlwaysAgreesWithItsDefinition, ()) {
@@ -156,7 +156,7 @@ RC_GTEST_PROP(RandomGraphs, EventuallyAlwaysAgreesWithItsDefinition, ()) {
   for (const auto& [node, steps] : naive_depths(space)) reachable.insert(node);
   std::uint64_t violating = 0;
   for (const std::uint32_t node : reachable) {
-    if (lists(space.properties[0].holds_in, node)) continue;
+    if (contains_node(space.properties[0].holds_in, node)) continue;
     violating += naive_fair_component(space, node, reachable).count(node);
   }
   const PropertyResult property = explore(space, {}).properties[0];
@@ -168,7 +168,7 @@ RC_GTEST_PROP(RandomGraphs, EventuallyAlwaysAgreesWithItsDefinition, ()) {
   const std::size_t from = std::min(property.run->cycle_start, property.run->actions.size());
   RC_ASSERT(std::any_of(
       states.begin() + static_cast<std::ptrdiff_t>(from), states.end(),
-      [&](const auto& state) { return !lists(space.properties[0].holds_in, state[0]); }));
+      [&](const auto& state) { return !contains_node(space.properties[0].holds_in, state[0]); }));
 }
 
 RC_GTEST_PROP(RandomGraphs, LeadsToAgreesWithItsDefinition, ()) {
@@ -177,15 +177,15 @@ RC_GTEST_PROP(RandomGraphs, LeadsToAgreesWithItsDefinition, ()) {
   Nodes pending;
   const auto depth = naive_depths(space);
   for (const auto& [node, steps] : depth) {
-    if (!lists(q, node)) pending.insert(node);
+    if (!contains_node(q, node)) pending.insert(node);
   }
   std::uint64_t violating = 0;
   for (const std::uint32_t node : pending) {
-    if (!lists(p, node)) continue;
-    Nodes ways = naive_reach(space, node, pending);
-    ways.insert(node);
-    violating += std::any_of(ways.begin(), ways.end(), [&](std::uint32_t way) {
-      return naive_fair_component(space, way, pending).count(way) != 0;
+    if (!contains_node(p, node)) continue;
+    Nodes reachable = naive_reach(space, node, pending);
+    reachable.insert(node);
+    violating += std::any_of(reachable.begin(), reachable.end(), [&](std::uint32_t target) {
+      return naive_fair_component(space, target, pending).count(target) != 0;
     });
   }
   const PropertyResult property = explore(space, {}).properties[0];
@@ -194,15 +194,15 @@ RC_GTEST_PROP(RandomGraphs, LeadsToAgreesWithItsDefinition, ()) {
   if (violating == 0) return;
   check_lasso(space, *property.run);
   // The run must contain a state with P after which Q never holds.
-  bool open = false;
+  bool awaiting_q = false;
   for (const auto& state : states_along(space, *property.run)) {
-    if (lists(q, state[0])) {
-      open = false;
-    } else if (lists(p, state[0])) {
-      open = true;
+    if (contains_node(q, state[0])) {
+      awaiting_q = false;
+    } else if (contains_node(p, state[0])) {
+      awaiting_q = true;
     }
   }
-  RC_ASSERT(open);
+  RC_ASSERT(awaiting_q);
 }
 
 }  // namespace

@@ -23,7 +23,7 @@ inline void expect_same_result(const ExploreResult& a, const ExploreResult& b) {
     EXPECT_TRUE(a.properties[p].run == b.properties[p].run);
     EXPECT_EQ(a.properties[p].explanation, b.properties[p].explanation);
   }
-  EXPECT_EQ(a.figures.size(), b.figures.size());
+  EXPECT_EQ(a.statistics.size(), b.statistics.size());
 }
 
 }  // namespace slotlab::sim

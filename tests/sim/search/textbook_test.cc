@@ -9,7 +9,7 @@
 namespace slotlab::textbook {
 namespace {
 
-std::string refusal(std::string_view spec) {
+std::string load_error(std::string_view spec) {
   try {
     make_textbook_space(spec);
   } catch (const InputError& error) {
@@ -25,22 +25,22 @@ TEST(Textbook, MakesModelsByName) {
 }
 
 TEST(Textbook, RejectsInvalidSpecifications) {
-  EXPECT_EQ(refusal("paxos"),
+  EXPECT_EQ(load_error("paxos"),
             "unknown textbook model 'paxos'; expected one of migrate-core, peterson, "
             "two-phase-commit");
-  EXPECT_EQ(refusal("two-phase-commit"),
+  EXPECT_EQ(load_error("two-phase-commit"),
             "two-phase-commit/: expected a number of resource managers, 1 to 12, as in "
             "two-phase-commit/3");
-  EXPECT_NE(refusal("two-phase-commit/3x").find("expected a number"), std::string::npos);
-  EXPECT_EQ(refusal("two-phase-commit/13"),
+  EXPECT_NE(load_error("two-phase-commit/3x").find("expected a number"), std::string::npos);
+  EXPECT_EQ(load_error("two-phase-commit/13"),
             "two-phase-commit: 13 resource managers, expected 1 to 12");
-  EXPECT_EQ(refusal("peterson/2"), "peterson/2: peterson has no parameters");
+  EXPECT_EQ(load_error("peterson/2"), "peterson/2: peterson has no parameters");
 }
 
 TEST(Textbook, ListsEachModelWithDescription) {
   for (const auto& model : textbook_models()) {
     EXPECT_FALSE(model.description.empty()) << model.name;
-    EXPECT_EQ(refusal(model.name).find("unknown textbook model"), std::string::npos) << model.name;
+    EXPECT_EQ(load_error(model.name).find("unknown textbook model"), std::string::npos) << model.name;
   }
 }
 

@@ -19,22 +19,22 @@ INSTANTIATE_TEST_SUITE_P(Small, TwoPhaseCommit, testing::Range(1u, 7u));
 
 TEST(TwoPhaseCommitSearch, ResultIsIndependentOfThreadCount) {
   const auto space = textbook::make_two_phase_commit_space(5);
-  const ExploreResult alone = explore(*space, {.threads = 1});
+  const ExploreResult serial = explore(*space, {.threads = 1});
   for (const unsigned threads : {2u, 5u}) {
     SCOPED_TRACE(threads);
-    expect_same_result(explore(*space, {.threads = threads, .alone_below = 0}), alone);
+    expect_same_result(explore(*space, {.threads = threads, .parallel_threshold = 0}), serial);
   }
 }
 
 TEST(TwoPhaseCommitSearch, StateLimitIsIndependentOfThreadCount) {
   const auto space = textbook::make_two_phase_commit_space(6);
-  const ExploreResult alone = explore(*space, {.threads = 1, .states_max = 30'000});
-  EXPECT_EQ(alone.stopped_by, "states");
-  EXPECT_EQ(alone.properties[0].verdict, Verdict::inconclusive);
+  const ExploreResult serial = explore(*space, {.threads = 1, .max_states = 30'000});
+  EXPECT_EQ(serial.stopped_by, "states");
+  EXPECT_EQ(serial.properties[0].verdict, Verdict::inconclusive);
   for (const unsigned threads : {2u, 5u}) {
     SCOPED_TRACE(threads);
     expect_same_result(
-        explore(*space, {.threads = threads, .alone_below = 100, .states_max = 30'000}), alone);
+        explore(*space, {.threads = threads, .parallel_threshold = 100, .max_states = 30'000}), serial);
   }
 }
 
@@ -49,7 +49,7 @@ TEST(TwoPhaseCommitSearch, WitnessReplaysToAStateInWhichAllCommitted) {
     EXPECT_EQ(space->check(states[i]) & 2, 0u) << "the witness is not the shortest";
   }
   EXPECT_EQ(space->check(states.back()) & 2, 2u);
-  EXPECT_EQ(space->describe(states[9], all_commit.run->actions[9]).what.substr(0, 16),
+  EXPECT_EQ(space->describe(states[9], all_commit.run->actions[9]).description.substr(0, 16),
             "resource manager");
 }
 

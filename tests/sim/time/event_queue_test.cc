@@ -34,23 +34,23 @@ TEST(EventQueue, OrdersByTimeThenPriorityThenInsertion) {
 TEST(EventQueue, NeverPopsCancelledEntry) {
   EventQueue<char> queue;
   queue.push(Instant{1}, 0, 'a');
-  const Ticket b = queue.push(Instant{1}, 0, 'b');
+  const TimerHandle b = queue.push(Instant{1}, 0, 'b');
   queue.push(Instant{1}, 0, 'c');
-  EXPECT_TRUE(queue.holds(b));
+  EXPECT_TRUE(queue.contains(b));
   EXPECT_TRUE(queue.cancel(b));
-  EXPECT_FALSE(queue.holds(b));
+  EXPECT_FALSE(queue.contains(b));
   EXPECT_FALSE(queue.cancel(b));
   EXPECT_EQ(drain(queue), "ac");
 }
 
 TEST(EventQueue, CancelIgnoresStaleAndNullHandles) {
   EventQueue<char> queue;
-  const Ticket a = queue.push(Instant{0}, 0, 'a');
+  const TimerHandle a = queue.push(Instant{0}, 0, 'a');
   EXPECT_EQ(queue.pop().first, a);
   queue.push(Instant{0}, 0, 'b');
   EXPECT_FALSE(queue.cancel(a));
-  EXPECT_FALSE(queue.cancel(Ticket{}));
-  EXPECT_FALSE(Ticket{});
+  EXPECT_FALSE(queue.cancel(TimerHandle{}));
+  EXPECT_FALSE(TimerHandle{});
   EXPECT_EQ(drain(queue), "b");
 }
 
@@ -63,18 +63,18 @@ TEST(EventQueue, AssertsOnAccessWhenEmpty) {
 // One queue uses reschedule() wherever the other uses cancel() and push().
 RC_GTEST_PROP(EventQueue, RescheduleEqualsCancelAndPush, ()) {
   EventQueue<int> moving, pushing;
-  std::vector<std::tuple<Ticket, Ticket, int>> tickets;
+  std::vector<std::tuple<TimerHandle, TimerHandle, int>> handles;
   for (int i = 0; i < 60; ++i) {
     const Instant at{*rc::gen::inRange<std::uint64_t>(0, 20)};
     const auto which = *rc::gen::inRange<std::size_t>(0, 12);
-    if (which >= tickets.size()) {
-      tickets.emplace_back(moving.push(at, 0, i), pushing.push(at, 0, i), i);
-    } else if (auto& [moved, pushed, entry] = tickets[which]; !moving.holds(moved)) {
-      RC_ASSERT(!pushing.holds(pushed));
+    if (which >= handles.size()) {
+      handles.emplace_back(moving.push(at, 0, i), pushing.push(at, 0, i), i);
+    } else if (auto& [moved, pushed, entry] = handles[which]; !moving.contains(moved)) {
+      RC_ASSERT(!pushing.contains(pushed));
     } else if (i % 5 == 0) {
       RC_ASSERT(moving.pop().second == pushing.pop().second);
     } else {
-      moved = moving.move(moved, at);
+      moved = moving.reschedule(moved, at);
       pushing.cancel(pushed);
       pushed = pushing.push(at, 0, entry);
     }
@@ -91,22 +91,22 @@ RC_GTEST_PROP(EventQueue, PopsLiveEntriesInStableSortedOrder,
               (std::vector<std::tuple<std::uint8_t, std::uint8_t, bool>> entries)) {
   EventQueue<std::size_t> queue;
   std::vector<std::size_t> expected;
-  std::vector<Ticket> cancelled;
+  std::vector<TimerHandle> cancelled;
   const auto key = [&](std::size_t i) {
     const auto& [at, priority, cancel] = entries[i];
     return std::pair(at % 4, priority % 3);
   };
   for (std::size_t i = 0; i < entries.size(); ++i) {
     const auto [at, priority] = key(i);
-    const Ticket ticket =
+    const TimerHandle handle =
         queue.push(Instant{static_cast<std::uint64_t>(at)}, static_cast<std::uint8_t>(priority), i);
     if (std::get<2>(entries[i])) {
-      cancelled.push_back(ticket);
+      cancelled.push_back(handle);
     } else {
       expected.push_back(i);
     }
   }
-  for (const Ticket ticket : cancelled) RC_ASSERT(queue.cancel(ticket));
+  for (const TimerHandle handle : cancelled) RC_ASSERT(queue.cancel(handle));
   std::stable_sort(expected.begin(), expected.end(),
                    [&](std::size_t a, std::size_t b) { return key(a) < key(b); });
   std::vector<std::size_t> order;

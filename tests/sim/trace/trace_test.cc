@@ -19,7 +19,7 @@
 namespace slotlab::sim {
 
 // Prints a trace in RapidCheck failure messages.
-void showValue(const Trace& trace, std::ostream& out) { out << print_trace(trace); }
+void showValue(const Trace& trace, std::ostream& out) { out << format_trace(trace); }
 
 namespace {
 
@@ -53,11 +53,11 @@ TEST(FormatTrace, ReproducesDocumentedExample) {
   const std::size_t end = text.find("```", begin);
   ASSERT_NE(end, std::string::npos);
   const std::string example = text.substr(begin, end - begin);
-  EXPECT_EQ(print_trace(parse_trace(example, "trace-format.md")), example);
+  EXPECT_EQ(format_trace(parse_trace(example, "trace-format.md")), example);
 }
 
 TEST(FormatTrace, WritesHeadersEventsAndScenarioInOrder) {
-  EXPECT_EQ(print_trace(small_trace()),
+  EXPECT_EQ(format_trace(small_trace()),
             "slotlab-trace 1\n"
             "scenario: scenarios/wrong-order.yaml\n"
             "scenario-hash: " +
@@ -76,7 +76,7 @@ TEST(FormatTrace, WritesHeadersEventsAndScenarioInOrder) {
 }
 
 TEST(FormatTrace, WritesSeedSettingsAndTimestamps) {
-  const std::string text = print_trace(timed_trace());
+  const std::string text = format_trace(timed_trace());
   EXPECT_NE(text.find("driver: timed\n"
                       "seed: 42\n"
                       "property: owned\n"
@@ -95,30 +95,30 @@ TEST(FormatTrace, WritesSeedSettingsAndTimestamps) {
 TEST(FormatTrace, WritesCycleMarkerForLasso) {
   Trace trace = small_trace();
   trace.cycle_start = 1;
-  EXPECT_NE(print_trace(trace).find("IMPORTING A\n-- cycle starts here --\n  2  A -> C"),
+  EXPECT_NE(format_trace(trace).find("IMPORTING A\n-- cycle starts here --\n  2  A -> C"),
             std::string::npos);
 }
 
 TEST(FormatTrace, EscapesSpecialBytes) {
   Trace trace = small_trace();
-  trace.events[0].sentence = "client 1 -> A: GET a\nb\\c\xff";
-  EXPECT_NE(print_trace(trace).find("  1  client 1 -> A: GET a\\x0ab\\\\c\\xff\n"),
+  trace.events[0].label = "client 1 -> A: GET a\nb\\c\xff";
+  EXPECT_NE(format_trace(trace).find("  1  client 1 -> A: GET a\\x0ab\\\\c\\xff\n"),
             std::string::npos);
 }
 
 TEST(FormatTrace, RejectsInvalidTrace) {
-  const auto refuses = [](const std::function<void(Trace&)>& spoil) {
+  const auto expect_rejected = [](const std::function<void(Trace&)>& corrupt) {
     Trace trace = timed_trace();
-    spoil(trace);
-    EXPECT_THROW(print_trace(trace), std::invalid_argument);
+    corrupt(trace);
+    EXPECT_THROW(format_trace(trace), std::invalid_argument);
   };
-  refuses([](Trace& t) { t.events[0].sentence.clear(); });
-  refuses([](Trace& t) { t.events[1].at.reset(); });
-  refuses([](Trace& t) { t.events[1].at = Instant{1}; });
-  refuses([](Trace& t) { t.cycle_start = 2; });
-  refuses([](Trace& t) { t.settings.push_back({"latency-min", "again"}); });
-  refuses([](Trace& t) { t.settings.push_back({"Latency", "2ms"}); });
-  refuses([](Trace& t) { t.settings.push_back({"", "2ms"}); });
+  expect_rejected([](Trace& t) { t.events[0].label.clear(); });
+  expect_rejected([](Trace& t) { t.events[1].at.reset(); });
+  expect_rejected([](Trace& t) { t.events[1].at = Instant{1}; });
+  expect_rejected([](Trace& t) { t.cycle_start = 2; });
+  expect_rejected([](Trace& t) { t.settings.push_back({"latency-min", "again"}); });
+  expect_rejected([](Trace& t) { t.settings.push_back({"Latency", "2ms"}); });
+  expect_rejected([](Trace& t) { t.settings.push_back({"", "2ms"}); });
 }
 
 // Generates arbitrary bytes, biased towards characters that are special in lines and escapes.
@@ -133,7 +133,7 @@ rc::Gen<std::string> any_setting_name() {
                       [](const std::string& tail) { return "s" + tail; });
 }
 
-Trace draw_trace() {
+Trace random_trace() {
   Trace trace;
   trace.scenario_path = *any_line();
   trace.driver = *any_line();
@@ -157,9 +157,9 @@ Trace draw_trace() {
   return trace;
 }
 
-std::string error_of(const std::string& text) {
+std::string parse_error(const std::string& text) {
   try {
-    print_trace(parse_trace(text, "t"));
+    format_trace(parse_trace(text, "t"));
   } catch (const InputError& error) {
     return error.what();
   }
@@ -167,37 +167,37 @@ std::string error_of(const std::string& text) {
 }
 
 RC_GTEST_PROP(Trace, RoundTrips, ()) {
-  const Trace trace = draw_trace();
-  RC_ASSERT(parse_trace(print_trace(trace), "random.trace") == trace);
+  const Trace trace = random_trace();
+  RC_ASSERT(parse_trace(format_trace(trace), "random.trace") == trace);
 }
 
 RC_GTEST_PROP(Trace, ParserSurvivesSingleByteCorruption, ()) {
-  std::string text = print_trace(draw_trace());
+  std::string text = format_trace(random_trace());
   const auto at = *rc::gen::inRange<std::size_t>(0, text.size());
   text[at] = *rc::gen::arbitrary<char>();
-  error_of(text);
+  parse_error(text);
 }
 
 RC_GTEST_PROP(Trace, RejectsTruncatedFile, ()) {
-  const std::string text = print_trace(draw_trace());
+  const std::string text = format_trace(random_trace());
   const auto length = *rc::gen::inRange<std::size_t>(0, text.size());
-  RC_ASSERT(error_of(text.substr(0, length)) != "no error");
+  RC_ASSERT(parse_error(text.substr(0, length)) != "no error");
 }
 
 RC_GTEST_PROP(ParseTrace, SurvivesArbitraryBytes, (const std::string& junk)) {
-  RC_ASSERT(error_of(junk) != "no error");
-  error_of("slotlab-trace 1\n" + junk);
-  error_of("slotlab-trace 1\n\n" + junk);
+  RC_ASSERT(parse_error(junk) != "no error");
+  parse_error("slotlab-trace 1\n" + junk);
+  parse_error("slotlab-trace 1\n\n" + junk);
 }
 
 // Returns a trace file without checksums that contains the given headers and events.
-std::string trace_with(const std::string& headers, const std::string& events) {
+std::string make_trace_text(const std::string& headers, const std::string& events) {
   return "slotlab-trace 1\n" + headers + "\n" + events + "--- scenario\ntitle: T\n";
 }
 
 TEST(ParseTrace, AcceptsMissingChecksums) {
-  EXPECT_EQ(error_of(trace_with("", "1  A crashes\n")), "no error");
-  EXPECT_EQ(error_of(trace_with("property:\n", "")), "no error");
+  EXPECT_EQ(parse_error(make_trace_text("", "1  A crashes\n")), "no error");
+  EXPECT_EQ(parse_error(make_trace_text("property:\n", "")), "no error");
 }
 
 TEST(ParseTrace, ReportsLocationAndExpectedInput) {
@@ -230,46 +230,46 @@ TEST(ParseTrace, ReportsLocationAndExpectedInput) {
       {"slotlab-trace 1\ndriver: \xc3\x28\n", "t:2:9: byte 0xc3 is not UTF-8; expected UTF-8 text"},
       {"slotlab-trace 1\n\n  1  A crashes\n",
        "t:4:1: unexpected end of file; expected event 2 or `--- scenario`"},
-      {trace_with("", "  2  A crashes\n"),
+      {make_trace_text("", "  2  A crashes\n"),
        "t:3:3: expected event number 1, a cycle marker or `--- scenario`"},
-      {trace_with("", "  1  A crashes\n  1  A restarts\n"),
+      {make_trace_text("", "  1  A crashes\n  1  A restarts\n"),
        "t:4:3: expected event number 2, a cycle marker or `--- scenario`"},
-      {trace_with("", "A crashes\n"),
+      {make_trace_text("", "A crashes\n"),
        "t:3:1: expected event number 1, a cycle marker or `--- scenario`"},
-      {trace_with("", "  1 A crashes\n"), "t:3:4: expected two spaces after the number"},
-      {trace_with("", "  1  \n"), "t:3:6: expected an event label"},
-      {trace_with("", "  1  A \\x4\n"),
+      {make_trace_text("", "  1 A crashes\n"), "t:3:4: expected two spaces after the number"},
+      {make_trace_text("", "  1  \n"), "t:3:6: expected an event label"},
+      {make_trace_text("", "  1  A \\x4\n"),
        "t:3:8: expected `\\\\` or `\\x` and two hexadecimal digits"},
-      {trace_with("clock: virtual\n", "  1  A crashes\n"),
+      {make_trace_text("clock: virtual\n", "  1  A crashes\n"),
        "t:4:6: expected a time such as `+1.204ms`, since the clock is virtual"},
-      {trace_with("clock: virtual\n", "  1  +2.000ms  A crashes\n  2  +1.999ms  A restarts\n"),
+      {make_trace_text("clock: virtual\n", "  1  +2.000ms  A crashes\n  2  +1.999ms  A restarts\n"),
        "t:5:6: expected +2.000ms or later; timestamps must not decrease"},
-      {trace_with("clock: virtual\n", "  1  +2.000ms A crashes\n"),
+      {make_trace_text("clock: virtual\n", "  1  +2.000ms A crashes\n"),
        "t:4:14: expected two spaces after the time"},
-      {trace_with("", "  1  A crashes\n-- cycle starts here --\n"),
+      {make_trace_text("", "  1  A crashes\n-- cycle starts here --\n"),
        "t:5:1: expected at least one event after the cycle marker"},
-      {trace_with("", "-- cycle starts here --\n  1  A\n-- cycle starts here --\n"),
+      {make_trace_text("", "-- cycle starts here --\n  1  A\n-- cycle starts here --\n"),
        "t:5:1: duplicate cycle marker; expected at most one"},
   };
-  for (const auto& [text, error] : cases) EXPECT_EQ(error_of(text), error) << text;
+  for (const auto& [text, error] : cases) EXPECT_EQ(parse_error(text), error) << text;
 }
 
 TEST(ParseTrace, ChecksumsDetectEditedEventsAndScenario) {
-  std::string events = print_trace(small_trace());
+  std::string events = format_trace(small_trace());
   events.replace(events.find("IMPORTING A"), 11, "IMPORTING C");
-  EXPECT_NE(error_of(events).find("t:6:14: the events below were changed: expected "),
+  EXPECT_NE(parse_error(events).find("t:6:14: the events below were changed: expected "),
             std::string::npos)
-      << error_of(events);
-  std::string scenario = print_trace(small_trace());
+      << parse_error(events);
+  std::string scenario = format_trace(small_trace());
   scenario += "# one more line\n";
-  EXPECT_NE(error_of(scenario).find("t:3:16: the scenario below was changed: expected "),
+  EXPECT_NE(parse_error(scenario).find("t:3:16: the scenario below was changed: expected "),
             std::string::npos)
-      << error_of(scenario);
+      << parse_error(scenario);
 }
 
 TEST(ParseTrace, RejectsOversizedFile) {
-  const std::string text = "slotlab-trace 1\n" + std::string(kTraceBytesMax, 'x');
-  EXPECT_EQ(error_of(text), "t: the file is larger than 64 MiB; expected a trace");
+  const std::string text = "slotlab-trace 1\n" + std::string(kMaxTraceBytes, 'x');
+  EXPECT_EQ(parse_error(text), "t: the file is larger than 64 MiB; expected a trace");
 }
 
 class TraceFile : public testing::Test {

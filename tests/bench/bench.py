@@ -1,10 +1,9 @@
 #!/usr/bin/env python3
-"""Measures the checker as whole processes, on models whose state counts are known, on scenarios,
-and beside SPIN; refuses a wrong count.
+"""Benchmarks the checker on textbook models and scenarios. Fails on an incorrect state count.
 
-Rates are transitions per second of processor time, so that a busy machine disturbs them less. SPIN
-and the checker run the same two-phase commit one right after the other, several times; the ratio of
-their best rates is what can be compared between machines. Without SPIN that part is left out.
+Rates are transitions per CPU second, which reduces the effect of other load. If SPIN is installed,
+both checkers run the same two-phase commit model several times. The ratio of their best rates is
+comparable across machines.
 
 usage: bench.py PROGRAM [--long]     --long adds the models that take minutes
 """
@@ -41,42 +40,54 @@ SCENARIOS = [
 REPEAT = 3
 
 
-def check(program, subject, *flags):
-    done = subprocess.run([program, "check", subject, "--json", *flags], cwd=ROOT,
-                          capture_output=True, text=True, check=False)
-    if done.returncode not in (0, 1):
-        raise RuntimeError(f"{subject}: exit status {done.returncode}: {done.stderr.strip()}")
-    return json.loads(done.stdout)
+def check(program, target, *flags):
+    result = subprocess.run(
+        [program, "check", target, "--json", *flags],
+        cwd=ROOT,
+        capture_output=True,
+        text=True,
+        check=False,
+    )
+    if result.returncode not in (0, 1):
+        raise RuntimeError(f"{target}: exit status {result.returncode}: {result.stderr.strip()}")
+    return json.loads(result.stdout)
 
 
-def best(program, subject, *flags):
-    runs = [check(program, subject, *flags) for _ in range(REPEAT)]
+def run_best(program, target, *flags):
+    runs = [check(program, target, *flags) for _ in range(REPEAT)]
     return min(runs, key=lambda run: run["cpu_seconds"]), min(run["seconds"] for run in runs)
 
 
-def rate(found):
-    return found["transitions"] / max(found["cpu_seconds"], 1e-9)
+def rate(report):
+    return report["transitions"] / max(report["cpu_seconds"], 1e-9)
 
 
-def hit_rate(found):
-    figures = found["figures"]
-    looked_up = figures.get("local transitions looked up", 0)
+def hit_rate(report):
+    statistics = report["figures"]
+    looked_up = statistics.get("local transitions looked up", 0)
     if not looked_up:
         return "-"
-    return f"{100 * (1 - figures['local transitions computed'] / looked_up):.3f} %"
+    return f"{100 * (1 - statistics['local transitions computed'] / looked_up):.3f} %"
 
 
-def row(name, found, wall):
-    print(f"{name:<52} {found['states']:>12,} {found['transitions']:>13,} {wall:>7.2f} "
-          f"{found['cpu_seconds']:>7.2f} {rate(found) / 1e6:>8.1f} "
-          f"{found['peak_memory_bytes'] / found['states']:>8.1f} "
-          f"{found['visited_bytes'] / found['states']:>8.1f} {hit_rate(found):>10}", flush=True)
+def print_row(name, report, wall):
+    print(
+        f"{name:<52} {report['states']:>12,} {report['transitions']:>13,} {wall:>7.2f} "
+        f"{report['cpu_seconds']:>7.2f} {rate(report) / 1e6:>8.1f} "
+        f"{report['peak_memory_bytes'] / report['states']:>8.1f} "
+        f"{report['visited_bytes'] / report['states']:>8.1f} {hit_rate(report):>10}",
+        flush=True,
+    )
 
 
-def spin_rate(folder, managers):
-    """Best transitions per processor second of SPIN, exact and without its reductions."""
-    def call(*words):
-        return subprocess.run(words, cwd=folder, capture_output=True, text=True, check=True).stdout
+def measure_spin(directory, managers):
+    """Returns SPIN's best rate, with exact storage and no partial-order reduction."""
+
+    def call(*args):
+        return subprocess.run(
+            args, cwd=directory, capture_output=True, text=True, check=True
+        ).stdout
+
     call("spin", f"-DN={managers}", "-a", str(HERE / "two_phase_commit.pml"))
     call("cc", "-O2", "-w", "-DSAFETY", "-DNOREDUCE", "-DMEMLIM=8000", "-o", "pan", "pan.c")
     rates = []
@@ -99,43 +110,54 @@ def main():
     program = os.path.abspath(sys.argv[1])
     long = "--long" in sys.argv[2:]
     models = KNOWN | (LONG if long else {})
-    wrong = 0
-    print(f"{'one thread':<52} {'states':>12} {'transitions':>13} {'wall s':>7} {'cpu s':>7} "
-          f"{'M/cpu-s':>8} {'B/state':>8} {'visited':>8} {'memo hits':>10}")
+    mismatches = 0
+    print(
+        f"{'one thread':<52} {'states':>12} {'transitions':>13} {'wall s':>7} {'cpu s':>7} "
+        f"{'M/cpu-s':>8} {'B/state':>8} {'visited':>8} {'memo hits':>10}"
+    )
     rates = {}
     for model, states in models.items():
-        found, wall = best(program, model, "--threads", "1")
-        row(model, found, wall)
-        rates[model] = rate(found)
-        if found["states"] != states:
-            print(f"{model}: {found['states']:,} states, expected {states:,}")
-            wrong += 1
+        report, wall = run_best(program, model, "--threads", "1")
+        print_row(model, report, wall)
+        rates[model] = rate(report)
+        if report["states"] != states:
+            print(f"{model}: {report['states']:,} states, expected {states:,}")
+            mismatches += 1
     for scenario in SCENARIOS:
-        found, wall = best(program, scenario, "--threads", "1")
-        row(scenario, found, wall)
+        report, wall = run_best(program, scenario, "--threads", "1")
+        print_row(scenario, report, wall)
 
-    # In turns, since others use the machine too.
+    # Alternate the runs so that background load affects both equally.
     model = "textbook:migrate-core/3-right-1-1-all-equal-safety"
     two_model = "textbook:migrate-core/4-right-0-0-safety" if long else model
-    turns = [[check(program, two_model, "--threads", str(n))["seconds"] for n in (1, 2)]
-             for _ in range(REPEAT)]
-    print("\ntwo threads: " + ", ".join(f"{one:.1f} s with one and {two:.1f} s with two "
-                                        f"({one / two:.2f} times as fast)" for one, two in turns))
+    timings = [
+        [check(program, two_model, "--threads", str(n))["seconds"] for n in (1, 2)]
+        for _ in range(REPEAT)
+    ]
+    print(
+        "\ntwo threads: "
+        + ", ".join(
+            f"{one:.1f} s with one and {two:.1f} s with two ({one / two:.2f} times as fast)"
+            for one, two in timings
+        )
+    )
 
     for kind in ("full", "exact"):
-        found = check(program, model, "--search", kind)
-        print(f"--search {kind:<15} {found['states']:>12,} states")
+        report = check(program, model, "--search", kind)
+        print(f"--search {kind:<15} {report['states']:>12,} states")
 
     if shutil.which("spin") is None:
-        print("\nSPIN is not installed, so there is no ratio to it")
+        print("\nSPIN is not installed; skipping the comparison")
     else:
-        with tempfile.TemporaryDirectory() as folder:
+        with tempfile.TemporaryDirectory() as directory:
             managers = 9 if long else 8
-            theirs = spin_rate(folder, managers)
-        ours = rates[f"textbook:two-phase-commit/{managers}"]
-        print(f"\ntwo-phase commit, {managers} managers: SPIN {theirs / 1e6:.1f} M/cpu-s, "
-              f"this program {ours / 1e6:.1f} M/cpu-s: {ours / theirs:.1f} times")
-    return 1 if wrong else 0
+            spin = measure_spin(directory, managers)
+        checker = rates[f"textbook:two-phase-commit/{managers}"]
+        print(
+            f"\ntwo-phase commit, {managers} managers: SPIN {spin / 1e6:.1f} M/cpu-s, "
+            f"this program {checker / 1e6:.1f} M/cpu-s: {checker / spin:.1f} times"
+        )
+    return 1 if mismatches else 0
 
 
 if __name__ == "__main__":

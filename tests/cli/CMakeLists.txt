@@ -1,76 +1,41 @@
-# Tests of the program as its users meet it: a process with arguments, output and an exit status.
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
-add_test(NAME program_test
-  COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/program_test.py
-          $<TARGET_FILE:slotlab>)
-add_test(NAME assumptions_test
-  COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/assumptions_test.py
-          $<TARGET_FILE:slotlab>)
-add_test(NAME verbs_test
-  COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/verbs_test.py
-          $<TARGET_FILE:slotlab>)
-add_test(NAME diagnose_test
-  COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/diagnose_test.py
-          $<TARGET_FILE:slotlab>)
-add_test(NAME diagnose_evidence_test
-  COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/diagnose_evidence_test.py
-          $<TARGET_FILE:slotlab>)
-set_tests_properties(diagnose_evidence_test PROPERTIES LABELS sanitize)
-add_test(NAME step_test
-  COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/step_test.py $<TARGET_FILE:slotlab>)
-# Sockets on loopback; half a minute of real time, most of it waiting.
-add_test(NAME serve_test
-  COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/serve_test.py
-          $<TARGET_FILE:slotlab>)
-add_test(NAME exit_status_test
-  COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/exit_status_test.py
-          $<TARGET_FILE:slotlab>)
-add_test(NAME help_test
-  COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/help_test.py $<TARGET_FILE:slotlab>)
-set_tests_properties(exit_status_test PROPERTIES LABELS sanitize)
-add_test(NAME trial_test
-  COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/trial_test.py $<TARGET_FILE:slotlab>)
-# ./dev clients installs the libraries. Debian's redis-py needs Debian's interpreter.
-add_test(NAME client_pages_test
-  COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/client_pages_test.py
-          $<TARGET_FILE:slotlab>)
-set_tests_properties(client_pages_test PROPERTIES LABELS "slow;clients"
+# End-to-end tests that run the program as a subprocess.
+slotlab_pytest(assumptions_test LABELS sanitize)
+slotlab_pytest(check_test LABELS sanitize)
+slotlab_pytest(checkpoint_test)
+slotlab_pytest(conform_test LABELS sanitize)
+slotlab_pytest(crash_points_test LABELS sanitize)
+slotlab_pytest(diagnose_test)
+slotlab_pytest(diagnose_evidence_test LABELS sanitize)
+slotlab_pytest(docs_test)
+slotlab_pytest(endurance_test LABELS slow)
+slotlab_pytest(explain_test)
+slotlab_pytest(fuzz_test LABELS sanitize)
+slotlab_pytest(help_test)
+slotlab_pytest(list_test LABELS sanitize)
+slotlab_pytest(program_test LABELS sanitize)
+slotlab_pytest(redirections_test LABELS slow)
+slotlab_pytest(route_test)
+slotlab_pytest(serve_test LABELS sanitize)
+slotlab_pytest(show_test LABELS sanitize)
+slotlab_pytest(step_test LABELS sanitize)
+slotlab_pytest(tool_test LABELS sanitize)
+slotlab_pytest(version_rules_test)
+slotlab_pytest(versions_test)
+# ./dev clients installs the client libraries.
+slotlab_pytest(client_pages_test LABELS slow clients)
+set_tests_properties(client_pages_test PROPERTIES
   ENVIRONMENT NODE_PATH=${PROJECT_SOURCE_DIR}/build/clients/node_modules)
-add_test(NAME versions_test
-  COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/versions_test.py
-          $<TARGET_FILE:slotlab>)
-add_test(NAME version_rules_test
-  COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/version_rules_test.py
-          $<TARGET_FILE:slotlab>)
-# The table of docs/redirections.md: 150 searches, half a minute.
-add_test(NAME redirections_test
-  COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/redirections.py
-          $<TARGET_FILE:slotlab> --check)
-set_tests_properties(redirections_test PROPERTIES LABELS slow)
-add_test(NAME docs_test
-  COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/docs_test.py $<TARGET_FILE:slotlab>)
-add_test(NAME checkpoint_test
-  COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/checkpoint_test.py
-          $<TARGET_FILE:slotlab>)
-# 100 kills and 40 scenarios: endurance_test.py build/release/slotlab 100 40
-add_test(NAME endurance_test
-  COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/endurance_test.py
-          $<TARGET_FILE:slotlab>)
-set_tests_properties(endurance_test PROPERTIES LABELS slow)
 if(SLOTLAB_MPI)
-  add_test(NAME ranks_test
-    COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/ranks_test.py
-            $<TARGET_FILE:slotlab>)
-  set_tests_properties(ranks_test PROPERTIES LABELS mpi)
+  slotlab_pytest(ranks_test LABELS mpi)
 endif()
+
 # Every scenario against what it expects; the program leaves out scenarios/large, which takes hours.
 # Runs with all nodes; bystander_reduction_test covers pruning.
 add_test(NAME scenarios_test COMMAND slotlab check --all-nodes ${PROJECT_SOURCE_DIR}/scenarios)
 # Scenarios that were hard on the program itself: faults in windows of somebody else's work, steps
 # that take much to compute.
 add_test(NAME hard_scenarios_test COMMAND slotlab check ${PROJECT_SOURCE_DIR}/tests/data/hard)
-set_tests_properties(program_test serve_test step_test hard_scenarios_test assumptions_test
-  PROPERTIES LABELS sanitize)
+set_tests_properties(hard_scenarios_test PROPERTIES LABELS sanitize)
 
 slotlab_test(cli_units_test
   SOURCES
@@ -95,8 +60,5 @@ set_tests_properties(differential_test PROPERTIES RUN_SERIAL ON LABELS "slow;liv
 
 # Compares this build's output with that of the release build, which must exist.
 if(NOT CMAKE_BUILD_TYPE STREQUAL Release)
-  add_test(NAME same_bytes_test
-    COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/same_bytes_test.py
-            $<TARGET_FILE:slotlab> ${PROJECT_SOURCE_DIR}/build/release/slotlab)
-  set_tests_properties(same_bytes_test PROPERTIES LABELS "slow;sanitize")
+  slotlab_pytest(same_bytes_test LABELS slow sanitize)
 endif()

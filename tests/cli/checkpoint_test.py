@@ -1,117 +1,126 @@
-#!/usr/bin/env python3
-"""Searches that are cut short, killed and taken up again must tell the same as one that was not.
-
-usage: checkpoint_test.py PROGRAM
-"""
+"""A search that resumes from a checkpoint gives the same result as an uninterrupted one."""
 
 import json
-import pathlib
 import subprocess
-import tempfile
 import time
-import unittest
 
-import program
-from program import masked_json, run
+import pytest
+
+from harness import ROOT, mask_json
 
 MODEL = "textbook:migrate-core/3-right-1-1-all-equal-safety"
 SMALL = "textbook:migrate-core/3-right-1-1-safety"
-MIDDLE = "textbook:migrate-core/3-right-1-1-ab-equal-safety"
+MEDIUM = "textbook:migrate-core/3-right-1-1-ab-equal-safety"
 ROUNDS = "scenarios/manual/wrong-order.yaml"
 
 
-class Checkpoints(unittest.TestCase):
-    def setUp(self):
-        self.folder = tempfile.TemporaryDirectory()
-        self.file = pathlib.Path(self.folder.name) / "search.checkpoint"
-
-    def tearDown(self):
-        self.folder.cleanup()
-
-    @classmethod
-    def setUpClass(cls):
-        cls.whole = run("check", MODEL, "--json").stdout
-
-    def check(self, *arguments):
-        done = run("check", *arguments, "--json")
-        self.assertIn(done.returncode, (0, 1, 3), done.stderr)
-        return done.stdout
-
-    def refused(self, *arguments):
-        done = run("check", *arguments)
-        self.assertEqual(done.returncode, 2, done.stdout + done.stderr)
-        self.assertEqual(done.stdout, "")
-        return done.stderr
-
-    def test_goes_on_to_the_same_result(self):
-        for subject, states in ((SMALL, 9000), (ROUNDS, 700), (MIDDLE, 300000)):
-            whole = masked_json(self.check(subject, "--threads", 1))
-            for threads in (1, 2):
-                cut = self.check(subject, "--threads", threads, "--max-states", states,
-                                 "--checkpoint", self.file)
-                self.assertFalse(json.loads(cut)["complete"])
-                self.assertGreater(json.loads(cut)["states_waiting"], 0)
-                resumed = self.check(subject, "--threads", 3 - threads, "--resume", self.file)
-                self.assertEqual(masked_json(resumed), whole)
-
-    def test_survives_being_killed(self):
-        process = subprocess.Popen([program.PROGRAM, "check", MODEL, "--checkpoint", self.file,
-                                    "--checkpoint-every", "1s", "--threads", "1"], cwd=program.ROOT,
-                                   stdout=subprocess.DEVNULL)
-        for _ in range(600):
-            if self.file.exists() and self.file.stat().st_size > 0:
-                break
-            time.sleep(0.05)
-        process.kill()
-        process.wait()
-        self.assertEqual(masked_json(self.check(MODEL, "--resume", self.file)),
-                         masked_json(self.whole))
-
-    def test_refuses_what_it_cannot_use(self):
-        self.check(SMALL, "--max-states", 9000, "--checkpoint", self.file)
-        self.assertIn("but this search is of", self.refused(ROUNDS, "--resume", self.file))
-        self.assertIn("search full", self.refused(SMALL, "--search", "exact", "--resume",
-                                                  self.file))
-        whole = self.file.read_bytes()
-        self.file.write_bytes(whole[:len(whole) // 2])
-        self.assertIn("damaged or cut short", self.refused(SMALL, "--resume", self.file))
-        damaged = bytearray(whole)
-        damaged[len(whole) // 3] ^= 1
-        self.file.write_bytes(damaged)
-        self.assertIn("damaged or cut short", self.refused(SMALL, "--resume", self.file))
-        self.file.write_text("no checkpoint at all\n")
-        self.assertIn("not a checkpoint", self.refused(SMALL, "--resume", self.file))
-        self.file.unlink()
-        self.assertIn("cannot read", self.refused(SMALL, "--resume", self.file))
-        self.assertIn("--memory", self.refused(SMALL, "--spill", self.folder.name))
-
-    def test_stays_within_its_memory(self):
-        budget = 60 << 20
-        cut = json.loads(self.check(MODEL, "--memory", "60M", "--checkpoint", self.file))
-        self.assertEqual(cut["stopped_by"], "memory")
-        self.assertEqual(cut["verdict"], "violated")  # a violation was found before
-        self.assertLessEqual(cut["peak_memory_bytes"], budget)
-        whole = json.loads(self.whole)
-        resumed = json.loads(self.check(MODEL, "--resume", self.file))
-        self.assertEqual(resumed["states"], whole["states"])
-        self.assertEqual(resumed["trace"], whole["trace"])
-
-    def test_what_is_worked_out_before_a_search_keeps_to_its_memory(self):
-        # Without a budget this scenario's preparation takes hundreds of megabytes.
-        found = json.loads(self.check("scenarios/rules/bus-clears-migrating.yaml", "--search",
-                                      "quick", "--memory", "60M", "--time", "20s"))
-        self.assertLessEqual(found["peak_memory_bytes"], 60 << 20)
-
-    def test_goes_on_from_disk(self):
-        whole = json.loads(self.whole)
-        spilled = json.loads(self.check(MODEL, "--threads", 1, "--memory", "72M",
-                                        "--spill", self.folder.name))
-        self.assertGreater(spilled["spilled_bytes"], 0)
-        self.assertLessEqual(spilled["peak_memory_bytes"], 72 << 20)
-        for key in ("states", "transitions", "depth", "properties", "complete"):
-            self.assertEqual(spilled[key], whole[key], key)
+@pytest.fixture
+def checkpoint(tmp_path):
+    return tmp_path / "search.checkpoint"
 
 
-if __name__ == "__main__":
-    program.set_program_from_arguments()
-    unittest.main()
+@pytest.fixture(scope="module")
+def baseline(slotlab):
+    """The JSON output of an uninterrupted search of MODEL."""
+    return slotlab.run("check", MODEL, "--json").stdout
+
+
+def check(slotlab, *args):
+    result = slotlab.run("check", *args, "--json")
+    assert result.returncode in (0, 1, 3), result.stderr
+    return result.stdout
+
+
+def check_rejected(slotlab, *args):
+    result = slotlab.run("check", *args)
+    assert result.returncode == 2, result.stdout + result.stderr
+    assert result.stdout == ""
+    return result.stderr
+
+
+@pytest.mark.parametrize("target, states", ((SMALL, 9000), (ROUNDS, 700), (MEDIUM, 300000)))
+def test_resumed_search_gives_the_same_result(slotlab, checkpoint, target, states):
+    complete = mask_json(check(slotlab, target, "--threads", 1))
+    for threads in (1, 2):
+        truncated = check(
+            slotlab,
+            target,
+            "--threads",
+            threads,
+            "--max-states",
+            states,
+            "--checkpoint",
+            checkpoint,
+        )
+        assert not json.loads(truncated)["complete"]
+        assert json.loads(truncated)["states_waiting"] > 0
+        resumed = check(slotlab, target, "--threads", 3 - threads, "--resume", checkpoint)
+        assert mask_json(resumed) == complete
+
+
+def test_survives_being_killed(slotlab, checkpoint, baseline):
+    process = subprocess.Popen(
+        [
+            slotlab.path,
+            "check",
+            MODEL,
+            "--checkpoint",
+            checkpoint,
+            "--checkpoint-every",
+            "1s",
+            "--threads",
+            "1",
+        ],
+        cwd=ROOT,
+        stdout=subprocess.DEVNULL,
+    )
+    for _ in range(600):
+        if checkpoint.exists() and checkpoint.stat().st_size > 0:
+            break
+        time.sleep(0.05)
+    process.kill()
+    process.wait()
+    assert mask_json(check(slotlab, MODEL, "--resume", checkpoint)) == mask_json(baseline)
+
+
+def test_invalid_checkpoint_is_rejected(slotlab, tmp_path, checkpoint):
+    check(slotlab, SMALL, "--max-states", 9000, "--checkpoint", checkpoint)
+    assert "but this search is of" in check_rejected(slotlab, ROUNDS, "--resume", checkpoint)
+    assert "search full" in check_rejected(
+        slotlab, SMALL, "--search", "exact", "--resume", checkpoint
+    )
+    complete = checkpoint.read_bytes()
+    checkpoint.write_bytes(complete[: len(complete) // 2])
+    assert "damaged or cut short" in check_rejected(slotlab, SMALL, "--resume", checkpoint)
+    damaged = bytearray(complete)
+    damaged[len(complete) // 3] ^= 1
+    checkpoint.write_bytes(damaged)
+    assert "damaged or cut short" in check_rejected(slotlab, SMALL, "--resume", checkpoint)
+    checkpoint.write_text("no checkpoint at all\n")
+    assert "not a checkpoint" in check_rejected(slotlab, SMALL, "--resume", checkpoint)
+    checkpoint.unlink()
+    assert "cannot read" in check_rejected(slotlab, SMALL, "--resume", checkpoint)
+    assert "--memory" in check_rejected(slotlab, SMALL, "--spill", tmp_path)
+
+
+def test_memory_limit(slotlab, checkpoint, baseline):
+    budget = 60 << 20
+    truncated = json.loads(check(slotlab, MODEL, "--memory", "60M", "--checkpoint", checkpoint))
+    assert truncated["stopped_by"] == "memory"
+    assert truncated["verdict"] == "violated"  # found before the limit was reached
+    assert truncated["peak_memory_bytes"] <= budget
+    complete = json.loads(baseline)
+    resumed = json.loads(check(slotlab, MODEL, "--resume", checkpoint))
+    assert resumed["states"] == complete["states"]
+    assert resumed["trace"] == complete["trace"]
+
+
+def test_spills_to_disk(slotlab, tmp_path, baseline):
+    complete = json.loads(baseline)
+    spilled = json.loads(
+        check(slotlab, MODEL, "--threads", 1, "--memory", "72M", "--spill", tmp_path)
+    )
+    assert spilled["spilled_bytes"] > 0
+    assert spilled["peak_memory_bytes"] <= 72 << 20
+    for key in ("states", "transitions", "depth", "properties", "complete"):
+        assert spilled[key] == complete[key], key

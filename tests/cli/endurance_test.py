@@ -1,112 +1,124 @@
-#!/usr/bin/env python3
-"""What may be left to run over night: searches that are killed at random moments and taken up again
-tell the same as those that were left alone, and the number of threads changes nothing.
+"""Search results do not depend on the thread count, or on being killed and resumed at random times.
 
-usage: endurance_test.py PROGRAM [KILLS [SCENARIOS]]
-
-Prints besides how much of its work a killed search had not saved: processor time since its last
-checkpoint was begun. That depends on the machine, so nothing is asked of it here.
+--kills and --scenarios set the sample sizes. The CPU time lost since the last checkpoint depends on
+the machine, so it is printed (pytest -s) but not checked.
 """
 
 import os
 import pathlib
 import random
 import subprocess
-import sys
-import tempfile
 import time
 
-import program
-from program import ROOT, masked_json, run
+from harness import ROOT, mask_json
 
 INTERVAL = 0.3  # seconds between two checkpoints
-# Searches of some seconds; together they ask for every kind of property.
-SEARCHES = [["textbook:migrate-core/3-right-1-1-ab-equal"],
-            ["textbook:migrate-core/3-right-1-1-all-equal-safety"],
-            ["scenarios/hazards/h13-forget-unassigns.yaml", "--dialect", "valkey-8.0"],
-            ["scenarios/network/two-streams.yaml"]]
+# Each search takes a few seconds. Together they cover every kind of property.
+SEARCHES = [
+    ["textbook:migrate-core/3-right-1-1-ab-equal"],
+    ["textbook:migrate-core/3-right-1-1-all-equal-safety"],
+    ["scenarios/hazards/h13-forget-unassigns.yaml", "--dialect", "valkey-8.0"],
+    ["scenarios/network/two-streams.yaml"],
+]
 TICKS = os.sysconf("SC_CLK_TCK")
 
 
-def processor_time(pid):
+def read_cpu_time(pid):
     fields = pathlib.Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
     return (int(fields[11]) + int(fields[12])) / TICKS
 
 
-def saved_at(file):
+def read_mtime(file):
     return file.stat().st_mtime_ns if file.exists() else 0
 
 
-def killed(arguments, file, moment):
-    """Kills the search after `moment` seconds of processor time. What it had not saved, in seconds;
-    None if it ended before."""
-    with subprocess.Popen([program.PROGRAM, "check", *arguments], cwd=ROOT,
-                          stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as process:
-        known, saved, before = saved_at(file), 0, 0
+def run_and_kill(slotlab, args, file, cpu_limit):
+    """Kills the search after `cpu_limit` seconds of CPU time.
+
+    Returns the CPU seconds since the last checkpoint, or None if the search finished first.
+    """
+    with subprocess.Popen(
+        [slotlab.path, "check", *args],
+        cwd=ROOT,
+        stdout=subprocess.DEVNULL,
+        stderr=subprocess.DEVNULL,
+    ) as process:
+        mtime, saved, before = read_mtime(file), 0, 0
         while process.poll() is None:
-            spent = processor_time(process.pid)
-            if saved_at(file) != known:
-                known, saved = saved_at(file), before
-            if spent >= moment:
+            elapsed = read_cpu_time(process.pid)
+            if read_mtime(file) != mtime:
+                mtime, saved = read_mtime(file), before
+            if elapsed >= cpu_limit:
                 process.kill()
                 process.wait()
-                return spent - saved
-            before = spent
+                return elapsed - saved
+            before = elapsed
             time.sleep(0.01)
     return None
 
 
-def chain(search, kills, random_moments, folder):
-    """Kills a search so many times, and compares what it tells in the end. The losses."""
-    whole = run("check", *search, "--json")
-    assert whole.returncode in (0, 1), whole.stderr
-    began = os.times()
-    run("check", *search, "--quiet")
-    length = sum(os.times()[2:4]) - sum(began[2:4])
-    file = pathlib.Path(folder) / "run.checkpoint"
+def kill_and_resume(slotlab, search, kills, rng, directory):
+    """Kills and resumes a search, checks its result, and returns the CPU seconds lost per kill."""
+    complete = slotlab.run("check", *search, "--json")
+    assert complete.returncode in (0, 1), complete.stderr
+    start = os.times()
+    slotlab.run("check", *search, "--quiet")
+    length = sum(os.times()[2:4]) - sum(start[2:4])
+    file = pathlib.Path(directory) / "run.checkpoint"
     losses = []
     while len(losses) < kills:
         resume = ["--resume", str(file)] if file.exists() else []
-        lost = killed([*search, *resume, "--checkpoint", str(file), "--checkpoint-every",
-                       f"{int(INTERVAL * 1000)}ms", "--threads", str(random_moments.randint(1, 2))],
-                      file, random_moments.uniform(0, length))
+        lost = run_and_kill(
+            slotlab,
+            [
+                *search,
+                *resume,
+                "--checkpoint",
+                str(file),
+                "--checkpoint-every",
+                f"{int(INTERVAL * 1000)}ms",
+                "--threads",
+                str(rng.randint(1, 2)),
+            ],
+            file,
+            rng.uniform(0, length),
+        )
         if lost is None:
-            file.unlink(missing_ok=True)  # it came to its end; begin again
+            file.unlink(missing_ok=True)  # the search finished; start over
         else:
             losses.append(lost)
     resume = ["--resume", str(file)] if file.exists() else []
-    resumed = run("check", *search, *resume, "--json")
-    assert resumed.returncode == whole.returncode, (search, resumed.stderr)
-    assert masked_json(resumed.stdout) == masked_json(whole.stdout), f"{search} tells another story"
+    resumed = slotlab.run("check", *search, *resume, "--json")
+    assert resumed.returncode == complete.returncode, (search, resumed.stderr)
+    assert mask_json(resumed.stdout) == mask_json(complete.stdout), search
     file.unlink(missing_ok=True)
     return losses
 
 
-def kill_searches(kills):
-    random_moments = random.Random(1)
+def test_killed_searches_resume(slotlab, tmp_path, pytestconfig):
+    kills = pytestconfig.getoption("kills")
+    rng = random.Random(1)
     losses = []
-    with tempfile.TemporaryDirectory() as folder:
-        while len(losses) < kills:
-            for search in SEARCHES:
-                count = min(random_moments.randint(1, 4), kills - len(losses))
-                if count > 0:
-                    losses += chain(search, count, random_moments, folder)
-    print(f"{len(losses)} kills, the same result each time; {INTERVAL} s between checkpoints, "
-          f"not saved: at most {max(losses):.2f} s, on average {sum(losses) / len(losses):.2f} s")
+    while len(losses) < kills:
+        for search in SEARCHES:
+            count = min(rng.randint(1, 4), kills - len(losses))
+            if count > 0:
+                losses += kill_and_resume(slotlab, search, count, rng, tmp_path)
+    print(
+        f"{len(losses)} kills, the same result each time; {INTERVAL} s between checkpoints, "
+        f"not saved: at most {max(losses):.2f} s, on average {sum(losses) / len(losses):.2f} s"
+    )
 
 
-def compare_threads(count):
-    files = sorted(path for path in (ROOT / "scenarios").rglob("*.yaml")
-                   if path.parent.name != "large")
-    for path in files[::max(1, len(files) // count)][:count]:
+def test_result_is_independent_of_thread_count(slotlab, pytestconfig):
+    count = pytestconfig.getoption("scenarios") or 8
+    files = sorted(
+        path for path in (ROOT / "scenarios").rglob("*.yaml") if path.parent.name != "large"
+    )
+    for path in files[:: max(1, len(files) // count)][:count]:
         name = path.relative_to(ROOT)
-        told = {masked_json(run("check", name, "--json", "--threads", threads).stdout)
-                for threads in (1, 2, 3, 4)}
-        assert len(told) == 1, f"{name} depends on the number of threads"
-    print(f"{count} scenarios tell the same with 1, 2, 3 and 4 threads")
-
-
-if __name__ == "__main__":
-    program.set_program_from_arguments()
-    kill_searches(int(sys.argv[1]) if len(sys.argv) > 1 else 8)
-    compare_threads(int(sys.argv[2]) if len(sys.argv) > 2 else 8)
+        outputs = {
+            mask_json(slotlab.run("check", name, "--json", "--threads", threads).stdout)
+            for threads in (1, 2, 3, 4)
+        }
+        assert len(outputs) == 1, f"{name} depends on the number of threads"

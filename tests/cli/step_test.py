@@ -1,204 +1,248 @@
-#!/usr/bin/env python3
-"""slotlab step from outside: what commands show, branches, saved runs, wrong words, statuses."""
+"""Tests the interactive `slotlab step` command."""
 
 import os
-import pathlib
 import pty
-import shutil
+import re
 import subprocess
-import tempfile
-import unittest
 
-import program
-from program import run
+import pytest
 
-WRONG = "scenarios/manual/wrong-order.yaml"
-# The four events of the shortest loss, by words that tell each from everything else possible.
-LOSS = ["IMPORTING A", "MIGRATING B", "GETKEYSINSLOT", "-> A: CLUSTER SETSLOT 7 NODE B"]
+from harness import RIGHT_ORDER, ROOT, WRONG_ORDER
+
+# Unique substrings of the four event labels in the shortest counterexample.
+COUNTEREXAMPLE = ["IMPORTING A", "MIGRATING B", "GETKEYSINSLOT", "-> A: CLUSTER SETSLOT 7 NODE B"]
 
 
-def step(*commands, subject=WRONG):
-    """The session with these commands from standard input."""
-    return subprocess.run([program.PROGRAM, "step", str(subject)], cwd=program.ROOT, text=True,
-                          input="".join(c + "\n" for c in commands), capture_output=True,
-                          timeout=100, check=False)
+def step(slotlab, *commands, target=WRONG_ORDER):
+    """Runs a session with the commands on standard input."""
+    return subprocess.run(
+        [slotlab.path, "step", str(target)],
+        cwd=ROOT,
+        text=True,
+        input="".join(c + "\n" for c in commands),
+        capture_output=True,
+        timeout=100,
+        check=False,
+    )
 
 
-def answers(text):
-    """The answer to each command, by its order; the greeting first."""
+def split_replies(text):
+    """Splits the output into the banner and the reply to each command."""
     parts = [p.partition("\n") for p in ("> \n" + text).split("\n> ")]
     return [parts[0][2]] + [p[2] for p in parts[1:]]
 
 
-def number_of(text, words):
-    """The number under which the event with these words is listed last."""
+def find_event_number(text, label):
+    """Returns the number of the last listed event that matches `label`."""
     for line in reversed(text.splitlines()):
         head, _, rest = line.strip().partition("  ")
-        if head.isdigit() and words in rest:
+        if head.isdigit() and label in rest:
             return head
-    raise AssertionError(f"{words} is not possible in:\n{text}")
+    raise AssertionError(f"{label} is not enabled in:\n{text}")
 
 
-class Walk:
-    """Finds the numbers of events on the way, by running the session again and again."""
+class Session:
+    """Emulates an interactive session by replaying all commands for each new one."""
 
-    def __init__(self):
+    def __init__(self, slotlab):
+        self.slotlab = slotlab
         self.commands = []
 
     def do(self, *commands):
         self.commands += commands
-        return answers(step(*self.commands).stdout)[-1]
+        return split_replies(step(self.slotlab, *self.commands).stdout)[-1]
 
-    def take(self, words):
-        listed = answers(step(*self.commands, "list").stdout)[-1]
-        return self.do(number_of(listed, words))
-
-
-class Step(unittest.TestCase):
-    def setUp(self):
-        self.folder = pathlib.Path(tempfile.mkdtemp())
-        self.addCleanup(shutil.rmtree, self.folder, ignore_errors=True)
-
-    def loss(self):
-        walk = Walk()
-        for words in LOSS:
-            walk.take(words)
-        return walk
-
-    def test_events_are_taken_by_their_words(self):
-        done = step("take heartbeat", "take zebra", "take", "take A heartbeat to B", "take step 1",
-                    "take SETSLOT MIGRATING", "check")
-        for words in ("line 1: 6 possible events have the words 'heartbeat', expected one:",
-                      "line 2: no possible event has the words 'zebra'; 'why zebra' says why",
-                      "line 3: expected take and words"):
-            self.assertIn(words, done.stderr)
-        told = answers(done.stdout)[1:]
-        self.assertIn("event 1: A heartbeat to B", told[3])
-        self.assertIn("event 2: operator -> B: CLUSTER SETSLOT 7 IMPORTING A", told[4])
-        self.assertIn("event 3: operator -> A: CLUSTER SETSLOT 7 MIGRATING B", told[5])
-        self.assertRegex(told[6], r"crashed +false\n")  # nothing to add, so no colon
-
-    def test_the_greeting_lists_what_is_possible(self):
-        done = step()
-        self.assertEqual(done.returncode, 0, done.stderr)
-        self.assertIn("The manual's wrong order", done.stdout)
-        self.assertIn("at the start", done.stdout)
-        self.assertIn("operator -> B: CLUSTER SETSLOT 7 IMPORTING A   (step 1)", done.stdout)
-
-    def test_an_event_is_taken_and_tells_what_changed(self):
-        walk = Walk()
-        text = walk.take("IMPORTING A")
-        self.assertIn("event 1: operator -> B", text)
-        self.assertIn("B: importing 7 from A", text)
-        self.assertIn("(step 2)", text)
-
-    def test_a_property_that_changes_is_told(self):
-        walk = self.loss()
-        self.assertIn("owned is false now: slot 7 has no owner",
-                      answers(step(*walk.commands).stdout)[-1])
-        self.assertRegex(walk.do("check"), r"owned +false: slot 7 has no owner")
-
-    def test_back_and_goto(self):
-        walk = self.loss()
-        self.assertIn("event 3", walk.do("back"))
-        self.assertIn("1 event known ahead", walk.do("changed"))
-        self.assertIn("event 1", walk.do("back 2"))
-        self.assertIn("event 4", walk.do("goto 4"))
-        self.assertIn("at the start", walk.do("goto 0"))
-        done = step(*walk.commands, "goto 5", "back 1")
-        self.assertEqual(done.returncode, 2)
-        self.assertIn("the run has 4 events, expected 0 to 4", done.stderr)
-        self.assertIn("only 0 events can be taken back", done.stderr)
-
-    def test_another_event_forgets_what_lay_ahead_but_marks_keep_it(self):
-        walk = self.loss()
-        walk.do("mark lost", "back 2")
-        text = walk.take("operator stops")
-        self.assertIn("event 3: operator stops", text)
-        self.assertNotIn("known ahead", text)
-        self.assertIn("GETKEYSINSLOT", walk.do("go lost", "story"))
-        self.assertIn("lost   after 4 events", walk.do("marks"))
-
-    def test_believe(self):
-        walk = self.loss()
-        everyone = walk.do("believe")
-        for words in ("A\n", "B\n", "owner of 7: B", "importing 7 from A"):
-            self.assertIn(words, everyone)
-        self.assertNotIn("owner of 7: B", walk.do("believe B"))
-        done = step("believe D")
-        self.assertEqual(done.returncode, 2)
-        self.assertIn("there is no 'D'", done.stderr)
-
-    def test_why(self):
-        self.assertIn("too early", answers(step("why B crashes").stdout)[-1])
-        self.assertIn("B is up, not down", answers(step("why B restarts").stdout)[-1])
-        ahead = answers(step("why -> A: MIGRATING").stdout)[-1]
-        self.assertIn('comes about as "operator -> A: CLUSTER SETSLOT 7 MIGRATING B" after 1 event',
-                      ahead)
-        self.assertIn("no such event in the nearest", answers(step("why Z explodes").stdout)[-1])
-        walk = self.loss()
-        walk.take("B crashes for good")
-        self.assertIn("B is down for good", walk.do("why B restarts"))
-        self.assertIn("B is down for good", walk.do("why -> B: NODE"))
-        self.assertIn("that is spent", walk.do("why B crashes"))
-
-    def test_a_saved_run_is_replayed_and_walked_through(self):
-        trace = self.folder / "loss.trace"
-        walk = self.loss()
-        self.assertIn("saved 4 events", walk.do(f"save {trace}"))
-        done = run("show", trace)
-        self.assertEqual(done.returncode, 1, done.stderr)
-        self.assertIn("slot 7 has no owner", done.stdout)
-        walked = step("goto 4", subject=trace)
-        self.assertEqual(walked.returncode, 0, walked.stderr)
-        self.assertIn("(the trace lies ahead: goto 1 to 4)", walked.stdout)
-        self.assertIn("event 4: operator -> A", walked.stdout)
-
-    def test_play_is_the_same_for_the_same_seed(self):
-        for driver in ("timed", "random"):
-            first = step(f"play {driver} 40 7", "story").stdout
-            self.assertEqual(first, step(f"play {driver} 40 7", "story").stdout)
-            self.assertNotEqual(first, step(f"play {driver} 40 8", "story").stdout)
-            self.assertRegex(first, r"played \d+ events?;")
-
-    def test_wrong_words_are_told_and_spoil_the_status_of_a_pipe(self):
-        for words in ("blak", "999999", "1 2", "goto", "goto x", "play", "play timed 0",
-                      "play wild 3", "go nowhere", "save", "why", "list now", "back x"):
-            done = step(words, "list")
-            self.assertEqual(done.returncode, 2, words)
-            self.assertTrue(done.stderr.startswith("slotlab: error: standard input: line 1: "))
-            self.assertIn("possible now", answers(done.stdout)[-1])  # it went on
-        self.assertIn("did you mean 'back'", step("bakc").stderr)
-        self.assertEqual(step("help", "quit", "nonsense").returncode, 0)
-
-    def test_do(self):
-        done = run("step", WRONG, "--do", "1; back ;list")
-        self.assertEqual(done.returncode, 0, done.stderr)
-        self.assertEqual(done.stdout.count("\n> "), 3)
-        wrong = run("step", WRONG, "--do", "1; blub")
-        self.assertEqual(wrong.returncode, 2)
-        self.assertIn("slotlab: error: --do: command 2: there is no command 'blub'", wrong.stderr)
-        self.assertNotIn("blub'", wrong.stdout)
-
-    def test_bad_subjects(self):
-        for subject in ("textbook:two-phase-commit/3", "nowhere.yaml"):
-            done = step(subject=subject)
-            self.assertEqual(done.returncode, 2)
-            self.assertEqual(done.stdout, "")
-            self.assertTrue(done.stderr.startswith("slotlab: error: "))
-
-    def test_in_a_terminal_wrong_words_are_forgiven_and_the_end_of_input_ends_it(self):
-        ours, theirs = pty.openpty()
-        with subprocess.Popen([program.PROGRAM, "step", WRONG], cwd=program.ROOT, stdin=theirs,
-                              stdout=subprocess.PIPE, stderr=subprocess.PIPE) as child:
-            os.close(theirs)
-            os.write(ours, b"blub\nlist\n\x04")
-            output, errors = child.communicate(timeout=60)
-            os.close(ours)
-        self.assertEqual(child.returncode, 0, errors)
-        self.assertIn(b"there is no command 'blub'", output)
+    def take(self, label):
+        listed = split_replies(step(self.slotlab, *self.commands, "list").stdout)[-1]
+        return self.do(find_event_number(listed, label))
 
 
-if __name__ == "__main__":
-    program.set_program_from_arguments()
-    unittest.main()
+def play_counterexample(slotlab):
+    session = Session(slotlab)
+    for text in COUNTEREXAMPLE:
+        session.take(text)
+    return session
+
+
+def test_take_selects_events_by_label(slotlab):
+    result = step(
+        slotlab,
+        "take heartbeat",
+        "take zebra",
+        "take",
+        "take A heartbeat to B",
+        "take step 1",
+        "take SETSLOT MIGRATING",
+        "check",
+    )
+    for text in (
+        "line 1: 6 possible events have the words 'heartbeat', expected one:",
+        "line 2: no possible event has the words 'zebra'; 'why zebra' says why",
+        "line 3: expected take and words",
+    ):
+        assert text in result.stderr
+    replies = split_replies(result.stdout)[1:]
+    assert "event 1: A heartbeat to B" in replies[3]
+    assert "event 2: operator -> B: CLUSTER SETSLOT 7 IMPORTING A" in replies[4]
+    assert "event 3: operator -> A: CLUSTER SETSLOT 7 MIGRATING B" in replies[5]
+    assert re.search(r"crashed +false\n", replies[6])  # no explanation follows
+
+
+def test_banner_lists_enabled_events(slotlab):
+    result = step(slotlab)
+    assert result.returncode == 0, result.stderr
+    assert "The manual's wrong order" in result.stdout
+    assert "at the start" in result.stdout
+    assert "operator -> B: CLUSTER SETSLOT 7 IMPORTING A   (step 1)" in result.stdout
+
+
+def test_event_reports_state_changes(slotlab):
+    session = Session(slotlab)
+    text = session.take("IMPORTING A")
+    assert "event 1: operator -> B" in text
+    assert "B: importing 7 from A" in text
+    assert "(step 2)" in text
+
+
+def test_property_change_is_reported(slotlab):
+    session = play_counterexample(slotlab)
+    assert (
+        "owned is false now: slot 7 has no owner"
+        in split_replies(step(slotlab, *session.commands).stdout)[-1]
+    )
+    assert re.search(r"owned +false: slot 7 has no owner", session.do("check"))
+
+
+def test_back_and_goto(slotlab):
+    session = play_counterexample(slotlab)
+    assert "event 3" in session.do("back")
+    assert "1 event known ahead" in session.do("changed")
+    assert "event 1" in session.do("back 2")
+    assert "event 4" in session.do("goto 4")
+    assert "at the start" in session.do("goto 0")
+    result = step(slotlab, *session.commands, "goto 5", "back 1")
+    assert result.returncode == 2
+    assert "the run has 4 events, expected 0 to 4" in result.stderr
+    assert "only 0 events can be taken back" in result.stderr
+
+
+def test_branching_discards_redo_history_but_keeps_bookmarks(slotlab):
+    session = play_counterexample(slotlab)
+    session.do("mark lost", "back 2")
+    text = session.take("operator stops")
+    assert "event 3: operator stops" in text
+    assert "known ahead" not in text
+    assert "GETKEYSINSLOT" in session.do("go lost", "story")
+    assert "lost   after 4 events" in session.do("marks")
+
+
+def test_local_views(slotlab):
+    session = play_counterexample(slotlab)
+    all_views = session.do("believe")
+    for text in ("A\n", "B\n", "owner of 7: B", "importing 7 from A"):
+        assert text in all_views
+    assert "owner of 7: B" not in session.do("believe B")
+    result = step(slotlab, "believe D")
+    assert result.returncode == 2
+    assert "there is no 'D'" in result.stderr
+
+
+def test_why(slotlab):
+    assert "too early" in split_replies(step(slotlab, "why B crashes").stdout)[-1]
+    assert "B is up, not down" in split_replies(step(slotlab, "why B restarts").stdout)[-1]
+    ahead = split_replies(step(slotlab, "why -> A: MIGRATING").stdout)[-1]
+    assert 'comes about as "operator -> A: CLUSTER SETSLOT 7 MIGRATING B" after 1 event' in ahead
+    assert (
+        "no such event in the nearest" in split_replies(step(slotlab, "why Z explodes").stdout)[-1]
+    )
+    session = play_counterexample(slotlab)
+    session.take("B crashes for good")
+    assert "B is down for good" in session.do("why B restarts")
+    assert "B is down for good" in session.do("why -> B: NODE")
+    assert "that is spent" in session.do("why B crashes")
+
+
+def test_saved_trace_can_be_replayed_and_stepped(slotlab, tmp_path):
+    trace = tmp_path / "loss.trace"
+    session = play_counterexample(slotlab)
+    assert "saved 4 events" in session.do(f"save {trace}")
+    result = slotlab.run("show", trace)
+    assert result.returncode == 1, result.stderr
+    assert "slot 7 has no owner" in result.stdout
+    stepped = step(slotlab, "goto 4", target=trace)
+    assert stepped.returncode == 0, stepped.stderr
+    assert "(the trace lies ahead: goto 1 to 4)" in stepped.stdout
+    assert "event 4: operator -> A" in stepped.stdout
+
+
+@pytest.mark.parametrize("driver", ("timed", "random"))
+def test_play_is_the_same_for_the_same_seed(slotlab, driver):
+    first = step(slotlab, f"play {driver} 40 7", "story").stdout
+    assert first == step(slotlab, f"play {driver} 40 7", "story").stdout
+    assert first != step(slotlab, f"play {driver} 40 8", "story").stdout
+    assert re.search(r"played \d+ events?;", first)
+
+
+def test_invalid_piped_command_exits_2(slotlab):
+    for text in (
+        "blak",
+        "999999",
+        "1 2",
+        "goto",
+        "goto x",
+        "play",
+        "play timed 0",
+        "play wild 3",
+        "go nowhere",
+        "save",
+        "why",
+        "list now",
+        "back x",
+    ):
+        result = step(slotlab, text, "list")
+        assert result.returncode == 2, text
+        assert result.stderr.startswith("slotlab: error: standard input: line 1: ")
+        assert "possible now" in split_replies(result.stdout)[-1]  # the session continues
+    assert "did you mean 'back'" in step(slotlab, "bakc").stderr
+    assert step(slotlab, "help", "quit", "nonsense").returncode == 0
+
+
+def test_do(slotlab):
+    result = slotlab.run("step", WRONG_ORDER, "--do", "1; back ;list")
+    assert result.returncode == 0, result.stderr
+    assert result.stdout.count("\n> ") == 3
+    wrong = slotlab.run("step", WRONG_ORDER, "--do", "1; blub")
+    assert wrong.returncode == 2
+    assert "slotlab: error: --do: command 2: there is no command 'blub'" in wrong.stderr
+    assert "blub'" not in wrong.stdout
+
+
+@pytest.mark.parametrize("target", ("textbook:two-phase-commit/3", "nowhere.yaml"))
+def test_invalid_scenario(slotlab, target):
+    result = step(slotlab, target=target)
+    assert result.returncode == 2
+    assert result.stdout == ""
+    assert result.stderr.startswith("slotlab: error: ")
+
+
+def test_invalid_terminal_command_does_not_affect_exit_status(slotlab):
+    ours, theirs = pty.openpty()
+    with subprocess.Popen(
+        [slotlab.path, "step", WRONG_ORDER],
+        cwd=ROOT,
+        stdin=theirs,
+        stdout=subprocess.PIPE,
+        stderr=subprocess.PIPE,
+    ) as child:
+        os.close(theirs)
+        os.write(ours, b"blub\nlist\n\x04")
+        output, errors = child.communicate(timeout=60)
+        os.close(ours)
+    assert child.returncode == 0, errors
+    assert b"there is no command 'blub'" in output
+
+
+def test_unreadable_input(slotlab, tmp_path, request):
+    descriptor = os.open(tmp_path, os.O_RDONLY)
+    request.addfinalizer(lambda: os.close(descriptor))
+    slotlab.expect(2, "cannot read", "step", RIGHT_ORDER, stdin=descriptor)

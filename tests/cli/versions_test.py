@@ -1,17 +1,17 @@
-#!/usr/bin/env python3
 """A server version gets its own rules, wherever it is named or detected."""
 
 import json
-import pathlib
+import re
 import subprocess
-import tempfile
-import unittest
 
-import program
-from program import run
+import pytest
 
-FINDINGS = ("scenarios/findings/failover-before-all-have-heard.yaml",
-            "scenarios/findings/new-masters-epoch-goes-back.yaml")
+from harness import ROOT
+
+FINDINGS = (
+    "scenarios/findings/failover-before-all-have-heard.yaml",
+    "scenarios/findings/new-masters-epoch-goes-back.yaml",
+)
 # Redis 7.0 added the rule that a replica of a replica moves to the top master.
 CHAINED_REPLICA = """\
 title: A second replica receives the demoted master's heartbeat first
@@ -33,53 +33,56 @@ expect:
 """
 
 
-def check(path, dialect):
-    return json.loads(run("check", path, "--dialect", dialect, "--json").stdout)
+def check(slotlab, path, dialect):
+    return json.loads(slotlab.run("check", path, "--dialect", dialect, "--json").stdout)
 
 
-class Versions(unittest.TestCase):
-    def setUp(self):
-        self.directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-
-    def test_findings_agree_with_real_servers(self):
-        # With the order of messages forced, 7.2.11 and 7.4.7 lose the slot and 7.0.15 keeps it.
-        for path in FINDINGS:
-            for dialect, verdict in (("redis-7.0.15", "holds"), ("redis-7.2.11", "violated"),
-                                     ("redis-7.4", "violated"), ("redis-7.4.7", "violated")):
-                with self.subTest(path=path, dialect=dialect):
-                    self.assertEqual(check(path, dialect)["verdict"], verdict)
-
-    def test_expectations_are_per_version(self):
-        path = self.directory / "chained.yaml"
-        path.write_text(CHAINED_REPLICA.format("redis-6.2, redis-7.0"))
-        for dialect, verdict in (("redis-6.2", "violated"), ("redis-6.2.14", "violated"),
-                                 ("redis-7.0", "holds")):
-            report = check(path, dialect)
-            self.assertEqual((report["verdict"], report["as_expected"]), (verdict, True), dialect)
-        path.write_text(CHAINED_REPLICA.format("redis-6.2, redis-6.2.14"))
-        self.assertIs(check(path, "redis-6.2.14")["as_expected"], False)
-
-    def test_a_trace_keeps_its_version(self):
-        trace = self.directory / "trace"
-        run("check", FINDINGS[1], "--dialect", "redis-7.2.12", "--trace", trace)
-        shown = run("show", trace)
-        self.assertEqual(shown.stderr, "")
-        self.assertIn("redis-7.2.12", shown.stdout)
-
-    def test_diagnose_detects_the_patch_release(self):
-        saved = self.directory / "saved.yaml"
-        for version in ("redis-6.2.6", "redis-7.2.11", "valkey-9.0.3"):
-            command = [program.PROGRAM, "serve", "scenarios/manual/right-order.yaml",
-                       "--dialect", version]
-            with subprocess.Popen(command, cwd=program.ROOT, text=True, stdin=subprocess.PIPE,
-                                  stdout=subprocess.PIPE) as server:
-                server.stdout.readline()
-                nodes = json.loads(server.stdout.readline())["nodes"]
-                run("diagnose", "--from", nodes["A"], "--scenario", saved)
-                server.communicate()
-            self.assertRegex(saved.read_text(), f"dialect: .*{version}")
+@pytest.mark.parametrize("path", FINDINGS)
+@pytest.mark.parametrize(
+    "dialect, verdict",
+    (
+        ("redis-7.0.15", "holds"),
+        ("redis-7.2.11", "violated"),
+        ("redis-7.4", "violated"),
+        ("redis-7.4.7", "violated"),
+    ),
+)
+def test_findings_agree_with_real_servers(slotlab, path, dialect, verdict):
+    # With the order of messages forced, 7.2.11 and 7.4.7 lose the slot and 7.0.15 keeps it.
+    assert check(slotlab, path, dialect)["verdict"] == verdict
 
 
-if __name__ == "__main__":
-    program.set_program_from_arguments()
-    unittest.main()
+def test_expectations_are_per_version(slotlab, tmp_path):
+    path = tmp_path / "chained.yaml"
+    path.write_text(CHAINED_REPLICA.format("redis-6.2, redis-7.0"))
+    for dialect, verdict in (
+        ("redis-6.2", "violated"),
+        ("redis-6.2.14", "violated"),
+        ("redis-7.0", "holds"),
+    ):
+        report = check(slotlab, path, dialect)
+        assert (report["verdict"], report["as_expected"]) == (verdict, True), dialect
+    path.write_text(CHAINED_REPLICA.format("redis-6.2, redis-6.2.14"))
+    assert check(slotlab, path, "redis-6.2.14")["as_expected"] is False
+
+
+def test_trace_keeps_its_version(slotlab, tmp_path):
+    trace = tmp_path / "trace"
+    slotlab.run("check", FINDINGS[1], "--dialect", "redis-7.2.12", "--trace", trace)
+    shown = slotlab.run("show", trace)
+    assert shown.stderr == ""
+    assert "redis-7.2.12" in shown.stdout
+
+
+def test_diagnose_detects_the_patch_release(slotlab, tmp_path):
+    saved = tmp_path / "saved.yaml"
+    for version in ("redis-6.2.6", "redis-7.2.11", "valkey-9.0.3"):
+        command = [slotlab.path, "serve", "scenarios/manual/right-order.yaml", "--dialect", version]
+        with subprocess.Popen(
+            command, cwd=ROOT, text=True, stdin=subprocess.PIPE, stdout=subprocess.PIPE
+        ) as server:
+            server.stdout.readline()
+            nodes = json.loads(server.stdout.readline())["nodes"]
+            slotlab.run("diagnose", "--from", nodes["A"], "--scenario", saved)
+            server.communicate()
+        assert re.search(f"dialect: .*{version}", saved.read_text())

@@ -1,13 +1,8 @@
-# What is installed works away from the tree.
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
-add_test(NAME install_test
-  COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/install_test.py ${PROJECT_BINARY_DIR})
+# Tests of the installed files. ./dev release runs download_test.py.
+slotlab_pytest(install_test LABELS slow
+  ARGS --build-dir=${PROJECT_BINARY_DIR} -k "not debian_package")
 find_program(DPKG_DEB dpkg-deb)
 if(DPKG_DEB)
-  add_test(NAME deb_test
-    COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/install_test.py
-            ${PROJECT_BINARY_DIR} deb)
-  set_tests_properties(deb_test PROPERTIES LABELS slow)
+  slotlab_pytest(deb_test FILE install_test.py LABELS slow
+    ARGS --build-dir=${PROJECT_BINARY_DIR} -k debian_package)
 endif()
-# Builds a consumer of its own.
-set_tests_properties(install_test PROPERTIES LABELS slow)

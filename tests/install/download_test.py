@@ -1,97 +1,127 @@
-#!/usr/bin/env python3
-"""What people download works where nothing else is: the program in an empty root, the package
-without a dependency, the action of a workflow.
+"""Tests the release artifacts: the static binary, the Debian package and the GitHub action.
 
-download_test.py FOLDER        what `./dev release` has put there; as root, for chroot
+--download-dir is the output of `./dev release`. The chroot needs root or user namespaces.
 """
 
 import os
-import pathlib
 import re
 import shutil
 import subprocess
 import sys
-import tempfile
 import time
-import unittest
 
-ROOT = pathlib.Path(__file__).parents[2]
-DOWNLOAD = pathlib.Path(sys.argv[1]).resolve()
+import pytest
 
-
-def call(*words, status=0, **options):
-    done = subprocess.run([str(w) for w in words], text=True, stdout=subprocess.PIPE,
-                          stderr=subprocess.STDOUT, check=False, timeout=3600, **options)
-    assert done.returncode == status, f"{words}\n{done.stdout}"
-    return done.stdout
+from harness import ROOT
 
 
-class Download(unittest.TestCase):
-    def setUp(self):
-        self.folder = pathlib.Path(tempfile.mkdtemp())
-        self.addCleanup(shutil.rmtree, self.folder, ignore_errors=True)
-
-    def alone(self, *words, status=0):
-        """What the program prints in a root that has no other file."""
-        if not (self.folder / "slotlab").exists():
-            shutil.copy(DOWNLOAD / "slotlab", self.folder)
-        as_root = [] if os.geteuid() == 0 else ["unshare", "--map-root-user"]
-        return call(*as_root, "chroot", self.folder, "/slotlab", *words, status=status)
-
-    def test_a_first_verdict_in_an_empty_root(self):
-        began = time.monotonic()
-        text = self.alone("check", "manual/wrong-order")
-        print(f"\nfrom the download to a verdict: {time.monotonic() - began:.1f} s",
-              file=sys.stderr)
-        self.assertIn("slot 7 has no owner after 4 events (as expected)", text)
-        self.assertLess(time.monotonic() - began, 10)
-
-    def test_it_has_its_scenarios_with_it(self):
-        listed = re.findall(r"^  (scenarios/\S+)", self.alone("list", "scenarios"), re.MULTILINE)
-        self.assertEqual(listed, sorted(path.relative_to(ROOT).as_posix()
-                                        for path in (ROOT / "scenarios").rglob("*.yaml")))
-        self.assertIn("4 cases as expected, 0 not", self.alone("check", "scenarios/manual"))
-        self.assertIn("there is no 'manual/none'",
-                      self.alone("check", "manual/none", "manual", status=2))
-        self.alone("show", "manual/wrong-order", "--as", "scenario", "-o", "mine.yaml")
-        self.assertEqual((self.folder / "mine.yaml").read_bytes(),
-                         (ROOT / "scenarios/manual/wrong-order.yaml").read_bytes())
-
-    def test_the_package_depends_on_nothing(self):
-        package, = DOWNLOAD.glob("*.deb")
-        self.assertEqual(call("dpkg-deb", "-f", package, "Depends").strip(), "")
-        call("dpkg-deb", "-x", package, self.folder / "root")
-        self.assertIn("slotlab ", call(self.folder / "root/usr/bin/slotlab", "--version"))
-        self.assertTrue((self.folder / "root/usr/share/doc/slotlab/copyright").is_file())
-
-    def test_the_action_checks_a_folder(self):
-        """Runs the action's script as GitHub does; it builds this checkout."""
-        text = (ROOT / "action.yml").read_text(encoding="utf-8")
-        script = re.sub(r"^ {8}", "", text.split("      run: |\n")[1], flags=re.MULTILINE)
-        mine = self.folder / "mine"
-        mine.mkdir()
-        wrong = (ROOT / "scenarios/manual/wrong-order.yaml").read_text(encoding="utf-8")
-        (mine / "a.yaml").write_text(wrong, encoding="utf-8")
-        environment = {**os.environ, "GITHUB_ACTION_PATH": str(ROOT),
-                       "SCENARIOS": "mine", "OPTIONS": "--time 60s --memory 4G"}
-
-        def run(status):
-            return call("bash", "--noprofile", "--norc", "-eo", "pipefail", "-c", script,
-                        status=status, cwd=self.folder, env=environment)
-        self.assertIn("1 case as expected, 0 not", run(0))
-        (mine / "b.yaml").write_text(wrong.replace("owned: violated", "owned: holds"),
-                                     encoding="utf-8")
-        self.assertIn("1 case as expected, 1 not", run(1))
-
-    def test_sums_and_terms(self):
-        self.assertIn("slotlab: OK", call("sha256sum", "-c", "sha256sums", cwd=DOWNLOAD))
-        terms = (DOWNLOAD / "copyright").read_text(encoding="utf-8")
-        for name in ("Slotlab", "libyaml-cpp-dev", "libc6-dev", "libcli11-dev"):
-            self.assertIn(name, terms)
-        copied = re.search(r"^COPY (.*) /$", (DOWNLOAD / "Dockerfile").read_text(), re.MULTILINE)[1]
-        for name in copied.split():
-            self.assertTrue((DOWNLOAD / name).is_file())
+@pytest.fixture
+def download_dir(pytestconfig):
+    return pytestconfig.getoption("download_dir").resolve()
 
 
-if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1])
+def call(*args, status=0, **options):
+    result = subprocess.run(
+        [str(w) for w in args],
+        text=True,
+        stdout=subprocess.PIPE,
+        stderr=subprocess.STDOUT,
+        check=False,
+        timeout=3600,
+        **options,
+    )
+    assert result.returncode == status, f"{args}\n{result.stdout}"
+    return result.stdout
+
+
+def run_in_chroot(tmp_path, download_dir, *args, status=0):
+    """Runs the program in an otherwise empty root directory and returns its output."""
+    if not (tmp_path / "slotlab").exists():
+        shutil.copy(download_dir / "slotlab", tmp_path)
+    as_root = [] if os.geteuid() == 0 else ["unshare", "--map-root-user"]
+    return call(*as_root, "chroot", tmp_path, "/slotlab", *args, status=status)
+
+
+def test_check_runs_in_an_empty_root(tmp_path, download_dir):
+    start = time.monotonic()
+    text = run_in_chroot(tmp_path, download_dir, "check", "manual/wrong-order")
+    print(f"\nfrom the download to a verdict: {time.monotonic() - start:.1f} s", file=sys.stderr)
+    assert "slot 7 has no owner after 4 events (as expected)" in text
+    assert time.monotonic() - start < 10
+
+
+def test_scenarios_are_built_in(tmp_path, download_dir):
+    listed = re.findall(
+        r"^  (scenarios/\S+)",
+        run_in_chroot(tmp_path, download_dir, "list", "scenarios"),
+        re.MULTILINE,
+    )
+    assert listed == sorted(
+        path.relative_to(ROOT).as_posix() for path in (ROOT / "scenarios").rglob("*.yaml")
+    )
+    assert "4 cases as expected, 0 not" in run_in_chroot(
+        tmp_path, download_dir, "check", "scenarios/manual"
+    )
+    assert "there is no 'manual/none'" in run_in_chroot(
+        tmp_path, download_dir, "check", "manual/none", "manual", status=2
+    )
+    run_in_chroot(
+        tmp_path, download_dir, "show", "manual/wrong-order", "--as", "scenario", "-o", "mine.yaml"
+    )
+    assert (tmp_path / "mine.yaml").read_bytes() == (
+        ROOT / "scenarios/manual/wrong-order.yaml"
+    ).read_bytes()
+
+
+def test_package_has_no_dependencies(tmp_path, download_dir):
+    (package,) = download_dir.glob("*.deb")
+    assert call("dpkg-deb", "-f", package, "Depends").strip() == ""
+    call("dpkg-deb", "-x", package, tmp_path / "root")
+    assert "slotlab " in call(tmp_path / "root/usr/bin/slotlab", "--version")
+    assert (tmp_path / "root/usr/share/doc/slotlab/copyright").is_file()
+
+
+def test_action_checks_a_directory(tmp_path):
+    """Runs the action's script as GitHub does; it builds this checkout."""
+    text = (ROOT / "action.yml").read_text(encoding="utf-8")
+    script = re.sub(r"^ {8}", "", text.split("      run: |\n")[1], flags=re.MULTILINE)
+    user_path = tmp_path / "mine"
+    user_path.mkdir()
+    wrong = (ROOT / "scenarios/manual/wrong-order.yaml").read_text(encoding="utf-8")
+    (user_path / "a.yaml").write_text(wrong, encoding="utf-8")
+    environment = {
+        **os.environ,
+        "GITHUB_ACTION_PATH": str(ROOT),
+        "SCENARIOS": "mine",
+        "OPTIONS": "--time 60s --memory 4G",
+    }
+
+    def run(status):
+        return call(
+            "bash",
+            "--noprofile",
+            "--norc",
+            "-eo",
+            "pipefail",
+            "-c",
+            script,
+            status=status,
+            cwd=tmp_path,
+            env=environment,
+        )
+
+    assert "1 case as expected, 0 not" in run(0)
+    (user_path / "b.yaml").write_text(
+        wrong.replace("owned: violated", "owned: holds"), encoding="utf-8"
+    )
+    assert "1 case as expected, 1 not" in run(1)
+
+
+def test_checksums_and_licenses(download_dir):
+    assert "slotlab: OK" in call("sha256sum", "-c", "sha256sums", cwd=download_dir)
+    licenses = (download_dir / "copyright").read_text(encoding="utf-8")
+    for name in ("Slotlab", "libyaml-cpp-dev", "libc6-dev", "libcli11-dev"):
+        assert name in licenses
+    copied = re.search(r"^COPY (.*) /$", (download_dir / "Dockerfile").read_text(), re.MULTILINE)[1]
+    for name in copied.split():
+        assert (download_dir / name).is_file()

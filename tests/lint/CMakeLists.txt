@@ -2,4 +2,4 @@
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 add_test(NAME lint COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/lint.py)
 add_test(NAME lint_test COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/lint_test.py)
-add_test(NAME ci_test COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/ci_test.py)
+slotlab_pytest(ci_test)

@@ -1,12 +1,14 @@
-#!/usr/bin/env python3
 """The CI scripts fail on a skipped test, a failed stage and a missing package manager."""
 
 import pathlib
+import re
 import shutil
 import subprocess
 import sys
-import tempfile
-import unittest
+
+import pytest
+
+from harness import ROOT
 
 HERE = pathlib.Path(__file__).resolve().parent
 DEV = HERE.parents[1] / "dev"
@@ -16,41 +18,61 @@ def run(*command, **options):
     return subprocess.run(command, capture_output=True, text=True, check=False, **options)
 
 
-class Scripts(unittest.TestCase):
-    def setUp(self):
-        self.directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-
-    def run_ctest(self, script, *options):
-        (self.directory / "case.py").write_text(script)
-        (self.directory / "CTestTestfile.cmake").write_text(
-            f'add_test(case "{sys.executable}" case.py)\n'
-            "set_tests_properties(case PROPERTIES SKIP_RETURN_CODE 77)\n")
-        return run(sys.executable, HERE / "run_ctest.py", self.directory, *options).returncode
-
-    def test_only_a_complete_pass_succeeds(self):
-        suite = ("import unittest\nprint('x' * 100000, flush=True)\n"
-                 "class T(unittest.TestCase):\n def test(self): {}\nunittest.main()")
-        self.assertEqual(self.run_ctest(suite.format("pass")), 0)
-        self.assertEqual(self.run_ctest(suite.format("pass"), "-R", "nothing"), 1)
-        for script in (suite.format("self.fail()"), suite.format("self.skipTest('')"),
-                       "raise SystemExit(77)", "print('[  SKIPPED ] 1 test, listed below:')",
-                       "import unittest; unittest.main()"):
-            with self.subTest(script):
-                self.assertEqual(self.run_ctest(script), 1)
-
-    def test_a_failed_stage_fails_the_run_but_does_not_stop_it(self):
-        self.assertEqual(run(DEV, "stages", "help").returncode, 0)
-        done = run(DEV, "stages", "no-such-command", "help")
-        self.assertEqual(done.returncode, 1)
-        self.assertRegex(done.stdout, r"FAILED .* no-such-command\npassed .* help\n")
-
-    def test_servers_names_the_missing_package_manager(self):
-        for tool in ("bash", "dirname"):
-            (self.directory / tool).symlink_to(shutil.which(tool))
-        done = run(DEV, "servers", env={"PATH": self.directory, "HOME": self.directory})
-        self.assertEqual(done.returncode, 1)
-        self.assertIn("install micromamba, mamba or conda", done.stderr)
+def run_ctest(tmp_path, script, *options):
+    (tmp_path / "case.py").write_text(script)
+    (tmp_path / "CTestTestfile.cmake").write_text(
+        f'add_test(case "{sys.executable}" case.py)\n'
+        "set_tests_properties(case PROPERTIES SKIP_RETURN_CODE 77)\n"
+    )
+    return run(sys.executable, HERE / "run_ctest.py", tmp_path, *options).returncode
 
 
-if __name__ == "__main__":
-    unittest.main()
+@pytest.mark.parametrize(
+    "script, status",
+    [
+        ("pass", 0),
+        ("raise SystemExit(1)", 1),
+        ("raise SystemExit(77)", 1),
+        ("print('x' * 100000); print('[  SKIPPED ] 1 test, listed below:')", 1),
+    ],
+)
+def test_ctest_requires_a_complete_pass(tmp_path, script, status):
+    assert run_ctest(tmp_path, script) == status
+
+
+def test_empty_ctest_selection_fails(tmp_path):
+    assert run_ctest(tmp_path, "pass", "-R", "nothing") == 1
+
+
+@pytest.mark.parametrize(
+    "source, status",
+    [
+        ("def test(): pass", 0),
+        ("def test(): assert False", 1),
+        ("def test(): pytest.skip()", 1),
+        ("def test(): pytest.xfail()", 1),
+        ("pytest.importorskip('no_such_module')", 1),
+        ("", 5),
+    ],
+)
+def test_pytest_requires_a_complete_pass(tmp_path, source, status):
+    path = tmp_path / "sample_test.py"
+    path.write_text(f"import pytest\n{source}\n")
+    options = ["-c", ROOT / "tests/pytest.ini", "--noconftest", "-p", "conftest"]
+    result = run(sys.executable, "-B", "-m", "pytest", *options, path, cwd=ROOT / "tests")
+    assert result.returncode == status, result.stdout + result.stderr
+
+
+def test_failed_stage_fails_the_run_but_does_not_stop_it():
+    assert run(DEV, "stages", "help").returncode == 0
+    result = run(DEV, "stages", "no-such-command", "help")
+    assert result.returncode == 1
+    assert re.search(r"FAILED .* no-such-command\npassed .* help\n", result.stdout)
+
+
+def test_servers_names_the_missing_package_manager(tmp_path):
+    for tool in ("bash", "dirname"):
+        (tmp_path / tool).symlink_to(shutil.which(tool))
+    result = run(DEV, "servers", env={"PATH": tmp_path, "HOME": tmp_path})
+    assert result.returncode == 1
+    assert "install micromamba, mamba or conda" in result.stderr

@@ -1,7 +1,9 @@
 #!/usr/bin/env python3
 """Runs CTest and fails unless every selected test, and every case inside it, ran and passed.
 
-CTest alone exits 0 for skipped tests and does not see cases skipped by GoogleTest or unittest.
+CTest alone exits 0 for skipped tests and does not see cases skipped by GoogleTest. For pytest,
+tests/conftest.py turns a skip into a failure.
+
 usage: run_ctest.py BUILD_DIRECTORY [CTEST OPTION...]
 """
 
@@ -13,19 +15,32 @@ import tempfile
 import xml.etree.ElementTree
 
 SKIPPED_CASES = re.compile(
-    r"^\[  SKIPPED \].*|^ *YOU HAVE \d+ DISABLED.*|^\[  PASSED  \] 0 tests"  # GoogleTest
-    r"|^OK \(.*skipped=\d+.*|^Ran 0 tests", re.MULTILINE)  # unittest
+    r"^\[  SKIPPED \].*|^ *YOU HAVE \d+ DISABLED.*|^\[  PASSED  \] 0 tests", re.MULTILINE
+)
 
 
 def main(directory, *options):
     with tempfile.TemporaryDirectory() as temporary:
         report = pathlib.Path(temporary) / "report.xml"
-        # The runners print their totals last, so long output is truncated at its head.
-        done = subprocess.run(
-            ["ctest", "--test-dir", directory, "--output-on-failure", "--no-tests=error",
-             "--test-output-truncation", "head", "--test-output-size-passed", "65536",
-             "--output-junit", report, *options], check=False)
-        if done.returncode != 0:
+        # GoogleTest prints its totals last, so long output is truncated at its head.
+        result = subprocess.run(
+            [
+                "ctest",
+                "--test-dir",
+                directory,
+                "--output-on-failure",
+                "--no-tests=error",
+                "--test-output-truncation",
+                "head",
+                "--test-output-size-passed",
+                "65536",
+                "--output-junit",
+                report,
+                *options,
+            ],
+            check=False,
+        )
+        if result.returncode != 0:
             return 1
         tests = list(xml.etree.ElementTree.parse(report).iter("testcase"))
     status = 0

@@ -1,6 +1,5 @@
 # Tests against real servers, registered once for each binary in SLOTLAB_SERVERS. They run alone:
 # servers that are starved of CPU time flag each other as failing.
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
 set(SLOTLAB_SERVERS "" CACHE STRING
   "Absolute paths of redis-server or valkey-server binaries (default: the one on PATH)")
 set(servers ${SLOTLAB_SERVERS})
@@ -13,10 +12,17 @@ if(NOT servers)
   set(servers ${REDIS_SERVER})
 endif()
 
-# Registers SCRIPT, with any further arguments, for the current `server`.
-function(live_test name labels script)
+# Registers a pytest file, with any further options, for the current `server`.
+function(live_test name file)
+  slotlab_pytest(live_${name}_${release} FILE ${file} LABELS slow live
+    ARGS --server=${server} --tool=${tool} ${ARGN})
+  set_tests_properties(live_${name}_${release} PROPERTIES RUN_SERIAL ON)
+endfunction()
+
+# Registers a standalone reproduction, with any further arguments, for the current `server`.
+function(live_finding name labels script)
   add_test(NAME live_${name}_${release}
-    COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/${script} ${ARGN}
+    COMMAND ${SLOTLAB_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/${script} ${ARGN}
             --server ${server} --tool ${tool})
   set_tests_properties(live_${name}_${release} PROPERTIES LABELS "slow;${labels}" RUN_SERIAL ON)
 endfunction()
@@ -32,21 +38,22 @@ foreach(server IN LISTS servers)
   set(version ${CMAKE_MATCH_2})
   set(release ${product}-${version})
 
-  live_test(diagnose live diagnose_test.py $<TARGET_FILE:slotlab>)
-  live_test(reshard live reshard_test.py $<TARGET_FILE:slotlab>)
+  live_test(diagnose diagnose_test.py
+    -k "not unowned_slot and not other_databases and not atomic_migration")
+  live_test(reshard reshard_test.py)
   if(product STREQUAL "redis")  # Valkey assigns such a slot by itself
-    live_test(diagnose_unowned live diagnose_test.py $<TARGET_FILE:slotlab> unsafe_unowned)
+    live_test(diagnose_unowned diagnose_test.py -k unowned_slot)
   endif()
   if(product STREQUAL "valkey" AND version VERSION_GREATER_EQUAL 9)
-    live_test(diagnose_databases live diagnose_test.py $<TARGET_FILE:slotlab> other_databases)
+    live_test(diagnose_databases diagnose_test.py -k other_databases)
   endif()
   if(version VERSION_GREATER_EQUAL 9
      OR (product STREQUAL "redis" AND version VERSION_GREATER_EQUAL 8.4))
-    live_test(diagnose_atomic live diagnose_test.py $<TARGET_FILE:slotlab> atomic_migration)
+    live_test(diagnose_atomic diagnose_test.py -k atomic_migration)
   endif()
 
   # The findings of docs/findings.md. Each script repeats until the loss occurs, within a bound, and
   # its control must lose nothing. A finding that depends on a narrow race runs nightly.
-  live_test(fix_under_traffic live findings/fix_under_traffic.py --rounds 10)
-  live_test(two_reshards_at_once "live;nightly" findings/two_reshards_at_once.py)
+  live_finding(fix_under_traffic live findings/fix_under_traffic.py --rounds 10)
+  live_finding(two_reshards_at_once "live;nightly" findings/two_reshards_at_once.py)
 endforeach()

@@ -1,33 +1,26 @@
-"""What `slotlab test` says of `redis-cli --cluster reshard`, on real servers: five of its lines,
-and two of `--cluster fix`.
+"""Compares the predictions of `slotlab test` for reshard and fix with real servers.
 
-Each server announces the port of a door before it. So every command of the tool passes here, and
-the same fault can happen at the same command: what is left open must be the same.
-
-usage: reshard_test.py SLOTLAB [--server redis-server] [--tool redis-cli]
+Each server announces the port of a proxy, which injects the same fault at the same command as the
+simulation. Both must end with the same violated properties.
 """
 
-import argparse
 import contextlib
-import functools
 import itertools
 import json
-import pathlib
 import re
-import shutil
 import socket
 import subprocess
-import sys
 import tempfile
 import threading
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).parent / "findings"))
-import servers  # noqa: E402
+import pytest
 
-KEYS = [key for key in (f"k{i}" for i in range(200_000)) if servers.slot_of(key) == 0][:3]
+import servers
+
+KEYS = [key for key in (f"k{i}" for i in range(200_000)) if servers.key_slot(key) == 0][:3]
 SCENARIO = """title: Three masters
-teaches: What a reshard leaves behind.
+teaches: The state after an interrupted reshard.
 cluster:
   A: {slots: [0-5460], keys: {0: [%s]}}
   B: {slots: [5461-10922]}
@@ -37,30 +30,33 @@ expect: {owned: holds}
 """ % ", ".join(KEYS)
 
 # B has one of the keys already.
-OPEN = (SCENARIO.replace(KEYS[2] + "]", "]")
-        .replace("10922]}", "10922], keys: {0: [%s]}}" % KEYS[2]) +
-        "views: {A: {migrating: {0: B}}, B: {importing: {0: A}}}\n")
+OPEN = (
+    SCENARIO.replace(KEYS[2] + "]", "]").replace("10922]}", "10922], keys: {0: [%s]}}" % KEYS[2])
+    + "views: {A: {migrating: {0: B}}, B: {importing: {0: A}}}\n"
+)
 
-# The first command that begins so, and what happens there.
-LINES = [("CLUSTER SETSLOT 0 importing", "kill after"),
-         ("CLUSTER SETSLOT 0 migrating", "kill after"),
-         ("MIGRATE", "kill after"),
-         ("CLUSTER SETSLOT 0 node", "kill after"),
-         ("CLUSTER SETSLOT 0 node", "lose")]
+# (command prefix, fault): the fault is injected at the first matching command.
+RESHARD_FAULTS = [
+    ("CLUSTER SETSLOT 0 importing", "kill after"),
+    ("CLUSTER SETSLOT 0 migrating", "kill after"),
+    ("MIGRATE", "kill after"),
+    ("CLUSTER SETSLOT 0 node", "kill after"),
+    ("CLUSTER SETSLOT 0 node", "lose"),
+]
 
 
-def raw_reply(stream):
-    """One reply as it came, or nothing."""
+def read_reply(stream):
+    """Reads one raw reply. Returns no bytes at the end of the stream."""
     line = stream.readline()
     if line[:1] == b"$" and line[1:2] != b"-":
         return line + stream.read(int(line[1:]) + 2)
     if line[:1] == b"*":
-        return line + b"".join(raw_reply(stream) for _ in range(int(line[1:])))
+        return line + b"".join(read_reply(stream) for _ in range(int(line[1:])))
     return line
 
 
 def restart(port):
-    """The server keeps what it has, and all its connections close."""
+    """Restarts a server, which keeps its data and closes all connections."""
     node = servers.Node(port)
     assert node("SAVE") == "OK"
     with contextlib.suppress(OSError):
@@ -70,108 +66,134 @@ def restart(port):
 
 
 def pump(source, target):
-    with contextlib.suppress(OSError):  # the other way has ended
+    with contextlib.suppress(OSError):  # the opposite direction has closed
         while data := source.recv(65536):
             target.sendall(data)
         target.shutdown(socket.SHUT_WR)
 
 
-class Doors:
-    """Before all servers: counts the tool's commands, and has one of them fail."""
+class Proxy:
+    """A proxy for all servers that logs the tool's commands and injects one fault."""
 
     def __init__(self):
-        self.commands, self.turn, self.fault, self.process = [], threading.Lock(), None, None
+        self.commands, self.lock, self.fault, self.process = [], threading.Lock(), None, None
 
     def open(self, port):
-        """The port of the door before the server at `port`."""
+        """Starts forwarding to the server at `port` and returns the listening port."""
         listener = socket.create_server(("127.0.0.1", 0))
 
-        def welcome():
+        def accept_loop():
             while True:
                 client, _ = listener.accept()
                 threading.Thread(target=self.serve, args=(client, port), daemon=True).start()
-        threading.Thread(target=welcome, daemon=True).start()
+
+        threading.Thread(target=accept_loop, daemon=True).start()
         return listener.getsockname()[1]
 
     def serve(self, client, port):
         with client, socket.create_connection(("127.0.0.1", port)) as server:
-            answers = server.makefile("rb")
+            replies = server.makefile("rb")
             while data := client.recv(65536):
-                words = data.split(b"\r\n")[2::2]
-                if words[0] in (b"AUTH", b"SELECT"):  # another server, which brings keys
+                args = data.split(b"\r\n")[2::2]
+                if args[0] in (b"AUTH", b"SELECT"):  # a MIGRATE connection from another server
                     server.sendall(data)
                     threading.Thread(target=pump, args=(server, client), daemon=True).start()
                     return pump(client, server)
-                with self.turn:
-                    self.commands.append(" ".join(word.decode() for word in words[:4]))
-                    begins, what = self.fault or ("nothing", "")
-                    hit = self.commands[-1].lower().startswith(begins.lower())
+                with self.lock:
+                    self.commands.append(" ".join(token.decode() for token in args[:4]))
+                    prefix, action = self.fault or ("nothing", "")
+                    hit = self.commands[-1].lower().startswith(prefix.lower())
                     if hit:
                         self.fault = None
-                if hit and what.startswith("restart"):
+                if hit and action.startswith("restart"):
                     return restart(port)
                 server.sendall(data)
-                answer = raw_reply(answers)
-                if hit and what == "kill after":
+                reply = read_reply(replies)
+                if hit and action == "kill after":
                     self.process.kill()
                 if hit:
                     return None
-                client.sendall(answer)
+                client.sendall(reply)
             return None
 
 
 class Cluster(servers.Cluster):
-    """Three masters behind doors."""
+    """Three masters behind a proxy."""
 
     def __init__(self, options):
         super().__init__(options, 3)
-        self.doors, self.addresses = Doors(), {}  # the proxy's address, by server port
+        self.proxy, self.addresses = Proxy(), {}  # the proxy's address, by server port
 
-    def settings(self, port):
-        door = self.doors.open(port)
-        self.addresses[port] = f"127.0.0.1:{door}"
+    def server_args(self, port):
+        proxy_port = self.proxy.open(port)
+        self.addresses[port] = f"127.0.0.1:{proxy_port}"
         debug = ["--enable-debug-command", "local"]
-        return ["--cluster-announce-port", str(door),
-                *([] if self.options.dialect.startswith("redis-6") else debug)]
+        return [
+            "--cluster-announce-port",
+            str(proxy_port),
+            *([] if self.options.dialect.startswith("redis-6") else debug),
+        ]
 
-    def run_with(self, fault, *words):
-        """Runs the tool; true if the fault has happened."""
-        self.doors.fault = fault
-        self.doors.process = subprocess.Popen(self.tool(*words), stdin=subprocess.DEVNULL,
-                                              stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-        self.doors.process.wait()
-        return self.doors.fault is None
+    def run_with(self, fault, *args):
+        """Runs the tool and returns whether the fault was injected."""
+        self.proxy.fault = fault
+        self.proxy.process = subprocess.Popen(
+            self.tool(*args),
+            stdin=subprocess.DEVNULL,
+            stdout=subprocess.DEVNULL,
+            stderr=subprocess.DEVNULL,
+        )
+        self.proxy.process.wait()
+        return self.proxy.fault is None
 
     def open_half(self):
-        """As OPEN has it."""
+        """Creates the half-migrated slot of the OPEN scenario."""
         a, b = self.nodes[:2]
-        for reply in (b("CLUSTER", "SETSLOT", 0, "IMPORTING", a.id),
-                      a("CLUSTER", "SETSLOT", 0, "MIGRATING", b.id),
-                      a("MIGRATE", "127.0.0.1", b.port, KEYS[2], 0, 5000)):
+        for reply in (
+            b("CLUSTER", "SETSLOT", 0, "IMPORTING", a.id),
+            a("CLUSTER", "SETSLOT", 0, "MIGRATING", b.id),
+            a("MIGRATE", "127.0.0.1", b.port, KEYS[2], 0, 5000),
+        ):
             assert reply == "OK", reply
 
-    def all_settle(self):
+    def wait_for_gossip(self):
         """Waits until all nodes, restarted ones too, have exchanged heartbeats."""
         for node in self.nodes:
-            node.streams = threading.local()  # other connections
+            node.streams = threading.local()  # forces a reconnect
         for _ in range(2):  # a heartbeat may cause an UPDATE or a new epoch
             start = time.time() * 1000
-            assert servers.until(lambda: all(
-                int(line[5]) > start for node in self.nodes
-                for line in node.table().values() if line[0] != node.id), 60)
+            assert servers.wait_until(
+                lambda: all(
+                    int(line[5]) > start
+                    for node in self.nodes
+                    for line in node.local_view().values()
+                    if line[0] != node.id
+                ),
+                60,
+            )
 
-    def violated(self):
-        """The names of what is not as it should be, once the nodes have told each other all."""
-        self.all_settle()
-        own = [node.table()[node.id] for node in self.nodes]
-        owners = {next((id for id, line in node.table().items()
-                        if any(word.split("-")[0] == "0" for word in line[8:])), None)
-                  for node in self.nodes}
+    def find_violations(self):
+        """Returns the properties that are violated after gossip has converged."""
+        self.wait_for_gossip()
+        own = [node.local_view()[node.id] for node in self.nodes]
+        owners = {
+            next(
+                (
+                    id
+                    for id, line in node.local_view().items()
+                    if any(token.split("-")[0] == "0" for token in line[8:])
+                ),
+                None,
+            )
+            for node in self.nodes
+        }
         # Redis 8 hides orphaned keys from COUNTKEYSINSLOT. All keys are in slot 0.
-        keys = [sum(map(int, re.findall(r":keys=(\d+)", node("INFO", "keyspace"))))
-                for node in self.nodes]
+        keys = [
+            sum(map(int, re.findall(r":keys=(\d+)", node("INFO", "keyspace"))))
+            for node in self.nodes
+        ]
         found = set()
-        if any(word[0] == "[" for line in own for word in line[8:]):
+        if any(token[0] == "[" for line in own for token in line[8:]):
             found.add("closed")
         if len(owners) > 1:
             found.add("agreed")
@@ -184,69 +206,88 @@ class Cluster(servers.Cluster):
         return found
 
 
-def tool_words(address, source, target):
-    return ["reshard", address, "--cluster-from", source, "--cluster-to", target,
-            "--cluster-slots", "1", "--cluster-yes"]
+def make_reshard_args(address, source, target):
+    return [
+        "reshard",
+        address,
+        "--cluster-from",
+        source,
+        "--cluster-to",
+        target,
+        "--cluster-slots",
+        "1",
+        "--cluster-yes",
+    ]
 
 
-def expected(options, scenario, begins, what, *words):
-    """What is violated in the end, by `slotlab test`."""
+def predict_violations(options, scenario, prefix, action, *args):
+    """Returns the violated properties that `slotlab test` predicts."""
+
     def runs(*more):
-        done = subprocess.run([options.slotlab, "test", file.name, "--json", *more, "--dialect",
-                               options.dialect, "--", options.tool, "--cluster", *words],
-                              stdout=subprocess.PIPE, text=True, check=False)
-        return json.loads(done.stdout)
+        result = subprocess.run(
+            [
+                options.slotlab,
+                "test",
+                file.name,
+                "--json",
+                *more,
+                "--dialect",
+                options.dialect,
+                "--",
+                options.tool,
+                "--cluster",
+                *args,
+            ],
+            stdout=subprocess.PIPE,
+            text=True,
+            check=False,
+        )
+        return json.loads(result.stdout)
+
     with tempfile.NamedTemporaryFile("w", suffix=".yaml") as file:
         file.write(scenario)
         file.flush()
-        commands = [each["command"].lower() for each in runs("--faults", "0")["commands"]]
-        number = next(n for n, text in zip(itertools.count(1), commands)
-                      if text.startswith(begins.lower()))
-        again = ["--again"] if words[0] == "fix" else []
-        faults = [what.replace("restart", "crash"), what] if what.startswith("restart") else [what]
-        run, = runs(*(f"--at={number} {each}" for each in faults), *again)["runs"]
+        commands = [item["command"].lower() for item in runs("--faults", "0")["commands"]]
+        number = next(
+            n for n, text in zip(itertools.count(1), commands) if text.startswith(prefix.lower())
+        )
+        again = ["--again"] if args[0] == "fix" else []
+        faults = (
+            [action.replace("restart", "crash"), action]
+            if action.startswith("restart")
+            else [action]
+        )
+        (run,) = runs(*(f"--at={number} {item}" for item in faults), *again)["runs"]
         return set(run["violated"])
 
 
-def compare(options, begins, what, tool):
-    """Asserts that real servers end in the state that `slotlab test` predicts."""
-    words = ["fix", "{A}"] if tool == "fix" else tool_words("{A}", "{A.id}", "{B.id}")
-    virtual = expected(options, OPEN if tool == "fix" else SCENARIO, begins, what, *words)
-    with Cluster(options) as cluster:
+@pytest.mark.parametrize(
+    "prefix, action, tool",
+    [
+        *((*fault, "reshard") for fault in RESHARD_FAULTS),
+        # B has closed the slot but keeps an orphaned key, which the next fix does not detect.
+        ("CLUSTER SETSLOT 0 node", "kill after", "fix"),
+        # B loads a key of an unassigned slot, claims it, and deletes the key when A's claim wins.
+        ("CLUSTER SETSLOT 0 node", "restart B", "fix"),
+    ],
+)
+def test_real_servers_match_the_prediction(live_options, prefix, action, tool):
+    args = ["fix", "{A}"] if tool == "fix" else make_reshard_args("{A}", "{A.id}", "{B.id}")
+    predicted = predict_violations(
+        live_options, OPEN if tool == "fix" else SCENARIO, prefix, action, *args
+    )
+    with Cluster(live_options) as cluster:
         a, b = cluster.nodes[:2]
         for key in KEYS:
             assert a("SET", key, "here") == "OK"
         if tool == "fix":
             cluster.open_half()
-            assert cluster.run_with((begins, what), "fix", cluster.addresses[a.port])
-            cluster.all_settle()
+            assert cluster.run_with((prefix, action), "fix", cluster.addresses[a.port])
+            cluster.wait_for_gossip()
             cluster.run_with(None, "fix", cluster.addresses[a.port])
         else:
-            assert cluster.run_with((begins, what),
-                                    *tool_words(cluster.addresses[a.port], a.id, b.id))
-        real = cluster.violated()
-    assert real == virtual, f"model: {sorted(virtual)}, real servers: {sorted(real)}"
-    return f"violated in both: {sorted(real)}"
-
-
-def main():
-    parser = argparse.ArgumentParser(description=__doc__,
-                                     formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("slotlab")
-    parser.add_argument("--server", default="redis-server")
-    parser.add_argument("--tool", default="redis-cli")
-    options = parser.parse_args()
-    options.server = shutil.which(options.server)  # it starts again by its whole name
-    banner = subprocess.check_output([options.server, "--version"], text=True).lower()
-    options.dialect = "-".join(re.match(r"(\w+) server v=([\d.]+)", banner).groups())
-    tried = [(*line, "reshard") for line in LINES]
-    # B has forgotten the slot, and its key still lies there; the next fix sees nothing.
-    tried.append(("CLUSTER SETSLOT 0 node", "kill after", "fix"))
-    # B finds a key of a slot that nobody has, takes the slot, and deletes the key for A's claim.
-    tried.append(("CLUSTER SETSLOT 0 node", "restart B", "fix"))
-    return servers.run_cases({", ".join(each): functools.partial(compare, options, *each)
-                              for each in tried})
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+            assert cluster.run_with(
+                (prefix, action), *make_reshard_args(cluster.addresses[a.port], a.id, b.id)
+            )
+        real = cluster.find_violations()
+    assert real == predicted, f"model: {sorted(predicted)}, real servers: {sorted(real)}"

@@ -36,9 +36,16 @@ class Runner:
         self.coverage = {kind: {} for kind in KINDS}  # kind -> test -> mutant numbers
         self.idle = queue.SimpleQueue()
         for _ in range(jobs):
-            self.idle.put(subprocess.Popen([program], cwd=ROOT, text=True,
-                                           env={**os.environ, "RC_PARAMS": "seed=1"},
-                                           stdin=subprocess.PIPE, stdout=subprocess.PIPE))
+            self.idle.put(
+                subprocess.Popen(
+                    [program],
+                    cwd=ROOT,
+                    text=True,
+                    env={**os.environ, "RC_PARAMS": "seed=1"},
+                    stdin=subprocess.PIPE,
+                    stdout=subprocess.PIPE,
+                )
+            )
 
     def close(self):
         while not self.idle.empty():
@@ -47,15 +54,19 @@ class Runner:
     def run(self, number, kind, tests):
         process = self.idle.get()
         try:
-            print(json.dumps({"mutant": number, "kind": kind, "tests": tests}),
-                  file=process.stdin, flush=True)
+            print(
+                json.dumps({"mutant": number, "kind": kind, "tests": tests}),
+                file=process.stdin,
+                flush=True,
+            )
             return json.loads(process.stdout.readline())
         finally:
             self.idle.put(process)
 
     def list_tests(self):
         listing = subprocess.check_output(
-            [self.program, "--gtest_list_tests", f"--gtest_filter=-{SLOW_UNIT_TESTS}"], text=True)
+            [self.program, "--gtest_list_tests", f"--gtest_filter=-{SLOW_UNIT_TESTS}"], text=True
+        )
         suite = ""
         for line in listing.splitlines():
             name = line.split("#")[0].strip()
@@ -63,8 +74,10 @@ class Runner:
                 yield "unit tests", suite + name
             else:
                 suite = name
-        for kind, pattern in (("transcripts", "tests/data/transcripts/**/*.json"),
-                              ("scenarios", "scenarios/**/*.yaml")):
+        for kind, pattern in (
+            ("transcripts", "tests/data/transcripts/**/*.json"),
+            ("scenarios", "scenarios/**/*.yaml"),
+        ):
             for path in sorted(ROOT.glob(pattern)):
                 if path.parent.name != "large":
                     yield kind, path.relative_to(ROOT).as_posix()
@@ -81,14 +94,19 @@ class Runner:
                 omitted += 1
             else:
                 raise ValueError(f"{test} {reply['result']} without any mutant")
-        print(", ".join(f"{len(self.coverage[kind])} {kind}" for kind in KINDS)
-              + f"; {omitted} larger scenarios omitted", flush=True)
+        print(
+            ", ".join(f"{len(self.coverage[kind])} {kind}" for kind in KINDS)
+            + f"; {omitted} larger scenarios omitted",
+            flush=True,
+        )
 
     def classify(self, number):
         """Returns the outcome of a mutant. The first test that does not pass decides it."""
         for kind, coverage in self.coverage.items():
-            tests = sorted((test for test in coverage if number in coverage[test]),
-                           key=lambda test: len(coverage[test]))  # most specific first
+            tests = sorted(
+                (test for test in coverage if number in coverage[test]),
+                key=lambda test: len(coverage[test]),
+            )  # most specific first
             result = self.run(number, kind, tests)["result"]
             if result != "passed":
                 return f"killed by {kind}" if result == "failed" else result
@@ -104,8 +122,11 @@ def read_mutants(build):
         seen[at, mutant["change"]] += 1
         times = seen[at, mutant["change"]]
         change = mutant["change"] + (f" ({times})" if times > 1 else "")
-        mutant.update(number=number, key=(at, change),
-                      label=f"{mutant['file']}:{mutant['line']}: {mutant['function']}: {change}")
+        mutant.update(
+            number=number,
+            key=(at, change),
+            label=f"{mutant['file']}:{mutant['line']}: {mutant['function']}: {change}",
+        )
     return mutants
 
 
@@ -120,20 +141,26 @@ def wilson_interval(successes, n):
 def summarize(outcomes):
     killed, n = sum(outcome in KILLED for outcome in outcomes), len(outcomes)
     low, high = wilson_interval(killed, n)
-    return "\n".join([f"score: {killed} of {n} killed, {100 * killed / n:.1f} % "
-                      f"(95 % confidence interval: {100 * low:.1f} to {100 * high:.1f} %)",
-                      *(f"{outcomes.count(outcome):6} {outcome}" for outcome in OUTCOMES)])
+    return "\n".join(
+        [
+            f"score: {killed} of {n} killed, {100 * killed / n:.1f} % "
+            f"(95 % confidence interval: {100 * low:.1f} to {100 * high:.1f} %)",
+            *(f"{outcomes.count(outcome):6} {outcome}" for outcome in OUTCOMES),
+        ]
+    )
 
 
 def measure(options):
     deadline = time.monotonic() + 60 * options.minutes
     mutants = read_mutants(options.build)
-    excused = {(each["at"], each["change"])
-               for each in tomllib.loads(REASONS.read_text(encoding="utf-8"))["mutant"]}
+    excused = {
+        (each["at"], each["change"])
+        for each in tomllib.loads(REASONS.read_text(encoding="utf-8"))["mutant"]
+    }
     stale = excused - {mutant["key"] for mutant in mutants}
     sample = [mutant for mutant in mutants if options.only in mutant["label"]]
     random.Random(options.seed).shuffle(sample)
-    sample = sample[:options.count]
+    sample = sample[: options.count]
     if not sample:
         raise ValueError("no mutant is selected; check --only and --count")
     print(f"{len(sample)} of {len(mutants)} mutants, seed {options.seed}", flush=True)
@@ -155,8 +182,11 @@ def measure(options):
                 stale.add(mutant["key"])
             outcomes.append(outcome)
             if outcome not in KILLED:
-                print(f"[{len(outcomes)}/{len(sample)}] {outcome}: "
-                      f"#{mutant['number']} {mutant['label']}", flush=True)
+                print(
+                    f"[{len(outcomes)}/{len(sample)}] {outcome}: "
+                    f"#{mutant['number']} {mutant['label']}",
+                    flush=True,
+                )
     runner.close()
 
     if outcomes:
@@ -164,8 +194,9 @@ def measure(options):
     usage = resource.getrusage(resource.RUSAGE_CHILDREN)
     print(f"{(usage.ru_utime + usage.ru_stime) / 60:.1f} minutes of CPU time")
     for at, change in sorted(stale):
-        print(f"reasons.toml: remove this mutant, which is killed or does not exist: "
-              f"{at}: {change}")
+        print(
+            f"reasons.toml: remove this mutant, which is killed or does not exist: {at}: {change}"
+        )
     if len(outcomes) < len(sample):
         print(f"inconclusive: time ran out after {len(outcomes)} of {len(sample)} mutants")
         return 3

@@ -17,14 +17,25 @@ from clang.cindex import CursorKind, Index, TypeKind
 BATCH = 12  # sources parsed together, as the presets compile them
 OPPOSITE = {"true": "false", "false": "true"}
 OFF_BY_ONE = {"<": "<=", "<=": "<", ">": ">=", ">=": ">"}
-FUNCTOR = {"<": "std::less<>", "<=": "std::less_equal<>", ">": "std::greater<>",
-           ">=": "std::greater_equal<>"}
+FUNCTOR = {
+    "<": "std::less<>",
+    "<=": "std::less_equal<>",
+    ">": "std::greater<>",
+    ">=": "std::greater_equal<>",
+}
 COMPARISONS = ("==", "!=", "<", "<=", ">", ">=")
-FUNCTIONS = (CursorKind.FUNCTION_DECL, CursorKind.CXX_METHOD, CursorKind.CONSTRUCTOR,
-             CursorKind.FUNCTION_TEMPLATE, CursorKind.DESTRUCTOR)
+FUNCTIONS = (
+    CursorKind.FUNCTION_DECL,
+    CursorKind.CXX_METHOD,
+    CursorKind.CONSTRUCTOR,
+    CursorKind.FUNCTION_TEMPLATE,
+    CursorKind.DESTRUCTOR,
+)
 BLOCKS = (CursorKind.COMPOUND_STMT, CursorKind.CASE_STMT, CursorKind.DEFAULT_STMT)
-EXEMPT = re.compile(r"[\w.>()-]*\bnote\(|SIM_ASSERT\(|static_assert\(|"
-                    r"return [\w.]*note\(|return fmt::format\(")
+EXEMPT = re.compile(
+    r"[\w.>()-]*\bnote\(|SIM_ASSERT\(|static_assert\(|"
+    r"return [\w.]*note\(|return fmt::format\("
+)
 
 
 class Source:
@@ -35,13 +46,18 @@ class Source:
         self.edits = []  # (offset, 0 closes or 1 opens, order, text, characters replaced)
         self.function = ""
 
-    def of(self, node):
-        return self.text[node.extent.start.offset:node.extent.end.offset].decode()
+    def read_text(self, node):
+        return self.text[node.extent.start.offset : node.extent.end.offset].decode()
 
-    def mutant(self, node, change):
-        self.mutants.append({"file": self.name, "line": node.extent.start.line,
-                             "function": self.function,
-                             "change": re.sub(r"\s+", " ", change)})
+    def add_mutant(self, node, change):
+        self.mutants.append(
+            {
+                "file": self.name,
+                "line": node.extent.start.line,
+                "function": self.function,
+                "change": re.sub(r"\s+", " ", change),
+            }
+        )
         return len(self.mutants)
 
     def wrap(self, start, end, before, after):
@@ -49,7 +65,7 @@ class Source:
         self.edits.append((start, 1, order, before, 0))
         self.edits.append((end, 0, -order, after, 0))
 
-    def around(self, node, before, after):
+    def wrap_node(self, node, before, after):
         self.wrap(node.extent.start.offset, node.extent.end.offset, before, after)
 
     def render(self):
@@ -68,14 +84,15 @@ def unwrap(node):
     """Strips implicit conversions and parentheses."""
     while node.kind in (CursorKind.UNEXPOSED_EXPR, CursorKind.PAREN_EXPR):
         inside = children(node)
-        if len(inside) != 1 or (node.kind == CursorKind.UNEXPOSED_EXPR and
-                                inside[0].extent != node.extent):
+        if len(inside) != 1 or (
+            node.kind == CursorKind.UNEXPOSED_EXPR and inside[0].extent != node.extent
+        ):
             break
         node = inside[0]
     return node
 
 
-def operator_of(source, node):
+def split_operator(source, node):
     """Returns the operator and the operands of a built-in or overloaded binary expression."""
     inside = children(node)
     if node.kind == CursorKind.CALL_EXPR and len(inside) == 3:
@@ -83,49 +100,49 @@ def operator_of(source, node):
         return (named.group(1), inside[0], inside[2]) if named else ("", None, None)
     if node.kind != CursorKind.BINARY_OPERATOR or len(inside) != 2:
         return "", None, None
-    between = source.text[inside[0].extent.end.offset:inside[1].extent.start.offset]
+    between = source.text[inside[0].extent.end.offset : inside[1].extent.start.offset]
     return between.decode().strip(), inside[0], inside[1]
 
 
 def mutate_comparison(source, node):
-    sign, left, right = operator_of(source, node)
+    sign, left, right = split_operator(source, node)
     if sign not in COMPARISONS or node.kind != CursorKind.BINARY_OPERATOR:
         return
-    a, b = source.of(left), source.of(right)
+    a, b = source.read_text(left), source.read_text(right)
     begin, end = left.extent.end.offset, right.extent.start.offset
     if b == "0" and sign in ("==", "!=", ">"):
-        name = {"==": "is_zero", "!=": "is_nonzero", ">": "is_positive"}[sign]
-        n = source.mutant(node, f"{a} {sign} 0 becomes {a} {'<=' if sign == '==' else '>'} 1")
-        source.around(node, f"::slotlab::mutation::{name}({n}, (", "")
+        name = {"==": "none", "!=": "some", ">": "more"}[sign]
+        n = source.add_mutant(node, f"{a} {sign} 0 becomes {a} {'<=' if sign == '==' else '>'} 1")
+        source.wrap_node(node, f"::slotlab::mutation::{name}({n}, (", "")
         source.edits.append((begin, 0, 1, "))", right.extent.end.offset - begin))
     elif sign in OFF_BY_ONE:
-        n = source.mutant(node, f"{a} {sign} {b} becomes {a} {OFF_BY_ONE[sign]} {b}")
+        n = source.add_mutant(node, f"{a} {sign} {b} becomes {a} {OFF_BY_ONE[sign]} {b}")
         functors = f"{FUNCTOR[sign]}, {FUNCTOR[OFF_BY_ONE[sign]]}"
-        source.around(node, f"::slotlab::mutation::compare<{functors}>({n}, (", "))")
+        source.wrap_node(node, f"::slotlab::mutation::compare<{functors}>({n}, (", "))")
         source.edits.append((begin, 0, 1, "), (", end - begin))
 
 
 def mutate_condition(source, node, values=("true", "false")):
     """Mutates each operand of a condition. `values` are the constants that may replace it."""
     node = unwrap(node)
-    sign, left, right = operator_of(source, node)
+    sign, left, right = split_operator(source, node)
     if sign in ("&&", "||"):
         neutral = "true" if sign == "&&" else "false"
         mutate_condition(source, left, (neutral, OPPOSITE[neutral]))
         mutate_condition(source, right, (neutral,))
         return
     inside = children(node)
-    if node.kind == CursorKind.UNARY_OPERATOR and inside and source.of(node).startswith("!"):
-        if operator_of(source, unwrap(inside[0]))[0] in ("&&", "||"):
+    if node.kind == CursorKind.UNARY_OPERATOR and inside and source.read_text(node).startswith("!"):
+        if split_operator(source, unwrap(inside[0]))[0] in ("&&", "||"):
             mutate_condition(source, inside[0], values)
             return
-    text = source.of(node)
+    text = source.read_text(node)
     before = "("
     for value in values:
         if value != text:
-            n = source.mutant(node, f"{text} becomes {value}")
+            n = source.add_mutant(node, f"{text} becomes {value}")
             before += f"::slotlab::mutation::active({n}) ? {value} : "
-    source.around(node, before + "static_cast<bool>(", "))")
+    source.wrap_node(node, before + "static_cast<bool>(", "))")
     mutate_comparison(source, node)
     for child in inside:
         visit(source, child)
@@ -133,21 +150,22 @@ def mutate_condition(source, node, values=("true", "false")):
 
 def mutate_statement(source, node):
     """Mutates the parts of a statement, and makes an expression statement deletable."""
-    text = source.of(node)
+    text = source.read_text(node)
     if EXEMPT.match(text):
         return
     if node.kind.is_expression():
         end = source.text.index(b";", node.extent.end.offset) + 1
-        n = source.mutant(node, f"{text}; is deleted")
-        source.wrap(node.extent.start.offset, end,
-                    f"{{ if (!::slotlab::mutation::active({n})) ", " }")
+        n = source.add_mutant(node, f"{text}; is deleted")
+        source.wrap(
+            node.extent.start.offset, end, f"{{ if (!::slotlab::mutation::active({n})) ", " }"
+        )
     visit(source, node)
 
 
 def is_exempt(source, node):
     if node.kind == CursorKind.COMPOUND_STMT:
         return all(is_exempt(source, child) for child in children(node))
-    return EXEMPT.match(source.of(node)) and not source.of(node).startswith("return")
+    return EXEMPT.match(source.read_text(node)) and not source.read_text(node).startswith("return")
 
 
 def header_end(text, offset):
@@ -168,7 +186,7 @@ def mutate_if(source, node):
     if all(is_exempt(source, branch) for branch in branches):
         return
     declared = [child for child in head if not child.kind.is_expression()]
-    if declared and b";" not in source.text[node.extent.start.offset:end]:
+    if declared and b";" not in source.text[node.extent.start.offset : end]:
         value = children(declared[0])
         if declared[0].kind == CursorKind.DECL_STMT:
             value = children(value[0])
@@ -182,8 +200,8 @@ def mutate_if(source, node):
 
 
 def mutate_value(source, node):
-    n = source.mutant(node, f"{source.of(node)} becomes nothing")
-    source.around(node, f"::slotlab::mutation::value({n}, ", ")")
+    n = source.add_mutant(node, f"{source.read_text(node)} becomes nothing")
+    source.wrap_node(node, f"::slotlab::mutation::value({n}, ", ")")
     visit(source, node)
 
 
@@ -206,11 +224,11 @@ def visit(source, node):
     elif node.kind == CursorKind.RETURN_STMT:
         if inside and inside[0].type.get_canonical().kind == TypeKind.BOOL:
             mutate_condition(source, inside[0])
-        elif not EXEMPT.match(source.of(node)):
+        elif not EXEMPT.match(source.read_text(node)):
             for child in inside:
                 visit(source, child)
     elif node.kind == CursorKind.VAR_DECL:
-        text = source.of(node)
+        text = source.read_text(node)
         expressions = [child for child in inside if child.kind.is_expression()]
         if text.startswith(("constexpr", "static constexpr")):
             for child in inside:
@@ -221,12 +239,12 @@ def visit(source, node):
             for child in expressions:
                 visit(source, child)
     elif node.kind == CursorKind.LAMBDA_EXPR:
-        if "-> std::string " not in source.of(node).split("{")[0]:
+        if "-> std::string " not in source.read_text(node).split("{")[0]:
             visit(source, inside[-1])
-    elif node.kind == CursorKind.UNARY_OPERATOR and source.of(node).startswith("!="):
+    elif node.kind == CursorKind.UNARY_OPERATOR and source.read_text(node).startswith("!="):
         for child in children(unwrap(inside[0])):  # a != b, rewritten as !(a == b)
             visit(source, child)
-    elif operator_of(source, node)[0] in COMPARISONS + ("&&", "||"):
+    elif split_operator(source, node)[0] in COMPARISONS + ("&&", "||"):
         mutate_condition(source, node)
     else:
         for child in inside:
@@ -245,13 +263,17 @@ def visit_functions(sources, root, node):
     for child in children(node):
         name = child.location.file.name if child.location.file else ""
         source = sources.get(pathlib.Path(name).as_posix())
-        if child.kind in (CursorKind.NAMESPACE, CursorKind.UNEXPOSED_DECL, CursorKind.CLASS_DECL,
-                          CursorKind.STRUCT_DECL):
+        if child.kind in (
+            CursorKind.NAMESPACE,
+            CursorKind.UNEXPOSED_DECL,
+            CursorKind.CLASS_DECL,
+            CursorKind.STRUCT_DECL,
+        ):
             if source:
                 visit_functions(sources, root, child)
         elif source and child.kind in FUNCTIONS and child.is_definition():
             bodies = [c for c in children(child) if c.kind == CursorKind.COMPOUND_STMT]
-            if source.of(child).startswith("constexpr") or child.spelling.endswith("_text"):
+            if source.read_text(child).startswith("constexpr") or child.spelling.endswith("_text"):
                 continue
             source.function = child.spelling
             for body in bodies:
@@ -261,12 +283,16 @@ def visit_functions(sources, root, node):
 def mutate(root, names, output):
     mutants = []
     for first in range(0, len(names), BATCH):
-        batch = names[first:first + BATCH]
-        sources = {(root / name).as_posix(): Source(name, (root / name).read_bytes(), mutants)
-                   for name in batch}
+        batch = names[first : first + BATCH]
+        sources = {
+            (root / name).as_posix(): Source(name, (root / name).read_bytes(), mutants)
+            for name in batch
+        }
         unit = Index.create().parse(
-            "batch.cc", args=["-std=c++20", f"-I{root}"],
-            unsaved_files=[("batch.cc", "".join(f'#include "{path}"\n' for path in sources))])
+            "batch.cc",
+            args=["-std=c++20", f"-I{root}"],
+            unsaved_files=[("batch.cc", "".join(f'#include "{path}"\n' for path in sources))],
+        )
         for problem in unit.diagnostics:
             # Clang before 16 rejects these C++20 constructs but continues to parse.
             known = re.search("reference to local binding|call to '__begin'", problem.spelling)

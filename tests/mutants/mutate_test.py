@@ -1,11 +1,8 @@
-#!/usr/bin/python3
 """Tests the mutation tool: the mutants of a small program, and how outcomes are counted."""
 
 import json
 import pathlib
 import subprocess
-import tempfile
-import unittest
 
 import mutants
 import mutate
@@ -38,36 +35,44 @@ KILLED = {
 }
 
 
-class Mutate(unittest.TestCase):
-    def test_each_number_selects_its_mutant(self):
-        with tempfile.TemporaryDirectory() as directory:
-            root = pathlib.Path(directory)
-            (root / "small.cc").write_text(PROGRAM)
-            mutate.mutate(root, ["small.cc"], root / "mutated")
-            program = root / "small"
-            subprocess.run(["g++", "-std=c++20", "-include", HERE / "mutation.h", "-o", program,
-                            root / "mutated" / "small.cc"], check=True)
-            self.assertEqual(subprocess.run([program]).returncode, 0)
-            found = {}
-            for number, mutant in enumerate(
-                    json.loads((root / "mutated" / "mutants.json").read_text()), 1):
-                if mutant["function"] != "main":
-                    status = subprocess.run([program], env={"SLOTLAB_MUTANT": str(number)})
-                    found[f"{mutant['function']}: {mutant['change']}"] = status.returncode != 0
-            self.assertEqual(found, KILLED)
+def test_each_number_selects_its_mutant(tmp_path):
+    root = tmp_path
+    (root / "small.cc").write_text(PROGRAM)
+    mutate.mutate(root, ["small.cc"], root / "mutated")
+    program = root / "small"
+    subprocess.run(
+        [
+            "g++",
+            "-std=c++20",
+            "-include",
+            HERE / "mutation.h",
+            "-o",
+            program,
+            root / "mutated" / "small.cc",
+        ],
+        check=True,
+    )
+    assert subprocess.run([program]).returncode == 0
+    found = {}
+    for number, mutant in enumerate(json.loads((root / "mutated" / "mutants.json").read_text()), 1):
+        if mutant["function"] != "main":
+            status = subprocess.run([program], env={"SLOTLAB_MUTANT": str(number)})
+            found[f"{mutant['function']}: {mutant['change']}"] = status.returncode != 0
+    assert found == KILLED
 
 
-class Score(unittest.TestCase):
-    def test_crashes_timeouts_and_excuses_are_not_kills(self):
-        outcomes = ["killed by unit tests", "killed by transcripts", "crashed", "timed out",
-                    "survived, excused"]
-        self.assertIn("score: 2 of 5 killed, 40.0 %", mutants.summarize(outcomes))
+def test_crashes_timeouts_and_excuses_are_not_kills():
+    outcomes = [
+        "killed by unit tests",
+        "killed by transcripts",
+        "crashed",
+        "timed out",
+        "survived, excused",
+    ]
+    assert "score: 2 of 5 killed, 40.0 %" in mutants.summarize(outcomes)
 
-    def test_interval_matches_the_published_one(self):
-        # Newcombe, Statistics in Medicine 17 (1998), 857-872: the score method for 81 of 263.
-        low, high = mutants.wilson_interval(81, 263)
-        self.assertEqual((round(low, 4), round(high, 4)), (0.2553, 0.3662))
 
-
-if __name__ == "__main__":
-    unittest.main()
+def test_interval_matches_the_published_one():
+    # Newcombe, Statistics in Medicine 17 (1998), 857-872: the score method for 81 of 263.
+    low, high = mutants.wilson_interval(81, 263)
+    assert (round(low, 4), round(high, 4)) == (0.2553, 0.3662)

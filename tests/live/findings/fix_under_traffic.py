@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""A reshard is cut off in the middle of a slot, and fix repairs it while clients count.
+"""A reshard is interrupted within a slot, and fix repairs it while clients increment counters.
 
-The clients follow MOVED and ASK as they should, and know what they were answered. Afterwards many
-counters are too low: fix closed the slot at the node with more keys before the others were back,
-and until they were, clients began those anew. Control: steps 3 to 5 of the manual finish the move.
+The clients follow MOVED and ASK and count acknowledged increments. Many counters end up too low:
+fix closes the slot on the node with more keys before it migrates the others back, and meanwhile
+clients recreate them from zero. Control: steps 3 to 5 of the manual complete the migration.
 """
 
 import random
@@ -17,7 +17,7 @@ COUNTERS = 4000
 
 
 class Client(threading.Thread):
-    """Adds one to counters drawn by chance, and knows how often it was told that this was done."""
+    """Increments random counters and counts the acknowledged increments."""
 
     def __init__(self, nodes, owner, keys):
         super().__init__(daemon=True)
@@ -28,38 +28,40 @@ class Client(threading.Thread):
         keys = list(self.added)
         while not self.done:
             key = random.choice(keys)
-            self.added[key] += not self.add_one(key).startswith("-")
+            self.added[key] += not self.increment(key).startswith("-")
 
-    def add_one(self, key):
-        answer = self.owner("INCR", key)
-        while answer.startswith("-MOVED"):
-            self.owner = self.nodes[answer.rsplit(":", 1)[1]]
-            answer = self.owner("INCR", key)
-        if answer.startswith("-ASK "):
-            other = self.nodes[answer.rsplit(":", 1)[1]]
+    def increment(self, key):
+        reply = self.owner("INCR", key)
+        while reply.startswith("-MOVED"):
+            self.owner = self.nodes[reply.rsplit(":", 1)[1]]
+            reply = self.owner("INCR", key)
+        if reply.startswith("-ASK "):
+            other = self.nodes[reply.rsplit(":", 1)[1]]
             other("ASKING")
-            answer = other("INCR", key)
-        return answer
+            reply = other("INCR", key)
+        return reply
 
 
 def finish(source, target, slot):
     """Steps 3 to 5 of the manual."""
-    answers = set()
+    replies = set()
     while keys := source("CLUSTER", "GETKEYSINSLOT", slot, 10):
-        answers.add(source("MIGRATE", "127.0.0.1", target.port, "", 0, 5000, "KEYS", *keys))
+        replies.add(source("MIGRATE", "127.0.0.1", target.port, "", 0, 5000, "KEYS", *keys))
     for node in (target, source):
-        answers.add(node("CLUSTER", "SETSLOT", slot, "NODE", target.id))
-    return "ended well" if answers == {"OK"} else f"were answered {answers}"
+        replies.add(node("CLUSTER", "SETSLOT", slot, "NODE", target.id))
+    return "succeeded" if replies == {"OK"} else f"returned {replies}"
 
 
 def repair(options, by_fix):
     with servers.Cluster(options, 3) as cluster:
         source, _, target = cluster.nodes
-        tag, = source.fill(1)
-        slot, keys = servers.slot_of(tag), [f"{{{tag}}}{number}" for number in range(COUNTERS)]
+        (tag,) = source.fill(1)
+        slot, keys = servers.key_slot(tag), [f"{{{tag}}}{number}" for number in range(COUNTERS)]
         for key in keys:
             source("SET", key, 0)
-        moved = cluster.cut_off(cluster.reshard(source, target, 1), target, slot, COUNTERS // 4)
+        moved = cluster.interrupt_reshard(
+            cluster.reshard(source, target, 1), target, slot, COUNTERS // 4
+        )
         clients = [Client(cluster.nodes, source, keys) for _ in range(2)]
         for client in clients:
             client.start()
@@ -74,11 +76,13 @@ def repair(options, by_fix):
             client.join()
         cluster.settle(5)
         owner = next(node for node in cluster.nodes if slot in node.claims())
-        right = {key: sum(client.added[key] for client in clients) for key in keys}
-        wrong = sum(int(owner("GET", key) or 0) != right[key] for key in keys)
-        return wrong > 0, (f"cut off after {moved} of {COUNTERS} counters, {end}; "
-                           f"{sum(right.values())} times one added; counters wrong: {wrong}")
+        expected = {key: sum(client.added[key] for client in clients) for key in keys}
+        wrong = sum(int(owner("GET", key) or 0) != expected[key] for key in keys)
+        return wrong > 0, (
+            f"interrupted after {moved} of {COUNTERS} counters, {end}; "
+            f"{sum(expected.values())} increments; incorrect counters: {wrong}"
+        )
 
 
 if __name__ == "__main__":
-    sys.exit(servers.show(__doc__, 3, repair))
+    sys.exit(servers.reproduce(__doc__, 3, repair))

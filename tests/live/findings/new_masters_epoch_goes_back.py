@@ -1,44 +1,49 @@
 #!/usr/bin/env python3
-"""Master B stands still, its replica B1 takes over, and then takes a slot from C by hand.
+"""Master B is paused. Its replica B1 takes over and then imports a slot from C.
 
-When B goes on, it hears of B1's first config epoch before it hears of the later one with the slot,
-and says so. B1 then sets its own epoch back. C has not heard of the move yet: its older claim wins
-at B1, B1's wins at C, and nobody has the slot any more. Predicted for servers that go by the old
-master's word (Redis since 7.4); that the epoch goes back was recorded on Redis 8.6.2. Redis 7.0 and
-7.2 do not do it. Control: B does not stand still.
+When B resumes, it receives and gossips B1's first config epoch before it learns the later one. B1
+then lowers its own epoch. C has not learned of the migration, so its older claim wins on B1 while
+B1's claim wins on C, and the slot has no owner. Predicted for servers that trust the demoted
+master's message (Redis 7.2.11 and 7.4), but not for Redis 7.0. The epoch regression was recorded on
+Redis 8.6.2. Control: B is not paused.
 """
 
 import signal
 import sys
 
 import servers
-from servers import until
+from servers import wait_until
 
 
-def take_over_and_take_in(options, harmful):
+def fail_over_and_import(options, trigger):
     with servers.Cluster(options, 3, replicas=1) as cluster:
-        old, giver, other, new = cluster.nodes
-        keys = giver.fill(1)
-        slot = servers.slot_of(keys[0])
-        if harmful:
+        old, source, other, new = cluster.nodes
+        keys = source.fill(1)
+        slot = servers.key_slot(keys[0])
+        if trigger:
             old.signal(signal.SIGSTOP)
         assert new("CLUSTER", "FAILOVER", "TAKEOVER") == "OK"
-        until(lambda: all(servers.claimed(node.table()[new.id]) for node in (giver, other)))
-        giver("CLUSTER", "BUMPEPOCH")
-        epoch = giver.info("cluster_my_epoch")
-        until(lambda: new.table()[giver.id][6] == epoch)
+        wait_until(
+            lambda: all(servers.parse_slots(node.local_view()[new.id]) for node in (source, other))
+        )
+        source("CLUSTER", "BUMPEPOCH")
+        epoch = source.info("cluster_my_epoch")
+        wait_until(lambda: new.local_view()[source.id][6] == epoch)
 
-        servers.bring(giver, new, slot, keys)
-        giver.signal(signal.SIGSTOP)  # hears of the move after the others
+        servers.migrate_keys(source, new, slot, keys)
+        source.signal(signal.SIGSTOP)  # so that it learns of the migration last
         assert new("CLUSTER", "SETSLOT", slot, "NODE", new.id) == "OK"
-        taken = int(new.info("cluster_my_epoch"))
+        claim_epoch = int(new.info("cluster_my_epoch"))
         old.signal(signal.SIGCONT)
-        until(lambda: "slave" in old.table()[old.id][2])
-        back = until(lambda: int(new.info("cluster_my_epoch")) < taken, 3)
-        giver.signal(signal.SIGCONT)
-        harm, words = cluster.damage(keys)
-        return harm, f"the new master's epoch {'went back' if back else 'stayed'}; {words}"
+        wait_until(lambda: "slave" in old.local_view()[old.id][2])
+        regressed = wait_until(lambda: int(new.info("cluster_my_epoch")) < claim_epoch, 3)
+        source.signal(signal.SIGCONT)
+        violated, summary = cluster.assess_damage(keys)
+        return (
+            violated,
+            f"the new master's epoch {'decreased' if regressed else 'was kept'}; {summary}",
+        )
 
 
 if __name__ == "__main__":
-    sys.exit(servers.show(__doc__, 10, take_over_and_take_in))
+    sys.exit(servers.reproduce(__doc__, 10, fail_over_and_import))

@@ -1,8 +1,7 @@
-"""What the scripts beside this file share: a cluster of real servers on loopback, the servers' own
-tool, what the masters hold afterwards, and how a finding and its control are tried in turns.
+"""Starts clusters of real servers on loopback and runs reproductions against them.
 
-Needs nothing but Python. Servers get free ports and a folder that goes with them, and are ended by
-their process.
+Uses only the standard library. Each server gets a free port and a temporary directory, and is
+killed when its cluster is closed.
 """
 
 import argparse
@@ -20,24 +19,23 @@ import sys
 import tempfile
 import threading
 import time
-import traceback
 
 SLOTS = 16384
 
 
-def slot_of(key):
-    """The slot of a key without braces."""
+def key_slot(key):
+    """Returns the slot of a key that has no hash tag."""
     return binascii.crc_hqx(key.encode(), 0) % SLOTS
 
 
-def claimed(line):
-    """The slots that a line of CLUSTER NODES, in words, gives to its node."""
-    ranges = [word.split("-") for word in line[8:] if word[0] != "["]
-    return {slot for ends in ranges for slot in range(int(ends[0]), int(ends[-1]) + 1)}
+def parse_slots(line):
+    """Returns the owned slots, given the fields of a CLUSTER NODES line."""
+    ranges = [token.split("-") for token in line[8:] if token[0] != "["]
+    return {slot for results in ranges for slot in range(int(results[0]), int(results[-1]) + 1)}
 
 
-def until(condition, seconds=20):
-    """Waits for it; whether it came."""
+def wait_until(condition, seconds=20):
+    """Polls until the condition is true. Returns False on timeout."""
     end = time.monotonic() + seconds
     while not condition():
         if time.monotonic() > end:
@@ -47,7 +45,7 @@ def until(condition, seconds=20):
 
 
 class Node:
-    """A running server. Each thread that speaks to it has a connection of its own.
+    """A client for a running server, with one connection per thread.
 
     Errors are returned as text that begins with '-'.
     """
@@ -58,7 +56,7 @@ class Node:
         self.id = self("CLUSTER", "MYID")
         self.process = int(re.search(r"process_id:(\d+)", self("INFO", "server")).group(1))
 
-    def __call__(self, *words):
+    def __call__(self, *args):
         if not hasattr(self.streams, "own"):
             connection = socket.create_connection(("127.0.0.1", self.port), timeout=120)
             connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
@@ -67,9 +65,9 @@ class Node:
             self.streams.own = connection.makefile("rwb")
             if self.password:
                 assert self("AUTH", self.password) == "OK"
-        words = [str(word).encode() for word in words]
-        self.streams.own.write(b"*%d\r\n" % len(words))
-        self.streams.own.write(b"".join(b"$%d\r\n%s\r\n" % (len(word), word) for word in words))
+        args = [str(token).encode() for token in args]
+        self.streams.own.write(b"*%d\r\n" % len(args))
+        self.streams.own.write(b"".join(b"$%d\r\n%s\r\n" % (len(token), token) for token in args))
         self.streams.own.flush()
         return self.reply()
 
@@ -85,20 +83,20 @@ class Node:
         return line if kind == "-" else rest
 
     def signal(self, number):
-        """Sends the process a signal: SIGSTOP lets it stand still, SIGCONT go on."""
+        """Sends a signal to the server process."""
         os.kill(self.process, number)
 
-    def table(self):
-        """What the node believes: id -> the words of its line of CLUSTER NODES."""
+    def local_view(self):
+        """Returns the local view: node ID -> fields of its CLUSTER NODES line."""
         return {line.split()[0]: line.split() for line in self("CLUSTER", "NODES").splitlines()}
 
     def info(self, name):
-        """A value of CLUSTER INFO."""
+        """Returns a field of CLUSTER INFO."""
         return re.search(f"{name}:(\\w+)", self("CLUSTER", "INFO")).group(1)
 
     def claims(self):
-        """The slots that the node says are its own."""
-        return claimed(self.table()[self.id])
+        """Returns the slots that the node owns in its local view."""
+        return parse_slots(self.local_view()[self.id])
 
     def fill(self, slots):
         """Puts one key into each of the lowest `slots` slots of the node, and returns the keys."""
@@ -106,67 +104,73 @@ class Node:
         while empty:
             number += 1
             key = f"key{number}"
-            if slot_of(key) in empty:
-                empty.remove(slot_of(key))
+            if key_slot(key) in empty:
+                empty.remove(key_slot(key))
                 keys.append(key)
                 assert self("SET", key, "here") == "OK"
         return keys
 
 
 class Probe(threading.Thread):
-    """Sends a node a command ten times a second, and knows the longest silence in seconds."""
+    """Sends a command ten times per second and records the maximum latency in seconds."""
 
-    def __init__(self, node, *words):
+    def __init__(self, node, *args):
         super().__init__(daemon=True)
-        self.node, self.words, self.longest, self.done = node, words, 0, False
+        self.node, self.args, self.max_latency, self.done = node, args, 0, False
         self.start()
 
     def run(self):
         while not self.done:
-            asked = time.monotonic()
-            self.node(*self.words)
-            self.longest = max(self.longest, time.monotonic() - asked)
+            start = time.monotonic()
+            self.node(*self.args)
+            self.max_latency = max(self.max_latency, time.monotonic() - start)
             time.sleep(0.1)
 
     def end(self):
         self.done = True
         self.join()
-        return self.longest
+        return self.max_latency
 
 
-def bring(source, target, slot, keys):
-    """The manual's steps 1 to 3 for a slot with such keys: what is left is to tell the nodes."""
-    for node, words in ((target, ("IMPORTING", source.id)), (source, ("MIGRATING", target.id))):
-        assert node("CLUSTER", "SETSLOT", slot, *words) == "OK"
+def migrate_keys(source, target, slot, keys):
+    """Opens a slot and migrates its keys (steps 1 to 3 of the manual)."""
+    for node, args in ((target, ("IMPORTING", source.id)), (source, ("MIGRATING", target.id))):
+        assert node("CLUSTER", "SETSLOT", slot, *args) == "OK"
     assert source("MIGRATE", "127.0.0.1", target.port, "", 0, 5000, "KEYS", *keys) == "OK"
 
 
 class Cluster:
-    """with Cluster(options, 3) as cluster: three masters that share all slots.
+    """A context manager for a cluster whose masters share all slots.
 
-    With `replicas`, the first so many masters have one each.
+    The first `replicas` masters have one replica each.
     """
 
     def __init__(self, options, masters, replicas=0):
         self.options, self.masters, self.replicas = options, masters, replicas
-        self.nodes, self.ending = [], contextlib.ExitStack()
+        self.nodes, self.cleanup = [], contextlib.ExitStack()
 
     def __enter__(self):
         with contextlib.ExitStack() as stack:
             self.nodes = [self.start(stack) for _ in range(self.masters)]
-            self.must("create", *(node.address for node in self.nodes), "--cluster-yes")
+            self.run_checked("create", *(node.address for node in self.nodes), "--cluster-yes")
             self.settle()
-            for master in self.nodes[:self.replicas]:
+            for master in self.nodes[: self.replicas]:
                 replica = self.start(stack)
-                self.must("add-node", replica.address, master.address, "--cluster-slave",
-                          "--cluster-master-id", master.id)
+                self.run_checked(
+                    "add-node",
+                    replica.address,
+                    master.address,
+                    "--cluster-slave",
+                    "--cluster-master-id",
+                    master.id,
+                )
                 self.nodes.append(replica)
                 self.settle()
-            self.ending = stack.pop_all()
+            self.cleanup = stack.pop_all()
         return self
 
     def __exit__(self, *_):
-        self.ending.close()
+        self.cleanup.close()
 
     def start(self, stack):
         """Starts a server on a random port; retries if that port or its bus port is taken."""
@@ -175,9 +179,23 @@ class Cluster:
             log = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory()), "log")
             log.touch()
             process = subprocess.Popen(
-                [self.options.server, "--port", str(port), "--bind", "127.0.0.1", "--dir",
-                 log.parent, "--cluster-enabled", "yes", "--save", "", "--logfile", log,
-                 *self.settings(port)])
+                [
+                    self.options.server,
+                    "--port",
+                    str(port),
+                    "--bind",
+                    "127.0.0.1",
+                    "--dir",
+                    log.parent,
+                    "--cluster-enabled",
+                    "yes",
+                    "--save",
+                    "",
+                    "--logfile",
+                    log,
+                    *self.server_args(port),
+                ]
+            )
             stack.callback(process.wait)
             stack.callback(process.kill)
             while process.poll() is None:
@@ -187,51 +205,67 @@ class Cluster:
         raise SystemExit(f"{self.options.server} does not start:\n{log.read_text()}")
 
     def connect(self, port):
-        """The client for a started server."""
+        """Returns a client for a running server."""
         return Node(port)
 
-    def settings(self, _port):
-        """More settings of the server at a port, for those who need them."""
+    def server_args(self, _port):
+        """Returns extra server arguments. Subclasses may override it."""
         return []
 
-    def tool(self, *words):
-        """The command line of the servers' tool."""
-        return [self.options.tool, "--cluster", *map(str, words)]
+    def tool(self, *args):
+        """Returns a `redis-cli --cluster` command line."""
+        return [self.options.tool, "--cluster", *map(str, args)]
 
-    def run(self, *words):
-        """Runs the tool to its end: how it ended, in words."""
-        done = subprocess.run(self.tool(*words), stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                              stderr=subprocess.STDOUT, text=True, check=False)
-        if "Please fix your cluster problems" in done.stdout:
-            return "refused to begin"
-        failed = done.returncode or "[ERR]" in done.stdout
-        return "ended with an error" if failed else "ended well"
+    def run(self, *args):
+        """Runs the tool and returns a description of the outcome."""
+        result = subprocess.run(
+            self.tool(*args),
+            stdin=subprocess.DEVNULL,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            text=True,
+            check=False,
+        )
+        if "Please fix your cluster problems" in result.stdout:
+            return "refused to start"
+        failed = result.returncode or "[ERR]" in result.stdout
+        return "failed" if failed else "succeeded"
 
-    def must(self, *words):
-        if self.run(*words) != "ended well":
-            raise SystemExit("failed: " + " ".join(self.tool(*words)))
+    def run_checked(self, *args):
+        if self.run(*args) != "succeeded":
+            raise SystemExit("failed: " + " ".join(self.tool(*args)))
 
     def reshard(self, source, target, slots):
-        """The words for moving the lowest `slots` slots of one master to another."""
-        return ("reshard", source.address, "--cluster-from", source.id, "--cluster-to", target.id,
-                "--cluster-slots", slots, "--cluster-yes")
+        """Returns the tool arguments that migrate the source's lowest `slots` slots."""
+        return (
+            "reshard",
+            source.address,
+            "--cluster-from",
+            source.id,
+            "--cluster-to",
+            target.id,
+            "--cluster-slots",
+            slots,
+            "--cluster-yes",
+        )
 
-    def run_all(self, commands, at_once):
-        """Runs the tool with each: at once, or one by one, when all have heard of the last."""
-        if at_once:
+    def run_all(self, commands, overlap):
+        """Runs tool commands concurrently, or in sequence with epochs converging in between."""
+        if overlap:
             with concurrent.futures.ThreadPoolExecutor() as threads:
-                return list(threads.map(lambda words: self.run(*words), commands))
-        ends = []
-        for words in commands:
+                return list(threads.map(lambda args: self.run(*args), commands))
+        results = []
+        for args in commands:
             while len({node.info("cluster_current_epoch") for node in self.nodes}) > 1:
                 time.sleep(0.1)
-            ends.append(self.run(*words))
-        return ends
+            results.append(self.run(*args))
+        return results
 
-    def cut_off(self, reshard, target, slot, moved):
-        """Begins a reshard and ends it when `moved` keys of the slot have arrived."""
-        process = subprocess.Popen(self.tool(*reshard), stdin=subprocess.DEVNULL,
-                                   stdout=subprocess.DEVNULL)
+    def interrupt_reshard(self, reshard, target, slot, moved):
+        """Starts a reshard and kills it once `moved` keys of the slot have arrived."""
+        process = subprocess.Popen(
+            self.tool(*reshard), stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL
+        )
         while process.poll() is None and int(target("CLUSTER", "COUNTKEYSINSLOT", slot)) < moved:
             pass
         process.kill()
@@ -239,66 +273,68 @@ class Cluster:
         return target("CLUSTER", "COUNTKEYSINSLOT", slot)
 
     def settle(self, seconds=60):
-        """Waits until all nodes say the same of all: who owns what, and with which epoch."""
+        """Waits until all nodes agree on slot owners and epochs, or the time runs out."""
         end = time.monotonic() + seconds
         while time.monotonic() < end:
-            views = [sorted((line[0], *line[6:]) for line in node.table().values())
-                     for node in self.nodes]
+            views = [
+                sorted((line[0], *line[6:]) for line in node.local_view().values())
+                for node in self.nodes
+            ]
             states = {node.info("cluster_state") for node in self.nodes}
             if all(view == views[0] for view in views) and states == {"ok"}:
                 return
             time.sleep(0.1)
 
-    def damage(self, keys):
-        """What is gone from all nodes: whether anything is, and a sentence about it."""
+    def assess_damage(self, keys):
+        """Returns whether any key or slot is lost, and a summary."""
         self.settle(5)
         held = {key for node in self.nodes for key in node("KEYS", "*")}
         lost = len(set(keys) - held)
         unowned = SLOTS - len(set().union(*(node.claims() for node in self.nodes)))
         states = {node.info("cluster_state") for node in self.nodes}
-        return lost + unowned > 0, (f"keys lost: {lost} of {len(keys)}, slots without an owner: "
-                                    f"{unowned}, cluster_state: {' or '.join(sorted(states))}")
+        return lost + unowned > 0, (
+            f"keys lost: {lost} of {len(keys)}, slots without an owner: "
+            f"{unowned}, cluster_state: {' or '.join(sorted(states))}"
+        )
 
 
-def run_cases(cases):
-    """Runs {name: function}, several at a time as they mostly wait. Returns the exit status."""
-    def run(name):
-        try:
-            print(f"ok      {name}: {cases[name]() or ''}", flush=True)
-            return True
-        except (Exception, SystemExit):
-            print(f"FAILED  {name}\n{traceback.format_exc()}", flush=True)
-            return False
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit("terminated"))  # ends the servers
-    with concurrent.futures.ThreadPoolExecutor(6) as threads:
-        return 0 if all(list(threads.map(run, cases))) else 1
+def reproduce(text, rounds, experiment):
+    """Runs the control, then the finding until it reproduces. Returns the exit status.
 
-
-def show(text, rounds, trial):
-    """Tries the control, then the finding until it happens; returns the exit status.
-
-    `trial` is given the options, and whether to do what harms (or the harmless way instead). It
-    returns whether there was harm, and a sentence.
+    `experiment(options, trigger)` runs the control if `trigger` is false. It returns whether a
+    violation occurred, and a summary.
     """
     parser = argparse.ArgumentParser(
-        description=text, formatter_class=argparse.RawDescriptionHelpFormatter,
-        epilog="Exit status 0: it happened, and did not in the control; 1: otherwise.")
-    parser.add_argument("--server", default="redis-server", help="the server to try")
-    parser.add_argument("--tool", default="redis-cli", help="its tool")
-    parser.add_argument("--rounds", type=int, default=rounds, metavar="N",
-                        help=f"try at most so often (default: {rounds})")
-    parser.add_argument("--rates", action="store_true",
-                        help="try just so often, the control as well, to see how often it happens")
+        description=text,
+        formatter_class=argparse.RawDescriptionHelpFormatter,
+        epilog="Exit status: 0 if the finding reproduces and the control passes, otherwise 1.",
+    )
+    parser.add_argument("--server", default="redis-server", help="server binary")
+    parser.add_argument("--tool", default="redis-cli", help="redis-cli or valkey-cli binary")
+    parser.add_argument(
+        "--rounds",
+        type=int,
+        default=rounds,
+        metavar="N",
+        help=f"maximum number of rounds (default: {rounds})",
+    )
+    parser.add_argument(
+        "--rates",
+        action="store_true",
+        help="run all rounds of both the finding and the control to measure rates",
+    )
     options = parser.parse_args()
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit("terminated"))  # ends the servers
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit("terminated"))  # unwinding stops the servers
 
-    harms = {}
-    for name, harmful, most in (("control", False, options.rounds if options.rates else 1),
-                                ("finding", True, options.rounds)):
-        harms[name] = tried = 0
-        while tried < most and (options.rates or not harms[name]):
-            harm, words = trial(options, harmful)
-            tried, harms[name] = tried + 1, harms[name] + harm
-            print(f"{name} {tried}: {'HARM' if harm else 'no harm'}: {words}", flush=True)
-        print(f"{name}: harm in {harms[name]} of {tried}", flush=True)
-    return 0 if harms["finding"] and not harms["control"] else 1
+    violations = {}
+    for name, trigger, max_rounds in (
+        ("control", False, options.rounds if options.rates else 1),
+        ("finding", True, options.rounds),
+    ):
+        violations[name] = attempts = 0
+        while attempts < max_rounds and (options.rates or not violations[name]):
+            violated, summary = experiment(options, trigger)
+            attempts, violations[name] = attempts + 1, violations[name] + violated
+            print(f"{name} {attempts}: {'VIOLATION' if violated else 'ok'}: {summary}", flush=True)
+        print(f"{name}: violation in {violations[name]} of {attempts} rounds", flush=True)
+    return 0 if violations["finding"] and not violations["control"] else 1

@@ -1,26 +1,27 @@
 #!/usr/bin/env python3
-"""Two reshards are started at one moment: one from A to B, one from B to C.
+"""Two reshards run concurrently: from A to B and from B to C.
 
-Slots are lost with their keys, though both tools may end well and every node says that the cluster
-is ok. Control: the same two, the second when all nodes have heard of the first.
+Slots and their keys are lost, although both tools may succeed and every node reports
+cluster_state:ok. Control: the second reshard starts after the first has propagated to all nodes.
 """
 
 import sys
 
 import servers
 
-SLOTS = 300  # each way
+SLOTS = 300  # per direction
 
 
-def reshard(options, at_once):
+def reshard(options, overlap):
     with servers.Cluster(options, 3) as cluster:
         a, b, c = cluster.nodes
         keys = a.fill(SLOTS) + b.fill(SLOTS)
-        ends = cluster.run_all([cluster.reshard(a, b, SLOTS), cluster.reshard(b, c, SLOTS)],
-                               at_once)
-        harm, words = cluster.damage(keys)
-        return harm, f"A to B {ends[0]}, B to C {ends[1]}; {words}"
+        outcomes = cluster.run_all(
+            [cluster.reshard(a, b, SLOTS), cluster.reshard(b, c, SLOTS)], overlap
+        )
+        violated, summary = cluster.assess_damage(keys)
+        return violated, f"A to B {outcomes[0]}, B to C {outcomes[1]}; {summary}"
 
 
 if __name__ == "__main__":
-    sys.exit(servers.show(__doc__, 10, reshard))
+    sys.exit(servers.reproduce(__doc__, 10, reshard))

@@ -1,0 +1,371 @@
+"""Tests `slotlab check`."""
+
+import json
+import os
+import pty
+import select
+import shutil
+import signal
+import subprocess
+import time
+import xml.etree.ElementTree as xml
+
+import pytest
+
+from harness import (
+    LARGE_MODEL,
+    RIGHT_ORDER,
+    ROOT,
+    SMALL_MODEL,
+    WRONG_ORDER,
+    assert_rejected,
+    mask_json,
+)
+
+CHECK_KEYS = [
+    "format",
+    "subject",
+    "title",
+    "dialect",
+    "verdict",
+    "as_expected",
+    "properties",
+    "assumptions",
+    "states",
+    "transitions",
+    "states_generated",
+    "depth",
+    "levels",
+    "rounds",
+    "complete",
+    "stopped_by",
+    "states_waiting",
+    "states_left_estimate",
+    "bounds_hit",
+    "bounds",
+    "left_out",
+    "settings",
+    "figures",
+    "collision_probability",
+    "trace",
+    "seconds",
+    "cpu_seconds",
+    "peak_memory_bytes",
+    "spilled_bytes",
+    "visited_bytes",
+    "states_bytes",
+    "tables_bytes",
+    "sent_bytes",
+]
+PROPERTY_KEYS = [
+    "name",
+    "modality",
+    "verdict",
+    "expected",
+    "states",
+    "depth",
+    "explanation",
+    "trace",
+    "cycle_start",
+]
+
+
+def test_expected_violation_exits_0(slotlab):
+    assert slotlab.run("check", RIGHT_ORDER).returncode == 0
+    result = slotlab.run("check", WRONG_ORDER)
+    assert result.returncode == 0, result.stderr
+    assert "VIOLATED" in result.stdout
+
+
+def write_inverted(tmp_path, name):
+    """Writes a copy of a scenario with all expectations inverted."""
+    text = (ROOT / name).read_text(encoding="utf-8")
+    head, expect = text.split("\nexpect:", 1)
+    swapped = expect.replace("violated", "\0").replace("holds", "violated")
+    swapped = swapped.replace("\0", "holds")
+    assert swapped != expect
+    path = tmp_path / "inverted.yaml"
+    path.write_text(head + "\nexpect:" + swapped, encoding="utf-8")
+    return path
+
+
+def test_unexpected_verdict_exits_1(slotlab, tmp_path):
+    assert slotlab.run("check", write_inverted(tmp_path, WRONG_ORDER)).returncode == 1
+    assert slotlab.run("check", write_inverted(tmp_path, RIGHT_ORDER)).returncode == 1
+
+
+def test_textbook_model_that_holds_exits_0(slotlab):
+    assert slotlab.run("check", SMALL_MODEL).returncode == 0
+
+
+def test_violated_textbook_model_exits_1(slotlab):
+    assert slotlab.run("check", "textbook:migrate-core/3-wrong-0-0").returncode == 1
+
+
+@pytest.mark.parametrize("flags", (("--max-states", "50"), ("--max-depth", "3")))
+def test_truncated_search_is_inconclusive(slotlab, flags):
+    result = slotlab.run("check", SMALL_MODEL, *flags, "--json")
+    assert result.returncode == 3
+    report = json.loads(result.stdout)
+    assert report["verdict"] == "inconclusive"
+    assert not report["complete"]
+    assert len(report["bounds_hit"]) == 1
+
+
+def test_scenario_suite(slotlab, tmp_path):
+    directory = tmp_path / "suite"
+    directory.mkdir()
+    shutil.copy(ROOT / RIGHT_ORDER, directory)
+    shutil.copy(ROOT / WRONG_ORDER, directory)
+    result = slotlab.run("check", directory)
+    assert result.returncode == 0, result.stdout
+    assert "0 not" in result.stdout
+    shutil.copy(write_inverted(tmp_path, WRONG_ORDER), directory)
+    result = slotlab.run("check", directory)
+    assert result.returncode == 1
+    assert "NOT AS EXPECTED" in result.stdout
+    assert "CLUSTER SETSLOT" in result.stdout  # the counterexample is printed
+    (directory / "broken.yaml").write_text("title: [\n", encoding="utf-8")
+    result = slotlab.run("check", directory, "--json")
+    assert result.returncode == 2
+    totals = json.loads(result.stdout)["totals"]
+    assert totals["bad_input"] == 1
+    assert totals["not_as_expected"] >= 1
+
+
+def test_json_keys_are_documented(slotlab):
+    for target in (SMALL_MODEL, WRONG_ORDER):
+        report = json.loads(slotlab.run("check", target, "--json").stdout)
+        assert list(report) == CHECK_KEYS
+        assert report["format"] == "slotlab-check/2"
+        for item in report["properties"]:
+            assert list(item) == PROPERTY_KEYS
+    document = (ROOT / "docs/json.md").read_text(encoding="utf-8")
+    for key in CHECK_KEYS + PROPERTY_KEYS:
+        assert f"`{key}`" in document
+
+
+def test_textbook_counts(slotlab):
+    report = json.loads(slotlab.run("check", SMALL_MODEL, "--json").stdout)
+    assert report["states"] == 2**3 + 4**3 + 6**3
+    assert report["states_generated"] == 2 + (3 + 1) * 4**3 + 3 * 2**3 + 4 * 3 * 6**3 // 3
+    assert report["verdict"] == "holds"
+    assert report["as_expected"] is None
+    assert report["trace"] is None
+
+
+def test_json_includes_counterexample(slotlab):
+    report = json.loads(slotlab.run("check", WRONG_ORDER, "--json").stdout)
+    assert report["verdict"] == "violated"
+    assert report["as_expected"] is True
+    owned = next(p for p in report["properties"] if p["name"] == "owned")
+    assert owned["verdict"] == "violated"
+    assert len(owned["trace"]) == owned["depth"]
+    assert "CLUSTER SETSLOT" in report["trace"][-1]
+
+
+def test_quiet_prints_the_verdicts_and_assumptions(slotlab):
+    result = slotlab.run("check", WRONG_ORDER, "--quiet")
+    count = len(json.loads(slotlab.run("check", WRONG_ORDER, "--json").stdout)["properties"])
+    verdicts, assumptions = result.stdout.split("\n\n")
+    assert len(verdicts.splitlines()) == count
+    assert assumptions.startswith("assumes ")
+
+
+def test_show_option_selects_the_trace(slotlab, tmp_path):
+    for name, heading in [
+        ("crashed", "in which 'crashed' is reached"),
+        ("agreed", "in which 'agreed' is violated"),
+    ]:
+        path = tmp_path / f"{name}.trace"
+        result = slotlab.run("check", WRONG_ORDER, "--show", name, "--trace", path)
+        assert result.returncode == 0, result.stderr
+        assert heading in result.stdout
+        # The output includes the command that reproduces the trace.
+        assert f"--show {name} --trace" in slotlab.run("check", WRONG_ORDER, "--show", name).stdout
+        event = "B crashes" if name == "crashed" else "and so it stays"
+        assert event in slotlab.run("show", path).stdout
+    # Witnesses are not printed by default, and a property that holds has no trace.
+    assert "in which 'crashed'" not in slotlab.run("check", WRONG_ORDER).stdout
+    result = slotlab.run(
+        "check", RIGHT_ORDER, "--show", "owned", "--trace", tmp_path / "none.trace"
+    )
+    assert not (tmp_path / "none.trace").exists(), result.stdout
+    assert_rejected(slotlab.run("check", WRONG_ORDER, "--show", "onwed"), "--show", "'owned'")
+
+
+@pytest.mark.parametrize("target", (SMALL_MODEL, WRONG_ORDER, "textbook:migrate-core/3-wrong-1-1"))
+def test_output_is_independent_of_process_and_thread_count(slotlab, tmp_path, target):
+    outputs, traces = set(), set()
+    for threads in (1, 1, 2, 3):
+        trace = tmp_path / "run.trace"
+        result = slotlab.run("check", target, "--json", "--threads", threads, "--trace", trace)
+        outputs.add(mask_json(result.stdout))
+        traces.add(trace.read_bytes() if trace.exists() else b"")
+    assert len(outputs) == 1, target
+    assert len(traces) == 1, target
+
+
+def test_unwritable_trace_is_rejected_before_the_search(slotlab, tmp_path):
+    start = time.monotonic()
+    for path in (tmp_path / "no" / "such" / "run.trace", tmp_path, ""):
+        assert_rejected(slotlab.run("check", LARGE_MODEL, "--trace", path), "--trace")
+    assert time.monotonic() - start < 10
+    assert list(tmp_path.iterdir()) == []
+
+
+def test_trace_is_written_atomically(slotlab, tmp_path):
+    trace = tmp_path / "run.trace"
+    slotlab.run("check", WRONG_ORDER, "--trace", trace)
+    assert [p.name for p in tmp_path.iterdir()] == ["run.trace"]
+    result = slotlab.run("check", RIGHT_ORDER, "--trace", tmp_path / "none.trace")
+    assert result.returncode == 0
+    assert "no violating run" in result.stderr
+    assert [p.name for p in tmp_path.iterdir()] == ["run.trace"]
+
+
+def test_trace_does_not_replace_special_files(slotlab, tmp_path):
+    pipe = tmp_path / "pipe"
+    os.mkfifo(pipe)
+    assert_rejected(slotlab.run("check", WRONG_ORDER, "--trace", pipe), "no regular file")
+    assert pipe.is_fifo()
+    link = tmp_path / "link"
+    link.symlink_to("target")
+    slotlab.run("check", WRONG_ORDER, "--trace", link)
+    assert link.is_symlink()
+    assert (tmp_path / "target").is_file()
+
+
+def start_search(slotlab, **options):
+    return subprocess.Popen(
+        [slotlab.path, "check", LARGE_MODEL, "--json"],
+        cwd=ROOT,
+        text=True,
+        stdout=subprocess.PIPE,
+        stderr=subprocess.PIPE,
+        **options,
+    )
+
+
+def test_first_sigint_reports_partial_results(slotlab):
+    process = start_search(slotlab)
+    time.sleep(1)
+    process.send_signal(signal.SIGINT)
+    out, err = process.communicate(timeout=60)
+    assert process.returncode == 3, err
+    report = json.loads(out)
+    assert report["verdict"] == "inconclusive"
+    assert report["stopped_by"] == "interrupt"
+    assert report["states"] > 0
+    assert err == ""  # no progress output without a terminal
+
+
+def test_second_sigint_terminates(slotlab):
+    # Either the second signal kills the process, or the first has already ended the search.
+    process = start_search(slotlab)
+    time.sleep(1)
+    process.send_signal(signal.SIGINT)
+    process.send_signal(signal.SIGINT)
+    process.communicate(timeout=60)
+    assert process.returncode in (-signal.SIGINT, 3)
+
+
+def test_progress_shows_on_a_terminal(slotlab):
+    master, slave = pty.openpty()
+    process = subprocess.Popen(
+        [slotlab.path, "check", LARGE_MODEL], cwd=ROOT, stderr=slave, stdout=subprocess.DEVNULL
+    )
+    os.close(slave)
+    output = b""
+    while b"states" not in output and select.select([master], [], [], 30)[0]:
+        output += os.read(master, 4096)
+    process.send_signal(signal.SIGINT)
+    process.wait(timeout=60)
+    os.close(master)
+    for token in (b"states", b"/s", b"depth", b"waiting"):
+        assert token in output
+
+
+def run_on_terminal(slotlab, *args, **environment):
+    master, slave = pty.openpty()
+    subprocess.run(
+        [slotlab.path, *args],
+        cwd=ROOT,
+        stdout=slave,
+        check=False,
+        timeout=60,
+        env={"TERM": "xterm", **environment},
+    )
+    os.close(slave)
+    output = b""
+    try:
+        while part := os.read(master, 65536):
+            output += part
+    except OSError:  # end of output
+        pass
+    os.close(master)
+    return output
+
+
+def test_verdicts_are_colored_only_on_a_terminal(slotlab):
+    output = run_on_terminal(slotlab, "check", WRONG_ORDER, "--quiet")
+    assert b"\x1b[31mVIOLATED" in output
+    assert b"\x1b[32mreached" in output
+    for plain in (
+        run_on_terminal(slotlab, "check", WRONG_ORDER, "--quiet", NO_COLOR="1"),
+        run_on_terminal(slotlab, "check", WRONG_ORDER, "--quiet", TERM="dumb"),
+        slotlab.run("check", WRONG_ORDER).stdout.encode(),
+    ):
+        assert b"VIOLATED" in plain
+        assert b"\x1b" not in plain
+
+
+def test_junit_report_has_no_color_codes(slotlab, tmp_path):
+    report = tmp_path / "report.xml"
+    run_on_terminal(slotlab, "check", write_inverted(tmp_path, WRONG_ORDER), "--junit", report)
+    assert "VIOLATED" in report.read_text()
+    assert "\x1b" not in report.read_text()
+
+
+@pytest.mark.no_sanitize
+def test_long_pipelines_and_transactions(slotlab, tmp_path):
+    path = tmp_path / "long.yaml"
+    writes = ", ".join(f"SET k {i}" for i in range(200))
+    for item in (f"[{writes}]", f"{{transaction: [{writes}]}}"):
+        path.write_text(
+            "title: Long\nteaches: nothing\ndialect: redis-7.0\n"
+            "cluster:\n  A: {slots: [home]}\n"
+            f"clients:\n  sessions:\n    c: {{program: [{item}, GET k]}}\n"
+            "check: {always: [linearizable]}\nexpect: {linearizable: holds}\n"
+        )
+        slotlab.output("check", path, "--quiet")
+
+
+@pytest.mark.no_sanitize
+def test_junit_and_sarif_reports(slotlab, tmp_path):
+    junit, sarif = tmp_path / "junit.xml", tmp_path / "report.sarif"
+    bad = tmp_path / "bad.yaml"
+    bad.write_text("title: <&>\nteaches: 7\nbogus: 1\n")
+    result = slotlab.run("check", RIGHT_ORDER, bad, "--junit", junit, "--sarif", sarif)
+    assert result.returncode == 2
+    suite = xml.parse(junit).getroot()[0]
+    assert (suite.get("tests"), suite.get("errors")) == ("2", "1")
+    results = json.loads(sarif.read_text())["runs"][0]["results"]
+    assert [item["ruleId"] for item in results] == ["bad-input"]
+
+
+@pytest.mark.no_sanitize
+def test_failure_reports_cause_and_source_line(slotlab, tmp_path):
+    path, sarif = tmp_path / "wish.yaml", tmp_path / "report.sarif"
+    text = (ROOT / WRONG_ORDER).read_text().replace("owned: violated", "owned: holds")
+    path.write_text(text)
+    result = slotlab.run("check", path, "--sarif", sarif)
+    assert result.returncode == 1
+    assert (
+        "because     operator stops or B crashes for good after A gives slot 7 away"
+        in result.stdout
+    )
+    result = json.loads(sarif.read_text())["runs"][0]["results"][0]
+    assert "slot 7 has no owner, for good, because" in result["message"]["text"]
+    line = result["locations"][0]["physicalLocation"]["region"]["startLine"]
+    assert "step: 5" in text.splitlines()[line - 1]

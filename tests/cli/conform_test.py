@@ -1,0 +1,63 @@
+"""Tests `slotlab conform`."""
+
+import json
+
+import pytest
+
+from harness import ROOT, TRANSCRIPT, assert_rejected
+
+TRANSCRIPTS = ROOT / "tests/data/transcripts"
+
+
+def test_modified_transcript_fails(slotlab, tmp_path):
+    good = TRANSCRIPTS / "addslots-guards.json"
+    result = slotlab.run("conform", good)
+    assert (result.returncode, result.stderr) == (0, "")
+    assert "1 transcript: 1 passed" in result.stdout
+    wrong = tmp_path / "wrong.json"
+    text = good.read_text(encoding="utf-8")
+    wrong.write_text(
+        text.replace("ERR Slot 100 is already busy", "ERR Slot 100 is free"), encoding="utf-8"
+    )
+    result = slotlab.run("conform", wrong)
+    assert result.returncode == 1
+    assert "ERR Slot 100 is free" in result.stdout
+    assert json.loads(slotlab.run("conform", wrong, "--json").stdout)["differ"] == 1
+
+
+def test_bad_input(slotlab, tmp_path):
+    broken = tmp_path / "broken.json"
+    broken.write_text('{\n  "name": 3\n}', encoding="utf-8")
+    empty = tmp_path / "empty"
+    empty.mkdir()
+    for args, message in [
+        (["conform"], "TRANSCRIPT"),
+        (["conform", broken], "broken.json:"),
+        (["conform", tmp_path / "none.json"], "none.json"),
+        (["conform", "--random", "3"], "--live"),
+        (["conform", "--random", "0", "--live", "redis-server"], "--random"),
+        (["conform", empty], "no transcripts"),
+        (["conform", TRANSCRIPTS, "--live", "true"], "server"),
+        (["conform", TRANSCRIPTS, "--dialect", "x"], "dialect"),
+    ]:
+        assert_rejected(slotlab.run(*args), message)
+
+
+def test_timeout_on_both_sides_is_inconclusive(slotlab, write_file):
+    transcript = json.loads((ROOT / TRANSCRIPT).read_text())
+    transcript["steps"].insert(0, {"wait": "A sees 100 at A", "timeout_s": 1})
+    slotlab.expect(
+        3,
+        "0 replies and views compared",
+        "conform",
+        "--live",
+        "redis-server",
+        write_file(json.dumps(transcript), "t.json"),
+    )
+
+
+@pytest.mark.parametrize("command", ("printf %0200000d 0", "echo Redis server v=99999999999.0.0"))
+def test_conform_with_an_oversized_version(slotlab, write_file, command):
+    server = write_file(f"#!/bin/sh\n{command}\n", "server")
+    server.chmod(0o755)
+    slotlab.expect(2, "does not say", "conform", "--live", server, TRANSCRIPT)

@@ -1,0 +1,23 @@
+"""Tests `slotlab list`."""
+
+import json
+
+
+def test_lists_every_category(slotlab):
+    text = slotlab.run("list").stdout
+    for token in (
+        "scenarios/manual/right-order.yaml",
+        "owned",
+        "lose reply",
+        "redis-7.0",
+        "textbook:two-phase-commit",
+    ):
+        assert token in text
+
+
+def test_version_rule_matrix(slotlab):
+    matrix = json.loads(slotlab.run("list", "dialects", "--json").stdout)["dialects"]
+    assert len(matrix) > 10
+    for row in matrix:
+        assert "redis-7.0" in row["in"]
+        assert row["line"]

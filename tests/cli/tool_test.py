@@ -1,0 +1,381 @@
+"""Tests `slotlab test` with shell scripts, a correct controller and its buggy variants.
+
+Needs redis-cli on PATH. --exhaustive injects every fault at every command, which takes minutes.
+"""
+
+import json
+import sys
+import time
+import xml.etree.ElementTree as xml
+
+import pytest
+
+from harness import ROOT, SIX_NODES, THREE_NODES
+
+CONTROLLER = [
+    "--",
+    sys.executable,
+    "-S",
+    "-E",
+    ROOT / "tests/cli/controller.py",
+    "{A},{B},{C}",
+    3300,
+    "{B.id}",
+]
+CLI = "redis-cli -u redis://{A}"
+RESHARD = (
+    "redis-cli --cluster reshard {A} --cluster-from {A.id} --cluster-to {B.id} "
+    "--cluster-yes --cluster-slots 1"
+)
+
+
+def run_controller(slotlab, *options, bug=()):
+    """Tests the controller and returns the exit status and the JSON report."""
+    result = slotlab.run("test", THREE_NODES, "--json", *options, *CONTROLLER, *bug)
+    assert result.stdout, result.stderr
+    return result.returncode, json.loads(result.stdout)
+
+
+def run_with_faults(slotlab, *faults, bug=()):
+    """Returns the exit status and the single run with these faults."""
+    options = [token for item in faults for token in ("--at", item)] or ["--faults", 0]
+    status, report = run_controller(slotlab, "--again", *options, bug=bug)
+    (run,) = report["runs"]
+    return status, run
+
+
+@pytest.mark.no_sanitize
+def test_correct_controller_tolerates_faults(slotlab, pytestconfig):
+    if pytestconfig.getoption("exhaustive"):
+        status, report = run_controller(slotlab, "--again")
+        bad = [run for run in report["runs"] if run["lost"] or run["open"]]
+        assert (status, bad) == (0, [])
+        assert len(report["runs"]) > 150
+        return
+    for faults in (
+        [],
+        ["7 kill after"],
+        ["10 kill"],
+        ["10 lose"],
+        ["11 crash B"],
+        ["5 pace 0ms"],
+        ["7 crash B", "7 restart B"],
+    ):
+        status, run = run_with_faults(slotlab, *faults)
+        assert (status, run["lost"], run["open"]) == (0, [], [])
+
+
+@pytest.mark.no_sanitize
+def test_restarted_node_is_reachable(slotlab):
+    status, report = run_controller(slotlab, "--at", "10 crash B", "--at", "10 restart B")
+    (run,) = report["runs"]
+    assert (status, run["end"], run["open"]) == (0, "status 0", [])
+
+
+@pytest.mark.no_sanitize
+def test_cause_can_precede_a_restart(slotlab):
+    _, run = run_with_faults(
+        slotlab, "7 midway crash B", "7 midway restart B", bug=["without-replace"]
+    )
+    assert (
+        'A: MIGRATE B "" 0 5000 KEYS {b}1 {b}2 was done, but '
+        "B: CLUSTER SETSLOT 3300 NODE B did not follow" in run["because"]
+    )
+
+
+def assert_detected(slotlab, bug, *faults, violation, cause):
+    """Asserts that the faults expose the bug and that the report gives its cause."""
+    status, run = run_with_faults(slotlab, *faults, bug=bug)
+    assert status == 1, run
+    assert violation in "; ".join(run["lost"] + run["open"])
+    assert cause in "; ".join(run["because"])
+
+
+@pytest.mark.no_sanitize
+def test_source_updated_first(slotlab):
+    assert_detected(
+        slotlab,
+        ["source-first"],
+        "10 kill after",
+        violation="slot 3300 has no owner",
+        cause="A: CLUSTER SETSLOT 3300 NODE B was done before B: CLUSTER SETSLOT 3300 NODE B",
+    )
+
+
+@pytest.mark.no_sanitize
+def test_missing_reply_treated_as_success(slotlab):
+    assert_detected(
+        slotlab,
+        ["ignores-missing-reply"],
+        "10 close",
+        violation="slot 3300 has no owner",
+        cause="B: CLUSTER SETSLOT 3300 NODE B was never executed",
+    )
+
+
+@pytest.mark.no_sanitize
+def test_keys_moved_without_replace(slotlab):
+    assert_detected(
+        slotlab,
+        ["without-replace"],
+        "7 midway crash A",
+        "7 midway restart A",
+        violation="still marked",
+        cause="BUSYKEY",
+    )
+
+
+@pytest.mark.no_sanitize
+def test_stale_cache_after_restart(slotlab):
+    assert_detected(
+        slotlab,
+        ["stale-cache", "{folder}"],
+        "10 kill after",
+        violation="still marked",
+        cause="already the owner",
+    )
+
+
+@pytest.mark.no_sanitize
+def test_concurrent_migrations(slotlab):
+    assert_detected(slotlab, ["concurrent"], violation="still marked", cause="not the owner")
+
+
+@pytest.mark.no_sanitize
+@pytest.mark.parametrize("bug, status", [([], 0), (["source-first"], 1)])
+def test_recorded_scenario_can_be_checked(slotlab, tmp_path, bug, status):
+    file = tmp_path / "recorded.yaml"
+    run_controller(slotlab, "--faults", 0, "--record", file, bug=bug)
+    result = slotlab.run("check", file, "--max-states", 100_000)
+    assert result.returncode in (status, 3), result.stdout + result.stderr
+
+
+@pytest.mark.no_sanitize
+def test_output_is_independent_of_thread_count(slotlab):
+    script = (
+        "import socket; at = socket.create_connection('{A}'.split(':'));"
+        "at.send(b'PING\\r\\n'); at.recv(9)"
+    )
+    outputs = {
+        slotlab.run(
+            "test",
+            THREE_NODES,
+            "--threads",
+            threads,
+            "--",
+            sys.executable,
+            "-S",
+            "-E",
+            "-c",
+            script,
+        ).stdout
+        for threads in (1, 4)
+    }
+    assert len(outputs) == 1
+    assert "14 runs with faults" in outputs.pop()
+
+
+@pytest.mark.no_sanitize
+def test_sleep_advances_virtual_time(slotlab):
+    start = time.monotonic()
+    result = slotlab.run("test", THREE_NODES, "--faults", 0, "--", "sleep", 600)
+    assert "0 commands, status 0" in result.stdout
+    assert time.monotonic() - start < 60
+
+
+@pytest.mark.no_sanitize
+def test_output_is_deterministic(slotlab, pytestconfig):
+    outputs = {
+        slotlab.run("test", THREE_NODES, "--at", "10 lose", *CONTROLLER).stdout
+        for _ in range(10 if pytestconfig.getoption("exhaustive") else 3)
+    }
+    assert len(outputs) == 1
+
+
+@pytest.mark.no_sanitize
+def test_timeout_and_start_failure_are_reported(slotlab):
+    result = slotlab.run(
+        "test", THREE_NODES, "--faults", 0, "--limit", "200ms", "--", "tail", "-f", "/dev/null"
+    )
+    assert result.returncode == 3, result.stderr
+    assert "NOT ENDED" in result.stdout
+    result = slotlab.run("test", THREE_NODES, "--", "no-such-program")
+    assert result.returncode == 2
+    assert "no-such-program: cannot be started" in result.stderr
+
+
+def assert_verdict(slotlab, tmp_path, status, message, script, *options, scenario=THREE_NODES):
+    """Tests a shell script. Text, JSON and JUnit must agree with the exit status."""
+    junit = tmp_path / "junit.xml"
+    args = [scenario, "--limit", "500s", *(options or ("--faults", 0)), "--", "sh", "-c", script]
+    text = slotlab.expect(status, message, "test", "--junit", junit, *args)
+    name = {0: "passed", 1: "failed", 3: "inconclusive"}[status]
+    assert text.startswith(name.upper()), text
+    assert json.loads(slotlab.run("test", "--json", *args).stdout)["verdict"] == name
+    tags = {element.tag for element in xml.parse(junit).iter()}
+    assert (1 if "failure" in tags else 3 if "error" in tags else 0) == status
+    return text
+
+
+def test_run_without_key_transfer_is_flagged(slotlab, tmp_path):
+    assert_verdict(
+        slotlab,
+        tmp_path,
+        0,
+        "MIGRATE (none was sent)",
+        CLI + " ping",
+        "--faults",
+        0,
+        "--goal",
+        "A.owner(0) = A",
+    )
+
+
+def test_pass_states_its_scope(slotlab, tmp_path):
+    assert "assumes" in assert_verdict(slotlab, tmp_path, 0, "not checked values of keys", RESHARD)
+
+
+def test_no_command(slotlab, tmp_path):
+    assert_verdict(slotlab, tmp_path, 1, "sent no command", "true")
+    assert_verdict(slotlab, tmp_path, 1, "sent no command", "false", "--at", "1 lose")
+
+
+def test_failure_shows_both_streams(slotlab, tmp_path):
+    assert_verdict(
+        slotlab, tmp_path, 1, "| out | err", RESHARD + "; echo out; echo err >&2; exit 4"
+    )
+    assert_verdict(slotlab, tmp_path, 1, "not found", "no-such-tool")
+
+
+def test_output_is_bounded_and_escaped(slotlab, tmp_path):
+    text = assert_verdict(slotlab, tmp_path, 1, r"\x1b[2J\xff", r"seq 200000; printf '\033[2J\377'")
+    assert len(text) < 10_000
+
+
+def test_open_slot(slotlab, tmp_path):
+    assert_verdict(
+        slotlab, tmp_path, 1, "left a slot open", CLI + " cluster setslot 0 migrating {B.id}"
+    )
+
+
+def test_stopped_owner(slotlab, tmp_path):
+    assert_verdict(slotlab, tmp_path, 1, "is not served", CLI + " shutdown; true")
+
+
+def test_removed_node_is_not_an_open_slot(slotlab):
+    result = slotlab.run(
+        "test",
+        SIX_NODES,
+        "--json",
+        "--faults",
+        0,
+        "--limit",
+        "500s",
+        "--",
+        "redis-cli",
+        "--cluster",
+        "del-node",
+        "{A}",
+        "{A1.id}",
+    )
+    assert json.loads(result.stdout)["runs"][0]["open"] == []
+    assert result.returncode != 1
+
+
+def test_no_change(slotlab, tmp_path):
+    assert_verdict(slotlab, tmp_path, 3, "changed no slot", CLI + " set {06S}1 garbage")
+    assert_verdict(
+        slotlab, tmp_path, 3, "changed no slot", CLI + " cluster setslot 0 bogus", "--at", "1 lose"
+    )
+
+
+def test_goal(slotlab, tmp_path):
+    assert_verdict(slotlab, tmp_path, 0, "", RESHARD, "--faults", 0, "--goal", "B.owner(0) = B")
+    assert_verdict(slotlab, tmp_path, 1, "goal is not met", RESHARD, "--goal", "B.owner(1) = B")
+    slotlab.expect(2, "--goal", "test", THREE_NODES, "--goal", "D.owner(0) = B", "--", "true")
+
+
+def test_slot_stays_with_a_replaced_master(slotlab, tmp_path):
+    assert_verdict(
+        slotlab,
+        tmp_path,
+        1,
+        "B1 was promoted without it",
+        RESHARD,
+        "--dialect",
+        "redis-8",
+        "--at",
+        "18 crash B",
+        scenario=SIX_NODES,
+    )
+
+
+def test_placeholders(slotlab, tmp_path):
+    slotlab.expect(
+        2, "unknown placeholder '{A.port}'", "test", THREE_NODES, "--", "echo", "{A.port}"
+    )
+    assert_verdict(
+        slotlab,
+        tmp_path,
+        0,
+        "unchanged: {b}, {user.id}",
+        f"{CLI} mget {{b}}1 {{user.id}}; {RESHARD}",
+    )
+
+
+@pytest.mark.parametrize(
+    "fault",
+    (
+        "1 crash NOSUCH",
+        "1 cut A",
+        "1 pause A B",
+        "1 advance soon",
+        "1 midway lose",
+        "1 state",
+        "1 crash 'A",
+    ),
+)
+def test_invalid_faults(slotlab, fault):
+    slotlab.expect(2, "--at", "test", THREE_NODES, "--at", fault, "--", "true")
+
+
+@pytest.mark.parametrize(
+    "fault", ("99 crash A", "1 restart A", "1 midway crash A", "1 crash A bogus")
+)
+def test_faults_that_never_fire(slotlab, tmp_path, fault):
+    assert_verdict(slotlab, tmp_path, 3, f"never fired: at {fault}", RESHARD, "--at", fault)
+
+
+def test_program_that_stops_sending_commands(slotlab, tmp_path):
+    log = tmp_path / "starts"
+    slotlab.expect(
+        3,
+        "command 1 was never sent",
+        "test",
+        THREE_NODES,
+        "--",
+        "sh",
+        "-c",
+        f"echo >>{log}; [ $(wc -l <{log}) -gt 2 ] || {CLI} ping",
+    )
+
+
+def test_truncated_search(slotlab, tmp_path):
+    assert_verdict(
+        slotlab, tmp_path, 3, "stopped at 1 state", RESHARD, "--at", "1 pace 0ms", "--max-states", 1
+    )
+
+
+def test_command_log_overflow(slotlab, tmp_path):
+    assert_verdict(
+        slotlab, tmp_path, 3, "more than 10,000 commands", f"seq -f 'echo x%g' 10001 | {CLI}"
+    )
+
+
+def test_interrupt(slotlab, tmp_path):
+    # The program signals Slotlab in the first run in which its command fails.
+    for name in ("INT", "TERM"):
+        assert_verdict(
+            slotlab, tmp_path, 3, "of 15 runs", f"{CLI} ping || kill -{name} $PPID", "--threads", 1
+        )
+    assert_verdict(slotlab, tmp_path, 3, "interrupted", f"{RESHARD} || kill $PPID", "--threads", 1)

@@ -1,0 +1,90 @@
+"""Options and fixtures of the Python tests. A skipped test fails the run.
+
+To run one file: python3 -B -m pytest tests/cli/check_test.py [--slotlab=PATH]
+"""
+
+import pathlib
+import re
+import shutil
+import signal
+import subprocess
+import sys
+import types
+
+import pytest
+
+sys.dont_write_bytecode = True
+pytest.register_assert_rewrite("harness")
+
+
+def pytest_addoption(parser):
+    build = pathlib.Path(__file__).resolve().parents[1] / "build"
+    add = parser.getgroup("slotlab").addoption
+    for option, default, description in [
+        ("--slotlab", "release/slotlab", "program under test"),
+        ("--reference", "release/slotlab", "program that same_bytes_test compares with"),
+        ("--build-dir", "release", "build directory for install_test"),
+        ("--download-dir", "download", "release artifacts for download_test"),
+    ]:
+        add(option, type=pathlib.Path, default=build / default, metavar="PATH", help=description)
+    add("--server", default="redis-server", help="server binary for live tests")
+    add("--tool", default="redis-cli", help="redis-cli or valkey-cli binary for live tests")
+    add("--accept", action="store_true", help="update the output shown in the documentation")
+    add("--exhaustive", action="store_true", help="inject every fault in tool_test")
+    add("--kills", type=int, default=8, help="number of kills in endurance_test")
+    add("--scenarios", type=int, help="sample size in endurance_test and same_bytes_test")
+    add("--max-threads", type=int, default=2, help="maximum thread count in same_bytes_test")
+    add("--ranks", default="2,3", help="comma-separated MPI rank counts for ranks_test")
+
+
+def pytest_configure():
+    # Unwind on SIGTERM, so that tests stop the servers that they started.
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
+
+
+def pytest_make_parametrize_id(val, argname):
+    """Keeps long inputs out of test IDs."""
+    return argname if isinstance(val, (str, bytes)) and len(val) > 60 else None
+
+
+def pytest_sessionfinish(session):
+    reporter = session.config.pluginmanager.get_plugin("terminalreporter")
+    for outcome in ("skipped", "xfailed"):
+        for report in reporter.stats.get(outcome, []):
+            reporter.write_line(f"\nerror: {report.nodeid} was {outcome}")
+            session.exitstatus = pytest.ExitCode.TESTS_FAILED
+
+
+@pytest.fixture(scope="session")
+def slotlab(pytestconfig):
+    """The program under test."""
+    from harness import Slotlab  # imported late so that pytest rewrites its assertions
+
+    path = pytestconfig.getoption("slotlab").resolve()
+    assert path.is_file(), f"{path} does not exist; build it or pass --slotlab=PATH"
+    return Slotlab(path)
+
+
+@pytest.fixture(scope="session")
+def live_options(pytestconfig, slotlab):
+    """The binaries for a test against real servers, and the matching dialect."""
+    server = shutil.which(pytestconfig.getoption("server"))  # DEBUG RESTART needs the full path
+    assert server, "server not found; install redis-server or pass --server=PATH"
+    banner = subprocess.check_output([server, "--version"], text=True).lower()
+    dialect = "-".join(re.match(r"(\w+) server v=([\d.]+)", banner).groups())
+    return types.SimpleNamespace(
+        slotlab=slotlab.path, server=server, tool=pytestconfig.getoption("tool"), dialect=dialect
+    )
+
+
+@pytest.fixture
+def write_file(tmp_path):
+    """A function that writes text to a temporary file and returns its path."""
+
+    def write(text, name="scenario.yaml"):
+        path = tmp_path / name
+        path.parent.mkdir(exist_ok=True)
+        path.write_text(text, encoding="utf-8")
+        return path
+
+    return write

@@ -1,0 +1,192 @@
+"""Helpers and scenarios shared by the Python tests."""
+
+import json
+import pathlib
+import re
+import socket
+import subprocess
+
+import pytest
+
+import slotlab_serve
+
+ROOT = pathlib.Path(__file__).resolve().parents[1]
+
+RIGHT_ORDER = "scenarios/manual/right-order-without-faults.yaml"
+WRONG_ORDER = "scenarios/manual/wrong-order.yaml"
+THREE_NODES = "scenarios/serve/three-nodes.yaml"
+SIX_NODES = "scenarios/serve/six-nodes.yaml"
+TRANSCRIPT = "tests/data/transcripts/bumpepoch-alone.json"
+SMALL_MODEL = "textbook:two-phase-commit/3"
+LARGE_MODEL = "textbook:two-phase-commit/10"
+EQUAL_EPOCHS = "textbook:migrate-core/3-right-0-0-ab-equal"
+
+# Step 1 is refused, so the procedure never reaches the fault's window.
+UNREACHABLE_FAULT = """title: t
+teaches: t
+cluster: {A: {slots: [7, home]}, B: {slots: [home]}}
+operator:
+  steps:
+    - {step: 1, to: B, send: CLUSTER SETSLOT 7 MIGRATING A}
+    - {step: 2, to: B, send: CLUSTER SETSLOT 7 STABLE}
+    - {step: 3, to: A, send: CLUSTER SETSLOT 7 STABLE}
+faults:
+  - {crash: B, between steps: [2, 3]}
+check: {always: [owned]}
+expect: {owned: holds}
+"""
+
+# JSON keys that vary between runs. All others are independent of thread count, process and build.
+MEASURED = (
+    "seconds",
+    "cpu_seconds",
+    "peak_memory_bytes",
+    "visited_bytes",
+    "spilled_bytes",
+    "states_bytes",
+    "tables_bytes",
+    "sent_bytes",
+)
+
+
+class Slotlab:
+    """Runs the program under test as a subprocess, by default in the repository root."""
+
+    def __init__(self, path):
+        self.path = str(path)
+
+    def run(self, *args, cwd=ROOT, **options):
+        """Returns the completed process with its output as text."""
+        return subprocess.run(
+            [self.path, *map(str, args)],
+            cwd=cwd,
+            text=True,
+            capture_output=True,
+            timeout=600,
+            check=False,
+            **options,
+        )
+
+    def output(self, *args, status=0):
+        """Checks the exit status and returns standard output."""
+        result = self.run(*args)
+        assert result.returncode == status, result.stderr
+        return result.stdout
+
+    def json(self, *args, status=0):
+        """Adds --json, checks the exit status and returns the parsed report."""
+        return json.loads(self.output(*args, "--json", status=status))
+
+    def expect(self, status, message, *args, **options):
+        """Checks the exit status and that `message` is printed, ignoring line breaks."""
+        result = self.run(*args, **options)
+        output = result.stdout + result.stderr
+        assert result.returncode == status, output
+        assert message in " ".join(output.split())
+        return output
+
+    def expect_error(self, message, *args):
+        """Checks that the arguments are rejected with `message`."""
+        assert_rejected(self.run(*args), message)
+
+    def list_commands(self):
+        """Returns the set of options of each command, according to --help."""
+        listing = self.output("--help").split("\nAsk:")[1].split("\nslotlab VERB")[0]
+        names = re.findall(r"^  ([a-z-]+) ", listing, re.MULTILINE)
+        return {name: set(re.findall(r"--[a-z-]+", self.output(name, "--help"))) for name in names}
+
+    def serve(self, *args):
+        """Starts `slotlab serve` through the helper in docs/clients and returns its Cluster."""
+        with pytest.MonkeyPatch.context() as patch:
+            patch.setenv("SLOTLAB", self.path)
+            patch.chdir(ROOT)
+            return slotlab_serve.Cluster(*args)
+
+
+def assert_rejected(result, *messages):
+    """Asserts exit status 2, no standard output, and a one-line error with all `messages`."""
+    assert result.returncode == 2, result.stderr + result.stdout
+    assert result.stdout == ""
+    assert result.stderr.startswith("slotlab: error: ")
+    assert result.stderr.count("\n") == 1
+    for message in messages:
+        assert message in result.stderr
+
+
+def make_workspace(directory):
+    """Links scenarios/ and tests/ into `directory`, so that examples can run and write there."""
+    for name in ("scenarios", "tests"):
+        (directory / name).symlink_to(ROOT / name)
+    return directory
+
+
+def mask_json(text):
+    """Returns canonical JSON text with the measurements set to zero."""
+
+    def mask(value):
+        if isinstance(value, dict):
+            return {k: 0 if k in MEASURED else mask(v) for k, v in value.items()}
+        if isinstance(value, list):
+            return [mask(v) for v in value]
+        return value
+
+    return json.dumps(mask(json.loads(text)), indent=1)
+
+
+def mask_text(text):
+    """Replaces times, rates and memory sizes by '#'."""
+    text = re.sub(r"\d+ min \d+ s\b", "# s", text)
+    text = re.sub(r"\d[\d,.]* (?:s|ms)\b(?! *  )", "# s", text)
+    text = re.sub(r"[\d,]+ (transitions|states)/s", r"# \1/s", text)
+    return re.sub(r"[\d.]+ (?:B|KB|MB|GB)\b", "# MB", text)
+
+
+class Connection:
+    """A minimal RESP2 client."""
+
+    def __init__(self, address, timeout=10):
+        host, port = address.split(":")
+        self.socket = socket.create_connection((host, int(port)), timeout)
+        self.source = self.socket.makefile("rb")
+
+    def send(self, *args):
+        parts = [b"*%d\r\n" % len(args)]
+        for token in args:
+            token = token if isinstance(token, bytes) else str(token).encode()
+            parts.append(b"$%d\r\n%s\r\n" % (len(token), token))
+        self.socket.sendall(b"".join(parts))
+
+    def read(self):
+        line = self.source.readline()
+        if not line.endswith(b"\r\n"):
+            raise ConnectionError("closed")
+        kind, rest = line[:1], line[1:-2].decode()
+        if kind in b"+-":
+            return line[:-2].decode()
+        if kind == b":":
+            return int(rest)
+        if rest == "-1":
+            return None
+        if kind == b"$":
+            return self.source.read(int(rest) + 2)[:-2].decode()
+        return [self.read() for _ in range(int(rest))]
+
+    def call(self, *args):
+        self.send(*args)
+        return self.read()
+
+    def is_closed(self):
+        try:
+            return self.source.read(1) == b""
+        except ConnectionError:
+            return True
+
+    def close(self):
+        self.source.close()
+        self.socket.close()
+
+
+def save_counterexample(slotlab, tmp_path, *args):
+    path = tmp_path / "found.trace"
+    slotlab.output("show", WRONG_ORDER, "--seed", "32", "--trace", path, *args, status=1)
+    return path

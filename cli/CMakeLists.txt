@@ -10,7 +10,7 @@ add_custom_command(
   VERBATIM)
 # Sources shared by the native and WebAssembly builds.
 set(portable_sources
-  completion.cc
+  commands/completion.cc
   report/explanation_report.cc
   web/playground.cc
   web/page_data.cc
@@ -32,15 +32,16 @@ set(portable_sources
   commands/check.cc
   commands/explain.cc
   commands/options.cc
+  report/table.cc
   report/verdicts.cc)
 
 if(SLOTLAB_WASM)
   # Build only the WebAssembly modules.
   slotlab_library(slotlab_cli COLD
-    SOURCES ${portable_sources} web/wasm/unsupported.cc
+    SOURCES ${portable_sources} wasm/unsupported.cc
     LINKS slotlab_explain CLI11::CLI11 nlohmann_json::nlohmann_json fmt::fmt)
-  add_executable(engine web/wasm/engine.cc web/wasm/memory.cc)
-  add_executable(command_line web/wasm/command_line.cc web/wasm/engine.cc web/wasm/memory.cc)
+  add_executable(engine wasm/engine.cc wasm/memory.cc)
+  add_executable(command_line wasm/command_line.cc wasm/engine.cc wasm/memory.cc)
   foreach(module engine command_line)
     target_link_libraries(${module} PRIVATE slotlab_cli)
     target_link_options(${module} PRIVATE -L${SLOTLAB_WASM_HOME}/lib -mexec-model=reactor -lunwind
@@ -60,7 +61,6 @@ slotlab_library(slotlab_cli COLD
     report/diagnosis_report.cc
     interrupt.cc
     web/render_page.cc
-    report/printable.cc
     commands/show/state_graph.cc
     commands/step/session.cc
     commands/step/repl.cc

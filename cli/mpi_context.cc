@@ -53,9 +53,12 @@ class MpiCommunicator final : public sim::Communicator {
     to.resize(size());
     std::vector<std::uint64_t> send_sizes, receive_sizes(size());
     for (const sim::SendBuffer& buffer : outgoing_) send_sizes.push_back(buffer.size());
-    MPI_Alltoall(send_sizes.data(), 1, MPI_UINT64_T, receive_sizes.data(), 1, MPI_UINT64_T, MPI_COMM_WORLD);
+    MPI_Alltoall(send_sizes.data(), 1, MPI_UINT64_T, receive_sizes.data(), 1, MPI_UINT64_T,
+                 MPI_COMM_WORLD);
     incoming_.clear();
-    incoming_.prepare(std::accumulate(receive_sizes.begin(), receive_sizes.end(), std::uint64_t{0}) - receive_sizes[rank()]);
+    incoming_.prepare(
+        std::accumulate(receive_sizes.begin(), receive_sizes.end(), std::uint64_t{0}) -
+        receive_sizes[rank()]);
     std::vector<std::string_view> received;
     std::vector<MPI_Request> requests;
     for (unsigned r = 0; r < size(); ++r) {
@@ -65,15 +68,15 @@ class MpiCommunicator final : public sim::Communicator {
       }
       received.emplace_back(incoming_.end(), receive_sizes[r]);
       if (receive_sizes[r] != 0) {
-        MPI_Irecv(incoming_.end(), to_mpi_count(receive_sizes[r]), MPI_BYTE, static_cast<int>(r), 0, MPI_COMM_WORLD,
-                  &requests.emplace_back());
+        MPI_Irecv(incoming_.end(), to_mpi_count(receive_sizes[r]), MPI_BYTE, static_cast<int>(r), 0,
+                  MPI_COMM_WORLD, &requests.emplace_back());
       }
       incoming_.commit(receive_sizes[r]);
     }
     for (unsigned r = 0; r < size(); ++r) {
       if (r == rank() || send_sizes[r] == 0) continue;
-      MPI_Isend(outgoing_[r].begin(), to_mpi_count(send_sizes[r]), MPI_BYTE, static_cast<int>(r), 0, MPI_COMM_WORLD,
-                &requests.emplace_back());
+      MPI_Isend(outgoing_[r].begin(), to_mpi_count(send_sizes[r]), MPI_BYTE, static_cast<int>(r), 0,
+                MPI_COMM_WORLD, &requests.emplace_back());
     }
     MPI_Waitall(static_cast<int>(requests.size()), requests.data(), MPI_STATUSES_IGNORE);
     return received;

@@ -8,15 +8,15 @@
 #include <csignal>
 #include <new>
 
-#include "cli/completion.h"
+#include "cli/commands/command.h"
+#include "cli/commands/completion.h"
+#include "cli/commands/options.h"
+#include "cli/mpi_context.h"
 #include "cli/report/help_formatter.h"
 #include "cli/report/output.h"
-#include "sim/base/suggestion.h"
-#include "cli/mpi_context.h"
-#include "cli/commands/options.h"
-#include "cli/commands/command.h"
 #include "sim/base/assert.h"
 #include "sim/base/input_error.h"
+#include "sim/base/suggestion.h"
 #include "sim/search/budget.h"
 
 namespace slotlab::cli {
@@ -58,8 +58,9 @@ std::string format_parse_error(const CLI::App& app, const CLI::ParseError& error
   const std::string& arg = unknown_args.front();
   if (arg.starts_with("-")) {
     const std::string option = arg.substr(0, arg.find('='));
-    return fmt::format("{}unknown option '{}'{}", prefix, option,
-                       format_name_hint(option, list_long_options(commands.empty() ? app : *commands.front())));
+    return fmt::format(
+        "{}unknown option '{}'{}", prefix, option,
+        format_name_hint(option, list_long_options(commands.empty() ? app : *commands.front())));
   }
   if (!commands.empty()) return fmt::format("{}unexpected argument '{}'", prefix, arg);
   std::vector<std::string> names;
@@ -76,8 +77,8 @@ ExitStatus dispatch_command(const std::vector<std::string>& args) {
   app.footer(kFooter);
   Program program(app);
   for (const auto add :
-       {add_diagnose, add_route, add_check, add_explain, add_find, add_crash_points, add_survey, add_test,
-        add_show, add_play, add_step, add_serve, add_list, add_conform}) {
+       {add_diagnose, add_route, add_check, add_explain, add_find, add_crash_points, add_survey,
+        add_test, add_show, add_play, add_step, add_serve, add_list, add_conform}) {
     add(program);
   }
   if (!args.empty() && args.front() == "--complete") {
@@ -112,7 +113,8 @@ ExitStatus run_program(const std::vector<std::string>& args) {
   } catch (const InputError& error) {
     return report_bad_input(error.what());
   } catch (const sim::BudgetExceeded& exceeded) {
-    write_err(fmt::format("slotlab: stopped before any result was available (reason: {})\n", exceeded.reason));
+    write_err(fmt::format("slotlab: stopped before any result was available (reason: {})\n",
+                          exceeded.reason));
     return ExitStatus::inconclusive;
   } catch (const std::bad_alloc&) {
     write_err("slotlab: out of memory; set --max-memory to stop earlier with partial results\n");

@@ -6,7 +6,7 @@ include(CMakePackageConfigHelpers)
 
 install(TARGETS slotlab RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
 install(DIRECTORY scenarios DESTINATION ${CMAKE_INSTALL_DATADIR}/slotlab)
-install(FILES docs/scenario.schema.json DESTINATION ${CMAKE_INSTALL_DATADIR}/slotlab)
+install(FILES docs/reference/scenario.schema.json DESTINATION ${CMAKE_INSTALL_DATADIR}/slotlab)
 # The engine for browsers, if ./dev wasm has built it.
 install(FILES build/wasm/engine.wasm.gz DESTINATION ${CMAKE_INSTALL_DATADIR}/slotlab OPTIONAL)
 install(FILES cli/man/slotlab.1 DESTINATION ${CMAKE_INSTALL_MANDIR}/man1)

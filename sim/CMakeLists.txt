@@ -6,6 +6,7 @@ slotlab_library(slotlab_sim
   SOURCES
     base/assert.cc
     base/input_error.cc
+    base/printable.cc
     base/quantities.cc
     base/suggestion.cc
     base/text.cc
@@ -56,7 +57,7 @@ slotlab_library(slotlab_sim
     search/search_chunk.cc
     search/search_limits.cc
     search/spill_file.cc
-    search/stopwatch.cc
+    os/stopwatch.cc
     search/thread_group.cc
     search/visited_set.cc
     search/worker_pool.cc

@@ -114,14 +114,16 @@ std::string explain_lasso(const Space& space, std::size_t property, const StateG
       break;
     }
   }
-  const std::string consequence = eventually ? "the condition never holds permanently" : "the goal is never reached";
+  const std::string consequence =
+      eventually ? "the condition never holds permanently" : "the goal is never reached";
   if (run.cycle_start == SIZE_MAX) {
     return fmt::format("no action is enabled after step {}, and {}", run.actions.size(),
                        consequence);
   }
   const std::size_t length = run.actions.size() - run.cycle_start;
   return fmt::format("the last {} can repeat forever, and {}",
-                     length == 1 ? std::string("step") : fmt::format("{} steps", length), consequence);
+                     length == 1 ? std::string("step") : fmt::format("{} steps", length),
+                     consequence);
 }
 
 class Exploration {
@@ -159,10 +161,12 @@ class Exploration {
     auto in = std::make_unique<CheckpointReader>(checkpoint.resume);
     const std::string model_id = in->read_string();
     if (model_id != checkpoint.model_id) {
-      in->reject(fmt::format("it was written for {}, but this search is for {}", model_id, checkpoint.model_id));
+      in->reject(fmt::format("it was written for {}, but this search is for {}", model_id,
+                             checkpoint.model_id));
     }
     const auto round = static_cast<std::uint32_t>(in->read_number_below(UINT32_MAX));
-    if (in->read_number() != space_.width()) in->reject("its states have a different number of components");
+    if (in->read_number() != space_.width())
+      in->reject("its states have a different number of components");
     const std::string tables = in->read_string();
     if (restored) return in;
     saved_round_ = round;
@@ -181,8 +185,10 @@ class Exploration {
     threads_ = std::make_unique<ThreadGroup>(threads);
     searches_.resize(threads);
     threads_->run([&](unsigned rank) {
-      Communicator& communicator = options_.communicator != nullptr ? *options_.communicator : threads_->rank(rank);
-      searches_[rank] = std::make_unique<Search>(space_, options_, communicator, checkpoints_, round);
+      Communicator& communicator =
+          options_.communicator != nullptr ? *options_.communicator : threads_->rank(rank);
+      searches_[rank] =
+          std::make_unique<Search>(space_, options_, communicator, checkpoints_, round);
       Search& search = *searches_[rank];
       if (serial != nullptr) {
         search.continue_from(*serial);
@@ -261,9 +267,9 @@ class Exploration {
       property.verdict = always ? Verdict::holds : Verdict::violated;
       if (!always) property.explanation = "no reachable state satisfies it";
     } else {
-      property.explanation =
-          fmt::format("{} in the explored states; the search stopped {}",
-                      always ? "not violated" : "not reached", describe_search_stop(result_.stopped_by));
+      property.explanation = fmt::format("{} in the explored states; the search stopped {}",
+                                         always ? "not violated" : "not reached",
+                                         describe_search_stop(result_.stopped_by));
     }
   }
 
@@ -277,7 +283,7 @@ class Exploration {
   // Checkpoints the finished search, so that it survives an interruption of the liveness check.
   void checkpoint_finished_search() {
     const bool enabled = checkpoints_.is_enabled() && result_.complete && !options_.skip_liveness &&
-                        options_.communicator == nullptr;
+                         options_.communicator == nullptr;
     if (!enabled || saved_search_ || !has_liveness_property()) return;
     bool saved = false;
     run_collective([&](Search& search) {
@@ -300,7 +306,8 @@ class Exploration {
       reason = "the search stopped " + describe_search_stop(result_.stopped_by) +
                ", and this property needs the complete state graph";
     } else {
-      reason = build_state_graph(space_, options_.budget, graph, {&checkpoints_, saved_search_.get()});
+      reason =
+          build_state_graph(space_, options_.budget, graph, {&checkpoints_, saved_search_.get()});
     }
     for (std::size_t p = 0; p < result_.properties.size(); ++p) {
       PropertyResult& property = result_.properties[p];
@@ -351,8 +358,8 @@ class Exploration {
 
   void decide_liveness_property(const StateGraph& graph, std::size_t p, PropertyResult& property) {
     const LivenessResult liveness = property.modality == Modality::leads_to
-                                ? check_leads_to(graph, p)
-                                : check_eventually_always(graph, p);
+                                        ? check_leads_to(graph, p)
+                                        : check_eventually_always(graph, p);
     property.states = liveness.states;
     property.verdict = liveness.counterexample ? Verdict::violated : Verdict::holds;
     if (liveness.vacuous) property.explanation = "vacuously: its premise is never reached";

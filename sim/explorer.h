@@ -45,7 +45,7 @@ struct ExploreResult {
   double cpu_seconds = 0;
   std::uint64_t peak_memory_bytes = 0;  // of the whole process
   std::uint64_t spilled_bytes = 0;      // on disk
-  std::uint64_t frontier_size = 0;            // states found but not expanded
+  std::uint64_t frontier_size = 0;      // states found but not expanded
   // Estimated number of undiscovered states, extrapolated from the sizes of the last levels. Unset
   // if the search is complete or the levels are not shrinking.
   std::optional<std::uint64_t> estimated_states_left;
@@ -53,7 +53,7 @@ struct ExploreResult {
   // Peak combined size of the visited set, parent log and frontier. With several processes, the
   // maximum over all processes.
   std::uint64_t states_bytes = 0;
-  std::uint64_t tables_bytes = 0;  // transition cache; each process has a full copy
+  std::uint64_t tables_bytes = 0;    // transition cache; each process has a full copy
   std::uint64_t sent_bytes = 0;      // between processes
   double collision_probability = 0;  // upper bound for an undetected fingerprint collision
   std::vector<PropertyResult> properties;

@@ -96,7 +96,7 @@ class Slotlab:
         return {name: set(re.findall(r"--[a-z-]+", self.output(name, "--help"))) for name in names}
 
     def serve(self, *args):
-        """Starts `slotlab serve` through the helper in docs/clients and returns its Cluster."""
+        """Starts `slotlab serve` through the helper in docs/howto/clients and returns its Cluster."""
         with pytest.MonkeyPatch.context() as patch:
             patch.setenv("SLOTLAB", self.path)
             patch.chdir(ROOT)

@@ -5,24 +5,24 @@
 
 #include <algorithm>
 
-#include "cli/report/explanation_report.h"
+#include "cli/commands/command.h"
+#include "cli/commands/options.h"
+#include "cli/commands/scenario_files.h"
 #include "cli/interrupt.h"
 #include "cli/report/assumptions.h"
+#include "cli/report/check_report.h"
 #include "cli/report/colour.h"
+#include "cli/report/explanation_report.h"
 #include "cli/report/json_report.h"
 #include "cli/report/output.h"
 #include "cli/report/progress.h"
-#include "sim/base/quantities.h"
-#include "cli/report/check_report.h"
 #include "cli/report/test_reports.h"
+#include "cli/report/verdicts.h"
 #include "models/analysis/check/make_trace.h"
-#include "cli/commands/scenario_files.h"
 #include "models/analysis/check/trace_replay.h"
-#include "cli/commands/options.h"
-#include "cli/commands/command.h"
 #include "sim/base/assert.h"
 #include "sim/base/input_error.h"
-#include "cli/report/verdicts.h"
+#include "sim/base/quantities.h"
 #include "sim/base/text.h"
 
 namespace slotlab::cli {
@@ -31,9 +31,9 @@ namespace {
 struct CheckOptions {
   std::vector<std::string> paths;  // Scenario files, directories or textbook:SPEC.
   SearchOptions search;
-  std::optional<std::string> dialect;  // Overrides the scenario's dialects.
-  std::optional<std::string> trace;  // Output path for the trace.
-  std::optional<std::string> show;  // Property whose trace to report.
+  std::optional<std::string> dialect;       // Overrides the scenario's dialects.
+  std::optional<std::string> trace;         // Output path for the trace.
+  std::optional<std::string> show;          // Property whose trace to report.
   std::optional<std::string> junit, sarif;  // Output paths.
   bool json = false;
   bool quiet = false;
@@ -52,13 +52,15 @@ std::string make_replay_command(const CheckOptions& options, const CheckResult& 
 }
 
 // Explains the reported violation if the state space is small enough for this to be cheap.
-std::optional<ExplanationReport> explain_if_cheap(const CheckTarget& target, const CheckResult& result,
-                                           const sim::Budget& budget) {
+std::optional<ExplanationReport> explain_if_cheap(const CheckTarget& target,
+                                                  const CheckResult& result,
+                                                  const sim::Budget& budget) {
   constexpr std::uint64_t kMaxStates = 20'000;
   const sim::ExploreResult& search = result.search;
   const auto reported = find_reported_property(result);
-  if (!reported || search.properties[*reported].verdict != sim::Verdict::violated || !search.complete ||
-      search.states > kMaxStates || (target.system && target.search != SearchKind::exact)) {
+  if (!reported || search.properties[*reported].verdict != sim::Verdict::violated ||
+      !search.complete || search.states > kMaxStates ||
+      (target.system && target.search != SearchKind::exact)) {
     return std::nullopt;
   }
   ExplanationReport report =
@@ -98,7 +100,7 @@ std::string make_explain_command(const CheckOptions& options, const CheckResult&
 
 // If the search hit its state limit, returns the shell command that raises the limit tenfold.
 std::string make_retry_command(const CheckOptions& options, const CheckTarget& target,
-                    const CheckResult& result) {
+                               const CheckResult& result) {
   if (result.search.stopped_by != "states" || !target.system) return "";
   std::string text = "slotlab check " + shell_quote(options.paths.front());
   if (options.dialect) text += " --dialect " + shell_quote(*options.dialect);
@@ -112,22 +114,22 @@ ExitStatus check_one(const CheckOptions& options) {
   }
   CheckTarget target = load_target(options.paths.front(), options.dialect, options.search.kind);
   if (!options.all_nodes) prune_bystanders(target);
-  const auto selected = options.show
-                         ? std::optional(find_property_index(*target.space, *options.show, "--show"))
-                         : std::nullopt;
+  const auto selected =
+      options.show ? std::optional(find_property_index(*target.space, *options.show, "--show"))
+                   : std::nullopt;
   CheckResult result;
   std::optional<ExplanationReport> report;
   {
     const Interrupt interrupt;
     ProgressLine progress(!options.quiet);
-    result =
-        check_target(target, options.search, progress.make_context());
+    result = check_target(target, options.search, progress.make_context());
     result.selected_property = selected;
     if (!options.quiet && !options.json)
       report = explain_if_cheap(target, result, options.search.budget);
   }
   if (selected && !result.search.properties[*selected].run) {
-    write_err(fmt::format("slotlab: --show: '{}' has no counterexample or witness\n", *options.show));
+    write_err(
+        fmt::format("slotlab: --show: '{}' has no counterexample or witness\n", *options.show));
   }
   if (options.trace) {
     if (const auto trace = make_trace(target, result)) {
@@ -141,12 +143,13 @@ ExitStatus check_one(const CheckOptions& options) {
   } else if (options.quiet) {
     write_out(format_verdicts(target, result));
   } else {
-    write_out(format_check_report(target, result,
-                          {.cause = report ? format_cause_section(target, *report) : "",
-                           .explain_command = report ? "" : make_explain_command(options, result),
-                           .replay_command = make_replay_command(options, result),
-                           .retry_command = make_retry_command(options, target, result),
-                           .verbose = options.verbose}));
+    write_out(
+        format_check_report(target, result,
+                            {.cause = report ? format_cause_section(target, *report) : "",
+                             .explain_command = report ? "" : make_explain_command(options, result),
+                             .replay_command = make_replay_command(options, result),
+                             .retry_command = make_retry_command(options, target, result),
+                             .verbose = options.verbose}));
   }
   return to_exit_status(result.status);
 }
@@ -156,24 +159,24 @@ struct CaseResult {
   std::string file;
   std::string dialect;
   ExitStatus status = ExitStatus::success;
-  std::string error;  // Set if `status` is bad_input.
+  std::string error;       // Set if `status` is bad_input.
   std::uint32_t line = 0;  // Source line of the error or violation; 0 if unknown.
-  Json json;  // From check_result_to_json(), or null.
-  std::string summary;  // One-line description of the failure.
-  std::string details;  // Assumptions; on failure also verdicts and counterexample.
+  Json json;               // From check_result_to_json(), or null.
+  std::string summary;     // One-line description of the failure.
+  std::string details;     // Assumptions; on failure also verdicts and counterexample.
   sim::ExploreResult search;
 };
 
 // Returns the dialects to check `file` in. A textbook model has the single entry nullopt.
 std::vector<std::optional<std::string>> select_dialects(const std::string& file,
-                                                 const CheckOptions& options) {
+                                                        const CheckOptions& options) {
   if (options.dialect || is_textbook(file)) return {options.dialect};
   const std::vector<std::string> named = read_scenario_dialects(file);
   return {named.begin(), named.end()};
 }
 
 CaseResult run_case(const std::string& file, const std::optional<std::string>& dialect,
-              const CheckOptions& options) {
+                    const CheckOptions& options) {
   SearchOptions search = options.search;
   search.budget.stopwatch = {};  // The time limit applies per case.
   CaseResult test_case;
@@ -190,15 +193,17 @@ CaseResult run_case(const std::string& file, const std::optional<std::string>& d
   if (result.status != Status::passed) {
     const auto report = explain_if_cheap(target, result, search.budget);
     const std::string verdicts = format_verdicts(target, result);
-    test_case.summary = report ? summarize_explanation(*report) : describe_unexpected_result(target, result);
+    test_case.summary =
+        report ? summarize_explanation(*report) : describe_unexpected_result(target, result);
     if (report && !report->steps.empty()) test_case.line = report->steps.front().second;
-    test_case.details =
-        verdicts + (report ? format_cause_section(target, *report) : "") + format_counterexample(result);
+    test_case.details = verdicts + (report ? format_cause_section(target, *report) : "") +
+                        format_counterexample(result);
   }
   return test_case;
 }
 
-CaseResult make_interrupted_case(const std::string& file, const std::optional<std::string>& dialect) {
+CaseResult make_interrupted_case(const std::string& file,
+                                 const std::optional<std::string>& dialect) {
   CaseResult result;
   result.file = file;
   result.dialect = dialect.value_or("");
@@ -239,15 +244,17 @@ std::string format_case_result(const CaseResult& test_case, std::size_t file_col
   const std::string status = fmt::format("{:<15}", case_status_label(test_case.status));
   std::string text = fmt::format(
       "{}  {:<{}}  {:<10}  {}, {}\n",
-      test_case.status == ExitStatus::success ? green(status) : red(status), test_case.file, file_columns,
-      test_case.dialect, format_count(test_case.search.states, "state"), format_seconds(test_case.search.seconds));
+      test_case.status == ExitStatus::success ? green(status) : red(status), test_case.file,
+      file_columns, test_case.dialect, format_count(test_case.search.states, "state"),
+      format_seconds(test_case.search.seconds));
   if (!test_case.details.empty()) text += indent_lines(test_case.details);
   return text;
 }
 
 std::size_t count_cases(const std::vector<CaseResult>& cases, ExitStatus status) {
-  return static_cast<std::size_t>(std::count_if(
-      cases.begin(), cases.end(), [&](const CaseResult& test_case) { return test_case.status == status; }));
+  return static_cast<std::size_t>(
+      std::count_if(cases.begin(), cases.end(),
+                    [&](const CaseResult& test_case) { return test_case.status == status; }));
 }
 
 ExitStatus combine_statuses(const std::vector<CaseResult>& cases) {
@@ -265,7 +272,8 @@ std::string format_totals(const std::vector<CaseResult>& cases) {
   if (const auto n = count_cases(cases, ExitStatus::inconclusive)) {
     text += fmt::format(", {} inconclusive", n);
   }
-  if (const auto n = count_cases(cases, ExitStatus::bad_input)) text += fmt::format(", {} bad input", n);
+  if (const auto n = count_cases(cases, ExitStatus::bad_input))
+    text += fmt::format(", {} bad input", n);
   return text + "\n";
 }
 
@@ -280,11 +288,12 @@ Json suite_to_json(const std::vector<CaseResult>& cases, const std::vector<std::
   json["not_checked"] = omitted;
   json["cases"] = Json::array();
   for (const CaseResult& test_case : cases) {
-    json["cases"].push_back({{"file", test_case.file},
-                             {"dialect", test_case.dialect.empty() ? Json() : Json(test_case.dialect)},
-                             {"status", case_status_label(test_case.status)},
-                             {"error", test_case.error.empty() ? Json() : Json(test_case.error)},
-                             {"check", test_case.json}});
+    json["cases"].push_back(
+        {{"file", test_case.file},
+         {"dialect", test_case.dialect.empty() ? Json() : Json(test_case.dialect)},
+         {"status", case_status_label(test_case.status)},
+         {"error", test_case.error.empty() ? Json() : Json(test_case.error)},
+         {"check", test_case.json}});
   }
   return json;
 }
@@ -292,12 +301,13 @@ Json suite_to_json(const std::vector<CaseResult>& cases, const std::vector<std::
 std::vector<TestReportCase> make_report_cases(const std::vector<CaseResult>& cases) {
   std::vector<TestReportCase> results;
   for (const CaseResult& test_case : cases) {
-    results.push_back({.file = test_case.file,
-                   .dialect = test_case.dialect,
-                   .status = test_case.status,
-                   .summary = test_case.error.empty() ? test_case.summary : test_case.error,
-                   .text = test_case.error.empty() ? strip_colours(test_case.details) : test_case.error,
-                   .line = test_case.line});
+    results.push_back(
+        {.file = test_case.file,
+         .dialect = test_case.dialect,
+         .status = test_case.status,
+         .summary = test_case.error.empty() ? test_case.summary : test_case.error,
+         .text = test_case.error.empty() ? strip_colours(test_case.details) : test_case.error,
+         .line = test_case.line});
   }
   return results;
 }
@@ -345,10 +355,13 @@ ExitStatus check_all(const CheckOptions& options) {
       finish(std::move(invalid));
     }
   }
-  if (options.junit) write_file("--junit", *options.junit, format_junit_xml(make_report_cases(cases)));
-  if (options.sarif) write_file("--sarif", *options.sarif, format_json(make_sarif_report(make_report_cases(cases))));
+  if (options.junit)
+    write_file("--junit", *options.junit, format_junit_xml(make_report_cases(cases)));
+  if (options.sarif)
+    write_file("--sarif", *options.sarif, format_json(make_sarif_report(make_report_cases(cases))));
   for (const std::string& file : omitted) {
-    if (!options.json) write_out(fmt::format("NOT CHECKED      {} (large; pass its path to check it)\n", file));
+    if (!options.json)
+      write_out(fmt::format("NOT CHECKED      {} (large; pass its path to check it)\n", file));
   }
   write_out(options.json ? format_json(suite_to_json(cases, omitted)) : format_totals(cases));
   return combine_statuses(cases);
@@ -356,12 +369,13 @@ ExitStatus check_all(const CheckOptions& options) {
 
 ExitStatus check(const CheckOptions& options) {
   const bool is_single = options.paths.size() == 1 && !options.junit && !options.sarif &&
-                   !is_scenario_directory(options.paths.front());
+                         !is_scenario_directory(options.paths.front());
   return is_single ? check_one(options) : check_all(options);
 }
 
 void declare(CLI::App& command, CheckOptions& options) {
-  command.add_option("PATH", options.paths,
+  command
+      .add_option("PATH", options.paths,
                   "Scenario files, directories of scenarios, or textbook:SPEC")
       ->required();
   add_dialect(command, options.dialect);
@@ -377,7 +391,8 @@ void declare(CLI::App& command, CheckOptions& options) {
   command.add_option("--sarif", options.sarif, "Write the failures to FILE as SARIF")
       ->type_name("FILE");
   add_search_kind(command, options.search);
-  command.add_flag("--all-nodes", options.all_nodes, "Do not prune masters uninvolved in the scenario");
+  command.add_flag("--all-nodes", options.all_nodes,
+                   "Do not prune masters uninvolved in the scenario");
   add_threads(command, options.search.threads);
   add_limits(command, options.search);
   add_checkpoints(command, options.search);

@@ -5,13 +5,13 @@
 #include <iostream>
 #include <iterator>
 
-#include "cli/commands/password.h"
-#include "cli/report/printable.h"
 #include "cli/commands/options.h"
+#include "cli/commands/password.h"
 #include "models/node/persistence/nodes_text.h"
 #include "models/protocol/dialect.h"
 #include "models/scenario/tree.h"
 #include "sim/base/input_error.h"
+#include "sim/base/printable.h"
 #include "sim/base/text.h"
 
 namespace slotlab::cli {
@@ -68,9 +68,10 @@ Evidence read_files(const std::vector<std::string>& paths) {
 }  // namespace
 
 void add_source_options(CLI::App& command, ClusterSource& source, const std::string& files_option,
-                const std::string& help) {
+                        const std::string& help) {
   command.add_option(files_option, source.files, help);
-  command.add_option("--from", source.from, "Query this node and all nodes that it lists (read-only)")
+  command
+      .add_option("--from", source.from, "Query this node and all nodes that it lists (read-only)")
       ->type_name("HOST:PORT");
   command.add_option("--user", source.user, "ACL user name (password: REDISCLI_AUTH)")
       ->type_name("NAME");
@@ -102,8 +103,8 @@ Evidence collect_evidence(const ClusterSource& source, ProbeScope scope) {
   Evidence evidence;
   if (source.from) {
     const Credentials login{.user = source.user.value_or(""),
-                      .password = read_password(source.prompt_password),
-                      .tls = source.tls ? std::optional(source.tls_files) : std::nullopt};
+                            .password = read_password(source.prompt_password),
+                            .tls = source.tls ? std::optional(source.tls_files) : std::nullopt};
     if (source.user && login.password.empty()) {
       throw InputError("--user: no password; set REDISCLI_AUTH, or use --askpass");
     }

@@ -23,7 +23,7 @@ struct ClusterSource {
 // Declares the input options. `files_option` and `help` are the name and the description of the
 // option that takes the files.
 void add_source_options(CLI::App& command, ClusterSource& source, const std::string& files_option,
-                const std::string& help);
+                        const std::string& help);
 // ERRORS: throws InputError if both or neither of files and an address are given, or if the dialect
 // is unknown.
 void validate_source(const ClusterSource& source);

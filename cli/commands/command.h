@@ -18,9 +18,9 @@ inline constexpr const char* kDevelopmentGroup = "Development";
 
 struct CommandHelp {
   std::string name;
-  std::string group;  // One of the headings above.
+  std::string group;        // One of the headings above.
   std::string description;  // One line, in the imperative.
-  std::string examples;  // One or more runnable command lines.
+  std::string examples;     // One or more runnable command lines.
 };
 
 // Registers commands with the argument parser and records the exit status of the one that runs.

@@ -5,32 +5,33 @@
 #include <filesystem>
 #include <optional>
 
+#include "cli/commands/command.h"
+#include "cli/commands/options.h"
 #include "cli/interrupt.h"
-#include "models/analysis/conformance/conform.h"
 #include "cli/report/json_report.h"
 #include "cli/report/output.h"
 #include "cli/report/progress.h"
-#include "sim/base/quantities.h"
-#include "cli/commands/options.h"
-#include "cli/commands/command.h"
+#include "models/analysis/conformance/conform.h"
 #include "sim/base/input_error.h"
+#include "sim/base/quantities.h"
 
 namespace slotlab::cli {
 namespace {
 
 struct ConformOptions {
-  std::vector<std::string> paths;  // transcript files and directories
-  std::optional<std::string> dialect;  // overrides the dialect of the transcript's server
-  std::optional<std::string> live;  // path of a server binary
-  std::uint64_t seed = 1;  // simulation seed, or the first seed for --random
-  std::uint64_t random = 0;  // number of random transcripts; requires `live`
-  std::uint64_t steps = 30;  // per random transcript
-  std::optional<unsigned> jobs;  // parallel transcripts; default 1, or 4 with `live`
+  std::vector<std::string> paths;             // transcript files and directories
+  std::optional<std::string> dialect;         // overrides the dialect of the transcript's server
+  std::optional<std::string> live;            // path of a server binary
+  std::uint64_t seed = 1;                     // simulation seed, or the first seed for --random
+  std::uint64_t random = 0;                   // number of random transcripts; requires `live`
+  std::uint64_t steps = 30;                   // per random transcript
+  std::optional<unsigned> jobs;               // parallel transcripts; default 1, or 4 with `live`
   std::optional<std::string> save_directory;  // receives random transcripts that differ
   bool json = false;
 };
 
-conform::ConformOptions make_conform_options(const ConformOptions& args, const Interrupt& interrupt) {
+conform::ConformOptions make_conform_options(const ConformOptions& args,
+                                             const Interrupt& interrupt) {
   conform::ConformOptions options{.paths = args.paths,
                                   .random = {},
                                   .dialect = args.dialect,
@@ -39,8 +40,8 @@ conform::ConformOptions make_conform_options(const ConformOptions& args, const I
                                   .jobs = args.jobs.value_or(args.live ? 4 : 1),
                                   .interrupt = &interrupt.flag()};
   if (args.random > 0) {
-    options.random = conform::RandomScripts{
-        .first_seed = args.seed, .count = args.random, .steps = args.steps};
+    options.random =
+        conform::RandomScripts{.first_seed = args.seed, .count = args.random, .steps = args.steps};
     options.seed = 1;
   }
   return options;
@@ -77,7 +78,8 @@ ExitStatus conform(const ConformOptions& args) {
         ++completed;
         save_differing_transcript(args, outcome);
         if (args.json) return;
-        progress->show_text(fmt::format("{}: {}", format_count(completed, "transcript"), outcome.file));
+        progress->show_text(
+            fmt::format("{}: {}", format_count(completed, "transcript"), outcome.file));
         if (outcome.verdict != conform::Verdict::passed || outcome.attempts > 1) {
           write_out(conform::format_outcome(outcome));
         }
@@ -92,7 +94,8 @@ ExitStatus conform(const ConformOptions& args) {
 void declare(CLI::App& command, ConformOptions& options) {
   command.add_option("TRANSCRIPT", options.paths, "Transcript files or directories");
   CLI::Option* const live =
-      command.add_option("--live", options.live,
+      command
+          .add_option("--live", options.live,
                       "Run this server binary on loopback ports and compare with its replies "
                       "instead of the recorded ones")
           ->type_name("BINARY");
@@ -104,15 +107,18 @@ void declare(CLI::App& command, ConformOptions& options) {
   command.add_option("--steps", options.steps, "Steps per random transcript (default: 30)")
       ->type_name("N")
       ->transform(count_validator(1, 10'000));
-  command.add_option("--seed", options.seed,
+  command
+      .add_option("--seed", options.seed,
                   "Seed for latencies and timers, or the first seed for --random (default: 1)")
       ->type_name("N")
       ->transform(count_validator(0));
-  command.add_option("--jobs", options.jobs,
+  command
+      .add_option("--jobs", options.jobs,
                   "Transcripts to run in parallel, 1 to 64 (default: 1, or 4 with --live)")
       ->type_name("N")
       ->transform(count_validator(1, 64));
-  command.add_option("--save", options.save_directory,
+  command
+      .add_option("--save", options.save_directory,
                   "Save random transcripts that differ, with the servers' replies, in DIR")
       ->type_name("DIR")
       ->needs(random);

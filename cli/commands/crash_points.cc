@@ -2,23 +2,26 @@
 // with --orders, which orders of its steps are safe.
 #include "cli/report/crash_table.h"
 
-#include "models/analysis/crash_points/repair_simulator.h"
 #include "cli/commands/command.h"
+#include "models/analysis/crash_points/repair_simulator.h"
 
 namespace slotlab::cli {
 namespace {
 
 void declare_crash_points_options(CLI::App& command, CrashPointsOptions& options) {
-  command.add_option("FILE", options.file,
+  command
+      .add_option("FILE", options.file,
                   "Scenario file with an operator, or a tool: reshard, fix, rebalance")
       ->required();
-  CLI::Option* const orders = command.add_flag(
-      "--orders", options.orders, "Check every order of the steps instead of crashes");
-  command.add_option("--keep", options.constraints, "Ordering constraints for --orders, such as '1<2<4,3<5'")
+  CLI::Option* const orders = command.add_flag("--orders", options.orders,
+                                               "Check every order of the steps instead of crashes");
+  command
+      .add_option("--keep", options.constraints,
+                  "Ordering constraints for --orders, such as '1<2<4,3<5'")
       ->type_name("STEPS")
       ->needs(orders);
-  command.add_option("--repair", options.repair,
-                  "Repair to simulate after each crash (default: fix)")
+  command
+      .add_option("--repair", options.repair, "Repair to simulate after each crash (default: fix)")
       ->type_name("NAME")
       ->check(CLI::IsMember(kRepairKinds))
       ->excludes(orders);

@@ -4,13 +4,13 @@
 #include <algorithm>
 
 #include "cli/commands/cluster_source.h"
-#include "cli/report/diagnosis_report.h"
-#include "cli/interrupt.h"
-#include "cli/report/output.h"
-#include "cli/report/printable.h"
-#include "cli/commands/options.h"
 #include "cli/commands/command.h"
+#include "cli/commands/options.h"
+#include "cli/interrupt.h"
+#include "cli/report/diagnosis_report.h"
+#include "cli/report/output.h"
 #include "sim/base/input_error.h"
+#include "sim/base/printable.h"
 #include "sim/base/text.h"
 
 namespace slotlab::cli {
@@ -35,7 +35,8 @@ auto find_node_by_address(const std::string& address, const scenario::ImportResu
 }
 
 // Parses --keys arguments such as "10.0.0.1:7001=4". The count applies to every affected slot.
-KeysByNode parse_key_counts(const std::vector<std::string>& args, const scenario::ImportResult& cluster) {
+KeysByNode parse_key_counts(const std::vector<std::string>& args,
+                            const scenario::ImportResult& cluster) {
   KeysByNode keys;
   for (const std::string& each : args) {
     const auto equals = each.rfind('=');
@@ -58,7 +59,8 @@ KeysByNode parse_key_counts(const std::vector<std::string>& args, const scenario
 }
 
 // Merges the pasted replies. A slot's key count and key names may come from separate commands.
-void add_pasted_keys(const PastedOutput& pasted, const scenario::ImportResult& cluster, KeysByNode& keys) {
+void add_pasted_keys(const PastedOutput& pasted, const scenario::ImportResult& cluster,
+                     KeysByNode& keys) {
   for (const KeyCountReply& each : pasted.keys) {
     const auto node = find_node_by_address(each.address, cluster);
     if (node == cluster.addresses.end()) {
@@ -97,7 +99,8 @@ ExitStatus diagnose_cluster(const DiagnoseOptions& options) try {
   if (options.scenario) {
     if (evidence.dumps.empty())
       throw InputError("--scenario: the input has no CLUSTER NODES output");
-    const scenario::ImportOptions choices{.dialect = evidence.dialect, .slots = evidence.suspect_slots};
+    const scenario::ImportOptions choices{.dialect = evidence.dialect,
+                                          .slots = evidence.suspect_slots};
     write_file("--scenario", *options.scenario,
                scenario::format_import(scenario::import_dumps(evidence.dumps, choices)));
   }
@@ -116,8 +119,9 @@ ExitStatus diagnose_cluster(const DiagnoseOptions& options) try {
 
 void declare(CLI::App& command, DiagnoseOptions& options) {
   add_source_options(command, options.source, "NODES",
-             "Files with the CLUSTER NODES output of every master; - for standard input");
-  command.add_option("--keys", options.keys, "Key count of each affected slot on a node (with files)")
+                     "Files with the CLUSTER NODES output of every master; - for standard input");
+  command
+      .add_option("--keys", options.keys, "Key count of each affected slot on a node (with files)")
       ->type_name("ADDRESS=N")
       ->excludes("--from");
   command.add_flag("--explain", options.explain, "Show a counterexample for each unsafe action");

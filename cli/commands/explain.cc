@@ -2,20 +2,20 @@
 // that trigger it and the nearest safe run. The analysis is in models/analysis/explain.
 #include <fmt/format.h>
 
-#include "cli/report/explanation_report.h"
+#include "cli/commands/command.h"
+#include "cli/commands/options.h"
 #include "cli/interrupt.h"
+#include "cli/report/explanation_report.h"
 #include "cli/report/output.h"
 #include "cli/report/progress.h"
 #include "models/analysis/check/trace_replay.h"
-#include "cli/commands/options.h"
-#include "cli/commands/command.h"
 #include "sim/base/input_error.h"
 
 namespace slotlab::cli {
 namespace {
 
 struct ExplainOptions {
-  std::string path;  // A trace, a scenario file or textbook:SPEC.
+  std::string path;                     // A trace, a scenario file or textbook:SPEC.
   std::optional<std::string> property;  // Default: the trace's, or the first violated.
   std::optional<std::string> dialect;
   SearchOptions search;
@@ -41,7 +41,7 @@ ExitStatus explain(const ExplainOptions& options) {
     property = select_trace_property(*trace, options);
   }
   const CheckTarget target = trace ? slotlab::load_trace_target(*trace, SearchKind::exact)
-                                : load_target(options.path, options.dialect, SearchKind::exact);
+                                   : load_target(options.path, options.dialect, SearchKind::exact);
   ExplanationReport report;
   {
     const Interrupt interrupt;

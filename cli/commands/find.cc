@@ -5,22 +5,22 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "models/analysis/fuzz/seed_search.h"
-#include "models/analysis/fuzz/shrink.h"
+#include "cli/commands/command.h"
+#include "cli/commands/options.h"
 #include "cli/interrupt.h"
+#include "cli/mpi_context.h"
 #include "cli/report/assumptions.h"
 #include "cli/report/colour.h"
 #include "cli/report/json_report.h"
 #include "cli/report/output.h"
 #include "cli/report/progress.h"
-#include "sim/base/quantities.h"
-#include "models/analysis/check/make_trace.h"
-#include "cli/mpi_context.h"
-#include "models/analysis/check/trace_replay.h"
-#include "cli/commands/options.h"
-#include "cli/commands/command.h"
 #include "models/analysis/check/check.h"
+#include "models/analysis/check/make_trace.h"
+#include "models/analysis/check/trace_replay.h"
+#include "models/analysis/fuzz/seed_search.h"
+#include "models/analysis/fuzz/shrink.h"
 #include "sim/base/input_error.h"
+#include "sim/base/quantities.h"
 #include "sim/behaviour/concretize.h"
 
 namespace slotlab::cli {
@@ -53,13 +53,15 @@ struct FindResult {
   }
 };
 
-void record_run(const CheckTarget& target, const sim::Run& run, std::size_t property, FindResult& result) {
+void record_run(const CheckTarget& target, const sim::Run& run, std::size_t property,
+                FindResult& result) {
   result.property = property;
-  result.timeline = target.system ? make_timeline(target.system, run) : make_timeline(*target.full_space(), run);
+  result.timeline =
+      target.system ? make_timeline(target.system, run) : make_timeline(*target.full_space(), run);
 }
 
-void search_exhaustively(const CheckTarget& target, const FindOptions& options, ProgressLine& progress_line,
-                    FindResult& result) {
+void search_exhaustively(const CheckTarget& target, const FindOptions& options,
+                         ProgressLine& progress_line, FindResult& result) {
   sim::ExploreOptions search_options = make_explore_options(options.search);
   search_options.stop_when_decided = true;
   search_options.communicator = mpi_communicator();
@@ -72,14 +74,15 @@ void search_exhaustively(const CheckTarget& target, const FindOptions& options, 
 }
 
 void shrink_and_record(const CheckTarget& target, const sim::Run& run, std::size_t property,
-                        const sim::Budget& budget, ProgressLine& progress_line, FindResult& result) {
+                       const sim::Budget& budget, ProgressLine& progress_line, FindResult& result) {
   result.shrunk = shrink_counterexample(target, run, property, budget, progress_line);
   result.shrink_stopped = !result.shrunk->is_minimal && budget.exhausted() != nullptr;
   record_run(target, result.shrunk->run, property, result);
 }
 
 // Returns the goal, such as "A.owner(7) = B", or the name of the violated property.
-std::string format_objective(const CheckTarget& target, const FindOptions& options, const FindResult& result) {
+std::string format_objective(const CheckTarget& target, const FindOptions& options,
+                             const FindResult& result) {
   if (options.goal) return *options.goal;
   return result.property ? target.space->property_name(*result.property) : "Search for violations";
 }
@@ -96,18 +99,20 @@ std::string format_find_command(const FindOptions& options, std::uint64_t seed) 
 
 std::string format_run_cost(const sim::RunCost& cost) {
   return fmt::format("{}, {}, {}", format_count(cost.faults, "fault"),
-                     format_count(cost.events, "event"), format_count(cost.switches, "actor change"));
+                     format_count(cost.events, "event"),
+                     format_count(cost.switches, "actor change"));
 }
 
 std::string format_seed_statistics(const CheckTarget& target, const SeedSearchResult& seed_search) {
-  std::string text =
-      fmt::format("Explored:   {}, {}\n", format_count(seed_search.runs, "seed"), format_count(seed_search.events, "event"));
+  std::string text = fmt::format("Explored:   {}, {}\n", format_count(seed_search.runs, "seed"),
+                                 format_count(seed_search.events, "event"));
   bool any_planned = false, any_injected = false;
   for (std::size_t rule = 0; rule < seed_search.faults.size(); ++rule) {
     const auto& [planned, injected] = seed_search.faults[rule];
     text += fmt::format("{:<12}{}: planned {}, injected {}{}\n", rule == 0 ? "Faults:" : "",
                         target.system->spec().faults[rule].name, format_count(planned, "time"),
-                        format_number(injected), planned > 0 && injected == 0 ? "  NEVER INJECTED" : "");
+                        format_number(injected),
+                        planned > 0 && injected == 0 ? "  NEVER INJECTED" : "");
     any_planned = any_planned || planned > 0;
     any_injected = any_injected || injected > 0;
   }
@@ -119,8 +124,10 @@ std::string format_seed_statistics(const CheckTarget& target, const SeedSearchRe
 
 // Explains why no run was found.
 std::string format_not_found(const FindResult& result) {
-  const std::string stop_reason = result.search ? result.search->stopped_by : result.seed_search->stopped_by;
-  const std::string stop_description = stop_reason == "interrupt" ? "Ctrl-C" : "the limit on " + stop_reason;
+  const std::string stop_reason =
+      result.search ? result.search->stopped_by : result.seed_search->stopped_by;
+  const std::string stop_description =
+      stop_reason == "interrupt" ? "Ctrl-C" : "the limit on " + stop_reason;
   if (result.seed_search) {
     return fmt::format("{} in {} (stopped by {})\n", yellow("NOT FOUND"),
                        format_count(result.seed_search->runs, "run"), stop_description);
@@ -128,8 +135,7 @@ std::string format_not_found(const FindResult& result) {
   const std::string size = fmt::format("{}, {}", format_count(result.search->states, "state"),
                                        format_count(result.search->transitions, "transition"));
   if (!result.search->complete) {
-    return fmt::format("{} in {} (stopped by {})\n", yellow("NOT FOUND"), size,
-                       stop_description);
+    return fmt::format("{} in {} (stopped by {})\n", yellow("NOT FOUND"), size, stop_description);
   }
   if (!result.is_unreachable()) {
     return fmt::format("{} in {}, but {}\n", yellow("NOT FOUND"), size,
@@ -139,21 +145,23 @@ std::string format_not_found(const FindResult& result) {
   for (const sim::Bound& bound : result.search->bounds) {
     bounds.push_back(bound.name + (bound.hit ? "*" : ""));
   }
-  return fmt::format("{}: no state satisfies the goal\nExplored:   {}\nBounds:     {}\n", green("UNREACHABLE"), size,
-                     fmt::join(bounds, ", "));
+  return fmt::format("{}: no state satisfies the goal\nExplored:   {}\nBounds:     {}\n",
+                     green("UNREACHABLE"), size, fmt::join(bounds, ", "));
 }
 
-std::string format_find_report(const CheckTarget& target, const FindOptions& options, const FindResult& result) {
-  std::string text = fmt::format("{}{}\n{}\n\n", target.title,
-                                 target.dialect.empty() ? "" : ", " + target.dialect,
-                                 format_objective(target, options, result));
+std::string format_find_report(const CheckTarget& target, const FindOptions& options,
+                               const FindResult& result) {
+  std::string text =
+      fmt::format("{}{}\n{}\n\n", target.title, target.dialect.empty() ? "" : ", " + target.dialect,
+                  format_objective(target, options, result));
   if (!result.property) {
     text += format_not_found(result) + format_assumptions(target.assumptions);
   } else {
     const std::size_t events = result.timeline.events.size();
-    text += fmt::format("{} {}{}\n", options.goal ? green("FOUND") : red("FOUND"),
-                        events == 0 ? "in the initial state" : "after " + format_count(events, "event"),
-                        result.search ? " (shortest witness)" : "");
+    text +=
+        fmt::format("{} {}{}\n", options.goal ? green("FOUND") : red("FOUND"),
+                    events == 0 ? "in the initial state" : "after " + format_count(events, "event"),
+                    result.search ? " (shortest witness)" : "");
     text += "\n" + format_timeline(result.timeline);
   }
   text += "\n";
@@ -162,12 +170,13 @@ std::string format_find_report(const CheckTarget& target, const FindOptions& opt
         "Original:   {}\nShrunk:     {}\n{:12}{}\n", format_run_cost(result.shrunk->before),
         format_run_cost(result.shrunk->after), "",
         result.shrunk->is_minimal ? "minimal: fewest faults, then fewest events"
-        : result.shrink_stopped  ? "shrinking stopped early; a smaller run may exist"
-                                : "locally minimal under removing and reordering events");
+        : result.shrink_stopped   ? "shrinking stopped early; a smaller run may exist"
+                                  : "locally minimal under removing and reordering events");
   }
   if (result.seed_search) text += format_seed_statistics(target, *result.seed_search);
   if (result.seed_search && result.seed_search->counterexample) {
-    text += fmt::format("Reproduce:  {}\n", format_find_command(options, result.seed_search->counterexample->seed));
+    text += fmt::format("Reproduce:  {}\n",
+                        format_find_command(options, result.seed_search->counterexample->seed));
   }
   if (options.trace && result.property) {
     text += fmt::format("Replay:     slotlab show {0}; slotlab check --explain {0}\n",
@@ -185,7 +194,8 @@ Json run_cost_to_json(const sim::RunCost& cost) {
   return {{"faults", cost.faults}, {"events", cost.events}, {"switches", cost.switches}};
 }
 
-Json seed_search_to_json(const CheckTarget& target, const FindOptions& options, const SeedSearchResult& seed_search) {
+Json seed_search_to_json(const CheckTarget& target, const FindOptions& options,
+                         const SeedSearchResult& seed_search) {
   Json json;
   json["driver"] = options.seeds.driver;
   json["first_seed"] = options.seeds.first_seed;
@@ -199,7 +209,9 @@ Json seed_search_to_json(const CheckTarget& target, const FindOptions& options, 
                               {"planned", seed_search.faults[rule].planned},
                               {"injected", seed_search.faults[rule].injected}});
   }
-  json["reproduce"] = seed_search.counterexample ? Json(format_find_command(options, seed_search.counterexample->seed)) : Json();
+  json["reproduce"] = seed_search.counterexample
+                          ? Json(format_find_command(options, seed_search.counterexample->seed))
+                          : Json();
   return json;
 }
 
@@ -214,7 +226,8 @@ Json goal_search_to_json(const sim::ExploreResult& search) {
   return json;
 }
 
-Json find_result_to_json(const CheckTarget& target, const FindOptions& options, const FindResult& result) {
+Json find_result_to_json(const CheckTarget& target, const FindOptions& options,
+                         const FindResult& result) {
   Json json = make_json_header(target, "slotlab-find/2");
   json["goal"] = options.goal ? Json(*options.goal) : Json();
   json["property"] = result.property && !options.goal
@@ -223,7 +236,8 @@ Json find_result_to_json(const CheckTarget& target, const FindOptions& options, 
   json["result"] = format_find_verdict(result);
   json["assumptions"] = assumptions_to_json(target.assumptions);
   json["search"] = result.search ? goal_search_to_json(*result.search) : Json();
-  json["seeds"] = result.seed_search ? seed_search_to_json(target, options, *result.seed_search) : Json();
+  json["seeds"] =
+      result.seed_search ? seed_search_to_json(target, options, *result.seed_search) : Json();
   json["original"] = result.shrunk ? run_cost_to_json(result.shrunk->before) : Json();
   json["shrunk"] = result.shrunk ? run_cost_to_json(result.shrunk->after) : Json();
   json["minimal"] = result.shrunk ? Json(result.shrunk->is_minimal) : Json();
@@ -232,8 +246,8 @@ Json find_result_to_json(const CheckTarget& target, const FindOptions& options, 
   return json;
 }
 
-void save_found_trace(const CheckTarget& target, const FindOptions& options, const FindResult& result,
-          const std::optional<sim::Trace>& input_trace) {
+void save_found_trace(const CheckTarget& target, const FindOptions& options,
+                      const FindResult& result, const std::optional<sim::Trace>& input_trace) {
   if (!result.property) {
     write_err(fmt::format("slotlab: no run was found, so '{}' was not written\n", *options.trace));
     return;
@@ -247,18 +261,20 @@ void save_found_trace(const CheckTarget& target, const FindOptions& options, con
   if (input_trace) {
     trace.scenario_path = input_trace->scenario_path;
     trace.settings.emplace_back(
-        "shrunk-from",
-        input_trace->seed ? fmt::format("{}, seed {}", input_trace->driver, *input_trace->seed) : input_trace->driver);
+        "shrunk-from", input_trace->seed
+                           ? fmt::format("{}, seed {}", input_trace->driver, *input_trace->seed)
+                           : input_trace->driver);
   } else if (result.seed_search) {
     const std::uint64_t seed = result.seed_search->counterexample->seed;
-    trace.settings.emplace_back("shrunk-from",
-                                fmt::format("{}, seed {}", select_driver(options.seeds, seed), seed));
+    trace.settings.emplace_back(
+        "shrunk-from", fmt::format("{}, seed {}", select_driver(options.seeds, seed), seed));
   }
   sim::write_trace(trace, *options.trace);
 }
 
-ExitStatus report_find_result(const CheckTarget& target, const FindOptions& options, const FindResult& result,
-                  const std::optional<sim::Trace>& input_trace) {
+ExitStatus report_find_result(const CheckTarget& target, const FindOptions& options,
+                              const FindResult& result,
+                              const std::optional<sim::Trace>& input_trace) {
   if (options.trace) save_found_trace(target, options, result, input_trace);
   write_out(options.json ? format_json(find_result_to_json(target, options, result))
                          : format_find_report(target, options, result));
@@ -319,7 +335,8 @@ ExitStatus run_find(const FindOptions& options) {
     } else {
       result.seed_search = search_seeds(target, seeds, budget, progress_line);
       if (const auto& counterexample = result.seed_search->counterexample) {
-        shrink_and_record(target, counterexample->run, counterexample->property, budget, progress_line, result);
+        shrink_and_record(target, counterexample->run, counterexample->property, budget,
+                          progress_line, result);
       }
     }
   }
@@ -330,7 +347,8 @@ void declare_find_options(CLI::App& command, FindOptions& options) {
   command.add_option("FILE", options.file, "Scenario file to search, or trace file to shrink")
       ->required();
   CLI::Option* const goal =
-      command.add_option("--goal", options.goal,
+      command
+          .add_option("--goal", options.goal,
                       "State to search for, such as 'A.owner(7) = B and B.state = down' "
                       "(default: random search for any violation)")
           ->type_name("GOAL");

@@ -6,16 +6,16 @@
 #include <filesystem>
 #include <set>
 
+#include "cli/commands/command.h"
+#include "cli/commands/options.h"
 #include "cli/report/json_report.h"
 #include "cli/report/output.h"
-#include "cli/commands/options.h"
-#include "cli/commands/command.h"
 #include "models/analysis/check/check.h"
 #include "models/properties/registry.h"
 #include "models/protocol/dialect.h"
+#include "models/scenario/builtin.h"
 #include "models/scenario/fault_syntax.h"
 #include "models/scenario/load.h"
-#include "models/scenario/builtin.h"
 #include "models/textbook/textbook.h"
 #include "sim/base/input_error.h"
 
@@ -60,8 +60,9 @@ Items list_scenarios() {
 Items list_properties() {
   Items items;
   for (const properties::PropertyInfo& entry : properties::registry()) {
-    items.push_back({std::string(entry.name), fmt::format("{} (typically checked as: {})", entry.description,
-                                                          modality_name(entry.modality))});
+    items.push_back(
+        {std::string(entry.name), fmt::format("{} (typically checked as: {})", entry.description,
+                                              modality_name(entry.modality))});
   }
   return items;
 }
@@ -96,7 +97,8 @@ std::string format_items(const std::string& title, const Items& items) {
 
 Json items_to_json(const Items& items) {
   Json json = Json::array();
-  for (const Item& item : items) json.push_back({{"name", item.name}, {"description", item.description}});
+  for (const Item& item : items)
+    json.push_back({{"name", item.name}, {"description", item.description}});
   return json;
 }
 
@@ -137,7 +139,8 @@ Json dialects_to_json() {
     Json row{{"rule", protocol::rule_name(rule_at(r))},
              {"description", protocol::rule_description(rule_at(r))},
              {"decides_ownership", protocol::rule_affects_ownership(rule_at(r))}};
-    for (const protocol::Dialect& dialect : dialects) row["dialects"][dialect.name] = dialect.has(rule_at(r));
+    for (const protocol::Dialect& dialect : dialects)
+      row["dialects"][dialect.name] = dialect.has(rule_at(r));
     json.push_back(row);
   }
   return json;
@@ -155,7 +158,9 @@ constexpr Topic kTopics[] = {{"scenarios", "scenarios", list_scenarios},
                              {"textbook", "textbook models", list_textbook_models}};
 
 ExitStatus list(const ListOptions& options) {
-  const auto is_selected = [&](const char* topic) { return !options.topic || options.topic == topic; };
+  const auto is_selected = [&](const char* topic) {
+    return !options.topic || options.topic == topic;
+  };
   Json json;
   json["format"] = "slotlab-list/2";
   std::vector<std::string> sections;
@@ -168,10 +173,10 @@ ExitStatus list(const ListOptions& options) {
   if (is_selected("dialects")) {
     json["dialects"] = dialects_to_json();
     // The matrix is wide, so the overview lists only the names.
-    sections.push_back(!options.topic
-                        ? fmt::format("dialects (slotlab list dialects shows their rules)\n  {}\n",
-                                      fmt::join(protocol::dialect_names(), ", "))
-                        : format_dialect_matrix());
+    sections.push_back(
+        !options.topic ? fmt::format("dialects (slotlab list dialects shows their rules)\n  {}\n",
+                                     fmt::join(protocol::dialect_names(), ", "))
+                       : format_dialect_matrix());
   }
   write_out(options.json ? format_json(json) : fmt::format("{}", fmt::join(sections, "\n")));
   return ExitStatus::success;

@@ -9,11 +9,11 @@
 #include <utility>
 #include <vector>
 
-#include "models/scenario/aliases.h"
-#include "sim/base/suggestion.h"
 #include "models/properties/registry.h"
 #include "models/protocol/dialect.h"
+#include "models/scenario/aliases.h"
 #include "sim/base/input_error.h"
+#include "sim/base/suggestion.h"
 
 namespace slotlab::cli {
 namespace {
@@ -52,12 +52,13 @@ CLI::Validator count_validator(std::uint64_t low, std::uint64_t high) {
   const std::map<std::string, std::uint64_t> units = {
       {"K", 1'000}, {"M", 1'000'000}, {"G", 1'000'000'000}};
   return make_number_validator(CLI::AsNumberWithUnit(units) & CLI::Range(low, high),
-                fmt::format("an integer from {} to {}", low, high));
+                               fmt::format("an integer from {} to {}", low, high));
 }
 
 CLI::Validator size_validator() {
-  return make_number_validator(CLI::AsSizeValue(false) & CLI::Range(std::uint64_t{1}, std::uint64_t{1} << 60),
-                "a size such as 512M or 4G");
+  return make_number_validator(
+      CLI::AsSizeValue(false) & CLI::Range(std::uint64_t{1}, std::uint64_t{1} << 60),
+      "a size such as 512M or 4G");
 }
 
 CLI::Validator duration_validator() {
@@ -75,7 +76,8 @@ CLI::Validator suggest_choices(const std::vector<std::string>& choices) {
 
 void add_threads(CLI::App& command, unsigned& threads) {
   threads = default_thread_count();
-  command.add_option("--threads", threads,
+  command
+      .add_option("--threads", threads,
                   "Number of search threads, 1 to 64; does not affect results "
                   "(default: one per CPU)")
       ->type_name("N")
@@ -88,7 +90,8 @@ void add_search_kind(CLI::App& command, SearchOptions& search) {
     const auto it = std::ranges::find(kSearchKinds, input);
     search.kind = static_cast<SearchKind>(it - kSearchKinds.begin());
   };
-  command.add_option_function<std::string>(
+  command
+      .add_option_function<std::string>(
           "--search", store,
           "Search with state-space reductions (exact) or without (full); verdicts are equal "
           "(default: exact, full for textbook models)")
@@ -106,7 +109,8 @@ void add_limits(CLI::App& command, SearchOptions& search) {
       ->type_name("N")
       ->transform(count_validator(1))
       ->group(kLargeSearchGroup);
-  command.add_option("--max-memory", search.budget.max_memory_bytes,
+  command
+      .add_option("--max-memory", search.budget.max_memory_bytes,
                   "Memory limit, such as 512M or 4G")
       ->type_name("SIZE")
       ->transform(size_validator())
@@ -123,20 +127,24 @@ void add_time(CLI::App& command, sim::Budget& budget) {
 }
 
 void add_checkpoints(CLI::App& command, SearchOptions& search) {
-  command.add_option("--spill", search.spill,
+  command
+      .add_option("--spill", search.spill,
                   "Spill the search frontier to a temporary file in DIR when memory is low")
       ->type_name("DIR")
       ->needs("--max-memory")
       ->group(kLargeSearchGroup);
-  command.add_option("--resume", search.resume,
+  command
+      .add_option("--resume", search.resume,
                   "Resume from a checkpoint, and update it unless --checkpoint is given")
       ->type_name("FILE")
       ->group(kLargeSearchGroup);
-  command.add_option("--checkpoint", search.checkpoint,
+  command
+      .add_option("--checkpoint", search.checkpoint,
                   "Save the search to FILE periodically, at a limit and on Ctrl-C")
       ->type_name("FILE")
       ->group(kLargeSearchGroup);
-  command.add_option("--checkpoint-every", search.checkpoint_seconds,
+  command
+      .add_option("--checkpoint-every", search.checkpoint_seconds,
                   "Checkpoint interval (default: 60s)")
       ->type_name("TIME")
       ->transform(duration_validator())
@@ -148,7 +156,9 @@ void add_dialect(CLI::App& command, std::optional<std::string>& dialect) {
   const auto store = [&dialect](const std::string& name) {
     dialect = scenario::resolve_dialect_name(name);
   };
-  command.add_option_function<std::string>("--dialect", store, "Server version to model (default: from the scenario)")
+  command
+      .add_option_function<std::string>("--dialect", store,
+                                        "Server version to model (default: from the scenario)")
       ->type_name("NAME")
       ->check(suggest_choices(protocol::version_names()));
 }
@@ -156,8 +166,11 @@ void add_dialect(CLI::App& command, std::optional<std::string>& dialect) {
 void add_property(CLI::App& command, const std::string& flag, std::optional<std::string>& property,
                   const std::string& description) {
   std::vector<std::string> names;
-  for (const properties::PropertyInfo& entry : properties::registry()) names.emplace_back(entry.name);
-  command.add_option(flag, property, description)->type_name("PROPERTY")->check(suggest_choices(names));
+  for (const properties::PropertyInfo& entry : properties::registry())
+    names.emplace_back(entry.name);
+  command.add_option(flag, property, description)
+      ->type_name("PROPERTY")
+      ->check(suggest_choices(names));
 }
 
 void add_trace(CLI::App& command, std::optional<std::string>& trace) {
@@ -166,7 +179,8 @@ void add_trace(CLI::App& command, std::optional<std::string>& trace) {
 }
 
 void add_out(CLI::App& command, std::optional<std::string>& out) {
-  command.add_option("-o,--out", out, "Write to FILE instead of standard output")->type_name("FILE");
+  command.add_option("-o,--out", out, "Write to FILE instead of standard output")
+      ->type_name("FILE");
 }
 
 void add_json(CLI::App& command, bool& json) {
@@ -177,7 +191,8 @@ void require_distinct_files(const CLI::App& command) {
   std::vector<std::pair<std::string, std::string>> used_paths;  // (usage, path)
   for (const CLI::Option* option : command.get_options()) {
     if (!option->get_positional()) continue;
-    for (const std::string& path : option->results()) used_paths.emplace_back("is also an input", path);
+    for (const std::string& path : option->results())
+      used_paths.emplace_back("is also an input", path);
   }
   for (const char* flag : {"--trace", "--checkpoint", "--out", "--junit", "--sarif"}) {
     const CLI::Option* const option = command.get_option_no_throw(flag);
@@ -185,7 +200,8 @@ void require_distinct_files(const CLI::App& command) {
     const std::string path = option->results().front();
     for (const auto& [description, other] : used_paths) {
       if (!is_same_file(path, other)) continue;
-      throw InputError(fmt::format("{}: {}: this file {}; choose another path", flag, path, description));
+      throw InputError(
+          fmt::format("{}: {}: this file {}; choose another path", flag, path, description));
     }
     used_paths.emplace_back(fmt::format("is also written by {}", flag), path);
   }

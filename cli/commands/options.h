@@ -28,7 +28,7 @@ void add_json(CLI::App& command, bool& json);
 
 // Accepts an integer in [low, high], with an optional decimal suffix K, M or G.
 CLI::Validator count_validator(std::uint64_t low, std::uint64_t high = 1'000'000'000'000'000'000);
-CLI::Validator size_validator();  // Converts "512M" or "4G" to bytes; 1K is 1024.
+CLI::Validator size_validator();      // Converts "512M" or "4G" to bytes; 1K is 1024.
 CLI::Validator duration_validator();  // Converts "200ms", "90s", "5m" or "2h" to seconds.
 // Lists `choices` in the help and in shell completion, but accepts any value.
 CLI::Validator suggest_choices(const std::vector<std::string>& choices);

@@ -6,10 +6,10 @@
 #include <fstream>
 #include <iterator>
 
-#include "cli/web/playground.h"
-#include "cli/report/output.h"
-#include "cli/commands/options.h"
 #include "cli/commands/command.h"
+#include "cli/commands/options.h"
+#include "cli/report/output.h"
+#include "cli/web/playground.h"
 #include "sim/base/input_error.h"
 
 namespace slotlab::cli {
@@ -18,7 +18,7 @@ namespace {
 struct PlayOptions {
   std::vector<std::string> files;  // the page opens the first and lists the rest in a menu
   std::optional<std::string> dialect;
-  std::optional<std::string> out;  // default: standard output
+  std::optional<std::string> out;     // default: standard output
   std::optional<std::string> engine;  // default: from the build or install tree
 };
 
@@ -45,7 +45,7 @@ std::string load_engine(const PlayOptions& options) {
   const std::filesystem::path program = std::filesystem::read_symlink("/proc/self/exe", error);
   const std::filesystem::path prefix = program.parent_path().parent_path();
   std::vector<std::filesystem::path> candidates = {prefix / "wasm/engine.wasm.gz",
-                                               prefix / "share/slotlab/engine.wasm.gz"};
+                                                   prefix / "share/slotlab/engine.wasm.gz"};
   if (options.engine) candidates = {*options.engine};
   for (const std::filesystem::path& path : candidates) {
     std::ifstream file(path, std::ios::binary);
@@ -71,8 +71,7 @@ ExitStatus play(const PlayOptions& options) {
       throw InputError(fmt::format(
           "play: '{}' is a textbook model, which has no nodes to show; expected a scenario", file));
     }
-    scenarios.push_back(
-        {{"name", file}, {"title", target.title}, {"text", target.scenario_text}});
+    scenarios.push_back({{"name", file}, {"title", target.title}, {"text", target.scenario_text}});
   }
   const std::string text = scenarios.front().at("text").get<std::string>();
   Playground playground(options.files.front(), text, options.dialect);
@@ -89,7 +88,8 @@ void declare(CLI::App& command, PlayOptions& options) {
   command.add_option("FILE", options.files, "Scenario files; the page opens the first")->required();
   add_out(command, options.out);
   add_dialect(command, options.dialect);
-  command.add_option("--engine", options.engine,
+  command
+      .add_option("--engine", options.engine,
                   "WebAssembly engine built by ./dev wasm (default: the installed one)")
       ->type_name("FILE");
 }

@@ -6,18 +6,18 @@
 #include <algorithm>
 #include <map>
 
-#include "models/repair/health.h"
-#include "models/repair/plan.h"
 #include "cli/commands/cluster_source.h"
+#include "cli/commands/command.h"
+#include "cli/commands/options.h"
 #include "cli/report/json_report.h"
 #include "cli/report/output.h"
-#include "cli/report/printable.h"
-#include "cli/commands/options.h"
-#include "cli/commands/command.h"
 #include "models/protocol/key_slot.h"
+#include "models/repair/health.h"
+#include "models/repair/plan.h"
 #include "models/scenario/build.h"
 #include "models/scenario/load.h"
 #include "sim/base/input_error.h"
+#include "sim/base/printable.h"
 #include "sim/system/world.h"
 
 namespace slotlab::cli {
@@ -36,7 +36,7 @@ struct RoutedCluster {
   std::string dialect;
   std::map<std::string, std::string> addresses;  // by node name; empty for a scenario file
   std::vector<std::string> cluster_down = {};  // addresses of nodes that report cluster_state:fail
-  std::vector<std::string> unknown = {};   // reasons why real nodes may not reply as the model does
+  std::vector<std::string> unknown = {};  // reasons why real nodes may not reply as the model does
   const std::string& display_name(const std::string& node) const {
     const auto known = addresses.find(node);
     return known == addresses.end() ? node : known->second;
@@ -74,7 +74,8 @@ bool redirections_terminate(SlotStatus status) {
   return status.is_healthy();
 }
 
-RoutedCluster load_routed_cluster(const ClusterSource& source, const std::vector<RouteQuery>& queries) {
+RoutedCluster load_routed_cluster(const ClusterSource& source,
+                                  const std::vector<RouteQuery>& queries) {
   validate_source(source);
   if (!source.files.empty() && is_scenario(source.files.front())) {
     if (source.files.size() > 1) throw InputError("--nodes: a scenario must be the only file");
@@ -92,10 +93,10 @@ RoutedCluster load_routed_cluster(const ClusterSource& source, const std::vector
   }
   const scenario::ImportResult imported = scenario::import_dumps(evidence.dumps, choices);
   RoutedCluster cluster{.scenario = imported.scenario,
-                  .dialect = evidence.dialect,
-                  .addresses = imported.addresses,
-                  .cluster_down = health.cluster_down,
-                  .unknown = health.anomalies};
+                        .dialect = evidence.dialect,
+                        .addresses = imported.addresses,
+                        .cluster_down = health.cluster_down,
+                        .unknown = health.anomalies};
   std::vector<std::string>& unknown = cluster.unknown;
   unknown.insert(unknown.end(), health.unknown.begin(), health.unknown.end());
   for (const NodeProblem& problem : health.problems) unknown.push_back(problem.description);
@@ -108,16 +109,18 @@ RoutedCluster load_routed_cluster(const ClusterSource& source, const std::vector
   }
   for (const auto& [status, slots] : group_slots_by_status(imported, {})) {
     for (const protocol::SlotRange& range : choices.slots) {
-      if (redirections_terminate(status) || !std::ranges::binary_search(slots.slots, range.first)) continue;
-      unknown.push_back(
-          fmt::format("slot {}: {}", range.first, substitute_addresses(imported, describe(status))));
+      if (redirections_terminate(status) || !std::ranges::binary_search(slots.slots, range.first))
+        continue;
+      unknown.push_back(fmt::format("slot {}: {}", range.first,
+                                    substitute_addresses(imported, describe(status))));
     }
   }
   return cluster;
 }
 
 // Returns an operator that sends every query to every node and continues after errors.
-scenario::OperatorSpec make_query_operator(const RoutedCluster& cluster, const std::vector<RouteQuery>& queries) {
+scenario::OperatorSpec make_query_operator(const RoutedCluster& cluster,
+                                           const std::vector<RouteQuery>& queries) {
   scenario::OperatorSpec op;
   op.name.value = "client";
   for (const RouteQuery& query : queries) {
@@ -130,7 +133,8 @@ scenario::OperatorSpec make_query_operator(const RoutedCluster& cluster, const s
       step.send->slots = query.slots;
       step.send->args.push_back({.text = query.keys.size() > 1 ? "MGET" : "GET"});
       for (const std::string& key : query.keys) step.send->args.push_back({.text = key});
-      step.error_policy = {.on_error = oper::OnError::proceed, .on_no_reply = oper::OnNoReply::skip};
+      step.error_policy = {.on_error = oper::OnError::proceed,
+                           .on_no_reply = oper::OnNoReply::skip};
       op.steps.push_back(std::move(step));
     }
   }
@@ -139,7 +143,8 @@ scenario::OperatorSpec make_query_operator(const RoutedCluster& cluster, const s
 
 // Returns an error reply with the node's display name ("MOVED 7 10.0.0.1:7001"), or an empty string
 // if the reply is not an error.
-std::string format_route_error(const RoutedCluster& cluster, const protocol::Directory& directory, std::string reply) {
+std::string format_route_error(const RoutedCluster& cluster, const protocol::Directory& directory,
+                               std::string reply) {
   if (!reply.starts_with('-')) return {};
   reply.erase(0, 1);
   for (const protocol::Identity& node : directory.identities) {
@@ -152,8 +157,9 @@ std::string format_route_error(const RoutedCluster& cluster, const protocol::Dir
 }
 
 // Returns the replies ordered by query, then by node.
-std::vector<std::string> simulate_queries(const RoutedCluster& cluster, const std::vector<RouteQuery>& queries,
-                                 KeysPresent present) {
+std::vector<std::string> simulate_queries(const RoutedCluster& cluster,
+                                          const std::vector<RouteQuery>& queries,
+                                          KeysPresent present) {
   scenario::Scenario setup = cluster.scenario;
   setup.clients = {};
   setup.faults.clear();
@@ -165,7 +171,7 @@ std::vector<std::string> simulate_queries(const RoutedCluster& cluster, const st
     for (const RouteQuery& query : queries) {
       const std::size_t keys = present == KeysPresent::none  ? 0
                                : present == KeysPresent::all ? query.keys.size()
-                                                   : 1;
+                                                             : 1;
       for (std::size_t i = 0; i < keys; ++i) {
         const protocol::Slot slot = protocol::key_slot(query.keys[i]);
         node.keys.push_back({.slot = {slot, {}}, .names = {{query.keys[i], {}}}});
@@ -182,15 +188,15 @@ std::vector<std::string> simulate_queries(const RoutedCluster& cluster, const st
       return action.kind() == sim::ActionKind::step && action.a() == index(client);
     });
     const sim::World::Event event = world.take(*next);
-    out.push_back(event.replies.empty()
-                      ? "no reply"
-                      : format_route_error(cluster, compiled.roles->directory, event.replies.front().second));
+    out.push_back(event.replies.empty() ? "no reply"
+                                        : format_route_error(cluster, compiled.roles->directory,
+                                                             event.replies.front().second));
   }
   return out;
 }
 
 std::vector<std::vector<NodeReplies>> collect_replies(const RoutedCluster& cluster,
-                                     const std::vector<RouteQuery>& queries) {
+                                                      const std::vector<RouteQuery>& queries) {
   const std::vector<std::string> none = simulate_queries(cluster, queries, KeysPresent::none);
   const std::vector<std::string> first = simulate_queries(cluster, queries, KeysPresent::first);
   const std::vector<std::string> all = simulate_queries(cluster, queries, KeysPresent::all);
@@ -208,13 +214,17 @@ std::vector<std::vector<NodeReplies>> collect_replies(const RoutedCluster& clust
 }
 
 std::string format_node_replies(const NodeReplies& node_replies) {
-  const auto format_reply = [](const std::string& reply) { return reply.empty() ? "served" : reply; };
+  const auto format_reply = [](const std::string& reply) {
+    return reply.empty() ? "served" : reply;
+  };
   if (node_replies.is_uniform()) return format_reply(node_replies.all);
   if (node_replies.first == node_replies.all) {
-    return fmt::format("{} if it has the key, else {}", format_reply(node_replies.all), format_reply(node_replies.none));
+    return fmt::format("{} if it has the key, else {}", format_reply(node_replies.all),
+                       format_reply(node_replies.none));
   }
-  return fmt::format("{} if it has all keys; {} if some; {} if none", format_reply(node_replies.all),
-                     format_reply(node_replies.first), format_reply(node_replies.none));
+  return fmt::format("{} if it has all keys; {} if some; {} if none",
+                     format_reply(node_replies.all), format_reply(node_replies.first),
+                     format_reply(node_replies.none));
 }
 
 std::string format_serving_nodes(const std::vector<NodeReplies>& replies) {
@@ -227,11 +237,12 @@ std::string format_serving_nodes(const std::vector<NodeReplies>& replies) {
 
 // Groups the keys by slot or by node, in command-line order.
 std::string format_key_groups(const RouteOptions& options, const std::vector<RouteQuery>& queries,
-                        const std::vector<std::vector<NodeReplies>>& replies) {
+                              const std::vector<std::vector<NodeReplies>>& replies) {
   std::vector<std::pair<std::string, std::string>> groups;
   for (std::size_t i = 0; i < queries.size(); ++i) {
     std::string heading = format_serving_nodes(replies[i]);
-    if (options.group_by == "slot") heading += fmt::format("  slot {}", queries[i].slots.front().first);
+    if (options.group_by == "slot")
+      heading += fmt::format("  slot {}", queries[i].slots.front().first);
     const auto it = std::ranges::find(groups, heading, &std::pair<std::string, std::string>::first);
     if (it == groups.end()) {
       groups.emplace_back(heading, queries[i].format_keys());
@@ -245,30 +256,31 @@ std::string format_key_groups(const RouteOptions& options, const std::vector<Rou
 }
 
 std::string format_routes(const std::vector<RouteQuery>& queries,
-                        const std::vector<std::vector<NodeReplies>>& replies) {
+                          const std::vector<std::vector<NodeReplies>>& replies) {
   std::string text;
   for (std::size_t i = 0; i < queries.size(); ++i) {
     std::vector<std::string> slots;
     for (const auto& slot : queries[i].slots) slots.push_back(std::to_string(slot.first));
     const std::string serving_nodes = format_serving_nodes(replies[i]);
-    text += fmt::format("{}  slot{} {}  {}\n", queries[i].format_keys(), slots.size() > 1 ? "s" : "",
-                        fmt::join(slots, " and "), serving_nodes);
+    text += fmt::format("{}  slot{} {}  {}\n", queries[i].format_keys(),
+                        slots.size() > 1 ? "s" : "", fmt::join(slots, " and "), serving_nodes);
     const bool consistent = std::ranges::all_of(replies[i], [&](const NodeReplies& node_replies) {
-      return node_replies.is_uniform() && (node_replies.serves() || node_replies.all.ends_with(" " + serving_nodes));
+      return node_replies.is_uniform() &&
+             (node_replies.serves() || node_replies.all.ends_with(" " + serving_nodes));
     });
     for (const NodeReplies& node_replies : replies[i]) {
-      if (!consistent) text += fmt::format("  {}  {}\n", node_replies.node, format_node_replies(node_replies));
+      if (!consistent)
+        text += fmt::format("  {}  {}\n", node_replies.node, format_node_replies(node_replies));
     }
   }
   return text;
 }
 
 Json routes_to_json(const std::vector<RouteQuery>& queries,
-                 const std::vector<std::vector<NodeReplies>>& replies) {
+                    const std::vector<std::vector<NodeReplies>>& replies) {
   Json json = {{"format", "slotlab-route/2"}, {"routes", Json::array()}};
   for (std::size_t i = 0; i < queries.size(); ++i) {
-    Json route = {
-        {"keys", queries[i].keys}, {"slots", Json::array()}, {"replies", Json::array()}};
+    Json route = {{"keys", queries[i].keys}, {"slots", Json::array()}, {"replies", Json::array()}};
     for (const auto& slot : queries[i].slots) route["slots"].push_back(slot.first);
     for (const NodeReplies& node_replies : replies[i]) {
       route["replies"].push_back({{"node", node_replies.node},
@@ -300,7 +312,7 @@ ExitStatus route(const RouteOptions& options) try {
     write_out(format_json(json));
   } else {
     write_out(options.group_by.empty() ? format_routes(queries, replies)
-                                 : format_key_groups(options, queries, replies));
+                                       : format_key_groups(options, queries, replies));
     for (const std::string& reason : cluster.unknown) write_out("Unconfirmed: " + reason + "\n");
   }
   const bool served = std::ranges::all_of(replies, [](const std::vector<NodeReplies>& each) {
@@ -314,9 +326,11 @@ ExitStatus route(const RouteOptions& options) try {
 
 void declare(CLI::App& command, RouteOptions& options) {
   command.add_option("KEY", options.keys, "Key names")->required();
-  add_source_options(command, options.source, "--nodes",
-             "Files with CLUSTER NODES output (- for standard input), or one scenario file");
-  auto* multi_key = command.add_flag("--multi-key", options.multi_key, "Route all keys as one multi-key command");
+  add_source_options(
+      command, options.source, "--nodes",
+      "Files with CLUSTER NODES output (- for standard input), or one scenario file");
+  auto* multi_key =
+      command.add_flag("--multi-key", options.multi_key, "Route all keys as one multi-key command");
   command.add_option("--by", options.group_by, "Group the keys by slot or by node")
       ->check(CLI::IsMember({"slot", "node"}))
       ->excludes(multi_key);

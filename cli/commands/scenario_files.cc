@@ -30,16 +30,16 @@ bool is_scenario_directory(const std::string& path) {
 }
 
 std::vector<std::string> find_scenario_files(const std::string& command,
-                                        const std::vector<std::string>& paths,
-                                        std::vector<std::string>* omitted) {
+                                             const std::vector<std::string>& paths,
+                                             std::vector<std::string>* omitted) {
   std::vector<std::string> files;
   for (const std::string& path : paths) {
     std::error_code error;
     const bool on_disk = std::filesystem::exists(path, error);
     if (!is_scenario_directory(path)) {
       if (!is_textbook(path) && !on_disk && !scenario::find_builtin(path)) {
-        throw InputError(
-            fmt::format("{}: '{}' not found; expected a scenario file or a directory", command, path));
+        throw InputError(fmt::format("{}: '{}' not found; expected a scenario file or a directory",
+                                     command, path));
       }
       files.push_back(path);
       continue;

@@ -13,7 +13,7 @@ bool is_scenario_directory(const std::string& path);
 // to `omitted`. `command` prefixes error messages.
 // ERRORS: throws InputError for a path that does not exist or a directory without scenarios.
 std::vector<std::string> find_scenario_files(const std::string& command,
-                                        const std::vector<std::string>& paths,
-                                        std::vector<std::string>* omitted = nullptr);
+                                             const std::vector<std::string>& paths,
+                                             std::vector<std::string>* omitted = nullptr);
 
 }  // namespace slotlab::cli

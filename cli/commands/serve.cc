@@ -3,12 +3,12 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "models/backend/serve/socket_frontend.h"
-#include "models/backend/serve/session.h"
+#include "cli/commands/command.h"
+#include "cli/commands/options.h"
 #include "cli/report/output.h"
 #include "models/analysis/check/make_trace.h"
-#include "cli/commands/options.h"
-#include "cli/commands/command.h"
+#include "models/backend/serve/session.h"
+#include "models/backend/serve/socket_frontend.h"
 #include "models/scenario/load.h"
 #include "models/scenario/tree.h"
 #include "sim/base/input_error.h"
@@ -18,7 +18,7 @@ namespace {
 
 struct ServeOptions {
   std::string file;
-  std::uint16_t port = 0;  // port of the first node; 0 selects free ports
+  std::uint16_t port = 0;     // port of the first node; 0 selects free ports
   std::uint16_t control = 0;  // control port; 0 selects a free port
   std::string bind = "127.0.0.1";
   std::uint64_t seed = 1;
@@ -27,47 +27,53 @@ struct ServeOptions {
   std::optional<std::string> trace;
 };
 
-std::string format_loopback_address(std::uint16_t port) { return fmt::format("127.0.0.1:{}", port); }
+std::string format_loopback_address(std::uint16_t port) {
+  return fmt::format("127.0.0.1:{}", port);
+}
 
 // Returns two lines: the master addresses as a comma-separated seed list, and a JSON object with
 // all addresses and the dialect.
-std::string format_startup_info(const serve::SocketFrontend& frontend, const serve::ClusterServerOptions& options) {
+std::string format_startup_info(const serve::SocketFrontend& frontend,
+                                const serve::ClusterServerOptions& options) {
   std::vector<std::string> seeds;
   serve::Json nodes = serve::Json::object();
   const auto& specs = options.scenario.nodes;
   for (std::size_t i = 0; i < specs.size(); ++i) {
     const node::Node& node = frontend.server().node(i);
-    const std::string node_address = format_loopback_address(node.settings().directory[node.me()].port);
+    const std::string node_address =
+        format_loopback_address(node.settings().directory[node.me()].port);
     nodes[specs[i].name.value] = node_address;
     if (!specs[i].replica_of) seeds.push_back(node_address);
   }
   const serve::Json info = {{"format", "slotlab-serve/1"},
-                           {"seeds", seeds},
-                           {"nodes", std::move(nodes)},
-                           {"control", format_loopback_address(frontend.control_port())},
-                           {"dialect", options.dialect}};
+                            {"seeds", seeds},
+                            {"nodes", std::move(nodes)},
+                            {"control", format_loopback_address(frontend.control_port())},
+                            {"dialect", options.dialect}};
   return fmt::format("{}\n{}\n", fmt::join(seeds, ","), info.dump());
 }
 
 ExitStatus serve(const ServeOptions& args) {
   if (args.bind != "127.0.0.1") {
-    throw InputError(fmt::format(
-        "--bind: '{}' is not supported because the ports have no authentication; "
-        "use 127.0.0.1",
-        args.bind));
+    throw InputError(
+        fmt::format("--bind: '{}' is not supported because the ports have no authentication; "
+                    "use 127.0.0.1",
+                    args.bind));
   }
   if (args.trace) require_writable("--trace", *args.trace);
   const std::string text = scenario::read_file(args.file);
   scenario::Scenario scenario = scenario::load_text(text, args.file);
-  serve::ClusterServerOptions options{.scenario = {},
-                               .dialect = args.dialect.value_or(scenario.dialects.front().value),
-                               .seed = args.seed,
-                               .record = args.trace.has_value()};
+  serve::ClusterServerOptions options{
+      .scenario = {},
+      .dialect = args.dialect.value_or(scenario.dialects.front().value),
+      .seed = args.seed,
+      .record = args.trace.has_value()};
   options.scenario = serve::prepare_for_serving(std::move(scenario));
-  serve::SocketFrontend frontend(options, {.first_port = args.port,
-                               .control_port = args.control,
-                               .manual_clock = args.manual_clock,
-                               .print = [](const std::string& line) { write_out(line); }});
+  serve::SocketFrontend frontend(options,
+                                 {.first_port = args.port,
+                                  .control_port = args.control,
+                                  .manual_clock = args.manual_clock,
+                                  .print = [](const std::string& line) { write_out(line); }});
   write_out(format_startup_info(frontend, options));
   frontend.run();
   if (args.trace) sim::write_trace(serve::make_session_trace(frontend.server(), text), *args.trace);
@@ -83,18 +89,19 @@ ExitStatus serve(const ServeOptions& args) {
 }
 
 void declare(CLI::App& command, ServeOptions& options) {
-  command.add_option("FILE", options.file, "Scenario file that defines the nodes")
-      ->required();
-  command.add_option("--port", options.port,
+  command.add_option("FILE", options.file, "Scenario file that defines the nodes")->required();
+  command
+      .add_option("--port", options.port,
                   "First of the nodes' consecutive ports (default: any free ports)")
       ->type_name("N")
       ->transform(count_validator(1024, 55000));
   command.add_option("--control", options.control, "Control port (default: any free port)")
       ->type_name("N")
       ->transform(count_validator(1024, 65535));
-  command.add_option("--bind", options.bind, "Listen address; must be 127.0.0.1")->type_name("ADDRESS");
+  command.add_option("--bind", options.bind, "Listen address; must be 127.0.0.1")
+      ->type_name("ADDRESS");
   command.add_flag("--hold", options.manual_clock,
-                "Suspend heartbeats and timers until the 'release' control command");
+                   "Suspend heartbeats and timers until the 'release' control command");
   command.add_option("--seed", options.seed, "Seed for latencies and timers (default: 1)")
       ->type_name("N")
       ->transform(count_validator(0));

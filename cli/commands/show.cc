@@ -1,24 +1,24 @@
 // `slotlab show`: prints a trace as text, or exports it as HTML, a diagram or a state graph.
 #include <fmt/format.h>
 
-#include "models/backend/serve/session.h"
+#include "cli/commands/command.h"
+#include "cli/commands/options.h"
+#include "cli/commands/show/run_selection.h"
+#include "cli/commands/show/state_graph.h"
 #include "cli/report/assumptions.h"
 #include "cli/report/itf.h"
 #include "cli/report/json_report.h"
 #include "cli/report/output.h"
-#include "sim/base/quantities.h"
-#include "models/analysis/check/run_verdicts.h"
+#include "cli/report/verdicts.h"
 #include "models/analysis/check/make_trace.h"
-#include "cli/commands/show/run_selection.h"
-#include "cli/commands/show/state_graph.h"
+#include "models/analysis/check/run_verdicts.h"
 #include "models/analysis/check/trace_replay.h"
-#include "cli/commands/options.h"
-#include "cli/commands/command.h"
+#include "models/backend/serve/session.h"
 #include "sim/base/input_error.h"
+#include "sim/base/quantities.h"
 #include "sim/drive/replay.h"
 #include "sim/explain/shrink.h"
 #include "sim/export/annotated_run.h"
-#include "cli/report/verdicts.h"
 #include "sim/time/time_text.h"
 
 namespace slotlab::cli {
@@ -27,11 +27,11 @@ namespace {
 struct ShowOptions {
   std::string file;  // trace or scenario file
   std::string format = "text";
-  std::optional<std::uint64_t> seed;  // if set, simulate in virtual time instead of searching
-  std::uint64_t steps = 200;  // event limit of the simulation
+  std::optional<std::uint64_t> seed;    // if set, simulate in virtual time instead of searching
+  std::uint64_t steps = 200;            // event limit of the simulation
   std::optional<std::string> property;  // property to find a counterexample for
   std::optional<std::string> dialect;
-  std::optional<std::string> out;  // default: standard output
+  std::optional<std::string> out;    // default: standard output
   std::optional<std::string> trace;  // file to save the trace to
   SearchOptions search;
   bool json = false;
@@ -43,7 +43,8 @@ struct ReplayedTrace {
   std::vector<RunVerdict> verdicts;
 };
 
-ReplayedTrace replay_trace(const CheckTarget& target, const sim::Trace& trace, const std::string& path) {
+ReplayedTrace replay_trace(const CheckTarget& target, const sim::Trace& trace,
+                           const std::string& path) {
   ReplayedTrace replayed;
   if (!target.system) {
     const std::unique_ptr<sim::Space> space = target.full_space();
@@ -89,8 +90,7 @@ std::string format_timed_trace(const Timeline& timeline) {
       continue;
     }
     flush();
-    text +=
-        fmt::format("{:>6}  {:>14}  {}\n", i + 1, sim::to_text(*event.at), event.label.text());
+    text += fmt::format("{:>6}  {:>14}  {}\n", i + 1, sim::to_text(*event.at), event.label.text());
     for (const std::string& line : changes) text += fmt::format("{:24}{}\n", "", line);
     for (const auto& reply : select_notable_replies(event)) {
       text += fmt::format("{:24}{}\n", "", format_timeline_reply(reply));
@@ -110,16 +110,19 @@ std::string describe_origin(const CheckTarget& target, const SelectedRun& run) {
          (run.verdict == sim::Verdict::holds ? format_assumptions(target.assumptions) : "");
 }
 
-std::string format_shown_run(const CheckTarget& target, const SelectedRun& run, const ReplayedTrace& replayed) {
+std::string format_shown_run(const CheckTarget& target, const SelectedRun& run,
+                             const ReplayedTrace& replayed) {
   const Timeline& timeline = replayed.timeline;
   const bool timed = !timeline.events.empty() && timeline.events.front().at;
-  return fmt::format(
-      "{}{}\n{}\n{}\n{}", target.title, target.dialect.empty() ? "" : ", " + target.dialect,
-      describe_origin(target, run), timed ? format_timed_trace(timeline) : format_timeline(timeline),
-      format_run_verdicts(replayed.verdicts));
+  return fmt::format("{}{}\n{}\n{}\n{}", target.title,
+                     target.dialect.empty() ? "" : ", " + target.dialect,
+                     describe_origin(target, run),
+                     timed ? format_timed_trace(timeline) : format_timeline(timeline),
+                     format_run_verdicts(replayed.verdicts));
 }
 
-Json shown_run_to_json(const CheckTarget& target, const SelectedRun& run, const ReplayedTrace& replayed) {
+Json shown_run_to_json(const CheckTarget& target, const SelectedRun& run,
+                       const ReplayedTrace& replayed) {
   Json json = make_json_header(target, "slotlab-show/2");
   json["origin"] = run.origin;
   json["assumptions"] = assumptions_to_json(target.assumptions);
@@ -133,7 +136,8 @@ Json shown_run_to_json(const CheckTarget& target, const SelectedRun& run, const 
   return json;
 }
 
-std::string export_run(const CheckTarget& target, const SelectedRun& run, const std::string& format) {
+std::string export_run(const CheckTarget& target, const SelectedRun& run,
+                       const std::string& format) {
   if (format == "html") {
     const std::unique_ptr<sim::Space> full = target.full_space();
     return render_page(make_page_data(
@@ -149,17 +153,20 @@ std::string export_run(const CheckTarget& target, const SelectedRun& run, const 
   return sim::to_perfetto(annotated, target.title);
 }
 
-ExitStatus show_graph(const CheckTarget& target, const sim::Trace* trace, const ShowOptions& options) {
+ExitStatus show_graph(const CheckTarget& target, const sim::Trace* trace,
+                      const ShowOptions& options) {
   const StateGraph graph = build_state_graph(target, trace, options.search);
   if (!graph.error.empty()) {
-    write_err(fmt::format("slotlab: cannot build the graph: {}; raise --max-states\n", graph.error));
+    write_err(
+        fmt::format("slotlab: cannot build the graph: {}; raise --max-states\n", graph.error));
     return ExitStatus::inconclusive;
   }
   write_result(options.out, graph.dot);
   return ExitStatus::success;
 }
 
-SelectedRun select_saved_run(const CheckTarget& target, const sim::Trace& trace, const ShowOptions& options) {
+SelectedRun select_saved_run(const CheckTarget& target, const sim::Trace& trace,
+                             const ShowOptions& options) {
   SelectedRun run{.trace = trace, .origin = "a saved trace", .explanation = {}, .property = {}};
   // Traces with the "replay" driver were built by hand, for example in `slotlab step`.
   if (trace.driver != "replay") run.origin += fmt::format(", found by the {} driver", trace.driver);
@@ -184,13 +191,13 @@ SelectedRun select_saved_run(const CheckTarget& target, const sim::Trace& trace,
 // Replays a session recorded by `slotlab serve` and prints its commands and replies.
 ExitStatus show_session(const sim::Trace& trace, const ShowOptions& options) {
   if (options.format != "text" || options.json) {
-    throw InputError(
-        fmt::format("show: {} is a serve session, which supports only --format text", options.file));
+    throw InputError(fmt::format("show: {} is a serve session, which supports only --format text",
+                                 options.file));
   }
   if (const auto mismatch = serve::replay_session(trace, options.file)) {
     throw InputError(fmt::format("{}: replay diverges at event {}\nrecorded  {}\nreplayed  {}",
-                                 locate_trace_event(options.file, mismatch->event), mismatch->event + 1,
-                                 mismatch->saved, mismatch->replayed));
+                                 locate_trace_event(options.file, mismatch->event),
+                                 mismatch->event + 1, mismatch->saved, mismatch->replayed));
   }
   std::string text = fmt::format("serve session with {}; the replay produced the same replies\n\n",
                                  format_count(trace.events.size(), "event"));
@@ -211,7 +218,7 @@ ExitStatus show(const ShowOptions& options) {
   }
   if (saved && saved->driver == serve::kSessionDriver) return show_session(*saved, options);
   const CheckTarget target = saved ? slotlab::load_trace_target(*saved, SearchKind::exact)
-                                : load_target(options.file, options.dialect, SearchKind::exact);
+                                   : load_target(options.file, options.dialect, SearchKind::exact);
   if (!target.system && options.format != "dot" && (!saved || options.format != "text")) {
     throw InputError(
         fmt::format("show: '{}' uses a textbook model, which has no nodes to show; "
@@ -226,15 +233,15 @@ ExitStatus show(const ShowOptions& options) {
   if (saved) resolve_trace_actions(*target.full_space(), *saved, options.file);
   if (options.format == "dot") return show_graph(target, saved ? &*saved : nullptr, options);
   SelectedRun run = saved          ? select_saved_run(target, *saved, options)
-                  : options.seed ? simulate_timed_run(target, *options.seed, options.steps)
-                                 : select_run(target, options.property, options.search);
+                    : options.seed ? simulate_timed_run(target, *options.seed, options.steps)
+                                   : select_run(target, options.property, options.search);
   const ReplayedTrace replayed = replay_trace(target, run.trace, options.file);
   for (const RunVerdict& verdict : replayed.verdicts) {
     if (verdict.violated && run.trace.property.empty()) run.trace.property = verdict.name;
   }
   if (options.trace) sim::write_trace(run.trace, *options.trace);
-  const ExitStatus status = run.verdict == sim::Verdict::inconclusive ? ExitStatus::inconclusive
-                                                                      : ExitStatus::success;
+  const ExitStatus status =
+      run.verdict == sim::Verdict::inconclusive ? ExitStatus::inconclusive : ExitStatus::success;
   if (options.format != "text") {
     write_result(options.out, export_run(target, run, options.format));
     if (options.out) write_out(fmt::format("{}: {}", *options.out, describe_origin(target, run)));
@@ -246,13 +253,15 @@ ExitStatus show(const ShowOptions& options) {
 }
 
 void declare(CLI::App& command, ShowOptions& options) {
-  command.add_option("FILE", options.file,
+  command
+      .add_option("FILE", options.file,
                   "Trace file, or scenario file to search for a counterexample")
       ->required();
-  CLI::Option* const format_option = command.add_option("--format", options.format, "Output format (default: text)")
-                              ->type_name("FORMAT")
-                              ->check(CLI::IsMember({"text", "html", "mermaid", "itf", "shiviz",
-                                                     "perfetto", "dot", "scenario"}));
+  CLI::Option* const format_option =
+      command.add_option("--format", options.format, "Output format (default: text)")
+          ->type_name("FORMAT")
+          ->check(CLI::IsMember(
+              {"text", "html", "mermaid", "itf", "shiviz", "perfetto", "dot", "scenario"}));
   add_out(command, options.out);
   CLI::Option* const seed =
       command.add_option("--seed", options.seed, "Simulate one run in virtual time with this seed")

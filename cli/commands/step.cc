@@ -7,12 +7,12 @@
 #include <cstdio>
 #include <iostream>
 
-#include "cli/report/output.h"
-#include "cli/commands/step/session.h"
-#include "cli/commands/step/repl.h"
-#include "models/analysis/check/trace_replay.h"
-#include "cli/commands/options.h"
 #include "cli/commands/command.h"
+#include "cli/commands/options.h"
+#include "cli/commands/step/repl.h"
+#include "cli/commands/step/session.h"
+#include "cli/report/output.h"
+#include "models/analysis/check/trace_replay.h"
 #include "sim/base/input_error.h"
 #include "sim/base/text.h"
 #include "sim/drive/replay.h"
@@ -21,7 +21,7 @@ namespace slotlab::cli {
 namespace {
 
 struct StepOptions {
-  std::string file;  // scenario or trace file
+  std::string file;                     // scenario or trace file
   std::optional<std::string> commands;  // separated by ';'; default: standard input
   std::optional<std::string> dialect;
 };
@@ -39,7 +39,7 @@ std::vector<std::string> split_step_commands(const std::string& text) {
 // Runs commands non-interactively. Continues after a failed command, but then returns bad_input.
 // `location` precedes the command number in errors, e.g. "standard input: line".
 ExitStatus run_step_script(Repl& repl, const char* location,
-                       const std::function<bool(std::string&)>& next_line) {
+                           const std::function<bool(std::string&)>& next_line) {
   bool ok = true;
   std::string line;
   for (std::size_t number = 1; next_line(line); ++number) {
@@ -100,14 +100,16 @@ ExitStatus step(const StepOptions& options) {
     const std::size_t executed = session.replay(labels);
     if (executed < labels.size()) {
       throw InputError(fmt::format("{}: event {} is not enabled: {}",
-                                   locate_trace_event(options.file, executed), executed + 1, labels[executed]));
+                                   locate_trace_event(options.file, executed), executed + 1,
+                                   labels[executed]));
     }
     session.go_to(0);
   }
   Repl repl(session);
   write_out(repl.format_banner());
   if (trace) {
-    write_out(fmt::format("      (trace loaded: use goto N, with N from 1 to {})\n", session.history_size()));
+    write_out(fmt::format("      (trace loaded: use goto N, with N from 1 to {})\n",
+                          session.history_size()));
   }
   if (options.commands) {
     const std::vector<std::string> commands = split_step_commands(*options.commands);
@@ -127,9 +129,9 @@ ExitStatus step(const StepOptions& options) {
 }
 
 void declare(CLI::App& command, StepOptions& options) {
-  command.add_option("FILE", options.file, "Scenario or trace file")
-      ->required();
-  command.add_option("--do", options.commands,
+  command.add_option("FILE", options.file, "Scenario or trace file")->required();
+  command
+      .add_option("--do", options.commands,
                   "Run these commands, separated by ';', and exit (see --do help)")
       ->type_name("COMMANDS");
   add_dialect(command, options.dialect);

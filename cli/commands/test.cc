@@ -2,12 +2,12 @@
 // each of its commands. The implementation is in models/analysis/tool_test/.
 #include <fmt/format.h>
 
+#include "cli/commands/command.h"
+#include "cli/commands/options.h"
 #include "cli/report/output.h"
+#include "cli/report/tool_test_report.h"
 #include "models/analysis/tool_test/campaign.h"
 #include "models/analysis/tool_test/scenario_export.h"
-#include "cli/report/tool_test_report.h"
-#include "cli/commands/options.h"
-#include "cli/commands/command.h"
 #include "sim/base/input_error.h"
 #include "sim/base/text.h"
 
@@ -38,12 +38,14 @@ ExitStatus test(const TestOptions& options) {
   if (options.junit) require_writable("--junit", *options.junit);
   if (options.sarif) require_writable("--sarif", *options.sarif);
   ToolTestOptions tool_test = options.tool_test;
-  for (const std::string& arg : options.injected) tool_test.requested.push_back(parse_injected_fault(arg));
+  for (const std::string& arg : options.injected)
+    tool_test.requested.push_back(parse_injected_fault(arg));
   const CampaignResult result = Campaign(tool_test, options.threads).run_all();
   const std::vector<TestReportCase> cases = make_test_cases(tool_test, result);
   if (options.junit) write_file("--junit", *options.junit, format_junit_xml(cases));
   if (options.sarif) write_file("--sarif", *options.sarif, format_json(make_sarif_report(cases)));
-  write_out(options.json ? format_json(campaign_to_json(tool_test, result)) : format_campaign(tool_test, result));
+  write_out(options.json ? format_json(campaign_to_json(tool_test, result))
+                         : format_campaign(tool_test, result));
   if (options.record && result.runs.front().commands.empty()) {
     write_err("slotlab: --record: no commands were logged, so no scenario was written\n");
   } else if (options.record) {
@@ -53,35 +55,46 @@ ExitStatus test(const TestOptions& options) {
 }
 
 void declare(CLI::App& command, TestOptions& options) {
-  command.add_option("FILE", options.tool_test.file, "Scenario file that defines the nodes and keys")
+  command
+      .add_option("FILE", options.tool_test.file, "Scenario file that defines the nodes and keys")
       ->required();
-  command.add_option("PROGRAM", options.tool_test.program,
+  command
+      .add_option("PROGRAM", options.tool_test.program,
                   "Program and arguments, after '--'. Placeholders: {A} (address of node A), "
-                  "{A.id} (its id), {seeds} (master addresses), {directory} (a temporary " "directory, emptied before each run)")
+                  "{A.id} (its id), {seeds} (master addresses), {directory} (a temporary "
+                  "directory, emptied before each run)")
       ->required();
-  command.add_option("--faults", options.tool_test.max_faults, "Maximum number of faults per run, 0 to 2 (default: 1)")
+  command
+      .add_option("--faults", options.tool_test.max_faults,
+                  "Maximum number of faults per run, 0 to 2 (default: 1)")
       ->type_name("N")
       ->transform(count_validator(0, 2));
-  command.add_option("--goal", options.tool_test.goal,
+  command
+      .add_option("--goal", options.tool_test.goal,
                   "Required state after the fault-free run, such as 'B.owner(0) = B'")
       ->type_name("GOAL");
-  command.add_option("--max-states", options.tool_test.max_states,
+  command
+      .add_option("--max-states", options.tool_test.max_states,
                   "State limit for each search of gossip interleavings (default: 50000)")
       ->type_name("N")
       ->transform(count_validator(1));
   command.add_flag("--rerun", options.tool_test.rerun,
-                "Restart the program after each run and require it to close all open slots");
-  command.add_option("--inject", options.injected, "Inject only this fault: '5 crash B' crashes B at command 5 (repeatable)")
+                   "Restart the program after each run and require it to close all open slots");
+  command
+      .add_option("--inject", options.injected,
+                  "Inject only this fault: '5 crash B' crashes B at command 5 (repeatable)")
       ->type_name("FAULT")
       ->allow_extra_args(false);
-  command.add_option("--timeout", options.tool_test.timeout_seconds,
+  command
+      .add_option("--timeout", options.tool_test.timeout_seconds,
                   "Wall-clock limit for each invocation of the program (default: 10s)")
       ->type_name("TIME")
       ->transform(duration_validator());
   command.add_flag("--inject-hangs", options.tool_test.inject_hangs,
-                "Also inject hangs: a node executes a command but never replies. Each such run "
-                "lasts until the program times out");
-  command.add_option("--record", options.record,
+                   "Also inject hangs: a node executes a command but never replies. Each such run "
+                   "lasts until the program times out");
+  command
+      .add_option("--record", options.record,
                   "Write the program's commands to FILE as a scenario for 'slotlab check'")
       ->type_name("FILE");
   add_threads(command, options.threads);

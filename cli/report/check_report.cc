@@ -6,9 +6,9 @@
 #include <algorithm>
 
 #include "cli/report/assumptions.h"
-#include "sim/base/quantities.h"
 #include "cli/report/verdicts.h"
 #include "cli/report/wrap.h"
+#include "sim/base/quantities.h"
 
 namespace slotlab::cli {
 namespace {
@@ -24,7 +24,8 @@ std::string format_event_depth(std::uint64_t events) {
 }
 
 // Returns the detail printed after a verdict, such as "in all 2,691 states".
-std::string describe_verdict(const sim::PropertyResult& property, const sim::ExploreResult& result) {
+std::string describe_verdict(const sim::PropertyResult& property,
+                             const sim::ExploreResult& result) {
   const bool sometimes = property.modality == sim::Modality::sometimes;
   const bool has_explanation = !property.explanation.empty();
   const std::string prefix = has_explanation ? property.explanation + " " : "";
@@ -41,13 +42,14 @@ std::string describe_verdict(const sim::PropertyResult& property, const sim::Exp
       return (has_explanation ? property.explanation + "; " : "") + "this can persist forever";
     case sim::Verdict::inconclusive:
       if (has_explanation) return property.explanation;
-      return sometimes ? "not reached in the explored states" : "not violated in the explored states";
+      return sometimes ? "not reached in the explored states"
+                       : "not violated in the explored states";
   }
   return "";
 }
 
 std::string format_expectation(const CheckTarget& target, const sim::PropertyResult& property,
-                        std::size_t index) {
+                               std::size_t index) {
   if (!target.has_expectations) return "";
   if (property.verdict == target.expected[index]) return "as expected";
   std::string verdict = verdict_label(property.modality, target.expected[index]);
@@ -59,7 +61,8 @@ std::string format_expectation(const CheckTarget& target, const sim::PropertyRes
 
 // Estimates the unexplored states, which is possible only once the BFS levels shrink.
 std::string format_remaining_states(const sim::ExploreResult& result) {
-  if (!result.estimated_states_left) return "remaining states unknown (the frontier is still growing)";
+  if (!result.estimated_states_left)
+    return "remaining states unknown (the frontier is still growing)";
   return fmt::format("up to about {} left if the frontier keeps shrinking",
                      format_count(*result.estimated_states_left, "state"));
 }
@@ -90,7 +93,9 @@ std::string format_search_bounds(const sim::ExploreResult& result) {
   }
   if (result.complete) parts.front().insert(0, "within ");
   std::string text = format_labelled_list(result.complete ? "Complete:" : "Bounds:", parts);
-  if (any_hit) text += fmt::format("{:{}}(* bound reached: behaviour beyond it was not explored)\n", "", kIndent);
+  if (any_hit)
+    text +=
+        fmt::format("{:{}}(* bound reached: behaviour beyond it was not explored)\n", "", kIndent);
   return text;
 }
 
@@ -102,22 +107,22 @@ std::string format_search_summary(const CheckTarget& target, const sim::ExploreR
   for (const sim::Bound& bound : result.bounds) {
     if (bound.is_budget) allowed.push_back(bound.name);
   }
-  const std::string faults = allowed.empty()
-                                 ? "without faults"
-                                 : fmt::format("with at most {}", fmt::join(allowed, ", "));
+  const std::string faults =
+      allowed.empty() ? "without faults" : fmt::format("with at most {}", fmt::join(allowed, ", "));
   return wrap_text(fmt::format("{:<{}}", "Explored:", kIndent),
-                 target.system == nullptr
-                     ? "all " + states
-                     : fmt::format("all interleavings {}: {} (--verbose: bounds and "
-                                   "settings)",
-                                   faults, states));
+                   target.system == nullptr
+                       ? "all " + states
+                       : fmt::format("all interleavings {}: {} (--verbose: bounds and "
+                                     "settings)",
+                                     faults, states));
 }
 
 std::string format_search_cost(const sim::ExploreResult& result) {
   const double rate =
       result.seconds > 0 ? static_cast<double>(result.transitions) / result.seconds : 0;
   return fmt::format("{:<{}}{}, {} transitions/s, peak memory {}\n", "Resources:", kIndent,
-                     format_seconds(result.seconds), format_number(static_cast<std::uint64_t>(rate)),
+                     format_seconds(result.seconds),
+                     format_number(static_cast<std::uint64_t>(rate)),
                      format_bytes(result.peak_memory_bytes));
 }
 
@@ -152,8 +157,7 @@ std::string format_verdicts(const CheckTarget& target, const CheckResult& result
                         describe_verdict(property, result.search),
                         expected.empty() ? "" : " (" + expected + ")");
   }
-  return result.assumptions.empty() ? text
-                                       : text + "\n" + format_assumptions(result.assumptions);
+  return result.assumptions.empty() ? text : text + "\n" + format_assumptions(result.assumptions);
 }
 
 std::string format_counterexample(const CheckResult& result) {
@@ -169,11 +173,12 @@ std::string format_counterexample(const CheckResult& result) {
   const std::size_t stem = timeline.cycle_start.value_or(timeline.events.size());
   return fmt::format("Shortest {} for {} ({}{}):\n{}", violated ? "counterexample" : "witness",
                      property.name, format_count(stem, "event"),
-                     stem < timeline.events.size() ? ", then a cycle" : "", format_timeline(timeline));
+                     stem < timeline.events.size() ? ", then a cycle" : "",
+                     format_timeline(timeline));
 }
 
 std::string format_check_report(const CheckTarget& target, const CheckResult& result,
-                        const ReportParts& parts) {
+                                const ReportParts& parts) {
   const sim::ExploreResult& search = result.search;
   std::string text = target.title + "\n\n" + format_verdicts(target, result) + "\n";
   for (const std::string& part : {parts.cause, format_counterexample(result)}) {

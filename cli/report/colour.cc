@@ -28,7 +28,8 @@ std::string yellow(std::string_view text) { return apply_colour("33", text); }
 
 std::string strip_colours(std::string_view text) {
   std::string plain;
-  for (std::size_t position = text.find(kColourBegin); position != text.npos; position = text.find(kColourBegin)) {
+  for (std::size_t position = text.find(kColourBegin); position != text.npos;
+       position = text.find(kColourBegin)) {
     plain += text.substr(0, position);
     text.remove_prefix(std::min(text.find('m', position), text.size() - 1) + 1);
   }

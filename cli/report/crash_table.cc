@@ -8,18 +8,18 @@
 
 #include "cli/interrupt.h"
 #include "cli/report/assumptions.h"
+#include "cli/report/crash_table.h"
 #include "cli/report/json_report.h"
 #include "cli/report/output.h"
 #include "cli/report/progress.h"
-#include "sim/base/quantities.h"
 #include "cli/report/wrap.h"
 #include "models/analysis/check/target.h"
-#include "sim/base/suggestion.h"
 #include "models/analysis/crash_points/crash_analysis.h"
-#include "cli/report/crash_table.h"
 #include "models/analysis/crash_points/tools.h"
 #include "models/scenario/load.h"
 #include "sim/base/input_error.h"
+#include "sim/base/quantities.h"
+#include "sim/base/suggestion.h"
 #include "sim/search/worker_pool.h"
 
 namespace slotlab::cli {
@@ -37,19 +37,19 @@ CheckTarget load_file_or_tool(const CrashPointsOptions& options) {
                                  format_name_hint(dialect, protocol::dialect_names())));
   }
   return parse_target(options.file, make_tool_scenario(options.file, dialect), dialect,
-                          SearchKind::exact);
+                      SearchKind::exact);
 }
 
 CrashTarget load_crash_target(const CrashPointsOptions& options) {
   if (is_textbook(options.file)) {
-    throw InputError(
-        fmt::format("crash-points: '{}' is a textbook model, expected a scenario file", options.file));
+    throw InputError(fmt::format("crash-points: '{}' is a textbook model, expected a scenario file",
+                                 options.file));
   }
   const CheckTarget loaded = load_file_or_tool(options);
   CrashTarget target{.scenario = scenario::load_text(loaded.scenario_text, loaded.name),
-                       .dialect = loaded.dialect,
-                       .operator_index = 0,
-                       .repair = options.repair};
+                     .dialect = loaded.dialect,
+                     .operator_index = 0,
+                     .repair = options.repair};
   scenario::Scenario& file = target.scenario;
   if (file.operators.empty()) {
     throw InputError(file.file, {1, 1},
@@ -58,9 +58,9 @@ CrashTarget load_crash_target(const CrashPointsOptions& options) {
   file.clients = {};
   file.faults.clear();
   target.runs_fix = (target.repair != "none" && target.repair != "manual") ||
-                     std::ranges::any_of(file.operators, [](const auto& op) {
-                       return op.tool && op.tool->kind == oper::ToolKind::fix;
-                     });
+                    std::ranges::any_of(file.operators, [](const auto& op) {
+                      return op.tool && op.tool->kind == oper::ToolKind::fix;
+                    });
   for (std::size_t i = 0; i < file.operators.size(); ++i) {
     if (file.operators[i].tool) expand_tool(file, loaded.dialect, i);
   }
@@ -75,8 +75,8 @@ CrashTarget load_crash_target(const CrashPointsOptions& options) {
 
 std::string format_step_spec(const scenario::StepSpec& step) {
   if (step.send) return fmt::format("to {}: {}", step.to.value, step.send->command_text.value);
-  return fmt::format("migrate keys of slot {} from {} to {}", step.move->slot.value, step.move->from.value,
-                     step.move->to.value);
+  return fmt::format("migrate keys of slot {} from {} to {}", step.move->slot.value,
+                     step.move->from.value, step.move->to.value);
 }
 
 std::string format_crash_point(const CrashTarget& target, const CrashPoint& point) {
@@ -91,7 +91,8 @@ std::string format_crash(const CrashSpec& crash) {
                      crash.restarts ? "and restarts" : "permanently");
 }
 
-std::string format_end_state(const properties::ClusterSummary& summary, const std::vector<std::string>& violated) {
+std::string format_end_state(const properties::ClusterSummary& summary,
+                             const std::vector<std::string>& violated) {
   std::string text = properties::format_summary(summary);
   if (violated.empty()) return text;
   const std::vector<std::string> losses = list_losses(summary);
@@ -101,8 +102,9 @@ std::string format_end_state(const properties::ClusterSummary& summary, const st
 
 std::string format_crash_outcome(const CrashOutcome& outcome) {
   std::string out =
-      wrap_text("    End state:    ", fmt::format("{}. {}", format_end_state(outcome.summary, outcome.violated),
-                                            fmt::join(outcome.operator_statuses, "; or ")));
+      wrap_text("    End state:    ",
+                fmt::format("{}. {}", format_end_state(outcome.summary, outcome.violated),
+                            fmt::join(outcome.operator_statuses, "; or ")));
   for (const RepairedState& repaired : outcome.repaired) {
     const bool same = repaired.summary == outcome.summary && repaired.violated == outcome.violated;
     std::string after =
@@ -122,10 +124,11 @@ std::string format_crash_outcomes(const std::vector<CrashOutcome>& outcomes) {
 // Lists lost data, open slots and misplaced keys, such as "B importing 7 from A, k2 at B". Returns
 // "healthy" if there is no problem.
 std::string format_remaining_problems(const properties::ClusterSummary& summary,
-                        const std::vector<std::string>& violated) {
+                                      const std::vector<std::string>& violated) {
   std::vector<std::string> parts = list_losses(summary);
   if (!parts.empty()) parts.front().insert(0, "LOST ");
-  for (const auto& open_slot : summary.open_slots) parts.push_back(properties::format_open_slot(open_slot));
+  for (const auto& open_slot : summary.open_slots)
+    parts.push_back(properties::format_open_slot(open_slot));
   for (const auto& key : summary.keys) {
     const auto slot =
         std::ranges::find(summary.slots, key.slot, &properties::ClusterSummary::Ownership::slot);
@@ -161,11 +164,15 @@ std::string format_abort_rows(const CrashTarget& target, const CrashResult& resu
 std::string format_abort_verdict(const CrashTarget& target, const CrashResult& result) {
   std::vector<std::string> loss_points, unrepaired_points, repair_loss_points;
   for (const auto& [point, outcomes] : result.rows) {
-    const auto has_loss = [](const CrashOutcome& outcome) { return !list_losses(outcome.summary).empty(); };
-    const auto is_repaired = [](const CrashOutcome& outcome) {
-      return std::ranges::all_of(outcome.repaired, [](const auto& repaired) { return repaired.violated.empty(); });
+    const auto has_loss = [](const CrashOutcome& outcome) {
+      return !list_losses(outcome.summary).empty();
     };
-    if (std::ranges::any_of(outcomes, has_loss)) loss_points.push_back(format_crash_point(target, point));
+    const auto is_repaired = [](const CrashOutcome& outcome) {
+      return std::ranges::all_of(outcome.repaired,
+                                 [](const auto& repaired) { return repaired.violated.empty(); });
+    };
+    if (std::ranges::any_of(outcomes, has_loss))
+      loss_points.push_back(format_crash_point(target, point));
     const auto repair_causes_loss = [&](const CrashOutcome& outcome) {
       return !has_loss(outcome) && std::ranges::any_of(outcome.repaired, [](const auto& repaired) {
         return !list_losses(repaired.summary).empty();
@@ -177,22 +184,24 @@ std::string format_abort_verdict(const CrashTarget& target, const CrashResult& r
       unrepaired_points.push_back(format_crash_point(target, point));
     }
   }
-  std::string text = loss_points.empty() ? "the abort itself loses nothing"
-                                    : fmt::format("loses slots or keys {}", fmt::join(loss_points, ", "));
+  std::string text = loss_points.empty()
+                         ? "the abort itself loses nothing"
+                         : fmt::format("loses slots or keys {}", fmt::join(loss_points, ", "));
   if (target.repair == "none") return text;
   if (!repair_loss_points.empty())
     text += fmt::format("; {} can LOSE DATA after an abort {}", target.repair,
                         fmt::join(repair_loss_points, ", "));
   if (!unrepaired_points.empty())
-    text += fmt::format("; {} does not repair an abort {}", target.repair, fmt::join(unrepaired_points, ", "));
+    text += fmt::format("; {} does not repair an abort {}", target.repair,
+                        fmt::join(unrepaired_points, ", "));
   if (repair_loss_points.empty() && unrepaired_points.empty())
-    text += fmt::format("; {} repairs the states below, with these keys and no clients",
-                        target.repair);
+    text +=
+        fmt::format("; {} repairs the states below, with these keys and no clients", target.repair);
   return text;
 }
 
 std::vector<std::string> list_crash_warnings(const CrashTarget& target,
-                                       const std::vector<CrashResult>& results) {
+                                             const std::vector<CrashResult>& results) {
   std::vector<std::string> warnings;
   if (target.runs_fix) {
     warnings.emplace_back(
@@ -225,7 +234,7 @@ std::vector<scenario::Assumption> list_crash_assumptions(const CrashTarget& targ
 }
 
 std::string format_crash_report(const CrashTarget& target, const std::vector<CrashResult>& results,
-                    bool interrupted) {
+                                bool interrupted) {
   std::string text = fmt::format("{}, {}\n\n", target.scenario.title, target.dialect);
   for (const scenario::StepSpec& step : target.steps()) {
     text += fmt::format("  {:<3} {}\n", step.label.value, format_step_spec(step));
@@ -240,8 +249,10 @@ std::string format_crash_report(const CrashTarget& target, const std::vector<Cra
   for (const CrashResult& result : results) {
     text += fmt::format("\n{}\n", format_crash(result.crash));
     if (!result.complete) {
-      text += fmt::format("  inconclusive: {}\n",
-                          interrupted ? "interrupted by Ctrl-C" : "search limit reached; raise --max-states or the other limits");
+      text +=
+          fmt::format("  inconclusive: {}\n",
+                      interrupted ? "interrupted by Ctrl-C"
+                                  : "search limit reached; raise --max-states or the other limits");
     }
     if (result.crash.role == "operator") {
       text += format_abort_rows(target, result);
@@ -260,22 +271,25 @@ std::string format_crash_report(const CrashTarget& target, const std::vector<Cra
   return text + "\n" + format_assumptions(list_crash_assumptions(target));
 }
 
-Json end_state_to_json(const properties::ClusterSummary& summary, const std::vector<std::string>& violated) {
+Json end_state_to_json(const properties::ClusterSummary& summary,
+                       const std::vector<std::string>& violated) {
   Json json;
   json["text"] = properties::format_summary(summary);
   json["owners"] = Json::array();
   for (const auto& slot : summary.slots) {
     Json views = Json::object();
     for (const auto& [observer, owner] : slot.views) views[observer] = owner;
-    json["owners"].push_back(
-        {{"slot", slot.slot}, {"owner", format_owner(slot)}, {"has_owner", slot.owned}, {"views", views}});
+    json["owners"].push_back({{"slot", slot.slot},
+                              {"owner", format_owner(slot)},
+                              {"has_owner", slot.owned},
+                              {"views", views}});
   }
   json["open_slots"] = Json::array();
   for (const auto& open_slot : summary.open_slots) {
     json["open_slots"].push_back({{"node", open_slot.node},
-                             {"slot", open_slot.slot},
-                             {"state", open_slot.migrating ? "migrating" : "importing"},
-                             {"peer", open_slot.peer}});
+                                  {"slot", open_slot.slot},
+                                  {"state", open_slot.migrating ? "migrating" : "importing"},
+                                  {"peer", open_slot.peer}});
   }
   json["keys"] = Json::array();
   for (const auto& key : summary.keys) {
@@ -304,7 +318,7 @@ Json crash_outcome_to_json(const CrashOutcome& outcome) {
 }
 
 Json crash_row_to_json(const CrashTarget& target, const CrashSpec& crash, const CrashPoint& point,
-              const std::vector<CrashOutcome>& outcomes) {
+                       const std::vector<CrashOutcome>& outcomes) {
   static constexpr const char* kTimingNames[] = {"before", "during", "after"};
   const scenario::StepSpec& step = target.steps()[point.step];
   Json json;
@@ -316,11 +330,13 @@ Json crash_row_to_json(const CrashTarget& target, const CrashSpec& crash, const 
   json["crash"] = crash.restarts ? "restart" : "permanent";
   const auto has_loss = [](const auto& state) { return !list_losses(state.summary).empty(); };
   json["lost"] = std::any_of(outcomes.begin(), outcomes.end(), has_loss);
-  json["lost_after_repair"] = std::any_of(outcomes.begin(), outcomes.end(), [&](const CrashOutcome& outcome) {
-    return std::any_of(outcome.repaired.begin(), outcome.repaired.end(), has_loss);
-  });
+  json["lost_after_repair"] =
+      std::any_of(outcomes.begin(), outcomes.end(), [&](const CrashOutcome& outcome) {
+        return std::any_of(outcome.repaired.begin(), outcome.repaired.end(), has_loss);
+      });
   json["end_states"] = Json::array();
-  for (const CrashOutcome& outcome : outcomes) json["end_states"].push_back(crash_outcome_to_json(outcome));
+  for (const CrashOutcome& outcome : outcomes)
+    json["end_states"].push_back(crash_outcome_to_json(outcome));
   return json;
 }
 
@@ -331,7 +347,8 @@ Json crash_results_to_json(const CrashTarget& target, const std::vector<CrashRes
   json["title"] = target.scenario.title;
   json["dialect"] = target.dialect;
   json["repair"] = target.repair;
-  json["complete"] = std::all_of(results.begin(), results.end(), [](const auto& result) { return result.complete; });
+  json["complete"] = std::all_of(results.begin(), results.end(),
+                                 [](const auto& result) { return result.complete; });
   json["warnings"] = list_crash_warnings(target, results);
   json["assumptions"] = assumptions_to_json(list_crash_assumptions(target));
   json["rows"] = Json::array();
@@ -343,7 +360,8 @@ Json crash_results_to_json(const CrashTarget& target, const std::vector<CrashRes
   return json;
 }
 
-std::vector<CrashSpec> select_crashes(const CrashTarget& target, const CrashPointsOptions& options) {
+std::vector<CrashSpec> select_crashes(const CrashTarget& target,
+                                      const CrashPointsOptions& options) {
   std::vector<CrashSpec> crashes = list_crashes(target);
   if (!options.process) return crashes;
   std::vector<std::string> names;
@@ -371,12 +389,14 @@ ExitStatus report_crash_points(const CrashPointsOptions& options) {
     ProgressLine progress_line(true);
     progress_line.show_text(fmt::format("checking {}", format_count(crashes.size(), "crash case")));
     sim::WorkerPool pool(options.search.threads);
-    pool.run(crashes.size(), [&](std::size_t i) { results[i] = analyze_crash(target, crashes[i], search_options); });
+    pool.run(crashes.size(), [&](std::size_t i) {
+      results[i] = analyze_crash(target, crashes[i], search_options);
+    });
   }
   write_out(options.json ? format_json(crash_results_to_json(target, results))
                          : format_crash_report(target, results, interrupt.flag()));
-  const bool complete =
-      std::all_of(results.begin(), results.end(), [](const auto& result) { return result.complete; });
+  const bool complete = std::all_of(results.begin(), results.end(),
+                                    [](const auto& result) { return result.complete; });
   return complete ? ExitStatus::success : ExitStatus::inconclusive;
 }
 

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "cli/exit_status.h"
 #include "cli/commands/options.h"
+#include "cli/exit_status.h"
 
 namespace slotlab::cli {
 
@@ -16,9 +16,9 @@ struct CrashPointsOptions {
   std::optional<std::string> dialect;
   SearchOptions search;  // The depth and state limits apply to each search separately.
   bool json = false;
-  std::string repair = "fix";  // One of kRepairKinds.
-  std::optional<std::string> process;  // The process to crash; if unset, each in turn.
-  bool orders = false;  // Check step orders instead of crashes.
+  std::string repair = "fix";            // One of kRepairKinds.
+  std::optional<std::string> process;    // The process to crash; if unset, each in turn.
+  bool orders = false;                   // Check step orders instead of crashes.
   std::vector<std::string> constraints;  // Ordering constraints, such as "1<2<4,3<5".
 };
 

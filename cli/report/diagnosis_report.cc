@@ -7,13 +7,12 @@
 #include <algorithm>
 
 #include "cli/report/colour.h"
-#include "sim/base/quantities.h"
 #include "cli/report/wrap.h"
+#include "sim/base/quantities.h"
 #include "sim/base/text.h"
 
 namespace slotlab::cli {
 namespace {
-
 
 std::string format_section(const char* label, const std::string& text) {
   return text.empty() ? "" : wrap_text(fmt::format("{:<13}", label), text);
@@ -21,12 +20,15 @@ std::string format_section(const char* label, const std::string& text) {
 
 std::string format_section_items(const char* label, const std::vector<std::string>& items) {
   std::string text;
-  for (const std::string& item : items) text += format_section(text.empty() ? label : "", item + ".");
+  for (const std::string& item : items)
+    text += format_section(text.empty() ? label : "", item + ".");
   return text;
 }
 
 Timeline substitute_timeline_addresses(const scenario::ImportResult& cluster, Timeline run) {
-  const auto replace = [&](auto&... texts) { ((texts = substitute_addresses(cluster, texts)), ...); };
+  const auto replace = [&](auto&... texts) {
+    ((texts = substitute_addresses(cluster, texts)), ...);
+  };
   for (TimelineEvent& event : run.events) {
     replace(event.label.from, event.label.to, event.label.description);
     for (auto* facts : {&event.gained, &event.lost}) {
@@ -58,13 +60,15 @@ std::string format_preconditions(const std::vector<Precondition>& conditions) {
 std::string format_repair_plan(const Finding& finding) {
   std::string instructions = "run these commands in order, then run slotlab diagnose again.";
   if (finding.atomic_migration) {
-    instructions = "only if the migration makes no progress, cancel all migrations of these nodes: " + instructions;
+    instructions =
+        "only if the migration makes no progress, cancel all migrations of these nodes: " +
+        instructions;
   } else if (finding.slots.size() > 1) {
-    instructions +=
-        " Finish all steps for one <slot> before the next: " + format_slot_list(finding.slots, SIZE_MAX);
+    instructions += " Finish all steps for one <slot> before the next: " +
+                    format_slot_list(finding.slots, SIZE_MAX);
   }
-  std::string text =
-      format_section("Repair:", instructions) + format_section("Valid if:", format_preconditions(finding.plan.preconditions));
+  std::string text = format_section("Repair:", instructions) +
+                     format_section("Valid if:", format_preconditions(finding.plan.preconditions));
   int number = 0;
   for (const PlanStep& step : finding.plan.steps) {
     text += fmt::format("{:>3}. {}\n", ++number, format_plan_command(step));
@@ -76,10 +80,11 @@ std::string format_repair_plan(const Finding& finding) {
     text += fmt::format("     Reply:    {}\n", fmt::join(step.expect, " or "));
   }
   return text + format_section("On error:", kErrorPolicy) +
-         format_section("Verified:",
-                  fmt::format("model-checked without replicas and failover: all interleavings with "
-                              "one node restart, one dropped reply and an abort at any step ({}).",
-                              format_count(finding.verification.states, "state")));
+         format_section(
+             "Verified:",
+             fmt::format("model-checked without replicas and failover: all interleavings with "
+                         "one node restart, one dropped reply and an abort at any step ({}).",
+                         format_count(finding.verification.states, "state")));
 }
 
 std::string format_key_counts(const Evidence& evidence, const Finding& finding) {
@@ -96,7 +101,7 @@ std::string format_key_counts(const Evidence& evidence, const Finding& finding) 
 }
 
 std::string format_finding(const Evidence& evidence, const Diagnosis& diagnosis,
-                         const Finding& finding, bool explain) {
+                           const Finding& finding, bool explain) {
   const std::string slots = finding.slots.empty()
                                 ? ""
                                 : fmt::format("Slot{} {}: ", finding.slots.size() > 1 ? "s" : "",
@@ -106,13 +111,15 @@ std::string format_finding(const Evidence& evidence, const Diagnosis& diagnosis,
     text += format_section("Keys:", format_key_counts(evidence, finding));
   text += format_section("Data loss:", finding.data_loss);
   if (!finding.plan.steps.empty()) text += format_repair_plan(finding);
-  text += format_section(
-      "Repair:", finding.self_healing ? "none needed if the nodes can reach each other" : finding.no_plan_reason);
+  text += format_section("Repair:", finding.self_healing
+                                        ? "none needed if the nodes can reach each other"
+                                        : finding.no_plan_reason);
   text += format_section("Next step:", finding.next_step);
   for (const UnsafeAction& action : finding.unsafe_actions) {
     text += format_section("Unsafe:", action.name + ": " + action.effect);
     if (explain && action.verification.counterexample) {
-      text += format_timeline(substitute_timeline_addresses(diagnosis.cluster, *action.verification.counterexample));
+      text += format_timeline(
+          substitute_timeline_addresses(diagnosis.cluster, *action.verification.counterexample));
     }
   }
   return text;
@@ -192,16 +199,19 @@ Json finding_to_json(const Diagnosis& diagnosis, const Finding& finding, bool ex
                {"preconditions", preconditions_to_json(finding.plan.preconditions)}};
   add_steps(finding.plan, json);
   json["states"] = finding.verification.states;
-  json["scenario"] = explain && finding.verification.passed() ? Json(finding.verification.scenario) : Json();
+  json["scenario"] =
+      explain && finding.verification.passed() ? Json(finding.verification.scenario) : Json();
   json["unsafe_actions"] = Json::array();
   for (const UnsafeAction& action : finding.unsafe_actions) {
     const VerificationResult& verification = action.verification;
-    Json entry = {
-        {"command", action.name},
-        {"effect", action.effect},
-        {"certain", verification.certain},
-        {"trace", verification.counterexample ? timeline_to_json(substitute_timeline_addresses(diagnosis.cluster, *verification.counterexample)) : Json()},
-        {"replay", explain ? Json(verification.trace) : Json()}};
+    Json entry = {{"command", action.name},
+                  {"effect", action.effect},
+                  {"certain", verification.certain},
+                  {"trace", verification.counterexample
+                                ? timeline_to_json(substitute_timeline_addresses(
+                                      diagnosis.cluster, *verification.counterexample))
+                                : Json()},
+                  {"replay", explain ? Json(verification.trace) : Json()}};
     add_steps(action.plan, entry);
     json["unsafe_actions"].push_back(std::move(entry));
   }
@@ -226,19 +236,22 @@ std::string format_diagnosis(const Evidence& evidence, const Diagnosis& diagnosi
   }
   text += "\n" + format_section_items("Unknown:", diagnosis.health.unknown);
   if (diagnosis.findings.empty() && diagnosis.status() != Diagnosis::Status::ok) {
-    text += format_section("Next step:",
-                     evidence.live
-                         ? "Resolve any error above, then run slotlab diagnose again."
-                         : "Collect current CLUSTER NODES and CLUSTER INFO output from every node, "
-                           "or run slotlab diagnose --from HOST:PORT.");
+    text += format_section(
+        "Next step:",
+        evidence.live ? "Resolve any error above, then run slotlab diagnose again."
+                      : "Collect current CLUSTER NODES and CLUSTER INFO output from every node, "
+                        "or run slotlab diagnose --from HOST:PORT.");
   }
   std::string sources = "the views of " + format_count(evidence.dumps.size(), "node");
-  if (!evidence.versions.empty()) sources += fmt::format(" ({})", fmt::join(evidence.versions, ", "));
-  if (evidence.live) sources += ", the key counts of " + format_count(evidence.keys.size(), "master");
+  if (!evidence.versions.empty())
+    sources += fmt::format(" ({})", fmt::join(evidence.versions, ", "));
+  if (evidence.live)
+    sources += ", the key counts of " + format_count(evidence.keys.size(), "master");
   return text + format_section_items("Warning:", diagnosis.health.warnings) +
          format_section("Evidence:", sources + ".") +
-         format_section("Not checked:",
-                  fmt::format("{}.", fmt::join(list_unchecked(evidence, diagnosis.health), ", "))) +
+         format_section(
+             "Not checked:",
+             fmt::format("{}.", fmt::join(list_unchecked(evidence, diagnosis.health), ", "))) +
          format_section_items("Assumptions:", diagnosis.assumptions);
 }
 
@@ -251,7 +264,7 @@ Json diagnosis_to_json(const Evidence& evidence, const Diagnosis& diagnosis, boo
   return {{"format", "slotlab-diagnosis/3"},
           {"status", status == Diagnosis::Status::ok        ? "ok"
                      : status == Diagnosis::Status::problem ? "problem"
-                                                 : "inconclusive"},
+                                                            : "inconclusive"},
           {"findings", findings},
           {"on_error", kErrorPolicy},
           {"refusing_clients", diagnosis.health.cluster_down},

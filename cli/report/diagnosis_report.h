@@ -3,8 +3,8 @@
 
 #include <string>
 
-#include "models/repair/diagnosis.h"
 #include "cli/report/json_report.h"
+#include "models/repair/diagnosis.h"
 
 namespace slotlab::cli {
 

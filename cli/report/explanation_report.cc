@@ -7,10 +7,10 @@
 #include <algorithm>
 
 #include "cli/report/assumptions.h"
-#include "models/analysis/explain/event_clause.h"
-#include "sim/base/quantities.h"
 #include "cli/report/wrap.h"
 #include "models/analysis/check/check.h"
+#include "models/analysis/explain/event_clause.h"
+#include "sim/base/quantities.h"
 
 namespace slotlab::cli {
 namespace {
@@ -28,7 +28,8 @@ struct ExplanationFormatter {
     return cli::format_event_clause(report.graph.event_labels[label], report.graph.kind[label]);
   }
   std::string format_event_with_command(sim::LabelId label) const {
-    return format_event_clause_with_command(report.graph.event_labels[label], report.graph.kind[label]);
+    return format_event_clause_with_command(report.graph.event_labels[label],
+                                            report.graph.kind[label]);
   }
   sim::LabelId label_at(const std::vector<std::uint32_t>& run, std::size_t event) const {
     return report.graph.label[run[event]];
@@ -41,7 +42,8 @@ struct ExplanationFormatter {
 
 // Names an event of the safe run that avoids the violation. Prefers the first view-changing event
 // at the receiver of the decisive event, and falls back to the first one at any actor.
-std::string format_safe_alternative(const ExplanationReport& report, const ExplanationFormatter& formatter) {
+std::string format_safe_alternative(const ExplanationReport& report,
+                                    const ExplanationFormatter& formatter) {
   const sim::Explanation& explanation = *report.explanation;
   if (!explanation.safe_run) return "";
   const std::size_t fork = explanation.point_of_no_return - 1;
@@ -53,14 +55,18 @@ std::string format_safe_alternative(const ExplanationReport& report, const Expla
     if (!first || (event.label.to == actor && !actor.empty())) first = i;
     if (event.label.to == actor) break;
   }
-  return first ? ", for example if " + formatter.format_event_with_command(formatter.label_at(*explanation.safe_run, *first)) : "";
+  return first ? ", for example if " + formatter.format_event_with_command(
+                                           formatter.label_at(*explanation.safe_run, *first))
+               : "";
 }
 
-std::string format_point_of_no_return(const ExplanationReport& report, const ExplanationFormatter& formatter) {
+std::string format_point_of_no_return(const ExplanationReport& report,
+                                      const ExplanationFormatter& formatter) {
   const sim::Explanation& explanation = *report.explanation;
   if (explanation.point_of_no_return == 0) return "the initial state: no run is safe";
   std::string text = fmt::format("event {}: {}", explanation.point_of_no_return,
-                                 formatter.format_event_with_command(formatter.label_at(explanation.run, explanation.point_of_no_return - 1)));
+                                 formatter.format_event_with_command(formatter.label_at(
+                                     explanation.run, explanation.point_of_no_return - 1)));
   text += "; before it, the violation is avoidable" + format_safe_alternative(report, formatter);
   if (!explanation.is_final) text += "; after it, only a further fault could make the run safe";
   return text;
@@ -68,7 +74,8 @@ std::string format_point_of_no_return(const ExplanationReport& report, const Exp
 
 std::string format_first_violation(const ExplanationReport& report) {
   const sim::Explanation& explanation = *report.explanation;
-  if (explanation.violation_kind == sim::ViolationKind::any_state || !explanation.first_violation) return "";
+  if (explanation.violation_kind == sim::ViolationKind::any_state || !explanation.first_violation)
+    return "";
   if (*explanation.first_violation >= explanation.point_of_no_return) return "";
   const std::string when = *explanation.first_violation == 0
                                ? std::string("in the initial state")
@@ -76,7 +83,8 @@ std::string format_first_violation(const ExplanationReport& report) {
   return fmt::format("{} {}, but recovery is still possible", report.violation, when);
 }
 
-std::string format_safe_run(const ExplanationReport& report, const ExplanationFormatter& formatter) {
+std::string format_safe_run(const ExplanationReport& report,
+                            const ExplanationFormatter& formatter) {
   const sim::Explanation& explanation = *report.explanation;
   if (!explanation.safe_run) return "none";
   const std::size_t fork = explanation.point_of_no_return - 1;
@@ -85,23 +93,27 @@ std::string format_safe_run(const ExplanationReport& report, const ExplanationFo
   }
   std::string text = fmt::format("identical up to event {}, then", fork);
   for (std::size_t i = fork; i < explanation.safe_run->size(); ++i) {
-    text += fmt::format("{} {}", i == fork ? "" : ";", formatter.format_event(formatter.label_at(*explanation.safe_run, i)));
+    text += fmt::format("{} {}", i == fork ? "" : ";",
+                        formatter.format_event(formatter.label_at(*explanation.safe_run, i)));
   }
   return text;
 }
 
 Json event_to_json(const ExplanationFormatter& formatter, sim::LabelId label) {
-  return {{"event", formatter.report.graph.event_labels[label].text()}, {"text", formatter.format_event(label)}};
+  return {{"event", formatter.report.graph.event_labels[label].text()},
+          {"text", formatter.format_event(label)}};
 }
 
-Json orderings_to_json(const ExplanationFormatter& formatter, const std::vector<sim::Ordering>& orderings) {
+Json orderings_to_json(const ExplanationFormatter& formatter,
+                       const std::vector<sim::Ordering>& orderings) {
   Json json = Json::array();
   for (const sim::Ordering& ordering : orderings) {
-    json.push_back({{"before", formatter.report.graph.event_labels[ordering.before].text()},
-                    {"after", ordering.after == sim::kNoLabel
-                                  ? Json()
-                                  : Json(formatter.report.graph.event_labels[ordering.after].text())},
-                    {"text", formatter.format_ordering(ordering)}});
+    json.push_back(
+        {{"before", formatter.report.graph.event_labels[ordering.before].text()},
+         {"after", ordering.after == sim::kNoLabel
+                       ? Json()
+                       : Json(formatter.report.graph.event_labels[ordering.after].text())},
+         {"text", formatter.format_ordering(ordering)}});
   }
   return json;
 }
@@ -113,24 +125,28 @@ Json fault_cases_to_json(const ExplanationReport& report, const ExplanationForma
     for (const sim::LabelId fault : fault_case.faults) {
       faults.push_back(report.graph.event_labels[fault].text());
     }
-    json.push_back({{"faults", faults},
-                    {"exact", fault_case.exact},
-                    {"orderings", orderings_to_json(formatter, fault_case.orderings)},
-                    {"also_in_every_violating_run", orderings_to_json(formatter, fault_case.fault_window)},
-                    {"individually_decisive", orderings_to_json(formatter, fault_case.decisive)},
-                    {"text", format_fault_case(report, fault_case)}});
+    json.push_back(
+        {{"faults", faults},
+         {"exact", fault_case.exact},
+         {"orderings", orderings_to_json(formatter, fault_case.orderings)},
+         {"also_in_every_violating_run", orderings_to_json(formatter, fault_case.fault_window)},
+         {"individually_decisive", orderings_to_json(formatter, fault_case.decisive)},
+         {"text", format_fault_case(report, fault_case)}});
   }
   return json;
 }
 
-Json point_of_no_return_to_json(const ExplanationReport& report, const ExplanationFormatter& formatter) {
+Json point_of_no_return_to_json(const ExplanationReport& report,
+                                const ExplanationFormatter& formatter) {
   const sim::Explanation& explanation = *report.explanation;
   Json json;
   json["event"] = explanation.point_of_no_return;
-  json["label"] =
-      explanation.point_of_no_return == 0
-          ? Json()
-          : Json(report.graph.event_labels[formatter.label_at(explanation.run, explanation.point_of_no_return - 1)].text());
+  json["label"] = explanation.point_of_no_return == 0
+                      ? Json()
+                      : Json(report.graph
+                                 .event_labels[formatter.label_at(
+                                     explanation.run, explanation.point_of_no_return - 1)]
+                                 .text());
   json["text"] = format_point_of_no_return(report, formatter);
   return json;
 }
@@ -143,7 +159,9 @@ Json safe_run_to_json(const ExplanationReport& report, const ExplanationFormatte
   json["first_difference"] = explanation.point_of_no_return;
   json["instead_of"] = event_to_json(formatter, formatter.label_at(explanation.run, fork));
   json["alternative"] =
-      explanation.safe_run->size() > fork ? event_to_json(formatter, formatter.label_at(*explanation.safe_run, fork)) : Json();
+      explanation.safe_run->size() > fork
+          ? event_to_json(formatter, formatter.label_at(*explanation.safe_run, fork))
+          : Json();
   json["text"] = format_safe_run(report, formatter);
   json["events"] = timeline_to_json(report.safe_run);
   return json;
@@ -162,8 +180,7 @@ const char* violation_kind_name(sim::ViolationKind kind) {
 }
 
 std::string format_explanation_title(const CheckTarget& target) {
-  return fmt::format("{}{}\n", target.title,
-                     target.dialect.empty() ? "" : ", " + target.dialect);
+  return fmt::format("{}{}\n", target.title, target.dialect.empty() ? "" : ", " + target.dialect);
 }
 
 std::string format_explanation_scope(const ExplanationReport& report) {
@@ -193,20 +210,27 @@ std::string format_violation_clause(const ExplanationReport& report) {
 // concise condition is known.
 std::string format_exact_condition(const ExplanationReport& report) {
   const sim::Explanation& explanation = *report.explanation;
-  const bool all_concise = std::all_of(explanation.cases.begin(), explanation.cases.end(), [](const sim::FaultCase& fault_case) {
-    const auto is_fault = [&](sim::LabelId label) {
-      return std::find(fault_case.faults.begin(), fault_case.faults.end(), label) != fault_case.faults.end();
-    };
-    const auto others = std::count_if(
-        fault_case.orderings.begin(), fault_case.orderings.end(),
-        [&](const sim::Ordering& ordering) { return !is_fault(ordering.before) && !is_fault(ordering.after); });
-    return fault_case.exact && !(fault_case.faults.empty() && fault_case.orderings.empty()) && others <= kMaxOrderings;
-  });
+  const bool all_concise = std::all_of(
+      explanation.cases.begin(), explanation.cases.end(), [](const sim::FaultCase& fault_case) {
+        const auto is_fault = [&](sim::LabelId label) {
+          return std::find(fault_case.faults.begin(), fault_case.faults.end(), label) !=
+                 fault_case.faults.end();
+        };
+        const auto others =
+            std::count_if(fault_case.orderings.begin(), fault_case.orderings.end(),
+                          [&](const sim::Ordering& ordering) {
+                            return !is_fault(ordering.before) && !is_fault(ordering.after);
+                          });
+        return fault_case.exact && !(fault_case.faults.empty() && fault_case.orderings.empty()) &&
+               others <= kMaxOrderings;
+      });
   if (!all_concise) return "";
   const bool is_exact = explanation.exact.value_or(explanation.cases.size() == 1);
-  std::string text = is_exact ? "violated exactly when" : "without other faults, violated exactly when";
+  std::string text =
+      is_exact ? "violated exactly when" : "without other faults, violated exactly when";
   for (std::size_t i = 0; i < explanation.cases.size(); ++i) {
-    text += fmt::format("{}{}", i == 0 ? "\n" : "\nor ", format_fault_case(report, explanation.cases[i]));
+    text += fmt::format("{}{}", i == 0 ? "\n" : "\nor ",
+                        format_fault_case(report, explanation.cases[i]));
   }
   return text;
 }
@@ -226,19 +250,23 @@ std::string format_fault_case(const ExplanationReport& report, const sim::FaultC
     std::string text = formatter.format_event(fault);
     std::vector<std::string> constraints;
     for (const sim::Ordering& ordering : orderings) {
-      if (ordering.after == fault) constraints.push_back("after " + formatter.format_event(ordering.before));
+      if (ordering.after == fault)
+        constraints.push_back("after " + formatter.format_event(ordering.before));
     }
     for (const sim::Ordering& ordering : orderings) {
       if (ordering.before == fault && ordering.after != sim::kNoLabel)
         constraints.push_back("before " + formatter.format_event(ordering.after));
     }
-    parts.push_back(constraints.empty() ? text : fmt::format("{} {}", text, fmt::join(constraints, " and ")));
+    parts.push_back(
+        constraints.empty() ? text : fmt::format("{} {}", text, fmt::join(constraints, " and ")));
   }
   const auto is_fault = [&](sim::LabelId label) {
-    return std::find(fault_case.faults.begin(), fault_case.faults.end(), label) != fault_case.faults.end();
+    return std::find(fault_case.faults.begin(), fault_case.faults.end(), label) !=
+           fault_case.faults.end();
   };
   for (const sim::Ordering& ordering : orderings) {
-    if (!is_fault(ordering.before) && (ordering.after == sim::kNoLabel || !is_fault(ordering.after)))
+    if (!is_fault(ordering.before) &&
+        (ordering.after == sim::kNoLabel || !is_fault(ordering.after)))
       parts.push_back(formatter.format_ordering(ordering));
   }
   if (parts.empty()) parts.push_back("any interleaving: no run is safe");
@@ -247,7 +275,8 @@ std::string format_fault_case(const ExplanationReport& report, const sim::FaultC
 
 std::string format_cause_section(const CheckTarget& target, const ExplanationReport& report) {
   std::string text = format_labelled_paragraph("Cause:", report.cause.text);
-  if (!report.suggestion.empty()) text += format_labelled_paragraph("Suggestion:", report.suggestion);
+  if (!report.suggestion.empty())
+    text += format_labelled_paragraph("Suggestion:", report.suggestion);
   std::vector<std::string> locations;
   for (const auto& [step, line] : report.steps) {
     locations.push_back(fmt::format("{}:{} step {}", target.name, line, step));
@@ -259,17 +288,14 @@ std::string format_explanation(const CheckTarget& target, const ExplanationRepor
   std::string text = format_explanation_title(target);
   if (!report.inconclusive_reason.empty()) {
     return text + fmt::format("\nNo explanation: {}{}\n", report.inconclusive_reason,
-                              report.search.complete
-                                  ? ""
-                                  : "; raise --max-states or --max-memory");
+                              report.search.complete ? "" : "; raise --max-states or --max-memory");
   }
   if (!report.property || !report.explanation) {
     return text +
            fmt::format("\nNothing to explain: {} in {}\n",
-                       report.property
-                           ? fmt::format("'{}' is not violated",
-                                         target.space->property_name(*report.property))
-                           : std::string("no property is violated"),
+                       report.property ? fmt::format("'{}' is not violated",
+                                                     target.space->property_name(*report.property))
+                                       : std::string("no property is violated"),
                        format_count(report.search.states, "state")) +
            format_assumptions(target.assumptions);
   }
@@ -280,9 +306,10 @@ std::string format_explanation(const CheckTarget& target, const ExplanationRepor
   text += format_cause_section(target, report);
   text += fmt::format("\n{}\n", format_timeline(report.run));
   if (explanation.given_length > 0 && explanation.given_length < explanation.run.size()) {
-    text += format_labelled_paragraph("Extended:", fmt::format("events from {} on were appended, because recovery is "
-                                           "still possible at the end of the trace",
-                                           explanation.given_length + 1));
+    text += format_labelled_paragraph(
+        "Extended:", fmt::format("events from {} on were appended, because recovery is "
+                                 "still possible at the end of the trace",
+                                 explanation.given_length + 1));
   }
   if (const std::string first = format_first_violation(report); !first.empty()) {
     text += format_labelled_paragraph("Onset:", first);
@@ -297,15 +324,16 @@ std::string format_explanation(const CheckTarget& target, const ExplanationRepor
 
 Json explanation_to_json(const CheckTarget& target, const ExplanationReport& report) {
   Json json = make_json_header(target, "slotlab-explain/2");
-  json["property"] =
-      report.property ? Json(target.space->property_name(*report.property)) : Json();
-  json["inconclusive_reason"] = report.inconclusive_reason.empty() ? Json() : Json(report.inconclusive_reason);
+  json["property"] = report.property ? Json(target.space->property_name(*report.property)) : Json();
+  json["inconclusive_reason"] =
+      report.inconclusive_reason.empty() ? Json() : Json(report.inconclusive_reason);
   json["assumptions"] = assumptions_to_json(target.assumptions);
   json["states"] = report.search.states;
   json["transitions"] = report.search.transitions;
   if (!report.explanation) {
-    for (const char* key : {"violation_kind", "violation", "summary", "events", "point_of_no_return",
-                            "deciding_orderings", "unavoidable_steps", "nearest_safe_run"}) {
+    for (const char* key :
+         {"violation_kind", "violation", "summary", "events", "point_of_no_return",
+          "deciding_orderings", "unavoidable_steps", "nearest_safe_run"}) {
       json[key] = Json();
     }
     return json;

@@ -4,12 +4,12 @@
 #include <optional>
 #include <string>
 
-#include "models/analysis/explain/cause.h"
+#include "cli/commands/options.h"
 #include "cli/report/json_report.h"
 #include "cli/report/progress.h"
-#include "models/analysis/check/timeline.h"
 #include "models/analysis/check/target.h"
-#include "cli/commands/options.h"
+#include "models/analysis/check/timeline.h"
+#include "models/analysis/explain/cause.h"
 #include "sim/explain/explain.h"
 #include "sim/trace/trace.h"
 
@@ -17,7 +17,7 @@ namespace slotlab::cli {
 
 struct ExplanationReport {
   std::optional<std::size_t> property;  // nullopt if no property is violated.
-  std::string violation;  // For example "slot 7 has no owner".
+  std::string violation;                // For example "slot 7 has no owner".
   std::optional<sim::Explanation> explanation;
   sim::EventGraph graph;
   Cause cause;
@@ -33,12 +33,12 @@ struct ExplanationReport {
 // one). If `trace` is null, a counterexample is chosen automatically.
 // REQUIRES: if `trace` is set, it is a run of the target and `property` is set.
 ExplanationReport explain_target(const CheckTarget& target, const sim::Trace* trace,
-                                  const std::optional<std::string>& property,
-                                  const SearchOptions& search, ProgressLine& progress_line);
+                                 const std::optional<std::string>& property,
+                                 const SearchOptions& search, ProgressLine& progress_line);
 // Explains a violation found by a complete exact search, without repeating the search.
 // REQUIRES: `search` is a result for target.space, and `property` is not a `sometimes` property.
 ExplanationReport explain_search_result(const CheckTarget& target, const sim::ExploreResult& search,
-                                std::size_t property, const sim::Budget& budget);
+                                        std::size_t property, const sim::Budget& budget);
 // Returns the explained counterexample as a path in the target's state space.
 // REQUIRES: report.explanation is set.
 sim::Run make_explained_run(const ExplanationReport& report);

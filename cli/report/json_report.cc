@@ -7,14 +7,14 @@
 namespace slotlab::cli {
 namespace {
 
-Json property_result_to_json(const CheckTarget& target, const CheckResult& result, std::size_t index) {
+Json property_result_to_json(const CheckTarget& target, const CheckResult& result,
+                             std::size_t index) {
   const sim::PropertyResult& property = result.search.properties[index];
   Json json;
   json["name"] = property.name;
   json["modality"] = modality_name(property.modality);
   json["verdict"] = verdict_name(property.verdict);
-  json["expected"] =
-      target.has_expectations ? Json(verdict_name(target.expected[index])) : Json();
+  json["expected"] = target.has_expectations ? Json(verdict_name(target.expected[index])) : Json();
   const bool inconclusive = property.verdict == sim::Verdict::inconclusive;
   json["states"] = inconclusive ? Json() : Json(property.states);
   json["depth"] = property.depth ? Json(*property.depth) : Json();
@@ -71,7 +71,8 @@ Json check_result_to_json(const CheckTarget& target, const CheckResult& result) 
   json["complete"] = search.complete;
   json["stopped_by"] = search.stopped_by.empty() ? Json() : Json(search.stopped_by);
   json["frontier_size"] = search.frontier_size;
-  json["states_left_estimate"] = search.estimated_states_left ? Json(*search.estimated_states_left) : Json();
+  json["states_left_estimate"] =
+      search.estimated_states_left ? Json(*search.estimated_states_left) : Json();
   json["bounds_hit"] = Json::array();
   json["bounds"] = Json::array();
   for (const sim::Bound& bound : search.bounds) {

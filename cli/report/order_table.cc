@@ -10,18 +10,18 @@
 #include "cli/interrupt.h"
 #include "cli/report/assumptions.h"
 #include "cli/report/colour.h"
-#include "models/analysis/crash_points/end_states.h"
+#include "cli/report/crash_table.h"
 #include "cli/report/json_report.h"
 #include "cli/report/output.h"
 #include "cli/report/progress.h"
-#include "sim/base/quantities.h"
-#include "sim/base/suggestion.h"
-#include "cli/report/crash_table.h"
 #include "models/analysis/check/check.h"
+#include "models/analysis/crash_points/end_states.h"
 #include "models/scenario/build.h"
 #include "models/scenario/load.h"
 #include "models/scenario/tree.h"
 #include "sim/base/input_error.h"
+#include "sim/base/quantities.h"
+#include "sim/base/suggestion.h"
 #include "sim/behaviour/system_space.h"
 #include "sim/search/worker_pool.h"
 
@@ -29,7 +29,7 @@ namespace slotlab::cli {
 namespace {
 
 constexpr std::size_t kMaxOrders = 5040;
-constexpr std::size_t kMaxOrdersShown = 6;  // Per group in the text report.
+constexpr std::size_t kMaxOrdersShown = 6;   // Per group in the text report.
 constexpr std::size_t kOrderBatchSize = 16;  // Orders checked between two budget checks.
 
 using StepOrder = std::vector<std::size_t>;  // Step indices in execution order.
@@ -52,7 +52,9 @@ struct OrderTarget {
   std::vector<std::pair<std::size_t, std::size_t>> constraints;
   std::vector<scenario::Assumption> assumptions = {};
 
-  const std::vector<scenario::StepSpec>& steps() const { return scenario.operators[operator_index].steps; }
+  const std::vector<scenario::StepSpec>& steps() const {
+    return scenario.operators[operator_index].steps;
+  }
   const std::string& label(std::size_t step) const { return steps()[step].label.value; }
   std::string format_order(const StepOrder& order) const {
     std::vector<std::string> labels;
@@ -95,9 +97,11 @@ void parse_order_constraints(const std::string& text, OrderTarget& procedure) {
 }
 
 OrderTarget load_procedure(const CrashPointsOptions& options) {
-  OrderTarget procedure{.scenario = scenario::load_file(options.file), .operator_index = 0, .constraints = {}};
+  OrderTarget procedure{
+      .scenario = scenario::load_file(options.file), .operator_index = 0, .constraints = {}};
   const auto& operators = procedure.scenario.operators;
-  while (procedure.operator_index < operators.size() && operators[procedure.operator_index].steps.size() < 2) {
+  while (procedure.operator_index < operators.size() &&
+         operators[procedure.operator_index].steps.size() < 2) {
     ++procedure.operator_index;
   }
   if (procedure.operator_index == operators.size()) {
@@ -112,7 +116,8 @@ OrderTarget load_procedure(const CrashPointsOptions& options) {
                      "'eventually-always' or 'leads-to' check");
   }
   procedure.assumptions = scenario::assumptions(procedure.scenario, options.dialect.value_or(""));
-  for (const std::string& constraint : options.constraints) parse_order_constraints(constraint, procedure);
+  for (const std::string& constraint : options.constraints)
+    parse_order_constraints(constraint, procedure);
   return procedure;
 }
 
@@ -129,8 +134,10 @@ std::vector<StepOrder> enumerate_orders(const OrderTarget& procedure, const std:
   do {
     std::vector<std::size_t> position(order.size());
     for (std::size_t i = 0; i < order.size(); ++i) position[order[i]] = i;
-    const bool allowed = std::all_of(procedure.constraints.begin(), procedure.constraints.end(),
-                                  [&](const auto& constraint) { return position[constraint.first] < position[constraint.second]; });
+    const bool allowed = std::all_of(
+        procedure.constraints.begin(), procedure.constraints.end(), [&](const auto& constraint) {
+          return position[constraint.first] < position[constraint.second];
+        });
     if (allowed) orders.push_back(order);
     if (orders.size() > kMaxOrders) {
       throw InputError(file, location,
@@ -139,11 +146,13 @@ std::vector<StepOrder> enumerate_orders(const OrderTarget& procedure, const std:
                                    kMaxOrders));
     }
   } while (std::next_permutation(order.begin(), order.end()));
-  if (orders.empty()) throw InputError("--keep: no order satisfies all constraints; remove the cycle");
+  if (orders.empty())
+    throw InputError("--keep: no order satisfies all constraints; remove the cycle");
   return orders;
 }
 
-OrderResult check_order(const OrderTarget& procedure, const StepOrder& order, const CrashPointsOptions& options) {
+OrderResult check_order(const OrderTarget& procedure, const StepOrder& order,
+                        const CrashPointsOptions& options) {
   scenario::Scenario permuted = procedure.scenario;
   auto& steps = permuted.operators[procedure.operator_index].steps;
   for (std::size_t i = 0; i < order.size(); ++i) steps[i] = procedure.steps()[order[i]];
@@ -153,7 +162,8 @@ OrderResult check_order(const OrderTarget& procedure, const StepOrder& order, co
   sim::ExploreOptions search_options = make_explore_options(options.search, kMaxStatesPerSearch);
   search_options.threads = 1;  // The orders are checked in parallel, one per thread.
   const sim::ExploreResult search = sim::explore(space, search_options);
-  OrderResult result{.order = order, .verdicts = {}, .end_states = {}, .end_states_with_faults = {}};
+  OrderResult result{
+      .order = order, .verdicts = {}, .end_states = {}, .end_states_with_faults = {}};
   for (const auto& property : search.properties) result.verdicts.push_back(property.verdict);
   result.states = search.states;
   result.complete = search.complete;
@@ -173,10 +183,13 @@ OrderResult check_order(const OrderTarget& procedure, const StepOrder& order, co
 // unreachable in every order was never tested, so every "holds" becomes inconclusive.
 void require_reachable_faults(std::vector<OrderResult>& results) {
   const auto is_never_injected = [&](const std::string& fault) {
-    return std::ranges::all_of(results,
-                               [&](const OrderResult& result) { return result.unreachable_faults.contains(fault); });
+    return std::ranges::all_of(results, [&](const OrderResult& result) {
+      return result.unreachable_faults.contains(fault);
+    });
   };
-  if (results.empty() || std::ranges::none_of(results.front().unreachable_faults, is_never_injected)) return;
+  if (results.empty() ||
+      std::ranges::none_of(results.front().unreachable_faults, is_never_injected))
+    return;
   for (OrderResult& result : results)
     std::ranges::replace(result.verdicts, sim::Verdict::holds, sim::Verdict::inconclusive);
 }
@@ -192,8 +205,8 @@ OrderSafety classify_order(const OrderTarget& procedure, const OrderResult& resu
 }
 
 // Returns the pairs (a, b) for which "a before b" is necessary and sufficient for safety.
-std::vector<std::pair<std::size_t, std::size_t>> find_decisive_pairs(const OrderTarget& procedure,
-                                                          const std::vector<OrderResult>& results) {
+std::vector<std::pair<std::size_t, std::size_t>> find_decisive_pairs(
+    const OrderTarget& procedure, const std::vector<OrderResult>& results) {
   std::vector<std::pair<std::size_t, std::size_t>> pairs;
   const std::size_t steps = procedure.steps().size();
   for (std::size_t a = 0; a < steps; ++a) {
@@ -219,8 +232,8 @@ std::vector<std::pair<std::size_t, std::size_t>> find_decisive_pairs(const Order
 
 // Returns the pairs (a, b) for which "a before b" holds in every safe order, but not in every
 // checked order.
-std::vector<std::pair<std::size_t, std::size_t>> find_necessary_pairs(const OrderTarget& procedure,
-                                                        const std::vector<OrderResult>& results) {
+std::vector<std::pair<std::size_t, std::size_t>> find_necessary_pairs(
+    const OrderTarget& procedure, const std::vector<OrderResult>& results) {
   std::vector<std::pair<std::size_t, std::size_t>> pairs;
   const std::size_t steps = procedure.steps().size();
   for (std::size_t a = 0; a < steps; ++a) {
@@ -258,7 +271,9 @@ const char* format_safety(OrderSafety safety) {
 
 std::string format_coloured_safety(OrderSafety safety) {
   const std::string text = fmt::format("{:<13}", format_safety(safety));
-  return safety == OrderSafety::safe ? green(text) : safety == OrderSafety::unsafe ? red(text) : yellow(text);
+  return safety == OrderSafety::safe     ? green(text)
+         : safety == OrderSafety::unsafe ? red(text)
+                                         : yellow(text);
 }
 
 std::string format_order_verdicts(const OrderTarget& procedure, const OrderResult& result) {
@@ -272,7 +287,7 @@ std::string format_order_verdicts(const OrderTarget& procedure, const OrderResul
 }
 
 std::string format_step_pairs(const OrderTarget& procedure,
-                       const std::vector<std::pair<std::size_t, std::size_t>>& pairs) {
+                              const std::vector<std::pair<std::size_t, std::size_t>>& pairs) {
   std::vector<std::string> parts;
   for (const auto& [a, b] : pairs) {
     parts.push_back(fmt::format("step {} before step {}", procedure.label(a), procedure.label(b)));
@@ -280,36 +295,43 @@ std::string format_step_pairs(const OrderTarget& procedure,
   return fmt::format("{}", fmt::join(parts, ", "));
 }
 
-bool is_complete(const OrderTarget& procedure, const std::vector<OrderResult>& results, std::size_t order_count) {
-  return results.size() == order_count && std::ranges::all_of(results, [&](const OrderResult& result) {
+bool is_complete(const OrderTarget& procedure, const std::vector<OrderResult>& results,
+                 std::size_t order_count) {
+  return results.size() == order_count &&
+         std::ranges::all_of(results, [&](const OrderResult& result) {
            return result.complete && classify_order(procedure, result) != OrderSafety::unknown;
          });
 }
 
-std::string format_order_conclusion(const OrderTarget& procedure, const std::vector<OrderResult>& results,
-                       std::size_t order_count) {
+std::string format_order_conclusion(const OrderTarget& procedure,
+                                    const std::vector<OrderResult>& results,
+                                    std::size_t order_count) {
   if (!is_complete(procedure, results, order_count))
     return "inconclusive: not every order was fully checked";
   const auto decisive = find_decisive_pairs(procedure, results);
-  if (!decisive.empty()) return "Necessary and sufficient for safety: " + format_step_pairs(procedure, decisive);
+  if (!decisive.empty())
+    return "Necessary and sufficient for safety: " + format_step_pairs(procedure, decisive);
   const auto necessary = find_necessary_pairs(procedure, results);
   if (!necessary.empty()) return "Necessary for safety: " + format_step_pairs(procedure, necessary);
   return "";
 }
 
-std::string format_order_report(const OrderTarget& procedure, const std::vector<OrderResult>& results,
-                    std::size_t order_count) {
+std::string format_order_report(const OrderTarget& procedure,
+                                const std::vector<OrderResult>& results, std::size_t order_count) {
   std::map<std::string, std::vector<const OrderResult*>> groups;
   std::vector<std::string> headings;
   for (const OrderResult& result : results) {
-    std::string heading = fmt::format("{} {}\n", format_coloured_safety(classify_order(procedure, result)),
-                                   format_order_verdicts(procedure, result));
+    std::string heading =
+        fmt::format("{} {}\n", format_coloured_safety(classify_order(procedure, result)),
+                    format_order_verdicts(procedure, result));
     for (const std::string& fault : result.unreachable_faults) {
       heading += fmt::format("    Fault:     {} (never injected)\n", fault);
     }
-    for (const std::string& end : result.end_states) heading += fmt::format("    End state: {}\n", end);
+    for (const std::string& end : result.end_states)
+      heading += fmt::format("    End state: {}\n", end);
     for (const std::string& end : result.end_states_with_faults) {
-      if (!result.end_states.contains(end)) heading += fmt::format("    End state: {} (with faults)\n", end);
+      if (!result.end_states.contains(end))
+        heading += fmt::format("    End state: {} (with faults)\n", end);
     }
     auto& group = groups[heading];
     if (group.empty()) headings.push_back(heading);
@@ -321,8 +343,8 @@ std::string format_order_report(const OrderTarget& procedure, const std::vector<
     const auto& group = groups[heading];
     text += fmt::format("{}", heading);
     for (std::size_t i = 0; i < group.size() && i < kMaxOrdersShown; ++i) {
-      text +=
-          fmt::format("    {:<10} {}\n", i == 0 ? "Orders:" : "", procedure.format_order(group[i]->order));
+      text += fmt::format("    {:<10} {}\n", i == 0 ? "Orders:" : "",
+                          procedure.format_order(group[i]->order));
     }
     if (group.size() > kMaxOrdersShown) {
       text += fmt::format("               and {} more\n", group.size() - kMaxOrdersShown);
@@ -333,7 +355,8 @@ std::string format_order_report(const OrderTarget& procedure, const std::vector<
   return text + (end.empty() ? "" : end + "\n") + format_assumptions(procedure.assumptions);
 }
 
-Json order_results_to_json(const OrderTarget& procedure, const std::vector<OrderResult>& results, std::size_t order_count) {
+Json order_results_to_json(const OrderTarget& procedure, const std::vector<OrderResult>& results,
+                           std::size_t order_count) {
   Json json;
   json["format"] = "slotlab-orders/2";
   json["target"] = procedure.scenario.file;
@@ -365,8 +388,8 @@ Json order_results_to_json(const OrderTarget& procedure, const std::vector<Order
 
 ExitStatus report_step_orders(const CrashPointsOptions& options) {
   if (is_textbook(options.file)) {
-    throw InputError(
-        fmt::format("crash-points: '{}' is a textbook model, expected a scenario file", options.file));
+    throw InputError(fmt::format("crash-points: '{}' is a textbook model, expected a scenario file",
+                                 options.file));
   }
   static_cast<void>(
       load_target(options.file, options.dialect, SearchKind::exact));  // Validates the dialect.
@@ -377,7 +400,8 @@ ExitStatus report_step_orders(const CrashPointsOptions& options) {
     const Interrupt interrupt;
     ProgressLine progress_line(true);
     sim::WorkerPool pool(options.search.threads);
-    for (std::size_t first = 0; first < orders.size() && options.search.budget.exhausted() == nullptr;
+    for (std::size_t first = 0;
+         first < orders.size() && options.search.budget.exhausted() == nullptr;
          first += kOrderBatchSize) {
       std::vector<OrderResult> batch(std::min(kOrderBatchSize, orders.size() - first));
       pool.run(batch.size(), [&](std::size_t i) {
@@ -387,14 +411,15 @@ ExitStatus report_step_orders(const CrashPointsOptions& options) {
       const bool within_budget = options.search.budget.exhausted() == nullptr;
       std::copy_if(batch.begin(), batch.end(), std::back_inserter(results),
                    [&](const OrderResult& result) { return within_budget || result.complete; });
-      progress_line.show_text(fmt::format("{} of {}", format_count(results.size(), "order"), orders.size()));
+      progress_line.show_text(
+          fmt::format("{} of {}", format_count(results.size(), "order"), orders.size()));
     }
   }
   require_reachable_faults(results);
   write_out(options.json ? format_json(order_results_to_json(procedure, results, orders.size()))
                          : format_order_report(procedure, results, orders.size()));
   return is_complete(procedure, results, orders.size()) ? ExitStatus::success
-                                                    : ExitStatus::inconclusive;
+                                                        : ExitStatus::inconclusive;
 }
 
 }  // namespace slotlab::cli

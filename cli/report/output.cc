@@ -8,10 +8,10 @@
 #include <cstdio>
 #include <cstring>
 
-#include "cli/report/colour.h"
 #include "cli/mpi_context.h"
-#include "sim/base/input_error.h"
+#include "cli/report/colour.h"
 #include "sim/base/atomic_file.h"
+#include "sim/base/input_error.h"
 
 namespace slotlab::cli {
 namespace {

@@ -12,10 +12,11 @@ namespace slotlab::cli {
 std::string format_search_progress(const sim::Progress& progress) {
   const double rate =
       progress.seconds > 0 ? static_cast<double>(progress.states) / progress.seconds : 0;
-  std::string text = fmt::format(
-      "{}, {}/s, depth {}, frontier {}, {}, {}", format_count(progress.states, "state"),
-      format_number(static_cast<std::uint64_t>(rate)), progress.depth, format_number(progress.frontier),
-      format_bytes(progress.memory_bytes), format_seconds(progress.seconds));
+  std::string text =
+      fmt::format("{}, {}/s, depth {}, frontier {}, {}, {}", format_count(progress.states, "state"),
+                  format_number(static_cast<std::uint64_t>(rate)), progress.depth,
+                  format_number(progress.frontier), format_bytes(progress.memory_bytes),
+                  format_seconds(progress.seconds));
   if (progress.round > 1) text += fmt::format(", round {}", progress.round);
   return text;
 }
@@ -28,7 +29,8 @@ ProgressLine::~ProgressLine() {
 
 AnalysisContext ProgressLine::make_context(const std::string& prefix) {
   const auto update = [this, prefix](const std::string& text) { show_text(prefix + text); };
-  return {.on_search_progress = [update](const auto& progress) { update(format_search_progress(progress)); },
+  return {.on_search_progress =
+              [update](const auto& progress) { update(format_search_progress(progress)); },
           .on_progress = update,
           .on_warning = [](const auto& text) { write_err("slotlab: warning: " + text + "\n"); },
           .communicator = mpi_communicator()};

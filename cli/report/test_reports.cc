@@ -21,15 +21,17 @@ const char* sarif_rule_id(ExitStatus status) {
 }
 
 std::string format_test_case_name(const TestReportCase& test_case) {
-  return test_case.dialect.empty() ? test_case.file : fmt::format("{} ({})", test_case.file, test_case.dialect);
+  return test_case.dialect.empty() ? test_case.file
+                                   : fmt::format("{} ({})", test_case.file, test_case.dialect);
 }
 
 }  // namespace
 
 std::string format_junit_xml(const std::vector<TestReportCase>& cases) {
   const auto count = [&](ExitStatus status) {
-    return std::count_if(cases.begin(), cases.end(),
-                         [&](const TestReportCase& test_case) { return test_case.status == status; });
+    return std::count_if(cases.begin(), cases.end(), [&](const TestReportCase& test_case) {
+      return test_case.status == status;
+    });
   };
   std::string text = fmt::format(
       "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n"
@@ -38,8 +40,9 @@ std::string format_junit_xml(const std::vector<TestReportCase>& cases) {
       cases.size(), count(ExitStatus::failure),
       count(ExitStatus::bad_input) + count(ExitStatus::inconclusive));
   for (const TestReportCase& test_case : cases) {
-    text += fmt::format("    <testcase classname=\"{}\" name=\"{}\"", sim::escape_xml(test_case.file),
-                        sim::escape_xml(format_test_case_name(test_case)));
+    text +=
+        fmt::format("    <testcase classname=\"{}\" name=\"{}\"", sim::escape_xml(test_case.file),
+                    sim::escape_xml(format_test_case_name(test_case)));
     if (test_case.status == ExitStatus::success) {
       text += "/>\n";
       continue;
@@ -65,11 +68,13 @@ Json make_sarif_report(const std::vector<TestReportCase>& cases) {
     if (test_case.status == ExitStatus::success) continue;
     Json location;
     location["physicalLocation"] = {{"artifactLocation", {{"uri", test_case.file}}},
-                                 {"region", {{"startLine", std::max(test_case.line, 1u)}}}};
-    results.push_back({{"ruleId", sarif_rule_id(test_case.status)},
-                       {"level", test_case.status == ExitStatus::inconclusive ? "warning" : "error"},
-                       {"message", {{"text", fmt::format("{}: {}", format_test_case_name(test_case), test_case.summary)}}},
-                       {"locations", Json::array({location})}});
+                                    {"region", {{"startLine", std::max(test_case.line, 1u)}}}};
+    results.push_back(
+        {{"ruleId", sarif_rule_id(test_case.status)},
+         {"level", test_case.status == ExitStatus::inconclusive ? "warning" : "error"},
+         {"message",
+          {{"text", fmt::format("{}: {}", format_test_case_name(test_case), test_case.summary)}}},
+         {"locations", Json::array({location})}});
   }
   Json run;
   run["tool"] = {{"driver", {{"name", "slotlab"}, {"rules", rules}}}};

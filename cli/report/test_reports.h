@@ -14,8 +14,8 @@ struct TestReportCase {
   std::string file;
   std::string dialect;
   ExitStatus status = ExitStatus::success;
-  std::string summary;  // One-line description of the failure, if any.
-  std::string text;  // The full report.
+  std::string summary;     // One-line description of the failure, if any.
+  std::string text;        // The full report.
   std::uint32_t line = 0;  // Source line of the failure; 0 if unknown.
 };
 

@@ -8,11 +8,11 @@
 #include <map>
 #include <set>
 
+#include "cli/commands/options.h"
 #include "cli/report/assumptions.h"
 #include "cli/report/colour.h"
-#include "sim/base/quantities.h"
 #include "cli/report/wrap.h"
-#include "cli/commands/options.h"
+#include "sim/base/quantities.h"
 #include "sim/base/text.h"
 
 namespace slotlab::cli {
@@ -47,8 +47,8 @@ std::set<std::string> list_violated_properties(const TestOutcome& outcome) {
 }
 
 OutcomeKey make_outcome_key(const TestOutcome& outcome) {
-  return {outcome.failed, collect_descriptions(outcome.lost), collect_descriptions(outcome.open), outcome.inconclusive,
-          outcome.exited};
+  return {outcome.failed, collect_descriptions(outcome.lost), collect_descriptions(outcome.open),
+          outcome.inconclusive, outcome.exited};
 }
 
 bool is_clean(const OutcomeKey& key) {
@@ -58,7 +58,8 @@ bool is_clean(const OutcomeKey& key) {
 
 std::string format_outcome(const OutcomeKey& key) {
   // Apply the colour after wrapping, so that escape sequences do not count as columns.
-  const auto format_line = [](std::string_view label, auto colour, const std::vector<std::string>& details) {
+  const auto format_line = [](std::string_view label, auto colour,
+                              const std::vector<std::string>& details) {
     const std::string text =
         wrap_text(fmt::format("{}  ", label), fmt::format("{}", fmt::join(details, "; ")));
     return colour(label) + text.substr(label.size());
@@ -68,7 +69,8 @@ std::string format_outcome(const OutcomeKey& key) {
   if (!key.lost.empty()) text += format_line("LOST", red, key.lost);
   if (!key.open.empty()) text += format_line("LEFT OPEN", yellow, key.open);
   if (!key.inconclusive.empty()) text += format_line("INCONCLUSIVE", yellow, key.inconclusive);
-  if (!key.exited) text += format_line("TIMEOUT", yellow, {"the program did not exit in time (--timeout)"});
+  if (!key.exited)
+    text += format_line("TIMEOUT", yellow, {"the program did not exit in time (--timeout)"});
   return text;
 }
 
@@ -81,7 +83,8 @@ std::string format_replay_command(const ToolTestOptions& options, const TestRun&
   if (options.max_states != ToolTestOptions().max_states)
     text += fmt::format(" --max-states {}", options.max_states);
   for (const TestFault& fault : run.faults) {
-    for (const std::string& line : fault.control_commands) text += " --inject " + shell_quote(line.substr(3));
+    for (const std::string& line : fault.control_commands)
+      text += " --inject " + shell_quote(line.substr(3));
   }
   text += " --";
   for (const std::string& arg : options.program) text += " " + shell_quote(arg);
@@ -103,8 +106,7 @@ std::string format_causes(const std::vector<const TestRun*>& group) {
   std::vector<std::pair<std::string, std::size_t>> counts;
   for (const TestRun* run : group) {
     for (const std::string& cause : run->outcome.causes) {
-      const auto it =
-          std::ranges::find(counts, cause, &std::pair<std::string, std::size_t>::first);
+      const auto it = std::ranges::find(counts, cause, &std::pair<std::string, std::size_t>::first);
       it == counts.end() ? void(counts.emplace_back(cause, 1)) : void(++it->second);
     }
   }
@@ -122,7 +124,8 @@ std::string format_logged_command(const TestRun& run, std::uint64_t number) {
   return fmt::format("{:>4}  {}: {}", number, command.node, command.text);
 }
 
-std::string format_run_group(const ToolTestOptions& options, const std::vector<const TestRun*>& group) {
+std::string format_run_group(const ToolTestOptions& options,
+                             const std::vector<const TestRun*>& group) {
   std::string text;
   // One row per command, with the faults injected at it.
   std::vector<std::pair<std::string, std::vector<std::string>>> rows;
@@ -134,7 +137,8 @@ std::string format_run_group(const ToolTestOptions& options, const std::vector<c
     faults.second.push_back(format_earlier_faults(*run) + run->faults.back().text);
   }
   for (const auto& [row, faults] : rows) text += row + "\n" + wrap_list("        ", faults);
-  return text + format_causes(group) + wrap_text("Replay: ", format_replay_command(options, *group.front()), 4096);
+  return text + format_causes(group) +
+         wrap_text("Replay: ", format_replay_command(options, *group.front()), 4096);
 }
 
 std::string format_command_log(const TestRun& run) {
@@ -150,7 +154,7 @@ ExitStatus compute_run_status(const TestOutcome& outcome, bool rerun) {
     return ExitStatus::failure;
   }
   return outcome.exited && outcome.inconclusive.empty() ? ExitStatus::success
-                                                       : ExitStatus::inconclusive;
+                                                        : ExitStatus::inconclusive;
 }
 
 const char* status_name(ExitStatus status) {
@@ -168,7 +172,8 @@ std::string format_program_output(const TestRun& run) {
 
 std::string format_test_run(const TestRun& run) {
   const OutcomeKey key = make_outcome_key(run.outcome);
-  return fmt::format("{}: {}, {}\n{}{}", run.faults.empty() ? "Without faults" : "With injected faults",
+  return fmt::format("{}: {}, {}\n{}{}",
+                     run.faults.empty() ? "Without faults" : "With injected faults",
                      format_count(run.first_command_count, "command"), run.outcome.termination,
                      is_clean(key) ? "no slot or key is lost, no slot is left open\n"
                                    : format_outcome(key) + format_causes({&run}),
@@ -202,7 +207,8 @@ std::string format_run_totals(std::span<const TestRun> runs) {
   return text + "\n";
 }
 
-std::vector<std::string> list_unchecked(const ToolTestOptions& options, const CampaignResult& result) {
+std::vector<std::string> list_unchecked(const ToolTestOptions& options,
+                                        const CampaignResult& result) {
   std::vector<std::string> out = {"values of keys", "concurrent client writes"};
   const auto migrates = [](const ToolCommand& command) {
     return to_upper(command.text).starts_with("MIGRATE ");
@@ -220,8 +226,8 @@ std::vector<std::string> list_unchecked(const ToolTestOptions& options, const Ca
   std::size_t skipped = 0;
   for (const TestRun& run : result.runs) skipped += run.outcome.search_skipped ? 1 : 0;
   if (skipped > 0)
-    out.push_back(
-        fmt::format("other gossip interleavings in {} with a node down", format_count(skipped, "run")));
+    out.push_back(fmt::format("other gossip interleavings in {} with a node down",
+                              format_count(skipped, "run")));
   return out;
 }
 
@@ -259,12 +265,13 @@ ExitStatus compute_exit_status(const ToolTestOptions& options, const CampaignRes
 
 std::string format_campaign(const ToolTestOptions& options, const CampaignResult& result) {
   const std::vector<TestRun>& runs = result.runs;
-  std::string text = fmt::format("{}: {}\n", to_upper(status_name(compute_exit_status(options, result))),
-                                 fmt::join(options.program, " "));
+  std::string text =
+      fmt::format("{}: {}\n", to_upper(status_name(compute_exit_status(options, result))),
+                  fmt::join(options.program, " "));
   if (result.missing > 0) text += format_interrupt(result) + "\n";
   if (!result.unexpanded.empty()) {
     text += wrap_list("Not placeholders, passed unchanged: ",
-                         {result.unexpanded.begin(), result.unexpanded.end()});
+                      {result.unexpanded.begin(), result.unexpanded.end()});
   }
   text += "\n";
   if (result.baseline) text += format_test_run(*result.baseline) + "\n";
@@ -305,7 +312,8 @@ Json campaign_to_json(const ToolTestOptions& options, const CampaignResult& resu
           {"runs", std::move(runs)}};
 }
 
-std::vector<TestReportCase> make_test_cases(const ToolTestOptions& options, const CampaignResult& result) {
+std::vector<TestReportCase> make_test_cases(const ToolTestOptions& options,
+                                            const CampaignResult& result) {
   std::vector<TestReportCase> cases;
   const auto add = [&](std::string name, ExitStatus status, const std::string& text) {
     cases.push_back({.file = std::move(name),

@@ -19,6 +19,7 @@ std::string format_campaign(const ToolTestOptions& options, const CampaignResult
 Json campaign_to_json(const ToolTestOptions& options, const CampaignResult& result);
 // Returns one case per run, except passing runs with an inapplicable fault, and one for an
 // interrupt.
-std::vector<TestReportCase> make_test_cases(const ToolTestOptions& options, const CampaignResult& result);
+std::vector<TestReportCase> make_test_cases(const ToolTestOptions& options,
+                                            const CampaignResult& result);
 
 }  // namespace slotlab::cli

@@ -13,8 +13,8 @@ namespace {
 std::string format_run_verdict(const RunVerdict& verdict) {
   const std::string when =
       verdict.event ? (*verdict.event == 0 ? std::string("in the initial state")
-                                             : fmt::format("after event {}", *verdict.event))
-                     : std::string();
+                                           : fmt::format("after event {}", *verdict.event))
+                    : std::string();
   const std::string detail = verdict.explanation.empty() ? "" : ": " + verdict.explanation;
   switch (verdict.modality) {
     case sim::Modality::always:

@@ -46,7 +46,7 @@ std::string wrap_text(const std::string& prefix, const std::string& text, std::s
 }
 
 std::string wrap_list(const std::string& prefix, const std::vector<std::string>& parts,
-                         std::size_t columns) {
+                      std::size_t columns) {
   LineWrapper lines(prefix, columns);
   for (std::size_t i = 0; i < parts.size(); ++i) {
     lines.add(parts[i] + (i + 1 < parts.size() ? ", " : ""));

@@ -9,9 +9,10 @@ namespace slotlab::cli {
 
 // Returns `prefix` followed by `text`, wrapped at spaces to `columns`. Continuation lines are
 // indented by the width of `prefix`. Newlines in `text` are kept, and the result ends with one.
-std::string wrap_text(const std::string& prefix, const std::string& text, std::size_t columns = 100);
+std::string wrap_text(const std::string& prefix, const std::string& text,
+                      std::size_t columns = 100);
 // Like wrap_text(), but joins `parts` with commas and breaks lines only between them.
 std::string wrap_list(const std::string& prefix, const std::vector<std::string>& parts,
-                         std::size_t columns = 100);
+                      std::size_t columns = 100);
 
 }  // namespace slotlab::cli

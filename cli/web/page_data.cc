@@ -12,7 +12,8 @@ namespace {
 // Lists the scenario's slots. Anchor slots are omitted unless there are no others.
 Json list_page_slots(const properties::ActorRoles& roles) {
   const auto is_anchor = [](sim::ActorId node) { return node != sim::kNoActor; };
-  const bool only_anchors = std::all_of(roles.anchor_owner.begin(), roles.anchor_owner.end(), is_anchor);
+  const bool only_anchors =
+      std::all_of(roles.anchor_owner.begin(), roles.anchor_owner.end(), is_anchor);
   Json slots = Json::array();
   for (std::size_t i = 0; i < roles.slots.count(); ++i) {
     if (!only_anchors && is_anchor(roles.anchor_owner[i])) continue;
@@ -28,8 +29,8 @@ Json list_page_properties(const CheckTarget& target) {
   for (const sim::Property& property : target.properties) {
     const properties::PropertyInfo* const entry = properties::find_property(property.name);
     list.push_back({{"name", property.name},
-                   {"modality", modality_name(property.modality)},
-                   {"description", entry == nullptr ? "" : entry->description}});
+                    {"modality", modality_name(property.modality)},
+                    {"description", entry == nullptr ? "" : entry->description}});
   }
   return list;
 }
@@ -46,7 +47,8 @@ Json page_explanation_to_json(const std::optional<PageExplanation>& explanation)
   if (!explanation) return Json();
   Json orderings = Json::array();
   for (const PageExplanation::Ordering& ordering : explanation->orderings) {
-    orderings.push_back({{"before", ordering.before}, {"after", ordering.after}, {"text", ordering.text}});
+    orderings.push_back(
+        {{"before", ordering.before}, {"after", ordering.after}, {"text", ordering.text}});
   }
   return {{"property", explanation->property},
           {"violation", explanation->violation},
@@ -57,7 +59,7 @@ Json page_explanation_to_json(const std::optional<PageExplanation>& explanation)
 }
 
 Json make_page_data(const CheckTarget& target, const std::vector<sim::Action>& run,
-               const PageOptions& options) {
+                    const PageOptions& options) {
   PageGraph graph(target);
   std::size_t state = graph.initial_state();
   std::vector<std::size_t> path;
@@ -69,8 +71,8 @@ Json make_page_data(const CheckTarget& target, const std::vector<sim::Action>& r
   return make_page_data(target, graph, path, options);
 }
 
-Json make_page_data(const CheckTarget& target, PageGraph& graph, const std::vector<std::size_t>& run,
-               const PageOptions& options) {
+Json make_page_data(const CheckTarget& target, PageGraph& graph,
+                    const std::vector<std::size_t>& run, const PageOptions& options) {
   Json data;
   data["format"] = "slotlab-page/4";
   data["title"] = target.title;

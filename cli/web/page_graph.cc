@@ -4,8 +4,8 @@
 
 #include <algorithm>
 
-#include "models/analysis/explain/event_clause.h"
 #include "models/analysis/check/timeline.h"
+#include "models/analysis/explain/event_clause.h"
 #include "models/node/node.h"
 #include "sim/base/assert.h"
 
@@ -92,8 +92,7 @@ std::size_t PageGraph::event_index(std::size_t state, sim::Action action) const 
   return static_cast<std::size_t>(found - events.begin());
 }
 
-std::optional<std::size_t> PageGraph::find_event(std::size_t state,
-                                                   const std::string& text) const {
+std::optional<std::size_t> PageGraph::find_event(std::size_t state, const std::string& text) const {
   for (std::size_t event = 0; event < event_count(state); ++event) {
     if (label(state, event) == text) return event;
   }
@@ -101,7 +100,7 @@ std::optional<std::size_t> PageGraph::find_event(std::size_t state,
 }
 
 std::optional<std::size_t> PageGraph::find_similar_delivery(std::size_t state,
-                                                   const std::string& text) const {
+                                                            const std::string& text) const {
   const std::size_t separator = text.find(": ");
   if (separator == std::string::npos) return std::nullopt;
   const std::string prefix = text.substr(0, text.find(' ', separator + 2));
@@ -156,7 +155,8 @@ void PageGraph::grow(std::size_t max_new_states) {
 }
 
 // Records the link of each sent message, and the links that lost their queued messages.
-void PageGraph::record_link_changes(Event& event, const sim::World& before, const sim::World& after) const {
+void PageGraph::record_link_changes(Event& event, const sim::World& before,
+                                    const sim::World& after) const {
   for (sim::LinkId link = 0; link < target_.system->link_count(); ++link) {
     std::size_t old_size = before.link(link).size();
     if (event.action == sim::Action::make(sim::ActionKind::deliver, link)) --old_size;
@@ -167,7 +167,7 @@ void PageGraph::record_link_changes(Event& event, const sim::World& before, cons
 }
 
 std::vector<std::size_t> PageGraph::find_participants(sim::Action action,
-                                              const sim::World::Event& event) const {
+                                                      const sim::World::Event& event) const {
   const sim::SystemSpec& spec = target_.system->spec();
   std::vector<std::size_t> actors;
   const auto add_actor = [&](sim::ActorId id) {
@@ -195,9 +195,9 @@ std::vector<std::size_t> PageGraph::find_participants(sim::Action action,
 Json PageGraph::state_to_json(const State& state) const {
   Json events = Json::array();
   for (const Event& event : state.events) {
-    Json fields = {event.label, event.caption,
-                event.target,   page_event_kind(*target_.system, event.action),
-                event.step,     event.to};
+    Json fields = {event.label,  event.caption,
+                   event.target, page_event_kind(*target_.system, event.action),
+                   event.step,   event.to};
     if (event.target != kUnexplored) {
       const bool delivery = event.action.kind() == sim::ActionKind::deliver;
       fields.push_back(event.actors);
@@ -224,8 +224,10 @@ Json PageGraph::take_delta() {
   Json facts = Json::array();
   for (; facts_serialized_ < facts_.values().size(); ++facts_serialized_) {
     const sim::Fact& fact = facts_.values()[facts_serialized_];
-    facts.push_back(
-        {{"actor", fact.actor}, {"subject", fact.subject}, {"value", fact.value}, {"text", fact.text}});
+    facts.push_back({{"actor", fact.actor},
+                     {"subject", fact.subject},
+                     {"value", fact.value},
+                     {"text", fact.text}});
   }
   Json strings = Json::array();
   for (; strings_serialized_ < strings_.values().size(); ++strings_serialized_) {

@@ -50,7 +50,8 @@ class PageGraph {
   std::size_t event_index(std::size_t state, sim::Action action) const;
   std::optional<std::size_t> find_event(std::size_t state, const std::string& text) const;
   // Finds a delivery with the same sender, receiver and message type, ignoring the payload.
-  std::optional<std::size_t> find_similar_delivery(std::size_t state, const std::string& text) const;
+  std::optional<std::size_t> find_similar_delivery(std::size_t state,
+                                                   const std::string& text) const;
   const std::string& label(std::size_t state, std::size_t event) const;
   // Returns the successor state, adding it if it is new.
   std::size_t follow(std::size_t state, std::size_t event);
@@ -68,7 +69,7 @@ class PageGraph {
   struct Event {
     sim::Action action;
     std::size_t label = 0;
-    std::string caption;  // short text for the sequence diagram
+    std::string caption;           // short text for the sequence diagram
     std::size_t step = 0, to = 0;  // string ids, e.g. of "step 4" and "B"; 0 if absent
     std::int64_t target = kUnexplored;
     std::vector<std::size_t> actors;  // the initiator or sender, then the receivers
@@ -87,7 +88,8 @@ class PageGraph {
   std::size_t add(const sim::World& world);
   State make_state(const sim::World& world);
   void record_link_changes(Event& event, const sim::World& before, const sim::World& after) const;
-  std::vector<std::size_t> find_participants(sim::Action action, const sim::World::Event& event) const;
+  std::vector<std::size_t> find_participants(sim::Action action,
+                                             const sim::World::Event& event) const;
   Json state_to_json(const State& state) const;
 
   const CheckTarget& target_;

@@ -4,9 +4,9 @@
 
 #include <algorithm>
 
+#include "cli/commands/show/run_selection.h"
 #include "cli/report/assumptions.h"
 #include "models/analysis/check/make_trace.h"
-#include "cli/commands/show/run_selection.h"
 #include "models/protocol/dialect.h"
 #include "models/scenario/load.h"
 #include "models/scenario/write.h"
@@ -25,8 +25,8 @@ constexpr std::uint64_t kMaxPlaygroundStates = 2'000'000;
 // Returns whether the faults that the playground adds subsume `fault`.
 bool is_subsumed_fault(const scenario::FaultSpec& fault) {
   const bool is_split = fault.kind == sim::FaultKind::partition && fault.actors.size() > 2;
-  return !is_split && fault.kind != sim::FaultKind::drop_reply && fault.recovers && fault.symmetric &&
-         !fault.power_loss;
+  return !is_split && fault.kind != sim::FaultKind::drop_reply && fault.recovers &&
+         fault.symmetric && !fault.power_loss;
 }
 
 // Returns the scenario as YAML, with crashes, partitions, pauses and aborts enabled everywhere.
@@ -68,9 +68,11 @@ std::string strip_rule_suffixes(std::string text) {
 class ContinuationSpace : public sim::SystemSpace {
  public:
   ContinuationSpace(const sim::World& current, std::shared_ptr<const sim::System> system,
-             const std::vector<sim::Property>& properties, bool drop_inert)
+                    const std::vector<sim::Property>& properties, bool drop_inert)
       : SystemSpace(std::move(system), properties, {.drop_inert = drop_inert}), start_(current) {}
-  std::vector<std::vector<std::uint32_t>> initial() const override { return {intern_state(start_)}; }
+  std::vector<std::vector<std::uint32_t>> initial() const override {
+    return {intern_state(start_)};
+  }
 
  private:
   sim::World start_;
@@ -83,7 +85,7 @@ Json make_error_response(const std::string& text, Position position = {}) {
 }  // namespace
 
 Playground::Playground(const std::string& name, const std::string& text,
-           const std::optional<std::string>& dialect)
+                       const std::optional<std::string>& dialect)
     : original_(parse_target(name, text, dialect, SearchKind::exact)),
       extended_(
           parse_target(name, enable_all_faults(text, name), original_.dialect, SearchKind::exact)),
@@ -118,8 +120,7 @@ sim::Trace Playground::to_trace(const std::vector<std::size_t>& run) {
   sim::World world(original_.system);
   const bool fits_original = !sim::replay(world, labels).error;
   sim::Trace trace = make_empty_trace(fits_original ? original_ : extended_, "replay");
-  for (const std::string& label : labels)
-    trace.events.push_back({.at = {}, .label = label});
+  for (const std::string& label : labels) trace.events.push_back({.at = {}, .label = label});
   return trace;
 }
 
@@ -184,12 +185,12 @@ Json Playground::find_counterexample(const std::vector<std::size_t>& run) {
   search.max_states = kMaxPlaygroundStates;
   const SelectedRun found = select_run(make_continuation(run), std::nullopt, search);
   const Json response = {{"labels", sim::extract_labels(found.trace)},
-                     {"explanation", page_explanation_to_json(found.explanation)},
-                     {"property", found.property},
-                     {"origin", found.origin},
-                     {"holds", found.verdict == sim::Verdict::holds},
-                     {"violated", found.verdict == sim::Verdict::violated},
-                     {"assumptions", assumptions_to_json(original_.assumptions)}};
+                         {"explanation", page_explanation_to_json(found.explanation)},
+                         {"property", found.property},
+                         {"origin", found.origin},
+                         {"holds", found.verdict == sim::Verdict::holds},
+                         {"violated", found.verdict == sim::Verdict::violated},
+                         {"assumptions", assumptions_to_json(original_.assumptions)}};
   return Json::parse(strip_rule_suffixes(response.dump()));
 }
 
@@ -200,7 +201,8 @@ Json PlaygroundApi::dispatch(const Json& request) {
     return get_string(key).empty() ? std::nullopt : std::optional(get_string(key));
   };
   const auto make_playground = [&] {
-    return std::make_unique<Playground>(get_string("name"), get_string("text"), get_optional("dialect"));
+    return std::make_unique<Playground>(get_string("name"), get_string("text"),
+                                        get_optional("dialect"));
   };
   if (op == "open") {
     playground_ = make_playground();
@@ -220,7 +222,7 @@ Json PlaygroundApi::dispatch(const Json& request) {
       if (name == "dialect") dialect = value;
     }
     Playground playground(trace.scenario_path, trace.scenario_text,
-              dialect.empty() ? std::nullopt : std::optional(dialect));
+                          dialect.empty() ? std::nullopt : std::optional(dialect));
     const Json replayed = playground.replay(sim::extract_labels(trace));
     if (replayed.contains("not_enabled")) {
       throw InputError(fmt::format("event {} is not enabled: {}", replayed.at("run").size() + 1,
@@ -235,10 +237,11 @@ Json PlaygroundApi::dispatch(const Json& request) {
   if (op == "expand") return playground_->expand(request.at("state").get<std::size_t>());
   if (op == "replay") {
     return playground_->replay(request.at("labels").get<std::vector<std::string>>(),
-                         request.value("ignore_payload", false));
+                               request.value("ignore_payload", false));
   }
   if (op == "save") {
-    const sim::Trace trace = playground_->to_trace(request.at("run").get<std::vector<std::size_t>>());
+    const sim::Trace trace =
+        playground_->to_trace(request.at("run").get<std::vector<std::size_t>>());
     return {{"text", sim::format_trace(trace)}};
   }
   throw InputError(fmt::format("unknown operation '{}'", op));

@@ -19,7 +19,8 @@ namespace slotlab::cli {
 class Playground {
  public:
   // Loads the scenario YAML `text`. ERRORS: throws InputError with a location in `name`.
-  Playground(const std::string& name, const std::string& text, const std::optional<std::string>& dialect);
+  Playground(const std::string& name, const std::string& text,
+             const std::optional<std::string>& dialect);
   Playground(const Playground&) = delete;
   Playground& operator=(const Playground&) = delete;
 

@@ -27,12 +27,14 @@ std::string render_page(const Json& data, std::string_view engine) {
   std::string text;
   const auto fill = [&](std::string_view placeholder, std::string_view value) {
     const std::size_t offset = rest.find(placeholder);
-    SIM_ASSERT(offset != std::string_view::npos, std::string("the page has no ") + std::string(placeholder));
+    SIM_ASSERT(offset != std::string_view::npos,
+               std::string("the page has no ") + std::string(placeholder));
     text += rest.substr(0, offset);
     text += value;
     rest.remove_prefix(offset + placeholder.size());
   };
-  fill("SLOTLAB_DATA", escape_for_script(data.dump(-1, ' ', false, Json::error_handler_t::replace)));
+  fill("SLOTLAB_DATA",
+       escape_for_script(data.dump(-1, ' ', false, Json::error_handler_t::replace)));
   fill("SLOTLAB_ENGINE", engine);
   return text.append(rest);
 }

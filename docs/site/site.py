@@ -30,8 +30,8 @@ from markdown_it import MarkdownIt
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 HERE = "docs/site/"
 START = HERE + "start.md"
-MENU = (("Slotlab", START), ("Lessons", "docs/lessons/README.md"), ("Findings", "docs/findings.md"),
-        ("Documents", "docs/README.md"))
+MENU = (("Slotlab", START), ("Lessons", "docs/tutorial/README.md"), ("Findings", "docs/findings.md"),
+        ("Documents", "docs/index.md"))
 TO_DO = re.compile(r"^<!-- (see|do|guess)\s+(\S+)((?:\s+--dialect\s+\S+)?)(?:\s+(\S+))?:\s"
                    r"(.*?) -->$", re.DOTALL | re.MULTILINE)
 

@@ -18,7 +18,7 @@ namespace {
 using protocol::Slot;
 
 // Session actions, stored in the low eight bits of a step code.
-constexpr sim::StepCode kSendNext = 0;  // Send the next request.
+constexpr sim::StepCode kSendNext = 0;         // Send the next request.
 constexpr sim::StepCode kPeerUnreachable = 1;  // Detect that the node is unreachable.
 
 sim::StepCode make_step_code(std::size_t session, sim::StepCode action) {
@@ -85,7 +85,8 @@ std::vector<PendingCommand> Clients::remaining_commands(std::size_t session) con
 
 bool Clients::is_read_only(std::size_t session) const {
   const ProgramItem& current = item(session);
-  return current.kind != ProgramItem::Kind::transaction && std::ranges::all_of(current.commands, is_read);
+  return current.kind != ProgramItem::Kind::transaction &&
+         std::ranges::all_of(current.commands, is_read);
 }
 
 // Returns the node to which the command would be sent now, or kUnknownNode.
@@ -120,7 +121,8 @@ void Clients::drop_connection(std::size_t session, std::uint8_t node, sim::Effec
   const auto first = static_cast<std::uint8_t>(spec_->shared_connection ? 0 : session);
   std::uint8_t& generation = state_.generations[{first, node}];
   generation = static_cast<std::uint8_t>((generation + 1) % 16);
-  for (auto at = std::find_if(state_.outstanding.begin(), state_.outstanding.end(), uses_connection);
+  for (auto at =
+           std::find_if(state_.outstanding.begin(), state_.outstanding.end(), uses_connection);
        at != state_.outstanding.end();
        at = std::find_if(state_.outstanding.begin(), state_.outstanding.end(), uses_connection)) {
     const Request lost = *at;
@@ -186,7 +188,8 @@ void Clients::begin_ops(std::size_t session, PendingCommand& pending) {
     if (!is_transaction && i != pending.command) continue;
     const std::vector<std::string> keys = extract_keys(current.commands[i]);
     for (std::size_t k = 0; k < keys.size(); ++k) {
-      pending.ops.emplace_back(keys[k], state_.registers.at(keys[k]).begin(make_op(current.commands[i], k)));
+      pending.ops.emplace_back(keys[k],
+                               state_.registers.at(keys[k]).begin(make_op(current.commands[i], k)));
     }
   }
 }
@@ -197,9 +200,9 @@ void Clients::send(std::size_t session, std::uint8_t node, std::uint8_t command,
   message->args = std::move(args);
   message->connection = connection_id(session, node);
   state_.outstanding.push_back({.session = static_cast<std::uint8_t>(session),
-                               .node = node,
-                               .command = command,
-                               .kind = kind});
+                                .node = node,
+                                .command = command,
+                                .kind = kind});
   effects.call(spec_->nodes[node].actor, std::move(message));
 }
 
@@ -213,7 +216,8 @@ std::vector<Args> Clients::next_requests(std::size_t session, const PendingComma
   if (replica != kUnknownNode && is_read_only(session) && target(session, pending) == replica) {
     requests.push_back({"READONLY"});
   }
-  const bool needs_asking = pending.ask && policy.asking && !pending.asking_sent && pending.stage == 0;
+  const bool needs_asking =
+      pending.ask && policy.asking && !pending.asking_sent && pending.stage == 0;
   if (needs_asking) requests.push_back({"ASKING"});
   if (needs_asking && !policy.pipeline_asking) return requests;
   if (current.kind != ProgramItem::Kind::transaction) {
@@ -237,7 +241,7 @@ void Clients::send_pending(std::size_t session, PendingCommand pending, sim::Eff
     const bool is_preamble = args[0] == "ASKING" || args[0] == "READONLY";
     const auto kind = is_preamble ? Request::Kind::ignored
                       : executes  ? Request::Kind::command
-                               : Request::Kind::queued;
+                                  : Request::Kind::queued;
     send(session, node, pending.command, kind, std::move(args), effects);
   }
 }
@@ -251,7 +255,8 @@ std::vector<PendingCommand> Clients::select_outgoing(std::size_t session) const 
   const bool is_first_send = state_.sessions[session].pending.empty();
   const bool batch = item(session).kind == ProgramItem::Kind::batch;
   std::erase_if(pending, [&](const PendingCommand& each) {
-    const bool is_included = batch ? !first.ask && !each.ask && target(session, each) == node : is_first_send;
+    const bool is_included =
+        batch ? !first.ask && !each.ask && target(session, each) == node : is_first_send;
     return each.command != first.command && !is_included;
   });
   for (PendingCommand& each : pending) each.node = node;
@@ -279,7 +284,8 @@ void Clients::send_commands(std::size_t session, sim::Effects& effects) {
 void Clients::on_unreachable(std::size_t session, sim::Effects& effects) {
   Session& current = state_.sessions[session];
   if (find_outstanding(session) != nullptr) {
-    while (const Request* lost = find_outstanding(session)) drop_connection(session, lost->node, effects);
+    while (const Request* lost = find_outstanding(session))
+      drop_connection(session, lost->node, effects);
     return;
   }
   if (current.pending.empty()) begin_item(session);
@@ -299,7 +305,9 @@ sim::EventLabel Clients::describe_step(sim::StepCode code) const {
   const sim::StepCode action = code & 0xff;
   const std::string& name = spec_->sessions[session].name;
   if (action >= kRefresh) {
-    return {.instance = name, .to = spec_->nodes[action - kRefresh].name, .description = "CLUSTER SLOTS"};
+    return {.instance = name,
+            .to = spec_->nodes[action - kRefresh].name,
+            .description = "CLUSTER SLOTS"};
   }
   const Request* request = find_outstanding(session);
   const std::vector<PendingCommand> outgoing = select_outgoing(session);
@@ -307,7 +315,7 @@ sim::EventLabel Clients::describe_step(sim::StepCode code) const {
   if (action == kPeerUnreachable) {
     return {.instance = name,
             .description = request ? fmt::format("times out waiting for {}", peer)
-                            : fmt::format("cannot reach {}", peer)};
+                                   : fmt::format("cannot reach {}", peer)};
   }
   std::vector<std::string> texts;
   for (const PendingCommand& each : outgoing) {
@@ -333,7 +341,7 @@ std::string Clients::replace_addresses(std::string_view text) const {
 std::string Clients::describe_message(const sim::Message& message) const {
   const auto* reply_message = dynamic_cast<const protocol::ReplyMessage*>(&message);
   return reply_message == nullptr ? Actor::describe_message(message)
-                           : replace_addresses(protocol::text(reply_message->reply));
+                                  : replace_addresses(protocol::text(reply_message->reply));
 }
 
 std::vector<sim::Fact> Clients::local_view() const {
@@ -354,7 +362,8 @@ std::vector<sim::Fact> Clients::local_view() const {
   }
   for (const auto& [key, reg] : state_.registers) {
     facts.push_back(sim::make_labelled_fact(
-        "key " + key, reg.is_violated() ? std::string("not linearizable") : format_value(reg.possible_values())));
+        "key " + key,
+        reg.is_violated() ? std::string("not linearizable") : format_value(reg.possible_values())));
   }
   return facts;
 }

@@ -28,12 +28,12 @@ inline constexpr sim::StepCode kRefresh = 16;
 
 // An unfinished command of the current program item. A transaction has a single entry.
 struct PendingCommand {
-  std::uint8_t command = 0;  // Index into ProgramItem::commands.
+  std::uint8_t command = 0;          // Index into ProgramItem::commands.
   std::uint8_t node = kUnknownNode;  // Redirection target; kUnknownNode: use the slot map.
-  bool ask = false;  // The redirection was an ASK.
-  bool asking_sent = false;  // ASKING was sent in a separate event.
-  bool use_master = false;  // The read replica has already been tried.
-  std::uint8_t stage = 0;  // Transaction requests acknowledged, including MULTI.
+  bool ask = false;                  // The redirection was an ASK.
+  bool asking_sent = false;          // ASKING was sent in a separate event.
+  bool use_master = false;           // The read replica has already been tried.
+  std::uint8_t stage = 0;            // Transaction requests acknowledged, including MULTI.
   std::uint8_t attempts = 0;
   std::uint8_t redirects = 0;  // Saturates at max_redirects + 1.
   // History operations by key, ordered by command and then by key position.
@@ -45,17 +45,18 @@ struct PendingCommand {
 };
 
 struct Session {
-  std::uint16_t item = 0;  // Number of finished program items.
-  std::vector<PendingCommand> pending;  // Empty until the current item starts.
+  std::uint16_t item = 0;                           // Number of finished program items.
+  std::vector<PendingCommand> pending;              // Empty until the current item starts.
   std::map<protocol::Slot, std::uint8_t> slot_map;  // Slot to node index.
-  std::set<std::uint8_t> known_nodes;  // Unused if Policy::follows_unknown.
-  std::uint8_t connected_node = kUnknownNode;  // Used only by sticky sessions.
+  std::set<std::uint8_t> known_nodes;               // Unused if Policy::follows_unknown.
+  std::uint8_t connected_node = kUnknownNode;       // Used only by sticky sessions.
   bool refresh_due = false;
   std::uint8_t peak_redirects = 0;  // Per command; saturates at max_redirects + 1.
-  std::uint8_t moved = 0;  // MOVED replies; saturates at max_moved + 1.
-  std::uint8_t errors = 0;  // Commands that ended without a result; 0..254.
+  std::uint8_t moved = 0;           // MOVED replies; saturates at max_moved + 1.
+  std::uint8_t errors = 0;          // Commands that ended without a result; 0..254.
   auto members() const {
-    return std::tie(item, pending, slot_map, known_nodes, connected_node, refresh_due, peak_redirects, moved, errors);
+    return std::tie(item, pending, slot_map, known_nodes, connected_node, refresh_due,
+                    peak_redirects, moved, errors);
   }
   bool operator==(const Session&) const = default;
 };
@@ -78,8 +79,10 @@ struct ClientsState {
   // late reply can be recognized. Keyed by the connection's first session and its node index.
   std::map<std::pair<std::uint8_t, std::uint8_t>, std::uint8_t> generations;
   std::map<std::string, Register> registers;  // The history of each key.
-  std::string first_violation;  // The first non-linearizable reply, as text.
-  auto members() const { return std::tie(sessions, outstanding, generations, registers, first_violation); }
+  std::string first_violation;                // The first non-linearizable reply, as text.
+  auto members() const {
+    return std::tie(sessions, outstanding, generations, registers, first_violation);
+  }
   bool operator==(const ClientsState&) const = default;
 };
 
@@ -125,19 +128,21 @@ class Clients final : public sim::Actor {
 
   void on_reply(const Request& request, const protocol::Reply& reply, sim::Effects& effects);
   void on_command_reply(const Request& request, const protocol::Reply& reply,
-                         sim::Effects& effects);
+                        sim::Effects& effects);
   void on_queued_reply(const Request& request, const protocol::Reply& reply, sim::Effects& effects);
   void on_slots(std::size_t session, const protocol::Reply& reply);
-  bool follow_redirect(std::size_t session, PendingCommand& pending, std::uint8_t from, const std::string& error);
+  bool follow_redirect(std::size_t session, PendingCommand& pending, std::uint8_t from,
+                       const std::string& error);
   void prepare_retry(std::size_t session, PendingCommand& pending);
   void on_error(const Request& request, PendingCommand& pending, const std::string& error,
                 sim::Effects& effects);
   void on_reply_lost(const Request& request, sim::Effects& effects);
   void finish(std::size_t session, std::uint8_t command);
-  void fail_command(std::size_t session, PendingCommand& pending, const std::string& reason, sim::Effects& effects);
+  void fail_command(std::size_t session, PendingCommand& pending, const std::string& reason,
+                    sim::Effects& effects);
   void check_reply(std::size_t session, PendingCommand& pending, const protocol::Reply& reply);
-  void check_result(std::size_t session, const std::string& key, OpId id, const RegisterValue& observed,
-                 const std::string& command_name);
+  void check_result(std::size_t session, const std::string& key, OpId id,
+                    const RegisterValue& observed, const std::string& command_name);
   PendingCommand* find_pending(std::size_t session, std::uint8_t command);
   void count_redirect(std::size_t session, PendingCommand& pending, bool moved);
   std::string replace_addresses(std::string_view text) const;

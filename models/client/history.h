@@ -43,7 +43,9 @@ class Register {
   // True if the history is not linearizable.
   bool is_violated() const { return mappings_.empty(); }
   bool operator==(const Register&) const = default;
-  auto members() const { return std::tie(mappings_, pending_, invalid_read_, values_at_violation_); }
+  auto members() const {
+    return std::tie(mappings_, pending_, invalid_read_, values_at_violation_);
+  }
   // The possible values at the time of the violation.
   const std::set<RegisterValue>& values_at_violation() const { return values_at_violation_; }
 

@@ -21,13 +21,13 @@ using Args = std::vector<std::string>;  // A command name followed by its argume
 // Routing and retry behaviour. Each member models a difference between real clients.
 struct Policy {
   std::string name = "careful";
-  bool asking = true;  // Send ASKING when following an ASK.
-  bool pipeline_asking = true;  // Send ASKING and the command in the same event.
-  bool map_on_ask = false;  // Update the slot map on ASK, as if it were MOVED.
-  bool map_on_moved = true;  // Update the slot map immediately on MOVED.
-  bool refresh_on_moved = false;  // Reload the whole slot map after MOVED.
-  bool sticky = false;  // Keep sending to the most recently used node.
-  bool follows_unknown = true;  // Follow redirections to nodes not yet seen in a slot map.
+  bool asking = true;               // Send ASKING when following an ASK.
+  bool pipeline_asking = true;      // Send ASKING and the command in the same event.
+  bool map_on_ask = false;          // Update the slot map on ASK, as if it were MOVED.
+  bool map_on_moved = true;         // Update the slot map immediately on MOVED.
+  bool refresh_on_moved = false;    // Reload the whole slot map after MOVED.
+  bool sticky = false;              // Keep sending to the most recently used node.
+  bool follows_unknown = true;      // Follow redirections to nodes not yet seen in a slot map.
   bool retries_lost_reply = false;  // Retry a command whose reply was lost.
   // Attempts per command before it fails; 1..100. 0 means unlimited, and attempts are not counted.
   std::uint8_t max_attempts = 5;
@@ -48,9 +48,9 @@ std::vector<std::string> policy_names();
 
 struct ProgramItem {
   enum class Kind : std::uint8_t {
-    commands,  // A single command or a pipeline.
+    commands,     // A single command or a pipeline.
     transaction,  // MULTI, the commands and EXEC, each as a separate request.
-    batch,  // Commands routed by their own slots and pipelined per node.
+    batch,        // Commands routed by their own slots and pipelined per node.
   };
   Kind kind = Kind::commands;
   std::vector<Args> commands;  // 1..200 entries.
@@ -77,11 +77,11 @@ struct NodeAddress {
 
 struct ClientsSpec {
   std::vector<NodeAddress> nodes;
-  std::vector<SessionSpec> sessions;  // 1..16 entries.
+  std::vector<SessionSpec> sessions;      // 1..16 entries.
   std::vector<std::string> initial_keys;  // Keys that start with kInitialValue.
-  bool shared_connection = false;  // All sessions share one connection per node.
-  std::uint8_t max_redirects = 2;  // Per-command limit for bounded-redirects.
-  std::uint8_t max_moved = 255;  // Per-session limit on MOVED; 255: unlimited.
+  bool shared_connection = false;         // All sessions share one connection per node.
+  std::uint8_t max_redirects = 2;         // Per-command limit for bounded-redirects.
+  std::uint8_t max_moved = 255;           // Per-session limit on MOVED; 255: unlimited.
 };
 using ClientsSpecPtr = std::shared_ptr<const ClientsSpec>;
 

@@ -18,8 +18,8 @@ void ReadMapping::begin(OpId id, const Op& op) {
   clusters_.insert(std::upper_bound(clusters_.begin(), clusters_.end(), created), created);
 }
 
-void ReadMapping::complete(OpId id, const Op& op, const RegisterValue& observed, std::size_t max_mappings,
-                           std::set<ReadMapping>& out) const {
+void ReadMapping::complete(OpId id, const Op& op, const RegisterValue& observed,
+                           std::size_t max_mappings, std::set<ReadMapping>& out) const {
   const bool removed = op.kind == OpKind::remove && observed;
   if (effective_.contains(id)) {
     // A remove whose effect was observed must report that the key existed.
@@ -49,7 +49,8 @@ void ReadMapping::complete(OpId id, const Op& op, const RegisterValue& observed,
 }
 
 // Returns every cluster assignment that could explain the reply.
-std::vector<ReadMapping::Join> ReadMapping::find_joins(OpId id, const Op& op, const RegisterValue& observed) const {
+std::vector<ReadMapping::Join> ReadMapping::find_joins(OpId id, const Op& op,
+                                                       const RegisterValue& observed) const {
   std::vector<Join> out;
   for (std::size_t i = 0; i < clusters_.size(); ++i) {
     const OpCluster& each = clusters_[i];

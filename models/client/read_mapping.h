@@ -40,7 +40,7 @@ inline constexpr LogicalTime kNever = 65535;
 
 struct OpCluster {
   RegisterValue value;
-  OpId writer = kNoOpId;  // Set while the write is pending and unobserved.
+  OpId writer = kNoOpId;         // Set while the write is pending and unobserved.
   LogicalTime writer_began = 0;  // 0 if there is no writer.
   LogicalTime first_reply = kNever;
   LogicalTime last_begin = kNever;  // Operations that begin later cannot join.
@@ -76,7 +76,7 @@ class ReadMapping {
   struct Join {
     std::size_t cluster = 0;
     LogicalTime begin = 0;
-    bool removes = false;  // The reply implies that the value was deleted.
+    bool removes = false;    // The reply implies that the value was deleted.
     OpId remover = kNoOpId;  // Another pending operation that deleted it, if any.
   };
 
@@ -88,10 +88,10 @@ class ReadMapping {
   void prune_unobservable();
   void renumber();
 
-  std::vector<OpCluster> clusters_;  // Sorted.
-  std::map<OpId, LogicalTime> reads_;  // Start times of pending reads.
+  std::vector<OpCluster> clusters_;      // Sorted.
+  std::map<OpId, LogicalTime> reads_;    // Start times of pending reads.
   std::map<OpId, LogicalTime> removes_;  // Start times of pending removes not yet in a cluster.
-  std::set<OpId> effective_;  // Pending writes and removes that have been observed.
+  std::set<OpId> effective_;             // Pending writes and removes that have been observed.
   LogicalTime now_ = 1;
 };
 

@@ -15,7 +15,9 @@ namespace {
 using protocol::Reply;
 using Kind = Request::Kind;
 
-bool has_prefix(const std::string& text, std::string_view prefix) { return text.rfind(prefix, 0) == 0; }
+bool has_prefix(const std::string& text, std::string_view prefix) {
+  return text.rfind(prefix, 0) == 0;
+}
 
 // Returns the index of the node whose address ends `error`, as in "MOVED 7 127.0.0.1:7001", or
 // kUnknownNode if no node has that address.
@@ -54,7 +56,8 @@ void Clients::receive(sim::ActorId from, std::uint8_t, const sim::Message& messa
   const auto* reply_message = dynamic_cast<const protocol::ReplyMessage*>(&message);
   const auto matches = [&](const Request& request) {
     if (spec_->nodes[request.node].actor != from) return false;
-    return reply_message == nullptr || connection_id(request.session, request.node) == reply_message->connection;
+    return reply_message == nullptr ||
+           connection_id(request.session, request.node) == reply_message->connection;
   };
   if (reply_message == nullptr) {  // The node closed all its connections.
     for (auto at = std::find_if(state_.outstanding.begin(), state_.outstanding.end(), matches);
@@ -152,7 +155,8 @@ void Clients::prepare_retry(std::size_t session, PendingCommand& pending) {
 }
 
 // Handles MOVED and ASK. Returns false if no node has the target address.
-bool Clients::follow_redirect(std::size_t session, PendingCommand& pending, std::uint8_t, const std::string& error) {
+bool Clients::follow_redirect(std::size_t session, PendingCommand& pending, std::uint8_t,
+                              const std::string& error) {
   Session& current = state_.sessions[session];
   const Policy& policy = spec_->sessions[session].policy;
   const bool moved = has_prefix(error, "MOVED");
@@ -204,7 +208,8 @@ void Clients::on_reply_lost(const Request& request, sim::Effects& effects) {
   if (maybe_executed) {
     for (const auto& [key, id] : pending->ops) state_.registers.at(key).mark_lost(id);
   }
-  if ((!maybe_executed || policy.retries_lost_reply) && !is_last_attempt(policy, pending->attempts)) {
+  if ((!maybe_executed || policy.retries_lost_reply) &&
+      !is_last_attempt(policy, pending->attempts)) {
     if (maybe_executed) begin_ops(session, *pending);  // The first attempt stays pending.
     prepare_retry(session, *pending);
     effects.note("no reply; will retry the command");
@@ -220,7 +225,7 @@ void Clients::on_reply_lost(const Request& request, sim::Effects& effects) {
 }
 
 void Clients::fail_command(std::size_t session, PendingCommand& pending, const std::string& reason,
-                      sim::Effects& effects) {
+                           sim::Effects& effects) {
   effects.note("command failed: " + replace_addresses(reason));
   Session& current = state_.sessions[session];
   current.errors = saturate(static_cast<std::uint8_t>(current.errors + 1), 254);
@@ -232,8 +237,8 @@ void Clients::finish(std::size_t session, std::uint8_t command) {
   Session& current = state_.sessions[session];
   std::vector<PendingCommand>& pending = current.pending;
   pending.erase(std::remove_if(pending.begin(), pending.end(),
-                            [&](const PendingCommand& each) { return each.command == command; }),
-             pending.end());
+                               [&](const PendingCommand& each) { return each.command == command; }),
+                pending.end());
   if (!pending.empty()) return;
   ++current.item;
   if (!is_finished(session)) return;
@@ -270,13 +275,13 @@ void Clients::check_reply(std::size_t session, PendingCommand& pending, const Re
   }
 }
 
-void Clients::check_result(std::size_t session, const std::string& key, OpId id, const RegisterValue& observed,
-                        const std::string& command_name) {
+void Clients::check_result(std::size_t session, const std::string& key, OpId id,
+                           const RegisterValue& observed, const std::string& command_name) {
   Register& reg = state_.registers.at(key);
   if (reg.is_violated() || reg.complete(id, observed) || !state_.first_violation.empty()) return;
-  state_.first_violation =
-      fmt::format("{} {} by {} returned {}, expected {}", command_name, key,
-                  spec_->sessions[session].name, format_value(observed), format_value(reg.values_at_violation()));
+  state_.first_violation = fmt::format("{} {} by {} returned {}, expected {}", command_name, key,
+                                       spec_->sessions[session].name, format_value(observed),
+                                       format_value(reg.values_at_violation()));
 }
 
 // Updates the slot map from a CLUSTER SLOTS reply, in which each range lists its master first.

@@ -48,7 +48,7 @@ struct Connection {
   std::vector<Args> queue;
   std::set<std::string> watched;
   std::uint8_t protocol = 2;  // RESP version, 2 or 3
-  std::string name;  // set by CLIENT SETNAME
+  std::string name;           // set by CLIENT SETNAME
   std::set<Subscription> subscriptions;
   auto members() const {
     return std::tie(asking, readonly, in_multi, dirty_exec, dirty_cas, queue, watched, protocol,
@@ -68,20 +68,20 @@ struct StoredValue {
 struct Migration {
   enum class Phase : std::uint8_t {
     connecting,  // nothing sent yet
-    reading,  // all commands are sent; replies are read one at a time
+    reading,     // all commands are sent; replies are read one at a time
   };
   Caller caller;
   Phase phase = Phase::connecting;
-  std::string address;  // target name or host:port, for traces
+  std::string address;                  // target name or host:port, for traces
   sim::ActorId target = sim::kNoActor;  // kNoActor: no node has that address
   protocol::SlotClass slot = 0;
-  std::vector<std::string> keys;  // awaiting a reply, in order; may contain duplicates
-  std::vector<Args> preamble;    // AUTH and SELECT, sent before the keys
+  std::vector<std::string> keys;      // awaiting a reply, in order; may contain duplicates
+  std::vector<Args> preamble;         // AUTH and SELECT, sent before the keys
   std::uint8_t preamble_replies = 0;  // number of preamble replies received
-  bool has_keys_option = false;  // the command uses the KEYS option
+  bool has_keys_option = false;       // the command uses the KEYS option
   bool copy = false;
   bool replace = false;
-  bool retried = false;  // all commands were resent after a connection reset
+  bool retried = false;             // all commands were resent after a connection reset
   bool key_reply_received = false;  // at least one RESTORE-ASKING reply was read
   bool preamble_failed = false;
   std::uint64_t timeout_ms = 0;
@@ -91,11 +91,11 @@ struct Migration {
   // The enclosing transaction, if any.
   bool in_exec = false;
   std::vector<Args> remaining_commands;  // queued after the MIGRATE
-  std::vector<Reply> replies;  // replies to the commands before the MIGRATE
+  std::vector<Reply> replies;            // replies to the commands before the MIGRATE
   auto members() const {
-    return std::tie(caller, phase, address, target, slot, keys, preamble, preamble_replies, has_keys_option, copy,
-                    replace, retried, key_reply_received, preamble_failed, timeout_ms, error, deleted_keys, in_exec,
-                    remaining_commands, replies);
+    return std::tie(caller, phase, address, target, slot, keys, preamble, preamble_replies,
+                    has_keys_option, copy, replace, retried, key_reply_received, preamble_failed,
+                    timeout_ms, error, deleted_keys, in_exec, remaining_commands, replies);
   }
   bool operator==(const Migration&) const = default;
 };

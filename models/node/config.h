@@ -16,7 +16,7 @@ namespace slotlab::node {
 
 // The heartbeat abstraction (docs/internals/abstractions.md).
 enum class Heartbeats : std::uint8_t {
-  merged,  // PING, PONG and broadcasts are one message, enabled whenever the link has capacity
+  merged,     // PING, PONG and broadcasts are one message, enabled whenever the link has capacity
   ping_pong,  // a timer sends PING and the peer replies with PONG, as on a server
 };
 
@@ -37,10 +37,10 @@ struct NodeSettings {
   // Some nodes do not know each other, so merged heartbeats must gossip about all nodes.
   bool partial_membership = false;
   std::uint8_t streams = 1;             // 1 or 2 FIFO streams per ordered pair of nodes
-  bool failure_detection = false;  // enables PFAIL, FAIL and automatic elections
-  bool timed_guards = false;  // model checks that compare clocks (timed driver)
-  bool power_loss = false;  // track the synced and written nodes.conf separately
-  bool can_crash = true;  // false: no crash faults, so nodes.conf is not tracked
+  bool failure_detection = false;       // enables PFAIL, FAIL and automatic elections
+  bool timed_guards = false;            // model checks that compare clocks (timed driver)
+  bool power_loss = false;              // track the synced and written nodes.conf separately
+  bool can_crash = true;                // false: no crash faults, so nodes.conf is not tracked
   bool full_coverage = true;            // cluster-require-full-coverage
   bool allow_replica_migration = true;  // cluster-allow-replica-migration
   sim::Duration node_timeout = sim::milliseconds(15000);

@@ -22,9 +22,9 @@ struct Todo {
   bool handle_failover = false;
   bool handle_manual_failover = false;
   // Atomic slot migration:
-  bool reconcile_jobs = false;  // slot ownership or the node's role changed
-  bool demoted = false;  // the node changed from master to replica
-  bool left_shard = false;  // the node's new master is in another shard
+  bool reconcile_jobs = false;          // slot ownership or the node's role changed
+  bool demoted = false;                 // the node changed from master to replica
+  bool left_shard = false;              // the node's new master is in another shard
   std::string cancel_jobs_reason = {};  // if not empty, all jobs are cancelled
 };
 
@@ -33,9 +33,9 @@ struct Context {
   const NodeSettings& settings;
   sim::Effects& effects;
   Todo todo = {};
-  Caller caller = {};  // sender of the current command
-  bool in_exec = false;  // the current command is part of a transaction
-  bool reply_later = false;  // set by a command that replies in a later event
+  Caller caller = {};                       // sender of the current command
+  bool in_exec = false;                     // the current command is part of a transaction
+  bool reply_later = false;                 // set by a command that replies in a later event
   std::optional<Reply> migrate_reply = {};  // set when a MIGRATE ends in this event
 
   DurableState& config() { return state.config; }

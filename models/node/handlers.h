@@ -70,11 +70,11 @@ struct CommandSpec {
     none,
     keys,
     slots,
-    ranges,  // slot ranges, two arguments each
-    nodes,  // node IDs
-    address,  // host and port
-    migrate,  // an address and keys, in MIGRATE syntax
-    setslot,  // a slot and an optional node ID
+    ranges,     // slot ranges, two arguments each
+    nodes,      // node IDs
+    address,    // host and port
+    migrate,    // an address and keys, in MIGRATE syntax
+    setslot,    // a slot and an optional node ID
     migration,  // slot ranges, and a node ID after each NODE keyword
   };
   std::string_view name = {};
@@ -91,16 +91,19 @@ struct CommandSpec {
 
   bool has(char flag) const { return flags.find(flag) != std::string_view::npos; }
 };
+using ArgKind = CommandSpec::ArgKind;
 
 constexpr CommandSpec with_args(CommandSpec spec, CommandSpec::ArgKind kind, int first, int last,
-                            int step = 1) {
+                                int step = 1) {
   spec.arg_kind = kind;
   spec.first = first;
   spec.last = last;
   spec.step = step;
   return spec;
 }
-constexpr CommandSpec one_key(CommandSpec spec) { return with_args(spec, CommandSpec::ArgKind::keys, 1, 1); }
+constexpr CommandSpec one_key(CommandSpec spec) {
+  return with_args(spec, CommandSpec::ArgKind::keys, 1, 1);
+}
 constexpr CommandSpec many_keys(CommandSpec spec, int last = -1, int step = 1) {
   return with_args(spec, CommandSpec::ArgKind::keys, 1, last, step);
 }

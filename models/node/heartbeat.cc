@@ -42,8 +42,9 @@ Header build_header(const Context& context, PacketType type) {
   header.replica = mine.replica;
   header.no_failover = mine.no_failover;
   header.paused = !mine.replica && state.memory.manual.running;
-  header.force_ack = state.memory.manual.running && mine.replica &&
-                     (type == PacketType::auth_request || context.settings.replica_signals_failover_end());
+  header.force_ack =
+      state.memory.manual.running && mine.replica &&
+      (type == PacketType::auth_request || context.settings.replica_signals_failover_end());
   header.offset = advertised_offset(context, header.paused);
   return header;
 }
@@ -58,7 +59,7 @@ GossipEntry gossip_entry(NodeId id, const NodeRecord& record) {
 
 // Adds up to `wanted` nodes that follow `from` in the node table, wrapping around at the end.
 void choose_successors(NodeId from, std::size_t wanted, const Context& context, NodeId to,
-                   NodeSet& chosen) {
+                       NodeSet& chosen) {
   const auto& nodes = context.state.config.nodes;
   auto at = nodes.upper_bound(from);
   for (std::size_t visited = 0; visited < nodes.size() && wanted > 0; ++visited) {
@@ -78,7 +79,8 @@ std::vector<GossipEntry> build_gossip(const Context& context, NodeId to) {
   const auto& nodes = context.state.config.nodes;
   const bool merged = context.settings.heartbeats == Heartbeats::merged;
   std::vector<GossipEntry> gossip;
-  if (merged && !context.settings.failure_detection && !context.settings.partial_membership) return gossip;
+  if (merged && !context.settings.failure_detection && !context.settings.partial_membership)
+    return gossip;
   NodeSet chosen;
   for (const auto& [id, record] : nodes) {
     if (record.pfail || record.fail) chosen.insert(id);

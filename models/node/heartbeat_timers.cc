@@ -69,7 +69,8 @@ void send_heartbeat(Context& context, sim::StepCode code) {
   send_packet(context, peer, build_packet(context, type, peer), step_b(code));
 }
 
-std::string format_heartbeat_step(const NodeState&, const NodeSettings& settings, sim::StepCode code) {
+std::string format_heartbeat_step(const NodeState&, const NodeSettings& settings,
+                                  sim::StepCode code) {
   return fmt::format("{} to {}{}", step_kind(code) == StepKind::ping ? "PING" : "heartbeat",
                      settings.directory[step_node(code)].name,
                      step_b(code) == protocol::kOutbound ? "" : " as a reply");

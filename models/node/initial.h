@@ -12,8 +12,8 @@
 namespace slotlab::node {
 
 struct InitialNode {
-  NodeId master = kNoNode;  // kNoNode for a master
-  Epoch config_epoch = 0;  // masters only
+  NodeId master = kNoNode;            // kNoNode for a master
+  Epoch config_epoch = 0;             // masters only
   std::vector<SlotClass> owned = {};  // masters only
 };
 
@@ -22,7 +22,7 @@ struct InitialNode {
 struct InitialView {
   std::optional<Epoch> current_epoch, last_vote_epoch;
   std::map<NodeId, Epoch> config_epochs;  // peers only
-  std::map<SlotClass, NodeId> owners;  // kNoNode: unassigned
+  std::map<SlotClass, NodeId> owners;     // kNoNode: unassigned
   std::map<SlotClass, NodeId> migrating_to, importing_from;
   std::map<NodeId, NodeId> masters_of;  // each peer's master; kNoNode: the peer is a master
   std::set<NodeId> suspected, failed, unknown;

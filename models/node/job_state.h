@@ -16,12 +16,12 @@ namespace slotlab::node {
 using protocol::JobId;
 
 enum class JobPhase : std::uint8_t {
-  pending,  // Redis target: waiting to start or restart
-  handshake,  // waiting for the peer's first reply
-  streaming,  // the target has the snapshot and receives further writes
-  paused,  // Valkey: the source has paused writes, or the target has requested the slots
-  granted,  // handoff granted; the source pauses writes until it learns the new owner
-  replicated,  // passive record on a replica or after a restart
+  pending,        // Redis target: waiting to start or restart
+  handshake,      // waiting for the peer's first reply
+  streaming,      // the target has the snapshot and receives further writes
+  paused,         // Valkey: the source has paused writes, or the target has requested the slots
+  granted,        // handoff granted; the source pauses writes until it learns the new owner
+  replicated,     // passive record on a replica or after a restart
   retry_pending,  // Redis: failed and will be retried
   // Terminal phases.
   done,
@@ -40,30 +40,33 @@ struct Job {
   std::uint8_t attempt = 0;  // Redis: connection number; wraps around
   bool retried = false;
   bool target_disconnected = false;  // source: the connection closed after the grant
-  std::string last_error = {};  // recorded only with keep_finished_jobs
+  std::string last_error = {};       // recorded only with keep_finished_jobs
   protocol::NodeId peer() const { return is_import ? source : target; }
   // True if the job is connected or connecting to its peer.
   bool active() const { return phase >= JobPhase::handshake && phase <= JobPhase::granted; }
   auto members() const {
-    return std::tie(id, is_import, source, target, slots, phase, attempt, retried, target_disconnected, last_error);
+    return std::tie(id, is_import, source, target, slots, phase, attempt, retried,
+                    target_disconnected, last_error);
   }
   bool operator==(const Job&) const = default;
 };
 
 // DEBUG switches with which tests suspend a migration, as on the server.
 struct DebugFlags {
-  bool prevent_pause = false;  // the source does not pause writes
+  bool prevent_pause = false;     // the source does not pause writes
   bool prevent_takeover = false;  // the target does not claim granted slots
   bool prevent_snapshot = false;  // Redis: the source reports that it is not ready
-  bool prevent_trim = false;  // Redis: keys of migrated slots are not deleted
-  bool drop_packets = false;  // incoming bus packets are dropped
-  auto members() const { return std::tie(prevent_pause, prevent_takeover, prevent_snapshot, prevent_trim, drop_packets); }
+  bool prevent_trim = false;      // Redis: keys of migrated slots are not deleted
+  bool drop_packets = false;      // incoming bus packets are dropped
+  auto members() const {
+    return std::tie(prevent_pause, prevent_takeover, prevent_snapshot, prevent_trim, drop_packets);
+  }
   bool operator==(const DebugFlags&) const = default;
 };
 
 struct Jobs {
-  std::vector<Job> list;    // newest first
-  std::uint8_t started_count = 0;  // jobs started by this node; used for job IDs
+  std::vector<Job> list;            // newest first
+  std::uint8_t started_count = 0;   // jobs started by this node; used for job IDs
   protocol::SlotSet pending_trims;  // Redis: slots whose keys are to be deleted
   DebugFlags debug_flags;
   auto members() const { return std::tie(list, started_count, pending_trims, debug_flags); }

@@ -16,9 +16,7 @@ struct FactWriter {
   const NodeSettings& settings;
   std::vector<sim::Fact> facts = {};
 
-  std::string name(NodeId id) const {
-    return id == kNoNode ? "none" : settings.directory[id].name;
-  }
+  std::string name(NodeId id) const { return id == kNoNode ? "none" : settings.directory[id].name; }
   std::string slot(std::size_t c) const {
     SlotSet one;
     one.add(static_cast<SlotClass>(c));
@@ -132,8 +130,8 @@ void write_jobs(FactWriter& out) {
   for (const Job& job : out.state.jobs.list) {
     if (is_finished(job.phase)) continue;
     const std::string direction = job.peer() == kNoNode ? ""
-                            : job.is_import         ? " from " + out.name(job.source)
-                                                  : " to " + out.name(job.target);
+                                  : job.is_import       ? " from " + out.name(job.source)
+                                                        : " to " + out.name(job.target);
     out.label(fmt::format("{} of {}{}", job.is_import ? "import" : "export",
                           protocol::format_slots(out.settings.slots, job.slots), direction),
               std::string(state_name(out.settings.migrations, job)));
@@ -146,7 +144,8 @@ void write_data(FactWriter& out) {
   const NodeRecord& mine = state.config.nodes.at(state.config.me);
   if (mine.replica && mine.master != kNoNode) {
     const bool follows = state.memory.replicating_from == mine.master;
-    out.label("data set", (follows ? "replicated from " : "not yet synced from ") + out.name(mine.master));
+    out.label("data set",
+              (follows ? "replicated from " : "not yet synced from ") + out.name(mine.master));
   }
   for (std::size_t i = 0; i < state.keys.size(); ++i) {
     if (state.keys[i].empty()) continue;

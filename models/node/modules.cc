@@ -86,11 +86,13 @@ const TimerHandlers& timer_handlers() {
       if (entry.steps == nullptr) continue;
       for (const TimerHandler& handler : entry.steps()) {
         TimerHandler& registered = handlers.at(static_cast<std::size_t>(handler.kind));
-        SIM_ASSERT(registered.fire == nullptr, std::string("two modules handle the same step kind"));
+        SIM_ASSERT(registered.fire == nullptr,
+                   std::string("two modules handle the same step kind"));
         registered = handler;
       }
     }
-    SIM_ASSERT(std::ranges::none_of(handlers, [](const TimerHandler& handler) { return handler.fire == nullptr; }),
+    SIM_ASSERT(std::ranges::none_of(
+                   handlers, [](const TimerHandler& handler) { return handler.fire == nullptr; }),
                std::string("a step kind has no handler"));
     return handlers;
   }();
@@ -118,12 +120,12 @@ void append_enabled_steps(const NodeState& state, const NodeSettings& settings, 
 }
 
 void append_enabled_cache_key(const NodeState& state, const NodeSettings& settings,
-                           std::vector<std::uint64_t>& out) {
+                              std::vector<std::uint64_t>& out) {
   const VolatileState& memory = state.memory;
   const bool cacheable = settings.timed_guards && memory.state_ok && !memory.election.scheduled &&
-                      !memory.election.due && !memory.manual.running && !memory.migration &&
-                      !memory.loading && memory.blacklist.empty() && state.expires.empty() &&
-                      state.jobs.list.empty() && state.jobs.pending_trims.empty();
+                         !memory.election.due && !memory.manual.running && !memory.migration &&
+                         !memory.loading && memory.blacklist.empty() && state.expires.empty() &&
+                         state.jobs.list.empty() && state.jobs.pending_trims.empty();
   if (!cacheable) return;
   // This runs after each event, on hundreds of records. The first eight bytes of a record contain
   // every field except the epoch, so copy them directly.

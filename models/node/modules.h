@@ -12,7 +12,7 @@ void append_enabled_steps(const NodeState& state, const NodeSettings& settings, 
 // and no election, migration or expiry is pending. Any state that a timer's enabling condition
 // reads must either be in the key or disable it.
 void append_enabled_cache_key(const NodeState& state, const NodeSettings& settings,
-                           std::vector<std::uint64_t>& out);
+                              std::vector<std::uint64_t>& out);
 const TimerHandler& find_handler(sim::StepCode code);
 // REQUIRES: a module handles the type of `message`.
 const MessageHandler& find_handler(const sim::Message& message);

@@ -8,12 +8,12 @@
 #include <utility>
 
 #include "models/node/before_sleep.h"
-#include "models/node/local_view.h"
 #include "models/node/commands/dispatch.h"
 #include "models/node/heartbeat_timers.h"
+#include "models/node/local_view.h"
 #include "models/node/migration/reconcile.h"
-#include "models/node/persistence/persistence.h"
 #include "models/node/modules.h"
+#include "models/node/persistence/persistence.h"
 #include "models/protocol/packet.h"
 #include "sim/base/assert.h"
 
@@ -24,7 +24,8 @@ namespace {
 // MIGRATE to this node in progress.
 void notify_disconnected(Context& context) {
   const auto message = std::make_shared<const protocol::Disconnected>();
-  for (const sim::ActorId caller : context.state.interrupted_clients) context.effects.reply(caller, message);
+  for (const sim::ActorId caller : context.state.interrupted_clients)
+    context.effects.reply(caller, message);
   context.state.interrupted_clients.clear();
   if (!context.settings.data_links) return;
   for (const auto& [id, record] : context.config().nodes) {

@@ -26,7 +26,7 @@ struct IncomingPacket {
   const Packet& packet;
   sim::ActorId from;
   NodeId sender = kNoNode;  // kNoNode while unknown or in handshake
-  bool is_reply = false;  // received on this node's outbound link
+  bool is_reply = false;    // received on this node's outbound link
 
   const Header& header() const { return packet.header; }
   NodeRecord& record() const { return *context.find(sender); }
@@ -42,8 +42,8 @@ bool is_heartbeat(PacketType type) {
 bool is_reply_packet(Context& context, const Packet& packet, std::uint8_t stream) {
   const PacketType type = packet.header.type;
   const bool repeated_meet = type == PacketType::meet &&
-                           context.settings.heartbeats == Heartbeats::merged &&
-                           context.find(packet.header.sender) != nullptr;
+                             context.settings.heartbeats == Heartbeats::merged &&
+                             context.find(packet.header.sender) != nullptr;
   if (type != PacketType::pong && type != PacketType::heartbeat && !repeated_meet) return false;
   return context.settings.streams == 1 || stream == protocol::kReplies;
 }
@@ -65,7 +65,7 @@ void apply_header(const IncomingPacket& in) {
   if (context.settings.timed_guards &&
       peer_state(context.state, in.sender).offset != header.offset) {
     update_peer_state(context, in.sender,
-                       [&](PeerState& memory) { memory.offset = header.offset; });
+                      [&](PeerState& memory) { memory.offset = header.offset; });
   }
   if (header.paused) on_paused_header(context, in.sender, header.offset);
   // Replies use a separate connection, so they can arrive after newer packets.
@@ -247,11 +247,12 @@ void handle_ping_or_meet(const IncomingPacket& in) {
              context.find(in.header().sender) == nullptr) {
     // The sender will detect the missing inbound link and send MEET.
     update_peer_state(context, in.header().sender,
-                       [](PeerState& memory) { memory.no_link = true; });
+                      [](PeerState& memory) { memory.no_link = true; });
   }
   const bool expects_pong = type == PacketType::ping || type == PacketType::meet;
   if (expects_pong && context.settings.heartbeats == Heartbeats::ping_pong) {
-    send_reply_packet(context, in.from, build_packet(context, PacketType::pong, in.header().sender));
+    send_reply_packet(context, in.from,
+                      build_packet(context, PacketType::pong, in.header().sender));
   }
 }
 
@@ -323,10 +324,13 @@ void apply_other(const IncomingPacket& in) {
 
 }  // namespace
 
-std::vector<MessageHandler> bus_messages() { return {make_message_handler<Packet, receive_packet>()}; }
+std::vector<MessageHandler> bus_messages() {
+  return {make_message_handler<Packet, receive_packet>()};
+}
 
 void receive_packet(Context& context, Sender from, const Packet& packet) {
-  if (context.state.jobs.debug_flags.drop_packets) return context.effects.note("packet dropped by the DEBUG filter");
+  if (context.state.jobs.debug_flags.drop_packets)
+    return context.effects.note("packet dropped by the DEBUG filter");
   const NodeRecord* record = context.find(packet.header.sender);
   const bool known = record != nullptr && !record->handshake;
   if (packet.header.sender == context.me()) {
@@ -334,10 +338,10 @@ void receive_packet(Context& context, Sender from, const Packet& packet) {
     return;
   }
   const IncomingPacket in{.context = context,
-                   .packet = packet,
-                   .from = from.actor,
-                   .sender = known ? packet.header.sender : kNoNode,
-                   .is_reply = is_reply_packet(context, packet, from.stream)};
+                          .packet = packet,
+                          .from = from.actor,
+                          .sender = known ? packet.header.sender : kNoNode,
+                          .is_reply = is_reply_packet(context, packet, from.stream)};
   if (known) {
     if (context.settings.failure_detection) {
       context.effects.rearm(make_step(StepKind::suspect, in.sender, 0));

@@ -79,7 +79,8 @@ void finish_loading(Context& context) {
   if (!context.memory().loading) return;
   const OpenSlots loaded = *std::exchange(context.memory().loading, std::nullopt);
   for (std::size_t i = 0; i < context.slot_classes(); ++i) {
-    if (loaded.migrating_to[i] != kNoNode) context.config().migrating_to[i] = loaded.migrating_to[i];
+    if (loaded.migrating_to[i] != kNoNode)
+      context.config().migrating_to[i] = loaded.migrating_to[i];
     if (loaded.importing_from[i] != kNoNode) {
       context.config().importing_from[i] = loaded.importing_from[i];
     }
@@ -91,12 +92,14 @@ void load(Context& context, sim::StepCode) {
   acknowledge(context, context.memory().replicating_from, context.memory().offset);
 }
 
-std::string format_loading_step(const NodeState& state, const NodeSettings& settings, sim::StepCode) {
+std::string format_loading_step(const NodeState& state, const NodeSettings& settings,
+                                sim::StepCode) {
   return fmt::format("loads the snapshot from {}",
                      settings.directory[state.memory.replicating_from].name);
 }
 
-std::string format_full_sync_step(const NodeState&, const NodeSettings& settings, sim::StepCode code) {
+std::string format_full_sync_step(const NodeState&, const NodeSettings& settings,
+                                  sim::StepCode code) {
   return fmt::format("requests a full sync from {}", settings.directory[step_node(code)].name);
 }
 
@@ -127,9 +130,8 @@ void detach(Context& context, NodeId replica) {
 
 std::string format_detach_step(const NodeState&, const NodeSettings& settings, sim::StepCode code) {
   const std::string& name = settings.directory[step_node(code)].name;
-  return step_b(code) == kProcessEnded
-             ? fmt::format("detects that replica {} crashed", name)
-             : fmt::format("connection to replica {} times out", name);
+  return step_b(code) == kProcessEnded ? fmt::format("detects that replica {} crashed", name)
+                                       : fmt::format("connection to replica {} times out", name);
 }
 
 // Replies with a snapshot if this node is the requested master and is not blocked.
@@ -199,7 +201,8 @@ void leave_replication(Context& context) {
   context.memory().syncing.clear();
 }
 
-void propagate_set(Context& context, SlotClass slot, const std::string& key, const StoredValue& stored) {
+void propagate_set(Context& context, SlotClass slot, const std::string& key,
+                   const StoredValue& stored) {
   feed_exports(context, {.slot = slot, .key = key, .value = stored.value, .ttl_ms = stored.ttl_ms});
   if (context.memory().attached.empty()) return;
   ReplicatedCommand command;
@@ -226,7 +229,8 @@ void propagate_job(Context& context, const Job& job) {
   message.job = job.id;
   message.slots = job.slots;
   message.imports = job.is_import;
-  message.phase = static_cast<std::uint8_t>(is_finished(job.phase) ? job.phase : JobPhase::replicated);
+  message.phase =
+      static_cast<std::uint8_t>(is_finished(job.phase) ? job.phase : JobPhase::replicated);
   message.reason = job.last_error;
   propagate(context, std::move(message));
 }
@@ -285,7 +289,8 @@ bool advance_replication_offset(Context& context, NodeId master, std::uint64_t o
 }
 
 ApplyResult apply_replicated(Context& context, const protocol::ReplicatedCommand& command) {
-  if (!advance_replication_offset(context, command.master, command.offset)) return ApplyResult::ignored;
+  if (!advance_replication_offset(context, command.master, command.offset))
+    return ApplyResult::ignored;
   switch (command.kind) {
     case ReplicatedCommand::Kind::set:
       store_key_in(context, command.slot, command.key,

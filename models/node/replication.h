@@ -17,7 +17,8 @@ namespace slotlab::node {
 void leave_replication(Context& context);
 
 // Propagates a write to the attached replicas and to the target of any export of the slot.
-void propagate_set(Context& context, SlotClass slot, const std::string& key, const StoredValue& stored);
+void propagate_set(Context& context, SlotClass slot, const std::string& key,
+                   const StoredValue& stored);
 void propagate_delete(Context& context, SlotClass slot, const std::string& key);
 // Replicates a SETSLOT. Returns the offset that the replicas must acknowledge.
 std::uint64_t propagate_setslot(Context& context, const std::vector<std::string>& args);

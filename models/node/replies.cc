@@ -45,7 +45,7 @@ bool has_any_keys(const NodeState& state) {
 }
 
 std::string format_dialect_text(const Context& context, protocol::ServerString text,
-                std::initializer_list<std::string_view> arguments) {
+                                std::initializer_list<std::string_view> arguments) {
   fmt::dynamic_format_arg_store<fmt::format_context> store;
   for (const std::string_view argument : arguments) store.push_back(argument);
   return fmt::vformat(context.settings.dialect.text(text), store);

@@ -37,6 +37,6 @@ bool has_any_keys(const NodeState& state);
 
 // Formats the modelled release's version of `text` with `arguments`.
 std::string format_dialect_text(const Context& context, protocol::ServerString text,
-                std::initializer_list<std::string_view> arguments = {});
+                                std::initializer_list<std::string_view> arguments = {});
 
 }  // namespace slotlab::node

@@ -38,13 +38,13 @@ using protocol::SlotSet;
 // SOURCE: Redis 7.0.15, clusterNode in src/cluster.h.
 struct NodeRecord {
   bool replica = false;  // role flag; false: master
-  bool pfail = false;  // PFAIL: suspected locally
-  bool fail = false;  // FAIL: confirmed by a quorum
+  bool pfail = false;    // PFAIL: suspected locally
+  bool fail = false;     // FAIL: confirmed by a quorum
   bool handshake = false;
   bool no_addr = false;
   bool no_failover = false;
   NodeId master = kNoNode;  // a replica's master; kNoNode if unknown
-  NodeId shard = kNoNode;  // 7.2+: shard ID, represented by the node that created the shard
+  NodeId shard = kNoNode;   // 7.2+: shard ID, represented by the node that created the shard
   Epoch config_epoch = 0;
   auto members() const {
     return std::tie(replica, pfail, fail, handshake, no_addr, no_failover, master, config_epoch,
@@ -60,7 +60,7 @@ struct DurableState {
   Epoch last_vote_epoch = 0;
   sim::FlatMap<NodeId, NodeRecord> nodes;  // includes `me`
   SlotMap owner;                           // kNoNode: unassigned
-  SlotMap migrating_to, importing_from;  // kNoNode: not set
+  SlotMap migrating_to, importing_from;    // kNoNode: not set
   auto members() const {
     return std::tie(me, current_epoch, last_vote_epoch, nodes, owner, migrating_to, importing_from);
   }
@@ -69,14 +69,15 @@ struct DurableState {
 
 // Volatile per-peer state.
 struct PeerState {
-  NodeSet fail_reports;  // nodes that report this peer as failing
-  bool fail_undo_elapsed = false;     // FAIL for longer than twice the node timeout
-  bool voted_recently = false;  // this node recently voted for a replica of this peer
-  bool migrate_target = false;  // eligible for replica migration (MIGRATE_TO)
-  bool no_link = false;  // no outbound link, for example after the peer restarted
-  std::uint64_t offset = 0;  // last advertised replication offset
+  NodeSet fail_reports;            // nodes that report this peer as failing
+  bool fail_undo_elapsed = false;  // FAIL for longer than twice the node timeout
+  bool voted_recently = false;     // this node recently voted for a replica of this peer
+  bool migrate_target = false;     // eligible for replica migration (MIGRATE_TO)
+  bool no_link = false;            // no outbound link, for example after the peer restarted
+  std::uint64_t offset = 0;        // last advertised replication offset
   auto members() const {
-    return std::tie(fail_reports, fail_undo_elapsed, voted_recently, migrate_target, no_link, offset);
+    return std::tie(fail_reports, fail_undo_elapsed, voted_recently, migrate_target, no_link,
+                    offset);
   }
   bool operator==(const PeerState&) const = default;
 };
@@ -84,8 +85,8 @@ struct PeerState {
 // A replica's election. SOURCE: failover_auth_* in clusterState.
 struct Election {
   bool scheduled = false;  // failover_auth_time is set and not yet expired
-  bool due = false;  // the election delay has elapsed
-  bool sent = false;  // AUTH_REQUEST has been sent
+  bool due = false;        // the election delay has elapsed
+  bool sent = false;       // AUTH_REQUEST has been sent
   Epoch epoch = 0;
   std::uint8_t votes = 0;
   std::uint8_t rank = 0;
@@ -96,7 +97,7 @@ struct Election {
 struct ManualFailover {
   bool running = false;  // mf_end is set
   bool can_start = false;
-  NodeId replica = kNoNode;  // master side: the replica that sent MFSTART
+  NodeId replica = kNoNode;   // master side: the replica that sent MFSTART
   bool offset_known = false;  // replica side: master_offset is valid
   std::uint64_t master_offset = 0;
   auto members() const {
@@ -112,7 +113,7 @@ struct PendingSetslot {
   std::uint32_t connection = 0;
   bool times_out = true;     // false: TIMEOUT 0
   std::uint64_t offset = 0;  // replication offset that the replicas must acknowledge
-  std::uint8_t needed = 0;  // number of acknowledgements required
+  std::uint8_t needed = 0;   // number of acknowledgements required
   NodeSet acknowledged;
   auto members() const {
     return std::tie(args, caller, connection, times_out, offset, needed, acknowledged);
@@ -143,23 +144,23 @@ enum class RejoinDelay : std::uint8_t { after_minority = 0, none = 1, after_star
 
 struct VolatileState {
   sim::FlatMap<NodeId, PeerState> peers;  // non-default entries only
-  SlotSet not_claiming;  // slots missing from their owner's last header
-  NodeSet blacklist;  // forgotten nodes that gossip must not add again
-  bool state_ok = false;                   // cluster state
-  std::uint8_t size = 1;                   // masters with slots, as of the last evaluation
+  SlotSet not_claiming;                   // slots missing from their owner's last header
+  NodeSet blacklist;                      // forgotten nodes that gossip must not add again
+  bool state_ok = false;                  // cluster state
+  std::uint8_t size = 1;                  // masters with slots, as of the last evaluation
   RejoinDelay rejoin_delay = RejoinDelay::none;
   Election election;
   ManualFailover manual;
-  NodeId replicating_from = kNoNode;  // the master, while the link is up and in sync
-  std::optional<OpenSlots> loading;  // set while the master's snapshot is loading
-  NodeSet attached;  // connected replicas
-  NodeSet syncing;  // attached replicas that are still loading the snapshot
+  NodeId replicating_from = kNoNode;    // the master, while the link is up and in sync
+  std::optional<OpenSlots> loading;     // set while the master's snapshot is loading
+  NodeSet attached;                     // connected replicas
+  NodeSet syncing;                      // attached replicas that are still loading the snapshot
   std::uint64_t offset = 0;             // own replication offset, produced or processed
   std::vector<PendingSetslot> pending;  // in arrival order
   std::map<Caller, Connection> connections;  // non-default entries only
-  std::optional<Migration> migration;  // the MIGRATE that blocks the node
-  std::vector<WaitingCommand> waiting;  // postponed commands, in arrival order
-  std::uint8_t data_connection = 0;  // ID of the current MIGRATE connection
+  std::optional<Migration> migration;        // the MIGRATE that blocks the node
+  std::vector<WaitingCommand> waiting;       // postponed commands, in arrival order
+  std::uint8_t data_connection = 0;          // ID of the current MIGRATE connection
   auto members() const {
     return std::tie(peers, not_claiming, blacklist, state_ok, size, rejoin_delay, election, manual,
                     replicating_from, loading, attached, syncing, offset, pending, connections,
@@ -171,18 +172,19 @@ struct VolatileState {
 struct NodeState {
   DurableState config;  // the in-memory cluster configuration
   VolatileState memory;
-  std::vector<Keys> keys;  // indexed by slot class
+  std::vector<Keys> keys;                 // indexed by slot class
   std::map<std::string, Expiry> expires;  // keys with a TTL
   // Keys deleted in memory but not in the AOF. A restart restores them.
   std::map<std::string, UnloggedDeletion> unlogged;
   // Clients that were waiting for a reply at a crash. The restart resets their connections.
   std::set<sim::ActorId> interrupted_clients;
-  Jobs jobs;  // empty unless the run uses atomic slot migration
+  Jobs jobs;             // empty unless the run uses atomic slot migration
   DurableState written;  // nodes.conf in the operating system's page cache
   // nodes.conf as of the last fsync. Equals `written` unless power loss faults are enabled.
   DurableState synced;
   auto members() const {
-    return std::tie(config, memory, keys, expires, unlogged, interrupted_clients, jobs, written, synced);
+    return std::tie(config, memory, keys, expires, unlogged, interrupted_clients, jobs, written,
+                    synced);
   }
   bool operator==(const NodeState&) const = default;
 };

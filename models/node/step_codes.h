@@ -15,7 +15,7 @@ enum class StepKind : std::uint8_t {
   heartbeat,  // a: peer, b: stream. A merged heartbeat
   ping,       // a: peer. The timer that sends the next PING
   // replication.cc
-  full_sync,  // a: master. The replica requests a snapshot
+  full_sync,      // a: master. The replica requests a snapshot
   load_snapshot,  // the replica finishes loading the snapshot
   // commands/replicated_setslot.cc
   setslot_timeout,  // b: index of the pending command
@@ -24,31 +24,31 @@ enum class StepKind : std::uint8_t {
   // serving/keyspace.cc
   key_expiry,  // a: index in NodeState::expires, b: logical expiry or deletion
   // failover/steps.cc
-  suspect,  // a: peer, b: whether it is reachable. Sets PFAIL
-  report_timeout,  // a: failing node, b: reporter
-  fail_undo_timeout,   // a: peer. FAIL for longer than twice the node timeout
-  vote_cooldown,  // a: master. Clears voted_recently
+  suspect,            // a: peer, b: whether it is reachable. Sets PFAIL
+  report_timeout,     // a: failing node, b: reporter
+  fail_undo_timeout,  // a: peer. FAIL for longer than twice the node timeout
+  vote_cooldown,      // a: master. Clears voted_recently
   election_scheduled,
   election_due,
   election_timeout,
   manual_failover_timeout,
   update_cluster_state,  // b: end of the rejoin delay, or periodic re-evaluation
-  membership_timeout,  // a: node, b: blacklist expiry, handshake timeout or incoming MEET
-  migrate_replica,     // a: orphaned master
+  membership_timeout,    // a: node, b: blacklist expiry, handshake timeout or incoming MEET
+  migrate_replica,       // a: orphaned master
   // serving/migrate.cc
-  migrate_connect,  // connects and sends all commands
-  migrate_refused,  // no process is listening
+  migrate_connect,          // connects and sends all commands
+  migrate_refused,          // no process is listening
   migrate_connect_timeout,  // a partition prevents the connection
-  migrate_read_timeout,  // no reply from an unreachable target
-  migrate_slow_target,  // a reachable target does not reply in time
-  migrate_reset,  // the target crashed
+  migrate_read_timeout,     // no reply from an unreachable target
+  migrate_slow_target,      // a reachable target does not reply in time
+  migrate_reset,            // the target crashed
   // migration/exchange.cc. a: the job's initiator, b: the job number
-  job_resume,  // continues after a DEBUG flag is cleared
+  job_resume,         // continues after a DEBUG flag is cleared
   job_pause_timeout,  // the write pause expires
-  job_disconnect,  // the peer crashed
-  job_timeout,  // no traffic from the peer within repl-timeout
-  job_start,  // Redis: starts or retries an import
-  trim_slots,  // Redis: deletes the keys of migrated slots
+  job_disconnect,     // the peer crashed
+  job_timeout,        // no traffic from the peer within repl-timeout
+  job_start,          // Redis: starts or retries an import
+  trim_slots,         // Redis: deletes the keys of migrated slots
 };
 // trim_slots must remain the last enumerator.
 inline constexpr std::size_t kStepKinds = static_cast<std::size_t>(StepKind::trim_slots) + 1;

@@ -57,7 +57,8 @@ std::optional<Condition> parse_condition(std::string_view text) {
 std::string format_condition(const Condition& condition) {
   for (const auto& [keyword, test] : kKeywords) {
     if (test != condition.test) continue;
-    return has_no_operand(test) ? std::string(keyword) : std::string(keyword) + " " + condition.text;
+    return has_no_operand(test) ? std::string(keyword)
+                                : std::string(keyword) + " " + condition.text;
   }
   return {};
 }

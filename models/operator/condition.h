@@ -12,13 +12,13 @@ namespace slotlab::oper {
 
 struct Condition {
   enum class Test : std::uint8_t {
-    is,  // the reply equals `text`
-    is_not,  // a reply arrived and differs from `text`
-    contains,  // the reply contains `text`
-    lacks,  // a reply arrived and does not contain `text`
+    is,           // the reply equals `text`
+    is_not,       // a reply arrived and differs from `text`
+    contains,     // the reply contains `text`
+    lacks,        // a reply arrived and does not contain `text`
     begins_with,  // the reply starts with `text`, such as an error code
-    failed,  // error reply, no reply, or skipped step
-    succeeded,  // any reply other than an error
+    failed,       // error reply, no reply, or skipped step
+    succeeded,    // any reply other than an error
   };
   Test test = Test::succeeded;
   std::string text;  // empty for failed and succeeded

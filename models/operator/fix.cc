@@ -66,7 +66,8 @@ void choose_owner(Planner& planner, SlotRoles& roles) {
   for (const std::size_t node : roles.owners) {
     if (node == owner) continue;
     planner.unassign(node);
-    planner.setslot(node, "NODE", owner, planner.is_redis_trib() ? OnError::proceed : OnError::stop);
+    planner.setslot(node, "NODE", owner,
+                    planner.is_redis_trib() ? OnError::proceed : OnError::stop);
     planner.setslot(node, "IMPORTING", owner);
     remove_node(roles.migrating, node);
     remove_node(roles.importing, node);
@@ -93,7 +94,8 @@ void fix_importing(const Tool& tool, Planner& planner, const SlotRoles& roles) {
 }
 
 // Case 3: several nodes are importing the slot and none of them has keys.
-void fix_multiple_importers(Planner& planner, const std::vector<NodeSnapshot>& snapshots, const SlotRoles& roles) {
+void fix_multiple_importers(Planner& planner, const std::vector<NodeSnapshot>& snapshots,
+                            const SlotRoles& roles) {
   const std::size_t from = roles.migrating.front();
   const std::size_t target = snapshots[from].migrating_to;
   const bool target_is_importing =
@@ -125,15 +127,17 @@ void fix_coverage(const Tool& tool, Planner& planner) {
 // unassigned.
 void fix_open_slot(const Tool& tool, Planner& planner, const std::vector<NodeSnapshot>& snapshots) {
   SlotRoles roles = classify_masters(planner, snapshots);
-  bool covered = std::any_of(snapshots.begin(), snapshots.end(), [](const NodeSnapshot& node) { return node.owns; });
+  bool covered = std::any_of(snapshots.begin(), snapshots.end(),
+                             [](const NodeSnapshot& node) { return node.owns; });
   if (!roles.owner) {
     choose_owner(planner, roles);
     covered = true;
   }
   const std::size_t migrating = roles.migrating.size(), importing = roles.importing.size();
   const bool only_migrating = migrating == 1 && importing == 0;
-  const bool may_close = only_migrating && ((!planner.is_redis_trib() && roles.migrating[0] == *roles.owner) ||
-                                   planner.key_count(roles.migrating[0]) == 0);
+  const bool may_close =
+      only_migrating && ((!planner.is_redis_trib() && roles.migrating[0] == *roles.owner) ||
+                         planner.key_count(roles.migrating[0]) == 0);
   if (migrating == 1 && importing == 1) {
     planner.move_slot(roles.migrating[0], roles.importing[0], true);
     return;
@@ -143,7 +147,8 @@ void fix_open_slot(const Tool& tool, Planner& planner, const std::vector<NodeSna
     if (!covered) planner.cover(*roles.owner);  // the owner has all keys at this point
     return;
   }
-  if (migrating == 1 && importing > 1 && !planner.is_redis_trib() && !has_any_keys(planner, roles.importing)) {
+  if (migrating == 1 && importing > 1 && !planner.is_redis_trib() &&
+      !has_any_keys(planner, roles.importing)) {
     fix_multiple_importers(planner, snapshots, roles);
   } else if (may_close) {
     planner.set_stable(roles.migrating[0]);
@@ -156,7 +161,8 @@ void fix_open_slot(const Tool& tool, Planner& planner, const std::vector<NodeSna
 // Implements --cluster-search-multiple-owners. Only closed slots need it, because fixing an open
 // slot leaves one owner. The other owners are not set to importing before their keys are moved, so
 // they reject MIGRATE.
-void fix_multiple_owners(const Tool& tool, Planner& planner, const std::vector<NodeSnapshot>& snapshots) {
+void fix_multiple_owners(const Tool& tool, Planner& planner,
+                         const std::vector<NodeSnapshot>& snapshots) {
   const std::vector<std::size_t> owners = find_owners(planner, snapshots);
   if (owners.size() < 2) return;
   const std::size_t owner = find_node_with_most_keys(planner, owners);
@@ -177,16 +183,20 @@ ToolPlan plan_fix(const Tool& tool, const std::vector<NodeSnapshot>& snapshots) 
     planner.fail("no master is reachable");
     return planner.finish();
   }
-  const auto any = [&](auto predicate) { return std::any_of(snapshots.begin(), snapshots.end(), predicate); };
+  const auto any = [&](auto predicate) {
+    return std::any_of(snapshots.begin(), snapshots.end(), predicate);
+  };
   const bool open = any([](const NodeSnapshot& node) {
-    return node.replied && (node.migrating_to != kNoNodeIndex || node.importing_from != kNoNodeIndex);
+    return node.replied &&
+           (node.migrating_to != kNoNodeIndex || node.importing_from != kNoNodeIndex);
   });
   const bool owned = any([](const NodeSnapshot& node) { return node.owns; });
   if (!open && owned) {
     if (tool.search_multiple_owners) fix_multiple_owners(tool, planner, snapshots);
     return planner.finish();
   }
-  const bool has_unreachable_master = any([](const NodeSnapshot& node) { return node.listed && !node.replied; });
+  const bool has_unreachable_master =
+      any([](const NodeSnapshot& node) { return node.listed && !node.replied; });
   if (has_unreachable_master && !planner.is_redis_trib() && !tool.unreachable_masters) {
     planner.fail("a master is unreachable, so fixing is unsafe");
     return planner.finish();

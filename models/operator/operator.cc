@@ -22,7 +22,8 @@ using protocol::ReplyMessage;
 void check_step(const Step& step) {
   const bool sends = !step.args.empty();
   if (sends == step.move.has_value()) {
-    throw std::invalid_argument("step " + step.label + " must either send a command or migrate keys");
+    throw std::invalid_argument("step " + step.label +
+                                " must either send a command or migrate keys");
   }
   if (step.target == sim::kNoActor)
     throw std::invalid_argument("step " + step.label + ": no target");
@@ -30,7 +31,8 @@ void check_step(const Step& step) {
     throw std::invalid_argument("step " + step.label + ": retries must be 0..254");
   }
   if (step.until && step.move) {
-    throw std::invalid_argument("step " + step.label + ": 'until' cannot be used when migrating keys");
+    throw std::invalid_argument("step " + step.label +
+                                ": 'until' cannot be used when migrating keys");
   }
   if (step.move && (step.move->batch < 1 || step.move->batch > 1000)) {
     throw std::invalid_argument("step " + step.label + ": keys per MIGRATE must be 1..1000");
@@ -66,8 +68,9 @@ const StepResult kSuccess{.status = StepResult::Status::ok, .text = {}};
 
 // Builds a MIGRATE command. `address` is the target's host and port when the command is sent, and
 // its name when the command is displayed.
-std::vector<std::string> make_migrate_args(const MigrateKeys& move, std::vector<std::string> address,
-                                       std::string empty_key, const std::vector<std::string>& keys) {
+std::vector<std::string> make_migrate_args(const MigrateKeys& move,
+                                           std::vector<std::string> address, std::string empty_key,
+                                           const std::vector<std::string>& keys) {
   std::vector<std::string> args = {"MIGRATE"};
   args.insert(args.end(), address.begin(), address.end());
   args.insert(args.end(), {std::move(empty_key), "0", std::to_string(move.timeout_ms)});
@@ -161,8 +164,8 @@ void Operator::send(sim::Effects& effects) {
   } else if (state_.keys.empty()) {
     command->args = make_getkeys_args(*step.move);
   } else {
-    command->args = make_migrate_args(*step.move, {step.move->host, std::to_string(step.move->port)},
-                                   "", state_.keys);
+    command->args = make_migrate_args(
+        *step.move, {step.move->host, std::to_string(step.move->port)}, "", state_.keys);
   }
   command->connection = state_.connection;
   state_.waiting = true;
@@ -202,8 +205,8 @@ void Operator::receive(sim::ActorId from, std::uint8_t, const sim::Message& mess
     on_keys_reply(message);
   } else {
     if (probe_plan_ && !state_.planned) {
-      record_probe_reply(*probe_plan_->tool, state_.finished, response->reply.text, response->reply.number,
-                  state_.snapshots);
+      record_probe_reply(*probe_plan_->tool, state_.finished, response->reply.text,
+                         response->reply.number, state_.snapshots);
     }
     on_command_reply(response->reply, effects);
   }
@@ -211,8 +214,9 @@ void Operator::receive(sim::ActorId from, std::uint8_t, const sim::Message& mess
 
 void Operator::on_command_reply(const Reply& reply, sim::Effects& effects) {
   const bool needs_text = current_step().until || !dependents_->empty();
-  const StepResult result{.status = StepResult::Status::ok,
-                          .text = needs_text ? replace_ids_with_names(flatten_reply(reply)) : std::string()};
+  const StepResult result{
+      .status = StepResult::Status::ok,
+      .text = needs_text ? replace_ids_with_names(flatten_reply(reply)) : std::string()};
   if (current_step().until && !matches(result, *current_step().until)) {
     retry_or_abort("condition not met: " + format_condition(*current_step().until), effects);
   } else {
@@ -240,7 +244,8 @@ void Operator::start_tool_plan() {
 // A controller probes again after every step, successful or not, until no work is left. Returns
 // false if this operator is not a controller or is still probing.
 bool Operator::restart_probing() {
-  if (!probe_plan_ || probe_plan_->tool->kind != ToolKind::controller || !state_.planned) return false;
+  if (!probe_plan_ || probe_plan_->tool->kind != ToolKind::controller || !state_.planned)
+    return false;
   set_plan(probe_plan_);
   state_ = OperatorState{};
   return true;
@@ -393,7 +398,8 @@ sim::EventLabel Operator::describe_step(sim::StepCode code) const {
   if (step.move && state_.keys.empty()) {
     display_text = join_with_spaces(make_getkeys_args(*step.move));
   } else if (step.move) {
-    display_text = join_with_spaces(make_migrate_args(*step.move, {step.move->to_name}, "\"\"", state_.keys));
+    display_text =
+        join_with_spaces(make_migrate_args(*step.move, {step.move->to_name}, "\"\"", state_.keys));
   }
   // In a key migration step, GETKEYSINSLOT carries the step label and MIGRATE does not.
   return {.to = step.target_name,
@@ -405,7 +411,7 @@ std::string Operator::describe_message(const sim::Message& message) const {
   if (dynamic_cast<const protocol::Disconnected*>(&message) != nullptr) return "connection closed";
   const auto* response = dynamic_cast<const ReplyMessage*>(&message);
   return response == nullptr ? Actor::describe_message(message)
-                           : replace_ids_with_names(protocol::text(response->reply));
+                             : replace_ids_with_names(protocol::text(response->reply));
 }
 
 std::string Operator::format_error() const { return replace_ids_with_names(state_.error); }
@@ -431,14 +437,17 @@ sim::Fact Operator::make_progress_fact() const {
     case Progress::aborted:
       if (state_.finished == 0) return make_fact("aborted", "aborted before the first step");
       return make_fact("aborted", fmt::format("aborted after step {}",
-                                       plan_->steps[state_.finished - 1u].label));
+                                              plan_->steps[state_.finished - 1u].label));
     case Progress::refused:
-      if (probe_plan_ == plan_ && state_.planned) return make_fact("refused", "refused to run: " + format_error());
-      return make_fact("refused", fmt::format("step {} refused: {}", current_step().label, format_error()));
+      if (probe_plan_ == plan_ && state_.planned)
+        return make_fact("refused", "refused to run: " + format_error());
+      return make_fact("refused",
+                       fmt::format("step {} refused: {}", current_step().label, format_error()));
     case Progress::running:
       break;
   }
-  sim::Fact fact = make_fact(current_step().label, fmt::format("step {} next", current_step().label));
+  sim::Fact fact =
+      make_fact(current_step().label, fmt::format("step {} next", current_step().label));
   fact.routine = true;
   return fact;
 }
@@ -449,10 +458,13 @@ std::vector<sim::Fact> Operator::local_view() const {
   if (!state_.keys.empty()) {
     facts.push_back(sim::make_labelled_fact("keys to migrate", join_with_spaces(state_.keys)));
   }
-  if (state_.waiting) facts.push_back(sim::make_phrase_fact("waits for", current_step().target_name));
-  if (is_blocked_on_dependency()) facts.push_back(sim::make_phrase_fact("waits until", current_step().after->description));
+  if (state_.waiting)
+    facts.push_back(sim::make_phrase_fact("waits for", current_step().target_name));
+  if (is_blocked_on_dependency())
+    facts.push_back(sim::make_phrase_fact("waits until", current_step().after->description));
   if (state_.failed_attempts > 0)
-    facts.push_back(sim::make_labelled_fact("failed attempts", std::to_string(state_.failed_attempts)));
+    facts.push_back(
+        sim::make_labelled_fact("failed attempts", std::to_string(state_.failed_attempts)));
   return facts;
 }
 

@@ -30,19 +30,19 @@ enum class Progress : std::uint8_t {
 struct OperatorState {
   std::uint16_t finished = 0;  // steps finished or skipped
   Progress progress = Progress::running;
-  bool waiting = false;  // a command was sent and its reply is outstanding
+  bool waiting = false;              // a command was sent and its reply is outstanding
   std::uint8_t failed_attempts = 0;  // failed attempts at the current step
-  std::uint8_t connection = 0;  // incremented on a timeout, so that a late reply is ignored
+  std::uint8_t connection = 0;       // incremented on a timeout, so that a late reply is ignored
   std::set<std::uint16_t> enabled_conditionals;  // later steps whose `only_if` condition is met
-  std::vector<std::string> keys;  // returned by GETKEYSINSLOT, to be migrated next
+  std::vector<std::string> keys;                 // returned by GETKEYSINSLOT, to be migrated next
   std::string error;  // the error that ended the plan, as received ("ERR ..."), if any
   std::vector<NodeSnapshot> snapshots;  // tools only: probe results, which determine the plan
-  bool planned = false;  // tools only: probing is complete and the computed plan is running
+  bool planned = false;         // tools only: probing is complete and the computed plan is running
   bool dependency_met = false;  // the dependency of the current step is satisfied
 
   auto members() const {
-    return std::tie(finished, progress, waiting, failed_attempts, connection, enabled_conditionals, keys, error, snapshots,
-                    planned, dependency_met);
+    return std::tie(finished, progress, waiting, failed_attempts, connection, enabled_conditionals,
+                    keys, error, snapshots, planned, dependency_met);
   }
   bool operator==(const OperatorState&) const = default;
 };

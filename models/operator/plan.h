@@ -18,15 +18,15 @@
 namespace slotlab::oper {
 
 enum class OnError : std::uint8_t {
-  stop,  // end the plan and report the error
+  stop,     // end the plan and report the error
   proceed,  // record the error and continue with the next step
-  retry,  // resend the command up to `max_retries` times, then end the plan
+  retry,    // resend the command up to `max_retries` times, then end the plan
 };
 
 enum class OnNoReply : std::uint8_t {
-  wait,  // wait indefinitely; resend the command if its reply was lost
-  stop,  // end the plan
-  skip,  // continue with the next step
+  wait,   // wait indefinitely; resend the command if its reply was lost
+  stop,   // end the plan
+  skip,   // continue with the next step
   retry,  // resend the command up to `max_retries` times, then end the plan
 };
 
@@ -63,7 +63,7 @@ struct MigrateKeys {
 struct Dependency {
   sim::ActorId actor = sim::kNoActor;
   std::uint16_t finished = 0;  // required number of finished steps; 0: ended with any outcome
-  std::string description;  // description, such as "second has ended"
+  std::string description;     // description, such as "second has ended"
 };
 
 struct Step {
@@ -71,12 +71,12 @@ struct Step {
   sim::ActorId target = sim::kNoActor;
   std::string target_name;
   std::vector<std::string> args;  // the command to send; empty if `move` is set
-  std::string display_text;  // the command with node ids replaced by names
+  std::string display_text;       // the command with node ids replaced by names
   std::optional<MigrateKeys> move;
   std::vector<std::string> ignored_errors;  // errors with these prefixes count as success
-  std::optional<OnlyIf> only_if;  // the step is skipped unless this matches
-  std::optional<Dependency> after;  // the step is blocked until this is satisfied
-  std::optional<Condition> until;  // resend until the reply matches; invalid with `move`
+  std::optional<OnlyIf> only_if;            // the step is skipped unless this matches
+  std::optional<Dependency> after;          // the step is blocked until this is satisfied
+  std::optional<Condition> until;           // resend until the reply matches; invalid with `move`
   ErrorPolicy policy;
 };
 

@@ -28,11 +28,11 @@ void Planner::migrate_keys(std::size_t from, std::size_t to, bool replace) {
   Step step = make_step(from);
   const ToolNode& target = tool_.nodes[to];
   step.move = MigrateKeys{.slot = slot_,
-                       .to = target.actor,
-                       .to_name = target.name,
-                       .host = target.ip,
-                       .port = target.port,
-                       .replace = replace};
+                          .to = target.actor,
+                          .to_name = target.name,
+                          .host = target.ip,
+                          .port = target.port,
+                          .replace = replace};
   plan_.steps.push_back(std::move(step));
 }
 
@@ -66,8 +66,8 @@ void Planner::move_slot(std::size_t from, std::size_t to, bool fixing) {
   }
   std::vector<std::string> ignored_errors = {"ERR Please use SETSLOT only with masters."};
   if (tool_.version == ToolVersion::valkey_cli_8_0) {
-    ignored_errors.insert(ignored_errors.end(),
-                   {"ERR Please use SETSLOT only with primaries.", "UNBLOCKED", "NOREPLICAS"});
+    ignored_errors.insert(ignored_errors.end(), {"ERR Please use SETSLOT only with primaries.",
+                                                 "UNBLOCKED", "NOREPLICAS"});
   }
   setslot(to, "NODE", to);
   setslot(from, "NODE", to, fixing ? OnError::proceed : OnError::stop, ignored_errors);

@@ -45,7 +45,8 @@ void distribute_remainder(std::vector<Balance>& nodes) {
 }
 
 // Moves the lowest `count` slots of `source` to `target`.
-void transfer_slots(Balance& source, Balance& target, std::int64_t count, std::vector<SlotMove>& moves) {
+void transfer_slots(Balance& source, Balance& target, std::int64_t count,
+                    std::vector<SlotMove>& moves) {
   std::vector<protocol::Slot>& slots = source.allocation.slots;
   for (std::int64_t i = 0; i < count; ++i) {
     moves.push_back({.slot = slots[static_cast<std::size_t>(i)],
@@ -57,7 +58,8 @@ void transfer_slots(Balance& source, Balance& target, std::int64_t count, std::v
   target.surplus += count;
 }
 
-std::vector<NodeSlots> collect_allocations(const Tool& tool, const std::vector<NodeSnapshot>& snapshots) {
+std::vector<NodeSlots> collect_allocations(const Tool& tool,
+                                           const std::vector<NodeSnapshot>& snapshots) {
   std::vector<NodeSlots> allocations;
   for (std::size_t i = 0; i < snapshots.size(); ++i) {
     if (!snapshots[i].replied || !snapshots[i].master) continue;
@@ -72,9 +74,10 @@ std::vector<NodeSlots> collect_allocations(const Tool& tool, const std::vector<N
 }  // namespace
 
 std::vector<SlotMove> compute_reshard_moves(std::vector<NodeSlots> sources, std::uint8_t to,
-                                    std::uint32_t count) {
-  std::stable_sort(sources.begin(), sources.end(),
-                   [](const NodeSlots& a, const NodeSlots& b) { return a.slots.size() > b.slots.size(); });
+                                            std::uint32_t count) {
+  std::stable_sort(sources.begin(), sources.end(), [](const NodeSlots& a, const NodeSlots& b) {
+    return a.slots.size() > b.slots.size();
+  });
   const std::int64_t total = count_slots(sources);
   std::vector<SlotMove> moves;
   for (std::size_t i = 0; i < sources.size() && total > 0; ++i) {
@@ -90,7 +93,8 @@ std::vector<SlotMove> compute_reshard_moves(std::vector<NodeSlots> sources, std:
   return moves;
 }
 
-std::vector<SlotMove> compute_rebalance_moves(std::vector<NodeSlots> nodes, std::uint8_t threshold) {
+std::vector<SlotMove> compute_rebalance_moves(std::vector<NodeSlots> nodes,
+                                              std::uint8_t threshold) {
   std::int64_t weight = 0;
   for (const NodeSlots& entry : nodes) weight += entry.weight;
   std::vector<SlotMove> moves;
@@ -122,11 +126,12 @@ std::vector<SlotMove> compute_rebalance_moves(std::vector<NodeSlots> nodes, std:
 
 ToolPlan plan_multi_slot(const Tool& tool, const std::vector<NodeSnapshot>& snapshots) {
   Planner planner(tool, snapshots);
-  const bool open = std::any_of(snapshots.begin(), snapshots.end(),
-                                [](const NodeSnapshot& entry) { return entry.replied && entry.open; });
+  const bool open = std::any_of(snapshots.begin(), snapshots.end(), [](const NodeSnapshot& entry) {
+    return entry.replied && entry.open;
+  });
   if (open) {
     planner.fail(fmt::format("Please fix your cluster problems before {}",
-                                 tool.kind == ToolKind::rebalance ? "rebalancing" : "resharding"));
+                             tool.kind == ToolKind::rebalance ? "rebalancing" : "resharding"));
     return planner.finish();
   }
   std::vector<NodeSlots> allocations = collect_allocations(tool, snapshots);

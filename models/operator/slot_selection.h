@@ -20,7 +20,7 @@ struct SlotMove {
 struct NodeSlots {
   std::uint8_t node = 0;
   std::vector<protocol::Slot> slots;  // ascending
-  std::uint16_t weight = 1;  // rebalance only; 0 drains the node
+  std::uint16_t weight = 1;           // rebalance only; 0 drains the node
 };
 
 // Selects `count` slots to move to node `to`. Each source contributes its lowest slots in
@@ -28,7 +28,7 @@ struct NodeSlots {
 // yield fewer than `count` moves.
 // SOURCE: redis-cli 7.0.15, clusterManagerComputeReshardTable in src/redis-cli.c.
 std::vector<SlotMove> compute_reshard_moves(std::vector<NodeSlots> sources, std::uint8_t to,
-                                    std::uint32_t count);
+                                            std::uint32_t count);
 
 // Returns the moves that make each node's slot count proportional to its weight, or no moves if
 // every node is within `threshold` percent of its target.

@@ -28,7 +28,8 @@ void parse_slot_field(const Tool& tool, std::string_view field, NodeSnapshot& sn
     if (arrow == std::string_view::npos || arrow < 2 || field.size() < arrow + 3) return;
     snapshot.open = true;
     if (protocol::parse_slot(field.substr(1, field.find('-') - 1)) != tool.slot) return;
-    const std::uint8_t other = find_node_index(tool, field.substr(arrow + 2, field.size() - arrow - 3));
+    const std::uint8_t other =
+        find_node_index(tool, field.substr(arrow + 2, field.size() - arrow - 3));
     (field[arrow] == '>' ? snapshot.migrating_to : snapshot.importing_from) = other;
     return;
   }
@@ -43,9 +44,9 @@ void parse_slot_field(const Tool& tool, std::string_view field, NodeSnapshot& sn
 // Parses the "myself" line of a CLUSTER NODES reply. The first reply also supplies the list of
 // other masters.
 void parse_cluster_nodes(const Tool& tool, std::size_t node, const std::string& text,
-                std::vector<NodeSnapshot>& snapshots) {
-  const bool first =
-      std::none_of(snapshots.begin(), snapshots.end(), [](const NodeSnapshot& each) { return each.replied; });
+                         std::vector<NodeSnapshot>& snapshots) {
+  const bool first = std::none_of(snapshots.begin(), snapshots.end(),
+                                  [](const NodeSnapshot& each) { return each.replied; });
   for (const std::string_view line : split(text, '\n')) {
     const std::vector<std::string_view> fields = split_whitespace(line);
     if (fields.size() < kFirstSlotField) continue;
@@ -67,7 +68,8 @@ void parse_cluster_nodes(const Tool& tool, std::size_t node, const std::string& 
 ToolPlan plan_reshard(const Tool& tool, const std::vector<NodeSnapshot>& snapshots) {
   Planner planner(tool, snapshots);
   for (const NodeSnapshot& each : snapshots) {
-    if (each.replied && (each.migrating_to != kNoNodeIndex || each.importing_from != kNoNodeIndex)) {
+    if (each.replied &&
+        (each.migrating_to != kNoNodeIndex || each.importing_from != kNoNodeIndex)) {
       planner.fail("Please fix your cluster problems before resharding");
       return planner.finish();
     }
@@ -91,13 +93,15 @@ ToolPlan plan_controller(const Tool& tool, const std::vector<NodeSnapshot>& snap
   if (snapshots[to].owns) {
     for (const std::size_t each : planner.masters()) {
       const NodeSnapshot& other = snapshots[each];
-      const bool is_open = other.migrating_to != kNoNodeIndex || other.importing_from != kNoNodeIndex;
+      const bool is_open =
+          other.migrating_to != kNoNodeIndex || other.importing_from != kNoNodeIndex;
       if (!planner.empty() || (!is_open && (each == to || !other.owns))) continue;
       planner.setslot(each, "NODE", to);
     }
   } else if (snapshots[to].importing_from == kNoNodeIndex) {
     planner.setslot(to, "IMPORTING", from);
-  } else if (snapshots[from].replied && snapshots[from].owns && snapshots[from].migrating_to == kNoNodeIndex) {
+  } else if (snapshots[from].replied && snapshots[from].owns &&
+             snapshots[from].migrating_to == kNoNodeIndex) {
     planner.setslot(from, "MIGRATING", to);
   } else if (snapshots[from].replied && snapshots[from].keys.value_or(0) > 0) {
     planner.migrate_keys(from, to, tool.replace);
@@ -131,14 +135,15 @@ std::vector<Step> make_probe_steps(const Tool& tool) {
 }
 
 void record_probe_reply(const Tool& tool, std::size_t probe, const std::string& text,
-                 std::int64_t number, std::vector<NodeSnapshot>& snapshots) {
+                        std::int64_t number, std::vector<NodeSnapshot>& snapshots) {
   snapshots.resize(tool.nodes.size());
   if (tool.selects_slots()) {
     parse_cluster_nodes(tool, probe, text, snapshots);
   } else if (probe % 2 == 0) {
     parse_cluster_nodes(tool, probe / 2, text, snapshots);
   } else {
-    snapshots[probe / 2].keys = static_cast<std::uint16_t>(std::clamp<std::int64_t>(number, 0, 1000));
+    snapshots[probe / 2].keys =
+        static_cast<std::uint16_t>(std::clamp<std::int64_t>(number, 0, 1000));
   }
 }
 

@@ -17,9 +17,9 @@ namespace slotlab::oper {
 
 enum class ToolKind : std::uint8_t {
   reshard,     // moves one slot, or a number of slots, to a node
-  fix,  // repairs one slot in any state
+  fix,         // repairs one slot in any state
   controller,  // reconciles one slot towards a target node, probing before each step
-  rebalance,  // distributes slots over the masters by weight
+  rebalance,   // distributes slots over the masters by weight
 };
 
 // The implementation to model. They differ in command order and in how fix repairs a slot.
@@ -37,17 +37,17 @@ struct Tool {
   ToolKind kind = ToolKind::fix;
   ToolVersion version = ToolVersion::redis_cli_7_0;
   protocol::Slot slot = 0;
-  std::uint8_t from = 0, to = 0;  // reshard and controller: indices into `nodes`
-  bool replace = false;              // --cluster-replace
-  bool unreachable_masters = false;  // fix: --cluster-fix-with-unreachable-masters
-  bool search_multiple_owners = false;       // fix: --cluster-search-multiple-owners
-  std::vector<ToolNode> nodes;  // in the order in which the tool visits them
+  std::uint8_t from = 0, to = 0;        // reshard and controller: indices into `nodes`
+  bool replace = false;                 // --cluster-replace
+  bool unreachable_masters = false;     // fix: --cluster-fix-with-unreachable-masters
+  bool search_multiple_owners = false;  // fix: --cluster-search-multiple-owners
+  std::vector<ToolNode> nodes;          // in the order in which the tool visits them
   // The remaining fields apply to tools that select slots themselves.
-  std::uint16_t count = 0;  // reshard: number of slots to move; 0 moves only `slot`
-  std::vector<std::uint8_t> sources;  // reshard with `count`: indices into `nodes`
+  std::uint16_t count = 0;             // reshard: number of slots to move; 0 moves only `slot`
+  std::vector<std::uint8_t> sources;   // reshard with `count`: indices into `nodes`
   std::vector<std::uint16_t> weights;  // rebalance: indexed by node; defaults to 1
-  std::uint8_t threshold = 2;  // rebalance: tolerated imbalance in percent
-  bool use_empty_masters = false;  // rebalance: include masters without slots
+  std::uint8_t threshold = 2;          // rebalance: tolerated imbalance in percent
+  bool use_empty_masters = false;      // rebalance: include masters without slots
 
   bool selects_slots() const { return kind == ToolKind::rebalance || count > 0; }
 };
@@ -63,12 +63,11 @@ struct NodeSnapshot {
   std::uint8_t migrating_to = kNoNodeIndex;
   std::uint8_t importing_from = kNoNodeIndex;
   std::optional<std::uint16_t> keys;  // nullopt if COUNTKEYSINSLOT was not sent or failed
-  bool listed = false;  // the first node that replied lists this node as a master
-  bool open = false;  // at least one slot is migrating or importing
+  bool listed = false;                // the first node that replied lists this node as a master
+  bool open = false;                  // at least one slot is migrating or importing
   std::vector<protocol::Slot> slots;  // owned slots, ascending; only if Tool::selects_slots()
   auto members() const {
-    return std::tie(replied, master, owns, migrating_to, importing_from, keys, listed, open,
-                    slots);
+    return std::tie(replied, master, owns, migrating_to, importing_from, keys, listed, open, slots);
   }
   bool operator==(const NodeSnapshot&) const = default;
 };
@@ -78,11 +77,11 @@ struct NodeSnapshot {
 std::vector<Step> make_probe_steps(const Tool& tool);
 // Records the reply to the probe step with index `probe` in `snapshots`.
 void record_probe_reply(const Tool& tool, std::size_t probe, const std::string& text,
-                 std::int64_t number, std::vector<NodeSnapshot>& snapshots);
+                        std::int64_t number, std::vector<NodeSnapshot>& snapshots);
 
 struct ToolPlan {
   std::vector<Step> steps;  // empty if there is nothing to do
-  std::string error;  // non-empty if the tool declines to run
+  std::string error;        // non-empty if the tool declines to run
 };
 // Computes the tool's next steps from the probe results.
 // SOURCE: redis-cli 7.0.15, clusterManagerMoveSlot and clusterManagerFixOpenSlot in

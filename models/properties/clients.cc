@@ -28,7 +28,8 @@ const client::Clients* find_clients(const ActorRoles& roles, const sim::SystemVi
   return clients;
 }
 
-RegisterValue find_stored_value(const sim::SystemView& view, sim::ActorId id, SlotClass slot, const std::string& key) {
+RegisterValue find_stored_value(const sim::SystemView& view, sim::ActorId id, SlotClass slot,
+                                const std::string& key) {
   const auto& keys = node_state(view, id).keys[slot];
   const auto it = keys.find(key);
   return it == keys.end() ? std::nullopt : RegisterValue(it->second);
@@ -42,7 +43,8 @@ struct KeyExpectation {
   bool bad_read = false;
 };
 
-std::vector<KeyExpectation> collect_expectations(const ActorRoles& roles, const sim::SystemView& view) {
+std::vector<KeyExpectation> collect_expectations(const ActorRoles& roles,
+                                                 const sim::SystemView& view) {
   std::vector<KeyExpectation> out;
   const client::Clients* clients = find_clients(roles, view);
   if (clients == nullptr) {
@@ -60,7 +62,8 @@ std::vector<KeyExpectation> collect_expectations(const ActorRoles& roles, const 
 
 // Returns true if some node stores an acceptable value. Considers only permanently down nodes if
 // `permanently_down` is set, and only the other nodes otherwise.
-bool is_stored_on_any(const ActorRoles& roles, const sim::SystemView& view, const KeyExpectation& expectation, bool permanently_down) {
+bool is_stored_on_any(const ActorRoles& roles, const sim::SystemView& view,
+                      const KeyExpectation& expectation, bool permanently_down) {
   return std::any_of(roles.nodes.begin(), roles.nodes.end(), [&](sim::ActorId id) {
     if ((status(view, id) == sim::Status::permanently_down) != permanently_down) return false;
     const RegisterValue value = find_stored_value(view, id, expectation.slot, expectation.key);
@@ -70,39 +73,48 @@ bool is_stored_on_any(const ActorRoles& roles, const sim::SystemView& view, cons
 
 // Returns the value that a client reads if it starts at `owner` and follows an ASK redirection.
 // REQUIRES: `owner` claims the slot.
-RegisterValue simulate_read(const ActorRoles& roles, const sim::SystemView& view, sim::ActorId owner,
-               const DurableState& config, const KeyExpectation& expectation) {
+RegisterValue simulate_read(const ActorRoles& roles, const sim::SystemView& view,
+                            sim::ActorId owner, const DurableState& config,
+                            const KeyExpectation& expectation) {
   const RegisterValue local = find_stored_value(view, owner, expectation.slot, expectation.key);
   const protocol::NodeId to = config.migrating_to[expectation.slot];
   if (local || to == kNoNode) return local;
   const sim::ActorId target = roles.directory[to].actor;
   const DurableState* target_config = effective_config(view, target);
   if (target_config == nullptr) return std::nullopt;
-  const bool accepts_asking = claims(*target_config, expectation.slot) || target_config->importing_from[expectation.slot] != kNoNode;
-  return accepts_asking ? find_stored_value(view, target, expectation.slot, expectation.key) : std::nullopt;
+  const bool accepts_asking = claims(*target_config, expectation.slot) ||
+                              target_config->importing_from[expectation.slot] != kNoNode;
+  return accepts_asking ? find_stored_value(view, target, expectation.slot, expectation.key)
+                        : std::nullopt;
 }
 
-bool is_readable(const ActorRoles& roles, const sim::SystemView& view, const KeyExpectation& expectation) {
+bool is_readable(const ActorRoles& roles, const sim::SystemView& view,
+                 const KeyExpectation& expectation) {
   bool claimed = false;
   for (const sim::ActorId id : roles.nodes) {
     const DurableState* config = effective_config(view, id);
     if (config == nullptr || !is_master(*config) || !claims(*config, expectation.slot)) continue;
     claimed = true;
-    if (expectation.acceptable.contains(simulate_read(roles, view, id, *config, expectation))) return true;
+    if (expectation.acceptable.contains(simulate_read(roles, view, id, *config, expectation)))
+      return true;
   }
   if (claimed) return false;
   // A slot without an owner serves nothing, which slot-has-owner reports. Here it is enough that
   // the data still exists.
-  return expectation.acceptable.contains(std::nullopt) || is_stored_on_any(roles, view, expectation, false);
+  return expectation.acceptable.contains(std::nullopt) ||
+         is_stored_on_any(roles, view, expectation, false);
 }
 
 // Returns true if only permanently down nodes store the acknowledged value. Replication lag or the
 // absence of a replica explains such a loss.
-bool is_lost_with_node(const ActorRoles& roles, const sim::SystemView& view, const KeyExpectation& expectation) {
-  return !is_stored_on_any(roles, view, expectation, false) && is_stored_on_any(roles, view, expectation, true);
+bool is_lost_with_node(const ActorRoles& roles, const sim::SystemView& view,
+                       const KeyExpectation& expectation) {
+  return !is_stored_on_any(roles, view, expectation, false) &&
+         is_stored_on_any(roles, view, expectation, true);
 }
 
-std::optional<KeyExpectation> find_lost_write(const ActorRoles& roles, const sim::SystemView& view) {
+std::optional<KeyExpectation> find_lost_write(const ActorRoles& roles,
+                                              const sim::SystemView& view) {
   for (KeyExpectation& expectation : collect_expectations(roles, view)) {
     const bool bad = expectation.bad_read || !is_readable(roles, view, expectation);
     if (bad && !is_lost_with_node(roles, view, expectation)) return std::move(expectation);
@@ -110,14 +122,16 @@ std::optional<KeyExpectation> find_lost_write(const ActorRoles& roles, const sim
   return std::nullopt;
 }
 
-std::string format_copies(const ActorRoles& roles, const sim::SystemView& view, const KeyExpectation& expectation) {
+std::string format_copies(const ActorRoles& roles, const sim::SystemView& view,
+                          const KeyExpectation& expectation) {
   std::string out;
   for (const sim::ActorId id : roles.nodes) {
     const RegisterValue value = find_stored_value(view, id, expectation.slot, expectation.key);
     if (!value) continue;
-    const char* suffix = status(view, id) == sim::Status::permanently_down ? " (permanently down)" : "";
-    out +=
-        fmt::format("{}{} on {}{}", out.empty() ? "" : ", ", *value, view.system().name(id), suffix);
+    const char* suffix =
+        status(view, id) == sim::Status::permanently_down ? " (permanently down)" : "";
+    out += fmt::format("{}{} on {}{}", out.empty() ? "" : ", ", *value, view.system().name(id),
+                       suffix);
   }
   return out.empty() ? "no copy" : out;
 }

@@ -8,7 +8,7 @@
 
 namespace slotlab::properties {
 
-// See docs/decisions/0010-lost-keys.md for the losses that count as violations.
+// See docs/internals/decisions/0010-lost-keys.md for the losses that count as violations.
 bool no_lost_writes(const ActorRoles& roles, const sim::SystemView& view);
 std::string explain_no_lost_writes(const ActorRoles& roles, const sim::SystemView& view);
 bool linearizable(const ActorRoles& roles, const sim::SystemView& view);

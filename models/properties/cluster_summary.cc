@@ -26,7 +26,8 @@ std::string format_range(const ActorRoles& roles, SlotClass slot) {
                                    : fmt::format("{}-{}", range.first, range.last);
 }
 
-ClusterSummary::Ownership summarize_ownership(const ActorRoles& roles, const sim::SystemView& view, SlotClass slot) {
+ClusterSummary::Ownership summarize_ownership(const ActorRoles& roles, const sim::SystemView& view,
+                                              SlotClass slot) {
   ClusterSummary::Ownership out{.slot = format_range(roles, slot), .views = {}, .owned = false};
   for (const sim::ActorId id : roles.nodes) {
     const DurableState* config = effective_config(view, id);
@@ -38,7 +39,8 @@ ClusterSummary::Ownership summarize_ownership(const ActorRoles& roles, const sim
   return out;
 }
 
-void add_open_slots(const ActorRoles& roles, const sim::SystemView& view, SlotClass slot, ClusterSummary& summary) {
+void add_open_slots(const ActorRoles& roles, const sim::SystemView& view, SlotClass slot,
+                    ClusterSummary& summary) {
   for (const sim::ActorId id : roles.nodes) {
     const DurableState* config = effective_config(view, id);
     if (config == nullptr) continue;
@@ -46,14 +48,15 @@ void add_open_slots(const ActorRoles& roles, const sim::SystemView& view, SlotCl
       const NodeId peer = (migrating ? config->migrating_to : config->importing_from)[slot];
       if (peer == protocol::kNoNode) continue;
       summary.open_slots.push_back({.node = view.system().name(id),
-                               .slot = format_range(roles, slot),
-                               .peer = format_node(roles, peer),
-                               .migrating = migrating});
+                                    .slot = format_range(roles, slot),
+                                    .peer = format_node(roles, peer),
+                                    .migrating = migrating});
     }
   }
 }
 
-void add_keys(const ActorRoles& roles, const sim::SystemView& view, SlotClass slot, ClusterSummary& summary) {
+void add_keys(const ActorRoles& roles, const sim::SystemView& view, SlotClass slot,
+              ClusterSummary& summary) {
   std::map<std::string, std::vector<std::string>> locations;
   for (const auto& [key_slot, key] : roles.initial_keys) {
     if (key_slot == slot) locations[key];
@@ -65,7 +68,8 @@ void add_keys(const ActorRoles& roles, const sim::SystemView& view, SlotClass sl
     }
   }
   for (auto& [key, nodes] : locations) {
-    summary.keys.push_back({.key = key, .slot = format_range(roles, slot), .nodes = std::move(nodes)});
+    summary.keys.push_back(
+        {.key = key, .slot = format_range(roles, slot), .nodes = std::move(nodes)});
   }
 }
 
@@ -77,8 +81,7 @@ std::string format_ownership(const ClusterSummary::Ownership& slot) {
   for (const auto& [observer, local_owner] : slot.views) by_owner[local_owner].push_back(observer);
   std::vector<std::string> views;
   for (const auto& [local_owner, observer] : by_owner) {
-    views.push_back(
-        fmt::format("{} on {}", local_owner, fmt::join(observer, " and ")));
+    views.push_back(fmt::format("{} on {}", local_owner, fmt::join(observer, " and ")));
   }
   return fmt::format("{}: owner is {}", slot.slot, fmt::join(views, ", "));
 }
@@ -88,8 +91,9 @@ void add_key_parts(const ClusterSummary& summary, std::vector<std::string>& part
   std::map<std::vector<std::string>, std::vector<std::string>> by_location;
   for (const ClusterSummary::Key& key : summary.keys) by_location[key.nodes].push_back(key.key);
   for (const auto& [locations, keys] : by_location) {
-    const std::string where =
-        locations.empty() ? std::string("on no node") : fmt::format("on {}", fmt::join(locations, " and "));
+    const std::string where = locations.empty()
+                                  ? std::string("on no node")
+                                  : fmt::format("on {}", fmt::join(locations, " and "));
     parts.push_back(fmt::format("{} {}", fmt::join(keys, " and "), where));
   }
 }
@@ -108,7 +112,8 @@ ClusterSummary summarize_cluster(const ActorRoles& roles, const sim::SystemView&
   }
   for (const sim::ActorId id : roles.nodes) {
     if (status(view, id) == sim::Status::down) summary.down.push_back(view.system().name(id));
-    if (status(view, id) == sim::Status::permanently_down) summary.permanently_down.push_back(view.system().name(id));
+    if (status(view, id) == sim::Status::permanently_down)
+      summary.permanently_down.push_back(view.system().name(id));
   }
   for (const sim::ActorId id : roles.operators) {
     summary.operators.emplace_back(
@@ -126,13 +131,15 @@ std::string format_owner(const ClusterSummary::Ownership& slot) {
 }
 
 std::string format_open_slot(const ClusterSummary::OpenSlot& open_slot) {
-  return fmt::format("{} {} {} {} {}", open_slot.node, open_slot.migrating ? "migrating" : "importing",
-                     open_slot.slot, open_slot.migrating ? "to" : "from", open_slot.peer);
+  return fmt::format("{} {} {} {} {}", open_slot.node,
+                     open_slot.migrating ? "migrating" : "importing", open_slot.slot,
+                     open_slot.migrating ? "to" : "from", open_slot.peer);
 }
 
 std::string format_summary(const ClusterSummary& summary) {
   std::vector<std::string> parts;
-  for (const ClusterSummary::Ownership& slot : summary.slots) parts.push_back(format_ownership(slot));
+  for (const ClusterSummary::Ownership& slot : summary.slots)
+    parts.push_back(format_ownership(slot));
   for (const ClusterSummary::OpenSlot& open_slot : summary.open_slots) {
     parts.push_back(format_open_slot(open_slot));
   }
@@ -141,7 +148,8 @@ std::string format_summary(const ClusterSummary& summary) {
     parts.push_back(fmt::format("{} down", fmt::join(summary.down, " and ")));
   }
   if (!summary.permanently_down.empty()) {
-    parts.push_back(fmt::format("{} permanently down", fmt::join(summary.permanently_down, " and ")));
+    parts.push_back(
+        fmt::format("{} permanently down", fmt::join(summary.permanently_down, " and ")));
   }
   return fmt::format("{}", fmt::join(parts, "; "));
 }

@@ -14,7 +14,7 @@ namespace slotlab::properties {
 
 struct ClusterSummary {
   struct Ownership {
-    std::string slot;                                       // "7", "0-5460"
+    std::string slot;                                        // "7", "0-5460"
     std::vector<std::pair<std::string, std::string>> views;  // (live node, owner in its view)
     bool owned = false;  // claimed by a node that is live or can restart
     auto operator<=>(const Ownership&) const = default;
@@ -29,9 +29,9 @@ struct ClusterSummary {
     std::vector<std::string> nodes;  // nodes that store the key and are live or can restart
     auto operator<=>(const Key&) const = default;
   };
-  std::vector<Ownership> slots;  // excludes anchor slots
+  std::vector<Ownership> slots;      // excludes anchor slots
   std::vector<OpenSlot> open_slots;  // on nodes that are live or can restart
-  std::vector<Key> keys;  // initial keys and all keys that currently exist
+  std::vector<Key> keys;             // initial keys and all keys that currently exist
   std::vector<std::string> down, permanently_down;
   std::vector<std::pair<std::string, std::string>> operators;  // (name, progress)
   auto operator<=>(const ClusterSummary&) const = default;

@@ -41,8 +41,8 @@ struct VoteCount {
 
 // Counts the live voters, and those that would deny the replica a vote because its view of its
 // master's slots is stale.
-VoteCount count_votes(const ActorRoles& roles, const sim::SystemView& view, const node::NodeState& replica,
-          NodeId master) {
+VoteCount count_votes(const ActorRoles& roles, const sim::SystemView& view,
+                      const node::NodeState& replica, NodeId master) {
   const protocol::SlotSet claimed = replica.config.owner.slots_of(master);
   const auto record = replica.config.nodes.find(master);
   VoteCount result;
@@ -62,7 +62,8 @@ VoteCount count_votes(const ActorRoles& roles, const sim::SystemView& view, cons
 // which can reach a quorum. Returns an empty string if there is none.
 std::string describe_stuck_failover(const ActorRoles& roles, const sim::SystemView& view) {
   for (const sim::ActorId dead : roles.nodes) {
-    if (status(view, dead) != sim::Status::permanently_down || has_successor(roles, view, dead)) continue;
+    if (status(view, dead) != sim::Status::permanently_down || has_successor(roles, view, dead))
+      continue;
     std::string message;
     for (const sim::ActorId id : roles.nodes) {
       if (!is_live(view, id)) continue;
@@ -79,7 +80,7 @@ std::string describe_stuck_failover(const ActorRoles& roles, const sim::SystemVi
       }
       message = fmt::format(
           "{0} is permanently down, and {2} of {1} voters would reject {3}, which claims its "
-       "slots with a stale config epoch",
+          "slots with a stale config epoch",
           view.system().name(dead), votes.voters, votes.denials, view.system().name(id));
     }
     if (!message.empty()) return message;
@@ -111,9 +112,11 @@ std::string explain_replicas_have_master(const ActorRoles& roles, const sim::Sys
     const sim::ActorId master = roles.directory[master_id].actor;
     const node::DurableState* const master_config = effective_config(view, master);
     if (master_config == nullptr)
-      return fmt::format("{} replicates {}, which is permanently down", name, roles.directory[master_id].name);
+      return fmt::format("{} replicates {}, which is permanently down", name,
+                         roles.directory[master_id].name);
     if (!is_master(*master_config))
-      return fmt::format("{} replicates {}, which is a replica", name, roles.directory[master_id].name);
+      return fmt::format("{} replicates {}, which is a replica", name,
+                         roles.directory[master_id].name);
   }
   return {};
 }

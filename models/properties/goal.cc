@@ -46,11 +46,13 @@ std::vector<Token> tokenize(std::string_view text) {
     } else {
       ++pos;
       while (pos < text.size() && (text[pos] & 0xc0) == 0x80) ++pos;  // UTF-8 continuation bytes
-      const bool is_two_char_operator = pos < text.size() && text[pos] == '=' &&
-                       (text[begin] == '!' || text[begin] == '<' || text[begin] == '>');
+      const bool is_two_char_operator =
+          pos < text.size() && text[pos] == '=' &&
+          (text[begin] == '!' || text[begin] == '<' || text[begin] == '>');
       if (is_two_char_operator) ++pos;
     }
-    tokens.push_back({std::string(text.substr(begin, pos - begin)), position_at_offset(text, begin)});
+    tokens.push_back(
+        {std::string(text.substr(begin, pos - begin)), position_at_offset(text, begin)});
   }
   tokens.push_back({"", position_at_offset(text, text.size())});
   return tokens;
@@ -83,7 +85,8 @@ struct Comparison {
 
 class Parser {
  public:
-  Parser(std::string_view text, ActorRolesPtr roles, const std::vector<std::string>& names, AliasResolver resolver)
+  Parser(std::string_view text, ActorRolesPtr roles, const std::vector<std::string>& names,
+         AliasResolver resolver)
       : tokens_(tokenize(text)), roles_(std::move(roles)), names_(names), resolver_(resolver) {}
 
   Predicate parse() {
@@ -162,7 +165,8 @@ class Parser {
     const Token field = consume();
     if (field.text == "owner") return parse_slot_test(actor, &node::DurableState::owner);
     if (field.text == "migrating") return parse_slot_test(actor, &node::DurableState::migrating_to);
-    if (field.text == "importing") return parse_slot_test(actor, &node::DurableState::importing_from);
+    if (field.text == "importing")
+      return parse_slot_test(actor, &node::DurableState::importing_from);
     if (field.text == "epoch") return parse_epoch_test(actor);
     if (resolver_(field.text) == "current-epoch") {
       const Comparison expected = parse_comparison();
@@ -173,16 +177,19 @@ class Parser {
     if (field.text == "role") {
       const std::optional<NodeId> peer = parse_optional_node();
       const bool replica = parse_keyword_value({"master", "replica"}) == 1;
-      return make_record_test(actor, peer, [=](const auto& record) { return record.replica == replica; });
+      return make_record_test(actor, peer,
+                              [=](const auto& record) { return record.replica == replica; });
     }
     if (field.text == "master") {
       const std::optional<NodeId> peer = parse_optional_node();
       expect("=");
       const NodeId master = parse_node_value();
-      return make_record_test(actor, peer, [=](const auto& record) { return record.master == master; });
+      return make_record_test(actor, peer,
+                              [=](const auto& record) { return record.master == master; });
     }
     if (field.text == "state") {
-      const auto expected = static_cast<sim::Status>(parse_keyword_value({"up", "paused", "down", "permanently-down"}));
+      const auto expected = static_cast<sim::Status>(
+          parse_keyword_value({"up", "paused", "down", "permanently-down"}));
       return [=](const SystemView& v) { return status(v, actor) == expected; };
     }
     if (field.text == "cluster") {
@@ -238,8 +245,8 @@ class Parser {
   Predicate parse_epoch_test(ActorId actor) {
     const std::optional<NodeId> peer = parse_optional_node();
     const Comparison expected = parse_comparison();
-    return make_record_test(actor, peer,
-                       [=](const auto& record) { return expected.matches(record.config_epoch); });
+    return make_record_test(
+        actor, peer, [=](const auto& record) { return expected.matches(record.config_epoch); });
   }
 
   // Applies `test` to the actor's record of `peer`, or of itself by default. The predicate is false
@@ -259,14 +266,16 @@ class Parser {
   Predicate parse_operator_test(ActorId actor) {
     const Token field = consume();
     if (field.text == "state") {
-      const auto expected =
-          static_cast<oper::Progress>(parse_keyword_value({"running", "done", "aborted", "refused"}));
-      return [=](const SystemView& v) { return get_operator(v, actor).state().progress == expected; };
+      const auto expected = static_cast<oper::Progress>(
+          parse_keyword_value({"running", "done", "aborted", "refused"}));
+      return
+          [=](const SystemView& v) { return get_operator(v, actor).state().progress == expected; };
     }
     if (field.text == "finished") {
       const Comparison expected = parse_comparison();
-      return
-          [=](const SystemView& v) { return expected.matches(get_operator(v, actor).state().finished); };
+      return [=](const SystemView& v) {
+        return expected.matches(get_operator(v, actor).state().finished);
+      };
     }
     fail_at(field, "expected an operator field: state or finished");
   }

@@ -25,18 +25,18 @@ std::string describe_orphaned_key(const ActorRoles& roles, const sim::SystemView
     for (std::size_t i = 0; i < roles.slots.count(); ++i) {
       const auto slot = static_cast<SlotClass>(i);
       if (state.keys[i].empty() || claims(state.config, slot)) continue;
-      return fmt::format("{} stores {} but does not own {}",
-                         roles.directory[state.config.me].name, state.keys[i].begin()->first,
-                         format_slot_class(roles, slot));
+      return fmt::format("{} stores {} but does not own {}", roles.directory[state.config.me].name,
+                         state.keys[i].begin()->first, format_slot_class(roles, slot));
     }
   }
   return {};
 }
 
 bool key_exists(const ActorRoles& roles, const sim::SystemView& view, SlotClass slot,
-                    const std::string& key) {
+                const std::string& key) {
   return std::any_of(roles.nodes.begin(), roles.nodes.end(), [&](sim::ActorId id) {
-    return status(view, id) != sim::Status::permanently_down && node_state(view, id).keys[slot].contains(key);
+    return status(view, id) != sim::Status::permanently_down &&
+           node_state(view, id).keys[slot].contains(key);
   });
 }
 

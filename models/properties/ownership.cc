@@ -18,7 +18,9 @@ using protocol::kNoNode;
 using protocol::NodeId;
 using protocol::SlotClass;
 
-const std::string& node_name(const ActorRoles& roles, NodeId id) { return roles.directory[id].name; }
+const std::string& node_name(const ActorRoles& roles, NodeId id) {
+  return roles.directory[id].name;
+}
 
 // Returns the first slot class for which `violates` is true.
 template <class Violates>
@@ -32,7 +34,8 @@ std::optional<SlotClass> find_slot(const ActorRoles& roles, Violates violates) {
 // Returns true for the anchor slot of a permanently down node.
 bool is_exempt(const ActorRoles& roles, const sim::SystemView& view, SlotClass slot) {
   const sim::ActorId anchor_owner = roles.anchor_owner[slot];
-  return anchor_owner != sim::kNoActor && status(view, anchor_owner) == sim::Status::permanently_down;
+  return anchor_owner != sim::kNoActor &&
+         status(view, anchor_owner) == sim::Status::permanently_down;
 }
 
 std::optional<SlotClass> find_unowned_slot(const ActorRoles& roles, const sim::SystemView& view) {
@@ -46,7 +49,7 @@ std::optional<SlotClass> find_unowned_slot(const ActorRoles& roles, const sim::S
 }
 
 std::optional<SlotClass> find_contested_slot(const ActorRoles& roles, const DurableState& a,
-                                              const DurableState& b) {
+                                             const DurableState& b) {
   return find_slot(roles, [&](SlotClass slot) { return claims(a, slot) && claims(b, slot); });
 }
 
@@ -57,16 +60,19 @@ auto find_tied_claims(const ActorRoles& roles, const sim::SystemView& view) {
 }
 
 auto find_epoch_collision(const ActorRoles& roles, const sim::SystemView& view) {
-  return find_conflicting_masters(
-      roles, view, [](const DurableState& a, const DurableState& b) { return own_epoch(a) == own_epoch(b); });
+  return find_conflicting_masters(roles, view, [](const DurableState& a, const DurableState& b) {
+    return own_epoch(a) == own_epoch(b);
+  });
 }
 
 // Describes why the live nodes do not agree on a valid owner of `slot`. Returns an empty string if
 // they do.
-std::string describe_disagreement(const ActorRoles& roles, const sim::SystemView& view, SlotClass slot) {
+std::string describe_disagreement(const ActorRoles& roles, const sim::SystemView& view,
+                                  SlotClass slot) {
   if (is_exempt(roles, view, slot)) return "";
   NodeId owner = kNoNode;
-  NodeId reference_node = kNoNode;  // the first live node; the other views are compared with its view
+  NodeId reference_node =
+      kNoNode;  // the first live node; the other views are compared with its view
   for (sim::ActorId id : roles.nodes) {
     if (!is_live(view, id)) continue;
     const DurableState& config = node_state(view, id).config;
@@ -76,8 +82,9 @@ std::string describe_disagreement(const ActorRoles& roles, const sim::SystemView
       owner = local_owner;
       reference_node = config.me;
     } else if (local_owner != owner) {
-      return fmt::format("owner is {1} on {0}, {3} on {2}", node_name(roles, reference_node), node_name(roles, owner),
-                         node_name(roles, config.me), node_name(roles, local_owner));
+      return fmt::format("owner is {1} on {0}, {3} on {2}", node_name(roles, reference_node),
+                         node_name(roles, owner), node_name(roles, config.me),
+                         node_name(roles, local_owner));
     }
   }
   if (reference_node == kNoNode) return "";  // no live nodes
@@ -99,14 +106,16 @@ struct OpenSlot {
 // Example: "slot 7 is still open on A: migrating to B".
 std::string describe_open_slot(const ActorRoles& roles, const OpenSlot& open, const char* phrase) {
   return fmt::format("{} {} on {}: {} {}", format_slot_class(roles, open.slot), phrase,
-                     node_name(roles, open.node_id), open.migrating ? "migrating to" : "importing from",
+                     node_name(roles, open.node_id),
+                     open.migrating ? "migrating to" : "importing from",
                      node_name(roles, open.peer));
 }
 
 // Returns the first open slot for which `violates(config, peer)` is true. `config` belongs to the
 // node on which the slot is open, and `peer` is the other end of the migration.
 template <class Violates>
-std::optional<OpenSlot> find_open_slot_if(const ActorRoles& roles, const sim::SystemView& view, Violates violates) {
+std::optional<OpenSlot> find_open_slot_if(const ActorRoles& roles, const sim::SystemView& view,
+                                          Violates violates) {
   for (sim::ActorId id : roles.nodes) {
     const DurableState* config = effective_config(view, id);
     if (config == nullptr) continue;
@@ -127,7 +136,8 @@ std::optional<OpenSlot> find_open_slot(const ActorRoles& roles, const sim::Syste
   return find_open_slot_if(roles, view, [](const DurableState&, NodeId) { return true; });
 }
 
-std::optional<OpenSlot> find_open_slot_with_invalid_peer(const ActorRoles& roles, const sim::SystemView& view) {
+std::optional<OpenSlot> find_open_slot_with_invalid_peer(const ActorRoles& roles,
+                                                         const sim::SystemView& view) {
   return find_open_slot_if(roles, view, [](const DurableState& config, NodeId peer) {
     const auto known = config.nodes.find(peer);
     return known == config.nodes.end() || known->second.replica;
@@ -161,8 +171,8 @@ std::string explain_one_owner(const ActorRoles& roles, const sim::SystemView& vi
   const auto [a, b] = find_tied_claims(roles, view);
   if (a == nullptr) return "";
   return fmt::format("{} is claimed by {} and {} with config epoch {}",
-                     format_slot_class(roles, *find_contested_slot(roles, *a, *b)), node_name(roles, a->me),
-                     node_name(roles, b->me), own_epoch(*a));
+                     format_slot_class(roles, *find_contested_slot(roles, *a, *b)),
+                     node_name(roles, a->me), node_name(roles, b->me), own_epoch(*a));
 }
 
 bool unique_epochs(const ActorRoles& roles, const sim::SystemView& view) {
@@ -183,9 +193,10 @@ bool views_agree(const ActorRoles& roles, const sim::SystemView& view) {
 }
 
 std::string explain_views_agree(const ActorRoles& roles, const sim::SystemView& view) {
-  const auto slot =
-      find_slot(roles, [&](SlotClass each) { return !describe_disagreement(roles, view, each).empty(); });
-  return slot ? format_slot_class(roles, *slot) + ": " + describe_disagreement(roles, view, *slot) : "";
+  const auto slot = find_slot(
+      roles, [&](SlotClass each) { return !describe_disagreement(roles, view, each).empty(); });
+  return slot ? format_slot_class(roles, *slot) + ": " + describe_disagreement(roles, view, *slot)
+              : "";
 }
 
 bool no_open_slots(const ActorRoles& roles, const sim::SystemView& view) {
@@ -201,7 +212,8 @@ bool migration_peers_are_masters(const ActorRoles& roles, const sim::SystemView&
   return !find_open_slot_with_invalid_peer(roles, view).has_value();
 }
 
-std::string explain_migration_peers_are_masters(const ActorRoles& roles, const sim::SystemView& view) {
+std::string explain_migration_peers_are_masters(const ActorRoles& roles,
+                                                const sim::SystemView& view) {
   const auto open = find_open_slot_with_invalid_peer(roles, view);
   if (!open) return "";
   return fmt::format("{}, which is not a master", describe_open_slot(roles, *open, "is open"));

@@ -19,7 +19,8 @@ std::string explain_views_agree(const ActorRoles& roles, const sim::SystemView& 
 bool no_open_slots(const ActorRoles& roles, const sim::SystemView& view);
 std::string explain_no_open_slots(const ActorRoles& roles, const sim::SystemView& view);
 bool migration_peers_are_masters(const ActorRoles& roles, const sim::SystemView& view);
-std::string explain_migration_peers_are_masters(const ActorRoles& roles, const sim::SystemView& view);
+std::string explain_migration_peers_are_masters(const ActorRoles& roles,
+                                                const sim::SystemView& view);
 bool state_ok(const ActorRoles& roles, const sim::SystemView& view);
 std::string explain_state_ok(const ActorRoles& roles, const sim::SystemView& view);
 

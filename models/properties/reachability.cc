@@ -66,7 +66,8 @@ bool paused(const ActorRoles& roles, const sim::SystemView& view) {
 
 bool partitioned(const ActorRoles&, const sim::SystemView& view) {
   const auto& links = view.environment().link_status;
-  return std::any_of(links.begin(), links.end(), [](sim::LinkStatus link) { return link != sim::LinkStatus::open; });
+  return std::any_of(links.begin(), links.end(),
+                     [](sim::LinkStatus link) { return link != sim::LinkStatus::open; });
 }
 
 // A live node claims a slot that it did not own initially.
@@ -83,7 +84,9 @@ bool owner_changed(const ActorRoles& roles, const sim::SystemView& view) {
   });
 }
 
-bool unowned(const ActorRoles& roles, const sim::SystemView& view) { return !slot_has_owner(roles, view); }
+bool unowned(const ActorRoles& roles, const sim::SystemView& view) {
+  return !slot_has_owner(roles, view);
+}
 
 bool conflicting_claims(const ActorRoles& roles, const sim::SystemView& view) {
   const auto claim_same_slot = [&](const node::DurableState& a, const node::DurableState& b) {
@@ -96,13 +99,15 @@ bool conflicting_claims(const ActorRoles& roles, const sim::SystemView& view) {
   return find_conflicting_masters(roles, view, claim_same_slot).first != nullptr;
 }
 
-bool epoch_collision(const ActorRoles& roles, const sim::SystemView& view) { return !unique_epochs(roles, view); }
+bool epoch_collision(const ActorRoles& roles, const sim::SystemView& view) {
+  return !unique_epochs(roles, view);
+}
 
 bool marked_failed(const ActorRoles& roles, const sim::SystemView& view) {
   return any_node(roles, view, [&](sim::ActorId id, const node::NodeState& state) {
     const auto& nodes = state.config.nodes;
     return is_live(view, id) && std::any_of(nodes.begin(), nodes.end(),
-                                          [](const auto& known) { return known.second.fail; });
+                                            [](const auto& known) { return known.second.fail; });
   });
 }
 
@@ -112,8 +117,10 @@ bool promoted(const ActorRoles& roles, const sim::SystemView& view) {
     if (!is_live(view, id)) continue;
     const node::DurableState& config = node_state(view, id).config;
     for (std::size_t c = 0; c < roles.anchor_owner.size(); ++c) {
-      const bool is_foreign_anchor = roles.anchor_owner[c] != sim::kNoActor && roles.anchor_owner[c] != id;
-      if (is_foreign_anchor && is_master(config) && claims(config, static_cast<protocol::SlotClass>(c))) {
+      const bool is_foreign_anchor =
+          roles.anchor_owner[c] != sim::kNoActor && roles.anchor_owner[c] != id;
+      if (is_foreign_anchor && is_master(config) &&
+          claims(config, static_cast<protocol::SlotClass>(c))) {
         return true;
       }
     }
@@ -130,7 +137,8 @@ bool demoted(const ActorRoles& roles, const sim::SystemView& view) {
   return any_node(roles, view, [&](sim::ActorId id, const node::NodeState& state) {
     const auto& initial_owner = roles.initial_owner;
     return is_live(view, id) && !is_master(state.config) &&
-           std::find(initial_owner.begin(), initial_owner.end(), state.config.me) != initial_owner.end();
+           std::find(initial_owner.begin(), initial_owner.end(), state.config.me) !=
+               initial_owner.end();
   });
 }
 

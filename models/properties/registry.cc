@@ -6,10 +6,10 @@
 #include <utility>
 
 #include "models/properties/clients.h"
+#include "models/properties/failover.h"
 #include "models/properties/keys.h"
 #include "models/properties/ownership.h"
 #include "models/properties/reachability.h"
-#include "models/properties/failover.h"
 #include "models/properties/view.h"
 #include "sim/base/assert.h"
 
@@ -21,18 +21,16 @@ using sim::Modality;
 
 std::vector<PropertyInfo> make_registry() {
   return {
-      {"slot-has-owner",
-       "Every slot is claimed by a node that is live or can restart.",
+      {"slot-has-owner", "Every slot is claimed by a node that is live or can restart.",
        Modality::always, slot_has_owner, explain_slot_has_owner, ObservedState::claims},
-      {"one-owner",
-       "No two live masters claim the same slot with the same config epoch.",
+      {"one-owner", "No two live masters claim the same slot with the same config epoch.",
        Modality::always, one_owner, explain_one_owner, ObservedState::claims},
-      {"unique-epochs", "No two live masters have the same config epoch.", Modality::eventually_always,
-       unique_epochs, explain_unique_epochs, ObservedState::claims},
+      {"unique-epochs", "No two live masters have the same config epoch.",
+       Modality::eventually_always, unique_epochs, explain_unique_epochs, ObservedState::claims},
       {"views-agree", "All live nodes agree on the owner of each slot, and that owner claims it.",
        Modality::eventually_always, views_agree, explain_views_agree},
-      {"no-open-slots", "No slot is in migrating or importing state.", Modality::eventually_always, no_open_slots,
-       explain_no_open_slots},
+      {"no-open-slots", "No slot is in migrating or importing state.", Modality::eventually_always,
+       no_open_slots, explain_no_open_slots},
       {"no-orphaned-keys", "No live master stores a key in a slot that it does not own.",
        Modality::eventually_always, no_orphaned_keys, explain_no_orphaned_keys},
       {"no-key-loss", "Every initial key is stored on a node that is live or can restart.",
@@ -41,7 +39,8 @@ std::vector<PropertyInfo> make_registry() {
        explain_state_ok},
       {"migration-peers-are-masters",
        "Each node's open slots refer only to peers that are masters in its view.",
-       Modality::eventually_always, migration_peers_are_masters, explain_migration_peers_are_masters},
+       Modality::eventually_always, migration_peers_are_masters,
+       explain_migration_peers_are_masters},
       {"failover-possible",
        "Every permanently down master has been replaced, has no live replica, or has a "
        "replica that can win an election.",
@@ -53,15 +52,16 @@ std::vector<PropertyInfo> make_registry() {
        "No acknowledged write is lost, no read returns an invalid value, and no deleted key "
        "reappears. Data stored only on permanently down nodes is exempt.",
        Modality::always, no_lost_writes, explain_no_lost_writes},
-      {"linearizable", "The client history of each key is linearizable.",
-       Modality::always, linearizable, explain_linearizable},
-      {"bounded-redirects",
-       "No client command exceeds the scenario's redirection limits.",
+      {"linearizable", "The client history of each key is linearizable.", Modality::always,
+       linearizable, explain_linearizable},
+      {"bounded-redirects", "No client command exceeds the scenario's redirection limits.",
        Modality::always, bounded_redirects, explain_bounded_redirects},
-      {"clients-terminate", "Every client has finished its program.",
-       Modality::eventually_always, clients_terminate, explain_clients_terminate},
-      {"procedure-terminates", "Every operator's procedure has terminated: done, aborted or refused.",
-       Modality::eventually_always, procedure_terminates, explain_procedure_terminates, ObservedState::operators},
+      {"clients-terminate", "Every client has finished its program.", Modality::eventually_always,
+       clients_terminate, explain_clients_terminate},
+      {"procedure-terminates",
+       "Every operator's procedure has terminated: done, aborted or refused.",
+       Modality::eventually_always, procedure_terminates, explain_procedure_terminates,
+       ObservedState::operators},
       {"procedure-done", "Every operator has finished every step.", Modality::sometimes,
        procedure_done, no_explanation, ObservedState::done},
       {"operator-aborted", "An operator has aborted with steps remaining.", Modality::sometimes,
@@ -72,21 +72,24 @@ std::vector<PropertyInfo> make_registry() {
        client_error, no_explanation},
       {"duplicate-key", "Two masters that are live or can restart store the same key.",
        Modality::sometimes, duplicate_key, no_explanation},
-      {"crashed", "A node is down.", Modality::sometimes, crashed, no_explanation, ObservedState::statuses},
-      {"paused", "A node is paused.", Modality::sometimes, paused, no_explanation, ObservedState::statuses},
-      {"partitioned", "A network partition is active.", Modality::sometimes, partitioned, no_explanation, ObservedState::partitions},
+      {"crashed", "A node is down.", Modality::sometimes, crashed, no_explanation,
+       ObservedState::statuses},
+      {"paused", "A node is paused.", Modality::sometimes, paused, no_explanation,
+       ObservedState::statuses},
+      {"partitioned", "A network partition is active.", Modality::sometimes, partitioned,
+       no_explanation, ObservedState::partitions},
       {"owner-changed", "A live node claims a slot that it did not own initially.",
        Modality::sometimes, owner_changed, no_explanation, ObservedState::claims},
-      {"unowned", "Some slot is not claimed by any node that is live or can restart.", Modality::sometimes,
-       unowned, no_explanation, ObservedState::claims},
-      {"failover-impossible", "The negation of failover-possible.", Modality::sometimes, failover_impossible,
-       no_explanation},
-      {"conflicting-claims", "Two live masters claim the same slot, with any config epochs.", Modality::sometimes,
-       conflicting_claims, no_explanation, ObservedState::claims},
-      {"epoch-collision", "Two live masters have the same config epoch.", Modality::sometimes, epoch_collision,
-       no_explanation, ObservedState::claims},
-      {"marked-failed", "A live node has marked another node FAIL.", Modality::sometimes, marked_failed,
-       no_explanation},
+      {"unowned", "Some slot is not claimed by any node that is live or can restart.",
+       Modality::sometimes, unowned, no_explanation, ObservedState::claims},
+      {"failover-impossible", "The negation of failover-possible.", Modality::sometimes,
+       failover_impossible, no_explanation},
+      {"conflicting-claims", "Two live masters claim the same slot, with any config epochs.",
+       Modality::sometimes, conflicting_claims, no_explanation, ObservedState::claims},
+      {"epoch-collision", "Two live masters have the same config epoch.", Modality::sometimes,
+       epoch_collision, no_explanation, ObservedState::claims},
+      {"marked-failed", "A live node has marked another node FAIL.", Modality::sometimes,
+       marked_failed, no_explanation},
       {"promoted", "A node has replaced another master and serves its anchor slot.",
        Modality::sometimes, promoted, no_explanation, ObservedState::claims},
       {"promoted-and-unowned", "A node has replaced a master, and some slot has no owner.",
@@ -161,9 +164,12 @@ sim::Property make_property(std::string_view name, sim::Modality modality, Actor
   property.explain = [roles, explain = entry->explain](const sim::SystemView& view) {
     return explain(*roles, view);
   };
-  property.observes_partitions = entry->observed == ObservedState::partitions || entry->observed == ObservedState::all_state;
+  property.observes_partitions =
+      entry->observed == ObservedState::partitions || entry->observed == ObservedState::all_state;
   property.observe = [sees = entry->observed](sim::ActorId, const sim::Actor& actor,
-                                          sim::Encoder& out) { encode_observed_state(sees, actor, out); };
+                                              sim::Encoder& out) {
+    encode_observed_state(sees, actor, out);
+  };
   return property;
 }
 

@@ -23,7 +23,7 @@ struct ActorRoles {
   sim::ActorId clients = sim::kNoActor;  // client::Clients, if there are any
   protocol::SlotClasses slots;
   protocol::Directory directory;
-  protocol::SlotMap initial_owner;  // indexed by slot class
+  protocol::SlotMap initial_owner;                                        // indexed by slot class
   std::vector<std::pair<protocol::SlotClass, std::string>> initial_keys;  // across all nodes
   // For each slot class, the node whose anchor slot it is, or kNoActor. An anchor slot is expected
   // to be lost when its node is permanently down, so slot-has-owner and views-agree exempt it then.
@@ -38,19 +38,19 @@ using ExplainFn = std::string (*)(const ActorRoles&, const sim::SystemView&);
 // by tests/models/properties/observed_state_test.cc.
 enum class ObservedState : std::uint8_t {
   all_state,
-  claims,  // each node's claimed slots, role and config epoch, in memory and on disk
-  operators,  // all operator state
-  done,       // whether operators have finished
-  aborted,  // whether operators have aborted
-  refused,    // whether operators have ended with an error
-  statuses,  // actor statuses only
+  claims,      // each node's claimed slots, role and config epoch, in memory and on disk
+  operators,   // all operator state
+  done,        // whether operators have finished
+  aborted,     // whether operators have aborted
+  refused,     // whether operators have ended with an error
+  statuses,    // actor statuses only
   partitions,  // network partitions
 };
 
 struct PropertyInfo {
-  std::string_view name;      // as in scenario files
+  std::string_view name;         // as in scenario files
   std::string_view description;  // shown by `slotlab list`
-  sim::Modality modality;  // the typical modality; a scenario may choose another
+  sim::Modality modality;        // the typical modality; a scenario may choose another
   PredicateFn holds;
   ExplainFn explain;  // describes the violation in a state where `holds` is false
   ObservedState observed = ObservedState::all_state;

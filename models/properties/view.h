@@ -29,7 +29,9 @@ const node::DurableState* effective_config(const sim::SystemView& view, sim::Act
 inline bool claims(const node::DurableState& config, protocol::SlotClass slot) {
   return config.owner[slot] == config.me;
 }
-inline bool is_master(const node::DurableState& config) { return !config.nodes.at(config.me).replica; }
+inline bool is_master(const node::DurableState& config) {
+  return !config.nodes.at(config.me).replica;
+}
 inline protocol::Epoch own_epoch(const node::DurableState& config) {
   return config.nodes.at(config.me).config_epoch;
 }
@@ -40,9 +42,8 @@ std::string format_slot_class(const ActorRoles& roles, protocol::SlotClass slot)
 // Returns the first pair of live masters, in the order of `roles.nodes`, for which `conflict` is
 // true, or two null pointers.
 template <class Conflict>
-std::pair<const node::DurableState*, const node::DurableState*> find_conflicting_masters(const ActorRoles& roles,
-                                                                    const sim::SystemView& view,
-                                                                    Conflict conflict) {
+std::pair<const node::DurableState*, const node::DurableState*> find_conflicting_masters(
+    const ActorRoles& roles, const sim::SystemView& view, Conflict conflict) {
   for (std::size_t i = 0; i < roles.nodes.size(); ++i) {
     if (!is_live(view, roles.nodes[i])) continue;
     const node::DurableState& a = node_state(view, roles.nodes[i]).config;

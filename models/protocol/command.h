@@ -27,10 +27,10 @@ struct Reply {
   // comparisons ignore it.
   enum class WireType : std::uint8_t {
     plain,
-    map,  // array of alternating keys and values
-    set,       // array
-    push,      // array
-    verbatim,  // bulk
+    map,         // array of alternating keys and values
+    set,         // array
+    push,        // array
+    verbatim,    // bulk
     null_array,  // nil that replaces an array; distinct from a null bulk string only in RESP2
   };
   Type type = Type::status;

@@ -21,7 +21,7 @@ constexpr std::size_t index(NodeId id) { return static_cast<std::size_t>(id); }
 
 // The name, id and address of one node identity.
 struct Identity {
-  std::string name = {};  // name in scenarios and traces: "A", "B1"
+  std::string name = {};               // name in scenarios and traces: "A", "B1"
   std::string id = {};                 // 40 lower-case hexadecimal digits
   sim::ActorId actor = sim::kNoActor;  // the process that has this identity
   std::string ip = "127.0.0.1";

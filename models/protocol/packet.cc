@@ -19,7 +19,8 @@ void append_header(std::string& out, const Header& header, const Directory& dire
   out += '}';
   if (header.replica) {
     out += " replica of ";
-    out += header.replica_of == kNoNode ? "unknown master" : node_name(directory, header.replica_of);
+    out +=
+        header.replica_of == kNoNode ? "unknown master" : node_name(directory, header.replica_of);
   }
   if (header.no_failover) out += " nofailover";
   if (header.paused) append_number(out += " paused at offset ", header.offset);

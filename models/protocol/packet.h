@@ -48,14 +48,15 @@ struct Header {
   PacketType type = PacketType::heartbeat;
   NodeId sender = kNoNode;
   Epoch current_epoch = 0;
-  Epoch config_epoch = 0;  // the sender's, or its master's if the sender is a replica
-  SlotSet slots = {};  // the sender's, or its master's if the sender is a replica
+  Epoch config_epoch = 0;       // the sender's, or its master's if the sender is a replica
+  SlotSet slots = {};           // the sender's, or its master's if the sender is a replica
   NodeId replica_of = kNoNode;  // the sender's master, or kNoNode
-  bool replica = false;        // the sender's role flag
+  bool replica = false;         // the sender's role flag
   bool no_failover = false;
-  bool paused = false;       // a master in a manual failover
-  bool force_ack = false;    // AUTH_REQUEST of a manual failover
-  bool first_after_start = false;  // the first packet after a process starts; models a new TCP connection
+  bool paused = false;     // a master in a manual failover
+  bool force_ack = false;  // AUTH_REQUEST of a manual failover
+  bool first_after_start =
+      false;                 // the first packet after a process starts; models a new TCP connection
   std::uint64_t offset = 0;  // replication offset
   auto members() const {
     return std::tie(type, sender, current_epoch, config_epoch, slots, replica_of, replica,
@@ -78,7 +79,7 @@ struct GossipEntry {
 struct Packet final : sim::Message {
   Header header;
   std::vector<GossipEntry> gossip;  // ping, pong, meet, heartbeat; ascending by node
-  NodeId subject = kNoNode;  // fail: the failed node; update: the owner of the slots
+  NodeId subject = kNoNode;         // fail: the failed node; update: the owner of the slots
   Epoch subject_epoch = 0;          // update
   SlotSet subject_slots;            // update
   NodeId shard = kNoNode;           // 7.2+: the sender's shard, named by its first master

@@ -27,8 +27,7 @@ std::string text(const SyncRequest& request, const Directory& directory) {
 }
 
 std::string text(const SyncData& data, const Directory& directory) {
-  return fmt::format("full sync from {} at offset {}", directory[data.master].name,
-                     data.offset);
+  return fmt::format("full sync from {} at offset {}", directory[data.master].name, data.offset);
 }
 
 std::string text(const ReplicatedCommand& command, const Directory&) {

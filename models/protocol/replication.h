@@ -28,7 +28,7 @@ struct SyncData final : sim::Message {
   NodeId master = kNoNode;
   std::uint64_t offset = 0;
   std::vector<std::map<std::string, std::string>> keys;  // indexed by slot class
-  std::map<std::string, std::uint64_t> ttl_ms;  // only keys with an expiry
+  std::map<std::string, std::uint64_t> ttl_ms;           // only keys with an expiry
   SlotMap migrating_to;  // Valkey 8.0: the snapshot includes the master's open slots
   SlotMap importing_from;
   auto members() const {
@@ -42,10 +42,10 @@ struct ReplicatedCommand final : sim::Message {
   enum class Kind : std::uint8_t { set, remove, setslot };
   Kind kind = Kind::set;
   NodeId master = kNoNode;
-  std::uint64_t offset = 0;        // after this command
-  SlotClass slot = 0;              // set, remove
-  std::string key, value;          // set, remove
-  std::uint64_t ttl_ms = 0;        // set; 0: no expiry
+  std::uint64_t offset = 0;       // after this command
+  SlotClass slot = 0;             // set, remove
+  std::string key, value;         // set, remove
+  std::uint64_t ttl_ms = 0;       // set; 0: no expiry
   std::vector<std::string> args;  // setslot
   auto members() const { return std::tie(kind, master, offset, slot, key, value, ttl_ms, args); }
   void encode(sim::Encoder& out) const override { sim::encode(out, members()); }

@@ -16,9 +16,7 @@ using protocol::Reply;
 constexpr std::size_t kMaxInlineBytes = std::size_t{64} << 10;
 constexpr std::size_t kMaxRetainedBytes = std::size_t{64} << 10;  // capacity of an empty buffer
 
-bool is_blank(char c) {
-  return c == ' ' || c == '\t' || c == '\r' || c == '\n';
-}
+bool is_blank(char c) { return c == ' ' || c == '\t' || c == '\r' || c == '\n'; }
 
 std::optional<int> hex_digit(char c) {
   if (c >= '0' && c <= '9') return c - '0';
@@ -259,7 +257,9 @@ void append_reply(std::string& out, const Reply& reply, int version) {
     case Reply::Type::nil:
       break;
   }
-  out += version > 2 ? "_\r\n" : reply.wire_type == Reply::WireType::null_array ? "*-1\r\n" : "$-1\r\n";
+  out += version > 2                                      ? "_\r\n"
+         : reply.wire_type == Reply::WireType::null_array ? "*-1\r\n"
+                                                          : "$-1\r\n";
 }
 
 }  // namespace slotlab::live

@@ -23,7 +23,7 @@ class ProtocolError : public std::runtime_error {
 };
 
 inline constexpr std::size_t kMaxRequestBytes = std::size_t{16} << 20;  // per command
-inline constexpr std::size_t kMaxRequestArgs = std::size_t{1} << 20;  // per command
+inline constexpr std::size_t kMaxRequestArgs = std::size_t{1} << 20;    // per command
 
 // Incremental parser for multibulk and inline commands.
 class RequestReader {
@@ -44,9 +44,9 @@ class RequestReader {
 
   std::string buffer_;
   std::size_t pos_ = 0;  // offset of the first unparsed byte
-  Args args_;  // arguments of the current command parsed so far
+  Args args_;            // arguments of the current command parsed so far
   std::size_t args_left_ = 0;
-  std::size_t bytes_ = 0;  // total size of `args_`
+  std::size_t bytes_ = 0;                   // total size of `args_`
   std::optional<std::size_t> bulk_length_;  // length of the current bulk string, once known
 };
 

@@ -26,7 +26,7 @@ constexpr std::array<RuleRow, kRuleCount> kRuleRows = {{
      "SETSLOT NODE that completes an import bumps the node's config epoch immediately."},
     {Rule::epoch_collision_resolved, "epoch-collision-resolved", kOwner,
      "If two masters have the same config epoch, the one with the smaller id bumps its "
-       "epoch."},
+     "epoch."},
     {Rule::not_claiming_remembered, "not-claiming-remembered", kOwner,
      "When a slot's owner stops claiming it, a node flags the slot and accepts any claim."},
     {Rule::delslot_clears_not_claiming, "delslot-clears-not-claiming", kOwner,
@@ -35,22 +35,22 @@ constexpr std::array<RuleRow, kRuleCount> kRuleRows = {{
      "Assigning a slot clears its not-claiming flag."},
     {Rule::update_to_stale_sender, "update-to-stale-sender", kOwner,
      "A node that claims a slot with a lower config epoch than its owner receives an "
-       "UPDATE."},
+     "UPDATE."},
     {Rule::update_masks_not_claiming, "update-masks-not-claiming", kOwner,
      "An UPDATE omits slots that their owner has stopped claiming."},
     {Rule::update_to_replicas, "update-to-replicas", kOwner,
      "Replicas that advertise a stale configuration of their master also receive an "
-       "UPDATE."},
+     "UPDATE."},
     {Rule::broadcast_after_import, "broadcast-after-import", kOwner,
      "SETSLOT NODE that closes an import broadcasts a PONG with the new slots and epoch."},
     {Rule::setslot_checks_replica_target, "setslot-checks-replica-target", kOwner,
      "SETSLOT rejects a replica as source, target or owner."},
     {Rule::last_slot_demotes_source, "last-slot-demotes-source", kOwner,
      "A master that loses its last slot through SETSLOT NODE becomes a replica of the new "
-       "owner."},
+     "owner."},
     {Rule::demote_only_if_all_claimed, "demote-only-if-all-claimed", kOther,
      "With replica migration off, a master that loses all its slots replicates the new "
-       "owner only if that node claims no other slots."},
+     "owner only if that node claims no other slots."},
     {Rule::follow_grand_master, "follow-grand-master", kOther,
      "A sub-replica switches to its master's master at the end of every slot update."},
     {Rule::bus_clears_migrating, "bus-clears-migrating", kOwner,
@@ -63,7 +63,7 @@ constexpr std::array<RuleRow, kRuleCount> kRuleRows = {{
      "SETSLOT runs on the replicas before it runs on their master."},
     {Rule::foreign_keys_mark_importing, "foreign-keys-mark-importing", kOwner,
      "At startup, keys in another node's slot set that slot to importing. Without this "
-       "rule, they are deleted."},
+     "rule, they are deleted."},
     {Rule::dirty_deletion_propagated, "dirty-deletion-propagated", kOther,
      "Deleting the keys of a lost slot is propagated to the replicas and the AOF."},
     {Rule::same_shard_keeps_slots, "same-shard-keeps-slots", kOwner,
@@ -81,7 +81,7 @@ constexpr std::array<RuleRow, kRuleCount> kRuleRows = {{
      "nodes.conf is replaced by a new file, never overwritten in place."},
     {Rule::single_master_marks_fail, "single-master-marks-fail", kOwner,
      "If only one master has slots, it promotes PFAIL to FAIL without other failure "
-       "reports."},
+     "reports."},
     {Rule::slotless_master_failover, "slotless-master-failover", kOwner,
      "A replica of a master without slots may fail it over."},
     {Rule::equal_offsets_ranked_by_id, "equal-offsets-ranked-by-id", kOther,
@@ -106,7 +106,7 @@ constexpr std::array<RuleRow, kRuleCount> kRuleRows = {{
      "A master that becomes a replica within its shard keeps its open slots and its data."},
     {Rule::demote_within_shard, "demote-within-shard", kOther,
      "With replica migration off, a master that loses all its slots replicates the new "
-       "owner only if both are in the same shard."},
+     "owner only if both are in the same shard."},
     {Rule::grand_master_at_role_change, "grand-master-at-role-change", kOther,
      "A replica whose master is demoted switches to the new master immediately."},
     {Rule::promotion_always_updates, "promotion-always-updates", kOther,
@@ -121,13 +121,13 @@ constexpr std::array<RuleRow, kRuleCount> kRuleRows = {{
      "On READONLY connections, a replica replies ASK and TRYAGAIN based on its open slots."},
     {Rule::replica_reads_by_flag, "replica-reads-by-flag", kOther,
      "A replica serves only commands with the readonly flag. Without this rule, it serves "
-       "all commands without the write flag."},
+     "all commands without the write flag."},
     {Rule::migrate_ttl_per_key, "migrate-ttl-per-key", kOther,
      "MIGRATE restores each key with its own TTL. Without this rule, a key with no TTL "
-       "inherits that of the previous key."},
+     "inherits that of the previous key."},
     {Rule::subcommands_in_table, "subcommands-in-table", kOther,
      "The command table includes subcommands, so an unknown one is rejected before any "
-       "other check."},
+     "other check."},
     {Rule::extended_command_options, "extended-command-options", kOther,
      "SET, EXPIRE, RESTORE, MIGRATE and AUTH accept the options added after Redis 3.0."},
     {Rule::setslot_takes_timeout, "setslot-takes-timeout", kOther,
@@ -136,22 +136,22 @@ constexpr std::array<RuleRow, kRuleCount> kRuleRows = {{
      "ADDSLOTS and DELSLOTS parse all slot arguments before checking ownership."},
     {Rule::slots_listed_in_order, "slots-listed-in-order", kOther,
      "CLUSTER SLOTS is sorted by slot and includes node ids. Without this rule, it is "
-       "grouped by master and omits ids."},
+     "grouped by master and omits ids."},
     {Rule::longer_strings_embedded, "longer-strings-embedded", kOther,
      "Strings of 40 to 44 bytes are encoded as embstr, not as raw."},
     {Rule::failover_moves_slots, "failover-moves-slots", kOwner,
      "When a demoted master announces its new master, the receiver reassigns the slots to "
-       "that node immediately."},
+     "that node immediately."},
     {Rule::stale_role_ignored, "stale-role-ignored", kOther,
      "A header from a demoted master is discarded if it is older than the receiver's view "
-       "of that node or of its new master."},
+     "of that node or of its new master."},
     {Rule::epoch_change_broadcast, "epoch-change-broadcast", kOther,
      "Config epoch bumps without an election, and demotions, are broadcast immediately."},
     {Rule::votes_rate_limited, "votes-rate-limited", kOther,
      "A master votes only once for the slots of one master within twice the node timeout."},
     {Rule::denied_vote_updates, "denied-vote-updates", kOwner,
      "A candidate that is denied a vote because a slot has a newer owner receives an "
-       "UPDATE."},
+     "UPDATE."},
     {Rule::no_vote_after_restart, "no-vote-after-restart", kOther,
      "A master that has just started does not vote while its cluster state is FAIL."},
     {Rule::failed_masters_ranked, "failed-masters-ranked", kOther,
@@ -160,25 +160,25 @@ constexpr std::array<RuleRow, kRuleCount> kRuleRows = {{
      "Election delays scale with the node timeout: 1/30 of it, at most 500 ms."},
     {Rule::best_replica_skips_delay, "best-replica-skips-delay", kOther,
      "The best-ranked replica requests votes without delay, including from masters that "
-       "have not detected the failure."},
+     "have not detected the failure."},
     {Rule::promotion_checks_keys, "promotion-checks-keys", kOther,
      "A promoted replica deletes keys in other nodes' slots, as a master does at startup."},
     {Rule::meet_without_inbound_link, "meet-without-inbound-link", kOther,
      "A node sends MEET to a peer that has no link back to it, so a reset or forgotten "
-       "node rejoins the cluster."},
+     "node rejoins the cluster."},
     {Rule::setslot_not_to_self, "setslot-not-to-self", kOther,
      "SETSLOT rejects migrating a slot to, or importing it from, the node itself."},
     {Rule::crossslot_first, "crossslot-first", kOther,
      "A command with keys in different slots gets CROSSSLOT even if the first slot is "
-       "unassigned."},
+     "unassigned."},
     {Rule::exec_checks_key_presence, "exec-checks-key-presence", kOther,
      "In a transaction, only EXEC checks whether the keys of an open slot are present."},
     {Rule::unowned_keys_hidden, "unowned-keys-hidden", kOther,
      "COUNTKEYSINSLOT and GETKEYSINSLOT ignore slots that the node neither owns nor "
-       "imports."},
+     "imports."},
     {Rule::granted_slot_accepts_any_claim, "granted-slot-accepts-any-claim", kOther,
      "After handing off a slot, the source of an atomic slot migration accepts a claim on "
-       "it with any config epoch."},
+     "it with any config epoch."},
     {Rule::todo_read_live, "todo-read-live", kOther,
      "Flags set during clusterBeforeSleep take effect in the same call or are lost."},
 }};

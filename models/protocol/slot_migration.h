@@ -35,21 +35,21 @@ struct KeyWrite {
 
 struct JobMessage final : sim::Message {
   enum class Kind : std::uint8_t {
-    start,  // Redis: the target requests the migration
-    wait,  // Redis: the source is not ready; retry
+    start,     // Redis: the target requests the migration
+    wait,      // Redis: the source is not ready; retry
     snapshot,  // the source's keys; in Valkey this also starts the migration
-    reject,  // sent to the initiator; `text` is the error
-    ready,  // the target has loaded the snapshot
-    write,  // a write made after the snapshot
-    paused,  // Valkey: the source has paused writes
-    request,  // Valkey: the target requests ownership
-    grant,  // the source hands ownership to the target
-    close,  // closes the job's connection; without a job, closes all (the sender restarted)
+    reject,    // sent to the initiator; `text` is the error
+    ready,     // the target has loaded the snapshot
+    write,     // a write made after the snapshot
+    paused,    // Valkey: the source has paused writes
+    request,   // Valkey: the target requests ownership
+    grant,     // the source hands ownership to the target
+    close,     // closes the job's connection; without a job, closes all (the sender restarted)
   };
   Kind kind = Kind::close;
   JobId job;
   std::uint8_t attempt = 0;
-  SlotSet slots;  // start, snapshot
+  SlotSet slots;                 // start, snapshot
   std::vector<KeyWrite> writes;  // snapshot, write
   std::string text;  // reject: the error; close: the reason, if it applies to both nodes
   auto members() const { return std::tie(kind, job, attempt, slots, writes, text); }

@@ -38,7 +38,7 @@ std::optional<SlotRange> parse_slot_range(std::string_view text) {
 }
 
 SlotClasses SlotClasses::partition(const std::vector<SlotRange>& distinguished,
-                             const std::optional<std::vector<SlotRange>>& covered) {
+                                   const std::optional<std::vector<SlotRange>>& covered) {
   const std::vector<bool> is_covered = covered_slots(covered);
   std::vector<bool> is_boundary(kSlots + 1u, false);  // slots that must start a new class
   is_boundary[0] = true;
@@ -61,7 +61,8 @@ SlotClasses SlotClasses::partition(const std::vector<SlotRange>& distinguished,
   for (std::size_t c = classes.count(); c-- > 0;) {
     const bool adjacent =
         c + 1 < classes.count() && classes.ranges_[c].last + 1 == classes.ranges_[c + 1].first;
-    classes.gap_after_[c] = adjacent ? classes.gap_after_[c + 1] : static_cast<std::uint16_t>(c + 1);
+    classes.gap_after_[c] =
+        adjacent ? classes.gap_after_[c + 1] : static_cast<std::uint16_t>(c + 1);
   }
   return classes;
 }

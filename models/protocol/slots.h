@@ -35,7 +35,7 @@ class SlotClasses {
   // Partitions 0..16383, or only `covered` if given, so that each range in `distinguished` is a
   // union of classes. Each class is contiguous. Classes are numbered in slot order.
   static SlotClasses partition(const std::vector<SlotRange>& distinguished,
-                         const std::optional<std::vector<SlotRange>>& covered = {});
+                               const std::optional<std::vector<SlotRange>>& covered = {});
   std::size_t count() const { return ranges_.size(); }
   SlotRange range(SlotClass c) const { return ranges_[c]; }
   std::uint32_t size(SlotClass c) const { return 1u + ranges_[c].last - ranges_[c].first; }
@@ -46,7 +46,7 @@ class SlotClasses {
  private:
   std::vector<SlotRange> ranges_;         // ascending, disjoint
   std::vector<std::uint16_t> gap_after_;  // indexed by class
-  std::vector<std::uint16_t> class_of_;  // indexed by slot; 0xffff if not covered
+  std::vector<std::uint16_t> class_of_;   // indexed by slot; 0xffff if not covered
 };
 
 // A bitset of slot classes. Equality does not depend on the reserved capacity.
@@ -54,9 +54,7 @@ class SlotSet {
  public:
   SlotSet() = default;
   // Creates an empty set with capacity for `classes` classes.
-  explicit SlotSet(std::size_t classes) {
-    words_.reserve((classes + 63) / 64);
-  }
+  explicit SlotSet(std::size_t classes) { words_.reserve((classes + 63) / 64); }
   bool has(SlotClass c) const {
     return c / 64u < words_.size() && (words_[c / 64u] >> (c % 64u) & 1u) != 0;
   }

@@ -18,8 +18,8 @@ std::string find_highest_epoch_node(const std::set<std::string>& nodes, const Ep
 std::string find_assigned_target(const SlotStatus& status, const Epochs& masters) {
   for (const auto& [source, target] : status.views) {
     if (target == source || !masters.contains(target)) continue;
-    const bool was_owner = std::ranges::any_of(status.views, [&, &giver = giver](const auto& each) {
-      return each.first != giver && each.second == giver;
+    const bool was_owner = std::ranges::any_of(status.views, [&](const auto& each) {
+      return each.first != source && each.second == source;
     });
     if (was_owner) return target;
   }
@@ -31,13 +31,14 @@ std::string find_assigned_target(const SlotStatus& status, const Epochs& masters
 std::string choose_owner(const SlotStatus& status, const Epochs& masters) {
   for (const auto& [node, from] : status.importing) {
     if (!masters.contains(node)) continue;
-    const auto migrates_to_node = [&, &node = node](const auto& entry) {
+    const auto migrates_to_node = [&](const auto& entry) {
       return entry.second == node && status.claimants.contains(entry.first);
     };
     // A third node may have taken the slot. A source that is now a replica has only failed over.
     const bool superseded =
         !status.claimants.empty() && !status.claimants.contains(from) && masters.contains(from);
-    if (std::ranges::any_of(status.migrating, migrates_to_node) || (status.may_have_keys(node) && !superseded)) {
+    if (std::ranges::any_of(status.migrating, migrates_to_node) ||
+        (status.may_have_keys(node) && !superseded)) {
       return node;
     }
   }
@@ -54,8 +55,8 @@ std::string choose_owner(const SlotStatus& status, const Epochs& masters) {
 // Builds a plan that assigns the slot to `owner`: set it to importing, migrate all keys to it, let
 // it claim the slot, update the former owners, and close the slot on all nodes. `bump` adds CLUSTER
 // BUMPEPOCH; `notify_all` sends SETSLOT NODE to every master whose view differs.
-std::vector<Act> build_repair(SlotStatus status, const Epochs& masters, const std::string& owner, bool bump,
-                       bool notify_all) {
+std::vector<Act> build_repair(SlotStatus status, const Epochs& masters, const std::string& owner,
+                              bool bump, bool notify_all) {
   std::vector<Act> acts;
   const auto set_slot = [&](const std::string& node, const std::string& args) {
     acts.push_back({.to = node, .words = "CLUSTER SETSLOT % " + args});
@@ -93,7 +94,8 @@ std::vector<Act> build_repair(SlotStatus status, const Epochs& masters, const st
   for (const std::string& other : status.claimants) {
     if (other == owner) continue;
     const auto entry = status.migrating.find(other);
-    if (entry == status.migrating.end() || entry->second != owner) set_slot(other, "MIGRATING " + owner);
+    if (entry == status.migrating.end() || entry->second != owner)
+      set_slot(other, "MIGRATING " + owner);
     acts.push_back({.to = other, .move_to = owner, .replace = true});
   }
   if (!claims) {
@@ -105,7 +107,8 @@ std::vector<Act> build_repair(SlotStatus status, const Epochs& masters, const st
   }
   if (bump) acts.push_back({.to = owner, .words = "CLUSTER BUMPEPOCH"});
   for (const auto& [node, listed_owner] : status.views) {
-    const bool needs_update = status.claimants.contains(node) || (notify_all && listed_owner != owner);
+    const bool needs_update =
+        status.claimants.contains(node) || (notify_all && listed_owner != owner);
     if (node != owner && needs_update) set_slot(node, "NODE " + owner);
   }
   std::set<std::string> open_nodes;
@@ -137,7 +140,7 @@ std::vector<std::vector<Act>> generate_repairs(const SlotStatus& status, const E
   std::vector<std::vector<Act>> candidates;
   for (const std::string& owner : owners) {
     for (const auto& [bump, notify_all] : {std::pair(false, false), std::pair(false, true),
-                                         std::pair(true, false), std::pair(true, true)}) {
+                                           std::pair(true, false), std::pair(true, true)}) {
       std::vector<Act> acts = build_repair(status, masters, owner, bump, notify_all);
       if (!acts.empty() && std::ranges::find(candidates, acts) == candidates.end()) {
         candidates.push_back(std::move(acts));
@@ -163,17 +166,19 @@ std::vector<UnsafeCandidate> generate_unsafe_candidates(const SlotStatus& status
     if (status.claimants.contains(node)) continue;
     if (status.claimants.empty()) {
       candidates.push_back({.name = "SETSLOT NODE on " + from + " to take the slot back",
-                     .acts = {{.to = from, .words = "CLUSTER SETSLOT % NODE " + from}}});
+                            .acts = {{.to = from, .words = "CLUSTER SETSLOT % NODE " + from}}});
     } else {
       candidates.push_back({.name = "SETSLOT NODE on " + node + " before all keys are migrated",
-                     .acts = {{.to = node, .words = "CLUSTER SETSLOT % NODE " + node}}});
+                            .acts = {{.to = node, .words = "CLUSTER SETSLOT % NODE " + node}}});
     }
   }
-  if (status.is_open()) candidates.push_back({.name = "redis-cli --cluster fix", .acts = {}, .runs_cluster_fix = true});
+  if (status.is_open())
+    candidates.push_back({.name = "redis-cli --cluster fix", .acts = {}, .runs_cluster_fix = true});
   return candidates;
 }
 
-CancelPlan make_cancel_plan(const std::string& source, const std::string& target, bool target_driven) {
+CancelPlan make_cancel_plan(const std::string& source, const std::string& target,
+                            bool target_driven) {
   if (!target_driven) {
     const Act cancel{.to = source, .words = "CLUSTER CANCELSLOTMIGRATIONS"};
     return {.start = {.to = source, .words = "CLUSTER MIGRATESLOTS SLOTSRANGE % % NODE " + target},

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "models/repair/slot_status.h"
 #include "models/protocol/directory.h"
+#include "models/repair/slot_status.h"
 
 namespace slotlab::cli {
 
@@ -17,7 +17,7 @@ struct Act {
   std::string words = {};    // "CLUSTER SETSLOT % NODE 10.0.0.1:7001": % is the slot
   std::string move_to = {};  // if set, MIGRATE all keys of the slot to this node instead
   bool replace = false;      // with REPLACE
-  bool counts = false;  // the reply is an integer
+  bool counts = false;       // the reply is an integer
   bool operator==(const Act&) const = default;
 };
 
@@ -31,7 +31,8 @@ std::vector<std::vector<Act>> generate_repairs(const SlotStatus& status, const E
 struct UnsafeCandidate {
   std::string name;  // "SETSLOT STABLE wherever the slot is open"
   std::vector<Act> acts;
-  bool runs_cluster_fix = false;  // run redis-cli --cluster fix with concurrent clients, instead of `acts`
+  bool runs_cluster_fix =
+      false;  // run redis-cli --cluster fix with concurrent clients, instead of `acts`
 };
 // Returns the actions that are commonly tried or recommended for a slot in this state.
 std::vector<UnsafeCandidate> generate_unsafe_candidates(const SlotStatus& status);
@@ -42,6 +43,7 @@ struct CancelPlan {
   std::vector<Act> acts;
   UnsafeCandidate unsafe;
 };
-CancelPlan make_cancel_plan(const std::string& source, const std::string& target, bool target_driven);
+CancelPlan make_cancel_plan(const std::string& source, const std::string& target,
+                            bool target_driven);
 
 }  // namespace slotlab::cli

@@ -7,10 +7,10 @@
 #include <memory>
 
 #include "models/backend/live/connection.h"
-#include "cli/report/printable.h"
 #include "models/node/persistence/nodes_text.h"
 #include "models/protocol/dialect.h"
 #include "sim/base/input_error.h"
+#include "sim/base/printable.h"
 #include "sim/base/text.h"
 
 namespace slotlab::cli {
@@ -25,7 +25,8 @@ using Args = std::vector<std::string>;
 constexpr live::Milliseconds kTimeoutMs = 5000;
 constexpr std::uint64_t kMaxKeyNames = 10000;  // key names read per slot and node
 constexpr std::size_t kMaxErrorBytes = 240;
-constexpr std::int64_t kMaxKeyCount = std::int64_t{1} << 40;  // per count, so that sums cannot overflow
+constexpr std::int64_t kMaxKeyCount = std::int64_t{1}
+                                      << 40;  // per count, so that sums cannot overflow
 
 // Returns the value of the INFO field `name`, or an empty string.
 std::string find_info_field(const std::string& info, const std::string& name) {
@@ -49,7 +50,8 @@ void flatten_reply(const Reply& reply, std::vector<std::string>& values) {
   if (reply.type == Reply::Type::array) {
     for (const Reply& item : reply.items) flatten_reply(item, values);
   } else {
-    values.push_back(reply.type == Reply::Type::integer ? std::to_string(reply.number) : reply.text);
+    values.push_back(reply.type == Reply::Type::integer ? std::to_string(reply.number)
+                                                        : reply.text);
   }
 }
 
@@ -143,7 +145,7 @@ class ClusterProbe {
       const bool needs_auth = error->find("NOAUTH") != std::string::npos;
       throw InputError(fmt::format("--from {}: {}; {}", address, *error,
                                    needs_auth ? "set REDISCLI_AUTH, or use --askpass"
-                                          : "check the options or try another node"));
+                                              : "check the options or try another node"));
     }
     read_other_views();
     for_each_node(&ClusterProbe::read_status);
@@ -259,12 +261,14 @@ class ClusterProbe {
     out_.versions.insert(*versions.begin());
     node.dialect = find_nearest_dialect(*versions.begin());
     if (out_.dialect.empty() && !node.self.replica) out_.dialect = node.dialect;
-    if (find_info_field(info, "master_link_status") == "down") out_.disconnected_replicas.insert(node.self.id);
+    if (find_info_field(info, "master_link_status") == "down")
+      out_.disconnected_replicas.insert(node.self.id);
     const auto used = read_digits<std::uint64_t>(find_info_field(info, "used_memory"));
     const auto limit = read_digits<std::uint64_t>(find_info_field(info, "maxmemory"));
     const bool evicts = find_info_field(info, "maxmemory_policy") != "noeviction";
     if (used && limit) out_.memory[node.self.id] = {*used, evicts ? *limit : 0};
-    if (find_info_field(info, "loading") == "1") throw ConnectionError("it is loading its data set");
+    if (find_info_field(info, "loading") == "1")
+      throw ConnectionError("it is loading its data set");
   }
 
   void read_key_counts(Node& node) {
@@ -301,10 +305,10 @@ class ClusterProbe {
     if (node.self.replica || out_.other_databases.contains(node.self.id)) return;
     for (auto& [slot, slot_keys] : out_.keys.at(node.self.id).slots) {
       if (holders_[slot] < 2 || slot_keys.count > kMaxKeyNames) continue;
-      Reply names =
-          query(*node.connection,
-                {"CLUSTER", "GETKEYSINSLOT", std::to_string(slot), std::to_string(slot_keys.count + 1)},
-                Reply::Type::array);
+      Reply names = query(
+          *node.connection,
+          {"CLUSTER", "GETKEYSINSLOT", std::to_string(slot), std::to_string(slot_keys.count + 1)},
+          Reply::Type::array);
       for (Reply& name : names.items) slot_keys.names.push_back(std::move(name.text));
     }
   }
@@ -332,11 +336,12 @@ class ClusterProbe {
 
 }  // namespace
 
-Evidence probe_cluster(const std::string& address, const Credentials& credentials, ProbeScope scope) {
+Evidence probe_cluster(const std::string& address, const Credentials& credentials,
+                       ProbeScope scope) {
   Evidence evidence = ClusterProbe(credentials).run(address, scope);
   if (!credentials.password.empty()) {
-    evidence.migrate_auth =
-        credentials.user.empty() ? Args{"AUTH", "<password>"} : Args{"AUTH2", "<user>", "<password>"};
+    evidence.migrate_auth = credentials.user.empty() ? Args{"AUTH", "<password>"}
+                                                     : Args{"AUTH2", "<user>", "<password>"};
   }
   return evidence;
 }

@@ -4,8 +4,8 @@
 #include <optional>
 #include <string>
 
-#include "models/repair/evidence.h"
 #include "models/backend/live/tls.h"
+#include "models/repair/evidence.h"
 
 namespace slotlab::cli {
 
@@ -22,7 +22,8 @@ enum class ProbeScope : std::uint8_t { topology, topology_and_data };
 // error reply or a malformed reply is recorded in Evidence::failures and ends the queries to that
 // node. The password is not sent to a node that a queried node flags fail or fail?.
 // ERRORS: throws InputError if the first node does not return its CLUSTER NODES.
-Evidence probe_cluster(const std::string& address, const Credentials& credentials, ProbeScope scope);
+Evidence probe_cluster(const std::string& address, const Credentials& credentials,
+                       ProbeScope scope);
 
 // Returns `version` ("redis-7.0.15") if the model accepts it as a dialect, else the newest dialect
 // of that product that is not newer, else the oldest.

@@ -6,11 +6,11 @@
 
 #include <algorithm>
 
-#include "models/repair/hazards.h"
-#include "cli/report/printable.h"
-#include "sim/base/quantities.h"
 #include "models/node/persistence/nodes_text.h"
 #include "models/protocol/dialect.h"
+#include "models/repair/hazards.h"
+#include "sim/base/printable.h"
+#include "sim/base/quantities.h"
 #include "sim/base/text.h"
 
 namespace slotlab::cli {
@@ -79,7 +79,8 @@ class Diagnoser {
     return {cluster(), status, slot, evidence_.dialect, retired_};
   }
 
-  RepairPlan build_plan(const SlotStatus& status, const Finding& finding, const std::vector<Act>& acts) const {
+  RepairPlan build_plan(const SlotStatus& status, const Finding& finding,
+                        const std::vector<Act>& acts) const {
     const bool databases = supports_databases() || evidence_.versions.size() != 1;
     return make_plan({out_.cluster, out_.health.dumps, evidence_, databases}, status, finding.slots,
                      acts);
@@ -109,18 +110,20 @@ class Diagnoser {
                });
       });
       if (status.is_healthy()) continue;
-      std::erase_if(status.possible_holders, [&](const auto& node) { return !masters_.contains(node); });
+      std::erase_if(status.possible_holders,
+                    [&](const auto& node) { return !masters_.contains(node); });
       SlotGroup& group = statuses[status];
       group.slots.insert(group.slots.end(), slots.slots.begin(), slots.slots.end());
       std::ranges::sort(group.slots);
       for (const auto& [node, count] : slots.keys) group.keys[node] += count;
     }
-    const bool disputed =
-        std::ranges::any_of(statuses, [](const auto& each) { return each.first.claimants.size() != 1; });
+    const bool disputed = std::ranges::any_of(
+        statuses, [](const auto& each) { return each.first.claimants.size() != 1; });
     check_membership(disputed);
     check_epochs();
     for (const auto& [status, slots] : statuses) check_slots(status, slots);
-    for (const auto& [node, count] : leaving_) check_demotion(evidence_, out_, node, count, statuses);
+    for (const auto& [node, count] : leaving_)
+      check_demotion(evidence_, out_, node, count, statuses);
     if (statuses.empty()) return;
     out_.health.warnings.emplace_back(
         "do not run redis-cli --cluster fix on an open slot. It can delete keys even on an idle "
@@ -163,9 +166,10 @@ class Diagnoser {
       const bool hides =
           evidence_.dialect_guessed ||
           protocol::find_dialect(evidence_.dialect)->has(protocol::Rule::unowned_keys_hidden);
-      const bool counted =
-          masters_.contains(node) && keys_.contains(node) &&
-          std::ranges::all_of(finding.slots, [&](Slot slot) { return keys_.at(node).is_known(slot); });
+      const bool counted = masters_.contains(node) && keys_.contains(node) &&
+                           std::ranges::all_of(finding.slots, [&](Slot slot) {
+                             return keys_.at(node).is_known(slot);
+                           });
       if (!evidence_.live && (!counted || hides)) {
         return withhold(finding, "it is unknown whether " + address(node) + " has keys of the slot",
                         kUseFrom);
@@ -178,7 +182,8 @@ class Diagnoser {
     }
     // CLUSTER FORGET of a running master looks the same; assigning its slots would make two owners.
     const auto listed = [](const auto& view) { return !view.second.empty(); };
-    return status.claimants.empty() && status.holders.empty() && std::ranges::none_of(status.views, listed) &&
+    return status.claimants.empty() && status.holders.empty() &&
+           std::ranges::none_of(status.views, listed) &&
            withhold(finding, "the owner may be a node that the cluster has forgotten",
                     "If the former owner or a replica of it still exists, diagnose that node. Only "
                     "if neither does, assign the slots with CLUSTER ADDSLOTS; they will be empty.");
@@ -188,9 +193,11 @@ class Diagnoser {
     const VerificationResult& verification = finding.verification;
     finding.no_plan_reason =
         "none verified: " +
-        (!verification.violated_property.empty()  ? "the best candidate " + describe_violation(verification)
-         : !verification.error.empty() ? "the model cannot represent this state (" + verification.error + ")"
-                                : "the search was truncated by a limit");
+        (!verification.violated_property.empty()
+             ? "the best candidate " + describe_violation(verification)
+         : !verification.error.empty()
+             ? "the model cannot represent this state (" + verification.error + ")"
+             : "the search was truncated by a limit");
     finding.next_step =
         "Repair any other finding and run slotlab diagnose again. If this one remains, back up the "
         "nodes before a manual repair; --scenario lets you check a plan of your own.";
@@ -202,8 +209,11 @@ class Diagnoser {
     finding.verification = {};
     for (const std::vector<Act>& acts : candidates) {
       progress_.show_text(fmt::format("slot {}: checking a repair plan", context.slot));
-      const VerificationResult verification = total_states_ > kMaxTotalStates ? VerificationResult{} : count_states(verify_repair(context, acts));
-      if (&acts == &candidates.front() || verification.violated_property.empty()) finding.verification = verification;
+      const VerificationResult verification = total_states_ > kMaxTotalStates
+                                                  ? VerificationResult{}
+                                                  : count_states(verify_repair(context, acts));
+      if (&acts == &candidates.front() || verification.violated_property.empty())
+        finding.verification = verification;
       if (!verification.passed()) continue;
       if (withhold_for_migrate(evidence_, out_, context.status, acts, finding)) {
         finding.verification = {};
@@ -222,17 +232,20 @@ class Diagnoser {
     if (finding.self_healing) finding.next_step = kWait;
   }
 
-  void add_unsafe(const SlotStatus& status, const UnsafeCandidate& action, VerificationResult verification, Finding& finding) {
+  void add_unsafe(const SlotStatus& status, const UnsafeCandidate& action,
+                  VerificationResult verification, Finding& finding) {
     if (verification.violated_property.empty() && !verification.complete) unsafe_truncated_ = true;
-    const bool violated = !verification.violated_property.empty() && !verification.violated_property.ends_with("no-open-slots");
+    const bool violated = !verification.violated_property.empty() &&
+                          !verification.violated_property.ends_with("no-open-slots");
     std::string effect = violated ? describe_violation(verification) : "";
     const auto deletes = [&](Slot slot) { return fix_can_delete(keys_, status, slot); };
     if (action.runs_cluster_fix && std::ranges::any_of(finding.slots, deletes)) {
       effect = "can delete keys (docs/findings.md)" + (violated ? " and " + effect : "");
     }
     if (effect.empty()) return;
-    finding.unsafe_actions.push_back({substitute_addresses(out_.cluster, action.name), std::move(effect),
-                            build_plan(status, finding, action.acts), std::move(verification)});
+    finding.unsafe_actions.push_back({substitute_addresses(out_.cluster, action.name),
+                                      std::move(effect), build_plan(status, finding, action.acts),
+                                      std::move(verification)});
   }
 
   // `disputed`: some slot has no owner or two, so that joining nodes can delete keys.
@@ -240,7 +253,8 @@ class Diagnoser {
     std::string blocker;
     for (const auto& [name, nodes] : unknown_to_) {
       if (out_.health.retired.contains(id(name))) continue;
-      Finding finding{.problem = fmt::format("{} is unknown to {}", address(name), format_addresses(nodes))};
+      Finding finding{
+          .problem = fmt::format("{} is unknown to {}", address(name), format_addresses(nodes))};
       std::vector<Act> acts;
       for (const std::string& node : nodes) {
         if (masters_.contains(node)) acts.push_back({.to = node, .words = "CLUSTER MEET " + name});
@@ -259,7 +273,8 @@ class Diagnoser {
         withhold(finding, "plans for replicas are not checked", kWait);
       } else if (!withhold_if_blocked(finding)) {
         find_plan(make_context({.claimants = {name}}, *slot), {acts}, finding);
-        if (finding.verification.violated_property.ends_with("views-agree")) {  // a restart can undo a handshake
+        if (finding.verification.violated_property.ends_with(
+                "views-agree")) {  // a restart can undo a handshake
           finding.next_step =
               "Send CLUSTER MEET with its address to these nodes, then run slotlab diagnose again.";
         }
@@ -276,10 +291,12 @@ class Diagnoser {
     }
     for (const auto& [epoch, names] : by_epoch) {
       if (names.size() < 2) continue;
-      Finding finding{.problem = fmt::format("{} have the same config epoch, {}", format_addresses(names), epoch),
+      Finding finding{.problem = fmt::format("{} have the same config epoch, {}",
+                                             format_addresses(names), epoch),
                       .next_step = kWait};
       if (out_.health.blockers.empty()) {
-        check_self_healing(make_context({.claimants = {*names.begin()}}, *first_slot(*names.begin())), finding);
+        check_self_healing(
+            make_context({.claimants = {*names.begin()}}, *first_slot(*names.begin())), finding);
       }
       out_.findings.push_back(std::move(finding));
     }
@@ -293,11 +310,13 @@ class Diagnoser {
     }
     if (!out_.migrations_unknown_at.empty()) {
       out_.health.unknown.push_back(fmt::format("atomic slot migrations: {} is missing from {}",
-                                                query, fmt::join(out_.migrations_unknown_at, ", ")));
+                                                query,
+                                                fmt::join(out_.migrations_unknown_at, ", ")));
     }
     for (const ActiveMigration& migration : find_active_migrations(evidence_.jobs)) {
       if (names_.contains(migration.job.source) && names_.contains(migration.job.target)) {
-        check_atomic_migration(migration, names_.at(migration.job.source), names_.at(migration.job.target));
+        check_atomic_migration(migration, names_.at(migration.job.source),
+                               names_.at(migration.job.target));
       } else {
         out_.health.unknown.push_back("atomic slot migration " + migration.job.id +
                                       " involves a node that no view lists");
@@ -317,7 +336,7 @@ class Diagnoser {
     atomic_targets_.insert(target);
     leaving_[source] += finding.slots.size();
     finding.problem = fmt::format("atomic slot migration from {} to {} {}", address(source),
-                                address(target), printable(migration.description));
+                                  address(target), printable(migration.description));
     const CancelPlan cancel_plan = make_cancel_plan(source, target, migration.job.target_driven);
     const SlotStatus status{.claimants = {source}, .holders = {source}};
     const SlotContext context = this->make_context(status, finding.slots.front());
@@ -331,7 +350,8 @@ class Diagnoser {
         explain_no_plan(finding);
       }
     }
-    add_unsafe(status, cancel_plan.unsafe, count_states(check_unsafe_cancel(context, cancel_plan)), finding);
+    add_unsafe(status, cancel_plan.unsafe, count_states(check_unsafe_cancel(context, cancel_plan)),
+               finding);
     out_.findings.push_back(std::move(finding));
   }
 
@@ -346,8 +366,9 @@ class Diagnoser {
       }
       const auto count = static_cast<std::uint64_t>(uncounted);
       out_.findings.push_back(
-          {.problem = fmt::format("{} on {}: INFO keyspace exceeds the sum of the slots' key counts",
-                                format_count(count, "orphaned key"), address(name)),
+          {.problem =
+               fmt::format("{} on {}: INFO keyspace exceeds the sum of the slots' key counts",
+                           format_count(count, "orphaned key"), address(name)),
            .keys = {{address(name), count}},
            .data_loss = "clients cannot read these keys, and a restart can delete them",
            .no_plan_reason = "withheld: the server does not report the slots of these keys",
@@ -359,9 +380,11 @@ class Diagnoser {
   }
 
   void check_slots(const SlotStatus& status, const SlotGroup& slots) {
-    Finding finding{.slots = slots.slots, .problem = substitute_addresses(out_.cluster, describe(status))};
+    Finding finding{.slots = slots.slots,
+                    .problem = substitute_addresses(out_.cluster, describe(status))};
     for (const auto& [node, count] : slots.keys) finding.keys[address(node)] = count;
-    for (const std::string& node : status.possible_holders) finding.keys_unknown_at.push_back(address(node));
+    for (const std::string& node : status.possible_holders)
+      finding.keys_unknown_at.push_back(address(node));
     const SlotContext context = this->make_context(status, slots.slots.front());
     if (!withhold_if_blocked(finding) && !withhold_for_keys(status, finding)) {
       if (!status.is_open() && !status.claimants.empty()) check_self_healing(context, finding);
@@ -381,7 +404,9 @@ class Diagnoser {
       finding.data_loss = "unknown";
     } else {
       finding.data_loss = "no further loss expected";
-      if (status.may_have_duplicates || (!status.possible_holders.empty() && status.possible_holders.size() + status.holders.size() > 1)) {
+      if (status.may_have_duplicates ||
+          (!status.possible_holders.empty() &&
+           status.possible_holders.size() + status.holders.size() > 1)) {
         finding.data_loss += ", but REPLACE overwrites the target's copy of a duplicate key";
       }
       if (!finding.self_healing && may_have_stale_keys(status)) {
@@ -397,7 +422,9 @@ class Diagnoser {
       if (!out_.health.problems.empty()) break;  // the model assumes that the masters run
       progress_.show_text(fmt::format("slot {}: checking unsafe actions", context.slot));
       add_unsafe(status, action,
-                 total_states_ > kMaxTotalStates ? VerificationResult{} : count_states(check_unsafe_action(context, action)),
+                 total_states_ > kMaxTotalStates
+                     ? VerificationResult{}
+                     : count_states(check_unsafe_action(context, action)),
                  finding);
     }
     out_.findings.push_back(std::move(finding));
@@ -412,13 +439,16 @@ class Diagnoser {
         "timeout, bounded message queues, equivalent bystanders pruned; keys survive a restart");
     const std::string& dialect = evidence_.dialect;
     if (evidence_.dialect_guessed) {
-      assumptions.push_back("server version unknown: checked as " + dialect + " (set it with --dialect)");
+      assumptions.push_back("server version unknown: checked as " + dialect +
+                            " (set it with --dialect)");
     } else if (!evidence_.versions.empty() && evidence_.versions != std::set{dialect}) {
       assumptions.push_back(fmt::format("the nodes run {}, but all were checked as {}",
-                                fmt::join(evidence_.versions, " and "), dialect));
+                                        fmt::join(evidence_.versions, " and "), dialect));
     }
-    if (std::string note = protocol::describe_approximation(dialect); !note.empty()) assumptions.push_back(note);
-    if (!retired_.empty()) assumptions.push_back("failed masters stay down: " + format_addresses(retired_));
+    if (std::string note = protocol::describe_approximation(dialect); !note.empty())
+      assumptions.push_back(note);
+    if (!retired_.empty())
+      assumptions.push_back("failed masters stay down: " + format_addresses(retired_));
     if (unsafe_truncated_) assumptions.emplace_back("the search for unsafe actions was truncated");
   }
 
@@ -431,7 +461,7 @@ class Diagnoser {
   std::set<std::string> atomic_targets_;
   std::map<std::string, std::size_t> leaving_;               // by node: slots that it can lose
   std::map<std::string, std::set<std::string>> unknown_to_;  // node -> nodes that do not list it
-  std::uint64_t total_states_ = 0;                               // states of all searches
+  std::uint64_t total_states_ = 0;                           // states of all searches
   bool unsafe_truncated_ = false;
   Diagnosis out_;
 };

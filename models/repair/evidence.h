@@ -7,9 +7,9 @@
 #include <string>
 #include <vector>
 
-#include "models/repair/slot_status.h"
 #include "models/repair/migration_jobs.h"
 #include "models/repair/pasted_output.h"
+#include "models/repair/slot_status.h"
 
 namespace slotlab::cli {
 
@@ -29,16 +29,16 @@ struct Evidence {
   // nodes with cluster_state:fail; ids if live, else FILE:LINE
   std::set<std::string> cluster_down = {};
   std::vector<protocol::SlotRange> suspect_slots = {};  // slots that may have keys on a non-owner
-  std::vector<MigrationJob> jobs = {};                       // atomic slot migrations
-  PastedOutput pasted = {};                               // empty if live
+  std::vector<MigrationJob> jobs = {};                  // atomic slot migrations
+  PastedOutput pasted = {};                             // empty if live
 
   // Live only, by node id.
   std::map<std::string, std::string> failures = {};    // the query that failed, and why
-  std::map<std::string, NodeKeys> keys = {};         // masters; summed over all databases
+  std::map<std::string, NodeKeys> keys = {};           // masters; summed over all databases
   std::map<std::string, std::int64_t> uncounted = {};  // INFO keyspace minus the slot counts; not 0
   std::map<std::string, MemoryUse> memory = {};        // nodes that report it
   std::set<std::string> other_databases = {};          // masters with keys outside database 0
-  std::set<std::string> disconnected_replicas = {};                 // replicas with master_link_status:down
+  std::set<std::string> disconnected_replicas = {};    // replicas with master_link_status:down
   std::vector<std::string> migrate_auth = {};          // MIGRATE arguments: AUTH <password>
 };
 

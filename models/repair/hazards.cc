@@ -37,8 +37,9 @@ bool withhold(Finding& finding, const std::string& reason, std::string next_step
   return true;
 }
 
-bool withhold_for_migrate(const Evidence& evidence, const Diagnosis& diagnosis, const SlotStatus& status,
-                          const std::vector<Act>& acts, Finding& finding) {
+bool withhold_for_migrate(const Evidence& evidence, const Diagnosis& diagnosis,
+                          const SlotStatus& status, const std::vector<Act>& acts,
+                          Finding& finding) {
   std::map<std::string, MemoryUse> memory = evidence.memory;
   for (const Act& act : acts) {
     if (act.move_to.empty() || !status.may_have_keys(act.to)) continue;
@@ -72,12 +73,13 @@ void check_demotion(const Evidence& evidence, Diagnosis& diagnosis, const std::s
                     std::size_t leaving, const std::map<SlotStatus, SlotGroup>& statuses) {
   const auto slots = diagnosis.health.slots.find(node_id(diagnosis, node));
   if (slots == diagnosis.health.slots.end() || leaving < slots->second.owned) return;
-  const bool other_keys = !evidence.live || evidence.uncounted.contains(node_id(diagnosis, node)) ||
-                          std::ranges::any_of(statuses, [&](const auto& each) {
-                            const SlotStatus& status = each.first;
-                            return !status.claimants.contains(node) &&
-                                   (status.holders.contains(node) || status.importing.contains(node));
-                          });
+  const bool other_keys =
+      !evidence.live || evidence.uncounted.contains(node_id(diagnosis, node)) ||
+      std::ranges::any_of(statuses, [&](const auto& each) {
+        const SlotStatus& status = each.first;
+        return !status.claimants.contains(node) &&
+               (status.holders.contains(node) || status.importing.contains(node));
+      });
   const std::string demotion =
       diagnosis.cluster.addresses.at(node) + " can lose its last slot and become a replica";
   for (Finding& finding : diagnosis.findings) {
@@ -100,13 +102,15 @@ void check_demotion(const Evidence& evidence, Diagnosis& diagnosis, const std::s
 }
 
 bool may_have_stale_keys(const SlotStatus& status) {
-  if (status.claimants.size() != 1) return status.holders.size() + status.possible_holders.size() > 1;
+  if (status.claimants.size() != 1)
+    return status.holders.size() + status.possible_holders.size() > 1;
   const auto target = status.migrating.find(*status.claimants.begin());
   const auto orphaned = [&](const std::string& node) {
     return !status.claimants.contains(node) &&
            (target == status.migrating.end() || target->second != node);
   };
-  return std::ranges::any_of(status.holders, orphaned) || std::ranges::any_of(status.possible_holders, orphaned);
+  return std::ranges::any_of(status.holders, orphaned) ||
+         std::ranges::any_of(status.possible_holders, orphaned);
 }
 
 bool fix_can_delete(const KeysByNode& keys, const SlotStatus& status, protocol::Slot slot) {

@@ -15,8 +15,8 @@ bool withhold(Finding& finding, const std::string& reason, std::string next_step
 
 // Withholds the plan and returns true if a MIGRATE would fail or cause evictions, for reasons that
 // are not modelled.
-bool withhold_for_migrate(const Evidence& evidence, const Diagnosis& diagnosis, const SlotStatus& status,
-                          const std::vector<Act>& acts, Finding& finding);
+bool withhold_for_migrate(const Evidence& evidence, const Diagnosis& diagnosis,
+                          const SlotStatus& status, const std::vector<Act>& acts, Finding& finding);
 
 // A master that loses its last slot becomes a replica, and the full synchronization deletes its
 // keys of all slots. `leaving`: the number of slots that it can lose through all findings.

@@ -8,8 +8,8 @@
 #include <algorithm>
 #include <bitset>
 
-#include "sim/base/quantities.h"
 #include "models/node/persistence/nodes_text.h"
+#include "sim/base/quantities.h"
 
 namespace slotlab::cli {
 namespace {
@@ -55,10 +55,11 @@ class HealthCheck {
       out_.unknown.emplace_back("CLUSTER NODES is missing: add the output of every master");
     }
     for (const scenario::NodesDump& dump : evidence_.dumps) add_view(dump);
-    for (const std::string& node : evidence_.cluster_down) out_.cluster_down.push_back(address(node));
+    for (const std::string& node : evidence_.cluster_down)
+      out_.cluster_down.push_back(address(node));
     std::ranges::sort(out_.cluster_down);
     out_.anomalies.insert(out_.anomalies.end(), evidence_.pasted.anomalies.begin(),
-                       evidence_.pasted.anomalies.end());
+                          evidence_.pasted.anomalies.end());
     remove_unjoined_nodes();
     if (views_.empty() || !check_one_cluster()) return std::move(out_);
     for (const auto& [id, member] : members_) check_member(id, member);
@@ -153,7 +154,8 @@ class HealthCheck {
       listed |= make_slot_set(line);
     }
     const std::size_t owned = (member.self ? make_slot_set(own) : listed & ~claimed_).count();
-    const std::string flagged = fmt::format("is flagged {} by {}", format_list(flags), format_list(observers));
+    const std::string flagged =
+        fmt::format("is flagged {} by {}", format_list(flags), format_list(observers));
     if (owned > 0 && !flags.empty()) {
       out_.blockers.push_back(fmt::format("slot owner {} is failing", name));
       if (!member.self) return report_failed_owner(id, owned, flagged);

@@ -27,18 +27,18 @@ struct Health {
   // The views of the cluster's members. Empty if they do not describe one cluster with slots.
   std::vector<scenario::NodesDump> dumps;
   std::vector<NodeProblem> problems;
-  std::vector<std::string> cluster_down;   // addresses of nodes that report cluster_state:fail
-  std::vector<std::string> missing;    // addresses of masters whose view was not read
+  std::vector<std::string> cluster_down;  // addresses of nodes that report cluster_state:fail
+  std::vector<std::string> missing;       // addresses of masters whose view was not read
   std::set<std::string> retired;       // ids of failed nodes whose slots, if any, others now claim
   bool covered = true;                 // every view assigns all 16384 slots
-  bool views_agree = true;                  // all views assign them to the same nodes
+  bool views_agree = true;             // all views assign them to the same nodes
   std::vector<std::string> unchecked;  // addresses of the masters in `retired`
   std::map<std::string, SlotCounts> slots;  // by the id of each node in `dumps`
   // Sentences without a full stop.
-  std::vector<std::string> warnings;  // no slot is affected
-  std::vector<std::string> unknown;  // facts that were not read; they prevent an OK result
+  std::vector<std::string> warnings;   // no slot is affected
+  std::vector<std::string> unknown;    // facts that were not read; they prevent an OK result
   std::vector<std::string> anomalies;  // also prevent OK; a finding usually explains them
-  std::vector<std::string> blockers;  // reasons to withhold every repair plan
+  std::vector<std::string> blockers;   // reasons to withhold every repair plan
 };
 
 // ERRORS: throws InputError, with file and line, for malformed CLUSTER NODES output.

@@ -54,7 +54,7 @@ void set_job_field(std::string_view field, const std::string& value, MigrationJo
 // Redis retries a failed task; Valkey does not.
 bool is_finished(const MigrationJob& job) {
   constexpr std::array<std::string_view, 4> kFinalStates = {"success", "completed", "canceled",
-                                                     "cancelled"};
+                                                            "cancelled"};
   return std::ranges::find(kFinalStates, job.state) != kFinalStates.end() ||
          (job.state == "failed" && !job.target_driven);
 }
@@ -126,7 +126,8 @@ std::vector<ActiveMigration> find_active_migrations(const std::vector<MigrationJ
       // Prefer the entry of the coordinating node.
       const bool preferred = !migration || job->imports == job->target_driven;
       const std::string description = describe_job_state(*job);
-      const bool in_handover = description.ends_with("handover phase") || (migration && migration->in_handover);
+      const bool in_handover =
+          description.ends_with("handover phase") || (migration && migration->in_handover);
       if (preferred) migration = ActiveMigration{.job = *job, .description = description};
       migration->in_handover = in_handover;
       if (in_handover) migration->description = "is in its handover phase";

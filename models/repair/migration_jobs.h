@@ -15,7 +15,7 @@ struct MigrationJob {
   std::string source = {}, target = {};  // ids
   std::vector<protocol::SlotRange> slots = {};
   std::string state = {}, error = {};
-  bool imports = false;  // reported by the target
+  bool imports = false;        // reported by the target
   bool target_driven = false;  // true on Redis 8; on Valkey 9 the source coordinates
 };
 
@@ -27,9 +27,9 @@ std::vector<MigrationJob> parse_jobs(const std::vector<std::string>& values);
 
 // A migration that has not finished.
 struct ActiveMigration {
-  MigrationJob job = {};  // the coordinating node's entry, if it has an unfinished one
-  std::string description = {};     // "is in state replicating"
-  bool in_handover = false;  // about to complete; too late to cancel
+  MigrationJob job = {};         // the coordinating node's entry, if it has an unfinished one
+  std::string description = {};  // "is in state replicating"
+  bool in_handover = false;      // about to complete; too late to cancel
 };
 std::vector<ActiveMigration> find_active_migrations(const std::vector<MigrationJob>& jobs);
 

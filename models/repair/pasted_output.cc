@@ -6,8 +6,8 @@
 #include <string_view>
 #include <utility>
 
-#include "models/repair/migration_jobs.h"
 #include "models/protocol/key_slot.h"
+#include "models/repair/migration_jobs.h"
 #include "sim/base/text.h"
 
 namespace slotlab::cli {
@@ -46,7 +46,8 @@ std::vector<Slot> parse_loop_slots(const Tokens& tokens) {
       std::string_view end = tokens[i + 2];
       const bool is_last = end.ends_with(';');
       end = end.substr(0, end.find(')'));
-      const auto range = protocol::parse_slot_range(std::string(tokens[i + 1]) + "-" + std::string(end));
+      const auto range =
+          protocol::parse_slot_range(std::string(tokens[i + 1]) + "-" + std::string(end));
       for (int slot = range ? range->first : 1; range && slot <= range->last; ++slot) {
         slots.push_back(static_cast<Slot>(slot));
       }
@@ -129,7 +130,8 @@ std::size_t count_job_replies(const std::vector<std::string>& values) {
 
 class PastedOutputParser {
  public:
-  PastedOutputParser(const scenario::NodesDump& pasted, PastedOutput& out) : file_(pasted.file), out_(out) {
+  PastedOutputParser(const scenario::NodesDump& pasted, PastedOutput& out)
+      : file_(pasted.file), out_(out) {
     for (const auto& dump : scenario::split_dumps(pasted.file, pasted.text)) views_ += dump.text;
   }
 
@@ -163,7 +165,8 @@ class PastedOutputParser {
       if (found < lines.size()) report_anomaly(lines[found], kNoReply);
     }
     if (count_job_replies(replies_) < job_queries_.size()) {
-      report_anomaly(job_queries_.begin()->first, "this command has no complete reply (use --no-raw)");
+      report_anomaly(job_queries_.begin()->first,
+                     "this command has no complete reply (use --no-raw)");
     } else {
       for (const auto& [line, address] : job_queries_) out_.jobs_listed.insert(address);
     }
@@ -178,7 +181,7 @@ class PastedOutputParser {
   struct KeyQuery {
     KeyCountReply reply;
     std::uint64_t max_names = 0;  // count argument of GETKEYSINSLOT; 0 for COUNTKEYSINSLOT
-    bool plain_names = true;  // no key name contains an escape sequence
+    bool plain_names = true;      // no key name contains an escape sequence
   };
 
   std::string location(std::size_t line) const { return file_ + ":" + std::to_string(line); }
@@ -228,7 +231,8 @@ class PastedOutputParser {
         {"cluster_slots_ok", "16384"}, {"cluster_slots_pfail", "0"},
         {"cluster_slots_fail", "0"},   {"loading", "0"}};
     for (const auto& [field, healthy] : kHealthy) {
-      if (name == field && value != healthy) report_anomaly(line_, "this value indicates an unhealthy node");
+      if (name == field && value != healthy)
+        report_anomaly(line_, "this value indicates an unhealthy node");
     }
     if (name == "cluster_slot_migration_active_tasks" && value != "0") {
       report_anomaly(line_, "an atomic slot migration is in progress");
@@ -242,7 +246,8 @@ class PastedOutputParser {
   bool parse_command(std::string_view line) {
     const Tokens tokens = split_whitespace(line);
     std::size_t at = 0;
-    while (at < tokens.size() && !equals_ignore_case(tokens[at], "CLUSTER") && !equals_ignore_case(tokens[at], "INFO"))
+    while (at < tokens.size() && !equals_ignore_case(tokens[at], "CLUSTER") &&
+           !equals_ignore_case(tokens[at], "INFO"))
       ++at;
     if (at == tokens.size() || !starts_command(tokens, at)) return false;
     const auto has_subcommand = [&](const char* name) {
@@ -251,7 +256,8 @@ class PastedOutputParser {
     const bool info = equals_ignore_case(tokens[at], "INFO");
     const bool jobs = has_subcommand("GETSLOTMIGRATIONS") || has_subcommand("MIGRATION");
     const bool keys = has_subcommand("COUNTKEYSINSLOT") || has_subcommand("GETKEYSINSLOT");
-    if (!info && !jobs && !keys && !has_subcommand("INFO") && !has_subcommand("NODES")) return false;
+    if (!info && !jobs && !keys && !has_subcommand("INFO") && !has_subcommand("NODES"))
+      return false;
     // Only shell syntax may follow: "CLUSTER NODES failed" is not a command.
     if (!jobs && !keys && at + 2 < tokens.size() &&
         tokens[at + 2].find_first_of("|>#;&") == line.npos) {
@@ -279,7 +285,8 @@ class PastedOutputParser {
 
   void add_key_queries(const Tokens& tokens, std::size_t at, const std::string& address) {
     if (at + 2 >= tokens.size()) return report_anomaly(line_, kNoReply);
-    const std::string_view slot_arg = tokens[at + 2].substr(0, tokens[at + 2].find_first_of(";)\""));
+    const std::string_view slot_arg =
+        tokens[at + 2].substr(0, tokens[at + 2].find_first_of(";)\""));
     std::vector<Slot> slots;
     if (const auto slot = protocol::parse_slot(slot_arg)) slots.push_back(*slot);
     if (slot_arg.starts_with('$')) slots = parse_loop_slots(tokens);
@@ -287,7 +294,8 @@ class PastedOutputParser {
     const auto limit =
         names && at + 3 < tokens.size() ? read_digits<std::uint64_t>(tokens[at + 3]) : std::nullopt;
     if (slots.empty() || (names && !limit)) return report_anomaly(line_, kNoReply);
-    if (pending_queries_.size() + slots.size() > kMaxPendingQueries) return report_anomaly(line_, kNoReply);
+    if (pending_queries_.size() + slots.size() > kMaxPendingQueries)
+      return report_anomaly(line_, kNoReply);
     for (const Slot slot : slots) {
       pending_queries_.push_back(
           {.reply = {.file = file_, .line = line_, .address = address, .slot = slot},

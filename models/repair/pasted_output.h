@@ -30,14 +30,15 @@ struct KeyCountReply {
 };
 
 struct PastedOutput {
-  std::vector<KeyCountReply> keys;  // complete replies only
+  std::vector<KeyCountReply> keys;            // complete replies only
   std::map<std::string, std::string> epochs;  // cluster_current_epoch, by address
-  std::set<std::string> jobs_listed;            // addresses whose list of migrations is complete
-  std::vector<std::string> values;  // all lines except commands, without redis-cli's formatting
-  std::set<std::string> cluster_down;             // FILE:LINE of cluster_state:fail and CLUSTERDOWN
-  std::set<std::string> with_keys;            // addresses whose INFO keyspace may list keys
-  bool other_databases = false;               // INFO keyspace lists a database other than 0
-  std::vector<std::string> anomalies;  // per file, the first line that rules out an all-clear, and why
+  std::set<std::string> jobs_listed;          // addresses whose list of migrations is complete
+  std::vector<std::string> values;     // all lines except commands, without redis-cli's formatting
+  std::set<std::string> cluster_down;  // FILE:LINE of cluster_state:fail and CLUSTERDOWN
+  std::set<std::string> with_keys;     // addresses whose INFO keyspace may list keys
+  bool other_databases = false;        // INFO keyspace lists a database other than 0
+  std::vector<std::string>
+      anomalies;  // per file, the first line that rules out an all-clear, and why
 };
 
 // The server versions in INFO output, such as "redis-7.0.15" or "valkey-9.1.0".

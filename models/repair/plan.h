@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "models/repair/evidence.h"
 #include "models/repair/candidates.h"
+#include "models/repair/evidence.h"
 
 namespace slotlab::cli {
 
@@ -32,8 +32,8 @@ struct PlanStep {
 
 struct RepairPlan {
   std::vector<Precondition> preconditions = {};  // checked once, before the first command
-  std::vector<PlanStep> steps = {};  // with <slot>, run all steps for one slot at a time
-  std::set<std::string> former_owners = {};      // model names of the nodes that lose the slots
+  std::vector<PlanStep> steps = {};          // with <slot>, run all steps for one slot at a time
+  std::set<std::string> former_owners = {};  // model names of the nodes that lose the slots
 };
 
 struct PlanContext {

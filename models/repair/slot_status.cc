@@ -88,7 +88,8 @@ bool SlotStatus::released_early() const {
   });
 }
 
-std::map<SlotStatus, SlotGroup> group_slots_by_status(const scenario::ImportResult& cluster, const KeysByNode& keys) {
+std::map<SlotStatus, SlotGroup> group_slots_by_status(const scenario::ImportResult& cluster,
+                                                      const KeysByNode& keys) {
   const NodeViews node_views = collect_views(cluster.scenario);
   std::map<SlotStatus, SlotGroup> statuses;
   for (const protocol::SlotRange& range : cluster.modelled_slots) {
@@ -119,12 +120,13 @@ std::string describe(const SlotStatus& status) {
   const std::string owner = fmt::format("{}", fmt::join(status.claimants, " and "));
   if (status.claimants.size() > 1) return "claimed by " + owner;
   const auto target = status.migrating.find(owner);
-  const bool half_migrated = target != status.migrating.end() && status.importing.contains(target->second);
-  std::string text = half_migrated ? fmt::format("half migrated from {} to {}", owner, target->second)
-                     : !owner.empty() ? "owned by " + owner
-                     : status.released_early()
-                         ? "no owner: the source released it before the target took it"
-                         : "no owner";
+  const bool half_migrated =
+      target != status.migrating.end() && status.importing.contains(target->second);
+  std::string text =
+      half_migrated             ? fmt::format("half migrated from {} to {}", owner, target->second)
+      : !owner.empty()          ? "owned by " + owner
+      : status.released_early() ? "no owner: the source released it before the target took it"
+                                : "no owner";
   for (const auto& [node, to] : status.migrating) {
     if (!half_migrated || node != owner) text += fmt::format("; {} is MIGRATING to {}", node, to);
   }
@@ -134,7 +136,8 @@ std::string describe(const SlotStatus& status) {
   }
   if (owner.empty()) return text;
   for (const std::string& node : status.holders) {
-    if (node != owner && (!half_migrated || node != target->second)) text += "; orphaned keys on " + node;
+    if (node != owner && (!half_migrated || node != target->second))
+      text += "; orphaned keys on " + node;
   }
   for (const auto& [node, seen] : status.views) {
     if (seen == owner) continue;

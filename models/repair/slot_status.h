@@ -52,7 +52,8 @@ struct SlotGroup {
 };
 
 // Groups the unhealthy slots by status.
-std::map<SlotStatus, SlotGroup> group_slots_by_status(const scenario::ImportResult& cluster, const KeysByNode& keys);
+std::map<SlotStatus, SlotGroup> group_slots_by_status(const scenario::ImportResult& cluster,
+                                                      const KeysByNode& keys);
 
 // Returns a phrase such as "half migrated from A to B". REQUIRES: !status.is_healthy().
 std::string describe(const SlotStatus& status);

@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
-#include "models/repair/slot_status.h"
-#include "models/repair/candidates.h"
 #include "models/analysis/check/check.h"
+#include "models/repair/candidates.h"
+#include "models/repair/slot_status.h"
 
 namespace slotlab::cli {
 
@@ -29,11 +29,11 @@ struct SlotContext {
 struct VerificationResult {
   std::string scenario;  // the checked scenario, as YAML
   std::uint64_t states = 0;
-  bool complete = false;        // all interleavings were explored and all properties decided
-  std::string error;            // why the model rejected the initial state; empty if it did not
+  bool complete = false;          // all interleavings were explored and all properties decided
+  std::string error;              // why the model rejected the initial state; empty if it did not
   std::string violated_property;  // the most severe violated property; empty if there is none
   std::optional<Timeline> counterexample;  // a shortest counterexample for that property
-  std::string trace;  // the counterexample as a trace file for `slotlab show`
+  std::string trace;                       // the counterexample as a trace file for `slotlab show`
   bool certain = false;  // unsafe actions only: the violation occurs in every interleaving
   bool passed() const { return complete && violated_property.empty(); }
 };

@@ -25,7 +25,8 @@ bool sends_migrate(const Scenario& scenario) {
   const auto moves_keys = [](const OperatorSpec& op) {
     return op.tool || std::ranges::any_of(op.steps, [](const auto& step) { return !!step.move; });
   };
-  return sends_command(scenario, {"MIGRATE"}) || std::ranges::any_of(scenario.operators, moves_keys);
+  return sends_command(scenario, {"MIGRATE"}) ||
+         std::ranges::any_of(scenario.operators, moves_keys);
 }
 
 // "initial epochs A < B = C".
@@ -57,7 +58,8 @@ std::string format_suppressed(const std::vector<SuppressionSpec>& suppressed) {
 }
 
 // docs/reference/limits.md describes each of these.
-std::vector<std::string> find_missing_rules(const SystemLayout& layout, const node::NodeSettings& settings) {
+std::vector<std::string> find_missing_rules(const SystemLayout& layout,
+                                            const node::NodeSettings& settings) {
   const Scenario& scenario = *layout.scenario;
   std::vector<std::string> rules;
   if (uses_replication(scenario)) {
@@ -65,9 +67,11 @@ std::vector<std::string> find_missing_rules(const SystemLayout& layout, const no
         has_check(scenario, "failover-impossible")) {
       rules.emplace_back("replica validity factor");
     }
-    const bool node_faults = std::ranges::any_of(
-        scenario.faults, [](const auto& fault) { return !fault_syntax(fault.kind).targets_operators(); });
-    if (node_faults || settings.failure_detection || sends_command(scenario, {"CLUSTER", "FAILOVER"}) ||
+    const bool node_faults = std::ranges::any_of(scenario.faults, [](const auto& fault) {
+      return !fault_syntax(fault.kind).targets_operators();
+    });
+    if (node_faults || settings.failure_detection ||
+        sends_command(scenario, {"CLUSTER", "FAILOVER"}) ||
         sends_command(scenario, {"CLUSTER", "REPLICATE"})) {
       rules.emplace_back("partial resync");
     }
@@ -100,7 +104,8 @@ std::vector<Assumption> assumptions(const Scenario& scenario, const std::string&
     list.push_back({"no-failure-detection", "failure detection off (no automatic failover)"});
   }
   if (!scenario.network.suppressed_heartbeats.empty()) {
-    list.push_back({"suppressed-heartbeats", format_suppressed(scenario.network.suppressed_heartbeats)});
+    list.push_back(
+        {"suppressed-heartbeats", format_suppressed(scenario.network.suppressed_heartbeats)});
   }
   list.push_back({"initial-order", format_epoch_order(scenario) + ", fixed ids"});
   const unsigned heartbeats = scenario.network.max_heartbeats_in_flight;
@@ -110,15 +115,15 @@ std::vector<Assumption> assumptions(const Scenario& scenario, const std::string&
   if (settings.has_writers && settings.can_crash && settings.persist_keys) {
     list.push_back({"durable-keys", "durable keys"});
   }
-  if (settings.data_links && sends_migrate(scenario) && scenario.servers.max_migrate_timeouts == 0) {
+  if (settings.data_links && sends_migrate(scenario) &&
+      scenario.servers.max_migrate_timeouts == 0) {
     list.push_back({"no-migrate-timeout", "no MIGRATE timeout on a live link"});
   }
   const bool checks_keys = has_check(scenario, "no-key-loss");
   const bool checks_writes = has_check(scenario, "no-lost-writes");
   if ((checks_keys || checks_writes) && sends_data_commands(scenario)) {
     list.push_back({"untracked-keys", "operator writes are not tracked"});
-  } else if (checks_keys && !checks_writes &&
-             !scenario.clients.sessions.empty()) {
+  } else if (checks_keys && !checks_writes && !scenario.clients.sessions.empty()) {
     list.push_back({"untracked-keys", "no-key-loss ignores client writes"});
   }
   if ((checks_keys || checks_writes || has_check(scenario, "no-orphaned-keys")) &&

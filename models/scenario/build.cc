@@ -33,9 +33,10 @@ std::uint16_t max_migrate_messages(const Scenario& scenario) {
 }
 
 bool is_suppressed(const NetworkSpec& network, const std::string& from, const std::string& to) {
-  return std::any_of(network.suppressed_heartbeats.begin(), network.suppressed_heartbeats.end(), [&](const SuppressionSpec& each) {
-    return each.from.value == from && (!each.to || each.to->value == to);
-  });
+  return std::any_of(network.suppressed_heartbeats.begin(), network.suppressed_heartbeats.end(),
+                     [&](const SuppressionSpec& each) {
+                       return each.from.value == from && (!each.to || each.to->value == to);
+                     });
 }
 
 std::vector<sim::LinkSpec> make_links(const Scenario& scenario, bool is_live, bool migrations) {
@@ -50,7 +51,8 @@ std::vector<sim::LinkSpec> make_links(const Scenario& scenario, bool is_live, bo
   if (data) streams.insert(streams.end(), {protocol::kData, protocol::kDataReplies});
   if (migrations) streams.push_back(protocol::kMigration);
   // The heartbeat limit does not apply to MIGRATE traffic.
-  const std::uint16_t migrate_limit = std::max(network.max_messages_in_flight, max_migrate_messages(scenario));
+  const std::uint16_t migrate_limit =
+      std::max(network.max_messages_in_flight, max_migrate_messages(scenario));
   // A second MIGRATE may start while the messages of a timed-out one are still in flight.
   const auto data_capacity = static_cast<std::uint16_t>(2 * migrate_limit);
   for (std::size_t from = 0; from < scenario.nodes.size(); ++from) {
@@ -62,7 +64,8 @@ std::vector<sim::LinkSpec> make_links(const Scenario& scenario, bool is_live, bo
             stream == protocol::kData || stream == protocol::kDataReplies || is_migration;
         const bool suppressed =
             is_suppressed(network, scenario.nodes[from].name.value, scenario.nodes[to].name.value);
-        const std::uint16_t heartbeat_limit = suppressed ? std::uint16_t{0} : network.max_heartbeats_in_flight;
+        const std::uint16_t heartbeat_limit =
+            suppressed ? std::uint16_t{0} : network.max_heartbeats_in_flight;
         links.push_back({.from = id(from),
                          .to = id(to),
                          .stream = stream,
@@ -103,9 +106,11 @@ std::vector<sim::ActorId> resolve_targets(const SystemLayout& layout, const Faul
   for (const auto& name : fault.actors) out.push_back(layout.actors.at(name.value));
   if (!fault.any) return out;
   if (fault_syntax(fault.kind).targets_operators()) {
-    for (const auto& op : layout.scenario->operators) out.push_back(layout.actors.at(op.name.value));
+    for (const auto& op : layout.scenario->operators)
+      out.push_back(layout.actors.at(op.name.value));
   } else {
-    for (const auto& node : layout.scenario->nodes) out.push_back(layout.actors.at(node.name.value));
+    for (const auto& node : layout.scenario->nodes)
+      out.push_back(layout.actors.at(node.name.value));
   }
   return out;
 }
@@ -139,8 +144,8 @@ sim::FaultRule make_fault(const SystemLayout& layout, const FaultSpec& fault) {
 }
 
 // `wait_for` names an operator or a step. Step labels are unique across operators.
-std::optional<oper::Dependency> make_dependency(const SystemLayout& layout,
-                                          const std::optional<Sourced<std::string>>& wait_for) {
+std::optional<oper::Dependency> make_dependency(
+    const SystemLayout& layout, const std::optional<Sourced<std::string>>& wait_for) {
   if (!wait_for) return std::nullopt;
   for (const OperatorSpec& op : layout.scenario->operators) {
     const sim::ActorId actor = layout.actors.at(op.name.value);
@@ -148,7 +153,7 @@ std::optional<oper::Dependency> make_dependency(const SystemLayout& layout,
     for (std::size_t i = 0; i < op.steps.size(); ++i) {
       if (op.steps[i].label != *wait_for) continue;
       return oper::Dependency{actor, static_cast<std::uint16_t>(i + 1),
-                           fmt::format("step {} is done", wait_for->value)};
+                              fmt::format("step {} is done", wait_for->value)};
     }
   }
   return std::nullopt;  // unreachable: rejected by check_waits()
@@ -165,11 +170,11 @@ oper::Step make_step(const SystemLayout& layout, const StepSpec& spec) {
   if (spec.move) {
     const protocol::Identity& to = layout.directory[layout.directory.by_name(spec.move->to.value)];
     step.move = oper::MigrateKeys{.slot = spec.move->slot.value,
-                               .to = to.actor,
-                               .to_name = to.name,
-                               .host = to.ip,
-                               .port = to.port,
-                               .replace = spec.move->replace};
+                                  .to = to.actor,
+                                  .to_name = to.name,
+                                  .host = to.ip,
+                                  .port = to.port,
+                                  .replace = spec.move->replace};
     return step;
   }
   step.display_text = spec.send->command_text.value;
@@ -189,7 +194,8 @@ oper::Step make_step(const SystemLayout& layout, const StepSpec& spec) {
   return step;
 }
 
-properties::ActorRolesPtr make_roles(const SystemLayout& layout, const std::vector<node::NodeState>& states) {
+properties::ActorRolesPtr make_roles(const SystemLayout& layout,
+                                     const std::vector<node::NodeState>& states) {
   properties::ActorRoles roles;
   for (const NodeSpec& node : layout.scenario->nodes) {
     roles.nodes.push_back(layout.actors.at(node.name.value));
@@ -243,7 +249,8 @@ client::ClientsSpecPtr make_clients(const SystemLayout& layout) {
     return static_cast<std::uint8_t>(index(layout.directory.by_name(name)));
   };
   for (const NodeSpec& node : scenario.nodes) {
-    const protocol::Identity& identity = layout.directory[layout.directory.by_name(node.name.value)];
+    const protocol::Identity& identity =
+        layout.directory[layout.directory.by_name(node.name.value)];
     spec.nodes.push_back({identity.name, identity.actor, identity.ip, identity.port});
   }
   for (const SessionSpec& session : scenario.clients.sessions) {
@@ -277,7 +284,8 @@ std::shared_ptr<const oper::Tool> make_tool(const SystemLayout& layout, const To
   tool.threshold = spec.threshold;
   tool.use_empty_masters = spec.use_empty;
   for (const NodeSpec& node : layout.scenario->nodes) {
-    const protocol::Identity& identity = layout.directory[layout.directory.by_name(node.name.value)];
+    const protocol::Identity& identity =
+        layout.directory[layout.directory.by_name(node.name.value)];
     const auto number = static_cast<std::uint8_t>(tool.nodes.size());
     if (identity.name == spec.from.value) tool.from = number;
     if (identity.name == spec.to.value) tool.to = number;
@@ -297,7 +305,8 @@ std::shared_ptr<const oper::Tool> make_tool(const SystemLayout& layout, const To
 // and in this order.
 std::vector<sim::StepBudget> make_budgets(const Scenario& scenario, node::NodeSettings& settings) {
   const ServerSpec& servers = scenario.servers;
-  const bool elections = servers.failure_detection || sends_command(scenario, {"CLUSTER", "FAILOVER"});
+  const bool elections =
+      servers.failure_detection || sends_command(scenario, {"CLUSTER", "FAILOVER"});
   std::vector<sim::StepBudget> budgets;
   if (elections) {
     budgets = {{.name = "false suspicion", .max_count = servers.max_false_suspicions},
@@ -313,7 +322,7 @@ std::vector<sim::StepBudget> make_budgets(const Scenario& scenario, node::NodeSe
 }  // namespace
 
 oper::PlanPtr make_procedure(const SystemLayout& layout, const OperatorSpec& spec,
-                                  const BuildOptions& options) {
+                             const BuildOptions& options) {
   oper::Plan procedure;
   procedure.min_pause = options.min_pause;
   procedure.max_pause = options.max_pause;
@@ -348,7 +357,8 @@ std::vector<sim::FaultRule> make_faults(const SystemLayout& layout) {
     abort_fault.actors = {op.name};
     faults.push_back(make_fault(layout, abort_fault));
   }
-  for (const FaultSpec& fault : layout.scenario->faults) faults.push_back(make_fault(layout, fault));
+  for (const FaultSpec& fault : layout.scenario->faults)
+    faults.push_back(make_fault(layout, fault));
   return faults;
 }
 
@@ -380,8 +390,8 @@ CompiledScenario build(const Scenario& scenario, const BuildOptions& options) {
     spec.names.push_back(live->extra_actors[i].first);
     spec.actors.push_back(live->extra_actors[i].second);
   }
-  spec.links =
-      make_links(scenario, layout.is_live, compiled.node_settings->migrations != node::AtomicMigration::none);
+  spec.links = make_links(scenario, layout.is_live,
+                          compiled.node_settings->migrations != node::AtomicMigration::none);
   spec.faults = make_faults(layout);
   compiled.system = std::make_shared<const sim::System>(std::move(spec));
   compiled.roles = make_roles(layout, states);

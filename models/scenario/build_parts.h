@@ -21,23 +21,25 @@ using Settings = std::vector<std::pair<std::string, std::string>>;
 struct SystemLayout {
   const Scenario* scenario = nullptr;
   protocol::Dialect dialect;
-  std::string version_note;  // set if the server version is only approximated
-  protocol::Directory directory;  // NodeId i is the i-th node of the file
-  std::map<std::string, sim::ActorId> actors;   // nodes and operators by name
+  std::string version_note;                       // set if the server version is only approximated
+  protocol::Directory directory;                  // NodeId i is the i-th node of the file
+  std::map<std::string, sim::ActorId> actors;     // nodes and operators by name
   std::map<std::string, protocol::Slot> anchors;  // anchor slot by node name
   protocol::SlotClasses slots;
   bool is_live = false;
 };
 
 // `live` is null if the system is built for a search.
-SystemLayout make_layout(const Scenario& scenario, const std::string& dialect, const LiveOptions* live);
+SystemLayout make_layout(const Scenario& scenario, const std::string& dialect,
+                         const LiveOptions* live);
 
 // Compiles an operator's steps, replacing node names with ids and addresses.
 oper::PlanPtr make_procedure(const SystemLayout& layout, const OperatorSpec& spec,
-                                  const BuildOptions& options);
+                             const BuildOptions& options);
 std::vector<sim::FaultRule> make_faults(const SystemLayout& layout);
 node::NodeSettings make_node_settings(const SystemLayout& layout);
-std::vector<node::NodeState> make_node_states(const SystemLayout& layout, const node::NodeSettings& settings);
+std::vector<node::NodeState> make_node_states(const SystemLayout& layout,
+                                              const node::NodeSettings& settings);
 Settings describe_settings(const SystemLayout& layout, const node::NodeSettings& settings);
 // Whether an operator sends a command that might create or change a key.
 bool sends_data_commands(const Scenario& scenario);

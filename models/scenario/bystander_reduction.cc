@@ -55,7 +55,8 @@ struct BystanderSignature {
 
 class BystanderReducer {
  public:
-  BystanderReducer(const Scenario& full, const SystemLayout& layout) : full_(full), layout_(layout) {
+  BystanderReducer(const Scenario& full, const SystemLayout& layout)
+      : full_(full), layout_(layout) {
     Epoch number = 0;
     for (const NodeSpec& node : full.nodes) {
       if (!node.replica_of) epochs_[node.name.value] = node.epoch ? node.epoch->value : ++number;
@@ -79,7 +80,9 @@ class BystanderReducer {
     classify_bystanders();
     if (!choose_representatives()) return std::nullopt;
     if (pruned_.empty()) return std::nullopt;
-    return BystanderReduction{.scenario = make_reduced_scenario(), .pruned = sort_in_file_order(pruned_), .summary = format_summary()};
+    return BystanderReduction{.scenario = make_reduced_scenario(),
+                              .pruned = sort_in_file_order(pruned_),
+                              .summary = format_summary()};
   }
 
  private:
@@ -194,7 +197,8 @@ class BystanderReducer {
       if (id != protocol::kNoNode) involve(layout_.directory[id].name);
       const auto epoch = read_digits<Epoch>(arg.text);  // CLUSTER SET-CONFIG-EPOCH
       for (const auto& [name, own] : epochs_) {
-        if (epoch == own && equals_ignore_case(command.args[1].text, "SET-CONFIG-EPOCH")) involve(name);
+        if (epoch == own && equals_ignore_case(command.args[1].text, "SET-CONFIG-EPOCH"))
+          involve(name);
       }
     }
   }
@@ -220,13 +224,15 @@ class BystanderReducer {
         const NodeSpec* node = full_.node(other);
         return node == nullptr || involved_.contains(shard_master(*node));
       };
-      if (suppression.from.value == name && is_relevant(to)) signature.suppressed.insert("to " + to);
+      if (suppression.from.value == name && is_relevant(to))
+        signature.suppressed.insert("to " + to);
       if (to == name && is_relevant(suppression.from.value)) {
         signature.suppressed.insert("from " + suppression.from.value);
       }
     }
     for (const SessionSpec& session : full_.clients.sessions) {
-      signature.is_seed.push_back(std::ranges::find(session.seed_nodes, name) != session.seed_nodes.end());
+      signature.is_seed.push_back(std::ranges::find(session.seed_nodes, name) !=
+                                  session.seed_nodes.end());
     }
     return signature;
   }
@@ -240,7 +246,8 @@ class BystanderReducer {
     std::sort(rest.rbegin(), rest.rend());
     for (const auto& [epoch, name] : rest) {
       BystanderSignature signature = compute_signature(name);
-      const auto pos = std::ranges::find(classes_, signature, &std::pair<BystanderSignature, Names>::first);
+      const auto pos =
+          std::ranges::find(classes_, signature, &std::pair<BystanderSignature, Names>::first);
       if (pos != classes_.end()) {
         pos->second.push_back(name);
       } else {
@@ -265,9 +272,9 @@ class BystanderReducer {
       // received an earlier message while another has not. See
       // scenarios/bystanders/two-relays-and-a-crash.yaml.
       const bool needs_relay = !full_.network.suppressed_heartbeats.empty() ||
-                         std::ranges::any_of(full_.faults, [](const FaultSpec& fault) {
-                           return fault.kind == sim::FaultKind::partition && !fault.recovers;
-                         });
+                               std::ranges::any_of(full_.faults, [](const FaultSpec& fault) {
+                                 return fault.kind == sim::FaultKind::partition && !fault.recovers;
+                               });
       std::size_t relays = 1;
       for (const FaultSpec& fault : full_.faults) {
         const bool empties_links =
@@ -283,7 +290,7 @@ class BystanderReducer {
     for (std::size_t i = 0; i < classes_.size(); ++i) {
       kept_.push_back(sizes[i]);
       pruned_.insert(classes_[i].second.begin() + static_cast<std::ptrdiff_t>(sizes[i]),
-                       classes_[i].second.end());
+                     classes_[i].second.end());
     }
     return true;
   }
@@ -400,8 +407,8 @@ class BystanderReducer {
 
 }  // namespace
 
-std::optional<std::vector<std::size_t>> minimize_class_sizes(std::size_t others,
-                                                        const std::vector<std::size_t>& class_sizes) {
+std::optional<std::vector<std::size_t>> minimize_class_sizes(
+    std::size_t others, const std::vector<std::size_t>& class_sizes) {
   const std::size_t n = class_sizes.size();
   if (n > 6) return std::nullopt;
   const auto total = [](const auto& sizes) {
@@ -418,7 +425,9 @@ std::optional<std::vector<std::size_t>> minimize_class_sizes(std::size_t others,
     for (std::size_t voters = 0; voters <= others; ++voters) {
       for (std::size_t supporters = 0; supporters <= voters; ++supporters) {
         for (std::size_t coalition = 0; coalition < std::size_t{1} << n; ++coalition) {
-          if (wins(sizes, voters, supporters, coalition) != wins(class_sizes, voters, supporters, coalition)) return false;
+          if (wins(sizes, voters, supporters, coalition) !=
+              wins(class_sizes, voters, supporters, coalition))
+            return false;
         }
       }
     }
@@ -443,7 +452,8 @@ std::optional<std::vector<std::size_t>> minimize_class_sizes(std::size_t others,
   return class_sizes;
 }
 
-std::optional<BystanderReduction> reduce_bystanders(const Scenario& scenario, const std::string& dialect) {
+std::optional<BystanderReduction> reduce_bystanders(const Scenario& scenario,
+                                                    const std::string& dialect) {
   const SystemLayout layout = make_layout(scenario, dialect, nullptr);
   return BystanderReducer(scenario, layout).run();
 }

@@ -14,19 +14,20 @@
 namespace slotlab::scenario {
 
 struct BystanderReduction {
-  Scenario scenario;  // without the pruned nodes
+  Scenario scenario;                // without the pruned nodes
   std::vector<std::string> pruned;  // in file order
-  std::string summary;                   // "D to T (represented by C)"
+  std::string summary;              // "D to T (represented by C)"
 };
 
 // Returns nullopt if no node can be pruned.
 // ERRORS: throws InputError if the dialect is unknown.
-std::optional<BystanderReduction> reduce_bystanders(const Scenario& scenario, const std::string& dialect);
+std::optional<BystanderReduction> reduce_bystanders(const Scenario& scenario,
+                                                    const std::string& dialect);
 
 // Returns the smallest class sizes that preserve majorities: any coalition of whole classes and
 // some of the `others` masters is a majority after the reduction exactly if it was one before.
 // Returns nullopt if there are too many candidates to try.
-std::optional<std::vector<std::size_t>> minimize_class_sizes(std::size_t others,
-                                                        const std::vector<std::size_t>& class_sizes);
+std::optional<std::vector<std::size_t>> minimize_class_sizes(
+    std::size_t others, const std::vector<std::size_t>& class_sizes);
 
 }  // namespace slotlab::scenario

@@ -139,7 +139,8 @@ class CommandParser {
 
   // Looks up `prefix` plus token `i` in the command table. Commands that are not modelled count as
   // unknown. An unknown token yields nullptr if it is single-quoted and an error otherwise.
-  const node::CommandSpec* find_command(std::size_t i, const std::string& prefix, const char* noun) {
+  const node::CommandSpec* find_command(std::size_t i, const std::string& prefix,
+                                        const char* noun) {
     std::vector<std::string> candidates;
     for (const node::CommandSpec& spec : node::command_specs()) {
       if (spec.has('?') || !spec.name.starts_with(prefix)) continue;
@@ -153,10 +154,10 @@ class CommandParser {
   }
 
   [[noreturn]] void fail_unknown(std::size_t i, const char* noun,
-                            const std::vector<std::string>& candidates) const {
+                                 const std::vector<std::string>& candidates) const {
     const std::string hint = did_you_mean(tokens_[i].text, candidates);
-    value_.fail(fmt::format("{} is not a supported {}{}", quote_input(tokens_[i].text),
-                            noun, hint.empty() ? "; expected " + format_alternatives(candidates) : hint));
+    value_.fail(fmt::format("{} is not a supported {}{}", quote_input(tokens_[i].text), noun,
+                            hint.empty() ? "; expected " + format_alternatives(candidates) : hint));
   }
 
   void add_slot(std::size_t i) {
@@ -222,8 +223,8 @@ CommandSpec parse_command(const Value& value, const std::vector<std::string>& no
 Slot parse_slot(const Value& value, const std::string& token) {
   const auto slot = protocol::parse_slot(token);
   if (!slot) {
-    value.fail(
-        fmt::format("{}: {} is not a slot; slots are 0 to 16383", value.label(), quote_input(token)));
+    value.fail(fmt::format("{}: {} is not a slot; slots are 0 to 16383", value.label(),
+                           quote_input(token)));
   }
   return *slot;
 }

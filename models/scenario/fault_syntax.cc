@@ -12,9 +12,11 @@ using TargetKind = FaultSyntax::TargetKind;
 
 constexpr std::array<FaultSyntax, sim::kFaultKindCount> kFaultSyntax = {{
     {FaultKind::crash, "crash", "crash", TargetKind::nodes, "restart", "power-loss",
-     "A node's process terminates and messages in flight to or from it are lost. It may restart from its persisted state."},
+     "A node's process terminates and messages in flight to or from it are lost. It may restart "
+     "from its persisted state."},
     {FaultKind::partition, "partition", "partition", TargetKind::pairs, "heals", "symmetric",
-     "The links between two sides fail in one or both directions and bus messages in flight are lost. The partition may heal."},
+     "The links between two sides fail in one or both directions and bus messages in flight are "
+     "lost. The partition may heal."},
     {FaultKind::pause, "pause", "pause", TargetKind::nodes, "", "",
      "A node is suspended temporarily. Messages to it are queued."},
     {FaultKind::abort, "abort", "abort", TargetKind::operators, "", "",
@@ -25,7 +27,8 @@ constexpr std::array<FaultSyntax, sim::kFaultKindCount> kFaultSyntax = {{
 
 constexpr bool is_syntax_table_ordered() {
   for (std::size_t i = 0; i < kFaultSyntax.size(); ++i) {
-    if (static_cast<std::size_t>(kFaultSyntax[i].kind) != i || kFaultSyntax[i].key.empty()) return false;
+    if (static_cast<std::size_t>(kFaultSyntax[i].kind) != i || kFaultSyntax[i].key.empty())
+      return false;
   }
   return true;
 }
@@ -42,7 +45,8 @@ std::string format_kind_and_targets(const FaultSpec& fault) {
                        fault.any ? any_target : fmt::format("{}", fmt::join(names, " or ")));
   }
   if (fault.any)
-    return fmt::format("{}{} between any two nodes", fault.symmetric ? "" : "one-way ", syntax.noun);
+    return fmt::format("{}{} between any two nodes", fault.symmetric ? "" : "one-way ",
+                       syntax.noun);
   const auto middle = names.begin() + static_cast<std::ptrdiff_t>(fault.first_side_size);
   return fmt::format(
       fmt::runtime(fault.symmetric ? "{} between {} and {}" : "one-way {} from {} to {}"),
@@ -53,7 +57,9 @@ std::string format_kind_and_targets(const FaultSpec& fault) {
 
 const std::array<FaultSyntax, sim::kFaultKindCount>& fault_syntax_table() { return kFaultSyntax; }
 
-const FaultSyntax& fault_syntax(FaultKind kind) { return kFaultSyntax[static_cast<std::size_t>(kind)]; }
+const FaultSyntax& fault_syntax(FaultKind kind) {
+  return kFaultSyntax[static_cast<std::size_t>(kind)];
+}
 
 std::string format_fault_name(const FaultSpec& fault) {
   const std::string name = (fault.recovers ? "" : "permanent ") + format_kind_and_targets(fault);

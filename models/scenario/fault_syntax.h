@@ -14,15 +14,17 @@ namespace slotlab::scenario {
 
 struct FaultSyntax {
   sim::FaultKind kind;
-  std::string_view key;  // "drop-reply"
+  std::string_view key;   // "drop-reply"
   std::string_view noun;  // "dropped reply", as in "1 dropped reply to operator"
   // `callers` are operators and clients.
   enum class TargetKind : std::uint8_t { nodes, operators, callers, pairs } target_kind;
   std::string_view recovery_key;  // key that controls recovery; may be empty
-  std::string_view option_key;  // key specific to this fault kind; may be empty
+  std::string_view option_key;    // key specific to this fault kind; may be empty
   std::string_view description;
 
-  bool targets_operators() const { return target_kind == TargetKind::operators || target_kind == TargetKind::callers; }
+  bool targets_operators() const {
+    return target_kind == TargetKind::operators || target_kind == TargetKind::callers;
+  }
 };
 
 // Indexed by FaultKind.

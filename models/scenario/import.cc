@@ -72,7 +72,8 @@ void index(Dump& dump) {
 
 class DumpImporter {
  public:
-  DumpImporter(const std::vector<NodesDump>& input, const ImportOptions& options) : options_(options) {
+  DumpImporter(const std::vector<NodesDump>& input, const ImportOptions& options)
+      : options_(options) {
     for (const NodesDump& each : input) dumps_.push_back(read_dump(each));
     for (Dump& dump : dumps_) index(dump);
     out_.scenario.dialects = {{.value = options.dialect, .at = {}}};
@@ -106,7 +107,8 @@ class DumpImporter {
     add_note("The expected verdicts are unverified. Run `slotlab check` to verify them.");
     add_note("The scenario has no operator and no faults. Add them as needed.");
     add_note(
-        "Dumps omit replication offsets, votes, failure reports and keys. The scenario assumes synchronized replicas, no votes and no keys.");
+        "Dumps omit replication offsets, votes, failure reports and keys. The scenario assumes "
+        "synchronized replicas, no votes and no keys.");
     return std::move(out_);
   }
 
@@ -131,8 +133,9 @@ class DumpImporter {
     }
     ids_.assign(all.begin(), all.end());
     if (ids_.size() > kMaxNodes) {
-      fail(dumps_.front().file, 0,
-           fmt::format("the dumps list {} nodes; at most {} are supported", ids_.size(), kMaxNodes));
+      fail(
+          dumps_.front().file, 0,
+          fmt::format("the dumps list {} nodes; at most {} are supported", ids_.size(), kMaxNodes));
     }
   }
 
@@ -205,7 +208,8 @@ class DumpImporter {
       if (master.empty() || (known && find_master(master).empty())) continue;
       const Dump* own = find_dump(id);
       fail(own ? own->file : dumps_.front().file, baseline(id).line,
-           fmt::format("its master '{}' is a replica or appears in no dump; this initial state is not supported",
+           fmt::format("its master '{}' is a replica or appears in no dump; this initial state is "
+                       "not supported",
                        master));
     }
     name_by_letters();
@@ -215,7 +219,8 @@ class DumpImporter {
         continue;
       }
       add_note(
-          fmt::format("No dump from {} ({}): its state is taken from its peers, and its view is copied from {}.",
+          fmt::format("No dump from {} ({}): its state is taken from its peers, and its view is "
+                      "copied from {}.",
                       names_[id], id, names_[find_substitute_dump(id).me->id]));
     }
   }
@@ -312,9 +317,9 @@ class DumpImporter {
     out_.modelled_slots.insert(out_.modelled_slots.end(), ranges.begin(), ranges.end());
     std::sort(out_.modelled_slots.begin(), out_.modelled_slots.end());
     if (undisputed > 0) {
-      add_note(
-          fmt::format("{} slots are not open or disputed. They are represented by one 'anchor' slot per owner.",
-                      undisputed));
+      add_note(fmt::format(
+          "{} slots are not open or disputed. They are represented by one 'anchor' slot per owner.",
+          undisputed));
     }
     if (unassigned > 0) {
       add_note(
@@ -368,10 +373,10 @@ class DumpImporter {
     cluster_epoch_ = std::max(all, masters);
     for (const Dump& dump : dumps_) {
       if (dump.text.current_epoch) continue;
-      add_note(
-          fmt::format("The current epoch of {} is not in its dump; assuming {}, the greatest config epoch "
-                      "that it knows.",
-                      names_[dump.me->id], max_config_epoch(dump)));
+      add_note(fmt::format(
+          "The current epoch of {} is not in its dump; assuming {}, the greatest config epoch "
+          "that it knows.",
+          names_[dump.me->id], max_config_epoch(dump)));
     }
   }
 
@@ -379,12 +384,13 @@ class DumpImporter {
   void add_view(const std::string& viewer, const Dump& dump, const std::vector<SlotRange>& ranges) {
     ViewSpec view;
     view.node = {.value = names_[viewer], .at = {}};
-    if (compute_current_epoch(dump) != cluster_epoch_) view.current_epoch = compute_current_epoch(dump);
+    if (compute_current_epoch(dump) != cluster_epoch_)
+      view.current_epoch = compute_current_epoch(dump);
     for (const std::string& id : ids_) {
       if (id == viewer) continue;
       if (id == find_master(viewer) && dump.line(id) == nullptr) {
-        add_note(fmt::format("{} does not know its master {}: the scenario assumes that it does.", names_[viewer],
-                         names_[id]));
+        add_note(fmt::format("{} does not know its master {}: the scenario assumes that it does.",
+                             names_[viewer], names_[id]));
       } else {
         add_peer_differences(dump, id, view);
       }
@@ -408,12 +414,12 @@ class DumpImporter {
   const std::string& name_at(int index) { return names_[ids_[static_cast<std::size_t>(index)]]; }
 
   void add_open_slots(const Dump& dump, const std::vector<node::OpenSlot>& open_slots,
-                 std::vector<ViewSpec::SlotEntry>& out) {
+                      std::vector<ViewSpec::SlotEntry>& out) {
     for (const node::OpenSlot& each : open_slots) {
       if (dump.line(each.id) == nullptr) {
         fail(dump.file, dump.me->line,
-             fmt::format("open slot {} refers to '{}', which is not listed in this dump",
-                         each.slot, each.id));
+             fmt::format("open slot {} refers to '{}', which is not listed in this dump", each.slot,
+                         each.id));
       }
       const SlotRange range{each.slot, each.slot};
       out.push_back({{.value = range, .at = {}}, names_[each.id]});
@@ -444,9 +450,9 @@ class DumpImporter {
   const ImportOptions& options_;
   std::vector<Dump> dumps_;
   std::map<std::string, std::size_t> by_id_;  // index into dumps_
-  std::vector<std::string> ids_;  // all nodes, ascending
+  std::vector<std::string> ids_;              // all nodes, ascending
   std::map<std::string, std::string> names_;  // by id
-  std::vector<int> owner_;  // index into ids_ by slot; -1: unassigned
+  std::vector<int> owner_;                    // index into ids_ by slot; -1: unassigned
   std::set<protocol::Slot> open_;
   std::set<int> has_anchor_;
   Epoch cluster_epoch_ = 0;

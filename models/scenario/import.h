@@ -29,11 +29,11 @@ struct ImportOptions {
 };
 
 struct ImportResult {
-  Scenario scenario;  // nodes are named A, A1, B, ...
+  Scenario scenario;                                     // nodes are named A, A1, B, ...
   std::vector<protocol::SlotRange> modelled_slots = {};  // includes unassigned slots
-  std::set<std::string> nodes_with_dump = {};  // node names
-  std::map<std::string, std::string> addresses = {};  // "10.0.0.1:7001", by node
-  std::vector<std::string> notes;  // assumptions, as complete sentences
+  std::set<std::string> nodes_with_dump = {};            // node names
+  std::map<std::string, std::string> addresses = {};     // "10.0.0.1:7001", by node
+  std::vector<std::string> notes;                        // assumptions, as complete sentences
 };
 
 // ERRORS: throws InputError with file and line if a dump is malformed, does not have exactly one

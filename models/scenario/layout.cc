@@ -129,7 +129,8 @@ protocol::Dialect make_dialect(const Scenario& scenario, const std::string& name
   }
   protocol::Dialect dialect = *found;
   for (const RuleSetting& rule : scenario.rules) {
-    if (dialect.has(rule.rule.value) != rule.enabled) dialect = dialect.with(rule.rule.value, rule.enabled);
+    if (dialect.has(rule.rule.value) != rule.enabled)
+      dialect = dialect.with(rule.rule.value, rule.enabled);
   }
   return dialect;
 }
@@ -138,8 +139,8 @@ NodeId node_id(const SystemLayout& layout, const std::string& name) {
   return name.empty() ? protocol::kNoNode : layout.directory.by_name(name);
 }
 
-std::map<protocol::SlotClass, NodeId> resolve_slot_entries(const SystemLayout& layout,
-                                               const std::vector<ViewSpec::SlotEntry>& entries) {
+std::map<protocol::SlotClass, NodeId> resolve_slot_entries(
+    const SystemLayout& layout, const std::vector<ViewSpec::SlotEntry>& entries) {
   std::map<protocol::SlotClass, NodeId> out;
   for (const ViewSpec::SlotEntry& entry : entries) {
     for (std::size_t i = 0; i < layout.slots.count(); ++i) {
@@ -232,12 +233,13 @@ std::string format_modelled_slots(const SystemLayout& layout) {
 // Atomic slot migration is enabled only if it can be used, so it does not affect other scenarios.
 node::AtomicMigration select_migration_mode(const SystemLayout& layout) {
   using protocol::Release;
-  const bool requested = layout.is_live || sends_command(*layout.scenario, {"CLUSTER", "MIGRATESLOTS"}) ||
-                     sends_command(*layout.scenario, {"CLUSTER", "MIGRATION"});
+  const bool requested = layout.is_live ||
+                         sends_command(*layout.scenario, {"CLUSTER", "MIGRATESLOTS"}) ||
+                         sends_command(*layout.scenario, {"CLUSTER", "MIGRATION"});
   if (!requested) return node::AtomicMigration::none;
   if (layout.dialect.descends_from(Release::valkey_9)) return node::AtomicMigration::by_source;
   return layout.dialect.descends_from(Release::redis_8) ? node::AtomicMigration::by_target
-                                                      : node::AtomicMigration::none;
+                                                        : node::AtomicMigration::none;
 }
 
 }  // namespace
@@ -305,7 +307,8 @@ std::vector<std::pair<std::string, Slot>> anchor_slots(const Scenario& scenario)
   return anchors;
 }
 
-SystemLayout make_layout(const Scenario& scenario, const std::string& dialect, const LiveOptions* live) {
+SystemLayout make_layout(const Scenario& scenario, const std::string& dialect,
+                         const LiveOptions* live) {
   SystemLayout layout;
   layout.scenario = &scenario;
   layout.dialect = make_dialect(scenario, dialect);
@@ -342,9 +345,9 @@ node::NodeSettings make_node_settings(const SystemLayout& layout) {
       scenario.network.merged_heartbeats ? node::Heartbeats::merged : node::Heartbeats::ping_pong;
   settings.has_writers = uses_keys(scenario);
   settings.partial_membership = sends_command(scenario, {"CLUSTER", "MEET"}) ||
-                       std::ranges::any_of(scenario.views, [](const ViewSpec& view) {
-                         return !view.unknown.empty();
-                       });
+                                std::ranges::any_of(scenario.views, [](const ViewSpec& view) {
+                                  return !view.unknown.empty();
+                                });
   settings.streams = scenario.network.streams;
   settings.failure_detection = scenario.servers.failure_detection;
   settings.full_coverage = scenario.servers.require_full_coverage;
@@ -360,8 +363,9 @@ node::NodeSettings make_node_settings(const SystemLayout& layout) {
   settings.migrations = select_migration_mode(layout);
   settings.write_pause_timeout = sim::milliseconds(scenario.servers.write_pause_timeout_ms);
   settings.replication_timeout = sim::milliseconds(scenario.servers.replication_timeout_ms);
-  settings.keep_finished_jobs = layout.is_live || sends_command(scenario, {"CLUSTER", "GETSLOTMIGRATIONS"}) ||
-                              sends_command(scenario, {"CLUSTER", "MIGRATION", "STATUS"});
+  settings.keep_finished_jobs = layout.is_live ||
+                                sends_command(scenario, {"CLUSTER", "GETSLOTMIGRATIONS"}) ||
+                                sends_command(scenario, {"CLUSTER", "MIGRATION", "STATUS"});
   const auto any_fault = [&](auto predicate) {
     return std::any_of(scenario.faults.begin(), scenario.faults.end(), predicate);
   };
@@ -402,7 +406,8 @@ Settings describe_settings(const SystemLayout& layout, const node::NodeSettings&
     for (const SuppressionSpec& each : scenario.network.suppressed_heartbeats) {
       suppressed.push_back(each.from.value + (each.to ? " to " + each.to->value : ""));
     }
-    out.emplace_back("suppressed heartbeats", fmt::format("no periodic heartbeats from {}", fmt::join(suppressed, ", ")));
+    out.emplace_back("suppressed heartbeats",
+                     fmt::format("no periodic heartbeats from {}", fmt::join(suppressed, ", ")));
   }
   out.emplace_back("failure detection", settings.failure_detection ? "on" : "off");
   if (!settings.blacklist_ttl) {

@@ -12,9 +12,10 @@ namespace slotlab::scenario {
 
 namespace {
 
-const std::vector<std::string> kTopKeys = {
-    "title",     "description", "dialect", "rules",   "cluster", "views", "current-epoch", "operator",
-    "operators", "clients", "faults",  "network", "servers", "check", "expect"};
+const std::vector<std::string> kTopKeys = {"title",     "description", "dialect",       "rules",
+                                           "cluster",   "views",       "current-epoch", "operator",
+                                           "operators", "clients",     "faults",        "network",
+                                           "servers",   "check",       "expect"};
 
 }  // namespace
 
@@ -27,7 +28,8 @@ Scenario load_text(std::string_view text, const std::string& name, SchemaNode* s
   Scenario scenario;
   scenario.file = name;
   scenario.title = top.require("title").text("a title");
-  if (const auto value = top.find("description")) scenario.description = value->text("a description");
+  if (const auto value = top.find("description"))
+    scenario.description = value->text("a description");
   scenario.dialects = read_dialects(top);
   scenario.rules = read_rules(top);
   scenario.nodes = read_cluster(top);
@@ -49,8 +51,8 @@ Scenario load_file(const std::string& path) { return load_text(read_file(path), 
 
 bool FaultSpec::operator==(const FaultSpec& other) const {
   const auto fields = [](const FaultSpec& f) {
-    return std::tie(f.kind, f.any, f.actors, f.first_side_size, f.symmetric, f.recovers, f.power_loss,
-                    f.max_count, f.window);
+    return std::tie(f.kind, f.any, f.actors, f.first_side_size, f.symmetric, f.recovers,
+                    f.power_loss, f.max_count, f.window);
   };
   return fields(*this) == fields(other);
 }

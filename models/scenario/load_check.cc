@@ -17,8 +17,9 @@ const std::vector<std::string> kModalities = {"always", "eventually-always", "le
 Sourced<std::string> read_property(const Value& value, const std::vector<std::string>& known) {
   const std::string name = resolve_alias(AliasKind::property, value.text("the name of a property"));
   if (std::ranges::find(known, name) == known.end()) {
-    value.fail(fmt::format("{}: unknown property {}; expected {}{}", value.label(), quote_input(name),
-                           format_alternatives(known), did_you_mean(name, known)));
+    value.fail(fmt::format("{}: unknown property {}; expected {}{}", value.label(),
+                           quote_input(name), format_alternatives(known),
+                           did_you_mean(name, known)));
   }
   return {.value = name, .at = value.at()};
 }
@@ -119,7 +120,8 @@ std::vector<CheckSpec> read_checks(const MapReader& top) {
   const Value value = top.require("check");
   const MapReader map = value.map(kModalities);
   std::vector<std::string> known;
-  for (const properties::PropertyInfo& entry : properties::registry()) known.emplace_back(entry.name);
+  for (const properties::PropertyInfo& entry : properties::registry())
+    known.emplace_back(entry.name);
   std::vector<CheckSpec> checks;
   for (std::size_t i = 0; i < map.size(); ++i) {
     const Value list = map.item(i);

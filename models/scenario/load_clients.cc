@@ -25,9 +25,9 @@ client::Args read_client_args(const Value& value) {
   const std::vector<std::string> keys = client::extract_keys(args);
   for (const std::string& key : keys) {
     if (protocol::key_slot(key) != protocol::key_slot(keys[0])) {
-      value.fail(
-          fmt::format("keys {} and {} are in different slots; use a 'batch' with one command per slot",
-                      quote_input(keys[0]), quote_input(key)));
+      value.fail(fmt::format(
+          "keys {} and {} are in different slots; use a 'batch' with one command per slot",
+          quote_input(keys[0]), quote_input(key)));
     }
   }
   return args;
@@ -105,7 +105,8 @@ SessionSpec read_session(const Value& value, Sourced<std::string> name,
     const MapReader slots = option->open_map();
     for (std::size_t i = 0; i < slots.size(); ++i) {
       const protocol::SlotRange range = read_range(slots.item(i), slots.key(i).text);
-      if (range.first != range.last) slots.fail_at_key(i, "a client's slot map takes single slots, not ranges");
+      if (range.first != range.last)
+        slots.fail_at_key(i, "a client's slot map takes single slots, not ranges");
       out.map.emplace_back(range.first, read_reference(slots.item(i), nodes, "node").value);
     }
   }
@@ -133,8 +134,7 @@ ClientsSpec read_clients(const MapReader& top, const Scenario& scenario) {
   ClientsSpec clients;
   const auto value = top.find("clients");
   if (!value) return clients;
-  const MapReader map =
-      value->map({"sessions", "shared-connection", "max-redirects", "max-moved"});
+  const MapReader map = value->map({"sessions", "shared-connection", "max-redirects", "max-moved"});
   if (const auto option = map.find("shared-connection")) clients.shared_connection = option->flag();
   if (const auto option = map.find("max-redirects")) {
     clients.max_redirects = static_cast<std::uint8_t>(option->number(0, 100));
@@ -145,13 +145,16 @@ ClientsSpec read_clients(const MapReader& top, const Scenario& scenario) {
   const Value sessions = map.require("sessions");
   const MapReader by_name = sessions.open_map();
   if (by_name.size() == 0) sessions.expected("at least one session");
-  if (by_name.size() > kMaxSessions) sessions.fail(fmt::format("more than {} sessions", kMaxSessions));
+  if (by_name.size() > kMaxSessions)
+    sessions.fail(fmt::format("more than {} sessions", kMaxSessions));
   for (std::size_t i = 0; i < by_name.size(); ++i) {
     Sourced<std::string> name = read_name(by_name.key(i), by_name, i);
     if (is_taken(scenario, name.value)) {
-      by_name.fail_at_key(i, quote_input(name.value) + " is already in use; choose another session name");
+      by_name.fail_at_key(
+          i, quote_input(name.value) + " is already in use; choose another session name");
     }
-    clients.sessions.push_back(read_session(by_name.item(i), std::move(name), scenario.node_names()));
+    clients.sessions.push_back(
+        read_session(by_name.item(i), std::move(name), scenario.node_names()));
   }
   return clients;
 }

@@ -138,8 +138,8 @@ void check_masters(const std::string& file, const std::vector<NodeSpec>& nodes) 
     };
     const std::string& master = node.replica_of->value;
     if (!by_name.contains(master)) {
-      fail(fmt::format("unknown node {}; expected {}{}", quote_input(master), format_alternatives(names),
-                       did_you_mean(master, names)));
+      fail(fmt::format("unknown node {}; expected {}{}", quote_input(master),
+                       format_alternatives(names), did_you_mean(master, names)));
     }
     // Follow the chain of masters to detect a cycle.
     std::set<std::string> seen = {node.name.value};
@@ -149,11 +149,11 @@ void check_masters(const std::string& file, const std::vector<NodeSpec>& nodes) 
       current = by_name[current->replica_of->value];
     }
     if (seen.contains(current->name.value)) {
-      fail(fmt::format("'replica-of' forms a cycle through {}",
-                       quote_input(current->name.value)));
+      fail(fmt::format("'replica-of' forms a cycle through {}", quote_input(current->name.value)));
     }
     if (by_name[master]->replica_of) {
-      fail(fmt::format("{} is itself a replica; a replica must follow a master", quote_input(master)));
+      fail(fmt::format("{} is itself a replica; a replica must follow a master",
+                       quote_input(master)));
     }
   }
 }
@@ -207,9 +207,10 @@ Sourced<std::string> read_name(const Key& key, const MapReader& map, std::size_t
     valid = valid && (is_letter(c) || (c >= '0' && c <= '9') || c == '-' || c == '_');
   }
   if (!valid || key.text == "any" || key.text == "none") {
-    map.fail_at_key(i, quote_input(key.text) +
-                           " is not a valid name; use a letter followed by up to 15 letters, digits, '-' or "
-                           "'_'; 'any' and 'none' are reserved");
+    map.fail_at_key(
+        i, quote_input(key.text) +
+               " is not a valid name; use a letter followed by up to 15 letters, digits, '-' or "
+               "'_'; 'any' and 'none' are reserved");
   }
   return {.value = key.text, .at = key.at};
 }
@@ -219,7 +220,8 @@ Sourced<std::string> read_reference(const Value& value, const std::vector<std::s
   const std::string name = value.text("the name of a " + noun);
   if (std::find(names.begin(), names.end(), name) == names.end()) {
     value.fail(fmt::format("{}: unknown {} {}; expected {}{}", value.label(), noun,
-                           quote_input(name), format_alternatives(names), did_you_mean(name, names)));
+                           quote_input(name), format_alternatives(names),
+                           did_you_mean(name, names)));
   }
   return {.value = name, .at = value.at()};
 }
@@ -231,10 +233,12 @@ std::vector<Sourced<std::string>> read_dialects(const MapReader& top) {
   std::vector<Sourced<std::string>> dialects;
   for (const Value& item : value->list_or_one("'dialect'")) {
     item.suggest(known, true);
-    Sourced<std::string> dialect = {.value = resolve_dialect_name(item.text("the name of a dialect")), .at = item.at()};
+    Sourced<std::string> dialect = {
+        .value = resolve_dialect_name(item.text("the name of a dialect")), .at = item.at()};
     if (!protocol::find_dialect(dialect.value)) {
       item.fail(
-          fmt::format("{}: unknown dialect {}; expected {}, optionally with a rule toggled, such as redis-7.0-bump-on-import{}",
+          fmt::format("{}: unknown dialect {}; expected {}, optionally with a rule toggled, such "
+                      "as redis-7.0-bump-on-import{}",
                       item.label(), quote_input(dialect.value), format_alternatives(known),
                       did_you_mean(dialect.value, known)));
     }
@@ -269,7 +273,8 @@ std::vector<RuleSetting> read_rules(const MapReader& top) {
 std::vector<NodeSpec> read_cluster(const MapReader& top) {
   const Value value = top.require("cluster");
   const MapReader map = value.open_map();
-  if (map.size() == 0) value.expected("at least one node, such as A: {epoch: 1, slots: [7, anchor]}");
+  if (map.size() == 0)
+    value.expected("at least one node, such as A: {epoch: 1, slots: [7, anchor]}");
   if (map.size() > kMaxNodes) value.fail(fmt::format("'cluster': more than {} nodes", kMaxNodes));
   std::vector<NodeSpec> nodes;
   for (std::size_t i = 0; i < map.size(); ++i) {
@@ -288,7 +293,7 @@ SuppressionSpec read_suppression(const Value& value, const std::vector<std::stri
   const std::vector<Value> pair = value.list("a node of the pair");
   if (pair.size() != 2) value.expected("a node, or a pair such as [A, B]");
   SuppressionSpec suppression{.from = read_reference(pair[0], nodes, "node"),
-                      .to = read_reference(pair[1], nodes, "node")};
+                              .to = read_reference(pair[1], nodes, "node")};
   if (suppression.from == *suppression.to) {
     pair[1].expected(fmt::format("a node other than {}", suppression.from.value));
   }
@@ -301,8 +306,8 @@ NetworkSpec read_network(const MapReader& top, const Scenario& scenario) {
   NetworkSpec network;
   const auto value = top.find("network");
   if (!value) return network;
-  const MapReader map =
-      value->map({"heartbeats", "max-heartbeats-in-flight", "max-messages-in-flight", "suppress-heartbeats", "streams"});
+  const MapReader map = value->map({"heartbeats", "max-heartbeats-in-flight",
+                                    "max-messages-in-flight", "suppress-heartbeats", "streams"});
   if (const auto kind = map.find("heartbeats")) {
     network.merged_heartbeats = kind->choice({"merged", "ping-pong"}) == 0;
   }
@@ -319,7 +324,8 @@ NetworkSpec read_network(const MapReader& top, const Scenario& scenario) {
         static_cast<std::uint16_t>(n->number(network.max_heartbeats_in_flight, 64));
   }
   if (const auto suppressed = map.find("suppress-heartbeats")) {
-    if (!network.merged_heartbeats) suppressed->fail("'suppress-heartbeats' needs 'heartbeats: merged'");
+    if (!network.merged_heartbeats)
+      suppressed->fail("'suppress-heartbeats' needs 'heartbeats: merged'");
     for (const Value& item : suppressed->list("a node or pair of nodes")) {
       network.suppressed_heartbeats.push_back(read_suppression(item, scenario.node_names()));
     }
@@ -331,10 +337,10 @@ ServerSpec read_servers(const MapReader& top) {
   ServerSpec servers;
   const auto value = top.find("servers");
   if (!value) return servers;
-  const MapReader map =
-      value->map({"require-full-coverage", "allow-replica-migration", "persist-keys",
-                  "allow-reads-when-down", "node-timeout-ms", "blacklist-ttl-ms",
-                  "failure-detection", "max-false-suspicions", "max-elections", "max-migrate-timeouts"});
+  const MapReader map = value->map({"require-full-coverage", "allow-replica-migration",
+                                    "persist-keys", "allow-reads-when-down", "node-timeout-ms",
+                                    "blacklist-ttl-ms", "failure-detection", "max-false-suspicions",
+                                    "max-elections", "max-migrate-timeouts"});
   const auto flag = [&](const char* key, bool& target) {
     if (const auto item = map.find(key)) target = item->flag();
   };

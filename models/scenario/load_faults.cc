@@ -27,7 +27,8 @@ const FaultSyntax& read_kind(const Value& value) {
     keys.emplace_back(syntax.key);
     const auto entry = map.find(keys.back());
     if (entry && found != nullptr) {
-      entry->fail(fmt::format("a fault cannot be both '{}' and '{}'; list them separately", found->key, syntax.key));
+      entry->fail(fmt::format("a fault cannot be both '{}' and '{}'; list them separately",
+                              found->key, syntax.key));
     }
     if (entry) found = &syntax;
   }
@@ -36,8 +37,8 @@ const FaultSyntax& read_kind(const Value& value) {
   for (std::size_t i = 0; i < map.size() && hint.empty(); ++i) {
     hint = did_you_mean(map.key(i).text, keys);
   }
-  value.fail(
-      fmt::format("a fault: expected one of {}, found {}{}", format_alternatives(keys), value.found(), hint));
+  value.fail(fmt::format("a fault: expected one of {}, found {}{}", format_alternatives(keys),
+                         value.found(), hint));
 }
 
 std::vector<std::string> allowed_fault_keys(const FaultSyntax& syntax) {
@@ -106,7 +107,8 @@ std::optional<WindowSpec> read_window(const MapReader& map, const Scenario& scen
   std::optional<Value> after = map.find("after-step");
   std::optional<Value> before = map.find("before-step");
   if (const auto between = map.find("between-steps")) {
-    if (after || before) between->fail("'between-steps' cannot be combined with 'after-step' or 'before-step'");
+    if (after || before)
+      between->fail("'between-steps' cannot be combined with 'after-step' or 'before-step'");
     const std::vector<Value> pair = between->list("'between-steps'");
     if (pair.size() != 2) between->expected("two steps such as [5, 4]");
     after = pair[0];
@@ -121,18 +123,19 @@ std::optional<WindowSpec> read_window(const MapReader& map, const Scenario& scen
     before->fail("the two steps belong to different operators");
   }
   if (after && before && first.step >= last.step) {
-    before->fail(fmt::format("step {} does not come after step {}", quote_input(window.before->value),
-                             quote_input(window.after->value)));
+    before->fail(fmt::format("step {} does not come after step {}",
+                             quote_input(window.before->value), quote_input(window.after->value)));
   }
   window.operator_name = (after ? first : last).op->name.value;
   return window;
 }
 
 void read_fault_options(const MapReader& map, const FaultSyntax& syntax, const Scenario& scenario,
-                       FaultSpec& fault) {
+                        FaultSpec& fault) {
   const Value value = map.require(std::string(syntax.key));
   std::vector<std::string> operators = operator_names(scenario);
-  if (syntax.target_kind == FaultSyntax::TargetKind::callers && !scenario.clients.sessions.empty()) {
+  if (syntax.target_kind == FaultSyntax::TargetKind::callers &&
+      !scenario.clients.sessions.empty()) {
     operators.emplace_back("clients");
   }
   if (syntax.target_kind == FaultSyntax::TargetKind::pairs) {
@@ -143,7 +146,8 @@ void read_fault_options(const MapReader& map, const FaultSyntax& syntax, const S
     read_targets(value, syntax.targets_operators() ? operators : scenario.node_names(),
                  syntax.targets_operators() ? "operator" : "node", fault);
   }
-  if (!syntax.recovery_key.empty()) read_recovery(map, std::string(syntax.recovery_key), fault.recovers);
+  if (!syntax.recovery_key.empty())
+    read_recovery(map, std::string(syntax.recovery_key), fault.recovers);
   if (const auto flag = map.find("symmetric")) fault.symmetric = flag->flag();
   if (const auto flag = map.find("power-loss")) fault.power_loss = flag->flag();
 }

@@ -23,7 +23,7 @@ void read_error_policy(const MapReader& map, oper::ErrorPolicy& error_policy) {
   }
   if (const auto value = map.find("on-no-reply")) {
     static constexpr oper::OnNoReply kValues[] = {oper::OnNoReply::wait, oper::OnNoReply::stop,
-                                                   oper::OnNoReply::skip, oper::OnNoReply::retry};
+                                                  oper::OnNoReply::skip, oper::OnNoReply::retry};
     error_policy.on_no_reply = kValues[value->choice({"wait", "stop", "skip", "retry"})];
   }
   if (const auto value = map.find("retries")) {
@@ -51,7 +51,8 @@ StepSpec read_send(const MapReader& map, const Value& send, const std::vector<st
   return step;
 }
 
-StepSpec read_migrate_keys(const MapReader& map, const Value& slot, const std::vector<std::string>& nodes) {
+StepSpec read_migrate_keys(const MapReader& map, const Value& slot,
+                           const std::vector<std::string>& nodes) {
   StepSpec step;
   MigrateKeysSpec move;
   move.slot = {.value = static_cast<protocol::Slot>(slot.number(0, protocol::kSlots - 1)),
@@ -112,8 +113,9 @@ std::optional<Sourced<std::string>> read_wait_for(const MapReader& map) {
 
 StepSpec read_step(const Value& value, const std::vector<std::string>& nodes,
                    const oper::ErrorPolicy& error_policy, const std::vector<StepSpec>& earlier) {
-  const MapReader map = value.map({"step", "to", "send", "migrate-keys", "from", "replace", "on-error",
-                                   "on-no-reply", "retries", "if", "until", "wait-for"});
+  const MapReader map =
+      value.map({"step", "to", "send", "migrate-keys", "from", "replace", "on-error", "on-no-reply",
+                 "retries", "if", "until", "wait-for"});
   const auto send = map.find("send");
   const auto move = map.find("migrate-keys");
   if (send.has_value() == move.has_value()) {
@@ -138,15 +140,17 @@ void read_tool_name(const Value& value, ToolSpec& tool) {
       known.push_back(fmt::format("{} {}", kind, version));
     }
   }
-  static constexpr oper::ToolVersion kToolVersions[] = {
-      oper::ToolVersion::redis_cli_7_0, oper::ToolVersion::redis_trib_3_0, oper::ToolVersion::valkey_cli_8_0};
+  static constexpr oper::ToolVersion kToolVersions[] = {oper::ToolVersion::redis_cli_7_0,
+                                                        oper::ToolVersion::redis_trib_3_0,
+                                                        oper::ToolVersion::valkey_cli_8_0};
   const std::size_t choice = value.choice(known);
   tool.kind = static_cast<oper::ToolKind>(choice / 3);
   tool.version = kToolVersions[choice % 3];
 }
 
 // Fails if any of `keys` is present.
-void reject_keys(const MapReader& map, std::initializer_list<const char*> keys, const char* reason) {
+void reject_keys(const MapReader& map, std::initializer_list<const char*> keys,
+                 const char* reason) {
   for (const char* key : keys) {
     if (const auto option = map.find(key)) option->fail(fmt::format("'{}': {}", key, reason));
   }
@@ -158,7 +162,9 @@ void check_selectable_slots(const Value& tool, const Scenario& scenario) {
   std::size_t slots = 0;
   for (const NodeSpec& node : scenario.nodes) {
     if (node.anchor) {
-      tool.fail("this tool selects slots and could move an anchor slot; remove 'anchor' from the cluster");
+      tool.fail(
+          "this tool selects slots and could move an anchor slot; remove 'anchor' from the "
+          "cluster");
     }
     for (const auto& range : node.slots) slots += range.value.last - range.value.first + 1u;
   }
@@ -171,14 +177,15 @@ void check_selectable_slots(const Value& tool, const Scenario& scenario) {
 }
 
 void read_rebalance(const MapReader& map, const std::vector<std::string>& nodes, ToolSpec& tool) {
-  reject_keys(map, {"slot", "slots", "from", "to"}, "not allowed; rebalance selects the slots and nodes");
+  reject_keys(map, {"slot", "slots", "from", "to"},
+              "not allowed; rebalance selects the slots and nodes");
   if (const auto weights = map.find("weights")) {
     const MapReader by_node = weights->open_map();
     for (std::size_t i = 0; i < by_node.size(); ++i) {
       const Sourced<std::string> node = read_name(by_node.key(i), by_node, i);
       if (std::find(nodes.begin(), nodes.end(), node.value) == nodes.end()) {
-        by_node.fail_at_key(
-            i, fmt::format("unknown node {}; expected {}", quote_input(node.value), format_alternatives(nodes)));
+        by_node.fail_at_key(i, fmt::format("unknown node {}; expected {}", quote_input(node.value),
+                                           format_alternatives(nodes)));
       }
       tool.weights.emplace_back(node.value,
                                 static_cast<std::uint16_t>(by_node.item(i).number(0, 1000)));
@@ -192,7 +199,7 @@ void read_rebalance(const MapReader& map, const std::vector<std::string>& nodes,
 
 // Reads a reshard of `slots: N` from one or more source nodes.
 void read_multi_slot_reshard(const MapReader& map, const Value& slots,
-                          const std::vector<std::string>& nodes, ToolSpec& tool) {
+                             const std::vector<std::string>& nodes, ToolSpec& tool) {
   if (tool.kind != oper::ToolKind::reshard) slots.fail("'slots' applies only to the reshard tool");
   reject_keys(map, {"slot"}, "expected either 'slot' or 'slots'");
   tool.count = static_cast<std::uint16_t>(slots.number(1, kMaxSelectableSlots));
@@ -214,7 +221,8 @@ ToolSpec read_tool(const MapReader& map, const Value& name, const Scenario& scen
   read_tool_name(name, tool);
   if (const auto replace = map.find("replace")) tool.replace = replace->flag();
   if (tool.kind != oper::ToolKind::fix) {
-    reject_keys(map, {"with-unreachable-masters", "search-multiple-owners"}, "applies only to the fix tool");
+    reject_keys(map, {"with-unreachable-masters", "search-multiple-owners"},
+                "applies only to the fix tool");
   } else if (tool.version == oper::ToolVersion::redis_trib_3_0) {
     reject_keys(map, {"search-multiple-owners"}, "redis-trib 3.0 has no such option");
   }
@@ -223,7 +231,8 @@ ToolSpec read_tool(const MapReader& map, const Value& name, const Scenario& scen
     check_selectable_slots(name, scenario);
     return tool;
   }
-  reject_keys(map, {"weights", "threshold", "use-empty-masters"}, "applies only to the rebalance tool");
+  reject_keys(map, {"weights", "threshold", "use-empty-masters"},
+              "applies only to the rebalance tool");
   if (const auto slots = map.find("slots")) {
     read_multi_slot_reshard(map, *slots, nodes, tool);
     check_selectable_slots(name, scenario);
@@ -246,7 +255,8 @@ ToolSpec read_tool(const MapReader& map, const Value& name, const Scenario& scen
   return tool;
 }
 
-OperatorSpec read_operator(const Value& value, Sourced<std::string> name, const Scenario& scenario) {
+OperatorSpec read_operator(const Value& value, Sourced<std::string> name,
+                           const Scenario& scenario) {
   const std::vector<std::string> nodes = scenario.node_names();
   OperatorSpec out;
   out.name = std::move(name);
@@ -259,14 +269,14 @@ OperatorSpec read_operator(const Value& value, Sourced<std::string> name, const 
   if (const auto flag = map.find("fair")) out.fair = flag->flag();
   if (const auto tool = map.find("tool")) {
     reject_keys(map, {"steps", "on-error", "on-no-reply", "retries"},
-           "not allowed; a tool defines its own steps and error handling");
+                "not allowed; a tool defines its own steps and error handling");
     out.tool = read_tool(map, *tool, scenario);
     return out;
   }
   reject_keys(map,
-         {"slot", "slots", "from", "to", "replace", "with-unreachable-masters",
-          "search-multiple-owners", "weights", "threshold", "use-empty-masters"},
-         "requires 'tool'");
+              {"slot", "slots", "from", "to", "replace", "with-unreachable-masters",
+               "search-multiple-owners", "weights", "threshold", "use-empty-masters"},
+              "requires 'tool'");
   oper::ErrorPolicy error_policy;
   read_error_policy(map, error_policy);
   const Value steps = map.require("steps");
@@ -303,12 +313,12 @@ void check_waits(const std::string& file, const std::vector<OperatorSpec>& opera
         for (const StepSpec& step : other.steps) others.push_back(step.label.value);
       }
       if (std::ranges::find(others, wait_for->value) != others.end()) return;
-      throw InputError(file, wait_for->at,
-                       others.empty()
-                           ? "'wait-for': there is no other operator"
-                           : fmt::format("'wait-for': expected another operator or one of its steps: "
-                                         "{}, found {}",
-                                         format_alternatives(others), quote_input(wait_for->value)));
+      throw InputError(
+          file, wait_for->at,
+          others.empty() ? "'wait-for': there is no other operator"
+                         : fmt::format("'wait-for': expected another operator or one of its steps: "
+                                       "{}, found {}",
+                                       format_alternatives(others), quote_input(wait_for->value)));
     };
     check(op.wait_for);
     for (const StepSpec& step : op.steps) check(step.wait_for);
@@ -321,8 +331,8 @@ bool is_cluster_command(const StepSpec& step, const char* subcommand) {
 }
 
 // Returns the slots that appear under 'cluster' or 'views', or in an ADDSLOTS step.
-std::vector<protocol::SlotRange> collect_declared_slots(const Scenario& scenario,
-                                                      const std::vector<OperatorSpec>& operators) {
+std::vector<protocol::SlotRange> collect_declared_slots(
+    const Scenario& scenario, const std::vector<OperatorSpec>& operators) {
   std::vector<protocol::SlotRange> declared;
   for (const NodeSpec& node : scenario.nodes) {
     for (const auto& range : node.slots) declared.push_back(range.value);
@@ -354,10 +364,11 @@ void check_setslots(const Scenario& scenario, const std::vector<OperatorSpec>& o
           return range.first <= slot.first && slot.last <= range.last;
         });
         if (known) continue;
-        throw InputError(scenario.file, step.send->command_text.at,
-                         fmt::format("slot {0} is unassigned: no node has it in its 'slots', and no "
-                                     "step adds it; if this is intended, write '{0}' in single quotes",
-                                     slot.first));
+        throw InputError(
+            scenario.file, step.send->command_text.at,
+            fmt::format("slot {0} is unassigned: no node has it in its 'slots', and no "
+                        "step adds it; if this is intended, write '{0}' in single quotes",
+                        slot.first));
       }
     }
   }

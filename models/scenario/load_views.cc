@@ -130,7 +130,8 @@ class ViewReader {
   }
 
   static std::string format_self_reference_error(const std::string& name) {
-    return fmt::format("{} cannot be listed here in its own view; set its state under 'cluster'", quote_input(name));
+    return fmt::format("{} cannot be listed here in its own view; set its state under 'cluster'",
+                       quote_input(name));
   }
 
   // A node listed under 'unknown' must not appear elsewhere in the view.

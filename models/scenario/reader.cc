@@ -125,9 +125,9 @@ MapReader MapReader::resolve_keys(
     resolved.keys_[i].text = resolve(keys_[i].text);
     for (std::size_t j = 0; j < i; ++j) {
       if (resolved.keys_[j].text != resolved.keys_[i].text) continue;
-      fail_at_key(i, fmt::format("duplicate key {}; first defined on line {} as {}",
-                                 quote_input(keys_[i].text), keys_[j].at.line,
-                                 quote_input(keys_[j].text)));
+      fail_at_key(
+          i, fmt::format("duplicate key {}; first defined on line {} as {}",
+                         quote_input(keys_[i].text), keys_[j].at.line, quote_input(keys_[j].text)));
     }
   }
   return resolved;

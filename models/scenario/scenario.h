@@ -46,11 +46,11 @@ struct KeysInSlot {
 
 struct NodeSpec {
   Sourced<std::string> name;
-  std::optional<Sourced<std::string>> id;           // 40 hexadecimal digits
+  std::optional<Sourced<std::string>> id;          // 40 hexadecimal digits
   std::optional<Sourced<std::string>> replica_of;  // unset for a master
-  std::optional<Sourced<protocol::Epoch>> epoch;  // masters only; default: 1, 2, ... in file order
+  std::optional<Sourced<protocol::Epoch>> epoch;   // masters only; default: 1, 2, ... in file order
   std::vector<Sourced<protocol::SlotRange>> slots;  // masters only
-  bool anchor = false;  // owns an extra slot that is never migrated
+  bool anchor = false;                              // owns an extra slot that is never migrated
   std::vector<KeysInSlot> keys;
   // Overrides of position-dependent defaults, set by the bystander reduction. Not in the file
   // format.
@@ -107,7 +107,7 @@ struct IfSpec {
 
 struct StepSpec {
   Sourced<std::string> label;
-  Sourced<std::string> to;  // the receiving node; the source for 'migrate-keys'
+  Sourced<std::string> to;          // the receiving node; the source for 'migrate-keys'
   std::optional<CommandSpec> send;  // exactly one of send and move
   std::optional<MigrateKeysSpec> move;
   oper::ErrorPolicy error_policy;
@@ -125,12 +125,12 @@ struct ToolSpec {
   Sourced<std::string> from, to;  // reshard and controller only
   bool replace = false;
   bool unreachable_masters = false;  // fix: continue if a master is unreachable
-  bool multiple_owners = false;  // fix: search for slots with multiple owners
+  bool multiple_owners = false;      // fix: search for slots with multiple owners
   // Options of tools that select slots.
-  std::uint16_t count = 0;  // reshard: number of slots; 0: only `slot`
+  std::uint16_t count = 0;                    // reshard: number of slots; 0: only `slot`
   std::vector<Sourced<std::string>> sources;  // reshard: non-empty if count > 0
   std::vector<std::pair<std::string, std::uint16_t>> weights;  // rebalance, by node
-  std::uint8_t threshold = 2;  // rebalance, 0..100 %
+  std::uint8_t threshold = 2;                                  // rebalance, 0..100 %
   bool use_empty = false;                                      // rebalance
 
   bool selects_slots() const { return kind == oper::ToolKind::rebalance || count > 0; }
@@ -152,8 +152,8 @@ struct SessionSpec {
   client::Policy policy;
   std::vector<client::ProgramItem> program;
   std::vector<std::pair<protocol::Slot, std::string>> map;  // initial slot map, with node names
-  std::vector<std::string> seed_nodes;  // queried for the slot map; empty: all
-  std::string reads_from;  // a replica; empty: masters only
+  std::vector<std::string> seed_nodes;                      // queried for the slot map; empty: all
+  std::string reads_from;                                   // a replica; empty: masters only
   bool operator==(const SessionSpec&) const = default;
 };
 
@@ -161,7 +161,7 @@ struct ClientsSpec {
   std::vector<SessionSpec> sessions;  // empty: there are no clients
   bool shared_connection = false;
   std::uint8_t max_redirects = 2;  // per command; 0..100
-  std::uint8_t max_moved = 255;  // per session; 255: unlimited
+  std::uint8_t max_moved = 255;    // per session; 255: unlimited
   bool operator==(const ClientsSpec&) const = default;
 };
 
@@ -179,11 +179,11 @@ struct FaultSpec {
   Position at;
   bool any = false;                          // any node, any link between nodes
   std::vector<Sourced<std::string>> actors;  // targets; partition: both sides, concatenated
-  std::size_t first_side_size = 1;  // partition: size of the first side
-  bool symmetric = true;  // partition; false: blocks first to second only
-  bool recovers = true;  // the node may restart, the partition may heal
+  std::size_t first_side_size = 1;           // partition: size of the first side
+  bool symmetric = true;                     // partition; false: blocks first to second only
+  bool recovers = true;                      // the node may restart, the partition may heal
   bool power_loss = false;                   // crash
-  std::uint8_t max_count = 1;                  // 1..254
+  std::uint8_t max_count = 1;                // 1..254
   std::optional<WindowSpec> window;
   bool operator==(const FaultSpec& other) const;
 };
@@ -196,8 +196,8 @@ struct SuppressionSpec {
 };
 
 struct NetworkSpec {
-  bool merged_heartbeats = true;  // false: separate PING and PONG, as in the servers
-  std::uint8_t streams = 1;                // 1..2, per ordered pair of nodes
+  bool merged_heartbeats = true;               // false: separate PING and PONG, as in the servers
+  std::uint8_t streams = 1;                    // 1..2, per ordered pair of nodes
   std::uint16_t max_heartbeats_in_flight = 1;  // 1..16, per stream
   std::uint16_t max_messages_in_flight = 8;    // 1..64, per stream, of all kinds
   std::vector<SuppressionSpec> suppressed_heartbeats;
@@ -209,12 +209,12 @@ struct ServerSpec {
   bool allow_replica_migration = true;
   bool persist_keys = true;
   bool reads_when_down = false;
-  std::uint32_t node_timeout_ms = 15000;                  // 1..86400000
+  std::uint32_t node_timeout_ms = 15000;  // 1..86400000
   // Lifetime of a CLUSTER FORGET entry, 1..86400000. Unset means unlimited.
   std::optional<std::uint32_t> blacklist_ttl_ms = 60000;
   bool failure_detection = false;
   std::uint8_t max_false_suspicions = 0;  // PFAIL flags on live, reachable peers; 0..254
-  std::uint8_t max_elections = 1;  // elections started per run; 0..254
+  std::uint8_t max_elections = 1;         // elections started per run; 0..254
   std::uint8_t max_migrate_timeouts = 0;  // MIGRATE timeouts with a reachable target; 0..254
   // Timeouts of atomic slot migration. Only transcripts set them.
   std::uint32_t write_pause_timeout_ms = 10000;
@@ -235,7 +235,7 @@ const char* expectation_name(Expectation expectation);  // as written in a scena
 
 struct ExpectSpec {
   Sourced<std::string> check;  // CheckSpec::name()
-  std::string dialect;  // empty: the default for all dialects
+  std::string dialect;         // empty: the default for all dialects
   Expectation expectation = Expectation::holds;
   bool operator==(const ExpectSpec&) const = default;
 };

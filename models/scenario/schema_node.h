@@ -1,6 +1,6 @@
 // The schema of scenario files, recorded from the types that the loader requests. A test loads all
 // scenarios, converts the result to the JSON Schema used by editors, and fails if
-// docs/scenario.schema.json is out of date.
+// docs/reference/scenario.schema.json is out of date.
 #pragma once
 
 #include <algorithm>
@@ -18,11 +18,11 @@ namespace slotlab::scenario {
 struct SchemaNode {
   bool text = false, flag = false;
   std::optional<std::pair<std::uint64_t, std::uint64_t>> number;  // the widest range
-  std::set<std::string> choices;  // enumerated values
-  bool allow_others = false;  // `choices` is incomplete
-  std::map<std::string, SchemaNode> keys;  // fixed keys of a map
-  std::set<std::string> required;  // subset of `keys`
-  std::unique_ptr<SchemaNode> item;  // list elements
+  std::set<std::string> choices;                                  // enumerated values
+  bool allow_others = false;                                      // `choices` is incomplete
+  std::map<std::string, SchemaNode> keys;                         // fixed keys of a map
+  std::set<std::string> required;                                 // subset of `keys`
+  std::unique_ptr<SchemaNode> item;                               // list elements
   std::unique_ptr<SchemaNode> additional;  // values of a map with user-chosen keys
 
   void add_number(std::uint64_t min, std::uint64_t max) {

@@ -108,7 +108,8 @@ class TreeBuilder final : public YAML::EventHandler {
       fail(entry, "unterminated quoted string");
     }
     // Escapes such as "\x1b" can produce characters that the file itself may not contain.
-    if (escapes_ == Escapes::text && std::any_of(value.begin(), value.end(), is_forbidden_control)) {
+    if (escapes_ == Escapes::text &&
+        std::any_of(value.begin(), value.end(), is_forbidden_control)) {
       fail(entry, "escaped control character; expected plain text");
     }
     add(entry, std::move(scalar));
@@ -185,11 +186,12 @@ class TreeBuilder final : public YAML::EventHandler {
     if (key.kind != Tree::Kind::scalar)
       fail(entry, "a key must be a scalar, not a list or a map (check for an unclosed bracket)");
     if (key.text == "<<") fail(entry, "merge keys ('<<') are not allowed");
-    if (parent.keys.size() >= kMaxKeys) fail(entry, fmt::format("more than {} keys in a map", kMaxKeys));
+    if (parent.keys.size() >= kMaxKeys)
+      fail(entry, fmt::format("more than {} keys in a map", kMaxKeys));
     for (const Key& other : parent.keys) {
       if (other.text == key.text) {
-        fail(entry, fmt::format("duplicate key {}; first defined on line {}",
-                               quote_input(key.text), other.at.line));
+        fail(entry, fmt::format("duplicate key {}; first defined on line {}", quote_input(key.text),
+                                other.at.line));
       }
     }
     parent.keys.push_back({.text = key.text, .at = key.at});
@@ -219,13 +221,15 @@ Tree parse_tree(std::string_view text, const std::string& file, Escapes escapes)
     const bool first = builder.has_value;
     TreeBuilder second(lines, file, escapes);
     if (first && parser.HandleNextDocument(second)) {
-      throw InputError(file, second.root.at,
-                       "multiple YAML documents: remove '---', or check the indentation of the first line");
+      throw InputError(
+          file, second.root.at,
+          "multiple YAML documents: remove '---', or check the indentation of the first line");
     }
   } catch (const YAML::Exception& error) {
     // Only an undefined alias gets here; a defined one was rejected at its anchor.
     const bool alias = error.msg == YAML::ErrorMsg::UNKNOWN_ANCHOR;
-    throw InputError(file, builder.to_position(error.mark), alias ? kNoAliases : "invalid YAML: " + error.msg);
+    throw InputError(file, builder.to_position(error.mark),
+                     alias ? kNoAliases : "invalid YAML: " + error.msg);
   }
   return std::move(builder.root);
 }
@@ -234,12 +238,14 @@ std::string read_file(const std::string& path, std::size_t max_bytes) {
   std::ifstream in(path, std::ios::binary);
   const int open_errno = errno;
   if (!in && open_errno == ENOENT) {
-    if (const BuiltinScenario* const builtin = find_builtin(path)) return std::string(builtin->text);
+    if (const BuiltinScenario* const builtin = find_builtin(path))
+      return std::string(builtin->text);
   }
   if (!in) throw InputError(path, {}, fmt::format("cannot be read: {}", std::strerror(open_errno)));
   std::string bytes(max_bytes + 1, '\0');
   in.read(bytes.data(), static_cast<std::streamsize>(bytes.size()));
-  if (in.bad()) throw InputError(path, {}, "cannot be read: it is a directory, or an I/O error occurred");
+  if (in.bad())
+    throw InputError(path, {}, "cannot be read: it is a directory, or an I/O error occurred");
   bytes.resize(static_cast<std::size_t>(in.gcount()));
   if (bytes.size() > max_bytes) {
     throw InputError(path, {},

@@ -123,8 +123,9 @@ void add_error_policy(const oper::ErrorPolicy& error_policy, std::vector<std::st
                                 kOnNoReply[static_cast<std::size_t>(error_policy.on_no_reply)]));
   }
   if (error_policy.max_retries != defaults.max_retries) {
-    pairs.push_back(error_policy.max_retries == 0 ? "retries: unlimited"
-                                              : fmt::format("retries: {}", error_policy.max_retries));
+    pairs.push_back(error_policy.max_retries == 0
+                        ? "retries: unlimited"
+                        : fmt::format("retries: {}", error_policy.max_retries));
   }
 }
 
@@ -142,7 +143,7 @@ std::string format_step(const StepSpec& step) {
   add_error_policy(step.error_policy, pairs);
   if (step.only_if) {
     pairs.push_back("if: " + format_scalar(step.only_if->step.value + " " +
-                                    oper::format_condition(step.only_if->condition)));
+                                           oper::format_condition(step.only_if->condition)));
   }
   if (step.until) pairs.push_back("until: " + format_scalar(oper::format_condition(*step.until)));
   if (step.wait_for) pairs.push_back("wait-for: " + format_scalar(step.wait_for->value));
@@ -179,7 +180,8 @@ std::string format_tool(const ToolSpec& tool, const std::string& indent) {
     if (from.empty()) from.push_back(format_scalar(tool.from.value));
     const char* const form =
         tool.count > 0 ? "{0}  from: [{1}]\n{0}  to: {2}\n" : "{0}  from: {1}\n{0}  to: {2}\n";
-    out += fmt::format(fmt::runtime(form), indent, fmt::join(from, ", "), format_scalar(tool.to.value));
+    out += fmt::format(fmt::runtime(form), indent, fmt::join(from, ", "),
+                       format_scalar(tool.to.value));
   }
   if (tool.replace) out += indent + "  replace: true\n";
   if (tool.unreachable_masters) out += indent + "  with-unreachable-masters: true\n";
@@ -189,14 +191,16 @@ std::string format_tool(const ToolSpec& tool, const std::string& indent) {
 
 std::string format_operators(const Scenario& scenario) {
   if (scenario.operators.empty()) return "";
-  const bool is_single = scenario.operators.size() == 1 && scenario.operators[0].name.value == "operator";
+  const bool is_single =
+      scenario.operators.size() == 1 && scenario.operators[0].name.value == "operator";
   std::string out = is_single ? "" : "operators:\n";
   for (const OperatorSpec& op : scenario.operators) {
     const std::string indent = is_single ? "" : "  ";
     out += fmt::format("{}{}:\n", indent, op.name.value);
     if (op.may_abort) out += indent + "  may-abort: true\n";
     if (op.fair) out += indent + "  fair: true\n";
-    if (op.wait_for) out += fmt::format("{}  wait-for: {}\n", indent, format_scalar(op.wait_for->value));
+    if (op.wait_for)
+      out += fmt::format("{}  wait-for: {}\n", indent, format_scalar(op.wait_for->value));
     if (op.tool) out += format_tool(*op.tool, indent);
     if (!op.steps.empty()) out += indent + "  steps:\n";
     for (const StepSpec& step : op.steps) {
@@ -222,7 +226,7 @@ std::string format_policy(const client::Policy& policy) {
   add("resends", policy.retries_lost_reply, base.retries_lost_reply);
   if (policy.max_attempts != base.max_attempts) {
     pairs.push_back(policy.max_attempts == 0 ? "attempts: unlimited"
-                                          : fmt::format("attempts: {}", policy.max_attempts));
+                                             : fmt::format("attempts: {}", policy.max_attempts));
   }
   return pairs.size() == 1 ? policy.name : format_flow_map(pairs);
 }
@@ -233,7 +237,8 @@ std::string format_item(const client::ProgramItem& item) {
     commands.push_back(format_scalar(fmt::format("{}", fmt::join(args, " "))));
   }
   const std::string list = fmt::format("[{}]", fmt::join(commands, ", "));
-  if (item.kind == client::ProgramItem::Kind::transaction) return format_flow_map({"transaction: " + list});
+  if (item.kind == client::ProgramItem::Kind::transaction)
+    return format_flow_map({"transaction: " + list});
   if (item.kind == client::ProgramItem::Kind::batch) return format_flow_map({"batch: " + list});
   return commands.size() == 1 ? commands.front() : list;
 }
@@ -260,7 +265,8 @@ std::string format_clients(const ClientsSpec& clients) {
       out += fmt::format("      reads-from: {}\n", format_scalar(session.reads_from));
     }
     out += "      program:\n";
-    for (const client::ProgramItem& item : session.program) out += "        - " + format_item(item) + "\n";
+    for (const client::ProgramItem& item : session.program)
+      out += "        - " + format_item(item) + "\n";
   }
   return out;
 }
@@ -295,12 +301,14 @@ std::string format_network(const NetworkSpec& network) {
   std::vector<std::string> suppressed;
   for (const SuppressionSpec& each : network.suppressed_heartbeats) {
     suppressed.push_back(each.to ? fmt::format("[{}, {}]", each.from.value, each.to->value)
-                             : each.from.value);
+                                 : each.from.value);
   }
   const std::string suppression =
-      suppressed.empty() ? "" : fmt::format(", suppress-heartbeats: [{}]", fmt::join(suppressed, ", "));
+      suppressed.empty() ? ""
+                         : fmt::format(", suppress-heartbeats: [{}]", fmt::join(suppressed, ", "));
   return fmt::format(
-      "network: {{heartbeats: {}, streams: {}, max-heartbeats-in-flight: {}, max-messages-in-flight: "
+      "network: {{heartbeats: {}, streams: {}, max-heartbeats-in-flight: {}, "
+      "max-messages-in-flight: "
       "{}{}}}\n",
       network.merged_heartbeats ? "merged" : "ping-pong", network.streams,
       network.max_heartbeats_in_flight, network.max_messages_in_flight, suppression);
@@ -309,13 +317,15 @@ std::string format_network(const NetworkSpec& network) {
 std::string format_servers(const ServerSpec& servers) {
   std::string out = "servers:\n";
   out += fmt::format("  require-full-coverage: {}\n", format_bool(servers.require_full_coverage));
-  out += fmt::format("  allow-replica-migration: {}\n", format_bool(servers.allow_replica_migration));
+  out +=
+      fmt::format("  allow-replica-migration: {}\n", format_bool(servers.allow_replica_migration));
   out += fmt::format("  persist-keys: {}\n", format_bool(servers.persist_keys));
   out += fmt::format("  allow-reads-when-down: {}\n", format_bool(servers.reads_when_down));
   out += fmt::format("  node-timeout-ms: {}\n", servers.node_timeout_ms);
   if (servers.blacklist_ttl_ms != ServerSpec().blacklist_ttl_ms) {
     out += "  blacklist-ttl-ms: ";
-    out += servers.blacklist_ttl_ms ? fmt::format("{}\n", *servers.blacklist_ttl_ms) : "unlimited\n";
+    out +=
+        servers.blacklist_ttl_ms ? fmt::format("{}\n", *servers.blacklist_ttl_ms) : "unlimited\n";
   }
   out += fmt::format("  failure-detection: {}\n", format_bool(servers.failure_detection));
   out += fmt::format("  max-false-suspicions: {}\n", servers.max_false_suspicions);
@@ -340,9 +350,9 @@ std::string format_checks(const Scenario& scenario) {
   }
   for (sim::Modality modality : order) {
     const char* key = modality == sim::Modality::always              ? "always"
-                       : modality == sim::Modality::eventually_always ? "eventually-always"
-                       : modality == sim::Modality::leads_to          ? "leads-to"
-                                                                      : "sometimes";
+                      : modality == sim::Modality::eventually_always ? "eventually-always"
+                      : modality == sim::Modality::leads_to          ? "leads-to"
+                                                                     : "sometimes";
     out += fmt::format("  {}: [{}]\n", key, fmt::join(by_modality[modality], ", "));
   }
   return out;
@@ -366,11 +376,13 @@ std::string format_expects(const Scenario& scenario) {
 
 std::string to_yaml(const Scenario& scenario) {
   std::string out = fmt::format("title: {}\n", format_scalar(scenario.title));
-  if (!scenario.description.empty()) out += fmt::format("description: {}\n", format_scalar(scenario.description));
+  if (!scenario.description.empty())
+    out += fmt::format("description: {}\n", format_scalar(scenario.description));
   out += fmt::format("dialect: {}\n", format_name_list(scenario.dialects));
   std::vector<std::string> rules;
   for (const RuleSetting& rule : scenario.rules) {
-    rules.push_back(fmt::format("{}: {}", protocol::rule_name(rule.rule.value), format_bool(rule.enabled)));
+    rules.push_back(
+        fmt::format("{}: {}", protocol::rule_name(rule.rule.value), format_bool(rule.enabled)));
   }
   if (!rules.empty()) out += "rules: " + format_flow_map(rules) + "\n";
   out += "\ncluster:\n";

@@ -16,9 +16,9 @@ namespace {
 using sim::ActorId;
 using sim::Effects;
 using sim::Encoder;
+using sim::EventLabel;
 using sim::Fact;
 using sim::Message;
-using sim::EventLabel;
 
 constexpr std::uint8_t kNone = 255;  // "no node"
 constexpr std::uint8_t kA = 0;       // the source
@@ -102,13 +102,16 @@ class Master final : public sim::Actor {
     std::vector<Fact> facts{sim::make_labelled_fact("owner of the slot", name(owner_)),
                             sim::make_phrase_fact("config epoch", std::to_string(epoch_[self_])),
                             sim::make_phrase_fact("current epoch", std::to_string(current_epoch_))};
-    facts[0].gossiped = facts[2].gossiped = true;  // other nodes' config epochs are not reported as facts
+    facts[0].gossiped = facts[2].gossiped =
+        true;  // other nodes' config epochs are not reported as facts
     if (claims()) {
       facts[0].gained_text = "claims the slot";
       facts[0].lost_text = "releases the slot";
     }
-    if (migrating_ != kNone) facts.push_back(sim::make_phrase_fact("migrating", "to " + name(migrating_)));
-    if (importing_ != kNone) facts.push_back(sim::make_phrase_fact("importing", "from " + name(importing_)));
+    if (migrating_ != kNone)
+      facts.push_back(sim::make_phrase_fact("migrating", "to " + name(migrating_)));
+    if (importing_ != kNone)
+      facts.push_back(sim::make_phrase_fact("importing", "from " + name(importing_)));
     return facts;
   }
   static std::string name(std::uint8_t node) {
@@ -199,7 +202,7 @@ class Admin final : public sim::Actor {
   }
   void receive(ActorId, std::uint8_t, const Message& message, Effects&) override {
     next_ = dynamic_cast<const AdminReply&>(message).accepted ? static_cast<std::uint8_t>(next_ + 1)
-                                                          : kStopped;
+                                                              : kStopped;
   }
   bool can_abort() const override { return next_ != kStopped && next_ <= parameters_.nodes + 3; }
   void abort() override { next_ = kStopped; }
@@ -210,7 +213,7 @@ class Admin final : public sim::Actor {
   }
   std::vector<Fact> local_view() const override {
     const std::string progress = next_ == kStopped ? "aborted"
-                                 : can_abort()      ? "S" + std::to_string(step()) + " next"
+                                 : can_abort()     ? "S" + std::to_string(step()) + " next"
                                                    : "done";
     return {{.subject = "progress", .value = progress, .text = progress, .routine = can_abort()}};
   }
@@ -288,7 +291,11 @@ std::vector<sim::Property> make_properties(std::uint8_t nodes) {
   const auto fixed_explanation = [](const char* text) {
     return [text](const sim::SystemView&) { return std::string(text); };
   };
-  return {{"slot-has-owner", sim::Modality::always, owned, {}, fixed_explanation("the slot has no owner")},
+  return {{"slot-has-owner",
+           sim::Modality::always,
+           owned,
+           {},
+           fixed_explanation("the slot has no owner")},
           {"two-owners-one-epoch", sim::Modality::sometimes, two_owners, {}, {}},
           {"agreement",
            sim::Modality::eventually_always,
@@ -392,9 +399,9 @@ MigrateCore parse_migrate_core(std::string_view text) {
       core.safety_only = true;
     else {
       throw_syntax_error(text,
-             "ab-equal, bc-equal, all-equal, no-collision, no-importing-pins, no-bump, "
-             "fair-admin or safety, found '" +
-                 std::string(rest.substr(1)) + "'");
+                         "ab-equal, bc-equal, all-equal, no-collision, no-importing-pins, no-bump, "
+                         "fair-admin or safety, found '" +
+                             std::string(rest.substr(1)) + "'");
     }
   }
   return core;

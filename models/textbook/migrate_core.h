@@ -19,14 +19,14 @@ enum class InitialEpochs : std::uint8_t { distinct, ab_equal, bc_equal, all_equa
 struct MigrateCore {
   std::uint8_t nodes = 3;  // 3..8 masters: A, B, C, ...
   bool right_order = true;
-  std::uint8_t max_crashes = 0;      // 0..1
+  std::uint8_t max_crashes = 0;       // 0..1
   std::uint8_t max_admin_aborts = 0;  // 0..1
   InitialEpochs epochs = InitialEpochs::distinct;
-  bool collision = true;  // resolve config epoch collisions
+  bool collision = true;       // resolve config epoch collisions
   bool importing_pins = true;  // an importing node ignores slot claims in heartbeats
-  bool bump = true;  // finishing an import bumps the config epoch
-  bool fair_admin = false;  // the admin's steps are weakly fair
-  bool safety_only = false;  // omit the liveness property, which needs the full state graph
+  bool bump = true;            // finishing an import bumps the config epoch
+  bool fair_admin = false;     // the admin's steps are weakly fair
+  bool safety_only = false;    // omit the liveness property, which needs the full state graph
   bool drop_inert = false;
 };
 

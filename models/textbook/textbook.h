@@ -19,7 +19,7 @@ std::unique_ptr<sim::Space> make_textbook_space(std::string_view spec, bool drop
 
 struct TextbookModel {
   std::string name;
-  std::string parameters;  // parameter syntax; empty if the model has no parameters
+  std::string parameters;   // parameter syntax; empty if the model has no parameters
   std::string description;  // one line
 };
 // Returns all models, sorted by name.

@@ -82,10 +82,12 @@ class TwoPhaseCommit {
       emit(action(Step::rm_choose_to_abort, rm), next);
     });
     if ((now.decision_sent & kCommit) != 0) {
-      emit_decision_steps<&State::committed, &State::aborted>(now, working, Step::rm_receive_commit, emit);
+      emit_decision_steps<&State::committed, &State::aborted>(now, working, Step::rm_receive_commit,
+                                                              emit);
     }
     if ((now.decision_sent & kAbort) != 0) {
-      emit_decision_steps<&State::aborted, &State::committed>(now, working, Step::rm_receive_abort, emit);
+      emit_decision_steps<&State::aborted, &State::committed>(now, working, Step::rm_receive_abort,
+                                                              emit);
     }
   }
 
@@ -117,11 +119,12 @@ class TwoPhaseCommit {
                          s.committed, s.aborted);
     };
     const unsigned all_managers = all_managers_;
-    return {
-        sim::always<State>(
-            "consistent", [](const State& s) { return s.committed == 0 || s.aborted == 0; }, explain_conflict),
-        sim::sometimes<State>("all-commit",
-                              [all_managers](const State& s) { return s.committed == all_managers; })};
+    return {sim::always<State>(
+                "consistent", [](const State& s) { return s.committed == 0 || s.aborted == 0; },
+                explain_conflict),
+            sim::sometimes<State>("all-commit", [all_managers](const State& s) {
+              return s.committed == all_managers;
+            })};
   }
 
  private:

@@ -3,7 +3,8 @@
 namespace slotlab::sim {
 
 void fail_assert(const char* file, int line, const char* condition, const std::string& detail) {
-  std::string text = std::string(file) + ":" + std::to_string(line) + ": assertion failed: " + condition;
+  std::string text =
+      std::string(file) + ":" + std::to_string(line) + ": assertion failed: " + condition;
   if (!detail.empty()) text += " (" + detail + ")";
   throw InternalError(text);
 }

@@ -21,5 +21,5 @@ class InternalError : public std::logic_error {
 // Asserts `condition`. An optional second argument (a std::string) is added to the message.
 #define SIM_ASSERT(condition, ...) \
   (static_cast<bool>(condition)    \
-       ? static_cast<void>(0)   \
+       ? static_cast<void>(0)      \
        : ::slotlab::sim::fail_assert(__FILE__, __LINE__, #condition __VA_OPT__(, ) __VA_ARGS__))

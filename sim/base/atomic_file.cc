@@ -13,7 +13,9 @@ namespace {
 
 namespace fs = std::filesystem;
 
-std::string append_errno(const char* message) { return std::string(message) + ": " + std::strerror(errno); }
+std::string append_errno(const char* message) {
+  return std::string(message) + ": " + std::strerror(errno);
+}
 
 // Follows a chain of symbolic links. Returns `path` itself if it is not a link.
 fs::path resolve_symlinks(const std::string& path) {
@@ -39,7 +41,8 @@ std::optional<std::string> find_write_error(const std::string& path) {
     return "it is not a regular file";
   }
   const fs::path directory = target.has_parent_path() ? target.parent_path() : fs::path(".");
-  if (!fs::is_directory(directory, error)) return "there is no directory '" + directory.string() + "'";
+  if (!fs::is_directory(directory, error))
+    return "there is no directory '" + directory.string() + "'";
   if (::access(directory.c_str(), W_OK) != 0) {
     return "directory '" + directory.string() + "': " + std::strerror(errno);
   }

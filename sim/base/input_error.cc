@@ -58,7 +58,9 @@ Position position_at_offset(std::string_view text, std::size_t offset) {
 }
 
 InputError::InputError(const std::string& file, Position at, std::string message)
-    : std::runtime_error(format_error_location(file, at) + ": " + message), at_(at), message_(std::move(message)) {}
+    : std::runtime_error(format_error_location(file, at) + ": " + message),
+      at_(at),
+      message_(std::move(message)) {}
 
 void require_utf8(std::string_view text, const std::string& file) {
   const std::size_t valid_bytes = first_invalid_utf8(text);
@@ -97,7 +99,9 @@ std::string did_you_mean(std::string_view input, const std::vector<std::string>&
   for (const std::string& candidate : candidates) {
     // A prefix of a candidate counts as one edit away from it.
     const std::size_t distance =
-        !normalized.empty() && normalize_spelling(candidate).starts_with(normalized) ? 1 : edit_distance(normalized, normalize_spelling(candidate));
+        !normalized.empty() && normalize_spelling(candidate).starts_with(normalized)
+            ? 1
+            : edit_distance(normalized, normalize_spelling(candidate));
     const bool similar = distance < std::max(normalized.size(), candidate.size());
     if (similar && (distance < best || (distance == best && found.empty()))) {
       best = distance;

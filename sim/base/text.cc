@@ -49,7 +49,9 @@ std::string to_upper(std::string_view text) {
   return out;
 }
 
-bool equals_ignore_case(std::string_view a, std::string_view b) { return to_lower(a) == to_lower(b); }
+bool equals_ignore_case(std::string_view a, std::string_view b) {
+  return to_lower(a) == to_lower(b);
+}
 
 std::vector<std::string_view> split(std::string_view text, char separator) {
   std::vector<std::string_view> parts;

@@ -28,7 +28,8 @@ class Concretizer {
     const std::string label = space.describe(states[i], action).text();
     while (!is_enabled(action, label)) {
       const bool delivery = action.kind() == ActionKind::deliver;
-      const auto no_op = find_no_op_delivery([&](Action other) { return !delivery || other == action; });
+      const auto no_op =
+          find_no_op_delivery([&](Action other) { return !delivery || other == action; });
       if (!no_op && states[i] == states[i + 1]) return true;
       if (!no_op) return false;
       step(*no_op);
@@ -49,7 +50,8 @@ class Concretizer {
                space.describe(reduced, action).text() == full_.describe(state_, action).text();
       });
     };
-    while (const auto no_op = find_no_op_delivery([&](Action action) { return !is_kept(action); })) {
+    while (const auto no_op =
+               find_no_op_delivery([&](Action action) { return !is_kept(action); })) {
       step(*no_op);
     }
   }

@@ -58,7 +58,8 @@ class Expansion {
       if (state_[tables_.first_link + link] == 0 || !can_deliver[link]) continue;
       if (tables_.any_blocked) {
         const ActorId receiver = tables_.receivers[link];
-        if (tables_.is_blocked_on_link(receiver, state_[tables_.state_component(receiver)], link)) continue;
+        if (tables_.is_blocked_on_link(receiver, state_[tables_.state_component(receiver)], link))
+          continue;
       }
       for (std::uint32_t item = 0; item < builder_.deliverable(link); ++item) {
         if (!add(make_delivery(link, item), static_cast<std::uint16_t>(link),
@@ -101,9 +102,11 @@ class Expansion {
              [&] { return builder_.step(actor, item); })) {
       return false;
     }
-    const Id dropped_env = item.dropped_replies.empty() ? kUnknown : tables_.find_dropped_reply_env(item, state_);
-    return dropped_env == kUnknown || add(Action::make(ActionKind::drop_reply, actor_index, item.code), kUnfair,
-                                   [&] { return builder_.step(actor, item, dropped_env); });
+    const Id dropped_env =
+        item.dropped_replies.empty() ? kUnknown : tables_.find_dropped_reply_env(item, state_);
+    return dropped_env == kUnknown ||
+           add(Action::make(ActionKind::drop_reply, actor_index, item.code), kUnfair,
+               [&] { return builder_.step(actor, item, dropped_env); });
   }
 
   bool add_faults() {
@@ -128,7 +131,7 @@ class Expansion {
   Builder builder_;
   std::size_t done_;
   std::size_t enumerated_ = 0;  // successors enumerated in this attempt
-  bool complete_ = true;  // no miss was deferred
+  bool complete_ = true;        // no miss was deferred
 };
 
 // Implements Space::expand(). Expands under the shared lock; on a cache miss, computes the entry

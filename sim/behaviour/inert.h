@@ -35,7 +35,7 @@ class InertMessages {
   using Graph = std::vector<std::vector<Id>>;  // adjacency lists, without self-loops
   struct PerActor {
     Graph known;
-    Graph frozen;  // snapshot of `known` at the start of the round
+    Graph frozen;   // snapshot of `known` at the start of the round
     IdMap results;  // (state, input) -> 1 if inert in `frozen`, otherwise 0
   };
   bool is_inert(const Graph& graph, ActorId actor, Id state, Id input) const;

@@ -68,13 +68,14 @@ void SystemTables::record_in_journal(const CacheMiss& miss, std::span<const std:
 }
 
 // A `faults` miss also depends on the global state, which is appended.
-std::string SystemTables::encode_miss(const CacheMiss& miss, std::span<const std::uint32_t> state) const {
+std::string SystemTables::encode_miss(const CacheMiss& miss,
+                                      std::span<const std::uint32_t> state) const {
   const std::uint32_t record[] = {static_cast<std::uint32_t>(miss.kind),
-                                static_cast<std::uint32_t>(miss.actor),
-                                miss.a,
-                                miss.b,
-                                miss.link,
-                                miss.c};
+                                  static_cast<std::uint32_t>(miss.actor),
+                                  miss.a,
+                                  miss.b,
+                                  miss.link,
+                                  miss.c};
   std::string out;
   append_journal_bytes(out, record, std::size(record));
   if (miss.kind == CacheMiss::Kind::faults) append_journal_bytes(out, state.data(), state.size());
@@ -86,10 +87,11 @@ void SystemTables::compute_encoded_miss(std::string_view encoded) {
   std::uint32_t record[6];
   std::vector<std::uint32_t> state(width);
   const bool valid = in.read(record, std::size(record)) &&
-                     (in.remaining() == 0 || in.read(state.data(), state.size())) && in.remaining() == 0;
+                     (in.remaining() == 0 || in.read(state.data(), state.size())) &&
+                     in.remaining() == 0;
   SIM_ASSERT(valid, "received a malformed cache miss from another rank");
-  compute({static_cast<CacheMiss::Kind>(record[0]), static_cast<ActorId>(record[1]), record[2], record[3],
-           record[4], record[5]},
+  compute({static_cast<CacheMiss::Kind>(record[0]), static_cast<ActorId>(record[1]), record[2],
+           record[3], record[4], record[5]},
           state);
 }
 
@@ -112,15 +114,16 @@ std::string SystemSpace::save() const {
   std::string out;
   std::vector<std::uint8_t> hit;
   for (const auto& flag : tables.bound_hit) hit.push_back(flag ? 1 : 0);
-  const std::uint64_t header[] = {tables.journal.size(), tables.journal_states.size(), hit.size(), tables.digest()};
+  const std::uint64_t header[] = {tables.journal.size(), tables.journal_states.size(), hit.size(),
+                                  tables.digest()};
   append_journal_bytes(out, header, std::size(header));
   for (const CacheMiss& miss : tables.journal) {
     const JournalRecord record{static_cast<std::uint8_t>(miss.kind),
-                    static_cast<std::uint8_t>(miss.actor),
-                    0,
-                    miss.a,
-                    miss.b,
-                    miss.link};
+                               static_cast<std::uint8_t>(miss.actor),
+                               0,
+                               miss.a,
+                               miss.b,
+                               miss.link};
     append_journal_bytes(out, &record, 1);
   }
   append_journal_bytes(out, tables.journal_states.data(), tables.journal_states.size());
@@ -134,7 +137,8 @@ bool SystemSpace::restore(std::string_view saved) {
   JournalReader in(saved);
   std::uint64_t header[4];
   if (!in.read(header, std::size(header))) return false;
-  if (header[0] > in.remaining() / sizeof(JournalRecord) || header[1] > in.remaining() || header[2] != tables.bound_hit.size()) {
+  if (header[0] > in.remaining() / sizeof(JournalRecord) || header[1] > in.remaining() ||
+      header[2] != tables.bound_hit.size()) {
     return false;
   }
   std::vector<JournalRecord> records(header[0]);
@@ -148,8 +152,8 @@ bool SystemSpace::restore(std::string_view saved) {
   std::vector<std::uint32_t> state(tables.width, 0);
   std::size_t offset = 0;
   for (const JournalRecord& record : records) {
-    const CacheMiss miss{static_cast<CacheMiss::Kind>(record.kind), ActorId{record.actor}, record.a, record.b,
-                    record.link};
+    const CacheMiss miss{static_cast<CacheMiss::Kind>(record.kind), ActorId{record.actor}, record.a,
+                         record.b, record.link};
     if (miss.kind == CacheMiss::Kind::faults) {
       if (states.size() - offset < components.size()) return false;
       for (const std::size_t component : components) state[component] = states[offset++];
@@ -202,7 +206,8 @@ bool SystemTables::can_compute(const CacheMiss& miss, std::span<const std::uint3
       return a < actors.size() && miss.a < actors[a].action_sets.size() &&
              miss.b < actors[a].action_sets[miss.a].items.size();
     case CacheMiss::Kind::faults:
-      return state[0] < environments.size() && std::ranges::all_of(fault_dependencies, [&](ActorId id) {
+      return state[0] < environments.size() &&
+             std::ranges::all_of(fault_dependencies, [&](ActorId id) {
                return has_state(id, state[state_component(id)]);
              });
     case CacheMiss::Kind::push:

@@ -51,7 +51,8 @@ World refill_budgets(const SystemTables& tables, std::span<const std::uint32_t> 
   std::ranges::fill(environment.steps_used, 0);
   std::vector<std::vector<MessagePtr>> links(tables.links.size());
   for (LinkId link = 0; link < links.size(); ++link) {
-    for (const Id item : tables.links[link].channel_states[state[tables.link_component(link)]].items) {
+    for (const Id item :
+         tables.links[link].channel_states[state[tables.link_component(link)]].items) {
       const Id message = tables.cache->input(tables.receivers[link], item).message;
       links[link].push_back(tables.cache->message(message));
     }

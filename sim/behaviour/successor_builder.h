@@ -28,10 +28,12 @@ class SuccessorBuilder {
     const ChannelState& channel = tables_.links[link].channel_states[state_[from]];
     const ActorId receiver = tables_.receivers[link];
     const std::size_t component = tables_.state_component(receiver);
-    const CompactTransition* const transition = find_transition(receiver, state_[component], channel.head);
+    const CompactTransition* const transition =
+        find_transition(receiver, state_[component], channel.head);
     if (transition == nullptr) return false;
     set_new(from, channel.popped, channel.delta);
-    if (transition->state != state_[component]) set_new(component, transition->state, transition->delta);
+    if (transition->state != state_[component])
+      set_new(component, transition->state, transition->delta);
     if (transition->outputs == kUnknown) return true;
     Loss no_loss;
     return apply_outputs(receiver, *transition, no_loss);
@@ -127,12 +129,14 @@ class SuccessorBuilder {
   }
   const CompactTransition* find_transition(ActorId actor, Id state, Id input) {
     ++lookups;
-    const CompactTransition* const found = SystemTables::find_transition(tables_.actors[index(actor)], state, input);
+    const CompactTransition* const found =
+        SystemTables::find_transition(tables_.actors[index(actor)], state, input);
     if (found == nullptr) miss = {CacheMiss::Kind::transition, actor, state, input};
     return found;
   }
   bool apply_outputs(ActorId actor, const CompactTransition& transition, Loss& loss) {
-    return dispatch_outputs(*this, actor, tables_.actors[index(actor)].outputs[transition.outputs], loss);
+    return dispatch_outputs(*this, actor, tables_.actors[index(actor)].outputs[transition.outputs],
+                            loss);
   }
   bool push(LinkId link, Id input);
   bool drop_inert();

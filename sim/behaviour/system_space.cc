@@ -10,8 +10,8 @@ namespace slotlab::sim {
 
 SystemSpace::SystemSpace(std::shared_ptr<const System> system, std::vector<Property> properties,
                          SystemSpaceOptions options)
-    : SystemSpace(std::make_unique<SystemTables>(std::make_shared<TransitionCache>(std::move(system)),
-                                                 std::move(properties), options)) {}
+    : SystemSpace(std::make_unique<SystemTables>(
+          std::make_shared<TransitionCache>(std::move(system)), std::move(properties), options)) {}
 
 SystemSpace::SystemSpace(std::unique_ptr<SystemTables> tables) : tables_(std::move(tables)) {}
 
@@ -115,9 +115,11 @@ EventLabel SystemSpace::describe(std::span<const std::uint32_t> state, Action ac
   switch (action.kind()) {
     case ActionKind::deliver: {
       const LinkId link = delivered_link(action);
-      const ChannelState& channel = tables.links[link].channel_states[state[tables.link_component(link)]];
+      const ChannelState& channel =
+          tables.links[link].channel_states[state[tables.link_component(link)]];
       const ActorId to = tables.receivers[link];
-      const Message& message = tables.cache->input_message(to, channel.items[delivered_item(action)]);
+      const Message& message =
+          tables.cache->input_message(to, channel.items[delivered_item(action)]);
       return tables.system.describe_delivery(link, view.actor(to).describe_message(message));
     }
     case ActionKind::step:
@@ -135,7 +137,7 @@ std::vector<Fact> SystemSpace::local_view(std::span<const std::uint32_t> state) 
 }
 
 void SystemSpace::visit_state(std::span<const std::uint32_t> state,
-                       const std::function<void(const SystemView&)>& visitor) const {
+                              const std::function<void(const SystemView&)>& visitor) const {
   visitor(tables_->view(state));
 }
 
@@ -172,9 +174,11 @@ std::uint64_t SystemSpace::memory_bytes() const {
   const std::shared_lock lock(tables.mutex);
   std::uint64_t sum = tables.cache->memory_bytes() + 20 * tables.checks.size();
   for (const ActorTable& table : tables.actors) {
-    for (const auto& transitions : table.dense) sum += sizeof(CompactTransition) * transitions.capacity() + 64;
+    for (const auto& transitions : table.dense)
+      sum += sizeof(CompactTransition) * transitions.capacity() + 64;
     sum += sizeof(CompactTransition) * table.sparse.capacity() + 20 * table.sparse_ids.size() +
-           64 * table.outputs.size() + 20 * table.action_set_ids.size() + 120 * table.action_sets.size();
+           64 * table.outputs.size() + 20 * table.action_set_ids.size() +
+           120 * table.action_sets.size();
   }
   for (const LinkTable& table : tables.links) {
     sum += 128 * table.channel_states.size() + 16 * table.pushed.size();

@@ -56,7 +56,7 @@ class SystemSpace : public Space {
   std::uint32_t max_phase(ActorId actor) const;
   // Calls `visitor` with a view of `state`. The view is valid only during the call.
   void visit_state(std::span<const std::uint32_t> state,
-            const std::function<void(const SystemView&)>& visitor) const;
+                   const std::function<void(const SystemView&)>& visitor) const;
   // Interns the current state of `world` and returns its components.
   std::vector<std::uint32_t> intern_state(const World& world) const;
 

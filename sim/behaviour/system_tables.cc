@@ -19,8 +19,8 @@ Fingerprint hash_component(std::size_t component, const std::string& bytes) {
 
 }  // namespace
 
-SystemTables::SystemTables(std::shared_ptr<TransitionCache> transition_cache, std::vector<Property> p,
-                           SystemSpaceOptions o)
+SystemTables::SystemTables(std::shared_ptr<TransitionCache> transition_cache,
+                           std::vector<Property> p, SystemSpaceOptions o)
     : cache(std::move(transition_cache)),
       system(cache->system()),
       properties(std::move(p)),
@@ -32,9 +32,8 @@ SystemTables::SystemTables(std::shared_ptr<TransitionCache> transition_cache, st
       links(system.link_count()),
       links_into(system.actor_count()),
       bound_hit(system.bounds().size()),
-      inert(system.actor_count(), [this](ActorId actor, Id state, Id input) {
-        return is_no_op(actor, state, input);
-      }) {
+      inert(system.actor_count(),
+            [this](ActorId actor, Id state, Id input) { return is_no_op(actor, state, input); }) {
   SIM_ASSERT(properties.size() <= kMaxProperties && links.size() <= kMaxLinks);
   for (LinkId id = 0; id < system.link_count(); ++id) {
     const LinkSpec& link = system.spec().links[id];
@@ -71,7 +70,8 @@ Id SystemTables::register_state(ActorId actor, Id state) {
 
 Id SystemTables::intern(const Environment& environment) {
   const std::string bytes = canonical_bytes(environment);
-  const auto [it, inserted] = environment_ids.try_emplace(bytes, static_cast<Id>(environments.size()));
+  const auto [it, inserted] =
+      environment_ids.try_emplace(bytes, static_cast<Id>(environments.size()));
   if (!inserted) return it->second;
   EnvironmentInfo info;
   info.environment = environment;
@@ -82,8 +82,8 @@ Id SystemTables::intern(const Environment& environment) {
   }
   for (std::size_t pair = 0; pair < n * n; ++pair) {
     info.reachable.push_back(system.is_reachable(environment,
-                                              ActorId{static_cast<std::uint8_t>(pair / n)},
-                                              ActorId{static_cast<std::uint8_t>(pair % n)}));
+                                                 ActorId{static_cast<std::uint8_t>(pair / n)},
+                                                 ActorId{static_cast<std::uint8_t>(pair % n)}));
   }
   component_hashes[0].push_back(hash_component(0, bytes));
   environments.push_back(std::move(info));
@@ -108,11 +108,11 @@ Id SystemTables::intern(LinkId link, const std::vector<Id>& items) {
   std::vector<Fingerprint>& hashes = component_hashes[link_component(link)];
   hashes.push_back(hash_component(link_component(link), out.str()));
   table.channel_states.push_back({.head = items.front(),
-                            .popped = popped,
-                            .delta = hashes[id] ^ hashes[popped],
-                            .in_flight = in_flight,
-                            .size = static_cast<std::uint16_t>(items.size()),
-                            .items = items});
+                                  .popped = popped,
+                                  .delta = hashes[id] ^ hashes[popped],
+                                  .in_flight = in_flight,
+                                  .size = static_cast<std::uint16_t>(items.size()),
+                                  .items = items});
   table.channel_ids.emplace(items, id);
   return id;
 }
@@ -131,7 +131,8 @@ std::uint16_t SystemTables::intern_fairness_class(Action action) {
 void SystemTables::compute_transition(ActorId actor, Id state, Id input) {
   ActorTable& table = actors[index(actor)];
   if (find_transition(table, state, input) != nullptr) return;
-  LocalTransition transition = taken_for(actor, state, input, cache->transition(actor, state, input));
+  LocalTransition transition =
+      taken_for(actor, state, input, cache->transition(actor, state, input));
   ++computed;
   register_state(actor, transition.state);
   // A crash drops all messages in flight to the actor, so no message survives this edge.
@@ -139,7 +140,8 @@ void SystemTables::compute_transition(ActorId actor, Id state, Id input) {
     inert.add_edge(actor, state, transition.state);
   }
   const std::vector<Fingerprint>& hashes = component_hashes[state_component(actor)];
-  CompactTransition compact{.state = transition.state, .delta = hashes[state] ^ hashes[transition.state]};
+  CompactTransition compact{.state = transition.state,
+                            .delta = hashes[state] ^ hashes[transition.state]};
   if (!transition.outputs.empty()) {
     compact.outputs = static_cast<Id>(table.outputs.size());
     table.outputs.push_back(std::move(transition.outputs));
@@ -177,7 +179,7 @@ Id SystemTables::find_enabled_actions(Id env, ActorId actor, Id state) const {
 // A window on the caller's phase is evaluated here, because the action set is keyed by the caller's
 // local state. A window on another actor's phase is evaluated during expansion.
 std::vector<DroppedReply> SystemTables::list_dropped_replies(ActorId caller, std::uint32_t phase,
-                                                        const Environment& after) {
+                                                             const Environment& after) {
   std::vector<DroppedReply> variants;
   for (std::size_t rule = 0; rule < system.spec().faults.size(); ++rule) {
     const FaultRule& r = system.spec().faults[rule];
@@ -192,7 +194,8 @@ std::vector<DroppedReply> SystemTables::list_dropped_replies(ActorId caller, std
   return variants;
 }
 
-Id SystemTables::find_dropped_reply_env(const EnabledAction& step, std::span<const std::uint32_t> state) const {
+Id SystemTables::find_dropped_reply_env(const EnabledAction& step,
+                                        std::span<const std::uint32_t> state) const {
   for (const DroppedReply& variant : step.dropped_replies) {
     if (variant.window == nullptr) return variant.env;
     const ActorId actor = variant.window->actor;
@@ -227,7 +230,8 @@ void SystemTables::compute_enabled_actions(Id env, ActorId actor, Id state) {
     Environment after = environment;
     if (step.budget != kNoBudget) ++after.steps_used[step.budget];
     item.env = intern(after);
-    if (step.guard == Guard::reachable) item.dropped_replies = list_dropped_replies(actor, local.phase, after);
+    if (step.guard == Guard::reachable)
+      item.dropped_replies = list_dropped_replies(actor, local.phase, after);
     if (step.fair) {
       const auto actor_index = static_cast<std::uint32_t>(index(actor));
       item.fairness = intern_fairness_class(Action::make(ActionKind::step, actor_index, step.code));
@@ -253,8 +257,10 @@ void SystemTables::compute_fast_path(ActorId actor, Id action_set_id, Id item) {
   compute_transition(actor, action_set.state, step.input);
   const CompactTransition& transition = *find_transition(table, action_set.state, step.input);
   step.state = transition.state;
-  step.delta = transition.delta ^ component_hashes[0][action_set.env] ^ component_hashes[0][step.env];
-  step.path = step.dropped_replies.empty() ? EnabledAction::Path::fast : EnabledAction::Path::general;
+  step.delta =
+      transition.delta ^ component_hashes[0][action_set.env] ^ component_hashes[0][step.env];
+  step.path =
+      step.dropped_replies.empty() ? EnabledAction::Path::fast : EnabledAction::Path::general;
   if (transition.outputs == kUnknown) return;
   const std::vector<InternedOutput>& outputs = table.outputs[transition.outputs];
   if (outputs.size() > 1 || outputs[0].kind != Output::Kind::send) {
@@ -262,7 +268,8 @@ void SystemTables::compute_fast_path(ActorId actor, Id action_set_id, Id item) {
   } else if (environments[step.env].can_enqueue[outputs[0].link]) {
     step.send = outputs[0].link;
     step.message = outputs[0].input;
-    step.only_sends = step.env == action_set.env && step.state == action_set.state && step.send == step.required_link;
+    step.only_sends = step.env == action_set.env && step.state == action_set.state &&
+                      step.send == step.required_link;
   }
 }
 
@@ -298,7 +305,8 @@ void SystemTables::compute_faults(std::span<const std::uint32_t> state) {
       item.actor = actor;
       item.input = cache->intern(actor, {kind, source, kUnknown});
     };
-    set_input(item.effect.crashed, Input::Kind::crash, static_cast<std::uint32_t>(item.effect.crash));
+    set_input(item.effect.crashed, Input::Kind::crash,
+              static_cast<std::uint32_t>(item.effect.crash));
     set_input(item.effect.restarted, Input::Kind::restart, 0);
     set_input(item.effect.aborted, Input::Kind::abort, 0);
     faults.push_back(std::move(item));
@@ -359,7 +367,8 @@ std::uint64_t SystemTables::check_key(std::span<const std::uint32_t> state) cons
 
 bool SystemTables::is_blocked_on_link(ActorId actor, Id state, LinkId link) const {
   const LocalState& local = cache->state(actor, state);
-  return local.blocked && std::ranges::find(local.accepted_links, link) == local.accepted_links.end();
+  return local.blocked &&
+         std::ranges::find(local.accepted_links, link) == local.accepted_links.end();
 }
 
 void SystemTables::compute(const CacheMiss& miss, std::span<const std::uint32_t> state) {

@@ -17,9 +17,9 @@
 #include <string>
 #include <vector>
 
-#include "sim/behaviour/transition_cache.h"
 #include "sim/behaviour/inert.h"
 #include "sim/behaviour/system_space.h"
+#include "sim/behaviour/transition_cache.h"
 #include "sim/search/read_mostly_lock.h"
 
 namespace slotlab::sim {
@@ -38,18 +38,18 @@ constexpr std::uint32_t delivered_item(Action action) { return action.a() >> 16;
 
 // A LocalTransition in the fixed-size form used during expansion.
 struct CompactTransition {
-  Id state = kUnknown;  // next local state; kUnknown if not computed yet
+  Id state = kUnknown;    // next local state; kUnknown if not computed yet
   Id outputs = kUnknown;  // index into ActorTable::outputs; kUnknown if there are none
   Fingerprint delta = 0;  // XORed into the fingerprint
 };
 
 struct ChannelState {
-  Id head = kUnknown;  // items.front()
-  Id popped = 0;  // the channel state after removing the head
-  Fingerprint delta = 0;  // XORed into the fingerprint when the head is removed
+  Id head = kUnknown;           // items.front()
+  Id popped = 0;                // the channel state after removing the head
+  Fingerprint delta = 0;        // XORed into the fingerprint when the head is removed
   std::uint16_t in_flight = 0;  // messages that count towards LinkSpec::max_in_flight
-  std::uint16_t size = 0;  // items.size()
-  std::vector<Id> items;         // inputs of the receiver
+  std::uint16_t size = 0;       // items.size()
+  std::vector<Id> items;        // inputs of the receiver
 };
 
 // The result of pushing one message onto an empty link.
@@ -69,16 +69,16 @@ struct EnabledAction {
   // one message. The next four fields then describe its whole effect.
   enum class Path : std::uint8_t { unknown, fast, general };
   Path path = Path::unknown;
-  Id state = 0;  // next local state
+  Id state = 0;           // next local state
   LinkId send = kNoLink;  // the link on which `message` is enqueued
   Id message = kUnknown;
-  Fingerprint delta = 0;  // combined fingerprint delta of the environment and the actor
+  Fingerprint delta = 0;    // combined fingerprint delta of the environment and the actor
   bool only_sends = false;  // the step changes only `required_link`
 
   StepCode code = 0;
   Id input = 0;
-  LinkId required_link = kNoLink;  // must have free capacity
-  Id env = 0;                        // the environment after the step
+  LinkId required_link = kNoLink;                  // must have free capacity
+  Id env = 0;                                      // the environment after the step
   std::vector<DroppedReply> dropped_replies = {};  // the first applicable variant is used
   std::uint16_t fairness = kUnfair;
 };
@@ -115,7 +115,7 @@ struct ActorTable {
 struct LinkTable {
   std::vector<ChannelState> channel_states{ChannelState{}};  // Id 0 is the empty channel
   std::map<std::vector<Id>, Id> channel_ids{{{}, 0}};
-  IdMap pushed;  // (channel, input) -> channel
+  IdMap pushed;                              // (channel, input) -> channel
   std::vector<SingletonChannel> singletons;  // by input
   IdMap filtered;  // (channel, receiver state) -> channel without inert messages
 };
@@ -124,7 +124,7 @@ struct EnvironmentInfo {
   Environment environment;
   std::vector<std::uint8_t> can_deliver;  // by link
   std::vector<std::uint8_t> can_enqueue;  // by link
-  std::vector<std::uint8_t> reachable;  // by from * actors + to
+  std::vector<std::uint8_t> reachable;    // by from * actors + to
 };
 
 // Identifies a missing table entry. The caller computes it under the exclusive lock and retries.
@@ -183,7 +183,7 @@ struct SystemTables {
   void compute_transition(ActorId actor, Id state, Id input);
   void compute_enabled_actions(Id env, ActorId actor, Id state);
   std::vector<DroppedReply> list_dropped_replies(ActorId caller, std::uint32_t phase,
-                                            const Environment& after);
+                                                 const Environment& after);
   void compute_fast_path(ActorId actor, Id action_set, Id item);
   void compute_faults(std::span<const std::uint32_t> state);
   void compute_push(LinkId link, Id channel, Id input);
@@ -201,7 +201,9 @@ struct SystemTables {
   static const CompactTransition* find_transition(const ActorTable& table, Id state, Id input) {
     if (input < kDenseInputs) {
       const std::vector<CompactTransition>& transitions = table.dense[state];
-      return input < transitions.size() && transitions[input].state != kUnknown ? &transitions[input] : nullptr;
+      return input < transitions.size() && transitions[input].state != kUnknown
+                 ? &transitions[input]
+                 : nullptr;
     }
     const auto found = table.sparse_ids.find(pair_key(state, input));
     return found == table.sparse_ids.end() ? nullptr : &table.sparse[found->second];
@@ -264,7 +266,8 @@ struct SystemTables {
   // Hooks for over-approximating subclasses. The defaults are exact.
   virtual void entered(ActorId, Id /*state*/) {}
   // Returns the transition that the search uses instead of the concrete one.
-  virtual LocalTransition taken_for(ActorId, Id /*state*/, Id /*input*/, const LocalTransition& transition) {
+  virtual LocalTransition taken_for(ActorId, Id /*state*/, Id /*input*/,
+                                    const LocalTransition& transition) {
     return transition;
   }
   virtual bool leaves_out(Action /*fault*/, std::span<const std::uint32_t> /*state*/) {

@@ -22,7 +22,8 @@ TransitionCache::TransitionCache(std::shared_ptr<const System> system)
 Id TransitionCache::intern(ActorId actor, std::unique_ptr<const Actor> value) {
   PerActor& table = actors_[index(actor)];
   std::string bytes = encode_actor(*value);
-  const auto [it, inserted] = table.state_ids.try_emplace(bytes, static_cast<Id>(table.states.size()));
+  const auto [it, inserted] =
+      table.state_ids.try_emplace(bytes, static_cast<Id>(table.states.size()));
   if (!inserted) return it->second;
   const Id id = it->second;
   LocalState state;
@@ -35,7 +36,8 @@ Id TransitionCache::intern(ActorId actor, std::unique_ptr<const Actor> value) {
   state.blocked = value->is_blocked();
   const std::vector<LinkSpec>& links = system_->spec().links;
   for (LinkId link = 0; state.blocked && link < links.size(); ++link) {
-    if (links[link].to == actor && value->accepts_while_blocked(links[link].from, links[link].stream)) {
+    if (links[link].to == actor &&
+        value->accepts_while_blocked(links[link].from, links[link].stream)) {
       state.accepted_links.push_back(link);
     }
   }
@@ -48,7 +50,8 @@ Id TransitionCache::intern(ActorId actor, std::unique_ptr<const Actor> value) {
 Id TransitionCache::intern(ActorId actor, const Input& input) {
   SIM_ASSERT(index(actor) < actors_.size());
   PerActor& table = actors_[index(actor)];
-  const auto [it, inserted] = table.input_ids.try_emplace(input, static_cast<Id>(table.inputs.size()));
+  const auto [it, inserted] =
+      table.input_ids.try_emplace(input, static_cast<Id>(table.inputs.size()));
   if (inserted) table.inputs.push_back(input);
   return it->second;
 }
@@ -61,7 +64,8 @@ Id TransitionCache::intern(const MessagePtr& message) {
 }
 
 // Runs the input's handler on a clone of the local state and returns the clone.
-std::unique_ptr<Actor> TransitionCache::run_handler(ActorId actor, Id state, Id input_id, Effects& effects) const {
+std::unique_ptr<Actor> TransitionCache::run_handler(ActorId actor, Id state, Id input_id,
+                                                    Effects& effects) const {
   const Input& input = this->input(actor, input_id);
   std::unique_ptr<Actor> next = this->state(actor, state).actor->clone();
   switch (input.kind) {
@@ -73,11 +77,11 @@ std::unique_ptr<Actor> TransitionCache::run_handler(ActorId actor, Id state, Id 
     case Input::Kind::call:
     case Input::Kind::reply:
       next->receive(ActorId{static_cast<std::uint8_t>(input.source)}, 0,
-                       input_message(actor, input_id), effects);
+                    input_message(actor, input_id), effects);
       break;
     case Input::Kind::call_failed:
       next->on_call_failed(ActorId{static_cast<std::uint8_t>(input.source)},
-                         input_message(actor, input_id), effects);
+                           input_message(actor, input_id), effects);
       break;
     case Input::Kind::step:
       next->take(input.source, effects);
@@ -102,7 +106,8 @@ const LocalTransition& TransitionCache::transition(ActorId actor, Id state, Id i
     return table.transitions[found->second];
   }
   Effects effects;
-  LocalTransition transition{.state = intern(actor, run_handler(actor, state, input, effects)), .outputs = {}};
+  LocalTransition transition{.state = intern(actor, run_handler(actor, state, input, effects)),
+                             .outputs = {}};
   const auto self = static_cast<std::uint32_t>(index(actor));
   for (const Output& output : effects.outputs) {
     InternedOutput interned{.kind = output.kind, .to = output.to};

@@ -22,7 +22,16 @@
 namespace slotlab::sim {
 
 struct Input {
-  enum class Kind : std::uint8_t { delivery, call, reply, call_failed, step, crash, restart, abort };
+  enum class Kind : std::uint8_t {
+    delivery,
+    call,
+    reply,
+    call_failed,
+    step,
+    crash,
+    restart,
+    abort
+  };
   Kind kind = Kind::delivery;
   std::uint32_t source = 0;  // link, actor, step code or CrashKind
   Id message = kUnknown;
@@ -44,8 +53,8 @@ struct LocalState {
 struct InternedOutput {
   Output::Kind kind = Output::Kind::send;
   ActorId to = kNoActor;
-  LinkId link = kNoLink;  // for a send
-  Id input = kUnknown;  // the message as an input of `to`
+  LinkId link = kNoLink;        // for a send
+  Id input = kUnknown;          // the message as an input of `to`
   Id failure_input = kUnknown;  // for a call: the caller's input if the call fails
   bool operator==(const InternedOutput&) const = default;
 };

@@ -40,7 +40,7 @@ class UniformChooser : public Chooser {
 struct KindWeights {
   std::uint32_t deliver = 20;
   std::uint32_t step = 20;
-  std::uint32_t fault = 1;  // Per fault kind, including dropped replies.
+  std::uint32_t fault = 1;     // Per fault kind, including dropped replies.
   std::uint32_t recovery = 2;  // Per recoverable fault kind.
 
   std::uint32_t weight_for(std::size_t group) const;
@@ -79,7 +79,7 @@ class PctChooser : public Chooser {
  private:
   struct Thread {
     std::int64_t priority = 0;  // The highest priority runs first.
-    std::uint64_t turns = 0;  // Events since the last demotion.
+    std::uint64_t turns = 0;    // Events since the last demotion.
   };
   Thread& thread(std::uint64_t key);
   void demote(Thread& thread);

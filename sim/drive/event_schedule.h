@@ -13,7 +13,7 @@ struct ScheduledEvent {
   // Events that are due at the same instant run in this order.
   enum class Kind : std::uint8_t { planned, delivery, step, fault, recovery };
   Kind kind = Kind::planned;
-  std::uint32_t target = 0;  // Index of the plan entry, link, actor or fault rule.
+  std::uint32_t target = 0;     // Index of the plan entry, link, actor or fault rule.
   std::uint32_t step_code = 0;  // Steps only.
   Action recovery = {};
 };

@@ -43,8 +43,9 @@ bool FaultTimers::is_window_open(std::size_t rule) const {
 void FaultTimers::arm(std::size_t rule, Instant now) {
   Rule& r = rules_[rule];
   if (!r.open || r.uses_left == 0 || schedule_.contains(r.due)) return;
-  r.due = schedule(schedule_, saturating_add(now, random_log_uniform(r.random, options_.max_fault_delay)),
-                   {.kind = ScheduledEvent::Kind::fault, .target = static_cast<std::uint32_t>(rule)});
+  r.due = schedule(
+      schedule_, saturating_add(now, random_log_uniform(r.random, options_.max_fault_delay)),
+      {.kind = ScheduledEvent::Kind::fault, .target = static_cast<std::uint32_t>(rule)});
 }
 
 void FaultTimers::set_open(std::size_t rule, bool open, Instant now) {
@@ -128,17 +129,19 @@ void FaultTimers::refresh_recoveries(Instant now) {
       recoveries_.erase(existing);
       continue;
     }
-    const Duration delay = random_duration(recovery_random_, options_.recovery_delay_min, options_.recovery_delay_max);
-    scheduled[action] =
-        schedule(schedule_, saturating_add(now, delay), {.kind = ScheduledEvent::Kind::recovery, .recovery = action});
+    const Duration delay =
+        random_duration(recovery_random_, options_.recovery_delay_min, options_.recovery_delay_max);
+    scheduled[action] = schedule(schedule_, saturating_add(now, delay),
+                                 {.kind = ScheduledEvent::Kind::recovery, .recovery = action});
   }
   for (const auto& [action, due] : recoveries_) schedule_.cancel(due);
   recoveries_ = std::move(scheduled);
 }
 
 bool FaultTimers::has_pending() const {
-  return !recoveries_.empty() || std::any_of(rules_.begin(), rules_.end(),
-                                           [this](const Rule& r) { return schedule_.contains(r.due); });
+  return !recoveries_.empty() || std::any_of(rules_.begin(), rules_.end(), [this](const Rule& r) {
+    return schedule_.contains(r.due);
+  });
 }
 
 }  // namespace slotlab::sim

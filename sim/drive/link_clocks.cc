@@ -4,7 +4,8 @@
 
 namespace slotlab::sim {
 
-LinkClocks::LinkClocks(const World& world, Latency latency, Random random, EventSchedule& event_schedule)
+LinkClocks::LinkClocks(const World& world, Latency latency, Random random,
+                       EventSchedule& event_schedule)
     : world_(world),
       latency_(latency),
       random_(random),
@@ -20,13 +21,14 @@ void LinkClocks::sync(LinkId id, Instant now) {
     schedule_.cancel(clock.due);
   }
   while (clock.arrivals.size() < waiting) {
-    clock.arrivals.push_back(saturating_add(now, random_duration(random_, latency_.min, latency_.max)));
+    clock.arrivals.push_back(
+        saturating_add(now, random_duration(random_, latency_.min, latency_.max)));
   }
   if (clock.arrivals.empty() || schedule_.contains(clock.due)) return;
   if (!world_.is_enabled(Action::make(ActionKind::deliver, id))) return;
   // The arrival time is in the past if a slower predecessor delayed this message.
-  clock.due =
-      schedule(schedule_, later(now, clock.arrivals.front()), {.kind = ScheduledEvent::Kind::delivery, .target = id});
+  clock.due = schedule(schedule_, later(now, clock.arrivals.front()),
+                       {.kind = ScheduledEvent::Kind::delivery, .target = id});
 }
 
 void LinkClocks::sync_all(Instant now) {

@@ -26,7 +26,7 @@ RunResult run_random(World& world, const RandomOptions& options) {
 }
 
 RunResult run_with_chooser(World& world, Chooser& chooser, std::uint64_t max_steps,
-                     const RecordOptions& record) {
+                           const RecordOptions& record) {
   Recorder recorder(world, record, Clock::none);
   while (true) {
     if (recorder.should_stop()) return recorder.finish(StopReason::condition_met);

@@ -18,7 +18,7 @@ struct RandomOptions {
   std::uint64_t max_steps = 1000;  // Counts events of all kinds.
   ChooserKind chooser_kind = ChooserKind::by_kind;
   KindWeights weights = {};  // Used only by ChooserKind::by_kind.
-  PctOptions pct = {};  // Used only by ChooserKind::pct.
+  PctOptions pct = {};       // Used only by ChooserKind::pct.
   RecordOptions record = {};
 };
 
@@ -29,6 +29,6 @@ RunResult run_random(World& world, const RandomOptions& options);
 
 // Like run_random(), with a custom chooser.
 RunResult run_with_chooser(World& world, Chooser& chooser, std::uint64_t max_steps,
-                     const RecordOptions& record);
+                           const RecordOptions& record);
 
 }  // namespace slotlab::sim

@@ -13,7 +13,8 @@ namespace {
 
 constexpr std::size_t kMaxSettleRounds = 64;  // Round-robin rounds to wait for a repeated state.
 
-std::vector<PlannedFault> random_fault_plan(const System& system, const RandomSearchOptions& options) {
+std::vector<PlannedFault> random_fault_plan(const System& system,
+                                            const RandomSearchOptions& options) {
   Random random = Random(options.seed).stream("plan");
   const auto magnitudes = static_cast<std::uint64_t>(std::bit_width(options.max_events));
   std::vector<PlannedFault> plan;
@@ -30,7 +31,8 @@ std::vector<PlannedFault> random_fault_plan(const System& system, const RandomSe
 
 // Returns, for each actor, the event from which it takes only fair steps. This models, for example,
 // an operator that silently stalls. An actor never stalls with probability 1/2.
-std::vector<std::uint64_t> random_stall_points(const System& system, const RandomSearchOptions& options) {
+std::vector<std::uint64_t> random_stall_points(const System& system,
+                                               const RandomSearchOptions& options) {
   Random random = Random(options.seed).stream("idle");
   const auto magnitudes = static_cast<std::uint64_t>(std::bit_width(options.max_events));
   std::vector<std::uint64_t> from(system.actor_count(), UINT64_MAX);
@@ -42,7 +44,8 @@ std::vector<std::uint64_t> random_stall_points(const System& system, const Rando
 }
 
 std::unique_ptr<Chooser> random_chooser(const RandomSearchOptions& options) {
-  if (options.chooser_kind != ChooserKind::pct) return std::make_unique<UniformChooser>(options.seed);
+  if (options.chooser_kind != ChooserKind::pct)
+    return std::make_unique<UniformChooser>(options.seed);
   Random random = Random(options.seed).stream("scheduler");
   PctOptions pct;
   pct.depth = static_cast<std::uint32_t>(random.between(1, 5));
@@ -109,9 +112,9 @@ class RandomSearch {
   std::size_t find_fault_rule(Action action) const {
     if (!is_fault(action.kind())) return SIZE_MAX;
     if (action.kind() == ActionKind::fault) return action.rule();
-    return world_.system().find_drop_reply_rule(world_.environment(),
-                                           ActorId{static_cast<std::uint8_t>(action.a())},
-                                           [this](ActorId id) { return world_.actor(id).phase(); });
+    return world_.system().find_drop_reply_rule(
+        world_.environment(), ActorId{static_cast<std::uint8_t>(action.a())},
+        [this](ActorId id) { return world_.actor(id).phase(); });
   }
 
   std::optional<Action> select_due_fault(const std::vector<Action>& enabled, bool immediately) {

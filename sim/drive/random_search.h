@@ -16,7 +16,7 @@
 namespace slotlab::sim {
 
 struct PlannedFault {
-  std::size_t rule = 0;  // Index into SystemSpec::faults.
+  std::size_t rule = 0;   // Index into SystemSpec::faults.
   std::uint64_t due = 0;  // Inject at the first opportunity after this many events.
   bool fired = false;
   bool operator==(const PlannedFault&) const = default;
@@ -24,7 +24,7 @@ struct PlannedFault {
 
 struct RandomSearchOptions {
   std::uint64_t seed = 1;
-  std::uint64_t max_events = 300;  // At least 1.
+  std::uint64_t max_events = 300;                   // At least 1.
   ChooserKind chooser_kind = ChooserKind::uniform;  // Uniform, or PCT with random parameters.
   // Evaluated after each event. Returning true ends the run with a violation.
   StopCondition violated = {};
@@ -38,9 +38,9 @@ struct RandomSearchOptions {
 struct RandomSearchResult {
   std::vector<Action> actions;
   std::vector<PlannedFault> plan;
-  bool violated = false;  // Ended by RandomSearchOptions::violated.
+  bool violated = false;   // Ended by RandomSearchOptions::violated.
   bool cancelled = false;  // Ended by RandomSearchOptions::cancelled.
-  bool settled = false;  // A state repeated, or no action was left.
+  bool settled = false;    // A state repeated, or no action was left.
   // If `settled`, the index of the first action of the cycle. SIZE_MAX if there is no cycle.
   std::size_t cycle_start = SIZE_MAX;
 };

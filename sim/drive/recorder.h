@@ -14,8 +14,8 @@ struct RecordOptions {
   // Record the changes of local views in each event. This is slow on large systems.
   bool record_local_views = false;
   bool keep_steps = true;  // If false, keep only the count and the fingerprint.
-  StopCondition until;  // Optional.
-  StepObserver observer;  // Optional.
+  StopCondition until;     // Optional.
+  StepObserver observer;   // Optional.
 };
 
 class Recorder {
@@ -30,8 +30,8 @@ class Recorder {
     if (!options_.keep_steps) result_.steps.clear();
     const bool needs_notes = options_.keep_steps || options_.observer;
     const TraceLevel trace_level = options_.record_local_views ? TraceLevel::local_views
-                            : needs_notes                  ? TraceLevel::notes
-                                                    : TraceLevel::label;
+                                   : needs_notes               ? TraceLevel::notes
+                                                               : TraceLevel::label;
     result_.steps.push_back({at, world_.take(action, trace_level)});
     const RunStep& step = result_.steps.back();
     const bool timed = clock_ == Clock::virtual_time;

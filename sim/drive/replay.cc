@@ -79,7 +79,8 @@ ReplayResult replay(World& world, const std::vector<std::string>& labels,
     }
     recorder.take(*action);
   }
-  result.run = recorder.finish(recorder.should_stop() ? StopReason::condition_met : StopReason::end_of_trace);
+  result.run = recorder.finish(recorder.should_stop() ? StopReason::condition_met
+                                                      : StopReason::end_of_trace);
   return result;
 }
 

@@ -16,8 +16,8 @@ struct ReplayError {
   std::size_t step = 0;  // Zero-based index of the event that was not enabled.
   std::string label;
   std::vector<std::string> enabled;  // The first 10 enabled events, in canonical order.
-  std::size_t enabled_count = 0;  // Total number of enabled events.
-  std::string text() const;  // A multi-line error message.
+  std::size_t enabled_count = 0;     // Total number of enabled events.
+  std::string text() const;          // A multi-line error message.
 };
 
 struct ReplayResult {

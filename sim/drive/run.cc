@@ -36,7 +36,8 @@ std::vector<TraceEvent> trace_events(const RunResult& run, Clock clock) {
   return events;
 }
 
-std::vector<RunStep> execute_actions(World& world, std::span<const Action> actions, TraceLevel trace_level) {
+std::vector<RunStep> execute_actions(World& world, std::span<const Action> actions,
+                                     TraceLevel trace_level) {
   std::vector<RunStep> steps;
   steps.reserve(actions.size());
   for (const Action action : actions) {

@@ -23,12 +23,12 @@ struct RunStep {
 
 enum class StopReason : std::uint8_t {
   no_enabled_action,  // No action is enabled, or none is scheduled.
-  condition_met,  // The caller's stop condition returned true.
-  quiescent,  // Timed driver: nothing changed for the requested period.
-  horizon,  // Timed driver: the virtual time limit was reached.
-  event_limit,  // The maximum number of events was reached.
-  end_of_trace,  // Replay: all events were executed.
-  not_enabled,  // Replay: the next event was not enabled.
+  condition_met,      // The caller's stop condition returned true.
+  quiescent,          // Timed driver: nothing changed for the requested period.
+  horizon,            // Timed driver: the virtual time limit was reached.
+  event_limit,        // The maximum number of events was reached.
+  end_of_trace,       // Replay: all events were executed.
+  not_enabled,        // Replay: the next event was not enabled.
 };
 std::string_view to_text(StopReason reason);  // For example, "no action is enabled".
 
@@ -38,10 +38,10 @@ using StopCondition = std::function<bool(const World&)>;
 using StepObserver = std::function<void(const World&, const RunStep&)>;
 
 struct RunResult {
-  std::vector<RunStep> steps;  // Empty unless RecordOptions::keep_steps is set.
-  std::uint64_t events = 0;  // Number of events executed, even if `steps` is empty.
+  std::vector<RunStep> steps;     // Empty unless RecordOptions::keep_steps is set.
+  std::uint64_t events = 0;       // Number of events executed, even if `steps` is empty.
   std::uint64_t fingerprint = 0;  // A RunFingerprint; includes times for the timed driver.
-  Instant end;  // Timed driver: the time at which the run stopped.
+  Instant end;                    // Timed driver: the time at which the run stopped.
   StopReason stop_reason = StopReason::no_enabled_action;
   // Timed driver: labels of the planned events that were not enabled when due.
   std::vector<std::string> skipped;
@@ -55,6 +55,6 @@ std::vector<TraceEvent> trace_events(const RunResult& run, Clock clock);
 // Executes the actions in order, for example to obtain the events of a Run found by the search.
 // REQUIRES: each action is enabled on its turn.
 std::vector<RunStep> execute_actions(World& world, std::span<const Action> actions,
-                            TraceLevel trace_level = TraceLevel::notes);
+                                     TraceLevel trace_level = TraceLevel::notes);
 
 }  // namespace slotlab::sim

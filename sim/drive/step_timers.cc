@@ -12,7 +12,8 @@ constexpr auto by_code = [](const auto& timer) { return timer.enabled.code; };
 
 }  // namespace
 
-StepTimers::StepTimers(const World& world, Duration retry_min, Random random, EventSchedule& event_schedule)
+StepTimers::StepTimers(const World& world, Duration retry_min, Random random,
+                       EventSchedule& event_schedule)
     : world_(world),
       retry_min_(retry_min),
       random_(random),
@@ -22,8 +23,8 @@ StepTimers::StepTimers(const World& world, Duration retry_min, Random random, Ev
 void StepTimers::arm(Timer& timer, ActorId id, Duration min_delay, Instant now) {
   SIM_ASSERT(timer.enabled.delay_min <= timer.enabled.delay_max,
              "invalid delay range for step " + std::to_string(timer.enabled.code));
-  const Duration delay =
-      std::max(min_delay, random_duration(random_, timer.enabled.delay_min, timer.enabled.delay_max));
+  const Duration delay = std::max(
+      min_delay, random_duration(random_, timer.enabled.delay_min, timer.enabled.delay_max));
   arm_at(timer, id, saturating_add(now, delay));
 }
 
@@ -130,7 +131,8 @@ void StepTimers::rearm(ActorId id, StepCode code, Instant now) {
   if (timer == nullptr) return;
   if (timer->overdue) return arm(*timer, id, Duration{}, now);
   const EnabledStep& step = timer->enabled;
-  timer->due = schedule_.reschedule(timer->due, saturating_add(now, random_duration(random_, step.delay_min, step.delay_max)));
+  timer->due = schedule_.reschedule(
+      timer->due, saturating_add(now, random_duration(random_, step.delay_min, step.delay_max)));
   if (step.fair && timer->round < round_) --pending_in_round_;
   timer->round = round_;
 }

@@ -39,13 +39,13 @@ class StepTimers {
     EnabledStep enabled;
     TimerHandle due = {};
     std::uint64_t round = 0;  // The round in which the timer was armed.
-    bool overdue = false;  // Expired while the actor was paused; not scheduled.
+    bool overdue = false;     // Expired while the actor was paused; not scheduled.
   };
   struct Timers {
-    std::uint64_t version = 0;  // Last seen version of the steps; 0 if the actor is not up.
-    std::vector<Timer> armed;  // Sorted by step code.
+    std::uint64_t version = 0;    // Last seen version of the steps; 0 if the actor is not up.
+    std::vector<Timer> armed;     // Sorted by step code.
     std::vector<StepCode> taken;  // Steps taken since the last refresh().
-    bool dirty = true;  // `armed` may be stale even if the version is unchanged.
+    bool dirty = true;            // `armed` may be stale even if the version is unchanged.
   };
   // Returns the position of the step's timer in `armed`, or its insertion point.
   std::vector<Timer>::iterator find_position(ActorId id, StepCode code);
@@ -64,7 +64,7 @@ class StepTimers {
   std::vector<Timers> actors_;
   std::vector<Timer> old_;  // Scratch buffer for arm_all(), kept to avoid allocations.
   std::uint64_t round_ = 0;
-  std::uint64_t fair_count_ = 0;  // Number of armed timers for fair steps.
+  std::uint64_t fair_count_ = 0;        // Number of armed timers for fair steps.
   std::uint64_t pending_in_round_ = 0;  // Number of those armed before the current round.
 };
 

@@ -21,7 +21,8 @@ void require(bool condition, const char* message) {
 
 TimedOptions validate_options(TimedOptions options) {
   require(options.latency_min <= options.latency_max, "latency_min exceeds latency_max");
-  require(options.recovery_delay_min <= options.recovery_delay_max, "recovery_delay_min exceeds recovery_delay_max");
+  require(options.recovery_delay_min <= options.recovery_delay_max,
+          "recovery_delay_min exceeds recovery_delay_max");
   require(options.max_fault_delay.us >= 1, "max_fault_delay must be at least 1 us");
   return options;
 }
@@ -72,7 +73,8 @@ class TimedDriver::Impl {
                  .recovery_delay_max = options.recovery_delay_max},
                 stream("faults"), stream("mendings"), schedule_) {
     for (std::uint32_t i = 0; i < options_.plan.size(); ++i) {
-      schedule(schedule_, options_.plan[i].at, {.kind = ScheduledEvent::Kind::planned, .target = i});
+      schedule(schedule_, options_.plan[i].at,
+               {.kind = ScheduledEvent::Kind::planned, .target = i});
     }
     planned_left_ = options_.plan.size();
     for (std::size_t a = 0; a < world.system().actor_count(); ++a) {
@@ -103,7 +105,8 @@ class TimedDriver::Impl {
 
   void call(ActorId from, ActorId to, MessagePtr message) {
     const ActionContext context{.is_actor_step = false, .budget_used = step_budget_used()};
-    const Action caller_step = Action::make(ActionKind::step, static_cast<std::uint32_t>(index(from)));
+    const Action caller_step =
+        Action::make(ActionKind::step, static_cast<std::uint32_t>(index(from)));
     update_timers(caller_step, context, world_.call(from, to, std::move(message)));
   }
 
@@ -174,7 +177,8 @@ class TimedDriver::Impl {
       check_round_complete();
       return std::nullopt;
     }
-    return faults_.consume_reply_drop(action) ? Action::make(ActionKind::drop_reply, actor, code) : action;
+    return faults_.consume_reply_drop(action) ? Action::make(ActionKind::drop_reply, actor, code)
+                                              : action;
   }
 
   struct ActionContext {
@@ -246,7 +250,8 @@ class TimedDriver::Impl {
   // Returns the time at which the run becomes quiescent if nothing changes until then.
   std::optional<Instant> quiescence_time() const {
     if (!settled_since_ || planned_left_ > 0 || faults_.has_pending()) return std::nullopt;
-    return saturating_add(*settled_since_, std::max(*options_.quiescence_period, options_.latency_max));
+    return saturating_add(*settled_since_,
+                          std::max(*options_.quiescence_period, options_.latency_max));
   }
 
   const TimedOptions options_;
@@ -260,9 +265,9 @@ class TimedDriver::Impl {
   std::size_t planned_left_ = 0;
   std::vector<std::string> skipped_;
   std::vector<ActorId> touched_;
-  std::vector<bool> busy_;  // Last seen value for each actor.
+  std::vector<bool> busy_;                 // Last seen value for each actor.
   std::optional<ChangeDetector> changes_;  // Set only if quiescence ends the run.
-  std::optional<Instant> settled_since_;  // End of the timer round after the last change.
+  std::optional<Instant> settled_since_;   // End of the timer round after the last change.
 };
 
 TimedDriver::TimedDriver(World& world, const TimedOptions& options)

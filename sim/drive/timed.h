@@ -48,7 +48,7 @@ struct TimedOptions {
   // selected caller.
   bool random_faults = false;
   Duration max_fault_delay = seconds(10);  // At least 1 us.
-  bool auto_recover = true;  // Restart, heal and resume automatically.
+  bool auto_recover = true;                // Restart, heal and resume automatically.
   // The delay is measured from the time at which the recovery becomes enabled.
   Duration recovery_delay_min = milliseconds(100);
   Duration recovery_delay_max = seconds(10);

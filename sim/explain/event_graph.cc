@@ -57,7 +57,8 @@ void add_events(const Space& space, const EventGraphOptions& options, EventGraph
     std::uint32_t edge = graph.first_edge[s];
     for (const auto& entry : successors.entries) {
       graph.action.push_back(entry.action);
-      graph.label.push_back(labels.intern(space.describe(state, entry.action), entry.action.kind()));
+      graph.label.push_back(
+          labels.intern(space.describe(state, entry.action), entry.action.kind()));
       if (graph.target[edge] == stored) {
         store(stored++, successor_state(state, successors, entry));
       }
@@ -79,7 +80,8 @@ std::vector<std::uint32_t> EventGraph::compute_parent_edges() const {
   std::vector<std::uint32_t> parent_edges(state_count(), kNoGraphIndex);
   for (std::uint32_t s = 0; s < state_count(); ++s) {
     for (std::uint32_t e = first_edge[s]; e < first_edge[s + 1]; ++e) {
-      if (target[e] >= initial_count && parent_edges[target[e]] == kNoGraphIndex) parent_edges[target[e]] = e;
+      if (target[e] >= initial_count && parent_edges[target[e]] == kNoGraphIndex)
+        parent_edges[target[e]] = e;
     }
   }
   return parent_edges;
@@ -111,7 +113,8 @@ EventGraph track_obligations(const EventGraph& graph, std::size_t property) {
   // A product node is encoded as 2 * state, plus 1 if it has an obligation.
   std::vector<std::uint32_t> nodes, number(std::size_t{graph.state_count()} * 2, kNoGraphIndex);
   const auto intern_node = [&](std::uint32_t state, bool has_obligation) {
-    const bool keeps_obligation = not_q[state] != 0 && (has_obligation || graph.holds(state, property));
+    const bool keeps_obligation =
+        not_q[state] != 0 && (has_obligation || graph.holds(state, property));
     std::uint32_t& at = number[std::size_t{state} * 2 + (keeps_obligation ? 1 : 0)];
     if (at == kNoGraphIndex) {
       at = static_cast<std::uint32_t>(nodes.size());

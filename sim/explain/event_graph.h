@@ -20,11 +20,11 @@ inline constexpr LabelId kNoLabel = UINT32_MAX;
 struct EventGraph : StateGraph {
   std::size_t width = 0;
   std::vector<std::uint32_t> components;  // `width` entries per state.
-  std::vector<Action> action;  // Indexed by edge.
-  std::vector<LabelId> label;  // Indexed by edge.
-  std::vector<EventLabel> event_labels;  // In order of first appearance.
-  std::vector<std::uint8_t> fault;  // Indexed by label; 1 for faults.
-  std::vector<ActionKind> kind;  // Indexed by label.
+  std::vector<Action> action;             // Indexed by edge.
+  std::vector<LabelId> label;             // Indexed by edge.
+  std::vector<EventLabel> event_labels;   // In order of first appearance.
+  std::vector<std::uint8_t> fault;        // Indexed by label; 1 for faults.
+  std::vector<ActionKind> kind;           // Indexed by label.
 
   std::span<const std::uint32_t> state(std::uint32_t number) const {
     return std::span(components).subspan(std::size_t{number} * width, width);

@@ -12,10 +12,11 @@ namespace slotlab::sim {
 namespace {
 
 constexpr std::size_t kMaxOrderingPairs = 200'000;  // Above this, `after` candidates are filtered.
-constexpr std::size_t kMaxDecisiveOrderings = 16;  // Limits FaultCase::decisive.
+constexpr std::size_t kMaxDecisiveOrderings = 16;   // Limits FaultCase::decisive.
 
 // Returns the position of each label's first occurrence in the run, or kNoNumber if it is absent.
-std::vector<std::uint32_t> first_positions(const EventGraph& graph, const std::vector<std::uint32_t>& run) {
+std::vector<std::uint32_t> first_positions(const EventGraph& graph,
+                                           const std::vector<std::uint32_t>& run) {
   std::vector<std::uint32_t> position(graph.event_labels.size(), kNoGraphIndex);
   for (std::size_t i = run.size(); i-- > 0;) {
     position[graph.label[run[i]]] = static_cast<std::uint32_t>(i);
@@ -39,7 +40,8 @@ class CaseExplainer {
 
   FaultCase explain() {
     result_.violating_run = find_cheapest(truncated_.violating);
-    result_.safe_run = complete_.any_safe ? find_cheapest(complete_.safe) : std::vector<std::uint32_t>{};
+    result_.safe_run =
+        complete_.any_safe ? find_cheapest(complete_.safe) : std::vector<std::uint32_t>{};
     violating_position_ = first_positions(graph_, find_cheapest(complete_.violating));
     for (std::size_t i = 0; i < result_.violating_run.size(); ++i) {
       // Use the position in the run to the point of no return if that is earlier.
@@ -75,13 +77,14 @@ class CaseExplainer {
 
   struct Candidates {
     std::vector<Ordering> necessary;  // Hold in every violating run; tightest first.
-    std::vector<Ordering> decisive;  // The subset that holds in no safe run.
+    std::vector<Ordering> decisive;   // The subset that holds in no safe run.
   };
 
   std::vector<std::uint32_t> find_cheapest(const std::vector<std::uint8_t>& targets) const {
     std::vector<std::uint32_t> initial(graph_.initial_count);
     for (std::uint32_t s = 0; s < graph_.initial_count; ++s) initial[s] = s;
-    return find_cheapest_run(graph_, complete_, allowed_, initial, targets).value_or(result_.violating_run);
+    return find_cheapest_run(graph_, complete_, allowed_, initial, targets)
+        .value_or(result_.violating_run);
   }
 
   bool is_fault_of_set(LabelId label) const {
@@ -101,24 +104,30 @@ class CaseExplainer {
   }
 
   Candidates find_candidates(const Outcome& outcome) const {
-    const std::vector<LabelId> before_labels = find_unavoidable(graph_, outcome, allowed_, outcome.violating);
-    const std::vector<LabelId> in_all_safe = find_unavoidable(graph_, outcome, allowed_, outcome.safe);
-    const bool try_all_pairs = before_labels.size() * graph_.event_labels.size() <= kMaxOrderingPairs;
+    const std::vector<LabelId> before_labels =
+        find_unavoidable(graph_, outcome, allowed_, outcome.violating);
+    const std::vector<LabelId> in_all_safe =
+        find_unavoidable(graph_, outcome, allowed_, outcome.safe);
+    const bool try_all_pairs =
+        before_labels.size() * graph_.event_labels.size() <= kMaxOrderingPairs;
     std::vector<LabelId> after_labels;
     for (LabelId label = 0; label < graph_.event_labels.size(); ++label) {
-      const bool is_relevant = std::binary_search(before_labels.begin(), before_labels.end(), label) ||
-                           std::binary_search(in_all_safe.begin(), in_all_safe.end(), label) ||
-                           graph_.fault[label] != 0 || safe_position_[label] != kNoGraphIndex;
+      const bool is_relevant =
+          std::binary_search(before_labels.begin(), before_labels.end(), label) ||
+          std::binary_search(in_all_safe.begin(), in_all_safe.end(), label) ||
+          graph_.fault[label] != 0 || safe_position_[label] != kNoGraphIndex;
       if (allowed_[label] != 0 && (try_all_pairs || is_relevant)) after_labels.push_back(label);
     }
     Candidates candidates;
-    for (const OrderingResult& evaluated :
-         evaluate_orderings(graph_, outcome, allowed_, before_labels, after_labels, options_.budget)) {
+    for (const OrderingResult& evaluated : evaluate_orderings(
+             graph_, outcome, allowed_, before_labels, after_labels, options_.budget)) {
       if (!evaluated.in_all_violating) continue;
       candidates.necessary.push_back(evaluated.ordering);
       if (evaluated.in_no_safe) candidates.decisive.push_back(evaluated.ordering);
     }
-    const auto by_tightness = [&](const Ordering& a, const Ordering& b) { return is_tighter(a, b); };
+    const auto by_tightness = [&](const Ordering& a, const Ordering& b) {
+      return is_tighter(a, b);
+    };
     std::sort(candidates.necessary.begin(), candidates.necessary.end(), by_tightness);
     std::sort(candidates.decisive.begin(), candidates.decisive.end(), by_tightness);
     return candidates;
@@ -126,10 +135,12 @@ class CaseExplainer {
 
   // If at most `max_orderings` orderings separate violating runs from safe ones, stores them in the
   // result and returns true.
-  bool try_separate(const Outcome& outcome, const Candidates& candidates, std::size_t max_orderings) {
+  bool try_separate(const Outcome& outcome, const Candidates& candidates,
+                    std::size_t max_orderings) {
     if (!candidates.decisive.empty()) {
       result_.decisive = candidates.decisive;
-      if (result_.decisive.size() > kMaxDecisiveOrderings) result_.decisive.resize(kMaxDecisiveOrderings);
+      if (result_.decisive.size() > kMaxDecisiveOrderings)
+        result_.decisive.resize(kMaxDecisiveOrderings);
       result_.orderings = {result_.decisive.front()};
       result_.exact = true;
       return true;
@@ -141,7 +152,8 @@ class CaseExplainer {
     result_.exact = true;
     std::sort(result_.orderings.begin(), result_.orderings.end(),
               [&](const Ordering& a, const Ordering& b) {
-                return std::tuple(violating_position_[a.before], a) < std::tuple(violating_position_[b.before], b);
+                return std::tuple(violating_position_[a.before], a) <
+                       std::tuple(violating_position_[b.before], b);
               });
     return true;
   }
@@ -158,7 +170,8 @@ class CaseExplainer {
       };
       const auto& reported = result_.orderings;
       const bool is_implied = std::any_of(reported.begin(), reported.end(), implies);
-      if (!is_implied && reported.size() < kPreferredMaxOrderings) result_.orderings.push_back(ordering);
+      if (!is_implied && reported.size() < kPreferredMaxOrderings)
+        result_.orderings.push_back(ordering);
     }
   }
 
@@ -208,8 +221,8 @@ class FaultSets {
       for (const auto& set : sets) {
         if (is_superset(set)) continue;
         if (tried_++ == options_.max_fault_sets || options_.budget.exhausted()) return false;
-        Outcome outcome =
-            compute_outcome(graph_, options_.property, options_.violation_kind, allow_faults(graph_, set));
+        Outcome outcome = compute_outcome(graph_, options_.property, options_.violation_kind,
+                                          allow_faults(graph_, set));
         if (outcome.any_violating) {
           minimal_.push_back(set);
           visit(set, std::move(outcome));
@@ -241,7 +254,7 @@ class FaultSets {
 };
 
 std::vector<std::uint32_t> path_states(const EventGraph& graph,
-                                     const std::vector<std::uint32_t>& run) {
+                                       const std::vector<std::uint32_t>& run) {
   std::vector<std::uint32_t> states = {0};
   for (const std::uint32_t edge : run) states.push_back(graph.target[edge]);
   return states;
@@ -286,7 +299,8 @@ void find_safe_run(const EventGraph& graph, const Outcome& outcome, const LabelM
                    Explanation& explanation) {
   if (explanation.point_of_no_return == 0) return;
   const std::vector<std::uint32_t> prefix(
-      explanation.run.begin(), explanation.run.begin() + static_cast<std::ptrdiff_t>(explanation.point_of_no_return - 1));
+      explanation.run.begin(),
+      explanation.run.begin() + static_cast<std::ptrdiff_t>(explanation.point_of_no_return - 1));
   const std::uint32_t from = path_states(graph, prefix).back();
   const auto rest = find_cheapest_run(graph, outcome, all, {from}, outcome.safe);
   if (!rest) return;
@@ -295,14 +309,15 @@ void find_safe_run(const EventGraph& graph, const Outcome& outcome, const LabelM
 }
 
 void check_combined_cases(const EventGraph& graph, const Outcome& complete, const LabelMask& all,
-                    Explanation& explanation) {
+                          Explanation& explanation) {
   std::vector<std::vector<Ordering>> groups;
   std::size_t count = 0;
   for (const FaultCase& fault_case : explanation.cases) {
     // A case without orderings would match every run, including those without its faults.
     if (!fault_case.exact || fault_case.orderings.empty()) return;
     groups.push_back(fault_case.orderings);
-    groups.back().insert(groups.back().end(), fault_case.fault_window.begin(), fault_case.fault_window.end());
+    groups.back().insert(groups.back().end(), fault_case.fault_window.begin(),
+                         fault_case.fault_window.end());
     count += groups.back().size();
   }
   if (!can_build_product(graph, count)) {
@@ -315,16 +330,14 @@ void check_combined_cases(const EventGraph& graph, const Outcome& complete, cons
   }
   if (!can_build_product(graph, count)) return;
   explanation.exact = groups_are_exact(graph, truncate_at_no_return(complete), all, groups) ||
-              groups_are_exact(graph, complete, all, groups);
+                      groups_are_exact(graph, complete, all, groups);
 }
 
 }  // namespace
 
-std::optional<std::vector<std::uint32_t>> find_cheapest_run(const EventGraph& graph,
-                                                       const Outcome& outcome,
-                                                       const LabelMask& allowed,
-                                                       const std::vector<std::uint32_t>& from,
-                                                       const std::vector<std::uint8_t>& targets) {
+std::optional<std::vector<std::uint32_t>> find_cheapest_run(
+    const EventGraph& graph, const Outcome& outcome, const LabelMask& allowed,
+    const std::vector<std::uint32_t>& from, const std::vector<std::uint8_t>& targets) {
   using Cost = std::pair<std::uint32_t, std::uint32_t>;  // (faults, steps)
   using QueueEntry = std::tuple<Cost, std::uint32_t>;
   const Cost infinite{kNoGraphIndex, kNoGraphIndex};
@@ -342,7 +355,8 @@ std::optional<std::vector<std::uint32_t>> find_cheapest_run(const EventGraph& gr
     if (current_cost != cost[s]) continue;
     if (targets[s] != 0) {
       std::vector<std::uint32_t> edges;
-      for (std::uint32_t at = s; parent_edge[at] != kNoGraphIndex; at = parent[at]) edges.push_back(parent_edge[at]);
+      for (std::uint32_t at = s; parent_edge[at] != kNoGraphIndex; at = parent[at])
+        edges.push_back(parent_edge[at]);
       std::reverse(edges.begin(), edges.end());
       return edges;
     }
@@ -371,11 +385,14 @@ std::optional<Explanation> explain(const EventGraph& graph, const ExplainOptions
   const Outcome truncated = truncate_at_no_return(outcome);
   explanation.unavoidable = find_unavoidable(graph, truncated, all, truncated.violating);
   const std::vector<std::uint32_t> position = first_positions(graph, explanation.run);
-  std::sort(explanation.unavoidable.begin(), explanation.unavoidable.end(),
-            [&](LabelId a, LabelId b) { return std::pair(position[a], a) < std::pair(position[b], b); });
-  explanation.cases_complete = FaultSets(graph, options).for_each([&](const auto& faults, Outcome case_outcome) {
-    explanation.cases.push_back(CaseExplainer(graph, options, faults, std::move(case_outcome)).explain());
-  });
+  std::sort(
+      explanation.unavoidable.begin(), explanation.unavoidable.end(),
+      [&](LabelId a, LabelId b) { return std::pair(position[a], a) < std::pair(position[b], b); });
+  explanation.cases_complete =
+      FaultSets(graph, options).for_each([&](const auto& faults, Outcome case_outcome) {
+        explanation.cases.push_back(
+            CaseExplainer(graph, options, faults, std::move(case_outcome)).explain());
+      });
   check_combined_cases(graph, outcome, all, explanation);
   return explanation;
 }

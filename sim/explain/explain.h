@@ -43,7 +43,7 @@ struct Explanation {
   std::optional<std::size_t> first_violation;
   // Number of events after which no safe end is reachable; 0 if none is reachable initially.
   std::size_t point_of_no_return = 0;
-  bool is_final = true;  // False if a further fault could still make the run safe.
+  bool is_final = true;              // False if a further fault could still make the run safe.
   std::vector<LabelId> unavoidable;  // In the order of `run`.
   std::vector<FaultCase> cases;
   bool cases_complete = true;  // True if `cases` covers all minimal fault sets.
@@ -57,7 +57,7 @@ struct ExplainOptions {
   std::size_t property = 0;
   ViolationKind violation_kind = ViolationKind::permanent;
   std::optional<std::vector<std::uint32_t>> run = {};  // Edges from initial state 0.
-  std::size_t max_fault_sets = 100;  // Limit on the candidate sets examined.
+  std::size_t max_fault_sets = 100;                    // Limit on the candidate sets examined.
   Budget budget = {};
 };
 
@@ -67,10 +67,8 @@ std::optional<Explanation> explain(const EventGraph& graph, const ExplainOptions
 
 // Returns the edges of a run from a state in `from` to a state flagged in `targets` with the fewest
 // faults, then the fewest steps. Returns nullopt if there is no such run.
-std::optional<std::vector<std::uint32_t>> find_cheapest_run(const EventGraph& graph,
-                                                       const Outcome& outcome,
-                                                       const LabelMask& allowed,
-                                                       const std::vector<std::uint32_t>& from,
-                                                       const std::vector<std::uint8_t>& targets);
+std::optional<std::vector<std::uint32_t>> find_cheapest_run(
+    const EventGraph& graph, const Outcome& outcome, const LabelMask& allowed,
+    const std::vector<std::uint32_t>& from, const std::vector<std::uint8_t>& targets);
 
 }  // namespace slotlab::sim

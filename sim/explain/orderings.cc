@@ -19,7 +19,7 @@ constexpr std::size_t kMaxProductNodes = 1 << 25;  // Each node takes 8 bytes.
 // call in a pass returns false.
 template <class Visit>
 void iterate_to_fixpoint(const EventGraph& graph, const Outcome& outcome, const LabelMask& allowed,
-                  const Visit& visit) {
+                         const Visit& visit) {
   bool changed = true;
   while (changed) {
     changed = false;
@@ -34,7 +34,7 @@ void iterate_to_fixpoint(const EventGraph& graph, const Outcome& outcome, const 
 // The possible statuses of 64 orderings in one state, with one bit per ordering.
 struct OrderingStatus {
   std::uint64_t neither = 0;
-  std::uint64_t first = 0;  // `before` occurred first.
+  std::uint64_t first = 0;   // `before` occurred first.
   std::uint64_t second = 0;  // `after` occurred first.
   bool add(const OrderingStatus& other) {
     const OrderingStatus old = *this;
@@ -47,7 +47,7 @@ struct OrderingStatus {
 
 // Evaluates up to 64 orderings.
 void evaluate_batch(const EventGraph& graph, const Outcome& outcome, const LabelMask& allowed,
-                std::span<OrderingResult> orderings) {
+                    std::span<OrderingResult> orderings) {
   std::vector<std::uint64_t> before(graph.event_labels.size(), 0);
   std::vector<std::uint64_t> after(graph.event_labels.size(), 0);
   for (std::size_t i = 0; i < orderings.size(); ++i) {
@@ -62,8 +62,8 @@ void evaluate_batch(const EventGraph& graph, const Outcome& outcome, const Label
     const std::uint64_t a = after[graph.label[e]];
     const OrderingStatus& from = status[s];
     return status[graph.target[e]].add({.neither = from.neither & ~(a | b),
-                                      .first = from.first | (from.neither & b),
-                                      .second = from.second | (from.neither & a)});
+                                        .first = from.first | (from.neither & b),
+                                        .second = from.second | (from.neither & a)});
   });
   std::uint64_t false_in_violating = 0;
   std::uint64_t true_in_safe = 0;
@@ -85,7 +85,8 @@ class Product {
   Product(const EventGraph& graph, const Outcome& outcome, const LabelMask& allowed,
           const std::vector<Ordering>& orderings)
       : graph_(graph), outcome_(outcome), allowed_(allowed), orderings_(orderings) {
-    SIM_ASSERT(can_build_product(graph, orderings.size()), std::string("the product graph is too large"));
+    SIM_ASSERT(can_build_product(graph, orderings.size()),
+               std::string("the product graph is too large"));
     for (std::size_t i = 0; i < orderings.size(); ++i) codes_ *= 3;
     parent_.assign(std::size_t{graph.state_count()} * codes_, kNoGraphIndex);
     parent_edge_.assign(parent_.size(), kNoGraphIndex);
@@ -152,14 +153,15 @@ class Product {
   const LabelMask& allowed_;
   const std::vector<Ordering>& orderings_;
   std::size_t codes_ = 1;
-  std::vector<std::uint32_t> parent_;  // Parent of each node; a root is its own parent.
+  std::vector<std::uint32_t> parent_;       // Parent of each node; a root is its own parent.
   std::vector<std::uint32_t> parent_edge_;  // Edge from the parent to each node.
 };
 
 }  // namespace
 
 std::vector<LabelId> find_unavoidable(const EventGraph& graph, const Outcome& outcome,
-                               const LabelMask& allowed, const std::vector<std::uint8_t>& targets) {
+                                      const LabelMask& allowed,
+                                      const std::vector<std::uint8_t>& targets) {
   std::vector<LabelId> found;
   const std::size_t labels = graph.event_labels.size();
   for (std::size_t base = 0; base < labels; base += kMaskBits) {
@@ -187,8 +189,10 @@ std::vector<LabelId> find_unavoidable(const EventGraph& graph, const Outcome& ou
 }
 
 std::vector<OrderingResult> evaluate_orderings(const EventGraph& graph, const Outcome& outcome,
-                                    const LabelMask& allowed, const std::vector<LabelId>& before_labels,
-                                    const std::vector<LabelId>& after_labels, const Budget& budget) {
+                                               const LabelMask& allowed,
+                                               const std::vector<LabelId>& before_labels,
+                                               const std::vector<LabelId>& after_labels,
+                                               const Budget& budget) {
   std::vector<OrderingResult> all;
   for (const LabelId before : before_labels) {
     all.push_back({.ordering = {.before = before, .after = kNoLabel}});
@@ -202,7 +206,7 @@ std::vector<OrderingResult> evaluate_orderings(const EventGraph& graph, const Ou
       break;
     }
     evaluate_batch(graph, outcome, allowed,
-               std::span(all).subspan(at, std::min(kMaskBits, all.size() - at)));
+                   std::span(all).subspan(at, std::min(kMaskBits, all.size() - at)));
   }
   return all;
 }
@@ -213,10 +217,9 @@ bool can_build_product(const EventGraph& graph, std::size_t orderings) {
   return orderings <= kMaxProductOrderings && nodes <= kMaxProductNodes;
 }
 
-std::optional<std::vector<std::uint32_t>> find_run_satisfying(const EventGraph& graph, const Outcome& outcome,
-                                                   const LabelMask& allowed,
-                                                   const std::vector<std::uint8_t>& targets,
-                                                   const std::vector<Ordering>& orderings) {
+std::optional<std::vector<std::uint32_t>> find_run_satisfying(
+    const EventGraph& graph, const Outcome& outcome, const LabelMask& allowed,
+    const std::vector<std::uint8_t>& targets, const std::vector<Ordering>& orderings) {
   Product product(graph, outcome, allowed, orderings);
   const auto node = product.search([&](std::uint32_t state, std::size_t code) {
     return targets[state] != 0 && product.all_hold(code);
@@ -246,9 +249,9 @@ bool groups_are_exact(const EventGraph& graph, const Outcome& outcome, const Lab
   });
 }
 
-std::optional<std::vector<Ordering>> find_separating_orderings(const EventGraph& graph, const Outcome& outcome,
-                                              const LabelMask& allowed,
-                                              const std::vector<Ordering>& necessary) {
+std::optional<std::vector<Ordering>> find_separating_orderings(
+    const EventGraph& graph, const Outcome& outcome, const LabelMask& allowed,
+    const std::vector<Ordering>& necessary) {
   std::vector<Ordering> chosen;
   while (true) {
     const auto safe = find_run_satisfying(graph, outcome, allowed, outcome.safe, chosen);
@@ -259,7 +262,8 @@ std::optional<std::vector<Ordering>> find_separating_orderings(const EventGraph&
       position[graph.label[(*safe)[i]]] = static_cast<std::uint32_t>(i);
     }
     const auto excludes_run = [&](const Ordering& o) {
-      return position[o.before] == kNoGraphIndex || (o.after != kNoLabel && position[o.after] < position[o.before]);
+      return position[o.before] == kNoGraphIndex ||
+             (o.after != kNoLabel && position[o.after] < position[o.before]);
     };
     const auto next = std::find_if(necessary.begin(), necessary.end(), excludes_run);
     if (next == necessary.end()) return std::nullopt;

@@ -22,7 +22,8 @@ struct Ordering {
 // generalizes dominators from edges to labels: a label on many edges can be unavoidable even though
 // none of those edges is.
 std::vector<LabelId> find_unavoidable(const EventGraph& graph, const Outcome& outcome,
-                               const LabelMask& allowed, const std::vector<std::uint8_t>& targets);
+                                      const LabelMask& allowed,
+                                      const std::vector<std::uint8_t>& targets);
 
 struct OrderingResult {
   Ordering ordering;
@@ -32,8 +33,10 @@ struct OrderingResult {
 // Evaluates each label in `before_labels`, alone and paired with each label in `after_labels`. The
 // result is truncated if the budget is exhausted.
 std::vector<OrderingResult> evaluate_orderings(const EventGraph& graph, const Outcome& outcome,
-                                    const LabelMask& allowed, const std::vector<LabelId>& before_labels,
-                                    const std::vector<LabelId>& after_labels, const Budget& budget);
+                                               const LabelMask& allowed,
+                                               const std::vector<LabelId>& before_labels,
+                                               const std::vector<LabelId>& after_labels,
+                                               const Budget& budget);
 
 // True if the product of the graph with this many orderings is within the size limits.
 bool can_build_product(const EventGraph& graph, std::size_t orderings);
@@ -41,10 +44,9 @@ bool can_build_product(const EventGraph& graph, std::size_t orderings);
 // Returns the edges of a shortest run that satisfies all `orderings` and ends in a state flagged in
 // `targets`, or nullopt.
 // REQUIRES: can_build_product().
-std::optional<std::vector<std::uint32_t>> find_run_satisfying(const EventGraph& graph, const Outcome& outcome,
-                                                   const LabelMask& allowed,
-                                                   const std::vector<std::uint8_t>& targets,
-                                                   const std::vector<Ordering>& orderings);
+std::optional<std::vector<std::uint32_t>> find_run_satisfying(
+    const EventGraph& graph, const Outcome& outcome, const LabelMask& allowed,
+    const std::vector<std::uint8_t>& targets, const std::vector<Ordering>& orderings);
 
 // True if the violating runs of the subgraph are exactly those that satisfy all orderings of at
 // least one group.
@@ -55,8 +57,8 @@ bool groups_are_exact(const EventGraph& graph, const Outcome& outcome, const Lab
 // Selects a subset of `necessary` whose conjunction holds in no safe run. Each iteration finds a
 // safe run that satisfies the subset and adds the first ordering that excludes it. Returns nullopt
 // if there is no such subset or the selection exceeds the limits of can_build_product().
-std::optional<std::vector<Ordering>> find_separating_orderings(const EventGraph& graph, const Outcome& outcome,
-                                              const LabelMask& allowed,
-                                              const std::vector<Ordering>& necessary);
+std::optional<std::vector<Ordering>> find_separating_orderings(
+    const EventGraph& graph, const Outcome& outcome, const LabelMask& allowed,
+    const std::vector<Ordering>& necessary);
 
 }  // namespace slotlab::sim

@@ -15,7 +15,7 @@ using Csr = boost::compressed_sparse_row_graph<boost::directedS>;
 
 // Returns each state's strongly connected component, numbered in reverse topological order.
 std::vector<std::uint32_t> compute_sccs(const EventGraph& graph, const LabelMask& allowed,
-                                         const std::vector<std::uint8_t>& stop, bool with_faults) {
+                                        const std::vector<std::uint8_t>& stop, bool with_faults) {
   std::vector<std::pair<std::size_t, std::size_t>> edges;
   for (std::uint32_t s = 0; s < graph.state_count(); ++s) {
     if (stop[s] != 0) continue;
@@ -36,7 +36,8 @@ std::vector<std::uint32_t> compute_sccs(const EventGraph& graph, const LabelMask
 // Computes the Outcome of one subgraph for one kind of violation.
 class OutcomeBuilder {
  public:
-  OutcomeBuilder(const EventGraph& graph, std::size_t property, ViolationKind violation_kind, const LabelMask& allowed)
+  OutcomeBuilder(const EventGraph& graph, std::size_t property, ViolationKind violation_kind,
+                 const LabelMask& allowed)
       : graph_(graph), property_(property), allowed_(allowed), stop_(graph.state_count(), 0) {
     if (violation_kind == ViolationKind::any_state) {
       for (std::uint32_t s = 0; s < graph.state_count(); ++s) stop_[s] = violates(s) ? 1 : 0;
@@ -47,7 +48,8 @@ class OutcomeBuilder {
       for (std::uint32_t s = 0; s < graph.state_count(); ++s) {
         if (violates(s) && fair.is_in_fair_component(s)) violating[fair.component[s]] = 1;
       }
-      for (std::uint32_t s = 0; s < graph.state_count(); ++s) stop_[s] = violating[fair.component[s]];
+      for (std::uint32_t s = 0; s < graph.state_count(); ++s)
+        stop_[s] = violating[fair.component[s]];
     }
     component_ = compute_sccs(graph, allowed, stop_, false);
     find_terminal();
@@ -126,8 +128,8 @@ class OutcomeBuilder {
       changed = false;
       for (auto at = outcome.order.rbegin(); at != outcome.order.rend(); ++at) {
         const std::uint32_t s = *at;
-        for (std::uint32_t e = graph_.first_edge[s]; reaches_end[s] == 0 && e < graph_.first_edge[s + 1];
-             ++e) {
+        for (std::uint32_t e = graph_.first_edge[s];
+             reaches_end[s] == 0 && e < graph_.first_edge[s + 1]; ++e) {
           if (reaches_end[graph_.target[e]] != 0 && can_traverse(graph_, outcome, allowed_, s, e)) {
             reaches_end[s] = 1;
             changed = true;
@@ -145,7 +147,7 @@ class OutcomeBuilder {
   const LabelMask& allowed_;
   std::vector<std::uint8_t> stop_;  // Per state: a violating run ends here.
   std::vector<std::uint32_t> component_;
-  std::vector<std::uint8_t> terminal_;  // Per component.
+  std::vector<std::uint8_t> terminal_;       // Per component.
   std::vector<std::uint8_t> has_violation_;  // Per component: P is false in some state.
 };
 
@@ -163,7 +165,7 @@ LabelMask allow_faults(const EventGraph& graph, const std::vector<LabelId>& faul
 }
 
 Outcome compute_outcome(const EventGraph& graph, std::size_t property, ViolationKind violation_kind,
-                   const LabelMask& allowed) {
+                        const LabelMask& allowed) {
   return OutcomeBuilder(graph, property, violation_kind, allowed).outcome();
 }
 
@@ -173,13 +175,15 @@ Outcome truncate_at_no_return(Outcome outcome) {
   return outcome;
 }
 
-ViolationKind select_violation_kind(const EventGraph& graph, std::size_t property, Modality modality) {
+ViolationKind select_violation_kind(const EventGraph& graph, std::size_t property,
+                                    Modality modality) {
   // A violation that lasts only because a bound is exhausted is not permanent.
   if (modality == Modality::always && graph.blocking_bounds.contains(property)) {
     return ViolationKind::any_state;
   }
   const LabelMask all = allow_all(graph);
-  if (compute_outcome(graph, property, ViolationKind::permanent, all).any_violating) return ViolationKind::permanent;
+  if (compute_outcome(graph, property, ViolationKind::permanent, all).any_violating)
+    return ViolationKind::permanent;
   return modality == Modality::always ? ViolationKind::any_state : ViolationKind::fair_cycle;
 }
 

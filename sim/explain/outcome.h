@@ -30,30 +30,31 @@ LabelMask allow_faults(const EventGraph& graph, const std::vector<LabelId>& faul
 struct Outcome {
   std::vector<std::uint32_t> order;  // Reachable states, components in topological order.
   std::vector<std::uint8_t> reached;
-  std::vector<std::uint8_t> violating;  // A violating run ends here.
-  std::vector<std::uint8_t> safe;  // A safe run ends here.
-  std::vector<std::uint8_t> must_violate;  // Reachable, and cannot reach a safe end.
+  std::vector<std::uint8_t> violating;       // A violating run ends here.
+  std::vector<std::uint8_t> safe;            // A safe run ends here.
+  std::vector<std::uint8_t> must_violate;    // Reachable, and cannot reach a safe end.
   std::vector<std::uint8_t> cannot_violate;  // Reachable, and cannot reach a violating end.
-  std::vector<std::uint8_t> stop;  // Runs are truncated here.
+  std::vector<std::uint8_t> stop;            // Runs are truncated here.
   bool any_violating = false;
   bool any_safe = false;
 };
 
 Outcome compute_outcome(const EventGraph& graph, std::size_t property, ViolationKind violation_kind,
-                   const LabelMask& allowed);
+                        const LabelMask& allowed);
 
 // Truncates runs as soon as a violation is inevitable, since later events cannot be its cause.
 Outcome truncate_at_no_return(Outcome outcome);
 
 // True if the edge has an allowed label, is not a self-loop, and runs are not truncated at `from`.
 inline bool can_traverse(const EventGraph& graph, const Outcome& outcome, const LabelMask& allowed,
-                     std::uint32_t from, std::uint32_t edge) {
+                         std::uint32_t from, std::uint32_t edge) {
   if (allowed[graph.label[edge]] == 0 || graph.target[edge] == from) return false;
   return outcome.stop[from] == 0;
 }
 
 // Selects the strongest applicable kind: `permanent` if the graph has such a violation, otherwise
 // `any_state` for an invariant and `fair_cycle` for a liveness property.
-ViolationKind select_violation_kind(const EventGraph& graph, std::size_t property, Modality modality);
+ViolationKind select_violation_kind(const EventGraph& graph, std::size_t property,
+                                    Modality modality);
 
 }  // namespace slotlab::sim

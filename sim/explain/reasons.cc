@@ -59,8 +59,8 @@ void remove_supersets(std::vector<FactKeys>& sets) {
 
 // Adds to `found` the extensions of `chosen` by at most `size` subjects that hit every difference
 // from index `first` on.
-void find_hitting_sets(const std::vector<FactKeys>& differences, std::size_t first, std::size_t size,
-         FactKeys& chosen, std::set<FactKeys>& found) {
+void find_hitting_sets(const std::vector<FactKeys>& differences, std::size_t first,
+                       std::size_t size, FactKeys& chosen, std::set<FactKeys>& found) {
   while (first < differences.size() &&
          std::any_of(chosen.begin(), chosen.end(),
                      [&](const FactKey& each) { return differences[first].contains(each); })) {
@@ -81,9 +81,9 @@ void find_hitting_sets(const std::vector<FactKeys>& differences, std::size_t fir
 }  // namespace
 
 std::vector<std::vector<Reason>> find_reasons(const Space& space, const EventGraph& graph,
-                                         const Outcome& outcome,
-                                         const std::vector<std::uint8_t>& unsafe_states,
-                                         std::uint32_t from, std::uint32_t edge) {
+                                              const Outcome& outcome,
+                                              const std::vector<std::uint8_t>& unsafe_states,
+                                              std::uint32_t from, std::uint32_t edge) {
   const FactsByKey current = group_by_subject(space.local_view(graph.tuple(from)));
   std::set<FactKeys> different;
   for (const std::uint32_t s : outcome.order) {

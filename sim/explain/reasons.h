@@ -20,8 +20,8 @@ struct Reason {
 // REQUIRES: `edge` leaves `from`, and `unsafe_states` flags every state that an unsafe event
 // enters.
 std::vector<std::vector<Reason>> find_reasons(const Space& space, const EventGraph& graph,
-                                         const Outcome& outcome,
-                                         const std::vector<std::uint8_t>& unsafe_states,
-                                         std::uint32_t from, std::uint32_t edge);
+                                              const Outcome& outcome,
+                                              const std::vector<std::uint8_t>& unsafe_states,
+                                              std::uint32_t from, std::uint32_t edge);
 
 }  // namespace slotlab::sim

@@ -92,7 +92,8 @@ bool is_complete_fair_run(const Space& space, const std::vector<State>& states, 
 }
 
 // True if P holds in some state and Q never holds from that state on.
-bool has_unmet_obligation(const Space& space, const std::vector<State>& states, std::size_t property) {
+bool has_unmet_obligation(const Space& space, const std::vector<State>& states,
+                          std::size_t property) {
   for (std::size_t i = states.size(); i-- > 0;) {
     if (consequent_holds(space, states[i], property)) return false;
     if (holds(space, states[i], property)) return true;
@@ -223,7 +224,8 @@ RunCost compute_cost(const Run& run, const System* system) {
   return cost;
 }
 
-std::optional<Run> extract_counterexample(const Space& space, const Run& run, std::size_t property) {
+std::optional<Run> extract_counterexample(const Space& space, const Run& run,
+                                          std::size_t property) {
   const std::vector<State> states = states_along(space, run);
   switch (space.property_modality(property)) {
     case Modality::always: {
@@ -246,7 +248,8 @@ std::optional<Run> extract_counterexample(const Space& space, const Run& run, st
       return run;
     }
     case Modality::leads_to:
-      if (!is_complete_fair_run(space, states, run) || !has_unmet_obligation(space, states, property) ||
+      if (!is_complete_fair_run(space, states, run) ||
+          !has_unmet_obligation(space, states, property) ||
           !space.find_blocking_bound(states.back(), property).empty()) {
         return std::nullopt;
       }

@@ -34,8 +34,8 @@ class RunAnnotator {
   void take(Action action, const TraceEvent& event) {
     const EventLabel label = world_.describe(action);
     AnnotatedEvent annotated{.label = event.label,
-                        .description = label.to.empty() ? event.label : label.description,
-                        .at = event.at};
+                             .description = label.to.empty() ? event.label : label.description,
+                             .at = event.at};
     assign_actors(action, label, annotated);
     const std::size_t number = run_.events.size();
     if (action.kind() == ActionKind::deliver && !senders_[action.a()].empty()) {

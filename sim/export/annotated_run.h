@@ -16,11 +16,11 @@ struct AnnotatedEvent {
   std::string label;
   std::string description = {};  // The label without its "sender -> receiver" prefix.
   std::optional<Instant> at = {};
-  std::size_t actor = 0;  // Index into AnnotatedRun::actors.
-  std::optional<std::size_t> from = {};  // The sender or caller.
+  std::size_t actor = 0;                    // Index into AnnotatedRun::actors.
+  std::optional<std::size_t> from = {};     // The sender or caller.
   std::optional<std::size_t> sent_by = {};  // Index of the event that sent the message.
-  bool call = false;  // `from` calls `actor` synchronously.
-  std::vector<Fact> gained = {};  // Facts that the event added to local views.
+  bool call = false;                        // `from` calls `actor` synchronously.
+  std::vector<Fact> gained = {};            // Facts that the event added to local views.
 };
 
 struct AnnotatedRun {

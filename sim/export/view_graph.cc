@@ -85,11 +85,12 @@ class ViewGraphBuilder {
       }
     }
     for (const auto& [ends, label] : edges) {
-      result_.edges.push_back({.from = ends.first,
-                               .to = ends.second,
-                               .event_labels = {label.event_labels.begin(), label.event_labels.end()},
-                               .fault = label.fault,
-                               .on_run = label.on_run});
+      result_.edges.push_back(
+          {.from = ends.first,
+           .to = ends.second,
+           .event_labels = {label.event_labels.begin(), label.event_labels.end()},
+           .fault = label.fault,
+           .on_run = label.on_run});
     }
   }
 
@@ -149,7 +150,7 @@ std::string format_label_lines(const std::vector<std::string>& lines) {
 }  // namespace
 
 ViewGraph build_view_graph(const Space& space, const EventGraph& graph,
-                         const ViewGraphOptions& options) {
+                           const ViewGraphOptions& options) {
   return ViewGraphBuilder(space, graph, options).build();
 }
 

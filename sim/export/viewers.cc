@@ -52,8 +52,7 @@ class VectorClocks {
     std::vector<std::string> parts;
     for (std::size_t i = 0; i < run_.actors.size(); ++i) {
       if (clocks_[actor][i] > 0) {
-        parts.push_back(
-            fmt::format("{}: {}", quote_json(host(run_.actors[i])), clocks_[actor][i]));
+        parts.push_back(fmt::format("{}: {}", quote_json(host(run_.actors[i])), clocks_[actor][i]));
       }
     }
     text_ += fmt::format("{} {{{}}}\n{}\n", host(run_.actors[actor]), fmt::join(parts, ", "), what);

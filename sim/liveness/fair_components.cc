@@ -24,11 +24,13 @@ struct SubgraphEdge {
 };
 
 // Iterates over a state's outgoing edges within the subgraph.
-class SubgraphEdgeIterator : public boost::iterator_facade<SubgraphEdgeIterator, SubgraphEdge,
-                                                       boost::forward_traversal_tag, SubgraphEdge> {
+class SubgraphEdgeIterator
+    : public boost::iterator_facade<SubgraphEdgeIterator, SubgraphEdge,
+                                    boost::forward_traversal_tag, SubgraphEdge> {
  public:
   SubgraphEdgeIterator() = default;
-  SubgraphEdgeIterator(const Subgraph& subgraph, std::uint32_t from, std::uint32_t edge, std::uint32_t end)
+  SubgraphEdgeIterator(const Subgraph& subgraph, std::uint32_t from, std::uint32_t edge,
+                       std::uint32_t end)
       : subgraph_(&subgraph), current_{from, edge}, end_(end) {
     skip_outside();
   }
@@ -40,9 +42,12 @@ class SubgraphEdgeIterator : public boost::iterator_facade<SubgraphEdgeIterator,
     skip_outside();
   }
   void skip_outside() {
-    while (current_.edge < end_ && subgraph_->inside[subgraph_->graph.target[current_.edge]] == 0) ++current_.edge;
+    while (current_.edge < end_ && subgraph_->inside[subgraph_->graph.target[current_.edge]] == 0)
+      ++current_.edge;
   }
-  bool equal(const SubgraphEdgeIterator& other) const { return current_.edge == other.current_.edge; }
+  bool equal(const SubgraphEdgeIterator& other) const {
+    return current_.edge == other.current_.edge;
+  }
   SubgraphEdge dereference() const { return current_; }
 
   const Subgraph* subgraph_ = nullptr;
@@ -57,10 +62,12 @@ vertices(const Subgraph& subgraph) {
           boost::counting_iterator<std::uint32_t>(subgraph.graph.state_count())};
 }
 std::uint32_t num_vertices(const Subgraph& subgraph) { return subgraph.graph.state_count(); }
-std::pair<SubgraphEdgeIterator, SubgraphEdgeIterator> out_edges(std::uint32_t state, const Subgraph& subgraph) {
+std::pair<SubgraphEdgeIterator, SubgraphEdgeIterator> out_edges(std::uint32_t state,
+                                                                const Subgraph& subgraph) {
   const std::uint32_t end = subgraph.graph.first_edge[state + 1];
   const std::uint32_t begin = subgraph.inside[state] != 0 ? subgraph.graph.first_edge[state] : end;
-  return {SubgraphEdgeIterator(subgraph, state, begin, end), SubgraphEdgeIterator(subgraph, state, end, end)};
+  return {SubgraphEdgeIterator(subgraph, state, begin, end),
+          SubgraphEdgeIterator(subgraph, state, end, end)};
 }
 std::uint32_t target(const SubgraphEdge& edge, const Subgraph& subgraph) {
   return subgraph.graph.target[edge.edge];
@@ -118,7 +125,8 @@ class FairnessCheck {
     bool satisfied = has_edge;
     for (const std::uint16_t fairness_class : seen_) {
       // A class that is enabled throughout the component must be taken within it.
-      if (enabled_count_[fairness_class] == members.size() && taken_[fairness_class] != component) satisfied = false;
+      if (enabled_count_[fairness_class] == members.size() && taken_[fairness_class] != component)
+        satisfied = false;
       enabled_count_[fairness_class] = 0;
     }
     return satisfied;
@@ -131,7 +139,8 @@ class FairnessCheck {
     const auto targets = graph_.targets(state);
     const auto classes = graph_.classes(state);
     for (std::size_t i = 0; i < targets.size(); ++i) {
-      const bool internal = inside_[targets[i]] != 0 && components_.component[targets[i]] == component;
+      const bool internal =
+          inside_[targets[i]] != 0 && components_.component[targets[i]] == component;
       has_internal_edge |= internal;
       const std::uint16_t fairness_class = classes[i];
       if (fairness_class == kUnfair) continue;
@@ -147,9 +156,9 @@ class FairnessCheck {
   const std::vector<std::uint8_t>& inside_;
   const FairComponents& components_;
   std::vector<std::uint64_t> enabled_count_;  // by class: number of states that enable it
-  std::vector<std::uint32_t> last_state_;   // by class: state for which it was counted last
-  std::vector<std::uint32_t> taken_;        // by class: component inside which it was taken last
-  std::vector<std::uint16_t> seen_;  // classes enabled somewhere in this component
+  std::vector<std::uint32_t> last_state_;     // by class: state for which it was counted last
+  std::vector<std::uint32_t> taken_;          // by class: component inside which it was taken last
+  std::vector<std::uint16_t> seen_;           // classes enabled somewhere in this component
 };
 
 // Groups the states by component with a stable counting sort.
@@ -166,7 +175,8 @@ void group_by_component(FairComponents& result, std::uint32_t count) {
 
 }  // namespace
 
-FairComponents find_fair_components(const StateGraph& graph, const std::vector<std::uint8_t>& inside) {
+FairComponents find_fair_components(const StateGraph& graph,
+                                    const std::vector<std::uint8_t>& inside) {
   FairComponents result;
   result.component.resize(graph.state_count());
   const Subgraph subgraph{graph, inside};

@@ -103,7 +103,8 @@ class CycleBuilder {
   void record_state(std::uint32_t state) {
     if (!visited_ && must_visit_(state)) visited_ = true;
     for (std::uint16_t fairness_class = 0; fairness_class < satisfied_.size(); ++fairness_class) {
-      if (satisfied_[fairness_class] == 0 && !is_enabled(state, fairness_class)) satisfied_[fairness_class] = 1;
+      if (satisfied_[fairness_class] == 0 && !is_enabled(state, fairness_class))
+        satisfied_[fairness_class] = 1;
     }
   }
 
@@ -149,14 +150,14 @@ class CycleBuilder {
   const std::function<bool(std::uint32_t)> must_visit_;
   bool visited_;
   std::vector<std::uint8_t> satisfied_;  // by class: taken or disabled somewhere on the cycle
-  std::vector<std::uint32_t> from_;  // by state: parent in the current walk()
+  std::vector<std::uint32_t> from_;      // by state: parent in the current walk()
   std::vector<std::uint32_t> via_;
   std::vector<std::uint32_t> edges_;
 };
 
 // Appends a fair cycle to a stem that ends in `entry`, unless `entry` is a terminal state.
 void append_cycle(const StateGraph& graph, const FairComponents& components, std::uint32_t entry,
-           std::function<bool(std::uint32_t)> must_visit, Lasso& lasso) {
+                  std::function<bool(std::uint32_t)> must_visit, Lasso& lasso) {
   if (graph.targets(entry).empty()) return;
   lasso.cycle_start = lasso.edges.size();
   const auto cycle = CycleBuilder(graph, components, entry, std::move(must_visit)).build();
@@ -189,7 +190,8 @@ LivenessResult check_eventually_always(const StateGraph& graph, std::size_t prop
   const auto fails = [&](std::uint32_t state) { return !graph.holds(state, property); };
   std::vector<std::uint8_t> bad(components.fair.size(), 0);
   for (std::uint32_t state = 0; state < graph.state_count(); ++state) {
-    if (fails(state) && components.is_in_fair_component(state)) bad[components.component[state]] = 1;
+    if (fails(state) && components.is_in_fair_component(state))
+      bad[components.component[state]] = 1;
   }
   LivenessResult result;
   const auto depth = compute_depths(graph);
@@ -263,7 +265,8 @@ class LeadsToCheck {
     const std::size_t nodes = std::size_t{graph_.state_count()} * 2;
     BfsTree tree(nodes);
     std::vector<std::uint32_t> queue;
-    const auto reach = [&](std::uint32_t state, bool was_pending, std::uint32_t from, std::uint32_t via) {
+    const auto reach = [&](std::uint32_t state, bool was_pending, std::uint32_t from,
+                           std::uint32_t via) {
       const bool is_pending = pending_[state] != 0 && (was_pending || triggers(state));
       const std::uint32_t node = state * 2 + (is_pending ? 1 : 0);
       if (tree.reached[node] != 0) return;
@@ -272,7 +275,8 @@ class LeadsToCheck {
       tree.via[node] = via;
       queue.push_back(node);
     };
-    for (std::uint32_t s = 0; s < graph_.initial_count; ++s) reach(s, false, kNoGraphIndex, kNoGraphIndex);
+    for (std::uint32_t s = 0; s < graph_.initial_count; ++s)
+      reach(s, false, kNoGraphIndex, kNoGraphIndex);
     for (std::size_t i = 0; i < queue.size(); ++i) {
       const std::uint32_t node = queue[i];
       const std::uint32_t state = node / 2;
@@ -292,7 +296,7 @@ class LeadsToCheck {
   const StateGraph& graph_;
   const std::size_t property_;
   std::vector<std::uint8_t> pending_;  // by state: not Q
-  FairComponents components_;  // of the subgraph in which Q is false
+  FairComponents components_;          // of the subgraph in which Q is false
 };
 
 }  // namespace

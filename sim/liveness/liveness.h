@@ -23,10 +23,10 @@ struct Lasso {
 };
 
 struct LivenessResult {
-  std::uint64_t states = 0;  // number of violating states; see PropertyResult::states
-  std::uint32_t depth = 0;  // depth of the nearest such state
+  std::uint64_t states = 0;             // number of violating states; see PropertyResult::states
+  std::uint32_t depth = 0;              // depth of the nearest such state
   std::optional<Lasso> counterexample;  // has a shortest stem; unset if the property holds
-  bool vacuous = false;  // leads to: P is unreachable
+  bool vacuous = false;                 // leads to: P is unreachable
 };
 
 LivenessResult check_eventually_always(const StateGraph& graph, std::size_t property);

@@ -114,7 +114,8 @@ class Builder {
            });
   }
 
-  std::uint32_t intern_state(const Fingerprint& fingerprint, const std::vector<std::uint32_t>& state) {
+  std::uint32_t intern_state(const Fingerprint& fingerprint,
+                             const std::vector<std::uint32_t>& state) {
     const auto [at, added] = state_ids_.try_emplace(fingerprint, graph_.state_count());
     if (added) {
       graph_.bits.push_back(space_.check(state));

@@ -24,7 +24,7 @@ struct StateGraph {
   std::vector<std::uint16_t> fairness;    // by edge; kUnfair: no class
   std::vector<PropertyBits> bits;         // by state
   std::uint32_t initial_count = 0;        // states 0 to initial_count - 1 are initial
-  std::uint32_t class_count = 0;  // highest fairness class in use, plus one
+  std::uint32_t class_count = 0;          // highest fairness class in use, plus one
   // By property: the exhausted bound that keeps some run from satisfying it (blocked_runs.h).
   std::map<std::size_t, std::string> blocking_bounds;
 

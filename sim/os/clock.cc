@@ -13,9 +13,7 @@ std::uint64_t monotonic_us() {
 
 Milliseconds monotonic_ms() { return static_cast<Milliseconds>(monotonic_us() / 1000); }
 
-void sleep_ms(Milliseconds time) {
-  std::this_thread::sleep_for(std::chrono::milliseconds(time));
-}
+void sleep_ms(Milliseconds time) { std::this_thread::sleep_for(std::chrono::milliseconds(time)); }
 
 void sleep_interruptibly(const std::atomic<bool>* interrupt, Milliseconds time) {
   if (interrupt != nullptr && *interrupt) throw Interrupted{};

@@ -9,7 +9,7 @@ namespace slotlab::live {
 
 using Milliseconds = std::int64_t;
 
-Milliseconds monotonic_ms();  // milliseconds since an unspecified origin
+Milliseconds monotonic_ms();   // milliseconds since an unspecified origin
 std::uint64_t monotonic_us();  // microseconds since the same origin
 void sleep_ms(Milliseconds time);
 

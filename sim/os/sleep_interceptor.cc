@@ -83,13 +83,14 @@ sim::Duration round_up_duration(sim::Duration remaining) {
 struct KernelTimespec {
   std::int64_t seconds = 0, nanoseconds = 0;
 };
-constexpr std::uint64_t kMonotonic = 1;  // the clock of monotonic_us()
+constexpr std::uint64_t kMonotonic = 1;     // the clock of monotonic_us()
 constexpr std::uint64_t kAbsoluteTime = 1;  // flag: `request` is an absolute time
 
 }  // namespace
 
 SleepInterceptor::SleepInterceptor() {
-  if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, sockets_) != 0) sockets_[0] = sockets_[1] = -1;
+  if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, sockets_) != 0)
+    sockets_[0] = sockets_[1] = -1;
 }
 
 SleepInterceptor::~SleepInterceptor() {
@@ -139,7 +140,7 @@ std::optional<SleepInterceptor::Sleep> SleepInterceptor::next() const {
   const iovec local = {.iov_base = &time, .iov_len = sizeof time};
   // The argument points into the child's address space.
   const iovec remote = {.iov_base = reinterpret_cast<void*>(notification.data.args[2]),  // NOLINT
-                       .iov_len = sizeof time};
+                        .iov_len = sizeof time};
   const auto pid = static_cast<pid_t>(notification.pid);
   const bool is_read = process_vm_readv(pid, &local, 1, &remote, 1, 0) == sizeof time;
   const bool is_absolute = (notification.data.args[1] & kAbsoluteTime) != 0;
@@ -148,14 +149,16 @@ std::optional<SleepInterceptor::Sleep> SleepInterceptor::next() const {
     respond(notification.id, SECCOMP_USER_NOTIF_FLAG_CONTINUE);
     return std::nullopt;
   }
-  const auto requested_us = static_cast<std::uint64_t>(time.seconds * 1'000'000 + time.nanoseconds / 1000);
+  const auto requested_us =
+      static_cast<std::uint64_t>(time.seconds * 1'000'000 + time.nanoseconds / 1000);
   const std::uint64_t now = is_absolute ? monotonic_us() : 0;
   const sim::Duration remaining = sim::microseconds(requested_us > now ? requested_us - now : 0);
   if (remaining > kMaxSleep) {
     respond(notification.id, SECCOMP_USER_NOTIF_FLAG_CONTINUE);
     return std::nullopt;
   }
-  return Sleep{.id = notification.id, .time = is_absolute ? round_up_duration(remaining) : remaining};
+  return Sleep{.id = notification.id,
+               .time = is_absolute ? round_up_duration(remaining) : remaining};
 }
 
 void SleepInterceptor::complete(const Sleep& sleep) const { respond(sleep.id, 0); }

@@ -10,7 +10,8 @@ namespace slotlab::live {
 
 TemporaryDirectory::TemporaryDirectory() {
   std::string pattern = (std::filesystem::temp_directory_path() / "slotlab-XXXXXX").string();
-  if (mkdtemp(pattern.data()) == nullptr) throw InputError("cannot create temporary directory " + pattern);
+  if (mkdtemp(pattern.data()) == nullptr)
+    throw InputError("cannot create temporary directory " + pattern);
   path_ = pattern;
 }
 

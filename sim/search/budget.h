@@ -6,15 +6,15 @@
 #include <atomic>
 #include <cstdint>
 
-#include "sim/search/stopwatch.h"
+#include "sim/os/stopwatch.h"
 
 namespace slotlab::sim {
 
 struct Budget {
-  std::uint64_t max_memory_bytes = 0;  // 0: unlimited
-  double max_seconds = 0;  // 0: unlimited
+  std::uint64_t max_memory_bytes = 0;            // 0: unlimited
+  double max_seconds = 0;                        // 0: unlimited
   const std::atomic<bool>* interrupt = nullptr;  // set from a signal handler
-  Stopwatch stopwatch = {};  // measures the elapsed time
+  Stopwatch stopwatch = {};                      // measures the elapsed time
 
   // Returns "interrupt", "time" or "memory" if the budget is exhausted, otherwise null.
   const char* exhausted() const;

@@ -80,11 +80,12 @@ void CheckpointWriter::commit() {
   }
   // Sync the directory to make the rename durable.
   const std::size_t slash = state_->path.rfind('/');
-  const std::string directory = slash == std::string::npos ? "." : state_->path.substr(0, slash + 1);
+  const std::string directory =
+      slash == std::string::npos ? "." : state_->path.substr(0, slash + 1);
   const int handle = open(directory.c_str(), O_RDONLY | O_DIRECTORY);
   if (handle >= 0) {
     fsync(handle);
-    append_cycle(handle);
+    close(handle);
   }
 }
 
@@ -105,7 +106,7 @@ bool Checkpointer::save(const std::function<void(CheckpointWriter&)>& write) {
 struct CheckpointReader::State {
   std::string path;
   std::FILE* file = nullptr;
-  std::uint64_t size = 0;  // bytes before the digest
+  std::uint64_t size = 0;       // bytes before the digest
   std::uint64_t remaining = 0;  // unread bytes before the digest
   ~State() {
     if (file != nullptr) std::fclose(file);
@@ -132,7 +133,8 @@ CheckpointReader::CheckpointReader(const std::string& path) : state_(std::make_u
   std::rewind(state_->file);
   Digest digest;
   for (std::uint64_t remaining = state_->remaining; remaining != 0;) {
-    const std::size_t chunk = remaining < kIoBufferBytes ? static_cast<std::size_t>(remaining) : kIoBufferBytes;
+    const std::size_t chunk =
+        remaining < kIoBufferBytes ? static_cast<std::size_t>(remaining) : kIoBufferBytes;
     if (std::fread(buffer.data(), 1, chunk, state_->file) != chunk) fail_with_errno(path, "read");
     digest.add(buffer.data(), chunk);
     remaining -= chunk;

@@ -73,7 +73,7 @@ class CheckpointReader {
     read_bytes(values.data(), values.size() * sizeof(T));
   }
   void skip_to_end();
-  std::uint64_t offset() const;  // bytes read so far
+  std::uint64_t offset() const;     // bytes read so far
   std::uint64_t remaining() const;  // unread bytes
   // Reads a number and rejects the checkpoint unless it is below `limit`.
   std::uint64_t read_number_below(std::uint64_t limit);
@@ -93,7 +93,8 @@ class Checkpointer {
       : options_(options), saved_at_(options.budget.stopwatch.seconds()) {}
   bool is_enabled() const { return !options_.checkpoint.file.empty(); }
   bool is_due() const {
-    return is_enabled() && options_.budget.stopwatch.seconds() - saved_at_ >= options_.checkpoint.seconds;
+    return is_enabled() &&
+           options_.budget.stopwatch.seconds() - saved_at_ >= options_.checkpoint.seconds;
   }
   // Saves a checkpoint whose contents are produced by `write`. Returns false on failure.
   bool save(const std::function<void(CheckpointWriter&)>& write);

@@ -14,7 +14,8 @@ Budget make_search_budget(const ExploreOptions& options) {
   const std::uint64_t limit = budget.max_memory_bytes;
   // Fixed overhead of saving the final checkpoint and reporting counterexamples.
   constexpr std::uint64_t kFinalReserveBytes = 4 << 20;
-  const std::uint64_t reserved = options.checkpoint.file.empty() ? 0 : std::min(kFinalReserveBytes, limit / 16);
+  const std::uint64_t reserved =
+      options.checkpoint.file.empty() ? 0 : std::min(kFinalReserveBytes, limit / 16);
   budget.max_memory_bytes = limit / 64 * 63 - reserved;
   return budget;
 }
@@ -128,7 +129,8 @@ void LevelSearch::restore_hit_counts(CheckpointReader& in, std::uint64_t states)
     hit_count.states = in.read_number();
     hit_count.depth = static_cast<std::uint32_t>(in.read_number_below(UINT32_MAX));
     hit_count.first = static_cast<StateId>(in.read_number());
-    if (hit_count.states != 0 && hit_count.first >= states) in.reject("a property refers to an unknown state");
+    if (hit_count.states != 0 && hit_count.first >= states)
+      in.reject("a property refers to an unknown state");
   }
 }
 

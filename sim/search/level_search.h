@@ -7,10 +7,10 @@
 #include <string>
 #include <vector>
 
+#include "sim/os/stopwatch.h"
 #include "sim/search/checkpoint_file.h"
 #include "sim/search/options.h"
 #include "sim/search/parent_log.h"
-#include "sim/search/stopwatch.h"
 
 namespace slotlab::sim {
 
@@ -23,14 +23,14 @@ class LevelSearch {
   std::uint64_t transitions() const { return transitions_; }
   std::uint64_t lookups() const { return lookups_; }  // see Successors
   std::uint32_t depth() const { return depth_; }
-  std::optional<std::uint64_t> estimate_states_left() const;             // see ExploreResult
+  std::optional<std::uint64_t> estimate_states_left() const;    // see ExploreResult
   std::uint64_t states_bytes() const { return states_bytes_; }  // see ExploreResult
 
   // The states that violate an always property or satisfy a sometimes property. Liveness properties
   // are not counted.
   struct HitCount {
     std::uint64_t states = 0;
-    std::uint32_t depth = 0;  // depth of `first`
+    std::uint32_t depth = 0;   // depth of `first`
     StateId first = kNoState;  // the hit with the lowest ID, and therefore the lowest depth
   };
   using HitCounts = std::array<HitCount, kMaxProperties>;
@@ -69,14 +69,14 @@ class LevelSearch {
   std::uint32_t level_ = UINT32_MAX;  // level being expanded; UINT32_MAX before level 0
   std::uint32_t depth_ = 0;
   std::vector<std::uint64_t> level_sizes_;  // sizes of all levels started so far
-  std::uint64_t states_bytes_ = 0;  // peak so far
+  std::uint64_t states_bytes_ = 0;          // peak so far
   bool refuted_ = false;
   std::string stopped_by_;
 
  private:
   void count_hits(PropertyBits hits, StateId id);
 
-  PropertyBits always_ = 0;  // properties that are counted when false
+  PropertyBits always_ = 0;     // properties that are counted when false
   PropertyBits sometimes_ = 0;  // properties that are counted when true
   bool needs_whole_graph_ = false;
   double progress_at_ = 0;

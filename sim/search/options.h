@@ -39,7 +39,7 @@ struct ExploreOptions {
   // of more threads outweighs the gain.
   std::uint64_t parallel_threshold = 4096;
   Budget budget = {};
-  std::uint32_t max_depth = UINT32_MAX;   // states at this depth are not expanded
+  std::uint32_t max_depth = UINT32_MAX;  // states at this depth are not expanded
   // Checked every 4096 expansions, so the search may exceed it slightly.
   std::uint64_t max_states = UINT64_MAX;
   // Stop at the end of a level once every always property is violated and every sometimes property

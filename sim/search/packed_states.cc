@@ -75,7 +75,7 @@ std::shared_ptr<const PackedLayout> PackedLayout::for_bits(const std::vector<std
   }
   const auto all = [&](std::uint8_t n) {
     return std::all_of(layout->bytes.begin(), layout->bytes.end(),
-                       [n](std::uint8_t bytes) { return bytes == n; });
+                       [n](std::uint8_t size) { return size == n; });
   };
   layout->bytes_only = all(1);
   layout->words_only = all(4);
@@ -186,7 +186,8 @@ void PackedQueue::save(CheckpointWriter& out, std::size_t block, std::size_t fir
 void PackedQueue::restore(CheckpointReader& in, const Space& space,
                           const std::function<Fingerprint()>& fingerprints) {
   std::vector<std::uint32_t> state(seen_.size());
-  for (std::uint64_t left = in.read_count(state.size() * sizeof(std::uint32_t)); left != 0; --left) {
+  for (std::uint64_t left = in.read_count(state.size() * sizeof(std::uint32_t)); left != 0;
+       --left) {
     in.read_bytes(state.data(), state.size() * sizeof(std::uint32_t));
     if (!space.is_valid_state(state) || space.fingerprint(state) != fingerprints()) {
       in.reject("a frontier state does not match its fingerprint");

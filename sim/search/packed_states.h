@@ -20,11 +20,11 @@ namespace slotlab::sim {
 
 // How the components of a state are laid out in a block's rows.
 struct PackedLayout {
-  std::vector<std::uint8_t> bytes;    // per component: 1, 2 or 4
+  std::vector<std::uint8_t> bytes;           // per component: 1, 2 or 4
   std::vector<std::uint32_t> overflow_bits;  // per component: the bits that do not fit
-  std::size_t stride = 0;             // bytes per state
-  bool bytes_only = false;            // every component takes 1 byte
-  bool words_only = false;            // every component takes 4 bytes
+  std::size_t stride = 0;                    // bytes per state
+  bool bytes_only = false;                   // every component takes 1 byte
+  bool words_only = false;                   // every component takes 4 bytes
 
   // Returns the narrowest layout for `seen`, which holds the bitwise OR of each component's values.
   static std::shared_ptr<const PackedLayout> for_bits(const std::vector<std::uint32_t>& seen);

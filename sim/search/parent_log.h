@@ -35,20 +35,23 @@ class ParentLog {
     const std::uint64_t offset = position % kSegmentSize;
     if (position >= spilled_) return segments_[position / kSegmentSize]->fingerprint[offset];
     Fingerprint found = 0;
-    file_->read(file_offsets_[position / kSegmentSize] + offset * sizeof(found), &found, sizeof(found));
+    file_->read(file_offsets_[position / kSegmentSize] + offset * sizeof(found), &found,
+                sizeof(found));
     return found;
   }
   StateId parent(std::uint64_t position) const {
     if (position < spilled_) {
       StateId parent = 0;
-      file_->read(
-          file_offsets_[position / kSegmentSize] + offsetof(Segment, parent) + position % kSegmentSize * sizeof(parent),
-          &parent, sizeof(parent));
+      file_->read(file_offsets_[position / kSegmentSize] + offsetof(Segment, parent) +
+                      position % kSegmentSize * sizeof(parent),
+                  &parent, sizeof(parent));
       return parent;
     }
     return segments_[position / kSegmentSize]->parent[position % kSegmentSize];
   }
-  std::uint64_t bytes() const { return (segments_.size() - file_offsets_.size()) * sizeof(Segment); }
+  std::uint64_t bytes() const {
+    return (segments_.size() - file_offsets_.size()) * sizeof(Segment);
+  }
   // Moves all complete segments before index `end` to `file`, which must outlive the log. Spilled
   // entries are read back individually.
   void spill(SpillFile& file, std::uint64_t end) {

@@ -37,7 +37,9 @@ class ReadMostlyLock {
       writing_.wait(true);
     }
   }
-  void unlock_shared() { readers_[this_thread_index()].reading.store(false, std::memory_order_release); }
+  void unlock_shared() {
+    readers_[this_thread_index()].reading.store(false, std::memory_order_release);
+  }
   void lock();
   void unlock();
 

@@ -43,8 +43,8 @@ std::vector<std::vector<std::uint32_t>> states_along(const Space& space, const R
     space.expand(from, space.fingerprint(from), successors);
     const auto taken = std::ranges::find(successors.entries, action, &Successors::Entry::action);
     if (taken == successors.entries.end()) {
-      throw std::invalid_argument(fmt::format(
-          "step {} of the run takes an action that is not enabled", states.size()));
+      throw std::invalid_argument(
+          fmt::format("step {} of the run takes an action that is not enabled", states.size()));
     }
     states.push_back(successor_state(from, successors, *taken));
   }

@@ -18,8 +18,8 @@
 
 namespace slotlab::sim {
 
-Search::Search(Space& space, const ExploreOptions& options, Communicator& communicator, Checkpointer& checkpoints,
-               std::uint32_t round)
+Search::Search(Space& space, const ExploreOptions& options, Communicator& communicator,
+               Checkpointer& checkpoints, std::uint32_t round)
     : LevelSearch(space, options, round),
       space_(space),
       communicator_(communicator),
@@ -34,7 +34,8 @@ Search::Search(Space& space, const ExploreOptions& options, Communicator& commun
       replies_(communicator.size()),
       rows_(communicator.size()) {
   SIM_ASSERT(width_ >= 1);
-  if (!options.spill_directory.empty()) spill_ = std::make_unique<SpillFile>(options.spill_directory);
+  if (!options.spill_directory.empty())
+    spill_ = std::make_unique<SpillFile>(options.spill_directory);
   successors_.list_self_loops = false;
   successors_.budget = &budget_;
   // Threads fill their shared cache on demand. Processes must fill theirs in the same order.
@@ -81,7 +82,8 @@ void Search::run() {
   }
   if (restored_) search_level();
   while (stopped_by_.empty()) {
-    needs_workers_ = options_.threads > communicator_.size() && next_.size() >= options_.parallel_threshold;
+    needs_workers_ =
+        options_.threads > communicator_.size() && next_.size() >= options_.parallel_threshold;
     if (needs_workers_) return;
     if (!begin_level()) break;
     if (options_.stop_when_decided && is_decided(reduce_counts())) {
@@ -104,7 +106,8 @@ void Search::run() {
     BufferReader reader(buffer);
     visited_bytes_ += reader.take<std::uint64_t>();
     const auto states = reader.take<std::uint64_t>();
-    states_bytes_ = ranks_in_process_ > 1 ? states_bytes_ + states : std::max(states_bytes_, states);
+    states_bytes_ =
+        ranks_in_process_ > 1 ? states_bytes_ + states : std::max(states_bytes_, states);
     sent_bytes_ += reader.take<std::uint64_t>();
     spilled_bytes_ += reader.take<std::uint64_t>();
   }
@@ -124,7 +127,8 @@ bool Search::is_reduction_refuted() {
   SendBuffer outgoing;
   put(outgoing, owns_space_ && !space_.confirm(states_, false));
   bool any_refuted = false;
-  for (const std::string_view buffer : communicator_.all_gather(outgoing)) any_refuted |= BufferReader(buffer).take<bool>();
+  for (const std::string_view buffer : communicator_.all_gather(outgoing))
+    any_refuted |= BufferReader(buffer).take<bool>();
   return any_refuted;
 }
 

@@ -17,10 +17,10 @@
 #include <string>
 #include <vector>
 
+#include "sim/search/communicator.h"
 #include "sim/search/flat_vector.h"
 #include "sim/search/level_search.h"
 #include "sim/search/packed_states.h"
-#include "sim/search/communicator.h"
 #include "sim/search/recent_set.h"
 #include "sim/search/visited_set.h"
 
@@ -29,8 +29,8 @@ namespace slotlab::sim {
 class Search final : public LevelSearch {
  public:
   // All arguments must outlive the search.
-  Search(Space& space, const ExploreOptions& options, Communicator& communicator, Checkpointer& checkpoints,
-         std::uint32_t round);
+  Search(Space& space, const ExploreOptions& options, Communicator& communicator,
+         Checkpointer& checkpoints, std::uint32_t round);
 
   // Call exactly one of the next three methods before run().
   void begin();  // REQUIRES: no other rank shares this Space
@@ -61,7 +61,7 @@ class Search final : public LevelSearch {
   // A successor that may be new.
   struct Candidate {
     Fingerprint fingerprint;
-    std::uint32_t parent = 0;  // index among this rank's states in the chunk
+    std::uint32_t parent = 0;        // index among this rank's states in the chunk
     std::uint32_t first_change = 0;  // index into successors_.changes
     std::uint32_t change_count = 0;
   };
@@ -89,11 +89,13 @@ class Search final : public LevelSearch {
   std::uint64_t local_index(std::uint64_t id) const {
     const std::uint64_t period = kStripeSize * communicator_.size();
     const std::uint64_t rank_offset = kStripeSize * communicator_.rank();
-    return id / period * kStripeSize + std::clamp(id % period, rank_offset, rank_offset + kStripeSize) - rank_offset;
+    return id / period * kStripeSize +
+           std::clamp(id % period, rank_offset, rank_offset + kStripeSize) - rank_offset;
   }
   // Converts an index in log_ to a state ID. The inverse of local_index().
   std::uint64_t global_id(std::uint64_t log_index) const {
-    return (log_index / kStripeSize * communicator_.size() + communicator_.rank()) * kStripeSize + log_index % kStripeSize;
+    return (log_index / kStripeSize * communicator_.size() + communicator_.rank()) * kStripeSize +
+           log_index % kStripeSize;
   }
   // Calls callback(owner, first, end) for each stripe in the ID range [first, end).
   template <class Callback>
@@ -149,19 +151,19 @@ class Search final : public LevelSearch {
   Communicator& communicator_;
   Checkpointer& checkpoints_;
   const std::size_t width_;
-  const bool owns_space_;  // true on exactly one of the ranks that share a Space
+  const bool owns_space_;            // true on exactly one of the ranks that share a Space
   const unsigned ranks_in_process_;  // including this rank
 
   std::unique_ptr<SpillFile> spill_;  // declared first to outlive the log and the queues
   VisitedSet visited_;
-  ParentLog log_;  // local states only
+  ParentLog log_;        // local states only
   PackedQueue current_;  // local states of the current level
   PackedQueue next_;
   Cursor cursor_;  // in current_
   std::uint64_t states_ = 0;
   std::uint64_t level_first_ = 0;
-  std::uint64_t first_ = 0;  // ID of the next state to expand
-  std::uint64_t level_end_ = 0;  // one past the last ID of this level
+  std::uint64_t first_ = 0;              // ID of the next state to expand
+  std::uint64_t level_end_ = 0;          // one past the last ID of this level
   std::uint64_t unspillable_bytes_ = 0;  // bytes that the last spill could not move
   std::uint64_t visited_bytes_ = 0;
   std::uint64_t spilled_bytes_ = 0;
@@ -172,9 +174,9 @@ class Search final : public LevelSearch {
 
   // State of the current chunk.
   std::uint64_t chunk_end_ = 0;  // one past its last state
-  unsigned growing_ranks_ = 1;  // threads whose visited sets grow at the same time
+  unsigned growing_ranks_ = 1;   // threads whose visited sets grow at the same time
   bool save_next_ = false;       // a checkpoint is due
-  Cursor chunk_end_cursor_;  // position in current_ after the chunk
+  Cursor chunk_end_cursor_;      // position in current_ after the chunk
   std::vector<std::uint32_t> local_states_;
   std::vector<ExpansionCounts> expansion_counts_;
   std::vector<std::uint32_t> pending_;  // indices of local states not expanded yet
@@ -183,7 +185,7 @@ class Search final : public LevelSearch {
   FlatVector<Candidate> candidates_;
   RecentSet recent_;
   FlatVector<std::uint32_t> new_candidates_;  // indices into candidates_
-  std::vector<std::uint32_t> new_counts_;  // number of new successors, by stripe
+  std::vector<std::uint32_t> new_counts_;     // number of new successors, by stripe
   // Send buffers, indexed by destination rank.
   std::vector<SendBuffer> queries_, bits_, replies_, rows_;
 };

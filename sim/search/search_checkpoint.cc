@@ -40,11 +40,13 @@ void Search::write_states(CheckpointWriter* out) const {
     }
   };
   // Writes one record of size `bytes`, produced by `serialize`, for each state in [from, to).
-  const auto write_records = [&](std::uint64_t from, std::uint64_t to, std::size_t bytes, const auto& serialize) {
+  const auto write_records = [&](std::uint64_t from, std::uint64_t to, std::size_t bytes,
+                                 const auto& serialize) {
     for (std::uint64_t first = from; first != to;) {
       const std::uint64_t end = std::min(to, first + kCheckpointBatchSize);
       std::vector<SendBuffer> outgoing(communicator_.size());
-      for (std::uint64_t at = local_index(first); at != local_index(end); ++at) serialize(at, outgoing[0]);
+      for (std::uint64_t at = local_index(first); at != local_index(end); ++at)
+        serialize(at, outgoing[0]);
       const std::vector<std::string_view> all = communicator_.exchange(outgoing);
       std::vector<BufferReader> readers(all.begin(), all.end());
       write([&](CheckpointWriter& writer) {
@@ -57,7 +59,7 @@ void Search::write_states(CheckpointWriter* out) const {
     }
   };
   const auto write_queue = [&](const PackedQueue& queue, Cursor cursor, std::uint64_t from,
-                              std::uint64_t to) {
+                               std::uint64_t to) {
     write([&](CheckpointWriter& writer) { writer.write_number(to - from); });
     std::vector<std::uint32_t> state;
     const std::size_t bytes = width_ * sizeof(std::uint32_t);
@@ -72,10 +74,11 @@ void Search::write_states(CheckpointWriter* out) const {
     save_counts(writer, space_);
     writer.write_number(states_);
   });
-  write_records(0, states_, sizeof(Fingerprint) + sizeof(StateId), [&](std::uint64_t at, SendBuffer& to) {
-    put(to, log_.fingerprint(at));
-    put(to, log_.parent(at));
-  });
+  write_records(0, states_, sizeof(Fingerprint) + sizeof(StateId),
+                [&](std::uint64_t at, SendBuffer& to) {
+                  put(to, log_.fingerprint(at));
+                  put(to, log_.parent(at));
+                });
   write([&](CheckpointWriter& writer) {
     save_hit_counts(writer, hit_counts);
     writer.write_number(first_);
@@ -103,11 +106,13 @@ void Search::restore(CheckpointReader& in) {
   std::vector<std::uint32_t> state(width_);
   for (PackedQueue* const queue : {&current_, &next_}) {
     level_end_ = id;
-    for (std::uint64_t left = in.read_count(width_ * sizeof(std::uint32_t)); left != 0; --left, ++id) {
+    for (std::uint64_t left = in.read_count(width_ * sizeof(std::uint32_t)); left != 0;
+         --left, ++id) {
       in.read_bytes(state.data(), width_ * sizeof(std::uint32_t));
       if (!space_.is_valid_state(state)) in.reject("a frontier state is not valid in this model");
       if (!is_local(id)) continue;
-      if (local_index(id) >= log_.size() || space_.fingerprint(state) != log_.fingerprint(local_index(id))) {
+      if (local_index(id) >= log_.size() ||
+          space_.fingerprint(state) != log_.fingerprint(local_index(id))) {
         in.reject("a frontier state does not match its fingerprint");
       }
       queue->append(state.data());

@@ -22,7 +22,7 @@ namespace {
 // Small chunks use less memory, which suits small searches.
 constexpr std::uint64_t kMaxChunkPerRank = 16384, kMinChunkSize = 256;
 constexpr std::uint64_t kBytesPerChunkState = 512;  // estimate, including its successors
-constexpr std::size_t kPrefetchDistance = 12;  // in fingerprints
+constexpr std::size_t kPrefetchDistance = 12;       // in fingerprints
 // A chunk that takes longer is truncated, so that the budget and Ctrl-C are checked several times
 // per second even for large models.
 constexpr double kChunkSeconds = 0.1;
@@ -34,7 +34,8 @@ std::uint64_t Search::chunk_size() const {
   std::uint64_t limit = kMaxChunkPerRank * communicator_.size();
   if (options_.max_states != UINT64_MAX) limit = kStateLimitInterval;
   const std::uint64_t memory = options_.budget.max_memory_bytes;
-  if (memory != 0) limit = std::min(limit, std::bit_floor(memory / 64 / kBytesPerChunkState | kMinChunkSize));
+  if (memory != 0)
+    limit = std::min(limit, std::bit_floor(memory / 64 / kBytesPerChunkState | kMinChunkSize));
   return std::min(limit, std::bit_floor(states_ / 16 | kMinChunkSize));
 }
 
@@ -42,7 +43,8 @@ void Search::search_chunk() {
   const char* const stop_reason = check_limits();
   const std::uint64_t chunk = chunk_size();
   chunk_end_ = std::min(level_end_, first_ + chunk - level_expanded_ % chunk);
-  chunk_end_cursor_ = load(current_, cursor_, local_index(chunk_end_) - local_index(first_), local_states_);
+  chunk_end_cursor_ =
+      load(current_, cursor_, local_index(chunk_end_) - local_index(first_), local_states_);
   save_next_ = communicator_.rank() == 0 && checkpoints_.is_due();
   const std::vector<BufferReader> queries = expand_chunk(stop_reason);
   if (!stopped_by_.empty()) return;
@@ -54,7 +56,8 @@ void Search::search_chunk() {
   for (const std::uint32_t count : new_counts_) states_ += count;
   level_expanded_ += chunk_end_ - first_;
   first_ = chunk_end_;
-  for (std::size_t block = cursor_.block; block < chunk_end_cursor_.block; ++block) current_.release(block);
+  for (std::size_t block = cursor_.block; block < chunk_end_cursor_.block; ++block)
+    current_.release(block);
   cursor_ = chunk_end_cursor_;
   if (save_next_) save_checkpoint();
 }
@@ -83,7 +86,8 @@ std::vector<BufferReader> Search::expand_chunk(const char* stop_reason) {
       save_next_ = in.take<bool>() || save_next_;
       if (in.take<std::uint64_t>() <= visited_.bytes()) ++growing_ranks_;
       end = std::min(end, in.take<std::uint64_t>());
-      for (auto left = in.take<std::uint64_t>(); left != 0; --left) missing.insert(in.take_string());
+      for (auto left = in.take<std::uint64_t>(); left != 0; --left)
+        missing.insert(in.take_string());
     }
     if (ranks_in_process_ == 1) growing_ranks_ = 1;
     if (!stopped_by_.empty() || end == chunk_end_) return queries;
@@ -130,15 +134,15 @@ void Search::expand_one(std::uint32_t local, bool retry) {
   const std::size_t missing = missing_.size();
   successors_.entries.clear();
   successors_.self_loops = successors_.lookups = 0;
-  space_.expand({local_states_.data() + local * width_, width_}, log_.fingerprint(local_index(first_) + local),
-                successors_);
+  space_.expand({local_states_.data() + local * width_, width_},
+                log_.fingerprint(local_index(first_) + local), successors_);
   if (missing_.size() != missing) {
     pending_.push_back(local);
     return;
   }
   const std::size_t count = successors_.entries.size();
   expansion_counts_[local] = {static_cast<std::uint32_t>(count + successors_.self_loops),
-                   static_cast<std::uint32_t>(successors_.lookups)};
+                              static_cast<std::uint32_t>(successors_.lookups)};
   Candidate* const output = candidates_.prepare(count);
   std::size_t kept = 0;
   for (const Successors::Entry& entry : successors_.entries) {
@@ -156,7 +160,8 @@ void Search::truncate_chunk(std::uint64_t end) {
   chunk_end_cursor_ = load(current_, cursor_, local_count, local_states_);
   expansion_counts_.resize(local_count);
   candidates_.resize(static_cast<std::size_t>(
-      std::ranges::lower_bound(candidates_, local_count, {}, &Candidate::parent) - candidates_.begin()));
+      std::ranges::lower_bound(candidates_, local_count, {}, &Candidate::parent) -
+      candidates_.begin()));
   recent_ = RecentSet();
 }
 

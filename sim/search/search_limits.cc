@@ -28,7 +28,8 @@ const char* Search::check_limits() {
   if (max_memory != 0 && memory_bytes() > max_memory) return "memory";
   if (!visited_.should_grow()) return nullptr;
   const std::uint64_t growth =
-      (visited_.bytes_after_growth() + VisitedSet::kGrowthOverheadBytes - visited_.bytes()) * growing_ranks_;
+      (visited_.bytes_after_growth() + VisitedSet::kGrowthOverheadBytes - visited_.bytes()) *
+      growing_ranks_;
   const auto fits = [&] { return max_memory == 0 || memory_used() + growth <= max_memory; };
   if (spill_ && !fits()) spill();
   if (!fits()) return "memory";

@@ -50,7 +50,7 @@ struct Successors {
   // them.
   bool list_self_loops = true;
   std::uint64_t self_loops = 0;  // self-loops counted instead of listed
-  std::uint64_t lookups = 0;  // transition cache lookups, if the space has a cache
+  std::uint64_t lookups = 0;     // transition cache lookups, if the space has a cache
   // If not null, checked before each cache miss is computed, since that can be slow.
   // ERRORS: if it is exhausted, Space::expand throws BudgetExceeded and appends nothing.
   const Budget* budget = nullptr;

@@ -23,8 +23,8 @@ SpillFile::SpillFile(std::string directory) : directory_(std::move(directory)) {
 SpillFile::~SpillFile() { close(fd_); }
 
 void SpillFile::fail(const char* operation) const {
-  throw InputError(fmt::format("{}: cannot {} the spill directory: {}",
-                               directory_, operation, std::strerror(errno)));
+  throw InputError(fmt::format("{}: cannot {} the spill directory: {}", directory_, operation,
+                               std::strerror(errno)));
 }
 
 std::uint64_t SpillFile::append(const void* data, std::size_t size) {

@@ -13,7 +13,9 @@ namespace {
 constexpr std::uint64_t kHugePage = VisitedSet::kHugePage;
 constexpr std::uint64_t kInitialLines = 2048;
 
-std::uint64_t round_up_to_huge_page(std::uint64_t bytes) { return (bytes + kHugePage - 1) & ~(kHugePage - 1); }
+std::uint64_t round_up_to_huge_page(std::uint64_t bytes) {
+  return (bytes + kHugePage - 1) & ~(kHugePage - 1);
+}
 
 // A zeroed area of at least `bytes`, on a huge-page boundary if it is big enough for one.
 // ERRORS: throws std::bad_alloc.
@@ -29,7 +31,8 @@ std::uint64_t* map_zeroed(std::uint64_t bytes) {
   const std::uint64_t padding =
       (kHugePage - reinterpret_cast<std::uintptr_t>(area) % kHugePage) % kHugePage;
   if (padding != 0) munmap(begin, padding);
-  if (padding != kHugePage) munmap(begin + padding + round_up_to_huge_page(bytes), kHugePage - padding);
+  if (padding != kHugePage)
+    munmap(begin + padding + round_up_to_huge_page(bytes), kHugePage - padding);
   madvise(begin + padding, round_up_to_huge_page(bytes), MADV_HUGEPAGE);
   return reinterpret_cast<std::uint64_t*>(begin + padding);
 }

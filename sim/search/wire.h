@@ -49,7 +49,8 @@ void put_vector(SendBuffer& out, const std::vector<T>& values) {
 
 class BufferReader {
  public:
-  explicit BufferReader(std::string_view bytes) : cursor_(bytes.data()), end_(cursor_ + bytes.size()) {}
+  explicit BufferReader(std::string_view bytes)
+      : cursor_(bytes.data()), end_(cursor_ + bytes.size()) {}
 
   bool done() const { return cursor_ == end_; }
   const char* rest() const { return cursor_; }
@@ -82,7 +83,8 @@ class BufferReader {
 
  private:
   const char* skip(std::uint64_t bytes) {
-    SIM_ASSERT(static_cast<std::uint64_t>(end_ - cursor_) >= bytes, "truncated message from another rank");
+    SIM_ASSERT(static_cast<std::uint64_t>(end_ - cursor_) >= bytes,
+               "truncated message from another rank");
     const char* const start = cursor_;
     cursor_ += bytes;
     return start;

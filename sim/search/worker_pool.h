@@ -37,7 +37,7 @@ class WorkerPool {
   std::size_t count_ = 0;
   std::atomic<std::size_t> next_{0};
   std::atomic<std::uint32_t> generation_{0};  // incremented to wake the workers
-  std::atomic<std::uint32_t> busy_{0};  // workers that have not finished this generation
+  std::atomic<std::uint32_t> busy_{0};        // workers that have not finished this generation
   std::atomic<bool> stopping_{false};
   std::mutex failure_mutex_;
   std::exception_ptr failure_;

@@ -10,11 +10,11 @@
 namespace slotlab::sim {
 
 enum class ActionKind : std::uint8_t {
-  deliver,  // Delivers the message at the head of a link.
-  step,  // An actor takes an internal step.
+  deliver,     // Delivers the message at the head of a link.
+  step,        // An actor takes an internal step.
   drop_reply,  // Like `step`, but the reply to the step's call is dropped.
-  fault,  // Injects a fault at one target.
-  recovery,  // Recovers from a fault: restart, resume or heal.
+  fault,       // Injects a fault at one target.
+  recovery,    // Recovers from a fault: restart, resume or heal.
 };
 
 struct Action {

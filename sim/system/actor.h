@@ -45,16 +45,18 @@ using StepCode = std::uint32_t;
 
 // The condition on the environment under which a step can be taken.
 enum class Guard : std::uint8_t {
-  none,  // only requires that the actor is up and not paused
-  can_send,         // the link to `peer` on `stream` is connected and below its in-flight limit
-  can_connect,  // like `can_send`, and the reverse direction is open (new TCP connection)
-  reachable,  // `peer` is up and not paused, and neither direction is partitioned
-  unreachable,  // the negation of `reachable`: `dead` or `unresponsive`
-  dead,  // `peer` has crashed, so connections to it are reset
+  none,          // only requires that the actor is up and not paused
+  can_send,      // the link to `peer` on `stream` is connected and below its in-flight limit
+  can_connect,   // like `can_send`, and the reverse direction is open (new TCP connection)
+  reachable,     // `peer` is up and not paused, and neither direction is partitioned
+  unreachable,   // the negation of `reachable`: `dead` or `unresponsive`
+  dead,          // `peer` has crashed, so connections to it are reset
   unresponsive,  // `peer` has not crashed but is not `reachable`
 };
 
-constexpr bool needs_capacity(Guard guard) { return guard == Guard::can_send || guard == Guard::can_connect; }
+constexpr bool needs_capacity(Guard guard) {
+  return guard == Guard::can_send || guard == Guard::can_connect;
+}
 
 inline constexpr std::uint8_t kNoBudget = 255;
 
@@ -66,9 +68,8 @@ struct EnabledStep {
   ActorId peer = kNoActor;
   ActorId also_reachable = kNoActor;  // Guard::reachable also applies to this actor
   std::uint8_t stream = 0;
-  bool fair = true;  // weak fairness: eventually taken if it stays enabled
-  std::uint8_t budget =
-      kNoBudget;  // index into SystemSpec::step_budgets
+  bool fair = true;                 // weak fairness: eventually taken if it stays enabled
+  std::uint8_t budget = kNoBudget;  // index into SystemSpec::step_budgets
   // The timed driver takes the step after a delay sampled uniformly from this range, measured from
   // the time at which the step became enabled.
   Duration delay_min{};
@@ -80,7 +81,7 @@ struct EnabledStep {
 struct Output {
   enum class Kind : std::uint8_t {
     send,   // queued on the link to `to` on `stream`
-    call,  // delivered within the same event; on_call_failed() runs if `to` is unreachable
+    call,   // delivered within the same event; on_call_failed() runs if `to` is unreachable
     reply,  // reply to a call, delivered to the caller within the same event
   };
   Kind kind = Kind::send;
@@ -118,7 +119,7 @@ class Effects {
 
 enum class CrashKind : std::uint8_t {
   process_kill,  // all written data survives, synced or not
-  power_loss,  // data written after the last sync is lost
+  power_loss,    // data written after the last sync is lost
 };
 
 class Actor {

@@ -10,7 +10,7 @@ namespace slotlab::sim {
 // Tracks the dropping of one reply within an event. `Call` is Output or InternedOutput.
 template <class Call>
 struct ReplyLoss {
-  bool pending = false;  // the next reply is dropped
+  bool pending = false;        // the next reply is dropped
   const Call* call = nullptr;  // the call that this reply belongs to
 };
 

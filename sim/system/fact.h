@@ -10,13 +10,13 @@
 namespace slotlab::sim {
 
 struct Fact {
-  std::string actor = {};  // the actor whose view this is; empty in Actor::local_view()
+  std::string actor = {};    // the actor whose view this is; empty in Actor::local_view()
   std::string subject = {};  // stable key: "owner of 7"
   std::string value = {};    // "A"
-  std::string text = {};  // display form: "owner of 7: A", "config epoch 4"
+  std::string text = {};     // display form: "owner of 7: A", "config epoch 4"
   // Optional phrases for the fact entering or leaving the view, such as "takes slot 7".
   std::string gained_text = {}, lost_text = {};
-  bool routine = false;  // changes are not worth reporting, such as operator progress
+  bool routine = false;   // changes are not worth reporting, such as operator progress
   bool gossiped = false;  // propagated between actors, so a different value indicates a stale view
   auto operator<=>(const Fact&) const = default;
 };
@@ -38,12 +38,12 @@ std::vector<Fact> find_new_facts(const std::vector<Fact>& known, const std::vect
 // Describes an event. Traces are saved and replayed by label text, so the actions enabled in one
 // state must have distinct texts.
 struct EventLabel {
-  std::string from = {};  // the acting actor; empty if `description` names it
-  std::string instance = {};  // set if the actor models several instances, such as clients
-  std::string to = {};  // the receiver, if any
+  std::string from = {};         // the acting actor; empty if `description` names it
+  std::string instance = {};     // set if the actor models several instances, such as clients
+  std::string to = {};           // the receiver, if any
   std::string description = {};  // "CLUSTER SETSLOT 7 NODE B", "A crashes"
-  std::string step = {};  // name of the step in the operator's procedure, if any
-  std::string summary = {};  // optional prose form, following `from`: "sends B a heartbeat"
+  std::string step = {};         // name of the step in the operator's procedure, if any
+  std::string summary = {};      // optional prose form, following `from`: "sends B a heartbeat"
   // Formats the label: "operator -> B: CLUSTER SETSLOT 7 NODE B".
   std::string text() const;
 };

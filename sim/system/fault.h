@@ -17,14 +17,24 @@ namespace slotlab::sim {
 
 // Each kind is implemented by a FaultHandler in fault_kinds.cc.
 enum class FaultKind : std::uint8_t {
-  crash,  // the process terminates; messages to and from it are lost
-  partition,  // disconnects two actors in one or both directions; in-flight messages are lost
-  pause,  // suspends the process; messages to it stay queued
-  abort,  // the actor permanently abandons its work but keeps its state
+  crash,       // the process terminates; messages to and from it are lost
+  partition,   // disconnects two actors in one or both directions; in-flight messages are lost
+  pause,       // suspends the process; messages to it stay queued
+  abort,       // the actor permanently abandons its work but keeps its state
   drop_reply,  // a call is executed, but its reply is dropped
 };
 // drop_reply must remain the last enumerator.
 inline constexpr std::size_t kFaultKindCount = static_cast<std::size_t>(FaultKind::drop_reply) + 1;
+
+// One fault to inject, or the recovery from it. Actors are identified by name, so the same value
+// applies to a simulated system and to real servers.
+struct Fault {
+  FaultKind kind = FaultKind::crash;
+  std::string actor = {};
+  std::string peer = {};  // The other end of a partition; otherwise empty.
+  bool recovery = false;  // Restart, heal or resume instead.
+  bool operator==(const Fault&) const = default;
+};
 
 // Restricts a rule to states in which the Actor::phase() of `actor` is in [first, last].
 struct Window {
@@ -36,12 +46,12 @@ struct Window {
 
 struct FaultRule {
   FaultKind kind = FaultKind::crash;
-  std::string name;  // shown in the list of bounds: "crash of B"
+  std::string name;             // shown in the list of bounds: "crash of B"
   std::vector<ActorId> actors;  // targets of crash, pause and abort; callers for drop_reply
   std::vector<std::pair<ActorId, ActorId>> pairs;  // targets of partition
-  bool single_target = false;  // one injection partitions all pairs
-  bool symmetric = true;  // partition both directions
-  bool recovers = true;  // the target may restart, heal or resume
+  bool single_target = false;                      // one injection partitions all pairs
+  bool symmetric = true;                           // partition both directions
+  bool recovers = true;                            // the target may restart, heal or resume
   CrashKind crash = CrashKind::process_kill;
   std::uint8_t max_count = 1;  // total injections over all targets, 0..254
   std::optional<Window> window;

@@ -18,17 +18,20 @@ Status& target_status(const FaultTarget& target, Environment& environment) {
 void inject_crash(const FaultTarget& target, Environment& environment, FaultEffect& effect) {
   effect.crashed = target.actor();
   effect.crash = target.rule.crash;
-  target_status(target, environment) = target.rule.recovers ? Status::down : Status::permanently_down;
+  target_status(target, environment) =
+      target.rule.recovers ? Status::down : Status::permanently_down;
   const auto& links = target.system.spec().links;
   for (LinkId id = 0; id < links.size(); ++id) {
-    const bool lost_with_sender = links[id].from == effect.crashed && !links[id].survives_sender_crash;
+    const bool lost_with_sender =
+        links[id].from == effect.crashed && !links[id].survives_sender_crash;
     if (lost_with_sender || links[id].to == effect.crashed) {
       effect.cleared_links.push_back(id);
     }
   }
 }
 
-void set_link_status(const FaultTarget& target, Environment& environment, LinkStatus status, FaultEffect& effect) {
+void set_link_status(const FaultTarget& target, Environment& environment, LinkStatus status,
+                     FaultEffect& effect) {
   const System& system = target.system;
   const auto set_direction = [&](ActorId x, ActorId y) {
     LinkStatus& current = environment.link_status[index(x) * system.actor_count() + index(y)];
@@ -36,7 +39,9 @@ void set_link_status(const FaultTarget& target, Environment& environment, LinkSt
     current = status;
     for (LinkId id = 0; id < system.link_count(); ++id) {
       const LinkSpec& link = system.spec().links[id];
-      if (link.from != x || link.to != y || (link.survives_partition && status != LinkStatus::permanently_partitioned)) continue;
+      if (link.from != x || link.to != y ||
+          (link.survives_partition && status != LinkStatus::permanently_partitioned))
+        continue;
       effect.cleared_links.push_back(id);
     }
   };
@@ -47,7 +52,8 @@ void set_link_status(const FaultTarget& target, Environment& environment, LinkSt
 }
 
 // Formats the actors on one side of a partition: "A", "A+A1".
-std::string format_partition_side(const FaultTarget& target, ActorId std::pair<ActorId, ActorId>::*side) {
+std::string format_partition_side(const FaultTarget& target,
+                                  ActorId std::pair<ActorId, ActorId>::*side) {
   std::vector<ActorId> actors;
   std::string text;
   for (const auto& pair : target.pairs()) {
@@ -58,7 +64,8 @@ std::string format_partition_side(const FaultTarget& target, ActorId std::pair<A
   return text;
 }
 
-std::string format_partition_event(const FaultTarget& target, const char* symmetric_suffix, const char* one_way_suffix) {
+std::string format_partition_event(const FaultTarget& target, const char* symmetric_suffix,
+                                   const char* one_way_suffix) {
   const std::string a = format_partition_side(target, &std::pair<ActorId, ActorId>::first);
   const std::string b = format_partition_side(target, &std::pair<ActorId, ActorId>::second);
   return target.rule.symmetric ? "the links between " + a + " and " + b + symmetric_suffix
@@ -67,13 +74,16 @@ std::string format_partition_event(const FaultTarget& target, const char* symmet
 
 constexpr std::array<FaultHandler, kFaultKindCount> kFaultHandlers = {{
     {.kind = FaultKind::crash,
-     .can_inject = [](const FaultTarget& target, const Environment& environment,
-                    const CanAbort&) { return target.system.is_alive(environment, target.actor()); },
+     .can_inject =
+         [](const FaultTarget& target, const Environment& environment, const CanAbort&) {
+           return target.system.is_alive(environment, target.actor());
+         },
      .inject = inject_crash,
      .describe =
          [](const FaultTarget& target) {
            const bool power = target.rule.crash == CrashKind::power_loss;
-           return target.name() + (power ? " loses power" : " crashes") + permanent_suffix(target.rule);
+           return target.name() + (power ? " loses power" : " crashes") +
+                  permanent_suffix(target.rule);
          },
      .empties_links = true,
      .resulting_status = Status::down,
@@ -89,17 +99,21 @@ constexpr std::array<FaultHandler, kFaultKindCount> kFaultHandlers = {{
          },
      .inject =
          [](const FaultTarget& target, Environment& environment, FaultEffect& effect) {
-           set_link_status(target, environment, target.rule.recovers ? LinkStatus::partitioned : LinkStatus::permanently_partitioned, effect);
+           set_link_status(
+               target, environment,
+               target.rule.recovers ? LinkStatus::partitioned : LinkStatus::permanently_partitioned,
+               effect);
          },
      .describe =
          [](const FaultTarget& target) {
-           return format_partition_event(target, " are partitioned", " is partitioned") + permanent_suffix(target.rule);
+           return format_partition_event(target, " are partitioned", " is partitioned") +
+                  permanent_suffix(target.rule);
          },
      .targets_links = true,
      .empties_links = true},
     {.kind = FaultKind::pause,
      .can_inject = [](const FaultTarget& target, const Environment& environment,
-                    const CanAbort&) { return target.system.is_up(environment, target.actor()); },
+                      const CanAbort&) { return target.system.is_up(environment, target.actor()); },
      .inject = [](const FaultTarget& target, Environment& environment,
                   FaultEffect&) { target_status(target, environment) = Status::paused; },
      .describe = [](const FaultTarget& target) { return target.name() + " pauses"; },
@@ -122,7 +136,9 @@ constexpr std::array<FaultHandler, kFaultKindCount> kFaultHandlers = {{
 
 constexpr bool are_fault_handlers_ordered() {
   for (std::size_t i = 0; i < kFaultKindCount; ++i) {
-    if (static_cast<std::size_t>(kFaultHandlers[i].kind) != i || kFaultHandlers[i].inject == nullptr) return false;
+    if (static_cast<std::size_t>(kFaultHandlers[i].kind) != i ||
+        kFaultHandlers[i].inject == nullptr)
+      return false;
   }
   return true;
 }
@@ -130,15 +146,19 @@ static_assert(are_fault_handlers_ordered(), "expected one handler per FaultKind,
 
 }  // namespace
 
-const FaultHandler& find_fault_handler(FaultKind kind) { return kFaultHandlers[static_cast<std::size_t>(kind)]; }
+const FaultHandler& find_fault_handler(FaultKind kind) {
+  return kFaultHandlers[static_cast<std::size_t>(kind)];
+}
 
 bool can_heal_partition(const FaultTarget& target, const Environment& environment) {
   if (target.rule.pairs.empty() || !target.rule.recovers) return false;
   const std::size_t actors = target.system.actor_count();
   return std::ranges::any_of(target.pairs(), [&](const auto& pair) {
     const auto& [x, y] = pair;
-    const bool forward = environment.link_status[index(x) * actors + index(y)] == LinkStatus::partitioned;
-    const bool backward = environment.link_status[index(y) * actors + index(x)] == LinkStatus::partitioned;
+    const bool forward =
+        environment.link_status[index(x) * actors + index(y)] == LinkStatus::partitioned;
+    const bool backward =
+        environment.link_status[index(y) * actors + index(x)] == LinkStatus::partitioned;
     return forward || (target.rule.symmetric && backward);
   });
 }
@@ -147,6 +167,8 @@ void heal_partition(const FaultTarget& target, Environment& environment, FaultEf
   set_link_status(target, environment, LinkStatus::open, effect);
 }
 
-std::string format_partition_healed(const FaultTarget& target) { return format_partition_event(target, " heal", " heals"); }
+std::string format_partition_healed(const FaultTarget& target) {
+  return format_partition_event(target, " heal", " heals");
+}
 
 }  // namespace slotlab::sim

@@ -22,10 +22,11 @@ struct FaultTarget {
 
 struct FaultHandler {
   FaultKind kind;
-  bool (*can_inject)(const FaultTarget&, const Environment&, const std::function<bool(ActorId)>& can_abort);
+  bool (*can_inject)(const FaultTarget&, const Environment&,
+                     const std::function<bool(ActorId)>& can_abort);
   void (*inject)(const FaultTarget&, Environment&, System::FaultEffect&);
   std::string (*describe)(const FaultTarget&);  // "A crashes"
-  bool targets_links = false;  // the targets are pairs of actors
+  bool targets_links = false;                   // the targets are pairs of actors
   // Links adjacent to a target may lose their in-flight messages.
   bool empties_links = false;
   // Status of the target actor until it recovers; `up` if the fault does not change the status.
@@ -37,7 +38,8 @@ const FaultHandler& find_fault_handler(FaultKind kind);
 
 // Recovery from a partition, which is identified by its rule and target.
 bool can_heal_partition(const FaultTarget& target, const Environment& environment);
-void heal_partition(const FaultTarget& target, Environment& environment, System::FaultEffect& effect);
+void heal_partition(const FaultTarget& target, Environment& environment,
+                    System::FaultEffect& effect);
 std::string format_partition_healed(const FaultTarget& target);
 
 }  // namespace slotlab::sim

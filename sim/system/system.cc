@@ -44,11 +44,13 @@ System::System(SystemSpec spec) : spec_(std::move(spec)) {
     require(slot == kNoLink, "two links share one (from, to, stream)");
     slot = id;
   }
-  require(spec_.faults.size() < 200 && spec_.step_budgets.size() < 200, "expected fewer than 200 fault rules and fewer than 200 step budgets");
+  require(spec_.faults.size() < 200 && spec_.step_budgets.size() < 200,
+          "expected fewer than 200 fault rules and fewer than 200 step budgets");
   for (const FaultRule& rule : spec_.faults) {
     require(rule.max_count < 255, "max_count of a fault rule must be at most 254");
-    require(find_fault_handler(rule.kind).targets_links ? !rule.pairs.empty() : !rule.actors.empty(),
-            "a fault needs a target");
+    require(
+        find_fault_handler(rule.kind).targets_links ? !rule.pairs.empty() : !rule.actors.empty(),
+        "a fault needs a target");
     require(rule.kind != FaultKind::pause || rule.recovers, "a pause must allow recovery");
   }
 }
@@ -84,7 +86,8 @@ bool System::permits_step(const Environment& env, ActorId actor, const EnabledSt
       return is_connected(env, actor, enabled.peer) && is_connected(env, enabled.peer, actor);
     case Guard::reachable:
       return is_reachable(env, actor, enabled.peer) &&
-             (enabled.also_reachable == kNoActor || is_reachable(env, actor, enabled.also_reachable));
+             (enabled.also_reachable == kNoActor ||
+              is_reachable(env, actor, enabled.also_reachable));
     case Guard::unreachable:
       return !is_reachable(env, actor, enabled.peer);
     case Guard::dead:
@@ -96,9 +99,10 @@ bool System::permits_step(const Environment& env, ActorId actor, const EnabledSt
 }
 
 bool System::is_rule_active(const Environment& env, std::size_t rule,
-                       const std::function<std::uint32_t(ActorId)>& phase) const {
+                            const std::function<std::uint32_t(ActorId)>& phase) const {
   const FaultRule& r = spec_.faults[rule];
-  return env.faults_used[rule] < r.max_count && (!r.window || r.window->contains(phase(r.window->actor)));
+  return env.faults_used[rule] < r.max_count &&
+         (!r.window || r.window->contains(phase(r.window->actor)));
 }
 
 void System::append_faults(const Environment& env, std::size_t rule,
@@ -122,9 +126,9 @@ bool System::rule_has_target(const Environment& env, std::size_t rule,
 }
 
 void System::append_enabled_faults(const Environment& env,
-                             const std::function<std::uint32_t(ActorId)>& phase,
-                             const std::function<bool(ActorId)>& can_abort,
-                             std::vector<Action>& out) const {
+                                   const std::function<std::uint32_t(ActorId)>& phase,
+                                   const std::function<bool(ActorId)>& can_abort,
+                                   std::vector<Action>& out) const {
   for (std::size_t rule = 0; rule < spec_.faults.size(); ++rule) {
     if (is_rule_active(env, rule, phase)) append_faults(env, rule, can_abort, out);
   }
@@ -151,7 +155,7 @@ bool System::drops_replies_to(ActorId actor, std::size_t rule) const {
 }
 
 std::size_t System::find_drop_reply_rule(const Environment& env, ActorId actor,
-                                    const std::function<std::uint32_t(ActorId)>& phase) const {
+                                         const std::function<std::uint32_t(ActorId)>& phase) const {
   for (std::size_t rule = 0; rule < spec_.faults.size(); ++rule) {
     if (drops_replies_to(actor, rule) && is_rule_active(env, rule, phase)) return rule;
   }
@@ -167,7 +171,8 @@ System::FaultEffect System::apply_fault(Environment& env, Action action) const {
   } else if (handler.targets_links) {
     heal_partition({*this, spec_.faults[action.rule()], action.b()}, env, effect);
   } else {
-    if (env.status[action.b()] == Status::down) effect.restarted = find_affected_actors(action).front();
+    if (env.status[action.b()] == Status::down)
+      effect.restarted = find_affected_actors(action).front();
     env.status[action.b()] = Status::up;
   }
   return effect;
@@ -193,7 +198,8 @@ EventLabel System::describe_fault(Action action) const {
   const FaultHandler& handler = find_fault_handler(action.fault_kind());
   if (action.kind() == ActionKind::recovery) {
     if (handler.targets_links)
-      return {.description = format_partition_healed({*this, spec_.faults[action.rule()], action.b()})};
+      return {.description =
+                  format_partition_healed({*this, spec_.faults[action.rule()], action.b()})};
     return {.description = spec_.names[action.b()] + " " + handler.recovery_text};
   }
   const FaultRule& rule = spec_.faults[action.rule()];
@@ -238,7 +244,8 @@ std::vector<Bound> System::bounds() const {
       max_in_flight = std::min(max_in_flight, link.max_in_flight);
       capacity = std::min(capacity, link.capacity);
     }
-    bounds.push_back({format_bound_name(max_in_flight, "spontaneous message(s) in flight per link")});
+    bounds.push_back(
+        {format_bound_name(max_in_flight, "spontaneous message(s) in flight per link")});
     bounds.push_back({format_bound_name(capacity, "messages of any kind per link")});
   }
   return bounds;

@@ -32,10 +32,10 @@ struct LinkSpec {
   // this are queued, counting those with Message::uses_capacity(). 0 disables such steps.
   std::uint16_t max_in_flight = 1;
   std::uint16_t capacity = 4;  // hard limit: excess messages are dropped and the bound is hit
-  bool coalesce = false;  // skip a message that equals the last one in the queue
-  bool persistent = true;  // false if the protocol depends on message order and count
+  bool coalesce = false;       // skip a message that equals the last one in the queue
+  bool persistent = true;      // false if the protocol depends on message order and count
   // TCP-like delivery across faults. Both flags require `persistent` to be false.
-  bool survives_partition = false;  // messages are delivered after the partition heals
+  bool survives_partition = false;     // messages are delivered after the partition heals
   bool survives_sender_crash = false;  // messages are delivered even if the sender crashes
 };
 
@@ -46,7 +46,7 @@ struct StepBudget {
 };
 
 struct SystemSpec {
-  std::vector<std::string> names;  // display names, by actor
+  std::vector<std::string> names;                    // display names, by actor
   std::vector<std::shared_ptr<const Actor>> actors;  // initial states
   std::vector<LinkSpec> links;                       // sorted by (from, to, stream)
   std::vector<FaultRule> faults;
@@ -56,8 +56,8 @@ struct SystemSpec {
 
 // A bound on the explored state space.
 struct Bound {
-  std::string name;     // "1 crash of B", "1 message in flight per link"
-  bool hit = false;  // the bound disabled an action or dropped a message
+  std::string name;        // "1 crash of B", "1 message in flight per link"
+  bool hit = false;        // the bound disabled an action or dropped a message
   bool is_budget = false;  // true for a fault or step budget, false for a link limit
 };
 
@@ -77,7 +77,9 @@ class System {
   LinkId link(ActorId from, ActorId to, std::uint8_t stream) const;  // kNoLink if there is none
 
   Environment initial_environment() const;
-  bool is_up(const Environment& env, ActorId id) const { return env.status[index(id)] == Status::up; }
+  bool is_up(const Environment& env, ActorId id) const {
+    return env.status[index(id)] == Status::up;
+  }
   bool is_alive(const Environment& env, ActorId id) const {  // up or paused: its sockets exist
     return env.status[index(id)] <= Status::paused;
   }
@@ -91,7 +93,8 @@ class System {
   bool can_enqueue(const Environment& env, const LinkSpec& link) const {
     if (!link.survives_partition) return is_connected(env, link.from, link.to);
     return is_alive(env, link.from) && is_alive(env, link.to) &&
-           env.link_status[index(link.from) * actor_count() + index(link.to)] != LinkStatus::permanently_partitioned;
+           env.link_status[index(link.from) * actor_count() + index(link.to)] !=
+               LinkStatus::permanently_partitioned;
   }
   bool can_deliver(const Environment& env, const LinkSpec& link) const {
     return is_up(env, link.to) && (!link.survives_partition || is_open(env, link.from, link.to));
@@ -105,14 +108,15 @@ class System {
 
   // Appends the enabled faults and recoveries in canonical order. The callbacks return
   // Actor::phase() and Actor::can_abort() in the current state.
-  void append_enabled_faults(const Environment& env, const std::function<std::uint32_t(ActorId)>& phase,
-                       const std::function<bool(ActorId)>& can_abort,
-                       std::vector<Action>& out) const;
+  void append_enabled_faults(const Environment& env,
+                             const std::function<std::uint32_t(ActorId)>& phase,
+                             const std::function<bool(ActorId)>& can_abort,
+                             std::vector<Action>& out) const;
   // Returns true if the rule drops replies to `actor`, ignoring its budget and window.
   bool drops_replies_to(ActorId actor, std::size_t rule) const;
   // Returns the first active rule that can drop a reply to `actor`, or SIZE_MAX.
   std::size_t find_drop_reply_rule(const Environment& env, ActorId actor,
-                              const std::function<std::uint32_t(ActorId)>& phase) const;
+                                   const std::function<std::uint32_t(ActorId)>& phase) const;
 
   // Changes to actors and links that the caller must make after apply_fault(), which updates only
   // the environment.
@@ -140,7 +144,7 @@ class System {
 
   // Returns true if the rule has budget left and the phase is within its window.
   bool is_rule_active(const Environment& env, std::size_t rule,
-                 const std::function<std::uint32_t(ActorId)>& phase) const;
+                      const std::function<std::uint32_t(ActorId)>& phase) const;
   // Returns true if the fault is applicable to some target, ignoring the rule's budget and window.
   bool rule_has_target(const Environment& env, std::size_t rule,
                        const std::function<bool(ActorId)>& can_abort) const;

@@ -109,7 +109,7 @@ bool World::has_capacity(ActorId id, const EnabledStep& enabled) const {
   const LinkId link = system_->link(id, enabled.peer, enabled.stream);
   if (link == kNoLink || links_[link].size() >= system_->spec().links[link].capacity) return false;
   const auto in_flight = std::count_if(links_[link].begin(), links_[link].end(),
-                                   [](const MessagePtr& m) { return m->uses_capacity(); });
+                                       [](const MessagePtr& m) { return m->uses_capacity(); });
   return in_flight < system_->spec().links[link].max_in_flight;
 }
 
@@ -161,8 +161,8 @@ EventLabel World::describe(Action action) const {
   switch (action.kind()) {
     case ActionKind::deliver: {
       const LinkSpec& link = system_->spec().links[action.a()];
-      return system_->describe_delivery(action.a(),
-                                        actor(link.to).describe_message(*links_[action.a()].front()));
+      return system_->describe_delivery(
+          action.a(), actor(link.to).describe_message(*links_[action.a()].front()));
     }
     case ActionKind::step:
     case ActionKind::drop_reply: {
@@ -211,7 +211,8 @@ class World::Host {
     const LinkSpec& spec = system.spec().links[id];
     if (!system.can_enqueue(world_.environment_, spec)) return true;
     std::vector<MessagePtr>& link = world_.links_[id];
-    if (spec.coalesce && !link.empty() && is_same_message(*link.back(), *output.message)) return true;
+    if (spec.coalesce && !link.empty() && is_same_message(*link.back(), *output.message))
+      return true;
     if (link.size() >= spec.capacity) {
       world_.capacity_hit_ = true;
       return true;
@@ -307,8 +308,8 @@ World::Event World::take(Action action, TraceLevel level) {
 World::Event World::call(ActorId from, ActorId to, MessagePtr message) {
   Event event;
   event.label = {.from = system_->name(from),
-                    .to = system_->name(to),
-                    .description = actor(to).describe_message(*message)};
+                 .to = system_->name(to),
+                 .description = actor(to).describe_message(*message)};
   Effects effects;
   effects.call(to, std::move(message));
   Host::Loss no_loss;
@@ -322,8 +323,8 @@ void World::charge_budgets(ActorId id, StepCode code, bool drop_reply) {
   const auto step = std::ranges::find(enabled, code, &EnabledStep::code);
   if (step != enabled.end() && step->budget != kNoBudget) ++environment_.steps_used[step->budget];
   if (drop_reply) {
-    ++environment_.faults_used[system_->find_drop_reply_rule(environment_, id,
-                                                  [this](ActorId a) { return actor(a).phase(); })];
+    ++environment_.faults_used[system_->find_drop_reply_rule(
+        environment_, id, [this](ActorId a) { return actor(a).phase(); })];
   }
 }
 

@@ -34,10 +34,10 @@ class World : public SystemView {
   // The result of one action, used for output and by the timed driver.
   struct Event {
     Action action;
-    EventLabel label;  // TraceLevel::label; computed before the action
+    EventLabel label;                // TraceLevel::label; computed before the action
     std::vector<std::string> notes;  // TraceLevel::notes; see Effects::note()
     std::vector<Fact> gained, lost;  // TraceLevel::local_views
-    std::vector<LinkId> sent_on;  // links on which a message was enqueued, in order
+    std::vector<LinkId> sent_on;     // links on which a message was enqueued, in order
     std::vector<std::pair<ActorId, StepCode>> rearmed;
     std::vector<std::pair<ActorId, std::string>> replies;  // TraceLevel::notes; (caller, text)
     std::vector<ActorId> touched;                          // actors whose handlers ran
@@ -88,9 +88,10 @@ class World : public SystemView {
   Environment environment_;
   std::vector<std::unique_ptr<Actor>> actors_;
   mutable std::vector<EnabledSteps> enabled_steps_;  // by actor
-  std::vector<std::vector<MessagePtr>> links_;  // FIFO; usually at most one message each
+  std::vector<std::vector<MessagePtr>> links_;       // FIFO; usually at most one message each
   bool capacity_hit_ = false;
-  mutable std::vector<std::uint64_t> scratch_key_;  // scratch buffers are reused to avoid allocation
+  mutable std::vector<std::uint64_t>
+      scratch_key_;  // scratch buffers are reused to avoid allocation
   mutable std::vector<EnabledStep> scratch_steps_;
 };
 

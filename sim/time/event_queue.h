@@ -19,7 +19,7 @@ struct TimerHandle {
   Instant at;
   std::uint8_t priority = 0;
   std::uint64_t sequence = 0;  // 0 for a null handle
-  std::uint32_t entry = 0;  // position in the queue's entry table
+  std::uint32_t entry = 0;     // position in the queue's entry table
 
   auto operator<=>(const TimerHandle&) const = default;
   explicit operator bool() const { return sequence != 0; }
@@ -92,7 +92,7 @@ class EventQueue {
 
  private:
   struct HeapEntry {
-    TimerHandle handle = {};  // null if this entry is free
+    TimerHandle handle = {};    // null if this entry is free
     std::uint64_t in_heap = 0;  // sequence number of this entry's handle in the heap
     Payload payload = {};
     Instant in_heap_at = handle.at;

@@ -40,7 +40,8 @@ class Parser {
   }
   // Returns the 1-based column of `part`, which must be a view into the current line.
   std::uint32_t find_column(std::string_view part) const {
-    return position_at_offset(current_, static_cast<std::size_t>(part.data() - current_.data())).column;
+    return position_at_offset(current_, static_cast<std::size_t>(part.data() - current_.data()))
+        .column;
   }
 
   void check_file() const {
@@ -81,7 +82,8 @@ class Parser {
     next_line();
     if (current_ != kTraceFirstLine) {
       const std::string_view version = current_.substr(kTraceMagic.size());
-      fail(find_column(version), fmt::format("unsupported version `{}`; expected version 1", version));
+      fail(find_column(version),
+           fmt::format("unsupported version `{}`; expected version 1", version));
     }
   }
 
@@ -125,8 +127,8 @@ class Parser {
       const std::string_view name = key.substr(kSettingPrefix.size());
       if (!is_setting_name(name)) {
         fail(find_column(name), fmt::format("invalid setting name `{}`; expected lower-case "
-                                          "letters, digits and hyphens",
-                                          name));
+                                            "letters, digits and hyphens",
+                                            name));
       }
       trace_.settings.emplace_back(std::string(name), unescape(value));
     } else {
@@ -145,7 +147,8 @@ class Parser {
   std::string unescape(std::string_view part) const {
     auto text = unescape_line(part);
     if (const std::size_t* offset = std::get_if<std::size_t>(&text)) {
-      fail(find_column(part.substr(*offset)), "expected `\\\\` or `\\x` and two hexadecimal digits");
+      fail(find_column(part.substr(*offset)),
+           "expected `\\\\` or `\\x` and two hexadecimal digits");
     }
     return std::get<std::string>(std::move(text));
   }
@@ -153,8 +156,8 @@ class Parser {
   void read_events() {
     while (true) {
       if (!next_line()) {
-        fail(1, fmt::format("unexpected end of file; expected event {} or `{}`", trace_.events.size() + 1,
-                            kScenarioLine));
+        fail(1, fmt::format("unexpected end of file; expected event {} or `{}`",
+                            trace_.events.size() + 1, kScenarioLine));
       }
       if (current_ == kScenarioLine) break;
       if (current_ == kCycleLine) {
@@ -175,7 +178,7 @@ class Parser {
     const std::size_t expected = trace_.events.size() + 1;
     if (read_number<std::uint64_t>(digits) != expected) {
       fail(find_column(part), fmt::format("expected event number {}, a cycle marker or `{}`",
-                                        expected, kScenarioLine));
+                                          expected, kScenarioLine));
     }
     part = skip_separator(part.substr(digits.size()), "the number");
     TraceEvent event;
@@ -188,7 +191,7 @@ class Parser {
       }
       if (!trace_.events.empty() && event.at < trace_.events.back().at) {
         fail(find_column(part), fmt::format("expected {} or later; timestamps must not decrease",
-                                          to_text(*trace_.events.back().at)));
+                                            to_text(*trace_.events.back().at)));
       }
       part = skip_separator(part.substr(time.size()), "the time");
     }

@@ -10,9 +10,9 @@
 #include <set>
 #include <stdexcept>
 
+#include "sim/base/atomic_file.h"
 #include "sim/base/input_error.h"
 #include "sim/base/text.h"
-#include "sim/base/atomic_file.h"
 #include "sim/time/time_text.h"
 #include "sim/trace/escape.h"
 #include "sim/trace/fingerprint.h"
@@ -119,8 +119,7 @@ void write_trace(const Trace& trace, const std::string& path) {
   }
   const std::string text = format_trace(trace);
   if (text.size() > kMaxTraceBytes) {
-    fail(path, fmt::format("the trace has {} bytes; the limit is {}", text.size(),
-                           kMaxTraceBytes));
+    fail(path, fmt::format("the trace has {} bytes; the limit is {}", text.size(), kMaxTraceBytes));
   }
   if (const auto reason = write_file_atomically(path, text)) fail(path, *reason);
 }

@@ -17,15 +17,15 @@ namespace slotlab::sim {
 
 struct TraceEvent {
   std::optional<Instant> at;  // virtual time, non-decreasing; set on all events or on none
-  std::string label;  // non-empty; arbitrary bytes, escaped in the file
+  std::string label;          // non-empty; arbitrary bytes, escaped in the file
   bool operator==(const TraceEvent&) const = default;
 };
 
 struct Trace {
-  std::string scenario_path;  // as given on the command line; may be empty
+  std::string scenario_path;          // as given on the command line; may be empty
   std::string driver;                 // "timed", "random", "pct", "exhaustive", "replay"
   std::optional<std::uint64_t> seed;  // set by randomized drivers
-  std::string property;  // name of the violated property, if any
+  std::string property;               // name of the violated property, if any
   // Further options needed to reproduce the run, in file order: {"latency-max", "2ms"}. Names are
   // unique and match [a-z][a-z0-9-]*. Values are arbitrary text.
   std::vector<std::pair<std::string, std::string>> settings;
@@ -36,7 +36,7 @@ struct Trace {
   bool operator==(const Trace&) const = default;
 
   std::uint64_t scenario_hash() const;  // xxhash64 of scenario_text
-  std::uint64_t fingerprint() const;  // RunFingerprint of the events
+  std::uint64_t fingerprint() const;    // RunFingerprint of the events
 };
 
 inline constexpr std::uint64_t kMaxTraceBytes = std::uint64_t{64} << 20;

@@ -24,8 +24,7 @@ inline constexpr std::string_view kFingerprintKey = "fingerprint";
 inline constexpr bool is_setting_name(std::string_view name) {
   if (name.empty() || name[0] < 'a' || name[0] > 'z') return false;
   for (const char c : name) {
-    const bool allowed =
-        (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '-';
+    const bool allowed = (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '-';
     if (!allowed) return false;
   }
   return true;

@@ -35,7 +35,7 @@ std::size_t first_slot(const Options& options, std::size_t i) {
 }
 
 scenario::StepSpec make_step(std::size_t number, const std::string& to, std::size_t slot,
-                        const std::string& subcommand, const std::string& node) {
+                             const std::string& subcommand, const std::string& node) {
   scenario::StepSpec spec;
   spec.label.value = fmt::format("{}", number);
   spec.to.value = to;
@@ -43,10 +43,10 @@ scenario::StepSpec make_step(std::size_t number, const std::string& to, std::siz
   spec.send->command_text.value = fmt::format("CLUSTER SETSLOT {} {} {}", slot, subcommand, node);
   using Kind = scenario::CommandArg::Kind;
   spec.send->args = {{Kind::plain, "CLUSTER"},
-                      {Kind::plain, "SETSLOT"},
-                      {Kind::plain, fmt::format("{}", slot)},
-                      {Kind::plain, subcommand},
-                      {Kind::node_id, node}};
+                     {Kind::plain, "SETSLOT"},
+                     {Kind::plain, fmt::format("{}", slot)},
+                     {Kind::plain, subcommand},
+                     {Kind::node_id, node}};
   const auto number16 = static_cast<protocol::Slot>(slot);
   spec.send->slots = {{number16, number16}};
   spec.error_policy.on_error = oper::OnError::proceed;

@@ -56,7 +56,7 @@ class Site(BrowserCase):
                         self.assertIn(name, pages[found].names)
 
     def test_every_lesson_asks_and_shows_a_cluster(self):
-        lessons = sorted((SITE / "docs/lessons").glob("[01]*.html"))
+        lessons = sorted((SITE / "docs/tutorial").glob("[01]*.html"))
         self.assertEqual(len(lessons), 10)
         for lesson in lessons:
             with self.subTest(lesson.name):
@@ -81,7 +81,7 @@ class Site(BrowserCase):
         self.judged(".cluster", "Done, after 4 events.")
 
     def test_a_guess_is_judged(self):
-        self.browser.open(SITE / "docs/lessons/08-failover-in-the-middle.html")
+        self.browser.open(SITE / "docs/tutorial/08-failover-in-the-middle.html")
         self.browser.click("document.querySelector('.guess [value=VIOLATED]')")
         self.judged(".guess", "Not so: it holds in all")
         self.browser.click("document.querySelector('.guess [value=holds]')")
@@ -90,7 +90,7 @@ class Site(BrowserCase):
     def test_nothing_needs_scrolling_sideways(self):
         for width in (390, 820, 1440):
             self.browser.look(width=width)
-            for name in ("index", "docs/findings", "docs/lessons/06-the-hand-over", "README"):
+            for name in ("index", "docs/findings", "docs/tutorial/06-the-hand-over", "README"):
                 with self.subTest(width=width, page=name):
                     self.browser.open(SITE / f"{name}.html")
                     self.assertEqual(self.browser.run("document.documentElement.scrollWidth"),

@@ -102,9 +102,9 @@ std::string random_procedure(const std::vector<std::string>& bystanders) {
   }
   return text + "faults:\n  - " +
          random_choice<std::string>({"{crash: any, restart: anytime}", "{crash: B, restart: never}",
-                              "{crash: A, power-loss: true, restart: anytime}", "{partition: [A, B]}",
-                              "{crash: any, restart: never}", "{partition: any, heals: never}",
-                              "{drop-reply: operator}"}) +
+                                     "{crash: A, power-loss: true, restart: anytime}",
+                                     "{partition: [A, B]}", "{crash: any, restart: never}",
+                                     "{partition: any, heals: never}", "{drop-reply: operator}"}) +
          "\n";
 }
 
@@ -113,8 +113,10 @@ std::string random_incident(const std::vector<std::string>& names) {
   std::string views, suppressed;
   for (const std::string& name : names) {
     std::string view;
-    if (random_chance(2)) view += "owners: {7: " + random_choice<std::string>({"A", "B", "none"}) + "}, ";
-    if (random_chance(3) && name != "A") view += fmt::format("epochs: {{A: {}}}, ", random_int(0, 60));
+    if (random_chance(2))
+      view += "owners: {7: " + random_choice<std::string>({"A", "B", "none"}) + "}, ";
+    if (random_chance(3) && name != "A")
+      view += fmt::format("epochs: {{A: {}}}, ", random_int(0, 60));
     if (name == "B" && random_chance(2)) view += "importing: {7: A}, ";
     if (name == "A" && random_chance(3)) view += "migrating: {7: B}, ";
     if (!view.empty()) views += "  " + name + ": {" + view.substr(0, view.size() - 2) + "}\n";
@@ -123,7 +125,9 @@ std::string random_incident(const std::vector<std::string>& names) {
     }
   }
   std::string text = views.empty() ? "" : "views:\n" + views;
-  if (!suppressed.empty()) text += "network: {suppress-heartbeats: [" + suppressed.substr(0, suppressed.size() - 2) + "]}\n";
+  if (!suppressed.empty())
+    text +=
+        "network: {suppress-heartbeats: [" + suppressed.substr(0, suppressed.size() - 2) + "]}\n";
   return text;
 }
 
@@ -133,21 +137,24 @@ std::string random_cluster() {
   std::vector<std::string> names = {"A", "B"};
   names.insert(names.end(), bystanders.begin(), bystanders.end());
   std::vector<int> epochs = {10, 20, 30, 40, 50};
-  std::string text = "title: random\ndialect: " +
-                     random_choice<std::string>({"redis-3.0", "redis-7.0", "redis-7.2", "valkey-8.0"}) +
-                     "\ncluster:\n";
+  std::string text =
+      "title: random\ndialect: " +
+      random_choice<std::string>({"redis-3.0", "redis-7.0", "redis-7.2", "valkey-8.0"}) +
+      "\ncluster:\n";
   for (const std::string& name : names) {
     const auto it = epochs.begin() + random_int(0, static_cast<int>(epochs.size()) - 1);
-    text +=
-        fmt::format("  {}: {{epoch: {}, slots: [{}anchor]}}\n", name, *it, name == "A" ? "7, " : "");
+    text += fmt::format("  {}: {{epoch: {}, slots: [{}anchor]}}\n", name, *it,
+                        name == "A" ? "7, " : "");
     epochs.erase(it);
   }
   const int kind = random_int(0, 4);
   if (kind != 0) text += kind < 3 ? random_procedure(bystanders) : random_incident(names);
   if (kind == 0) text += random_incident(names) + random_procedure(bystanders);
   return text +
-         "check:\n  always: [slot-has-owner, one-owner]\n  eventually-always: [views-agree, no-open-slots]\n"
-         "  sometimes: [conflicting-claims, epoch-collision]\nexpect: {slot-has-owner: holds, one-owner: holds, views-agree: "
+         "check:\n  always: [slot-has-owner, one-owner]\n  eventually-always: [views-agree, "
+         "no-open-slots]\n"
+         "  sometimes: [conflicting-claims, epoch-collision]\nexpect: {slot-has-owner: holds, "
+         "one-owner: holds, views-agree: "
          "holds, no-open-slots: holds, conflicting-claims: reached, epoch-collision: reached}\n";
 }
 

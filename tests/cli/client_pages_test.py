@@ -1,4 +1,4 @@
-"""Runs the examples of docs/clients unchanged. ./dev clients installs their libraries."""
+"""Runs the examples of docs/howto/clients unchanged. ./dev clients installs their libraries."""
 
 import os
 import re
@@ -9,7 +9,7 @@ import pytest
 
 from harness import ROOT
 
-PAGES = ROOT / "docs/clients"
+PAGES = ROOT / "docs/howto/clients"
 
 
 def run_example(slotlab, page, language, *interpreter):

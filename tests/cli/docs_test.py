@@ -118,7 +118,7 @@ def test_examples_are_found():
 
 
 def test_every_manual_statement_links_to_a_test():
-    page = ROOT / "docs/manual-coverage.md"
+    page = ROOT / "docs/internals/manual-coverage.md"
     rows = [
         l
         for l in page.read_text(encoding="utf-8").splitlines()
@@ -171,7 +171,7 @@ def test_dev_commands_and_presets_exist():
 
 
 def test_every_command_is_documented(slotlab):
-    page = (ROOT / "docs/verbs.md").read_text(encoding="utf-8")
+    page = (ROOT / "docs/reference/cli.md").read_text(encoding="utf-8")
     manual = (ROOT / "cli/man/slotlab.1").read_text(encoding="utf-8")
     for command in slotlab.list_commands():
         assert re.search(rf"(?m)^\| \[`{command} ?[^`]*`", page)
@@ -179,7 +179,7 @@ def test_every_command_is_documented(slotlab):
 
 
 def test_documented_exit_statuses(slotlab, tmp_path):
-    page = (ROOT / "docs/verbs.md").read_text(encoding="utf-8")
+    page = (ROOT / "docs/reference/cli.md").read_text(encoding="utf-8")
     wrong = "scenarios/manual/wrong-order.yaml"
     trace = tmp_path / "a.trace"
     for args, status in [
@@ -203,7 +203,7 @@ def test_documented_exit_statuses(slotlab, tmp_path):
 
 
 def test_documented_properties_and_faults_match_the_program(slotlab):
-    page = (ROOT / "docs/scenario-format.md").read_text(encoding="utf-8")
+    page = (ROOT / "docs/reference/scenario-format.md").read_text(encoding="utf-8")
     listed = json.loads(slotlab.run("list", "--json").stdout)
     tables = {"properties": ("property", "situation"), "faults": ("fault",)}
     for kind, heads in tables.items():
@@ -216,7 +216,7 @@ def test_documented_properties_and_faults_match_the_program(slotlab):
 
 def test_scenario_snippets_load(slotlab, tmp_path):
     """Each snippet replaces the same keys in the complete example at the top of the page."""
-    complete, *snippets = find_code_blocks(ROOT / "docs/scenario-format.md", "yaml")
+    complete, *snippets = find_code_blocks(ROOT / "docs/reference/scenario-format.md", "yaml")
     snippets += find_code_blocks(ROOT / "docs/howto/own-rule.md", "yaml")
     assert len(snippets) >= 6
     for snippet in [complete, *snippets]:

@@ -18,7 +18,9 @@ std::string read_wrong_order_scenario() {
 // Opens scenarios/manual/wrong-order.yaml.
 class PlaygroundTest : public testing::Test {
  protected:
-  PlaygroundTest() { data_ = send({{"op", "open"}, {"name", "wrong.yaml"}, {"text", read_wrong_order_scenario()}}); }
+  PlaygroundTest() {
+    data_ = send({{"op", "open"}, {"name", "wrong.yaml"}, {"text", read_wrong_order_scenario()}});
+  }
 
   Json send(const Json& request) { return Json::parse(api_.handle(request.dump())); }
   Json replay(const std::vector<std::string>& labels) {
@@ -27,9 +29,9 @@ class PlaygroundTest : public testing::Test {
   // Searches for a counterexample from the state after `prefix`.
   Json search(const std::vector<std::string>& prefix) {
     return send({{"op", "search"},
-                {"name", "wrong.yaml"},
-                {"text", read_wrong_order_scenario()},
-                {"run", replay(prefix).at("run")}});
+                 {"name", "wrong.yaml"},
+                 {"text", read_wrong_order_scenario()},
+                 {"run", replay(prefix).at("run")}});
   }
 
   PlaygroundApi api_;
@@ -37,7 +39,8 @@ class PlaygroundTest : public testing::Test {
 };
 
 TEST_F(PlaygroundTest, FindsReplaysSavesAndLoadsCounterexample) {
-  const Json found = send({{"op", "search"}, {"name", "wrong.yaml"}, {"text", read_wrong_order_scenario()}});
+  const Json found =
+      send({{"op", "search"}, {"name", "wrong.yaml"}, {"text", read_wrong_order_scenario()}});
   ASSERT_FALSE(found.contains("error")) << found;
   EXPECT_EQ(found.at("explanation").at("violation"), "slot 7 has no owner");
   const auto labels = found.at("labels").get<std::vector<std::string>>();
@@ -46,19 +49,21 @@ TEST_F(PlaygroundTest, FindsReplaysSavesAndLoadsCounterexample) {
 
   const Json saved = send({{"op", "save"}, {"run", replayed.at("run")}});
   const std::string text = saved.at("text").get<std::string>();
-  EXPECT_NE(text.find(read_wrong_order_scenario()), std::string::npos) << "must embed the original scenario";
+  EXPECT_NE(text.find(read_wrong_order_scenario()), std::string::npos)
+      << "must embed the original scenario";
   const Json loaded = send({{"op", "load"}, {"name", "run.trace"}, {"text", text}});
   EXPECT_EQ(loaded.at("run"), replayed.at("run"));
   EXPECT_EQ(loaded.at("text"), read_wrong_order_scenario());
 }
 
 const std::vector<std::string> kOpenSlotEvents = {"operator -> B: CLUSTER SETSLOT 7 IMPORTING A",
-                                          "operator -> A: CLUSTER SETSLOT 7 MIGRATING B"};
+                                                  "operator -> A: CLUSTER SETSLOT 7 MIGRATING B"};
 
 TEST_F(PlaygroundTest, SearchesFromCurrentState) {
   const Json from_start = search({});
   const auto all = from_start.at("labels").get<std::vector<std::string>>();
-  ASSERT_TRUE(std::equal(kOpenSlotEvents.begin(), kOpenSlotEvents.end(), all.begin())) << from_start;
+  ASSERT_TRUE(std::equal(kOpenSlotEvents.begin(), kOpenSlotEvents.end(), all.begin()))
+      << from_start;
   const Json from_prefix = search(kOpenSlotEvents);
   EXPECT_EQ(from_prefix.at("labels"), Json(std::vector(all.begin() + 2, all.end())));
   EXPECT_EQ(from_prefix.at("explanation").at("no_return").get<int>() + 2,
@@ -88,8 +93,10 @@ TEST_F(PlaygroundTest, ReplaysUnderAnotherDialect) {
     const auto apply_delta = [&](const Json& delta) {
       for (const Json& entry : delta.at("states")) states[entry.at(0)] = entry.at(1);
     };
-    apply_delta(send(
-        {{"op", "open"}, {"name", "wrong.yaml"}, {"text", read_wrong_order_scenario()}, {"dialect", dialect}}));
+    apply_delta(send({{"op", "open"},
+                      {"name", "wrong.yaml"},
+                      {"text", read_wrong_order_scenario()},
+                      {"dialect", dialect}}));
     const Json replayed = send({{"op", "replay"}, {"labels", steps}, {"ignore_payload", true}});
     apply_delta(replayed);
     EXPECT_EQ(replayed.at("run").size(), steps.size()) << replayed;
@@ -105,7 +112,8 @@ TEST_F(PlaygroundTest, ReplaysUnderAnotherDialect) {
 }
 
 TEST_F(PlaygroundTest, AllowsFaultsNotListedInScenario) {
-  const Json replayed = replay({"C crashes", "the links between A and B are partitioned", "C restarts"});
+  const Json replayed =
+      replay({"C crashes", "the links between A and B are partitioned", "C restarts"});
   ASSERT_TRUE(replayed.contains("run")) << replayed;
   const Json saved = send({{"op", "save"}, {"run", replayed.at("run")}});
   const Json loaded = send({{"op", "load"}, {"name", "run.trace"}, {"text", saved.at("text")}});

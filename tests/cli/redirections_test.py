@@ -1,4 +1,4 @@
-"""Checks the table in docs/redirections.md; --accept updates it.
+"""Checks the table in docs/reference/redirections.md; --accept updates it.
 
 For each scenario and client policy, a linear search finds the smallest bound for which
 bounded-redirects holds. A policy that can exceed MAX_REDIRECTS counts as unbounded.

@@ -31,17 +31,19 @@ sim::Fact next_step(const std::string& step) {
 }
 
 TEST(FormatEventChanges, ReportsUpdatedFactOnce) {
-  EXPECT_EQ(format_event_changes(make_event("x", {with_actor("A", sim::make_labelled_fact("owner of 7", "B"))},
-                               {with_actor("A", sim::make_labelled_fact("owner of 7", "A"))})),
+  EXPECT_EQ(format_event_changes(
+                make_event("x", {with_actor("A", sim::make_labelled_fact("owner of 7", "B"))},
+                           {with_actor("A", sim::make_labelled_fact("owner of 7", "A"))})),
             std::vector<std::string>{"A: owner of 7: B"});
 }
 
 TEST(FormatEventChanges, ReportsOnlyStatusOfCrashedActor) {
   const sim::Fact down{.actor = "A", .subject = "status", .value = "down", .text = "down"};
-  EXPECT_EQ(format_event_changes(make_event(
-                "A crashes",
-                {down, with_actor("A", sim::make_phrase_fact("current epoch", "0")), with_actor("B", sim::make_flag_fact("alone"))},
-                {with_actor("A", sim::make_phrase_fact("current epoch", "3"))})),
+  EXPECT_EQ(format_event_changes(
+                make_event("A crashes",
+                           {down, with_actor("A", sim::make_phrase_fact("current epoch", "0")),
+                            with_actor("B", sim::make_flag_fact("alone"))},
+                           {with_actor("A", sim::make_phrase_fact("current epoch", "3"))})),
             (std::vector<std::string>{"A: down", "B: alone"}));
 }
 
@@ -53,14 +55,16 @@ TEST(FormatEventChanges, OmitsRoutineProgress) {
 }
 
 TEST(FormatEventChanges, ReportsRemovedFact) {
-  EXPECT_EQ(format_event_changes(make_event("x", {}, {with_actor("A", sim::make_phrase_fact("migrating 7", "to B"))})),
+  EXPECT_EQ(format_event_changes(make_event(
+                "x", {}, {with_actor("A", sim::make_phrase_fact("migrating 7", "to B"))})),
             std::vector<std::string>{"A: no longer migrating 7 to B"});
 }
 
 TEST(FormatTimeline, AlignsChangesInOneColumn) {
   Timeline timeline;
-  timeline.events = {make_event("", {with_actor("B", sim::make_phrase_fact("importing 7", "from A"))}),
-                     make_event("A crashes", {with_actor("A", sim::make_flag_fact("down"))})};
+  timeline.events = {
+      make_event("", {with_actor("B", sim::make_phrase_fact("importing 7", "from A"))}),
+      make_event("A crashes", {with_actor("A", sim::make_flag_fact("down"))})};
   timeline.events[0].label = {.from = "operator", .to = "B", .description = "IMPORTING"};
   EXPECT_EQ(format_timeline(timeline),
             "  1  operator -> B  IMPORTING   B: importing 7 from A\n"
@@ -70,13 +74,15 @@ TEST(FormatTimeline, AlignsChangesInOneColumn) {
 TEST(FormatTimeline, NamesActingClient) {
   Timeline timeline;
   timeline.events = {make_event("")};
-  timeline.events[0].label = {.from = "clients", .instance = "c", .to = "B", .description = "GET foo"};
+  timeline.events[0].label = {
+      .from = "clients", .instance = "c", .to = "B", .description = "GET foo"};
   EXPECT_EQ(format_timeline(timeline), "  1  clients c -> B  GET foo\n");
 }
 
 TEST(FormatTimeline, PrintsOneChangePerLine) {
   Timeline timeline;
-  timeline.events = {make_event("A crashes", {sim::make_flag_fact("a: 1"), sim::make_flag_fact("b: 2")})};
+  timeline.events = {
+      make_event("A crashes", {sim::make_flag_fact("a: 1"), sim::make_flag_fact("b: 2")})};
   EXPECT_EQ(format_timeline(timeline),
             "  1  A crashes   a: 1\n"
             "                 b: 2\n");
@@ -99,10 +105,10 @@ TEST(FormatTimeline, ShowsCycleStart) {
   Timeline timeline;
   timeline.events = {make_event("one"), make_event("two", {sim::make_flag_fact("a: 1")})};
   timeline.cycle_start = 1;
-  EXPECT_EQ(format_timeline(timeline), "  1  one\n     cycle (repeats forever):\n  2  two   a: 1\n");
-  timeline.events.back().gained.clear();
   EXPECT_EQ(format_timeline(timeline),
-            "  1  one\n     this state then persists forever\n");
+            "  1  one\n     cycle (repeats forever):\n  2  two   a: 1\n");
+  timeline.events.back().gained.clear();
+  EXPECT_EQ(format_timeline(timeline), "  1  one\n     this state then persists forever\n");
 }
 
 TEST(FormatTimeline, PrintsErrorRepliesAndNotes) {

@@ -11,12 +11,12 @@
 #include <filesystem>
 #include <fstream>
 
-#include "models/analysis/fuzz/seed_search.h"
 #include "cli/program.h"
-#include "models/analysis/check/run_verdicts.h"
-#include "models/analysis/check/make_trace.h"
-#include "models/analysis/check/trace_replay.h"
 #include "models/analysis/check/check.h"
+#include "models/analysis/check/make_trace.h"
+#include "models/analysis/check/run_verdicts.h"
+#include "models/analysis/check/trace_replay.h"
+#include "models/analysis/fuzz/seed_search.h"
 #include "models/scenario/tree.h"
 #include "sim/explain/shrink.h"
 #include "tests/fuzz/random_scenarios.h"
@@ -35,8 +35,8 @@ void expect_agreement(const Verdicts& full, const Verdicts& other, const std::st
     const bool decided =
         full[p] != sim::Verdict::inconclusive && other[p] != sim::Verdict::inconclusive;
     if (decided && full[p] != other[p]) {
-      RC_FAIL(search_name + " reports " + verdict_name(other[p]) + " for property " + std::to_string(p) +
-              ", but the full search reports " + verdict_name(full[p]));
+      RC_FAIL(search_name + " reports " + verdict_name(other[p]) + " for property " +
+              std::to_string(p) + ", but the full search reports " + verdict_name(full[p]));
     }
   }
 }
@@ -48,10 +48,12 @@ void expect_replay(const CheckTarget& target, const Timeline& timeline,
   const sim::Trace trace = sim::parse_trace(text, "random.trace");
   const CheckTarget reloaded = load_trace_target(trace, SearchKind::full);
   const sim::Run run = resolve_trace_actions(*reloaded.space, trace, "random.trace");
-  const bool reproduced = result.modality == sim::Modality::sometimes
-                         ? evaluate_run(*reloaded.space, run)[property].event.has_value()
-                         : sim::extract_counterexample(*reloaded.space, run, property).has_value();
-  if (!reproduced) RC_FAIL("the trace for '" + result.name + "' does not reproduce the verdict:\n" + text);
+  const bool reproduced =
+      result.modality == sim::Modality::sometimes
+          ? evaluate_run(*reloaded.space, run)[property].event.has_value()
+          : sim::extract_counterexample(*reloaded.space, run, property).has_value();
+  if (!reproduced)
+    RC_FAIL("the trace for '" + result.name + "' does not reproduce the verdict:\n" + text);
 }
 
 Verdicts search_verdicts(const std::string& text, SearchKind kind) {
@@ -72,7 +74,8 @@ Verdicts search_verdicts(const std::string& text, SearchKind kind) {
 Verdicts random_search_verdicts(const std::string& text, std::size_t properties) {
   const CheckTarget target = parse_target("random.yaml", text, std::nullopt, SearchKind::exact);
   ProgressLine line(false);
-  const SeedSearchResult found = search_seeds(target, {.max_seeds = 20, .max_events = 100, .property = {}}, {}, line);
+  const SeedSearchResult found =
+      search_seeds(target, {.max_seeds = 20, .max_events = 100, .property = {}}, {}, line);
   Verdicts verdicts(properties, sim::Verdict::inconclusive);
   if (found.counterexample) verdicts[found.counterexample->property] = sim::Verdict::violated;
   return verdicts;
@@ -123,7 +126,8 @@ std::pair<std::size_t, std::size_t> token_at(const std::string& text, std::size_
 std::string mutate_scenario(const std::vector<std::string>& texts) {
   std::string text = texts[random_index(texts.size())];
   const std::string& other = texts[random_index(texts.size())];
-  for (std::size_t remaining = random_index(4) + 1; remaining > 0 && !text.empty() && !other.empty(); --remaining) {
+  for (std::size_t remaining = random_index(4) + 1;
+       remaining > 0 && !text.empty() && !other.empty(); --remaining) {
     const auto [begin, length] = token_at(text, random_index(text.size()));
     const auto [from, count] = token_at(other, random_index(other.size()));
     const std::size_t line = text.rfind('\n', begin) + 1;  // npos + 1 is 0
@@ -134,7 +138,8 @@ std::string mutate_scenario(const std::vector<std::string>& texts) {
         text.replace(begin, length, other, from, count);
         break;
       case 2:
-        text.replace(begin, length, format_alternatives({"0", "1", "254", "16383", "4294967295", "any", "[]"}));
+        text.replace(begin, length,
+                     format_alternatives({"0", "1", "254", "16383", "4294967295", "any", "[]"}));
         break;
       case 3:
         text.erase(begin, length);
@@ -155,14 +160,14 @@ std::string mutate_scenario(const std::vector<std::string>& texts) {
 
 using Argv = std::vector<std::string>;
 const std::vector<Argv> kCommandLines = {{"check", "--max-depth", "5"},
-                                   {"check", "--max-depth", "4", "--json"},
-                                   {"explain", "--max-depth", "5"},
-                                   {"find", "--seeds", "5", "--steps", "60"},
-                                   {"show", "--seed", "3", "--steps", "60"},
-                                   {"show", "--max-depth", "4", "--format", "html"},
-                                   {"crash-points", "--max-depth", "4"},
-                                   {"crash-points", "--max-depth", "4", "--orders"},
-                                   {"step", "--do", "play random 20 3; trace; view; check"}};
+                                         {"check", "--max-depth", "4", "--json"},
+                                         {"explain", "--max-depth", "5"},
+                                         {"find", "--seeds", "5", "--steps", "60"},
+                                         {"show", "--seed", "3", "--steps", "60"},
+                                         {"show", "--max-depth", "4", "--format", "html"},
+                                         {"crash-points", "--max-depth", "4"},
+                                         {"crash-points", "--max-depth", "4", "--orders"},
+                                         {"step", "--do", "play random 20 3; trace; view; check"}};
 
 // Arms or disarms a timer that kills the process after 10 s of CPU time.
 void set_cpu_limit(bool on) {

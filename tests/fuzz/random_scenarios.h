@@ -18,7 +18,8 @@ inline std::string random_element(std::vector<std::string> choices) {
 }
 
 // Returns at least `min_size` elements of `choices`, in random order.
-inline std::vector<std::string> random_subset(std::vector<std::string> choices, std::size_t min_size = 0) {
+inline std::vector<std::string> random_subset(std::vector<std::string> choices,
+                                              std::size_t min_size = 0) {
   for (std::size_t i = choices.size(); i > 1; --i) {
     std::swap(choices[i - 1], choices[*rc::gen::inRange<std::size_t>(0, i)]);
   }
@@ -37,13 +38,15 @@ class RandomScenarioBuilder {
   explicit RandomScenarioBuilder(bool all_features) : all_features_(all_features) {}
 
   std::string text() {
-    std::string text = "title: random\ndescription: nothing\ndialect: " + random_dialect() + "\n" + random_cluster();
+    std::string text = "title: random\ndescription: nothing\ndialect: " + random_dialect() + "\n" +
+                       random_cluster();
     text += one_in(8) ? random_tool() : random_steps();
     text += random_faults();
     if (*rc::gen::inRange(0, all_features_ ? 8 : 3) == 0) text += "network: {streams: 2}\n";
     if (one_in(8)) {
-      text += "servers: {failure-detection: true, max-false-suspicions: " + random_element({"0", "1"}) +
-              "}\n";
+      text +=
+          "servers: {failure-detection: true, max-false-suspicions: " + random_element({"0", "1"}) +
+          "}\n";
     }
     if (one_in(8)) text += random_clients();
     return text + random_checks();
@@ -72,11 +75,12 @@ class RandomScenarioBuilder {
     if (has_c_) text += "  C: " + epoch() + ", slots: [anchor]}\n";
     if (one_in(6)) text += "  R: {replica-of: " + random_element({"A", "B"}) + "}\n";
     if (one_in(5)) {
-      text += "views:\n  " +
-              random_element({"A: {owners: {7: B}}", "B: {owners: {7: none}}", "B: {importing: {7: A}}",
-                      "A: {migrating: {7: B}}", "B: {owners: {7: B}}", "A: {epochs: {B: 5}}",
-                      "B: {current-epoch: 9}", "A: {suspects: [B]}"}) +
-              "\n";
+      text +=
+          "views:\n  " +
+          random_element({"A: {owners: {7: B}}", "B: {owners: {7: none}}", "B: {importing: {7: A}}",
+                          "A: {migrating: {7: B}}", "B: {owners: {7: B}}", "A: {epochs: {B: 5}}",
+                          "B: {current-epoch: 9}", "A: {suspects: [B]}"}) +
+          "\n";
     }
     return text;
   }
@@ -107,7 +111,7 @@ class RandomScenarioBuilder {
     const std::string version = random_element({"3.0", "7.0", "8.0"});
     return "operator: {tool: " +
            random_element({"reshard " + version + ", slot: 7, from: A, to: B",
-                   "fix " + version + ", slot: 7"}) +
+                           "fix " + version + ", slot: 7"}) +
            ", may-abort: " + random_element({"true", "false"}) + "}\n";
   }
 
@@ -122,12 +126,13 @@ class RandomScenarioBuilder {
   }
 
   std::string random_faults() const {
-    std::vector<std::string> all = {"{crash: any, max: 1, restart: anytime",
-                                    "{crash: B, max: 1, restart: never",
-                                    "{crash: A, power-loss: true, max: 1, restart: anytime",
-                                    "{max: 1, partition: " + random_element({"[A, B]", "[A, [B, operator]]"}),
-                                    "{pause: B, max: 1",
-                                    "{drop-reply: operator, max: 1"};
+    std::vector<std::string> all = {
+        "{crash: any, max: 1, restart: anytime",
+        "{crash: B, max: 1, restart: never",
+        "{crash: A, power-loss: true, max: 1, restart: anytime",
+        "{max: 1, partition: " + random_element({"[A, B]", "[A, [B, operator]]"}),
+        "{pause: B, max: 1",
+        "{drop-reply: operator, max: 1"};
     std::string chosen;
     for (const std::string& fault : all) {
       if (*rc::gen::inRange(0, 4) == 0) chosen += "  - " + fault + random_window() + "}\n";
@@ -138,17 +143,23 @@ class RandomScenarioBuilder {
   // The key hashes to slot 7.
   static std::string random_clients() {
     return "clients:\n  sessions:\n    P: {program: [" +
-           join_with_commas(random_subset({"SET k68586 1", "GET k68586", "DEL k68586"}, 1)) + "]}\n";
+           join_with_commas(random_subset({"SET k68586 1", "GET k68586", "DEL k68586"}, 1)) +
+           "]}\n";
   }
 
   std::string random_checks() const {
-    if (!all_features_) return "check:\n  always: [slot-has-owner]\nexpect: {slot-has-owner: holds}\n";
-    const auto always = random_subset({"slot-has-owner", "one-owner", "unique-epochs", "no-orphaned-keys"}, 1);
-    const auto eventually_always = random_subset({"views-agree", "no-open-slots", "state-ok", "procedure-terminates"});
-    const auto sometimes = random_subset({"owner-changed", "procedure-done", "command-refused",
-                                    "operator-aborted", "conflicting-claims", "epoch-collision"});
+    if (!all_features_)
+      return "check:\n  always: [slot-has-owner]\nexpect: {slot-has-owner: holds}\n";
+    const auto always =
+        random_subset({"slot-has-owner", "one-owner", "unique-epochs", "no-orphaned-keys"}, 1);
+    const auto eventually_always =
+        random_subset({"views-agree", "no-open-slots", "state-ok", "procedure-terminates"});
+    const auto sometimes =
+        random_subset({"owner-changed", "procedure-done", "command-refused", "operator-aborted",
+                       "conflicting-claims", "epoch-collision"});
     std::string text = "check:\n  always: [" + join_with_commas(always) + "]\n";
-    if (!eventually_always.empty()) text += "  eventually-always: [" + join_with_commas(eventually_always) + "]\n";
+    if (!eventually_always.empty())
+      text += "  eventually-always: [" + join_with_commas(eventually_always) + "]\n";
     if (!sometimes.empty()) text += "  sometimes: [" + join_with_commas(sometimes) + "]\n";
     const bool has_leads_to = one_in(4);
     if (has_leads_to) text += "  leads-to: [{unowned: slot-has-owner}]\n";
@@ -168,6 +179,8 @@ class RandomScenarioBuilder {
 
 // Returns the text of a random scenario. `all_features` adds local views, replicas, keys, clients,
 // tools, fault windows, rule overrides and all property modalities.
-inline std::string random_scenario(bool all_features = false) { return RandomScenarioBuilder(all_features).text(); }
+inline std::string random_scenario(bool all_features = false) {
+  return RandomScenarioBuilder(all_features).text();
+}
 
 }  // namespace slotlab::generators

@@ -14,11 +14,11 @@
 #include <string>
 #include <vector>
 
-#include "models/repair/migration_jobs.h"
-#include "models/repair/pasted_output.h"
+#include "cli/report/itf.h"
 #include "models/analysis/conformance/transcript.h"
 #include "models/protocol/resp.h"
-#include "cli/report/itf.h"
+#include "models/repair/migration_jobs.h"
+#include "models/repair/pasted_output.h"
 #include "models/scenario/import.h"
 #include "models/scenario/load.h"
 #include "models/scenario/write.h"
@@ -84,10 +84,12 @@ void fuzz_pasted(std::string_view text) {
   cli::parse_pasted_output({kFile, std::string(text)}, out);
   const auto lines = static_cast<std::size_t>(std::ranges::count(text, '\n')) + 1;
   for (const cli::KeyCountReply& entry : out.keys) {
-    SIM_ASSERT(entry.line >= 1 && entry.line <= lines && entry.count && entry.slot < protocol::kSlots);
+    SIM_ASSERT(entry.line >= 1 && entry.line <= lines && entry.count &&
+               entry.slot < protocol::kSlots);
     SIM_ASSERT(!entry.has_all_names || entry.names.size() == *entry.count);
   }
-  for (const cli::ActiveMigration& move : cli::find_active_migrations(cli::parse_jobs(out.values))) {
+  for (const cli::ActiveMigration& move :
+       cli::find_active_migrations(cli::parse_jobs(out.values))) {
     SIM_ASSERT(!move.description.empty() && !move.job.slots.empty());
   }
 }
@@ -201,14 +203,10 @@ struct Reader {
   std::string_view name;
   void (*read)(std::string_view text);
 };
-constexpr Reader kReaders[] = {{"scenario", fuzz_scenario},
-                               {"trace", fuzz_trace},
-                               {"itf", fuzz_itf},
-                               {"dumps", fuzz_dumps},
-                               {"pasted", fuzz_pasted},
-                               {"transcript", fuzz_transcript},
-                               {"checkpoint", fuzz_checkpoint},
-                               {"requests", fuzz_requests}};
+constexpr Reader kReaders[] = {
+    {"scenario", fuzz_scenario},     {"trace", fuzz_trace},      {"itf", fuzz_itf},
+    {"dumps", fuzz_dumps},           {"pasted", fuzz_pasted},    {"transcript", fuzz_transcript},
+    {"checkpoint", fuzz_checkpoint}, {"requests", fuzz_requests}};
 const Reader* selected_reader = nullptr;
 
 }  // namespace

@@ -36,7 +36,8 @@ std::vector<std::string> read_seed_files(const std::vector<std::string>& directo
   for (const std::string& directory : directories) {
     const auto from = fs::path(SLOTLAB_SOURCE_DIR) / directory;
     for (const auto& entry : fs::recursive_directory_iterator(from)) {
-      if (entry.is_regular_file() && entry.file_size() <= kMaxInputBytes) files.push_back(entry.path());
+      if (entry.is_regular_file() && entry.file_size() <= kMaxInputBytes)
+        files.push_back(entry.path());
     }
   }
   std::ranges::sort(files);

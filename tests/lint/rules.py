@@ -17,7 +17,7 @@ LAYERS = {
     "models/backend": ["cluster", "simulated live", "serve"],
     "models/analysis": ["context", "check", "explain", "crash_points",
                         "fuzz tool_test conformance"],
-    "cli": ["exit_status interrupt mpi_context completion", "report", "web", "commands", "program",
+    "cli": ["exit_status interrupt mpi_context", "report", "web", "commands", "program",
             "main wasm"],
 }
 # In these directories, entries of the same layer may not include each other either.

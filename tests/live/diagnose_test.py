@@ -372,7 +372,7 @@ def hash_tag(key):
 
 
 def is_true(cluster, condition, slot):
-    """Evaluates a precondition as docs/json.md defines it."""
+    """Evaluates a precondition as docs/reference/json.md defines it."""
     node, value = cluster.node(condition["node"]), condition["value"]
     local_view = node.local_view()
     own = local_view[node.id]

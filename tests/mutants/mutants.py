@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Measures the mutation score of models/node; see docs/mutants.md.
+"""Measures the mutation score of models/node; see docs/internals/mutation-testing.md.
 
 Exit status: 0 if the whole sample was measured, whatever the score; 1 if reasons.toml is stale;
 2 if the measurement failed; 3 if --minutes ran out first.

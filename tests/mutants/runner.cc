@@ -18,8 +18,8 @@
 #include <map>
 #include <nlohmann/json.hpp>
 
-#include "models/analysis/conformance/conform.h"
 #include "cli/program.h"
+#include "models/analysis/conformance/conform.h"
 #include "tests/mutants/mutation.h"
 
 namespace slotlab {

@@ -153,7 +153,7 @@ class Counter : public Toy<Counter> {
   std::uint32_t phase() const override { return value_; }
   EventLabel describe_step(StepCode code) const override {
     return {.description = code == kCount ? "counts to " + std::to_string(value_ + 1)
-                                   : "saves " + std::to_string(value_)};
+                                          : "saves " + std::to_string(value_)};
   }
   std::uint32_t value() const { return value_; }
 
@@ -339,7 +339,8 @@ inline SystemSpec heartbeat_spec(const HeartbeatOptions& options = {}) {
       peers.push_back(id(j));
       spec.links.push_back({.from = id(i), .to = id(j), .max_in_flight = options.max_in_flight});
     }
-    spec.actors.push_back(std::make_shared<HeartbeatSender>(peers, options.delay, options.rearm_on_receive));
+    spec.actors.push_back(
+        std::make_shared<HeartbeatSender>(peers, options.delay, options.rearm_on_receive));
   }
   spec.faults = options.faults;
   return spec;

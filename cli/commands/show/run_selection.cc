@@ -2,12 +2,12 @@
 
 #include <fmt/format.h>
 
-#include "cli/report/explanation_report.h"
 #include "cli/interrupt.h"
-#include "sim/base/quantities.h"
-#include "models/analysis/check/run_verdicts.h"
+#include "cli/report/explanation_report.h"
 #include "models/analysis/check/make_trace.h"
+#include "models/analysis/check/run_verdicts.h"
 #include "models/analysis/check/trace_replay.h"
+#include "sim/base/quantities.h"
 #include "sim/behaviour/concretize.h"
 #include "sim/drive/timed.h"
 
@@ -19,7 +19,8 @@ constexpr std::uint64_t kMaxSelectionStates = 500'000;
 
 // Returns the length of the shortest prefix of `trace` that contains `events` events of the reduced
 // run. The reduction omits deliveries of inert messages.
-std::size_t to_concrete_position(const sim::Space& reduced, const sim::Trace& trace, std::size_t events) {
+std::size_t to_concrete_position(const sim::Space& reduced, const sim::Trace& trace,
+                                 std::size_t events) {
   std::size_t low = 0, high = trace.events.size();
   while (low < high) {
     const std::size_t middle = low + (high - low) / 2;
@@ -50,7 +51,7 @@ std::vector<PageExplanation::Ordering> extract_page_orderings(const Json& report
 }
 
 PageExplanation make_page_explanation(const CheckTarget& target, const ExplanationReport& report,
-                                 const sim::Trace& trace) {
+                                      const sim::Trace& trace) {
   PageExplanation page{.property = target.space->property_name(*report.property),
                        .violation = report.violation,
                        .cause = summarize_explanation(report),
@@ -58,14 +59,16 @@ PageExplanation make_page_explanation(const CheckTarget& target, const Explanati
                        .no_return = std::nullopt,
                        .orderings = extract_page_orderings(explanation_to_json(target, report))};
   // The explanation extends a trace that ends early, so the point of no return may lie beyond it.
-  if (report.explanation->given_length == 0 || report.explanation->point_of_no_return <= report.explanation->given_length) {
-    page.no_return = to_concrete_position(*target.space, trace, report.explanation->point_of_no_return);
+  if (report.explanation->given_length == 0 ||
+      report.explanation->point_of_no_return <= report.explanation->given_length) {
+    page.no_return =
+        to_concrete_position(*target.space, trace, report.explanation->point_of_no_return);
   }
   return page;
 }
 
-SelectedRun make_selected_run(const CheckTarget& target, const sim::Run& reduced, std::string property_name,
-                       std::string origin) {
+SelectedRun make_selected_run(const CheckTarget& target, const sim::Run& reduced,
+                              std::string property_name, std::string origin) {
   const std::unique_ptr<sim::Space> full = target.full_space();
   const sim::Run run = concretize(*target.space, *full, reduced);
   return {.trace = make_trace(target, "exhaustive", make_timeline(*full, run)),
@@ -77,16 +80,16 @@ SelectedRun make_selected_run(const CheckTarget& target, const sim::Run& reduced
 }  // namespace
 
 SelectedRun select_run(const CheckTarget& target, const std::optional<std::string>& property,
-                      SearchOptions search) {
+                       SearchOptions search) {
   if (!search.max_states) search.max_states = kMaxSelectionStates;
   const Interrupt interrupt;
   ProgressLine progress(true);
   const ExplanationReport report = explain_target(target, nullptr, property, search, progress);
   if (report.explanation) {
     const std::string property_name = target.space->property_name(*report.property);
-    SelectedRun selected =
-        make_selected_run(target, make_explained_run(report), property_name,
-                     fmt::format("a counterexample for '{}' with the fewest faults", property_name));
+    SelectedRun selected = make_selected_run(
+        target, make_explained_run(report), property_name,
+        fmt::format("a counterexample for '{}' with the fewest faults", property_name));
     selected.explanation = make_page_explanation(target, report, selected.trace);
     selected.verdict = sim::Verdict::violated;
     return selected;
@@ -98,7 +101,7 @@ SelectedRun select_run(const CheckTarget& target, const std::optional<std::strin
       results[*report.property].verdict == sim::Verdict::violated) {
     const sim::PropertyResult& result = results[*report.property];
     SelectedRun selected = make_selected_run(target, *result.run, result.name,
-                                    fmt::format("a counterexample for '{}'", result.name));
+                                             fmt::format("a counterexample for '{}'", result.name));
     selected.verdict = sim::Verdict::violated;
     return selected;
   }
@@ -109,7 +112,7 @@ SelectedRun select_run(const CheckTarget& target, const std::optional<std::strin
   SelectedRun selected =
       complete && witness != results.rend()
           ? make_selected_run(target, *witness->run, witness->name,
-                         fmt::format("a shortest witness for '{}'", witness->name))
+                              fmt::format("a shortest witness for '{}'", witness->name))
           : simulate_timed_run(target, 1, 200);
   const std::string result = !complete  ? "inconclusive: " + report.inconclusive_reason
                              : property ? fmt::format("'{}' is not violated", *property)
@@ -132,14 +135,15 @@ SelectedRun simulate_timed_run(const CheckTarget& target, std::uint64_t seed, st
   selected.trace.seed = seed;
   selected.trace.events = sim::trace_events(run, sim::Clock::virtual_time);
   selected.origin = fmt::format("a run in virtual time, seed {}, ended after {}: {}", seed,
-                              format_count(run.events, "event"), sim::to_text(run.stop_reason));
+                                format_count(run.events, "event"), sim::to_text(run.stop_reason));
   return selected;
 }
 
-std::optional<PageExplanation> explain_trace_for_page(const CheckTarget& target, const sim::Trace& trace,
-                                              const std::string& path,
-                                              const std::optional<std::string>& property,
-                                              const SearchOptions& search) {
+std::optional<PageExplanation> explain_trace_for_page(const CheckTarget& target,
+                                                      const sim::Trace& trace,
+                                                      const std::string& path,
+                                                      const std::optional<std::string>& property,
+                                                      const SearchOptions& search) {
   std::optional<std::string> violated = property;
   if (!violated && !trace.property.empty()) violated = trace.property;
   if (!violated) {

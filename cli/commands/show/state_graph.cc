@@ -4,8 +4,8 @@
 
 #include "cli/interrupt.h"
 #include "cli/report/progress.h"
-#include "sim/base/quantities.h"
 #include "models/analysis/check/trace_replay.h"
+#include "sim/base/quantities.h"
 #include "sim/behaviour/system_space.h"
 #include "sim/export/view_graph.h"
 
@@ -17,7 +17,7 @@ constexpr std::uint64_t kMaxDotStates = 50'000;  // default for --max-states
 }  // namespace
 
 StateGraph build_state_graph(const CheckTarget& target, const sim::Trace* trace,
-                       const SearchOptions& search) {
+                             const SearchOptions& search) {
   const Interrupt interrupt;
   ProgressLine line(true);
   sim::ExploreOptions options = make_explore_options(search, kMaxDotStates);
@@ -27,7 +27,7 @@ StateGraph build_state_graph(const CheckTarget& target, const sim::Trace* trace,
   if (!result.complete) {
     return {.dot = {},
             .error = fmt::format("the search was stopped by {} after {}", result.stopped_by,
-                                   format_count(result.states, "state"))};
+                                 format_count(result.states, "state"))};
   }
   sim::EventGraph graph;
   const bool has_faults = dynamic_cast<const sim::SystemSpace*>(target.space.get()) != nullptr;
@@ -43,8 +43,9 @@ StateGraph build_state_graph(const CheckTarget& target, const sim::Trace* trace,
       state = graph.target[view_options.run.back()];
     }
   }
-  return {.dot = sim::to_dot(sim::build_view_graph(*target.space, graph, view_options), target.title),
-          .error = {}};
+  return {
+      .dot = sim::to_dot(sim::build_view_graph(*target.space, graph, view_options), target.title),
+      .error = {}};
 }
 
 }  // namespace slotlab::cli

@@ -3,8 +3,8 @@
 
 #include <string>
 
-#include "models/analysis/check/target.h"
 #include "cli/commands/options.h"
+#include "models/analysis/check/target.h"
 #include "sim/trace/trace.h"
 
 namespace slotlab::cli {
@@ -17,6 +17,6 @@ struct StateGraph {
 // Builds the whole graph, or only the neighbourhood of `trace` if that is not null.
 // REQUIRES: `trace` replays on `target`.
 StateGraph build_state_graph(const CheckTarget& target, const sim::Trace* trace,
-                       const SearchOptions& search);
+                             const SearchOptions& search);
 
 }  // namespace slotlab::cli

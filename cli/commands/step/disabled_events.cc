@@ -16,9 +16,7 @@ namespace {
 
 constexpr std::size_t kMaxReasonLines = 8;
 
-sim::ActorId actor_id(std::size_t index) {
-  return sim::ActorId{static_cast<std::uint8_t>(index)};
-}
+sim::ActorId actor_id(std::size_t index) { return sim::ActorId{static_cast<std::uint8_t>(index)}; }
 
 const char* format_actor_status(sim::Status status) {
   switch (status) {
@@ -51,13 +49,15 @@ struct EventQuery {
 // Explains why `from` cannot reach `to`.
 std::string explain_unreachable(const EventQuery& context, sim::ActorId from, sim::ActorId to) {
   if (context.status(to) != sim::Status::up) {
-    return fmt::format("{} is {}", context.system().name(to), format_actor_status(context.status(to)));
+    return fmt::format("{} is {}", context.system().name(to),
+                       format_actor_status(context.status(to)));
   }
   return fmt::format("{} and {} are partitioned", context.system().name(from),
                      context.system().name(to));
 }
 
-std::string explain_disabled_step(const EventQuery& context, sim::ActorId id, const sim::EnabledStep& enabled) {
+std::string explain_disabled_step(const EventQuery& context, sim::ActorId id,
+                                  const sim::EnabledStep& enabled) {
   const sim::System& system = context.system();
   if (context.status(id) != sim::Status::up) {
     return fmt::format("{} is {}", system.name(id), format_actor_status(context.status(id)));
@@ -65,17 +65,19 @@ std::string explain_disabled_step(const EventQuery& context, sim::ActorId id, co
   if (enabled.budget != sim::kNoBudget) {
     const sim::StepBudget& budget = system.spec().step_budgets[enabled.budget];
     if (context.env().steps_used[enabled.budget] >= budget.max_count) {
-      return fmt::format("the scenario allows {} {}, and that budget is exhausted", budget.max_count,
-                         budget.name);
+      return fmt::format("the scenario allows {} {}, and that budget is exhausted",
+                         budget.max_count, budget.name);
     }
   }
   if (enabled.guard == sim::Guard::unreachable) {
     return fmt::format("{} is reachable", system.name(enabled.peer));
   }
-  if (enabled.guard == sim::Guard::can_send && system.is_connected(context.env(), id, enabled.peer)) {
+  if (enabled.guard == sim::Guard::can_send &&
+      system.is_connected(context.env(), id, enabled.peer)) {
     return "the link has reached the scenario's limit on messages in flight";
   }
-  if (enabled.also_reachable != sim::kNoActor && system.is_reachable(context.env(), id, enabled.peer)) {
+  if (enabled.also_reachable != sim::kNoActor &&
+      system.is_reachable(context.env(), id, enabled.peer)) {
     return explain_unreachable(context, id, enabled.also_reachable);
   }
   return explain_unreachable(context, id, enabled.peer);
@@ -109,40 +111,45 @@ void report_disabled_deliveries(EventQuery& context) {
       if (!context.matches(label)) continue;
       if (context.status(spec.to) != sim::Status::up) {
         context.add_reason(label, fmt::format("{} is {}", context.system().name(spec.to),
-                                        format_actor_status(context.status(spec.to))));
+                                              format_actor_status(context.status(spec.to))));
       } else if (i > 0) {
-        context.add_reason(label, fmt::format("{} sent before it on the same link must arrive first",
-                                        format_count(i, "message")));
+        context.add_reason(label,
+                           fmt::format("{} sent before it on the same link must arrive first",
+                                       format_count(i, "message")));
       }
     }
   }
 }
 
 // Explains why the fault cannot be injected at `target` although its rule is active.
-std::string explain_invalid_fault_target(const EventQuery& context, const sim::FaultRule& rule, std::size_t target) {
+std::string explain_invalid_fault_target(const EventQuery& context, const sim::FaultRule& rule,
+                                         std::size_t target) {
   if (!rule.pairs.empty()) return "the links are already partitioned";
   const sim::ActorId id = rule.actors[target];
   if (context.status(id) != sim::Status::up) {
-    return fmt::format("{} is already {}", context.system().name(id), format_actor_status(context.status(id)));
+    return fmt::format("{} is already {}", context.system().name(id),
+                       format_actor_status(context.status(id)));
   }
   return fmt::format("{} has no remaining steps to abort", context.system().name(id));
 }
 
-std::string explain_disabled_fault(const EventQuery& context, std::size_t rule_index, std::size_t target) {
+std::string explain_disabled_fault(const EventQuery& context, std::size_t rule_index,
+                                   std::size_t target) {
   const sim::FaultRule& rule = context.system().spec().faults[rule_index];
   if (context.env().faults_used[rule_index] >= rule.max_count) {
-    return fmt::format("the scenario allows {} {}, and that budget is exhausted", rule.max_count, rule.name);
+    return fmt::format("the scenario allows {} {}, and that budget is exhausted", rule.max_count,
+                       rule.name);
   }
   if (rule.window) {
     const std::uint32_t phase = context.world.actor(rule.window->actor).phase();
     const std::string& actor_name = context.system().name(rule.window->actor);
     if (phase < rule.window->first) {
-      return fmt::format("too early: the scenario allows \"{}\", and {} has not reached that step", rule.name,
-                         actor_name);
+      return fmt::format("too early: the scenario allows \"{}\", and {} has not reached that step",
+                         rule.name, actor_name);
     }
     if (phase > rule.window->last) {
-      return fmt::format("too late: the scenario allows \"{}\", and {} has passed that step", rule.name,
-                         actor_name);
+      return fmt::format("too late: the scenario allows \"{}\", and {} has passed that step",
+                         rule.name, actor_name);
     }
   }
   return explain_invalid_fault_target(context, rule, target);
@@ -169,16 +176,18 @@ void report_disabled_recoveries(EventQuery& context) {
     const std::string label = context.system().describe_fault(restart).text();
     if (!context.matches(label) || context.world.is_enabled(restart)) continue;
     const sim::Status status = context.status(actor_id(a));
-    context.add_reason(label, status == sim::Status::permanently_down
-                            ? fmt::format("{} is permanently down: the scenario allows no restart",
-                                          context.system().name(actor_id(a)))
-                            : fmt::format("{} is {}, not down", context.system().name(actor_id(a)),
-                                          format_actor_status(status)));
+    context.add_reason(label,
+                       status == sim::Status::permanently_down
+                           ? fmt::format("{} is permanently down: the scenario allows no restart",
+                                         context.system().name(actor_id(a)))
+                           : fmt::format("{} is {}, not down", context.system().name(actor_id(a)),
+                                         format_actor_status(status)));
   }
 }
 
 // Searches breadth-first for the shortest path to an event that matches `query`, and formats it.
-std::string describe_enabling_path(const sim::World& from, const std::string& query, std::size_t max_states) {
+std::string describe_enabling_path(const sim::World& from, const std::string& query,
+                                   std::size_t max_states) {
   struct Visit {
     sim::World world;
     std::vector<std::string> path;
@@ -228,8 +237,8 @@ bool matches_keywords(const std::string& label, const std::string& query) {
   return true;
 }
 
-std::vector<std::string> explain_disabled_events(const StepSession& session, const std::string& query,
-                                 std::size_t max_states) {
+std::vector<std::string> explain_disabled_events(const StepSession& session,
+                                                 const std::string& query, std::size_t max_states) {
   EventQuery context{session.world(), query, {}};
   for (const sim::Action action : session.world().enabled_actions()) {
     const std::string label = session.world().describe(action).text();
@@ -251,7 +260,8 @@ std::vector<std::string> explain_disabled_events(const StepSession& session, con
     context.lines.resize(kMaxReasonLines);
     context.lines.push_back(fmt::format("and {} more; add keywords to narrow the list", more));
   }
-  if (!any_enabled) context.lines.push_back(describe_enabling_path(session.world(), query, max_states));
+  if (!any_enabled)
+    context.lines.push_back(describe_enabling_path(session.world(), query, max_states));
   return context.lines;
 }
 

@@ -16,7 +16,8 @@ bool matches_keywords(const std::string& label, const std::string& query);
 
 // Returns a line for each event that matches `query`, stating that it is enabled or why it is not.
 // If none is enabled, also searches up to `max_states` states for a path that enables one.
-std::vector<std::string> explain_disabled_events(const StepSession& session, const std::string& query,
-                                 std::size_t max_states = 3000);
+std::vector<std::string> explain_disabled_events(const StepSession& session,
+                                                 const std::string& query,
+                                                 std::size_t max_states = 3000);
 
 }  // namespace slotlab::cli

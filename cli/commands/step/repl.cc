@@ -6,11 +6,11 @@
 #include <optional>
 #include <sstream>
 
-#include "sim/base/quantities.h"
-#include "models/analysis/check/make_trace.h"
 #include "cli/commands/step/disabled_events.h"
-#include "sim/base/suggestion.h"
+#include "models/analysis/check/make_trace.h"
 #include "sim/base/input_error.h"
+#include "sim/base/quantities.h"
+#include "sim/base/suggestion.h"
 #include "sim/base/text.h"
 
 namespace slotlab::cli {
@@ -20,8 +20,8 @@ constexpr std::size_t kMaxListedEvents = 24;  // The `list` command has no limit
 constexpr std::uint64_t kMaxPlayEvents = 100'000;
 
 const std::vector<std::string> kReplCommands = {"take", "list",    "back",  "goto",  "play", "view",
-                                            "show", "changed", "trace", "check", "why",  "save",
-                                            "mark", "go",      "marks", "help",  "quit"};
+                                                "show", "changed", "trace", "check", "why",  "save",
+                                                "mark", "go",      "marks", "help",  "quit"};
 
 constexpr const char* kReplHelp =
     "  NUMBER                       Execute the event with this number\n"
@@ -42,12 +42,16 @@ constexpr const char* kReplHelp =
 
 ReplResult repl_output(std::string text) { return {.text = std::move(text)}; }
 
-ReplResult repl_error(const std::string& message) { return {.text = message + "\n", .failed = true}; }
+ReplResult repl_error(const std::string& message) {
+  return {.text = message + "\n", .failed = true};
+}
 
 std::string text_after(const std::string& line, const std::string& first) {
   const std::size_t begin = line.find(first) + first.size();
   const std::size_t position = line.find_first_not_of(" \t", begin);
-  return position == std::string::npos ? "" : line.substr(position, line.find_last_not_of(" \t\r") + 1 - position);
+  return position == std::string::npos
+             ? ""
+             : line.substr(position, line.find_last_not_of(" \t\r") + 1 - position);
 }
 
 // Returns a suffix such as ": slot 7 has no owner", or "" if the property gives no detail.
@@ -86,11 +90,13 @@ std::string Repl::format_position() const {
   const TimelineEvent& event = session_.history().events[session_.position() - 1];
   std::string text = fmt::format("event {}: {}\n", session_.position(), event.label.text());
   for (const std::string& line : format_event_changes(event)) text += "    " + line + "\n";
-  for (const auto& reply : select_notable_replies(event)) text += "    " + format_timeline_reply(reply) + "\n";
+  for (const auto& reply : select_notable_replies(event))
+    text += "    " + format_timeline_reply(reply) + "\n";
   for (const std::string& line : event.notes) text += "    (" + line + ")\n";
   if (session_.history_size() > session_.position()) {
     text += fmt::format("    ({} to redo: goto {})\n",
-                        format_count(session_.history_size() - session_.position(), "event"), session_.history_size());
+                        format_count(session_.history_size() - session_.position(), "event"),
+                        session_.history_size());
   }
   return text;
 }
@@ -102,7 +108,8 @@ std::string Repl::format_property_changes(const std::vector<bool>& before) const
     if (values[i] == before[i]) continue;
     const sim::Property& property = session_.target().properties[i];
     const std::string detail = values[i] ? "" : format_violation_suffix(property, session_.world());
-    text += fmt::format("    {} is now {}{}\n", property.name, values[i] ? "true" : "false", detail);
+    text +=
+        fmt::format("    {} is now {}{}\n", property.name, values[i] ? "true" : "false", detail);
   }
   return text;
 }
@@ -119,8 +126,8 @@ std::string Repl::format_property_values() const {
 }
 
 std::string Repl::format_banner() const {
-  return fmt::format("{}, {}\n{}{}", session_.target().title, session_.target().dialect, format_position(),
-                     format_enabled_events(false));
+  return fmt::format("{}, {}\n{}{}", session_.target().title, session_.target().dialect,
+                     format_position(), format_enabled_events(false));
 }
 
 ReplResult Repl::take_by_number(const std::string& number) {
@@ -128,8 +135,8 @@ ReplResult Repl::take_by_number(const std::string& number) {
   const auto n = read_number<std::uint64_t>(number);
   if (!n || *n < 1 || *n > enabled.size()) {
     return repl_error(enabled.empty() ? "no event is enabled; use 'back' to undo the last one"
-                                  : fmt::format("there is no event {}, expected 1 to {}", number,
-                                                enabled.size()));
+                                      : fmt::format("there is no event {}, expected 1 to {}",
+                                                    number, enabled.size()));
   }
   return take(enabled[*n - 1]);
 }
@@ -137,7 +144,8 @@ ReplResult Repl::take_by_number(const std::string& number) {
 ReplResult Repl::take(sim::Action action) {
   const std::vector<bool> before = session_.evaluate_properties();
   session_.take(action);
-  return repl_output(format_position() + format_property_changes(before) + format_enabled_events(false));
+  return repl_output(format_position() + format_property_changes(before) +
+                     format_enabled_events(false));
 }
 
 // Selects an event by keywords, which are more stable in scripts than list positions. If several
@@ -156,12 +164,13 @@ ReplResult Repl::take_by_keywords(const std::string& query) {
   if (exact_matches.size() == 1) return take(exact_matches.front());
   if (matches.size() == 1) return take(matches.front());
   if (matches.empty()) {
-    return repl_error(fmt::format("no enabled event matches '{0}'; use 'why {0}' for the reason", query));
+    return repl_error(
+        fmt::format("no enabled event matches '{0}'; use 'why {0}' for the reason", query));
   }
   std::string list;
   for (const sim::Action action : matches) list += "\n    " + format_action(action);
   return repl_error(fmt::format("{} match '{}'; add keywords to select one:{}",
-                           format_count(matches.size(), "enabled event"), query, list));
+                                format_count(matches.size(), "enabled event"), query, list));
 }
 
 ReplResult Repl::back(const Args& args) {
@@ -169,7 +178,8 @@ ReplResult Repl::back(const Args& args) {
       args.size() == 1 ? std::optional<std::uint64_t>(1) : read_number<std::uint64_t>(args[1]);
   if (args.size() > 2 || !n) return repl_error("expected back [N]");
   if (*n > session_.position()) {
-    return repl_error(fmt::format("only {} can be undone", format_count(session_.position(), "event")));
+    return repl_error(
+        fmt::format("only {} can be undone", format_count(session_.position(), "event")));
   }
   session_.go_to(session_.position() - static_cast<std::size_t>(*n));
   return repl_output(format_position() + format_enabled_events(false));
@@ -179,8 +189,9 @@ ReplResult Repl::go_to(const Args& args) {
   const auto n = args.size() == 2 ? read_number<std::uint64_t>(args[1]) : std::nullopt;
   if (!n) return repl_error("expected goto N");
   if (*n > session_.history_size()) {
-    return repl_error(fmt::format("the trace has {}, expected 0 to {}", format_count(session_.history_size(), "event"),
-                             session_.history_size()));
+    return repl_error(fmt::format("the trace has {}, expected 0 to {}",
+                                  format_count(session_.history_size(), "event"),
+                                  session_.history_size()));
   }
   session_.go_to(static_cast<std::size_t>(*n));
   return repl_output(format_position() + format_enabled_events(false));
@@ -210,8 +221,8 @@ ReplResult Repl::play(const Args& args) {
     text += fmt::format("{:>4}  {}\n", i + 1, event.label.text());
     for (const std::string& line : changes) text += fmt::format("        {}\n", line);
   }
-  text +=
-      fmt::format("simulated {}; events without effect are omitted\n", format_count(executed, "event"));
+  text += fmt::format("simulated {}; events without effect are omitted\n",
+                      format_count(executed, "event"));
   return repl_output(text + format_property_changes(before) + format_enabled_events(false));
 }
 
@@ -221,7 +232,8 @@ ReplResult Repl::view(const Args& args) const {
   if (args.size() == 2) {
     const auto& names = session_.target().system->spec().names;
     if (std::find(names.begin(), names.end(), args[1]) == names.end()) {
-      return repl_error(fmt::format("unknown actor '{}'{}", args[1], format_name_hint(args[1], names)));
+      return repl_error(
+          fmt::format("unknown actor '{}'{}", args[1], format_name_hint(args[1], names)));
     }
   }
   std::string text, last, down;
@@ -240,7 +252,8 @@ ReplResult Repl::why(const std::string& query) const {
     return repl_error("expected why KEYWORDS, for example 'why B crashes' or 'why NODE B'");
   }
   std::string text;
-  for (const std::string& line : explain_disabled_events(session_, query)) text += "  " + line + "\n";
+  for (const std::string& line : explain_disabled_events(session_, query))
+    text += "  " + line + "\n";
   return repl_output(text);
 }
 
@@ -260,14 +273,15 @@ ReplResult Repl::save(const Args& args) const {
   } catch (const InputError& error) {
     return repl_error(error.what());
   }
-  return repl_output(fmt::format("saved {}: slotlab show {}\n", format_count(trace.events.size(), "event"),
-                          shell_quote(args[1])));
+  return repl_output(fmt::format("saved {}: slotlab show {}\n",
+                                 format_count(trace.events.size(), "event"), shell_quote(args[1])));
 }
 
 ReplResult Repl::set_bookmark(const Args& args) {
   if (args.size() != 2) return repl_error("expected mark NAME");
   session_.set_bookmark(args[1]);
-  return repl_output(fmt::format("bookmark '{}' set after {}\n", args[1], format_count(session_.position(), "event")));
+  return repl_output(fmt::format("bookmark '{}' set after {}\n", args[1],
+                                 format_count(session_.position(), "event")));
 }
 
 ReplResult Repl::go_to_bookmark(const Args& args) {
@@ -275,9 +289,10 @@ ReplResult Repl::go_to_bookmark(const Args& args) {
   if (!session_.go_to_bookmark(args[1])) {
     std::vector<std::string> names;
     for (const auto& [name, position] : session_.bookmarks()) names.push_back(name);
-    return repl_error(names.empty() ? fmt::format("unknown bookmark '{}'; set one with 'mark NAME'", args[1])
-                               : fmt::format("unknown bookmark '{}'{}", args[1],
-                                             format_name_hint(args[1], names)));
+    return repl_error(
+        names.empty()
+            ? fmt::format("unknown bookmark '{}'; set one with 'mark NAME'", args[1])
+            : fmt::format("unknown bookmark '{}'{}", args[1], format_name_hint(args[1], names)));
   }
   return repl_output(format_position() + format_enabled_events(false));
 }
@@ -299,7 +314,8 @@ ReplResult Repl::execute(const std::string& line) {
   if (command == "save") return save(args);
   if (command == "mark") return set_bookmark(args);
   if (command == "go") return go_to_bookmark(args);
-  if (std::find(kReplCommands.begin(), kReplCommands.end(), command) != kReplCommands.end() && args.size() > 1) {
+  if (std::find(kReplCommands.begin(), kReplCommands.end(), command) != kReplCommands.end() &&
+      args.size() > 1) {
     return repl_error(fmt::format("{} takes no arguments", command));
   }
   if (command == "list") return repl_output(format_enabled_events(true));
@@ -319,7 +335,8 @@ ReplResult Repl::execute(const std::string& line) {
     }
     return repl_output(text.empty() ? "no bookmarks\n" : text);
   }
-  return repl_error(fmt::format("unknown command '{}'{}", command, format_name_hint(command, kReplCommands)));
+  return repl_error(
+      fmt::format("unknown command '{}'{}", command, format_name_hint(command, kReplCommands)));
 }
 
 }  // namespace slotlab::cli

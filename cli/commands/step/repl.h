@@ -10,7 +10,7 @@
 namespace slotlab::cli {
 
 struct ReplResult {
-  std::string text;  // newline-terminated output
+  std::string text;     // newline-terminated output
   bool failed = false;  // if true, `text` is the error message
   bool quit = false;
 };
@@ -38,7 +38,7 @@ class Repl {
   ReplResult go_to_bookmark(const Args& args);
   ReplResult set_bookmark(const Args& args);
 
-  std::string format_position() const;  // the last event and its effects
+  std::string format_position() const;                // the last event and its effects
   std::string format_enabled_events(bool all) const;  // numbered; truncated unless `all`
   std::string format_property_changes(const std::vector<bool>& before) const;
   std::string format_property_values() const;

@@ -72,7 +72,8 @@ void StepSession::restart_at(const std::vector<sim::Action>& actions, std::size_
   actions_.clear();
   history_.events.clear();
   position_ = 0;
-  for (const sim::Action action : actions) record(world_.take(action, sim::TraceLevel::local_views));
+  for (const sim::Action action : actions)
+    record(world_.take(action, sim::TraceLevel::local_views));
   go_to(n);
 }
 

@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "models/analysis/check/timeline.h"
 #include "models/analysis/check/target.h"
+#include "models/analysis/check/timeline.h"
 #include "sim/system/world.h"
 
 namespace slotlab::cli {
@@ -22,9 +22,9 @@ class StepSession {
 
   const CheckTarget& target() const { return target_; }
   const sim::World& world() const { return world_; }
-  std::size_t position() const { return position_; }  // number of events executed
+  std::size_t position() const { return position_; }                   // number of events executed
   std::size_t history_size() const { return history_.events.size(); }  // includes undone events
-  const Timeline& history() const { return history_; }  // includes undone events
+  const Timeline& history() const { return history_; }                 // includes undone events
 
   // Executes `action` and discards any undone events. REQUIRES: `action` is enabled.
   void take(sim::Action action);

@@ -8,9 +8,9 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
-#include "sim/base/quantities.h"
 #include "models/analysis/check/validation.h"
 #include "sim/base/input_error.h"
+#include "sim/base/quantities.h"
 #include "sim/behaviour/concretize.h"
 #include "sim/behaviour/system_space.h"
 
@@ -27,8 +27,8 @@ std::string make_checkpoint_identity(const CheckTarget& target) {
     text += fmt::format(", without {}", fmt::join(target.pruned_nodes, ", "));
   }
   if (target.scenario_text.empty()) return text;
-  return text + fmt::format(", text {:016x}", XXH3_64bits(target.scenario_text.data(),
-                                                          target.scenario_text.size()));
+  return text + fmt::format(", text {:016x}",
+                            XXH3_64bits(target.scenario_text.data(), target.scenario_text.size()));
 }
 
 // The default limit counts states, so that results are equal on every machine. Any explicit limit
@@ -36,13 +36,13 @@ std::string make_checkpoint_identity(const CheckTarget& target) {
 std::uint64_t choose_default_max_states(const CheckTarget& target, const SearchOptions& options) {
   const sim::Budget& budget = options.budget;
   const bool has_limit = options.max_states || options.max_depth || options.checkpoint ||
-                    options.resume || budget.max_memory_bytes != 0 || budget.max_seconds > 0;
+                         options.resume || budget.max_memory_bytes != 0 || budget.max_seconds > 0;
   return has_limit || target.system == nullptr ? UINT64_MAX : kDefaultMaxStates;
 }
 
 // Appends the limits in `options` to the scenario's bounds, since both restrict the search.
 void add_option_bounds(const SearchOptions& options, std::uint64_t default_max_states,
-                    sim::ExploreResult& result) {
+                       sim::ExploreResult& result) {
   const auto add = [&](const std::string& name, const char* reason) {
     result.bounds.push_back({.name = name, .hit = result.stopped_by == reason});
   };
@@ -56,7 +56,8 @@ void add_option_bounds(const SearchOptions& options, std::uint64_t default_max_s
   if (budget.max_seconds > 0) add(fmt::format("{:.0f} s", budget.max_seconds), "time");
 }
 
-sim::Verdict combine_verdicts(const CheckTarget& target, const std::vector<sim::PropertyResult>& properties) {
+sim::Verdict combine_verdicts(const CheckTarget& target,
+                              const std::vector<sim::PropertyResult>& properties) {
   sim::Verdict verdict = sim::Verdict::holds;
   for (const sim::PropertyResult& property : properties) {
     if (!target.must_reach && property.modality == sim::Modality::sometimes) continue;
@@ -93,7 +94,8 @@ void compare_with_expected(const std::vector<sim::Verdict>& expected, CheckResul
   result.as_expected = result.status == Status::passed;
 }
 
-std::optional<Timeline> make_property_timeline(const CheckTarget& target, const sim::PropertyResult& property) {
+std::optional<Timeline> make_property_timeline(const CheckTarget& target,
+                                               const sim::PropertyResult& property) {
   if (!property.run) return std::nullopt;
   if (target.system) return make_timeline(target.system, *property.run);
   return make_timeline(*target.full_space(), *property.run);
@@ -183,9 +185,10 @@ void require_coverage(const CheckTarget& target, sim::ExploreResult& result) {
 }
 
 CheckResult check_target(CheckTarget& target, const SearchOptions& options,
-                const AnalysisContext& context) {
+                         const AnalysisContext& context) {
   if (target.reduced) {
-    auto validated = validate_reduced_result(target, check_target(*target.reduced, options, context));
+    auto validated =
+        validate_reduced_result(target, check_target(*target.reduced, options, context));
     if (validated) {
       target.settings = target.reduced->settings;
       validated->assumptions.push_back({"pruned-nodes", "pruned: " + target.pruned_description});

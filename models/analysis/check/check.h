@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "models/analysis/check/timeline.h"
 #include "models/analysis/check/target.h"
+#include "models/analysis/check/timeline.h"
 #include "models/analysis/context.h"
 #include "sim/explorer.h"
 
@@ -48,7 +48,7 @@ void require_coverage(const CheckTarget& target, sim::ExploreResult& result);
 // instead and validates its traces on the full cluster. If validation fails, discards the reduction
 // and explores the full cluster.
 CheckResult check_target(CheckTarget& target, const SearchOptions& options,
-                const AnalysisContext& context = {});
+                         const AnalysisContext& context = {});
 
 // Returns "holds", "violated" or "inconclusive".
 const char* verdict_name(sim::Verdict verdict);

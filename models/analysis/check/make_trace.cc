@@ -11,7 +11,8 @@ sim::Trace make_empty_trace(const CheckTarget& target, const std::string& driver
   return trace;
 }
 
-sim::Trace make_trace(const CheckTarget& target, const std::string& driver, const Timeline& timeline) {
+sim::Trace make_trace(const CheckTarget& target, const std::string& driver,
+                      const Timeline& timeline) {
   sim::Trace trace = make_empty_trace(target, driver);
   for (const TimelineEvent& event : timeline.events) {
     trace.events.push_back({.at = {}, .label = event.label.text()});

@@ -12,7 +12,8 @@ namespace slotlab {
 sim::Trace make_empty_trace(const CheckTarget& target, const std::string& driver);
 
 // Returns a trace with the events of `timeline`, without timestamps.
-sim::Trace make_trace(const CheckTarget& target, const std::string& driver, const Timeline& timeline);
+sim::Trace make_trace(const CheckTarget& target, const std::string& driver,
+                      const Timeline& timeline);
 
 // Returns the trace of find_reported_property(result), if there is one.
 std::optional<sim::Trace> make_trace(const CheckTarget& target, const CheckResult& result);

@@ -2,7 +2,8 @@
 
 namespace slotlab {
 
-sim::ExploreOptions make_explore_options(const SearchOptions& search, std::uint64_t default_max_states) {
+sim::ExploreOptions make_explore_options(const SearchOptions& search,
+                                         std::uint64_t default_max_states) {
   sim::ExploreOptions explore;
   explore.threads = search.threads;
   explore.budget = search.budget;

@@ -13,27 +13,29 @@ namespace slotlab {
 
 enum class SearchKind : std::uint8_t {
   exact,  // Drops inert messages, which can no longer change their receiver.
-  full,  // No reduction; for tests and models with published state counts.
+  full,   // No reduction; for tests and models with published state counts.
 };
 // User-visible names, indexed by SearchKind.
 inline constexpr std::array<const char*, 2> kSearchKinds = {"exact", "full"};
-constexpr const char* search_kind_name(SearchKind kind) { return kSearchKinds[static_cast<std::size_t>(kind)]; }
+constexpr const char* search_kind_name(SearchKind kind) {
+  return kSearchKinds[static_cast<std::size_t>(kind)];
+}
 
 struct SearchOptions {
-  unsigned threads = 1;  // 1 to 64.
-  std::optional<SearchKind> kind;  // For the default, see load_target().
+  unsigned threads = 1;                    // 1 to 64.
+  std::optional<SearchKind> kind;          // For the default, see load_target().
   std::optional<std::uint32_t> max_depth;  // In events from the initial state.
   std::optional<std::uint64_t> max_states;
-  sim::Budget budget;  // Shared by all searches that use these options.
-  std::optional<std::string> spill;  // Directory for frontier states that exceed memory.
+  sim::Budget budget;                     // Shared by all searches that use these options.
+  std::optional<std::string> spill;       // Directory for frontier states that exceed memory.
   std::optional<std::string> checkpoint;  // Checkpoint file to write.
-  double checkpoint_seconds = 60;  // Interval between checkpoints.
-  std::optional<std::string> resume;  // Checkpoint file to resume from.
+  double checkpoint_seconds = 60;         // Interval between checkpoints.
+  std::optional<std::string> resume;      // Checkpoint file to resume from.
 };
 
 // Converts to the options of sim::explore(). `default_max_states` applies if `search` has no state
 // limit.
 sim::ExploreOptions make_explore_options(const SearchOptions& search,
-                                    std::uint64_t default_max_states = UINT64_MAX);
+                                         std::uint64_t default_max_states = UINT64_MAX);
 
 }  // namespace slotlab

@@ -33,7 +33,7 @@ RunMonitor::RunMonitor(const sim::Space& space) {
 }
 
 void RunMonitor::record(std::size_t property, bool holds, std::size_t events,
-                          const std::function<std::string()>& explain) {
+                        const std::function<std::string()>& explain) {
   RunVerdict& verdict = verdicts_[property];
   const bool always = verdict.modality == sim::Modality::always;
   const bool sometimes = verdict.modality == sim::Modality::sometimes;
@@ -48,16 +48,16 @@ void RunMonitor::record(std::size_t property, bool holds, std::size_t events,
 }
 
 void RunMonitor::observe(const std::vector<sim::Property>& properties, const sim::World& world,
-                      std::size_t events) {
+                         std::size_t events) {
   for (std::size_t i = 0; i < properties.size(); ++i) {
     const sim::Property& property = properties[i];
     record(i, property.holds(world), events,
-            [&] { return property.explain ? property.explain(world) : std::string(); });
+           [&] { return property.explain ? property.explain(world) : std::string(); });
   }
 }
 
 void RunMonitor::observe(const sim::Space& space, const std::vector<std::uint32_t>& state,
-                      std::size_t events) {
+                         std::size_t events) {
   const sim::PropertyBits bits = space.check(state);
   for (std::size_t i = 0; i < verdicts_.size(); ++i) {
     record(i, (bits >> i & 1) != 0, events, [&] { return space.explain(i, state); });
@@ -84,7 +84,7 @@ std::vector<RunVerdict> evaluate_run(const sim::Space& space, const sim::Run& ru
     monitor.observe(space, state, i + 1);
   }
   return monitor.finish(run.cycle_start == SIZE_MAX ? std::nullopt
-                                                     : std::optional(run.cycle_start));
+                                                    : std::optional(run.cycle_start));
 }
 
 bool any_violated(const std::vector<RunVerdict>& verdicts) {

@@ -23,7 +23,7 @@ struct RunVerdict {
   std::optional<std::size_t> event;
   std::string explanation;
   bool holds_at_end = true;  // Value of P in the last observed state.
-  bool violated = false;  // True if this run is a counterexample.
+  bool violated = false;     // True if this run is a counterexample.
 };
 
 // Evaluates properties incrementally, one state at a time. A lasso violates `eventually-always P`
@@ -34,14 +34,15 @@ class RunMonitor {
   explicit RunMonitor(const sim::Space& space);
   // Observes the state after `events` events. The first call passes the initial state and 0.
   void observe(const std::vector<sim::Property>& properties, const sim::World& world,
-           std::size_t events);
-  void observe(const sim::Space& space, const std::vector<std::uint32_t>& state, std::size_t events);
+               std::size_t events);
+  void observe(const sim::Space& space, const std::vector<std::uint32_t>& state,
+               std::size_t events);
   // Returns one verdict per property. For a lasso, `cycle_start` is the length of its stem.
   std::vector<RunVerdict> finish(std::optional<std::size_t> cycle_start = {}) const;
 
  private:
   void record(std::size_t property, bool holds, std::size_t events,
-               const std::function<std::string()>& explain);
+              const std::function<std::string()>& explain);
   std::vector<RunVerdict> verdicts_;
   std::vector<std::vector<bool>> history_;  // Value of P, indexed by property and state.
 };

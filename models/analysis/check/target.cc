@@ -6,17 +6,17 @@
 #include <filesystem>
 #include <stdexcept>
 
-#include "models/scenario/aliases.h"
-#include "sim/base/suggestion.h"
 #include "models/properties/goal.h"
 #include "models/protocol/dialect.h"
+#include "models/scenario/aliases.h"
 #include "models/scenario/build.h"
 #include "models/scenario/bystander_reduction.h"
 #include "models/scenario/load.h"
-#include "models/scenario/write.h"
 #include "models/scenario/tree.h"
+#include "models/scenario/write.h"
 #include "models/textbook/textbook.h"
 #include "sim/base/input_error.h"
+#include "sim/base/suggestion.h"
 #include "sim/behaviour/system_space.h"
 #include "sim/trace/trace_keywords.h"
 
@@ -39,10 +39,13 @@ sim::Verdict expected_verdict(scenario::Expectation expectation) {
 
 // Expectations apply only to the dialects that the scenario lists. Any other known dialect is
 // checked without expectations.
-bool is_listed_dialect(const scenario::Scenario& scenario, const std::optional<std::string>& dialect) {
+bool is_listed_dialect(const scenario::Scenario& scenario,
+                       const std::optional<std::string>& dialect) {
   if (!dialect) return true;
   const auto& listed = scenario.dialects;
-  const auto matches = [&](const auto& name) { return protocol::is_same_dialect(name.value, *dialect); };
+  const auto matches = [&](const auto& name) {
+    return protocol::is_same_dialect(name.value, *dialect);
+  };
   if (std::any_of(listed.begin(), listed.end(), matches)) return true;
   require_dialect(*dialect);
   return false;
@@ -53,7 +56,8 @@ std::string read_scenario_text(const std::string& path) {
   std::error_code ignored;
   if (std::filesystem::is_directory(path, ignored)) {
     throw InputError(fmt::format(
-        "{}: expected a scenario file, found a directory; use 'slotlab check' for directories", path));
+        "{}: expected a scenario file, found a directory; use 'slotlab check' for directories",
+        path));
   }
   std::string text = scenario::read_file(path);
   if (text.starts_with(sim::kTraceMagic)) {
@@ -64,9 +68,10 @@ std::string read_scenario_text(const std::string& path) {
 }
 
 CheckTarget make_textbook_target(const std::string& path, const std::optional<std::string>& dialect,
-                         std::optional<SearchKind> search) {
+                                 std::optional<SearchKind> search) {
   if (dialect) {
-    throw InputError(fmt::format("--dialect: textbook model '{}' has no dialects; omit the option", path));
+    throw InputError(
+        fmt::format("--dialect: textbook model '{}' has no dialects; omit the option", path));
   }
   CheckTarget target;
   target.name = path;
@@ -80,11 +85,13 @@ CheckTarget make_textbook_target(const std::string& path, const std::optional<st
   return target;
 }
 
-CheckTarget compile_target(const scenario::Scenario& scenario, const std::optional<std::string>& dialect,
-                   std::optional<SearchKind> search) {
+CheckTarget compile_target(const scenario::Scenario& scenario,
+                           const std::optional<std::string>& dialect,
+                           std::optional<SearchKind> search) {
   CheckTarget target;
   const bool listed = is_listed_dialect(scenario, dialect);
-  scenario::CompiledScenario compiled = scenario::build(scenario, {.dialect = dialect.value_or("")});
+  scenario::CompiledScenario compiled =
+      scenario::build(scenario, {.dialect = dialect.value_or("")});
   target.name = scenario.file;
   target.title = scenario.title;
   target.dialect = compiled.dialect;
@@ -100,7 +107,8 @@ CheckTarget compile_target(const scenario::Scenario& scenario, const std::option
   target.scenario = scenario;
   target.search = search.value_or(SearchKind::exact);
   target.settings.emplace_back("search", search_kind_name(target.search));
-  const auto make_space = [system = compiled.system, properties = compiled.properties](bool drop_inert) {
+  const auto make_space = [system = compiled.system,
+                           properties = compiled.properties](bool drop_inert) {
     return std::make_unique<sim::SystemSpace>(system, properties,
                                               sim::SystemSpaceOptions{.drop_inert = drop_inert});
   };
@@ -112,13 +120,13 @@ CheckTarget compile_target(const scenario::Scenario& scenario, const std::option
 }  // namespace
 
 void set_reachability_goal(const std::string& goal, CheckTarget& target) {
-  const sim::Predicate reached =
-      properties::parse_goal(goal, target.roles, target.system->spec().names, scenario::resolve_goal_word);
+  const sim::Predicate reached = properties::parse_goal(
+      goal, target.roles, target.system->spec().names, scenario::resolve_goal_word);
   target.properties = {{.name = kGoal,
-                         .modality = sim::Modality::always,
-                         .holds = [reached](const sim::SystemView& view) { return !reached(view); },
-                         .then = nullptr,
-                         .explain = nullptr}};
+                        .modality = sim::Modality::always,
+                        .holds = [reached](const sim::SystemView& view) { return !reached(view); },
+                        .then = nullptr,
+                        .explain = nullptr}};
   const auto make_space = [system = target.system, never = target.properties](bool drop_inert) {
     return std::make_unique<sim::SystemSpace>(system, never,
                                               sim::SystemSpaceOptions{.drop_inert = drop_inert});
@@ -129,11 +137,10 @@ void set_reachability_goal(const std::string& goal, CheckTarget& target) {
 
 void prune_bystanders(CheckTarget& target) {
   if (!target.scenario || target.search == SearchKind::full) return;
-  auto reduction =
-      scenario::reduce_bystanders(*target.scenario, target.dialect);
+  auto reduction = scenario::reduce_bystanders(*target.scenario, target.dialect);
   if (!reduction) return;
-  target.reduced =
-      std::make_unique<CheckTarget>(compile_target(reduction->scenario, target.dialect, target.search));
+  target.reduced = std::make_unique<CheckTarget>(
+      compile_target(reduction->scenario, target.dialect, target.search));
   target.pruned_nodes = std::move(reduction->pruned);
   target.pruned_description = std::move(reduction->summary);
   target.reduced->scenario_text = target.scenario_text;
@@ -148,8 +155,9 @@ void require_dialect(const std::string& name) {
 
 bool is_textbook(const std::string& path) { return path.starts_with(kTextbookPrefix); }
 
-CheckTarget make_target(const scenario::Scenario& scenario, const std::optional<std::string>& dialect,
-                    std::optional<SearchKind> search) {
+CheckTarget make_target(const scenario::Scenario& scenario,
+                        const std::optional<std::string>& dialect,
+                        std::optional<SearchKind> search) {
   CheckTarget target = compile_target(scenario, dialect, search);
   target.scenario_text = scenario::to_yaml(scenario);
   return target;
@@ -164,7 +172,7 @@ CheckTarget parse_target(const std::string& name, const std::string& text,
 }
 
 CheckTarget load_target(const std::string& path, const std::optional<std::string>& dialect,
-                     std::optional<SearchKind> search) {
+                        std::optional<SearchKind> search) {
   if (is_textbook(path)) return make_textbook_target(path, dialect, search);
   return parse_target(path, read_scenario_text(path), dialect, search);
 }

@@ -26,8 +26,8 @@ struct CheckTarget {
   // Creates the unreduced state space.
   std::function<std::unique_ptr<sim::Space>()> full_space;
   std::shared_ptr<const sim::System> system;  // Null for textbook models.
-  std::vector<sim::Property> properties;  // In the order of `space`; empty for textbook models.
-  properties::ActorRolesPtr roles;  // Null for textbook models.
+  std::vector<sim::Property> properties;      // In the order of `space`; empty for textbook models.
+  properties::ActorRolesPtr roles;            // Null for textbook models.
   bool has_expectations = false;
   // Whether `sometimes` properties count towards the overall verdict. They do for scenarios;
   // textbook models only report them.
@@ -36,12 +36,12 @@ struct CheckTarget {
   // Model settings in display order, such as {"heartbeats", "merged"}.
   std::vector<std::pair<std::string, std::string>> settings;
   std::vector<scenario::Assumption> assumptions;  // Empty for textbook models.
-  std::optional<scenario::Scenario> scenario;  // nullopt for textbook models.
+  std::optional<scenario::Scenario> scenario;     // nullopt for textbook models.
   std::string scenario_text;  // The YAML to embed in traces; empty for textbook models.
   // The same target without the nodes removed by prune_bystanders(); null if none were removed.
   std::unique_ptr<CheckTarget> reduced;
   std::vector<std::string> pruned_nodes;  // Names of the removed nodes.
-  std::string pruned_description;          // "D to T (represented by C)"
+  std::string pruned_description;         // "D to T (represented by C)"
 };
 
 // Applies the bystander reduction: sets `target.reduced` if nodes that are uninvolved in the
@@ -58,11 +58,11 @@ inline constexpr const char* kGoal = "goal";  // Name of that invariant and of i
 // textbook models so that their state counts match the published ones.
 // ERRORS: throws InputError for an unreadable or invalid file, or an unknown model or dialect.
 CheckTarget load_target(const std::string& path, const std::optional<std::string>& dialect,
-                     std::optional<SearchKind> search);
+                        std::optional<SearchKind> search);
 // Compiles a scenario that was built in code. ERRORS: throws InputError for an unknown dialect.
 CheckTarget make_target(const scenario::Scenario& scenario,
-                    const std::optional<std::string>& dialect = {},
-                    std::optional<SearchKind> search = {});
+                        const std::optional<std::string>& dialect = {},
+                        std::optional<SearchKind> search = {});
 // Like load_target(), but parses the YAML in `text`. `name` is the file name to report.
 CheckTarget parse_target(const std::string& name, const std::string& text,
                          const std::optional<std::string>& dialect,

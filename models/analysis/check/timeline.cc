@@ -59,11 +59,11 @@ Timeline make_timeline(const sim::Space& space, const sim::Run& run) {
 
 TimelineEvent make_timeline_event(const sim::System& system, const sim::World::Event& event) {
   TimelineEvent result{.label = event.label,
-                     .gained = event.gained,
-                     .lost = event.lost,
-                     .notes = event.notes,
-                     .replies = {},
-                     .at = {}};
+                       .gained = event.gained,
+                       .lost = event.lost,
+                       .notes = event.notes,
+                       .replies = {},
+                       .at = {}};
   for (const auto& [caller, reply] : event.replies) {
     result.replies.push_back({.caller = system.name(caller), .text = reply});
   }
@@ -74,7 +74,8 @@ Timeline make_timeline(const std::shared_ptr<const sim::System>& system, const s
   Timeline timeline;
   sim::World world(system);
   for (const sim::Action action : run.actions) {
-    timeline.events.push_back(make_timeline_event(*system, world.take(action, sim::TraceLevel::local_views)));
+    timeline.events.push_back(
+        make_timeline_event(*system, world.take(action, sim::TraceLevel::local_views)));
   }
   if (run.cycle_start != SIZE_MAX) timeline.cycle_start = run.cycle_start;
   return timeline;
@@ -124,9 +125,9 @@ std::string format_timeline(const Timeline& timeline) {
   for (std::size_t i = 0; i < timeline.events.size(); ++i) {
     const sim::EventLabel& label = timeline.events[i].label;
     const std::string endpoints = format_endpoints(label);
-    left_cells.push_back(endpoints.empty()
-                        ? fmt::format("{:>3}  {}", i + 1, label.text())
-                        : fmt::format("{:>3}  {:<{}}  {}", i + 1, endpoints, endpoint_columns, label.description));
+    left_cells.push_back(endpoints.empty() ? fmt::format("{:>3}  {}", i + 1, label.text())
+                                           : fmt::format("{:>3}  {:<{}}  {}", i + 1, endpoints,
+                                                         endpoint_columns, label.description));
     if (left_cells.back().size() <= kMaxLabelColumns) {
       left_columns = std::max(left_columns, left_cells.back().size());
     }
@@ -134,9 +135,9 @@ std::string format_timeline(const Timeline& timeline) {
   std::string text;
   for (std::size_t i = 0; i < timeline.events.size(); ++i) {
     if (timeline.cycle_start == i) {
-      if (std::all_of(timeline.events.begin() + static_cast<std::ptrdiff_t>(i),
-                      timeline.events.end(),
-                      [](const TimelineEvent& event) { return format_event_changes(event).empty(); })) {
+      if (std::all_of(
+              timeline.events.begin() + static_cast<std::ptrdiff_t>(i), timeline.events.end(),
+              [](const TimelineEvent& event) { return format_event_changes(event).empty(); })) {
         return text + "     this state then persists forever\n";
       }
       text += "     cycle (repeats forever):\n";

@@ -20,8 +20,8 @@ struct TimelineEvent {
     std::string text;
   };
   sim::EventLabel label;
-  std::vector<sim::Fact> gained;  // Facts added to local views: "B: importing 7 from A".
-  std::vector<sim::Fact> lost;  // Facts removed from local views.
+  std::vector<sim::Fact> gained;   // Facts added to local views: "B: importing 7 from A".
+  std::vector<sim::Fact> lost;     // Facts removed from local views.
   std::vector<std::string> notes;  // Diagnostic notes recorded by handlers.
   std::vector<Reply> replies;
   std::optional<sim::Instant> at;  // Virtual time, if the run is timed.

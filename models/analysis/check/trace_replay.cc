@@ -7,12 +7,12 @@
 #include <iterator>
 #include <map>
 
-#include "models/backend/serve/session.h"
 #include "models/analysis/check/timeline.h"
+#include "models/backend/serve/session.h"
 #include "models/scenario/aliases.h"
-#include "sim/base/suggestion.h"
 #include "sim/base/assert.h"
 #include "sim/base/input_error.h"
+#include "sim/base/suggestion.h"
 #include "sim/explain/shrink.h"
 #include "sim/search/run_path.h"
 #include "sim/trace/trace_keywords.h"
@@ -38,8 +38,8 @@ std::string read_file_prefix(const std::string& path) {
 }
 
 std::optional<sim::Action> find_action_by_label(const sim::Space& space,
-                                       const std::vector<std::uint32_t>& state,
-                                       const std::string& label) {
+                                                const std::vector<std::uint32_t>& state,
+                                                const std::string& label) {
   sim::Successors successors;
   space.expand(state, space.fingerprint(state), successors);
   for (const auto& entry : successors.entries) {
@@ -48,7 +48,8 @@ std::optional<sim::Action> find_action_by_label(const sim::Space& space,
   return std::nullopt;
 }
 
-std::string format_enabled_events(const sim::Space& space, const std::vector<std::uint32_t>& state) {
+std::string format_enabled_events(const sim::Space& space,
+                                  const std::vector<std::uint32_t>& state) {
   sim::Successors successors;
   space.expand(state, space.fingerprint(state), successors);
   std::string text;
@@ -104,9 +105,9 @@ CheckTarget load_trace_target(const sim::Trace& trace, SearchKind search) {
   const auto dialect = settings.find("dialect");
   CheckTarget target;
   try {
-    target = parse_target(
-        trace.scenario_path, trace.scenario_text,
-        dialect == settings.end() ? std::nullopt : std::optional(dialect->second), search);
+    target = parse_target(trace.scenario_path, trace.scenario_text,
+                          dialect == settings.end() ? std::nullopt : std::optional(dialect->second),
+                          search);
   } catch (const InputError& error) {
     // The error location refers to the embedded text, not to the original scenario file.
     throw InputError(fmt::format("line {} of the scenario embedded in the trace: {}",
@@ -118,15 +119,17 @@ CheckTarget load_trace_target(const sim::Trace& trace, SearchKind search) {
   return target;
 }
 
-sim::Run resolve_trace_actions(const sim::Space& space, const sim::Trace& trace, const std::string& path) {
+sim::Run resolve_trace_actions(const sim::Space& space, const sim::Trace& trace,
+                               const std::string& path) {
   sim::Run run;
   std::vector<std::uint32_t> state = space.initial().front();
   for (const sim::TraceEvent& event : trace.events) {
     const auto action = find_action_by_label(space, state, event.label);
     if (!action) {
       throw InputError(fmt::format("{}: event {} is not enabled: {}\nenabled events:{}",
-                                   locate_trace_event(path, run.actions.size()), run.actions.size() + 1,
-                                   event.label, format_enabled_events(space, state)));
+                                   locate_trace_event(path, run.actions.size()),
+                                   run.actions.size() + 1, event.label,
+                                   format_enabled_events(space, state)));
     }
     run.actions.push_back(*action);
     state = successor(space, state, *action);
@@ -148,18 +151,18 @@ sim::Run project_trace(const sim::Space& reduced, const sim::Trace& trace) {
 }
 
 std::size_t find_property_index(const sim::Space& space, const std::string& name,
-                           const std::string& flag) {
+                                const std::string& flag) {
   std::vector<std::string> names;
   for (std::size_t i = 0; i < space.property_count(); ++i) {
     if (space.property_name(i) == scenario::resolve_property_name(name)) return i;
     names.push_back(space.property_name(i));
   }
-  throw InputError(
-      fmt::format("{}: '{}' is not a checked property{}", flag, name, format_name_hint(name, names)));
+  throw InputError(fmt::format("{}: '{}' is not a checked property{}", flag, name,
+                               format_name_hint(name, names)));
 }
 
-std::size_t find_violated_property(const sim::Space& space, const sim::Run& run, const sim::Trace& trace,
-                        const std::string& path) {
+std::size_t find_violated_property(const sim::Space& space, const sim::Run& run,
+                                   const sim::Trace& trace, const std::string& path) {
   if (!trace.property.empty()) {
     const std::size_t index = find_property_index(space, trace.property, path + ": property");
     if (sim::extract_counterexample(space, run, index)) return index;

@@ -28,7 +28,8 @@ CheckTarget load_trace_target(const sim::Trace& trace, SearchKind search);
 // Returns the actions that correspond to the trace's events.
 // REQUIRES: `space` is the unreduced state space of the trace's target.
 // ERRORS: throws InputError if an event is not enabled, with its location and the enabled events.
-sim::Run resolve_trace_actions(const sim::Space& space, const sim::Trace& trace, const std::string& path);
+sim::Run resolve_trace_actions(const sim::Space& space, const sim::Trace& trace,
+                               const std::string& path);
 
 // Maps a trace to a state space that drops inert messages, skipping their deliveries.
 // REQUIRES: the trace is a run of the system, and all search rounds of `reduced` have finished.
@@ -36,12 +37,12 @@ sim::Run project_trace(const sim::Space& reduced, const sim::Trace& trace);
 
 // Returns the index of the property named in the trace, or else of the first that `run` violates.
 // ERRORS: throws InputError that names `path` if the run is not such a counterexample.
-std::size_t find_violated_property(const sim::Space& space, const sim::Run& run, const sim::Trace& trace,
-                        const std::string& path);
+std::size_t find_violated_property(const sim::Space& space, const sim::Run& run,
+                                   const sim::Trace& trace, const std::string& path);
 
 // Returns the index of the property `name`, which may be an alias.
 // ERRORS: throws InputError that names `flag` if `space` has no such property.
 std::size_t find_property_index(const sim::Space& space, const std::string& name,
-                           const std::string& flag);
+                                const std::string& flag);
 
 }  // namespace slotlab

@@ -9,7 +9,7 @@
 namespace slotlab {
 namespace {
 
-constexpr int kMaxFairRounds = 40;  // Rounds of fair actions allowed to reach quiescence.
+constexpr int kMaxFairRounds = 40;      // Rounds of fair actions allowed to reach quiescence.
 constexpr int kMaxCycleIterations = 4;  // Iterations allowed for a cycle to close.
 
 class CounterexampleValidator {
@@ -59,7 +59,8 @@ class CounterexampleValidator {
   }
 
   bool is_pruned(sim::ActorId id) const {
-    return std::ranges::find(target_.pruned_nodes, world_.system().name(id)) != target_.pruned_nodes.end();
+    return std::ranges::find(target_.pruned_nodes, world_.system().name(id)) !=
+           target_.pruned_nodes.end();
   }
 
   // Executes one action that involves a pruned node and may unblock an operator: a command to that
@@ -87,7 +88,8 @@ class CounterexampleValidator {
 
   bool is_fair(sim::Action action) const {
     if (action.kind() != sim::ActionKind::step) {
-      return action.kind() == sim::ActionKind::deliver || action.kind() == sim::ActionKind::recovery;
+      return action.kind() == sim::ActionKind::deliver ||
+             action.kind() == sim::ActionKind::recovery;
     }
     const sim::ActorId actor{static_cast<std::uint8_t>(action.a())};
     return std::ranges::any_of(world_.enabled_steps(actor), [&](const sim::EnabledStep& enabled) {
@@ -135,7 +137,7 @@ class CounterexampleValidator {
 }  // namespace
 
 std::optional<sim::Run> validate_counterexample(const CheckTarget& target, const Timeline& timeline,
-                                     std::size_t property) {
+                                                std::size_t property) {
   return CounterexampleValidator(target, property).validate(timeline);
 }
 

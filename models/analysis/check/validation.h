@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "models/analysis/check/timeline.h"
 #include "models/analysis/check/target.h"
+#include "models/analysis/check/timeline.h"
 
 namespace slotlab {
 
@@ -15,6 +15,6 @@ namespace slotlab {
 // where needed. Returns nullopt if the replay fails or is not a counterexample or witness for
 // `property`. A liveness violation must persist when all nodes then run to quiescence.
 std::optional<sim::Run> validate_counterexample(const CheckTarget& target, const Timeline& timeline,
-                                     std::size_t property);
+                                                std::size_t property);
 
 }  // namespace slotlab

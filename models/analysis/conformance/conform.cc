@@ -8,8 +8,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "models/analysis/conformance/random_script.h"
 #include "models/analysis/conformance/live_target.h"
+#include "models/analysis/conformance/random_script.h"
 #include "models/analysis/conformance/simulated_target.h"
 #include "sim/base/text.h"
 #include "sim/search/worker_pool.h"
@@ -22,17 +22,17 @@ namespace fs = std::filesystem;
 constexpr const char* kUnknownCommand = "ERR unknown command";
 
 protocol::Dialect select_dialect(const Transcript& transcript, const std::string& server,
-                              const ConformOptions& options) {
+                                 const ConformOptions& options) {
   const std::string name = options.dialect.value_or(make_dialect_name(server));
   const auto dialect = protocol::find_dialect(name);
   if (dialect) return *dialect;
   const std::string known = fmt::format("{}", fmt::join(protocol::dialect_names(), ", "));
   if (options.dialect) {
-    throw InputError(fmt::format("--dialect: unknown dialect '{}'; expected one of: {}", name, known));
+    throw InputError(
+        fmt::format("--dialect: unknown dialect '{}'; expected one of: {}", name, known));
   }
-  throw InputError(
-      fmt::format("{}: no dialect matches server '{}'; choose one with --dialect: {}",
-                  transcript.file, server, known));
+  throw InputError(fmt::format("{}: no dialect matches server '{}'; choose one with --dialect: {}",
+                               transcript.file, server, known));
 }
 
 // Returns the commands that the server implements and the model does not, sorted.
@@ -52,7 +52,7 @@ std::vector<std::string> find_unknown_commands(const std::vector<Difference>& di
 
 // Returns the reference results: from live servers if requested, otherwise from the transcript.
 RunOutput compute_expected_output(const Transcript& transcript, const std::string& dialect,
-                        const ConformOptions& options) {
+                                  const ConformOptions& options) {
   if (!options.live) return get_recorded_output(transcript);
   LiveTarget cluster(transcript, *options.live, dialect, options.interrupt);
   return run_steps(transcript, cluster);
@@ -62,7 +62,8 @@ std::size_t count_comparisons(const Transcript& transcript, const RunOutput& out
   std::size_t count = output.final_views.size();
   for (std::size_t i = 0; i < output.steps.size(); ++i) {
     const Step& step = transcript.steps[i];
-    if (const auto* view_step = std::get_if<ViewStep>(&step.action)) count += view_step->nodes.size();
+    if (const auto* view_step = std::get_if<ViewStep>(&step.action))
+      count += view_step->nodes.size();
     if (std::holds_alternative<CommandStep>(step.action)) ++count;
   }
   return count;
@@ -70,7 +71,7 @@ std::size_t count_comparisons(const Transcript& transcript, const RunOutput& out
 
 // Formats the transcript with the replies and views of `output`. Returns "" for an incomplete run.
 std::string format_live_transcript(const Transcript& transcript, const std::string& server,
-                          const RunOutput& output) {
+                                   const RunOutput& output) {
   if (output.wait_error || output.steps.size() != transcript.steps.size()) return {};
   Json script = transcript.json;
   script["server"] = server;
@@ -90,13 +91,14 @@ struct TranscriptSource {
 
   Transcript transcript() const {
     return random ? parse_transcript(format_script(random_script(*random)), file)
-                 : load_transcript(file);
+                  : load_transcript(file);
   }
 };
 
 std::vector<TranscriptSource> collect_sources(const ConformOptions& options) {
   std::vector<TranscriptSource> sources;
-  for (const std::string& file : find_transcript_files(options.paths)) sources.push_back({file, {}});
+  for (const std::string& file : find_transcript_files(options.paths))
+    sources.push_back({file, {}});
   if (!options.random) return sources;
   for (std::size_t i = 0; i < options.random->count; ++i) {
     const std::uint64_t seed = options.random->first_seed + i;
@@ -133,9 +135,11 @@ Outcome check_transcript(const Transcript& transcript, const ConformOptions& opt
       SimulatedTarget cluster(transcript, dialect.name, options.seed);
       const RunOutput got = run_steps(transcript, cluster);
       outcome.differences = find_differences(transcript, expected, got);
-      outcome.compared = std::min(count_comparisons(transcript, expected), count_comparisons(transcript, got));
+      outcome.compared =
+          std::min(count_comparisons(transcript, expected), count_comparisons(transcript, got));
       outcome.wait_error = expected.wait_error;
-      if (options.live) outcome.live_transcript = format_live_transcript(transcript, server, expected);
+      if (options.live)
+        outcome.live_transcript = format_live_transcript(transcript, server, expected);
       if (outcome.differences.empty() || is_last_attempt) break;
     } catch (const ServersStalled&) {
       if (is_last_attempt) throw;
@@ -153,7 +157,8 @@ std::vector<std::string> find_transcript_files(const std::vector<std::string>& p
   for (const std::string& path : paths) {
     std::error_code error;
     if (!fs::is_directory(path, error)) {
-      if (!fs::exists(path, error)) throw InputError(fmt::format("{}: no such file or directory", path));
+      if (!fs::exists(path, error))
+        throw InputError(fmt::format("{}: no such file or directory", path));
       files.push_back(path);
       continue;
     }
@@ -175,7 +180,7 @@ ConformReport conform(const ConformOptions& options,
                       const std::function<void(const Outcome&)>& on_outcome) {
   const std::vector<TranscriptSource> sources = collect_sources(options);
   std::vector<std::optional<Outcome>> outcomes(sources.size());
-  std::mutex mutex;  // guards outcomes, reported and report
+  std::mutex mutex;          // guards outcomes, reported and report
   std::size_t reported = 0;  // number of outcomes passed to on_outcome
   ConformReport report;
   const auto run = [&](std::size_t i) {

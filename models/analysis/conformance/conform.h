@@ -21,20 +21,20 @@ namespace slotlab::conform {
 // Randomly generated transcripts. They require live servers to supply the expected replies.
 struct RandomScripts {
   std::uint64_t first_seed = 1;
-  std::size_t count = 1;  // uses consecutive seeds starting at first_seed
+  std::size_t count = 1;   // uses consecutive seeds starting at first_seed
   std::size_t steps = 30;  // commands and faults per transcript
 };
 
 struct ConformOptions {
-  std::vector<std::string> paths;  // files, or directories to search recursively
+  std::vector<std::string> paths;       // files, or directories to search recursively
   std::optional<RandomScripts> random;  // run in addition to `paths`
-  std::optional<std::string> dialect;  // overrides the dialect of the transcript's server
-  std::optional<std::string> live;  // server binary whose replies replace the recorded ones
+  std::optional<std::string> dialect;   // overrides the dialect of the transcript's server
+  std::optional<std::string> live;      // server binary whose replies replace the recorded ones
   std::uint64_t seed = 1;  // for latencies and timers; the outcome must not depend on it
   // Attempts per transcript against live servers. Differences are retried because a machine that
   // stalls for longer than the node timeout causes spurious ones.
   unsigned max_attempts = 3;
-  unsigned jobs = 1;  // transcripts run in parallel
+  unsigned jobs = 1;                             // transcripts run in parallel
   const std::atomic<bool>* interrupt = nullptr;  // stops the run between steps; may be null
 };
 
@@ -48,17 +48,17 @@ struct Outcome {
   std::string file, name, server, dialect;
   Verdict verdict = Verdict::passed;
   std::size_t steps = 0;
-  std::size_t compared = 0;  // number of replies and views compared
-  unsigned attempts = 1;  // greater than 1 only with live servers
-  std::vector<Difference> differences;  // empty if the transcript passed
-  std::vector<std::string> unknown_commands;  // commands that the model lacks, sorted
-  std::string live_transcript;  // JSON text with the live servers' replies
+  std::size_t compared = 0;                    // number of replies and views compared
+  unsigned attempts = 1;                       // greater than 1 only with live servers
+  std::vector<Difference> differences;         // empty if the transcript passed
+  std::vector<std::string> unknown_commands;   // commands that the model lacks, sorted
+  std::string live_transcript;                 // JSON text with the live servers' replies
   std::optional<std::string> wait_error = {};  // set if a wait timed out on live servers
 };
 
 struct ConformReport {
   std::vector<Outcome> outcomes;  // files in path order, then random transcripts by seed
-  bool interrupted = false;  // the remaining transcripts were not run
+  bool interrupted = false;       // the remaining transcripts were not run
   std::size_t count(Verdict verdict) const;
 };
 

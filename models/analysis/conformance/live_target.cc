@@ -21,7 +21,8 @@ using live::Milliseconds;
 using live::monotonic_ms;
 using live::sleep_interruptibly;
 
-constexpr Milliseconds kStablePeriodMs = 2200, kFallbackStablePeriodMs = 8000, kStabilityPollMs = 120, kConditionPollMs = 50;
+constexpr Milliseconds kStablePeriodMs = 2200, kFallbackStablePeriodMs = 8000,
+                       kStabilityPollMs = 120, kConditionPollMs = 50;
 
 std::string field(const std::map<std::string, std::string>& lines, const char* key) {
   const auto it = lines.find(key);
@@ -39,7 +40,8 @@ LiveTarget::LiveTarget(const Transcript& transcript, const std::string& binary,
     const std::string& name = nodes[i].name.value;
     names_.add(name, nodes[i].id->value, ports[i]);
     fs::create_directory(directory_.path() / name);
-    servers_[name] = std::make_unique<live::ServerProcess>(binary, directory_.path() / name, ports[i]);
+    servers_[name] =
+        std::make_unique<live::ServerProcess>(binary, directory_.path() / name, ports[i]);
   }
   write_files(dialect);
   // Start masters first: a replica that cannot reach its master waits a second before retrying.
@@ -61,7 +63,8 @@ void LiveTarget::write_files(const std::string& dialect) const {
   }
   for (const sim::ActorId actor : compiled.roles->nodes) {
     const std::string& name = compiled.system->name(actor);
-    const auto& node = dynamic_cast<const node::Node&>(*compiled.system->spec().actors[index(actor)]);
+    const auto& node =
+        dynamic_cast<const node::Node&>(*compiled.system->spec().actors[index(actor)]);
     std::ofstream(directory_.path() / name / "nodes.conf")
         << node::format_nodes_conf(node.state().config, settings);
     std::ofstream(directory_.path() / name / "server.conf") << format_config(name, version);
@@ -69,13 +72,14 @@ void LiveTarget::write_files(const std::string& dialect) const {
 }
 
 std::string LiveTarget::format_config(const std::string& node,
-                                    const live::ServerVersion& version) const {
+                                      const live::ServerVersion& version) const {
   const bool uses_slave_options = version.major < 5 && !version.valkey;
   std::map<std::string, std::string> config = {
       {"cluster-enabled", "yes"},
       {"cluster-config-file", "nodes.conf"},
       {"cluster-node-timeout", "1000"},
-      {uses_slave_options ? "cluster-slave-validity-factor" : "cluster-replica-validity-factor", "0"},
+      {uses_slave_options ? "cluster-slave-validity-factor" : "cluster-replica-validity-factor",
+       "0"},
       {"cluster-require-full-coverage", "yes"},
       {"repl-diskless-sync-delay", "0"},
       {uses_slave_options ? "repl-ping-slave-period" : "repl-ping-replica-period", "1"},
@@ -97,7 +101,8 @@ std::string LiveTarget::format_config(const std::string& node,
 }
 
 Json LiveTarget::execute(const CommandStep& step) {
-  const bool is_supported_mode = step.record != RecordMode::jobs && step.record != RecordMode::status;
+  const bool is_supported_mode =
+      step.record != RecordMode::jobs && step.record != RecordMode::status;
   if (!step.deferred_name.empty() || !step.task.empty() || !is_supported_mode) {
     throw InputError(std::string(kUnsupportedLiveStep));
   }
@@ -135,7 +140,7 @@ LiveTarget::Snapshot LiveTarget::take_snapshot() {
     if (!process->is_active()) continue;
     const NodeTable table = query_node_table(*process, names_);
     current.signature += fmt::format("{} {} {}\n", observer, field(table.info, "cluster_state"),
-                                 field(table.info, "cluster_current_epoch"));
+                                     field(table.info, "cluster_current_epoch"));
     for (const auto& [name, row] : table.rows) {
       const auto peer = servers_.find(name);
       const bool unavailable = peer != servers_.end() && !peer->second->is_active();
@@ -154,7 +159,8 @@ LiveTarget::Snapshot LiveTarget::take_snapshot() {
         current.quiescent = current.quiescent && failing;
         fail_flags[name].insert(row.fail);
       } else {
-        current.quiescent = current.quiescent && !failing && row.connected && !row.handshake && !row.no_addr;
+        current.quiescent =
+            current.quiescent && !failing && row.connected && !row.handshake && !row.no_addr;
       }
     }
     const std::string master = names_.find_name(table.me().master_id);
@@ -163,8 +169,9 @@ LiveTarget::Snapshot LiveTarget::take_snapshot() {
       current.quiescent = current.quiescent && is_in_sync(observer, master);
     }
   }
-  current.quiescent = current.quiescent && std::all_of(fail_flags.begin(), fail_flags.end(),
-                                     [](const auto& entry) { return entry.second.size() == 1; });
+  current.quiescent =
+      current.quiescent && std::all_of(fail_flags.begin(), fail_flags.end(),
+                                       [](const auto& entry) { return entry.second.size() == 1; });
   return current;
 }
 
@@ -180,7 +187,8 @@ bool LiveTarget::is_in_sync(const std::string& replica, const std::string& maste
   // Read the replica's offset after the master's, so that a synchronized replica is never behind.
   const std::string replica_field = field(replication(replica), "slave_repl_offset");
   const std::string master_field = field(master_info, "master_repl_offset");
-  const auto replica_offset = read_number<std::int64_t>(replica_field), master_offset = read_number<std::int64_t>(master_field);
+  const auto replica_offset = read_number<std::int64_t>(replica_field),
+             master_offset = read_number<std::int64_t>(master_field);
   return replica_offset && master_offset && *replica_offset >= *master_offset;
 }
 
@@ -201,7 +209,8 @@ bool LiveTarget::wait_until_stable(Milliseconds limit) {
       since = time;
     }
     const bool replied = !current.signature.empty();
-    if (replied && time - since >= (current.quiescent ? kStablePeriodMs : kFallbackStablePeriodMs)) return true;
+    if (replied && time - since >= (current.quiescent ? kStablePeriodMs : kFallbackStablePeriodMs))
+      return true;
     if (time > deadline) return false;
     sleep_interruptibly(interrupt_, kStabilityPollMs);
   }

@@ -11,8 +11,8 @@
 #include "models/analysis/conformance/live_view.h"
 #include "models/analysis/conformance/target.h"
 #include "models/backend/live/server_process.h"
-#include "sim/os/temporary_directory.h"
 #include "sim/base/input_error.h"
+#include "sim/os/temporary_directory.h"
 
 namespace slotlab::conform {
 
@@ -39,7 +39,7 @@ class LiveTarget final : public Target {
 
  private:
   struct Snapshot {
-    std::string signature;  // the views and link states of all nodes
+    std::string signature;   // the views and link states of all nodes
     bool quiescent = false;  // no transition is visibly in progress
   };
   live::ServerProcess& server(const std::string& name) { return *servers_.at(name); }

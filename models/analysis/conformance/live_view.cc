@@ -95,7 +95,8 @@ NodeTable query_node_table(live::ServerProcess& server, const NameMap& names) {
   return table;
 }
 
-Json query_live_view(live::ServerProcess& server, const NameMap& names, const std::vector<protocol::Slot>& watched_slots) {
+Json query_live_view(live::ServerProcess& server, const NameMap& names,
+                     const std::vector<protocol::Slot>& watched_slots) {
   const NodeTable table = query_node_table(server, names);
   const NodeLine& me = table.me();
   const auto name_or = [&](const std::string& id, const char* fallback) {

@@ -26,6 +26,7 @@ std::map<std::string, std::string> parse_info_fields(const protocol::Reply& repl
 std::string format_ranges(const std::vector<protocol::SlotRange>& slots);
 
 // Returns the server's view in transcript format. ERRORS: throws live::ConnectionError.
-Json query_live_view(live::ServerProcess& server, const NameMap& names, const std::vector<protocol::Slot>& watched_slots);
+Json query_live_view(live::ServerProcess& server, const NameMap& names,
+                     const std::vector<protocol::Slot>& watched_slots);
 
 }  // namespace slotlab::conform

@@ -96,17 +96,19 @@ class ScriptGenerator {
   }
 
   void add_setslot_node() {
-    add_command(random_available_node(), {"CLUSTER", "SETSLOT", random_slot(), "NODE", random_node_id()});
+    add_command(random_available_node(),
+                {"CLUSTER", "SETSLOT", random_slot(), "NODE", random_node_id()});
     add_convergence_wait();
   }
 
   void add_slots_command() {
     static const std::array<const char*, 4> kSubcommands = {"ADDSLOTS", "DELSLOTS", "ADDSLOTSRANGE",
-                                                      "DELSLOTSRANGE"};
+                                                            "DELSLOTSRANGE"};
     const std::uint64_t kind = random_.below(kSubcommands.size());
     const std::string first = random_slot();
     Args args = {"CLUSTER", kSubcommands[kind], first};
-    if (kind >= 2 || random_.bernoulli(1, 4)) args.push_back(random_.bernoulli(1, 2) ? first : random_slot());
+    if (kind >= 2 || random_.bernoulli(1, 4))
+      args.push_back(random_.bernoulli(1, 2) ? first : random_slot());
     add_command(random_available_node(), args);
     add_convergence_wait();
   }
@@ -115,7 +117,8 @@ class ScriptGenerator {
     if (random_.bernoulli(2, 3)) {
       add_command(random_available_node(), {"CLUSTER", "BUMPEPOCH"});
     } else {
-      add_command(random_available_node(), {"CLUSTER", "SET-CONFIG-EPOCH", std::to_string(random_.below(9))});
+      add_command(random_available_node(),
+                  {"CLUSTER", "SET-CONFIG-EPOCH", std::to_string(random_.below(9))});
     }
     add_convergence_wait();
   }
@@ -130,7 +133,8 @@ class ScriptGenerator {
       if (node.master != "") replicas.push_back(node.name);
     }
     const bool at_replica = !replicas.empty() && random_.bernoulli(4, 5);
-    add_command(at_replica ? replicas[random_.below(replicas.size())] : random_available_node(), args);
+    add_command(at_replica ? replicas[random_.below(replicas.size())] : random_available_node(),
+                args);
     add_convergence_wait();
   }
 
@@ -147,7 +151,8 @@ class ScriptGenerator {
       case 4:
         return add_command(random_available_node(), {"CLUSTER", "SETSLOT", random_slot(), "NODE"});
       default:
-        return add_command(random_available_node(), {"CLUSTER", "REPLICAS", random_node_id()}, "type");
+        return add_command(random_available_node(), {"CLUSTER", "REPLICAS", random_node_id()},
+                           "type");
     }
   }
 

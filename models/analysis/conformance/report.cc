@@ -21,7 +21,9 @@ const char* verdict_name(Verdict verdict) {
   return "";
 }
 
-std::string format_value(const Json& json) { return json.is_null() ? "(missing)" : format_json_line(json); }
+std::string format_value(const Json& json) {
+  return json.is_null() ? "(missing)" : format_json_line(json);
+}
 
 std::string format_difference(const Difference& difference) {
   const std::string where = difference.step == 0
@@ -29,7 +31,8 @@ std::string format_difference(const Difference& difference) {
                                 : fmt::format("step {} (line {})  {}", difference.step,
                                               difference.line, format_value(difference.script));
   return fmt::format("  {}\n    {}\n      expected  {}\n      got       {}\n", where,
-                     difference.where, format_value(difference.expected), format_value(difference.got));
+                     difference.where, format_value(difference.expected),
+                     format_value(difference.got));
 }
 
 Json difference_json(const Difference& difference) {
@@ -59,10 +62,11 @@ std::string format_outcome(const Outcome& outcome) {
       return heading + attempts + "\n";
     case Verdict::not_run:
       if (outcome.unknown_commands.empty()) {
-        return fmt::format("{}: a wait timed out, so the remaining steps were skipped: {}\n", heading,
-                           outcome.wait_error.value_or(""));
+        return fmt::format("{}: a wait timed out, so the remaining steps were skipped: {}\n",
+                           heading, outcome.wait_error.value_or(""));
       }
-      return fmt::format("{}: the model does not implement {}\n", heading, fmt::join(outcome.unknown_commands, ", "));
+      return fmt::format("{}: the model does not implement {}\n", heading,
+                         fmt::join(outcome.unknown_commands, ", "));
     case Verdict::differs:
       break;
   }
@@ -81,8 +85,9 @@ std::string format_totals(const ConformReport& report) {
   if (const std::size_t not_run = report.count(Verdict::not_run)) {
     text += fmt::format(", {} incomplete", not_run);
   }
-  return text + fmt::format("; {} replies and views compared{}\n", compared,
-                            report.interrupted ? "; interrupted, remaining transcripts skipped" : "");
+  return text +
+         fmt::format("; {} replies and views compared{}\n", compared,
+                     report.interrupted ? "; interrupted, remaining transcripts skipped" : "");
 }
 
 std::string format_report(const ConformReport& report) {
@@ -103,10 +108,10 @@ Json report_json(const ConformReport& report) {
   Json& transcripts = out["transcripts"] = Json::array();
   for (const Outcome& outcome : report.outcomes) {
     Json entry = {{"file", outcome.file},
-                {"name", outcome.name},
-                {"server", outcome.server},
-                {"dialect", outcome.dialect},
-                {"verdict", verdict_name(outcome.verdict)}};
+                  {"name", outcome.name},
+                  {"server", outcome.server},
+                  {"dialect", outcome.dialect},
+                  {"verdict", verdict_name(outcome.verdict)}};
     entry["compared"] = outcome.compared;
     entry["takes"] = outcome.attempts;
     if (outcome.wait_error) entry["stuck"] = *outcome.wait_error;

@@ -110,9 +110,13 @@ Json strip_numbers(Json reply) {
 
 }  // namespace
 
-Json Target::read_deferred_reply(const DeferredReplyStep&) { throw InputError(std::string(kUnsupportedLiveStep)); }
+Json Target::read_deferred_reply(const DeferredReplyStep&) {
+  throw InputError(std::string(kUnsupportedLiveStep));
+}
 void Target::hold(const HoldStep&) { throw InputError(std::string(kUnsupportedLiveStep)); }
-Json Target::find_stored_keys(const StoredKeysStep&) { throw InputError(std::string(kUnsupportedLiveStep)); }
+Json Target::find_stored_keys(const StoredKeysStep&) {
+  throw InputError(std::string(kUnsupportedLiveStep));
+}
 
 bool is_cluster_command(const std::vector<std::string>& args) {
   return !args.empty() && equals_ignore_case(args[0], "CLUSTER");
@@ -165,7 +169,7 @@ RunOutput get_recorded_output(const Transcript& transcript) {
 }
 
 std::vector<Difference> find_differences(const Transcript& transcript, const RunOutput& expected,
-                                    const RunOutput& got) {
+                                         const RunOutput& got) {
   std::vector<Difference> out;
   const auto make_difference = [&](std::size_t i) {
     return Difference{.step = i + 1,
@@ -183,7 +187,8 @@ std::vector<Difference> find_differences(const Transcript& transcript, const Run
   if (expected.wait_error.has_value() != got.wait_error.has_value()) {
     const bool at_end = got.steps.size() == transcript.steps.size() && got.final_views.is_null();
     const std::size_t last = common_steps == 0 ? 0 : common_steps - 1;
-    const bool in_wait = common_steps > 0 && std::holds_alternative<WaitStep>(transcript.steps[last].action);
+    const bool in_wait =
+        common_steps > 0 && std::holds_alternative<WaitStep>(transcript.steps[last].action);
     Difference difference = at_end && !in_wait ? Difference{} : make_difference(last);
     difference.where = "wait";
     difference.expected = expected.wait_error.value_or("condition met");

@@ -14,8 +14,8 @@ namespace slotlab::conform {
 
 // The results of running a transcript.
 struct RunOutput {
-  std::vector<Json> steps;  // per executed step: its reply, views or keys, else null
-  Json final_views;  // null if the run ended early
+  std::vector<Json> steps;                // per executed step: its reply, views or keys, else null
+  Json final_views;                       // null if the run ended early
   std::optional<std::string> wait_error;  // set if the run ended because a wait timed out
 };
 
@@ -28,11 +28,11 @@ struct Difference {
   std::size_t line = 0;  // the step's line in the file; 0 for the final views
   std::string where;     // "reply", "B.currentEpoch", "wait"
   Json script;           // the step as written, without reply or views
-  Json expected, got;  // null if the value is missing
+  Json expected, got;    // null if the value is missing
 };
 
 // Returns the differences in step order.
 std::vector<Difference> find_differences(const Transcript& transcript, const RunOutput& expected,
-                                    const RunOutput& got);
+                                         const RunOutput& got);
 
 }  // namespace slotlab::conform

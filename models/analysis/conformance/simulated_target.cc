@@ -74,11 +74,12 @@ std::vector<protocol::SlotRange> find_referenced_slots(const Transcript& transcr
 }
 
 SimulatedTarget::SimulatedTarget(const Transcript& transcript, const std::string& dialect,
-                             std::uint64_t seed, const sim::StepObserver& observer)
+                                 std::uint64_t seed, const sim::StepObserver& observer)
     : transcript_(transcript),
-      cluster_(
-          transcript.cluster,
-          {.dialect = dialect, .seed = seed, .slots = find_referenced_slots(transcript), .observer = observer}) {
+      cluster_(transcript.cluster, {.dialect = dialect,
+                                    .seed = seed,
+                                    .slots = find_referenced_slots(transcript),
+                                    .observer = observer}) {
   for (const scenario::NodeSpec& spec : transcript.cluster.nodes) {
     const node::Node& node = cluster_.node(spec.name.value);
     const protocol::Identity& identity = node.settings().directory[node.me()];
@@ -126,7 +127,8 @@ Json SimulatedTarget::view(const std::string& name) {
   const auto resolve_name = [&](protocol::NodeId id) {
     return names_.find_name(observer.settings().directory[id].id);
   };
-  Json view = make_simulated_view(observer.state(), observer.settings(), transcript_.watched_slots, resolve_name);
+  Json view = make_simulated_view(observer.state(), observer.settings(), transcript_.watched_slots,
+                                  resolve_name);
   if (transcript_.jobs) view["jobs"] = query_jobs(name);
   if (Json tasks = query_tasks(name); !tasks.empty()) view["tasks"] = std::move(tasks);
   return view;
@@ -199,8 +201,8 @@ bool SimulatedTarget::is_satisfied(const Condition& condition) const {
   const auto slot = observer.settings().slots.find_class(condition.slot);
   for (const node::Job& job : state.jobs.list) {
     const bool matches = condition.kind == Kind::job_is
-                           ? slot && job.slots.has(*slot)
-                           : protocol::format_job_id(job.id) == names_.expand(condition.task);
+                             ? slot && job.slots.has(*slot)
+                             : protocol::format_job_id(job.id) == names_.expand(condition.task);
     if (!matches) continue;
     if (condition.kind == Kind::task_retried) return job.retried;
     return node::state_name(observer.settings().migrations, job) == condition.other;
@@ -229,7 +231,8 @@ void SimulatedTarget::sleep(const SleepStep& step) { cluster_.advance(sim::milli
 Json SimulatedTarget::read_deferred_reply(const DeferredReplyStep& step) {
   const live::SimulatedCluster::PendingCall& call = deferred_.at(step.name);
   if (!step.reply.is_null() && !cluster_.is_complete(call)) {
-    cluster_.advance(kDeferredReplyTimeout, [&](const sim::World&) { return cluster_.is_complete(call); });
+    cluster_.advance(kDeferredReplyTimeout,
+                     [&](const sim::World&) { return cluster_.is_complete(call); });
   }
   const auto response = cluster_.find_reply(call);
   return response ? names_.normalize(reply_json(*response)) : Json(nullptr);

@@ -5,9 +5,9 @@
 #include <map>
 #include <string>
 
-#include "models/backend/simulated/simulated_cluster.h"
 #include "models/analysis/conformance/name_map.h"
 #include "models/analysis/conformance/target.h"
+#include "models/backend/simulated/simulated_cluster.h"
 
 namespace slotlab::conform {
 
@@ -15,7 +15,7 @@ class SimulatedTarget final : public Target {
  public:
   // `transcript` must outlive this object. ERRORS: throws InputError for an unknown dialect.
   SimulatedTarget(const Transcript& transcript, const std::string& dialect, std::uint64_t seed = 1,
-                const sim::StepObserver& observer = {});
+                  const sim::StepObserver& observer = {});
 
   Json execute(const CommandStep& step) override;
   Json view(const std::string& node) override;
@@ -31,7 +31,7 @@ class SimulatedTarget final : public Target {
  private:
   bool is_satisfied(const Condition& condition) const;
   protocol::Reply query(const std::string& node, std::vector<std::string> args);
-  Json query_jobs(const std::string& node);  // Valkey migrations
+  Json query_jobs(const std::string& node);   // Valkey migrations
   Json query_tasks(const std::string& node);  // Redis migrations
   void run_until_handoff(const std::string& node);
 
@@ -39,7 +39,8 @@ class SimulatedTarget final : public Target {
   live::SimulatedCluster cluster_;
   NameMap names_;
   std::map<std::string, std::uint8_t> connections_;
-  std::map<std::string, live::SimulatedCluster::PendingCall> deferred_;  // deferred commands by name
+  std::map<std::string, live::SimulatedCluster::PendingCall>
+      deferred_;  // deferred commands by name
 };
 
 // Returns the watched slots and the slots referenced by the transcript's commands, keys and waits.

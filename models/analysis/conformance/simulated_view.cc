@@ -18,8 +18,8 @@ Json make_sorted_object(const std::map<std::string, Json>& entries) {
   return object;
 }
 
-Json owners_json(const NodeState& state, const node::NodeSettings& settings, const NameResolver& resolve_name,
-               std::string& unassigned) {
+Json owners_json(const NodeState& state, const node::NodeSettings& settings,
+                 const NameResolver& resolve_name, std::string& unassigned) {
   std::map<NodeId, protocol::SlotSet> slots;
   for (std::size_t i = 0; i < state.config.owner.size(); ++i) {
     slots[state.config.owner[i]].add(static_cast<protocol::SlotClass>(i));
@@ -39,7 +39,7 @@ Json owners_json(const NodeState& state, const node::NodeSettings& settings, con
 // Lists open slots in ascending order, except those in `hidden_by`: a slot that is both migrating
 // and importing is reported only as migrating.
 Json open_slots_json(const protocol::SlotMap& open_slots, const protocol::SlotMap& hidden_by,
-              const node::NodeSettings& settings, const NameResolver& resolve_name) {
+                     const node::NodeSettings& settings, const NameResolver& resolve_name) {
   Json out = Json::object();
   for (std::size_t i = 0; i < open_slots.size(); ++i) {
     if (open_slots[i] == kNoNode || (hidden_by.size() > 0 && hidden_by[i] != kNoNode)) continue;
@@ -52,7 +52,7 @@ Json open_slots_json(const protocol::SlotMap& open_slots, const protocol::SlotMa
 }
 
 Json keys_json(const NodeState& state, const node::NodeSettings& settings,
-             const std::vector<protocol::Slot>& watched_slots) {
+               const std::vector<protocol::Slot>& watched_slots) {
   Json out = Json::object();
   for (const protocol::Slot slot : watched_slots) {
     Json& keys = out[std::to_string(slot)] = Json::array();
@@ -66,7 +66,8 @@ Json keys_json(const NodeState& state, const node::NodeSettings& settings,
 }  // namespace
 
 Json make_simulated_view(const NodeState& state, const node::NodeSettings& settings,
-             const std::vector<protocol::Slot>& watched_slots, const NameResolver& resolve_name) {
+                         const std::vector<protocol::Slot>& watched_slots,
+                         const NameResolver& resolve_name) {
   const node::DurableState& config = state.config;
   const node::NodeRecord& me = config.nodes.at(config.me);
   const auto master = config.nodes.find(me.master);
@@ -96,7 +97,8 @@ Json make_simulated_view(const NodeState& state, const node::NodeSettings& setti
   view["replicas"] = make_sorted_object(replicas);
   view["failed"] = make_sorted_object(failed);
   view["migrating"] = open_slots_json(config.migrating_to, {}, settings, resolve_name);
-  view["importing"] = open_slots_json(config.importing_from, config.migrating_to, settings, resolve_name);
+  view["importing"] =
+      open_slots_json(config.importing_from, config.migrating_to, settings, resolve_name);
   view["keys"] = keys_json(state, settings, watched_slots);
   return view;
 }

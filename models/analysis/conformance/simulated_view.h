@@ -16,6 +16,7 @@ namespace slotlab::conform {
 using NameResolver = std::function<std::string(protocol::NodeId)>;
 
 Json make_simulated_view(const node::NodeState& state, const node::NodeSettings& settings,
-             const std::vector<protocol::Slot>& watched_slots, const NameResolver& resolve_name);
+                         const std::vector<protocol::Slot>& watched_slots,
+                         const NameResolver& resolve_name);
 
 }  // namespace slotlab::conform

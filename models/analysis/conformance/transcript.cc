@@ -94,7 +94,8 @@ void parse_node(const Value& value, scenario::Scenario& cluster) {
   NodeSpec node;
   const Value name = map.require("name"), id = map.require("id");
   node.name = {.value = name.text(), .at = name.at()};
-  if (!is_node_name(node.name.value)) name.expected("a capital letter and optional digits, such as A or B1");
+  if (!is_node_name(node.name.value))
+    name.expected("a capital letter and optional digits, such as A or B1");
   if (cluster.node(node.name.value) != nullptr) name.fail("two nodes are named " + name.text());
   node.id = {.value = id.text(), .at = id.at()};
   if (!is_id(node.id->value)) id.expected("40 lower-case hexadecimal digits");
@@ -130,7 +131,8 @@ void separate_isolated_nodes(scenario::Scenario& cluster) {
       max_epoch = std::max(max_epoch, node.epoch->value);
     }
     if (node.replica_of && is_isolated(node.replica_of->value)) {
-      throw InputError(cluster.file, node.replica_of->at, "a node with 'alone' cannot have replicas");
+      throw InputError(cluster.file, node.replica_of->at,
+                       "a node with 'alone' cannot have replicas");
     }
   }
   for (scenario::ViewSpec& view : cluster.views) {
@@ -191,7 +193,7 @@ void check_reply(const Value& reply, RecordMode record) {
     for (const Value& item : value.list("a reply")) check_reply(item, RecordMode::all);
   } else if (type == "int") {
     const bool valid = value.is_scalar() && !value.tree().is_quoted &&
-                      read_number<std::int64_t>(value.tree().text);
+                       read_number<std::int64_t>(value.tree().text);
     if (!valid) value.expected("an integer");
   } else if (!value.is_scalar() || !value.tree().is_quoted) {
     value.expected("a quoted string");
@@ -202,7 +204,8 @@ CommandStep parse_command(const Transcript& transcript, const Value& value) {
   const MapReader map = value.map({"at", "cmd", "reply", "conn", "record", "later", "task"});
   CommandStep step;
   step.node = parse_node_name(transcript, map.require("at"));
-  for (const Value& arg : map.require("cmd").list("an argument")) step.args.push_back(parse_string(arg));
+  for (const Value& arg : map.require("cmd").list("an argument"))
+    step.args.push_back(parse_string(arg));
   if (step.args.empty()) map.require("cmd").expected("a command and its arguments");
   if (const auto connection = map.find("conn")) step.connection = connection->text();
   if (const auto record = map.find("record")) {
@@ -212,7 +215,8 @@ CommandStep parse_command(const Transcript& transcript, const Value& value) {
   if (const auto task = map.find("task")) step.task = task->text();
   if (const auto later = map.find("later")) {
     step.deferred_name = later->text();
-    if (const auto reply = map.find("reply")) reply->fail("a step with 'later' cannot have 'reply'; use a 'reply_to' step");
+    if (const auto reply = map.find("reply"))
+      reply->fail("a step with 'later' cannot have 'reply'; use a 'reply_to' step");
     return step;
   }
   check_reply(map.require("reply"), step.record);
@@ -228,10 +232,14 @@ std::optional<Condition> parse_condition(const std::string& text) {
     return Condition{.kind = kind, .node = tokens[0], .other = std::move(other), .slot = slot};
   };
   if (tokens == std::vector<std::string>{"converged"}) return Condition{};
-  if (tokens.size() == 3 && tokens[1] == "is" && tokens[2] == "master") return make_condition(Kind::is_master);
-  if (tokens.size() == 3 && tokens[1] == "is" && tokens[2] == "ok") return make_condition(Kind::is_ok);
-  if (tokens.size() == 3 && tokens[1] == "is" && tokens[2] == "down") return make_condition(Kind::is_down);
-  if (tokens.size() == 3 && tokens[1] == "in" && tokens[2] == "sync") return make_condition(Kind::in_sync);
+  if (tokens.size() == 3 && tokens[1] == "is" && tokens[2] == "master")
+    return make_condition(Kind::is_master);
+  if (tokens.size() == 3 && tokens[1] == "is" && tokens[2] == "ok")
+    return make_condition(Kind::is_ok);
+  if (tokens.size() == 3 && tokens[1] == "is" && tokens[2] == "down")
+    return make_condition(Kind::is_down);
+  if (tokens.size() == 3 && tokens[1] == "in" && tokens[2] == "sync")
+    return make_condition(Kind::in_sync);
   if (tokens.size() == 5 && tokens[1] == "is" && tokens[2] == "replica" && tokens[3] == "of") {
     return make_condition(Kind::is_replica_of, tokens[4]);
   }
@@ -245,8 +253,10 @@ std::optional<Condition> parse_condition(const std::string& text) {
                      .other = tokens[4],
                      .task = tokens[0]};
   }
-  if (tokens.size() == 4 && tokens[1] == "sees" && tokens[3] == "fail") return make_condition(Kind::sees_fail, tokens[2]);
-  if (tokens.size() == 4 && tokens[1] == "sees" && tokens[3] == "ok") return make_condition(Kind::sees_ok, tokens[2]);
+  if (tokens.size() == 4 && tokens[1] == "sees" && tokens[3] == "fail")
+    return make_condition(Kind::sees_fail, tokens[2]);
+  if (tokens.size() == 4 && tokens[1] == "sees" && tokens[3] == "ok")
+    return make_condition(Kind::sees_ok, tokens[2]);
   if (tokens.size() == 5 && tokens[1] == "sees" && tokens[3] == "at") {
     const auto slot = protocol::parse_slot(tokens[2]);
     if (slot) return make_condition(Kind::sees_slot_at, tokens[4], *slot);
@@ -268,7 +278,8 @@ WaitStep parse_wait(const Transcript& transcript, const Value& value) {
   }
   step.condition = *condition;
   const bool is_migration_condition = condition->kind >= Condition::Kind::job_is;
-  for (const std::string& name : {condition->node, is_migration_condition ? std::string() : condition->other}) {
+  for (const std::string& name :
+       {condition->node, is_migration_condition ? std::string() : condition->other}) {
     if (!name.empty()) check_node(transcript, wait_value, name);
   }
   if (const auto timeout = map.find("timeout_s")) {
@@ -282,8 +293,8 @@ Json parse_views(const Value& value, const std::vector<std::string>& nodes) {
   const MapReader views = value.map(nodes);
   for (const std::string& node : nodes) {
     views.require(node).map({"down", "paused", "role", "state", "currentEpoch", "configEpoch",
-                          "owners", "unassigned", "epochs", "replicas", "failed", "migrating",
-                          "importing", "keys", "jobs", "tasks"});
+                             "owners", "unassigned", "epochs", "replicas", "failed", "migrating",
+                             "importing", "keys", "jobs", "tasks"});
   }
   return tree_to_json(value.tree());
 }
@@ -316,8 +327,8 @@ FaultStep parse_fault(const Transcript& transcript, const Value& value) {
   if (!when) return step;
   const std::string text = when->text();
   const auto tokens = split_whitespace(text);
-  if (tokens.size() != 4 || tokens[1] != "has" || tokens[2] != "sent" || tokens[3] != "STREAM-EOF" ||
-      step.kind != FaultStep::Kind::pause) {
+  if (tokens.size() != 4 || tokens[1] != "has" || tokens[2] != "sent" ||
+      tokens[3] != "STREAM-EOF" || step.kind != FaultStep::Kind::pause) {
     when->expected("'A has sent STREAM-EOF' in a 'pause' step");
   }
   step.handoff_source = tokens[0];
@@ -327,11 +338,12 @@ FaultStep parse_fault(const Transcript& transcript, const Value& value) {
 
 // Parses the steps specific to atomic slot migration. Returns false for any other step.
 bool parse_migration_step(const Transcript& transcript, const Value& value, const MapReader& map,
-                 Step& step) {
+                          Step& step) {
   if (const auto name = map.find("reply_to")) {
     value.map({"reply_to", "reply"});
     check_reply(map.require("reply"), RecordMode::all);
-    step.action = DeferredReplyStep{.name = name->text(), .reply = tree_to_json(map.require("reply").tree())};
+    step.action =
+        DeferredReplyStep{.name = name->text(), .reply = tree_to_json(map.require("reply").tree())};
   } else if (const auto unanswered = map.find("unanswered")) {
     value.map({"unanswered"});
     step.action = DeferredReplyStep{.name = unanswered->text(), .reply = nullptr};
@@ -339,15 +351,17 @@ bool parse_migration_step(const Transcript& transcript, const Value& value, cons
     value.map({"hold", "before"});
     const std::vector<std::string> points = {"handoff", "snapshot", "trimming"};
     const Value before = map.require("before");
-    step.action =
-        HoldStep{.node = parse_node_name(transcript, *held), .before = points[before.choice(points)]};
+    step.action = HoldStep{.node = parse_node_name(transcript, *held),
+                           .before = points[before.choice(points)]};
   } else if (const auto released = map.find("release")) {
     value.map({"release"});
     step.action = HoldStep{.node = parse_node_name(transcript, *released), .before = {}};
   } else if (const auto stored = map.find("stored")) {
     value.map({"stored", "keys", "found"});
-    StoredKeysStep stored_step{.node = parse_node_name(transcript, *stored), .keys = {}, .found = {}};
-    for (const Value& key : map.require("keys").list("a key")) stored_step.keys.push_back(parse_string(key));
+    StoredKeysStep stored_step{
+        .node = parse_node_name(transcript, *stored), .keys = {}, .found = {}};
+    for (const Value& key : map.require("keys").list("a key"))
+      stored_step.keys.push_back(parse_string(key));
     stored_step.found = tree_to_json(map.require("found").tree());
     step.action = std::move(stored_step);
   } else if (const auto ms = map.find("sleep_ms")) {
@@ -420,7 +434,7 @@ Transcript parse_transcript(std::string_view text, const std::string& file) {
   const scenario::Tree tree = scenario::parse_tree(text, file, scenario::Escapes::has_value);
   const Value root(tree, tree.at, file, "a transcript");
   const MapReader map = root.map({"name", "about", "rule", "server", "config", "persistence",
-                                   "watch", "jobs", "nodes", "steps", "final"});
+                                  "watch", "jobs", "nodes", "steps", "final"});
   Transcript transcript;
   transcript.file = transcript.cluster.file = file;
   transcript.json = tree_to_json(tree);
@@ -432,7 +446,8 @@ Transcript parse_transcript(std::string_view text, const std::string& file) {
   transcript.cluster.servers.persist_keys = persistence && persistence->choice({"aof"}) == 0;
   if (const auto watch = map.find("watch")) {
     for (const Value& slot : watch->list("a slot")) {
-      transcript.watched_slots.push_back(static_cast<protocol::Slot>(slot.number(0, protocol::kSlots - 1)));
+      transcript.watched_slots.push_back(
+          static_cast<protocol::Slot>(slot.number(0, protocol::kSlots - 1)));
     }
   }
   if (const auto jobs = map.find("jobs")) transcript.jobs = jobs->flag();

@@ -26,7 +26,7 @@ enum class RecordMode : std::uint8_t {
   sorted,
   length,
   type,
-  jobs,  // CLUSTER GETSLOTMIGRATIONS, without times and sizes
+  jobs,    // CLUSTER GETSLOTMIGRATIONS, without times and sizes
   status,  // CLUSTER MIGRATION STATUS, without integers other than 0 and -1
 };
 
@@ -36,8 +36,8 @@ struct CommandStep {
   std::string connection = "main";
   RecordMode record = RecordMode::all;
   std::string deferred_name;  // if set, the DeferredReplyStep of this name reads the reply
-  std::string task;  // placeholder for the task ID in the reply, such as "#T1"
-  Json reply;  // null if the reply is deferred
+  std::string task;           // placeholder for the task ID in the reply, such as "#T1"
+  Json reply;                 // null if the reply is deferred
 };
 
 // Checks the reply to an earlier command that was sent without waiting.
@@ -58,8 +58,8 @@ struct Condition {
     is_ok,          // node
     is_down,        // node
     in_sync,        // node
-    job_is,  // node, slot, other (the job state)
-    task_is,  // node, task, other (the task state)
+    job_is,         // node, slot, other (the job state)
+    task_is,        // node, task, other (the task state)
     task_retried,   // node, task
   };
   Kind kind = Kind::converged;
@@ -104,8 +104,8 @@ struct SleepStep {
 };
 
 struct Step {
-  std::variant<CommandStep, WaitStep, ViewStep, FaultStep, DeferredReplyStep, HoldStep, StoredKeysStep,
-               SleepStep>
+  std::variant<CommandStep, WaitStep, ViewStep, FaultStep, DeferredReplyStep, HoldStep,
+               StoredKeysStep, SleepStep>
       action;
   std::size_t line = 0;
   Json script;  // the step as written, without its reply or views
@@ -116,12 +116,12 @@ struct Transcript {
   std::string name;
   std::string server;                         // "redis 7.0.15"
   std::map<std::string, std::string> config;  // settings as written, passed to live servers
-  scenario::Scenario cluster;  // initial nodes and parsed settings
+  scenario::Scenario cluster;                 // initial nodes and parsed settings
   std::vector<protocol::Slot> watched_slots;
   bool jobs = false;  // views include atomic slot migration jobs
   std::vector<Step> steps;
   Json final_views;  // by node name
-  Json json;  // the complete source document
+  Json json;         // the complete source document
 };
 
 // `file` is used in error messages. ERRORS: throws InputError, "FILE:LINE:COLUMN: ...".

@@ -43,8 +43,7 @@ std::string describe_node_role(const CrashTarget& target, const scenario::NodeSp
 void migrate_single_keys(sim::ActorId id, scenario::CompiledScenario& compiled) {
   sim::SystemSpec spec = compiled.system->spec();
   auto& actor = spec.actors[index(id)];
-  auto procedure =
-      std::make_shared<oper::Plan>(dynamic_cast<const oper::Operator&>(*actor).plan());
+  auto procedure = std::make_shared<oper::Plan>(dynamic_cast<const oper::Operator&>(*actor).plan());
   for (oper::Step& step : procedure->steps) {
     if (step.move) step.move->batch = 1;
   }
@@ -92,8 +91,10 @@ class CrashPointIndex {
     const std::uint32_t phase = find_phase(state);
     if (phase >= steps_) return {{.step = steps_ - 1, .timing = StepTiming::after}};
     std::vector<CrashPoint> points;
-    if ((flags_[state] & kNotStarted) != 0) points.push_back({.step = phase, .timing = StepTiming::before});
-    if ((flags_[state] & kStarted) != 0) points.push_back({.step = phase, .timing = StepTiming::during});
+    if ((flags_[state] & kNotStarted) != 0)
+      points.push_back({.step = phase, .timing = StepTiming::before});
+    if ((flags_[state] & kStarted) != 0)
+      points.push_back({.step = phase, .timing = StepTiming::during});
     return points;
   }
 
@@ -103,7 +104,8 @@ class CrashPointIndex {
   std::uint8_t propagate_flags(std::uint32_t state, std::uint32_t edge) {
     if (find_phase(graph_.target[edge]) != find_phase(state)) return kNotStarted;
     const sim::Action action = graph_.action[edge];
-    const bool is_operator_step = action.kind() == sim::ActionKind::step && action.a() == index(op_);
+    const bool is_operator_step =
+        action.kind() == sim::ActionKind::step && action.a() == index(op_);
     return is_operator_step ? kStarted : flags_[state];
   }
 
@@ -111,9 +113,9 @@ class CrashPointIndex {
     const std::uint32_t local = graph_.state(state)[1 + index(op_)];
     const auto [entry, inserted] = phases_.try_emplace(local, 0);
     if (inserted) {
-      search_.space().visit_state(graph_.state(state), [&, phase = &entry->second](const auto& view) {
-        *phase = view.actor(op_).phase();
-      });
+      search_.space().visit_state(
+          graph_.state(state),
+          [&, phase = &entry->second](const auto& view) { *phase = view.actor(op_).phase(); });
     }
     return entry->second;
   }
@@ -122,12 +124,13 @@ class CrashPointIndex {
   const sim::EventGraph& graph_;
   const sim::ActorId op_;
   const std::size_t steps_;
-  std::vector<std::uint8_t> flags_;  // Indexed by state.
+  std::vector<std::uint8_t> flags_;                // Indexed by state.
   std::map<std::uint32_t, std::uint32_t> phases_;  // Keyed by the operator's local state.
 };
 
 // Returns the states immediately after the crash, grouped by crash point.
-std::map<CrashPoint, std::vector<std::uint32_t>> find_post_crash_states(const QuiescenceSearch& search, CrashPointIndex& points) {
+std::map<CrashPoint, std::vector<std::uint32_t>> find_post_crash_states(
+    const QuiescenceSearch& search, CrashPointIndex& points) {
   const sim::EventGraph& graph = search.graph();
   std::map<CrashPoint, std::vector<std::uint32_t>> out;
   for (std::uint32_t s = 0; s < graph.state_count(); ++s) {
@@ -147,8 +150,8 @@ std::string format_operator_statuses(const properties::ClusterSummary& summary) 
 
 // Adds `end` to `outcomes`, merging it with an outcome that has the same summary and violations.
 // Returns false if the search of the repair was incomplete.
-bool add_crash_outcome(QuiescentState end, RepairSimulator* repair, const sim::ExploreOptions& options,
-             std::vector<CrashOutcome>& outcomes) {
+bool add_crash_outcome(QuiescentState end, RepairSimulator* repair,
+                       const sim::ExploreOptions& options, std::vector<CrashOutcome>& outcomes) {
   std::set<RepairedState> repaired;
   if (repair != nullptr) {
     repaired = repair->simulate(end, options);
@@ -156,17 +159,18 @@ bool add_crash_outcome(QuiescentState end, RepairSimulator* repair, const sim::E
   }
   const std::string operators = format_operator_statuses(end.summary);
   end.summary.operators.clear();
-  const auto existing = std::find_if(outcomes.begin(), outcomes.end(), [&](const CrashOutcome& outcome) {
-    return outcome.summary == end.summary && outcome.violated == end.violated;
-  });
+  const auto existing =
+      std::find_if(outcomes.begin(), outcomes.end(), [&](const CrashOutcome& outcome) {
+        return outcome.summary == end.summary && outcome.violated == end.violated;
+      });
   if (existing != outcomes.end()) {
     existing->repaired.insert(repaired.begin(), repaired.end());
     existing->operator_statuses.insert(operators);
   } else {
     outcomes.push_back({.summary = std::move(end.summary),
-                    .operator_statuses = {operators},
-                    .violated = std::move(end.violated),
-                    .repaired = std::move(repaired)});
+                        .operator_statuses = {operators},
+                        .violated = std::move(end.violated),
+                        .repaired = std::move(repaired)});
   }
   return true;
 }
@@ -178,14 +182,16 @@ std::vector<CrashSpec> list_crashes(const CrashTarget& target) {
       {.process = target.scenario.operators[target.operator_index].name.value, .role = "operator"}};
   for (const scenario::NodeSpec& node : target.scenario.nodes) {
     for (const bool restarts : {false, true}) {
-      crashes.push_back(
-          {.process = node.name.value, .role = describe_node_role(target, node), .restarts = restarts});
+      crashes.push_back({.process = node.name.value,
+                         .role = describe_node_role(target, node),
+                         .restarts = restarts});
     }
   }
   return crashes;
 }
 
-CrashResult analyze_crash(const CrashTarget& target, const CrashSpec& crash, const sim::ExploreOptions& options) {
+CrashResult analyze_crash(const CrashTarget& target, const CrashSpec& crash,
+                          const sim::ExploreOptions& options) {
   CrashResult out{.crash = crash, .rows = {}, .complete = false};
   const scenario::CompiledScenario compiled = compile_with_crash(target, crash);
   QuiescenceSearch search(compiled.system, compiled.roles);
@@ -194,7 +200,8 @@ CrashResult analyze_crash(const CrashTarget& target, const CrashSpec& crash, con
   if (target.repair != "none") {
     repair.emplace(target.scenario, target.dialect, target.repair, list_affected_slots(target));
   }
-  CrashPointIndex points(search, compiled.roles->operators[target.operator_index], target.steps().size());
+  CrashPointIndex points(search, compiled.roles->operators[target.operator_index],
+                         target.steps().size());
   for (const auto& [point, states] : find_post_crash_states(search, points)) {
     std::vector<CrashOutcome>& outcomes = out.rows[point];
     for (QuiescentState& end : search.find_end_states(states)) {

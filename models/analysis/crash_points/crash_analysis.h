@@ -18,8 +18,8 @@ struct CrashTarget {
   scenario::Scenario scenario;  // Has no faults, clients or checks.
   std::string dialect;
   std::size_t operator_index = 0;  // The analyzed operator, which must have explicit steps.
-  std::string repair;  // One of kRepairKinds.
-  bool runs_fix = false;  // The procedure or the repair uses `--cluster fix`.
+  std::string repair;              // One of kRepairKinds.
+  bool runs_fix = false;           // The procedure or the repair uses `--cluster fix`.
 
   const std::vector<scenario::StepSpec>& steps() const {
     return scenario.operators[operator_index].steps;
@@ -35,7 +35,7 @@ struct CrashSpec {
 enum class StepTiming : std::uint8_t {
   before,  // The previous step is complete and this step has sent nothing.
   during,  // The step has sent a command but is not complete.
-  after,  // The procedure is complete. Used only for the last step.
+  after,   // The procedure is complete. Used only for the last step.
 };
 
 struct CrashPoint {
@@ -46,7 +46,7 @@ struct CrashPoint {
 
 // One possible end state after a crash, with all outcomes of repairing it.
 struct CrashOutcome {
-  properties::ClusterSummary summary;  // Excludes operators.
+  properties::ClusterSummary summary;       // Excludes operators.
   std::set<std::string> operator_statuses;  // The operator statuses that occur with this state.
   std::vector<std::string> violated;
   std::set<RepairedState> repaired;  // Empty if the repair is "none".
@@ -65,7 +65,8 @@ struct CrashResult {
 // Returns an abort of the operator, followed by a permanent crash and a crash with restart for each
 // node.
 std::vector<CrashSpec> list_crashes(const CrashTarget& target);
-CrashResult analyze_crash(const CrashTarget& target, const CrashSpec& crash, const sim::ExploreOptions& options);
+CrashResult analyze_crash(const CrashTarget& target, const CrashSpec& crash,
+                          const sim::ExploreOptions& options);
 
 // Lists the slots without an owner and the keys that no node stores: "slot 7", "key k1".
 std::vector<std::string> list_losses(const properties::ClusterSummary& summary);

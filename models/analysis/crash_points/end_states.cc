@@ -6,12 +6,13 @@
 namespace slotlab::cli {
 
 EndStates collect_end_states(const sim::SystemSpace& space, const properties::ActorRoles& roles,
-                     const sim::Budget& budget) {
+                             const sim::Budget& budget) {
   EndStates result;
   sim::EventGraph graph;
   if (!sim::build_event_graph(space, {.budget = budget}, graph).empty()) return result;
   const auto collect = [&](const sim::LabelMask& allowed, std::set<std::string>& summaries) {
-    const sim::Outcome outcome = sim::compute_outcome(graph, 0, sim::ViolationKind::permanent, allowed);
+    const sim::Outcome outcome =
+        sim::compute_outcome(graph, 0, sim::ViolationKind::permanent, allowed);
     for (const std::uint32_t s : outcome.order) {
       if (outcome.safe[s] == 0 && outcome.violating[s] == 0) continue;
       space.visit_state(graph.tuple(s), [&](const sim::SystemView& view) {

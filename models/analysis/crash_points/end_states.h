@@ -13,12 +13,12 @@ namespace slotlab::cli {
 struct EndStates {
   std::set<std::string> without_faults;
   std::set<std::string> with_faults;  // With zero or more faults.
-  bool complete = false;  // False if the budget was exhausted.
+  bool complete = false;              // False if the budget was exhausted.
 };
 
 // Returns an empty, incomplete result if the budget is exhausted.
 // REQUIRES: `space` has been explored completely.
 EndStates collect_end_states(const sim::SystemSpace& space, const properties::ActorRoles& roles,
-                     const sim::Budget& budget);
+                             const sim::Budget& budget);
 
 }  // namespace slotlab::cli

@@ -8,8 +8,9 @@
 
 namespace slotlab::cli {
 
-const std::vector<std::string> kEndStateProperties = {"slot-has-owner",     "one-owner",    "views-agree",  "no-open-slots",
-                                                 "no-key-loss", "no-orphaned-keys", "state-ok"};
+const std::vector<std::string> kEndStateProperties = {
+    "slot-has-owner", "one-owner",        "views-agree", "no-open-slots",
+    "no-key-loss",    "no-orphaned-keys", "state-ok"};
 
 namespace {
 
@@ -23,7 +24,8 @@ std::vector<sim::Property> make_end_state_properties(const properties::ActorRole
 
 }  // namespace
 
-QuiescenceSearch::QuiescenceSearch(std::shared_ptr<const sim::System> system, properties::ActorRolesPtr roles)
+QuiescenceSearch::QuiescenceSearch(std::shared_ptr<const sim::System> system,
+                                   properties::ActorRolesPtr roles)
     : roles_(std::move(roles)),
       properties_(make_end_state_properties(roles_)),
       space_(std::move(system), properties_, {.drop_inert = true}) {}
@@ -62,7 +64,8 @@ QuiescentState QuiescenceSearch::capture_state(std::uint32_t state) const {
   return out;
 }
 
-std::vector<QuiescentState> QuiescenceSearch::find_end_states(const std::vector<std::uint32_t>& from) const {
+std::vector<QuiescentState> QuiescenceSearch::find_end_states(
+    const std::vector<std::uint32_t>& from) const {
   std::vector<std::uint8_t> seen(graph_.state_count(), 0);
   std::vector<std::uint32_t> queue, found;
   for (const std::uint32_t state : from) {
@@ -79,8 +82,8 @@ std::vector<QuiescentState> QuiescenceSearch::find_end_states(const std::vector<
       queue.push_back(next);
     }
   }
-  const bool any_drained =
-      std::any_of(found.begin(), found.end(), [&](std::uint32_t s) { return has_empty_channels(s); });
+  const bool any_drained = std::any_of(found.begin(), found.end(),
+                                       [&](std::uint32_t s) { return has_empty_channels(s); });
   std::vector<QuiescentState> out;
   for (const std::uint32_t state : found) {
     if (!any_drained || has_empty_channels(state)) out.push_back(capture_state(state));

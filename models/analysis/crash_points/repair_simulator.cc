@@ -9,8 +9,8 @@
 
 namespace slotlab::cli {
 
-const std::vector<std::string> kRepairKinds = {"none",     "fix",   "fix-replace", "fix-unreachable",
-                                           "takeover", "manual"};
+const std::vector<std::string> kRepairKinds = {
+    "none", "fix", "fix-replace", "fix-unreachable", "takeover", "manual"};
 
 namespace {
 
@@ -38,7 +38,7 @@ scenario::OperatorSpec make_rerun_operator(const scenario::OperatorSpec& procedu
 }
 
 scenario::OperatorSpec make_fix_operator(protocol::Slot slot, const std::string& kind,
-                              const std::string& dialect) {
+                                         const std::string& dialect) {
   scenario::OperatorSpec fix;
   fix.fair = true;
   scenario::ToolSpec tool;
@@ -52,7 +52,8 @@ scenario::OperatorSpec make_fix_operator(protocol::Slot slot, const std::string&
 }
 
 // Returns an operator that promotes the first replica of each permanently down master.
-scenario::OperatorSpec make_takeover_operator(const scenario::Scenario& base, const QuiescentState& end) {
+scenario::OperatorSpec make_takeover_operator(const scenario::Scenario& base,
+                                              const QuiescentState& end) {
   scenario::OperatorSpec out;
   out.fair = true;
   for (const std::string& master : end.summary.permanently_down) {
@@ -94,28 +95,35 @@ std::string encode_quiescent_state(const QuiescentState& end, std::size_t first_
 // bound the search.
 void enable_replica_heartbeats(scenario::Scenario& scenario, const QuiescentState& end) {
   const std::vector<std::string>& down_nodes = end.summary.permanently_down;
-  std::erase_if(scenario.network.suppressed_heartbeats, [&](const scenario::SuppressionSpec& suppression) {
-    const scenario::NodeSpec* node = scenario.node(suppression.from.value);
-    return node != nullptr && node->replica_of &&
-           std::find(down_nodes.begin(), down_nodes.end(), node->replica_of->value) != down_nodes.end();
-  });
+  std::erase_if(scenario.network.suppressed_heartbeats,
+                [&](const scenario::SuppressionSpec& suppression) {
+                  const scenario::NodeSpec* node = scenario.node(suppression.from.value);
+                  return node != nullptr && node->replica_of &&
+                         std::find(down_nodes.begin(), down_nodes.end(), node->replica_of->value) !=
+                             down_nodes.end();
+                });
 }
 
 }  // namespace
 
-RepairSimulator::RepairSimulator(scenario::Scenario base, std::string dialect, const std::string& kind,
-               std::vector<protocol::Slot> slots)
-    : base_(std::move(base)), dialect_(std::move(dialect)), kind_(kind), name_(make_unique_operator_name(base_)) {
+RepairSimulator::RepairSimulator(scenario::Scenario base, std::string dialect,
+                                 const std::string& kind, std::vector<protocol::Slot> slots)
+    : base_(std::move(base)),
+      dialect_(std::move(dialect)),
+      kind_(kind),
+      name_(make_unique_operator_name(base_)) {
   if (kind == "manual") {
     const auto procedure = std::find_if(base_.operators.begin(), base_.operators.end(),
                                         [](const auto& op) { return !op.steps.empty(); });
     repairs_.push_back(make_rerun_operator(*procedure));
   } else {
-    for (const protocol::Slot slot : slots) repairs_.push_back(make_fix_operator(slot, kind, dialect_));
+    for (const protocol::Slot slot : slots)
+      repairs_.push_back(make_fix_operator(slot, kind, dialect_));
   }
 }
 
-std::vector<scenario::OperatorSpec> RepairSimulator::make_operators(const QuiescentState& end) const {
+std::vector<scenario::OperatorSpec> RepairSimulator::make_operators(
+    const QuiescentState& end) const {
   std::vector<scenario::OperatorSpec> repairs = repairs_;
   if (kind_ == "takeover") {
     scenario::OperatorSpec first = make_takeover_operator(base_, end);
@@ -126,29 +134,33 @@ std::vector<scenario::OperatorSpec> RepairSimulator::make_operators(const Quiesc
 }
 
 // Finished operators do not affect a repair, so the key omits them.
-std::string RepairSimulator::make_cache_key(const QuiescentState& end) const { return encode_quiescent_state(end, base_.nodes.size()); }
+std::string RepairSimulator::make_cache_key(const QuiescentState& end) const {
+  return encode_quiescent_state(end, base_.nodes.size());
+}
 
-std::vector<QuiescentState> RepairSimulator::run_operator(const QuiescentState& end, const scenario::OperatorSpec& repair,
-                                const sim::ExploreOptions& options) const {
+std::vector<QuiescentState> RepairSimulator::run_operator(
+    const QuiescentState& end, const scenario::OperatorSpec& repair,
+    const sim::ExploreOptions& options) const {
   scenario::Scenario with_repair = base_;
   with_repair.operators.push_back(repair);
   if (kind_ == "takeover") enable_replica_heartbeats(with_repair, end);
   const scenario::CompiledScenario compiled = scenario::build(with_repair, {.dialect = dialect_});
   sim::SystemSpec spec = compiled.system->spec();
   spec.initial_status = end.environment.status;
-  const std::size_t existing_actors = spec.actors.size() - 1;  // All actors except the repair operator.
+  const std::size_t existing_actors =
+      spec.actors.size() - 1;  // All actors except the repair operator.
   spec.initial_status.resize(existing_actors, sim::Status::up);
   spec.initial_status.push_back(sim::Status::up);
   for (std::size_t a = 0; a < existing_actors; ++a) spec.actors[a] = end.actors[a];
-  const std::size_t budgets =
-      std::min(spec.step_budgets.size(), end.environment.steps_used.size());
+  const std::size_t budgets = std::min(spec.step_budgets.size(), end.environment.steps_used.size());
   for (std::size_t b = 0; b < budgets; ++b) {
     spec.step_budgets[b].max_count -= end.environment.steps_used[b];
   }
   QuiescenceSearch search(std::make_shared<const sim::System>(std::move(spec)), compiled.roles);
   if (!search.run(options)) return {};
   std::vector<QuiescentState> end_states = search.find_end_states({0});
-  for (QuiescentState& state : end_states) {  // Carry the used step budgets over to the next slot's repair.
+  for (QuiescentState& state :
+       end_states) {  // Carry the used step budgets over to the next slot's repair.
     for (std::size_t b = 0; b < budgets; ++b) {
       state.environment.steps_used[b] += end.environment.steps_used[b];
     }
@@ -156,7 +168,8 @@ std::vector<QuiescentState> RepairSimulator::run_operator(const QuiescentState& 
   return end_states;
 }
 
-const std::set<RepairedState>& RepairSimulator::simulate(const QuiescentState& end, const sim::ExploreOptions& options) {
+const std::set<RepairedState>& RepairSimulator::simulate(const QuiescentState& end,
+                                                         const sim::ExploreOptions& options) {
   const auto [entry, inserted] = cache_.try_emplace(make_cache_key(end));
   if (!inserted) return entry->second;
   std::vector<QuiescentState> end_states = {end};
@@ -165,14 +178,16 @@ const std::set<RepairedState>& RepairSimulator::simulate(const QuiescentState& e
     for (const QuiescentState& state : end_states) {
       std::vector<QuiescentState> after = run_operator(state, repair, options);
       if (after.empty()) return entry->second;
-      for (QuiescentState& result : after) next.emplace(encode_quiescent_state(result, SIZE_MAX), std::move(result));
+      for (QuiescentState& result : after)
+        next.emplace(encode_quiescent_state(result, SIZE_MAX), std::move(result));
     }
     end_states.clear();
     for (auto& [bytes, result] : next) end_states.push_back(std::move(result));
   }
   for (const QuiescentState& result : end_states) {
-    RepairedState repaired{
-        .status = result.summary.operators.back().second, .summary = result.summary, .violated = result.violated};
+    RepairedState repaired{.status = result.summary.operators.back().second,
+                           .summary = result.summary,
+                           .violated = result.violated};
     repaired.summary.operators.clear();
     entry->second.insert(std::move(repaired));
   }

@@ -68,7 +68,8 @@ scenario::StepSpec make_step_spec(const oper::Step& step) {
   return out;
 }
 
-constexpr int kMaxPlanningQueries = 10'000;  // Limits the queries that a tool may send while planning.
+constexpr int kMaxPlanningQueries =
+    10'000;  // Limits the queries that a tool may send while planning.
 
 }  // namespace
 
@@ -90,11 +91,13 @@ std::string make_tool_scenario(const std::string& name, const std::string& diale
   const auto version = static_cast<std::size_t>(select_tool_version(dialect));
   return fmt::format(
       "title: {0} {1}\ndescription: Cluster state after the tool is killed.\ndialect: {2}\n"
-      "{3}tool: {1} {4}, fair: true}}\ncheck: {{always: [slot-has-owner]}}\nexpect: {{slot-has-owner: holds}}\n",
+      "{3}tool: {1} {4}, fair: true}}\ncheck: {{always: [slot-has-owner]}}\nexpect: "
+      "{{slot-has-owner: holds}}\n",
       kPrograms[version], name, dialect, kClusters[tool_index], format_tool_version(dialect));
 }
 
-void expand_tool(scenario::Scenario& scenario, const std::string& dialect, std::size_t operator_index) {
+void expand_tool(scenario::Scenario& scenario, const std::string& dialect,
+                 std::size_t operator_index) {
   scenario::OperatorSpec& spec = scenario.operators[operator_index];
   const scenario::CompiledScenario compiled = scenario::build(scenario, {.dialect = dialect});
   const sim::ActorId operator_id = compiled.roles->operators[operator_index];
@@ -110,10 +113,10 @@ void expand_tool(scenario::Scenario& scenario, const std::string& dialect, std::
   }
   const bool has_fixed_plan = spec.tool->kind != oper::ToolKind::controller;
   if (!has_fixed_plan || !tool().state().planned || !tool().is_running()) {
-    throw InputError(fmt::format("crash-points: '{}' {}, expected a fixed sequence of steps",
-                                 scenario.file,
-                                 has_fixed_plan ? "has a tool that plans no steps or waits for another actor"
-                                      : "has a controller, which replans at each step"));
+    throw InputError(
+        fmt::format("crash-points: '{}' {}, expected a fixed sequence of steps", scenario.file,
+                    has_fixed_plan ? "has a tool that plans no steps or waits for another actor"
+                                   : "has a controller, which replans at each step"));
   }
   for (const oper::Step& step : tool().plan().steps) spec.steps.push_back(make_step_spec(step));
   spec.tool.reset();

@@ -23,6 +23,7 @@ std::string format_tool_version(const std::string& dialect);
 // Replaces the operator's tool with the steps that it executes in a fault-free run. Like the tool,
 // the steps stop at the first command that gets no reply.
 // ERRORS: throws InputError if the tool plans no steps or is a controller, which has no fixed plan.
-void expand_tool(scenario::Scenario& scenario, const std::string& dialect, std::size_t operator_index);
+void expand_tool(scenario::Scenario& scenario, const std::string& dialect,
+                 std::size_t operator_index);
 
 }  // namespace slotlab::cli

@@ -20,7 +20,7 @@ using sim::Reason;
 // A subordinate clause of the cause: "before it has learned D's new config epoch 4".
 struct ReasonClause {
   std::string text;
-  int cost = 0;  // Lower is more informative.
+  int cost = 0;                      // Lower is more informative.
   std::optional<LabelId> late = {};  // An event that should have occurred earlier.
 };
 
@@ -80,7 +80,7 @@ class CauseFinder {
     if (index == 0) {
       cause.text = "the violation exists from the initial state" +
                    (recovery ? " until " + summarizer_.summarize_label(*recovery).text()
-                          : std::string(", and no recovery is possible"));
+                             : std::string(", and no recovery is possible"));
       return cause;
     }
     const std::uint32_t edge = explanation_.run[index - 1];
@@ -91,7 +91,8 @@ class CauseFinder {
       cause.text += ", and no recovery is possible";
       return cause;
     }
-    cause.text += fmt::format(" before {}, in every run", summarizer_.summarize_label(*recovery).text(summary.actor));
+    cause.text += fmt::format(" before {}, in every run",
+                              summarizer_.summarize_label(*recovery).text(summary.actor));
     set_steps(graph_.label[edge], *recovery, cause);
     return cause;
   }
@@ -102,7 +103,8 @@ class CauseFinder {
     unrestricted.stop.assign(graph_.state_count(), 0);
     std::vector<std::uint8_t> goal(graph_.state_count());
     for (std::uint32_t s = 0; s < graph_.state_count(); ++s) goal[s] = holds(s) ? 1 : 0;
-    const auto path = sim::find_cheapest_run(graph_, unrestricted, sim::allow_all(graph_), {from}, goal);
+    const auto path =
+        sim::find_cheapest_run(graph_, unrestricted, sim::allow_all(graph_), {from}, goal);
     if (!path || path->empty()) return std::nullopt;
     return graph_.label[path->back()];
   }
@@ -110,9 +112,11 @@ class CauseFinder {
   // Case 2: the decisive event is a fault. Report the window in which it causes the violation.
 
   // For example "after A releases slot 7 (step 5) and before B takes slot 7 (step 4)".
-  std::string format_fault_window(const sim::FaultCase& fault_case, LabelId fault, Cause& cause) const {
+  std::string format_fault_window(const sim::FaultCase& fault_case, LabelId fault,
+                                  Cause& cause) const {
     std::vector<sim::Ordering> orderings = fault_case.orderings;
-    orderings.insert(orderings.end(), fault_case.fault_window.begin(), fault_case.fault_window.end());
+    orderings.insert(orderings.end(), fault_case.fault_window.begin(),
+                     fault_case.fault_window.end());
     std::vector<std::string> constraints;
     std::optional<LabelId> begin, end;
     for (const sim::Ordering& ordering : orderings) {
@@ -147,7 +151,10 @@ class CauseFinder {
           fmt::format("{}{}{}", fmt::join(faults, " or "), when.empty() ? "" : " ", when));
     }
     if (clauses.empty()) {
-      clauses.push_back(summarizer_.summarize_label(graph_.label[explanation_.run[explanation_.point_of_no_return - 1]]).text());
+      clauses.push_back(
+          summarizer_
+              .summarize_label(graph_.label[explanation_.run[explanation_.point_of_no_return - 1]])
+              .text());
     }
     cause.text = fmt::format("{}", fmt::join(clauses, ", or "));
     return cause;
@@ -157,8 +164,10 @@ class CauseFinder {
 
   // Returns the first transition in run[first, end) that changes the fact named by `reason`, or the
   // last one if `last` is true.
-  std::optional<EventSummarizer::Transition> find_view_change(const std::vector<std::uint32_t>& run, std::size_t first,
-                                         std::size_t end, const Reason& reason, bool last) const {
+  std::optional<EventSummarizer::Transition> find_view_change(const std::vector<std::uint32_t>& run,
+                                                              std::size_t first, std::size_t end,
+                                                              const Reason& reason,
+                                                              bool last) const {
     const auto matching_facts = [&](std::uint32_t state) {
       std::vector<Fact> facts = summarizer_.local_views(state);
       std::erase_if(facts, [&](const Fact& fact) {
@@ -171,7 +180,8 @@ class CauseFinder {
     for (std::size_t i = 0; i < end && (last || !found); ++i) {
       const EventSummarizer::Transition transition{state, run[i]};
       state = graph_.target[run[i]];
-      if (i >= first && matching_facts(transition.from) != matching_facts(state)) found = transition;
+      if (i >= first && matching_facts(transition.from) != matching_facts(state))
+        found = transition;
     }
     return found;
   }
@@ -179,34 +189,40 @@ class CauseFinder {
   // If two actors disagree on a gossiped fact and only one of their views has changed during the
   // run, describes the update that the other actor has not yet received.
   std::optional<ReasonClause> describe_stale_view(const Reason& a, const Reason& b) const {
-    const bool differ = a.subject == b.subject && a.actor != b.actor && a.fact.value != b.fact.value;
+    const bool differ =
+        a.subject == b.subject && a.actor != b.actor && a.fact.value != b.fact.value;
     if (!differ) return std::nullopt;
     const auto changed = [&](const Reason& reason) {
-      return find_view_change(explanation_.run, 0, explanation_.point_of_no_return - 1, reason, true).has_value();
+      return find_view_change(explanation_.run, 0, explanation_.point_of_no_return - 1, reason,
+                              true)
+          .has_value();
     };
     if (changed(a) == changed(b)) return std::nullopt;
     const Reason& from = changed(a) ? a : b;
     const Reason& to = changed(a) ? b : a;
     if (!from.fact.gossiped) return std::nullopt;
     const std::string own = describe_own_update(from.fact, to.actor);
-    return ReasonClause{.text = fmt::format(
-                    "before {} has learned {}", to.actor == main_clause_.actor ? "it" : to.actor,
-                    own.empty() ? fmt::format("that the {} is {}", from.subject, from.fact.value)
-                                : fmt::format("{}'s new {}", from.actor, own)),
-                .cost = own.empty() ? 1 : 0};
+    return ReasonClause{
+        .text = fmt::format(
+            "before {} has learned {}", to.actor == main_clause_.actor ? "it" : to.actor,
+            own.empty() ? fmt::format("that the {} is {}", from.subject, from.fact.value)
+                        : fmt::format("{}'s new {}", from.actor, own)),
+        .cost = own.empty() ? 1 : 0};
   }
 
   // Looks for a fact about the updated node itself that has the same value and is stale at `to`,
   // and returns its text. This is more specific: a new current epoch is often the node's own
   // "config epoch 4". Such facts are recognized by their wording, which differs from a peer's.
   std::string describe_own_update(const Fact& update, const std::string& to) const {
-    const std::vector<Fact> facts = summarizer_.local_views(states_[explanation_.point_of_no_return - 1]);
+    const std::vector<Fact> facts =
+        summarizer_.local_views(states_[explanation_.point_of_no_return - 1]);
     for (const Fact& own : facts) {
       if (own.actor != update.actor || !own.gossiped || own.value != update.value) continue;
       for (const Fact& other : facts) {
         const bool is_stale =
             other.actor == to && other.subject == own.subject && other.value != own.value;
-        if (is_stale && other.text.size() - other.value.size() != own.text.size() - own.value.size()) {
+        if (is_stale &&
+            other.text.size() - other.value.size() != own.text.size() - own.value.size()) {
           return own.text;
         }
       }
@@ -217,13 +233,16 @@ class CauseFinder {
   ReasonClause describe_reason(const Reason& reason) const {
     const std::size_t decisive_index = explanation_.point_of_no_return - 1;
     for (const Fact& fact : summarizer_.local_views(states_[decisive_index])) {
-      if (const auto stale = describe_stale_view({fact.actor, fact.subject, fact}, reason)) return *stale;
+      if (const auto stale = describe_stale_view({fact.actor, fact.subject, fact}, reason))
+        return *stale;
     }
-    const auto describe_change = [&](const char* conjunction, const EventSummarizer::Transition& transition) {
+    const auto describe_change = [&](const char* conjunction,
+                                     const EventSummarizer::Transition& transition) {
       const EventSummary summary = summarizer_.summarize(transition);
       // A gossiped fact that is not stale here is only correlated with the cause.
-      return ReasonClause{.text = fmt::format("{} {}", conjunction, summary.text(main_clause_.actor)),
-                  .cost = (summary.has_named_effect ? 2 : 4) + (reason.fact.gossiped ? 1 : 0)};
+      return ReasonClause{
+          .text = fmt::format("{} {}", conjunction, summary.text(main_clause_.actor)),
+          .cost = (summary.has_named_effect ? 2 : 4) + (reason.fact.gossiped ? 1 : 0)};
     };
     if (const auto change = find_view_change(explanation_.run, 0, decisive_index, reason, true)) {
       return describe_change("after", *change);
@@ -264,9 +283,10 @@ class CauseFinder {
   }
 
   // Returns the clauses of the reason set with the lowest total cost.
-  std::vector<ReasonClause> select_best_clauses(const EventSummarizer::Transition& transition) const {
-    const sim::Outcome outcome =
-        sim::compute_outcome(graph_, property_, explanation_.violation_kind, sim::allow_all(graph_));
+  std::vector<ReasonClause> select_best_clauses(
+      const EventSummarizer::Transition& transition) const {
+    const sim::Outcome outcome = sim::compute_outcome(
+        graph_, property_, explanation_.violation_kind, sim::allow_all(graph_));
     // In-flight messages can also determine the outcome. If the first comparison finds no reason,
     // compare only with the transitions after which no violation is possible.
     std::vector<std::uint8_t> at_risk = outcome.cannot_violate;
@@ -300,21 +320,26 @@ class CauseFinder {
       if (i + 1 < explanation_.point_of_no_return) continue;
       const LabelId label = graph_.label[transition.edge];
       if (label == deciding) return first;
-      if (first || summarizer_.local_views(transition.from) == summarizer_.local_views(state)) continue;
-      first = ReasonClause{.text = "before " + summarizer_.summarize(transition).text(main_clause_.actor), .late = label};
+      if (first || summarizer_.local_views(transition.from) == summarizer_.local_views(state))
+        continue;
+      first = ReasonClause{
+          .text = "before " + summarizer_.summarize(transition).text(main_clause_.actor),
+          .late = label};
     }
     return std::nullopt;
   }
 
   Cause explain_event(std::uint32_t edge) {
-    const EventSummarizer::Transition transition{states_[explanation_.point_of_no_return - 1], edge};
+    const EventSummarizer::Transition transition{states_[explanation_.point_of_no_return - 1],
+                                                 edge};
     const LabelId deciding = graph_.label[edge];
     main_clause_ = summarizer_.summarize(transition);
     std::vector<ReasonClause> clauses = select_best_clauses(transition);
     if (clauses.empty()) {
       if (const auto fallback = contrast_with_safe_run(deciding)) clauses.push_back(*fallback);
     }
-    Cause cause{.text = main_clause_.text(), .early_step = {}, .late_step = {}, .operator_name = {}};
+    Cause cause{
+        .text = main_clause_.text(), .early_step = {}, .late_step = {}, .operator_name = {}};
     set_step(deciding, cause);
     for (std::size_t i = 0; i < clauses.size(); ++i) {
       cause.text += (i == 0 ? " " : " and ") + clauses[i].text;
@@ -328,15 +353,15 @@ class CauseFinder {
   const std::size_t property_;
   const sim::Explanation& explanation_;
   const EventSummarizer summarizer_;
-  std::set<std::string> nodes_;  // Names of the cluster nodes; empty for textbook models.
+  std::set<std::string> nodes_;        // Names of the cluster nodes; empty for textbook models.
   std::vector<std::uint32_t> states_;  // The states along the counterexample.
-  EventSummary main_clause_;  // Summary of the decisive event.
+  EventSummary main_clause_;           // Summary of the decisive event.
 };
 
 }  // namespace
 
-Cause find_violation_cause(const CheckTarget& target, const sim::EventGraph& graph, std::size_t property,
-               const sim::Explanation& explanation) {
+Cause find_violation_cause(const CheckTarget& target, const sim::EventGraph& graph,
+                           std::size_t property, const sim::Explanation& explanation) {
   return CauseFinder(target, graph, property, explanation).find();
 }
 

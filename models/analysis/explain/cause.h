@@ -11,7 +11,7 @@
 namespace slotlab::cli {
 
 struct Cause {
-  std::string text;  // A clause that can follow "because".
+  std::string text;        // A clause that can follow "because".
   std::string early_step;  // The operator step that triggers the violation; may be empty.
   // A step of the same operator that probably should have run first; may be empty.
   // suggest_reordering() verifies this.
@@ -20,7 +20,7 @@ struct Cause {
 };
 
 // REQUIRES: `explanation` was computed from `graph`, the event graph of target.space.
-Cause find_violation_cause(const CheckTarget& target, const sim::EventGraph& graph, std::size_t property,
-               const sim::Explanation& explanation);
+Cause find_violation_cause(const CheckTarget& target, const sim::EventGraph& graph,
+                           std::size_t property, const sim::Explanation& explanation);
 
 }  // namespace slotlab::cli

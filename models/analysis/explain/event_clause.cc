@@ -7,7 +7,7 @@ namespace slotlab::cli {
 std::string format_operator_step(const sim::EventLabel& label) {
   // "operator" is the default name of a scenario's only operator.
   return label.from == "operator" ? "step " + label.step
-                                     : fmt::format("{}'s step {}", label.from, label.step);
+                                  : fmt::format("{}'s step {}", label.from, label.step);
 }
 
 std::string format_event_clause(const sim::EventLabel& label, sim::ActionKind kind) {

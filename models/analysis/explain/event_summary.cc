@@ -21,10 +21,13 @@ EventSummary EventSummarizer::summarize(const Transition& transition) const {
   const std::vector<sim::Fact> after = local_views(graph_.target[transition.edge]);
   EventSummary summary;
   const auto use_effect = [&](const std::string& actor, const std::string& action) {
-    if (!summary.has_named_effect && !action.empty()) summary = {.actor = actor, .action = action, .has_named_effect = true};
+    if (!summary.has_named_effect && !action.empty())
+      summary = {.actor = actor, .action = action, .has_named_effect = true};
   };
-  for (const sim::Fact& fact : sim::find_new_facts(before, after)) use_effect(fact.actor, fact.gained_text);
-  for (const sim::Fact& fact : sim::find_new_facts(after, before)) use_effect(fact.actor, fact.lost_text);
+  for (const sim::Fact& fact : sim::find_new_facts(before, after))
+    use_effect(fact.actor, fact.gained_text);
+  for (const sim::Fact& fact : sim::find_new_facts(after, before))
+    use_effect(fact.actor, fact.lost_text);
   const bool is_delivery = graph_.kind[label] == sim::ActionKind::deliver;
   if (!summary.has_named_effect) {
     if (is_delivery) return {.actor = event.to, .action = "receives a message from " + event.from};
@@ -35,7 +38,9 @@ EventSummary EventSummarizer::summarize(const Transition& transition) const {
   return summary;
 }
 
-EventSummary EventSummarizer::summarize_label(sim::LabelId label) const { return summarize(find_transition(label)); }
+EventSummary EventSummarizer::summarize_label(sim::LabelId label) const {
+  return summarize(find_transition(label));
+}
 
 EventSummarizer::Transition EventSummarizer::find_transition(sim::LabelId label) const {
   const auto find_in_run = [&](const std::vector<std::uint32_t>& run) -> std::optional<Transition> {

@@ -11,8 +11,8 @@
 namespace slotlab::cli {
 
 struct EventSummary {
-  std::string actor;  // Empty if `action` is a complete clause.
-  std::string action;  // For example "takes slot 3300 (step 4)".
+  std::string actor;              // Empty if `action` is a complete clause.
+  std::string action;             // For example "takes slot 3300 (step 4)".
   bool has_named_effect = false;  // True if `action` describes the effect.
   // Formats the clause, using "it" for the actor if it equals `antecedent`.
   std::string text(const std::string& antecedent = {}) const;
@@ -26,7 +26,8 @@ class EventSummarizer {
   };
   // REQUIRES: `explanation` was computed from `graph`, the event graph of `space`. All three must
   // outlive this object.
-  EventSummarizer(const sim::Space& space, const sim::EventGraph& graph, const sim::Explanation& explanation)
+  EventSummarizer(const sim::Space& space, const sim::EventGraph& graph,
+                  const sim::Explanation& explanation)
       : space_(space), graph_(graph), explanation_(explanation) {}
 
   EventSummary summarize(const Transition& transition) const;

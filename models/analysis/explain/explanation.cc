@@ -3,10 +3,10 @@
 #include <fmt/format.h>
 
 #include "cli/report/explanation_report.h"
-#include "models/analysis/explain/reordering.h"
 #include "cli/report/progress.h"
-#include "models/analysis/check/trace_replay.h"
 #include "models/analysis/check/check.h"
+#include "models/analysis/check/trace_replay.h"
+#include "models/analysis/explain/reordering.h"
 #include "models/scenario/load.h"
 #include "sim/base/input_error.h"
 #include "sim/behaviour/system_space.h"
@@ -76,7 +76,7 @@ std::string describe_violating_state(const CheckTarget& target, const Explanatio
 }
 
 std::vector<std::pair<std::string, std::uint32_t>> find_step_lines(const CheckTarget& target,
-                                                                  const Cause& cause) {
+                                                                   const Cause& cause) {
   std::vector<std::pair<std::string, std::uint32_t>> steps;
   if (target.scenario_text.empty() || cause.early_step.empty()) return steps;
   const scenario::Scenario scenario = scenario::load_text(target.scenario_text, target.name);
@@ -115,14 +115,14 @@ void explain_graph(const CheckTarget& target, const sim::Trace* trace, const sim
   report.violation = describe_violating_state(target, report);
   report.cause = find_violation_cause(target, report.graph, options.property, *report.explanation);
   report.suggestion = suggest_reordering(target, report.search, options.property, report.cause,
-                                 kDefaultMaxExplainStates, budget);
+                                         kDefaultMaxExplainStates, budget);
   report.steps = find_step_lines(target, report.cause);
 }
 
 }  // namespace
 
 ExplanationReport explain_search_result(const CheckTarget& target, const sim::ExploreResult& search,
-                                std::size_t property, const sim::Budget& budget) {
+                                        std::size_t property, const sim::Budget& budget) {
   ExplanationReport report;
   report.search = search;
   report.property = property;
@@ -135,22 +135,26 @@ sim::Run make_explained_run(const ExplanationReport& report) {
 }
 
 ExplanationReport explain_target(const CheckTarget& target, const sim::Trace* trace,
-                                  const std::optional<std::string>& property,
-                                  const SearchOptions& search, ProgressLine& progress_line) {
+                                 const std::optional<std::string>& property,
+                                 const SearchOptions& search, ProgressLine& progress_line) {
   sim::ExploreOptions options = make_explore_options(search, kDefaultMaxExplainStates);
-  options.progress = [&progress_line](const sim::Progress& progress) { progress_line.show(progress); };
+  options.progress = [&progress_line](const sim::Progress& progress) {
+    progress_line.show(progress);
+  };
   ExplanationReport report;
   report.search = sim::explore(*target.space, options);
   require_coverage(target, report.search);
   report.property = choose_property(target, property, report.search);
   if (!report.search.complete) {
-    report.inconclusive_reason = fmt::format("the search is incomplete (reason: {})", report.search.stopped_by);
+    report.inconclusive_reason =
+        fmt::format("the search is incomplete (reason: {})", report.search.stopped_by);
     return report;
   }
   for (std::size_t p = 0; p < report.search.properties.size(); ++p) {
     const sim::PropertyResult& result = report.search.properties[p];
     if (result.verdict == sim::Verdict::inconclusive && report.property.value_or(p) == p) {
-      report.inconclusive_reason = fmt::format("'{}' is inconclusive: {}", result.name, result.explanation);
+      report.inconclusive_reason =
+          fmt::format("'{}' is inconclusive: {}", result.name, result.explanation);
       return report;
     }
   }

@@ -5,10 +5,10 @@
 #include <algorithm>
 #include <optional>
 
-#include "sim/base/quantities.h"
 #include "models/scenario/build.h"
 #include "models/scenario/bystander_reduction.h"
 #include "models/scenario/load.h"
+#include "sim/base/quantities.h"
 #include "sim/behaviour/system_space.h"
 
 namespace slotlab::cli {
@@ -17,8 +17,9 @@ namespace {
 // Moves the late step directly before the early one. Returns false if it already precedes that
 // step, or if the steps belong to a built-in tool.
 bool reorder_steps(scenario::Scenario& scenario, const Cause& cause) {
-  const auto op = std::find_if(scenario.operators.begin(), scenario.operators.end(),
-                               [&](const auto& spec) { return spec.name.value == cause.operator_name; });
+  const auto op =
+      std::find_if(scenario.operators.begin(), scenario.operators.end(),
+                   [&](const auto& spec) { return spec.name.value == cause.operator_name; });
   if (op == scenario.operators.end()) return false;
   const auto find_step = [&](const std::string& label) {
     return std::find_if(op->steps.begin(), op->steps.end(),
@@ -32,7 +33,9 @@ bool reorder_steps(scenario::Scenario& scenario, const Cause& cause) {
     for (auto* label : {&fault.window->after, &fault.window->before}) {
       if (!*label) continue;
       std::string& name = (*label)->value;
-      name = name == cause.early_step ? cause.late_step : name == cause.late_step ? cause.early_step : name;
+      name = name == cause.early_step  ? cause.late_step
+             : name == cause.late_step ? cause.early_step
+                                       : name;
     }
   }
   return true;
@@ -41,8 +44,9 @@ bool reorder_steps(scenario::Scenario& scenario, const Cause& cause) {
 // Requires that the reordered procedure can complete and loses no keys.
 void add_sanity_checks(scenario::Scenario& scenario) {
   const auto add = [&](const char* name, sim::Modality modality) {
-    const bool present = std::any_of(scenario.checks.begin(), scenario.checks.end(),
-                                   [&](const auto& check) { return check.property.value == name; });
+    const bool present =
+        std::any_of(scenario.checks.begin(), scenario.checks.end(),
+                    [&](const auto& check) { return check.property.value == name; });
     if (present) return;
     scenario.checks.push_back(
         {.property = {.value = name, .at = {}}, .then = {}, .modality = modality});
@@ -56,8 +60,8 @@ void add_sanity_checks(scenario::Scenario& scenario) {
 
 class ReorderingVerifier {
  public:
-  ReorderingVerifier(const CheckTarget& target, const sim::ExploreResult& baseline, std::size_t property,
-        std::uint64_t max_states, const sim::Budget& budget)
+  ReorderingVerifier(const CheckTarget& target, const sim::ExploreResult& baseline,
+                     std::size_t property, std::uint64_t max_states, const sim::Budget& budget)
       : target_(target),
         baseline_(baseline),
         property_(property),
@@ -66,7 +70,8 @@ class ReorderingVerifier {
 
   std::vector<std::string> list_faults(const scenario::Scenario& scenario) const {
     std::vector<std::string> names;
-    const scenario::CompiledScenario compiled = scenario::build(scenario, {.dialect = target_.dialect});
+    const scenario::CompiledScenario compiled =
+        scenario::build(scenario, {.dialect = target_.dialect});
     for (const sim::FaultRule& rule : compiled.system->spec().faults) names.push_back(rule.name);
     return names;
   }
@@ -105,16 +110,17 @@ class ReorderingVerifier {
 }  // namespace
 
 std::string suggest_reordering(const CheckTarget& target, const sim::ExploreResult& baseline,
-                        std::size_t property, const Cause& cause, std::uint64_t max_states,
-                        const sim::Budget& budget) {
+                               std::size_t property, const Cause& cause, std::uint64_t max_states,
+                               const sim::Budget& budget) {
   if (cause.late_step.empty()) return {};
   scenario::Scenario scenario = scenario::load_text(target.scenario_text, target.name);
   if (!reorder_steps(scenario, cause)) return {};
   add_sanity_checks(scenario);
   const ReorderingVerifier verifier(target, baseline, property, max_states, budget);
   const auto format_suggestion = [&](std::uint64_t states) {
-    return fmt::format("run step {} before step {}. {} then holds ({})", cause.late_step, cause.early_step,
-                       baseline.properties[property].name, format_count(states, "state"));
+    return fmt::format("run step {} before step {}. {} then holds ({})", cause.late_step,
+                       cause.early_step, baseline.properties[property].name,
+                       format_count(states, "state"));
   };
   if (const auto states = verifier.verify(scenario)) return format_suggestion(*states) + ".";
   // One fault may defeat every order, so retry without each fault in turn.
@@ -125,7 +131,8 @@ std::string suggest_reordering(const CheckTarget& target, const sim::ExploreResu
     const auto states = verifier.verify(variant);
     if (!states) continue;
     const std::vector<std::string> remaining = verifier.list_faults(variant);
-    const auto [removed, end] = std::mismatch(faults.begin(), faults.end(), remaining.begin(), remaining.end());
+    const auto [removed, end] =
+        std::mismatch(faults.begin(), faults.end(), remaining.begin(), remaining.end());
     return fmt::format("{}, unless this fault occurs: {}.", format_suggestion(*states), *removed);
   }
   return {};

@@ -13,7 +13,7 @@ namespace slotlab::cli {
 // help. Faults allowed between the two steps remain allowed between them. The new order must
 // preserve the properties that hold in `baseline`, the original result, and must not lose keys.
 std::string suggest_reordering(const CheckTarget& target, const sim::ExploreResult& baseline,
-                        std::size_t property, const Cause& cause, std::uint64_t max_states,
-                        const sim::Budget& budget);
+                               std::size_t property, const Cause& cause, std::uint64_t max_states,
+                               const sim::Budget& budget);
 
 }  // namespace slotlab::cli

@@ -87,7 +87,7 @@ bool has_two_importers(const Timeline& timeline) {
 }
 
 std::set<std::string> extract_reasons(const Timeline& timeline, const ActorNameSet& names,
-                                 const std::string& property) {
+                                      const std::string& property) {
   std::set<std::string> reasons;
   if (has_two_importers(timeline)) reasons.insert("two nodes import one slot");
   bool has_routine_note = false;
@@ -97,7 +97,8 @@ std::set<std::string> extract_reasons(const Timeline& timeline, const ActorNameS
     if (event.gained.empty() && event.lost.empty()) continue;
     for (const std::string& note : event.notes) {
       const std::string reason = mask_names(strip_actor_prefix(note), names);
-      if (std::ranges::any_of(kRoutineNotes, [&](auto prefix) { return reason.starts_with(prefix); })) {
+      if (std::ranges::any_of(kRoutineNotes,
+                              [&](auto prefix) { return reason.starts_with(prefix); })) {
         has_routine_note = true;
       } else {
         reasons.insert(reason);
@@ -105,23 +106,28 @@ std::set<std::string> extract_reasons(const Timeline& timeline, const ActorNameS
     }
   }
   if (!reasons.empty()) return reasons;
-  if (has_routine_note || end == 0) return {fmt::format("only routine state changes ({})", property)};
+  if (has_routine_note || end == 0)
+    return {fmt::format("only routine state changes ({})", property)};
   // Fall back to the last event.
   return {mask_names(timeline.events[end - 1].label.description, names)};
 }
 
 }  // namespace
 
-FailureSignature compute_failure_signature(const CheckTarget& target, const SeedSearchResult::Counterexample& counterexample, const sim::Budget& budget) {
+FailureSignature compute_failure_signature(const CheckTarget& target,
+                                           const SeedSearchResult::Counterexample& counterexample,
+                                           const sim::Budget& budget) {
   ProgressLine no_progress(false);
-  ShrinkResult shrunk = shrink_locally(target, counterexample.run, counterexample.property, budget, no_progress);
+  ShrinkResult shrunk =
+      shrink_locally(target, counterexample.run, counterexample.property, budget, no_progress);
   FailureSignature signature{.property = target.space->property_name(counterexample.property),
-            .reasons = {},
-            .cost = shrunk.after,
-            .run = std::move(shrunk.run),
-            .timeline = {}};
+                             .reasons = {},
+                             .cost = shrunk.after,
+                             .run = std::move(shrunk.run),
+                             .timeline = {}};
   signature.timeline = make_timeline(target.system, signature.run);
-  signature.reasons = extract_reasons(signature.timeline, collect_actor_names(*target.system), signature.property);
+  signature.reasons =
+      extract_reasons(signature.timeline, collect_actor_names(*target.system), signature.property);
   return signature;
 }
 

@@ -6,10 +6,10 @@
 #include <algorithm>
 #include <set>
 
-#include "sim/base/quantities.h"
 #include "models/scenario/load.h"
 #include "models/scenario/tree.h"
 #include "models/scenario/write.h"
+#include "sim/base/quantities.h"
 #include "sim/search/worker_pool.h"
 
 namespace slotlab::cli {
@@ -20,7 +20,8 @@ constexpr std::size_t kMaxFailuresPerScenario = 4;
 constexpr std::uint64_t kRunsPerKnownScenario = 128;
 
 struct ScenarioFailures {
-  std::vector<FailureSignature> signatures;  // The smallest counterexample for each distinct signature.
+  std::vector<FailureSignature>
+      signatures;  // The smallest counterexample for each distinct signature.
   std::uint64_t runs = 0, events = 0, faults = 0;
   GeneratedScenario generated;
   bool complete = false;  // Incomplete results are discarded.
@@ -36,27 +37,33 @@ void add_signature(FailureSignature signature, std::vector<FailureSignature>& si
 }
 
 // Continues after a violation, because later seeds may reveal other causes.
-void collect_failures(const CheckTarget& target, std::uint64_t runs, const ScenarioFuzzOptions& options,
-               ScenarioFailures& result) {
+void collect_failures(const CheckTarget& target, std::uint64_t runs,
+                      const ScenarioFuzzOptions& options, ScenarioFailures& result) {
   ProgressLine no_progress(false);
-  SeedSearchOptions seed_options{.first_seed = 1, .max_seeds = runs, .max_events = options.max_events, .property = {}};
-  for (std::size_t found = 0; seed_options.max_seeds > 0 && found < kMaxFailuresPerScenario; ++found) {
-    const SeedSearchResult search = cli::search_seeds(target, seed_options, options.budget, no_progress);
+  SeedSearchOptions seed_options{
+      .first_seed = 1, .max_seeds = runs, .max_events = options.max_events, .property = {}};
+  for (std::size_t found = 0; seed_options.max_seeds > 0 && found < kMaxFailuresPerScenario;
+       ++found) {
+    const SeedSearchResult search =
+        cli::search_seeds(target, seed_options, options.budget, no_progress);
     result.runs += search.runs;
     result.events += search.events;
     for (const SeedSearchResult::FaultCount& count : search.faults) result.faults += count.injected;
     seed_options.first_seed += search.runs;
     seed_options.max_seeds -= search.runs;
     if (!search.counterexample) return;
-    add_signature(compute_failure_signature(target, *search.counterexample, options.budget), result.signatures);
+    add_signature(compute_failure_signature(target, *search.counterexample, options.budget),
+                  result.signatures);
   }
 }
 
-ScenarioFailures collect_failures(const GeneratedScenario& generated, const ScenarioFuzzOptions& options) {
+ScenarioFailures collect_failures(const GeneratedScenario& generated,
+                                  const ScenarioFuzzOptions& options) {
   ScenarioFailures result;
   result.generated = generated;
-  const CheckTarget target = parse_target("generated", format_generated_scenario(generated, options.dialect),
-                                           std::nullopt, SearchKind::exact);
+  const CheckTarget target =
+      parse_target("generated", format_generated_scenario(generated, options.dialect), std::nullopt,
+                   SearchKind::exact);
   collect_failures(target, options.runs, options, result);
   return result;
 }
@@ -64,7 +71,7 @@ ScenarioFailures collect_failures(const GeneratedScenario& generated, const Scen
 // Adds a fault only if the fault-free runs pass, since their violations would hide those that need
 // the fault. The stream names are part of the seed: changing them changes every scenario.
 ScenarioFailures generate_and_fuzz(std::uint64_t seed, const protocol::Dialect& dialect,
-                     const ScenarioFuzzOptions& options) {
+                                   const ScenarioFuzzOptions& options) {
   const sim::Random random(seed);
   GeneratedScenario generated = generate_scenario(random.stream("situation"), dialect);
   ScenarioFailures result = collect_failures(generated, options);
@@ -80,12 +87,12 @@ ScenarioFailures generate_and_fuzz(std::uint64_t seed, const protocol::Dialect& 
 // the same signature in both.
 std::string load_with_default_checks(const std::string& file, const std::string& dialect) {
   scenario::Scenario scenario = scenario::load_text(scenario::read_file(file), file);
-  const scenario::Scenario defaults =
-      scenario::load_text(format_generated_scenario({.procedures = {{.from = "A", .to = "B"}},
-                                         .has_client = !scenario.clients.sessions.empty(),
-                                         .fault = {}},
-                                        dialect),
-                          "generated");
+  const scenario::Scenario defaults = scenario::load_text(
+      format_generated_scenario({.procedures = {{.from = "A", .to = "B"}},
+                                 .has_client = !scenario.clients.sessions.empty(),
+                                 .fault = {}},
+                                dialect),
+      "generated");
   scenario.checks = defaults.checks;
   scenario.expects = defaults.expects;
   scenario.dialects = defaults.dialects;
@@ -101,10 +108,11 @@ KnownCauses collect_known_causes(const ScenarioFuzzOptions& options, ProgressLin
   for (const std::string& file : options.known_files) {
     progress_line.show_text("analyzing " + file);
     const CheckTarget target = parse_target(file, load_with_default_checks(file, options.dialect),
-                                             std::nullopt, SearchKind::exact);
+                                            std::nullopt, SearchKind::exact);
     ScenarioFailures result;
     collect_failures(target, kRunsPerKnownScenario, options, result);
-    for (const FailureSignature& signature : result.signatures) known.emplace(signature.reasons, file);
+    for (const FailureSignature& signature : result.signatures)
+      known.emplace(signature.reasons, file);
   }
   return known;
 }
@@ -112,14 +120,16 @@ KnownCauses collect_known_causes(const ScenarioFuzzOptions& options, ProgressLin
 // Removes the actors that take no part in the counterexample, if the failure still reproduces.
 void remove_inactive_actors(const ScenarioFuzzOptions& options, FailureGroup& cause) {
   std::set<std::string> active_actors;
-  for (const TimelineEvent& event : cause.signature.timeline.events) active_actors.insert(event.label.from);
+  for (const TimelineEvent& event : cause.signature.timeline.events)
+    active_actors.insert(event.label.from);
   // This property covers the clients' keys, even those lost before a client accesses them.
   if (cause.signature.property == "no-lost-writes") active_actors.insert("clients");
   GeneratedScenario reduced = restrict_to_actors(cause.generated, active_actors);
   if (cause.signature.cost.faults == 0) reduced.fault.clear();
   if (reduced == cause.generated) return;
   ScenarioFailures result = collect_failures(reduced, options);
-  const auto match = std::ranges::find(result.signatures, cause.signature.reasons, &FailureSignature::reasons);
+  const auto match =
+      std::ranges::find(result.signatures, cause.signature.reasons, &FailureSignature::reasons);
   if (match == result.signatures.end()) return;
   cause.generated = std::move(reduced);
   cause.signature = std::move(*match);
@@ -150,13 +160,15 @@ class FailureCollector {
   std::vector<FailureGroup> merge_causes(const KnownCauses& known) {
     std::vector<FailureGroup> all, kept;
     for (auto& [reasons, cause] : causes_) all.push_back(std::move(cause));
-    std::ranges::stable_sort(all, {}, [](const auto& group) { return group.signature.reasons.size(); });
+    std::ranges::stable_sort(all, {},
+                             [](const auto& group) { return group.signature.reasons.size(); });
     for (FailureGroup& cause : all) {
       const auto covers = [&](const Reasons& subset) {
         return std::ranges::includes(cause.signature.reasons, subset);
       };
       const auto match = std::ranges::find_if(kept, [&](const FailureGroup& other) {
-        return covers(other.signature.reasons) && other.signature.cost.faults <= cause.signature.cost.faults;
+        return covers(other.signature.reasons) &&
+               other.signature.cost.faults <= cause.signature.cost.faults;
       });
       if (match != kept.end()) {
         match->occurrences.merge(cause.occurrences);
@@ -184,9 +196,11 @@ ScenarioFuzzResult fuzz_scenarios(const ScenarioFuzzOptions& options, ProgressLi
   ScenarioFuzzResult totals;
   while (totals.stopped_by.empty()) {
     const std::uint64_t first = options.seed + totals.scenario_count;
-    std::vector<ScenarioFailures> batch(std::min(kScenarioBatchSize, options.scenario_count - totals.scenario_count));
+    std::vector<ScenarioFailures> batch(
+        std::min(kScenarioBatchSize, options.scenario_count - totals.scenario_count));
     pool.run(batch.size(), [&](std::size_t i) {
-      if (options.budget.exhausted() == nullptr) batch[i] = generate_and_fuzz(first + i, *dialect, options);
+      if (options.budget.exhausted() == nullptr)
+        batch[i] = generate_and_fuzz(first + i, *dialect, options);
       batch[i].complete = options.budget.exhausted() == nullptr;
     });
     for (std::size_t i = 0; i < batch.size() && batch[i].complete; ++i) {
@@ -198,7 +212,7 @@ ScenarioFuzzResult fuzz_scenarios(const ScenarioFuzzOptions& options, ProgressLi
     }
     if (totals.scenario_count == options.scenario_count) totals.stopped_by = "scenarios";
     progress_line.show_text(fmt::format("{}, {}", format_count(totals.scenario_count, "scenario"),
-                               format_count(collector.size(), "cause")));
+                                        format_count(collector.size(), "cause")));
   }
   totals.causes = collector.merge_causes(known);
   pool.run(totals.causes.size(), [&](std::size_t i) {

@@ -15,10 +15,10 @@ namespace slotlab::cli {
 
 struct ScenarioFuzzOptions {
   std::string dialect = "redis-7.0";
-  std::uint64_t seed = 1;  // Scenario i is generated from seed + i.
+  std::uint64_t seed = 1;              // Scenario i is generated from seed + i.
   std::uint64_t scenario_count = 300;  // At least 1.
-  std::uint64_t runs = 64;  // Runs per scenario; repeated with a fault if all pass.
-  std::uint64_t max_events = 200;  // Maximum events per run.
+  std::uint64_t runs = 64;             // Runs per scenario; repeated with a fault if all pass.
+  std::uint64_t max_events = 200;      // Maximum events per run.
   unsigned threads = 1;
   std::vector<std::string> known_files;  // Scenarios that reproduce known causes.
   sim::Budget budget = {};
@@ -35,11 +35,11 @@ struct FailureGroup {
 };
 
 struct ScenarioFuzzResult {
-  std::uint64_t scenario_count = 0;  // Scenarios searched.
+  std::uint64_t scenario_count = 0;     // Scenarios searched.
   std::uint64_t failing_scenarios = 0;  // Scenarios with at least one violation.
   std::uint64_t runs = 0, events = 0;
   std::uint64_t faults = 0;  // Faults injected in all runs.
-  std::string stopped_by;  // "scenarios", or the exhausted limit of sim::Budget.
+  std::string stopped_by;    // "scenarios", or the exhausted limit of sim::Budget.
   // Causes that need no fault come first, then by descending number of scenarios.
   std::vector<FailureGroup> causes;
 };

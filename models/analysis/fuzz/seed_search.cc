@@ -6,9 +6,9 @@
 
 #include <algorithm>
 
-#include "sim/base/quantities.h"
 #include "cli/mpi_context.h"
 #include "sim/base/input_error.h"
+#include "sim/base/quantities.h"
 #include "sim/drive/random_search.h"
 #include "sim/explain/shrink.h"
 #include "sim/search/wire.h"
@@ -34,7 +34,8 @@ std::string gather_stop_reason(const sim::Budget& budget) {
   sim::SendBuffer outgoing;
   sim::put_bytes(outgoing, stop_reason.data(), stop_reason.size());
   const auto received = mpi_communicator()->all_gather(outgoing);
-  const auto first = std::ranges::find_if(received, [](std::string_view text) { return !text.empty(); });
+  const auto first =
+      std::ranges::find_if(received, [](std::string_view text) { return !text.empty(); });
   return first == received.end() ? "" : std::string(*first);
 }
 
@@ -65,7 +66,10 @@ void exchange_attempts(sim::Communicator& communicator, std::vector<SeedAttempt>
 class SeedSearch {
  public:
   SeedSearch(const CheckTarget& target, const SeedSearchOptions& options)
-      : target_(target), options_(options), initial_world_(target.system), space_(target.full_space()) {
+      : target_(target),
+        options_(options),
+        initial_world_(target.system),
+        space_(target.full_space()) {
     for (std::size_t i = 0; i < target.properties.size(); ++i) {
       const sim::Property& property = target.properties[i];
       if (options.property && i != *options.property) continue;
@@ -91,10 +95,12 @@ class SeedSearch {
     std::uint64_t batch_size = kInitialSeedBatch;
     while (!result.counterexample) {
       if (result.runs == options_.max_seeds) result.stopped_by = "seeds";
-      if (const std::string stop_reason = gather_stop_reason(budget); !stop_reason.empty()) result.stopped_by = stop_reason;
+      if (const std::string stop_reason = gather_stop_reason(budget); !stop_reason.empty())
+        result.stopped_by = stop_reason;
       if (!result.stopped_by.empty()) return result;
       const std::uint64_t count = std::min(batch_size, options_.max_seeds - result.runs);
-      batch_size = std::min(2 * batch_size, kMaxSeedBatch * (communicator == nullptr ? 1 : communicator->size()));
+      batch_size = std::min(2 * batch_size,
+                            kMaxSeedBatch * (communicator == nullptr ? 1 : communicator->size()));
       const std::uint64_t first = options_.first_seed + result.runs;
       std::vector<SeedAttempt> attempts(count);
       const auto cancelled = [&] { return budget.exhausted() != nullptr; };
@@ -103,11 +109,12 @@ class SeedSearch {
         attempts[i] = run_seed(first + i, cancelled);
       });
       if (communicator != nullptr) exchange_attempts(*communicator, attempts);
-      for (std::size_t i = 0; i < count && !result.counterexample && !attempts[i].run.cancelled; ++i) {
+      for (std::size_t i = 0; i < count && !result.counterexample && !attempts[i].run.cancelled;
+           ++i) {
         record_attempt(attempts[i], first + i, result);
       }
-      progress_line.show_text(
-          fmt::format("{} tried, {}", format_count(result.runs, "seed"), format_count(result.events, "event")));
+      progress_line.show_text(fmt::format("{} tried, {}", format_count(result.runs, "seed"),
+                                          format_count(result.events, "event")));
     }
     result.stopped_by = "found";
     return result;
@@ -115,12 +122,13 @@ class SeedSearch {
 
  private:
   SeedAttempt run_seed(std::uint64_t seed, const std::function<bool()>& cancelled) const {
-    sim::RandomSearchOptions run_options{
-        .seed = seed,
-        .max_events = options_.max_events,
-        .chooser_kind = select_driver(options_, seed) == "pct" ? sim::ChooserKind::pct : sim::ChooserKind::uniform,
-        .cancelled = cancelled,
-        .settle = !liveness_properties_.empty()};
+    sim::RandomSearchOptions run_options{.seed = seed,
+                                         .max_events = options_.max_events,
+                                         .chooser_kind = select_driver(options_, seed) == "pct"
+                                                             ? sim::ChooserKind::pct
+                                                             : sim::ChooserKind::uniform,
+                                         .cancelled = cancelled,
+                                         .settle = !liveness_properties_.empty()};
     run_options.violated = [&](const sim::World& world) {
       return std::any_of(invariants_.begin(), invariants_.end(),
                          [&](std::size_t p) { return !target_.properties[p].holds(world); });
@@ -143,7 +151,8 @@ class SeedSearch {
     }
   }
 
-  static void record_attempt(const SeedAttempt& attempt, std::uint64_t seed, SeedSearchResult& result) {
+  static void record_attempt(const SeedAttempt& attempt, std::uint64_t seed,
+                             SeedSearchResult& result) {
     ++result.runs;
     result.events += attempt.run.actions.size();
     for (const sim::PlannedFault& planned : attempt.run.plan) {
@@ -151,9 +160,10 @@ class SeedSearch {
       if (planned.fired) ++result.faults[planned.rule].injected;
     }
     if (!attempt.property) return;
-    result.counterexample = {.seed = seed,
-                  .run = {.actions = attempt.run.actions, .cycle_start = attempt.run.cycle_start},
-                  .property = *attempt.property};
+    result.counterexample = {
+        .seed = seed,
+        .run = {.actions = attempt.run.actions, .cycle_start = attempt.run.cycle_start},
+        .property = *attempt.property};
   }
 
   const CheckTarget& target_;
@@ -172,8 +182,8 @@ std::string select_driver(const SeedSearchOptions& options, std::uint64_t seed) 
   return seed % 2 == 1 ? "pct" : "random";
 }
 
-SeedSearchResult search_seeds(const CheckTarget& target, const SeedSearchOptions& options, const sim::Budget& budget,
-          ProgressLine& progress_line) {
+SeedSearchResult search_seeds(const CheckTarget& target, const SeedSearchOptions& options,
+                              const sim::Budget& budget, ProgressLine& progress_line) {
   return SeedSearch(target, options).search(budget, progress_line);
 }
 

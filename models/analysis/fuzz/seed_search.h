@@ -14,9 +14,9 @@ namespace slotlab::cli {
 
 struct SeedSearchOptions {
   std::uint64_t first_seed = 1;
-  std::uint64_t max_seeds = 10'000;  // At least 1.
-  std::uint64_t max_events = 300;  // Maximum events per run.
-  std::string driver = "both";  // "random", "pct", or "both" to alternate.
+  std::uint64_t max_seeds = 10'000;     // At least 1.
+  std::uint64_t max_events = 300;       // Maximum events per run.
+  std::string driver = "both";          // "random", "pct", or "both" to alternate.
   unsigned threads = 1;                 // 1..64
   std::optional<std::size_t> property;  // Index of the property to check; if unset, all.
 };
@@ -41,8 +41,8 @@ struct SeedSearchResult {
 // Tries consecutive seeds. The result does not depend on the number or speed of the threads.
 // REQUIRES: `target` is a scenario, not a textbook model.
 // ERRORS: throws InputError if no selected property can be violated by a single run.
-SeedSearchResult search_seeds(const CheckTarget& target, const SeedSearchOptions& options, const sim::Budget& budget,
-          ProgressLine& progress_line);
+SeedSearchResult search_seeds(const CheckTarget& target, const SeedSearchOptions& options,
+                              const sim::Budget& budget, ProgressLine& progress_line);
 // Returns the scheduler used for `seed`: "pct" or "random".
 std::string select_driver(const SeedSearchOptions& options, std::uint64_t seed);
 

@@ -34,7 +34,8 @@ std::optional<sim::Run> find_minimal_run(sim::Space& reduced, std::size_t proper
     return std::nullopt;
   }
   const sim::LabelMask all = sim::allow_all(graph);
-  const sim::Outcome outcome = sim::compute_outcome(graph, property, sim::ViolationKind::any_state, all);
+  const sim::Outcome outcome =
+      sim::compute_outcome(graph, property, sim::ViolationKind::any_state, all);
   const auto edges = sim::find_cheapest_run(graph, outcome, all, {0}, outcome.violating);
   if (!edges) return std::nullopt;
   sim::Run run;
@@ -46,19 +47,20 @@ std::optional<sim::Run> find_minimal_run(sim::Space& reduced, std::size_t proper
 class RunShrinker {
  public:
   RunShrinker(const CheckTarget& target, std::size_t property, const sim::Budget& budget,
-          ProgressLine& progress_line)
+              ProgressLine& progress_line)
       : full_space_(target.full_space()),
         options_{.property = property, .system = find_system(*full_space_), .budget = budget} {
     options_.progress = [&progress_line](const sim::RunCost& cost) {
-      progress_line.show_text(
-          fmt::format("{}, {}", format_count(cost.faults, "fault"), format_count(cost.events, "event")));
+      progress_line.show_text(fmt::format("{}, {}", format_count(cost.faults, "fault"),
+                                          format_count(cost.events, "event")));
     };
   }
 
   const sim::Space& full_space() const { return *full_space_; }
   sim::RunCost cost(const sim::Run& run) const { return sim::compute_cost(run, options_.system); }
   sim::Run shrink_run(const sim::Run& run) const {
-    return sim::shrink(*full_space_, *sim::extract_counterexample(*full_space_, run, options_.property), options_);
+    return sim::shrink(
+        *full_space_, *sim::extract_counterexample(*full_space_, run, options_.property), options_);
   }
   ShrinkResult shrink_with_costs(const sim::Run& run) const {
     ShrinkResult result{.run = shrink_run(run), .before = cost(run), .after = {}};
@@ -74,24 +76,27 @@ class RunShrinker {
 }  // namespace
 
 ShrinkResult shrink_locally(const CheckTarget& target, const sim::Run& run, std::size_t property,
-                  const sim::Budget& budget, ProgressLine& progress_line) {
+                            const sim::Budget& budget, ProgressLine& progress_line) {
   return RunShrinker(target, property, budget, progress_line).shrink_with_costs(run);
 }
 
-ShrinkResult shrink_counterexample(const CheckTarget& target, const sim::Run& run, std::size_t property,
-                     const sim::Budget& budget, ProgressLine& progress_line) {
+ShrinkResult shrink_counterexample(const CheckTarget& target, const sim::Run& run,
+                                   std::size_t property, const sim::Budget& budget,
+                                   ProgressLine& progress_line) {
   const RunShrinker shrinker(target, property, budget, progress_line);
   ShrinkResult result = shrinker.shrink_with_costs(run);
   if (budget.exhausted() != nullptr) return result;
   if (const auto best = find_minimal_run(*target.space, property, budget)) {
     const sim::RunCost min_cost = shrinker.cost(*best);
-    sim::Run candidate = shrinker.shrink_run(concretize(*target.space, shrinker.full_space(), *best));
+    sim::Run candidate =
+        shrinker.shrink_run(concretize(*target.space, shrinker.full_space(), *best));
     const sim::RunCost cost = shrinker.cost(candidate);
     if (cost < result.after) {
       result.run = std::move(candidate);
       result.after = cost;
     }
-    result.is_minimal = result.after.faults == min_cost.faults && result.after.events == min_cost.events;
+    result.is_minimal =
+        result.after.faults == min_cost.faults && result.after.events == min_cost.events;
   }
   return result;
 }

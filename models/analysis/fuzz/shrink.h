@@ -18,11 +18,12 @@ struct ShrinkResult {
 // Applies shrink_locally(), then searches exhaustively for a minimal counterexample if the property
 // is an invariant and the state space is small.
 // REQUIRES: `run` is a path in the target's unreduced state space and violates the property.
-ShrinkResult shrink_counterexample(const CheckTarget& target, const sim::Run& run, std::size_t property,
-                     const sim::Budget& budget, ProgressLine& progress_line);
+ShrinkResult shrink_counterexample(const CheckTarget& target, const sim::Run& run,
+                                   std::size_t property, const sim::Budget& budget,
+                                   ProgressLine& progress_line);
 // Shrinks only by removing and reordering events. This is fast and usually close to minimal.
 // REQUIRES: the same as shrink_counterexample().
 ShrinkResult shrink_locally(const CheckTarget& target, const sim::Run& run, std::size_t property,
-                  const sim::Budget& budget, ProgressLine& progress_line);
+                            const sim::Budget& budget, ProgressLine& progress_line);
 
 }  // namespace slotlab::cli

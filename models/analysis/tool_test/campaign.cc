@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "cli/interrupt.h"
-#include "sim/base/quantities.h"
 #include "cli/mpi_context.h"
 #include "models/analysis/tool_test/causes.h"
+#include "sim/base/quantities.h"
 #include "sim/search/wire.h"
 
 namespace slotlab::cli {
@@ -22,7 +22,8 @@ void all_gather_runs(sim::Communicator& communicator, std::vector<std::vector<Te
   }
   const auto buffers = communicator.all_gather(outgoing);
   std::vector<sim::BufferReader> readers(buffers.begin(), buffers.end());
-  for (std::size_t i = 0; i < runs.size(); ++i) sim::take_object(readers[i % communicator.size()], runs[i]);
+  for (std::size_t i = 0; i < runs.size(); ++i)
+    sim::take_object(readers[i % communicator.size()], runs[i]);
 }
 
 }  // namespace

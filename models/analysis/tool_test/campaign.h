@@ -13,7 +13,7 @@ namespace slotlab::cli {
 struct CampaignResult {
   // Never empty. Either the requested run alone, or the fault-free run and then the generated ones.
   std::vector<TestRun> runs;
-  std::optional<TestRun> baseline = {};     // the fault-free run, if `runs` holds the requested one
+  std::optional<TestRun> baseline = {};   // the fault-free run, if `runs` holds the requested one
   std::size_t missing = 0;                // runs that were planned but interrupted
   std::set<std::string> unexpanded = {};  // see TestRunner::unexpanded()
   std::vector<scenario::Assumption> assumptions = {};
@@ -25,7 +25,8 @@ class Campaign {
   Campaign(ToolTestOptions options, unsigned threads);
 
   // Injects no fault if the fault-free run failed, timed out or overflowed the command log.
-  // ERRORS: throws InputError; sim::BudgetExceeded if the fault-free or requested run is interrupted.
+  // ERRORS: throws InputError; sim::BudgetExceeded if the fault-free or requested run is
+  // interrupted.
   CampaignResult run_all();
 
  private:

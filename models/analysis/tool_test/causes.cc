@@ -25,7 +25,8 @@ bool is_executed(const TestRun& test_run, const ToolCommand& command, std::uint6
 
 // Returns the command that resolves this violation in the fault-free run, or null if there is none.
 // Of several occurrences, prefers the one that was introduced by the same command.
-const ToolCommand* find_resolving_command(const Violation& violation, const TestRun& test_run, const TestRun& baseline) {
+const ToolCommand* find_resolving_command(const Violation& violation, const TestRun& test_run,
+                                          const TestRun& baseline) {
   const auto format_trigger = [](const Violation& each, const TestRun& run) {
     return each.since == 0 ? "" : format_command(run.commands.at(each.since - 1));
   };
@@ -41,28 +42,36 @@ const ToolCommand* find_resolving_command(const Violation& violation, const Test
   return found == nullptr ? nullptr : &baseline.commands.at(found->until - 1);
 }
 
-std::string describe_cause(const Violation& violation, const TestRun& test_run, const TestRun& baseline) {
+std::string describe_cause(const Violation& violation, const TestRun& test_run,
+                           const TestRun& baseline) {
   const ToolCommand* const resolver = find_resolving_command(violation, test_run, baseline);
   if (violation.initial) {
     return resolver == nullptr
                ? "the violation exists in the initial state"
-               : fmt::format("the violation exists in the initial state, and {} did not follow", format_command(*resolver));
+               : fmt::format("the violation exists in the initial state, and {} did not follow",
+                             format_command(*resolver));
   }
   if (violation.since == 0) return "the violation arises after the program exits";
   const ToolCommand& trigger = test_run.commands.at(violation.since - 1);
-  if (resolver == nullptr) return fmt::format("the violation begins with {}", format_command(trigger));
-  if (format_command(*resolver) == format_command(trigger)) return fmt::format("{} was executed too late", format_command(*resolver));
+  if (resolver == nullptr)
+    return fmt::format("the violation begins with {}", format_command(trigger));
+  if (format_command(*resolver) == format_command(trigger))
+    return fmt::format("{} was executed too late", format_command(*resolver));
   return is_executed(test_run, *resolver, violation.since, test_run.commands.size())
-             ? fmt::format("{} was executed before {}", format_command(trigger), format_command(*resolver))
-             : fmt::format("{} was executed, but {} did not follow", format_command(trigger), format_command(*resolver));
+             ? fmt::format("{} was executed before {}", format_command(trigger),
+                           format_command(*resolver))
+             : fmt::format("{} was executed, but {} did not follow", format_command(trigger),
+                           format_command(*resolver));
 }
 
 // Describes the first command that no node executed although the program continued after it.
 std::optional<std::string> find_ignored_failure(const TestRun& test_run) {
   for (std::size_t i = 0; i + 1 < test_run.first_command_count; ++i) {
     const ToolCommand& command = test_run.commands[i];
-    if (command.reply.empty() && !is_executed(test_run, command, i + 1, test_run.first_command_count)) {
-      return fmt::format("{} was never executed, but the program continued", format_command(command));
+    if (command.reply.empty() &&
+        !is_executed(test_run, command, i + 1, test_run.first_command_count)) {
+      return fmt::format("{} was never executed, but the program continued",
+                         format_command(command));
     }
   }
   return std::nullopt;
@@ -89,10 +98,13 @@ std::vector<std::string> find_causes(const TestRun& test_run, const TestRun& bas
   const auto add = [&](std::string message) {
     if (std::ranges::find(out, message) == out.end()) out.push_back(std::move(message));
   };
-  for (const Violation& violation : test_run.outcome.lost) add(describe_cause(violation, test_run, baseline));
-  for (const Violation& violation : test_run.outcome.open) add(describe_cause(violation, test_run, baseline));
+  for (const Violation& violation : test_run.outcome.lost)
+    add(describe_cause(violation, test_run, baseline));
+  for (const Violation& violation : test_run.outcome.open)
+    add(describe_cause(violation, test_run, baseline));
   if (const auto message = find_ignored_failure(test_run); message && !out.empty()) add(*message);
-  if (const ToolCommand* last = find_last_error(test_run, baseline); last != nullptr && !out.empty()) {
+  if (const ToolCommand* last = find_last_error(test_run, baseline);
+      last != nullptr && !out.empty()) {
     add(fmt::format("{} failed: {}", format_command(*last), last->reply.substr(1)));
   }
   return out;

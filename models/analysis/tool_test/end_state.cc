@@ -57,19 +57,24 @@ std::vector<UnservedSlot> find_unserved_slots(const live::SimulatedCluster& clus
   std::vector<UnservedSlot> out;
   for (const sim::ActorId id : cluster.nodes()) {
     const node::DurableState& owner = node_config(cluster, id);
-    const node::DurableState* successor = find_running(cluster, [&](const node::DurableState& peer) {
-      const auto known = owner.nodes.find(peer.me);
-      return known != owner.nodes.end() && known->second.master == owner.me &&
-             !peer.nodes.at(peer.me).replica;
-    });
+    const node::DurableState* successor =
+        find_running(cluster, [&](const node::DurableState& peer) {
+          const auto known = owner.nodes.find(peer.me);
+          return known != owner.nodes.end() && known->second.master == owner.me &&
+                 !peer.nodes.at(peer.me).replica;
+        });
     for (std::size_t slot = 0; slot < roles.slots.count(); ++slot) {
-      const auto claims = [&](const node::DurableState& each) { return each.owner[slot] == each.me; };
+      const auto claims = [&](const node::DurableState& each) {
+        return each.owner[slot] == each.me;
+      };
       if (!claims(owner) || find_running(cluster, claims)) continue;
-      std::string text = fmt::format("slot {} is not served: its owner {} is unavailable",
-                                     roles.slots.range(static_cast<protocol::SlotClass>(slot)).first,
-                                     roles.directory[owner.me].name);
+      std::string text =
+          fmt::format("slot {} is not served: its owner {} is unavailable",
+                      roles.slots.range(static_cast<protocol::SlotClass>(slot)).first,
+                      roles.directory[owner.me].name);
       if (successor)
-        text += fmt::format(", and {} was promoted without it", roles.directory[successor->me].name);
+        text +=
+            fmt::format(", and {} was promoted without it", roles.directory[successor->me].name);
       out.push_back({std::move(text), successor != nullptr});
       break;
     }

@@ -20,24 +20,25 @@ namespace {
 using live::Args;
 
 constexpr std::array<std::string_view, 15> kReadOnlySubcommands = {"nodes",
-                                                         "info",
-                                                         "slots",
-                                                         "shards",
-                                                         "myid",
-                                                         "myshardid",
-                                                         "links",
-                                                         "replicas",
-                                                         "slaves",
-                                                         "countkeysinslot",
-                                                         "getkeysinslot",
-                                                         "keyslot",
-                                                         "help",
-                                                         "count-failure-reports",
-                                                         "getslotmigrations"};
+                                                                   "info",
+                                                                   "slots",
+                                                                   "shards",
+                                                                   "myid",
+                                                                   "myshardid",
+                                                                   "links",
+                                                                   "replicas",
+                                                                   "slaves",
+                                                                   "countkeysinslot",
+                                                                   "getkeysinslot",
+                                                                   "keyslot",
+                                                                   "help",
+                                                                   "count-failure-reports",
+                                                                   "getslotmigrations"};
 
 bool is_mutating(const Args& args) {
   if (equals_ignore_case(args[0], "CLUSTER")) {
-    return args.size() > 1 && std::ranges::find(kReadOnlySubcommands, to_lower(args[1])) == kReadOnlySubcommands.end();
+    return args.size() > 1 &&
+           std::ranges::find(kReadOnlySubcommands, to_lower(args[1])) == kReadOnlySubcommands.end();
   }
   const auto specs = node::command_specs();
   return std::ranges::any_of(specs, [&](const node::CommandSpec& spec) {
@@ -55,9 +56,9 @@ std::optional<scenario::MigrateKeysSpec> parse_migrate(const std::string& from, 
   const auto keys = std::ranges::find_if(args, matches("KEYS"));
   const std::string& key = args[2].empty() && keys != args.end() ? *(keys + 1) : args[2];
   return scenario::MigrateKeysSpec{.slot = {.value = protocol::key_slot(key), .at = {}},
-                            .from = {.value = from, .at = {}},
-                            .to = {.value = args[1], .at = {}},
-                            .replace = std::ranges::any_of(args, matches("REPLACE"))};
+                                   .from = {.value = from, .at = {}},
+                                   .to = {.value = args[1], .at = {}},
+                                   .replace = std::ranges::any_of(args, matches("REPLACE"))};
 }
 
 std::vector<scenario::StepSpec> make_steps(const TestRun& test_run) {
@@ -96,14 +97,15 @@ std::string export_scenario(const ToolTestOptions& options, const TestRun& test_
   scenario::Scenario scenario = serve::prepare_for_serving(scenario::load_file(options.file));
   scenario.title = "Commands recorded by slotlab test";
   scenario.description = fmt::format("Checks all interleavings of the commands sent by: {}",
-                                 fmt::join(options.program, " "));
+                                     fmt::join(options.program, " "));
   scenario.operators.clear();
   scenario::OperatorSpec& program = scenario.operators.emplace_back();
   program.name.value = "program";
   program.may_abort = true;
   program.steps = make_steps(test_run);
   if (program.steps.empty()) throw InputError("--record: the program changed nothing");
-  const auto add_check = [&](const char* property, sim::Modality modality, scenario::Expectation expectation) {
+  const auto add_check = [&](const char* property, sim::Modality modality,
+                             scenario::Expectation expectation) {
     scenario::CheckSpec& check = scenario.checks.emplace_back();
     check.property.value = property;
     check.modality = modality;

@@ -7,17 +7,17 @@
 #include <cctype>
 
 #include "cli/interrupt.h"
-#include "cli/report/printable.h"
-#include "models/scenario/aliases.h"
-#include "sim/base/quantities.h"
 #include "models/analysis/tool_test/end_state.h"
 #include "models/node/persistence/nodes_text.h"
 #include "models/properties/goal.h"
 #include "models/protocol/key_slot.h"
+#include "models/scenario/aliases.h"
 #include "models/scenario/build.h"
 #include "models/scenario/import.h"
 #include "models/scenario/load.h"
 #include "sim/base/input_error.h"
+#include "sim/base/printable.h"
+#include "sim/base/quantities.h"
 #include "sim/base/text.h"
 #include "sim/behaviour/system_space.h"
 #include "sim/explorer.h"
@@ -28,7 +28,8 @@ namespace {
 using sim::Modality;
 
 constexpr std::string_view kInvariants[] = {"slot-has-owner", "one-owner", "no-key-loss"};
-constexpr std::string_view kFinalStateProperties[] = {"views-agree", "no-open-slots", "no-orphaned-keys"};
+constexpr std::string_view kFinalStateProperties[] = {"views-agree", "no-open-slots",
+                                                      "no-orphaned-keys"};
 
 serve::ClusterServerOptions make_server_options(const ToolTestOptions& options) {
   scenario::Scenario scenario = scenario::load_file(options.file);
@@ -67,7 +68,8 @@ void add_inconclusive(std::string reason, TestOutcome& outcome) {
 // Checks that the fault-free run used the cluster and succeeded.
 void check_exit(const serve::ProgramResult& end, TestRun& test_run) {
   if (!test_run.outcome.exited) return;
-  if (test_run.first_command_count == 0) test_run.outcome.failed.emplace_back("the program sent no command");
+  if (test_run.first_command_count == 0)
+    test_run.outcome.failed.emplace_back("the program sent no command");
   if (end.status != 0) {
     test_run.outcome.failed.push_back(fmt::format("the program exited with status {}", end.status));
   }
@@ -85,15 +87,16 @@ void TestRunner::InvariantMonitor::reset(bool enabled) {
   resolved_.clear();
 }
 
-void TestRunner::InvariantMonitor::observe(const live::SimulatedCluster& cluster, std::uint64_t command) {
+void TestRunner::InvariantMonitor::observe(const live::SimulatedCluster& cluster,
+                                           std::uint64_t command) {
   if (!enabled_) return;
   if (roles_ != cluster.roles()) {
     roles_ = cluster.roles();
     monitored_.clear();
     const auto add_property = [&](std::string_view name, bool is_invariant) {
       monitored_.push_back({.property = properties::make_property(name, Modality::always, roles_),
-                          .is_invariant = is_invariant,
-                          .violation = {}});
+                            .is_invariant = is_invariant,
+                            .violation = {}});
     };
     for (const std::string_view name : kInvariants) add_property(name, true);
     for (const std::string_view name : kFinalStateProperties) add_property(name, false);
@@ -113,9 +116,8 @@ void TestRunner::InvariantMonitor::observe(const live::SimulatedCluster& cluster
       continue;
     }
     if (!each.violation) {
-      each.violation = Violation{.property = each.property.name,
-                         .since = running_ ? command : 0,
-                         .initial = command == 0};
+      each.violation = Violation{
+          .property = each.property.name, .since = running_ ? command : 0, .initial = command == 0};
     }
     if (!each.is_invariant) continue;
     each.violation->text = each.property.explain(cluster.world());
@@ -123,21 +125,26 @@ void TestRunner::InvariantMonitor::observe(const live::SimulatedCluster& cluster
   }
 }
 
-void TestRunner::InvariantMonitor::record_loss(const std::string& property, const std::string& text) {
+void TestRunner::InvariantMonitor::record_loss(const std::string& property,
+                                               const std::string& text) {
   lost_.emplace(text, Violation{.property = property, .text = text});
 }
 
-void TestRunner::InvariantMonitor::collect_violations(const live::SimulatedCluster& cluster, TestRun& test_run) const {
+void TestRunner::InvariantMonitor::collect_violations(const live::SimulatedCluster& cluster,
+                                                      TestRun& test_run) const {
   for (const auto& [text, violation] : lost_) test_run.outcome.lost.push_back(violation);
   for (const UnservedSlot& slot : find_unserved_slots(cluster)) {
-    if (slot.failed_over) test_run.outcome.lost.push_back({.property = "served", .text = slot.text});
+    if (slot.failed_over)
+      test_run.outcome.lost.push_back({.property = "served", .text = slot.text});
   }
   const properties::ActorRolesPtr members = find_cluster_members(cluster);
   for (const MonitoredProperty& each : monitored_) {
     if (each.is_invariant) continue;
-    const sim::Property property = properties::make_property(each.property.name, Modality::always, members);
+    const sim::Property property =
+        properties::make_property(each.property.name, Modality::always, members);
     if (property.holds(cluster.world())) continue;
-    test_run.outcome.open.push_back(each.violation.value_or(Violation{.property = each.property.name}));
+    test_run.outcome.open.push_back(
+        each.violation.value_or(Violation{.property = each.property.name}));
     test_run.outcome.open.back().text = property.explain(cluster.world());
   }
   test_run.resolved = resolved_;
@@ -149,13 +156,13 @@ TestRunner::TestRunner(ToolTestOptions options, std::shared_ptr<SharedCache> cac
   server.on_event = [this](const live::SimulatedCluster& cluster) {
     // The first call occurs while the frontend is still being constructed.
     monitor_.observe(cluster, frontend_ && !frontend_->server().log().empty()
-                             ? frontend_->server().log().back().number
-                             : 0);
+                                  ? frontend_->server().log().back().number
+                                  : 0);
   };
   monitor_.reset(false);
-  frontend_.emplace(
-      std::move(server),
-      serve::FrontendOptions{.reads_input = false, .manual_clock = true, .interrupt = &Interrupt::flag()});
+  frontend_.emplace(std::move(server), serve::FrontendOptions{.reads_input = false,
+                                                              .manual_clock = true,
+                                                              .interrupt = &Interrupt::flag()});
   args_ = options_.program;
   std::vector<std::string> seeds;
   for (std::size_t i = 0; i < frontend_->server().node_count(); ++i) {
@@ -221,7 +228,8 @@ std::vector<scenario::Assumption> TestRunner::assumptions() const {
 
 sim::Predicate TestRunner::parse_goal() const {
   return properties::parse_goal(*options_.goal, frontend_->server().cluster().roles(),
-                                frontend_->server().scenario().node_names(), scenario::resolve_goal_word);
+                                frontend_->server().scenario().node_names(),
+                                scenario::resolve_goal_word);
 }
 
 // Replaces ids and addresses with node names, so that the output does not depend on port numbers.
@@ -241,16 +249,16 @@ void TestRunner::send_control(const std::string& line) {
   const auto args = live::split_quoted(line);
   if (!args) throw make_inject_error(line + ": unbalanced quotes");
   const serve::Json reply = frontend_->execute_control(*args);
-  if (reply.contains("error"))
-    throw make_inject_error(reply["error"].get<std::string>());
+  if (reply.contains("error")) throw make_inject_error(reply["error"].get<std::string>());
 }
 
-std::vector<TestFault> TestRunner::list_faults(std::uint64_t number, const ToolCommand& command) const {
+std::vector<TestFault> TestRunner::list_faults(std::uint64_t number,
+                                               const ToolCommand& command) const {
   std::vector<TestFault> out = {{number, "program killed before the command", {"kill"}},
-                                 {number, "program killed after the command", {"kill after"}},
-                                 {number, "connection closed before the command", {"close"}},
-                                 {number, "reply dropped", {"lose"}},
-                                 {number, "gossip stalls", {"pace 0ms"}}};
+                                {number, "program killed after the command", {"kill after"}},
+                                {number, "connection closed before the command", {"close"}},
+                                {number, "reply dropped", {"lose"}},
+                                {number, "gossip stalls", {"pace 0ms"}}};
   if (options_.inject_hangs) out.push_back({number, "reply never arrives", {"silence"}});
   // Pause long enough for the other nodes to detect a failure.
   const std::uint32_t timeout = frontend_->server().scenario().servers.node_timeout_ms;
@@ -277,8 +285,8 @@ std::vector<TestFault> TestRunner::list_faults(std::uint64_t number, const ToolC
 
 serve::ProgramResult TestRunner::start_program(TestOutcome& outcome) {
   monitor_.set_program_running(true);
-  const serve::ProgramResult end =
-      frontend_->run_program(args_, static_cast<live::Milliseconds>(options_.timeout_seconds * 1000));
+  const serve::ProgramResult end = frontend_->run_program(
+      args_, static_cast<live::Milliseconds>(options_.timeout_seconds * 1000));
   monitor_.set_program_running(false);
   if (!outcome.termination.empty()) outcome.termination += ", then ";
   switch (end.outcome) {
@@ -374,8 +382,8 @@ void TestRunner::explore_gossip(TestOutcome& outcome) {
 
 sim::PropertyResult TestRunner::search_from(const std::vector<scenario::NodesDump>& dumps) const {
   scenario::Scenario scenario =
-      scenario::import_dumps(
-          dumps, {.dialect = frontend_->server().options().dialect, .slots = to_slot_ranges(*slots_)})
+      scenario::import_dumps(dumps, {.dialect = frontend_->server().options().dialect,
+                                     .slots = to_slot_ranges(*slots_)})
           .scenario;
   scenario::CheckSpec check;
   check.property.value = "slot-has-owner";
@@ -403,9 +411,11 @@ std::vector<ToolCommand> TestRunner::collect_commands() const {
 TestRun TestRunner::run_once(const std::vector<TestFault>& faults) {
   TestRun test_run{.faults = faults};
   monitor_.reset(slots_.has_value());
-  frontend_->server().set_distinguished_slots(slots_ ? std::optional(to_slot_ranges(*slots_)) : std::nullopt);
+  frontend_->server().set_distinguished_slots(slots_ ? std::optional(to_slot_ranges(*slots_))
+                                                     : std::nullopt);
   frontend_->server().reset();
-  frontend_->server().set_manual_clock(true);  // immediately, so that wall-clock time cannot advance the cluster
+  frontend_->server().set_manual_clock(
+      true);  // immediately, so that wall-clock time cannot advance the cluster
   send_control("pace 1ms");
   if (directory_) directory_->clear();
   schedule(faults);

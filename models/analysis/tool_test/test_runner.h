@@ -16,18 +16,18 @@
 #include <vector>
 
 #include "models/backend/serve/socket_frontend.h"
-#include "sim/os/temporary_directory.h"
 #include "models/properties/registry.h"
 #include "models/scenario/assumptions.h"
 #include "models/scenario/import.h"
 #include "sim/explorer.h"
+#include "sim/os/temporary_directory.h"
 
 namespace slotlab::cli {
 
 // A fault that is injected when the cluster receives the program's nth command.
 struct TestFault {
-  std::uint64_t command = 0;  // 1-based
-  std::string text;  // for reports: "reply dropped"
+  std::uint64_t command = 0;                  // 1-based
+  std::string text;                           // for reports: "reply dropped"
   std::vector<std::string> control_commands;  // control commands: "at 5 crash B"
   auto members() { return std::tie(command, text, control_commands); }
   bool operator==(const TestFault&) const = default;
@@ -36,39 +36,39 @@ struct TestFault {
 struct ToolTestOptions {
   std::string file;  // path of the scenario
   std::optional<std::string> dialect;
-  std::vector<std::string> program;  // argv; may contain {A}, {A.id}, {seeds} and {directory}
-  unsigned max_faults = 1;  // per run, 0..2
-  std::vector<TestFault> requested;  // if not empty, the only run with faults
-  bool inject_hangs = false;  // also inject replies that never arrive
-  bool rerun = false;  // restart the program after it exits, as a controller would
-  double timeout_seconds = 10;  // wall-clock time per invocation of the program
-  std::optional<std::string> goal;  // required after the fault-free run; see properties/goal.h
+  std::vector<std::string> program;   // argv; may contain {A}, {A.id}, {seeds} and {directory}
+  unsigned max_faults = 1;            // per run, 0..2
+  std::vector<TestFault> requested;   // if not empty, the only run with faults
+  bool inject_hangs = false;          // also inject replies that never arrive
+  bool rerun = false;                 // restart the program after it exits, as a controller would
+  double timeout_seconds = 10;        // wall-clock time per invocation of the program
+  std::optional<std::string> goal;    // required after the fault-free run; see properties/goal.h
   std::uint64_t max_states = 50'000;  // for each search from the state at the program's exit
 };
 
 struct ToolCommand {
   std::string node, text;  // with names instead of ids and addresses
-  std::string reply;  // one line, also with names; empty if the command was not executed
+  std::string reply;       // one line, also with names; empty if the command was not executed
   auto members() { return std::tie(node, text, reply); }
 };
 
 // An interval during which a property is violated.
 struct Violation {
-  std::string property;  // "slot-has-owner"
+  std::string property;     // "slot-has-owner"
   std::string text = {};    // "slot 7 has no owner"
   std::uint64_t since = 0;  // number of the command that introduced it; 0 if none did
   std::uint64_t until = 0;  // number of the command that resolved it; 0 if none did
-  bool initial = false;  // it existed before the first command
+  bool initial = false;     // it existed before the first command
   auto members() { return std::tie(property, text, since, until, initial); }
 };
 
 // The result of one run.
 struct TestOutcome {
-  std::vector<Violation> lost;  // invariants violated at any time
-  std::vector<Violation> open;  // properties violated in the final state
-  std::vector<std::string> causes;  // see causes.h
-  std::string termination;                        // how the program ended: "status 0"
-  bool exited = true;                      // false: the program timed out
+  std::vector<Violation> lost;            // invariants violated at any time
+  std::vector<Violation> open;            // properties violated in the final state
+  std::vector<std::string> causes;        // see causes.h
+  std::string termination;                // how the program ended: "status 0"
+  bool exited = true;                     // false: the program timed out
   std::vector<std::string> failed;        // requirements that the fault-free run did not meet
   std::vector<std::string> inconclusive;  // reasons why the run was not fully checked
   std::vector<std::string> inapplicable;  // generated faults that were impossible in their state
@@ -83,8 +83,8 @@ struct TestOutcome {
 struct TestRun {
   std::vector<TestFault> faults;
   std::vector<ToolCommand> commands = {};  // empty if the command log overflowed
-  std::size_t first_command_count = 0;  // number of commands before --rerun
-  std::vector<Violation> resolved = {};  // violations resolved while the program ran
+  std::size_t first_command_count = 0;     // number of commands before --rerun
+  std::vector<Violation> resolved = {};    // violations resolved while the program ran
   TestOutcome outcome = {};
   // The logged commands of the program's first invocation.
   std::span<const ToolCommand> first_commands() const {
@@ -159,7 +159,7 @@ class TestRunner {
   std::vector<std::string> args_;  // the program's argv, with placeholders expanded
   std::set<std::string> unexpanded_;
   std::optional<live::TemporaryDirectory> directory_;  // only if the arguments use {directory}
-  std::optional<std::set<protocol::Slot>> slots_;  // modelled individually in this run
+  std::optional<std::set<protocol::Slot>> slots_;      // modelled individually in this run
 };
 
 }  // namespace slotlab::cli

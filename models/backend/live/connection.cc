@@ -84,7 +84,8 @@ void Connection::send(const std::string& bytes) {
     const char* rest = bytes.data() + sent;
     const ssize_t n = tls_ ? tls_->send(rest, bytes.size() - sent)
                            : ::send(socket_, rest, bytes.size() - sent, MSG_NOSIGNAL);
-    if (n <= 0) throw ConnectionError(fmt::format("cannot send the command: {}", std::strerror(errno)));
+    if (n <= 0)
+      throw ConnectionError(fmt::format("cannot send the command: {}", std::strerror(errno)));
     sent += static_cast<std::size_t>(n);
   }
 }
@@ -104,7 +105,8 @@ void Connection::fill_buffer() {
 std::string Connection::read_line() {
   std::size_t end = buffer_.find("\r\n", parsed_);
   while (end == std::string::npos) {
-    if (buffer_.size() - parsed_ > kMaxReplyLineBytes) throw ConnectionError("the reply is too large");
+    if (buffer_.size() - parsed_ > kMaxReplyLineBytes)
+      throw ConnectionError("the reply is too large");
     fill_buffer();
     end = buffer_.find("\r\n", parsed_);
   }

@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "models/backend/live/connection_error.h"
-#include "sim/os/clock.h"
 #include "models/backend/live/tls.h"
 #include "models/protocol/command.h"
+#include "sim/os/clock.h"
 
 namespace slotlab::live {
 

@@ -21,9 +21,9 @@
 #include <fmt/format.h>
 
 #include "models/protocol/resp.h"
-#include "sim/os/sleep_interceptor.h"
 #include "sim/base/input_error.h"
 #include "sim/base/text.h"
+#include "sim/os/sleep_interceptor.h"
 
 namespace slotlab::live {
 namespace {
@@ -144,13 +144,15 @@ std::vector<std::uint16_t> find_free_ports(std::size_t count) {
   std::vector<std::uint16_t> ports;
   for (int probed = 0; probed < kPorts && ports.size() < count; ++probed) {
     const int port = first + next++ % kPorts;
-    if (is_port_free(port) && is_port_free(port + 10000)) ports.push_back(static_cast<std::uint16_t>(port));
+    if (is_port_free(port) && is_port_free(port + 10000))
+      ports.push_back(static_cast<std::uint16_t>(port));
   }
   if (ports.size() < count) throw InputError("not enough free loopback ports");
   return ports;
 }
 
-ServerProcess::ServerProcess(std::string binary, std::filesystem::path directory, std::uint16_t port)
+ServerProcess::ServerProcess(std::string binary, std::filesystem::path directory,
+                             std::uint16_t port)
     : binary_(std::move(binary)), directory_(std::move(directory)), port_(port) {}
 
 ServerProcess::~ServerProcess() { kill(); }
@@ -198,7 +200,8 @@ void ServerProcess::resume() {
   paused_ = false;
 }
 
-protocol::Reply ServerProcess::call(const std::string& connection, const std::vector<std::string>& args) {
+protocol::Reply ServerProcess::call(const std::string& connection,
+                                    const std::vector<std::string>& args) {
   std::unique_ptr<Connection>& cached = connections_[connection];
   if (cached == nullptr) cached = std::make_unique<Connection>("127.0.0.1", port_, 15000);
   try {

@@ -24,7 +24,8 @@ class SleepInterceptor;  // sim/os/sleep_interceptor.h
 // `interceptor` is not null, it intercepts the program's sleeps. If exec fails, the child exits
 // with status 127.
 // ERRORS: throws InputError if fork fails.
-pid_t spawn(std::vector<std::string> args, int output, const SleepInterceptor* interceptor = nullptr);
+pid_t spawn(std::vector<std::string> args, int output,
+            const SleepInterceptor* interceptor = nullptr);
 
 // Raises this process's limit on open files to the hard limit.
 void raise_open_file_limit();

@@ -9,7 +9,7 @@ namespace slotlab::live {
 
 // File paths, as in the redis-cli options. Empty paths are ignored.
 struct TlsFiles {
-  std::string ca_bundle;  // --cacert; default: the system trust store
+  std::string ca_bundle;         // --cacert; default: the system trust store
   std::string certificate, key;  // --cert and --key, for mutual TLS
 };
 

@@ -16,7 +16,7 @@ namespace {
 constexpr sim::Duration kCommandTimeout = sim::seconds(70);  // exceeds the usual MIGRATE timeout
 constexpr std::size_t kMaxLogEntries = 10'000;
 constexpr std::size_t kMaxLoggedArgs = 32;
-constexpr std::size_t kMaxLoggedBytes = 256;  // per argument and per reply
+constexpr std::size_t kMaxLoggedBytes = 256;                     // per argument and per reply
 constexpr std::size_t kMaxSessionBytes = std::size_t{48} << 20;  // traces are limited to 64 MiB
 
 std::vector<protocol::SlotRange> list_all_slots() {
@@ -76,7 +76,8 @@ scenario::Scenario prepare_for_serving(scenario::Scenario scenario) {
   return scenario;
 }
 
-ClusterServer::ClusterServer(ClusterServerOptions options, Transport& transport) : options_(std::move(options)), transport_(transport) {
+ClusterServer::ClusterServer(ClusterServerOptions options, Transport& transport)
+    : options_(std::move(options)), transport_(transport) {
   start();
 }
 
@@ -87,7 +88,9 @@ void ClusterServer::start() {
                                .ports = options_.ports,
                                .settle = false};
   if (options_.on_event) {
-    options.observer = [this](const sim::World&, const sim::RunStep&) { options_.on_event(*cluster_); };
+    options.observer = [this](const sim::World&, const sim::RunStep&) {
+      options_.on_event(*cluster_);
+    };
   }
   cluster_ = std::make_unique<live::SimulatedCluster>(options_.scenario, options);
   if (options_.on_event) options_.on_event(*cluster_);
@@ -130,7 +133,8 @@ void ClusterServer::advance_to(sim::Instant time) {
     const sim::Instant stop = delayed_.empty() ? time : std::min(time, delayed_.begin()->first);
     if (before >= stop) return;
     if (!manual_clock_) {
-      cluster_->advance(stop - before, [this](const sim::World&) { return cluster_->has_events(); });
+      cluster_->advance(stop - before,
+                        [this](const sim::World&) { return cluster_->has_events(); });
     }
     const bool is_idle = !cluster_->has_events() && now() == before;
     deliver_events();
@@ -179,9 +183,11 @@ void ClusterServer::disconnect(ConnectionId id) {
   }
 }
 
-std::optional<CommandFault> ClusterServer::take_fault(std::size_t node, const std::string& command) {
+std::optional<CommandFault> ClusterServer::take_fault(std::size_t node,
+                                                      const std::string& command) {
   const auto it = std::ranges::find_if(faults_, [&](const CommandFault& fault) {
-    return fault.node == node && (fault.command == "*" || equals_ignore_case(fault.command, command));
+    return fault.node == node &&
+           (fault.command == "*" || equals_ignore_case(fault.command, command));
   });
   if (it == faults_.end()) return std::nullopt;
   --it->times;
@@ -197,7 +203,8 @@ void ClusterServer::submit(ConnectionId id, Args args) {
   client.busy = true;
   client.command_number = ++command_count_;
   if (options_.record) {
-    record_event(fmt::format("client {} -> {}: {}", id, name(client.node), live::format_quoted(args)));
+    record_event(
+        fmt::format("client {} -> {}: {}", id, name(client.node), live::format_quoted(args)));
   }
   log_.push_back({.number = command_count_,
                   .at = now(),
@@ -217,7 +224,8 @@ void ClusterServer::submit(ConnectionId id, Args args) {
   if (client.fault && client.fault->kind == CommandFault::Kind::block) {
     const CommandFault fault = *std::exchange(client.fault, std::nullopt);
     blocked_.push_back({.client = id, .args = std::move(args)});
-    if (fault.times == 0) transport_.send_control_reply(fault.request_id, {{"ok", true}, {"kept", blocked_.size()}});
+    if (fault.times == 0)
+      transport_.send_control_reply(fault.request_id, {{"ok", true}, {"kept", blocked_.size()}});
     return;
   }
   execute(id, client, std::move(args));
@@ -225,7 +233,8 @@ void ClusterServer::submit(ConnectionId id, Args args) {
 
 void ClusterServer::apply_pace(const Client& client, const Args& args) {
   constexpr sim::Duration kMaxPace = sim::seconds(1);
-  const bool repeated = !seen_commands_.insert(name(client.node) + " " + live::format_quoted(args)).second;
+  const bool repeated =
+      !seen_commands_.insert(name(client.node) + " " + live::format_quoted(args)).second;
   current_pace_ = repeated ? std::min(sim::Duration{current_pace_.us * 2}, kMaxPace) : pace_;
   advance(current_pace_);
 }
@@ -235,8 +244,8 @@ std::vector<UnfiredFault> ClusterServer::unfired_faults() const {
   for (const FaultTrigger& trigger : triggers_) {
     if (trigger.result == "") continue;
     const bool reached = trigger.command <= command_count_;
-    const std::string reason = trigger.result.value_or(
-        fmt::format("command {} {}", trigger.command, reached ? "copied no key" : "was never sent"));
+    const std::string reason = trigger.result.value_or(fmt::format(
+        "command {} {}", trigger.command, reached ? "copied no key" : "was never sent"));
     out.push_back({trigger.text + ": " + reason, reached});
   }
   for (const CommandFault& fault : faults_) {
@@ -253,8 +262,8 @@ bool ClusterServer::fire_triggers(ConnectionId id, Client& client) {
   for (FaultTrigger& trigger : triggers_) {
     if (trigger.command != number || trigger.midway) continue;
     trigger.result = trigger.action          ? trigger.action()
-                    : clients_.contains(id) ? ""
-                                            : "the connection was already closed";
+                     : clients_.contains(id) ? ""
+                                             : "the connection was already closed";
     // A crash may have closed the connection. Later triggers, such as a restart, still fire.
     if (!trigger.command_fault || !clients_.contains(id)) continue;
     if (trigger.command_fault == CommandFault::Kind::reject) {
@@ -307,7 +316,7 @@ void ClusterServer::run_until_reply(ConnectionId id, std::uint64_t number) {
   };
   while (is_pending() && now() < deadline) {
     cluster_->advance(deadline - now(),
-                       [&](const sim::World&) { return cluster_->has_events() || is_midway(); });
+                      [&](const sim::World&) { return cluster_->has_events() || is_midway(); });
     if (is_midway()) {
       for (FaultTrigger* trigger : std::exchange(midway, {})) trigger->result = trigger->action();
     } else if (!cluster_->has_events()) {
@@ -358,7 +367,8 @@ void ClusterServer::send_reply(ConnectionId id, Client& client, const protocol::
   close_connection(id, false);
 }
 
-void ClusterServer::log_reply(ConnectionId id, const Client& client, std::string reply, bool injected) {
+void ClusterServer::log_reply(ConnectionId id, const Client& client, std::string reply,
+                              bool injected) {
   record_reply(id, client, reply);
   if (log_.empty() || client.command_number < log_.front().number) return;
   LogEntry& entry = log_[client.command_number - log_.front().number];
@@ -368,7 +378,8 @@ void ClusterServer::log_reply(ConnectionId id, const Client& client, std::string
 
 void ClusterServer::record_reply(ConnectionId id, const Client& client, const std::string& reply) {
   if (options_.record) {
-    record_event(fmt::format("{} -> client {}: {}", name(client.node), id, truncate_for_log(reply)));
+    record_event(
+        fmt::format("{} -> client {}: {}", name(client.node), id, truncate_for_log(reply)));
   }
 }
 
@@ -435,7 +446,9 @@ bool ClusterServer::is_budget_exhausted(sim::FaultKind kind) const {
   return cluster_->world().environment().faults_used[number] >= rule->max_count;
 }
 
-void ClusterServer::partition(std::size_t a, std::size_t b) { cluster_->partition(name(a), name(b)); }
+void ClusterServer::partition(std::size_t a, std::size_t b) {
+  cluster_->partition(name(a), name(b));
+}
 void ClusterServer::heal(std::size_t a, std::size_t b) { cluster_->heal(name(a), name(b)); }
 
 void ClusterServer::release() {

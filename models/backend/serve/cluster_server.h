@@ -14,9 +14,9 @@
 #include <string>
 #include <vector>
 
+#include "models/backend/serve/transport.h"
 #include "models/backend/simulated/simulated_cluster.h"
 #include "models/protocol/resp.h"
-#include "models/backend/serve/transport.h"
 #include "models/scenario/scenario.h"
 #include "sim/trace/trace.h"
 
@@ -26,10 +26,10 @@ using live::Args;
 
 struct ClusterServerOptions {
   scenario::Scenario scenario;  // the result of prepare_for_serving()
-  std::string dialect = {};  // default: the scenario's first dialect
+  std::string dialect = {};     // default: the scenario's first dialect
   std::uint64_t seed = 1;
   std::vector<std::uint16_t> ports = {};  // one per node, in scenario order
-  bool record = false;  // record events for session()
+  bool record = false;                    // record events for session()
   // Slots that are modelled individually. The others are grouped, which is valid as long as no
   // command refers to them.
   std::optional<std::vector<protocol::SlotRange>> slots = {};  // nullopt: all slots
@@ -45,13 +45,13 @@ scenario::Scenario prepare_for_serving(scenario::Scenario scenario);
 // A fault to inject into the next `times` matching commands at a node.
 struct CommandFault {
   enum class Kind : std::uint8_t {
-    reply,  // reply with `bytes`; the node does not receive the command
-    delay,  // delay the reply by `delay`
+    reply,           // reply with `bytes`; the node does not receive the command
+    delay,           // delay the reply by `delay`
     truncate_reply,  // close the connection after `count` bytes of the reply
-    drop_reply,  // close the connection instead of replying
-    hang,  // never reply, and keep the connection open
-    block,  // queue the command until release()
-    reject,  // close the connection; the node does not receive the command
+    drop_reply,      // close the connection instead of replying
+    hang,            // never reply, and keep the connection open
+    block,           // queue the command until release()
+    reject,          // close the connection; the node does not receive the command
   };
   Kind kind = Kind::reply;
   std::size_t node = 0;
@@ -61,7 +61,7 @@ struct CommandFault {
   sim::Duration delay = {};
   std::size_t count = 0;
   std::uint64_t request_id = 0;  // for `block`: the control request that awaits the commands
-  bool fired = false;         // applied to at least one command
+  bool fired = false;            // applied to at least one command
 };
 
 // An entry of the command log. Long arguments and argument lists are truncated.
@@ -71,14 +71,14 @@ struct LogEntry {
   std::size_t node = 0;
   ConnectionId connection = 0;
   Args args;
-  std::string reply;  // one line; empty until there is a reply
+  std::string reply;      // one line; empty until there is a reply
   bool injected = false;  // the reply came from a fault, not from the node
 };
 
 // A fault that fires when the Nth command of the session arrives, before that command executes.
 struct FaultTrigger {
-  std::uint64_t command = 0;  // 1-based, counted across all nodes
-  std::string text = {};                      // as entered: "at 5 crash B"
+  std::uint64_t command = 0;                 // 1-based, counted across all nodes
+  std::string text = {};                     // as entered: "at 5 crash B"
   std::function<std::string()> action = {};  // optional; returns an error, or "" on success
   std::optional<CommandFault::Kind> command_fault = {};  // reject, drop_reply or hang
   // Fire during the command instead, as soon as a key exists on two nodes. Requires the manual
@@ -115,7 +115,7 @@ class ClusterServer {
   void connect(ConnectionId id, std::size_t node);
   bool is_ready(ConnectionId id) const;
   void submit(ConnectionId id, Args args);  // REQUIRES: is_ready(id)
-  void disconnect(ConnectionId id);  // the client closed the connection
+  void disconnect(ConnectionId id);         // the client closed the connection
 
   // Fault injection and recovery.
   // REQUIRES: the node's status permits the operation, and the fault's budget is not exhausted.
@@ -156,10 +156,10 @@ class ClusterServer {
  private:
   struct Client {
     std::size_t node = 0;
-    bool busy = false;  // a command is in progress
-    bool awaiting_reply = false;  // the node has not replied yet
+    bool busy = false;                       // a command is in progress
+    bool awaiting_reply = false;             // the node has not replied yet
     std::optional<CommandFault> fault = {};  // applies to the current command
-    std::uint64_t command_number = 0;  // log number of the current command
+    std::uint64_t command_number = 0;        // log number of the current command
   };
   struct DelayedReply {
     ConnectionId client = 0;

@@ -45,13 +45,15 @@ class ArgReader {
   std::uint32_t read_count(std::string_view expected) {
     const std::string arg = next(expected);
     const auto value = read_number<std::uint32_t>(arg);
-    if (!value || *value == 0) throw ControlError(fmt::format("expected {}, found '{}'", expected, arg));
+    if (!value || *value == 0)
+      throw ControlError(fmt::format("expected {}, found '{}'", expected, arg));
     return *value;
   }
   sim::Duration read_duration() {
     const std::string arg = next("a duration such as 300ms");
     const auto value = sim::parse_duration(arg);
-    if (!value) throw ControlError(fmt::format("expected a duration such as 300ms, found '{}'", arg));
+    if (!value)
+      throw ControlError(fmt::format("expected a duration such as 300ms, found '{}'", arg));
     return *value;
   }
   void expect_end() const {
@@ -78,7 +80,8 @@ struct ControlCommand {
 };
 
 const ControlCommand& find_control_command(const Args& args);  // ERRORS: throws ControlError
-Json execute_control_command(ClusterServer& server, Transport& transport, std::uint64_t request_id, const Args& args);
+Json execute_control_command(ClusterServer& server, Transport& transport, std::uint64_t request_id,
+                             const Args& args);
 
 Json make_ok_reply() { return {{"ok", true}}; }
 
@@ -97,14 +100,15 @@ std::size_t parse_node_with_status(Request& request, std::initializer_list<sim::
   const std::size_t node_index = parse_node(request);
   const sim::Status status = request.server.status(node_index);
   if (std::ranges::find(allowed, status) == allowed.end()) {
-    throw ControlError(
-        fmt::format("{} is {}", request.server.scenario().nodes[node_index].name.value, format_status(status)));
+    throw ControlError(fmt::format(
+        "{} is {}", request.server.scenario().nodes[node_index].name.value, format_status(status)));
   }
   return node_index;
 }
 
 void require_fault_budget(const Request& request, sim::FaultKind kind) {
-  if (request.server.is_budget_exhausted(kind)) throw ControlError("fault budget exhausted; run 'reset' to restore it");
+  if (request.server.is_budget_exhausted(kind))
+    throw ControlError("fault budget exhausted; run 'reset' to restore it");
 }
 
 const oper::Operator& get_operator(const ClusterServer& server, sim::ActorId id) {
@@ -132,8 +136,8 @@ void step_once(ClusterServer& server, sim::ActorId id) {
   const sim::Instant deadline = server.now() + kStepTimeout;
   while (oper.is_running() && oper.state().finished == before) {
     if (!oper.state().waiting && !server.cluster().step_operator(id)) {
-      throw ControlError(
-          fmt::format("step {} is not enabled in the current state", oper.plan().steps[before].label));
+      throw ControlError(fmt::format("step {} is not enabled in the current state",
+                                     oper.plan().steps[before].label));
     }
     if (server.now() >= deadline) throw ControlError("timed out waiting for the step's reply");
     if (oper.state().waiting) server.advance(sim::milliseconds(1));
@@ -201,10 +205,11 @@ Json advance(Request& request) {
 }
 
 Json crash(Request& request) {
-  const std::size_t node_index = parse_node_with_status(request, {sim::Status::up, sim::Status::paused});
+  const std::size_t node_index =
+      parse_node_with_status(request, {sim::Status::up, sim::Status::paused});
   const PortState port_state = request.args.consume("silent")  ? PortState::open
-                    : request.args.consume("reset") ? PortState::resetting
-                                            : PortState::refusing;
+                               : request.args.consume("reset") ? PortState::resetting
+                                                               : PortState::refusing;
   request.args.consume("refused");
   request.args.expect_end();
   require_fault_budget(request, sim::FaultKind::crash);
@@ -235,7 +240,9 @@ Json set_partition(Request& request, bool partitioned) {
   const auto& nodes = request.server.cluster().nodes();
   const bool was_partitioned = !request.server.cluster().world().system().is_connected(
       request.server.cluster().world().environment(), nodes[a], nodes[b]);
-  if (was_partitioned == partitioned) throw ControlError(was_partitioned ? "the nodes are already partitioned" : "the nodes are not partitioned");
+  if (was_partitioned == partitioned)
+    throw ControlError(was_partitioned ? "the nodes are already partitioned"
+                                       : "the nodes are not partitioned");
   if (partitioned) require_fault_budget(request, sim::FaultKind::partition);
   partitioned ? request.server.partition(a, b) : request.server.heal(a, b);
   return make_ok_reply();
@@ -301,24 +308,25 @@ Json at(Request& request) {
   trigger.midway = request.args.consume("midway");
   const Args args = request.args.take_remaining();
   trigger.text = fmt::format("at {} {}{}", trigger.command, trigger.midway ? "midway " : "",
-                            live::format_quoted(args));
+                             live::format_quoted(args));
   if (trigger.command <= request.server.command_count()) {
     throw ControlError(fmt::format("command {} has already been received", trigger.command));
   }
   using Kind = CommandFault::Kind;
   static const std::map<Args, Kind> kCommandFaults = {{{"close"}, Kind::reject},
-                                               {{"lose"}, Kind::drop_reply},
-                                               {{"silence"}, Kind::hang},
-                                               {{"kill"}, Kind::reject}};
-  if (const auto it = kCommandFaults.find(args); it != kCommandFaults.end()) trigger.command_fault = it->second;
+                                                      {{"lose"}, Kind::drop_reply},
+                                                      {{"silence"}, Kind::hang},
+                                                      {{"kill"}, Kind::reject}};
+  if (const auto it = kCommandFaults.find(args); it != kCommandFaults.end())
+    trigger.command_fault = it->second;
   if (args == Args{"kill"} || args == Args{"kill", "after"}) {
-    trigger.action = [&wire = request.wire] {
-      return wire.kill_program() ? "" : "no program is running";
+    trigger.action = [&transport = request.transport] {
+      return transport.kill_program() ? "" : "no program is running";
     };
   } else if (!trigger.command_fault) {
     validate_deferred(request, args);
-    trigger.action = [&served = request.served, &wire = request.wire, args] {
-      const Json reply = execute_control_command(served, wire, 0, args);
+    trigger.action = [&server = request.server, &transport = request.transport, args] {
+      const Json reply = execute_control_command(server, transport, 0, args);
       return reply.contains("error") ? reply["error"].get<std::string>() : "";
     };
   }
@@ -336,7 +344,8 @@ Json pace(Request& request) {
 
 // Example: "wait for A GET 2". The reply is deferred until the commands have arrived.
 Json wait(Request& request) {
-  CommandFault fault{.kind = CommandFault::Kind::block, .node = 0, .command = {}, .request_id = request.id};
+  CommandFault fault{
+      .kind = CommandFault::Kind::block, .node = 0, .command = {}, .request_id = request.id};
   request.args.consume("for");
   fault.node = parse_node(request);
   fault.command = request.args.next("a command or *");
@@ -370,7 +379,8 @@ Json state(Request& request) {
     nodes[request.server.scenario().nodes[i].name.value] = node_json(request.server, i);
   }
   for (const sim::ActorId id : request.server.cluster().operators()) {
-    operators[request.server.cluster().world().system().name(id)] = operator_json(get_operator(request.server, id));
+    operators[request.server.cluster().world().system().name(id)] =
+        operator_json(get_operator(request.server, id));
   }
   return {{"ok", true},
           {"ms", static_cast<double>(request.server.now().us) / 1000},
@@ -411,18 +421,21 @@ constexpr ControlCommand kControlCommands[] = {
 };
 
 const ControlCommand& find_control_command(const Args& args) {
-  const auto command = std::ranges::find_if(
-      kControlCommands, [&](const ControlCommand& entry) { return !args.empty() && args[0] == entry.name; });
+  const auto command = std::ranges::find_if(kControlCommands, [&](const ControlCommand& entry) {
+    return !args.empty() && args[0] == entry.name;
+  });
   if (command != std::end(kControlCommands)) return *command;
   throw ControlError(fmt::format("unknown command '{}'; try 'help'", args.empty() ? "" : args[0]));
 }
 
-Json execute_control_command(ClusterServer& server, Transport& transport, std::uint64_t request_id, const Args& args) {
+Json execute_control_command(ClusterServer& server, Transport& transport, std::uint64_t request_id,
+                             const Args& args) {
   std::string prefix;
   try {
     const ControlCommand& command = find_control_command(args);
     prefix = fmt::format("{}: ", command.name);
-    Request request{.server = server, .transport = transport, .args = ArgReader(args), .id = request_id};
+    Request request{
+        .server = server, .transport = transport, .args = ArgReader(args), .id = request_id};
     Json reply = command.run(request);
     request.args.expect_end();
     return reply;
@@ -470,8 +483,8 @@ void ControlHandler::execute(std::uint64_t request_id, const Args& args) {
 std::string format_control_help() {
   std::string text;
   for (const ControlCommand& command : kControlCommands) {
-    text += fmt::format("{}{}{}: {}\n", command.name, command.usage.empty() ? "" : " ", command.usage,
-                        command.description);
+    text += fmt::format("{}{}{}: {}\n", command.name, command.usage.empty() ? "" : " ",
+                        command.usage, command.description);
   }
   return text;
 }

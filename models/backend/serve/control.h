@@ -13,7 +13,8 @@ namespace slotlab::serve {
 
 class ControlHandler {
  public:
-  ControlHandler(ClusterServer& server, Transport& transport) : server_(server), transport_(transport) {}
+  ControlHandler(ClusterServer& server, Transport& transport)
+      : server_(server), transport_(transport) {}
 
   // Executes a request. Replies through Transport::send_control_reply(), immediately or later.
   void execute(std::uint64_t request_id, std::string_view line);

@@ -46,17 +46,18 @@ Json node_json(const ClusterServer& server, std::size_t node_index) {
       owners[directory[id].name] = protocol::format_slots(node.settings().slots, slots);
     }
   }
-  return {{"address", fmt::format("{}:{}", directory[config.me].ip, directory[config.me].port)},
-          {"id", directory[config.me].id},
-          {"is", format_status(server.status(node_index))},
-          {"role", myself.replica ? "replica" : "master"},
-          {"master", myself.master == protocol::kNoNode ? Json() : Json(directory[myself.master].name)},
-          {"epoch", myself.config_epoch},
-          {"cluster", node.state().memory.state_ok ? "ok" : "fail"},
-          {"owners", std::move(owners)},
-          {"migrating", open_slots(node, config.migrating_to)},
-          {"importing", open_slots(node, config.importing_from)},
-          {"keys", keys}};
+  return {
+      {"address", fmt::format("{}:{}", directory[config.me].ip, directory[config.me].port)},
+      {"id", directory[config.me].id},
+      {"is", format_status(server.status(node_index))},
+      {"role", myself.replica ? "replica" : "master"},
+      {"master", myself.master == protocol::kNoNode ? Json() : Json(directory[myself.master].name)},
+      {"epoch", myself.config_epoch},
+      {"cluster", node.state().memory.state_ok ? "ok" : "fail"},
+      {"owners", std::move(owners)},
+      {"migrating", open_slots(node, config.migrating_to)},
+      {"importing", open_slots(node, config.importing_from)},
+      {"keys", keys}};
 }
 
 }  // namespace slotlab::serve

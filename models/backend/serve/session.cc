@@ -27,7 +27,8 @@ class NullTransport final : public Transport {
   void send_control_reply(std::uint64_t, const Json&) override {}
 };
 
-std::string find_setting(const sim::Trace& trace, const std::string& name, const std::string& path) {
+std::string find_setting(const sim::Trace& trace, const std::string& name,
+                         const std::string& path) {
   const auto it =
       std::ranges::find_if(trace.settings, [&](const auto& entry) { return entry.first == name; });
   if (it != trace.settings.end()) return it->second;
@@ -35,10 +36,11 @@ std::string find_setting(const sim::Trace& trace, const std::string& name, const
 }
 
 ClusterServerOptions make_replay_options(const sim::Trace& trace, const std::string& path) {
-  ClusterServerOptions options{.scenario = prepare_for_serving(scenario::load_text(trace.scenario_text, path)),
-                        .dialect = find_setting(trace, kDialect, path),
-                        .seed = trace.seed.value_or(1),
-                        .record = true};
+  ClusterServerOptions options{
+      .scenario = prepare_for_serving(scenario::load_text(trace.scenario_text, path)),
+      .dialect = find_setting(trace, kDialect, path),
+      .seed = trace.seed.value_or(1),
+      .record = true};
   const std::string ports = find_setting(trace, kPorts, path);
   for (const std::string_view token : split(ports, ' ')) {
     const auto port = read_number<std::uint16_t>(token);
@@ -53,7 +55,8 @@ ClusterServerOptions make_replay_options(const sim::Trace& trace, const std::str
 
 class SessionReplayer {
  public:
-  explicit SessionReplayer(ClusterServerOptions options) : server_(std::move(options), transport_) {}
+  explicit SessionReplayer(ClusterServerOptions options)
+      : server_(std::move(options), transport_) {}
 
   // Resubmits the event if it is an external input. All other events follow from the inputs.
   void apply(const sim::TraceEvent& event) {
@@ -81,7 +84,8 @@ class SessionReplayer {
       advance_to(event).disconnect(*id);
     } else if (consume(" -> ") && rest.find(": ") != std::string_view::npos) {
       auto args = live::split_quoted(rest.substr(rest.find(": ") + 2));
-      if (args && !args->empty() && advance_to(event).is_ready(*id)) server_.submit(*id, std::move(*args));
+      if (args && !args->empty() && advance_to(event).is_ready(*id))
+        server_.submit(*id, std::move(*args));
     }
   }
   const std::vector<sim::TraceEvent>& session() const { return server_.session(); }
@@ -119,14 +123,17 @@ sim::Trace make_session_trace(const ClusterServer& server, const std::string& te
 std::optional<Difference> replay_session(const sim::Trace& trace, const std::string& path) {
   SessionReplayer replayer(make_replay_options(trace, path));
   for (const sim::TraceEvent& event : trace.events) {
-    if (!event.at) throw InputError(fmt::format("{}: expected a timestamp on every session event", path));
+    if (!event.at)
+      throw InputError(fmt::format("{}: expected a timestamp on every session event", path));
     replayer.apply(event);
   }
   const std::vector<sim::TraceEvent>& replayed = replayer.session();
   const auto [saved_it, replayed_it] = std::ranges::mismatch(trace.events, replayed);
   if (saved_it == trace.events.end() && replayed_it == replayed.end()) return std::nullopt;
   const auto number = static_cast<std::size_t>(saved_it - trace.events.begin());
-  return Difference{.event = number, .saved = format_session_event(trace.events, number), .replayed = format_session_event(replayed, number)};
+  return Difference{.event = number,
+                    .saved = format_session_event(trace.events, number),
+                    .replayed = format_session_event(replayed, number)};
 }
 
 }  // namespace slotlab::serve

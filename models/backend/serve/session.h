@@ -17,7 +17,7 @@ sim::Trace make_session_trace(const ClusterServer& server, const std::string& te
 
 // The first event at which a replay diverges from the saved session.
 struct Difference {
-  std::size_t event = 0;  // 0-based index in the trace
+  std::size_t event = 0;        // 0-based index in the trace
   std::string saved, replayed;  // "end of session" if that side has no such event
 };
 

@@ -19,12 +19,12 @@
 #include <map>
 #include <utility>
 
-#include "sim/os/clock.h"
+#include "models/backend/live/server_process.h"
 #include "models/backend/serve/control.h"
 #include "models/backend/serve/program_output.h"
-#include "models/backend/live/server_process.h"
-#include "sim/os/sleep_interceptor.h"
 #include "sim/base/input_error.h"
+#include "sim/os/clock.h"
+#include "sim/os/sleep_interceptor.h"
 
 namespace slotlab::serve {
 namespace {
@@ -33,13 +33,13 @@ namespace asio = boost::asio;
 using asio::ip::tcp;
 using Error = boost::system::error_code;
 
-constexpr std::size_t kMaxInputBytes = std::size_t{256} << 10;  // buffered for a busy client
-constexpr std::size_t kOutputSoftLimit = std::size_t{1} << 20;  // above this, stop reading
+constexpr std::size_t kMaxInputBytes = std::size_t{256} << 10;   // buffered for a busy client
+constexpr std::size_t kOutputSoftLimit = std::size_t{1} << 20;   // above this, stop reading
 constexpr std::size_t kOutputHardLimit = std::size_t{32} << 20;  // above this, disconnect
 constexpr std::size_t kMaxControlLineBytes = std::size_t{1} << 20;
 constexpr std::uint64_t kNoTimer = UINT64_MAX;
 constexpr std::uint64_t kInternalRequest = UINT64_MAX;  // request ID for execute_control()
-constexpr std::uint64_t kStdinRequest = 0;  // request ID for standard input
+constexpr std::uint64_t kStdinRequest = 0;              // request ID for standard input
 
 // A client or control connection.
 struct Peer {
@@ -48,7 +48,7 @@ struct Peer {
   ConnectionId id = 0;  // 0 for a control connection
   live::RequestReader requests;
   std::string lines;  // buffered control input; the last line may be incomplete
-  std::string out;  // output buffer
+  std::string out;    // output buffer
   std::size_t written = 0;
   bool reading = false, writing = false, closing = false;
   bool queued = false;  // is in work_queue_
@@ -103,7 +103,8 @@ class SocketFrontend::Impl final : public Transport {
     program_ = live::spawn(args, pipe.descriptor(), &interceptor);
     killed_ = false;
     bool exited = false;
-    asio::posix::stream_descriptor pidfd(io_, static_cast<int>(syscall(SYS_pidfd_open, program_, 0)));
+    asio::posix::stream_descriptor pidfd(io_,
+                                         static_cast<int>(syscall(SYS_pidfd_open, program_, 0)));
     pidfd.async_wait(asio::posix::stream_descriptor::wait_read, [&](Error error) {
       exited = !error;
       if (exited) io_.stop();
@@ -217,7 +218,8 @@ class SocketFrontend::Impl final : public Transport {
   }
 
   // Completes each of the program's sleeps immediately and advances virtual time instead.
-  void handle_sleeps(asio::posix::stream_descriptor& listener, const live::SleepInterceptor& interceptor) {
+  void handle_sleeps(asio::posix::stream_descriptor& listener,
+                     const live::SleepInterceptor& interceptor) {
     listener.async_wait(asio::posix::stream_descriptor::wait_read, [&](Error error) {
       if (error || interceptor.has_child_exited()) return;
       if (const auto sleep = interceptor.next()) {
@@ -351,7 +353,8 @@ class SocketFrontend::Impl final : public Transport {
   // Submits the peer's complete commands in order.
   void submit_commands(const PeerPtr& peer) {
     try {
-      while (!peer->closing && peer->unwritten() <= kOutputSoftLimit && server_->is_ready(peer->id)) {
+      while (!peer->closing && peer->unwritten() <= kOutputSoftLimit &&
+             server_->is_ready(peer->id)) {
         std::optional<Args> args = peer->requests.next();
         if (!args) break;
         server_->submit(peer->id, std::move(*args));
@@ -451,7 +454,10 @@ class SocketFrontend::Impl final : public Transport {
     input_.async_wait(asio::posix::stream_descriptor::wait_read, [this](Error error) {
       if (error) return;
       const ssize_t size = ::read(STDIN_FILENO, chunk_.data(), chunk_.size());
-      if (size <= 0) dispatch([&] { execute_lines(kStdinRequest, stdin_buffer_ += '\n'); });  // an unterminated last line
+      if (size <= 0)
+        dispatch([&] {
+          execute_lines(kStdinRequest, stdin_buffer_ += '\n');
+        });  // an unterminated last line
       if (size <= 0) return io_.stop();
       dispatch([&] {
         stdin_buffer_.append(chunk_.data(), static_cast<std::size_t>(size));
@@ -478,7 +484,7 @@ class SocketFrontend::Impl final : public Transport {
   std::string stdin_buffer_;
   pid_t program_ = 0;
   bool killed_ = false;
-  Json control_reply_;  // reply to the last execute_control()
+  Json control_reply_;             // reply to the last execute_control()
   std::uint64_t real_origin_ = 0;  // real time at offset_, in microseconds
   sim::Instant offset_;
   std::uint64_t timer_deadline_ = kNoTimer;  // real time, in microseconds

@@ -10,25 +10,25 @@
 #include <string>
 #include <vector>
 
-#include "sim/os/clock.h"
 #include "models/backend/serve/cluster_server.h"
+#include "sim/os/clock.h"
 
 namespace slotlab::serve {
 
 struct FrontendOptions {
-  std::uint16_t first_port = 0;  // first of consecutive node ports; 0 selects free ports
+  std::uint16_t first_port = 0;    // first of consecutive node ports; 0 selects free ports
   std::uint16_t control_port = 0;  // 0 selects a free port
-  bool reads_input = true;  // also read control commands from standard input
-  bool manual_clock = false;  // start with the clock stopped
+  bool reads_input = true;         // also read control commands from standard input
+  bool manual_clock = false;       // start with the clock stopped
   std::function<void(const std::string&)> print = {};  // prints replies to standard input requests
-  const std::atomic<bool>* interrupt = nullptr;      // ends run_program() like a timeout
+  const std::atomic<bool>* interrupt = nullptr;        // ends run_program() like a timeout
 };
 
 // The result of running a program against the cluster.
 struct ProgramResult {
   enum class Outcome : std::uint8_t { exited, killed, timed_out };
   Outcome outcome = Outcome::exited;
-  int status = 0;  // exit status; valid for `exited`
+  int status = 0;           // exit status; valid for `exited`
   std::string output = {};  // the end of its stdout and stderr; untrusted
   bool operator==(const ProgramResult&) const = default;
 };

@@ -15,8 +15,8 @@ using ConnectionId = std::uint32_t;
 
 // The response of a node's port to a connection attempt.
 enum class PortState : std::uint8_t {
-  open,  // accepts the connection, although the node may not reply
-  refusing,  // refuses the connection
+  open,       // accepts the connection, although the node may not reply
+  refusing,   // refuses the connection
   resetting,  // accepts the connection and then resets it
 };
 

@@ -12,19 +12,23 @@ namespace {
 
 using sim::Action;
 
-constexpr sim::Duration kReplyTimeout = sim::seconds(70);  // exceeds the usual MIGRATE timeout
+constexpr sim::Duration kReplyTimeout = sim::seconds(70);   // exceeds the usual MIGRATE timeout
 constexpr sim::Duration kDrainTime = sim::milliseconds(5);  // delivers messages still in flight
 constexpr sim::Duration kStartupTimeout = sim::seconds(40);
 constexpr sim::Duration kNever = sim::seconds(1'000'000'000);
-constexpr std::uint16_t kMaxMessagesInFlight = 4096;  // per link; peers keep sending to a paused node
+constexpr std::uint16_t kMaxMessagesInFlight =
+    4096;  // per link; peers keep sending to a paused node
 
 // Represents all external clients. It takes no steps, and appends the messages that it receives to
 // a queue that is not part of the system state.
 class ExternalClient final : public sim::Actor {
  public:
-  explicit ExternalClient(std::shared_ptr<std::vector<ClientEvent>> events) : events_(std::move(events)) {}
+  explicit ExternalClient(std::shared_ptr<std::vector<ClientEvent>> events)
+      : events_(std::move(events)) {}
 
-  std::unique_ptr<sim::Actor> clone() const override { return std::make_unique<ExternalClient>(*this); }
+  std::unique_ptr<sim::Actor> clone() const override {
+    return std::make_unique<ExternalClient>(*this);
+  }
   void encode(sim::Encoder&) const override {}
   void enabled_steps(std::vector<sim::EnabledStep>&) const override {}
   void take(sim::StepCode, sim::Effects&) override { SIM_ASSERT(false); }
@@ -56,16 +60,21 @@ scenario::FaultSpec make_any_node_fault(sim::FaultKind kind) {
   return fault;
 }
 
-scenario::CompiledScenario compile_cluster(scenario::Scenario scenario, const ClusterOptions& options,
-                           std::shared_ptr<const sim::Actor> external_client) {
-  scenario.network = {
-      .merged_heartbeats = false, .streams = 2, .max_messages_in_flight = kMaxMessagesInFlight, .suppressed_heartbeats = {}};
+scenario::CompiledScenario compile_cluster(scenario::Scenario scenario,
+                                           const ClusterOptions& options,
+                                           std::shared_ptr<const sim::Actor> external_client) {
+  scenario.network = {.merged_heartbeats = false,
+                      .streams = 2,
+                      .max_messages_in_flight = kMaxMessagesInFlight,
+                      .suppressed_heartbeats = {}};
   scenario.servers.failure_detection = true;
   // Reachable nodes are never suspected.
   scenario.servers.max_false_suspicions = 0;
-  scenario.faults = {make_any_node_fault(sim::FaultKind::crash), make_any_node_fault(sim::FaultKind::pause)};
+  scenario.faults = {make_any_node_fault(sim::FaultKind::crash),
+                     make_any_node_fault(sim::FaultKind::pause)};
   for (std::size_t i = 0; i < options.ports.size(); ++i) scenario.nodes[i].port = options.ports[i];
-  if (scenario.nodes.size() > 1) scenario.faults.push_back(make_any_node_fault(sim::FaultKind::partition));
+  if (scenario.nodes.size() > 1)
+    scenario.faults.push_back(make_any_node_fault(sim::FaultKind::partition));
   const scenario::LiveOptions live{.slots = options.slots,
                                    .extra_actors = {{"client", std::move(external_client)}}};
   return scenario::build(
@@ -75,9 +84,11 @@ scenario::CompiledScenario compile_cluster(scenario::Scenario scenario, const Cl
 
 }  // namespace
 
-SimulatedCluster::SimulatedCluster(const scenario::Scenario& scenario, const ClusterOptions& options)
+SimulatedCluster::SimulatedCluster(const scenario::Scenario& scenario,
+                                   const ClusterOptions& options)
     : observer_(options.observer), events_(std::make_shared<std::vector<ClientEvent>>()) {
-  scenario::CompiledScenario compiled = compile_cluster(scenario, options, std::make_shared<const ExternalClient>(events_));
+  scenario::CompiledScenario compiled =
+      compile_cluster(scenario, options, std::make_shared<const ExternalClient>(events_));
   roles_ = compiled.roles;
   nodes_ = compiled.roles->nodes;
   operators_ = compiled.roles->operators;
@@ -92,8 +103,9 @@ SimulatedCluster::SimulatedCluster(const scenario::Scenario& scenario, const Clu
   if (options.settle) wait_until_stable(kStartupTimeout);
 }
 
-SimulatedCluster::PendingCall SimulatedCluster::send(const std::string& node, std::vector<std::string> args,
-                            std::uint32_t connection) {
+SimulatedCluster::PendingCall SimulatedCluster::send(const std::string& node,
+                                                     std::vector<std::string> args,
+                                                     std::uint32_t connection) {
   const PendingCall pending{.connection = connection, .first_event = events_->size()};
   auto command = std::make_shared<protocol::Command>();
   command->args = std::move(args);
@@ -116,8 +128,8 @@ std::optional<protocol::Reply> SimulatedCluster::find_reply(const PendingCall& p
 }
 
 std::optional<protocol::Reply> SimulatedCluster::call(const std::string& node,
-                                             std::vector<std::string> args,
-                                             std::uint32_t connection) {
+                                                      std::vector<std::string> args,
+                                                      std::uint32_t connection) {
   const PendingCall pending = send(node, std::move(args), connection);
   if (!is_complete(pending)) {
     advance(kReplyTimeout, [&](const sim::World&) { return is_complete(pending); });
@@ -158,13 +170,13 @@ void SimulatedCluster::kill(const std::string& node) {
 void SimulatedCluster::pause(const std::string& node) { inject_fault(sim::FaultKind::pause, node); }
 
 void SimulatedCluster::restart(const std::string& node) {
-  driver_->take(
-      Action::recovery(sim::FaultKind::crash, 0, static_cast<std::uint32_t>(index(find_actor(node)))));
+  driver_->take(Action::recovery(sim::FaultKind::crash, 0,
+                                 static_cast<std::uint32_t>(index(find_actor(node)))));
 }
 
 void SimulatedCluster::resume(const std::string& node) {
-  driver_->take(
-      Action::recovery(sim::FaultKind::pause, 0, static_cast<std::uint32_t>(index(find_actor(node)))));
+  driver_->take(Action::recovery(sim::FaultKind::pause, 0,
+                                 static_cast<std::uint32_t>(index(find_actor(node)))));
 }
 
 // The partition rule has one target per pair of nodes, with the lower actor ID first.
@@ -178,11 +190,15 @@ void SimulatedCluster::set_partition(const std::string& a, const std::string& b,
   const auto rule_index = static_cast<std::uint32_t>(rule - rules.begin());
   const auto target = static_cast<std::uint32_t>(pair - rule->pairs.begin());
   driver_->take(recover ? Action::recovery(sim::FaultKind::partition, rule_index, target)
-                     : Action::fault(sim::FaultKind::partition, rule_index, target));
+                        : Action::fault(sim::FaultKind::partition, rule_index, target));
 }
 
-void SimulatedCluster::partition(const std::string& a, const std::string& b) { set_partition(a, b, false); }
-void SimulatedCluster::heal(const std::string& a, const std::string& b) { set_partition(a, b, true); }
+void SimulatedCluster::partition(const std::string& a, const std::string& b) {
+  set_partition(a, b, false);
+}
+void SimulatedCluster::heal(const std::string& a, const std::string& b) {
+  set_partition(a, b, true);
+}
 
 bool SimulatedCluster::step_operator(sim::ActorId oper) {
   const Action next = Action::make(sim::ActionKind::step, static_cast<std::uint32_t>(index(oper)),

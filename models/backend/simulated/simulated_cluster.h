@@ -19,11 +19,11 @@
 namespace slotlab::live {
 
 struct ClusterOptions {
-  std::string dialect = {};  // default: the scenario's first dialect
-  std::uint64_t seed = 1;  // for latencies and timers
+  std::string dialect = {};                     // default: the scenario's first dialect
+  std::uint64_t seed = 1;                       // for latencies and timers
   std::vector<protocol::SlotRange> slots = {};  // additional slots to model individually
-  std::vector<std::uint16_t> ports = {};  // one per node; empty for default ports
-  bool settle = true;  // run until the cluster is stable; otherwise start at time 0
+  std::vector<std::uint16_t> ports = {};        // one per node; empty for default ports
+  bool settle = true;               // run until the cluster is stable; otherwise start at time 0
   sim::StepObserver observer = {};  // optional; called for each event while time advances
 };
 
@@ -32,8 +32,8 @@ struct ClientEvent {
   sim::ActorId node = sim::kNoActor;
   std::uint32_t connection = 0;
   std::optional<protocol::Reply> reply = {};  // nullopt: no reply
-  bool solicited = true;  // false for a Pub/Sub message
-  bool node_exited = false;  // the node exited, closing all its connections
+  bool solicited = true;                      // false for a Pub/Sub message
+  bool node_exited = false;                   // the node exited, closing all its connections
 };
 
 class SimulatedCluster {
@@ -47,7 +47,8 @@ class SimulatedCluster {
     std::uint32_t connection = 0;
     std::size_t first_event = 0;
   };
-  PendingCall send(const std::string& node, std::vector<std::string> args, std::uint32_t connection);
+  PendingCall send(const std::string& node, std::vector<std::string> args,
+                   std::uint32_t connection);
   bool is_complete(const PendingCall& pending) const { return find_event(pending) != nullptr; }
   std::optional<protocol::Reply> find_reply(const PendingCall& pending) const;  // nullopt: no reply
   // Sends a command and advances time until `node` replies. Returns nullopt if the node is
@@ -61,7 +62,7 @@ class SimulatedCluster {
   std::vector<ClientEvent> take_events();  // returns and clears the pending events
 
   void advance(sim::Duration time, const sim::StopCondition& until = {});  // stops early on `until`
-  bool wait_until_stable(sim::Duration limit);  // false on timeout
+  bool wait_until_stable(sim::Duration limit);                             // false on timeout
 
   sim::Instant now() const { return driver_->now(); }
   std::optional<sim::Instant> next_due() const { return driver_->next_due(); }

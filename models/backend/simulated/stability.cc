@@ -117,7 +117,8 @@ bool wait_until_stable(const sim::World& world, sim::TimedDriver& driver, const 
                        sim::Duration limit, const sim::StepObserver& observer) {
   ChangeTracker changes(world, nodes, driver.now());
   const auto is_stable = [&](const sim::World& state, sim::Duration idle_time) {
-    return idle_time >= kFallbackStablePeriod || (idle_time >= kStablePeriod && is_quiescent(state, nodes));
+    return idle_time >= kFallbackStablePeriod ||
+           (idle_time >= kStablePeriod && is_quiescent(state, nodes));
   };
   sim::RecordOptions record{.keep_steps = false, .until = {}, .observer = {}};
   record.observer = [&](const sim::World& state, const sim::RunStep& step) {

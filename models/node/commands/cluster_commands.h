@@ -13,7 +13,7 @@ namespace slotlab::node {
 // neither bump the epoch nor broadcast. Peers see the change in the next packet header.
 std::vector<CommandSpec> slot_commands();
 std::vector<CommandSpec> epoch_commands();  // BUMPEPOCH and SET-CONFIG-EPOCH
-std::vector<CommandSpec> node_commands();  // membership, replication, failover and RESET
-std::vector<CommandSpec> info_commands();  // the local view, in the server's formats
+std::vector<CommandSpec> node_commands();   // membership, replication, failover and RESET
+std::vector<CommandSpec> info_commands();   // the local view, in the server's formats
 
 }  // namespace slotlab::node

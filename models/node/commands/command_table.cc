@@ -13,7 +13,6 @@ namespace {
 
 using protocol::Rule;
 using protocol::ServerString;
-using ArgKind = CommandSpec::ArgKind;
 
 const std::vector<const CommandSpec*>& specs_by_name() {
   static const std::vector<const CommandSpec*> kSorted = [] {
@@ -37,7 +36,7 @@ const CommandSpec* find_spec(const Context& context, std::string_view name) {
 
 Reply unknown_subcommand(const Context& context, const Args& args) {
   return err(format_dialect_text(context, ServerString::unknown_subcommand,
-                 {std::string_view(args[1]).substr(0, 128), to_upper(args[0])}));
+                                 {std::string_view(args[1]).substr(0, 128), to_upper(args[0])}));
 }
 
 // Returns the release's error reply for an unknown subcommand or a wrong argument count.
@@ -46,7 +45,8 @@ std::optional<Reply> check_subcommand(const Context& context, const CommandSpec*
   if (spec == nullptr) return unknown_subcommand(context, args);
   const bool odd = spec->arg_kind == ArgKind::ranges && args.size() % 2 != 0;
   const bool violates_arity = !has_arity(*spec, args) || odd;
-  const bool too_many = spec->max_args != 0 && args.size() > static_cast<std::size_t>(spec->max_args);
+  const bool too_many =
+      spec->max_args != 0 && args.size() > static_cast<std::size_t>(spec->max_args);
   if (!violates_arity && !too_many) return std::nullopt;
   if (!violates_arity || !context.rule(Rule::subcommands_in_table)) {
     return unknown_subcommand(context, args);

@@ -6,8 +6,8 @@
 #include <string_view>
 #include <vector>
 
-#include "models/node/replies.h"
 #include "models/node/handlers.h"
+#include "models/node/replies.h"
 #include "models/node/serving/routing.h"
 
 namespace slotlab::node {

@@ -20,15 +20,19 @@ using protocol::ServerString;
 
 Reply unknown_command(const Context& context, const Args& args) {
   const std::string_view name = std::string_view(args[0]).substr(0, 128);
-  if (args.size() == 1) return err(format_dialect_text(context, ServerString::unknown_command_no_args, {name}));
+  if (args.size() == 1)
+    return err(format_dialect_text(context, ServerString::unknown_command_no_args, {name}));
   std::string quoted_args;
   for (std::size_t i = 1; i < args.size() && quoted_args.size() < 128; ++i) {
-    quoted_args += fmt::format("'{}' ", std::string_view(args[i]).substr(0, 128 - quoted_args.size()));
+    quoted_args +=
+        fmt::format("'{}' ", std::string_view(args[i]).substr(0, 128 - quoted_args.size()));
   }
   return err(format_dialect_text(context, ServerString::unknown_command, {name, quoted_args}));
 }
 
-Connection& current_connection(Context& context) { return context.memory().connections[context.caller]; }
+Connection& current_connection(Context& context) {
+  return context.memory().connections[context.caller];
+}
 
 void end_transaction(Connection& connection) {
   connection.in_multi = connection.dirty_exec = connection.dirty_cas = false;
@@ -38,7 +42,7 @@ void end_transaction(Connection& connection) {
 
 // Checks the command name and arity, and the subcommand if the release's command table lists it.
 std::optional<Reply> check_command_args(const Context& context, const CommandSpec* spec,
-                                 const Args& args) {
+                                        const Args& args) {
   if (spec == nullptr) return unknown_command(context, args);
   if (!has_arity(*spec, args)) {
     return wrong_number_of_arguments(spec->name);
@@ -71,7 +75,7 @@ std::optional<Reply> check_routing(const Context& context, const CommandSpec& sp
 
 bool may_write(const Context& context, const CommandSpec& spec, const Connection& connection) {
   return spec.has('w') || (is_exec(spec) && connection.in_multi &&
-                          make_exec_request(context, connection.queue).has_queued_writes);
+                           make_exec_request(context, connection.queue).has_queued_writes);
 }
 
 // Rejects writes on a replica.
@@ -127,7 +131,8 @@ std::optional<Reply> run_queue(Context& context, const std::vector<Args>& queue,
     if (context.reply_later) {
       Migration& migration = *context.memory().migration;
       migration.in_exec = true;
-      migration.remaining_commands.assign(queue.begin() + static_cast<std::ptrdiff_t>(i) + 1, queue.end());
+      migration.remaining_commands.assign(queue.begin() + static_cast<std::ptrdiff_t>(i) + 1,
+                                          queue.end());
       migration.replies = std::move(replies);
       return std::nullopt;
     }
@@ -214,7 +219,7 @@ Reply process(Context& context, const CommandSpec* spec, const Args& args, Conne
   if (writes_are_paused(context.state) && may_write(context, *spec, connection)) {
     postpone(context, args,
              pauses_writes(context.state.jobs) ? "paused for a slot handoff"
-                                                : "paused for a manual failover");
+                                               : "paused for a manual failover");
     return Reply::nil();
   }
   if (connection.in_multi && !spec->has('m')) {

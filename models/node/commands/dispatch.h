@@ -5,8 +5,8 @@
 
 #include <vector>
 
-#include "models/node/replies.h"
 #include "models/node/handlers.h"
+#include "models/node/replies.h"
 
 namespace slotlab::node {
 

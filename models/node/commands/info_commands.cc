@@ -162,15 +162,17 @@ Epoch my_epoch(const Context& context) {
 }
 
 Reply cluster_nodes(Context& context, const Args&) {
-  return Reply::bulk(format_nodes(context.config(), context.settings)).as(Reply::WireType::verbatim);
+  return Reply::bulk(format_nodes(context.config(), context.settings))
+      .as(Reply::WireType::verbatim);
 }
 
 Reply cluster_slots(Context& context, const Args&) {
   std::vector<OwnedRange> all = owned_ranges(context);
   if (!context.rule(Rule::slots_listed_in_order)) {
     // Grouped by node, and only nodes flagged as masters.
-    std::erase_if(
-        all, [&](const OwnedRange& owned) { return context.state.config.nodes.at(owned.owner).replica; });
+    std::erase_if(all, [&](const OwnedRange& owned) {
+      return context.state.config.nodes.at(owned.owner).replica;
+    });
     std::stable_sort(all.begin(), all.end(),
                      [](const OwnedRange& a, const OwnedRange& b) { return a.owner < b.owner; });
   }
@@ -226,7 +228,6 @@ Reply not_modelled(Context&, const Args& args) {
 }  // namespace
 
 std::vector<CommandSpec> info_commands() {
-  using ArgKind = CommandSpec::ArgKind;
   constexpr auto k70 = protocol::Release::redis_7_0;
   return {since(k70, {"cluster|help", 2, "?", not_modelled}),
           {"cluster|info", 2, "", cluster_info},

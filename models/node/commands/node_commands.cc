@@ -93,12 +93,13 @@ std::optional<FailoverMode> parse_failover_mode(const Args& args) {
 std::optional<Reply> check_failover(Context& context, FailoverMode mode) {
   const NodeRecord& me = context.my_record();
   if (!me.replica) {
-    return err(
-        fmt::format("You should send CLUSTER FAILOVER to a {}", format_dialect_text(context, ServerString::replica)));
+    return err(fmt::format("You should send CLUSTER FAILOVER to a {}",
+                           format_dialect_text(context, ServerString::replica)));
   }
   const NodeRecord* master = context.find(me.master);
   if (master == nullptr) {
-    return err(fmt::format("I'm a {} but my master is unknown to me", format_dialect_text(context, ServerString::replica)));
+    return err(fmt::format("I'm a {} but my master is unknown to me",
+                           format_dialect_text(context, ServerString::replica)));
   }
   // PFAIL also represents a missing link to the master; see is_failing().
   if (mode == FailoverMode::coordinated && is_failing(*master)) {
@@ -132,8 +133,8 @@ Reply replicate(Context& context, const Args& args) {
   if (node == kNoNode) return unknown_node(args[2]);
   if (node == context.me()) return err("Can't replicate myself");
   if (context.find(node)->replica) {
-    return err(
-        fmt::format("I can only replicate a master, not a {}.", format_dialect_text(context, ServerString::replica)));
+    return err(fmt::format("I can only replicate a master, not a {}.",
+                           format_dialect_text(context, ServerString::replica)));
   }
   const NodeRecord& me = context.my_record();
   if (!me.replica && (owns_slots(context.state, context.me()) || has_any_keys(context.state))) {
@@ -175,7 +176,8 @@ Reply meet(Context& context, const Args& args) {
       args.size() > 4 ? read_number<std::int64_t>(args[4]) : std::optional(*port + 10000);
   if (!bus_port) return invalid_port(context, true, args[4]);
   const auto in_range = [](std::int64_t number) { return number > 0 && number <= 65535; };
-  if (!in_range(*port)) return err(format_dialect_text(context, ServerString::port_out_of_range, {args[2], args[3]}));
+  if (!in_range(*port))
+    return err(format_dialect_text(context, ServerString::port_out_of_range, {args[2], args[3]}));
   if (!is_address(args[2]) || !in_range(*bus_port)) {
     return err(fmt::format("Invalid node address specified: {}:{}", args[2], args[3]));
   }
@@ -230,15 +232,15 @@ Reply save_config_now(Context& context, const Args&) {
 }  // namespace
 
 std::vector<CommandSpec> node_commands() {
-  using ArgKind = CommandSpec::ArgKind;
-  return {
-      with_args({"cluster|count-failure-reports", 3, "", count_failure_reports}, ArgKind::nodes, 2, 2),
-      {.name = "cluster|failover", .arity = -2, .run = failover, .max_args = 3},
-      with_args({"cluster|forget", 3, "", forget}, ArgKind::nodes, 2, 2),
-      with_args({.name = "cluster|meet", .arity = -4, .run = meet, .max_args = 5}, ArgKind::address, 2, 3),
-      with_args({"cluster|replicate", 3, "", replicate}, ArgKind::nodes, 2, 2),
-      {.name = "cluster|reset", .arity = -2, .run = reset, .max_args = 3},
-      {"cluster|saveconfig", 2, "", save_config_now}};
+  return {with_args({"cluster|count-failure-reports", 3, "", count_failure_reports}, ArgKind::nodes,
+                    2, 2),
+          {.name = "cluster|failover", .arity = -2, .run = failover, .max_args = 3},
+          with_args({"cluster|forget", 3, "", forget}, ArgKind::nodes, 2, 2),
+          with_args({.name = "cluster|meet", .arity = -4, .run = meet, .max_args = 5},
+                    ArgKind::address, 2, 3),
+          with_args({"cluster|replicate", 3, "", replicate}, ArgKind::nodes, 2, 2),
+          {.name = "cluster|reset", .arity = -2, .run = reset, .max_args = 3},
+          {"cluster|saveconfig", 2, "", save_config_now}};
 }
 
 }  // namespace slotlab::node

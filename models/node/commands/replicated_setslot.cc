@@ -44,14 +44,14 @@ void on_acknowledged(Context& context, Sender, const protocol::ReplicationAck& a
   }
 }
 
-void enable_setslot_timeouts(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
+void enable_setslot_timeouts(const NodeState& state, const NodeSettings& settings,
+                             EnabledSteps& out) {
   if (!settings.dialect.has(protocol::Rule::setslot_replicated_first)) return;
   for (std::size_t i = 0; i < state.memory.pending.size(); ++i) {
     if (!state.memory.pending[i].times_out) continue;
-    out.push_back(
-        {.code = make_step(StepKind::setslot_timeout, 0u, static_cast<std::uint32_t>(i)),
-         .delay_min = kSetslotTimeout,
-         .delay_max = kSetslotTimeout});
+    out.push_back({.code = make_step(StepKind::setslot_timeout, 0u, static_cast<std::uint32_t>(i)),
+                   .delay_min = kSetslotTimeout,
+                   .delay_max = kSetslotTimeout});
   }
 }
 
@@ -60,7 +60,8 @@ void on_setslot_timeout(Context& context, sim::StepCode code) {
   const PendingSetslot expired = pending.at(step_b(code));
   pending.erase(pending.begin() + step_b(code));
   context.effects.note("SETSLOT timed out: the replicas did not acknowledge it");
-  send_reply(context, make_caller(expired), Reply::error("NOREPLICAS Not enough good replicas to write."));
+  send_reply(context, make_caller(expired),
+             Reply::error("NOREPLICAS Not enough good replicas to write."));
 }
 
 std::string format_setslot_timeout(const NodeState&, const NodeSettings&, sim::StepCode code) {
@@ -70,8 +71,8 @@ std::string format_setslot_timeout(const NodeState&, const NodeSettings&, sim::S
 }  // namespace
 
 std::span<const TimerHandler> replicated_setslot_steps() {
-  static constexpr TimerHandler kHandlers[] = {
-      {StepKind::setslot_timeout, enable_setslot_timeouts, on_setslot_timeout, format_setslot_timeout}};
+  static constexpr TimerHandler kHandlers[] = {{StepKind::setslot_timeout, enable_setslot_timeouts,
+                                                on_setslot_timeout, format_setslot_timeout}};
   return kHandlers;
 }
 

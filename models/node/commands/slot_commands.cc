@@ -85,7 +85,8 @@ Reply change_slots(Context& context, Change change, const RequestedSlots& reques
   }
   context.todo.update_state = true;
   context.todo.save = true;
-  if (context.settings.migrations == AtomicMigration::by_target) context.schedule_job_reconciliation();
+  if (context.settings.migrations == AtomicMigration::by_target)
+    context.schedule_job_reconciliation();
   return Reply::ok();
 }
 
@@ -198,15 +199,14 @@ Reply cluster_keyslot(Context&, const Args& args) {
 }  // namespace
 
 std::vector<CommandSpec> slot_commands() {
-  using ArgKind = CommandSpec::ArgKind;
   constexpr auto k70 = protocol::Release::redis_7_0;
   return {with_args({"cluster|addslots", -3, "", add_slots}, ArgKind::slots, 2, -1),
-          since(k70, with_args({"cluster|addslotsrange", -4, "", add_slots_range}, ArgKind::ranges, 2,
-                            -1, 2)),
+          since(k70, with_args({"cluster|addslotsrange", -4, "", add_slots_range}, ArgKind::ranges,
+                               2, -1, 2)),
           with_args({"cluster|countkeysinslot", 3, "", count_keys_in_slot}, ArgKind::slots, 2, 2),
           with_args({"cluster|delslots", -3, "", del_slots}, ArgKind::slots, 2, -1),
-          since(k70, with_args({"cluster|delslotsrange", -4, "", del_slots_range}, ArgKind::ranges, 2,
-                            -1, 2)),
+          since(k70, with_args({"cluster|delslotsrange", -4, "", del_slots_range}, ArgKind::ranges,
+                               2, -1, 2)),
           {"cluster|flushslots", 2, "", flush_slots},
           with_args({"cluster|getkeysinslot", 4, "", get_keys_in_slot}, ArgKind::slots, 2, 2),
           {"cluster|keyslot", 3, "", cluster_keyslot},

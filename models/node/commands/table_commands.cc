@@ -11,7 +11,6 @@ namespace slotlab::node {
 namespace {
 
 using Shape = Reply::WireType;
-using ArgKind = CommandSpec::ArgKind;
 
 Reply make_map_reply(std::vector<std::pair<std::string_view, Reply>> members) {
   std::vector<Reply> items;
@@ -49,14 +48,16 @@ Reply key_specs(const CommandSpec& spec) {
   std::vector<Reply> entries;
   if (range.first > 0) {
     const int last = range.last < 0 ? range.last : range.last - range.first;
-    entries.push_back(
-        make_map_reply({{"flags", Reply::array({Reply::status(spec.has('w') ? "RW" : "RO")}).as(Shape::set)},
-               {"begin_search", make_map_reply({{"type", Reply::bulk("index")},
-                                       {"spec", make_map_reply({{"index", Reply::integer(range.first)}})}})},
-               {"find_keys", make_map_reply({{"type", Reply::bulk("range")},
-                                    {"spec", make_map_reply({{"lastkey", Reply::integer(last)},
-                                                    {"keystep", Reply::integer(range.step)},
-                                                    {"limit", Reply::integer(0)}})}})}}));
+    entries.push_back(make_map_reply(
+        {{"flags", Reply::array({Reply::status(spec.has('w') ? "RW" : "RO")}).as(Shape::set)},
+         {"begin_search",
+          make_map_reply({{"type", Reply::bulk("index")},
+                          {"spec", make_map_reply({{"index", Reply::integer(range.first)}})}})},
+         {"find_keys",
+          make_map_reply({{"type", Reply::bulk("range")},
+                          {"spec", make_map_reply({{"lastkey", Reply::integer(last)},
+                                                   {"keystep", Reply::integer(range.step)},
+                                                   {"limit", Reply::integer(0)}})}})}}));
   }
   return Reply::array(std::move(entries)).as(Shape::set);
 }
@@ -70,8 +71,8 @@ bool is_supported(const Context& context, const CommandSpec& spec) {
 Reply entry(const Context& context, const CommandSpec& spec) {
   const KeyRange range = keys_range(spec);
   std::vector<Reply> items = {
-      Reply::bulk(std::string(spec.name)), Reply::integer(spec.arity),  make_flags_reply(spec),
-      Reply::integer(range.first),        Reply::integer(range.last), Reply::integer(range.step)};
+      Reply::bulk(std::string(spec.name)), Reply::integer(spec.arity), make_flags_reply(spec),
+      Reply::integer(range.first),         Reply::integer(range.last), Reply::integer(range.step)};
   if (!context.rule(protocol::Rule::subcommands_in_table)) return Reply::array(std::move(items));
   std::vector<Reply> subcommands;
   const std::string prefix = std::string(spec.name) + "|";
@@ -108,8 +109,9 @@ Reply command_info(Context& context, const Args& args) {
   std::vector<Reply> entries;
   for (std::size_t i = 2; i < args.size(); ++i) {
     const CommandSpec* spec = find_command(context, args[i]);
-    entries.push_back(spec == nullptr || !is_supported(context, *spec) ? Reply::nil().as(Shape::null_array)
-                                                                  : entry(context, *spec));
+    entries.push_back(spec == nullptr || !is_supported(context, *spec)
+                          ? Reply::nil().as(Shape::null_array)
+                          : entry(context, *spec));
   }
   return Reply::array(std::move(entries));
 }
@@ -117,7 +119,8 @@ Reply command_info(Context& context, const Args& args) {
 Reply get_keys(Context& context, const Args& args) {
   const Args queried(args.begin() + 2, args.end());
   const CommandSpec* spec = find_command(context, queried[0]);
-  if (spec != nullptr && spec->has('o') && queried.size() > 1) spec = find_subcommand(context, queried);
+  if (spec != nullptr && spec->has('o') && queried.size() > 1)
+    spec = find_subcommand(context, queried);
   if (spec == nullptr) return err("Invalid command specified");
   if (!may_have_keys(*spec) || spec->has('p')) return err("The command has no key arguments");
   if (!has_arity(*spec, queried)) return err("Invalid number of arguments specified for command");

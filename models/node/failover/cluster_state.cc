@@ -36,13 +36,14 @@ void update_state(Context& context) {
   const ClusterHealth status = evaluate_cluster(context.state, context.settings);
   const bool master = !context.my_record().replica;
   memory.size = status.size;
-  if (context.settings.timed_guards && !status.majority && memory.rejoin_delay == RejoinDelay::none) {
+  if (context.settings.timed_guards && !status.majority &&
+      memory.rejoin_delay == RejoinDelay::none) {
     memory.rejoin_delay = RejoinDelay::after_minority;
   }
   if (!status.ok()) {
     if (memory.state_ok) {
       context.effects.note(status.majority ? "cluster state fail: a slot is not served"
-                                            : "cluster state fail: in a minority");
+                                           : "cluster state fail: in a minority");
     }
     memory.state_ok = false;
     return;

@@ -64,13 +64,13 @@ void mark_node_as_failing_if_needed(Context& context, NodeId node) {
 }
 
 void drop_fail_report(Context& context, NodeId node, NodeId reporter) {
-  update_peer_state(context, node,
-                     [&](PeerState& memory) { memory.fail_reports.erase(reporter); });
-  context.effects.note(
-      fmt::format("{} no longer reports {}", node_name(context, reporter), node_name(context, node)));
+  update_peer_state(context, node, [&](PeerState& memory) { memory.fail_reports.erase(reporter); });
+  context.effects.note(fmt::format("{} no longer reports {}", node_name(context, reporter),
+                                   node_name(context, node)));
 }
 
-void process_known_node_gossip(Context& context, NodeId sender, const protocol::GossipEntry& entry) {
+void process_known_node_gossip(Context& context, NodeId sender,
+                               const protocol::GossipEntry& entry) {
   if (!entry.pfail && !entry.fail) {
     const bool reported = peer_state(context.state, entry.node).fail_reports.contains(sender);
     if (reported && may_report(context, sender)) drop_fail_report(context, entry.node, sender);
@@ -111,7 +111,7 @@ void suspect(Context& context, NodeId node) {
 
 void on_fail_report(Context& context, NodeId failing, NodeId reporter) {
   update_peer_state(context, failing,
-                     [&](PeerState& memory) { memory.fail_reports.insert(reporter); });
+                    [&](PeerState& memory) { memory.fail_reports.insert(reporter); });
   context.effects.rearm(
       make_step(StepKind::report_timeout, failing, static_cast<std::uint32_t>(reporter)));
   mark_node_as_failing_if_needed(context, failing);
@@ -125,8 +125,8 @@ void on_fail_packet(Context& context, NodeId sender, NodeId failed) {
   }
   if (record->fail) return context.effects.note("FAIL ignored: already failed");
   set_failed(context, failed);
-  context.effects.note(
-      fmt::format("marks {} FAIL: reported by {}", node_name(context, failed), node_name(context, sender)));
+  context.effects.note(fmt::format("marks {} FAIL: reported by {}", node_name(context, failed),
+                                   node_name(context, sender)));
 }
 
 void clear_failure_if_needed(Context& context, NodeId node) {

@@ -50,7 +50,8 @@ bool manual_has_started(const NodeState& state) {
 }
 
 // Returns the reason why no election is possible, or an empty string.
-std::string_view check_election_preconditions(const NodeState& state, const NodeSettings& settings) {
+std::string_view check_election_preconditions(const NodeState& state,
+                                              const NodeSettings& settings) {
   const NodeRecord& me = state.config.nodes.at(state.config.me);
   if (!me.replica) return "no election: this node is a master";
   const auto master = state.config.nodes.find(me.master);
@@ -112,7 +113,8 @@ void request_votes(Context& context) {
 // Returns the reason to deny the vote, or an empty string. May send UPDATE to a stale candidate.
 std::string_view check_vote_request(Context& context, const protocol::Header& header) {
   const DurableState& config = context.config();
-  if (!is_voter(context.state, context.me())) return "no vote: this node is not a master with slots";
+  if (!is_voter(context.state, context.me()))
+    return "no vote: this node is not a master with slots";
   if (context.rule(Rule::no_vote_after_restart) && !context.memory().state_ok &&
       context.memory().rejoin_delay == RejoinDelay::after_start) {
     return "no vote: this node restarted recently";
@@ -146,7 +148,7 @@ std::uint8_t election_rank(const NodeState& state, const NodeSettings& settings)
     if (node == me || !record.replica || record.master != master || record.no_failover) continue;
     const std::uint64_t offset = peer_state(state, node).offset;
     const bool wins_tie = settings.dialect.has(Rule::equal_offsets_ranked_by_id) &&
-                                offset == my_offset && settings.directory.has_smaller_id(node, me);
+                          offset == my_offset && settings.directory.has_smaller_id(node, me);
     if (offset > my_offset || wins_tie) ++rank;
   }
   return rank;
@@ -211,7 +213,7 @@ void on_auth_request(Context& context, const protocol::Packet& packet) {
   config.last_vote_epoch = config.current_epoch;
   if (context.settings.timed_guards && context.rule(Rule::votes_rate_limited)) {
     update_peer_state(context, config.nodes.at(candidate).master,
-                       [](PeerState& memory) { memory.voted_recently = true; });
+                      [](PeerState& memory) { memory.voted_recently = true; });
     context.effects.rearm(make_step(StepKind::vote_cooldown, config.nodes.at(candidate).master));
   }
   if (context.rule(Rule::vote_persisted)) {

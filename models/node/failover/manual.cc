@@ -20,7 +20,8 @@ void send_heartbeat_now(Context& context, NodeId to, std::uint8_t stream) {
 void reset_manual_failover(Context& context) { context.memory().manual = ManualFailover{}; }
 
 void on_mfstart(Context& context, NodeId sender) {
-  if (context.my_record().replica) return context.effects.note("MFSTART ignored: this node is a replica");
+  if (context.my_record().replica)
+    return context.effects.note("MFSTART ignored: this node is a replica");
   if (context.find(sender)->master != context.me()) {
     return context.effects.note("MFSTART ignored: not from a replica of this node");
   }
@@ -46,7 +47,8 @@ void on_paused_header(Context& context, NodeId sender, std::uint64_t offset) {
     return context.effects.note("pause ignored: not from this node's master");
   }
   if (!manual.running) return context.effects.note("pause ignored: no manual failover in progress");
-  if (manual.offset_known) return context.effects.note("pause ignored: the offset is already known");
+  if (manual.offset_known)
+    return context.effects.note("pause ignored: the offset is already known");
   manual.offset_known = true;
   manual.master_offset = offset;
   context.effects.note("the master has paused writes");

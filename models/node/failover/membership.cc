@@ -38,7 +38,7 @@ void start_handshake(Context& context, NodeId node, HandshakeType handshake_type
 }
 
 NodeId find_identity(const NodeState& state, const NodeSettings& settings, std::string_view ip,
-                   std::uint16_t port) {
+                     std::uint16_t port) {
   NodeId node = settings.directory.by_address(ip, port);
   while (node != kNoNode && state.config.nodes.count(node) != 0) {
     const auto& after = settings.directory.after_reset;
@@ -64,7 +64,8 @@ void expire_handshake(Context& context, NodeId node) {
 }
 
 void process_unknown_node_gossip(Context& context, const protocol::GossipEntry& entry) {
-  if (entry.node == context.me()) return context.effects.note("gossip ignored: refers to this node");
+  if (entry.node == context.me())
+    return context.effects.note("gossip ignored: refers to this node");
   if (entry.no_addr) return context.effects.note("gossip ignored: the node has no address");
   if (context.memory().blacklist.count(entry.node) != 0) {
     return context.effects.note("gossip ignored: the node is blacklisted");
@@ -85,7 +86,8 @@ void process_unknown_node_gossip(Context& context, const protocol::GossipEntry& 
   context.config().nodes[entry.node] = record;
   if (entry.fail) {
     // The server leaves the failure time at zero, so the FAIL undo time has already elapsed.
-    update_peer_state(context, entry.node, [](PeerState& memory) { memory.fail_undo_elapsed = true; });
+    update_peer_state(context, entry.node,
+                      [](PeerState& memory) { memory.fail_undo_elapsed = true; });
   }
   context.effects.note(
       fmt::format("learns of {} by gossip", context.settings.directory[entry.node].name));

@@ -22,7 +22,7 @@ void start_handshake(Context& context, NodeId node, HandshakeType handshake_type
 // hard reset changes the ID but not the address, so this is the first identity of that process that
 // is not yet known, or its last one.
 NodeId find_identity(const NodeState& state, const NodeSettings& settings, std::string_view ip,
-                   std::uint16_t port);
+                     std::uint16_t port);
 
 // Handles a MEET from `node`, which knows this node but is unknown to it.
 void on_meet_from_unknown_node(Context& context, NodeId node);

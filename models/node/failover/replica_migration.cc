@@ -35,7 +35,8 @@ std::array<std::size_t, 256> count_working_replicas(const NodeState& state) {
 
 // Returns the replica with the smallest ID among masters with `max_replicas` working replicas.
 NodeId find_migration_candidate(const NodeState& state, const NodeSettings& settings,
-                 const std::array<std::size_t, 256>& working, std::size_t max_replicas) {
+                                const std::array<std::size_t, 256>& working,
+                                std::size_t max_replicas) {
   NodeId best = state.config.me;
   for (const auto& [master, record] : state.config.nodes) {
     if (record.replica || working[protocol::index(master)] != max_replicas) continue;
@@ -65,13 +66,17 @@ std::vector<NodeId> replica_migration_targets(const NodeState& state,
     if (record.replica || record.handshake) continue;
     const std::size_t working = all_working[protocol::index(master)];
     max_replicas = std::max(max_replicas, working);
-    if (working == 0 && !record.fail && is_migration_target(state, master) && owns_slots(state, master)) {
+    if (working == 0 && !record.fail && is_migration_target(state, master) &&
+        owns_slots(state, master)) {
       orphans.push_back(master);
     }
   }
   const std::size_t my_shard_replicas = all_working[protocol::index(me.master)];
-  if (max_replicas < 2 || my_shard_replicas != max_replicas || my_shard_replicas <= kMigrationBarrier) return {};
-  if (find_migration_candidate(state, settings, all_working, max_replicas) != state.config.me) return {};
+  if (max_replicas < 2 || my_shard_replicas != max_replicas ||
+      my_shard_replicas <= kMigrationBarrier)
+    return {};
+  if (find_migration_candidate(state, settings, all_working, max_replicas) != state.config.me)
+    return {};
   return orphans;
 }
 

@@ -89,7 +89,7 @@ void enable_suspicions(const NodeState& state, const NodeSettings& settings, Ena
 }
 
 void enable_fail_undo_timeouts(const NodeState& state, const NodeSettings& settings,
-                           EnabledSteps& out) {
+                               EnabledSteps& out) {
   for (const auto& [node, record] : state.config.nodes) {
     if (!record.fail || peer_state(state, node).fail_undo_elapsed) continue;
     EnabledStep enabled =
@@ -108,7 +108,7 @@ void enable_fail_undo_timeouts(const NodeState& state, const NodeSettings& setti
 // A merged heartbeat lists all failures, so a reachable reporter renews or withdraws its report
 // with the next one. Without clocks, only reports from unreachable nodes therefore expire.
 void enable_report_timeouts(const NodeState& state, const NodeSettings& settings,
-                           EnabledSteps& out) {
+                            EnabledSteps& out) {
   if (!settings.failure_detection) return;
   for (const auto& [node, memory] : state.memory.peers) {
     for (const NodeId reporter : memory.fail_reports) {
@@ -150,7 +150,8 @@ void enable_election_due(const NodeState& state, const NodeSettings& settings, E
   if (!election.scheduled || election.due) return;
   const bool by_timeout = settings.dialect.has(protocol::Rule::short_election_delay);
   const Duration unit =
-      by_timeout ? std::min(Duration{settings.node_timeout.us / 30}, kMaxElectionDelayUnit) : kMaxElectionDelayUnit;
+      by_timeout ? std::min(Duration{settings.node_timeout.us / 30}, kMaxElectionDelayUnit)
+                 : kMaxElectionDelayUnit;
   const bool half_steps = settings.dialect.has(protocol::Rule::failed_masters_ranked);
   const Duration wait = unit + times(unit, (half_steps ? 1u : 2u) * election.rank);
   const bool immediate = is_best_replica(state, settings);
@@ -159,14 +160,16 @@ void enable_election_due(const NodeState& state, const NodeSettings& settings, E
                       (immediate ? Duration{} : max_wait) + kCron));
 }
 
-void enable_election_timeout(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
+void enable_election_timeout(const NodeState& state, const NodeSettings& settings,
+                             EnabledSteps& out) {
   if (!state.memory.election.due) return;
   const std::uint32_t b = state.memory.election.scheduled ? kElectionTimeout : kElectionRetry;
   out.push_back(
       timer(make_step(StepKind::election_timeout, std::uint32_t{0}, b), auth_timeout(settings)));
 }
 
-void enable_manual_failover_timeout(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
+void enable_manual_failover_timeout(const NodeState& state, const NodeSettings& settings,
+                                    EnabledSteps& out) {
   const ManualFailover& manual = state.memory.manual;
   if (!manual.running) return;
   EnabledStep enabled = timer(make_step(StepKind::manual_failover_timeout), sim::seconds(5));
@@ -194,18 +197,20 @@ void enable_state_update(const NodeState& state, const NodeSettings& settings, E
   if (must_wait && status.majority) {
     const bool started = state.memory.rejoin_delay == RejoinDelay::after_start;
     const Duration delay = started ? sim::seconds(2) : rejoin_delay(settings);
-    out.push_back(timer(make_step(StepKind::update_cluster_state, std::uint32_t{0}, kRejoinDelayElapsed), delay));
+    out.push_back(timer(
+        make_step(StepKind::update_cluster_state, std::uint32_t{0}, kRejoinDelayElapsed), delay));
   }
   // In FAIL the server re-evaluates on every tick. Enable the step only if the result would change.
   if ((status.ok() && !must_wait) || status.size != state.memory.size) {
-    out.push_back(
-        timer(make_step(StepKind::update_cluster_state, std::uint32_t{0}, kReevaluate), Duration{}, kCron));
+    out.push_back(timer(make_step(StepKind::update_cluster_state, std::uint32_t{0}, kReevaluate),
+                        Duration{}, kCron));
   }
 }
 
 // A peer with a link to this node but no inbound link from it sends MEET after the handshake
 // timeout.
-void enable_unknown_node_meets(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
+void enable_unknown_node_meets(const NodeState& state, const NodeSettings& settings,
+                               EnabledSteps& out) {
   for (const auto& [node, memory] : state.memory.peers) {
     if (!memory.no_link || state.config.nodes.contains(node)) continue;
     EnabledStep enabled = timer(make_step(StepKind::membership_timeout, node, kUnknownNode),
@@ -216,7 +221,8 @@ void enable_unknown_node_meets(const NodeState& state, const NodeSettings& setti
   }
 }
 
-void enable_membership_timeouts(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
+void enable_membership_timeouts(const NodeState& state, const NodeSettings& settings,
+                                EnabledSteps& out) {
   for (const NodeId node : state.memory.blacklist) {
     if (!settings.blacklist_ttl) break;
     out.push_back(
@@ -237,7 +243,7 @@ void enable_membership_timeouts(const NodeState& state, const NodeSettings& sett
 }
 
 void enable_replica_migration(const NodeState& state, const NodeSettings& settings,
-                             EnabledSteps& out) {
+                              EnabledSteps& out) {
   for (const NodeId orphan : replica_migration_targets(state, settings)) {
     out.push_back(timer(make_step(StepKind::migrate_replica, orphan), sim::seconds(5)));
   }
@@ -275,7 +281,7 @@ std::span<const TimerHandler> failover_steps() {
       {StepKind::fail_undo_timeout, enable_fail_undo_timeouts,
        [](Context& context, Code code) {
          update_peer_state(context, step_node(code),
-                            [](PeerState& memory) { memory.fail_undo_elapsed = true; });
+                           [](PeerState& memory) { memory.fail_undo_elapsed = true; });
        },
        [](StateRef, SettingsRef settings, Code code) {
          return fmt::format("FAIL undo time for {} elapses", name(settings, code));
@@ -283,7 +289,7 @@ std::span<const TimerHandler> failover_steps() {
       {StepKind::vote_cooldown, enable_vote_cooldowns,
        [](Context& context, Code code) {
          update_peer_state(context, step_node(code),
-                            [](PeerState& memory) { memory.voted_recently = false; });
+                           [](PeerState& memory) { memory.voted_recently = false; });
        },
        [](StateRef, SettingsRef settings, Code code) {
          return fmt::format("vote cooldown for replicas of {} ends", name(settings, code));
@@ -294,8 +300,7 @@ std::span<const TimerHandler> failover_steps() {
          election_step(context);
        },
        [](StateRef state, SettingsRef, Code) -> std::string {
-         return state.memory.election.scheduled ? "continues its election"
-                                                : "begins an election";
+         return state.memory.election.scheduled ? "continues its election" : "begins an election";
        }},
       {StepKind::election_due, enable_election_due,
        [](Context& context, Code) { on_election_due(context); },
@@ -303,10 +308,11 @@ std::span<const TimerHandler> failover_steps() {
       {StepKind::election_timeout, enable_election_timeout,
        [](Context& context, Code code) {
          step_b(code) == kElectionTimeout ? on_election_timeout(context)
-                                       : on_election_retry(context);
+                                          : on_election_retry(context);
        },
        [](StateRef, SettingsRef, Code code) -> std::string {
-         return step_b(code) == kElectionTimeout ? "its election expires" : "election retry delay elapses";
+         return step_b(code) == kElectionTimeout ? "its election expires"
+                                                 : "election retry delay elapses";
        }},
       {StepKind::manual_failover_timeout, enable_manual_failover_timeout,
        [](Context& context, Code) { on_manual_failover_timeout(context); },
@@ -318,18 +324,19 @@ std::span<const TimerHandler> failover_steps() {
        },
        [](StateRef, SettingsRef, Code code) -> std::string {
          return step_b(code) == kRejoinDelayElapsed ? "rejoin delay elapses"
-                                          : "evaluates the cluster state";
+                                                    : "evaluates the cluster state";
        }},
       {StepKind::membership_timeout, enable_membership_timeouts,
        [](Context& context, Code code) {
          if (step_b(code) == kHandshake) return expire_handshake(context, step_node(code));
-         if (step_b(code) == kUnknownNode) return on_meet_from_unknown_node(context, step_node(code));
+         if (step_b(code) == kUnknownNode)
+           return on_meet_from_unknown_node(context, step_node(code));
          context.memory().blacklist.erase(step_node(code));
        },
        [](StateRef, SettingsRef settings, Code code) {
-         const char* const text = step_b(code) == kHandshake  ? "the handshake with {} times out"
+         const char* const text = step_b(code) == kHandshake     ? "the handshake with {} times out"
                                   : step_b(code) == kUnknownNode ? "receives MEET from {}"
-                                                              : "blacklist entry for {} expires";
+                                                                 : "blacklist entry for {} expires";
          return fmt::format(fmt::runtime(text), name(settings, code));
        }},
       {StepKind::migrate_replica, enable_replica_migration,

@@ -14,7 +14,7 @@
 namespace slotlab::node {
 
 inline constexpr std::uint8_t kSuspicionBudget = 0;  // index into SystemSpec::step_budgets
-inline constexpr std::uint8_t kElectionBudget = 1;  // only used without timed guards
+inline constexpr std::uint8_t kElectionBudget = 1;   // only used without timed guards
 
 std::span<const TimerHandler> failover_steps();
 

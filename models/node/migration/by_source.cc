@@ -80,7 +80,8 @@ struct MigrationGroup {
   NodeId target = kNoNode;
 };
 
-bool check_not_migrating(ArgParser& in, const MigrationGroup& group, const std::vector<MigrationGroup>& before) {
+bool check_not_migrating(ArgParser& in, const MigrationGroup& group,
+                         const std::vector<MigrationGroup>& before) {
   for (const SlotRange& range : group.ranges) {
     for (std::uint32_t slot = range.first; slot <= range.last; ++slot) {
       const auto class_index = in.context.settings.slots.find_class(static_cast<Slot>(slot));
@@ -232,13 +233,12 @@ Reply valkey_syncslots(Context& context, const Args& args) {
 }  // namespace
 
 std::vector<CommandSpec> by_source_commands() {
-  using ArgKind = CommandSpec::ArgKind;
   constexpr auto k9 = protocol::Release::valkey_9;
-  return {
-      since(k9, with_args({"cluster|migrateslots", -4, "", migrate_slots}, ArgKind::migration, 2, -1)),
-      since(k9, {"cluster|cancelslotmigrations", 2, "", cancel_migrations}),
-      since(k9, {"cluster|getslotmigrations", 2, "", list_migrations}),
-      since(k9, {"cluster|syncslots", -3, "", valkey_syncslots})};
+  return {since(k9, with_args({"cluster|migrateslots", -4, "", migrate_slots}, ArgKind::migration,
+                              2, -1)),
+          since(k9, {"cluster|cancelslotmigrations", 2, "", cancel_migrations}),
+          since(k9, {"cluster|getslotmigrations", 2, "", list_migrations}),
+          since(k9, {"cluster|syncslots", -3, "", valkey_syncslots})};
 }
 
 }  // namespace slotlab::node

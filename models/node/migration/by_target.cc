@@ -21,8 +21,7 @@ Reply migration_arity_error() { return wrong_number_of_arguments("cluster|migrat
 
 // Parses ranges starting at argument `at`, sorts them and merges adjacent ones. Returns an error
 // reply if they are invalid.
-std::optional<Reply> read_ranges(const Args& args, std::size_t at,
-                                 std::vector<SlotRange>& ranges) {
+std::optional<Reply> read_ranges(const Args& args, std::size_t at, std::vector<SlotRange>& ranges) {
   for (; at + 1 < args.size(); at += 2) {
     const auto first = protocol::parse_slot(args[at]);
     const auto last = protocol::parse_slot(args[at + 1]);
@@ -49,14 +48,17 @@ std::optional<Reply> read_ranges(const Args& args, std::size_t at,
   return std::nullopt;
 }
 
-bool is_current(const Job& job) { return !is_finished(job.phase) && job.phase != JobPhase::replicated; }
+bool is_current(const Job& job) {
+  return !is_finished(job.phase) && job.phase != JobPhase::replicated;
+}
 
 std::optional<Reply> check_owners(const Context& context, const std::vector<SlotRange>& ranges,
                                   const SlotSet& slots) {
   std::optional<NodeId> owner;
   for (const SlotRange& range : ranges) {
     const bool overlaps = std::ranges::any_of(context.state.jobs.list, [&](const Job& job) {
-      return job.is_import && is_current(job) && job.slots.overlaps(to_slot_classes(context, {range}));
+      return job.is_import && is_current(job) &&
+             job.slots.overlaps(to_slot_classes(context, {range}));
     });
     if (overlaps) {
       return err(
@@ -180,7 +182,6 @@ Reply redis_syncslots(Context&, const Args&) {
 }  // namespace
 
 std::vector<CommandSpec> by_target_commands() {
-  using ArgKind = CommandSpec::ArgKind;
   constexpr auto k8 = protocol::Release::redis_8;
   return {since(k8, with_args({"cluster|migration", -4, "", migration}, ArgKind::migration, 2, -1)),
           since(k8, {"cluster|syncslots", -3, "", redis_syncslots}),

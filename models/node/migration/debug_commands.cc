@@ -13,9 +13,9 @@ struct DebugOption {
 };
 
 constexpr DebugOption kDebugOptions[] = {{"PREVENT-PAUSE", &DebugFlags::prevent_pause},
-                                {"PREVENT-FAILOVER", &DebugFlags::prevent_takeover},
-                                {"PREVENT-SNAPSHOT", &DebugFlags::prevent_snapshot},
-                                {"PREVENT-TRIM", &DebugFlags::prevent_trim}};
+                                         {"PREVENT-FAILOVER", &DebugFlags::prevent_takeover},
+                                         {"PREVENT-SNAPSHOT", &DebugFlags::prevent_snapshot},
+                                         {"PREVENT-TRIM", &DebugFlags::prevent_trim}};
 
 // Filter -1 accepts all packets and -2 drops all packets.
 Reply drop_packets(Context& context, const Args& args) {

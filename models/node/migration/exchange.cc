@@ -24,7 +24,7 @@ constexpr std::uint8_t kAttemptModulus = 3;  // attempt numbers wrap around
 std::string format_connection_error(const Context& context, const Job& job) {
   if (!is_source_driven(context)) {
     return job.is_import ? "Main channel - Connection is closed"
-                       : "Main and RDB channel clients are disconnected.";
+                         : "Main and RDB channel clients are disconnected.";
   }
   const char* const peer = job.is_import ? "source" : "target";
   return fmt::format(
@@ -33,12 +33,14 @@ std::string format_connection_error(const Context& context, const Job& job) {
 }
 
 // Fails the job, except that a source that has granted the slots keeps waiting for the new owner.
-void on_connection_lost(Context& context, Job& job, const std::string& reason = {}, bool peer_notified = false) {
+void on_connection_lost(Context& context, Job& job, const std::string& reason = {},
+                        bool peer_notified = false) {
   if (!job.is_import && job.phase == JobPhase::granted) {
     job.target_disconnected = true;
     return;
   }
-  fail_job(context, job, reason.empty() ? format_connection_error(context, job) : reason, peer_notified);
+  fail_job(context, job, reason.empty() ? format_connection_error(context, job) : reason,
+           peer_notified);
 }
 
 void fail_unexpected_transition(Context& context, Job& job) {
@@ -140,7 +142,8 @@ void on_import_request(Context& context, Sender from, const JobMessage& message)
           .slots = message.slots,
           .phase = JobPhase::handshake,
           .attempt = message.attempt};
-  if (context.state.jobs.debug_flags.prevent_snapshot) return send_job_message(context, job, Kind::wait);
+  if (context.state.jobs.debug_flags.prevent_snapshot)
+    return send_job_message(context, job, Kind::wait);
   std::erase_if(list, [&](const Job& old) { return old.id == job.id && !is_finished(old.phase); });
   send_snapshot(context, job);
   replicate_job(context, job);
@@ -149,9 +152,9 @@ void on_import_request(Context& context, Sender from, const JobMessage& message)
 
 void on_rejection(Context& context, Job& job, const std::string& text) {
   const char* const prefix = is_source_driven(context)
-                               ? "Received error during handshake to target: "
-                               : "Main channel - Failed to sync with source node: Error reply to "
-                                 "CLUSTER SYNCSLOTS SYNC from the source: ";
+                                 ? "Received error during handshake to target: "
+                                 : "Main channel - Failed to sync with source node: Error reply to "
+                                   "CLUSTER SYNCSLOTS SYNC from the source: ";
   fail_job(context, job, prefix + text, true);
 }
 
@@ -181,7 +184,8 @@ void advance(Context& context, Job& job, const JobMessage& message) {
   if (message.kind == Kind::close) {
     return on_connection_lost(context, job, message.text, true);
   }
-  if (job.phase != expected_phase(context, message.kind)) return fail_unexpected_transition(context, job);
+  if (job.phase != expected_phase(context, message.kind))
+    return fail_unexpected_transition(context, job);
   switch (message.kind) {
     case Kind::wait:
       job.phase = JobPhase::pending;
@@ -211,7 +215,8 @@ void advance(Context& context, Job& job, const JobMessage& message) {
 
 void on_restarted_peer(Context& context, Sender from) {
   for (Job& job : context.state.jobs.list) {
-    if (job.active() && context.actor_of(job.peer()) == from.actor) on_connection_lost(context, job);
+    if (job.active() && context.actor_of(job.peer()) == from.actor)
+      on_connection_lost(context, job);
   }
 }
 
@@ -253,7 +258,7 @@ Job& job_for_step(Context& context, sim::StepCode code) {
 
 template <class Configure>
 void enable_job_steps(const NodeState& state, const NodeSettings& settings, EnabledSteps& out,
-                    StepKind kind, Configure configure) {
+                      StepKind kind, Configure configure) {
   for (const Job& job : state.jobs.list) {
     if (is_finished(job.phase)) continue;
     sim::EnabledStep step{.code = make_step(kind, job.id.initiator, job.id.number)};
@@ -264,76 +269,79 @@ void enable_job_steps(const NodeState& state, const NodeSettings& settings, Enab
 
 void enable_job_resume(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
   const DebugFlags& debug_flags = state.jobs.debug_flags;
-  enable_job_steps(state, settings, out, StepKind::job_resume,
-                 [&](const Job& job, sim::EnabledStep& step) {
-                   step.peer = sim::kNoActor;
-                   step.delay_max = kCron;
-                   return job.is_import ? job.phase == JobPhase::granted && !debug_flags.prevent_takeover
-                                      : job.phase == JobPhase::streaming && !debug_flags.prevent_pause;
-                 });
+  enable_job_steps(
+      state, settings, out, StepKind::job_resume, [&](const Job& job, sim::EnabledStep& step) {
+        step.peer = sim::kNoActor;
+        step.delay_max = kCron;
+        return job.is_import ? job.phase == JobPhase::granted && !debug_flags.prevent_takeover
+                             : job.phase == JobPhase::streaming && !debug_flags.prevent_pause;
+      });
 }
 
 // Without clocks, the pause times out only if the target is unreachable or has disconnected.
 void enable_pause_timeout(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
-  enable_job_steps(
-      state, settings, out, StepKind::job_pause_timeout, [&](const Job& job, sim::EnabledStep& step) {
-        const bool granted = job.phase == JobPhase::granted;
-        step.delay_min =
-            granted ? std::max(settings.write_pause_timeout, sim::seconds(2)) : settings.write_pause_timeout;
-        step.delay_max = step.delay_min + kCron;
-        if (settings.timed_guards || job.target_disconnected) {
-          step.peer = sim::kNoActor;
-        } else {
-          step.guard = sim::Guard::unreachable;
-        }
-        return !job.is_import && (granted || job.phase == JobPhase::paused);
-      });
+  enable_job_steps(state, settings, out, StepKind::job_pause_timeout,
+                   [&](const Job& job, sim::EnabledStep& step) {
+                     const bool granted = job.phase == JobPhase::granted;
+                     step.delay_min = granted
+                                          ? std::max(settings.write_pause_timeout, sim::seconds(2))
+                                          : settings.write_pause_timeout;
+                     step.delay_max = step.delay_min + kCron;
+                     if (settings.timed_guards || job.target_disconnected) {
+                       step.peer = sim::kNoActor;
+                     } else {
+                       step.guard = sim::Guard::unreachable;
+                     }
+                     return !job.is_import && (granted || job.phase == JobPhase::paused);
+                   });
 }
 
 bool needs_connection(const Job& job) {
   return job.active() && (job.is_import || job.phase != JobPhase::granted);
 }
 
-void enable_job_disconnect(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
+void enable_job_disconnect(const NodeState& state, const NodeSettings& settings,
+                           EnabledSteps& out) {
   enable_job_steps(state, settings, out, StepKind::job_disconnect,
-                 [&](const Job& job, sim::EnabledStep& step) {
-                   step.guard = sim::Guard::dead;
-                   step.delay_min = sim::milliseconds(2);  // after in-flight messages
-                   step.delay_max = sim::milliseconds(10);
-                   return needs_connection(job);
-                 });
+                   [&](const Job& job, sim::EnabledStep& step) {
+                     step.guard = sim::Guard::dead;
+                     step.delay_min = sim::milliseconds(2);  // after in-flight messages
+                     step.delay_max = sim::milliseconds(10);
+                     return needs_connection(job);
+                   });
 }
 
 void enable_job_timeout(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
   enable_job_steps(state, settings, out, StepKind::job_timeout,
-                 [&](const Job& job, sim::EnabledStep& step) {
-                   step.guard = sim::Guard::unresponsive;
-                   step.delay_min = settings.replication_timeout;
-                   step.delay_max = settings.replication_timeout + sim::seconds(1);
-                   return needs_connection(job);
-                 });
+                   [&](const Job& job, sim::EnabledStep& step) {
+                     step.guard = sim::Guard::unresponsive;
+                     step.delay_min = settings.replication_timeout;
+                     step.delay_max = settings.replication_timeout + sim::seconds(1);
+                     return needs_connection(job);
+                   });
 }
 
 void enable_import_start(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
-  enable_job_steps(state, settings, out, StepKind::job_start,
-                 [&](const Job& job, sim::EnabledStep& step) {
-                   const NodeId owner = find_common_owner(state, job.slots);
-                   step.peer = sim::kNoActor;
-                   if (owner != kNoNode && owner != state.config.me) {
-                     step.guard = sim::Guard::reachable;
-                     step.peer = settings.directory[owner].actor;
-                   }
-                   step.delay_min = sim::milliseconds(job.phase == JobPhase::retry_pending ? 900 : 0);
-                   step.delay_max = sim::milliseconds(1000);
-                   const bool blocked = !state.jobs.pending_trims.empty() || writes_are_paused(state);
-                   return job.is_import && !blocked &&
-                          (job.phase == JobPhase::pending || job.phase == JobPhase::retry_pending);
-                 });
+  enable_job_steps(
+      state, settings, out, StepKind::job_start, [&](const Job& job, sim::EnabledStep& step) {
+        const NodeId owner = find_common_owner(state, job.slots);
+        step.peer = sim::kNoActor;
+        if (owner != kNoNode && owner != state.config.me) {
+          step.guard = sim::Guard::reachable;
+          step.peer = settings.directory[owner].actor;
+        }
+        step.delay_min = sim::milliseconds(job.phase == JobPhase::retry_pending ? 900 : 0);
+        step.delay_max = sim::milliseconds(1000);
+        const bool blocked = !state.jobs.pending_trims.empty() || writes_are_paused(state);
+        return job.is_import && !blocked &&
+               (job.phase == JobPhase::pending || job.phase == JobPhase::retry_pending);
+      });
 }
 
 void enable_trim(const NodeState& state, const NodeSettings&, EnabledSteps& out) {
   const Jobs& jobs = state.jobs;
-  if (jobs.pending_trims.empty() || jobs.debug_flags.prevent_trim || writes_are_paused(state)) return;
+  if (jobs.pending_trims.empty() || jobs.debug_flags.prevent_trim || writes_are_paused(state))
+    return;
   out.push_back({.code = make_step(StepKind::trim_slots), .delay_max = kCron});
 }
 
@@ -342,9 +350,9 @@ void on_pause_timeout(Context& context, sim::StepCode code) {
   Job& job = job_for_step(context, code);
   const bool granted = job.phase == JobPhase::granted;
   const char* const reason = !is_source_driven(context) ? "Server paused timeout"
-                          : granted ? "Unpaused before migration completed (migration may have "
-                                      "succeeded with lost writes)"
-                                    : "Timed out before streaming completed";
+                             : granted ? "Unpaused before migration completed (migration may have "
+                                         "succeeded with lost writes)"
+                                       : "Timed out before streaming completed";
   fail_job(context, job, reason);
 }
 
@@ -355,7 +363,8 @@ void on_job_timeout(Context& context, sim::StepCode code) {
   fail_job(context, job, reason, true);
 }
 
-std::string format_job_step(const NodeState& state, const NodeSettings& settings, sim::StepCode code) {
+std::string format_job_step(const NodeState& state, const NodeSettings& settings,
+                            sim::StepCode code) {
   const JobId id{.initiator = step_node(code), .number = step_b(code)};
   const auto job = std::ranges::find_if(
       state.jobs.list, [&](const Job& each) { return each.id == id && !is_finished(each.phase); });
@@ -416,7 +425,9 @@ void begin_import(Context& context, Job& job) {
 std::span<const TimerHandler> job_steps() {
   static constexpr TimerHandler kHandlers[] = {
       {StepKind::job_resume, enable_job_resume,
-       [](Context& context, sim::StepCode code) { continue_job(context, job_for_step(context, code)); },
+       [](Context& context, sim::StepCode code) {
+         continue_job(context, job_for_step(context, code));
+       },
        format_job_step},
       {StepKind::job_pause_timeout, enable_pause_timeout, on_pause_timeout, format_job_step},
       {StepKind::job_disconnect, enable_job_disconnect,
@@ -426,14 +437,17 @@ std::span<const TimerHandler> job_steps() {
        format_job_step},
       {StepKind::job_timeout, enable_job_timeout, on_job_timeout, format_job_step},
       {StepKind::job_start, enable_import_start,
-       [](Context& context, sim::StepCode code) { begin_import(context, job_for_step(context, code)); },
+       [](Context& context, sim::StepCode code) {
+         begin_import(context, job_for_step(context, code));
+       },
        format_job_step},
       {StepKind::trim_slots, enable_trim,
        [](Context& context, sim::StepCode) {
          drop_keys(context, std::exchange(context.state.jobs.pending_trims, {}));
        },
        [](const NodeState& state, const NodeSettings& settings, sim::StepCode) {
-         return "deletes the keys of " + protocol::format_slots(settings.slots, state.jobs.pending_trims);
+         return "deletes the keys of " +
+                protocol::format_slots(settings.slots, state.jobs.pending_trims);
        }}};
   return kHandlers;
 }

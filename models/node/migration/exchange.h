@@ -11,8 +11,8 @@
 #include <string>
 #include <vector>
 
-#include "models/node/migration/jobs.h"
 #include "models/node/handlers.h"
+#include "models/node/migration/jobs.h"
 
 namespace slotlab::node {
 

@@ -30,9 +30,10 @@ void for_each_slot(const Context& context, const SlotSet& slots, Visitor visit) 
 std::string format_state_suffix(const Context& context, const Job& job) {
   const bool copied = !job.is_import || job.phase > JobPhase::handshake;
   const bool awaits_reply = job.is_import && job.phase == JobPhase::handshake;
-  return fmt::format("(state: {}, rdb_channel_state: {})",
-                     awaits_reply ? "syncslots-reply" : state_name(context.settings.migrations, job),
-                     copied ? "completed" : "none");
+  return fmt::format(
+      "(state: {}, rdb_channel_state: {})",
+      awaits_reply ? "syncslots-reply" : state_name(context.settings.migrations, job),
+      copied ? "completed" : "none");
 }
 
 void record_error(const Context& context, Job& job, std::string reason) {
@@ -167,14 +168,16 @@ void take_slots(Context& context, Job& job) {
 void fail_job(Context& context, Job& job, std::string_view reason, bool peer_notified) {
   const bool permanent = is_source_driven(context);
   record_error(context, job,
-               permanent ? std::string(reason) : fmt::format("{} {}", reason, format_state_suffix(context, job)));
+               permanent ? std::string(reason)
+                         : fmt::format("{} {}", reason, format_state_suffix(context, job)));
   context.effects.note(fmt::format("the migration fails: {}", reason));
   stop_job(context, job, permanent ? JobPhase::failed : JobPhase::retry_pending, peer_notified);
 }
 
 void cancel_job(Context& context, Job& job, std::string_view reason) {
   if (!is_source_driven(context)) {
-    record_error(context, job, fmt::format("Cancelled due to {} {}", reason, format_state_suffix(context, job)));
+    record_error(context, job,
+                 fmt::format("Cancelled due to {} {}", reason, format_state_suffix(context, job)));
   }
   context.effects.note(fmt::format("the migration is cancelled: {}", reason));
   stop_job(context, job, JobPhase::cancelled, false);
@@ -189,7 +192,8 @@ void drop_keys(Context& context, const SlotSet& slots) {
 void trim(Context& context, const SlotSet& slots) {
   Jobs& jobs = context.state.jobs;
   const bool prevented = jobs.debug_flags.prevent_trim;  // deletions are still replicated
-  const bool deferred = !is_source_driven(context) && (prevented || writes_are_paused(context.state));
+  const bool deferred =
+      !is_source_driven(context) && (prevented || writes_are_paused(context.state));
   if (!deferred) return drop_keys(context, slots);
   for_each_slot(context, slots, [&](SlotClass slot) {
     if (context.config().owner[slot] == context.me() || !has_keys(context.state, slot)) return;

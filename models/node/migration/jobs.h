@@ -32,7 +32,8 @@ JobId allocate_job_id(Context& context);
 Job* find_job(Context& context, const JobId& id);
 
 // Sends a message to the job's peer.
-void send_job_message(Context& context, const Job& job, JobMessage::Kind kind, std::string text = {});
+void send_job_message(Context& context, const Job& job, JobMessage::Kind kind,
+                      std::string text = {});
 void send_snapshot(Context& context, const Job& job);
 void apply_writes(Context& context, const std::vector<protocol::KeyWrite>& writes);
 // Replicates the job's status. Valkey replicates only imports.

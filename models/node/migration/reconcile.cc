@@ -28,8 +28,8 @@ void reconcile_import(Context& context, Job& job) {
   const NodeId owner = find_common_owner(context.state, job.slots);
   if (owner == job.source) return;
   fail_job(context, job,
-          owner == context.me() ? "Slots were unexpectedly assigned to myself during import"
-                                : "Slots are no longer owned by source node");
+           owner == context.me() ? "Slots were unexpectedly assigned to myself during import"
+                                 : "Slots are no longer owned by source node");
 }
 
 void reconcile_export(Context& context, Job& job) {
@@ -82,7 +82,8 @@ void reconcile_jobs(Context& context, const Todo& todo) {
   for (Job& job : list) {
     if (is_finished(job.phase)) continue;
     if (!todo.cancel_jobs_reason.empty() && job.phase != JobPhase::replicated) {
-      valkey ? fail_job(context, job, "Data was flushed") : cancel_job(context, job, todo.cancel_jobs_reason);
+      valkey ? fail_job(context, job, "Data was flushed")
+             : cancel_job(context, job, todo.cancel_jobs_reason);
     } else if (!valkey) {
       reconcile_task(context, job);
     } else if (job.is_import) {

@@ -37,14 +37,18 @@ struct ParseResult {
   std::optional<Reply> error = {};
 };
 
-ParseResult make_parse_error(std::string text) { return {.error = Reply::error("ERR " + std::move(text))}; }
+ParseResult make_parse_error(std::string text) {
+  return {.error = Reply::error("ERR " + std::move(text))};
+}
 
 // Returns the action, or nullopt for an invalid keyword or argument count. Dialects that support
 // TIMEOUT accept extra arguments.
 std::optional<Action> parse_action(const Context& context, const std::vector<std::string>& args) {
   const std::string keyword = to_lower(args[3]);
   const bool allows_extra_args = context.rule(Rule::setslot_takes_timeout);
-  const auto fits = [&](std::size_t n) { return allows_extra_args ? args.size() >= n : args.size() == n; };
+  const auto fits = [&](std::size_t n) {
+    return allows_extra_args ? args.size() >= n : args.size() == n;
+  };
   if (keyword == "migrating" && fits(5)) return Action::migrating;
   if (keyword == "importing" && fits(5)) return Action::importing;
   if (keyword == "stable" && fits(4)) return Action::stable;
@@ -53,7 +57,7 @@ std::optional<Action> parse_action(const Context& context, const std::vector<std
 }
 
 std::string format_unknown_node(const Context& context, Action action,
-                              const std::vector<std::string>& args) {
+                                const std::vector<std::string>& args) {
   if (action == Action::node) return "Unknown node " + args[4];
   if (action == Action::migrating) return "I don't know about node " + args[4];
   return format_dialect_text(context, ServerString::unknown_source, {args[4], args[3]});
@@ -129,7 +133,7 @@ std::optional<std::string> check_no_valkey_jobs(const Context& context) {
 }
 
 std::optional<std::string> check_no_redis_tasks(const Context& context, protocol::Slot number,
-                                       SlotClass slot) {
+                                                SlotClass slot) {
   const Jobs& jobs = context.state.jobs;
   if (context.settings.migrations != AtomicMigration::by_target) return std::nullopt;
   const bool migrating = std::ranges::any_of(jobs.list, [&](const Job& job) {
@@ -157,8 +161,11 @@ ParseResult parse_setslot(Context& context, const std::vector<std::string>& args
   const std::optional<protocol::Slot> number = protocol::parse_slot(args[2]);
   if (!number) return make_parse_error("Invalid or out of range slot");
   const std::optional<SlotClass> slot = find_single_slot_class(context, *number);
-  if (!slot) return make_parse_error(fmt::format("slot {} is not modelled individually in this scenario", *number));
-  if (const auto text = check_no_redis_tasks(context, *number, *slot)) return make_parse_error(*text);
+  if (!slot)
+    return make_parse_error(
+        fmt::format("slot {} is not modelled individually in this scenario", *number));
+  if (const auto text = check_no_redis_tasks(context, *number, *slot))
+    return make_parse_error(*text);
   const std::optional<Action> action = parse_action(context, args);
   if (!action) return make_parse_error(format_dialect_text(context, ServerString::setslot_action));
   Request request{.slot = *slot, .action = *action};

@@ -54,7 +54,8 @@ bool is_unclaimed(const Context& context, SlotClass slot) {
 
 bool owns_slots(const NodeState& state, NodeId node) { return state.config.owner.has(node); }
 
-NodeId find_newer_owner(const NodeState& state, const SlotSet& slots, Epoch epoch, NodeId excluded) {
+NodeId find_newer_owner(const NodeState& state, const SlotSet& slots, Epoch epoch,
+                        NodeId excluded) {
   const SlotMap& owner = state.config.owner;
   for (std::size_t run = 0; run < owner.runs().size(); ++run) {
     const auto [first, node] = owner.runs()[run];
@@ -178,7 +179,8 @@ bool same_shard(const Context& context, NodeId a, NodeId b) {
   const auto& nodes = context.state.config.nodes;
   const auto a_entry = nodes.find(a);
   const auto b_entry = nodes.find(b);
-  return a_entry != nodes.end() && b_entry != nodes.end() && a_entry->second.shard == b_entry->second.shard;
+  return a_entry != nodes.end() && b_entry != nodes.end() &&
+         a_entry->second.shard == b_entry->second.shard;
 }
 
 }  // namespace slotlab::node

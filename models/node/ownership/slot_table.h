@@ -11,7 +11,8 @@ bool is_unclaimed(const Context& context, SlotClass slot);
 bool owns_slots(const NodeState& state, NodeId node);
 // Returns the first owner of any of `slots` whose config epoch exceeds `epoch`, or kNoNode. Skips
 // `excluded` and slots that their owner no longer claims.
-NodeId find_newer_owner(const NodeState& state, const SlotSet& slots, Epoch epoch, NodeId excluded = kNoNode);
+NodeId find_newer_owner(const NodeState& state, const SlotSet& slots, Epoch epoch,
+                        NodeId excluded = kNoNode);
 bool has_keys(const NodeState& state, SlotClass slot);
 
 // Assigns a slot. Returns false and changes nothing if it is already assigned.

@@ -20,12 +20,12 @@ struct Update {
   NodeId sender;
   Epoch epoch;
   const SlotSet& claimed;
-  NodeId current_master;  // this node, or its master if it is a replica
+  NodeId current_master;     // this node, or its master if it is a replica
   bool in_my_shard = false;  // the sender was in this shard before the update
   NodeId new_master = kNoNode;
   std::vector<SlotClass> dirty;  // lost slots that still contain keys
-  SlotSet lost = {};  // slots taken from this node
-  std::size_t taken_count = 0;  // slot classes taken from current_master
+  SlotSet lost = {};             // slots taken from this node
+  std::size_t taken_count = 0;   // slot classes taken from current_master
 
   DurableState& config() { return context.config(); }
 };
@@ -46,7 +46,8 @@ void note(Context& context, SlotClass slot, std::string_view reason) {
 
 void update_open_state_of_taken_slot(Update& update, SlotClass slot) {
   SlotMap::Reference migrating_to = update.config().migrating_to[slot];
-  if (update.context.rule(Rule::bus_clears_migrating) && migrating_to != kNoNode && !update.in_my_shard) {
+  if (update.context.rule(Rule::bus_clears_migrating) && migrating_to != kNoNode &&
+      !update.in_my_shard) {
     migrating_to = kNoNode;
     note(update.context, slot, "migrating state cleared: another shard took it");
   }
@@ -90,8 +91,8 @@ void process_claimed_slot(Update& update, SlotClass slot) {
     note(context, slot, "claim ignored: importing it");
     return;
   }
-  const bool granted = context.rule(Rule::granted_slot_accepts_any_claim) && owner == context.me() &&
-                          is_slot_granted(context.state.jobs, slot);
+  const bool granted = context.rule(Rule::granted_slot_accepts_any_claim) &&
+                       owner == context.me() && is_slot_granted(context.state.jobs, slot);
   if (!granted && !is_unclaimed(context, slot) &&
       context.find(owner)->config_epoch >= update.epoch) {
     note(context, slot, "claim ignored: the owner's epoch is not smaller");
@@ -104,7 +105,8 @@ void process_claimed_slot(Update& update, SlotClass slot) {
 void repoint_migrating(Update& update, SlotClass slot) {
   Context& context = update.context;
   SlotMap::Reference target = update.config().migrating_to[slot];
-  if (!context.rule(Rule::open_slots_follow_failover) || target == kNoNode || target == update.sender) {
+  if (!context.rule(Rule::open_slots_follow_failover) || target == kNoNode ||
+      target == update.sender) {
     return;
   }
   const NodeRecord* old_target = context.find(target);

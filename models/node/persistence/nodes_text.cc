@@ -15,13 +15,14 @@ enum class Form : std::uint8_t { reply, file };
 bool has_shard_ids(const NodeSettings& settings) { return settings.dialect.has(Rule::shard_ids); }
 
 std::string format_node_address(const NodeSettings& settings, NodeId node, const NodeRecord& record,
-                    Form form) {
+                                Form form) {
   const protocol::Identity& identity = settings.directory[node];
   const std::string ip = record.no_addr ? "" : identity.ip;
   const unsigned port = record.no_addr ? 0 : identity.port;
   const unsigned bus_port = record.no_addr ? 0 : port + 10000;
-  std::string text = fmt::format(fmt::runtime(settings.dialect.text(protocol::ServerString::node_address)),
-                                 ip, port, bus_port);
+  std::string text =
+      fmt::format(fmt::runtime(settings.dialect.text(protocol::ServerString::node_address)), ip,
+                  port, bus_port);
   if (form == Form::file && has_shard_ids(settings)) {
     const NodeId shard = record.shard == kNoNode ? node : record.shard;
     text += fmt::format(",,tls-port=0,shard-id={}", settings.directory[shard].id);
@@ -47,7 +48,8 @@ std::string format_node_flags(const NodeRecord& record, bool myself) {
   return text.empty() ? "noflags" : text;
 }
 
-Epoch reported_epoch(const DurableState& config, const NodeSettings& settings, const NodeRecord& record) {
+Epoch reported_epoch(const DurableState& config, const NodeSettings& settings,
+                     const NodeRecord& record) {
   if (!record.replica || !settings.dialect.has(Rule::replica_epoch_is_masters)) {
     return record.config_epoch;
   }
@@ -56,7 +58,8 @@ Epoch reported_epoch(const DurableState& config, const NodeSettings& settings, c
 }
 
 // Formats the slots of `node` as " 0-5 9", merging adjacent classes.
-std::string format_node_slots(const DurableState& config, const NodeSettings& settings, NodeId node) {
+std::string format_node_slots(const DurableState& config, const NodeSettings& settings,
+                              NodeId node) {
   std::string text;
   std::optional<SlotRange> run;
   const auto flush = [&] {
@@ -95,20 +98,23 @@ std::string format_open_slots(const DurableState& config, const NodeSettings& se
   return text;
 }
 
-std::string format_line(const DurableState& config, const NodeSettings& settings, NodeId node, Form form) {
+std::string format_line(const DurableState& config, const NodeSettings& settings, NodeId node,
+                        Form form) {
   const NodeRecord& record = config.nodes.at(node);
   const bool myself = node == config.me;
   const bool linked = myself || !(record.pfail || record.fail || record.no_addr);
-  return fmt::format("{} {} {} {} 0 0 {} {}{}{}", settings.directory[node].id,
-                     format_node_address(settings, node, record, form), format_node_flags(record, myself),
-                     record.master == kNoNode ? "-" : settings.directory[record.master].id,
-                     reported_epoch(config, settings, record), linked ? "connected" : "disconnected",
-                     format_node_slots(config, settings, node), myself ? format_open_slots(config, settings) : "");
+  return fmt::format(
+      "{} {} {} {} 0 0 {} {}{}{}", settings.directory[node].id,
+      format_node_address(settings, node, record, form), format_node_flags(record, myself),
+      record.master == kNoNode ? "-" : settings.directory[record.master].id,
+      reported_epoch(config, settings, record), linked ? "connected" : "disconnected",
+      format_node_slots(config, settings, node), myself ? format_open_slots(config, settings) : "");
 }
 
 }  // namespace
 
-std::string format_node_line(const DurableState& config, const NodeSettings& settings, NodeId node) {
+std::string format_node_line(const DurableState& config, const NodeSettings& settings,
+                             NodeId node) {
   return format_line(config, settings, node, Form::reply);
 }
 

@@ -137,7 +137,7 @@ ParseError read_node_line(const std::vector<std::string_view>& fields, NodeLine&
 ParseError read_vars(const std::vector<std::string_view>& fields, NodesText& out) {
   for (std::size_t i = 1; i < fields.size(); i += 2) {
     const auto value = i + 1 < fields.size() ? read_number<std::uint64_t>(fields[i + 1])
-                                            : std::optional<std::uint64_t>{};
+                                             : std::optional<std::uint64_t>{};
     if (!value) return fmt::format("a number after '{}'", fields[i]);
     if (fields[i] == "currentEpoch") out.current_epoch = value;
     if (fields[i] == "lastVoteEpoch") out.last_vote_epoch = value;

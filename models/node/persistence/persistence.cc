@@ -50,7 +50,8 @@ void discard_volatile_jobs(Jobs& jobs, const NodeSettings& settings) {
   jobs.debug_flags = {};
 }
 
-void restore_key(NodeState& state, SlotClass slot, const std::string& key, const StoredValue& stored) {
+void restore_key(NodeState& state, SlotClass slot, const std::string& key,
+                 const StoredValue& stored) {
   state.keys[slot][key] = stored.value;
   if (stored.ttl_ms != 0) state.expires[key] = {.ttl_ms = stored.ttl_ms};
 }
@@ -60,7 +61,8 @@ void restore_key(NodeState& state, SlotClass slot, const std::string& key, const
 void restore_unlogged_keys(NodeState& state) {
   if (state.memory.migration) {
     const Migration& migration = *state.memory.migration;
-    for (const auto& [key, stored] : migration.deleted_keys) restore_key(state, migration.slot, key, stored);
+    for (const auto& [key, stored] : migration.deleted_keys)
+      restore_key(state, migration.slot, key, stored);
   }
   for (const auto& [key, deleted] : state.unlogged) {
     restore_key(state, deleted.slot, key, deleted.stored);

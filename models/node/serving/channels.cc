@@ -101,9 +101,10 @@ struct SubscriptionCommands {
   std::string_view subscribe, unsubscribe;
   Kind kind;
 };
-constexpr SubscriptionCommands kSubscriptionCommands[] = {{"subscribe", "unsubscribe", Kind::channel},
-                           {"psubscribe", "punsubscribe", Kind::pattern},
-                           {"ssubscribe", "sunsubscribe", Kind::sharded}};
+constexpr SubscriptionCommands kSubscriptionCommands[] = {
+    {"subscribe", "unsubscribe", Kind::channel},
+    {"psubscribe", "punsubscribe", Kind::pattern},
+    {"ssubscribe", "sunsubscribe", Kind::sharded}};
 
 // Returns the count for a confirmation. Sharded channels are counted separately.
 std::int64_t count_subscriptions(const Connection& connection, Kind kind) {
@@ -116,8 +117,10 @@ std::int64_t count_subscriptions(const Connection& connection, Kind kind) {
 // returned as the reply and the others are pushed.
 Reply update_subscriptions(Context& context, const Args& args) {
   const std::string name = to_lower(args[0]);
-  const auto commands = std::ranges::find_if(
-      kSubscriptionCommands, [&](const SubscriptionCommands& each) { return each.subscribe == name || each.unsubscribe == name; });
+  const auto commands =
+      std::ranges::find_if(kSubscriptionCommands, [&](const SubscriptionCommands& each) {
+        return each.subscribe == name || each.unsubscribe == name;
+      });
   Connection& connection = context.memory().connections[context.caller];
   std::vector<std::string> channels(args.begin() + 1, args.end());
   if (channels.empty()) {
@@ -126,8 +129,8 @@ Reply update_subscriptions(Context& context, const Args& args) {
     }
   }
   const auto make_confirmation = [&](Reply channel) {
-    return make_push(
-        {Reply::bulk(name), std::move(channel), Reply::integer(count_subscriptions(connection, commands->kind))});
+    return make_push({Reply::bulk(name), std::move(channel),
+                      Reply::integer(count_subscriptions(connection, commands->kind))});
   };
   if (channels.empty()) return make_confirmation(Reply::nil());
   for (const std::string& channel : channels) {
@@ -137,7 +140,8 @@ Reply update_subscriptions(Context& context, const Args& args) {
     } else {
       connection.subscriptions.erase(subscription);
     }
-    if (&channel != &channels.back()) push(context, context.caller, make_confirmation(Reply::bulk(channel)));
+    if (&channel != &channels.back())
+      push(context, context.caller, make_confirmation(Reply::bulk(channel)));
   }
   return make_confirmation(Reply::bulk(channels.back()));
 }
@@ -156,6 +160,8 @@ std::vector<CommandSpec> channel_commands() {
           since(k70, {"sunsubscribe", -1, "cs", update_subscriptions})};
 }
 
-std::vector<MessageHandler> channel_messages() { return {make_message_handler<PublishMessage, on_published>()}; }
+std::vector<MessageHandler> channel_messages() {
+  return {make_message_handler<PublishMessage, on_published>()};
+}
 
 }  // namespace slotlab::node

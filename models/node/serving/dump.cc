@@ -64,15 +64,19 @@ Reply restore(Context& context, const Args& args) {
   const auto ttl = read_number<std::int64_t>(args[2]);
   if (!ttl) return not_an_integer();
   if (*ttl < 0) return err("Invalid TTL value, must be >= 0");
-  if (!args[3].starts_with(kPayloadPrefix)) return err("DUMP payload version or checksum are wrong");
-  store_key(context, args[1],
-            {.value = args[3].substr(kPayloadPrefix.size()), .ttl_ms = static_cast<std::uint64_t>(*ttl)});
+  if (!args[3].starts_with(kPayloadPrefix))
+    return err("DUMP payload version or checksum are wrong");
+  store_key(
+      context, args[1],
+      {.value = args[3].substr(kPayloadPrefix.size()), .ttl_ms = static_cast<std::uint64_t>(*ttl)});
   return Reply::ok();
 }
 
 }  // namespace
 
-std::string make_dump_payload(std::string_view value) { return std::string(kPayloadPrefix) + std::string(value); }
+std::string make_dump_payload(std::string_view value) {
+  return std::string(kPayloadPrefix) + std::string(value);
+}
 
 std::vector<CommandSpec> dump_commands() {
   return {one_key({"dump", 2, "r", dump}), one_key({"restore", -4, "w", restore}),

@@ -18,7 +18,8 @@ struct ExpireCondition {
   bool nx = false, xx = false, gt = false, lt = false;
 };
 
-std::optional<Reply> parse_expire_condition(const Context& context, const Args& args, ExpireCondition& condition) {
+std::optional<Reply> parse_expire_condition(const Context& context, const Args& args,
+                                            ExpireCondition& condition) {
   if (args.size() > 3 && !context.rule(Rule::extended_command_options)) {
     return wrong_number_of_arguments(to_lower(args[0]));
   }
@@ -35,7 +36,8 @@ std::optional<Reply> parse_expire_condition(const Context& context, const Args& 
   if (condition.nx && (condition.xx || condition.gt || condition.lt)) {
     return err("NX and XX, GT or LT options at the same time are not compatible");
   }
-  if (condition.gt && condition.lt) return err("GT and LT options at the same time are not compatible");
+  if (condition.gt && condition.lt)
+    return err("GT and LT options at the same time are not compatible");
   return std::nullopt;
 }
 
@@ -77,7 +79,8 @@ Reply ttl(Context& context, const Args& args) {
 
 Reply expire(Context& context, const Args& args) {
   ExpireCondition condition;
-  if (auto rejection = parse_expire_condition(context, args, condition)) return *std::move(rejection);
+  if (auto rejection = parse_expire_condition(context, args, condition))
+    return *std::move(rejection);
   const auto number = read_number<std::int64_t>(args[2]);
   if (!number) return not_an_integer();
   const std::int64_t unit = equals_ignore_case(args[0], "PEXPIRE") ? 1 : 1000;

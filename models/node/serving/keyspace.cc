@@ -133,7 +133,7 @@ void set_ttl(Context& context, const std::string& key, std::uint64_t ttl_ms) {
 }
 
 std::optional<StoredValue> remove_key_unpropagated(Context& context, SlotClass slot,
-                                          const std::string& key) {
+                                                   const std::string& key) {
   Keys& keys = context.state.keys[slot];
   const auto at = keys.find(key);
   if (at == keys.end()) return std::nullopt;
@@ -217,7 +217,8 @@ std::vector<std::string> listed_keys(const Context& context) {
 }
 
 std::span<const TimerHandler> expiry_steps() {
-  static constexpr TimerHandler kHandlers[] = {{StepKind::key_expiry, enable_key_expiry, on_key_expiry, format_expiry_step}};
+  static constexpr TimerHandler kHandlers[] = {
+      {StepKind::key_expiry, enable_key_expiry, on_key_expiry, format_expiry_step}};
   return kHandlers;
 }
 

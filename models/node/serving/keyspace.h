@@ -17,7 +17,7 @@ std::optional<SlotClass> find_key_class(const NodeSettings& settings, std::strin
 // True if the key is present and not logically expired. Like the server's routing lookup, it has no
 // side effects.
 bool key_exists(const Context& context, const std::string& key);
-bool is_volatile(const Context& context, const std::string& key);      // has an expiry
+bool is_volatile(const Context& context, const std::string& key);       // has an expiry
 std::uint64_t get_ttl(const Context& context, const std::string& key);  // 0: no expiry
 
 // Returns the key's value, or nullptr if it is absent or expired. A master deletes an expired key.
@@ -34,7 +34,8 @@ void set_ttl(Context& context, const std::string& key, std::uint64_t ttl_ms);  /
 void remove_key(Context& context, const std::string& key);
 void remove_key_from(Context& context, SlotClass slot, const std::string& key);
 // Deletes a key without propagating to the replicas or the AOF. Returns the old value, if any.
-std::optional<StoredValue> remove_key_unpropagated(Context& context, SlotClass slot, const std::string& key);
+std::optional<StoredValue> remove_key_unpropagated(Context& context, SlotClass slot,
+                                                   const std::string& key);
 void remove_all_keys(Context& context);
 // Invalidates WATCH on one key, or on all existing keys before the data set is replaced.
 void touch_watched(Context& context, const std::string& key);

@@ -66,7 +66,7 @@ std::optional<Reply> read_options(const Context& context, const Args& args, Opti
 }
 
 sim::ActorId find_target_actor(const NodeSettings& settings, const std::string& ip,
-                      const std::string& port) {
+                               const std::string& port) {
   const auto number = read_digits<std::uint16_t>(port);
   if (!number) return sim::kNoActor;
   const NodeId node = settings.directory.by_address(ip, *number);
@@ -86,13 +86,13 @@ bool is_self_migration(const NodeState& state, const NodeSettings& settings) {
 }
 
 Args make_restore_command(Context& context, const Migration& migration, const std::string& key,
-                    std::uint64_t& inherited_ttl) {
+                          std::uint64_t& inherited_ttl) {
   const std::uint64_t key_ttl = get_ttl(context, key);
   const bool inherits = key_ttl == 0 && !context.rule(Rule::migrate_ttl_per_key);
   const std::uint64_t ttl_ms = inherits ? inherited_ttl : key_ttl;
   inherited_ttl = ttl_ms;
   Args args = {"RESTORE-ASKING", key, std::to_string(ttl_ms),
-                 make_dump_payload(context.state.keys[migration.slot].at(key))};
+               make_dump_payload(context.state.keys[migration.slot].at(key))};
   if (migration.replace) args.push_back("REPLACE");
   return args;
 }
@@ -112,7 +112,8 @@ void send_all(Context& context) {
   for (const Args& args : migration.preamble) send_to_target(context, migration, args);
   std::uint64_t inherited_ttl = 0;
   for (const std::string& key : migration.keys) {
-    send_to_target(context, migration, make_restore_command(context, migration, key, inherited_ttl));
+    send_to_target(context, migration,
+                   make_restore_command(context, migration, key, inherited_ttl));
   }
 }
 
@@ -138,13 +139,15 @@ Reply target_error(const std::string& error) {
 
 Reply finish_after_replies(Context& context) {
   const Migration& migration = *context.memory().migration;
-  return finish_migrate(context, migration.error.empty() ? Reply::ok() : target_error(migration.error));
+  return finish_migrate(context,
+                        migration.error.empty() ? Reply::ok() : target_error(migration.error));
 }
 
 Reply io_error(Context& context, std::string_view operation) {
   const Migration& migration = *context.memory().migration;
   if (migration.phase == Phase::reading) close_connection(context);
-  if (!migration.error.empty() && migration.key_reply_received) return finish_after_replies(context);
+  if (!migration.error.empty() && migration.key_reply_received)
+    return finish_after_replies(context);
   return finish_migrate(context, Reply::error(fmt::format("IOERR error or timeout {}", operation)));
 }
 
@@ -198,7 +201,7 @@ WaitState wait_state(const NodeState& state, const NodeSettings& settings) {
 }
 
 sim::EnabledStep make_migrate_step(const NodeState& state, StepKind kind, sim::Guard guard,
-                         sim::Duration delay) {
+                                   sim::Duration delay) {
   return {.code = make_step(kind),
           .guard = guard,
           .peer = state.memory.migration->target,
@@ -216,35 +219,42 @@ void enable_connect(const NodeState& state, const NodeSettings& settings, Enable
   out.push_back(make_migrate_step(state, StepKind::migrate_connect, sim::Guard::can_connect, {}));
 }
 
-void enable_connection_refused(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
+void enable_connection_refused(const NodeState& state, const NodeSettings& settings,
+                               EnabledSteps& out) {
   const WaitState waiting_for = wait_state(state, settings);
   if (waiting_for != WaitState::no_target && waiting_for != WaitState::connection) return;
-  const sim::Guard guard = waiting_for == WaitState::no_target ? sim::Guard::none : sim::Guard::dead;
+  const sim::Guard guard =
+      waiting_for == WaitState::no_target ? sim::Guard::none : sim::Guard::dead;
   out.push_back(make_migrate_step(state, StepKind::migrate_refused, guard, kTick));
 }
 
-void enable_connect_timeout(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
+void enable_connect_timeout(const NodeState& state, const NodeSettings& settings,
+                            EnabledSteps& out) {
   if (wait_state(state, settings) != WaitState::connection) return;
-  out.push_back(
-      make_migrate_step(state, StepKind::migrate_connect_timeout, sim::Guard::unresponsive, migrate_timeout(state)));
+  out.push_back(make_migrate_step(state, StepKind::migrate_connect_timeout,
+                                  sim::Guard::unresponsive, migrate_timeout(state)));
 }
 
 void enable_read_timeout(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
   const WaitState waiting_for = wait_state(state, settings);
   if (waiting_for != WaitState::myself && waiting_for != WaitState::replies) return;
-  const sim::Guard guard = waiting_for == WaitState::myself ? sim::Guard::none : sim::Guard::unresponsive;
-  out.push_back(make_migrate_step(state, StepKind::migrate_read_timeout, guard, migrate_timeout(state)));
+  const sim::Guard guard =
+      waiting_for == WaitState::myself ? sim::Guard::none : sim::Guard::unresponsive;
+  out.push_back(
+      make_migrate_step(state, StepKind::migrate_read_timeout, guard, migrate_timeout(state)));
 }
 
-void enable_slow_target_timeout(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
+void enable_slow_target_timeout(const NodeState& state, const NodeSettings& settings,
+                                EnabledSteps& out) {
   if (wait_state(state, settings) != WaitState::replies) return;
   if (settings.migrate_timeout_budget == sim::kNoBudget) return;
-  out.push_back(
-      make_migrate_step(state, StepKind::migrate_slow_target, sim::Guard::reachable, migrate_timeout(state)));
+  out.push_back(make_migrate_step(state, StepKind::migrate_slow_target, sim::Guard::reachable,
+                                  migrate_timeout(state)));
   out.back().budget = settings.migrate_timeout_budget;
 }
 
-void enable_connection_reset(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
+void enable_connection_reset(const NodeState& state, const NodeSettings& settings,
+                             EnabledSteps& out) {
   if (wait_state(state, settings) != WaitState::replies) return;
   out.push_back(make_migrate_step(state, StepKind::migrate_reset, sim::Guard::dead, kTick));
 }
@@ -347,15 +357,17 @@ std::vector<CommandSpec> migrate_commands() {
 }
 
 std::span<const TimerHandler> migrate_steps() {
-  static constexpr auto make_handler = [](StepKind kind, decltype(TimerHandler::append_enabled) append_enabled) {
+  static constexpr auto make_handler = [](StepKind kind,
+                                          decltype(TimerHandler::append_enabled) append_enabled) {
     return TimerHandler{kind, append_enabled, take_migrate_step, format_migrate_step, true};
   };
-  static constexpr TimerHandler kHandlers[] = {make_handler(StepKind::migrate_connect, enable_connect),
-                                      make_handler(StepKind::migrate_refused, enable_connection_refused),
-                                      make_handler(StepKind::migrate_connect_timeout, enable_connect_timeout),
-                                      make_handler(StepKind::migrate_read_timeout, enable_read_timeout),
-                                      make_handler(StepKind::migrate_slow_target, enable_slow_target_timeout),
-                                      make_handler(StepKind::migrate_reset, enable_connection_reset)};
+  static constexpr TimerHandler kHandlers[] = {
+      make_handler(StepKind::migrate_connect, enable_connect),
+      make_handler(StepKind::migrate_refused, enable_connection_refused),
+      make_handler(StepKind::migrate_connect_timeout, enable_connect_timeout),
+      make_handler(StepKind::migrate_read_timeout, enable_read_timeout),
+      make_handler(StepKind::migrate_slow_target, enable_slow_target_timeout),
+      make_handler(StepKind::migrate_reset, enable_connection_reset)};
   return kHandlers;
 }
 

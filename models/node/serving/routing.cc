@@ -69,7 +69,7 @@ void inspect_open_slot(const Context& context, const RoutedRequest& request,
 // Fills `lookup`. Returns an error for an unassigned slot or cross-slot keys; these take precedence
 // over all other checks.
 std::optional<Reply> lookup_keys(const Context& context, const RoutedRequest& request,
-                          const Connection& connection, KeyLookup& lookup) {
+                                 const Connection& connection, KeyLookup& lookup) {
   lookup.slot = protocol::key_slot(request.keys.front());
   const auto slot = context.settings.slots.find_class(lookup.slot);
   if (slot) lookup.owner = context.state.config.owner[*slot];
@@ -97,7 +97,7 @@ std::optional<Reply> check_cluster_down(const Context& context, const RoutedRequ
 
 // True if this node replicates `owner` and may serve the request as a read.
 bool can_replica_serve(const Context& context, const RoutedRequest& request,
-                    const Connection& connection, NodeId owner) {
+                       const Connection& connection, NodeId owner) {
   const NodeRecord& mine = context.state.config.nodes.at(context.me());
   if (!mine.replica || mine.master != owner) return false;
   if (request.write || request.has_queued_writes) return false;
@@ -123,7 +123,8 @@ std::optional<Reply> route(const Context& context, const RoutedRequest& request,
     return std::nullopt;  // MIGRATE runs locally on an open slot
   }
   if (migrating && lookup.missing > 0) {
-    const bool partially_present = lookup.existing > 0 && context.rule(Rule::ask_with_missing_keys_tryagain);
+    const bool partially_present =
+        lookup.existing > 0 && context.rule(Rule::ask_with_missing_keys_tryagain);
     if (partially_present) return try_again();
     if (lookup.migrating_to == context.me()) return std::nullopt;  // migrating to itself
     return redirect(context, "ASK", lookup.slot, lookup.migrating_to);

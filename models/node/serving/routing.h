@@ -12,11 +12,11 @@ namespace slotlab::node {
 
 // The routing attributes of one command, or of all commands in a transaction.
 struct RoutedRequest {
-  std::vector<std::string> keys;  // in argument order, including duplicates
-  bool write = false;  // the command has the write flag (EXEC does not)
+  std::vector<std::string> keys;   // in argument order, including duplicates
+  bool write = false;              // the command has the write flag (EXEC does not)
   bool has_queued_writes = false;  // EXEC: a queued command has the write flag
-  bool readonly_flag = false;  // the readonly command flag; 3.0 requires it on replicas
-  bool asking_flag = false;       // RESTORE-ASKING
+  bool readonly_flag = false;      // the readonly command flag; 3.0 requires it on replicas
+  bool asking_flag = false;        // RESTORE-ASKING
   bool migrate = false;
   bool queued = false;       // in a transaction, to be run by EXEC
   bool pubsubshard = false;  // sharded pub/sub: channels, not keys

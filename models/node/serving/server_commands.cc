@@ -29,8 +29,8 @@ Reply list_keys(Context& context, const Args& args) {
 
 Reply flush(Context& context, const Args& args) {
   const bool known =
-      args.size() == 1 ||
-      (args.size() == 2 && (equals_ignore_case(args[1], "SYNC") || equals_ignore_case(args[1], "ASYNC")));
+      args.size() == 1 || (args.size() == 2 && (equals_ignore_case(args[1], "SYNC") ||
+                                                equals_ignore_case(args[1], "ASYNC")));
   if (!known) return err("syntax error");
   remove_all_keys(context);
   context.todo.cancel_jobs_reason = args[0];
@@ -115,7 +115,9 @@ std::string format_keyspace_info(const Context& context) {
 }
 
 std::string format_server_info(const Context& context) {
-  return format_dialect_text(context, protocol::ServerString::versions, {format_dialect_text(context, protocol::ServerString::server_version)}) +
+  return format_dialect_text(
+             context, protocol::ServerString::versions,
+             {format_dialect_text(context, protocol::ServerString::server_version)}) +
          fmt::format("redis_mode:cluster\r\ntcp_port:{}\r\n",
                      context.settings.directory[context.me()].port);
 }
@@ -153,9 +155,10 @@ Reply role(Context& context, const Args&) {
   const VolatileState& memory = context.memory();
   const auto offset = static_cast<std::int64_t>(memory.offset);
   if (const protocol::Identity* master = find_my_master(context)) {
-    return Reply::array(
-        {Reply::bulk("slave"), Reply::bulk(master->ip), Reply::integer(master->port),
-         Reply::bulk(needs_full_sync(context.state) ? "connect" : "connected"), Reply::integer(offset)});
+    return Reply::array({Reply::bulk("slave"), Reply::bulk(master->ip),
+                         Reply::integer(master->port),
+                         Reply::bulk(needs_full_sync(context.state) ? "connect" : "connected"),
+                         Reply::integer(offset)});
   }
   std::vector<Reply> replicas;
   for (const NodeId replica : memory.attached) {

@@ -10,7 +10,9 @@
 namespace slotlab::node {
 namespace {
 
-Connection& current_session(Context& context) { return context.memory().connections[context.caller]; }
+Connection& current_session(Context& context) {
+  return context.memory().connections[context.caller];
+}
 
 // A RESP2 subscriber receives the reply in Pub/Sub message format.
 Reply ping(Context& context, const Args& args) {
@@ -27,7 +29,8 @@ Reply echo(Context&, const Args& args) { return Reply::bulk(args[1]); }
 Reply select(Context& context, const Args& args) {
   const auto number = read_number<std::int64_t>(args[1]);
   if (!number) return err(format_dialect_text(context, protocol::ServerString::invalid_database));
-  return *number == 0 ? Reply::ok() : err(format_dialect_text(context, protocol::ServerString::other_database));
+  return *number == 0 ? Reply::ok()
+                      : err(format_dialect_text(context, protocol::ServerString::other_database));
 }
 
 // Model nodes have only the default user, with no password.
@@ -39,7 +42,7 @@ Reply authenticate(std::string_view user) {
 Reply auth(Context& context, const Args& args) {
   if (!context.rule(protocol::Rule::extended_command_options)) {
     return args.size() == 2 ? err("Client sent AUTH, but no password is set")
-                             : wrong_number_of_arguments(to_lower(args[0]));
+                            : wrong_number_of_arguments(to_lower(args[0]));
   }
   if (args.size() > 3) return err("syntax error");
   if (args.size() == 2) {
@@ -51,8 +54,7 @@ Reply auth(Context& context, const Args& args) {
 }
 
 Reply set_name(Context& context, const std::string& name) {
-  const bool printable =
-      std::ranges::all_of(name, [](char c) { return c >= '!' && c <= '~'; });
+  const bool printable = std::ranges::all_of(name, [](char c) { return c >= '!' && c <= '~'; });
   if (!printable) {
     return err("Client names cannot contain spaces, newlines or special characters.");
   }
@@ -61,12 +63,14 @@ Reply set_name(Context& context, const std::string& name) {
 }
 
 Reply make_hello_reply(Context& context) {
-  const auto text = [&](protocol::ServerString id) { return Reply::bulk(format_dialect_text(context, id)); };
-  return Reply::array({Reply::bulk("server"), text(protocol::ServerString::server), Reply::bulk("version"),
-                       text(protocol::ServerString::server_version), Reply::bulk("proto"),
-                       Reply::integer(current_session(context).protocol), Reply::bulk("id"),
-                       Reply::integer(context.caller.connection), Reply::bulk("mode"),
-                       Reply::bulk("cluster"), Reply::bulk("role"),
+  const auto text = [&](protocol::ServerString id) {
+    return Reply::bulk(format_dialect_text(context, id));
+  };
+  return Reply::array({Reply::bulk("server"), text(protocol::ServerString::server),
+                       Reply::bulk("version"), text(protocol::ServerString::server_version),
+                       Reply::bulk("proto"), Reply::integer(current_session(context).protocol),
+                       Reply::bulk("id"), Reply::integer(context.caller.connection),
+                       Reply::bulk("mode"), Reply::bulk("cluster"), Reply::bulk("role"),
                        Reply::bulk(context.my_record().replica ? "replica" : "master"),
                        Reply::bulk("modules"), Reply::array({})})
       .as(Reply::WireType::map);
@@ -101,13 +105,12 @@ Reply client_get_name(Context& context, const Args&) {
   return name.empty() ? Reply::nil() : Reply::bulk(name);
 }
 
-Reply client_id(Context& context, const Args&) {
-  return Reply::integer(context.caller.connection);
-}
+Reply client_id(Context& context, const Args&) { return Reply::integer(context.caller.connection); }
 
 // Accepts and discards the library name and version.
 Reply client_set_info(Context&, const Args& args) {
-  if (equals_ignore_case(args[2], "LIB-NAME") || equals_ignore_case(args[2], "LIB-VER")) return Reply::ok();
+  if (equals_ignore_case(args[2], "LIB-NAME") || equals_ignore_case(args[2], "LIB-VER"))
+    return Reply::ok();
   return err(fmt::format("Unrecognized option '{}'", args[2]));
 }
 

@@ -121,7 +121,8 @@ Reply mget(Context& context, const Args& args) {
 
 // MSET, MSETNX.
 Reply mset(Context& context, const Args& args) {
-  if (args.size() % 2 == 0) return err(format_dialect_text(context, ServerString::odd_mset, {to_lower(args[0])}));
+  if (args.size() % 2 == 0)
+    return err(format_dialect_text(context, ServerString::odd_mset, {to_lower(args[0])}));
   const bool only_new = equals_ignore_case(args[0], "MSETNX");
   for (std::size_t i = 1; i < args.size() && only_new; i += 2) {
     if (read_key(context, args[i]) != nullptr) return Reply::integer(0);

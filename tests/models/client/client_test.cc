@@ -21,14 +21,16 @@ const std::string kMovedToC = "MOVED 3300 127.0.0.1:7003";
 const std::string kAskB = "ASK 3300 127.0.0.1:7002";
 
 Policy get_policy(const std::string& name) { return find_policy(name).value(); }
-ProgramItem single_command(Args args) { return {.kind = ProgramItem::Kind::commands, .commands = {std::move(args)}}; }
+ProgramItem single_command(Args args) {
+  return {.kind = ProgramItem::Kind::commands, .commands = {std::move(args)}};
+}
 const ProgramItem kGet = single_command({"GET", "{b}1"});
 
 // One session with nodes A, B and C. By default, its slot map assigns the slot of {b} to A.
 class ClientHarness {
  public:
-  explicit ClientHarness(Policy policy, std::vector<ProgramItem> program = {kGet, kGet}, bool with_map = true,
-                std::uint8_t reads_from = kUnknownNode) {
+  explicit ClientHarness(Policy policy, std::vector<ProgramItem> program = {kGet, kGet},
+                         bool with_map = true, std::uint8_t reads_from = kUnknownNode) {
     ClientsSpec spec;
     for (std::uint8_t i = 0; i < 3; ++i) {
       spec.nodes.push_back({std::string(1, static_cast<char>('A' + i)), sim::ActorId{i},
@@ -77,7 +79,9 @@ class ClientHarness {
     collect(effects, sent);
     return sent;
   }
-  std::vector<std::string> deliver_error(const std::string& error) { return deliver_reply(Reply::error(error)); }
+  std::vector<std::string> deliver_error(const std::string& error) {
+    return deliver_reply(Reply::error(error));
+  }
   void drop_reply() {
     const auto [node, connection] = outstanding_.front();
     outstanding_.pop_front();
@@ -297,7 +301,8 @@ TEST(Client, IgnoresLateReplyOnDroppedConnection) {
 TEST(Client, LostReplyFailsWholePipeline) {
   ClientHarness harness(
       get_policy("careful"),
-      {{.kind = ProgramItem::Kind::commands, .commands = {{"GET", "{b}1"}, {"SET", "{b}1", "x"}}}, kGet});
+      {{.kind = ProgramItem::Kind::commands, .commands = {{"GET", "{b}1"}, {"SET", "{b}1", "x"}}},
+       kGet});
   harness.send_next();
   harness.drop_reply();
   EXPECT_EQ(harness.session().errors, 2);
@@ -305,8 +310,9 @@ TEST(Client, LostReplyFailsWholePipeline) {
 }
 
 TEST(Client, PipelineRetriesOnlyRedirectedCommands) {
-  ClientHarness harness(get_policy("careful"),
-            {{.kind = ProgramItem::Kind::commands, .commands = {{"GET", "{b}1"}, {"SET", "{b}2", "x"}}}});
+  ClientHarness harness(
+      get_policy("careful"),
+      {{.kind = ProgramItem::Kind::commands, .commands = {{"GET", "{b}1"}, {"SET", "{b}2", "x"}}}});
   EXPECT_EQ(harness.send_next(), (Sent{"A: GET {b}1", "A: SET {b}2 x"}));
   harness.deliver_reply(kV0);
   harness.deliver_error(kAskB);
@@ -314,7 +320,8 @@ TEST(Client, PipelineRetriesOnlyRedirectedCommands) {
 }
 
 TEST(Client, ReadsGoToTheReplicaFirstAndWritesToTheMaster) {
-  ClientHarness harness(get_policy("careful"), {kGet, single_command({"SET", "{b}1", "x"}), kGet}, true, 2);
+  ClientHarness harness(get_policy("careful"), {kGet, single_command({"SET", "{b}1", "x"}), kGet},
+                        true, 2);
   EXPECT_EQ(harness.send_next(), (Sent{"C: READONLY", "C: GET {b}1"}));
   harness.deliver_reply(Reply::ok());
   harness.deliver_error("LOADING the data set");
@@ -330,7 +337,8 @@ TEST(Client, ReadsGoToTheReplicaFirstAndWritesToTheMaster) {
 
 TEST(Client, SplitsBatchByNode) {
   const std::vector<Args> commands = {{"GET", "{b}1"}, {"GET", "foo"}, {"SET", "{b}2", "x"}};
-  ClientHarness harness(get_policy("careful"), {{.kind = ProgramItem::Kind::batch, .commands = commands}});
+  ClientHarness harness(get_policy("careful"),
+                        {{.kind = ProgramItem::Kind::batch, .commands = commands}});
   EXPECT_EQ(harness.send_next(), (Sent{"A: GET {b}1", "A: SET {b}2 x"}));
   harness.deliver_reply(kV0);
   harness.deliver_error(kAskB);
@@ -346,8 +354,8 @@ TEST(Client, SplitsBatchByNode) {
 }
 
 TEST(Client, RetriesWholeTransaction) {
-  ClientHarness harness(get_policy("careful"),
-            {{.kind = ProgramItem::Kind::transaction, .commands = {{"SET", "{b}1", "x"}}}});
+  ClientHarness harness(get_policy("careful"), {{.kind = ProgramItem::Kind::transaction,
+                                                 .commands = {{"SET", "{b}1", "x"}}}});
   EXPECT_EQ(harness.send_next(), Sent{"A: MULTI"});
   harness.deliver_reply(Reply::ok());
   EXPECT_EQ(harness.send_next(), Sent{"A: SET {b}1 x"});

@@ -99,7 +99,8 @@ class HistoryRunner {
       if (below(8) < 3 && oracle_.pending.size() < options_.max_pending) {
         begin();
       } else if (!oracle_.pending.empty()) {
-        advance(std::next(oracle_.pending.begin(), below(static_cast<int>(oracle_.pending.size())))->first);
+        advance(std::next(oracle_.pending.begin(), below(static_cast<int>(oracle_.pending.size())))
+                    ->first);
       }
       if (testing::Test::HasFatalFailure()) return;
       const std::set<RegisterValue> possible_values = checker_.possible_values();
@@ -143,15 +144,18 @@ class HistoryRunner {
       observed = below(3) == 0 ? RegisterValue() : "v" + std::to_string(below(4));
     }
     results_.erase(id);
-    log_ += "; " + std::to_string(id) + (rejected ? " rejected" : " returned " + format_value(observed));
+    log_ += "; " + std::to_string(id) +
+            (rejected ? " rejected" : " returned " + format_value(observed));
     bool linearizable = true;
     if (options_.valid_only) {
       oracle_.pending.erase(id);
     } else {
       linearizable = rejected ? oracle_.reject(id) : oracle_.complete(id, observed);
     }
-    ASSERT_EQ(rejected ? checker_.reject(id) : checker_.complete(id, observed), linearizable) << log_;
-    ASSERT_EQ(checker_.has_invalid_read(), !linearizable && !rejected && op.kind == OpKind::read) << log_;
+    ASSERT_EQ(rejected ? checker_.reject(id) : checker_.complete(id, observed), linearizable)
+        << log_;
+    ASSERT_EQ(checker_.has_invalid_read(), !linearizable && !rejected && op.kind == OpKind::read)
+        << log_;
   }
 
   std::mt19937 random_;
@@ -170,17 +174,26 @@ void check_random_histories(const HistoryOptions& options) {
   }
 }
 
-TEST(RandomHistories, MatchBruteForceWithUniqueValues) { check_random_histories({.max_pending = 4}); }
+TEST(RandomHistories, MatchBruteForceWithUniqueValues) {
+  check_random_histories({.max_pending = 4});
+}
 
-TEST(RandomHistories, MatchBruteForceWithRepeatedValues) { check_random_histories({.values = 2, .max_pending = 4}); }
+TEST(RandomHistories, MatchBruteForceWithRepeatedValues) {
+  check_random_histories({.values = 2, .max_pending = 4});
+}
 
-TEST(RandomHistories, MatchBruteForceWithRemoves) { check_random_histories({.removes = true, .max_pending = 4}); }
+TEST(RandomHistories, MatchBruteForceWithRemoves) {
+  check_random_histories({.removes = true, .max_pending = 4});
+}
 
-TEST(RandomHistories, MatchBruteForceWithRepeatedValuesAndRemoves) { check_random_histories({.values = 3, .removes = true, .max_pending = 4}); }
+TEST(RandomHistories, MatchBruteForceWithRepeatedValuesAndRemoves) {
+  check_random_histories({.values = 3, .removes = true, .max_pending = 4});
+}
 
 // Beyond its mapping limit the checker may miss violations, but it must accept valid histories.
 TEST(RandomHistories, NoFalseViolationWithManyPendingOperations) {
-  check_random_histories({.events = 100, .values = 3, .removes = true, .max_pending = 20, .valid_only = true});
+  check_random_histories(
+      {.events = 100, .values = 3, .removes = true, .max_pending = 20, .valid_only = true});
 }
 
 }  // namespace

@@ -22,7 +22,8 @@ TEST(Conform, PassesMatchingTranscript) {
 }
 
 TEST(Conform, DetectsReplyMismatch) {
-  const Outcome outcome = check_text(edit_small_transcript("\"value\": \"OK\"", "\"value\": \"KO\""));
+  const Outcome outcome =
+      check_text(edit_small_transcript("\"value\": \"OK\"", "\"value\": \"KO\""));
   EXPECT_EQ(outcome.verdict, Verdict::differs);
   EXPECT_EQ(format_outcome(outcome),
             "differs          small.json  (redis-7.0)\n"
@@ -34,7 +35,8 @@ TEST(Conform, DetectsReplyMismatch) {
 }
 
 TEST(Conform, ReportsViewMismatchPerField) {
-  const Outcome outcome = check_text(edit_small_transcript("\"currentEpoch\": 2", "\"currentEpoch\": 3"));
+  const Outcome outcome =
+      check_text(edit_small_transcript("\"currentEpoch\": 2", "\"currentEpoch\": 3"));
   ASSERT_EQ(outcome.differences.size(), 1u);
   EXPECT_EQ(outcome.differences[0].step, 3u);
   EXPECT_EQ(outcome.differences[0].where, "B.currentEpoch");
@@ -46,7 +48,8 @@ TEST(Conform, DetectsMissingAndExtraFields) {
   const Outcome missing = check_text(edit_small_transcript("\"state\": \"ok\", ", ""));
   ASSERT_EQ(missing.differences.size(), 1u);
   EXPECT_TRUE(missing.differences[0].expected.is_null());
-  const Outcome extra = check_text(edit_small_transcript("\"keys\"", "\"unassigned\": \"7\", \"keys\""));
+  const Outcome extra =
+      check_text(edit_small_transcript("\"keys\"", "\"unassigned\": \"7\", \"keys\""));
   ASSERT_EQ(extra.differences.size(), 1u);
   EXPECT_TRUE(extra.differences[0].got.is_null());
 }
@@ -62,8 +65,8 @@ TEST(Conform, DetectsFinalViewMismatch) {
 }
 
 TEST(Conform, DetectsWaitTimeout) {
-  const Outcome outcome = check_text(
-      edit_small_transcript("{\"wait\": \"converged\"}", "{\"wait\": \"A is down\", \"timeout_s\": 5}"));
+  const Outcome outcome = check_text(edit_small_transcript(
+      "{\"wait\": \"converged\"}", "{\"wait\": \"A is down\", \"timeout_s\": 5}"));
   ASSERT_EQ(outcome.differences.size(), 1u);
   EXPECT_EQ(outcome.differences[0].step, 4u);
   EXPECT_EQ(outcome.differences[0].where, "wait");
@@ -73,10 +76,10 @@ TEST(Conform, DetectsWaitTimeout) {
 TEST(Conform, UsesRequestedDialect) {
   ConformOptions options;
   options.dialect = "redis-3.0";
-  const Transcript transcript =
-      parse_transcript(edit_small_transcript("[\"CLUSTER\", \"SETSLOT\", \"100\", \"IMPORTING\", \"@A\"]",
-                                  "[\"CLUSTER\", \"ADDSLOTSRANGE\", \"0\"]"),
-                       "small.json");
+  const Transcript transcript = parse_transcript(
+      edit_small_transcript("[\"CLUSTER\", \"SETSLOT\", \"100\", \"IMPORTING\", \"@A\"]",
+                            "[\"CLUSTER\", \"ADDSLOTSRANGE\", \"0\"]"),
+      "small.json");
   const Outcome outcome = check_transcript(transcript, options);
   ASSERT_FALSE(outcome.differences.empty());
   EXPECT_EQ(outcome.differences[0].got["value"],
@@ -86,9 +89,9 @@ TEST(Conform, UsesRequestedDialect) {
 }
 
 TEST(Conform, ReportsUnimplementedCommands) {
-  const std::string known_to_the_server =
-      edit_small_transcript("[\"CLUSTER\", \"MYID\"], \"reply\": {\"type\": \"bulk\", \"value\": \"@A\"}",
-                 "[\"FROBNICATE\", \"k\"], \"reply\": {\"type\": \"status\", \"value\": \"OK\"}");
+  const std::string known_to_the_server = edit_small_transcript(
+      "[\"CLUSTER\", \"MYID\"], \"reply\": {\"type\": \"bulk\", \"value\": \"@A\"}",
+      "[\"FROBNICATE\", \"k\"], \"reply\": {\"type\": \"status\", \"value\": \"OK\"}");
   const Outcome outcome = check_text(known_to_the_server);
   EXPECT_EQ(outcome.verdict, Verdict::not_run);
   EXPECT_EQ(outcome.unknown_commands, std::vector<std::string>{"FROBNICATE"});

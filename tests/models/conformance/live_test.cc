@@ -60,8 +60,8 @@ TEST(Live, ServersMatchSimulatedNodes) {
   ConformOptions options;
   options.live = kServer;
   // The recorded reply is deliberately wrong: a live run must use only the servers' replies.
-  const Transcript transcript =
-      parse_transcript(edit_small_transcript("\"value\": \"OK\"", "\"value\": \"KO\""), "small.json");
+  const Transcript transcript = parse_transcript(
+      edit_small_transcript("\"value\": \"OK\"", "\"value\": \"KO\""), "small.json");
   const Outcome outcome = check_transcript(transcript, options);
   EXPECT_EQ(outcome.verdict, Verdict::passed) << format_outcome(outcome);
 }

@@ -32,7 +32,8 @@ TEST(NameMap, NormalizesReplies) {
   EXPECT_EQ(names.normalize(std::string("MOVED 7 127.0.0.1:7600")), "MOVED 7 %A");
   EXPECT_EQ(names.normalize(kA + " 127.0.0.1:7600@17600 master"), "@A %A master");
   const Json reply = {{"type", "array"}, {"value", {{{"type", "bulk"}, {"value", kA}}}}};
-  EXPECT_EQ(names.normalize(reply).dump(), R"({"type":"array","value":[{"type":"bulk","value":"@A"}]})");
+  EXPECT_EQ(names.normalize(reply).dump(),
+            R"({"type":"array","value":[{"type":"bulk","value":"@A"}]})");
 }
 
 TEST(NameMap, TracksIdChangeAfterHardReset) {

@@ -129,7 +129,8 @@ TEST(ReplyEncoding, FollowsProtocolVersion) {
   EXPECT_EQ(encode_reply(text, 2), "$1\r\nx\r\n");
   EXPECT_EQ(encode_reply(text, 3), "=5\r\ntxt:x\r\n");
   EXPECT_EQ(encode_reply(Reply::nil().as(Reply::WireType::null_array), 2), "*-1\r\n");
-  EXPECT_EQ(encode_reply(Reply::array({Reply::integer(-1)}).as(Reply::WireType::push), 3), ">1\r\n:-1\r\n");
+  EXPECT_EQ(encode_reply(Reply::array({Reply::integer(-1)}).as(Reply::WireType::push), 3),
+            ">1\r\n:-1\r\n");
   EXPECT_EQ(encode_reply(Reply::error("ERR a\r\n+OK"), 2), "-ERR a  +OK\r\n");
 }
 

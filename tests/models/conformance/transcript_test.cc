@@ -47,8 +47,8 @@ TEST(TranscriptParser, ParsesAllSections) {
 TEST(TranscriptParser, ParsesWaitConditions) {
   using Kind = Condition::Kind;
   const auto wait = [](const std::string& text) {
-    const Transcript t =
-        parse_transcript(edit_small_transcript("\"wait\": \"converged\"", "\"wait\": \"" + text + "\""), "t");
+    const Transcript t = parse_transcript(
+        edit_small_transcript("\"wait\": \"converged\"", "\"wait\": \"" + text + "\""), "t");
     return std::get<WaitStep>(t.steps[3].action).condition;
   };
   EXPECT_EQ(wait("converged").kind, Kind::converged);
@@ -63,7 +63,8 @@ TEST(TranscriptParser, ParsesWaitConditions) {
 }
 
 TEST(TranscriptParser, RejectsMalformedDocuments) {
-  EXPECT_EQ(get_parse_error("{\n  \"name\": \"a\",\n  oops\n}").substr(0, 19), "t.json:3:3: a key m");
+  EXPECT_EQ(get_parse_error("{\n  \"name\": \"a\",\n  oops\n}").substr(0, 19),
+            "t.json:3:3: a key m");
   EXPECT_EQ(get_parse_error("").substr(0, 35), "t.json: a transcript: expected a ma");
   EXPECT_EQ(get_parse_error("{\n\"name\": \"a\",\n\"name\": \"b\"}"),
             "t.json:3:1: duplicate key 'name'; first defined on line 2");
@@ -78,23 +79,26 @@ TEST(TranscriptParser, RejectsUnknownKeysWithLocation) {
             "t.json:6:3: a transcript: unknown key 'wach");
   EXPECT_EQ(get_edit_error("\"epoch\": 1}", "\"epoch\": 1, \"port\": 2}").substr(0, 40),
             "t.json:8:118: a node: unknown key 'port'");
-  EXPECT_EQ(
-      get_edit_error("\"cmd\": [\"CLUSTER\", \"MYID\"]", "\"cmd\": [\"PING\"], \"x\": 1").substr(0, 36),
-      "t.json:13:34: a step: unknown key 'x");
+  EXPECT_EQ(get_edit_error("\"cmd\": [\"CLUSTER\", \"MYID\"]", "\"cmd\": [\"PING\"], \"x\": 1")
+                .substr(0, 36),
+            "t.json:13:34: a step: unknown key 'x");
   EXPECT_EQ(get_edit_error("\"failed\": {}", "\"broken\": {}").substr(0, 39),
             "t.json:15:173: 'B': unknown key 'broken");
 }
 
 TEST(TranscriptParser, RejectsInvalidNodes) {
   EXPECT_EQ(get_edit_error("\"name\": \"A\"", "\"name\": \"a\""),
-            "t.json:8:14: 'name': expected a capital letter and optional digits, such as A or B1, found 'a'");
-  EXPECT_EQ(get_edit_error("\"name\": \"B\"", "\"name\": \"A\""), "t.json:9:14: two nodes are named A");
+            "t.json:8:14: 'name': expected a capital letter and optional digits, such as A or B1, "
+            "found 'a'");
+  EXPECT_EQ(get_edit_error("\"name\": \"B\"", "\"name\": \"A\""),
+            "t.json:9:14: two nodes are named A");
   EXPECT_EQ(get_edit_error("aaaa\"", "aaax\"").substr(0, 61),
             "t.json:8:25: 'id': expected 40 lower-case hexadecimal digits,");
   EXPECT_EQ(get_edit_error("\"slots\": \"8192-16383\"", "\"slots\": \"8191-16383\""),
             "t.json:9:96: slot 8191 is already assigned to 'A'");
-  EXPECT_EQ(get_edit_error("\"slots\": \"0-8191\"", "\"slots\": \"0-16384\""),
-            "t.json:8:96: 'slots': expected slots from 0 to 16383, such as '0-99,101', found '0-16384'");
+  EXPECT_EQ(
+      get_edit_error("\"slots\": \"0-8191\"", "\"slots\": \"0-16384\""),
+      "t.json:8:96: 'slots': expected slots from 0 to 16383, such as '0-99,101', found '0-16384'");
   const std::string_view master = "\"role\": \"master\", \"slots\": \"0-8191\", \"epoch\": 1";
   EXPECT_EQ(get_edit_error(master, "\"role\": \"replica\", \"of\": \"C\""),
             "t.json:8:94: unknown node 'C'; expected 'A' or 'B'");
@@ -112,7 +116,8 @@ TEST(TranscriptParser, RejectsInvalidSteps) {
   EXPECT_EQ(get_edit_error("\"at\": \"B\"", "\"at\": \"C\""), "t.json:12:12: unknown node 'C'");
   EXPECT_EQ(get_edit_error(wait, "{\"kill\": \"C\"}"), "t.json:16:14: unknown node 'C'");
   EXPECT_EQ(get_edit_error(wait, "{\"restart\": \"A\"}"), "t.json:16:5: A is not down");
-  EXPECT_EQ(get_edit_error(wait, "{\"kill\": \"A\"}, {\"pause\": \"A\"}"), "t.json:16:20: A is down");
+  EXPECT_EQ(get_edit_error(wait, "{\"kill\": \"A\"}, {\"pause\": \"A\"}"),
+            "t.json:16:20: A is down");
   EXPECT_EQ(get_edit_error(wait, "{\"sleep\": 3}"),
             "t.json:16:6: a step: unknown key 'sleep'; expected 'cmd', 'wait', 'look', 'kill', "
             "'restart', 'pause' or 'resume'");
@@ -120,8 +125,9 @@ TEST(TranscriptParser, RejectsInvalidSteps) {
   for (int i = 0; i < 127; ++i) faults += ", {\"restart\": \"A\"}, {\"kill\": \"A\"}";
   EXPECT_EQ(get_edit_error(wait, faults).substr(0, 10), "t.json:16:");
   EXPECT_TRUE(get_edit_error(wait, faults).ends_with("more than 254 faults"));
-  EXPECT_EQ(get_edit_error("\"wait\": \"converged\"", "\"wait\": \"A sees 16384 at B\"").substr(0, 35),
-            "t.json:16:14: 'wait': expected 'con");
+  EXPECT_EQ(
+      get_edit_error("\"wait\": \"converged\"", "\"wait\": \"A sees 16384 at B\"").substr(0, 35),
+      "t.json:16:14: 'wait': expected 'con");
   EXPECT_EQ(get_edit_error("\"look\": [\"B\"]", "\"look\": [\"A\", \"B\"]"),
             "t.json:14:33: 'saw': key 'A' is missing");
   EXPECT_EQ(get_edit_error(", \"reply\": {\"type\": \"bulk\", \"value\": \"@A\"}", ""),
@@ -147,8 +153,8 @@ TEST(TranscriptParser, RejectsUnknownSettingsAndMissingViews) {
 
 // Replies may contain control characters, which scenarios reject.
 TEST(TranscriptParser, PreservesControlCharactersInReplies) {
-  const Transcript t =
-      parse_transcript(edit_small_transcript("\"value\": \"OK\"", "\"value\": \"a\\r\\n\\u0001\\\"b\""), "t");
+  const Transcript t = parse_transcript(
+      edit_small_transcript("\"value\": \"OK\"", "\"value\": \"a\\r\\n\\u0001\\\"b\""), "t");
   EXPECT_EQ(std::get<CommandStep>(t.steps[0].action).reply["value"], "a\r\n\x01\"b");
 }
 

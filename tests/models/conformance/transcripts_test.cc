@@ -14,7 +14,8 @@ namespace {
 
 namespace fs = std::filesystem;
 
-const std::string kTranscriptDirectory = std::string(SLOTLAB_SOURCE_DIR) + "/tests/data/transcripts";
+const std::string kTranscriptDirectory =
+    std::string(SLOTLAB_SOURCE_DIR) + "/tests/data/transcripts";
 
 std::vector<std::string> list_transcripts(const std::string& version) {
   std::vector<std::string> files;
@@ -40,28 +41,29 @@ TEST_P(Transcripts, SimulatedNodesMatchServers) {
       << format_outcome(outcome) << fmt::format("{}", fmt::join(outcome.unknown_commands, ", "));
 }
 
-INSTANTIATE_TEST_SUITE_P(Redis7_0_15, Transcripts, testing::ValuesIn(list_transcripts("transcripts")),
-                         test_name);
-INSTANTIATE_TEST_SUITE_P(Redis7_2_6, Transcripts, testing::ValuesIn(list_transcripts("redis-7.2.6")),
-                         test_name);
-INSTANTIATE_TEST_SUITE_P(Redis3_0_7, Transcripts, testing::ValuesIn(list_transcripts("redis-3.0.7")),
-                         test_name);
-INSTANTIATE_TEST_SUITE_P(Valkey8_0_1, Transcripts, testing::ValuesIn(list_transcripts("valkey-8.0.1")),
-                         test_name);
-INSTANTIATE_TEST_SUITE_P(Redis8_6_2, Transcripts, testing::ValuesIn(list_transcripts("redis-8.6.2")),
-                         test_name);
-INSTANTIATE_TEST_SUITE_P(Valkey9_1_0, Transcripts, testing::ValuesIn(list_transcripts("valkey-9.1.0")),
-                         test_name);
-INSTANTIATE_TEST_SUITE_P(Redis6_2_6, Transcripts, testing::ValuesIn(list_transcripts("redis-6.2.6")),
-                         test_name);
-INSTANTIATE_TEST_SUITE_P(Redis7_2_11, Transcripts, testing::ValuesIn(list_transcripts("redis-7.2.11")),
-                         test_name);
-INSTANTIATE_TEST_SUITE_P(Redis7_4_7, Transcripts, testing::ValuesIn(list_transcripts("redis-7.4.7")),
-                         test_name);
-INSTANTIATE_TEST_SUITE_P(Valkey9_0_3, Transcripts, testing::ValuesIn(list_transcripts("valkey-9.0.3")),
-                         test_name);
+INSTANTIATE_TEST_SUITE_P(Redis7_0_15, Transcripts,
+                         testing::ValuesIn(list_transcripts("transcripts")), test_name);
+INSTANTIATE_TEST_SUITE_P(Redis7_2_6, Transcripts,
+                         testing::ValuesIn(list_transcripts("redis-7.2.6")), test_name);
+INSTANTIATE_TEST_SUITE_P(Redis3_0_7, Transcripts,
+                         testing::ValuesIn(list_transcripts("redis-3.0.7")), test_name);
+INSTANTIATE_TEST_SUITE_P(Valkey8_0_1, Transcripts,
+                         testing::ValuesIn(list_transcripts("valkey-8.0.1")), test_name);
+INSTANTIATE_TEST_SUITE_P(Redis8_6_2, Transcripts,
+                         testing::ValuesIn(list_transcripts("redis-8.6.2")), test_name);
+INSTANTIATE_TEST_SUITE_P(Valkey9_1_0, Transcripts,
+                         testing::ValuesIn(list_transcripts("valkey-9.1.0")), test_name);
+INSTANTIATE_TEST_SUITE_P(Redis6_2_6, Transcripts,
+                         testing::ValuesIn(list_transcripts("redis-6.2.6")), test_name);
+INSTANTIATE_TEST_SUITE_P(Redis7_2_11, Transcripts,
+                         testing::ValuesIn(list_transcripts("redis-7.2.11")), test_name);
+INSTANTIATE_TEST_SUITE_P(Redis7_4_7, Transcripts,
+                         testing::ValuesIn(list_transcripts("redis-7.4.7")), test_name);
+INSTANTIATE_TEST_SUITE_P(Valkey9_0_3, Transcripts,
+                         testing::ValuesIn(list_transcripts("valkey-9.0.3")), test_name);
 // Regression tests for differences found by `slotlab conform --random`.
-INSTANTIATE_TEST_SUITE_P(Random, Transcripts, testing::ValuesIn(list_transcripts("drawn")), test_name);
+INSTANTIATE_TEST_SUITE_P(Random, Transcripts, testing::ValuesIn(list_transcripts("drawn")),
+                         test_name);
 
 TEST(TranscriptDirectories, HaveExpectedCountsAndServerVersions) {
   const std::map<std::string, std::pair<std::string, std::size_t>> directories = {

@@ -92,7 +92,8 @@ TEST(Expiry, EnablesAtMost256Timers) {
   Harness a(A);
   for (int i = 0; i < 300; ++i) a.state.expires[std::to_string(i)] = {.ttl_ms = 1};
   std::vector<sim::EnabledStep> steps;
-  for (const TimerHandler& handler : expiry_steps()) handler.append_enabled(a.state, *a.settings, steps);
+  for (const TimerHandler& handler : expiry_steps())
+    handler.append_enabled(a.state, *a.settings, steps);
   EXPECT_EQ(steps.size(), 256u);
 }
 
@@ -129,7 +130,7 @@ TEST(Migrate, UsesGivenTimeoutOrDefault) {
 class MigrateHarness : public Harness {
  public:
   explicit MigrateHarness(const std::string& dialect = "redis-7.0",
-                     const std::vector<std::string>& options = {})
+                          const std::vector<std::string>& options = {})
       : Harness(A, failover_options(dialect)) {
     run("SET " + keys[0] + " v PX 5000");
     run("SET " + keys[1] + " v PX 1");
@@ -154,7 +155,9 @@ class MigrateHarness : public Harness {
     protocol::ReplyMessage message;
     message.reply = reply;
     message.connection = state.memory.data_connection;
-    run_handler([&](Context& context) { find_handler(message).receive(context, {.actor = to_actor(B)}, message); });
+    run_handler([&](Context& context) {
+      find_handler(message).receive(context, {.actor = to_actor(B)}, message);
+    });
   }
   const std::string keys[3] = {kSlot7Key, "{" + kSlot7Key + "}2", "{" + kSlot7Key + "}3"};
 };
@@ -388,12 +391,12 @@ TEST(Channels, MatchesByNameOrPattern) {
     Harness a(A), b(B);
     std::uint8_t client = 101;
     for (const Args& args : {Args{"SUBSCRIBE", "notices"}, Args{"PSUBSCRIBE", "n*"},
-                               Args{"PSUBSCRIBE", "o*"}, Args{"SSUBSCRIBE", "2"}}) {
+                             Args{"PSUBSCRIBE", "o*"}, Args{"SSUBSCRIBE", "2"}}) {
       Connection& connection =
           b.state.memory.connections[{.actor = sim::ActorId{client++}, .connection = 9}];
       const auto kind = args[0] == "SUBSCRIBE"    ? Subscription::Kind::channel
                         : args[0] == "PSUBSCRIBE" ? Subscription::Kind::pattern
-                                                   : Subscription::Kind::sharded;
+                                                  : Subscription::Kind::sharded;
       connection.subscriptions.insert({.kind = kind, .name = args[1]});
     }
     a.run(publish);
@@ -413,7 +416,8 @@ TEST(Channels, MatchesByNameOrPattern) {
     }
     return text;
   };
-  EXPECT_EQ(deliveries("PUBLISH notices hi"), "101: message notices hi; 102: pmessage n* notices hi; ");
+  EXPECT_EQ(deliveries("PUBLISH notices hi"),
+            "101: message notices hi; 102: pmessage n* notices hi; ");
   EXPECT_EQ(deliveries("PUBLISH 2 hi"), "");  // shard channels are a separate namespace
 }
 
@@ -459,7 +463,9 @@ TEST(Clients, DisconnectDropsBlockedCommands) {
   a.state.memory.connections[a.state.memory.waiting.front().caller].readonly = true;
   protocol::ConnectionClosed disconnect;
   disconnect.connection = 1;
-  a.run_handler([&](Context& context) { find_handler(disconnect).receive(context, {.actor = sim::ActorId{100}}, disconnect); });
+  a.run_handler([&](Context& context) {
+    find_handler(disconnect).receive(context, {.actor = sim::ActorId{100}}, disconnect);
+  });
   ASSERT_EQ(a.state.memory.waiting.size(), 1u);
   EXPECT_EQ(a.state.memory.waiting.front().caller.connection, 2u);
   EXPECT_TRUE(a.state.memory.connections.empty());

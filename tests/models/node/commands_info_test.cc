@@ -9,16 +9,16 @@ namespace {
 using protocol::Reply;
 
 Reply make_slots_entry(NodeId node, std::int64_t port) {
-  return Reply::array(
-      {Reply::bulk("127.0.0.1"), Reply::integer(port), Reply::bulk(hex_id(node)), Reply::array({})});
+  return Reply::array({Reply::bulk("127.0.0.1"), Reply::integer(port), Reply::bulk(hex_id(node)),
+                       Reply::array({})});
 }
 
 TEST(Slots, ListsRangesWithOwnerAndReplicas) {
   Harness a(A);
   const Reply slots = a.run("CLUSTER SLOTS");
   ASSERT_EQ(slots.items.size(), 5u);
-  EXPECT_EQ(slots.items[0], Reply::array({Reply::integer(1), Reply::integer(1), make_slots_entry(A, 7001),
-                                          make_slots_entry(A1, 7004)}));
+  EXPECT_EQ(slots.items[0], Reply::array({Reply::integer(1), Reply::integer(1),
+                                          make_slots_entry(A, 7001), make_slots_entry(A1, 7004)}));
   EXPECT_EQ(slots.items[3].items[0], Reply::integer(7));
   a.config().owner[kAnchorB] = A;
   a.config().owner[kSlot7] = kNoNode;

@@ -29,7 +29,8 @@ TEST(Dispatch, ChecksSubcommandArity) {
 TEST(Dispatch, RejectsUnknownCommands) {
   Harness a(A);
   EXPECT_EQ(a.run_text("CLUSTER Bogus 1"), "ERR unknown subcommand 'Bogus'. Try CLUSTER HELP.");
-  EXPECT_EQ(a.run_text("CLUSTER MYSHARDID"), "ERR unknown subcommand 'MYSHARDID'. Try CLUSTER HELP.");
+  EXPECT_EQ(a.run_text("CLUSTER MYSHARDID"),
+            "ERR unknown subcommand 'MYSHARDID'. Try CLUSTER HELP.");
   EXPECT_EQ(a.run_text("CLUSTER RESET HARD now"),
             "ERR unknown subcommand 'RESET'. Try CLUSTER HELP.");
   EXPECT_EQ(a.run_text("FOO bar 1"),
@@ -86,7 +87,8 @@ TEST(Replicate, MatchesServerErrors) {
   Harness c(C);
   EXPECT_EQ(c.run_text("CLUSTER REPLICATE D"), "ERR Unknown node " + hex_id(D));
   EXPECT_EQ(c.run_text("CLUSTER REPLICATE C"), "ERR Can't replicate myself");
-  EXPECT_EQ(c.run_text("CLUSTER REPLICATE B1"), "ERR I can only replicate a master, not a replica.");
+  EXPECT_EQ(c.run_text("CLUSTER REPLICATE B1"),
+            "ERR I can only replicate a master, not a replica.");
   EXPECT_EQ(c.run_text("CLUSTER REPLICATE A"),
             "ERR To set a master the node must be empty and without assigned slots.");
   c.config().owner.replace(C, A);
@@ -94,7 +96,8 @@ TEST(Replicate, MatchesServerErrors) {
   EXPECT_EQ(c.run_text("CLUSTER REPLICATE A"),
             "ERR To set a master the node must be empty and without assigned slots.");
   Harness redis30(C, failover_options("redis-3.0"));
-  EXPECT_EQ(redis30.run_text("CLUSTER REPLICATE B1"), "ERR I can only replicate a master, not a slave.");
+  EXPECT_EQ(redis30.run_text("CLUSTER REPLICATE B1"),
+            "ERR I can only replicate a master, not a slave.");
 }
 
 TEST(Replicate, SwitchesReplicaToAnotherMaster) {
@@ -182,7 +185,8 @@ TEST(Meet, MatchesServerErrorsPerVersion) {
   EXPECT_EQ(a.run_text("CLUSTER MEET 127.0.0.x 7001"),
             "ERR Invalid node address specified: 127.0.0.x:7001");
   EXPECT_EQ(a.run_text("CLUSTER MEET a:zz 7001"), "ERR Invalid node address specified: a:zz:7001");
-  EXPECT_EQ(a.run_text("CLUSTER MEET 1.2.3 7001"), "ERR Invalid node address specified: 1.2.3:7001");
+  EXPECT_EQ(a.run_text("CLUSTER MEET 1.2.3 7001"),
+            "ERR Invalid node address specified: 1.2.3:7001");
   EXPECT_EQ(a.run_text("CLUSTER MEET ::1 7001").find("Invalid node address"), std::string::npos);
   EXPECT_EQ(a.run_text("CLUSTER MEET nowhere 7001"),
             "ERR Invalid node address specified: nowhere:7001");

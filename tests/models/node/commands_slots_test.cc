@@ -39,8 +39,8 @@ TEST(Addslots, ValidatesSlotBySlotInRedis30) {
   for (const std::string dialect : {"redis-3.0", "redis-7.0"}) {
     Harness a(A, failover_options(dialect));
     EXPECT_EQ(a.run_text("CLUSTER ADDSLOTS 7 x"), dialect == "redis-3.0"
-                                                    ? "ERR Slot 7 is already busy"
-                                                    : "ERR Invalid or out of range slot");
+                                                      ? "ERR Slot 7 is already busy"
+                                                      : "ERR Invalid or out of range slot");
   }
 }
 
@@ -92,7 +92,8 @@ TEST(Flushslots, RequiresEmptyDatabaseAndKeepsOpenSlots) {
   Harness a(A);
   ASSERT_EQ(a.setslot("7 MIGRATING B").text, "OK");
   a.put_key(kAnchorA);
-  EXPECT_EQ(a.run_text("CLUSTER FLUSHSLOTS"), "ERR DB must be empty to perform CLUSTER FLUSHSLOTS.");
+  EXPECT_EQ(a.run_text("CLUSTER FLUSHSLOTS"),
+            "ERR DB must be empty to perform CLUSTER FLUSHSLOTS.");
   a.state.keys[kAnchorA].clear();
   EXPECT_EQ(a.run_text("CLUSTER FLUSHSLOTS"), "OK");
   EXPECT_EQ(a.owner(kSlot7), kNoNode);
@@ -158,7 +159,8 @@ TEST(Bumpepoch, BumpsUnlessEpochIsGreatest) {
 
 TEST(SetConfigEpoch, RequiresFreshIsolatedNode) {
   Harness a(A);
-  EXPECT_EQ(a.run_text("CLUSTER SET-CONFIG-EPOCH x"), "ERR value is not an integer or out of range");
+  EXPECT_EQ(a.run_text("CLUSTER SET-CONFIG-EPOCH x"),
+            "ERR value is not an integer or out of range");
   EXPECT_EQ(a.run_text("CLUSTER SET-CONFIG-EPOCH -9"), "ERR Invalid config epoch specified: -9");
   EXPECT_EQ(a.run_text("CLUSTER SET-CONFIG-EPOCH 9"),
             "ERR The user can assign a config epoch only when the node does not know any other "

@@ -260,7 +260,8 @@ TEST(ManualFailover, RepliesOnRequestConnection) {
     ASSERT_EQ(a.effects.outputs.size(), 1u);
     EXPECT_EQ(a.effects.outputs[0].stream, streams == 1 ? protocol::kOutbound : protocol::kReplies);
     EXPECT_EQ(a.sent_to(A1).front().header.type, PacketType::ping);
-    EXPECT_EQ(a.effects.rearmed, std::vector<sim::StepCode>{make_step(StepKind::manual_failover_timeout)});
+    EXPECT_EQ(a.effects.rearmed,
+              std::vector<sim::StepCode>{make_step(StepKind::manual_failover_timeout)});
   }
 }
 

@@ -16,7 +16,8 @@ constexpr std::uint64_t kSeeds = 3;
 // A client that sends one command to one node after 2 s.
 class OneShotClient final : public sim::Actor {
  public:
-  OneShotClient(NodeId target, std::vector<std::string> args) : target_(target), args_(std::move(args)) {}
+  OneShotClient(NodeId target, std::vector<std::string> args)
+      : target_(target), args_(std::move(args)) {}
   std::unique_ptr<Actor> clone() const override { return std::make_unique<OneShotClient>(*this); }
   void encode(sim::Encoder& out) const override { sim::encode(out, std::tie(done_, last_reply)); }
   void enabled_steps(std::vector<sim::EnabledStep>& out) const override {
@@ -34,7 +35,9 @@ class OneShotClient final : public sim::Actor {
   void receive(sim::ActorId, std::uint8_t, const sim::Message& message, sim::Effects&) override {
     last_reply = dynamic_cast<const protocol::ReplyMessage&>(message).reply.text;
   }
-  sim::EventLabel describe_step(sim::StepCode) const override { return {.description = args_.back()}; }
+  sim::EventLabel describe_step(sim::StepCode) const override {
+    return {.description = args_.back()};
+  }
 
   std::string last_reply;
 
@@ -48,7 +51,7 @@ struct ClusterOptions {
   std::string dialect = "redis-7.0";
   std::vector<NodeId> crashes;  // nodes that may crash, once each
   bool restarts = false;
-  NodeId target = A1;  // the node that receives `command`
+  NodeId target = A1;                // the node that receives `command`
   std::vector<std::string> command;  // empty for no command
 };
 
@@ -161,7 +164,8 @@ TEST_P(FailoverInEachDialect, DoesNotPromoteWithoutMajority) {
   for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
     sim::World world = make_world({.dialect = GetParam(), .crashes = {A, C}, .command = {}});
     sim::TimedOptions options = make_timed_options(seed, 60);
-    options.plan = {after_one_second("A crashes permanently"), after_one_second("C crashes permanently")};
+    options.plan = {after_one_second("A crashes permanently"),
+                    after_one_second("C crashes permanently")};
     const sim::RunResult result = run_timed(world, options);
     ASSERT_TRUE(result.skipped.empty());
     EXPECT_TRUE(get_record(world, A1, A1).replica) << "seed " << seed;
@@ -176,12 +180,14 @@ TEST_P(FailoverInEachDialect, ManualFailoverSwapsRolesAndUsesOneEpoch) {
     sim::World world =
         make_world({.dialect = GetParam(), .crashes = {}, .command = {"CLUSTER", "FAILOVER"}});
     run_timed(world, make_timed_options(seed, 30));
-    EXPECT_EQ(dynamic_cast<const OneShotClient&>(world.actor(sim::ActorId{kNodes})).last_reply, "OK");
+    EXPECT_EQ(dynamic_cast<const OneShotClient&>(world.actor(sim::ActorId{kNodes})).last_reply,
+              "OK");
     for (const NodeId observer : {A, B, C, A1}) {
       EXPECT_EQ(get_record(world, observer, A).master, A1) << "seed " << seed;
       EXPECT_EQ(get_record(world, observer, A1).config_epoch, 4u) << "seed " << seed;
       EXPECT_EQ(get_node(world, observer).state().config.owner[kAnchorA], A1) << "seed " << seed;
-      EXPECT_EQ(get_node(world, observer).state().memory.manual, ManualFailover{}) << "seed " << seed;
+      EXPECT_EQ(get_node(world, observer).state().memory.manual, ManualFailover{})
+          << "seed " << seed;
     }
   }
 }
@@ -189,9 +195,9 @@ TEST_P(FailoverInEachDialect, ManualFailoverSwapsRolesAndUsesOneEpoch) {
 TEST_P(FailoverInEachDialect, OneMeetIntroducesNodeToWholeCluster) {
   for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
     sim::World world = make_world({.dialect = GetParam(),
-                                .crashes = {},
-                                .target = A,
-                                .command = {"CLUSTER", "MEET", "127.0.0.1", "7006"}});
+                                   .crashes = {},
+                                   .target = A,
+                                   .command = {"CLUSTER", "MEET", "127.0.0.1", "7006"}});
     run_timed(world, make_timed_options(seed, 30));
     for (const NodeId observer : {A, B, C, A1, B1, D}) {
       const NodeState& state = get_node(world, observer).state();
@@ -215,7 +221,8 @@ TEST_P(FailoverInEachDialect, ResetReplicaBecomesEmptyMaster) {
   for (const NodeId observer : {A, B, C, B1}) {
     EXPECT_FALSE(get_record(world, observer, A1).replica);
     // Redis keeps the master's config epoch that the replica advertised in its headers.
-    EXPECT_EQ(get_record(world, observer, A1).config_epoch, GetParam().starts_with("valkey") ? 0u : 1u);
+    EXPECT_EQ(get_record(world, observer, A1).config_epoch,
+              GetParam().starts_with("valkey") ? 0u : 1u);
   }
 }
 

@@ -15,12 +15,14 @@ namespace {
 using protocol::PacketType;
 
 void deliver_gossip(Harness& harness, NodeId sender, protocol::GossipEntry entry,
-                  PacketType type = PacketType::heartbeat) {
+                    PacketType type = PacketType::heartbeat) {
   protocol::Packet packet = with_type(harness.heartbeat_from(sender), type);
   packet.gossip = {entry};
   harness.run_handler([&](Context& context) { process_gossip(context, sender, packet); });
 }
-void time_out_peer(Harness& harness, NodeId node) { harness.take(make_step(StepKind::suspect, node)); }
+void time_out_peer(Harness& harness, NodeId node) {
+  harness.take(make_step(StepKind::suspect, node));
+}
 
 TEST(ClusterHealth, CountsOnlyOwnersThatAreMasters) {
   Harness a(A);
@@ -243,7 +245,8 @@ TEST(ReplicaMigration, TakesReplicaFromMasterWithMostReplicas) {
   b1.state.memory.peers[C].migrate_target = true;
   // A1 has the smallest id, but A would be left without a replica.
   EXPECT_EQ(replica_migration_targets(b1.state, *b1.settings), std::vector<NodeId>{C});
-  for (const NodeId replica : {B1, D}) b1.record(replica).master = kNoNode;  // their master is unknown
+  for (const NodeId replica : {B1, D})
+    b1.record(replica).master = kNoNode;  // their master is unknown
   EXPECT_TRUE(replica_migration_targets(b1.state, *b1.settings).empty());
   for (const NodeId replica : {B1, D}) b1.record(replica).master = B;
   auto changed = std::make_shared<NodeSettings>(*b1.settings);

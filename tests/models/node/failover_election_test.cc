@@ -25,7 +25,8 @@ protocol::Packet make_vote(Harness& harness, NodeId voter) {
   return packet;
 }
 
-constexpr sim::StepCode kElectionExpires = make_step(StepKind::election_timeout, std::uint32_t{0}, 0);
+constexpr sim::StepCode kElectionExpires =
+    make_step(StepKind::election_timeout, std::uint32_t{0}, 0);
 constexpr sim::StepCode kRetryAllowed = make_step(StepKind::election_timeout, std::uint32_t{0}, 1);
 
 TEST(Election, StartsWhenMasterFails) {
@@ -81,7 +82,9 @@ TEST(Election, DoesNotClaimMigratedSlot) {
 
 TEST(Election, RecordsReasonWhenNotStarted) {
   Harness a(A);
-  const auto step = [](Harness& harness) { harness.run_handler([](Context& c) { election_step(c); }); };
+  const auto step = [](Harness& harness) {
+    harness.run_handler([](Context& c) { election_step(c); });
+  };
   step(a);
   EXPECT_TRUE(a.has_note("no election: this node is a master"));
   Harness a1(A1);

@@ -31,7 +31,8 @@ TEST(FailoverCommand, RestartsTimeoutWhenRepeated) {
   Harness a1(A1);
   a1.run("CLUSTER FAILOVER");
   a1.run("CLUSTER FAILOVER");
-  EXPECT_EQ(a1.effects.rearmed, std::vector<sim::StepCode>{make_step(StepKind::manual_failover_timeout)});
+  EXPECT_EQ(a1.effects.rearmed,
+            std::vector<sim::StepCode>{make_step(StepKind::manual_failover_timeout)});
 }
 
 TEST(FailoverCommand, MatchesServerErrors) {
@@ -39,7 +40,8 @@ TEST(FailoverCommand, MatchesServerErrors) {
   EXPECT_EQ(a.run_text("CLUSTER FAILOVER"), "ERR You should send CLUSTER FAILOVER to a replica");
   EXPECT_EQ(a.run_text("CLUSTER FAILOVER BOGUS"), "ERR syntax error");
   Harness redis30(A, failover_options("redis-3.0"));
-  EXPECT_EQ(redis30.run_text("CLUSTER FAILOVER"), "ERR You should send CLUSTER FAILOVER to a slave");
+  EXPECT_EQ(redis30.run_text("CLUSTER FAILOVER"),
+            "ERR You should send CLUSTER FAILOVER to a slave");
   Harness a1(A1);
   a1.run_handler([](Context& context) { suspect(context, A); });
   EXPECT_EQ(a1.run_text("CLUSTER FAILOVER"),
@@ -194,7 +196,8 @@ TEST(Pause, EndsWhenReplicaAborts) {
   Harness a(A);
   a.receive(mfstart);
   EXPECT_TRUE(writes_are_paused(a.state));
-  EXPECT_EQ(a.find_step(make_step(StepKind::manual_failover_timeout))->guard, sim::Guard::unreachable);
+  EXPECT_EQ(a.find_step(make_step(StepKind::manual_failover_timeout))->guard,
+            sim::Guard::unreachable);
   a.receive(a1.sent_to(A).front());
   EXPECT_FALSE(writes_are_paused(a.state));
 }

@@ -31,7 +31,8 @@ inline TestOptions failover_options(std::string dialect = "redis-7.0") {
 
 class Harness : public TestNode {
  public:
-  explicit Harness(NodeId me, const TestOptions& options = failover_options(), bool timed_guards = false)
+  explicit Harness(NodeId me, const TestOptions& options = failover_options(),
+                   bool timed_guards = false)
       : TestNode(me, options) {
     auto changed = std::make_shared<NodeSettings>(*settings);
     changed->timed_guards = timed_guards;
@@ -68,7 +69,8 @@ class Harness : public TestNode {
 
   std::vector<sim::EnabledStep> enabled_steps() const {
     std::vector<sim::EnabledStep> out;
-    for (const TimerHandler& handler : failover_steps()) handler.append_enabled(state, *settings, out);
+    for (const TimerHandler& handler : failover_steps())
+      handler.append_enabled(state, *settings, out);
     return out;
   }
   const sim::EnabledStep* find_step(sim::StepCode code) const {

@@ -87,12 +87,16 @@ TEST(Gossip, MergedHeartbeatListsAllNodesWhenNodesCanJoin) {
 
 TEST(Gossip, PingOmitsReceiverHandshakeAndNoaddrNodes) {
   TestNode a(A, {.replicas = true, .heartbeats = Heartbeats::ping_pong});
-  EXPECT_EQ(gossiped_nodes(make_test_packet(a, PacketType::ping, B)), (std::vector<NodeId>{C, A1, B1}));
-  EXPECT_EQ(gossiped_nodes(make_test_packet(a, PacketType::ping, A1)), (std::vector<NodeId>{B, C, B1}));
+  EXPECT_EQ(gossiped_nodes(make_test_packet(a, PacketType::ping, B)),
+            (std::vector<NodeId>{C, A1, B1}));
+  EXPECT_EQ(gossiped_nodes(make_test_packet(a, PacketType::ping, A1)),
+            (std::vector<NodeId>{B, C, B1}));
   a.config().nodes[D].handshake = true;
-  EXPECT_EQ(gossiped_nodes(make_test_packet(a, PacketType::ping, B1)), (std::vector<NodeId>{B, C, A1}));
+  EXPECT_EQ(gossiped_nodes(make_test_packet(a, PacketType::ping, B1)),
+            (std::vector<NodeId>{B, C, A1}));
   a.record(C).no_addr = true;
-  EXPECT_EQ(gossiped_nodes(make_test_packet(a, PacketType::ping, B)), (std::vector<NodeId>{A1, B1}));
+  EXPECT_EQ(gossiped_nodes(make_test_packet(a, PacketType::ping, B)),
+            (std::vector<NodeId>{A1, B1}));
 }
 
 TEST(Gossip, IsOnlyInHeartbeats) {

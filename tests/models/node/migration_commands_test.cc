@@ -39,7 +39,8 @@ TEST(MigrationCommands, ReportsServerStateNames) {
   };
   for (const Row& row : valkey) expect_names(AtomicMigration::by_source, row);
   for (const Row& row : redis) expect_names(AtomicMigration::by_target, row);
-  EXPECT_EQ(state_name(AtomicMigration::by_target, {.id = kJob, .phase = JobPhase::pending, .attempt = 1}),
+  EXPECT_EQ(state_name(AtomicMigration::by_target,
+                       {.id = kJob, .phase = JobPhase::pending, .attempt = 1}),
             "send-syncslots");
 }
 
@@ -47,7 +48,8 @@ TEST(MigrationCommands, ReportsServerStateNames) {
 TEST(MigrationCommands, SelectsOneTaskOrAllInRedis) {
   MigrationHarness b(B, "redis-8");
   b.set_phase(JobPhase::streaming);
-  const std::string id = protocol::format_job_id(kJob), other = protocol::format_job_id({.initiator = C});
+  const std::string id = protocol::format_job_id(kJob),
+                    other = protocol::format_job_id({.initiator = C});
   EXPECT_TRUE(b.run("CLUSTER MIGRATION STATUS ID " + other).items.empty());
   EXPECT_EQ(b.run("CLUSTER MIGRATION STATUS ID " + id).items.size(), 1u);
   EXPECT_EQ(b.run("CLUSTER MIGRATION CANCEL ID " + other), protocol::Reply::integer(0));

@@ -21,7 +21,8 @@ class MigrationHarness : public Harness {
   MigrationHarness(NodeId me, const std::string& dialect, bool timed = false)
       : Harness(me, failover_options(dialect), timed) {
     edit_settings([&](NodeSettings& changed) {
-      changed.migrations = dialect == "valkey-9" ? AtomicMigration::by_source : AtomicMigration::by_target;
+      changed.migrations =
+          dialect == "valkey-9" ? AtomicMigration::by_source : AtomicMigration::by_target;
       changed.keep_finished_jobs = true;
     });
   }
@@ -32,7 +33,8 @@ class MigrationHarness : public Harness {
   }
   // Replaces the job list with one job in `phase` and returns that job.
   Job& set_phase(JobPhase phase) {
-    Job job{.id = kJob, .is_import = state.config.me == B, .source = A, .target = B, .phase = phase};
+    Job job{
+        .id = kJob, .is_import = state.config.me == B, .source = A, .target = B, .phase = phase};
     job.slots.add(kSlot7);
     job.attempt = 1;
     state.jobs.list = {job};
@@ -40,7 +42,7 @@ class MigrationHarness : public Harness {
   }
   Job& job() { return state.jobs.list.front(); }
   void receive_job_message(JobMessage::Kind kind, NodeId from,
-                    const std::function<void(JobMessage&)>& edit = {}) {
+                           const std::function<void(JobMessage&)>& edit = {}) {
     JobMessage message;
     message.kind = kind;
     message.job = kJob;

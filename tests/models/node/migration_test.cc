@@ -17,8 +17,7 @@ std::string disconnect_timer(const std::string& peer) {
   return "loses the connection for the migration of 7: 2 to 10 ms, " + peer + " dead";
 }
 std::string idle_timer(const std::string& peer) {
-  return "connection for the migration of 7 times out: 60000 to 61000 ms, " + peer +
-         " partitioned";
+  return "connection for the migration of 7 times out: 60000 to 61000 ms, " + peer + " partitioned";
 }
 
 TEST(MigrationTimers, SourceTimersPerPhase) {
@@ -30,8 +29,8 @@ TEST(MigrationTimers, SourceTimersPerPhase) {
   a.state.jobs.debug_flags.prevent_pause = true;
   EXPECT_EQ(a.timers(), (Lines{disconnect_timer("B"), idle_timer("B")}));
   a.set_phase(JobPhase::paused);
-  EXPECT_EQ(a.timers(),
-            (Lines{kPauseTimer + "10000 to 10100 ms, B unreachable", disconnect_timer("B"), idle_timer("B")}));
+  EXPECT_EQ(a.timers(), (Lines{kPauseTimer + "10000 to 10100 ms, B unreachable",
+                               disconnect_timer("B"), idle_timer("B")}));
   a.set_phase(JobPhase::granted);
   EXPECT_EQ(a.timers(), Lines{kPauseTimer + "10000 to 10100 ms, B unreachable"});
   a.job().target_disconnected = true;
@@ -208,7 +207,8 @@ TEST(Migration, FailsWhenPeerRestarts) {
 
 // If the slot changes owner during a migration, the new owner determines the outcome.
 TEST(Migration, OutcomeDependsOnSlotOwner) {
-  const auto resulting_phase = [](NodeId me, const std::string& dialect, JobPhase phase, NodeId owner) {
+  const auto resulting_phase = [](NodeId me, const std::string& dialect, JobPhase phase,
+                                  NodeId owner) {
     MigrationHarness node(me, dialect);
     node.set_phase(phase);
     node.config().owner[kSlot7] = owner;
@@ -263,14 +263,17 @@ TEST(Migration, TargetRejectsWhenPreconditionFails) {
        "Slot migration can only be used on primary nodes."},
       {[](MigrationHarness& b) { b.config().importing_from[kSlot8] = C; },
        "Slots are being manually imported"},
-      {[](MigrationHarness& b) { b.config().migrating_to[kAnchorB] = C; }, "Slots are being manually migrated"},
-      {[](MigrationHarness& b) { b.config().nodes.erase(A); }, "Target node does not know the source node"},
+      {[](MigrationHarness& b) { b.config().migrating_to[kAnchorB] = C; },
+       "Slots are being manually migrated"},
+      {[](MigrationHarness& b) { b.config().nodes.erase(A); },
+       "Target node does not know the source node"},
       {[](MigrationHarness& b) { b.config().owner[kSlot7] = C; },
        "Target node does not agree about current slot ownership"}};
   for (const auto& [change, reason] : cases) {
     MigrationHarness b(B, "valkey-9");
     change(b);
-    b.receive_job_message(Kind::snapshot, A, [](JobMessage& message) { message.slots.add(kSlot7); });
+    b.receive_job_message(Kind::snapshot, A,
+                          [](JobMessage& message) { message.slots.add(kSlot7); });
     ASSERT_EQ(b.sent_kinds(A), std::vector{Kind::reject}) << reason;
     const auto& refusal = dynamic_cast<const JobMessage&>(*b.effects.outputs.front().message);
     EXPECT_EQ(refusal.text, "-ERR " + reason);
@@ -286,7 +289,9 @@ TEST(Migration, ReplicaTracksEachJobSeparately) {
     message.job = {.initiator = A, .number = number};
     message.imports = true;
     message.phase = static_cast<std::uint8_t>(phase);
-    b1.run_handler([&](Context& context) { find_handler(message).receive(context, {.actor = to_actor(B)}, message); });
+    b1.run_handler([&](Context& context) {
+      find_handler(message).receive(context, {.actor = to_actor(B)}, message);
+    });
   };
   replicate(1, JobPhase::replicated);
   replicate(2, JobPhase::replicated);
@@ -364,7 +369,8 @@ TEST(Migration, DoesNotStartIfTargetHasKeys) {
   for (const bool with_keys : {false, true}) {
     MigrationHarness b(B, "valkey-9");
     if (with_keys) b.put_key(kSlot7);
-    b.receive_job_message(Kind::snapshot, A, [](JobMessage& message) { message.slots.add(kSlot7); });
+    b.receive_job_message(Kind::snapshot, A,
+                          [](JobMessage& message) { message.slots.add(kSlot7); });
     EXPECT_EQ(b.sent_kinds(A), std::vector{with_keys ? Kind::close : Kind::ready});
   }
 }
@@ -387,8 +393,10 @@ TEST(Migration, SourceRejectsIfBusyOrNotOwner) {
   EXPECT_EQ(replies_after(with_job(JobPhase::streaming, 1)), std::vector{Kind::snapshot});
   EXPECT_EQ(replies_after(with_job(JobPhase::streaming, 2)), std::vector{Kind::reject});
   EXPECT_EQ(replies_after(with_job(JobPhase::pending, 2)), std::vector{Kind::reject});
-  EXPECT_EQ(replies_after([](MigrationHarness& a) { a.myself().replica = true; }), std::vector{Kind::reject});
-  EXPECT_EQ(replies_after([](MigrationHarness& a) { a.config().owner[kSlot7] = C; }), std::vector{Kind::reject});
+  EXPECT_EQ(replies_after([](MigrationHarness& a) { a.myself().replica = true; }),
+            std::vector{Kind::reject});
+  EXPECT_EQ(replies_after([](MigrationHarness& a) { a.config().owner[kSlot7] = C; }),
+            std::vector{Kind::reject});
 }
 
 TEST(Import, StartsOnlyIfAnotherMasterOwnsAllSlots) {

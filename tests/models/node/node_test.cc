@@ -41,7 +41,9 @@ bool has_fact(const Node& node, const std::string& line) {
 // A client that sends queued commands and keeps the last reply.
 class ScriptedClient final : public sim::Actor {
  public:
-  std::unique_ptr<sim::Actor> clone() const override { return std::make_unique<ScriptedClient>(*this); }
+  std::unique_ptr<sim::Actor> clone() const override {
+    return std::make_unique<ScriptedClient>(*this);
+  }
   void encode(sim::Encoder& out) const override { out.bytes(last); }
   void enabled_steps(std::vector<sim::EnabledStep>& out) const override {
     if (!queue.empty()) out.push_back({.code = 0});
@@ -56,7 +58,9 @@ class ScriptedClient final : public sim::Actor {
   void receive(sim::ActorId, std::uint8_t, const sim::Message& message, sim::Effects&) override {
     last = protocol::text(dynamic_cast<const protocol::ReplyMessage&>(message).reply);
   }
-  void on_call_failed(sim::ActorId, const sim::Message&, sim::Effects&) override { last = "no reply"; }
+  void on_call_failed(sim::ActorId, const sim::Message&, sim::Effects&) override {
+    last = "no reply";
+  }
   sim::EventLabel describe_step(sim::StepCode) const override { return {.description = "sends"}; }
 
   std::vector<std::pair<sim::ActorId, std::vector<std::string>>> queue;
@@ -81,8 +85,7 @@ class Cluster {
     }
     const std::size_t count = initial.nodes.size();
     auto caller = std::make_shared<ScriptedClient>();
-    for (const auto& [to, args] : script)
-      caller->queue.emplace_back(to_actor(to), with_ids(args));
+    for (const auto& [to, args] : script) caller->queue.emplace_back(to_actor(to), with_ids(args));
     caller_ = sim::ActorId{static_cast<std::uint8_t>(count)};
     spec.names.push_back("caller");
     spec.actors.push_back(caller);
@@ -115,12 +118,15 @@ class Cluster {
     world_->actor(to_actor(at)).enabled_steps(enabled_steps);
     std::vector<sim::Duration> delays;
     for (const sim::EnabledStep& enabled : enabled_steps) {
-      const bool possible = world_->system().permits_step(world_->environment(), to_actor(at), enabled);
+      const bool possible =
+          world_->system().permits_step(world_->environment(), to_actor(at), enabled);
       if (step_kind(enabled.code) == kind && possible) delays.push_back(enabled.delay_max);
     }
     return delays;
   }
-  std::string reply() const { return dynamic_cast<const ScriptedClient&>(world_->actor(caller_)).last; }
+  std::string reply() const {
+    return dynamic_cast<const ScriptedClient&>(world_->actor(caller_)).last;
+  }
 
   // Sends a heartbeat from `from` to `to` and delivers all packets on that link.
   void gossip(NodeId from, NodeId to) {
@@ -137,8 +143,7 @@ class Cluster {
     while (!world_->link(link).empty()) world_->take(Action::make(ActionKind::deliver, link));
   }
   void crash(NodeId id) {
-    world_->take(
-        Action::fault(sim::FaultKind::crash, 0, static_cast<std::uint32_t>(to_actor(id))));
+    world_->take(Action::fault(sim::FaultKind::crash, 0, static_cast<std::uint32_t>(to_actor(id))));
   }
   void restart(NodeId id) {
     world_->take(
@@ -153,7 +158,9 @@ class Cluster {
       if (from != to && is_up(from) && is_up(to)) gossip(from, to);
     }
   }
-  bool is_up(NodeId id) const { return world_->system().is_up(world_->environment(), to_actor(id)); }
+  bool is_up(NodeId id) const {
+    return world_->system().is_up(world_->environment(), to_actor(id));
+  }
   const NodeState& state(NodeId id) const {
     return dynamic_cast<const Node&>(world_->actor(to_actor(id))).state();
   }
@@ -184,7 +191,8 @@ const std::vector<std::string> kToB = setslot({"NODE", "B"});
 // --- Actor interface ---
 
 TEST(NodeActor, EnablesHeartbeatPerPeerAndStream) {
-  EXPECT_EQ(step_labels(make_node(A)), (std::vector<std::string>{"heartbeat to B", "heartbeat to C"}));
+  EXPECT_EQ(step_labels(make_node(A)),
+            (std::vector<std::string>{"heartbeat to B", "heartbeat to C"}));
   EXPECT_EQ(step_labels(make_node(A, {.streams = 2})),
             (std::vector<std::string>{"heartbeat to B", "heartbeat to B as a reply",
                                       "heartbeat to C", "heartbeat to C as a reply"}));
@@ -426,7 +434,8 @@ TEST(ReplicatedSetslot, DoesNotWaitForDisconnectedReplica) {
 TEST(ReplicatedSetslot, DetectsReplicaCrashImmediately) {
   Cluster cluster(kReplicated, {{B, kImporting}});
   cluster.crash(B1);
-  EXPECT_EQ(cluster.max_delays(B, StepKind::detached), std::vector<sim::Duration>{sim::milliseconds(1)});
+  EXPECT_EQ(cluster.max_delays(B, StepKind::detached),
+            std::vector<sim::Duration>{sim::milliseconds(1)});
 }
 
 TEST(ReplicatedSetslot, RestartedReplicaSyncsOpenSlots) {

@@ -16,23 +16,26 @@ std::string format_test_line(const Harness& harness, NodeId node) {
 
 TEST(NodeLine, MatchesServerColumns) {
   Harness a(A);
-  EXPECT_EQ(format_test_line(a, A), hex_id(A) + " 127.0.0.1:7001@17001 myself,master - 0 0 1 connected 1 7");
+  EXPECT_EQ(format_test_line(a, A),
+            hex_id(A) + " 127.0.0.1:7001@17001 myself,master - 0 0 1 connected 1 7");
   a.record(B1).config_epoch = 0;  // the master's epoch is shown instead
   EXPECT_EQ(format_test_line(a, B1),
             hex_id(B1) + " 127.0.0.1:7005@17005 slave " + hex_id(B) + " 0 0 2 connected");
   a.record(B1).fail = true;
   a.record(B1).no_failover = true;
-  EXPECT_EQ(format_test_line(a, B1), hex_id(B1) + " 127.0.0.1:7005@17005 slave,fail,nofailover " + hex_id(B) +
-                                " 0 0 2 disconnected");
+  EXPECT_EQ(format_test_line(a, B1), hex_id(B1) + " 127.0.0.1:7005@17005 slave,fail,nofailover " +
+                                         hex_id(B) + " 0 0 2 disconnected");
   a.record(C).no_addr = true;
   a.record(C).pfail = true;
-  EXPECT_EQ(format_test_line(a, C), hex_id(C) + " :0@0 master,fail?,noaddr - 0 0 3 disconnected 3 8");
+  EXPECT_EQ(format_test_line(a, C),
+            hex_id(C) + " :0@0 master,fail?,noaddr - 0 0 3 disconnected 3 8");
 }
 
 TEST(NodeLine, OmitsBusPortAndShowsReplicaEpochInRedis30) {
   Harness a(A, failover_options("redis-3.0"));
   a.record(B1).config_epoch = 0;
-  EXPECT_EQ(format_test_line(a, B1), hex_id(B1) + " 127.0.0.1:7005 slave " + hex_id(B) + " 0 0 0 connected");
+  EXPECT_EQ(format_test_line(a, B1),
+            hex_id(B1) + " 127.0.0.1:7005 slave " + hex_id(B) + " 0 0 0 connected");
 }
 
 TEST(NodeLine, ShowsOwnOpenSlotsAndPrefersMigrating) {
@@ -40,9 +43,9 @@ TEST(NodeLine, ShowsOwnOpenSlotsAndPrefersMigrating) {
   a.config().migrating_to[kSlot7] = B;
   a.config().importing_from[kSlot7] = C;
   a.config().importing_from[kSlot8] = C;
-  EXPECT_EQ(format_test_line(a, A), hex_id(A) +
-                               " 127.0.0.1:7001@17001 myself,master - 0 0 1 connected 1 7 [7->-" +
-                               hex_id(B) + "] [8-<-" + hex_id(C) + "]");
+  EXPECT_EQ(format_test_line(a, A),
+            hex_id(A) + " 127.0.0.1:7001@17001 myself,master - 0 0 1 connected 1 7 [7->-" +
+                hex_id(B) + "] [8-<-" + hex_id(C) + "]");
 }
 
 TEST(NodeLine, JoinsAdjacentSlots) {
@@ -101,7 +104,8 @@ TEST(NodesText, ReportsParseErrors) {
             "f:1:1: expected a config epoch, found '-1'");
   EXPECT_EQ(nodes_parse_error(good + " 7-6"),
             "f:1:1: expected a slot or a range of slots within 0-16383, found '7-6'");
-  EXPECT_EQ(nodes_parse_error(good + " [7->-B]"), "f:1:1: expected an open slot [slot->-id] or [slot-<-id]");
+  EXPECT_EQ(nodes_parse_error(good + " [7->-B]"),
+            "f:1:1: expected an open slot [slot->-id] or [slot-<-id]");
   EXPECT_EQ(nodes_parse_error(good + "\n" + id + " 127.0.0.1:1,h\xf6me slave"),
             "f:2:55: byte 0xf6 is not UTF-8; expected UTF-8 text");
   EXPECT_EQ(nodes_parse_error(good + "\n" + id + " 127.0.0.1:1,\x1b[7m slave"),
@@ -147,7 +151,7 @@ TEST(NodesText, ParsesOpenSlotsAndDerivesBusPortIfInRange) {
   EXPECT_EQ(read("10.0.0.1:55537", "1").bus_port, 0);
   EXPECT_EQ(read(":0", "1").bus_port, 0);
   const std::vector<std::string> invalid_slots = {"[7-]", "[7]", "[x->-" + id + "]",
-                                               "[7-=-" + id + "]"};
+                                                  "[7-=-" + id + "]"};
   for (const std::string& invalid : invalid_slots) {
     EXPECT_THROW(read("10.0.0.1:7001", invalid), InputError) << invalid;
   }

@@ -103,14 +103,16 @@ TEST(NewMaster, UpdatesShardAndResetsFailoverState) {
   a.state.memory.manual.running = true;
   a.state.memory.election.scheduled = true;
   a.config().importing_from[kSlot7] = B;
-  a.run_handler([](Context& context) { set_my_master(context, {.master = B, .close_slots = true}); });
+  a.run_handler(
+      [](Context& context) { set_my_master(context, {.master = B, .close_slots = true}); });
   EXPECT_TRUE(a.todo.broadcast && a.todo.demoted && a.todo.left_shard);
   EXPECT_EQ(a.myself().shard, B);
   EXPECT_EQ(a.state.memory.manual, ManualFailover{});
   EXPECT_EQ(a.state.memory.election, Election{});
   EXPECT_EQ(a.config().importing_from[kSlot7], kNoNode);
   a.config().importing_from[kSlot7] = C;
-  a.run_handler([](Context& context) { set_my_master(context, {.master = B, .close_slots = false}); });
+  a.run_handler(
+      [](Context& context) { set_my_master(context, {.master = B, .close_slots = false}); });
   EXPECT_FALSE(a.todo.broadcast || a.todo.demoted || a.todo.left_shard);
   EXPECT_EQ(a.config().importing_from[kSlot7], C);
 }

@@ -188,8 +188,9 @@ TEST(ProcessKill, FailsAllPendingClientCalls) {
   TestNode a(A);
   const std::set<sim::ActorId> clients = {sim::ActorId{100}, sim::ActorId{101}, sim::ActorId{102}};
   a.state.memory.pending.emplace_back().caller = sim::ActorId{100};
-  a.state.memory.waiting = {{.caller = {.actor = sim::ActorId{101}}, .args = {"GET", "k"}},
-                            {.caller = {.actor = to_actor(B), .is_node = true}, .args = {"RESTORE"}}};
+  a.state.memory.waiting = {
+      {.caller = {.actor = sim::ActorId{101}}, .args = {"GET", "k"}},
+      {.caller = {.actor = to_actor(B), .is_node = true}, .args = {"RESTORE"}}};
   a.state.memory.migration.emplace().caller.actor = sim::ActorId{102};
   a.crash();
   EXPECT_EQ(a.state.interrupted_clients, clients);

@@ -110,7 +110,7 @@ TEST(Ping, RepliesBeforeUpdatingSlots) {
   const Packet pong = a.sent_to(B)[0];
   EXPECT_EQ(pong.header.type, PacketType::pong);
   EXPECT_TRUE(pong.header.slots.has(kSlot7));  // the slots from before the PING
-  EXPECT_EQ(pong.header.current_epoch, 4u);  // epochs are updated before the reply
+  EXPECT_EQ(pong.header.current_epoch, 4u);    // epochs are updated before the reply
   EXPECT_EQ(a.effects.outputs[0].stream, kReplies);
 }
 
@@ -198,8 +198,8 @@ TEST(RoleValkey, MasterDemotedWithinShardKeepsSlotsUntilSuccessorClaims) {
   EXPECT_TRUE(c.has_note("learned the new master from the demoted master's header"));
 
   TestNode without(C, {.dialect = "valkey-8.0",
-                  .rules = {{Rule::same_shard_keeps_slots, false}},
-                  .replicas = true});
+                       .rules = {{Rule::same_shard_keeps_slots, false}},
+                       .replicas = true});
   without.receive(packet);
   EXPECT_EQ(without.owner(kSlot7), kNoNode);
 }
@@ -223,7 +223,7 @@ TEST(RoleValkey, MasterDemotedIntoAnotherShardLosesSlots) {
 TEST(RoleValkey, AdvertisedShardOverridesMasterShard) {
   TestNode c(C, {.dialect = "valkey-8.0", .replicas = true});
   Packet packet = make_replica_header(c, A1, B);  // A1 has moved to B
-  packet.shard = A;  // but still advertises its old shard
+  packet.shard = A;                               // but still advertises its old shard
   c.receive(packet);
   EXPECT_EQ(c.record(A1).master, B);
   EXPECT_EQ(c.record(A1).shard, A);  // the advertised shard id is applied last
@@ -356,8 +356,8 @@ TEST(Slots, ReplicaHeaderNeverReassignsSlots) {
 TEST(Slots, PromotionAlwaysTriggersSlotUpdateInValkey) {
   for (const auto& [rule, updated] : {std::pair{true, true}, std::pair{false, false}}) {
     TestNode c(C, {.dialect = "valkey-8.0",
-              .rules = {{Rule::promotion_always_updates, rule}},
-              .replicas = true});
+                   .rules = {{Rule::promotion_always_updates, rule}},
+                   .replicas = true});
     // A1 claims no slots, so only the rule triggers an update
     c.config().importing_from[kSlot7] = A1;
     Packet packet = c.heartbeat_from(A1);

@@ -3,8 +3,8 @@
 
 #include <gtest/gtest.h>
 
-#include "models/node/ownership/slot_table.h"
 #include "models/node/modules.h"
+#include "models/node/ownership/slot_table.h"
 #include "tests/models/node/test_node.h"
 
 namespace slotlab::node {
@@ -62,7 +62,8 @@ TEST(Replication, PropagationIsNoOpWithoutReplicas) {
 
 TEST(Replication, AppliesWritesInOrder) {
   TestNode a1(A1, {.replicas = true});
-  EXPECT_EQ(run_on(a1, [](Context& c) { return apply_replicated(c, make_write("apple", 1)); }), ApplyResult::applied);
+  EXPECT_EQ(run_on(a1, [](Context& c) { return apply_replicated(c, make_write("apple", 1)); }),
+            ApplyResult::applied);
   EXPECT_EQ(a1.state.keys[kSlot7].count("apple"), 1u);
   ReplicatedCommand removal = make_write("apple", 2);
   removal.kind = ReplicatedCommand::Kind::remove;
@@ -73,7 +74,8 @@ TEST(Replication, AppliesWritesInOrder) {
 
 TEST(Replication, OffsetGapRequiresFullSync) {
   TestNode a1(A1, {.replicas = true});
-  EXPECT_EQ(run_on(a1, [](Context& c) { return apply_replicated(c, make_write("apple", 2)); }), ApplyResult::ignored);
+  EXPECT_EQ(run_on(a1, [](Context& c) { return apply_replicated(c, make_write("apple", 2)); }),
+            ApplyResult::ignored);
   EXPECT_TRUE(a1.has_note("replication broken: a command is missing"));
   EXPECT_TRUE(needs_full_sync(a1.state));
   EXPECT_TRUE(a1.state.keys[kSlot7].empty());
@@ -81,7 +83,8 @@ TEST(Replication, OffsetGapRequiresFullSync) {
 
 TEST(Replication, IgnoresAndNotifiesFormerMaster) {
   TestNode a1(A1, {.replicas = true});
-  EXPECT_EQ(run_on(a1, [](Context& c) { return apply_replicated(c, make_write("apple", 1, B)); }), ApplyResult::ignored);
+  EXPECT_EQ(run_on(a1, [](Context& c) { return apply_replicated(c, make_write("apple", 1, B)); }),
+            ApplyResult::ignored);
   EXPECT_TRUE(a1.has_note("replicated command ignored: not from this node's master"));
   ASSERT_EQ(a1.effects.outputs.size(), 1u);
   EXPECT_EQ(a1.effects.outputs[0].to, to_actor(B));

@@ -23,7 +23,7 @@ enum class ClusterMode { stable, open, down, down_reads, part_unassigned };
 struct Row {
   NodeId at;
   ClusterMode mode;
-  std::vector<std::string> keys;  // initial keys
+  std::vector<std::string> keys;                              // initial keys
   std::vector<std::pair<std::string, std::string>> exchange;  // command, reply
 };
 

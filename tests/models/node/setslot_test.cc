@@ -61,7 +61,8 @@ TEST(Setslot, RejectsReplicaTargetExceptInRedis30) {
             "ERR Target node is not a master");
   EXPECT_EQ(TestNode(B, with_replicas).setslot("7 IMPORTING A1").text,
             "ERR Target node is not a master");
-  EXPECT_EQ(TestNode(C, with_replicas).setslot("7 NODE B1").text, "ERR Target node is not a master");
+  EXPECT_EQ(TestNode(C, with_replicas).setslot("7 NODE B1").text,
+            "ERR Target node is not a master");
   TestNode redis30(A, {.dialect = "redis-3.0", .replicas = true});
   EXPECT_EQ(redis30.setslot("7 NODE B1").text, "OK");
   EXPECT_EQ(redis30.owner(kSlot7), B1);
@@ -85,7 +86,7 @@ TEST(Setslot, RejectsInvalidActionOrArity) {
   const std::string text =
       "ERR Invalid CLUSTER SETSLOT action or number of arguments. Try CLUSTER HELP";
   for (const char* args : {"7 MOVING B", "7 MIGRATING", "7 IMPORTING", "7 IMPORTING B C",
-                            "7 STABLE now", "7 NODE B C"}) {
+                           "7 STABLE now", "7 NODE B C"}) {
     EXPECT_EQ(TestNode(A).setslot(args).text, text) << args;
   }
   EXPECT_EQ(TestNode(A, {.dialect = "redis-3.0"}).setslot("7 MOVING B").text,
@@ -93,7 +94,8 @@ TEST(Setslot, RejectsInvalidActionOrArity) {
 }
 
 TEST(Setslot, RejectsSlotNotModelledIndividually) {
-  EXPECT_EQ(TestNode(A).setslot("9 STABLE").text, "ERR slot 9 is not modelled individually in this scenario");
+  EXPECT_EQ(TestNode(A).setslot("9 STABLE").text,
+            "ERR slot 9 is not modelled individually in this scenario");
 }
 
 TEST(SetslotStable, ClearsMigratingAndImportingAndKeepsOwner) {

@@ -16,7 +16,8 @@ namespace {
 
 constexpr const char* kNames[] = {"A", "B", "C", "A1", "B1", "D"};
 
-std::vector<std::string> make_setslot_args(const protocol::Directory& directory, std::string_view text) {
+std::vector<std::string> make_setslot_args(const protocol::Directory& directory,
+                                           std::string_view text) {
   std::istringstream in{std::string(text)};
   std::vector<std::string> args = {"CLUSTER", "SETSLOT"};
   for (std::string arg; in >> arg;) {
@@ -76,7 +77,8 @@ InitialCluster test_cluster(const TestOptions& options) {
 }
 
 TestNode::TestNode(NodeId me, const TestOptions& options)
-    : settings(test_settings(options)), state(initial_state(*settings, me, test_cluster(options))) {}
+    : settings(test_settings(options)),
+      state(initial_state(*settings, me, test_cluster(options))) {}
 
 template <class Handler>
 auto TestNode::run_event(Handler handler) {
@@ -113,7 +115,8 @@ void TestNode::receive(const protocol::Packet& packet, std::uint8_t stream) {
   receive_from(settings->directory[packet.header.sender].actor, packet, stream);
 }
 
-void TestNode::receive_from(sim::ActorId from, const protocol::Packet& packet, std::uint8_t stream) {
+void TestNode::receive_from(sim::ActorId from, const protocol::Packet& packet,
+                            std::uint8_t stream) {
   run_event([&](Context& context) { receive_packet(context, {from, stream}, packet); });
 }
 

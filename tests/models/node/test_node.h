@@ -25,11 +25,10 @@ sim::ActorId to_actor(NodeId node);
 
 struct TestOptions {
   std::string dialect = "redis-7.0";
-  std::vector<std::pair<protocol::Rule, bool>> rules =
-      {};  // overrides of the dialect's rules
+  std::vector<std::pair<protocol::Rule, bool>> rules = {};  // overrides of the dialect's rules
   Epoch epoch_a = 1, epoch_b = 2, epoch_c = 3;
   Epoch current_epoch = 0;  // raised to the greatest config epoch
-  bool replicas = false;  // adds A1 and B1
+  bool replicas = false;    // adds A1 and B1
   std::vector<SlotClass> slots_a = {kAnchorA, kSlot7};
   std::vector<SlotClass> slots_b = {kAnchorB};
   bool replica_migration = true;
@@ -61,7 +60,7 @@ class TestNode {
   protocol::Packet heartbeat_from(NodeId node) const;
   void receive(const protocol::Packet& packet, std::uint8_t stream = protocol::kOutbound);
   void receive_from(sim::ActorId from, const protocol::Packet& packet,
-                  std::uint8_t stream = protocol::kOutbound);
+                    std::uint8_t stream = protocol::kOutbound);
   // crash() discards the volatile state. restart() loads nodes.conf and checks it against the keys.
   void crash(sim::CrashKind kind = sim::CrashKind::process_kill);
   void restart();
@@ -78,7 +77,7 @@ class TestNode {
   Settings settings;
   NodeState state;
   sim::Effects effects;  // effects of the last event
-  Todo todo;  // before-sleep work that the last handler requested
+  Todo todo;             // before-sleep work that the last handler requested
 
  private:
   template <class Handler>

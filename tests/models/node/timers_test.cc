@@ -14,7 +14,9 @@
 namespace slotlab::node {
 namespace {
 
-Lines failover_timer_lines(const Harness& harness) { return format_timers(failover_steps(), harness); }
+Lines failover_timer_lines(const Harness& harness) {
+  return format_timers(failover_steps(), harness);
+}
 
 void change(Harness& harness, const std::function<void(NodeSettings&)>& edit) {
   auto changed = std::make_shared<NodeSettings>(*harness.settings);
@@ -84,8 +86,9 @@ TEST(TimerBounds, MasterWithoutTimedGuards) {
   a.record(B1).handshake = false;
   a.record(B1).no_addr = true;
   a.record(A1).fail = true;  // the age of a replica's FAIL flag is never checked
-  EXPECT_EQ(failover_timer_lines(a), (Lines{"FAIL undo time for B elapses: 30000 to 30100 ms, B reachable",
-                                 "manual failover times out: 5000 to 5100 ms"}));
+  EXPECT_EQ(failover_timer_lines(a),
+            (Lines{"FAIL undo time for B elapses: 30000 to 30100 ms, B reachable",
+                   "manual failover times out: 5000 to 5100 ms"}));
 }
 
 TEST(TimerBounds, HaveMinimumForShortNodeTimeouts) {
@@ -97,14 +100,15 @@ TEST(TimerBounds, HaveMinimumForShortNodeTimeouts) {
   a1.state.memory.peers[A].fail_undo_elapsed = true;
   a1.state.memory.election = {.scheduled = true, .due = true, .sent = true};
   EXPECT_EQ(failover_timer_lines(a1), (Lines{"its election expires: 2000 to 2100 ms",
-                                  "the handshake with D times out: 1000 to 1100 ms"}));
+                                             "the handshake with D times out: 1000 to 1100 ms"}));
   a1.state.memory.election.scheduled = false;
   EXPECT_EQ(failover_timer_lines(a1), (Lines{"election retry delay elapses: 2000 to 2100 ms",
-                                  "the handshake with D times out: 1000 to 1100 ms"}));
+                                             "the handshake with D times out: 1000 to 1100 ms"}));
 }
 
 TEST(TimerBounds, ElectionDelayDependsOnRankAndDialect) {
-  const auto delay_range = [](const std::string& dialect, std::uint8_t rank, std::uint64_t timeout_ms) {
+  const auto delay_range = [](const std::string& dialect, std::uint8_t rank,
+                              std::uint64_t timeout_ms) {
     Harness a1(A1, failover_options(dialect), true);
     change(a1, [&](NodeSettings& s) { s.node_timeout = sim::milliseconds(timeout_ms); });
     // a sole replica has no delay in Valkey 9
@@ -118,7 +122,8 @@ TEST(TimerBounds, ElectionDelayDependsOnRankAndDialect) {
   EXPECT_EQ(delay_range("redis-7.0", 0, 15000), "500 to 1099");
   EXPECT_EQ(delay_range("redis-7.0", 2, 15000), "2500 to 3099");
   EXPECT_EQ(delay_range("redis-7.0", 2, 6000), "2500 to 3099");
-  EXPECT_EQ(delay_range("valkey-9", 2, 30000), "1500 to 2099");  // Valkey 9 counts ranks in half steps
+  EXPECT_EQ(delay_range("valkey-9", 2, 30000),
+            "1500 to 2099");  // Valkey 9 counts ranks in half steps
   EXPECT_EQ(delay_range("valkey-9", 2, 6000), "600 to 899");
 }
 
@@ -160,7 +165,9 @@ TEST(TimerBounds, MasterRejoinDelay) {
 }
 
 TEST(FailoverTimer, RunsOnlyIfItHasWork) {
-  const auto is_enabled = [](const Harness& harness) { return harness.find_step(kScheduleElection) != nullptr; };
+  const auto is_enabled = [](const Harness& harness) {
+    return harness.find_step(kScheduleElection) != nullptr;
+  };
   Harness a1(A1, failover_options(), true);
   EXPECT_FALSE(is_enabled(a1));
   a1.state.memory.manual = {.running = true, .offset_known = true, .master_offset = 3};
@@ -198,17 +205,20 @@ TEST(TimerBounds, HeartbeatIntervals) {
   Harness a(A, options);
   a.record(C).no_addr = true;
   a.config().nodes.erase(B1);
-  EXPECT_EQ(format_timers(heartbeat_steps(), a), (Lines{"heartbeat to B: 500 to 1500 ms, B has capacity",
-                                                   "heartbeat to A1: 500 to 1500 ms, "
-                                                   "A1 has capacity"}));
+  EXPECT_EQ(format_timers(heartbeat_steps(), a),
+            (Lines{"heartbeat to B: 500 to 1500 ms, B has capacity",
+                   "heartbeat to A1: 500 to 1500 ms, "
+                   "A1 has capacity"}));
   change(a, [](NodeSettings& settings) { settings.streams = 2; });
   EXPECT_EQ(format_timers(heartbeat_steps(), a).size(), 4u);
   change(a, [](NodeSettings& settings) { settings.heartbeats = Heartbeats::ping_pong; });
   a.state.memory.peers[B].no_link = true;
   EXPECT_EQ(format_timers(heartbeat_steps(), a),
-            (Lines{"PING to B: 0 to 100 ms, B has capacity", "PING to A1: 3600 to 4400 ms, A1 has capacity"}));
+            (Lines{"PING to B: 0 to 100 ms, B has capacity",
+                   "PING to A1: 3600 to 4400 ms, A1 has capacity"}));
   change(a, [](NodeSettings& settings) { settings.node_timeout = sim::seconds(2); });
-  EXPECT_EQ(format_timers(heartbeat_steps(), a).back(), "PING to A1: 900 to 1100 ms, A1 has capacity");
+  EXPECT_EQ(format_timers(heartbeat_steps(), a).back(),
+            "PING to A1: 900 to 1100 ms, A1 has capacity");
 }
 
 TEST(TimerBounds, ReplicationDelays) {
@@ -225,7 +235,7 @@ TEST(TimerBounds, ReplicationDelays) {
     Harness a(A, failover_options(dialect));
     a.state.memory.attached = {A1};
     const Lines expected = {"connection to replica A1 times out: 0 to 60000 ms, A1 partitioned",
-                          "detects that replica A1 crashed: 0 to 1 ms, A1 dead"};
+                            "detects that replica A1 crashed: 0 to 1 ms, A1 dead"};
     EXPECT_EQ(format_timers(replication_steps(), a), dialect == "valkey-8.0" ? expected : Lines{});
   }
 }
@@ -282,7 +292,8 @@ TEST(EnabledCacheKey, IsEmptyForUncacheableStates) {
                            [](Harness& a) { a.state.jobs.list.emplace_back(); },
                            [](Harness& a) { a.state.jobs.pending_trims.add(kSlot7); }};
   for (const auto& change : changes) EXPECT_TRUE(cache_key_after(change).empty());
-  EXPECT_TRUE(cache_key_after([](Harness& a) { a = Harness(A, failover_options()); }).empty());  // untimed
+  EXPECT_TRUE(
+      cache_key_after([](Harness& a) { a = Harness(A, failover_options()); }).empty());  // untimed
 }
 
 // Replica ranks are computed from these offsets.

@@ -11,7 +11,8 @@ using protocol::Packet;
 using protocol::Rule;
 
 // Returns a heartbeat in which `node` claims `slot` in addition to its own slots, at `epoch`.
-Packet heartbeat_claiming(const TestNode& test_node, NodeId node, Epoch epoch, SlotClass slot = kSlot7) {
+Packet heartbeat_claiming(const TestNode& test_node, NodeId node, Epoch epoch,
+                          SlotClass slot = kSlot7) {
   Packet packet = test_node.heartbeat_from(node);
   packet.header.slots.add(slot);
   packet.header.config_epoch = epoch;

@@ -89,11 +89,13 @@ void poll_dependency(Operator& op, Operator& other) {
 TEST(Operator, WaitsForProgressOfAnotherOperator) {
   for (const std::uint16_t required_steps : {std::uint16_t{1}, std::uint16_t{0}}) {
     Step dependent = make_send_step("late", kA);
-    dependent.after = Dependency{.actor = ActorId{3}, .finished = required_steps, .description = "the dependency is met"};
+    dependent.after = Dependency{
+        .actor = ActorId{3}, .finished = required_steps, .description = "the dependency is met"};
     Operator op(make_plan({dependent}));
     Operator other(make_plan({make_send_step("4", kB), make_send_step("5", kB)}));
     poll_dependency(op, other);
-    EXPECT_EQ(get_enabled_steps(op).at(0).code, Operator::kPollDependency) << "dependency not met yet";
+    EXPECT_EQ(get_enabled_steps(op).at(0).code, Operator::kPollDependency)
+        << "dependency not met yet";
     step(other, Reply::ok());
     poll_dependency(op, other);
     EXPECT_EQ(get_enabled_steps(op).at(0).code == Operator::kNextCommand, required_steps == 1);
@@ -136,7 +138,8 @@ TEST(Operator, StopsOnErrorAndReportsNodeNames) {
   EXPECT_TRUE(op.is_refused());
   EXPECT_EQ(op.phase(), 1u);
   EXPECT_EQ(op.format_error(), "ERR Unknown node B");
-  EXPECT_EQ(format_fact(op.local_view()), std::vector<std::string>{"step 5 refused: ERR Unknown node B"});
+  EXPECT_EQ(format_fact(op.local_view()),
+            std::vector<std::string>{"step 5 refused: ERR Unknown node B"});
   EXPECT_TRUE(get_enabled_steps(op).empty());
 }
 
@@ -151,14 +154,16 @@ TEST(Operator, RetriesErrorsUpToLimit) {
   step(op, Reply::error("ERR no"));
   step(op, Reply::error("ERR no"));
   EXPECT_TRUE(op.is_running());
-  EXPECT_EQ(format_fact(op.local_view()), (std::vector<std::string>{"step 4 next", "failed attempts: 2"}));
+  EXPECT_EQ(format_fact(op.local_view()),
+            (std::vector<std::string>{"step 4 next", "failed attempts: 2"}));
   step(op, Reply::error("ERR still no"));
   EXPECT_TRUE(op.is_refused());
   EXPECT_EQ(op.format_error(), "ERR still no");
 }
 
 TEST(Operator, ResetsAttemptCountOnSuccess) {
-  Operator op(make_plan({make_send_step("4", kB, {.on_error = OnError::retry}), make_send_step("5", kA)}));
+  Operator op(
+      make_plan({make_send_step("4", kB, {.on_error = OnError::retry}), make_send_step("5", kA)}));
   step(op, Reply::error("ERR no"));
   step(op, Reply::ok());
   EXPECT_EQ(op.state().failed_attempts, 0);
@@ -208,7 +213,8 @@ TEST(Operator, OtherPoliciesTimeOutOnUnreachableNode) {
     if (policy != OnNoReply::retry) continue;
     op.take(Operator::kGiveUpWaiting, effects);
     EXPECT_TRUE(op.is_aborted());
-    EXPECT_EQ(format_fact(op.local_view()), std::vector<std::string>{"aborted before the first step"});
+    EXPECT_EQ(format_fact(op.local_view()),
+              std::vector<std::string>{"aborted before the first step"});
   }
 }
 
@@ -235,7 +241,8 @@ TEST(Operator, MigratesKeysUntilSlotIsEmpty) {
   EXPECT_EQ(step(op, Reply::array({Reply::bulk("k1"), Reply::bulk("k2")})),
             (std::vector<std::string>{"CLUSTER", "GETKEYSINSLOT", "7", "10"}));
   EXPECT_EQ(op.phase(), 0u);
-  EXPECT_EQ(op.describe_step(Operator::kNextCommand).description, "MIGRATE B \"\" 0 60000 KEYS k1 k2");
+  EXPECT_EQ(op.describe_step(Operator::kNextCommand).description,
+            "MIGRATE B \"\" 0 60000 KEYS k1 k2");
   EXPECT_EQ(step(op, Reply::ok()), (std::vector<std::string>{"MIGRATE", "127.0.0.1", "7002", "",
                                                              "0", "60000", "KEYS", "k1", "k2"}));
   EXPECT_TRUE(op.is_running());
@@ -318,7 +325,8 @@ TEST(OperatorInSystem, CommandAndReplyAreOneEvent) {
   sim::World world(std::make_shared<const sim::System>(
       make_stub_system(make_plan({make_send_step("4", kB), make_migrate_step("3")}))));
   ASSERT_EQ(world.enabled_actions().size(), 1u);
-  const sim::World::Event event = world.take(world.enabled_actions()[0], sim::TraceLevel::local_views);
+  const sim::World::Event event =
+      world.take(world.enabled_actions()[0], sim::TraceLevel::local_views);
   EXPECT_EQ(event.label.text(), "operator -> B: CLUSTER SETSLOT 7 NODE B");
   EXPECT_EQ(dynamic_cast<const StubNode&>(world.actor(kB)).commands(),
             std::vector<std::string>{"CLUSTER SETSLOT 7 NODE " + kIdOfB});
@@ -391,7 +399,8 @@ TEST(Condition, ParsesAndFormats) {
 
 TEST(Condition, MatchesStepResults) {
   using Status = StepResult::Status;
-  const StepResult zero{.status = Status::ok, .text = "0"}, error{.status = Status::error, .text = "ERR no"};
+  const StepResult zero{.status = Status::ok, .text = "0"},
+      error{.status = Status::error, .text = "ERR no"};
   const StepResult none;
   EXPECT_TRUE(matches(zero, condition("is 0")));
   EXPECT_FALSE(matches(zero, condition("is not 0")));
@@ -408,7 +417,8 @@ TEST(Condition, MatchesStepResults) {
 TEST(Operator, SkipsStepsWithUnmetCondition) {
   const auto steps = [] {
     return std::vector<Step>{make_send_step("count", kA), make_conditional_step("4", 0, "is 0"),
-                             make_conditional_step("5", 1, "succeeded"), make_conditional_step("undo", 0, "is not 0"),
+                             make_conditional_step("5", 1, "succeeded"),
+                             make_conditional_step("undo", 0, "is not 0"),
                              make_conditional_step("last", 1, "failed")};
   };
   Operator empty(make_plan(steps()));
@@ -430,11 +440,12 @@ TEST(Operator, SkipsStepsWithUnmetCondition) {
 }
 
 TEST(Operator, ConditionsMatchNodeNamesAndToleratedErrors) {
-  Operator named(make_plan({make_send_step("query", kA), make_conditional_step("then", 0, "contains at B")}));
+  Operator named(
+      make_plan({make_send_step("query", kA), make_conditional_step("then", 0, "contains at B")}));
   step(named, Reply::bulk("slot at " + kIdOfB));
   EXPECT_TRUE(named.is_running());
   Operator tolerant(make_plan({make_send_step("try", kA, {.on_error = OnError::proceed}),
-                              make_conditional_step("then", 0, "begins with ERR I'm")}));
+                               make_conditional_step("then", 0, "begins with ERR I'm")}));
   step(tolerant, Reply::error("ERR I'm not the owner"));
   EXPECT_TRUE(tolerant.is_running());
   Operator other(make_plan({make_send_step("try", kA, {.on_error = OnError::proceed}),

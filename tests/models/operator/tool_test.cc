@@ -77,11 +77,13 @@ TEST(Fix, ChoosesTargetIfItHasMoreKeys) {
 }
 
 TEST(Fix, BreaksTiesByListOrder) {
-  EXPECT_EQ(format_steps(compute_plan(make_tool(ToolKind::fix), open_slot(1, 1))).front(), "A STABLE");
+  EXPECT_EQ(format_steps(compute_plan(make_tool(ToolKind::fix), open_slot(1, 1))).front(),
+            "A STABLE");
 }
 
 TEST(Fix, RedisTribKeepsMigrationDirection) {
-  EXPECT_EQ(format_steps(compute_plan(make_tool(ToolKind::fix, ToolVersion::redis_trib_3_0), open_slot(2, 1))),
+  EXPECT_EQ(format_steps(compute_plan(make_tool(ToolKind::fix, ToolVersion::redis_trib_3_0),
+                                      open_slot(2, 1))),
             (Lines{"B IMPORTING A", "A MIGRATING B", "A MIGRATE to B", "A NODE B", "B NODE B",
                    "C NODE B"}));
 }
@@ -167,8 +169,9 @@ TEST(Fix, CoversSlotOfUnreachableOwner) {
   snapshots[kA].replied = false;
   snapshots[kB].importing_from = kA;
   snapshots[kB].keys = 1;
-  EXPECT_EQ(format_steps(compute_plan(tool, snapshots)), (Lines{"C NODE B", "B MULTI", "B DELSLOTS 3300",
-                                               "B ADDSLOTS 3300", "B BUMPEPOCH", "B EXEC"}));
+  EXPECT_EQ(format_steps(compute_plan(tool, snapshots)),
+            (Lines{"C NODE B", "B MULTI", "B DELSLOTS 3300", "B ADDSLOTS 3300", "B BUMPEPOCH",
+                   "B EXEC"}));
   tool.version = ToolVersion::redis_trib_3_0;
   snapshots[kB].importing_from = kNoNodeIndex;
   EXPECT_EQ(format_steps(compute_plan(tool, snapshots)), (Lines{"B ADDSLOTS 3300"}));
@@ -193,30 +196,32 @@ TEST(Probe, ParsesMyselfLine) {
   std::vector<NodeSnapshot> snapshots;
   const std::string b(40, 'b');
   record_probe_reply(tool, 0,
-              std::string(40, 'a') +
-                  " 127.0.0.1:7001@17001 myself,master - 0 0 1 connected 0-5460 [3300->-" + b +
-                  "]\n" + b + " 127.0.0.1:7002@17002 master - 0 0 2 connected 5461-10922\n",
-              0, snapshots);
+                     std::string(40, 'a') +
+                         " 127.0.0.1:7001@17001 myself,master - 0 0 1 connected 0-5460 [3300->-" +
+                         b + "]\n" + b +
+                         " 127.0.0.1:7002@17002 master - 0 0 2 connected 5461-10922\n",
+                     0, snapshots);
   record_probe_reply(tool, 1, "", 4, snapshots);
   EXPECT_EQ(snapshots[kA], (NodeSnapshot{.replied = true,
-                            .master = true,
-                            .owns = true,
-                            .migrating_to = kB,
-                            .keys = 4,
-                            .open = true,
-                            .slots = {}}));
+                                         .master = true,
+                                         .owns = true,
+                                         .migrating_to = kB,
+                                         .keys = 4,
+                                         .open = true,
+                                         .slots = {}}));
   EXPECT_FALSE(snapshots[kB].replied);
   EXPECT_TRUE(snapshots[kB].listed);
   // The second node's view of other nodes is ignored.
   record_probe_reply(tool, 2,
-              b + " 127.0.0.1:7002@17002 myself,master - 0 0 2 connected 5461-10922\n" +
-                  std::string(40, 'c') + " 127.0.0.1:7003@17003 master - 0 0 3 connected\n",
-              0, snapshots);
+                     b + " 127.0.0.1:7002@17002 myself,master - 0 0 2 connected 5461-10922\n" +
+                         std::string(40, 'c') + " 127.0.0.1:7003@17003 master - 0 0 3 connected\n",
+                     0, snapshots);
   EXPECT_TRUE(snapshots[kB].replied);
   EXPECT_FALSE(snapshots[2].listed);
 }
 
-NodeSlots make_node_slots(std::uint8_t node, protocol::Slot first, std::size_t count, std::uint16_t weight = 1) {
+NodeSlots make_node_slots(std::uint8_t node, protocol::Slot first, std::size_t count,
+                          std::uint16_t weight = 1) {
   NodeSlots out{.node = node, .slots = {}, .weight = weight};
   for (std::size_t i = 0; i < count; ++i) {
     out.slots.push_back(static_cast<protocol::Slot>(first + i));
@@ -236,23 +241,33 @@ std::string text(const std::vector<SlotMove>& moves) {
 
 TEST(SlotSelection, ReshardTakesLowestSlotsProportionally) {
   // Requesting 5 slots from three equal sources yields 2 + 1 + 1.
-  EXPECT_EQ(text(compute_reshard_moves({make_node_slots(0, 0, 9), make_node_slots(1, 10, 9), make_node_slots(2, 20, 9)}, 3, 5)),
-            "0:0>3 1:0>3 10:1>3 20:2>3");
+  EXPECT_EQ(
+      text(compute_reshard_moves(
+          {make_node_slots(0, 0, 9), make_node_slots(1, 10, 9), make_node_slots(2, 20, 9)}, 3, 5)),
+      "0:0>3 1:0>3 10:1>3 20:2>3");
   // The largest source goes first, regardless of list order.
-  EXPECT_EQ(text(compute_reshard_moves({make_node_slots(0, 0, 2), make_node_slots(1, 10, 6)}, 2, 3)), "10:1>2 11:1>2 12:1>2");
+  EXPECT_EQ(
+      text(compute_reshard_moves({make_node_slots(0, 0, 2), make_node_slots(1, 10, 6)}, 2, 3)),
+      "10:1>2 11:1>2 12:1>2");
   EXPECT_EQ(text(compute_reshard_moves({make_node_slots(0, 0, 2)}, 1, 9)), "0:0>1 1:0>1");
   EXPECT_EQ(text(compute_reshard_moves({make_node_slots(0, 0, 0)}, 1, 9)), "");
   EXPECT_EQ(text(compute_reshard_moves({}, 1, 9)), "");
 }
 
 TEST(SlotSelection, RebalanceDistributesByWeight) {
-  EXPECT_EQ(text(compute_rebalance_moves({make_node_slots(0, 0, 4), make_node_slots(1, 10, 0)}, 2)), "0:0>1 1:0>1");
-  EXPECT_EQ(text(compute_rebalance_moves({make_node_slots(0, 0, 2), make_node_slots(1, 10, 2)}, 2)), "");
+  EXPECT_EQ(text(compute_rebalance_moves({make_node_slots(0, 0, 4), make_node_slots(1, 10, 0)}, 2)),
+            "0:0>1 1:0>1");
+  EXPECT_EQ(text(compute_rebalance_moves({make_node_slots(0, 0, 2), make_node_slots(1, 10, 2)}, 2)),
+            "");
   // With weights 1 and 3, the second node gets three quarters.
-  EXPECT_EQ(text(compute_rebalance_moves({make_node_slots(0, 0, 4), make_node_slots(1, 10, 4, 3)}, 2)), "0:0>1 1:0>1");
+  EXPECT_EQ(
+      text(compute_rebalance_moves({make_node_slots(0, 0, 4), make_node_slots(1, 10, 4, 3)}, 2)),
+      "0:0>1 1:0>1");
   // Weight 0 drains a node. The remainder goes to the nodes with a deficit.
-  EXPECT_EQ(text(compute_rebalance_moves({make_node_slots(0, 0, 3, 0), make_node_slots(1, 10, 1), make_node_slots(2, 20, 1)}, 2)),
-            "0:0>1 1:0>1 2:0>2");
+  EXPECT_EQ(
+      text(compute_rebalance_moves(
+          {make_node_slots(0, 0, 3, 0), make_node_slots(1, 10, 1), make_node_slots(2, 20, 1)}, 2)),
+      "0:0>1 1:0>1 2:0>2");
   EXPECT_EQ(text(compute_rebalance_moves({make_node_slots(0, 0, 3, 0)}, 2)), "");
 }
 
@@ -267,8 +282,9 @@ TEST(SlotSelection, RebalanceReachesTargetsFromAnyDistribution) {
     for (std::size_t b = 0; b < 12; ++b) {
       for (const unsigned each : {1u, 2u, 5u}) {
         const auto weight = static_cast<std::uint16_t>(each);
-        const std::vector<NodeSlots> before = {make_node_slots(0, 0, a), make_node_slots(1, 100, b, weight),
-                                           make_node_slots(2, 200, 7)};
+        const std::vector<NodeSlots> before = {make_node_slots(0, 0, a),
+                                               make_node_slots(1, 100, b, weight),
+                                               make_node_slots(2, 200, 7)};
         std::vector<std::size_t> counts = {a, b, 7};
         const auto moves = compute_rebalance_moves(before, 0);
         for (const SlotMove& move : moves) {
@@ -307,7 +323,8 @@ TEST(Rebalance, MovesSlotsSequentiallyAndRejectsOpenSlots) {
   tool.use_empty_masters = false;
   EXPECT_TRUE(compute_plan(tool, snapshots).steps.empty());
   snapshots[2].open = true;
-  EXPECT_EQ(compute_plan(tool, snapshots).error, "Please fix your cluster problems before rebalancing");
+  EXPECT_EQ(compute_plan(tool, snapshots).error,
+            "Please fix your cluster problems before rebalancing");
 }
 
 TEST(Reshard, SelectsSlotsOnlyFromSources) {
@@ -317,7 +334,8 @@ TEST(Reshard, SelectsSlotsOnlyFromSources) {
   std::vector<NodeSnapshot> snapshots(3, kHealthy);
   snapshots[kA].slots = {1, 2, 3};
   snapshots[2].slots = {9};
-  EXPECT_EQ(compute_plan(tool, snapshots).steps.front().display_text, "CLUSTER SETSLOT 9 IMPORTING C");
+  EXPECT_EQ(compute_plan(tool, snapshots).steps.front().display_text,
+            "CLUSTER SETSLOT 9 IMPORTING C");
   snapshots[kB].master = false;
   EXPECT_EQ(compute_plan(tool, snapshots).error, "The specified node is not known or not a master");
 }
@@ -327,10 +345,10 @@ TEST(Probe, RecordsAllSlotsForRebalance) {
   EXPECT_EQ(make_probe_steps(tool).size(), 3u);
   std::vector<NodeSnapshot> snapshots;
   record_probe_reply(tool, 1,
-              std::string(40, 'b') +
-                  " 127.0.0.1:7002@17002 myself,master - 0 0 2 connected 5-7 9 [9->-" +
-                  std::string(40, 'a') + "]\n",
-              0, snapshots);
+                     std::string(40, 'b') +
+                         " 127.0.0.1:7002@17002 myself,master - 0 0 2 connected 5-7 9 [9->-" +
+                         std::string(40, 'a') + "]\n",
+                     0, snapshots);
   EXPECT_EQ(snapshots[kB].slots, (std::vector<protocol::Slot>{5, 6, 7, 9}));
   EXPECT_TRUE(snapshots[kB].open);
   EXPECT_FALSE(snapshots[kA].replied);

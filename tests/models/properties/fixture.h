@@ -44,7 +44,7 @@ class Properties : public ::testing::Test, public sim::SystemView {
       settings.directory.after_reset.push_back(kNoNode);
     }
     settings.slots = protocol::SlotClasses::partition({{7, 7}, {16381, 16381}, {16382, 16382}},
-                                                {{{7, 7}, {16381, 16383}}});
+                                                      {{{7, 7}, {16381, 16383}}});
     settings_ = std::make_shared<const node::NodeSettings>(settings);
     node::InitialCluster cluster;
     cluster.nodes[kA] = {.config_epoch = 1, .owned = {kSlot7, kAnchorA}};
@@ -130,7 +130,9 @@ class Properties : public ::testing::Test, public sim::SystemView {
   sim::Environment env_;
 
   NodeState& mutable_state(NodeId id) { return states[index(id)]; }
-  void put_key(NodeId id, const std::string& value) { mutable_state(id).keys[kSlot7][kKey] = value; }
+  void put_key(NodeId id, const std::string& value) {
+    mutable_state(id).keys[kSlot7][kKey] = value;
+  }
   void remove_key(NodeId id) { mutable_state(id).keys[kSlot7].erase(kKey); }
   // Stores kKey on A and registers it as an initial key.
   void add_initial_key() {

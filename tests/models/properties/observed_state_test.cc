@@ -49,7 +49,8 @@ TEST_F(Properties, DependOnlyOnObservedState) {
   for (int iteration = 0; iteration < 4000; ++iteration) {
     NodeState& state = states[random.below(3)];
     for (Status& status : env_.status) status = static_cast<Status>(random.below(4));
-    env_.link_status[random.below(16)] = random.bernoulli(1, 2) ? sim::LinkStatus::partitioned : sim::LinkStatus::open;
+    env_.link_status[random.below(16)] =
+        random.bernoulli(1, 2) ? sim::LinkStatus::partitioned : sim::LinkStatus::open;
     make_nodes();
     struct Observation {
       bool holds = false;

@@ -7,7 +7,8 @@ namespace slotlab::properties {
 namespace {
 
 TEST_F(Properties, InitialStateSatisfiesAllButTermination) {
-  for (const char* name : {"slot-has-owner", "one-owner", "unique-epochs", "views-agree", "no-open-slots"}) {
+  for (const char* name :
+       {"slot-has-owner", "one-owner", "unique-epochs", "views-agree", "no-open-slots"}) {
     EXPECT_EQ(evaluate(name), "holds") << name;
   }
   EXPECT_EQ(evaluate("procedure-terminates"),
@@ -54,7 +55,7 @@ TEST_F(Properties, FailoverIsImpossibleWithStaleConfigEpoch) {
   ++config(kA).nodes.at(kB).config_epoch;  // A knows a newer epoch than C does
   EXPECT_EQ(evaluate("failover-possible"),
             "B is permanently down, and 1 of 1 voters would reject C, which claims its slots with"
-       " a stale config epoch");
+            " a stale config epoch");
   EXPECT_EQ(evaluate("failover-impossible"), "holds");
   config(kC).nodes.at(kB).config_epoch = config(kA).nodes.at(kB).config_epoch;
   EXPECT_EQ(evaluate("failover-possible"), "holds");
@@ -220,7 +221,8 @@ TEST_F(Properties, MigrationPeerMustBeKnownMaster) {
   config(kA).migrating_to[kSlot7] = kB;
   EXPECT_EQ(evaluate("migration-peers-are-masters"), "holds");
   config(kA).nodes.at(kB).replica = true;
-  EXPECT_EQ(evaluate("migration-peers-are-masters"), "slot 7 is open on A: migrating to B, which is not a master");
+  EXPECT_EQ(evaluate("migration-peers-are-masters"),
+            "slot 7 is open on A: migrating to B, which is not a master");
   config(kA).nodes.erase(kB);
   EXPECT_NE(evaluate("migration-peers-are-masters"), "holds");
   config(kA).migrating_to[kSlot7] = kNoNode;
@@ -228,7 +230,8 @@ TEST_F(Properties, MigrationPeerMustBeKnownMaster) {
 }
 
 TEST_F(Properties, ClientPropertiesHoldWithoutClients) {
-  for (const char* name : {"linearizable", "bounded-redirects", "clients-terminate", "no-lost-writes"}) {
+  for (const char* name :
+       {"linearizable", "bounded-redirects", "clients-terminate", "no-lost-writes"}) {
     EXPECT_EQ(evaluate(name), "holds") << name;
   }
 }
@@ -299,12 +302,14 @@ TEST_F(Properties, SummaryListsOwnersOpenSlotsAndKeys) {
   remove_key(kB);
   states[1].written.owner[kSlot7] = kA;
   const ClusterSummary lost = summarize();
-  EXPECT_EQ(format_summary(lost), "7: owner is A on all live nodes; k{41432} on no node; B down; A permanently down");
+  EXPECT_EQ(format_summary(lost),
+            "7: owner is A on all live nodes; k{41432} on no node; B down; A permanently down");
   EXPECT_FALSE(lost.slots[0].owned);
 }
 
 TEST_F(Properties, LeadsToCombinesTwoProperties) {
-  const sim::Property property = make_leads_to("crashed", "slot-has-owner", std::make_shared<const ActorRoles>());
+  const sim::Property property =
+      make_leads_to("crashed", "slot-has-owner", std::make_shared<const ActorRoles>());
   EXPECT_EQ(property.name, "crashed leads to slot-has-owner");
   EXPECT_EQ(property.modality, sim::Modality::leads_to);
   EXPECT_TRUE(property.then(*this));  // holds trivially without slots

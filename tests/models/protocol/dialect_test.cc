@@ -85,8 +85,9 @@ TEST(Dialects, AreFoundByServerVersion) {
     EXPECT_TRUE(is_same_dialect(version, dialect));
   }
   EXPECT_FALSE(is_same_dialect("redis-7.2", "redis-7.2.11"));
-  for (const char* unknown : {"", "7.4.7", "redis-2.8.0", "redis", "redis-", "valkey-6.2", "redis-7",
-                           "redis-6.2.x", "redis-7.4.", "redis-7.4.7.1", "other-7.4.7"}) {
+  for (const char* unknown :
+       {"", "7.4.7", "redis-2.8.0", "redis", "redis-", "valkey-6.2", "redis-7", "redis-6.2.x",
+        "redis-7.4.", "redis-7.4.7.1", "other-7.4.7"}) {
     EXPECT_FALSE(find_dialect(unknown).has_value()) << unknown;
   }
 }
@@ -103,7 +104,8 @@ TEST(Dialects, ReportApproximatedVersions) {
                             "redis-8.6", "valkey-9.1.0-shard-ids"}) {
     EXPECT_EQ(describe_approximation(exact), "") << exact;
   }
-  EXPECT_EQ(describe_approximation("redis-8.8-bump-on-import"), "redis-8.8 modelled as Redis 8.6.2");
+  EXPECT_EQ(describe_approximation("redis-8.8-bump-on-import"),
+            "redis-8.8 modelled as Redis 8.6.2");
   EXPECT_EQ(describe_approximation("valkey-9.0.1"), "valkey-9.0.1 modelled as Valkey 9.0.3");
   EXPECT_EQ(describe_approximation("redis-7.2"),
             "redis-7.2 modelled as Redis 7.2.6 (redis-7.2.11 behaves differently)");

@@ -38,7 +38,8 @@ TEST(SlotClasses, SplitsAtRangeBoundaries) {
 }
 
 TEST(SlotClasses, OnlyCoveredSlotsHaveAClass) {
-  const SlotClasses classes = SlotClasses::partition({{7, 7}}, std::vector<SlotRange>{{1, 1}, {7, 8}});
+  const SlotClasses classes =
+      SlotClasses::partition({{7, 7}}, std::vector<SlotRange>{{1, 1}, {7, 8}});
   EXPECT_EQ(ranges(classes), (std::vector<SlotRange>{{1, 1}, {7, 7}, {8, 8}}));
   EXPECT_EQ(classes.find_class(2), std::nullopt);
 }

@@ -22,7 +22,8 @@ class Texts : public testing::Test {
   std::string format_packet() const { return text(packet, directory, classes); }
 
   Directory directory;
-  SlotClasses classes = SlotClasses::partition({{1, 1}, {7, 7}}, std::vector<SlotRange>{{1, 1}, {7, 7}});
+  SlotClasses classes =
+      SlotClasses::partition({{1, 1}, {7, 7}}, std::vector<SlotRange>{{1, 1}, {7, 7}});
   Packet packet;
 };
 
@@ -53,7 +54,8 @@ TEST_F(Texts, ReplicaHeaderShowsMaster) {
   packet.header.replica_of = NodeId{1};
   EXPECT_EQ(format_packet(), "HEARTBEAT currentEpoch 4 configEpoch 3 slots {7} replica of B");
   packet.header.replica_of = kNoNode;
-  EXPECT_EQ(format_packet(), "HEARTBEAT currentEpoch 4 configEpoch 3 slots {7} replica of unknown master");
+  EXPECT_EQ(format_packet(),
+            "HEARTBEAT currentEpoch 4 configEpoch 3 slots {7} replica of unknown master");
 }
 
 TEST_F(Texts, GossipOmitsHealthyNodes) {

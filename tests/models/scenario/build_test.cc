@@ -22,7 +22,7 @@ namespace {
 
 // `extra` goes between the cluster and the checks.
 CompiledScenario build_with(const std::string& extra, const std::string& cluster = "",
-                 BuildOptions options = {}) {
+                            BuildOptions options = {}) {
   const std::string nodes = cluster.empty() ? R"(
   A: {epoch: 1, slots: [7, anchor]}
   B: {epoch: 2, slots: [anchor]}
@@ -55,9 +55,9 @@ TEST(ScenarioBuild, NodesComeFirstThenOperators) {
 
 TEST(ScenarioBuild, OneLinkPerOrderedPairOfNodesAndStream) {
   for (const std::uint8_t streams : {std::uint8_t{1}, std::uint8_t{2}}) {
-    const CompiledScenario compiled =
-        build_with(kSteps + "network: {max-heartbeats-in-flight: 2, max-messages-in-flight: 6, streams: " +
-                   std::to_string(streams) + "}\n");
+    const CompiledScenario compiled = build_with(
+        kSteps + "network: {max-heartbeats-in-flight: 2, max-messages-in-flight: 6, streams: " +
+        std::to_string(streams) + "}\n");
     EXPECT_EQ(compiled.system->link_count(), std::size_t{6} * streams);
     const auto last = static_cast<std::uint8_t>(streams - 1);
     EXPECT_NE(compiled.system->link(sim::ActorId{0}, sim::ActorId{2}, last), sim::kNoLink);
@@ -111,7 +111,8 @@ TEST(ScenarioBuild, ModelsCommandSlotsIndividually) {
   const auto& slots = compiled.node_settings->slots;
   EXPECT_EQ(slots.count(), 3u);  // 0-49, 50, 51-100
   EXPECT_EQ(slots.size(*slots.find_class(50)), 1u);
-  EXPECT_EQ(initial_node_state(compiled, 1).config.owner[*slots.find_class(99)], protocol::NodeId{0});
+  EXPECT_EQ(initial_node_state(compiled, 1).config.owner[*slots.find_class(99)],
+            protocol::NodeId{0});
 }
 
 TEST(ScenarioBuild, DefaultEpochsFollowMasterOrder) {
@@ -203,7 +204,8 @@ TEST(ScenarioBuild, BoundsFaultWindowsByCompletedSteps) {
 }
 
 TEST(ScenarioBuild, PartitionBlocksAllLinksBetweenSides) {
-  const CompiledScenario compiled = build_with(kSteps + "faults: [{partition: [[A, operator], [B, C]]}]\n");
+  const CompiledScenario compiled =
+      build_with(kSteps + "faults: [{partition: [[A, operator], [B, C]]}]\n");
   const sim::System& system = *compiled.system;
   EXPECT_EQ(system.spec().faults[1].name, "partition between A+operator and B+C");
   ASSERT_EQ(system.spec().faults[1].target_count(), 1u);
@@ -216,7 +218,8 @@ TEST(ScenarioBuild, PartitionBlocksAllLinksBetweenSides) {
     return open;
   };
   const sim::Action partition = sim::Action::fault(sim::FaultKind::partition, 1, 0);
-  EXPECT_EQ(system.describe_fault(partition).text(), "the links between A+operator and B+C are partitioned");
+  EXPECT_EQ(system.describe_fault(partition).text(),
+            "the links between A+operator and B+C are partitioned");
   system.apply_fault(environment, partition);
   EXPECT_EQ(links_open(), "000011");
   system.apply_fault(environment, sim::Action::recovery(sim::FaultKind::partition, 1, 0));
@@ -249,8 +252,8 @@ TEST(ScenarioBuild, AcceptsDialectOverride) {
 
 // Runs the procedure from the Redis manual to completion without heartbeats.
 TEST(ScenarioBuild, DocumentedProcedureMigratesSlot) {
-  const CompiledScenario compiled = build(load_file(std::string(SLOTLAB_SOURCE_DIR) +
-                                      "/scenarios/manual/right-order-without-faults.yaml"));
+  const CompiledScenario compiled = build(load_file(
+      std::string(SLOTLAB_SOURCE_DIR) + "/scenarios/manual/right-order-without-faults.yaml"));
   sim::World world(compiled.system);
   std::vector<std::string> lines;
   for (int i = 0; i < 6; ++i) {
@@ -293,8 +296,8 @@ RC_GTEST_PROP(CorruptedScenarios, AreRejectedOrCompiled, ()) {
   static const std::string kValid =
       read_file(std::string(SLOTLAB_SOURCE_DIR) + "/scenarios/manual/wrong-order.yaml");
   static const std::vector<std::string> kTokens = {"any", "anchor", "0",  "16384", "-1",
-                                                  "[",   "}",    ":",  "never", "operator",
-                                                  "A",   "true",   "\n", "\"",    "'"};
+                                                   "[",   "}",      ":",  "never", "operator",
+                                                   "A",   "true",   "\n", "\"",    "'"};
   std::string text = kValid;
   const int changes = *rc::gen::inRange(1, 4);
   for (int i = 0; i < changes; ++i) {

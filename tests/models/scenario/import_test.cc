@@ -96,8 +96,9 @@ TEST(Import, RoundTripsNodesConf) {
   const CompiledScenario compiled = build(once, {});
   std::vector<NodesDump> printed;
   for (std::size_t i = 0; i < once.nodes.size(); ++i) {
-    printed.push_back({once.nodes[i].name.value,
-                       node::format_nodes_conf(initial_node_state(compiled, i).config, *compiled.node_settings)});
+    printed.push_back(
+        {once.nodes[i].name.value,
+         node::format_nodes_conf(initial_node_state(compiled, i).config, *compiled.node_settings)});
   }
   const Scenario twice = import_and_load(printed, {.dialect = "redis-7.2"});
   const CompiledScenario again = build(twice, {});
@@ -132,7 +133,8 @@ TEST(Import, AcceptsInconsistentMembership) {
 TEST(Import, ChecksForOpenSlots) {
   const Scenario scenario = import_and_load(half_migrated_dumps(), {.dialect = "redis-7.0"});
   EXPECT_TRUE(std::ranges::any_of(scenario.checks, [](const CheckSpec& check) {
-    return check.property.value == "no-open-slots" && check.modality == sim::Modality::eventually_always;
+    return check.property.value == "no-open-slots" &&
+           check.modality == sim::Modality::eventually_always;
   }));
 }
 

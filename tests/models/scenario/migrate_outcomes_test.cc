@@ -16,7 +16,8 @@ namespace slotlab::scenario {
 namespace {
 
 // Returns a scenario in which slot 7 is migrating from A to B, with the given keys on each node.
-std::string make_scenario_yaml(const std::string& at_a, const std::string& at_b, const std::string& migrate) {
+std::string make_scenario_yaml(const std::string& at_a, const std::string& at_b,
+                               const std::string& migrate) {
   const auto keys = [](const std::string& names) {
     return names.empty() ? std::string() : ", keys: {7: [" + names + "]}";
   };
@@ -53,8 +54,9 @@ const std::string kBusy =
 class MigrateRun {
  public:
   MigrateRun(const std::string& at_a, const std::string& at_b, const std::string& migrate,
-       const std::string& first = "operator -> A")
-      : compiled_(build(load_text(make_scenario_yaml(at_a, at_b, migrate), "play"))), world_(compiled_.system) {
+             const std::string& first = "operator -> A")
+      : compiled_(build(load_text(make_scenario_yaml(at_a, at_b, migrate), "play"))),
+        world_(compiled_.system) {
     take(first);
   }
 
@@ -65,7 +67,7 @@ class MigrateRun {
       return world_.describe(action).text().find(part) != std::string::npos;
     });
     ASSERT_NE(it, enabled.end()) << "no action matches '" << part << "'; enabled:\n"
-                                  << format_actions(enabled);
+                                 << format_actions(enabled);
     record_reply(world_.take(*it));
   }
   // Delivers messages until none is in flight or MIGRATE has replied.

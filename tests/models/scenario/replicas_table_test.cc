@@ -36,7 +36,7 @@ std::vector<std::string> find_code_spans(const std::string& text) {
 }
 
 TEST(ReplicasTable, MatchesScenarioExpectations) {
-  std::ifstream document(kRoot / "docs/replicas.md");
+  std::ifstream document(kRoot / "docs/reference/replicas.md");
   std::set<std::string> documented;
   std::string file;
   for (std::string line; std::getline(document, line);) {

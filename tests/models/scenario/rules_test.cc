@@ -29,7 +29,8 @@ std::set<Rule> find_covered_rules(const Scenario& scenario) {
   for (const auto& dialect : dialects) {
     for (std::size_t i = 0; i < protocol::kRuleCount; ++i) {
       const std::string other = toggle_rule(dialect.value, rule_number(i));
-      if (std::none_of(dialects.begin(), dialects.end(), [&](const auto& d) { return d.value == other; })) {
+      if (std::none_of(dialects.begin(), dialects.end(),
+                       [&](const auto& d) { return d.value == other; })) {
         continue;
       }
       const bool differs =

@@ -1,5 +1,5 @@
 // Generates the JSON Schema from the loader and the descriptions in
-// docs/reference/scenario-format.md, and compares it with docs/scenario.schema.json.
+// docs/reference/scenario-format.md, and compares it with docs/reference/scenario.schema.json.
 #include <gtest/gtest.h>
 
 #include <filesystem>
@@ -20,7 +20,7 @@ const std::filesystem::path kRoot = SLOTLAB_SOURCE_DIR;
 // Returns the key descriptions from the tables of the reference, by section and key.
 std::map<std::pair<std::string, std::string>, std::string> read_descriptions() {
   std::map<std::pair<std::string, std::string>, std::string> out;
-  const std::string text = read_file((kRoot / "docs/scenario-format.md").string());
+  const std::string text = read_file((kRoot / "docs/reference/scenario-format.md").string());
   std::string section;
   for (const std::string_view line : split(text, '\n')) {
     if (line.starts_with("## ")) {
@@ -32,7 +32,8 @@ std::map<std::pair<std::string, std::string>, std::string> read_descriptions() {
     const std::string_view description = cells[cells.size() - 2];
     const auto keys = split(cells[1], '`');
     for (std::size_t i = 1; i < keys.size(); i += 2) {
-      out.try_emplace({section, std::string(keys[i])}, description.substr(1, description.size() - 2));
+      out.try_emplace({section, std::string(keys[i])},
+                      description.substr(1, description.size() - 2));
     }
   }
   return out;
@@ -67,13 +68,14 @@ class SchemaWriter {
     if (schema_node.text && (schema_node.choices.empty() || schema_node.allow_others)) {
       kinds.push_back({{"type", {"string", "number"}}});
     }
-    if (schema_node.item) kinds.push_back({{"type", "array"}, {"items", convert(*schema_node.item, section)}});
+    if (schema_node.item)
+      kinds.push_back({{"type", "array"}, {"items", convert(*schema_node.item, section)}});
     if (schema_node.additional) {
-      kinds.push_back({{"type", "object"}, {"additionalProperties", convert(*schema_node.additional, section)}});
+      kinds.push_back({{"type", "object"},
+                       {"additionalProperties", convert(*schema_node.additional, section)}});
     }
     if (!schema_node.keys.empty()) kinds.push_back(convert_map(schema_node, section));
-    EXPECT_FALSE(kinds.empty()) << "no scenario uses this key of section '" << section
-                                << "'";
+    EXPECT_FALSE(kinds.empty()) << "no scenario uses this key of section '" << section << "'";
     return kinds.size() == 1 ? kinds[0] : Json{{"anyOf", kinds}};
   }
 
@@ -81,7 +83,8 @@ class SchemaWriter {
   Json convert_map(const SchemaNode& schema_node, const std::string& section) {
     Json map = {{"type", "object"}, {"additionalProperties", false}};
     for (const auto& [key, value] : schema_node.keys) {
-      const std::string child_section = section.empty() ? (key == "operators" ? "operator" : key) : section;
+      const std::string child_section =
+          section.empty() ? (key == "operators" ? "operator" : key) : section;
       SCOPED_TRACE(key);
       Json& json = map["properties"][key] = convert(value, child_section);
       const auto description = descriptions_.find({section, key});
@@ -91,7 +94,8 @@ class SchemaWriter {
     return map;
   }
 
-  const std::map<std::pair<std::string, std::string>, std::string> descriptions_ = read_descriptions();
+  const std::map<std::pair<std::string, std::string>, std::string> descriptions_ =
+      read_descriptions();
 };
 
 TEST(ScenarioSchema, MatchesLoader) {
@@ -112,7 +116,7 @@ TEST(ScenarioSchema, MatchesLoader) {
   schema["properties"]["operators"] = {
       {"type", "object"}, {"additionalProperties", {{"$ref", "#/properties/operator"}}}};
   const std::string generated = schema.dump(1) + "\n";
-  const auto committed = kRoot / "docs/scenario.schema.json";
+  const auto committed = kRoot / "docs/reference/scenario.schema.json";
   if (std::filesystem::exists(committed) && read_file(committed.string()) == generated) return;
   std::ofstream("scenario.schema.json") << generated;
   FAIL() << "the schema is out of date; copy " << std::filesystem::absolute("scenario.schema.json")

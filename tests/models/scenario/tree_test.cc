@@ -55,15 +55,16 @@ TEST_F(TreeFiles, RejectsAliasBombBeforeExpansion) {
     }
   }
   EXPECT_EQ(load_error(file), file +
-                                ":1:8: anchor '&a0': anchors are not allowed; write "
-                                "the value out");
+                                  ":1:8: anchor '&a0': anchors are not allowed; write "
+                                  "the value out");
 }
 
 TEST_F(TreeFiles, ReportsCauseOfReadFailure) {
   EXPECT_EQ(load_error(path("nothing.yaml")),
             path("nothing.yaml") + ": cannot be read: No such file or directory");
   std::filesystem::create_directories(path("directory.yaml"));
-  EXPECT_EQ(load_error(path("directory.yaml")).find(path("directory.yaml") + ": cannot be read"), 0u);
+  EXPECT_EQ(load_error(path("directory.yaml")).find(path("directory.yaml") + ": cannot be read"),
+            0u);
 }
 
 TEST(Tree, RejectsTooManyValues) {

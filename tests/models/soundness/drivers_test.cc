@@ -37,7 +37,7 @@ sim::StepObserver make_edge_checker(sim::SystemSpace& space, std::vector<std::ui
 
 // Serializes, parses and replays the run, and asserts that the resulting trace is identical.
 void check_replay_round_trip(const std::string& scenario, const sim::RunResult& run,
-                               const std::string& driver, sim::Clock clock) {
+                             const std::string& driver, sim::Clock clock) {
   sim::Trace trace;
   trace.scenario_path = "generated";
   trace.driver = driver;
@@ -47,7 +47,8 @@ void check_replay_round_trip(const std::string& scenario, const sim::RunResult& 
   const std::string text = sim::format_trace(trace);
 
   sim::Trace parsed = sim::parse_trace(text, "generated.trace");
-  const scenario::CompiledScenario compiled = scenario::build(scenario::load_text(parsed.scenario_text, "generated"));
+  const scenario::CompiledScenario compiled =
+      scenario::build(scenario::load_text(parsed.scenario_text, "generated"));
   sim::World world(compiled.system);
   const sim::ReplayResult replayed = sim::replay(world, sim::extract_labels(parsed));
   RC_ASSERT(!replayed.error);
@@ -60,7 +61,8 @@ void check_replay_round_trip(const std::string& scenario, const sim::RunResult& 
 RC_GTEST_PROP(Drivers, RunsFollowStateGraphAndReplay, ()) {
   const std::string text = generators::random_scenario();
   RC_LOG() << text;
-  const scenario::CompiledScenario compiled = scenario::build(scenario::load_text(text, "generated"));
+  const scenario::CompiledScenario compiled =
+      scenario::build(scenario::load_text(text, "generated"));
   const std::uint64_t seed = *rc::gen::arbitrary<std::uint64_t>();
 
   sim::SystemSpace space(compiled.system, compiled.properties);

@@ -28,10 +28,11 @@ scenario::CompiledScenario compile_manual_scenario(const std::string& file) {
 // it is enabled. Returns the event labels up to the first state in which a slot has no owner, or an
 // empty list if no such state is reached.
 std::vector<std::string> find_counterexample(const scenario::CompiledScenario& compiled,
-                                         const std::vector<std::uint8_t>& schedule) {
+                                             const std::vector<std::uint8_t>& schedule) {
   const sim::ActorId op{static_cast<std::uint8_t>(compiled.system->actor_count() - 1)};
-  const auto has_owner = std::find_if(compiled.properties.begin(), compiled.properties.end(),
-                                  [](const sim::Property& p) { return p.name == "slot-has-owner"; });
+  const auto has_owner =
+      std::find_if(compiled.properties.begin(), compiled.properties.end(),
+                   [](const sim::Property& p) { return p.name == "slot-has-owner"; });
   sim::World world(compiled.system);
   std::vector<std::string> trace;
   for (const std::uint8_t choice : schedule) {
@@ -69,9 +70,9 @@ TEST(WrongOrder, ShrinksToKnownCounterexample) {
   });
   EXPECT_FALSE(passed);
   const std::vector<std::string> expected = {"operator -> B: CLUSTER SETSLOT 7 IMPORTING A",
-                                          "operator -> A: CLUSTER SETSLOT 7 MIGRATING B",
-                                          "operator -> A: CLUSTER GETKEYSINSLOT 7 10",
-                                          "operator -> A: CLUSTER SETSLOT 7 NODE B"};
+                                             "operator -> A: CLUSTER SETSLOT 7 MIGRATING B",
+                                             "operator -> A: CLUSTER GETKEYSINSLOT 7 10",
+                                             "operator -> A: CLUSTER SETSLOT 7 NODE B"};
   EXPECT_EQ(last, expected);
 }
 

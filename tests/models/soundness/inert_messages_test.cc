@@ -14,7 +14,8 @@ namespace {
 RC_GTEST_PROP(InertMessages, PreservesReachableLocalStatesInRandomScenarios, ()) {
   const std::string text = generators::random_scenario();
   RC_LOG() << text;
-  const scenario::CompiledScenario compiled = scenario::build(scenario::load_text(text, "generated"));
+  const scenario::CompiledScenario compiled =
+      scenario::build(scenario::load_text(text, "generated"));
   const sim::testing::ReachableSet full = sim::testing::explore_all(compiled.system, {}, 20000);
   // The soundness argument assumes that no link overflows (docs/internals/reductions.md).
   RC_PRE(!full.too_large && !full.capacity_hit);

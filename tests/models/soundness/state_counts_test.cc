@@ -39,8 +39,8 @@ std::string count_states(const scenario::CompiledScenario& compiled) {
   sim::SystemSpace space(compiled.system, compiled.properties);
   const sim::ExploreResult result =
       sim::explore(space, {.threads = 1, .max_states = kMaxStates, .skip_liveness = true});
-  return fmt::format("{}{} states, {} transitions", result.complete ? "" : "more than ", result.states,
-                     result.transitions);
+  return fmt::format("{}{} states, {} transitions", result.complete ? "" : "more than ",
+                     result.states, result.transitions);
 }
 
 class StateCounts : public testing::TestWithParam<std::string> {};

@@ -64,9 +64,9 @@ void expect_table(bool drop_inert) {
     no_collision.collision = false;
     no_pins.importing_pins = false;
     no_bump.bump = false;
-    const std::string context = std::string(row.right_order ? "right" : "wrong") + " order, epochs " +
-                              std::to_string(static_cast<int>(row.epochs)) +
-                              (drop_inert ? ", inert dropped" : "");
+    const std::string context = std::string(row.right_order ? "right" : "wrong") +
+                                " order, epochs " + std::to_string(static_cast<int>(row.epochs)) +
+                                (drop_inert ? ", inert dropped" : "");
     EXPECT_EQ(check_variant(core), row.all_on) << context;
     EXPECT_EQ(check_variant(no_collision), row.collision_off) << context;
     EXPECT_EQ(check_variant(no_pins), row.pins_off) << context;

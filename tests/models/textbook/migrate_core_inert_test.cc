@@ -16,11 +16,11 @@ struct ExpectedSize {
 
 TEST(MigrateCoreInert, StaysWithinExpectedStateCounts) {
   const ExpectedSize searches[] = {{"3-right-1-1", 309, 0},
-                                  {"3-wrong-1-1", 225, 10},
-                                  {"3-right-1-1-ab-equal", 11913, 955},
-                                  {"3-right-1-1-bc-equal", 1667, 0},
-                                  {"4-right-1-1", 4403, 0},
-                                  {"5-right-1-1", 104353, 0}};
+                                   {"3-wrong-1-1", 225, 10},
+                                   {"3-right-1-1-ab-equal", 11913, 955},
+                                   {"3-right-1-1-bc-equal", 1667, 0},
+                                   {"4-right-1-1", 4403, 0},
+                                   {"5-right-1-1", 104353, 0}};
   for (const ExpectedSize& row : searches) {
     const auto space = make_migrate_core_space(row.spec, true);
     const sim::ExploreResult result = sim::explore(*space, {});

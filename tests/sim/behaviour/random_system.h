@@ -14,7 +14,7 @@ namespace slotlab::sim::testing {
 
 // The transition for one (state, input).
 struct TableEntry {
-  std::uint8_t next = 0;  // next state
+  std::uint8_t next = 0;     // next state
   std::int8_t send_to = -1;  // -1: no output
   std::uint8_t message = 0;
 };
@@ -22,8 +22,8 @@ struct TableEntry {
 struct Table {
   std::uint8_t states = 2;
   std::uint8_t messages = 2;
-  std::vector<TableEntry> on_message;           // by state * messages + message
-  std::vector<TableEntry> on_step;  // by state; needs link capacity if send_to >= 0
+  std::vector<TableEntry> on_message;     // by state * messages + message
+  std::vector<TableEntry> on_step;        // by state; needs link capacity if send_to >= 0
   std::vector<std::uint8_t> after_crash;  // by state
 };
 
@@ -97,8 +97,7 @@ inline std::shared_ptr<const System> random_system(bool duplicate_states = false
     const auto random_entry = [&](std::uint8_t state, int no_op_percent) {
       TableEntry m;
       // Most deliveries are no-ops, as in a gossip protocol.
-      m.next =
-          below(100) < no_op_percent ? state : static_cast<std::uint8_t>(below(table->states));
+      m.next = below(100) < no_op_percent ? state : static_cast<std::uint8_t>(below(table->states));
       if (below(100) >= no_op_percent) {
         m.send_to = static_cast<std::int8_t>((a + 1 + below(actors - 1)) % actors);
       }
@@ -106,7 +105,8 @@ inline std::shared_ptr<const System> random_system(bool duplicate_states = false
       return m;
     };
     for (std::uint8_t s = 0; s < table->states; ++s) {
-      for (int message = 0; message < 2; ++message) table->on_message.push_back(random_entry(s, 70));
+      for (int message = 0; message < 2; ++message)
+        table->on_message.push_back(random_entry(s, 70));
       table->on_step.push_back(random_entry(s, 30));
       table->after_crash.push_back(static_cast<std::uint8_t>(below(table->states)));
     }
@@ -211,8 +211,8 @@ inline std::string format_system(const System& system) {
             (link.persistent ? " persistent" : " in order");
   }
   for (const FaultRule& rule : system.spec().faults) {
-    text += "\n" + std::to_string(rule.max_count) + " " + rule.name + (rule.recovers ? " recovers" : "") +
-            (rule.symmetric ? " symmetric" : "");
+    text += "\n" + std::to_string(rule.max_count) + " " + rule.name +
+            (rule.recovers ? " recovers" : "") + (rule.symmetric ? " symmetric" : "");
   }
   return text;
 }

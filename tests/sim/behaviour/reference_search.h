@@ -62,8 +62,8 @@ inline ReachableSet explore_all(Space& space, std::size_t max_states = SIZE_MAX)
   return reached;
 }
 
-inline ReachableSet explore_all(const std::shared_ptr<const System>& system, SystemSpaceOptions options,
-                           std::size_t max_states = SIZE_MAX) {
+inline ReachableSet explore_all(const std::shared_ptr<const System>& system,
+                                SystemSpaceOptions options, std::size_t max_states = SIZE_MAX) {
   SystemSpace space(system, {}, options);
   return explore_all(space, max_states);
 }

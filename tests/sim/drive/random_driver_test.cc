@@ -17,7 +17,8 @@ namespace {
 
 using namespace toys;
 
-constexpr ChooserKind kChooserKinds[] = {ChooserKind::by_kind, ChooserKind::uniform, ChooserKind::pct};
+constexpr ChooserKind kChooserKinds[] = {ChooserKind::by_kind, ChooserKind::uniform,
+                                         ChooserKind::pct};
 
 FaultRule make_crash_rule(std::vector<ActorId> actors, std::uint8_t max_count = 1) {
   FaultRule rule;
@@ -37,7 +38,8 @@ TEST(RandomDriver, SequentialSystemIsIndependentOfSeedAndChooser) {
   std::set<std::uint64_t> fingerprints;
   for (const ChooserKind chooser_kind : kChooserKinds) {
     for (std::uint64_t seed = 0; seed < 10; ++seed) {
-      const RunResult result = run_random_spec(ring_spec(), {.seed = seed, .chooser_kind = chooser_kind});
+      const RunResult result =
+          run_random_spec(ring_spec(), {.seed = seed, .chooser_kind = chooser_kind});
       // Three actors each pass the token twice. A pass is one step and one delivery.
       EXPECT_EQ(result.steps.size(), 12u);
       EXPECT_EQ(result.stop_reason, StopReason::no_enabled_action);
@@ -72,8 +74,9 @@ TEST(RandomDriver, UniformChooserSelectsActionsEqually) {
   // Initially, 6 heartbeats and 3 crashes are enabled.
   std::map<std::uint64_t, int> first;
   for (std::uint64_t seed = 0; seed < 4500; ++seed) {
-    const RunResult result = run_random_spec(heartbeat_spec({.faults = {make_crash_rule({id(0), id(1), id(2)})}}),
-                                       {.seed = seed, .max_steps = 1, .chooser_kind = ChooserKind::uniform});
+    const RunResult result =
+        run_random_spec(heartbeat_spec({.faults = {make_crash_rule({id(0), id(1), id(2)})}}),
+                        {.seed = seed, .max_steps = 1, .chooser_kind = ChooserKind::uniform});
     ++first[result.steps.at(0).event.action.bits];
   }
   EXPECT_EQ(first.size(), 9u);
@@ -89,7 +92,8 @@ TEST(RandomDriver, SelectsKindByWeightRegardlessOfActionCount) {
   options.weights.fault = 1;
   int crashes = 0;
   for (options.seed = 0; options.seed < 4000; ++options.seed) {
-    const RunResult result = run_random_spec(heartbeat_spec({.faults = {make_crash_rule({id(0)})}}), options);
+    const RunResult result =
+        run_random_spec(heartbeat_spec({.faults = {make_crash_rule({id(0)})}}), options);
     crashes += result.steps.at(0).event.action.kind() == ActionKind::fault ? 1 : 0;
   }
   EXPECT_GT(crashes, 900);
@@ -101,8 +105,8 @@ TEST(RandomDriver, SelectsZeroWeightKindOnlyAsLastResort) {
   options.weights.fault = 0;
   options.weights.recovery = 0;
   for (options.seed = 0; options.seed < 50; ++options.seed) {
-    const RunResult result =
-        run_random_spec(ping_pong_spec({.serves = 1, .faults = {make_crash_rule({id(1)})}}), options);
+    const RunResult result = run_random_spec(
+        ping_pong_spec({.serves = 1, .faults = {make_crash_rule({id(1)})}}), options);
     ASSERT_EQ(result.steps.size(), 5u);
     EXPECT_EQ(result.steps[2].event.label.text(), "B -> A: ball 1");
     EXPECT_EQ(result.steps[3].event.label.text(), "B crashes");
@@ -123,7 +127,8 @@ TEST(PctChooser, HeartbeatsDoNotStarveOtherThreads) {
   for (std::uint64_t seed = 0; seed < 8; ++seed) {
     World world(make_system(heartbeat_spec({.actors = 4})));
     run_random(world, {.seed = seed, .max_steps = 2000, .chooser_kind = ChooserKind::pct});
-    for (std::size_t a = 0; a < 4; ++a) EXPECT_EQ(as<HeartbeatSender>(world, a).sender_count(), 3u) << seed;
+    for (std::size_t a = 0; a < 4; ++a)
+      EXPECT_EQ(as<HeartbeatSender>(world, a).sender_count(), 3u) << seed;
   }
 }
 
@@ -144,7 +149,8 @@ TEST(PctChooser, DoesNotPreemptWithoutChangePoints) {
   spec.actors = {counter, counter};
   for (std::uint64_t seed = 0; seed < 20; ++seed) {
     const RunResult result = run_random_spec(
-        spec, {.seed = seed, .chooser_kind = ChooserKind::pct, .pct = {.depth = 1, .quantum = 100}});
+        spec,
+        {.seed = seed, .chooser_kind = ChooserKind::pct, .pct = {.depth = 1, .quantum = 100}});
     const std::size_t switches = count_switches(result);
     EXPECT_EQ(switches, 1u) << seed;
   }
@@ -159,8 +165,8 @@ TEST(PctChooser, ChangePointPreemptsRunningThread) {
   for (std::uint64_t seed = 0; seed < 50; ++seed) {
     const RunResult result =
         run_random_spec(spec, {.seed = seed,
-                         .chooser_kind = ChooserKind::pct,
-                         .pct = {.depth = 2, .expected_steps = 12, .quantum = 1000}});
+                               .chooser_kind = ChooserKind::pct,
+                               .pct = {.depth = 2, .expected_steps = 12, .quantum = 1000}});
     const std::size_t switches = count_switches(result);
     EXPECT_LE(switches, 2u);
     if (switches == 2) ++interrupted;

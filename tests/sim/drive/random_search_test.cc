@@ -48,7 +48,8 @@ TEST(RandomSearch, InjectsPlannedFaultsWhenNothingElseIsEnabled) {
   crash.max_count = 1;
   int planned = 0;
   for (std::uint64_t seed = 1; seed <= 50; ++seed) {
-    const RandomSearchResult run = run_random_search(ring_world({crash}), {.seed = seed, .max_events = 1000});
+    const RandomSearchResult run =
+        run_random_search(ring_world({crash}), {.seed = seed, .max_events = 1000});
     for (const PlannedFault& fault : run.plan) {
       ++planned;
       EXPECT_TRUE(fault.fired) << "seed " << seed << ", due " << fault.due;

@@ -73,14 +73,13 @@ TEST(TimedFaults, PartitionDropsInFlightMessagesAndDelaysSends) {
   TimedOptions options = fixed_latency(microseconds(200));
   options.plan = {{Instant{1100}, "the links between A and B are partitioned"}};
   const RunResult lost = run(ping_pong_spec({.faults = {partition_a_b()}}), options);
-  EXPECT_EQ(format_events(lost),
-            (Lines{"+1.000ms A serves ball 3", "+1.100ms the links between A and B are partitioned"}));
+  EXPECT_EQ(format_events(lost), (Lines{"+1.000ms A serves ball 3",
+                                        "+1.100ms the links between A and B are partitioned"}));
   EXPECT_EQ(lost.stop_reason, StopReason::no_enabled_action);
 
   options.plan = {{Instant{500}, "the links between A and B are partitioned"},
                   {Instant{900}, "the links between A and B heal"}};
-  const RunResult healed =
-      run(ping_pong_spec({.serves = 1, .faults = {partition_a_b()}}), options);
+  const RunResult healed = run(ping_pong_spec({.serves = 1, .faults = {partition_a_b()}}), options);
   // The serve is disabled during the partition, so its timer starts when the partition heals.
   EXPECT_EQ(format_events(healed),
             (Lines{"+0.500ms the links between A and B are partitioned",
@@ -116,7 +115,7 @@ TEST(TimedFaults, PlannedRecoveryCancelsAutomaticRecovery) {
   const RunResult result =
       run(counter_spec({.count = {seconds(1), seconds(1)}, .faults = {crash}}), options);
   EXPECT_EQ(format_events(result), (Lines{"+5.000ms A crashes", "+6.000ms A restarts",
-                                  "+15.000ms A crashes", "+115.000ms A restarts"}));
+                                          "+15.000ms A crashes", "+115.000ms A restarts"}));
 }
 
 TEST(TimedFaults, RecoversAfterRandomDelay) {
@@ -140,9 +139,8 @@ TEST(TimedFaults, RecoversAfterRandomDelay) {
 
 TEST(TimedFaults, PlannedEventsWinTiesAndAreReportedIfSkipped) {
   TimedOptions options = fixed_latency(microseconds(200));
-  options.plan = {{Instant{1200}, "B crashes"},
-                  {Instant{1300}, "B crashes"},
-                  {Instant{1300}, "no such event"}};
+  options.plan = {
+      {Instant{1200}, "B crashes"}, {Instant{1300}, "B crashes"}, {Instant{1300}, "no such event"}};
   const RunResult result =
       run(ping_pong_spec({.faults = {fault(FaultKind::crash, {id(1)})}}), options);
   EXPECT_EQ(format_events(result), (Lines{"+1.000ms A serves ball 3", "+1.200ms B crashes"}));
@@ -154,7 +152,7 @@ TEST(TimedFaults, PlannedStepReplacesArmedTimer) {
   options.plan = {{Instant{300}, "A serves ball 1"}, {Instant{400}, "A -> B: ball 1"}};
   const RunResult result = run(ping_pong_spec({.serves = 1}), options);
   EXPECT_EQ(format_events(result), (Lines{"+0.300ms A serves ball 1", "+0.400ms A -> B: ball 1",
-                                  "+0.600ms B -> A: ball 1"}));
+                                          "+0.600ms B -> A: ball 1"}));
 }
 
 TEST(TimedFaults, CallerRetriesAfterDroppedReply) {
@@ -164,7 +162,7 @@ TEST(TimedFaults, CallerRetriesAfterDroppedReply) {
   World world(make_system(caller_spec({.faults = {rule}})));
   const RunResult result = run_timed(world, options);
   EXPECT_EQ(format_events(result), (Lines{"+3.000ms client calls (the reply is lost)",
-                                  "+8.000ms client calls", "+13.000ms client calls"}));
+                                          "+8.000ms client calls", "+13.000ms client calls"}));
   EXPECT_EQ(as<Caller>(world, 0).replies(), 2u);
   EXPECT_EQ(as<Caller>(world, 0).failures(), 1u);
   EXPECT_EQ(as<Server>(world, 1).served(), 3u);
@@ -228,10 +226,12 @@ TEST(TimedFaults, RandomFaultsCoverAllTargetsAndTimeScales) {
     options.random_faults = true;
     options.auto_recover = false;
     options.horizon = seconds(10);
-    options.record.until = [](const World& world) { return world.environment().faults_used[0] > 0; };
+    options.record.until = [](const World& world) {
+      return world.environment().faults_used[0] > 0;
+    };
     const RunResult result =
         run(heartbeat_spec({.delay = {seconds(1), seconds(1)},
-                          .faults = {fault(FaultKind::crash, {id(0), id(1), id(2)})}}),
+                            .faults = {fault(FaultKind::crash, {id(0), id(1), id(2)})}}),
             options);
     if (result.stop_reason != StopReason::condition_met) continue;
     ++crashes_by_target[result.steps.back().event.label.text()];

@@ -20,8 +20,8 @@ using namespace toys;
 TEST(TimedDriver, EventsOccurAtExpectedTimes) {
   const RunResult result = run(ping_pong_spec({.serves = 2}), fixed_latency(microseconds(200)));
   EXPECT_EQ(format_events(result), (Lines{"+1.000ms A serves ball 2", "+1.200ms A -> B: ball 2",
-                                  "+1.400ms B -> A: ball 2", "+2.400ms A serves ball 1",
-                                  "+2.600ms A -> B: ball 1", "+2.800ms B -> A: ball 1"}));
+                                          "+1.400ms B -> A: ball 2", "+2.400ms A serves ball 1",
+                                          "+2.600ms A -> B: ball 1", "+2.800ms B -> A: ball 1"}));
   EXPECT_EQ(result.stop_reason, StopReason::no_enabled_action);
   EXPECT_EQ(result.end, Instant{2800});
   EXPECT_EQ(result.events, 6u);
@@ -46,7 +46,8 @@ TEST(TimedDriver, DeliveryRespectsLatencyAndFifoOrder) {
   options.latency_max = milliseconds(5);
   options.horizon = milliseconds(500);
   const RunResult result =
-      run(heartbeat_spec({.actors = 2, .delay = {microseconds(300), milliseconds(3)}, .max_in_flight = 4}),
+      run(heartbeat_spec(
+              {.actors = 2, .delay = {microseconds(300), milliseconds(3)}, .max_in_flight = 4}),
           options);
   std::map<std::string, std::vector<Instant>> sent, arrived;
   for (const RunStep& step : result.steps) {
@@ -88,7 +89,8 @@ TEST(TimedDriver, RearmRestartsStepTimer) {
   for (const bool rearms : {false, true}) {
     TimedOptions options = fixed_latency(milliseconds(1));
     options.horizon = milliseconds(210);
-    const RunResult result = run(heartbeat_spec({.actors = 2, .rearm_on_receive = rearms}), options);
+    const RunResult result =
+        run(heartbeat_spec({.actors = 2, .rearm_on_receive = rearms}), options);
     std::vector<std::uint64_t> sends;
     for (const RunStep& step : result.steps) {
       if (step.event.label.text() == "n0 sends its heartbeat 1") sends.push_back(step.at.us);
@@ -106,7 +108,8 @@ TEST(TimedDriver, SlicedRunEqualsContinuousRun) {
   class TimedDriver driver(world, options);
   Lines sliced;
   for (int i = 0; i < 300; ++i) {
-    for (const std::string& line : format_events(driver.run(milliseconds(1), {}))) sliced.push_back(line);
+    for (const std::string& line : format_events(driver.run(milliseconds(1), {})))
+      sliced.push_back(line);
   }
   EXPECT_EQ(driver.now().us, 300'000u);
   EXPECT_EQ(sliced, format_events(continuous));
@@ -119,7 +122,8 @@ TEST(TimedDriver, AppliesCallerActionsBetweenSlices) {
   class TimedDriver driver(world, options);
   Lines seen = format_events(driver.run(milliseconds(15), {}));
   driver.take(*find_action(world, "A aborts"));
-  for (const std::string& line : format_events(driver.run(milliseconds(100), {}))) seen.push_back(line);
+  for (const std::string& line : format_events(driver.run(milliseconds(100), {})))
+    seen.push_back(line);
   EXPECT_EQ(seen, (Lines{"+10.000ms A counts to 1", "+35.000ms A saves 1"}));
 }
 
@@ -139,9 +143,8 @@ TEST(TimedDriver, RestartsTimerWhenDelayRangeChanges) {
   spec.actors = {std::make_shared<Player>(id(1), 1, DelayRange{milliseconds(5), milliseconds(5)}),
                  std::make_shared<OneShotTimer>(seconds(1), milliseconds(10))};
   spec.links = {{.from = id(0), .to = id(1)}};
-  EXPECT_EQ(
-      format_events(run(spec, fixed_latency(milliseconds(1)))),
-      (Lines{"+5.000ms A serves ball 1", "+6.000ms A -> B: a message", "+16.000ms B fires"}));
+  EXPECT_EQ(format_events(run(spec, fixed_latency(milliseconds(1)))),
+            (Lines{"+5.000ms A serves ball 1", "+6.000ms A -> B: a message", "+16.000ms B fires"}));
 }
 
 TEST(TimedDriver, CancelsStepWhenSharedBudgetIsExhausted) {
@@ -205,7 +208,8 @@ TEST(TimedDriver, LatencyDoesNotAffectStepDelays) {
     options.horizon = seconds(1);
     std::vector<std::uint64_t> times;
     const RunResult result =
-        run(heartbeat_spec({.delay = {milliseconds(5), milliseconds(50)}, .max_in_flight = 4}), options);
+        run(heartbeat_spec({.delay = {milliseconds(5), milliseconds(50)}, .max_in_flight = 4}),
+            options);
     for (const RunStep& step : result.steps) {
       if (step.event.action.kind() == ActionKind::step) times.push_back(step.at.us);
     }

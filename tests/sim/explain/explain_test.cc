@@ -50,7 +50,8 @@ class LetterSpace : public GraphSpace {
     std::vector<Fact> facts;
     for (std::size_t subject = 0; subject < kSubjects && !views.empty(); ++subject) {
       const std::uint8_t view_value = views[state[0]][subject];
-      if (view_value != 0) facts.push_back(make_labelled_fact(std::to_string(subject), std::to_string(view_value)));
+      if (view_value != 0)
+        facts.push_back(make_labelled_fact(std::to_string(subject), std::to_string(view_value)));
     }
     return facts;
   }
@@ -121,10 +122,11 @@ bool all_true(const std::vector<Ordering>& orderings, const CompleteRun& run) {
                      [&](const Ordering& each) { return is_true(each, run); });
 }
 
-bool has_only_case_faults(const FaultCase& fault_case, const EventGraph& graph, const CompleteRun& run) {
+bool has_only_case_faults(const FaultCase& fault_case, const EventGraph& graph,
+                          const CompleteRun& run) {
   return std::all_of(run.labels.begin(), run.labels.end(), [&](LabelId label) {
-    return graph.fault[label] == 0 ||
-           std::find(fault_case.faults.begin(), fault_case.faults.end(), label) != fault_case.faults.end();
+    return graph.fault[label] == 0 || std::find(fault_case.faults.begin(), fault_case.faults.end(),
+                                                label) != fault_case.faults.end();
   });
 }
 
@@ -137,7 +139,7 @@ bool begins_with(const CompleteRun& run, const std::vector<std::uint32_t>& edges
 
 // Describes the first claim of the explanation that the runs refute, or returns an empty string.
 std::string find_contradiction(const EventGraph& graph, const Explanation& explanation,
-                          const std::vector<CompleteRun>& runs) {
+                               const std::vector<CompleteRun>& runs) {
   for (const FaultCase& fault_case : explanation.cases) {
     bool some_bad = false;
     for (const CompleteRun& run : runs) {
@@ -145,8 +147,10 @@ std::string find_contradiction(const EventGraph& graph, const Explanation& expla
       some_bad = some_bad || run.bad;
       const bool predicted = all_true(fault_case.orderings, run);
       if (run.bad && !predicted) return "a violating run without the necessary orderings";
-      if (fault_case.exact && predicted && !run.bad) return "a safe run with the deciding orderings";
-      if (run.bad && !all_true(fault_case.fault_window, run)) return "a violating run outside the fault window";
+      if (fault_case.exact && predicted && !run.bad)
+        return "a safe run with the deciding orderings";
+      if (run.bad && !all_true(fault_case.fault_window, run))
+        return "a violating run outside the fault window";
       for (const Ordering& each : fault_case.decisive) {
         if (is_true(each, run) != run.bad) return "a decisive ordering misclassifies a run";
       }
@@ -157,13 +161,15 @@ std::string find_contradiction(const EventGraph& graph, const Explanation& expla
   bool safe_extension_before = explanation.point_of_no_return == 0;
   for (const CompleteRun& run : runs) {
     if (explanation.exact.value_or(false)) {
-      const bool predicted = std::any_of(explanation.cases.begin(), explanation.cases.end(), [&](const FaultCase& fault_case) {
-        return all_true(fault_case.orderings, run) && all_true(fault_case.fault_window, run);
-      });
-      const bool predicted_without_window = std::any_of(explanation.cases.begin(), explanation.cases.end(), [&](const FaultCase& fault_case) {
-        return all_true(fault_case.orderings, run);
-      });
-      if (predicted != run.bad && predicted_without_window != run.bad) return "the combined cases are not exact";
+      const bool predicted = std::any_of(
+          explanation.cases.begin(), explanation.cases.end(), [&](const FaultCase& fault_case) {
+            return all_true(fault_case.orderings, run) && all_true(fault_case.fault_window, run);
+          });
+      const bool predicted_without_window = std::any_of(
+          explanation.cases.begin(), explanation.cases.end(),
+          [&](const FaultCase& fault_case) { return all_true(fault_case.orderings, run); });
+      if (predicted != run.bad && predicted_without_window != run.bad)
+        return "the combined cases are not exact";
     }
     if (run.bad) {
       for (const LabelId label : explanation.unavoidable) {
@@ -173,18 +179,22 @@ std::string find_contradiction(const EventGraph& graph, const Explanation& expla
       }
       continue;
     }
-    if (begins_with(run, explanation.run, explanation.point_of_no_return)) safe_extension_late = true;
-    if (explanation.point_of_no_return > 0 && begins_with(run, explanation.run, explanation.point_of_no_return - 1)) {
+    if (begins_with(run, explanation.run, explanation.point_of_no_return))
+      safe_extension_late = true;
+    if (explanation.point_of_no_return > 0 &&
+        begins_with(run, explanation.run, explanation.point_of_no_return - 1)) {
       safe_extension_before = true;
     }
   }
-  if (explanation.is_final && safe_extension_late) return "a safe run beyond the point of no return";
+  if (explanation.is_final && safe_extension_late)
+    return "a safe run beyond the point of no return";
   if (!safe_extension_before) return "no safe run just before the point of no return";
   if (explanation.safe_run) {
     const auto same = [&](const CompleteRun& run) { return run.edges == *explanation.safe_run; };
     const auto at = std::find_if(runs.begin(), runs.end(), same);
     if (at == runs.end() || at->bad) return "the nearest safe run is not a safe complete run";
-    if (!begins_with(*at, explanation.run, explanation.point_of_no_return - 1)) return "the safe run diverges too early";
+    if (!begins_with(*at, explanation.run, explanation.point_of_no_return - 1))
+      return "the safe run diverges too early";
   }
   return "";
 }
@@ -220,7 +230,8 @@ LetterSpace random_space() {
 RC_GTEST_PROP(Explain, MatchesBruteForce, (bool permanent)) {
   LetterSpace space = random_space();
   const EventGraph graph = build_graph(space);
-  const ViolationKind violation_kind = permanent ? ViolationKind::permanent : ViolationKind::any_state;
+  const ViolationKind violation_kind =
+      permanent ? ViolationKind::permanent : ViolationKind::any_state;
   const auto runs = RunEnumerator(graph, 0, violation_kind).enumerate(20'000);
   RC_PRE(runs.has_value());
   const auto explanation = explain(graph, {.property = 0, .violation_kind = violation_kind});
@@ -234,9 +245,9 @@ RC_GTEST_PROP(Explain, MatchesBruteForce, (bool permanent)) {
 
 // Finds the smallest sets of subjects that distinguish `from` from every state in which the same
 // event is safe.
-std::set<std::set<std::string>> brute_force_reasons(const LetterSpace& space, const EventGraph& graph,
-                                                  const Outcome& outcome, std::uint32_t from,
-                                                  std::uint32_t edge) {
+std::set<std::set<std::string>> brute_force_reasons(const LetterSpace& space,
+                                                    const EventGraph& graph, const Outcome& outcome,
+                                                    std::uint32_t from, std::uint32_t edge) {
   std::vector<std::uint32_t> safe_states;
   for (std::uint32_t s = 0; s < graph.state_count(); ++s) {
     if (outcome.reached[s] == 0 || outcome.must_violate[s] != 0) continue;
@@ -254,12 +265,13 @@ std::set<std::set<std::string>> brute_force_reasons(const LetterSpace& space, co
       for (std::size_t i = 0; i < LetterSpace::kSubjects; ++i) {
         if ((set >> i & 1) != 0) subjects.insert(std::to_string(i));
       }
-      const bool agrees = std::any_of(safe_states.begin(), safe_states.end(), [&](std::uint32_t node) {
-        return std::all_of(subjects.begin(), subjects.end(), [&](const std::string& subject) {
-          const auto i = static_cast<std::size_t>(subject[0] - '0');
-          return space.views[node][i] == current_view[i];
-        });
-      });
+      const bool agrees =
+          std::any_of(safe_states.begin(), safe_states.end(), [&](std::uint32_t node) {
+            return std::all_of(subjects.begin(), subjects.end(), [&](const std::string& subject) {
+              const auto i = static_cast<std::size_t>(subject[0] - '0');
+              return space.views[node][i] == current_view[i];
+            });
+          });
       if (std::popcount(set) == size && !agrees) found.insert(subjects);
     }
   }
@@ -274,10 +286,12 @@ RC_GTEST_PROP(Reasons, AreSmallestDistinguishingSets, ()) {
     for (std::uint8_t& each : node) each = *view_value;
   }
   const EventGraph graph = build_graph(space);
-  const auto explanation = explain(graph, {.property = 0, .violation_kind = ViolationKind::any_state});
+  const auto explanation =
+      explain(graph, {.property = 0, .violation_kind = ViolationKind::any_state});
   RC_PRE(explanation && explanation->point_of_no_return > 0 && explanation->is_final);
   std::uint32_t from = 0;
-  for (std::size_t i = 0; i + 1 < explanation->point_of_no_return; ++i) from = graph.target[explanation->run[i]];
+  for (std::size_t i = 0; i + 1 < explanation->point_of_no_return; ++i)
+    from = graph.target[explanation->run[i]];
   const std::uint32_t edge = explanation->run[explanation->point_of_no_return - 1];
   const Outcome outcome = compute_outcome(graph, 0, ViolationKind::any_state, allow_all(graph));
   std::set<std::set<std::string>> found;

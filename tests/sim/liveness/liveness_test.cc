@@ -20,7 +20,8 @@ std::vector<std::uint32_t> nodes_along(const Space& space, const Run& run) {
   return nodes;
 }
 
-PropertyResult explore_eventually_always(std::vector<GraphEdge> edges, std::vector<std::uint32_t> holds_in) {
+PropertyResult explore_eventually_always(std::vector<GraphEdge> edges,
+                                         std::vector<std::uint32_t> holds_in) {
   GraphSpace space;
   space.edges = std::move(edges);
   space.properties = {{.name = "converges",
@@ -31,7 +32,7 @@ PropertyResult explore_eventually_always(std::vector<GraphEdge> edges, std::vect
 }
 
 PropertyResult explore_leads_to(std::vector<GraphEdge> edges, std::vector<std::uint32_t> p,
-                        std::vector<std::uint32_t> q) {
+                                std::vector<std::uint32_t> q) {
   GraphSpace space;
   space.edges = std::move(edges);
   space.properties = {{.name = "follows",
@@ -69,25 +70,31 @@ TEST(EventuallyAlways, TreatsSelfLoopAsCycle) {
 }
 
 TEST(EventuallyAlways, FairnessForcesExitFromSelfLoop) {
-  EXPECT_EQ(explore_eventually_always({{0, 1}, {1, 1, kA}, {1, 2, kB}}, {0, 2}).verdict, Verdict::holds);
+  EXPECT_EQ(explore_eventually_always({{0, 1}, {1, 1, kA}, {1, 2, kB}}, {0, 2}).verdict,
+            Verdict::holds);
 }
 
 TEST(EventuallyAlways, DoesNotForceExitInSameClassAsLoop) {
-  EXPECT_EQ(explore_eventually_always({{0, 1}, {1, 1, kA}, {1, 2, kA}}, {0, 2}).verdict, Verdict::violated);
+  EXPECT_EQ(explore_eventually_always({{0, 1}, {1, 1, kA}, {1, 2, kA}}, {0, 2}).verdict,
+            Verdict::violated);
 }
 
 TEST(EventuallyAlways, DoesNotForceIntermittentlyEnabledExit) {
   // The cycle between 1 and 2 is fair, because class B is enabled only in 1.
-  const PropertyResult result = explore_eventually_always({{0, 1}, {1, 2, kA}, {2, 1, kA}, {1, 3, kB}}, {0, 2, 3});
+  const PropertyResult result =
+      explore_eventually_always({{0, 1}, {1, 2, kA}, {2, 1, kA}, {1, 3, kB}}, {0, 2, 3});
   EXPECT_EQ(result.verdict, Verdict::violated);
   EXPECT_EQ(result.states, 1u);
   // If B is enabled in both states, fairness forces the exit.
-  EXPECT_EQ(explore_eventually_always({{0, 1}, {1, 2, kA}, {2, 1, kA}, {1, 3, kB}, {2, 3, kB}}, {0, 2, 3}).verdict,
-            Verdict::holds);
+  EXPECT_EQ(
+      explore_eventually_always({{0, 1}, {1, 2, kA}, {2, 1, kA}, {1, 3, kB}, {2, 3, kB}}, {0, 2, 3})
+          .verdict,
+      Verdict::holds);
 }
 
 TEST(EventuallyAlways, TransientStateDoesNotAffectNextComponent) {
-  EXPECT_EQ(explore_eventually_always({{0, 0, kB}, {0, 1, kA}, {1, 2, kA}}, {2}).verdict, Verdict::holds);
+  EXPECT_EQ(explore_eventually_always({{0, 0, kB}, {0, 1, kA}, {1, 2, kA}}, {2}).verdict,
+            Verdict::holds);
 }
 
 TEST(EventuallyAlways, LassoCycleVisitsViolatingState) {
@@ -122,7 +129,8 @@ TEST(EventuallyAlways, HoldsIfWholeCycleSatisfiesP) {
 }
 
 TEST(LeadsTo, HoldsIfEveryPathReachesQ) {
-  EXPECT_EQ(explore_leads_to({{0, 1}, {1, 2}, {1, 3}, {2, 4}, {3, 4}}, {1}, {4}).verdict, Verdict::holds);
+  EXPECT_EQ(explore_leads_to({{0, 1}, {1, 2}, {1, 3}, {2, 4}, {3, 4}}, {1}, {4}).verdict,
+            Verdict::holds);
 }
 
 TEST(LeadsTo, HoldsVacuouslyIfPIsUnreachable) {
@@ -154,12 +162,14 @@ TEST(LeadsTo, IsViolatedByALoopBeforeQ) {
 }
 
 TEST(LeadsTo, FairnessForcesQ) {
-  EXPECT_EQ(explore_leads_to({{0, 1}, {1, 2}, {2, 2, kA}, {2, 3, kB}}, {1}, {3}).verdict, Verdict::holds);
+  EXPECT_EQ(explore_leads_to({{0, 1}, {1, 2}, {2, 2, kA}, {2, 3, kB}}, {1}, {3}).verdict,
+            Verdict::holds);
 }
 
 TEST(LeadsTo, IsViolatedOnlyByCyclesThatAvoidQ) {
   EXPECT_EQ(explore_leads_to({{0, 1}, {1, 2}, {2, 0}}, {0}, {2}).verdict, Verdict::holds);
-  EXPECT_EQ(explore_leads_to({{0, 1}, {1, 2}, {2, 0}, {1, 1}}, {0}, {2}).verdict, Verdict::violated);
+  EXPECT_EQ(explore_leads_to({{0, 1}, {1, 2}, {2, 0}, {1, 1}}, {0}, {2}).verdict,
+            Verdict::violated);
 }
 
 TEST(LeadsTo, CountsEdgesIntoQAsEnabled) {

@@ -107,8 +107,7 @@ TEST(Random, AssertsOnInvalidRange) {
   EXPECT_THROW(random.bernoulli(4, 3), InternalError);
 }
 
-RC_GTEST_PROP(Random, SamplesStayInRange,
-              (std::uint64_t seed, std::uint64_t a, std::uint64_t b)) {
+RC_GTEST_PROP(Random, SamplesStayInRange, (std::uint64_t seed, std::uint64_t a, std::uint64_t b)) {
   Random random(seed);
   const std::uint64_t low = std::min(a, b), high = std::max(a, b);
   const std::uint64_t sample = random.between(low, high);

@@ -42,7 +42,8 @@ void expect_single_process_result(const MakeSpace& make, const ExploreOptions& o
         EXPECT_EQ(result.bounds[i].hit, serial.bounds[i].hit) << serial.bounds[i].name;
       }
       for (std::size_t i = 0; i < serial.statistics.size(); ++i) {
-        EXPECT_EQ(result.statistics[i].value, serial.statistics[i].value) << serial.statistics[i].name;
+        EXPECT_EQ(result.statistics[i].value, serial.statistics[i].value)
+            << serial.statistics[i].name;
       }
     }
   }
@@ -50,13 +51,16 @@ void expect_single_process_result(const MakeSpace& make, const ExploreOptions& o
 
 Property make_total_received_property(const char* name, Modality modality, std::size_t count) {
   const auto holds = [count](const SystemView& view) {
-    return as<HeartbeatSender>(view, 0).sender_count() + as<HeartbeatSender>(view, 1).sender_count() >= count;
+    return as<HeartbeatSender>(view, 0).sender_count() +
+               as<HeartbeatSender>(view, 1).sender_count() >=
+           count;
   };
   return {.name = name, .modality = modality, .holds = holds, .then = holds, .explain = nullptr};
 }
 
 std::vector<Property> make_mixed_properties() {
-  return {make_total_received_property("always 1", Modality::always, 1), make_total_received_property("once 4", Modality::sometimes, 4),
+  return {make_total_received_property("always 1", Modality::always, 1),
+          make_total_received_property("once 4", Modality::sometimes, 4),
           make_total_received_property("once 5", Modality::sometimes, 5),
           make_total_received_property("converges", Modality::eventually_always, 2),
           make_total_received_property("converges to 4", Modality::eventually_always, 4)};
@@ -70,7 +74,9 @@ std::shared_ptr<const System> make_crashing_heartbeat_system() {
 }
 
 TEST(DistributedSearch, MatchesSingleProcessResult) {
-  const MakeSpace make = [] { return std::make_unique<SystemSpace>(make_crashing_heartbeat_system(), make_mixed_properties()); };
+  const MakeSpace make = [] {
+    return std::make_unique<SystemSpace>(make_crashing_heartbeat_system(), make_mixed_properties());
+  };
   expect_single_process_result(make, {});
   expect_single_process_result(make, {.max_states = 1500});
   expect_single_process_result(make, {.max_depth = 7});
@@ -79,8 +85,9 @@ TEST(DistributedSearch, MatchesSingleProcessResult) {
 TEST(DistributedSearch, StopsAtDecidingLevel) {
   const MakeSpace make = [] {
     return std::make_unique<SystemSpace>(
-        make_crashing_heartbeat_system(), std::vector<Property>{make_total_received_property("always 1", Modality::always, 1),
-                                         make_total_received_property("once 2", Modality::sometimes, 2)});
+        make_crashing_heartbeat_system(),
+        std::vector<Property>{make_total_received_property("always 1", Modality::always, 1),
+                              make_total_received_property("once 2", Modality::sometimes, 2)});
   };
   expect_single_process_result(make, {.stop_when_decided = true});
 }
@@ -90,7 +97,9 @@ TEST(DistributedSearch, MatchesSingleProcessOnTwoPhaseCommit) {
 }
 
 TEST(DistributedSearch, ResumesWithDifferentRankCount) {
-  const auto make = [] { return SystemSpace(make_crashing_heartbeat_system(), make_mixed_properties()); };
+  const auto make = [] {
+    return SystemSpace(make_crashing_heartbeat_system(), make_mixed_properties());
+  };
   SystemSpace uninterrupted = make();
   const ExploreResult expected = explore(uninterrupted, {});
   const std::string file = ::testing::TempDir() + "ranks.checkpoint";

@@ -215,13 +215,15 @@ TEST(Explorer, StopsWhenDecidedAtTheEndOfALevel) {
 TEST(Explorer, SkipsLivenessOnRequest) {
   GraphSpace space = chain(50);
   space.properties = {
-      {.name = "converges", .modality = Modality::eventually_always, .holds_in = {50}, .then_in = {}},
+      {.name = "converges",
+       .modality = Modality::eventually_always,
+       .holds_in = {50},
+       .then_in = {}},
       {.name = "at 5", .modality = Modality::sometimes, .holds_in = {5}, .then_in = {}}};
   const ExploreResult result = explore(space, {.stop_when_decided = true, .skip_liveness = true});
   EXPECT_EQ(result.stopped_by, "decided");
   EXPECT_EQ(result.properties[0].verdict, Verdict::inconclusive);
-  EXPECT_EQ(result.properties[0].explanation,
-            "liveness was not checked in this search");
+  EXPECT_EQ(result.properties[0].explanation, "liveness was not checked in this search");
 }
 
 TEST(Explorer, RestartsUntilSpaceConfirms) {

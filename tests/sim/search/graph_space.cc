@@ -42,7 +42,8 @@ PropertyBits GraphSpace::check(std::span<const std::uint32_t> state) const {
   PropertyBits bits = 0;
   for (std::size_t p = 0; p < properties.size(); ++p) {
     if (contains_node(properties[p].holds_in, state[0])) bits |= PropertyBits{1} << p;
-    if (contains_node(properties[p].then_in, state[0])) bits |= PropertyBits{1} << (kMaxProperties + p);
+    if (contains_node(properties[p].then_in, state[0]))
+      bits |= PropertyBits{1} << (kMaxProperties + p);
   }
   return bits;
 }

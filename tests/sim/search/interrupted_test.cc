@@ -15,13 +15,20 @@ namespace {
 
 using namespace toys;
 
-Property make_received_property(const char* name, Modality modality, std::size_t p, std::size_t q = 0) {
+Property make_received_property(const char* name, Modality modality, std::size_t p,
+                                std::size_t q = 0) {
   const auto received_at_least = [](std::size_t count) {
     return [count](const SystemView& view) {
-      return as<HeartbeatSender>(view, 0).sender_count() + as<HeartbeatSender>(view, 1).sender_count() >= count;
+      return as<HeartbeatSender>(view, 0).sender_count() +
+                 as<HeartbeatSender>(view, 1).sender_count() >=
+             count;
     };
   };
-  return {.name = name, .modality = modality, .holds = received_at_least(p), .then = received_at_least(q), .explain = nullptr};
+  return {.name = name,
+          .modality = modality,
+          .holds = received_at_least(p),
+          .then = received_at_least(q),
+          .explain = nullptr};
 }
 
 // Three actors exchange heartbeats, and one may crash and lose its state (about 5,000 states). For
@@ -30,14 +37,15 @@ class InterruptibleSpace : public SystemSpace {
  public:
   // `interrupt` is called before each expansion that is subject to a budget.
   explicit InterruptibleSpace(std::function<void()> interrupt = nullptr)
-      : SystemSpace(
-            make_system(heartbeat_spec({.faults = {crash()}})),
-            {make_received_property("never 5", Modality::always, 0), make_received_property("always 1", Modality::always, 1),
-             make_received_property("once 4", Modality::sometimes, 4), make_received_property("once 5", Modality::sometimes, 5),
-             make_received_property("converges", Modality::eventually_always, 2),
-             make_received_property("converges to 4", Modality::eventually_always, 4),
-             make_received_property("leads to 4", Modality::leads_to, 1, 4),
-             make_received_property("leads to 5", Modality::leads_to, 1, 5)}),
+      : SystemSpace(make_system(heartbeat_spec({.faults = {crash()}})),
+                    {make_received_property("never 5", Modality::always, 0),
+                     make_received_property("always 1", Modality::always, 1),
+                     make_received_property("once 4", Modality::sometimes, 4),
+                     make_received_property("once 5", Modality::sometimes, 5),
+                     make_received_property("converges", Modality::eventually_always, 2),
+                     make_received_property("converges to 4", Modality::eventually_always, 4),
+                     make_received_property("leads to 4", Modality::leads_to, 1, 4),
+                     make_received_property("leads to 5", Modality::leads_to, 1, 5)}),
         interrupt_(std::move(interrupt)) {}
   void expand(std::span<const std::uint32_t> state, const Fingerprint& fingerprint,
               Successors& out) const override {
@@ -71,7 +79,8 @@ TEST(InterruptedSearch, ContinuesWithAnyThreadCount) {
       EXPECT_GT(count, static_cast<int>(expected.states));
       expect_same_result(result, expected);
       for (std::size_t i = 0; i < expected.statistics.size(); ++i) {
-        EXPECT_EQ(result.statistics[i].value, expected.statistics[i].value) << expected.statistics[i].name;
+        EXPECT_EQ(result.statistics[i].value, expected.statistics[i].value)
+            << expected.statistics[i].name;
       }
     }
   }
@@ -95,7 +104,8 @@ TEST(InterruptedSearch, ResumesFromLastCheckpointInEveryPhase) {
   int expansions = 0;
   InterruptibleSpace uninterrupted([&] { ++expansions; });
   const ExploreResult expected = explore(uninterrupted, {});
-  EXPECT_GT(expansions, 2 * static_cast<int>(expected.states) - 1) << "liveness checking needs a second pass";
+  EXPECT_GT(expansions, 2 * static_cast<int>(expected.states) - 1)
+      << "liveness checking needs a second pass";
   const std::string file = ::testing::TempDir() + "killed.checkpoint";
   for (int part = 1; part < 10; ++part) {
     SCOPED_TRACE(part);

@@ -122,7 +122,8 @@ TEST(RecentSet, EvictsEntryOnCollision) {
 
 TEST(RecentSet, StartsEmpty) {
   RecentSet recent;
-  for (std::uint64_t key = 2; key < RecentSet::bytes(); ++key) ASSERT_FALSE(recent.test_and_insert(key));
+  for (std::uint64_t key = 2; key < RecentSet::bytes(); ++key)
+    ASSERT_FALSE(recent.test_and_insert(key));
 }
 
 TEST(WorkerPool, RunsEveryTaskOnceWithAnyNumberOfThreads) {

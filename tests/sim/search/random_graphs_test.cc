@@ -25,8 +25,8 @@ constexpr std::uint32_t kMaxGraphNodes = 10;
 GraphSpace random_graph(Modality modality) {
   GraphSpace space;
   // Override the generator size, because RapidCheck's initial sizes give too few distinct nodes.
-  const auto node = rc::gen::noShrink(
-      rc::gen::resize(100, rc::gen::inRange<std::uint32_t>(0, *rc::gen::inRange(2u, kMaxGraphNodes))));
+  const auto node = rc::gen::noShrink(rc::gen::resize(
+      100, rc::gen::inRange<std::uint32_t>(0, *rc::gen::inRange(2u, kMaxGraphNodes))));
   const auto edge =
       rc::gen::map(rc::gen::tuple(node, node, rc::gen::element<std::uint16_t>(0, 1, 2, kUnfair)),
                    [](const auto& parts) {
@@ -34,7 +34,8 @@ GraphSpace random_graph(Modality modality) {
                    });
   space.edges = *rc::gen::resize(25, rc::gen::container<std::vector<GraphEdge>>(edge));
   const auto node_list = rc::gen::resize(8, rc::gen::container<std::vector<std::uint32_t>>(node));
-  space.properties = {{.name = "p", .modality = modality, .holds_in = *node_list, .then_in = *node_list}};
+  space.properties = {
+      {.name = "p", .modality = modality, .holds_in = *node_list, .then_in = *node_list}};
   return space;
 }
 
@@ -78,7 +79,7 @@ Nodes naive_fair_component(const GraphSpace& space, std::uint32_t node, const No
     });
   };
   const bool terminal = std::none_of(space.edges.begin(), space.edges.end(),
-                                 [&](const GraphEdge& edge) { return edge.from == node; });
+                                     [&](const GraphEdge& edge) { return edge.from == node; });
   if (terminal) return {node};
   Nodes component;
   for (const std::uint32_t other : naive_reach(space, node, inside)) {
@@ -89,8 +90,9 @@ Nodes naive_fair_component(const GraphSpace& space, std::uint32_t node, const No
       return edge.fairness == fairness_class && component.count(edge.from) != 0 &&
              component.count(edge.to) != 0;
     });
-    const bool disabled = std::any_of(component.begin(), component.end(),
-                                     [&](std::uint32_t at) { return !is_enabled(at, fairness_class); });
+    const bool disabled = std::any_of(component.begin(), component.end(), [&](std::uint32_t at) {
+      return !is_enabled(at, fairness_class);
+    });
     if (!taken && !disabled) return {};
   }
   return component;
@@ -124,8 +126,8 @@ void check_lasso(const GraphSpace& space, const Run& run) {
 RC_GTEST_PROP(RandomGraphs, SearchMatchesNaiveImplementation, ()) {
   GraphSpace space = random_graph(Modality::always);
   const auto depth = naive_depths(space);
-  const ExploreResult result = explore(
-      space, {.threads = *rc::gen::inRange(1u, 4u), .parallel_threshold = *rc::gen::inRange(0u, 9u)});
+  const ExploreResult result = explore(space, {.threads = *rc::gen::inRange(1u, 4u),
+                                               .parallel_threshold = *rc::gen::inRange(0u, 9u)});
   std::uint64_t transitions = 0;
   for (const auto& edge : space.edges) transitions += depth.count(edge.from);
   std::uint32_t farthest = 0;
@@ -147,7 +149,8 @@ RC_GTEST_PROP(RandomGraphs, SearchMatchesNaiveImplementation, ()) {
   RC_ASSERT(property.run.has_value() == nearest.has_value());
   if (!property.run) return;
   RC_ASSERT(property.run->actions.size() == *nearest);
-  RC_ASSERT(!contains_node(space.properties[0].holds_in, states_along(space, *property.run).back()[0]));
+  RC_ASSERT(
+      !contains_node(space.properties[0].holds_in, states_along(space, *property.run).back()[0]));
 }
 
 RC_GTEST_PROP(RandomGraphs, EventuallyAlwaysAgreesWithItsDefinition, ()) {

@@ -40,7 +40,8 @@ TEST(Textbook, RejectsInvalidSpecifications) {
 TEST(Textbook, ListsEachModelWithDescription) {
   for (const auto& model : textbook_models()) {
     EXPECT_FALSE(model.description.empty()) << model.name;
-    EXPECT_EQ(load_error(model.name).find("unknown textbook model"), std::string::npos) << model.name;
+    EXPECT_EQ(load_error(model.name).find("unknown textbook model"), std::string::npos)
+        << model.name;
   }
 }
 

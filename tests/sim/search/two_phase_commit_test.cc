@@ -34,7 +34,8 @@ TEST(TwoPhaseCommitSearch, StateLimitIsIndependentOfThreadCount) {
   for (const unsigned threads : {2u, 5u}) {
     SCOPED_TRACE(threads);
     expect_same_result(
-        explore(*space, {.threads = threads, .parallel_threshold = 100, .max_states = 30'000}), serial);
+        explore(*space, {.threads = threads, .parallel_threshold = 100, .max_states = 30'000}),
+        serial);
   }
 }
 

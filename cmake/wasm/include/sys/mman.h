@@ -1,4 +1,4 @@
-// The subset of <sys/mman.h> that the visited set uses. Implemented in cli/web/wasm/memory.cc.
+// The subset of <sys/mman.h> that the visited set uses. Implemented in cli/wasm/memory.cc.
 #pragma once
 
 #include <stddef.h>

@@ -1,11 +1,11 @@
 // Escapes control characters.
-#include "cli/report/printable.h"
+#include "sim/base/printable.h"
 
 #include <fmt/format.h>
 
 #include "sim/base/text.h"
 
-namespace slotlab::cli {
+namespace slotlab {
 namespace {
 
 // Length in bytes of the control character at the start of `text`; 0 if there is none.
@@ -44,4 +44,4 @@ std::string printable_lines(std::string_view text) {
   return out + printable(text);
 }
 
-}  // namespace slotlab::cli
+}  // namespace slotlab

@@ -26,7 +26,8 @@ extern "C" {
 void* mmap(void* /*address*/, size_t bytes, int /*protection*/, int /*flags*/, int /*fd*/,
            off_t /*offset*/) {
   const size_t alignment = bytes >= kHugePageSize ? kHugePageSize : 64;
-  void* const address = std::aligned_alloc(alignment, (bytes + alignment - 1) / alignment * alignment);
+  void* const address =
+      std::aligned_alloc(alignment, (bytes + alignment - 1) / alignment * alignment);
   if (address == nullptr) return MAP_FAILED;
   std::memset(address, 0, bytes);
   mappings().insert(address);

@@ -1,4 +1,4 @@
-#include "cli/completion.h"
+#include "cli/commands/completion.h"
 
 #include "cli/report/help_formatter.h"
 

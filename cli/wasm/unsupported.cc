@@ -1,7 +1,7 @@
 // Replaces the features that WebAssembly lacks: signal handling (the page terminates its worker
 // instead) and the commands that need sockets, subprocesses or a terminal.
-#include "cli/interrupt.h"
 #include "cli/commands/command.h"
+#include "cli/interrupt.h"
 
 namespace slotlab::cli {
 namespace {

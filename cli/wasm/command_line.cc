@@ -3,7 +3,7 @@
 #include <vector>
 
 #include "cli/program.h"
-#include "cli/web/wasm/request.h"
+#include "cli/wasm/request.h"
 
 extern "C" {
 

@@ -2,8 +2,8 @@
 // the response from it. Each instance holds one playground.
 #include <cstddef>
 
+#include "cli/wasm/request.h"
 #include "cli/web/playground.h"
-#include "cli/web/wasm/request.h"
 
 namespace slotlab::cli {
 
@@ -36,7 +36,8 @@ extern "C" {
 
 // Handles the request and returns the size of the response in bytes.
 [[clang::export_name("handle")]] std::size_t slotlab_handle() {
-  slotlab::cli::response_buffer() = slotlab::cli::playground_api().handle(slotlab::cli::request_buffer());
+  slotlab::cli::response_buffer() =
+      slotlab::cli::playground_api().handle(slotlab::cli::request_buffer());
   return slotlab::cli::response_buffer().size();
 }
 [[clang::export_name("response")]] const char* slotlab_response() {

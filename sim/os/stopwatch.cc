@@ -1,5 +1,5 @@
 // No other file of the checker may read the wall clock.
-#include "sim/search/stopwatch.h"
+#include "sim/os/stopwatch.h"
 
 #include <fcntl.h>
 #include <sys/resource.h>

@@ -2,7 +2,7 @@
 
 Runs each ```console block that invokes build/release/slotlab and compares the output, with times,
 rates and memory masked. A line "..." matches any number of lines. --accept updates the outputs that
-differ and contain no "...".
+differ and contain no "...". Select a page with -k, for example `-k reference/cli`.
 
 Also checks inline commands, scenario snippets, links and the completeness of the reference pages.
 """
@@ -117,20 +117,20 @@ def test_examples_are_found():
     assert sum(len(block) for path in list_documents() for block in find_examples(path)) >= 3
 
 
-def test_every_manual_statement_links_to_a_test():
+def test_every_manual_statement_names_a_test():
     page = ROOT / "docs/internals/manual-coverage.md"
     rows = [
         l
         for l in page.read_text(encoding="utf-8").splitlines()
-        if l.startswith("| ") and not l.startswith(("| the manual", "|---"))
+        if l.startswith("| ") and not l.startswith(("| Statement", "|---"))
     ]
     assert len(rows) >= 38
     for row in rows:
-        links = re.findall(r"\]\(([^)]+)\)", row.split(" | ")[1])
-        assert links
-        for link in links:
-            assert (page.parent / link).resolve().is_file(), link
-            assert re.search(r"^\.\./(tests|scenarios)/", link)
+        paths = re.findall(r"`([^`]*/[^`]*)`", row.split(" | ")[1])
+        assert paths, row
+        for path in paths:
+            assert (ROOT / path).is_file(), path
+            assert path.startswith(("tests/", "scenarios/")), path
 
 
 def test_inline_commands_and_options_exist(slotlab):
@@ -149,8 +149,8 @@ def test_inline_commands_and_options_exist(slotlab):
         pattern = r"(?:`|^|release/)slotlab ([a-z][a-z-]*)\b([^`\n|;]*)"
         for command, rest in re.findall(pattern, text, re.MULTILINE):
             count += 1
-            assert command in known
-            assert set(re.findall(r"--[a-z-]+", rest)) <= known[command]
+            assert command in known, page
+            assert set(re.findall(r"--[a-z-]+", rest)) <= known[command], (page, command)
     assert count > 50
 
 
@@ -187,13 +187,13 @@ def test_documented_exit_statuses(slotlab, tmp_path):
         (("show", wrong, "--seed", "32", "--trace", trace), 1),
         (("show", trace), 1),
         (("step", trace, "--do", "check"), 0),
-        (("explain", trace), 0),
-        (("find", wrong), 1),
-        (("find", trace), 0),
-        (("find", wrong, "--goal", "unowned"), 0),
-        (("show", wrong, "--as", "dot"), 0),
-        (("table", wrong, "--orders", "--keep", "1<2<3<4<6"), 0),
-        (("show", trace, "--as", "mermaid"), 0),
+        (("check", wrong, "--explain"), 0),
+        (("fuzz", wrong), 1),
+        (("fuzz", trace), 0),
+        (("fuzz", wrong, "--goal", "unowned"), 0),
+        (("show", wrong, "--format", "dot"), 0),
+        (("crash-points", wrong, "--orders", "--keep", "1<2<3<4<6"), 0),
+        (("show", trace, "--format", "mermaid"), 0),
         (("check", wrong), 0),
         (("list",), 0),
     ]:
@@ -221,10 +221,10 @@ def test_scenario_snippets_load(slotlab, tmp_path):
     assert len(snippets) >= 6
     for snippet in [complete, *snippets]:
         sections = dict(
-            re.findall(r"^([a-z ]+):(.*?)(?=^[a-z#]|\Z)", complete, re.DOTALL | re.MULTILINE)
+            re.findall(r"^([a-z-]+):(.*?)(?=^[a-z#]|\Z)", complete, re.DOTALL | re.MULTILINE)
         )
         sections |= dict(
-            re.findall(r"^([a-z ]+):(.*?)(?=^[a-z#]|\Z)", snippet, re.DOTALL | re.MULTILINE)
+            re.findall(r"^([a-z-]+):(.*?)(?=^[a-z#]|\Z)", snippet, re.DOTALL | re.MULTILINE)
         )
         path = tmp_path / "snippet.yaml"
         path.write_text("".join(f"{key}:{text}" for key, text in sections.items()))
@@ -249,4 +249,4 @@ def test_relative_links_resolve():
         )
         for link in re.findall(r"\]\(([^)#]+)(?:#[^)]*)?\)", text):
             if not re.match(r"[a-z]+:|\.\./\.\./releases/", link):
-                assert (document.parent / link).exists()
+                assert (document.parent / link).exists(), (document, link)

@@ -12,7 +12,7 @@ import subprocess
 
 from harness import ROOT
 
-DOCUMENT = ROOT / "docs" / "redirections.md"
+DOCUMENT = ROOT / "docs/reference/redirections.md"
 DIRECTORY = ROOT / "scenarios" / "redirections"
 SCENARIOS = [
     "right-order",
@@ -26,7 +26,7 @@ SCENARIOS = [
 POLICIES = [
     "careful",
     "no-asking",
-    "asking-apart",
+    "unpipelined-asking",
     "map-on-ask",
     "known-nodes-only",
     "refreshing",
@@ -40,8 +40,8 @@ MARKERS = ("<!-- table -->\n", "<!-- end of table -->\n")
 
 def check_bound(program, scenario, policy, bound, directory):
     text = (DIRECTORY / f"{scenario}.yaml").read_text(encoding="utf-8")
-    text, policies = re.subn(r"\{like: [a-z-]+,", f"{{like: {policy},", text)
-    text, bounds = re.subn(r"redirects at most: \d+", f"redirects at most: {bound}", text)
+    text, policies = re.subn(r"\{extends: [a-z-]+,", f"{{extends: {policy},", text)
+    text, bounds = re.subn(r"max-redirects: \d+", f"max-redirects: {bound}", text)
     assert (policies, bounds) == (1, 1), scenario
     if policy == "known-nodes-only":  # starts without a slot map
         text = re.sub(r" *map: .*\n", "", text)
@@ -61,12 +61,12 @@ def format_cell(program, scenario, policy, directory):
     """Formats the bound, and whether there is a fair run in which the client never finishes."""
     for bound in [MAX_REDIRECTS, *range(MAX_REDIRECTS)]:
         found = check_bound(program, scenario, policy, bound, directory)
-        terminates = found["clients-end"] == "holds"
+        terminates = found["clients-terminate"] == "holds"
         if found["bounded-redirects"] != "holds":
             if bound == MAX_REDIRECTS:
-                return "none" if terminates else "none, for ever"
+                return "unbounded" if terminates else "livelock"
         elif bound < MAX_REDIRECTS:
-            return str(bound) if terminates else f"{bound}, then waits for ever"
+            return str(bound) if terminates else f"{bound}, then blocks"
     return str(MAX_REDIRECTS)
 
 
@@ -89,7 +89,7 @@ def test_documented_bounds(slotlab, tmp_path, pytestconfig):
     assert listed == set(SCENARIOS), listed ^ set(SCENARIOS)
     assert "bounded-redirects" in slotlab.output("list", "properties")
     generated = format_table(slotlab.path, tmp_path)
-    text = DOCUMENT.read_text(encoding="utf-8") if DOCUMENT.exists() else "".join(MARKERS)
+    text = DOCUMENT.read_text(encoding="utf-8")
     before, rest = text.split(MARKERS[0])
     documented, after = rest.split(MARKERS[1])
     if pytestconfig.getoption("accept"):

@@ -23,17 +23,16 @@ EQUAL_EPOCHS = "textbook:migrate-core/3-right-0-0-ab-equal"
 
 # Step 1 is refused, so the procedure never reaches the fault's window.
 UNREACHABLE_FAULT = """title: t
-teaches: t
-cluster: {A: {slots: [7, home]}, B: {slots: [home]}}
+cluster: {A: {slots: [7, anchor]}, B: {slots: [anchor]}}
 operator:
   steps:
     - {step: 1, to: B, send: CLUSTER SETSLOT 7 MIGRATING A}
     - {step: 2, to: B, send: CLUSTER SETSLOT 7 STABLE}
     - {step: 3, to: A, send: CLUSTER SETSLOT 7 STABLE}
 faults:
-  - {crash: B, between steps: [2, 3]}
-check: {always: [owned]}
-expect: {owned: holds}
+  - {crash: B, between-steps: [2, 3]}
+check: {always: [slot-has-owner]}
+expect: {slot-has-owner: holds}
 """
 
 # JSON keys that vary between runs. All others are independent of thread count, process and build.
@@ -91,12 +90,11 @@ class Slotlab:
 
     def list_commands(self):
         """Returns the set of options of each command, according to --help."""
-        listing = self.output("--help").split("\nAsk:")[1].split("\nslotlab VERB")[0]
-        names = re.findall(r"^  ([a-z-]+) ", listing, re.MULTILINE)
+        names = [line.split("\t")[0] for line in self.output("--complete", "").splitlines()]
         return {name: set(re.findall(r"--[a-z-]+", self.output(name, "--help"))) for name in names}
 
     def serve(self, *args):
-        """Starts `slotlab serve` through the helper in docs/howto/clients and returns its Cluster."""
+        """Starts `slotlab serve` with the helper in docs/howto/clients; returns its Cluster."""
         with pytest.MonkeyPatch.context() as patch:
             patch.setenv("SLOTLAB", self.path)
             patch.chdir(ROOT)

@@ -131,8 +131,8 @@ scenario::OperatorSpec make_query_operator(const RoutedCluster& cluster,
       step.send.emplace();
       step.send->command_text.value = "MGET " + query.format_keys();
       step.send->slots = query.slots;
-      step.send->args.push_back({.text = query.keys.size() > 1 ? "MGET" : "GET"});
-      for (const std::string& key : query.keys) step.send->args.push_back({.text = key});
+      step.send->args.push_back(query.keys.size() > 1 ? "MGET" : "GET");
+      for (const std::string& key : query.keys) step.send->args.push_back(key);
       step.error_policy = {.on_error = oper::OnError::proceed,
                            .on_no_reply = oper::OnNoReply::skip};
       op.steps.push_back(std::move(step));

@@ -15,32 +15,25 @@ namespace slotlab::oper {
 
 namespace {
 
-using protocol::Command;
 using protocol::Reply;
 using protocol::ReplyMessage;
 
-void check_step(const Step& step) {
-  const bool sends = !step.args.empty();
-  if (sends == step.move.has_value()) {
-    throw std::invalid_argument("step " + step.label +
-                                " must either send a command or migrate keys");
+void check_step(const Step& step, const Binding& binding) {
+  const auto require = [&](bool condition, const char* message) {
+    if (!condition) throw std::invalid_argument("step " + step.label.value + ": " + message);
+  };
+  require(step.send.has_value() != step.move.has_value(),
+          "must either send a command or migrate keys");
+  require(step.error_policy.max_retries <= 254, "retries must be 0..254");
+  require(!step.wait_for || binding.dependencies.contains(step.wait_for->value),
+          "waits for an unknown operator or step");
+  if (step.move) {
+    require(!step.until, "'until' cannot be used when migrating keys");
+    require(step.move->batch >= 1 && step.move->batch <= 1000, "keys per MIGRATE must be 1..1000");
+    binding.find_node(step.move->to.value);  // throws if the node is unknown
+  } else {
+    require(!binding.resolve(step.send->args).empty(), "the command is empty");
   }
-  if (step.target == sim::kNoActor)
-    throw std::invalid_argument("step " + step.label + ": no target");
-  if (step.policy.max_retries > 254) {
-    throw std::invalid_argument("step " + step.label + ": retries must be 0..254");
-  }
-  if (step.until && step.move) {
-    throw std::invalid_argument("step " + step.label +
-                                ": 'until' cannot be used when migrating keys");
-  }
-  if (step.move && (step.move->batch < 1 || step.move->batch > 1000)) {
-    throw std::invalid_argument("step " + step.label + ": keys per MIGRATE must be 1..1000");
-  }
-}
-
-std::vector<std::string> make_getkeys_args(const MigrateKeys& move) {
-  return {"CLUSTER", "GETKEYSINSLOT", std::to_string(move.slot), std::to_string(move.batch)};
 }
 
 // Converts a reply to the text on which conditions are evaluated.
@@ -66,50 +59,48 @@ std::string flatten_reply(const Reply& reply) {
 const StepResult kNoReply;
 const StepResult kSuccess{.status = StepResult::Status::ok, .text = {}};
 
-// Builds a MIGRATE command. `address` is the target's host and port when the command is sent, and
-// its name when the command is displayed.
-std::vector<std::string> make_migrate_args(const MigrateKeys& move,
-                                           std::vector<std::string> address, std::string empty_key,
-                                           const std::vector<std::string>& keys) {
-  std::vector<std::string> args = {"MIGRATE"};
-  args.insert(args.end(), address.begin(), address.end());
-  args.insert(args.end(), {std::move(empty_key), "0", std::to_string(move.timeout_ms)});
-  if (move.replace) args.push_back("REPLACE");
-  args.push_back("KEYS");
-  args.insert(args.end(), keys.begin(), keys.end());
-  return args;
-}
-
 }  // namespace
 
-Operator::Operator(PlanPtr plan) {
-  if (plan == nullptr) throw std::invalid_argument("an operator requires a plan");
-  set_plan(std::move(plan));
-  if (plan_->steps.size() > 20000) throw std::invalid_argument("more than 20000 steps");
+Operator::Operator(Plan plan, OperatorConfig config)
+    : config_(std::make_shared<const OperatorConfig>(std::move(config))) {
+  if (plan.size() > 20000) throw std::invalid_argument("more than 20000 steps");
   std::set<std::string> labels;
-  for (const Step& step : plan_->steps) {
-    check_step(step);
-    if (step.only_if && step.only_if->step >= plan_->steps.size()) {
-      throw std::invalid_argument("step " + step.label + " depends on a step that does not exist");
-    }
-    if (!labels.insert(step.label).second) {
-      throw std::invalid_argument("duplicate step label " + step.label);
+  for (const Step& step : plan) {
+    check_step(step, config_->binding);
+    if (!labels.insert(step.label.value).second) {
+      throw std::invalid_argument("duplicate step label " + step.label.value);
     }
   }
-  if (plan_->tool) probe_plan_ = plan_;
+  set_plan(std::move(plan));
+  if (config_->tool) probe_plan_ = plan_;
   while (state_.finished < plan_->steps.size() && current_step().only_if) ++state_.finished;
   if (state_.finished == plan_->steps.size()) state_.progress = Progress::done;
 }
 
-void Operator::set_plan(PlanPtr plan) {
-  Dependents dependents;
-  for (std::size_t later = 0; later < plan->steps.size(); ++later) {
-    const std::optional<OnlyIf>& only_if = plan->steps[later].only_if;
-    if (only_if) dependents.emplace_back(only_if->step, static_cast<std::uint16_t>(later));
+void Operator::set_plan(Plan plan) {
+  BoundPlan bound;
+  for (std::size_t i = 0; i < plan.size(); ++i) {
+    const Step& step = plan[i];
+    bound.targets.push_back(config_->binding.find_node(step.to.value).actor);
+    if (!step.only_if) continue;
+    const auto earlier = std::ranges::find(plan, step.only_if->step, &Step::label);
+    if (earlier == plan.end()) {
+      throw std::invalid_argument("step " + step.label.value + " depends on an unknown step");
+    }
+    bound.dependents.emplace(static_cast<std::uint16_t>(earlier - plan.begin()),
+                             static_cast<std::uint16_t>(i));
   }
-  std::ranges::sort(dependents);
-  dependents_ = std::make_shared<const Dependents>(std::move(dependents));
-  plan_ = std::move(plan);
+  bound.steps = std::move(plan);
+  plan_ = std::make_shared<const BoundPlan>(std::move(bound));
+}
+
+const Dependency& Operator::current_dependency() const {
+  return config_->binding.dependencies.at(current_step().wait_for->value);
+}
+
+std::vector<CommandArg> Operator::make_next_migration_args() const {
+  const MigrateKeys& move = *current_step().move;
+  return state_.keys.empty() ? make_getkeys_args(move) : make_migrate_args(move, state_.keys);
 }
 
 std::unique_ptr<sim::Actor> Operator::clone() const { return std::make_unique<Operator>(*this); }
@@ -119,18 +110,19 @@ void Operator::encode(sim::Encoder& out) const { sim::encode(out, state_); }
 void Operator::enabled_steps(std::vector<sim::EnabledStep>& out) const {
   if (!is_running()) return;
   const Step& step = current_step();
-  sim::EnabledStep next{.code = kNextCommand, .guard = sim::Guard::reachable, .peer = step.target};
-  next.fair = plan_->fair;
-  next.delay_min = plan_->min_pause;
-  next.delay_max = plan_->max_pause;
+  sim::EnabledStep next{
+      .code = kNextCommand, .guard = sim::Guard::reachable, .peer = current_target()};
+  next.fair = config_->fair;
+  next.delay_min = config_->min_pause;
+  next.delay_max = config_->max_pause;
   if (is_blocked_on_dependency()) {
     next.code = kPollDependency;
-    next.peer = step.after->actor;
+    next.peer = current_dependency().actor;
     out.push_back(next);
     return;
   }
   if (!state_.waiting) out.push_back(next);
-  const bool waits_indefinitely = step.policy.on_no_reply == OnNoReply::wait;
+  const bool waits_indefinitely = step.error_policy.on_no_reply == OnNoReply::wait;
   if (waits_indefinitely && !state_.waiting) return;
   sim::EnabledStep give_up = next;
   give_up.code = kGiveUpWaiting;
@@ -142,15 +134,15 @@ void Operator::enabled_steps(std::vector<sim::EnabledStep>& out) const {
 void Operator::take(sim::StepCode code, sim::Effects& effects) {
   SIM_ASSERT(is_running());
   if (code == kPollDependency) {
-    auto query = std::make_shared<Command>();
-    query->args = {"FINISHED", std::to_string(current_step().after->finished)};
-    effects.call(current_step().after->actor, std::move(query));
+    auto query = std::make_shared<protocol::Command>();
+    query->args = {"FINISHED", std::to_string(current_dependency().finished)};
+    effects.call(current_dependency().actor, std::move(query));
   } else if (code == kNextCommand) {
     SIM_ASSERT(!state_.waiting);
     send(effects);
   } else {
     SIM_ASSERT(code == kGiveUpWaiting);
-    const bool waits_indefinitely = current_step().policy.on_no_reply == OnNoReply::wait;
+    const bool waits_indefinitely = current_step().error_policy.on_no_reply == OnNoReply::wait;
     if (state_.waiting && !waits_indefinitely) ++state_.connection;  // the reply may still arrive
     on_missing_reply(effects);
   }
@@ -158,23 +150,17 @@ void Operator::take(sim::StepCode code, sim::Effects& effects) {
 
 void Operator::send(sim::Effects& effects) {
   const Step& step = current_step();
-  auto command = std::make_shared<Command>();
-  if (!step.move) {
-    command->args = step.args;
-  } else if (state_.keys.empty()) {
-    command->args = make_getkeys_args(*step.move);
-  } else {
-    command->args = make_migrate_args(
-        *step.move, {step.move->host, std::to_string(step.move->port)}, "", state_.keys);
-  }
+  auto command = std::make_shared<protocol::Command>();
+  command->args = step.move ? config_->binding.resolve(make_next_migration_args())
+                            : config_->binding.resolve(step.send->args);
   command->connection = state_.connection;
   state_.waiting = true;
-  effects.call(step.target, std::move(command));
+  effects.call(current_target(), std::move(command));
 }
 
 void Operator::receive(sim::ActorId from, std::uint8_t, const sim::Message& message,
                        sim::Effects& effects) {
-  if (const auto* query = dynamic_cast<const Command*>(&message)) {
+  if (const auto* query = dynamic_cast<const protocol::Command*>(&message)) {
     const auto steps = read_number<std::uint16_t>(query->args.at(1));
     const bool satisfied = *steps == 0 ? !is_running() : state_.finished >= *steps;
     auto response = std::make_shared<ReplyMessage>();
@@ -187,13 +173,13 @@ void Operator::receive(sim::ActorId from, std::uint8_t, const sim::Message& mess
     state_.dependency_met = poll_reply != nullptr && poll_reply->reply.type == Reply::Type::status;
     return;
   }
-  const bool expected = is_running() && state_.waiting && from == current_step().target;
+  const bool expected = is_running() && state_.waiting && from == current_target();
   if (expected && dynamic_cast<const protocol::Disconnected*>(&message) != nullptr) {
     on_missing_reply(effects);
     return;
   }
   const auto* response = dynamic_cast<const ReplyMessage*>(&message);
-  if (response == nullptr || !is_running() || !state_.waiting || from != current_step().target ||
+  if (response == nullptr || !is_running() || !state_.waiting || from != current_target() ||
       response->connection != state_.connection) {
     effects.note("unexpected reply ignored");
     return;
@@ -205,7 +191,7 @@ void Operator::receive(sim::ActorId from, std::uint8_t, const sim::Message& mess
     on_keys_reply(message);
   } else {
     if (probe_plan_ && !state_.planned) {
-      record_probe_reply(*probe_plan_->tool, state_.finished, response->reply.text,
+      record_probe_reply(*config_->tool, state_.finished, response->reply.text,
                          response->reply.number, state_.snapshots);
     }
     on_command_reply(response->reply, effects);
@@ -213,10 +199,11 @@ void Operator::receive(sim::ActorId from, std::uint8_t, const sim::Message& mess
 }
 
 void Operator::on_command_reply(const Reply& reply, sim::Effects& effects) {
-  const bool needs_text = current_step().until || !dependents_->empty();
+  const bool needs_text = current_step().until || !plan_->dependents.empty();
   const StepResult result{
       .status = StepResult::Status::ok,
-      .text = needs_text ? replace_ids_with_names(flatten_reply(reply)) : std::string()};
+      .text = needs_text ? config_->binding.replace_ids_with_names(flatten_reply(reply))
+                         : std::string()};
   if (current_step().until && !matches(result, *current_step().until)) {
     retry_or_abort("condition not met: " + format_condition(*current_step().until), effects);
   } else {
@@ -226,8 +213,7 @@ void Operator::on_command_reply(const Reply& reply, sim::Effects& effects) {
 
 // Computes the tool's plan from the completed probes and starts it.
 void Operator::start_tool_plan() {
-  const std::shared_ptr<const Tool>& tool = probe_plan_->tool;
-  ToolPlan tool_plan = compute_plan(*tool, state_.snapshots);
+  ToolPlan tool_plan = compute_plan(*config_->tool, state_.snapshots);
   state_.finished = 0;
   state_.planned = true;
   if (!tool_plan.error.empty()) {
@@ -235,18 +221,15 @@ void Operator::start_tool_plan() {
     end(Progress::refused);
     return;
   }
-  Plan next_plan = *probe_plan_;
-  next_plan.steps = std::move(tool_plan.steps);
-  set_plan(std::make_shared<const Plan>(std::move(next_plan)));
+  set_plan(std::move(tool_plan.steps));
   if (plan_->steps.empty()) end(Progress::done);
 }
 
 // A controller probes again after every step, successful or not, until no work is left. Returns
 // false if this operator is not a controller or is still probing.
 bool Operator::restart_probing() {
-  if (!probe_plan_ || probe_plan_->tool->kind != ToolKind::controller || !state_.planned)
-    return false;
-  set_plan(probe_plan_);
+  if (!probe_plan_ || config_->tool->kind != ToolKind::controller || !state_.planned) return false;
+  plan_ = probe_plan_;
   state_ = OperatorState{};
   return true;
 }
@@ -270,12 +253,13 @@ void Operator::on_reply_error(const std::string& error, sim::Effects& effects) {
     finish_step(kSuccess);
     return;
   }
-  switch (current_step().policy.on_error) {
+  switch (current_step().error_policy.on_error) {
     case OnError::stop:
       break;
     case OnError::proceed:
       effects.note("continues after an error");
-      finish_step({.status = StepResult::Status::error, .text = replace_ids_with_names(error)});
+      finish_step({.status = StepResult::Status::error,
+                   .text = config_->binding.replace_ids_with_names(error)});
       return;
     case OnError::retry:
       if (consume_retry()) {
@@ -302,7 +286,7 @@ void Operator::on_missing_reply(sim::Effects& effects) {
   SIM_ASSERT(is_running());
   state_.waiting = false;
   state_.keys.clear();
-  switch (current_step().policy.on_no_reply) {
+  switch (current_step().error_policy.on_no_reply) {
     case OnNoReply::wait:
       effects.note("no reply; will resend the command");
       return;
@@ -334,7 +318,7 @@ void Operator::retry_or_abort(const std::string& reason, sim::Effects& effects) 
 }
 
 bool Operator::consume_retry() {
-  const std::uint8_t limit = current_step().policy.max_retries;
+  const std::uint8_t limit = current_step().error_policy.max_retries;
   if (limit == 0) return true;
   if (state_.failed_attempts >= limit) return false;
   ++state_.failed_attempts;
@@ -343,8 +327,7 @@ bool Operator::consume_retry() {
 
 // Enables the later steps whose `only_if` condition matches the current step's result.
 void Operator::record_result(const StepResult& result) {
-  const auto [first, last] =
-      std::ranges::equal_range(*dependents_, state_.finished, {}, &Dependents::value_type::first);
+  const auto [first, last] = plan_->dependents.equal_range(state_.finished);
   for (auto pos = first; pos != last; ++pos) {
     const std::uint16_t later = pos->second;
     if (later > state_.finished && matches(result, plan_->steps[later].only_if->condition)) {
@@ -390,41 +373,29 @@ void Operator::abort() {
 
 sim::EventLabel Operator::describe_step(sim::StepCode code) const {
   const Step& step = current_step();
-  if (code == kPollDependency) return {.description = "checks whether " + step.after->description};
+  if (code == kPollDependency)
+    return {.description = "checks whether " + current_dependency().description};
   if (code == kGiveUpWaiting) {
-    return {.description = fmt::format("gives up waiting for {}", step.target_name)};
+    return {.description = fmt::format("gives up waiting for {}", step.to.value)};
   }
-  std::string display_text = step.display_text;
-  if (step.move && state_.keys.empty()) {
-    display_text = join_with_spaces(make_getkeys_args(*step.move));
-  } else if (step.move) {
-    display_text =
-        join_with_spaces(make_migrate_args(*step.move, {step.move->to_name}, "\"\"", state_.keys));
-  }
+  const std::string command =
+      step.move ? format_args(make_next_migration_args()) : step.send->command_text.value;
   // In a key migration step, GETKEYSINSLOT carries the step label and MIGRATE does not.
-  return {.to = step.target_name,
-          .description = display_text,
-          .step = state_.keys.empty() ? step.label : std::string()};
+  return {.to = step.to.value,
+          .description = command,
+          .step = state_.keys.empty() ? step.label.value : std::string()};
 }
 
 std::string Operator::describe_message(const sim::Message& message) const {
   if (dynamic_cast<const protocol::Disconnected*>(&message) != nullptr) return "connection closed";
   const auto* response = dynamic_cast<const ReplyMessage*>(&message);
-  return response == nullptr ? Actor::describe_message(message)
-                             : replace_ids_with_names(protocol::text(response->reply));
+  return response == nullptr
+             ? Actor::describe_message(message)
+             : config_->binding.replace_ids_with_names(protocol::text(response->reply));
 }
 
-std::string Operator::format_error() const { return replace_ids_with_names(state_.error); }
-
-std::string Operator::replace_ids_with_names(std::string_view text) const {
-  std::string out(text);
-  for (const auto& [id, name] : plan_->names) {
-    for (std::size_t pos = out.find(id); pos != std::string::npos; pos = out.find(id, pos)) {
-      out.replace(pos, id.size(), name);
-      pos += name.size();
-    }
-  }
-  return out;
+std::string Operator::format_error() const {
+  return config_->binding.replace_ids_with_names(state_.error);
 }
 
 sim::Fact Operator::make_progress_fact() const {
@@ -437,17 +408,17 @@ sim::Fact Operator::make_progress_fact() const {
     case Progress::aborted:
       if (state_.finished == 0) return make_fact("aborted", "aborted before the first step");
       return make_fact("aborted", fmt::format("aborted after step {}",
-                                              plan_->steps[state_.finished - 1u].label));
+                                              plan_->steps[state_.finished - 1u].label.value));
     case Progress::refused:
       if (probe_plan_ == plan_ && state_.planned)
         return make_fact("refused", "refused to run: " + format_error());
-      return make_fact("refused",
-                       fmt::format("step {} refused: {}", current_step().label, format_error()));
+      return make_fact("refused", fmt::format("step {} refused: {}", current_step().label.value,
+                                              format_error()));
     case Progress::running:
       break;
   }
-  sim::Fact fact =
-      make_fact(current_step().label, fmt::format("step {} next", current_step().label));
+  sim::Fact fact = make_fact(current_step().label.value,
+                             fmt::format("step {} next", current_step().label.value));
   fact.routine = true;
   return fact;
 }
@@ -458,10 +429,9 @@ std::vector<sim::Fact> Operator::local_view() const {
   if (!state_.keys.empty()) {
     facts.push_back(sim::make_labelled_fact("keys to migrate", join_with_spaces(state_.keys)));
   }
-  if (state_.waiting)
-    facts.push_back(sim::make_phrase_fact("waits for", current_step().target_name));
+  if (state_.waiting) facts.push_back(sim::make_phrase_fact("waits for", current_step().to.value));
   if (is_blocked_on_dependency())
-    facts.push_back(sim::make_phrase_fact("waits until", current_step().after->description));
+    facts.push_back(sim::make_phrase_fact("waits until", current_dependency().description));
   if (state_.failed_attempts > 0)
     facts.push_back(
         sim::make_labelled_fact("failed attempts", std::to_string(state_.failed_attempts)));

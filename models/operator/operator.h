@@ -7,16 +7,20 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
 #include <set>
 #include <string>
-#include <string_view>
 #include <tuple>
 #include <vector>
 
+#include "models/operator/binding.h"
 #include "models/operator/plan.h"
 #include "models/operator/tool.h"
 #include "models/protocol/command.h"
 #include "sim/system/actor.h"
+#include "sim/time/instant.h"
 
 namespace slotlab::oper {
 
@@ -47,6 +51,18 @@ struct OperatorState {
   bool operator==(const OperatorState&) const = default;
 };
 
+struct OperatorConfig {
+  Binding binding;
+  // If true, an enabled command is eventually sent in every fair execution. If false, the operator
+  // may idle indefinitely between any two commands, as a person might.
+  bool fair = false;
+  sim::Duration min_pause = sim::milliseconds(10);  // between commands; timed runs only
+  sim::Duration max_pause = sim::milliseconds(1000);
+  // If set, the initial plan is make_probe_steps(), and the tool computes the rest from the
+  // replies.
+  std::optional<Tool> tool;
+};
+
 class Operator final : public sim::Actor {
  public:
   static constexpr sim::StepCode kNextCommand = 0;
@@ -55,10 +71,11 @@ class Operator final : public sim::Actor {
 
   // A plan without steps is done immediately.
   // ERRORS: throws std::invalid_argument if a label occurs twice, a step does not have exactly one
-  // of `args` and `move`, or a number is out of range.
-  explicit Operator(PlanPtr plan);
+  // of `send` and `move`, a name is not bound, or a number is out of range.
+  Operator(Plan plan, OperatorConfig config);
 
-  const Plan& plan() const { return *plan_; }
+  const Plan& plan() const { return plan_->steps; }
+  const OperatorConfig& config() const { return *config_; }
   const OperatorState& state() const { return state_; }
   bool is_running() const { return state_.progress == Progress::running; }
   bool is_done() const { return state_.progress == Progress::done; }
@@ -77,7 +94,7 @@ class Operator final : public sim::Actor {
   // REQUIRES: the operator is still running.
   void abort() override;
   bool can_abort() const override { return is_running(); }
-  // Returns the number of finished or skipped steps, from 0 to plan().steps.size(). An operator
+  // Returns the number of finished or skipped steps, from 0 to plan().size(). An operator
   // that ends early keeps its last value.
   std::uint32_t phase() const override { return state_.finished; }
   sim::EventLabel describe_step(sim::StepCode code) const override;
@@ -85,8 +102,13 @@ class Operator final : public sim::Actor {
   std::vector<sim::Fact> local_view() const override;
 
  private:
-  bool is_blocked_on_dependency() const { return current_step().after && !state_.dependency_met; }
+  bool is_blocked_on_dependency() const {
+    return current_step().wait_for && !state_.dependency_met;
+  }
   const Step& current_step() const { return plan_->steps[state_.finished]; }
+  sim::ActorId current_target() const { return plan_->targets[state_.finished]; }
+  const Dependency& current_dependency() const;
+  std::vector<CommandArg> make_next_migration_args() const;
   void send(sim::Effects& effects);
   void on_missing_reply(sim::Effects& effects);
   bool consume_retry();  // returns false if the retry limit is reached
@@ -99,16 +121,20 @@ class Operator final : public sim::Actor {
   void on_keys_reply(const sim::Message& message);
   void on_command_reply(const protocol::Reply& reply, sim::Effects& effects);
   void retry_or_abort(const std::string& reason, sim::Effects& effects);
-  std::string replace_ids_with_names(std::string_view text) const;
   sim::Fact make_progress_fact() const;
 
-  // Sorted pairs of step indices: a step, and a step whose `only_if` refers to it.
-  using Dependents = std::vector<std::pair<std::uint16_t, std::uint16_t>>;
-  void set_plan(PlanPtr plan);
+  // A plan with its names and labels resolved. All copies of an operator share it.
+  struct BoundPlan {
+    Plan steps;
+    std::vector<sim::ActorId> targets;  // indexed by step
+    // Step indices: from a step to the steps whose `only_if` refers to it.
+    std::multimap<std::uint16_t, std::uint16_t> dependents;
+  };
+  void set_plan(Plan plan);
 
-  PlanPtr plan_;
-  std::shared_ptr<const Dependents> dependents_;  // derived from `plan_`
-  PlanPtr probe_plan_;  // tools only: the probe steps, kept for restarts; otherwise null
+  std::shared_ptr<const OperatorConfig> config_;
+  std::shared_ptr<const BoundPlan> plan_;
+  std::shared_ptr<const BoundPlan> probe_plan_;  // kept for restarts; null unless this is a tool
   OperatorState state_;
 };
 

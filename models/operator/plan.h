@@ -1,10 +1,16 @@
-// A plan is the sequence of commands that an operator sends, with a policy for error replies and
-// missing replies. It is the only description of operator behaviour: a manual procedure and an
-// automated tool differ only in their Plan.
+// A plan is the sequence of commands that an operator sends, each with a policy for error replies
+// and missing replies. Scenario files, the tool models and the repair generator all produce plans.
+// A plan refers to nodes by name, so it is independent of the cluster that executes it.
+//
+//   Plan plan = {
+//       make_command_step("B", {"CLUSTER", "SETSLOT", slot_arg(7), "IMPORTING", id_arg("A")}),
+//       make_setslot_step("A", 7, "MIGRATING", "B"),
+//       make_migrate_step(7, "A", "B"),
+//   };
+//   number_steps(plan);
 #pragma once
 
 #include <cstdint>
-#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -12,8 +18,7 @@
 
 #include "models/operator/condition.h"
 #include "models/protocol/slots.h"
-#include "sim/system/actor.h"
-#include "sim/time/instant.h"
+#include "sim/base/sourced.h"
 
 namespace slotlab::oper {
 
@@ -39,61 +44,94 @@ struct ErrorPolicy {
   bool operator==(const ErrorPolicy&) const = default;
 };
 
-// Makes a step conditional on the result of another step.
-struct OnlyIf {
-  std::uint16_t step = 0;  // index of that step; if it comes later, the condition is never met
-  Condition condition;
+inline constexpr ErrorPolicy kStopOnFailure{OnError::stop, OnNoReply::stop};
+inline constexpr ErrorPolicy kContinueOnFailure{OnError::proceed, OnNoReply::skip};
+
+// One argument of a command. A string converts implicitly to a plain argument.
+struct CommandArg {
+  enum class Kind : std::uint8_t {
+    plain,
+    slot,          // a slot number in decimal
+    key,           // a key name
+    node_id,       // a node name, sent as the node's id
+    node_address,  // a node name, sent as two arguments: host and port
+  };
+  CommandArg(const char* literal) : text(literal) {}
+  CommandArg(std::string literal) : text(std::move(literal)) {}
+  CommandArg(Kind arg_kind, std::string value) : kind(arg_kind), text(std::move(value)) {}
+
+  bool is_node() const { return kind == Kind::node_id || kind == Kind::node_address; }
+  bool operator==(const CommandArg&) const = default;
+
+  Kind kind = Kind::plain;
+  std::string text;
+};
+
+CommandArg slot_arg(protocol::Slot slot);
+CommandArg key_arg(std::string key);
+CommandArg id_arg(std::string node);
+CommandArg address_arg(std::string node);
+
+struct Command {
+  Sourced<std::string> command_text;  // as written in a scenario file and shown in timelines
+  std::vector<CommandArg> args;
+  std::vector<protocol::SlotRange> slots;  // slots that the command refers to
+  bool operator==(const Command&) const = default;
 };
 
 // Step 3 of the documented migration procedure, as tools implement it: repeat CLUSTER GETKEYSINSLOT
 // and MIGRATE on the source until no keys are returned.
 // SOURCE: Redis 7.0.15, clusterManagerMigrateKeysInSlot in src/redis-cli.c.
 struct MigrateKeys {
-  protocol::Slot slot = 0;
-  sim::ActorId to = sim::kNoActor;
-  std::string to_name;
-  std::string host;  // the target address passed to MIGRATE
-  std::uint16_t port = 0;
+  Sourced<protocol::Slot> slot;
+  Sourced<std::string> from, to;     // node names
   bool replace = false;              // MIGRATE ... REPLACE
   std::uint16_t batch = 10;          // keys per MIGRATE, 1..1000
   std::uint32_t timeout_ms = 60000;  // the timeout argument of MIGRATE
+  bool operator==(const MigrateKeys&) const = default;
 };
 
-// The progress that another operator must make before a step starts.
-struct Dependency {
-  sim::ActorId actor = sim::kNoActor;
-  std::uint16_t finished = 0;  // required number of finished steps; 0: ended with any outcome
-  std::string description;     // description, such as "second has ended"
+// Makes a step conditional on the result of another step of the same plan.
+struct OnlyIf {
+  Sourced<std::string> step;  // its label; if it comes later, the condition is never met
+  Condition condition;
+  bool operator==(const OnlyIf&) const = default;
 };
 
 struct Step {
-  std::string label;  // step number from the Redis manual, or a name; unique in the plan
-  sim::ActorId target = sim::kNoActor;
-  std::string target_name;
-  std::vector<std::string> args;  // the command to send; empty if `move` is set
-  std::string display_text;       // the command with node ids replaced by names
+  Sourced<std::string> label;   // a number or a name; unique in the plan
+  Sourced<std::string> to;      // the node that receives the command; for `move`, the source
+  std::optional<Command> send;  // exactly one of `send` and `move` is set
   std::optional<MigrateKeys> move;
-  std::vector<std::string> ignored_errors;  // errors with these prefixes count as success
-  std::optional<OnlyIf> only_if;            // the step is skipped unless this matches
-  std::optional<Dependency> after;          // the step is blocked until this is satisfied
-  std::optional<Condition> until;           // resend until the reply matches; invalid with `move`
-  ErrorPolicy policy;
+  ErrorPolicy error_policy;
+  std::vector<std::string> ignored_errors;       // errors with these prefixes count as success
+  std::optional<OnlyIf> only_if;                 // the step is skipped unless this matches
+  std::optional<Sourced<std::string>> wait_for;  // another operator or one of its steps
+  std::optional<Condition> until;                // `send` only: resend until the reply matches
+  bool operator==(const Step&) const = default;
 };
 
-struct Tool;  // defined in tool.h
+using Plan = std::vector<Step>;
 
-struct Plan {
-  std::vector<Step> steps;
-  // If true, an enabled command is eventually sent in every fair execution. If false, the operator
-  // may idle indefinitely between any two commands, as a person might.
-  bool fair = false;
-  sim::Duration min_pause = sim::milliseconds(10);  // between commands; timed runs only
-  sim::Duration max_pause = sim::milliseconds(1000);
-  // Pairs of node id and display name, used to replace ids in replies.
-  std::vector<std::pair<std::string, std::string>> names;
-  // If set, `steps` are the tool's probes, and it computes the remaining steps from their replies.
-  std::shared_ptr<const Tool> tool;
-};
-using PlanPtr = std::shared_ptr<const Plan>;
+// The following functions return a step with the default error policy and without a label.
+
+// Derives the command's text from `args`, and its slots from the slot and key arguments.
+Step make_command_step(std::string to, std::vector<CommandArg> args);
+// CLUSTER SETSLOT. `peer` is empty if `action` is STABLE.
+Step make_setslot_step(std::string to, protocol::Slot slot, std::string action,
+                       std::string peer = {});
+Step make_migrate_step(protocol::Slot slot, std::string from, std::string to, bool replace = false);
+
+// Labels the steps "1", "2" and so on.
+void number_steps(Plan& plan);
+
+// The two commands that a MigrateKeys step repeats. `options`, such as AUTH, precede KEYS.
+std::vector<CommandArg> make_getkeys_args(const MigrateKeys& move);
+std::vector<CommandArg> make_migrate_args(const MigrateKeys& move,
+                                          const std::vector<std::string>& keys,
+                                          const std::vector<std::string>& options = {});
+
+// Joins arguments with spaces, quoting them where a scenario file requires it.
+std::string format_args(const std::vector<CommandArg>& args);
 
 }  // namespace slotlab::oper

@@ -1,38 +1,26 @@
 #include "models/operator/planner.h"
 
-#include <fmt/format.h>
-
 namespace slotlab::oper {
 
-void Planner::send(std::size_t node, std::vector<std::string> args, OnError on_error,
+void Planner::send(std::size_t node, std::vector<CommandArg> args, OnError on_error,
                    std::vector<std::string> ignored_errors) {
-  Step step = make_step(node);
-  for (const std::string& arg : args) {
-    step.display_text += (step.display_text.empty() ? "" : " ") + format_arg(arg);
-  }
-  step.args = std::move(args);
-  step.policy.on_error = on_error;
+  Step step = make_command_step(tool_.nodes[node].name, std::move(args));
+  step.error_policy = {.on_error = on_error, .on_no_reply = OnNoReply::stop};
   step.ignored_errors = std::move(ignored_errors);
   plan_.steps.push_back(std::move(step));
 }
 
 void Planner::setslot(std::size_t node, const char* action, std::size_t other, OnError on_error,
                       std::vector<std::string> ignored_errors) {
-  send(node, {"CLUSTER", "SETSLOT", slot(), action, tool_.nodes[other].id}, on_error,
+  send(node, {"CLUSTER", "SETSLOT", slot(), action, id_arg(tool_.nodes[other].name)}, on_error,
        std::move(ignored_errors));
 }
 
 void Planner::set_stable(std::size_t node) { send(node, {"CLUSTER", "SETSLOT", slot(), "STABLE"}); }
 
 void Planner::migrate_keys(std::size_t from, std::size_t to, bool replace) {
-  Step step = make_step(from);
-  const ToolNode& target = tool_.nodes[to];
-  step.move = MigrateKeys{.slot = slot_,
-                          .to = target.actor,
-                          .to_name = target.name,
-                          .host = target.ip,
-                          .port = target.port,
-                          .replace = replace};
+  Step step = make_migrate_step(slot_, tool_.nodes[from].name, tool_.nodes[to].name, replace);
+  step.error_policy = kStopOnFailure;
   plan_.steps.push_back(std::move(step));
 }
 
@@ -93,23 +81,8 @@ ToolPlan Planner::finish() {
   if (key_count_missing_) {
     plan_ = {.steps = {}, .error = "Can't select a slot owner. Impossible to fix."};
   }
+  number_steps(plan_.steps);
   return std::move(plan_);
-}
-
-Step Planner::make_step(std::size_t node) const {
-  Step step;
-  step.label = fmt::format("{}", plan_.steps.size() + 1);
-  step.target = tool_.nodes[node].actor;
-  step.target_name = tool_.nodes[node].name;
-  step.policy.on_no_reply = OnNoReply::stop;
-  return step;
-}
-
-std::string Planner::format_arg(const std::string& arg) const {
-  for (const ToolNode& node : tool_.nodes) {
-    if (node.id == arg) return node.name;
-  }
-  return arg;
 }
 
 }  // namespace slotlab::oper

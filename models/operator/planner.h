@@ -19,7 +19,7 @@ class Planner {
   // Selects the slot for subsequent steps. The default is Tool::slot.
   void select_slot(protocol::Slot slot) { slot_ = slot; }
 
-  void send(std::size_t node, std::vector<std::string> args, OnError on_error = OnError::stop,
+  void send(std::size_t node, std::vector<CommandArg> args, OnError on_error = OnError::stop,
             std::vector<std::string> ignored_errors = {});
   void setslot(std::size_t node, const char* action, std::size_t other,
                OnError on_error = OnError::stop, std::vector<std::string> ignored_errors = {});
@@ -44,9 +44,7 @@ class Planner {
   ToolPlan finish();
 
  private:
-  Step make_step(std::size_t node) const;
-  std::string slot() const { return std::to_string(slot_); }
-  std::string format_arg(const std::string& arg) const;
+  CommandArg slot() const { return slot_arg(slot_); }
 
   const Tool& tool_;
   const std::vector<NodeSnapshot>& snapshots_;

@@ -113,21 +113,16 @@ ToolPlan plan_controller(const Tool& tool, const std::vector<NodeSnapshot>& snap
 
 }  // namespace
 
-std::vector<Step> make_probe_steps(const Tool& tool) {
-  std::vector<Step> steps;
+Plan make_probe_steps(const Tool& tool) {
+  Plan steps;
   for (const ToolNode& node : tool.nodes) {
     for (const bool count : {false, true}) {
       if (count && tool.selects_slots()) continue;  // key counts are not needed
-      Step step;
-      step.label = fmt::format("{} of {}", count ? "keys" : "view", node.name);
-      step.target = node.actor;
-      step.target_name = node.name;
-      step.args = {"CLUSTER", "NODES"};
-      if (count) step.args = {"CLUSTER", "COUNTKEYSINSLOT", std::to_string(tool.slot)};
-      for (const std::string& arg : step.args) {
-        step.display_text += (step.display_text.empty() ? "" : " ") + arg;
-      }
-      step.policy = {.on_error = OnError::proceed, .on_no_reply = OnNoReply::skip};
+      Step step =
+          count ? make_command_step(node.name, {"CLUSTER", "COUNTKEYSINSLOT", slot_arg(tool.slot)})
+                : make_command_step(node.name, {"CLUSTER", "NODES"});
+      step.label.value = fmt::format("{} of {}", count ? "keys" : "view", node.name);
+      step.error_policy = kContinueOnFailure;
       steps.push_back(std::move(step));
     }
   }

@@ -28,9 +28,6 @@ enum class ToolVersion : std::uint8_t { redis_trib_3_0, redis_cli_7_0, valkey_cl
 struct ToolNode {
   std::string name;
   std::string id;  // 40 hexadecimal digits
-  sim::ActorId actor = sim::kNoActor;
-  std::string ip;
-  std::uint16_t port = 0;
 };
 
 struct Tool {
@@ -74,14 +71,14 @@ struct NodeSnapshot {
 
 // Returns the probe steps: CLUSTER NODES for each node in order, each followed by COUNTKEYSINSLOT
 // unless the tool selects slots itself.
-std::vector<Step> make_probe_steps(const Tool& tool);
+Plan make_probe_steps(const Tool& tool);
 // Records the reply to the probe step with index `probe` in `snapshots`.
 void record_probe_reply(const Tool& tool, std::size_t probe, const std::string& text,
                         std::int64_t number, std::vector<NodeSnapshot>& snapshots);
 
 struct ToolPlan {
-  std::vector<Step> steps;  // empty if there is nothing to do
-  std::string error;        // non-empty if the tool declines to run
+  Plan steps;         // empty if there is nothing to do
+  std::string error;  // non-empty if the tool declines to run
 };
 // Computes the tool's next steps from the probe results.
 // SOURCE: redis-cli 7.0.15, clusterManagerMoveSlot and clusterManagerFixOpenSlot in

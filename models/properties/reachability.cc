@@ -35,8 +35,8 @@ std::string explain_procedure_terminates(const ActorRoles& roles, const sim::Sys
     const oper::Operator& op = get_operator(view, id);
     if (!op.is_running()) continue;
     return fmt::format("{} is still at step {}{}", view.system().name(id),
-                       op.plan().steps[op.phase()].label,
-                       op.plan().fair ? "" : ", where it may idle ('fair: true' forbids it)");
+                       op.plan()[op.phase()].label.value,
+                       op.config().fair ? "" : ", where it may idle ('fair: true' forbids it)");
   }
   return "";
 }

@@ -25,7 +25,7 @@ std::uint16_t max_migrate_messages(const Scenario& scenario) {
     for (const KeysInSlot& each : node.keys) keys += each.names.size();
   }
   for (const OperatorSpec& op : scenario.operators) {
-    for (const StepSpec& step : op.steps) {
+    for (const oper::Step& step : op.steps) {
       if (step.send) args = std::max(args, step.send->args.size());
     }
   }
@@ -91,7 +91,7 @@ sim::Window make_window(const SystemLayout& layout, const WindowSpec& spec) {
   SIM_ASSERT(op != operators.end());
   const auto number = [&](const Sourced<std::string>& label) {
     const auto it = std::find_if(op->steps.begin(), op->steps.end(),
-                                 [&](const StepSpec& step) { return step.label == label; });
+                                 [&](const oper::Step& step) { return step.label == label; });
     SIM_ASSERT(it != op->steps.end());
     return static_cast<std::uint32_t>(it - op->steps.begin());
   };
@@ -144,54 +144,18 @@ sim::FaultRule make_fault(const SystemLayout& layout, const FaultSpec& fault) {
 }
 
 // `wait_for` names an operator or a step. Step labels are unique across operators.
-std::optional<oper::Dependency> make_dependency(
-    const SystemLayout& layout, const std::optional<Sourced<std::string>>& wait_for) {
-  if (!wait_for) return std::nullopt;
+std::optional<oper::Dependency> make_dependency(const SystemLayout& layout,
+                                                const Sourced<std::string>& wait_for) {
   for (const OperatorSpec& op : layout.scenario->operators) {
     const sim::ActorId actor = layout.actors.at(op.name.value);
-    if (op.name == *wait_for) return oper::Dependency{actor, 0, op.name.value + " has ended"};
+    if (op.name == wait_for) return oper::Dependency{actor, 0, op.name.value + " has ended"};
     for (std::size_t i = 0; i < op.steps.size(); ++i) {
-      if (op.steps[i].label != *wait_for) continue;
+      if (op.steps[i].label != wait_for) continue;
       return oper::Dependency{actor, static_cast<std::uint16_t>(i + 1),
-                              fmt::format("step {} is done", wait_for->value)};
+                              fmt::format("step {} is done", wait_for.value)};
     }
   }
-  return std::nullopt;  // unreachable: rejected by check_waits()
-}
-
-oper::Step make_step(const SystemLayout& layout, const StepSpec& spec) {
-  oper::Step step;
-  step.label = spec.label.value;
-  step.target = layout.actors.at(spec.to.value);
-  step.target_name = spec.to.value;
-  step.policy = spec.error_policy;
-  step.until = spec.until;
-  step.after = make_dependency(layout, spec.wait_for);
-  if (spec.move) {
-    const protocol::Identity& to = layout.directory[layout.directory.by_name(spec.move->to.value)];
-    step.move = oper::MigrateKeys{.slot = spec.move->slot.value,
-                                  .to = to.actor,
-                                  .to_name = to.name,
-                                  .host = to.ip,
-                                  .port = to.port,
-                                  .replace = spec.move->replace};
-    return step;
-  }
-  step.display_text = spec.send->command_text.value;
-  for (const CommandArg& arg : spec.send->args) {
-    if (arg.kind == CommandArg::Kind::plain) {
-      step.args.push_back(arg.text);
-      continue;
-    }
-    const protocol::Identity& node = layout.directory[layout.directory.by_name(arg.text)];
-    if (arg.kind == CommandArg::Kind::node_id) {
-      step.args.push_back(node.id);
-    } else {
-      step.args.push_back(node.ip);
-      step.args.push_back(std::to_string(node.port));
-    }
-  }
-  return step;
+  return std::nullopt;  // an analysis has removed that operator from the scenario
 }
 
 properties::ActorRolesPtr make_roles(const SystemLayout& layout,
@@ -272,7 +236,7 @@ client::ClientsSpecPtr make_clients(const SystemLayout& layout) {
   return std::make_shared<const client::ClientsSpec>(std::move(spec));
 }
 
-std::shared_ptr<const oper::Tool> make_tool(const SystemLayout& layout, const ToolSpec& spec) {
+oper::Tool make_tool(const SystemLayout& layout, const ToolSpec& spec) {
   oper::Tool tool;
   tool.kind = spec.kind;
   tool.version = spec.version;
@@ -296,9 +260,9 @@ std::shared_ptr<const oper::Tool> make_tool(const SystemLayout& layout, const To
     const auto weight = std::find_if(spec.weights.begin(), spec.weights.end(),
                                      [&](const auto& each) { return each.first == identity.name; });
     tool.weights.push_back(weight == spec.weights.end() ? std::uint16_t{1} : weight->second);
-    tool.nodes.push_back({identity.name, identity.id, identity.actor, identity.ip, identity.port});
+    tool.nodes.push_back({identity.name, identity.id});
   }
-  return std::make_shared<const oper::Tool>(std::move(tool));
+  return tool;
 }
 
 // Returns the step budgets. Nodes refer to them by index, so the failover budgets must come first
@@ -319,34 +283,29 @@ std::vector<sim::StepBudget> make_budgets(const Scenario& scenario, node::NodeSe
   return budgets;
 }
 
-}  // namespace
-
-oper::PlanPtr make_procedure(const SystemLayout& layout, const OperatorSpec& spec,
-                             const BuildOptions& options) {
-  oper::Plan procedure;
-  procedure.min_pause = options.min_pause;
-  procedure.max_pause = options.max_pause;
-  procedure.fair = spec.fair;
-  for (const StepSpec& step : spec.steps) {
-    procedure.steps.push_back(make_step(layout, step));
-    if (!step.only_if) continue;
-    const auto it = std::find_if(spec.steps.begin(), spec.steps.end(), [&](const StepSpec& each) {
-      return each.label == step.only_if->step;
-    });
-    procedure.steps.back().only_if = {.step = static_cast<std::uint16_t>(it - spec.steps.begin()),
-                                      .condition = step.only_if->condition};
+std::shared_ptr<const oper::Operator> make_operator(const SystemLayout& layout,
+                                                    const OperatorSpec& spec,
+                                                    const BuildOptions& options) {
+  oper::OperatorConfig config;
+  config.binding.nodes = layout.directory;
+  config.fair = spec.fair;
+  config.min_pause = options.min_pause;
+  config.max_pause = options.max_pause;
+  if (spec.tool) config.tool = make_tool(layout, *spec.tool);
+  oper::Plan plan = config.tool ? oper::make_probe_steps(*config.tool) : spec.steps;
+  if (!plan.empty() && !plan.front().wait_for) plan.front().wait_for = spec.wait_for;
+  for (oper::Step& step : plan) {
+    if (!step.wait_for) continue;
+    if (const auto dependency = make_dependency(layout, *step.wait_for)) {
+      config.binding.dependencies[step.wait_for->value] = *dependency;
+    } else {
+      step.wait_for.reset();
+    }
   }
-  if (spec.tool) {
-    procedure.tool = make_tool(layout, *spec.tool);
-    procedure.steps = oper::make_probe_steps(*procedure.tool);
-  }
-  std::optional<oper::Dependency>& first = procedure.steps.front().after;
-  if (!first) first = make_dependency(layout, spec.wait_for);
-  for (const protocol::Identity& node : layout.directory.identities) {
-    procedure.names.emplace_back(node.id, node.name);
-  }
-  return std::make_shared<const oper::Plan>(std::move(procedure));
+  return std::make_shared<const oper::Operator>(std::move(plan), std::move(config));
 }
+
+}  // namespace
 
 std::vector<sim::FaultRule> make_faults(const SystemLayout& layout) {
   std::vector<sim::FaultRule> faults;
@@ -379,8 +338,7 @@ CompiledScenario build(const Scenario& scenario, const BuildOptions& options) {
   }
   for (const OperatorSpec& op : scenario.operators) {
     spec.names.push_back(op.name.value);
-    spec.actors.push_back(
-        std::make_shared<const oper::Operator>(make_procedure(layout, op, options)));
+    spec.actors.push_back(make_operator(layout, op, options));
   }
   if (!scenario.clients.sessions.empty()) {
     spec.names.emplace_back("clients");

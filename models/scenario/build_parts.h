@@ -8,7 +8,6 @@
 
 #include "models/node/config.h"
 #include "models/node/state.h"
-#include "models/operator/plan.h"
 #include "models/scenario/build.h"
 #include "models/scenario/scenario.h"
 #include "sim/system/system.h"
@@ -33,9 +32,6 @@ struct SystemLayout {
 SystemLayout make_layout(const Scenario& scenario, const std::string& dialect,
                          const LiveOptions* live);
 
-// Compiles an operator's steps, replacing node names with ids and addresses.
-oper::PlanPtr make_procedure(const SystemLayout& layout, const OperatorSpec& spec,
-                             const BuildOptions& options);
 std::vector<sim::FaultRule> make_faults(const SystemLayout& layout);
 node::NodeSettings make_node_settings(const SystemLayout& layout);
 std::vector<node::NodeState> make_node_states(const SystemLayout& layout,

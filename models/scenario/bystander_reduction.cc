@@ -21,7 +21,7 @@ using protocol::Epoch;
 
 constexpr std::size_t kMaxCandidates = 200'000;  // candidate class sizes to try
 
-bool is_query(const CommandSpec& command) {
+bool is_query(const oper::Command& command) {
   static const std::set<std::string> kQueries = {
       "NODES",           "SLOTS",         "SHARDS",  "INFO",     "MYID",   "MYSHARDID",
       "COUNTKEYSINSLOT", "GETKEYSINSLOT", "KEYSLOT", "REPLICAS", "SLAVES", "LINKS"};
@@ -32,7 +32,7 @@ bool is_query(const CommandSpec& command) {
 }
 
 // Receiving CLUSTER SETSLOT ... NODE does not make a node involved.
-bool is_setslot_node(const CommandSpec& command) {
+bool is_setslot_node(const oper::Command& command) {
   const auto& args = command.args;
   return args.size() >= 5 && equals_ignore_case(args[1].text, "SETSLOT") &&
          equals_ignore_case(args[3].text, "NODE");
@@ -44,7 +44,7 @@ struct BystanderSignature {
   struct ReceivedStep {
     // The operator's index, and the number of its earlier steps that go to involved nodes.
     std::size_t op = 0, after = 0;
-    StepSpec step;
+    oper::Step step;
     bool operator==(const ReceivedStep&) const = default;
   };
   std::vector<ReceivedStep> steps;
@@ -169,7 +169,7 @@ class BystanderReducer {
   }
 
   void involve_by_operator(const OperatorSpec& op) {
-    for (const StepSpec& step : op.steps) {
+    for (const oper::Step& step : op.steps) {
       if (step.move) {
         involve(step.to.value);
         involve(step.move->to.value);
@@ -178,7 +178,7 @@ class BystanderReducer {
       if (step.until) involve(step.to.value);
       if (!step.only_if) continue;
       involve(step.to.value);
-      for (const StepSpec& other : op.steps) {
+      for (const oper::Step& other : op.steps) {
         if (other.label == step.only_if->step) involve(other.to.value);
       }
     }
@@ -188,11 +188,11 @@ class BystanderReducer {
     involve(full_.nodes.front().name.value);  // fix prefers the first node on equal key counts
   }
 
-  void involve_by_command(const StepSpec& step) {
-    const CommandSpec& command = *step.send;
+  void involve_by_command(const oper::Step& step) {
+    const oper::Command& command = *step.send;
     if (!is_query(command) && !is_setslot_node(command)) involve(step.to.value);
-    for (const CommandArg& arg : command.args) {
-      if (arg.kind != CommandArg::Kind::plain) involve(arg.text);
+    for (const oper::CommandArg& arg : command.args) {
+      if (arg.is_node()) involve(arg.text);
       const protocol::NodeId id = layout_.directory.by_id(arg.text);
       if (id != protocol::kNoNode) involve(layout_.directory[id].name);
       const auto epoch = read_digits<Epoch>(arg.text);  // CLUSTER SET-CONFIG-EPOCH
@@ -208,7 +208,7 @@ class BystanderReducer {
     signature.view = comparable_view(name);
     for (std::size_t i = 0; i < full_.operators.size(); ++i) {
       std::size_t before = 0;
-      for (StepSpec step : full_.operators[i].steps) {
+      for (oper::Step step : full_.operators[i].steps) {
         if (step.to.value == name) {
           step.label = step.to = {};
           signature.steps.push_back({.op = i, .after = before, .step = std::move(step)});
@@ -332,7 +332,7 @@ class BystanderReducer {
     }
     for (FaultSpec& fault : reduced.faults) widen_window(fault);
     for (OperatorSpec& op : reduced.operators) {
-      std::erase_if(op.steps, [&](const StepSpec& step) { return is_pruned(step.to.value); });
+      std::erase_if(op.steps, [&](const oper::Step& step) { return is_pruned(step.to.value); });
     }
     return reduced;
   }
@@ -346,7 +346,7 @@ class BystanderReducer {
     const auto widen = [&](std::optional<Sourced<std::string>>& label, int direction) {
       if (!label) return;
       const auto& steps = op->steps;
-      auto pos = std::ranges::find(steps, *label, &StepSpec::label) - steps.begin();
+      auto pos = std::ranges::find(steps, *label, &oper::Step::label) - steps.begin();
       const auto end = std::ssize(steps);
       while (pos >= 0 && pos < end && is_pruned(steps[static_cast<std::size_t>(pos)].to.value)) {
         pos += direction;

@@ -14,6 +14,7 @@ namespace slotlab::scenario {
 
 namespace {
 
+using oper::CommandArg;
 using protocol::Slot;
 using protocol::SlotRange;
 
@@ -52,11 +53,11 @@ class CommandParser {
       : value_(value), nodes_(nodes), tokens_(tokenize_command(value, value.text("a command"))) {
     out_.command_text = {.value = value.text(), .at = value.at()};
     for (const CommandToken& token : tokens_) {
-      out_.args.push_back({.kind = CommandArg::Kind::plain, .text = token.text});
+      out_.args.emplace_back(token.text);
     }
   }
 
-  CommandSpec parse() {
+  oper::Command parse() {
     if (tokens_.empty()) value_.expected("a command");
     if (tokens_.size() > 1000) value_.fail("the command has more than 1000 arguments");
     const node::CommandSpec* spec = find_command(0, "", "command");
@@ -163,6 +164,7 @@ class CommandParser {
   void add_slot(std::size_t i) {
     if (tokens_[i].verbatim) return;
     const Slot slot = parse_slot(value_, tokens_[i].text);
+    out_.args[i].kind = CommandArg::Kind::slot;
     out_.slots.push_back({slot, slot});
   }
 
@@ -173,6 +175,7 @@ class CommandParser {
     if (range.first > range.last) {
       value_.fail(fmt::format("the range {} {} ends before it begins", range.first, range.last));
     }
+    out_.args[i].kind = out_.args[i + 1].kind = CommandArg::Kind::slot;
     out_.slots.push_back(range);
   }
 
@@ -193,6 +196,7 @@ class CommandParser {
 
   void add_key_slot(std::size_t i) {
     const Slot slot = protocol::key_slot(tokens_[i].text);
+    out_.args[i].kind = CommandArg::Kind::key;
     out_.slots.push_back({slot, slot});
   }
 
@@ -211,12 +215,12 @@ class CommandParser {
   const Value& value_;
   const std::vector<std::string>& nodes_;
   std::vector<CommandToken> tokens_;
-  CommandSpec out_;
+  oper::Command out_;
 };
 
 }  // namespace
 
-CommandSpec parse_command(const Value& value, const std::vector<std::string>& nodes) {
+oper::Command parse_command(const Value& value, const std::vector<std::string>& nodes) {
   return CommandParser(value, nodes).parse();
 }
 

@@ -13,7 +13,7 @@ namespace slotlab::scenario {
 
 // `nodes` lists the valid node names.
 // ERRORS: throws InputError at the position of `value`.
-CommandSpec parse_command(const Value& value, const std::vector<std::string>& nodes);
+oper::Command parse_command(const Value& value, const std::vector<std::string>& nodes);
 
 // Parses a slot number, 0..16383.
 // ERRORS: throws InputError at the position of `value`.

@@ -62,7 +62,7 @@ std::vector<SlotRange> named_slots(const Scenario& scenario) {
     }
   }
   for (const OperatorSpec& op : scenario.operators) {
-    for (const StepSpec& step : op.steps) {
+    for (const oper::Step& step : op.steps) {
       if (step.move) named.push_back({step.move->slot.value, step.move->slot.value});
       if (step.send) named.insert(named.end(), step.send->slots.begin(), step.send->slots.end());
     }
@@ -245,7 +245,7 @@ node::AtomicMigration select_migration_mode(const SystemLayout& layout) {
 }  // namespace
 
 bool sends_command(const Scenario& scenario, const std::vector<std::string>& args) {
-  const auto has_prefix = [&](const StepSpec& step) {
+  const auto has_prefix = [&](const oper::Step& step) {
     if (!step.send || step.send->args.size() < args.size()) return false;
     for (std::size_t i = 0; i < args.size(); ++i) {
       if (!equals_ignore_case(step.send->args[i].text, args[i])) return false;
@@ -259,7 +259,7 @@ bool sends_command(const Scenario& scenario, const std::vector<std::string>& arg
 }
 
 bool sends_data_commands(const Scenario& scenario) {
-  const auto may_write = [](const StepSpec& step) {
+  const auto may_write = [](const oper::Step& step) {
     if (!step.send) return false;
     const std::string name = to_upper(step.send->args.front().text);
     return name != "CLUSTER" && name != "MIGRATE" && name != "PING" && name != "INFO" &&

@@ -40,8 +40,9 @@ std::string read_label(const Value& value) {
   return label;
 }
 
-StepSpec read_send(const MapReader& map, const Value& send, const std::vector<std::string>& nodes) {
-  StepSpec step;
+oper::Step read_send(const MapReader& map, const Value& send,
+                     const std::vector<std::string>& nodes) {
+  oper::Step step;
   if (const auto from = map.find("from")) from->fail("'from' requires a step with 'migrate-keys'");
   if (const auto replace = map.find("replace")) {
     replace->fail("'replace' requires a step with 'migrate-keys'");
@@ -51,10 +52,10 @@ StepSpec read_send(const MapReader& map, const Value& send, const std::vector<st
   return step;
 }
 
-StepSpec read_migrate_keys(const MapReader& map, const Value& slot,
-                           const std::vector<std::string>& nodes) {
-  StepSpec step;
-  MigrateKeysSpec move;
+oper::Step read_migrate_keys(const MapReader& map, const Value& slot,
+                             const std::vector<std::string>& nodes) {
+  oper::Step step;
+  oper::MigrateKeys move;
   move.slot = {.value = static_cast<protocol::Slot>(slot.number(0, protocol::kSlots - 1)),
                .at = slot.at()};
   move.from = read_reference(map.require("from"), nodes, "node");
@@ -71,10 +72,10 @@ const char* const kConditions =
 
 // Reads the label of an earlier step and a condition, such as "count is not 0". Labels may contain
 // spaces, so the longest match wins.
-IfSpec read_if(const Value& value, const std::vector<StepSpec>& earlier) {
+oper::OnlyIf read_if(const Value& value, const oper::Plan& earlier) {
   const std::string text = value.text("the name of an earlier step and a condition");
-  const StepSpec* match = nullptr;
-  for (const StepSpec& step : earlier) {
+  const oper::Step* match = nullptr;
+  for (const oper::Step& step : earlier) {
     const std::string& label = step.label.value;
     const bool is_prefix = text == label || text.starts_with(label + " ");
     if (is_prefix && (match == nullptr || label.size() > match->label.value.size())) match = &step;
@@ -92,7 +93,7 @@ IfSpec read_if(const Value& value, const std::vector<StepSpec>& earlier) {
   return {.step = {.value = match->label.value, .at = value.at()}, .condition = *condition};
 }
 
-oper::Condition read_until(const Value& value, const StepSpec& step) {
+oper::Condition read_until(const Value& value, const oper::Step& step) {
   if (step.move) value.fail("'until' requires a step with 'send'");
   const auto condition = oper::parse_condition(value.text("a condition"));
   if (!condition) value.expected(kConditions);
@@ -111,8 +112,8 @@ std::optional<Sourced<std::string>> read_wait_for(const MapReader& map) {
                               .at = value->at()};
 }
 
-StepSpec read_step(const Value& value, const std::vector<std::string>& nodes,
-                   const oper::ErrorPolicy& error_policy, const std::vector<StepSpec>& earlier) {
+oper::Step read_step(const Value& value, const std::vector<std::string>& nodes,
+                     const oper::ErrorPolicy& error_policy, const oper::Plan& earlier) {
   const MapReader map =
       value.map({"step", "to", "send", "migrate-keys", "from", "replace", "on-error", "on-no-reply",
                  "retries", "if", "until", "wait-for"});
@@ -121,7 +122,7 @@ StepSpec read_step(const Value& value, const std::vector<std::string>& nodes,
   if (send.has_value() == move.has_value()) {
     value.fail("a step: expected either 'send' or 'migrate-keys'");
   }
-  StepSpec step = send ? read_send(map, *send, nodes) : read_migrate_keys(map, *move, nodes);
+  oper::Step step = send ? read_send(map, *send, nodes) : read_migrate_keys(map, *move, nodes);
   const Value label = map.require("step");
   step.label = {.value = read_label(label), .at = label.at()};
   step.error_policy = error_policy;
@@ -292,7 +293,7 @@ OperatorSpec read_operator(const Value& value, Sourced<std::string> name,
 void check_labels(const std::string& file, const std::vector<OperatorSpec>& operators) {
   std::set<std::string> seen;
   for (const OperatorSpec& op : operators) {
-    for (const StepSpec& step : op.steps) {
+    for (const oper::Step& step : op.steps) {
       if (!seen.insert(step.label.value).second) {
         throw InputError(file, step.label.at,
                          "duplicate step label " + quote_input(step.label.value));
@@ -310,7 +311,7 @@ void check_waits(const std::string& file, const std::vector<OperatorSpec>& opera
       for (const OperatorSpec& other : operators) {
         if (other.name == op.name) continue;
         others.push_back(other.name.value);
-        for (const StepSpec& step : other.steps) others.push_back(step.label.value);
+        for (const oper::Step& step : other.steps) others.push_back(step.label.value);
       }
       if (std::ranges::find(others, wait_for->value) != others.end()) return;
       throw InputError(
@@ -321,11 +322,11 @@ void check_waits(const std::string& file, const std::vector<OperatorSpec>& opera
                                        format_alternatives(others), quote_input(wait_for->value)));
     };
     check(op.wait_for);
-    for (const StepSpec& step : op.steps) check(step.wait_for);
+    for (const oper::Step& step : op.steps) check(step.wait_for);
   }
 }
 
-bool is_cluster_command(const StepSpec& step, const char* subcommand) {
+bool is_cluster_command(const oper::Step& step, const char* subcommand) {
   return step.send && step.send->args.size() > 1 && step.send->args[0].text == "CLUSTER" &&
          step.send->args[1].text.starts_with(subcommand);
 }
@@ -344,7 +345,7 @@ std::vector<protocol::SlotRange> collect_declared_slots(
     }
   }
   for (const OperatorSpec& op : operators) {
-    for (const StepSpec& step : op.steps) {
+    for (const oper::Step& step : op.steps) {
       if (!is_cluster_command(step, "ADDSLOTS")) continue;
       declared.insert(declared.end(), step.send->slots.begin(), step.send->slots.end());
     }
@@ -357,7 +358,7 @@ std::vector<protocol::SlotRange> collect_declared_slots(
 void check_setslots(const Scenario& scenario, const std::vector<OperatorSpec>& operators) {
   const std::vector<protocol::SlotRange> declared = collect_declared_slots(scenario, operators);
   for (const OperatorSpec& op : operators) {
-    for (const StepSpec& step : op.steps) {
+    for (const oper::Step& step : op.steps) {
       if (!is_cluster_command(step, "SETSLOT")) continue;
       for (const protocol::SlotRange& slot : step.send->slots) {
         const bool known = std::any_of(declared.begin(), declared.end(), [&](const auto& range) {

@@ -22,15 +22,6 @@ namespace slotlab::scenario {
 
 inline constexpr std::size_t kMaxNodes = 100;  // per cluster
 
-// A value with its source position.
-template <class T>
-struct Sourced {
-  T value{};
-  Position at;
-  // Ignores the position.
-  bool operator==(const Sourced& other) const { return value == other.value; }
-};
-
 struct RuleSetting {
   Sourced<protocol::Rule> rule;
   bool enabled = true;
@@ -76,46 +67,11 @@ struct ViewSpec {
   bool operator==(const ViewSpec&) const = default;
 };
 
-struct MigrateKeysSpec {
-  Sourced<protocol::Slot> slot;
-  Sourced<std::string> from, to;  // names of nodes
-  bool replace = false;
-  bool operator==(const MigrateKeysSpec&) const = default;
-};
-
-// A command argument. A node name is replaced by the node's id or address when the system is built.
-struct CommandArg {
-  enum class Kind : std::uint8_t { plain, node_id, node_address };
-  Kind kind = Kind::plain;
-  std::string text;  // the literal argument or a node name
-  bool operator==(const CommandArg&) const = default;
-};
-
-struct CommandSpec {
-  Sourced<std::string> command_text;
-  std::vector<CommandArg> args;
-  std::vector<protocol::SlotRange> slots;  // slots that the command refers to
-  bool operator==(const CommandSpec&) const = default;
-};
-
-// A condition on the reply to an earlier step of the same operator.
-struct IfSpec {
-  Sourced<std::string> step;  // its label
-  oper::Condition condition;
-  bool operator==(const IfSpec&) const = default;
-};
-
-struct StepSpec {
-  Sourced<std::string> label;
-  Sourced<std::string> to;          // the receiving node; the source for 'migrate-keys'
-  std::optional<CommandSpec> send;  // exactly one of send and move
-  std::optional<MigrateKeysSpec> move;
-  oper::ErrorPolicy error_policy;
-  std::optional<IfSpec> only_if;
-  std::optional<Sourced<std::string>> wait_for;  // another operator or one of its steps
-  std::optional<oper::Condition> until;          // send only
-  bool operator==(const StepSpec&) const = default;
-};
+using oper::CommandArg;
+using slotlab::Sourced;
+using StepSpec = oper::Step;
+using CommandSpec = oper::Command;
+using MigrateKeysSpec = oper::MigrateKeys;
 
 // A tool that plans its own steps.
 struct ToolSpec {
@@ -142,7 +98,7 @@ struct OperatorSpec {
   bool may_abort = false;
   bool fair = false;
   std::optional<Sourced<std::string>> wait_for;  // applies to the first step
-  std::vector<StepSpec> steps;                   // empty exactly if there is a tool
+  oper::Plan steps;                              // empty exactly if there is a tool
   std::optional<ToolSpec> tool;
   bool operator==(const OperatorSpec&) const = default;
 };

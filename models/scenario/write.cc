@@ -129,7 +129,7 @@ void add_error_policy(const oper::ErrorPolicy& error_policy, std::vector<std::st
   }
 }
 
-std::string format_step(const StepSpec& step) {
+std::string format_step(const oper::Step& step) {
   std::vector<std::string> pairs = {"step: " + format_scalar(step.label.value)};
   if (step.move) {
     pairs.push_back(fmt::format("migrate-keys: {}", step.move->slot.value));
@@ -203,7 +203,7 @@ std::string format_operators(const Scenario& scenario) {
       out += fmt::format("{}  wait-for: {}\n", indent, format_scalar(op.wait_for->value));
     if (op.tool) out += format_tool(*op.tool, indent);
     if (!op.steps.empty()) out += indent + "  steps:\n";
-    for (const StepSpec& step : op.steps) {
+    for (const oper::Step& step : op.steps) {
       out += fmt::format("{}    - {}\n", indent, format_step(step));
     }
   }

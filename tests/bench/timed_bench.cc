@@ -34,21 +34,11 @@ std::size_t first_slot(const Options& options, std::size_t i) {
   return protocol::kSlots * i / options.masters;
 }
 
-scenario::StepSpec make_step(std::size_t number, const std::string& to, std::size_t slot,
-                             const std::string& subcommand, const std::string& node) {
-  scenario::StepSpec spec;
-  spec.label.value = fmt::format("{}", number);
-  spec.to.value = to;
-  spec.send.emplace();
-  spec.send->command_text.value = fmt::format("CLUSTER SETSLOT {} {} {}", slot, subcommand, node);
-  using Kind = scenario::CommandArg::Kind;
-  spec.send->args = {{Kind::plain, "CLUSTER"},
-                     {Kind::plain, "SETSLOT"},
-                     {Kind::plain, fmt::format("{}", slot)},
-                     {Kind::plain, subcommand},
-                     {Kind::node_id, node}};
-  const auto number16 = static_cast<protocol::Slot>(slot);
-  spec.send->slots = {{number16, number16}};
+oper::Step make_step(std::size_t number, const std::string& to, std::size_t slot,
+                     const std::string& subcommand, const std::string& node) {
+  oper::Step spec =
+      oper::make_setslot_step(to, static_cast<protocol::Slot>(slot), subcommand, node);
+  spec.label.value = std::to_string(number);
   spec.error_policy.on_error = oper::OnError::proceed;
   spec.error_policy.on_no_reply = oper::OnNoReply::wait;
   return spec;
@@ -71,7 +61,7 @@ scenario::Scenario make_rebalance(const Options& options) {
   for (std::size_t i = 0; i < options.masters; ++i) {
     scenario::NodeSpec node;
     node.name.value = replica(i);
-    node.replica_of = scenario::Sourced<std::string>{master(i), {}};
+    node.replica_of = Sourced<std::string>{master(i), {}};
     out.nodes.push_back(node);
   }
   scenario::OperatorSpec op;

@@ -43,11 +43,12 @@ std::string describe_node_role(const CrashTarget& target, const scenario::NodeSp
 void migrate_single_keys(sim::ActorId id, scenario::CompiledScenario& compiled) {
   sim::SystemSpec spec = compiled.system->spec();
   auto& actor = spec.actors[index(id)];
-  auto procedure = std::make_shared<oper::Plan>(dynamic_cast<const oper::Operator&>(*actor).plan());
-  for (oper::Step& step : procedure->steps) {
+  const auto& op = dynamic_cast<const oper::Operator&>(*actor);
+  oper::Plan plan = op.plan();
+  for (oper::Step& step : plan) {
     if (step.move) step.move->batch = 1;
   }
-  actor = std::make_shared<const oper::Operator>(std::move(procedure));
+  actor = std::make_shared<const oper::Operator>(std::move(plan), op.config());
   compiled.system = std::make_shared<const sim::System>(std::move(spec));
 }
 

@@ -68,7 +68,7 @@ scenario::OperatorSpec make_takeover_operator(const scenario::Scenario& base,
     scenario::CommandSpec send;
     send.command_text.value = "CLUSTER FAILOVER TAKEOVER";
     for (const char* arg : {"CLUSTER", "FAILOVER", "TAKEOVER"}) {
-      send.args.push_back({.kind = scenario::CommandArg::Kind::plain, .text = arg});
+      send.args.push_back(arg);
     }
     step.send = std::move(send);
     step.error_policy = {.on_error = oper::OnError::proceed, .on_no_reply = oper::OnNoReply::skip};

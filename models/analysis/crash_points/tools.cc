@@ -45,29 +45,6 @@ std::optional<sim::Action> find_next_step(const sim::World& world, sim::ActorId 
   return next == enabled.end() ? std::nullopt : std::optional(*next);
 }
 
-scenario::StepSpec make_step_spec(const oper::Step& step) {
-  scenario::StepSpec out;
-  out.label.value = step.label;
-  out.to.value = step.target_name;
-  out.error_policy = step.policy;
-  if (step.move) {
-    out.move = {.slot = {.value = step.move->slot, .at = {}},
-                .from = out.to,
-                .to = {.value = step.move->to_name, .at = {}},
-                .replace = step.move->replace};
-    return out;
-  }
-  scenario::CommandSpec send;
-  send.command_text.value = step.display_text;
-  for (const std::string& arg : step.args) {
-    send.args.push_back({.kind = scenario::CommandArg::Kind::plain, .text = arg});
-  }
-  const auto slot = step.args.size() > 2 ? protocol::parse_slot(step.args[2]) : std::nullopt;
-  if (slot) send.slots.push_back({*slot, *slot});
-  out.send = std::move(send);
-  return out;
-}
-
 constexpr int kMaxPlanningQueries =
     10'000;  // Limits the queries that a tool may send while planning.
 
@@ -118,7 +95,7 @@ void expand_tool(scenario::Scenario& scenario, const std::string& dialect,
                     has_fixed_plan ? "has a tool that plans no steps or waits for another actor"
                                    : "has a controller, which replans at each step"));
   }
-  for (const oper::Step& step : tool().plan().steps) spec.steps.push_back(make_step_spec(step));
+  spec.steps = tool().plan();
   spec.tool.reset();
 }
 

@@ -119,8 +119,8 @@ Json operator_json(const oper::Operator& oper) {
   using Progress = oper::Progress;
   const oper::OperatorState& state = oper.state();
   Json out = {{"finished", state.finished}};
-  const bool has_next = state.finished < oper.plan().steps.size();
-  out["next"] = has_next ? Json(oper.plan().steps[state.finished].label) : Json();
+  const bool has_next = state.finished < oper.plan().size();
+  out["next"] = has_next ? Json(oper.plan()[state.finished].label.value) : Json();
   out["progress"] = state.progress == Progress::running   ? "running"
                     : state.progress == Progress::done    ? "done"
                     : state.progress == Progress::refused ? "refused"
@@ -137,7 +137,7 @@ void step_once(ClusterServer& server, sim::ActorId id) {
   while (oper.is_running() && oper.state().finished == before) {
     if (!oper.state().waiting && !server.cluster().step_operator(id)) {
       throw ControlError(fmt::format("step {} is not enabled in the current state",
-                                     oper.plan().steps[before].label));
+                                     oper.plan()[before].label.value));
     }
     if (server.now() >= deadline) throw ControlError("timed out waiting for the step's reply");
     if (oper.state().waiting) server.advance(sim::milliseconds(1));
@@ -166,9 +166,9 @@ Json step(Request& request) {
   }
   const oper::Operator& oper = get_operator(request.server, id);
   const auto is_finished = [&] {
-    const auto& steps = oper.plan().steps;
+    const auto& steps = oper.plan();
     return std::any_of(steps.begin(), steps.begin() + oper.state().finished,
-                       [&](const oper::Step& entry) { return entry.label == label; });
+                       [&](const oper::Step& entry) { return entry.label.value == label; });
   };
   while (oper.is_running() && (label.empty() ? count-- > 0 : !is_finished())) {
     step_once(request.server, id);

@@ -14,7 +14,6 @@
 namespace slotlab::oper {
 namespace {
 
-using protocol::Command;
 using protocol::Reply;
 using protocol::ReplyMessage;
 using sim::ActorId;
@@ -25,32 +24,27 @@ constexpr ActorId kOperator{2};
 const std::string kIdOfB(40, 'b');
 
 Step make_send_step(const std::string& label, ActorId target, ErrorPolicy policy = {}) {
-  Step step;
-  step.label = label;
-  step.target = target;
-  step.target_name = target == kA ? "A" : "B";
-  step.args = {"CLUSTER", "SETSLOT", "7", "NODE", kIdOfB};
-  step.display_text = "CLUSTER SETSLOT 7 NODE B";
-  step.policy = policy;
+  Step step = make_setslot_step(target == kA ? "A" : "B", 7, "NODE", "B");
+  step.label.value = label;
+  step.error_policy = policy;
   return step;
 }
 
-Step make_migrate_step(const std::string& label, ErrorPolicy policy = {}) {
-  Step step;
-  step.label = label;
-  step.target = kA;
-  step.target_name = "A";
-  step.move = MigrateKeys{.slot = 7, .to = kB, .to_name = "B", .host = "127.0.0.1", .port = 7002};
-  step.policy = policy;
+Step make_move_step(const std::string& label, ErrorPolicy policy = {}) {
+  Step step = make_migrate_step(7, "A", "B");
+  step.label.value = label;
+  step.error_policy = policy;
   return step;
 }
 
-PlanPtr make_plan(std::vector<Step> steps, bool fair = false) {
-  Plan out;
-  out.steps = std::move(steps);
-  out.fair = fair;
-  out.names = {{kIdOfB, "B"}};
-  return std::make_shared<const Plan>(std::move(out));
+Operator make_operator(Plan plan, bool fair = false) {
+  OperatorConfig config;
+  config.fair = fair;
+  config.binding.nodes.identities = {{.name = "A", .id = std::string(40, 'a'), .actor = kA},
+                                     {.name = "B", .id = kIdOfB, .actor = kB, .port = 7002}};
+  config.binding.dependencies = {{"other", {ActorId{3}, 0, "other has ended"}},
+                                 {"4", {ActorId{3}, 1, "step 4 is done"}}};
+  return Operator(std::move(plan), std::move(config));
 }
 
 ReplyMessage make_reply_message(Reply reply) {
@@ -70,7 +64,7 @@ std::vector<std::string> step(Operator& op, const Reply& reply) {
   sim::Effects effects;
   op.take(Operator::kNextCommand, effects);
   SIM_ASSERT(effects.outputs.size() == 1);
-  const auto& command = dynamic_cast<const Command&>(*effects.outputs[0].message);
+  const auto& command = dynamic_cast<const protocol::Command&>(*effects.outputs[0].message);
   op.receive(effects.outputs[0].to, 0, make_reply_message(reply), effects);
   return command.args;
 }
@@ -89,10 +83,9 @@ void poll_dependency(Operator& op, Operator& other) {
 TEST(Operator, WaitsForProgressOfAnotherOperator) {
   for (const std::uint16_t required_steps : {std::uint16_t{1}, std::uint16_t{0}}) {
     Step dependent = make_send_step("late", kA);
-    dependent.after = Dependency{
-        .actor = ActorId{3}, .finished = required_steps, .description = "the dependency is met"};
-    Operator op(make_plan({dependent}));
-    Operator other(make_plan({make_send_step("4", kB), make_send_step("5", kB)}));
+    dependent.wait_for.emplace().value = required_steps == 0 ? "other" : "4";
+    Operator op = make_operator({dependent});
+    Operator other = make_operator({make_send_step("4", kB), make_send_step("5", kB)});
     poll_dependency(op, other);
     EXPECT_EQ(get_enabled_steps(op).at(0).code, Operator::kPollDependency)
         << "dependency not met yet";
@@ -106,8 +99,14 @@ TEST(Operator, WaitsForProgressOfAnotherOperator) {
   }
 }
 
+TEST(Plan, DerivesTextAndSlotsFromArguments) {
+  const Command command = *make_command_step("A", {"SET", key_arg("{foo} bar"), ""}).send;
+  EXPECT_EQ(command.command_text.value, "SET \"{foo} bar\" \"\"");
+  EXPECT_EQ(command.slots, (std::vector<protocol::SlotRange>{{12182, 12182}}));
+}
+
 TEST(Operator, SendsCommandsInOrder) {
-  Operator op(make_plan({make_send_step("4", kB), make_send_step("5", kA)}));
+  Operator op = make_operator({make_send_step("4", kB), make_send_step("5", kA)});
   EXPECT_EQ(op.phase(), 0u);
   EXPECT_EQ(format_fact(op.local_view()), std::vector<std::string>{"step 4 next"});
   EXPECT_EQ(op.describe_step(Operator::kNextCommand).description, "CLUSTER SETSLOT 7 NODE B");
@@ -126,13 +125,13 @@ TEST(Operator, SendsCommandsInOrder) {
   EXPECT_EQ(format_fact(op.local_view()), std::vector<std::string>{"done"});
 }
 
-TEST(Operator, InheritsFairnessFromPlan) {
-  Operator op(make_plan({make_send_step("4", kB)}, true));
+TEST(Operator, InheritsFairnessFromConfig) {
+  Operator op = make_operator({make_send_step("4", kB)}, true);
   EXPECT_TRUE(get_enabled_steps(op)[0].fair);
 }
 
 TEST(Operator, StopsOnErrorAndReportsNodeNames) {
-  Operator op(make_plan({make_send_step("4", kB), make_send_step("5", kA)}));
+  Operator op = make_operator({make_send_step("4", kB), make_send_step("5", kA)});
   step(op, Reply::ok());
   step(op, Reply::error("ERR Unknown node " + kIdOfB));
   EXPECT_TRUE(op.is_refused());
@@ -144,13 +143,14 @@ TEST(Operator, StopsOnErrorAndReportsNodeNames) {
 }
 
 TEST(Operator, ContinuesAfterErrorIfConfigured) {
-  Operator op(make_plan({make_send_step("4", kB, {.on_error = OnError::proceed})}));
+  Operator op = make_operator({make_send_step("4", kB, {.on_error = OnError::proceed})});
   step(op, Reply::error("ERR no"));
   EXPECT_TRUE(op.is_done());
 }
 
 TEST(Operator, RetriesErrorsUpToLimit) {
-  Operator op(make_plan({make_send_step("4", kB, {.on_error = OnError::retry, .max_retries = 2})}));
+  Operator op =
+      make_operator({make_send_step("4", kB, {.on_error = OnError::retry, .max_retries = 2})});
   step(op, Reply::error("ERR no"));
   step(op, Reply::error("ERR no"));
   EXPECT_TRUE(op.is_running());
@@ -162,15 +162,15 @@ TEST(Operator, RetriesErrorsUpToLimit) {
 }
 
 TEST(Operator, ResetsAttemptCountOnSuccess) {
-  Operator op(
-      make_plan({make_send_step("4", kB, {.on_error = OnError::retry}), make_send_step("5", kA)}));
+  Operator op = make_operator(
+      {make_send_step("4", kB, {.on_error = OnError::retry}), make_send_step("5", kA)});
   step(op, Reply::error("ERR no"));
   step(op, Reply::ok());
   EXPECT_EQ(op.state().failed_attempts, 0);
 }
 
 TEST(Operator, WaitPolicyResendsCommand) {
-  Operator op(make_plan({make_send_step("4", kB)}));
+  Operator op = make_operator({make_send_step("4", kB)});
   OperatorState before = op.state();
   sim::Effects effects;
   op.take(Operator::kNextCommand, effects);
@@ -182,7 +182,7 @@ TEST(Operator, WaitPolicyResendsCommand) {
 }
 
 TEST(Operator, IgnoresLateReply) {
-  Operator op(make_plan({make_send_step("4", kB), make_send_step("5", kB)}));
+  Operator op = make_operator({make_send_step("4", kB), make_send_step("5", kB)});
   sim::Effects effects;
   op.take(Operator::kNextCommand, effects);
   op.on_call_failed(kB, *effects.outputs[0].message, effects);
@@ -199,7 +199,8 @@ TEST(Operator, IgnoresLateReply) {
 
 TEST(Operator, OtherPoliciesTimeOutOnUnreachableNode) {
   for (OnNoReply policy : {OnNoReply::stop, OnNoReply::skip, OnNoReply::retry}) {
-    Operator op(make_plan({make_send_step("4", kB, {.on_no_reply = policy, .max_retries = 1})}));
+    Operator op =
+        make_operator({make_send_step("4", kB, {.on_no_reply = policy, .max_retries = 1})});
     const std::vector<sim::EnabledStep> enabled_steps = get_enabled_steps(op);
     ASSERT_EQ(enabled_steps.size(), 2u);
     EXPECT_EQ(enabled_steps[1].code, Operator::kGiveUpWaiting);
@@ -219,7 +220,7 @@ TEST(Operator, OtherPoliciesTimeOutOnUnreachableNode) {
 }
 
 TEST(Operator, AbortIsFinalAndClearsTransientState) {
-  Operator a(make_plan({make_send_step("1", kB), make_migrate_step("3")}));
+  Operator a = make_operator({make_send_step("1", kB), make_move_step("3")});
   step(a, Reply::ok());
   Operator b = a;
   step(b, Reply::array({Reply::bulk("k1")}));  // b now has a pending batch of keys
@@ -234,7 +235,7 @@ TEST(Operator, AbortIsFinalAndClearsTransientState) {
 }
 
 TEST(Operator, MigratesKeysUntilSlotIsEmpty) {
-  Operator op(make_plan({make_migrate_step("3")}));
+  Operator op = make_operator({make_move_step("3")});
   EXPECT_EQ(get_enabled_steps(op)[0].peer, kA);
   EXPECT_EQ(get_enabled_steps(op)[0].also_reachable, sim::kNoActor);  // only A is queried
   EXPECT_EQ(op.describe_step(Operator::kNextCommand).description, "CLUSTER GETKEYSINSLOT 7 10");
@@ -251,7 +252,8 @@ TEST(Operator, MigratesKeysUntilSlotIsEmpty) {
 }
 
 TEST(Operator, ListsKeysAgainAfterFailedMigrate) {
-  Operator op(make_plan({make_migrate_step("3", {.on_error = OnError::retry, .max_retries = 1})}));
+  Operator op =
+      make_operator({make_move_step("3", {.on_error = OnError::retry, .max_retries = 1})});
   step(op, Reply::array({Reply::bulk("k1")}));
   step(op, Reply::error("IOERR error or timeout writing to target instance"));
   EXPECT_TRUE(op.is_running());
@@ -260,7 +262,7 @@ TEST(Operator, ListsKeysAgainAfterFailedMigrate) {
 }
 
 TEST(Operator, IgnoresUnexpectedReplies) {
-  Operator op(make_plan({make_send_step("4", kB)}));
+  Operator op = make_operator({make_send_step("4", kB)});
   const OperatorState before = op.state();
   sim::Effects effects;
   op.receive(kB, 0, make_reply_message(Reply::ok()), effects);
@@ -272,15 +274,17 @@ TEST(Operator, IgnoresUnexpectedReplies) {
 }
 
 TEST(Operator, RejectsInvalidPlans) {
-  EXPECT_THROW(Operator(nullptr), std::invalid_argument);
-  EXPECT_THROW(Operator(make_plan({make_send_step("1", kA), make_send_step("1", kB)})),
+  EXPECT_THROW(make_operator({make_command_step("Z", {"PING"})}), std::invalid_argument);
+  EXPECT_THROW(make_operator({make_setslot_step("A", 7, "NODE", "Z")}), std::invalid_argument);
+  EXPECT_THROW(make_operator({make_migrate_step(7, "A", "Z")}), std::invalid_argument);
+  EXPECT_THROW(make_operator({make_send_step("1", kA), make_send_step("1", kB)}),
                std::invalid_argument);
-  EXPECT_THROW(Operator(make_plan({make_send_step("1", kA, {.max_retries = 255})})),
+  EXPECT_THROW(make_operator({make_send_step("1", kA, {.max_retries = 255})}),
                std::invalid_argument);
   Step both = make_send_step("1", kA);
   both.move = MigrateKeys{};
-  EXPECT_THROW(Operator(make_plan({both})), std::invalid_argument);
-  EXPECT_TRUE(Operator(make_plan({})).is_done());
+  EXPECT_THROW(make_operator({both}), std::invalid_argument);
+  EXPECT_TRUE(make_operator({}).is_done());
 }
 
 // Records every command and sends a fixed reply.
@@ -293,7 +297,7 @@ class StubNode final : public sim::Actor {
   void take(sim::StepCode, sim::Effects&) override {}
   void receive(ActorId from, std::uint8_t, const sim::Message& message,
                sim::Effects& effects) override {
-    const auto& command = dynamic_cast<const Command&>(message);
+    const auto& command = dynamic_cast<const protocol::Command&>(message);
     commands_.push_back(protocol::text(command));
     auto reply = std::make_shared<ReplyMessage>();
     reply->reply = reply_;
@@ -308,12 +312,12 @@ class StubNode final : public sim::Actor {
   std::vector<std::string> commands_;
 };
 
-sim::SystemSpec make_stub_system(PlanPtr steps) {
+sim::SystemSpec make_stub_system(Plan plan) {
   sim::SystemSpec spec;
   spec.names = {"A", "B", "operator"};
   spec.actors = {std::make_shared<const StubNode>(Reply::array({})),
                  std::make_shared<const StubNode>(Reply::ok()),
-                 std::make_shared<const Operator>(std::move(steps))};
+                 std::make_shared<const Operator>(make_operator(std::move(plan)))};
   return spec;
 }
 
@@ -323,7 +327,7 @@ const Operator& get_operator(const sim::World& world) {
 
 TEST(OperatorInSystem, CommandAndReplyAreOneEvent) {
   sim::World world(std::make_shared<const sim::System>(
-      make_stub_system(make_plan({make_send_step("4", kB), make_migrate_step("3")}))));
+      make_stub_system({make_send_step("4", kB), make_move_step("3")})));
   ASSERT_EQ(world.enabled_actions().size(), 1u);
   const sim::World::Event event =
       world.take(world.enabled_actions()[0], sim::TraceLevel::local_views);
@@ -339,7 +343,7 @@ TEST(OperatorInSystem, CommandAndReplyAreOneEvent) {
 
 TEST(OperatorInSystem, StopPolicyAbortsWhenNodeIsDown) {
   sim::SystemSpec spec =
-      make_stub_system(make_plan({make_send_step("4", kB, {.on_no_reply = OnNoReply::stop})}));
+      make_stub_system({make_send_step("4", kB, {.on_no_reply = OnNoReply::stop})});
   sim::FaultRule crash;
   crash.kind = sim::FaultKind::crash;
   crash.name = "crash of B";
@@ -359,7 +363,7 @@ TEST(OperatorInSystem, StopPolicyAbortsWhenNodeIsDown) {
 }
 
 TEST(OperatorInSystem, ResendsAfterDroppedReply) {
-  sim::SystemSpec spec = make_stub_system(make_plan({make_send_step("4", kB)}));
+  sim::SystemSpec spec = make_stub_system({make_send_step("4", kB)});
   sim::FaultRule lost;
   lost.kind = sim::FaultKind::drop_reply;
   lost.name = "dropped reply";
@@ -379,9 +383,9 @@ TEST(OperatorInSystem, ResendsAfterDroppedReply) {
 
 Condition condition(const char* text) { return parse_condition(text).value(); }
 
-Step make_conditional_step(const std::string& label, std::uint16_t step, const char* text) {
+Step make_conditional_step(const std::string& label, const char* earlier, const char* text) {
   Step out = make_send_step(label, kB);
-  out.only_if = OnlyIf{.step = step, .condition = condition(text)};
+  out.only_if = OnlyIf{.step = {earlier}, .condition = condition(text)};
   return out;
 }
 
@@ -416,12 +420,12 @@ TEST(Condition, MatchesStepResults) {
 
 TEST(Operator, SkipsStepsWithUnmetCondition) {
   const auto steps = [] {
-    return std::vector<Step>{make_send_step("count", kA), make_conditional_step("4", 0, "is 0"),
-                             make_conditional_step("5", 1, "succeeded"),
-                             make_conditional_step("undo", 0, "is not 0"),
-                             make_conditional_step("last", 1, "failed")};
+    return Plan{make_send_step("count", kA), make_conditional_step("4", "count", "is 0"),
+                make_conditional_step("5", "4", "succeeded"),
+                make_conditional_step("undo", "count", "is not 0"),
+                make_conditional_step("last", "4", "failed")};
   };
-  Operator empty(make_plan(steps()));
+  Operator empty = make_operator(steps());
   step(empty, Reply::integer(0));
   EXPECT_EQ(empty.describe_step(Operator::kNextCommand).description, "CLUSTER SETSLOT 7 NODE B");
   EXPECT_EQ(empty.phase(), 1u);
@@ -429,7 +433,7 @@ TEST(Operator, SkipsStepsWithUnmetCondition) {
   EXPECT_EQ(empty.phase(), 2u);
   step(empty, Reply::ok());
   EXPECT_TRUE(empty.is_done());  // "undo" is skipped, and step 4 did not fail
-  Operator full(make_plan(steps()));
+  Operator full = make_operator(steps());
   step(full, Reply::integer(2));
   EXPECT_EQ(full.phase(), 3u);
   step(full, Reply::ok());
@@ -440,16 +444,16 @@ TEST(Operator, SkipsStepsWithUnmetCondition) {
 }
 
 TEST(Operator, ConditionsMatchNodeNamesAndToleratedErrors) {
-  Operator named(
-      make_plan({make_send_step("query", kA), make_conditional_step("then", 0, "contains at B")}));
+  Operator named = make_operator(
+      {make_send_step("query", kA), make_conditional_step("then", "query", "contains at B")});
   step(named, Reply::bulk("slot at " + kIdOfB));
   EXPECT_TRUE(named.is_running());
-  Operator tolerant(make_plan({make_send_step("try", kA, {.on_error = OnError::proceed}),
-                               make_conditional_step("then", 0, "begins with ERR I'm")}));
+  Operator tolerant = make_operator({make_send_step("try", kA, {.on_error = OnError::proceed}),
+                                     make_conditional_step("then", "try", "begins with ERR I'm")});
   step(tolerant, Reply::error("ERR I'm not the owner"));
   EXPECT_TRUE(tolerant.is_running());
-  Operator other(make_plan({make_send_step("try", kA, {.on_error = OnError::proceed}),
-                            make_conditional_step("then", 0, "begins with ERR I'm")}));
+  Operator other = make_operator({make_send_step("try", kA, {.on_error = OnError::proceed}),
+                                  make_conditional_step("then", "try", "begins with ERR I'm")});
   step(other, Reply::error("ERR no"));
   EXPECT_TRUE(other.is_done());
 }
@@ -457,17 +461,17 @@ TEST(Operator, ConditionsMatchNodeNamesAndToleratedErrors) {
 TEST(Operator, PollsUntilReplyMatches) {
   Step wait = make_send_step("wait", kA, {.max_retries = 2});
   wait.until = condition("is 0");
-  Operator op(make_plan({wait, make_send_step("4", kB)}));
+  Operator op = make_operator({wait, make_send_step("4", kB)});
   step(op, Reply::integer(2));
   step(op, Reply::integer(1));
   EXPECT_EQ(op.phase(), 0u);
   step(op, Reply::integer(0));
   EXPECT_EQ(op.phase(), 1u);
-  Operator gives_up(make_plan({wait, make_send_step("4", kB)}));
+  Operator gives_up = make_operator({wait, make_send_step("4", kB)});
   for (int i = 0; i < 3; ++i) step(gives_up, Reply::integer(2));
   EXPECT_TRUE(gives_up.is_aborted());
-  wait.policy.max_retries = 0;
-  Operator unlimited(make_plan({wait}));
+  wait.error_policy.max_retries = 0;
+  Operator unlimited = make_operator({wait});
   const Operator initial = unlimited;
   for (int i = 0; i < 1000; ++i) step(unlimited, Reply::integer(2));
   EXPECT_TRUE(unlimited.state() == initial.state());  // attempts are not counted

@@ -26,8 +26,7 @@ Tool make_tool(ToolKind kind, ToolVersion version = ToolVersion::redis_cli_7_0) 
   tool.to = kB;
   for (std::uint8_t i = 0; i < 3; ++i) {
     const std::string name(1, static_cast<char>('A' + i));
-    tool.nodes.push_back({name, std::string(40, static_cast<char>('a' + i)), sim::ActorId{i},
-                          "127.0.0.1", static_cast<std::uint16_t>(7001 + i)});
+    tool.nodes.push_back({name, std::string(40, static_cast<char>('a' + i))});
   }
   return tool;
 }
@@ -46,11 +45,12 @@ std::vector<NodeSnapshot> open_slot(std::uint16_t keys_a, std::uint16_t keys_b) 
 std::vector<std::string> format_steps(const ToolPlan& plan) {
   std::vector<std::string> out;
   for (const Step& step : plan.steps) {
-    std::string text = step.move ? "MIGRATE to " + step.move->to_name : step.display_text;
+    std::string text =
+        step.move ? "MIGRATE to " + step.move->to.value : step.send->command_text.value;
     for (const std::string_view prefix : {"CLUSTER SETSLOT 3300 ", "CLUSTER "}) {
       if (text.rfind(prefix, 0) == 0) text = text.substr(prefix.size());
     }
-    out.push_back(step.target_name + " " + text);
+    out.push_back(step.to.value + " " + text);
   }
   return out;
 }
@@ -313,13 +313,14 @@ TEST(Rebalance, MovesSlotsSequentiallyAndRejectsOpenSlots) {
   ASSERT_EQ(plan.error, "");
   std::vector<std::string> sent;
   for (const Step& step : plan.steps) {
-    sent.push_back(step.target_name + " " + (step.move ? "move" : step.display_text.substr(16)));
+    sent.push_back(step.to.value + " " +
+                   (step.move ? "move" : step.send->command_text.value.substr(16)));
   }
   EXPECT_EQ(sent, (Lines{"B 1 IMPORTING A", "A 1 MIGRATING B", "A move", "B 1 NODE B", "A 1 NODE B",
                          "C 1 NODE B", "C 2 IMPORTING A", "A 2 MIGRATING C", "A move", "C 2 NODE C",
                          "A 2 NODE C", "B 2 NODE C"}));
-  EXPECT_EQ(plan.steps[2].move->slot, 1);
-  EXPECT_EQ(plan.steps[8].move->slot, 2);
+  EXPECT_EQ(plan.steps[2].move->slot.value, 1);
+  EXPECT_EQ(plan.steps[8].move->slot.value, 2);
   tool.use_empty_masters = false;
   EXPECT_TRUE(compute_plan(tool, snapshots).steps.empty());
   snapshots[2].open = true;
@@ -334,7 +335,7 @@ TEST(Reshard, SelectsSlotsOnlyFromSources) {
   std::vector<NodeSnapshot> snapshots(3, kHealthy);
   snapshots[kA].slots = {1, 2, 3};
   snapshots[2].slots = {9};
-  EXPECT_EQ(compute_plan(tool, snapshots).steps.front().display_text,
+  EXPECT_EQ(compute_plan(tool, snapshots).steps.front().send->command_text.value,
             "CLUSTER SETSLOT 9 IMPORTING C");
   snapshots[kB].master = false;
   EXPECT_EQ(compute_plan(tool, snapshots).error, "The specified node is not known or not a master");

@@ -61,13 +61,11 @@ class Properties : public ::testing::Test, public sim::SystemView {
     roles->initial_owner = states[0].config.owner;
     roles->anchor_owner = {sim::kNoActor, ActorId{2}, ActorId{1}, ActorId{0}};
     roles_ = roles;
-    oper::Plan plan;
-    oper::Step step;
-    step.label = "1";
-    step.target = ActorId{1};
-    step.args = {"PING"};
-    plan.steps = {step};
-    op = std::make_unique<oper::Operator>(std::make_shared<const oper::Plan>(plan));
+    oper::Plan plan = {oper::make_command_step(settings_->directory.identities[1].name, {"PING"})};
+    oper::number_steps(plan);
+    oper::OperatorConfig config;
+    config.binding.nodes = settings_->directory;
+    op = std::make_unique<oper::Operator>(plan, config);
     env_.status.assign(4, Status::up);
     env_.link_status.assign(16, sim::LinkStatus::open);
     sim::SystemSpec spec;

@@ -162,10 +162,10 @@ TEST(ScenarioBuild, ReplacesNodeNamesWithIdsAndAddresses) {
 )");
   const auto& op = dynamic_cast<const oper::Operator&>(*compiled.system->spec().actors[3]);
   const std::string id = compiled.node_settings->directory[protocol::NodeId{0}].id;
-  EXPECT_EQ(op.plan().steps[0].args,
+  EXPECT_EQ(op.config().binding.resolve(op.plan()[0].send->args),
             (std::vector<std::string>{"CLUSTER", "SETSLOT", "7", "IMPORTING", id}));
-  EXPECT_EQ(op.plan().steps[0].display_text, "CLUSTER SETSLOT 7 IMPORTING A");
-  EXPECT_EQ(op.plan().steps[1].args,
+  EXPECT_EQ(op.plan()[0].send->command_text.value, "CLUSTER SETSLOT 7 IMPORTING A");
+  EXPECT_EQ(op.config().binding.resolve(op.plan()[1].send->args),
             (std::vector<std::string>{"CLUSTER", "MEET", "127.0.0.1", "7002"}));
 }
 

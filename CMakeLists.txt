@@ -1,14 +1,13 @@
-# Slotlab: build files. One library per floor and room; each may link only what lies below it, so a
-# wrong include direction does not build. Sources are listed one by one.
+# There is one static library per layer; see docs/internals/architecture.md.
 cmake_minimum_required(VERSION 3.25)
 project(slotlab VERSION 0.1.0 LANGUAGES CXX
         DESCRIPTION "A deterministic simulator and model checker for Redis Cluster slot migration")
 
 option(SLOTLAB_WERROR "Treat warnings as errors" OFF)
-option(SLOTLAB_LIBRARY_CHECKS "Turn on the checks of the standard library" OFF)
+option(SLOTLAB_LIBRARY_CHECKS "Enable standard library assertions" OFF)
 option(SLOTLAB_SANITIZE "Build with address and undefined-behaviour sanitizers" OFF)
-option(SLOTLAB_STATIC "Link the program into one file that needs no library" OFF)
-option(SLOTLAB_MPI "Let processes that mpirun starts search together" OFF)
+option(SLOTLAB_STATIC "Link the program statically (Debian only)" OFF)
+option(SLOTLAB_MPI "Support distributed searches with MPI" OFF)
 option(SLOTLAB_TESTS "Build the tests" ${PROJECT_IS_TOP_LEVEL})
 option(SLOTLAB_BENCHMARKS "Build the benchmarks" ${PROJECT_IS_TOP_LEVEL})
 
@@ -20,6 +19,8 @@ else()
   find_package(Threads REQUIRED)
   find_package(Boost 1.81 REQUIRED)
   find_package(yaml-cpp REQUIRED)
+  find_path(XXHASH_INCLUDE_DIR xxhash.h REQUIRED)
+  target_include_directories(slotlab_settings SYSTEM INTERFACE ${XXHASH_INCLUDE_DIR})
   if(SLOTLAB_STATIC)
     include(cmake/static.cmake)
   else()

@@ -1,4 +1,4 @@
-# The program and nothing else, 8 MB. In the folder that `./dev release` fills:
+# An image that contains only the static binary. After `./dev release`, run in build/download:
 #   docker build -t slotlab .
 #   docker run --rm -v "$PWD:/here" slotlab check scenarios
 FROM scratch

@@ -2,15 +2,16 @@
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # Scanning would disable unity builds.
 
-# Without a preset: optimised, since an exhaustive search without optimisation is of no use.
+# Default to an optimized build: an unoptimized search is too slow to be useful.
 if(NOT CMAKE_BUILD_TYPE AND NOT CMAKE_CONFIGURATION_TYPES)
   set(CMAKE_BUILD_TYPE Release CACHE STRING "Debug, Release, RelWithDebInfo" FORCE)
 endif()
 
 find_program(SLOTLAB_CCACHE ccache)
 if(SLOTLAB_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
-  # With paths relative to the checkout, one checkout has what another compiled.
+  # Relative paths let several checkouts share the cache.
   set(CMAKE_CXX_COMPILER_LAUNCHER
       ${CMAKE_COMMAND} -E env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} ${SLOTLAB_CCACHE})
 endif()
@@ -25,14 +26,13 @@ target_compile_features(slotlab_settings INTERFACE cxx_std_20)
 target_include_directories(slotlab_settings INTERFACE $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}>)
 target_compile_options(slotlab_settings INTERFACE
   -Wall -Wextra -Wpedantic -Wconversion -Wsign-conversion -Wshadow -Wold-style-cast
-  # With sanitizers g++ 12 warns of variables inside the standard library that it has itself
-  # instrumented, so there warnings are not errors; the release build of these sources is the gate.
+  # With sanitizers, GCC 12 reports false positives in the standard library.
   $<$<AND:$<BOOL:${SLOTLAB_WERROR}>,$<NOT:$<BOOL:${SLOTLAB_SANITIZE}>>>:-Werror>
-  # Optimised, GCC 12 sees overlapping copies in "a" + std::string (its bug 105651).
+  # GCC 12 reports overlapping copies in "a" + std::string (GCC bug 105651).
   $<$<CONFIG:Release>:-Wno-restrict>
-  # Compiled together, a source is no longer the main file, and its private types look shared.
+  # In a unity build, GCC treats each source as a header and warns about its local types.
   $<$<BOOL:${CMAKE_UNITY_BUILD}>:-Wno-subobject-linkage>
-  # __FILE__ in asserts must not depend on where the checkout lies.
+  # __FILE__ in asserts must not depend on the location of the checkout.
   -ffile-prefix-map=${PROJECT_SOURCE_DIR}/= -ffile-prefix-map=${up}/=)
 if(SLOTLAB_LIBRARY_CHECKS)
   target_compile_definitions(slotlab_settings INTERFACE _GLIBCXX_ASSERTIONS)

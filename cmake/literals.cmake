@@ -1,6 +1,6 @@
-# slotlab_literals(<text> <variable>): the text as C++ string literals, one to a line.
+# slotlab_literals(<text> <variable>): formats the text as adjacent C++ string literals.
 function(slotlab_literals text variable)
-  # A literal may be only so long; neighbours are joined by the compiler.
+  # Compilers limit the length of a single literal.
   string(LENGTH "${text}" left)
   set(at 0)
   set(literals "")

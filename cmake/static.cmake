@@ -1,8 +1,9 @@
-# The program as one file that runs on any Linux of its processor, without a library beside it.
+# Links a static binary from Debian's packages.
 add_link_options(-static -s)
+set(OPENSSL_USE_STATIC_LIBS ON)
 
-# Debian has {fmt} as a shared library only. This is the compiled half of it, as far as it is asked
-# for; used as the shared one is, so that ccache has the objects of the other presets.
+# Debian has no static {fmt}, so this file instantiates the parts that Slotlab uses. Unlike the
+# header-only mode, it keeps all other objects identical to those of the tested release build.
 file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/fmt.cc @ONLY CONTENT [[
 #include <fmt/format-inl.h>
 FMT_BEGIN_NAMESPACE
@@ -21,15 +22,14 @@ add_library(slotlab_fmt STATIC ${PROJECT_BINARY_DIR}/fmt.cc)
 target_compile_definitions(slotlab_fmt PUBLIC FMT_SHARED)
 add_library(fmt::fmt ALIAS slotlab_fmt)
 
-# Debian's package names the shared library; the static one lies beside it.
+# Debian's CMake package refers to the shared library only.
 find_library(SLOTLAB_YAML libyaml-cpp.a REQUIRED)
 set_target_properties(yaml-cpp PROPERTIES IMPORTED_LOCATION_NONE ${SLOTLAB_YAML})
 
-# The terms of all that is linked in, to go with every copy. Boost's, {fmt}'s and the compiler's ask
-# for none where only the program is passed on.
+# Collect the licence notices to ship with the binary. Boost, {fmt} and GCC's runtime require none.
 set(SLOTLAB_TERMS ${PROJECT_BINARY_DIR}/copyright)
 file(READ LICENSE terms)
-foreach(package libc6-dev libyaml-cpp-dev libcli11-dev nlohmann-json3-dev libxxhash-dev)
+foreach(package libc6-dev libyaml-cpp-dev libcli11-dev nlohmann-json3-dev libxxhash-dev libssl-dev)
   file(READ /usr/share/doc/${package}/copyright text)
   string(APPEND terms "\n---- ${package}, linked into the program ----\n\n${text}")
 endforeach()

@@ -1,6 +1,5 @@
 # slotlab_test(<name> SOURCES a.cc ... LINKS lib ... [LABELS slow])
-# One executable, one CTest entry each; asserts of GoogleTest and properties of RapidCheck.
-# Labels: `slow` is left out of the quick run; `sanitize` is run with sanitizers as well.
+# Adds a GoogleTest and RapidCheck executable as one CTest test. CONTRIBUTING.md lists the labels.
 include(GoogleTest)
 add_custom_target(sanitized_tests DEPENDS slotlab)
 function(slotlab_test name)
@@ -8,7 +7,7 @@ function(slotlab_test name)
   add_executable(${name} ${ARG_SOURCES})
   target_link_libraries(${name} PRIVATE slotlab_settings ${ARG_LINKS} rapidcheck GTest::gtest_main)
   target_compile_definitions(${name} PRIVATE SLOTLAB_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
-  # The code under test is optimised as its own target says; the tests' many templates need not be.
+  # Test code is template-heavy and not performance-critical. The libraries stay optimized.
   target_compile_options(${name} PRIVATE $<$<CONFIG:Release>:-O0>)
   add_test(NAME ${name} COMMAND ${name})
   if(ARG_LABELS)
@@ -52,7 +51,9 @@ add_subdirectory(models)
 add_subdirectory(cli)
 add_subdirectory(live)
 add_subdirectory(fuzz)
-add_subdirectory(bench)
+if(SLOTLAB_BENCHMARKS)
+  add_subdirectory(bench)
+endif()
 add_subdirectory(mutants)
 if(PROJECT_IS_TOP_LEVEL)
   add_subdirectory(browser)

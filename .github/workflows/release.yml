@@ -1,4 +1,4 @@
-# A tag such as v0.1.0 becomes a release: the program as one file, a package, a container image.
+# Publishes the static binary, the Debian package and a container image for a tag such as v0.1.0.
 name: release
 on:
   push:
@@ -11,7 +11,7 @@ jobs:
     steps:
       - run: apt-get update && apt-get install -y git ca-certificates binaryen
       - uses: actions/checkout@v4
-      - name: The tag is the version that the program says
+      - name: Check that the tag matches the project version
         run: grep -F "project(slotlab VERSION ${GITHUB_REF_NAME#v} " CMakeLists.txt
       - run: ./dev wasm
       - run: ./dev release

@@ -35,4 +35,4 @@ slotlab_library(slotlab_scenario COLD
     ${CMAKE_CURRENT_BINARY_DIR}/builtin_files.cc
   LINKS slotlab_properties slotlab_node slotlab_operator slotlab_client
         slotlab_protocol slotlab_sim fmt::fmt
-        yaml-cpp)
+        $<IF:$<TARGET_EXISTS:yaml-cpp::yaml-cpp>,yaml-cpp::yaml-cpp,yaml-cpp>)  # Renamed in 0.8.

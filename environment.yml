@@ -1,0 +1,26 @@
+# Builds and tests Slotlab without root:
+#   conda env create -f environment.yml
+#   conda run -n slotlab cmake --workflow --preset conda
+# `./dev conda` does the same in build/, with micromamba, mamba or conda.
+name: slotlab
+channels:
+  - conda-forge
+  - nodefaults
+dependencies:
+  - gxx
+  - cmake>=3.25
+  - ninja
+  - ccache
+  - cli11
+  - fmt
+  - libboost-devel
+  - nlohmann_json
+  - openssl
+  - xxhash
+  - yaml-cpp
+  # For the tests. They expect the command sequences of redis-cli 7.0.
+  - benchmark
+  - gtest
+  - pytest
+  - rapidcheck
+  - redis-server=7.0

@@ -1,4 +1,6 @@
 # The command line. It is built as a library so that tests can link it; the executable adds main().
+add_compile_definitions(SLOTLAB_VERSION="${PROJECT_VERSION}")
+
 # Embed the template for `slotlab show --format html`.
 file(GLOB page_parts CONFIGURE_DEPENDS web/assets/*)
 add_custom_command(
@@ -23,16 +25,15 @@ set(portable_sources
   report/output.cc
   report/progress.cc
   report/check_report.cc
-  report/test_reports.cc
+  report/suite_report.cc
   report/wrap.cc
   program.cc
-  commands/scenario_files.cc
   commands/show/run_selection.cc
   mpi_context.cc
   commands/check.cc
-  commands/explain.cc
   commands/options.cc
   report/table.cc
+  report/test_reports.cc
   report/verdicts.cc)
 
 if(SLOTLAB_WASM)

@@ -22,7 +22,7 @@
 namespace slotlab::cli {
 namespace {
 
-constexpr const char* kVersion = "slotlab 0.1.0";
+constexpr const char* kVersion = "slotlab " SLOTLAB_VERSION;
 constexpr const char* kAbout =
     "A deterministic simulator and model checker for slot migration in Redis Cluster\n"
     "and Valkey.";
@@ -54,6 +54,7 @@ std::string format_parse_error(const CLI::App& app, const CLI::ParseError& error
   const auto commands = app.get_subcommands();
   const std::string prefix = commands.empty() ? "" : commands.front()->get_name() + ": ";
   const std::vector<std::string> unknown_args = app.remaining(true);
+  if (unknown_args.empty() && commands.empty()) return "missing command; see 'slotlab --help'";
   if (unknown_args.empty()) return prefix + error.what();
   const std::string& arg = unknown_args.front();
   if (arg.starts_with("-")) {
@@ -77,8 +78,8 @@ ExitStatus dispatch_command(const std::vector<std::string>& args) {
   app.footer(kFooter);
   Program program(app);
   for (const auto add :
-       {add_diagnose, add_route, add_check, add_explain, add_find, add_crash_points, add_survey,
-        add_test, add_show, add_play, add_step, add_serve, add_list, add_conform}) {
+       {add_diagnose, add_route, add_check, add_find, add_crash_points, add_survey, add_test,
+        add_show, add_play, add_step, add_serve, add_list, add_conform}) {
     add(program);
   }
   if (!args.empty() && args.front() == "--complete") {

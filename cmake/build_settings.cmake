@@ -49,6 +49,13 @@ endif()
 function(slotlab_library name)
   cmake_parse_arguments(ARG "COLD" "" "SOURCES;LINKS" ${ARGN})
   add_library(${name} STATIC ${ARG_SOURCES})
+  # cmake/install.cmake exports the libraries of sim/ and models/.
+  file(RELATIVE_PATH directory ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR})
+  if(directory MATCHES "^(sim|models)(/|$)")
+    set_property(GLOBAL APPEND PROPERTY SLOTLAB_LIBRARIES ${name})
+    string(REPLACE slotlab_ "" export_name ${name})
+    set_target_properties(${name} PROPERTIES EXPORT_NAME ${export_name})
+  endif()
   # Never exported: our warnings are nobody else's.
   target_link_libraries(${name} PUBLIC $<BUILD_INTERFACE:slotlab_settings> ${ARG_LINKS})
   if(ARG_COLD)

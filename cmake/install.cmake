@@ -1,6 +1,6 @@
-# What `cmake --install` puts where: the program with its manual page and completion, the scenarios,
-# and the libraries with their headers as the CMake package `slotlab`. CPack makes a .deb of it. The
-# static program goes without libraries, so its .deb depends on nothing and suits any release.
+# Installs the program, its man page, shell completions, the scenarios and the CMake package
+# `slotlab`. CPack builds a .deb from these rules. A static build omits the CMake package, so that
+# its .deb has no dependencies.
 include(GNUInstallDirs)
 include(CMakePackageConfigHelpers)
 
@@ -9,7 +9,8 @@ install(DIRECTORY scenarios DESTINATION ${CMAKE_INSTALL_DATADIR}/slotlab)
 install(FILES docs/reference/scenario.schema.json DESTINATION ${CMAKE_INSTALL_DATADIR}/slotlab)
 # The engine for browsers, if ./dev wasm has built it.
 install(FILES build/wasm/engine.wasm.gz DESTINATION ${CMAKE_INSTALL_DATADIR}/slotlab OPTIONAL)
-install(FILES cli/man/slotlab.1 DESTINATION ${CMAKE_INSTALL_MANDIR}/man1)
+configure_file(cli/man/slotlab.1.in slotlab.1 @ONLY)
+install(FILES ${PROJECT_BINARY_DIR}/slotlab.1 DESTINATION ${CMAKE_INSTALL_MANDIR}/man1)
 install(FILES cli/completion/slotlab.bash RENAME slotlab
         DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions)
 install(FILES cli/completion/_slotlab
@@ -20,7 +21,7 @@ install(FILES LICENSE README.md DESTINATION ${CMAKE_INSTALL_DOCDIR})
 
 set(CPACK_GENERATOR DEB)
 set(CPACK_PACKAGE_NAME slotlab)
-set(CPACK_PACKAGE_CONTACT "the Slotlab authors <slotlab@example.org>")
+set(CPACK_PACKAGE_CONTACT "The Slotlab authors")
 set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "${PROJECT_DESCRIPTION}")
 set(CPACK_PACKAGING_INSTALL_PREFIX /usr)
 set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
@@ -35,16 +36,16 @@ if(SLOTLAB_STATIC)
 endif()
 include(CPack)
 
-# Our includes stay "sim/..." and "models/..." below a folder of our own, so they collide with
-# nobody.
+# Only the public headers are installed: slotlab.h, and the engine headers for custom models.
 set(SLOTLAB_INCLUDES ${CMAKE_INSTALL_INCLUDEDIR}/slotlab)
-install(DIRECTORY sim models DESTINATION ${SLOTLAB_INCLUDES} FILES_MATCHING PATTERN "*.h")
-foreach(room sim protocol node client operator properties scenario textbook)
-  set_target_properties(slotlab_${room} PROPERTIES EXPORT_NAME ${room})
-  target_include_directories(slotlab_${room} INTERFACE $<INSTALL_INTERFACE:${SLOTLAB_INCLUDES}>)
-  target_compile_features(slotlab_${room} PUBLIC cxx_std_20)
-  install(TARGETS slotlab_${room} EXPORT slotlab ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR})
-endforeach()
+install(FILES models/slotlab.h DESTINATION ${SLOTLAB_INCLUDES})
+install(CODE "set(SLOTLAB_SOURCE_DIR [[${PROJECT_SOURCE_DIR}]])"
+        CODE "set(SLOTLAB_INCLUDES [[${SLOTLAB_INCLUDES}]])"
+        SCRIPT cmake/install_headers.cmake)
+target_compile_features(slotlab_sim INTERFACE cxx_std_20)
+get_property(libraries GLOBAL PROPERTY SLOTLAB_LIBRARIES)
+install(TARGETS ${libraries} EXPORT slotlab
+        ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR} INCLUDES DESTINATION ${SLOTLAB_INCLUDES})
 set(SLOTLAB_PACKAGE ${CMAKE_INSTALL_LIBDIR}/cmake/slotlab)
 install(EXPORT slotlab NAMESPACE slotlab:: FILE slotlab-targets.cmake
         DESTINATION ${SLOTLAB_PACKAGE})

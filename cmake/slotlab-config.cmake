@@ -1,8 +1,10 @@
-# The CMake package: targets slotlab::sim (the engine) and slotlab::protocol, ::node, ::operator,
-# ::properties, ::scenario, ::textbook (the models on it).
+# The CMake package. Its public targets are slotlab::slotlab (docs/reference/api.md) and
+# slotlab::sim (docs/howto/own-model.md). The other targets are internal and have no headers.
 include(CMakeFindDependencyMacro)
 find_dependency(Threads)
 find_dependency(Boost 1.81)
 find_dependency(fmt 9)
 find_dependency(yaml-cpp)
+find_dependency(nlohmann_json 3.11)
+find_dependency(OpenSSL)
 include("${CMAKE_CURRENT_LIST_DIR}/slotlab-targets.cmake")

@@ -14,7 +14,7 @@ namespace slotlab::cli {
 // Section headings of `slotlab --help`.
 inline constexpr const char* kAnalysisGroup = "Analysis";
 inline constexpr const char* kInspectionGroup = "Inspection";
-inline constexpr const char* kDevelopmentGroup = "Development";
+inline constexpr const char* kDevelopmentGroup = "For Slotlab developers";
 
 struct CommandHelp {
   std::string name;
@@ -51,7 +51,6 @@ void add_conform(Program& program);
 void add_diagnose(Program& program);
 void add_play(Program& program);
 void add_route(Program& program);
-void add_explain(Program& program);
 void add_find(Program& program);
 void add_list(Program& program);
 void add_serve(Program& program);

@@ -2,7 +2,6 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <algorithm>
 #include <filesystem>
 #include <set>
 
@@ -10,6 +9,7 @@
 #include "cli/commands/options.h"
 #include "cli/report/json_report.h"
 #include "cli/report/output.h"
+#include "cli/report/table.h"
 #include "models/analysis/check/check.h"
 #include "models/properties/registry.h"
 #include "models/protocol/dialect.h"
@@ -86,13 +86,9 @@ Items list_textbook_models() {
 }
 
 std::string format_items(const std::string& title, const Items& items) {
-  std::size_t columns = 0;
-  for (const Item& item : items) columns = std::max(columns, item.name.size());
-  std::string text = title + "\n";
-  for (const Item& item : items) {
-    text += fmt::format("  {:<{}}  {}\n", item.name, columns, item.description);
-  }
-  return text;
+  std::vector<TableRow> rows;
+  for (const Item& item : items) rows.push_back({item.name, item.description});
+  return title + ":\n" + format_table(rows, 2);
 }
 
 Json items_to_json(const Items& items) {
@@ -115,21 +111,18 @@ protocol::Rule rule_at(std::size_t index) { return static_cast<protocol::Rule>(i
 // Formats one row per version rule and one column per dialect, followed by the description.
 std::string format_dialect_matrix() {
   const std::vector<protocol::Dialect> dialects = list_dialects();
-  std::size_t columns = 0;
+  std::vector<TableRow> rows = {TableRow{"rule"}};
+  for (const protocol::Dialect& dialect : dialects) rows.front().push_back(dialect.name);
+  rows.front().emplace_back("description");
   for (std::size_t r = 0; r < protocol::kRuleCount; ++r) {
-    columns = std::max(columns, protocol::rule_name(rule_at(r)).size());
-  }
-  std::string text = fmt::format("rules by dialect\n  {:<{}}", "", columns);
-  for (const protocol::Dialect& dialect : dialects) text += "  " + dialect.name;
-  text += "\n";
-  for (std::size_t r = 0; r < protocol::kRuleCount; ++r) {
-    text += fmt::format("  {:<{}}", protocol::rule_name(rule_at(r)), columns);
+    TableRow& row = rows.emplace_back();
+    row.emplace_back(protocol::rule_name(rule_at(r)));
     for (const protocol::Dialect& dialect : dialects) {
-      text += fmt::format("  {:^{}}", dialect.has(rule_at(r)) ? "x" : "-", dialect.name.size());
+      row.emplace_back(dialect.has(rule_at(r)) ? "yes" : "-");
     }
-    text += fmt::format("  {}\n", protocol::rule_description(rule_at(r)));
+    row.emplace_back(protocol::rule_description(rule_at(r)));
   }
-  return text;
+  return "Version-specific server rules:\n" + format_table(rows, 2);
 }
 
 Json dialects_to_json() {
@@ -152,10 +145,10 @@ struct Topic {
   Items (*items)();
 };
 
-constexpr Topic kTopics[] = {{"scenarios", "scenarios", list_scenarios},
-                             {"properties", "properties", list_properties},
-                             {"faults", "faults", list_faults},
-                             {"textbook", "textbook models", list_textbook_models}};
+constexpr Topic kTopics[] = {{"scenarios", "Scenarios", list_scenarios},
+                             {"properties", "Properties", list_properties},
+                             {"faults", "Faults", list_faults},
+                             {"textbook", "Textbook models", list_textbook_models}};
 
 ExitStatus list(const ListOptions& options) {
   const auto is_selected = [&](const char* topic) {
@@ -174,9 +167,10 @@ ExitStatus list(const ListOptions& options) {
     json["dialects"] = dialects_to_json();
     // The matrix is wide, so the overview lists only the names.
     sections.push_back(
-        !options.topic ? fmt::format("dialects (slotlab list dialects shows their rules)\n  {}\n",
-                                     fmt::join(protocol::dialect_names(), ", "))
-                       : format_dialect_matrix());
+        !options.topic
+            ? fmt::format("Server versions (compare them with slotlab list dialects):\n  {}\n",
+                          fmt::join(protocol::dialect_names(), ", "))
+            : format_dialect_matrix());
   }
   write_out(options.json ? format_json(json) : fmt::format("{}", fmt::join(sections, "\n")));
   return ExitStatus::success;
@@ -193,7 +187,7 @@ void declare(CLI::App& command, ListOptions& options) {
 void add_list(Program& program) {
   program.add({.name = "list",
                .group = kInspectionGroup,
-               .description = "List scenarios, properties, faults, dialects and models",
+               .description = "List scenarios, properties, faults and server versions",
                .examples = "  slotlab list properties"},
               declare, list);
 }

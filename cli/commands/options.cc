@@ -127,6 +127,10 @@ void add_time(CLI::App& command, sim::Budget& budget) {
 }
 
 void add_checkpoints(CLI::App& command, SearchOptions& search) {
+  const auto require_file = [&command](const std::string&) -> std::string {
+    const bool has_file = command.count("--checkpoint") + command.count("--resume") > 0;
+    return has_file ? "" : "requires --checkpoint or --resume";
+  };
   command
       .add_option("--spill", search.spill,
                   "Spill the search frontier to a temporary file in DIR when memory is low")
@@ -148,7 +152,7 @@ void add_checkpoints(CLI::App& command, SearchOptions& search) {
                   "Checkpoint interval (default: 60s)")
       ->type_name("TIME")
       ->transform(duration_validator())
-      ->needs("--checkpoint")
+      ->check(require_file)
       ->group(kLargeSearchGroup);
 }
 
@@ -184,7 +188,7 @@ void add_out(CLI::App& command, std::optional<std::string>& out) {
 }
 
 void add_json(CLI::App& command, bool& json) {
-  command.add_flag("--json", json, "Print the result as JSON (docs/reference/json.md)");
+  command.add_flag("--json", json, "Print the result as JSON");
 }
 
 void require_distinct_files(const CLI::App& command) {

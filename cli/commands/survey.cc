@@ -11,7 +11,6 @@
 
 #include "cli/commands/command.h"
 #include "cli/commands/options.h"
-#include "cli/commands/scenario_files.h"
 #include "cli/interrupt.h"
 #include "cli/report/assumptions.h"
 #include "cli/report/colour.h"
@@ -19,6 +18,7 @@
 #include "cli/report/output.h"
 #include "cli/report/wrap.h"
 #include "models/analysis/check/make_trace.h"
+#include "models/analysis/check/scenario_files.h"
 #include "sim/base/input_error.h"
 #include "sim/base/quantities.h"
 
@@ -185,8 +185,7 @@ ExitStatus run_survey(const SurveyCommandOptions& parsed_options) {
   options.fuzz.budget.interrupt = &Interrupt::flag();
   options.fuzz.dialect = options.dialect.value_or(options.fuzz.dialect);
   require_dialect(options.fuzz.dialect);
-  if (!options.known.empty())
-    options.fuzz.known_files = find_scenario_files("survey", options.known);
+  if (!options.known.empty()) options.fuzz.known_files = find_scenario_files(options.known);
   if (options.out) create_output_directory(*options.out);
   ScenarioFuzzResult result;
   {

@@ -3,9 +3,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <algorithm>
-
 #include "cli/report/assumptions.h"
+#include "cli/report/table.h"
 #include "cli/report/verdicts.h"
 #include "cli/report/wrap.h"
 #include "sim/base/quantities.h"
@@ -17,46 +16,6 @@ constexpr std::size_t kIndent = 12;
 
 std::string format_labelled_list(const std::string& label, const std::vector<std::string>& parts) {
   return wrap_list(fmt::format("{:<{}}", label, kIndent), parts);
-}
-
-std::string format_event_depth(std::uint64_t events) {
-  return events == 0 ? "in the initial state" : "after " + format_count(events, "event");
-}
-
-// Returns the detail printed after a verdict, such as "in all 2,691 states".
-std::string describe_verdict(const sim::PropertyResult& property,
-                             const sim::ExploreResult& result) {
-  const bool sometimes = property.modality == sim::Modality::sometimes;
-  const bool has_explanation = !property.explanation.empty();
-  const std::string prefix = has_explanation ? property.explanation + " " : "";
-  switch (property.verdict) {
-    case sim::Verdict::holds:
-      if (sometimes) return prefix + format_event_depth(property.depth.value_or(0));
-      return fmt::format("in all {}{}", format_count(result.states, "state"),
-                         has_explanation ? ", " + property.explanation : "");
-    case sim::Verdict::violated:
-      if (sometimes) return fmt::format("in none of {}", format_count(result.states, "state"));
-      if (property.modality == sim::Modality::always) {
-        return prefix + format_event_depth(property.depth.value_or(0));
-      }
-      return (has_explanation ? property.explanation + "; " : "") + "this can persist forever";
-    case sim::Verdict::inconclusive:
-      if (has_explanation) return property.explanation;
-      return sometimes ? "not reached in the explored states"
-                       : "not violated in the explored states";
-  }
-  return "";
-}
-
-std::string format_expectation(const CheckTarget& target, const sim::PropertyResult& property,
-                               std::size_t index) {
-  if (!target.has_expectations) return "";
-  if (property.verdict == target.expected[index]) return "as expected";
-  std::string verdict = verdict_label(property.modality, target.expected[index]);
-  for (char& c : verdict) {
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-  }
-  return "EXPECTED: " + verdict;
 }
 
 // Estimates the unexplored states, which is possible only once the BFS levels shrink.
@@ -112,9 +71,7 @@ std::string format_search_summary(const CheckTarget& target, const sim::ExploreR
   return wrap_text(fmt::format("{:<{}}", "Explored:", kIndent),
                    target.system == nullptr
                        ? "all " + states
-                       : fmt::format("all interleavings {}: {} (--verbose: bounds and "
-                                     "settings)",
-                                     faults, states));
+                       : fmt::format("all interleavings {}: {}", faults, states));
 }
 
 std::string format_search_cost(const sim::ExploreResult& result) {
@@ -139,51 +96,22 @@ std::string format_target_settings(const CheckTarget& target) {
 
 std::string format_verdicts(const CheckTarget& target, const CheckResult& result) {
   const auto& properties = result.search.properties;
-  std::size_t name_columns = 0;
-  std::size_t verdict_columns = 0;
-  for (const sim::PropertyResult& property : properties) {
-    name_columns = std::max(name_columns, property.name.size());
-    verdict_columns = std::max(
-        verdict_columns, std::string(verdict_label(property.modality, property.verdict)).size());
-  }
-  std::string text;
+  std::vector<TableRow> rows;
   for (std::size_t i = 0; i < properties.size(); ++i) {
     const sim::PropertyResult& property = properties[i];
-    const std::string expected = format_expectation(target, property, i);
-    const std::string verdict =
-        fmt::format("{:<{}}", verdict_label(property.modality, property.verdict), verdict_columns);
-    text += fmt::format("{:<{}}  {}  {}{}\n", property.name, name_columns,
-                        colour_by_verdict(property.verdict, verdict),
-                        describe_verdict(property, result.search),
-                        expected.empty() ? "" : " (" + expected + ")");
+    const char* const label = verdict_label(property.modality, property.verdict);
+    rows.push_back({property.name, colour_by_verdict(property.verdict, label),
+                    describe_verdict(target, result, i)});
   }
+  const std::string text = format_table(rows);
   return result.assumptions.empty() ? text : text + "\n" + format_assumptions(result.assumptions);
-}
-
-std::string format_counterexample(const CheckResult& result) {
-  const auto reported = find_reported_property(result);
-  if (!reported) return "";
-  const sim::PropertyResult& property = result.search.properties[*reported];
-  const Timeline& timeline = *result.timelines[*reported];
-  const bool violated = property.verdict == sim::Verdict::violated;
-  if (timeline.events.empty()) {
-    return fmt::format("{} is {} in the initial state\n", property.name,
-                       violated ? "violated" : "reached");
-  }
-  const std::size_t stem = timeline.cycle_start.value_or(timeline.events.size());
-  return fmt::format("Shortest {} for {} ({}{}):\n{}", violated ? "counterexample" : "witness",
-                     property.name, format_count(stem, "event"),
-                     stem < timeline.events.size() ? ", then a cycle" : "",
-                     format_timeline(timeline));
 }
 
 std::string format_check_report(const CheckTarget& target, const CheckResult& result,
                                 const ReportParts& parts) {
   const sim::ExploreResult& search = result.search;
   std::string text = target.title + "\n\n" + format_verdicts(target, result) + "\n";
-  for (const std::string& part : {parts.cause, format_counterexample(result)}) {
-    if (!part.empty()) text += part + "\n";
-  }
+  if (!parts.evidence.empty()) text += parts.evidence + "\n";
   text += parts.verbose ? format_search_counts(search) + format_search_bounds(search) +
                               format_target_settings(target) + format_search_cost(search)
                         : format_search_summary(target, search);

@@ -9,8 +9,8 @@
 namespace slotlab::cli {
 
 struct ReportParts {
-  std::string cause;            // Formatted explanation of the violation; may be empty.
-  std::string explain_command;  // Suggested if `cause` is empty.
+  std::string evidence;         // From format_evidence(); may be empty.
+  std::string explain_command;  // Computes a missing explanation.
   std::string replay_command;   // Replays the reported trace.
   std::string retry_command;    // Repeats the search with a higher limit.
   bool verbose = false;         // Include bounds, settings and resource usage.
@@ -20,7 +20,5 @@ std::string format_check_report(const CheckTarget& target, const CheckResult& re
                                 const ReportParts& parts);
 // Formats one line per property, followed by the assumptions.
 std::string format_verdicts(const CheckTarget& target, const CheckResult& result);
-// Formats the counterexample or witness of find_reported_property(); empty if there is none.
-std::string format_counterexample(const CheckResult& result);
 
 }  // namespace slotlab::cli

@@ -1,4 +1,3 @@
-// Text and JSON formatting of explanations.
 #include "cli/report/explanation_report.h"
 
 #include <fmt/format.h>
@@ -6,13 +5,15 @@
 
 #include <algorithm>
 
-#include "cli/report/assumptions.h"
 #include "cli/report/wrap.h"
-#include "models/analysis/check/check.h"
+#include "models/analysis/check/verdict_text.h"
 #include "models/analysis/explain/event_clause.h"
 #include "sim/base/quantities.h"
 
 namespace slotlab::cli {
+
+using explain::ExplanationReport;
+
 namespace {
 
 constexpr std::ptrdiff_t kMaxOrderings = 2;  // Longer conditions are too hard to read.
@@ -21,29 +22,54 @@ std::string format_labelled_paragraph(const std::string& label, const std::strin
   return wrap_text(fmt::format("{:<12}", label), text);
 }
 
-struct ExplanationFormatter {
-  const ExplanationReport& report;
+std::string format_graph_event(const ExplanationReport& report, sim::LabelId label) {
+  return explain::format_event_clause(report.graph.event_labels[label], report.graph.kind[label]);
+}
 
-  std::string format_event(sim::LabelId label) const {
-    return cli::format_event_clause(report.graph.event_labels[label], report.graph.kind[label]);
+// Formats the event on an edge of the graph, with the command if it is an operator step.
+std::string format_graph_edge(const ExplanationReport& report, std::uint32_t edge) {
+  const sim::LabelId label = report.graph.label[edge];
+  return explain::format_event_clause_with_command(report.graph.event_labels[label],
+                                                   report.graph.kind[label]);
+}
+
+// Formats the faults and orderings of a case: "B crashes after step 5 reaches A and before step 4
+// reaches B".
+std::string format_fault_case(const ExplanationReport& report, const sim::FaultCase& fault_case) {
+  std::vector<sim::Ordering> orderings = fault_case.orderings;
+  orderings.insert(orderings.end(), fault_case.fault_window.begin(), fault_case.fault_window.end());
+  std::vector<std::string> parts;
+  for (const sim::LabelId fault : fault_case.faults) {
+    std::string text = format_graph_event(report, fault);
+    std::vector<std::string> constraints;
+    for (const sim::Ordering& ordering : orderings) {
+      if (ordering.after == fault)
+        constraints.push_back("after " + format_graph_event(report, ordering.before));
+    }
+    for (const sim::Ordering& ordering : orderings) {
+      if (ordering.before == fault && ordering.after != sim::kNoLabel)
+        constraints.push_back("before " + format_graph_event(report, ordering.after));
+    }
+    parts.push_back(
+        constraints.empty() ? text : fmt::format("{} {}", text, fmt::join(constraints, " and ")));
   }
-  std::string format_event_with_command(sim::LabelId label) const {
-    return format_event_clause_with_command(report.graph.event_labels[label],
-                                            report.graph.kind[label]);
+  const auto is_fault = [&](sim::LabelId label) {
+    return std::find(fault_case.faults.begin(), fault_case.faults.end(), label) !=
+           fault_case.faults.end();
+  };
+  for (const sim::Ordering& ordering : orderings) {
+    if (!is_fault(ordering.before) &&
+        (ordering.after == sim::kNoLabel || !is_fault(ordering.after)))
+      parts.push_back(format_ordering(report, ordering));
   }
-  sim::LabelId label_at(const std::vector<std::uint32_t>& run, std::size_t event) const {
-    return report.graph.label[run[event]];
-  }
-  std::string format_ordering(const sim::Ordering& ordering) const {
-    if (ordering.after == sim::kNoLabel) return format_event(ordering.before);
-    return fmt::format("{} before {}", format_event(ordering.before), format_event(ordering.after));
-  }
-};
+  if (parts.empty()) parts.push_back("any interleaving: no run is safe");
+  return fmt::format("{}{}", fmt::join(parts, ", and "),
+                     fault_case.exact ? "" : " (not sufficient)");
+}
 
 // Names an event of the safe run that avoids the violation. Prefers the first view-changing event
 // at the receiver of the decisive event, and falls back to the first one at any actor.
-std::string format_safe_alternative(const ExplanationReport& report,
-                                    const ExplanationFormatter& formatter) {
+std::string format_safe_alternative(const ExplanationReport& report) {
   const sim::Explanation& explanation = *report.explanation;
   if (!explanation.safe_run) return "";
   const std::size_t fork = explanation.point_of_no_return - 1;
@@ -55,19 +81,17 @@ std::string format_safe_alternative(const ExplanationReport& report,
     if (!first || (event.label.to == actor && !actor.empty())) first = i;
     if (event.label.to == actor) break;
   }
-  return first ? ", for example if " + formatter.format_event_with_command(
-                                           formatter.label_at(*explanation.safe_run, *first))
+  return first ? ", for example if " + format_graph_edge(report, (*explanation.safe_run)[*first])
                : "";
 }
 
-std::string format_point_of_no_return(const ExplanationReport& report,
-                                      const ExplanationFormatter& formatter) {
+std::string format_point_of_no_return(const ExplanationReport& report) {
   const sim::Explanation& explanation = *report.explanation;
   if (explanation.point_of_no_return == 0) return "the initial state: no run is safe";
-  std::string text = fmt::format("event {}: {}", explanation.point_of_no_return,
-                                 formatter.format_event_with_command(formatter.label_at(
-                                     explanation.run, explanation.point_of_no_return - 1)));
-  text += "; before it, the violation is avoidable" + format_safe_alternative(report, formatter);
+  std::string text =
+      fmt::format("event {}: {}", explanation.point_of_no_return,
+                  format_graph_edge(report, explanation.run[explanation.point_of_no_return - 1]));
+  text += "; before it, the violation is avoidable" + format_safe_alternative(report);
   if (!explanation.is_final) text += "; after it, only a further fault could make the run safe";
   return text;
 }
@@ -83,8 +107,7 @@ std::string format_first_violation(const ExplanationReport& report) {
   return fmt::format("{} {}, but recovery is still possible", report.violation, when);
 }
 
-std::string format_safe_run(const ExplanationReport& report,
-                            const ExplanationFormatter& formatter) {
+std::string format_safe_run(const ExplanationReport& report) {
   const sim::Explanation& explanation = *report.explanation;
   if (!explanation.safe_run) return "none";
   const std::size_t fork = explanation.point_of_no_return - 1;
@@ -94,31 +117,30 @@ std::string format_safe_run(const ExplanationReport& report,
   std::string text = fmt::format("identical up to event {}, then", fork);
   for (std::size_t i = fork; i < explanation.safe_run->size(); ++i) {
     text += fmt::format("{} {}", i == fork ? "" : ";",
-                        formatter.format_event(formatter.label_at(*explanation.safe_run, i)));
+                        format_graph_event(report, report.graph.label[(*explanation.safe_run)[i]]));
   }
   return text;
 }
 
-Json event_to_json(const ExplanationFormatter& formatter, sim::LabelId label) {
-  return {{"event", formatter.report.graph.event_labels[label].text()},
-          {"text", formatter.format_event(label)}};
+Json event_to_json(const ExplanationReport& report, sim::LabelId label) {
+  return {{"event", report.graph.event_labels[label].text()},
+          {"text", format_graph_event(report, label)}};
 }
 
-Json orderings_to_json(const ExplanationFormatter& formatter,
+Json orderings_to_json(const ExplanationReport& report,
                        const std::vector<sim::Ordering>& orderings) {
   Json json = Json::array();
   for (const sim::Ordering& ordering : orderings) {
-    json.push_back(
-        {{"before", formatter.report.graph.event_labels[ordering.before].text()},
-         {"after", ordering.after == sim::kNoLabel
-                       ? Json()
-                       : Json(formatter.report.graph.event_labels[ordering.after].text())},
-         {"text", formatter.format_ordering(ordering)}});
+    json.push_back({{"before", report.graph.event_labels[ordering.before].text()},
+                    {"after", ordering.after == sim::kNoLabel
+                                  ? Json()
+                                  : Json(report.graph.event_labels[ordering.after].text())},
+                    {"text", format_ordering(report, ordering)}});
   }
   return json;
 }
 
-Json fault_cases_to_json(const ExplanationReport& report, const ExplanationFormatter& formatter) {
+Json fault_cases_to_json(const ExplanationReport& report) {
   Json json = Json::array();
   for (const sim::FaultCase& fault_case : report.explanation->cases) {
     Json faults = Json::array();
@@ -128,41 +150,41 @@ Json fault_cases_to_json(const ExplanationReport& report, const ExplanationForma
     json.push_back(
         {{"faults", faults},
          {"exact", fault_case.exact},
-         {"orderings", orderings_to_json(formatter, fault_case.orderings)},
-         {"also_in_every_violating_run", orderings_to_json(formatter, fault_case.fault_window)},
-         {"individually_decisive", orderings_to_json(formatter, fault_case.decisive)},
+         {"orderings", orderings_to_json(report, fault_case.orderings)},
+         {"also_in_every_violating_run", orderings_to_json(report, fault_case.fault_window)},
+         {"individually_decisive", orderings_to_json(report, fault_case.decisive)},
          {"text", format_fault_case(report, fault_case)}});
   }
   return json;
 }
 
-Json point_of_no_return_to_json(const ExplanationReport& report,
-                                const ExplanationFormatter& formatter) {
+Json point_of_no_return_to_json(const ExplanationReport& report) {
   const sim::Explanation& explanation = *report.explanation;
   Json json;
   json["event"] = explanation.point_of_no_return;
-  json["label"] = explanation.point_of_no_return == 0
-                      ? Json()
-                      : Json(report.graph
-                                 .event_labels[formatter.label_at(
-                                     explanation.run, explanation.point_of_no_return - 1)]
-                                 .text());
-  json["text"] = format_point_of_no_return(report, formatter);
+  json["label"] =
+      explanation.point_of_no_return == 0
+          ? Json()
+          : Json(report.graph
+                     .event_labels[report.graph
+                                       .label[explanation.run[explanation.point_of_no_return - 1]]]
+                     .text());
+  json["text"] = format_point_of_no_return(report);
   return json;
 }
 
-Json safe_run_to_json(const ExplanationReport& report, const ExplanationFormatter& formatter) {
+Json safe_run_to_json(const ExplanationReport& report) {
   const sim::Explanation& explanation = *report.explanation;
   if (!explanation.safe_run) return Json();
   const std::size_t fork = explanation.point_of_no_return - 1;
   Json json;
   json["first_difference"] = explanation.point_of_no_return;
-  json["instead_of"] = event_to_json(formatter, formatter.label_at(explanation.run, fork));
+  json["instead_of"] = event_to_json(report, report.graph.label[explanation.run[fork]]);
   json["alternative"] =
       explanation.safe_run->size() > fork
-          ? event_to_json(formatter, formatter.label_at(*explanation.safe_run, fork))
+          ? event_to_json(report, report.graph.label[(*explanation.safe_run)[fork]])
           : Json();
-  json["text"] = format_safe_run(report, formatter);
+  json["text"] = format_safe_run(report);
   json["events"] = timeline_to_json(report.safe_run);
   return json;
 }
@@ -177,20 +199,6 @@ const char* violation_kind_name(sim::ViolationKind kind) {
       return "fair-cycle";
   }
   return "";
-}
-
-std::string format_explanation_title(const CheckTarget& target) {
-  return fmt::format("{}{}\n", target.title, target.dialect.empty() ? "" : ", " + target.dialect);
-}
-
-std::string format_explanation_scope(const ExplanationReport& report) {
-  std::vector<std::string> bounds;
-  for (const sim::Bound& bound : report.search.bounds) bounds.push_back(bound.name);
-  std::string text =
-      fmt::format("all complete runs through {}, {}", format_count(report.search.states, "state"),
-                  format_count(report.search.transitions, "transition"));
-  if (!bounds.empty()) text += fmt::format(", within {}", fmt::join(bounds, ", "));
-  return text;
 }
 
 // For example "slot 7 has no owner (permanent)".
@@ -235,44 +243,6 @@ std::string format_exact_condition(const ExplanationReport& report) {
   return text;
 }
 
-}  // namespace
-
-std::string summarize_explanation(const ExplanationReport& report) {
-  return fmt::format("{}, because {}", format_violation_clause(report), report.cause.text);
-}
-
-std::string format_fault_case(const ExplanationReport& report, const sim::FaultCase& fault_case) {
-  const ExplanationFormatter formatter{report};
-  std::vector<sim::Ordering> orderings = fault_case.orderings;
-  orderings.insert(orderings.end(), fault_case.fault_window.begin(), fault_case.fault_window.end());
-  std::vector<std::string> parts;
-  for (const sim::LabelId fault : fault_case.faults) {
-    std::string text = formatter.format_event(fault);
-    std::vector<std::string> constraints;
-    for (const sim::Ordering& ordering : orderings) {
-      if (ordering.after == fault)
-        constraints.push_back("after " + formatter.format_event(ordering.before));
-    }
-    for (const sim::Ordering& ordering : orderings) {
-      if (ordering.before == fault && ordering.after != sim::kNoLabel)
-        constraints.push_back("before " + formatter.format_event(ordering.after));
-    }
-    parts.push_back(
-        constraints.empty() ? text : fmt::format("{} {}", text, fmt::join(constraints, " and ")));
-  }
-  const auto is_fault = [&](sim::LabelId label) {
-    return std::find(fault_case.faults.begin(), fault_case.faults.end(), label) !=
-           fault_case.faults.end();
-  };
-  for (const sim::Ordering& ordering : orderings) {
-    if (!is_fault(ordering.before) &&
-        (ordering.after == sim::kNoLabel || !is_fault(ordering.after)))
-      parts.push_back(formatter.format_ordering(ordering));
-  }
-  if (parts.empty()) parts.push_back("any interleaving: no run is safe");
-  return fmt::format("{}{}", fmt::join(parts, ", and "), fault_case.exact ? "" : " *");
-}
-
 std::string format_cause_section(const CheckTarget& target, const ExplanationReport& report) {
   std::string text = format_labelled_paragraph("Cause:", report.cause.text);
   if (!report.suggestion.empty())
@@ -284,61 +254,72 @@ std::string format_cause_section(const CheckTarget& target, const ExplanationRep
   return locations.empty() ? text : text + wrap_list(fmt::format("{:<12}", "Location:"), locations);
 }
 
-std::string format_explanation(const CheckTarget& target, const ExplanationReport& report) {
-  std::string text = format_explanation_title(target);
+std::string format_missing_explanation(const CheckTarget& target, const ExplanationReport& report) {
   if (!report.inconclusive_reason.empty()) {
-    return text + fmt::format("\nNo explanation: {}{}\n", report.inconclusive_reason,
-                              report.search.complete ? "" : "; raise --max-states or --max-memory");
+    return wrap_text("", "No explanation was computed: " + report.inconclusive_reason + ".");
   }
-  if (!report.property || !report.explanation) {
-    return text +
-           fmt::format("\nNothing to explain: {} in {}\n",
-                       report.property ? fmt::format("'{}' is not violated",
-                                                     target.space->property_name(*report.property))
-                                       : std::string("no property is violated"),
-                       format_count(report.search.states, "state")) +
-           format_assumptions(target.assumptions);
-  }
-  const ExplanationFormatter formatter{report};
+  if (!report.property) return "Nothing to explain: there is no counterexample.\n";
+  return fmt::format("Nothing to explain: {} is not violated.\n",
+                     target.space->property_name(*report.property));
+}
+
+std::string format_explained_run(const CheckTarget& target, const ExplanationReport& report) {
   const sim::Explanation& explanation = *report.explanation;
-  text += fmt::format("{}: {}\n", target.space->property_name(*report.property),
-                      format_violation_clause(report));
-  text += format_cause_section(target, report);
-  text += fmt::format("\n{}\n", format_timeline(report.run));
+  std::string text = fmt::format(
+      "Counterexample for {} ({}):\n{}\n", target.space->property_name(*report.property),
+      format_count(explanation.run.size(), "event"), format_timeline(report.run));
+  const auto append = [&](const char* label, const std::string& paragraph) {
+    if (!paragraph.empty()) text += format_labelled_paragraph(label, paragraph);
+  };
+  append("Violation:", format_violation_clause(report));
   if (explanation.given_length > 0 && explanation.given_length < explanation.run.size()) {
-    text += format_labelled_paragraph(
-        "Extended:", fmt::format("events from {} on were appended, because recovery is "
-                                 "still possible at the end of the trace",
-                                 explanation.given_length + 1));
+    append("Extended:", fmt::format("the trace ends at event {}, where recovery is still "
+                                    "possible; the later events were appended",
+                                    explanation.given_length));
   }
-  if (const std::string first = format_first_violation(report); !first.empty()) {
-    text += format_labelled_paragraph("Onset:", first);
+  append("Onset:", format_first_violation(report));
+  append("Trigger:", format_point_of_no_return(report));
+  append("Condition:", format_exact_condition(report));
+  if (!explanation.cases_complete) {
+    append("Incomplete:",
+           "the analysis reached a limit; other faults may also cause the violation");
   }
-  text += format_labelled_paragraph("Trigger:", format_point_of_no_return(report, formatter));
-  if (const std::string when = format_exact_condition(report); !when.empty()) {
-    text += format_labelled_paragraph("Condition:", when);
+  return text;
+}
+
+}  // namespace
+
+std::string summarize_explanation(const ExplanationReport& report) {
+  return fmt::format("{}, because {}", format_violation_clause(report), report.cause.text);
+}
+
+std::string format_ordering(const ExplanationReport& report, const sim::Ordering& ordering) {
+  const std::string first = format_graph_event(report, ordering.before);
+  return ordering.after == sim::kNoLabel
+             ? first
+             : first + " before " + format_graph_event(report, ordering.after);
+}
+
+std::string format_evidence(const CheckTarget& target, const CheckResult& result,
+                            const ExplanationReport& report, bool in_full) {
+  const std::string shortest = format_counterexample(result);
+  if (report.explanation) {
+    return format_cause_section(target, report) + "\n" +
+           (in_full ? format_explained_run(target, report) : shortest);
   }
-  return text + format_labelled_paragraph("Explored:", format_explanation_scope(report)) +
-         format_assumptions(target.assumptions);
+  const std::string notice = in_full ? format_missing_explanation(target, report) : "";
+  return notice + (notice.empty() || shortest.empty() ? "" : "\n") + shortest;
 }
 
 Json explanation_to_json(const CheckTarget& target, const ExplanationReport& report) {
-  Json json = make_json_header(target, "slotlab-explain/2");
+  const bool inconclusive = !report.inconclusive_reason.empty();
+  Json json;
+  json["status"] = report.explanation ? "explained"
+                   : inconclusive     ? "inconclusive"
+                                      : "no-counterexample";
   json["property"] = report.property ? Json(target.space->property_name(*report.property)) : Json();
-  json["inconclusive_reason"] =
-      report.inconclusive_reason.empty() ? Json() : Json(report.inconclusive_reason);
-  json["assumptions"] = assumptions_to_json(target.assumptions);
-  json["states"] = report.search.states;
-  json["transitions"] = report.search.transitions;
-  if (!report.explanation) {
-    for (const char* key :
-         {"violation_kind", "violation", "summary", "events", "point_of_no_return",
-          "deciding_orderings", "unavoidable_steps", "nearest_safe_run"}) {
-      json[key] = Json();
-    }
-    return json;
-  }
-  const ExplanationFormatter formatter{report};
+  json["inconclusive_reason"] = inconclusive ? Json(report.inconclusive_reason) : Json();
+  if (!report.explanation) return json;
   const sim::Explanation& explanation = *report.explanation;
   json["violation_kind"] = violation_kind_name(explanation.violation_kind);
   json["violation"] = report.violation;
@@ -352,13 +333,13 @@ Json explanation_to_json(const CheckTarget& target, const ExplanationReport& rep
   json["exact"] = explanation.exact ? Json(*explanation.exact) : Json();
   json["all_fault_sets_tried"] = explanation.cases_complete;
   json["events"] = timeline_to_json(report.run);
-  json["point_of_no_return"] = point_of_no_return_to_json(report, formatter);
-  json["deciding_orderings"] = fault_cases_to_json(report, formatter);
+  json["point_of_no_return"] = point_of_no_return_to_json(report);
+  json["deciding_orderings"] = fault_cases_to_json(report);
   json["unavoidable_steps"] = Json::array();
   for (const sim::LabelId label : explanation.unavoidable) {
-    json["unavoidable_steps"].push_back(event_to_json(formatter, label));
+    json["unavoidable_steps"].push_back(event_to_json(report, label));
   }
-  json["nearest_safe_run"] = safe_run_to_json(report, formatter);
+  json["nearest_safe_run"] = safe_run_to_json(report);
   return json;
 }
 

@@ -37,13 +37,13 @@ std::string HelpFormatter::make_option(const CLI::Option* option, bool positiona
   std::string text = option->get_description();
   const std::vector<std::string> choices = list_option_choices(*option);
   if (!choices.empty() && choices.size() <= kMaxListedChoices) {
-    text += fmt::format(": {}", fmt::join(choices, ", "));
+    text += fmt::format(" [{}]", fmt::join(choices, ", "));
   }
   return format_help_row(name, 21, text);
 }
 
 std::string HelpFormatter::make_subcommand(const CLI::App* command) const {
-  return format_help_row(command->get_name(), 12, command->get_description());
+  return format_help_row(command->get_name(), 14, command->get_description());
 }
 
 }  // namespace slotlab::cli

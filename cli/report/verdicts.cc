@@ -2,9 +2,8 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-
 #include "cli/report/colour.h"
+#include "cli/report/table.h"
 
 namespace slotlab::cli {
 namespace {
@@ -44,19 +43,6 @@ std::string colour_by_verdict(sim::Verdict verdict, std::string_view text) {
   return std::string(text);
 }
 
-const char* verdict_label(sim::Modality modality, sim::Verdict verdict) {
-  const bool sometimes = modality == sim::Modality::sometimes;
-  switch (verdict) {
-    case sim::Verdict::holds:
-      return sometimes ? "reached" : "holds";
-    case sim::Verdict::violated:
-      return sometimes ? "NOT REACHED" : "VIOLATED";
-    case sim::Verdict::inconclusive:
-      return "inconclusive";
-  }
-  return "";
-}
-
 Json run_verdicts_to_json(const std::vector<RunVerdict>& verdicts) {
   Json json = Json::array();
   for (const RunVerdict& verdict : verdicts) {
@@ -71,13 +57,11 @@ Json run_verdicts_to_json(const std::vector<RunVerdict>& verdicts) {
 }
 
 std::string format_run_verdicts(const std::vector<RunVerdict>& verdicts) {
-  std::size_t columns = 0;
-  for (const RunVerdict& verdict : verdicts) columns = std::max(columns, verdict.name.size());
-  std::string text;
+  std::vector<TableRow> rows;
   for (const RunVerdict& verdict : verdicts) {
-    text += fmt::format("{:<{}}  {}\n", verdict.name, columns, format_run_verdict(verdict));
+    rows.push_back({verdict.name, format_run_verdict(verdict)});
   }
-  return text;
+  return format_table(rows);
 }
 
 }  // namespace slotlab::cli

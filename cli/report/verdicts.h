@@ -6,11 +6,10 @@
 
 #include "cli/report/json_report.h"
 #include "models/analysis/check/run_verdicts.h"
+#include "models/analysis/check/verdict_text.h"
 
 namespace slotlab::cli {
 
-// Returns "holds", "VIOLATED", "reached", "NOT REACHED" or "inconclusive".
-const char* verdict_label(sim::Modality modality, sim::Verdict verdict);
 // Colours `text` green (holds), red (violated) or yellow (inconclusive).
 std::string colour_by_verdict(sim::Verdict verdict, std::string_view text);
 

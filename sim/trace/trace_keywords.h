@@ -20,6 +20,9 @@ inline constexpr std::string_view kVirtualClock = "virtual";
 inline constexpr std::string_view kSettingPrefix = "setting ";
 inline constexpr std::string_view kFingerprintKey = "fingerprint";
 
+// The driver of a trace that records a session with external clients.
+inline constexpr const char* kSessionDriver = "served";
+
 // Returns true if `name` matches [a-z][a-z0-9-]*.
 inline constexpr bool is_setting_name(std::string_view name) {
   if (name.empty() || name[0] < 'a' || name[0] > 'z') return false;

@@ -4,6 +4,7 @@
 
 #include "cli/interrupt.h"
 #include "cli/report/explanation_report.h"
+#include "cli/report/progress.h"
 #include "models/analysis/check/make_trace.h"
 #include "models/analysis/check/run_verdicts.h"
 #include "models/analysis/check/trace_replay.h"
@@ -50,7 +51,8 @@ std::vector<PageExplanation::Ordering> extract_page_orderings(const Json& report
   return orderings;
 }
 
-PageExplanation make_page_explanation(const CheckTarget& target, const ExplanationReport& report,
+PageExplanation make_page_explanation(const CheckTarget& target,
+                                      const explain::ExplanationReport& report,
                                       const sim::Trace& trace) {
   PageExplanation page{.property = target.space->property_name(*report.property),
                        .violation = report.violation,
@@ -84,7 +86,8 @@ SelectedRun select_run(const CheckTarget& target, const std::optional<std::strin
   if (!search.max_states) search.max_states = kMaxSelectionStates;
   const Interrupt interrupt;
   ProgressLine progress(true);
-  const ExplanationReport report = explain_target(target, nullptr, property, search, progress);
+  const explain::ExplanationReport report =
+      explain::explain_target(target, nullptr, property, search, progress.make_context());
   if (report.explanation) {
     const std::string property_name = target.space->property_name(*report.property);
     SelectedRun selected = make_selected_run(
@@ -155,7 +158,8 @@ std::optional<PageExplanation> explain_trace_for_page(const CheckTarget& target,
   if (!violated) return std::nullopt;
   const Interrupt interrupt;
   ProgressLine progress(true);
-  const ExplanationReport report = explain_target(target, &trace, violated, search, progress);
+  const explain::ExplanationReport report =
+      explain::explain_target(target, &trace, violated, search, progress.make_context());
   if (!report.explanation) return std::nullopt;
   return make_page_explanation(target, report, trace);
 }

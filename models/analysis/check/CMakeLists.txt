@@ -17,9 +17,12 @@ slotlab_library(slotlab_check COLD
     make_trace.cc
     options.cc
     run_verdicts.cc
+    scenario_files.cc
+    suite.cc
     target.cc
     timeline.cc
     trace_replay.cc
     validation.cc
+    verdict_text.cc
     ${CMAKE_CURRENT_BINARY_DIR}/rules_digest.cc
   LINKS slotlab_scenario slotlab_textbook)

@@ -53,7 +53,7 @@ void add_option_bounds(const SearchOptions& options, std::uint64_t default_max_s
   const sim::Budget& budget = options.budget;
   if (budget.max_memory_bytes != 0)
     add(format_bytes(budget.max_memory_bytes) + " of memory", "memory");
-  if (budget.max_seconds > 0) add(fmt::format("{:.0f} s", budget.max_seconds), "time");
+  if (budget.max_seconds > 0) add(fmt::format("{:g} s", budget.max_seconds), "time");
 }
 
 sim::Verdict combine_verdicts(const CheckTarget& target,

@@ -61,8 +61,10 @@ std::string read_scenario_text(const std::string& path) {
   }
   std::string text = scenario::read_file(path);
   if (text.starts_with(sim::kTraceMagic)) {
-    throw InputError(fmt::format(
-        "{}: expected a scenario file, found a trace; use 'slotlab show' for traces", path));
+    throw InputError(
+        fmt::format("{}: expected a scenario file, found a trace; use 'slotlab show' or "
+                    "'slotlab check --explain' on it",
+                    path));
   }
   return text;
 }
@@ -71,7 +73,7 @@ CheckTarget make_textbook_target(const std::string& path, const std::optional<st
                                  std::optional<SearchKind> search) {
   if (dialect) {
     throw InputError(
-        fmt::format("--dialect: textbook model '{}' has no dialects; omit the option", path));
+        fmt::format("the textbook model '{}' has no dialects; omit the dialect", path));
   }
   CheckTarget target;
   target.name = path;
@@ -149,7 +151,7 @@ void prune_bystanders(CheckTarget& target) {
 
 void require_dialect(const std::string& name) {
   if (protocol::find_dialect(name)) return;
-  throw InputError(fmt::format("--dialect: unknown dialect '{}'{}", name,
+  throw InputError(fmt::format("unknown dialect '{}'{}", name,
                                format_name_hint(name, protocol::version_names())));
 }
 

@@ -8,7 +8,6 @@
 #include <map>
 
 #include "models/analysis/check/timeline.h"
-#include "models/backend/serve/session.h"
 #include "models/scenario/aliases.h"
 #include "sim/base/assert.h"
 #include "sim/base/input_error.h"
@@ -24,7 +23,7 @@ constexpr std::size_t kMaxListedEvents = 10;
 
 // Valid values of the `driver` header; see docs/reference/trace-format.md.
 const std::vector<std::string> kTraceDrivers = {"exhaustive", "timed",  "random",
-                                                "pct",        "replay", serve::kSessionDriver};
+                                                "pct",        "replay", sim::kSessionDriver};
 
 constexpr std::size_t kFilePrefixBytes = 4096;
 
@@ -95,7 +94,7 @@ std::string locate_trace_event(const std::string& path, std::size_t event) {
 }
 
 CheckTarget load_trace_target(const sim::Trace& trace, SearchKind search) {
-  if (trace.driver == serve::kSessionDriver) {
+  if (trace.driver == sim::kSessionDriver) {
     throw InputError(
         "traces recorded by 'slotlab serve' are not supported here; "
         "replay them with 'slotlab show'");

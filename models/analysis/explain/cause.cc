@@ -10,7 +10,7 @@
 #include "models/analysis/explain/event_summary.h"
 #include "sim/explain/reasons.h"
 
-namespace slotlab::cli {
+namespace slotlab::explain {
 namespace {
 
 using sim::Fact;
@@ -365,4 +365,4 @@ Cause find_violation_cause(const CheckTarget& target, const sim::EventGraph& gra
   return CauseFinder(target, graph, property, explanation).find();
 }
 
-}  // namespace slotlab::cli
+}  // namespace slotlab::explain

@@ -8,7 +8,7 @@
 #include "models/analysis/check/target.h"
 #include "sim/explain/explain.h"
 
-namespace slotlab::cli {
+namespace slotlab::explain {
 
 struct Cause {
   std::string text;        // A clause that can follow "because".
@@ -23,4 +23,4 @@ struct Cause {
 Cause find_violation_cause(const CheckTarget& target, const sim::EventGraph& graph,
                            std::size_t property, const sim::Explanation& explanation);
 
-}  // namespace slotlab::cli
+}  // namespace slotlab::explain

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-namespace slotlab::cli {
+namespace slotlab::explain {
 
 std::string format_operator_step(const sim::EventLabel& label) {
   // "operator" is the default name of a scenario's only operator.
@@ -29,4 +29,4 @@ std::string format_event_clause_with_command(const sim::EventLabel& label, sim::
   return label.step.empty() ? text : fmt::format("{} ({})", text, label.description);
 }
 
-}  // namespace slotlab::cli
+}  // namespace slotlab::explain

@@ -6,7 +6,7 @@
 
 #include "models/analysis/explain/event_clause.h"
 
-namespace slotlab::cli {
+namespace slotlab::explain {
 
 std::string EventSummary::text(const std::string& antecedent) const {
   if (actor.empty()) return action;
@@ -61,4 +61,4 @@ EventSummarizer::Transition EventSummarizer::find_transition(sim::LabelId label)
   return transition;
 }
 
-}  // namespace slotlab::cli
+}  // namespace slotlab::explain

@@ -8,7 +8,7 @@
 
 #include "sim/explain/explain.h"
 
-namespace slotlab::cli {
+namespace slotlab::explain {
 
 struct EventSummary {
   std::string actor;              // Empty if `action` is a complete clause.
@@ -46,4 +46,4 @@ class EventSummarizer {
   const sim::Explanation& explanation_;
 };
 
-}  // namespace slotlab::cli
+}  // namespace slotlab::explain

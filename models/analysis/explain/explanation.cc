@@ -1,22 +1,18 @@
-// Explains a property violation: explores the state space without inert messages, builds its event
-// graph and analyses that with sim/explain.
+#include "models/analysis/explain/explanation.h"
+
 #include <fmt/format.h>
 
-#include "cli/report/explanation_report.h"
-#include "cli/report/progress.h"
-#include "models/analysis/check/check.h"
 #include "models/analysis/check/trace_replay.h"
 #include "models/analysis/explain/reordering.h"
-#include "models/scenario/load.h"
+#include "sim/base/assert.h"
 #include "sim/base/input_error.h"
+#include "sim/base/quantities.h"
 #include "sim/behaviour/system_space.h"
 #include "sim/explain/shrink.h"
 #include "sim/search/run_path.h"
 
-namespace slotlab::cli {
+namespace slotlab::explain {
 namespace {
-
-constexpr std::uint64_t kDefaultMaxExplainStates = 200'000;
 
 // Converts a run from initial state 0 to edge indices of `graph`.
 std::vector<std::uint32_t> run_to_edges(const sim::EventGraph& graph, const sim::Run& run) {
@@ -37,28 +33,27 @@ sim::Run edges_to_run(const sim::EventGraph& graph, const std::vector<std::uint3
   return run;
 }
 
-// Returns the index of the named property, or else of the first violated one.
-std::optional<std::size_t> choose_property(const CheckTarget& target,
-                                           const std::optional<std::string>& property,
-                                           const sim::ExploreResult& result) {
-  const auto can_explain = [&](std::size_t p) {
-    return target.space->property_modality(p) != sim::Modality::sometimes;
-  };
-  if (property) {
-    const std::size_t index = find_property_index(*target.space, *property, "--property");
-    if (!can_explain(index)) {
-      throw InputError(
-          fmt::format("--property: cannot explain the 'sometimes' property '{}'; choose an "
-                      "'always', 'eventually-always' or 'leads-to' property",
-                      *property));
-    }
-    return index;
-  }
-  for (std::size_t p = 0; p < result.properties.size(); ++p) {
-    const bool violated = result.properties[p].verdict == sim::Verdict::violated;
-    if (can_explain(p) && violated) return p;
+std::optional<std::size_t> find_first_violated(const sim::ExploreResult& search) {
+  for (std::size_t i = 0; i < search.properties.size(); ++i) {
+    const sim::PropertyResult& property = search.properties[i];
+    if (property.modality == sim::Modality::sometimes) continue;
+    if (property.verdict == sim::Verdict::violated) return i;
   }
   return std::nullopt;
+}
+
+// Returns why the search does not decide whether there is a violation to explain, or "".
+std::string find_undecided_reason(const ExplanationReport& report) {
+  if (!report.search.complete) {
+    return fmt::format("the search is incomplete (reason: {})", report.search.stopped_by);
+  }
+  for (std::size_t i = 0; i < report.search.properties.size(); ++i) {
+    const sim::PropertyResult& property = report.search.properties[i];
+    if (property.verdict == sim::Verdict::inconclusive && report.property.value_or(i) == i) {
+      return fmt::format("'{}' is inconclusive: {}", property.name, property.explanation);
+    }
+  }
+  return {};
 }
 
 // Describes the last violating state of the counterexample.
@@ -75,94 +70,115 @@ std::string describe_violating_state(const CheckTarget& target, const Explanatio
   return fmt::format("'{}' does not hold", target.space->property_name(property));
 }
 
-std::vector<std::pair<std::string, std::uint32_t>> find_step_lines(const CheckTarget& target,
-                                                                   const Cause& cause) {
-  std::vector<std::pair<std::string, std::uint32_t>> steps;
-  if (target.scenario_text.empty() || cause.early_step.empty()) return steps;
-  const scenario::Scenario scenario = scenario::load_text(target.scenario_text, target.name);
+std::vector<StepLocation> locate_steps(const CheckTarget& target, const Cause& cause) {
+  std::vector<StepLocation> steps;
+  if (!target.scenario || cause.early_step.empty()) return steps;
   for (const std::string& label : {cause.early_step, cause.late_step}) {
-    for (const scenario::OperatorSpec& op : scenario.operators) {
+    for (const scenario::OperatorSpec& op : target.scenario->operators) {
       for (const scenario::StepSpec& step : op.steps) {
-        if (step.label.value == label) steps.emplace_back(label, step.label.at.line);
+        if (step.label.value == label) steps.push_back({label, step.label.at.line});
       }
     }
   }
   return steps;
 }
 
-void explain_graph(const CheckTarget& target, const sim::Trace* trace, const sim::Budget& budget,
+// Builds and analyses the event graph. REQUIRES: report.property is violated.
+void explain_graph(const CheckTarget& target, const ExplainOptions& options,
                    ExplanationReport& report) {
-  const bool has_faults = dynamic_cast<const sim::SystemSpace*>(target.space.get()) != nullptr;
+  const CheckTarget& explored = target.reduced ? *target.reduced : target;
+  const sim::Space& space = *explored.space;
+  const std::size_t property = *report.property;
+  const bool has_faults = dynamic_cast<const sim::SystemSpace*>(&space) != nullptr;
   report.inconclusive_reason = sim::build_event_graph(
-      *target.space, {.has_faults = has_faults, .budget = budget}, report.graph);
+      space, {.has_faults = has_faults, .budget = options.budget}, report.graph);
   if (!report.inconclusive_reason.empty()) return;
-  const sim::Modality modality = target.space->property_modality(*report.property);
+  const sim::Modality modality = space.property_modality(property);
   if (modality == sim::Modality::leads_to) {
-    report.graph = sim::track_obligations(report.graph, *report.property);
+    report.graph = sim::track_obligations(report.graph, property);
   }
-  sim::ExplainOptions options{.property = *report.property, .budget = budget};
-  options.violation_kind = sim::select_violation_kind(report.graph, options.property, modality);
-  if (trace != nullptr) {
-    options.run = run_to_edges(report.graph, project_trace(*target.space, *trace));
+  sim::ExplainOptions analysis{.property = property, .budget = options.budget};
+  analysis.violation_kind = sim::select_violation_kind(report.graph, property, modality);
+  if (options.trace != nullptr) {
+    analysis.run = run_to_edges(report.graph, project_trace(space, *options.trace));
   }
-  report.explanation = sim::explain(report.graph, options);
-  if (!report.explanation) return;
-  report.run = make_timeline(*target.space, edges_to_run(report.graph, report.explanation->run));
-  if (report.explanation->safe_run) {
-    report.safe_run =
-        make_timeline(*target.space, edges_to_run(report.graph, *report.explanation->safe_run));
+  report.explanation = sim::explain(report.graph, analysis);
+  if (!report.explanation) {
+    report.inconclusive_reason = "the analysis found no complete run that violates the property";
+    return;
   }
-  report.violation = describe_violating_state(target, report);
-  report.cause = find_violation_cause(target, report.graph, options.property, *report.explanation);
-  report.suggestion = suggest_reordering(target, report.search, options.property, report.cause,
-                                         kDefaultMaxExplainStates, budget);
-  report.steps = find_step_lines(target, report.cause);
+  report.run = make_timeline(space, make_explained_run(report));
+  if (const auto& safe_run = report.explanation->safe_run) {
+    report.safe_run = make_timeline(space, edges_to_run(report.graph, *safe_run));
+  }
+  report.violation = describe_violating_state(explored, report);
+  report.cause = find_violation_cause(explored, report.graph, property, *report.explanation);
+  report.suggestion = suggest_reordering(target, report.search, property, report.cause,
+                                         kDefaultMaxGraphStates, options.budget);
+  report.steps = locate_steps(target, report.cause);
+}
+
+ExplanationReport explain_search(const CheckTarget& target, const sim::ExploreResult& search,
+                                 std::optional<std::size_t> property, const ExplainOptions& options,
+                                 const AnalysisContext& context) {
+  ExplanationReport report;
+  report.search = search;
+  report.property = property;
+  report.inconclusive_reason = find_undecided_reason(report);
+  if (!report.inconclusive_reason.empty() || !property) return report;
+  const sim::PropertyResult& result = search.properties[*property];
+  if (result.verdict != sim::Verdict::violated || !result.run) return report;
+  if (target.system && target.search == SearchKind::full) {
+    report.inconclusive_reason = "explanations require the exact search";
+  } else if (search.states > options.max_states) {
+    report.inconclusive_reason =
+        fmt::format("the state space has {}, above the limit of {} for explanations",
+                    format_count(search.states, "state"), format_number(options.max_states));
+  } else {
+    context.on_progress("analysing the state graph");
+    explain_graph(target, options, report);
+  }
+  return report;
 }
 
 }  // namespace
 
-ExplanationReport explain_search_result(const CheckTarget& target, const sim::ExploreResult& search,
-                                        std::size_t property, const sim::Budget& budget) {
-  ExplanationReport report;
-  report.search = search;
-  report.property = property;
-  explain_graph(target, nullptr, budget, report);
-  return report;
+ExplanationReport explain_result(const CheckTarget& target, const CheckResult& result,
+                                 const ExplainOptions& options, const AnalysisContext& context) {
+  SIM_ASSERT(options.trace == nullptr || !target.reduced);
+  const auto property =
+      result.selected_property ? result.selected_property : find_reported_property(result);
+  return explain_search(target, result.search, property, options, context);
+}
+
+ExplanationReport explain_target(const CheckTarget& target, const sim::Trace* trace,
+                                 const std::optional<std::string>& property,
+                                 const SearchOptions& search, const AnalysisContext& context) {
+  SIM_ASSERT(!target.reduced);
+  std::optional<std::size_t> index;
+  if (property) {
+    index = find_property_index(*target.space, *property, "--property");
+    require_explainable(target, *index);
+  }
+  sim::ExploreOptions options = make_explore_options(search, kDefaultMaxGraphStates);
+  options.progress = context.on_search_progress;
+  sim::ExploreResult result = sim::explore(*target.space, options);
+  require_coverage(target, result);
+  return explain_search(target, result, index ? index : find_first_violated(result),
+                        {.trace = trace, .max_states = result.states, .budget = search.budget},
+                        context);
+}
+
+void require_explainable(const CheckTarget& target, std::size_t property) {
+  if (target.space->property_modality(property) != sim::Modality::sometimes) return;
+  throw InputError(
+      fmt::format("cannot explain the 'sometimes' property '{}'; choose an "
+                  "'always', 'eventually-always' or 'leads-to' property",
+                  target.space->property_name(property)));
 }
 
 sim::Run make_explained_run(const ExplanationReport& report) {
   return edges_to_run(report.graph, report.explanation->run);
 }
 
-ExplanationReport explain_target(const CheckTarget& target, const sim::Trace* trace,
-                                 const std::optional<std::string>& property,
-                                 const SearchOptions& search, ProgressLine& progress_line) {
-  sim::ExploreOptions options = make_explore_options(search, kDefaultMaxExplainStates);
-  options.progress = [&progress_line](const sim::Progress& progress) {
-    progress_line.show(progress);
-  };
-  ExplanationReport report;
-  report.search = sim::explore(*target.space, options);
-  require_coverage(target, report.search);
-  report.property = choose_property(target, property, report.search);
-  if (!report.search.complete) {
-    report.inconclusive_reason =
-        fmt::format("the search is incomplete (reason: {})", report.search.stopped_by);
-    return report;
-  }
-  for (std::size_t p = 0; p < report.search.properties.size(); ++p) {
-    const sim::PropertyResult& result = report.search.properties[p];
-    if (result.verdict == sim::Verdict::inconclusive && report.property.value_or(p) == p) {
-      report.inconclusive_reason =
-          fmt::format("'{}' is inconclusive: {}", result.name, result.explanation);
-      return report;
-    }
-  }
-  if (report.property) {
-    progress_line.show_text("analysing the state graph");
-    explain_graph(target, trace, search.budget, report);
-  }
-  return report;
-}
-
-}  // namespace slotlab::cli
+}  // namespace slotlab::explain

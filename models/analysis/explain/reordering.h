@@ -6,7 +6,7 @@
 #include "models/analysis/explain/cause.h"
 #include "sim/explorer.h"
 
-namespace slotlab::cli {
+namespace slotlab::explain {
 
 // Returns a suggestion such as "run step 4 before step 5. slot-has-owner then holds (9,427
 // states)." Returns an empty string if `cause` does not name two steps or the new order does not
@@ -16,4 +16,4 @@ std::string suggest_reordering(const CheckTarget& target, const sim::ExploreResu
                                std::size_t property, const Cause& cause, std::uint64_t max_states,
                                const sim::Budget& budget);
 
-}  // namespace slotlab::cli
+}  // namespace slotlab::explain

@@ -7,10 +7,11 @@
 
 #include "models/backend/serve/cluster_server.h"
 #include "sim/trace/trace.h"
+#include "sim/trace/trace_keywords.h"
 
 namespace slotlab::serve {
 
-inline constexpr const char* kSessionDriver = "served";  // Trace::driver
+using sim::kSessionDriver;
 
 // `text` is the content of the scenario file. REQUIRES: the session was recorded.
 sim::Trace make_session_trace(const ClusterServer& server, const std::string& text);

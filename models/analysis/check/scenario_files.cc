@@ -1,4 +1,4 @@
-#include "cli/commands/scenario_files.h"
+#include "models/analysis/check/scenario_files.h"
 
 #include <fmt/format.h>
 
@@ -9,7 +9,7 @@
 #include "models/scenario/builtin.h"
 #include "sim/base/input_error.h"
 
-namespace slotlab::cli {
+namespace slotlab {
 namespace {
 
 bool is_scenario_file(const std::filesystem::path& path) {
@@ -29,8 +29,7 @@ bool is_scenario_directory(const std::string& path) {
   return !scenario::list_builtins(path).empty();
 }
 
-std::vector<std::string> find_scenario_files(const std::string& command,
-                                             const std::vector<std::string>& paths,
+std::vector<std::string> find_scenario_files(const std::vector<std::string>& paths,
                                              std::vector<std::string>* omitted) {
   std::vector<std::string> files;
   for (const std::string& path : paths) {
@@ -38,8 +37,8 @@ std::vector<std::string> find_scenario_files(const std::string& command,
     const bool on_disk = std::filesystem::exists(path, error);
     if (!is_scenario_directory(path)) {
       if (!is_textbook(path) && !on_disk && !scenario::find_builtin(path)) {
-        throw InputError(fmt::format("{}: '{}' not found; expected a scenario file or a directory",
-                                     command, path));
+        throw InputError(
+            fmt::format("'{}' not found; expected a scenario file or a directory", path));
       }
       files.push_back(path);
       continue;
@@ -54,10 +53,9 @@ std::vector<std::string> find_scenario_files(const std::string& command,
     } else {
       found = scenario::list_builtins(path);
     }
-    if (error) throw InputError(fmt::format("{}: '{}': {}", command, path, error.message()));
+    if (error) throw InputError(fmt::format("'{}': {}", path, error.message()));
     if (found.empty()) {
-      throw InputError(
-          fmt::format("{}: no scenario files in '{}'; expected *.yaml or *.yml", command, path));
+      throw InputError(fmt::format("no scenario files in '{}'; expected *.yaml or *.yml", path));
     }
     std::sort(found.begin(), found.end());
     const bool named = std::ranges::all_of(found, is_builtin_large);
@@ -72,4 +70,4 @@ std::vector<std::string> find_scenario_files(const std::string& command,
   return files;
 }
 
-}  // namespace slotlab::cli
+}  // namespace slotlab

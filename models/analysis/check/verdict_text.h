@@ -1,0 +1,21 @@
+// The wording of verdicts and counterexamples, shared by the command line and the public API.
+#pragma once
+
+#include <string>
+
+#include "models/analysis/check/check.h"
+
+namespace slotlab {
+
+// Returns "holds", "VIOLATED", "reached", "UNREACHABLE" or "inconclusive".
+const char* verdict_label(sim::Modality modality, sim::Verdict verdict);
+
+// Returns the text that follows the verdict of the property at `index`, such as "in all 2,691
+// states (as expected)".
+std::string describe_verdict(const CheckTarget& target, const CheckResult& result,
+                             std::size_t index);
+
+// Formats the counterexample or witness of find_reported_property(); empty if there is none.
+std::string format_counterexample(const CheckResult& result);
+
+}  // namespace slotlab

@@ -1,0 +1,145 @@
+// The public API of Slotlab: model-checks Redis Cluster and Valkey scenarios from C++20.
+// Link the CMake target slotlab::slotlab and include <slotlab.h>.
+//
+//   const auto report = slotlab::check(slotlab::Scenario::from_file("migration.yaml"));
+//   EXPECT_TRUE(report.passed()) << report;
+//
+// The library prints nothing and installs no signal handlers. Equal inputs give equal reports at
+// any thread count, unless a time limit, a memory limit or cancellation stops the search.
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <iosfwd>
+#include <memory>
+#include <optional>
+#include <stdexcept>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace slotlab {
+
+// Invalid input. For an error in a scenario, what() is "FILE:LINE:COLUMN: MESSAGE". A violated
+// property or an exhausted limit is a result, not an error.
+class Error : public std::runtime_error {
+ public:
+  using std::runtime_error::runtime_error;
+};
+
+// Statistics of a running search. The counts restart if the checker has to repeat the search with
+// a weaker state-space reduction.
+struct SearchProgress {
+  std::uint64_t states = 0;  // Distinct states found so far.
+  std::uint32_t depth = 0;   // Current breadth-first level, in events from the initial state.
+  double seconds = 0;        // Elapsed wall time.
+};
+
+// When a limit or cancellation stops the search, all undecided properties are inconclusive. If no
+// limit is set, the search stops after 10 million states.
+struct CheckOptions {
+  // Server version to model, such as "redis-7.0". Default: the first one that the scenario lists.
+  // The scenario's expectations apply only to the dialects that it lists.
+  std::optional<std::string> dialect = {};
+  std::optional<std::uint64_t> max_states = {};        // Positive; may be exceeded slightly.
+  std::optional<std::uint32_t> max_depth = {};         // In events from the initial state.
+  std::optional<double> max_seconds = {};              // Wall time; positive.
+  std::optional<std::uint64_t> max_memory_bytes = {};  // Of the whole process; positive.
+  unsigned threads = 1;                                // 1 to 64.
+  // Called about twice a second on the calling thread. Must not throw.
+  std::function<void(const SearchProgress&)> on_progress = {};
+  // Set the flag from any thread to stop the search. It must outlive the call to check().
+  const std::atomic<bool>* cancel = nullptr;
+};
+
+enum class Verdict : std::uint8_t {
+  holds,         // In all runs, under Report::assumptions. For `sometimes`: reached in some run.
+  violated,      // There is a counterexample. For `sometimes`: no run reaches the condition.
+  inconclusive,  // The search stopped early, or never reached one of the faults or steps.
+};
+
+// A sequence of events that starts in the initial state.
+struct EventSequence {
+  // Labels for display, such as "operator -> A: CLUSTER SETSLOT 7 NODE B". Their wording may change
+  // between versions.
+  std::vector<std::string> events;
+  // Set for a lasso: the events from this index on repeat forever.
+  std::optional<std::size_t> cycle_start;
+};
+
+struct PropertyReport {
+  std::string name;  // For example "slot-has-owner" or "crashed leads to views-agree".
+  Verdict verdict = Verdict::inconclusive;
+  std::optional<Verdict> expected;  // From `expect`; unset for a dialect that is not listed.
+  std::string summary;              // One line, such as "holds in all 1,909 states (as expected)".
+  // A shortest violating run. Set if a property other than `sometimes` is violated.
+  std::optional<EventSequence> counterexample;
+  // A shortest run that reaches the condition. Set if a `sometimes` property holds.
+  std::optional<EventSequence> witness;
+};
+
+struct Report {
+  // The verdicts compared with the scenario's expectations. Without expectations, every property
+  // must hold.
+  enum class Status : std::uint8_t {
+    passed,        // All verdicts are as expected. This includes expected violations.
+    failed,        // At least one verdict is conclusive and not as expected.
+    inconclusive,  // No verdict is unexpected, but at least one is inconclusive.
+  };
+
+  std::string title;    // Of the scenario.
+  std::string dialect;  // The server version that was modelled.
+  Status status = Status::inconclusive;
+  std::vector<PropertyReport> properties;  // One for each entry of the scenario's `check`.
+  // Restrictions on the explored behaviour, such as "failure detection off (no automatic
+  // failover)". A verdict of `holds` is valid only under these and the scenario's fault bounds.
+  std::vector<std::string> assumptions;
+  std::uint64_t states = 0;  // Distinct states explored.
+  bool complete = false;     // True if all reachable states were explored.
+
+  // Returns false for both failed and inconclusive results.
+  bool passed() const { return status == Status::passed; }
+  // Returns the property with this name. ERRORS: throws Error if the scenario does not check it.
+  const PropertyReport& property(std::string_view name) const;
+};
+
+// A parsed scenario: a cluster, an operator's procedure, faults and properties. It is immutable and
+// cheap to copy. The YAML format is described in docs/reference/scenario-format.md.
+class Scenario {
+ public:
+  // ERRORS: throws Error if the file is missing, unreadable or invalid.
+  static Scenario from_file(const std::string& path);
+  // Loads a scenario listed by `slotlab list scenarios`, such as "manual/wrong-order".
+  // ERRORS: throws Error for an unknown name.
+  static Scenario from_builtin(std::string_view name);
+  // Parses YAML. `name` is the file name in error messages.
+  // ERRORS: throws Error if the text is invalid.
+  static Scenario from_text(std::string_view yaml, const std::string& name = "<text>");
+
+  // Returns the dialects that the scenario has expectations for; never empty.
+  std::vector<std::string> dialects() const;
+
+ private:
+  struct Data;
+  Scenario() = default;
+  friend Report check(const Scenario& input, const CheckOptions& options);
+
+  std::shared_ptr<const Data> data_;
+};
+
+// Explores all interleavings of the scenario in one dialect, like `slotlab check FILE`.
+// ERRORS: throws Error for an unknown dialect, an option that is out of range, or a scenario that
+// cannot be built in the dialect.
+Report check(const Scenario& input, const CheckOptions& options = {});
+
+// Prints the status, verdicts, assumptions and counterexamples on several lines.
+std::ostream& operator<<(std::ostream& out, const Report& report);
+// Prints one numbered line per event.
+std::ostream& operator<<(std::ostream& out, const EventSequence& sequence);
+// These two print the name of the enumerator.
+std::ostream& operator<<(std::ostream& out, Report::Status status);
+std::ostream& operator<<(std::ostream& out, Verdict verdict);
+
+}  // namespace slotlab

@@ -1,21 +1,21 @@
-# Checks a folder of scenarios in a workflow of your own:
+# Checks scenarios in a GitHub workflow. With a copy of this source tree in third_party/slotlab:
 #
 #     container: debian:12
 #     steps:
 #       - uses: actions/checkout@v4
-#       - uses: OWNER/slotlab@main
+#       - uses: ./third_party/slotlab
 #         with: {path: scenarios}
 #
-# There is no release yet, so the action builds Slotlab from source, which needs Debian 12.
+# The action builds Slotlab from source, which needs Debian 12.
 name: Slotlab
-description: Checks what can happen to a Redis Cluster's slots against what scenarios expect
+description: Model-check Redis Cluster and Valkey slot migration scenarios
 inputs:
   path:
-    description: Scenario files, and folders of them
+    description: Scenario files and directories, separated by spaces
     default: scenarios
   options:
     description: Further options of `slotlab check`, such as --sarif slotlab.sarif
-    default: --time 60s --memory 4G
+    default: --max-time 60s --max-memory 4G
 runs:
   using: composite
   steps:

@@ -1,5 +1,5 @@
-# Checks the folder scenarios/ of a repository with Slotlab at every push. Copy this file to
-# .github/workflows/slotlab.yml; OWNER is whose copy of Slotlab you use.
+# Checks the directory scenarios/ on every push. Copy this file to .github/workflows/slotlab.yml
+# and the Slotlab source tree to third_party/slotlab.
 name: slotlab
 on: [push, pull_request]
 
@@ -9,20 +9,20 @@ jobs:
     container: debian:12       # the action builds Slotlab from source
     permissions:
       contents: read
-      security-events: write   # for the code scanner's view; leave it out with its step
+      security-events: write   # needed only for the SARIF upload
     steps:
       - uses: actions/checkout@v4
-      - uses: OWNER/slotlab@main
+      - uses: ./third_party/slotlab
         with:
           path: scenarios
-          options: --time 60s --memory 4G --junit slotlab.xml --sarif slotlab.sarif
-      - name: Keep the results
+          options: --max-time 60s --max-memory 4G --junit slotlab.xml --sarif slotlab.sarif
+      - name: Upload the reports
         if: always()
         uses: actions/upload-artifact@v4
         with:
           name: slotlab
           path: slotlab.*
-      - name: Show what is not as expected in the pull request
+      - name: Annotate failures in the pull request
         if: always()
         uses: github/codeql-action/upload-sarif@v3
         with:

@@ -27,12 +27,15 @@ constexpr const char* kAbout =
     "A deterministic simulator and model checker for slot migration in Redis Cluster\n"
     "and Valkey.";
 constexpr const char* kFooter =
-    "Run slotlab COMMAND --help for options and examples.\n\n"
+    "Run slotlab COMMAND --help for the options of a command.\n\n"
+    "Examples:\n"
+    "  slotlab list scenarios\n"
+    "  slotlab check manual/wrong-order\n\n"
     "Exit status:\n"
     "  0   all properties hold, or match the scenario's expectations\n"
-    "  1   a property is violated, or does not match its expectation\n"
+    "  1   a violation, a cluster problem or an unexpected verdict\n"
     "  2   invalid file, trace, option or value\n"
-    "  3   inconclusive: a limit or Ctrl-C stopped the search before a verdict\n"
+    "  3   inconclusive: a limit, a failed query or Ctrl-C prevented a verdict\n"
     "  70  internal error\n";
 
 ExitStatus report_bad_input(const std::string& text) {
@@ -95,7 +98,9 @@ ExitStatus dispatch_command(const std::vector<std::string>& args) {
     app.parse(std::vector<std::string>(args.rbegin(), args.rend()));
   } catch (const CLI::CallForVersion&) {
     write_out(fmt::format("{}\n", kVersion));
-  } catch (const CLI::CallForHelp&) {
+  } catch (const CLI::CallForHelp& error) {
+    const bool is_unknown_command = app.get_subcommands().empty() && !app.remaining().empty();
+    if (is_unknown_command) return report_bad_input(format_parse_error(app, error));
     write_out(app.help());
   } catch (const CLI::ParseError& error) {
     return report_bad_input(format_parse_error(app, error));

@@ -34,7 +34,7 @@ def pytest_addoption(parser):
     add("--kills", type=int, default=8, help="number of kills in endurance_test")
     add("--scenarios", type=int, help="sample size in endurance_test and same_bytes_test")
     add("--max-threads", type=int, default=2, help="maximum thread count in same_bytes_test")
-    add("--ranks", default="2,3", help="comma-separated MPI rank counts for ranks_test")
+    add("--ranks", default="2,3", help="comma-separated MPI rank counts for mpi_test")
 
 
 def pytest_configure():

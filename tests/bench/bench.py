@@ -63,11 +63,11 @@ def rate(report):
 
 
 def hit_rate(report):
-    statistics = report["figures"]
-    looked_up = statistics.get("local transitions looked up", 0)
-    if not looked_up:
+    statistics = report["statistics"]
+    lookups = statistics.get("transition cache lookups", 0)
+    if not lookups:
         return "-"
-    return f"{100 * (1 - statistics['local transitions computed'] / looked_up):.3f} %"
+    return f"{100 * (1 - statistics['local transitions computed'] / lookups):.3f} %"
 
 
 def print_row(name, report, wall):
@@ -113,7 +113,7 @@ def main():
     mismatches = 0
     print(
         f"{'one thread':<52} {'states':>12} {'transitions':>13} {'wall s':>7} {'cpu s':>7} "
-        f"{'M/cpu-s':>8} {'B/state':>8} {'visited':>8} {'memo hits':>10}"
+        f"{'M/cpu-s':>8} {'B/state':>8} {'visited':>8} {'cache hits':>10}"
     )
     rates = {}
     for model, states in models.items():

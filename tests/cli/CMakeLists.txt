@@ -26,34 +26,20 @@ slotlab_pytest(client_pages_test LABELS slow clients)
 set_tests_properties(client_pages_test PROPERTIES
   ENVIRONMENT NODE_PATH=${PROJECT_SOURCE_DIR}/build/clients/node_modules)
 if(SLOTLAB_MPI)
-  slotlab_pytest(ranks_test LABELS mpi)
+  slotlab_pytest(mpi_test LABELS mpi)
 endif()
 
-# Every scenario against what it expects; the program leaves out scenarios/large, which takes hours.
+# Checks every scenario except scenarios/large, which takes hours.
 # Runs with all nodes; bystander_reduction_test covers pruning.
 add_test(NAME scenarios_test COMMAND slotlab check --all-nodes ${PROJECT_SOURCE_DIR}/scenarios)
-# Scenarios that were hard on the program itself: faults in windows of somebody else's work, steps
-# that take much to compute.
+# Regression scenarios for the checker: overlapping fault windows and expensive transitions.
 add_test(NAME hard_scenarios_test COMMAND slotlab check ${PROJECT_SOURCE_DIR}/tests/data/hard)
 set_tests_properties(hard_scenarios_test PROPERTIES LABELS sanitize)
 
-slotlab_test(cli_units_test
-  SOURCES
-    concretize_test.cc
-    playground_test.cc
-    run_verdicts_test.cc
-    options_test.cc
-    quantities_test.cc
-    timeline_test.cc
-  LINKS slotlab_cli slotlab_textbook)
-slotlab_test(bystander_reduction_test
-  SOURCES bystander_reduction_test.cc
-  LINKS slotlab_cli)
-set_tests_properties(bystander_reduction_test PROPERTIES
-  ENVIRONMENT "RC_PARAMS=max_discard_ratio=100 max_success=40")
+slotlab_test(cli_units_test SOURCES options_test.cc playground_test.cc LINKS slotlab_cli)
 
-# Real servers and virtual nodes, told the same drawn commands; 90 s, mostly waiting.
-# Alone, since servers that are not given the processor suspect each other without cause.
+# Sends the same random commands to real servers and to the model; takes about 90 s. Runs serially,
+# because servers that are starved of CPU time flag each other as failing.
 add_test(NAME differential_test
   COMMAND slotlab conform --live redis-server --random 8 --seed 1 --jobs 8)
 set_tests_properties(differential_test PROPERTIES RUN_SERIAL ON LABELS "slow;live")

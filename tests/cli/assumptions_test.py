@@ -1,4 +1,4 @@
-"""`check` and `explain` state their assumptions and never report success for unchecked work."""
+"""`check` states its assumptions and never reports success for unchecked work."""
 
 import json
 import shutil
@@ -13,8 +13,8 @@ from harness import ROOT
 DATA = ROOT / "tests/data/assumptions"
 RIGHT_WITH_FAULTS = ROOT / "scenarios/manual/right-order.yaml"
 ELECTION = DATA / "election-bound-reported-as-violation.yaml"
-TWO_MASTERS = "title: t\nteaches: t\ncluster:\n  A: {slots: [7, home]}\n  B: {slots: [home]}\n"
-OWNED = "check: {always: [owned]}\nexpect: {owned: holds}\n"
+TWO_MASTERS = "title: t\ncluster:\n  A: {slots: [7, anchor]}\n  B: {slots: [anchor]}\n"
+CHECK_OWNER = "check: {always: [slot-has-owner]}\nexpect: {slot-has-owner: holds}\n"
 
 
 def check(slotlab, *args):
@@ -31,10 +31,10 @@ def run_unwrapped(slotlab, *args):
         ["check"],
         ["check", "--quiet"],
         ["check", "--verbose"],
-        ["explain"],
+        ["check", "--explain"],
         ["check", "--json"],
         ["check", RIGHT_WITH_FAULTS],
-        ["explain", "--json"],
+        ["check", "--explain", "--json"],
     ),
 )
 def test_every_output_format_lists_assumptions(slotlab, args):
@@ -56,18 +56,18 @@ def test_only_applicable_assumptions_are_listed(slotlab):
 
 
 @pytest.mark.parametrize(
-    "name, assumption", (("keys-kept", "no-keys"), ("linearizable", "no-clients"))
+    "name, assumption", (("no-key-loss", "no-keys"), ("linearizable", "no-clients"))
 )
 def test_properties_that_have_nothing_to_check_are_flagged(slotlab, write_file, name, assumption):
-    path = write_file(TWO_MASTERS + OWNED.replace("owned", name))
+    path = write_file(TWO_MASTERS + CHECK_OWNER.replace("slot-has-owner", name))
     assert assumption in check(slotlab, path)["assumptions"]
 
 
 def test_only_masters_without_replicas_are_pruned(slotlab, write_file):
-    cluster = TWO_MASTERS + "  C: {slots: [home]}\n"
-    assert "pruned: B" in run_unwrapped(slotlab, "check", "--quiet", write_file(cluster + OWNED))
-    cluster += "  B1: {replica of: B}\n  C1: {replica of: C}\n"
-    assert check(slotlab, write_file(cluster + OWNED))["left_out"] == []
+    cluster = TWO_MASTERS + "  C: {slots: [anchor]}\n"
+    assert "pruned: B" in run_unwrapped(slotlab, "check", "--quiet", write_file(cluster + CHECK_OWNER))
+    cluster += "  B1: {replica-of: B}\n  C1: {replica-of: C}\n"
+    assert check(slotlab, write_file(cluster + CHECK_OWNER))["pruned_nodes"] == []
 
 
 @pytest.mark.parametrize("name", ("replicas-that-disagree", "the-stale-observer"))
@@ -79,23 +79,23 @@ def test_violations_that_need_a_replica_are_found(slotlab, name):
 def test_keys_that_are_created_during_the_run_are_migrated(slotlab, write_file):
     text = (
         TWO_MASTERS.replace("[7,", "[12182,")
-        + """check: {sometimes: [two-copies]}
-expect: {two-copies: reached}
+        + """check: {sometimes: [duplicate-key]}
+expect: {duplicate-key: reached}
 operator:
   steps:
     - {step: 0, to: A, send: PING}
     - {step: 1, to: B, send: CLUSTER SETSLOT 12182 IMPORTING A}
-    - {step: 2, move keys: 12182, from: A, to: B}
+    - {step: 2, migrate-keys: 12182, from: A, to: B}
 """
     )
     by_client = text + "clients: {sessions: {c: {program: [SET foo 1]}}}\n"
-    by_operator = text.replace("PING", "MSET foo 1").replace("two-copies", "procedure-done")
+    by_operator = text.replace("PING", "MSET foo 1").replace("duplicate-key", "procedure-done")
     for variant in (by_client, by_operator):
         assert check(slotlab, write_file(variant))["as_expected"], variant
     for variant in (by_client, by_operator):
         path = write_file(
-            variant.replace("check: {", "check: {always: [keys-kept], ").replace(
-                "expect: {", "expect: {keys-kept: holds, "
+            variant.replace("check: {", "check: {always: [no-key-loss], ").replace(
+                "expect: {", "expect: {no-key-loss: holds, "
             )
         )
         assert "untracked-keys" in check(slotlab, path)["assumptions"]
@@ -103,63 +103,62 @@ operator:
 
 def test_replica_that_is_added_during_the_run_receives_the_keys(slotlab, write_file):
     path = write_file("""title: t
-teaches: t
 cluster:
-  A: {slots: [12182, home], keys: {12182: [foo]}}
+  A: {slots: [12182, anchor], keys: {12182: [foo]}}
   B: {slots: []}
 operator:
-  fair: on
-  retries: any number
+  fair: true
+  retries: unlimited
   steps:
     - {step: 1, to: B, send: CLUSTER REPLICATE A}
     - {step: 2, to: A, send: "SET {foo}new 1"}
     - {step: 3, to: B, send: CLUSTER GETKEYSINSLOT 12182 9, until: contains new}
-check: {eventually always: [procedure-ends]}
-expect: {procedure-ends: holds}
+check: {eventually-always: [procedure-terminates]}
+expect: {procedure-terminates: holds}
 """)
     assert check(slotlab, path)["as_expected"]
 
 
 def write_election(write_file, check_section, name, elections=1):
     text = ELECTION.read_text().split("check:")[0]
-    text = text.replace("detection: on", f"detection: on, elections: {elections}")
+    text = text.replace("detection: true", f"detection: true, max-elections: {elections}")
     return write_file(
-        f"{text}network: {{silent: [A, A1]}}\ncheck: {{{check_section}}}\n"
+        f"{text}network: {{suppress-heartbeats: [A, A1]}}\ncheck: {{{check_section}}}\n"
         f"expect: {{{name}: holds}}\n"
     )
 
 
 def assert_inconclusive(slotlab, path, reason):
-    for command in ("check", "explain"):
-        result = slotlab.run(command, path)
+    for options in ([], ["--explain"]):
+        result = slotlab.run("check", path, *options)
         assert result.returncode == 3, result.stdout + result.stderr
         assert reason in result.stdout
 
 
-def test_expired_last_election_is_no_counterexample(slotlab, write_file):
+def test_expired_last_election_is_not_a_counterexample(slotlab, write_file):
     assert_inconclusive(slotlab, ELECTION, "more than 1 election")
     assert_inconclusive(slotlab, DATA / "plain-failover.yaml", "more than 1 election")
     assert_inconclusive(
         slotlab,
-        write_election(write_file, "eventually always: [owned]", "owned", 0),
+        write_election(write_file, "eventually-always: [slot-has-owner]", "slot-has-owner", 0),
         "more than 0 election",
     )
     assert_inconclusive(
         slotlab,
-        write_election(write_file, "leads to: [{crashed: owned}]", "crashed leads to owned"),
+        write_election(write_file, "leads-to: [{crashed: slot-has-owner}]", "crashed leads to slot-has-owner"),
         "more than 1 election",
     )
 
 
 def test_random_search_agrees(slotlab, write_file):
     result = slotlab.run(
-        "find", write_election(write_file, "eventually always: [owned]", "owned", 0), "--seeds", 30
+        "fuzz", write_election(write_file, "eventually-always: [slot-has-owner]", "slot-has-owner", 0), "--seeds", 30
     )
     assert result.returncode in (0, 3), result.stdout + result.stderr
 
 
 def test_violation_that_further_elections_do_not_fix_is_reported(slotlab, write_file):
-    path = write_election(write_file, "eventually always: [closed]", "closed", 0)
+    path = write_election(write_file, "eventually-always: [no-open-slots]", "no-open-slots", 0)
     path.write_text(path.read_text() + "views: {B: {importing: {7: C}}}\n")
     assert check(slotlab, path)["verdict"] == "violated"
     # valkey-io/valkey#2169: the voters reject every attempt.
@@ -170,23 +169,23 @@ def test_violation_that_further_elections_do_not_fix_is_reported(slotlab, write_
 def test_permitted_migrate_timeout_resolves_a_deadlock(slotlab, write_file):
     path = DATA / "mutual-migrate.yaml"
     assert "no MIGRATE timeout" in run_unwrapped(slotlab, "check", path)
-    path = write_file(path.read_text() + "servers: {slow targets: 2}\n")
+    path = write_file(path.read_text() + "servers: {max-migrate-timeouts: 2}\n")
     assert check(slotlab, path)["verdict"] == "holds"
 
 
-def test_message_lost_at_a_full_link_is_no_counterexample(slotlab, write_file):
+def test_message_lost_at_a_full_link_is_not_a_counterexample(slotlab, write_file):
     text = (
         TWO_MASTERS
         + """operator:
-  fair: on
+  fair: true
   steps:
     - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
     - {step: 2, to: B, send: CLUSTER SETSLOT 7 NODE B}
     - {step: 3, to: B, send: CLUSTER SETSLOT 8 IMPORTING A}
     - {step: 4, to: B, send: CLUSTER SETSLOT 8 NODE B}
-network: {silent: [A, B], messages in flight: CAPACITY}
-check: {eventually always: [agreed]}
-expect: {agreed: holds}
+network: {suppress-heartbeats: [A, B], max-messages-in-flight: CAPACITY}
+check: {eventually-always: [views-agree]}
+expect: {views-agree: holds}
 """
     )
     for capacity, verdict in (("1", "inconclusive"), ("8", "holds")):
@@ -202,7 +201,7 @@ def test_truncated_search_reports_no_spurious_run(slotlab):
 def test_unreached_steps_and_faults_are_reported(slotlab, write_file):
     text = (
         TWO_MASTERS
-        + OWNED
+        + CHECK_OWNER
         + """operator:
   steps:
     - {step: 1, to: B, send: CLUSTER SETSLOT 7 MIGRATING A}  # rejected: B is not the owner
@@ -210,17 +209,17 @@ def test_unreached_steps_and_faults_are_reported(slotlab, write_file):
 """
     )
     assert_inconclusive(slotlab, write_file(text), "no run completes step 1")
-    for fault in ("crash: A", "lose reply: operator"):
+    for fault in ("crash: A", "drop-reply: operator"):
         assert_inconclusive(
             slotlab,
-            write_file(f"{text}faults: [{{{fault}, after step: 1}}]\n"),
+            write_file(f"{text}faults: [{{{fault}, after-step: 1}}]\n"),
             "no run reaches the fault",
         )
 
 
 def test_directory_called_large_is_checked(slotlab, tmp_path, write_file):
     shutil.copy(RIGHT_WITH_FAULTS, tmp_path)
-    write_file(TWO_MASTERS + OWNED.replace("holds", "violated"), "large/own.yaml")
+    write_file(TWO_MASTERS + CHECK_OWNER.replace("holds", "violated"), "large/own.yaml")
     assert slotlab.run("check", tmp_path).returncode == 1
 
 
@@ -231,7 +230,7 @@ def test_omitted_builtin_scenario_is_named(slotlab, tmp_path):
 
 
 def test_interrupted_suite_reports_the_cases_that_it_did_not_run(slotlab, tmp_path, write_file):
-    small, report = write_file(TWO_MASTERS + OWNED), tmp_path / "report.xml"
+    small, report = write_file(TWO_MASTERS + CHECK_OWNER), tmp_path / "report.xml"
     with subprocess.Popen(
         [slotlab.path, "check", small, "textbook:two-phase-commit/11", small, "--junit", report],
         stdout=subprocess.PIPE,

@@ -24,7 +24,7 @@ from harness import (
 
 CHECK_KEYS = [
     "format",
-    "subject",
+    "target",
     "title",
     "dialect",
     "verdict",
@@ -39,13 +39,13 @@ CHECK_KEYS = [
     "rounds",
     "complete",
     "stopped_by",
-    "states_waiting",
+    "frontier_size",
     "states_left_estimate",
     "bounds_hit",
     "bounds",
-    "left_out",
+    "pruned_nodes",
     "settings",
-    "figures",
+    "statistics",
     "collision_probability",
     "trace",
     "seconds",
@@ -119,25 +119,25 @@ def test_scenario_suite(slotlab, tmp_path):
     shutil.copy(ROOT / WRONG_ORDER, directory)
     result = slotlab.run("check", directory)
     assert result.returncode == 0, result.stdout
-    assert "0 not" in result.stdout
+    assert "0 failed" in result.stdout
     shutil.copy(write_inverted(tmp_path, WRONG_ORDER), directory)
     result = slotlab.run("check", directory)
     assert result.returncode == 1
-    assert "NOT AS EXPECTED" in result.stdout
+    assert "FAIL" in result.stdout
     assert "CLUSTER SETSLOT" in result.stdout  # the counterexample is printed
     (directory / "broken.yaml").write_text("title: [\n", encoding="utf-8")
     result = slotlab.run("check", directory, "--json")
     assert result.returncode == 2
     totals = json.loads(result.stdout)["totals"]
     assert totals["bad_input"] == 1
-    assert totals["not_as_expected"] >= 1
+    assert totals["failed"] >= 1
 
 
 def test_json_keys_are_documented(slotlab):
     for target in (SMALL_MODEL, WRONG_ORDER):
         report = json.loads(slotlab.run("check", target, "--json").stdout)
         assert list(report) == CHECK_KEYS
-        assert report["format"] == "slotlab-check/2"
+        assert report["format"] == "slotlab-check/3"
         for item in report["properties"]:
             assert list(item) == PROPERTY_KEYS
     document = (ROOT / "docs/reference/json.md").read_text(encoding="utf-8")
@@ -158,9 +158,9 @@ def test_json_includes_counterexample(slotlab):
     report = json.loads(slotlab.run("check", WRONG_ORDER, "--json").stdout)
     assert report["verdict"] == "violated"
     assert report["as_expected"] is True
-    owned = next(p for p in report["properties"] if p["name"] == "owned")
-    assert owned["verdict"] == "violated"
-    assert len(owned["trace"]) == owned["depth"]
+    invariant = next(p for p in report["properties"] if p["name"] == "slot-has-owner")
+    assert invariant["verdict"] == "violated"
+    assert len(invariant["trace"]) == invariant["depth"]
     assert "CLUSTER SETSLOT" in report["trace"][-1]
 
 
@@ -169,29 +169,29 @@ def test_quiet_prints_the_verdicts_and_assumptions(slotlab):
     count = len(json.loads(slotlab.run("check", WRONG_ORDER, "--json").stdout)["properties"])
     verdicts, assumptions = result.stdout.split("\n\n")
     assert len(verdicts.splitlines()) == count
-    assert assumptions.startswith("assumes ")
+    assert assumptions.startswith("Assumes: ")
 
 
-def test_show_option_selects_the_trace(slotlab, tmp_path):
+def test_property_option_selects_the_trace(slotlab, tmp_path):
     for name, heading in [
-        ("crashed", "in which 'crashed' is reached"),
-        ("agreed", "in which 'agreed' is violated"),
+        ("crashed", "Shortest witness for crashed"),
+        ("views-agree", "Shortest counterexample for views-agree"),
     ]:
         path = tmp_path / f"{name}.trace"
-        result = slotlab.run("check", WRONG_ORDER, "--show", name, "--trace", path)
+        result = slotlab.run("check", WRONG_ORDER, "--property", name, "--trace", path)
         assert result.returncode == 0, result.stderr
         assert heading in result.stdout
         # The output includes the command that reproduces the trace.
-        assert f"--show {name} --trace" in slotlab.run("check", WRONG_ORDER, "--show", name).stdout
-        event = "B crashes" if name == "crashed" else "and so it stays"
+        slotlab.expect(0, f"--property {name} --trace", "check", WRONG_ORDER, "--property", name)
+        event = "B crashes" if name == "crashed" else "persists forever"
         assert event in slotlab.run("show", path).stdout
     # Witnesses are not printed by default, and a property that holds has no trace.
-    assert "in which 'crashed'" not in slotlab.run("check", WRONG_ORDER).stdout
+    assert "witness" not in slotlab.run("check", WRONG_ORDER).stdout
     result = slotlab.run(
-        "check", RIGHT_ORDER, "--show", "owned", "--trace", tmp_path / "none.trace"
+        "check", RIGHT_ORDER, "--property", "slot-has-owner", "--trace", tmp_path / "none.trace"
     )
     assert not (tmp_path / "none.trace").exists(), result.stdout
-    assert_rejected(slotlab.run("check", WRONG_ORDER, "--show", "onwed"), "--show", "'owned'")
+    slotlab.expect_error("mean 'views-agree'", "check", WRONG_ORDER, "--property", "views-agre")
 
 
 @pytest.mark.parametrize("target", (SMALL_MODEL, WRONG_ORDER, "textbook:migrate-core/3-wrong-1-1"))
@@ -220,14 +220,14 @@ def test_trace_is_written_atomically(slotlab, tmp_path):
     assert [p.name for p in tmp_path.iterdir()] == ["run.trace"]
     result = slotlab.run("check", RIGHT_ORDER, "--trace", tmp_path / "none.trace")
     assert result.returncode == 0
-    assert "no violating run" in result.stderr
+    assert "no counterexample" in result.stderr
     assert [p.name for p in tmp_path.iterdir()] == ["run.trace"]
 
 
 def test_trace_does_not_replace_special_files(slotlab, tmp_path):
     pipe = tmp_path / "pipe"
     os.mkfifo(pipe)
-    assert_rejected(slotlab.run("check", WRONG_ORDER, "--trace", pipe), "no regular file")
+    assert_rejected(slotlab.run("check", WRONG_ORDER, "--trace", pipe), "not a regular file")
     assert pipe.is_fifo()
     link = tmp_path / "link"
     link.symlink_to("target")
@@ -282,7 +282,7 @@ def test_progress_shows_on_a_terminal(slotlab):
     process.send_signal(signal.SIGINT)
     process.wait(timeout=60)
     os.close(master)
-    for token in (b"states", b"/s", b"depth", b"waiting"):
+    for token in (b"states", b"/s", b"depth", b"frontier"):
         assert token in output
 
 
@@ -333,8 +333,8 @@ def test_long_pipelines_and_transactions(slotlab, tmp_path):
     writes = ", ".join(f"SET k {i}" for i in range(200))
     for item in (f"[{writes}]", f"{{transaction: [{writes}]}}"):
         path.write_text(
-            "title: Long\nteaches: nothing\ndialect: redis-7.0\n"
-            "cluster:\n  A: {slots: [home]}\n"
+            "title: Long\ndialect: redis-7.0\n"
+            "cluster:\n  A: {slots: [anchor]}\n"
             f"clients:\n  sessions:\n    c: {{program: [{item}, GET k]}}\n"
             "check: {always: [linearizable]}\nexpect: {linearizable: holds}\n"
         )
@@ -345,7 +345,7 @@ def test_long_pipelines_and_transactions(slotlab, tmp_path):
 def test_junit_and_sarif_reports(slotlab, tmp_path):
     junit, sarif = tmp_path / "junit.xml", tmp_path / "report.sarif"
     bad = tmp_path / "bad.yaml"
-    bad.write_text("title: <&>\nteaches: 7\nbogus: 1\n")
+    bad.write_text("title: <&>\ndescription: 7\nbogus: 1\n")
     result = slotlab.run("check", RIGHT_ORDER, bad, "--junit", junit, "--sarif", sarif)
     assert result.returncode == 2
     suite = xml.parse(junit).getroot()[0]
@@ -356,16 +356,28 @@ def test_junit_and_sarif_reports(slotlab, tmp_path):
 
 @pytest.mark.no_sanitize
 def test_failure_reports_cause_and_source_line(slotlab, tmp_path):
-    path, sarif = tmp_path / "wish.yaml", tmp_path / "report.sarif"
-    text = (ROOT / WRONG_ORDER).read_text().replace("owned: violated", "owned: holds")
+    path, sarif = tmp_path / "failing.yaml", tmp_path / "report.sarif"
+    text = (ROOT / WRONG_ORDER).read_text().replace("slot-has-owner: violated", "slot-has-owner: holds")
     path.write_text(text)
     result = slotlab.run("check", path, "--sarif", sarif)
     assert result.returncode == 1
     assert (
-        "because     operator stops or B crashes for good after A gives slot 7 away"
+        "Cause:      operator aborts or B crashes permanently after A releases slot 7"
         in result.stdout
     )
     result = json.loads(sarif.read_text())["runs"][0]["results"][0]
-    assert "slot 7 has no owner, for good, because" in result["message"]["text"]
+    assert "slot 7 has no owner (permanent), because" in result["message"]["text"]
     line = result["locations"][0]["physicalLocation"]["region"]["startLine"]
     assert "step: 5" in text.splitlines()[line - 1]
+
+
+def test_failure_summary_names_the_unexpected_verdict(slotlab, tmp_path, write_file):
+    text = (ROOT / WRONG_ORDER).read_text().replace("crashed: reached", "crashed: unreachable")
+    slotlab.output("check", write_file(text), "--junit", tmp_path / "junit.xml", status=1)
+    failure = xml.parse(tmp_path / "junit.xml").find(".//failure")
+    assert failure.get("message") == "'crashed' reached; expected unreachable"
+
+
+def test_time_limit_below_one_second_is_reported(slotlab):
+    report = slotlab.json("check", LARGE_MODEL, "--max-time", "200ms", status=3)
+    assert report["bounds_hit"] == ["0.2 s"]

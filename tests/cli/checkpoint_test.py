@@ -53,7 +53,7 @@ def test_resumed_search_gives_the_same_result(slotlab, checkpoint, target, state
             checkpoint,
         )
         assert not json.loads(truncated)["complete"]
-        assert json.loads(truncated)["states_waiting"] > 0
+        assert json.loads(truncated)["frontier_size"] > 0
         resumed = check(slotlab, target, "--threads", 3 - threads, "--resume", checkpoint)
         assert mask_json(resumed) == complete
 
@@ -83,29 +83,35 @@ def test_survives_being_killed(slotlab, checkpoint, baseline):
     assert mask_json(check(slotlab, MODEL, "--resume", checkpoint)) == mask_json(baseline)
 
 
+def test_interval_requires_a_checkpoint_file(slotlab, checkpoint):
+    check(slotlab, ROUNDS, "--max-states", 700, "--checkpoint", checkpoint)
+    slotlab.output("check", ROUNDS, "--checkpoint-every", "1s", "--resume", checkpoint)
+    assert "requires --checkpoint" in check_rejected(slotlab, ROUNDS, "--checkpoint-every", "1s")
+
+
 def test_invalid_checkpoint_is_rejected(slotlab, tmp_path, checkpoint):
     check(slotlab, SMALL, "--max-states", 9000, "--checkpoint", checkpoint)
-    assert "but this search is of" in check_rejected(slotlab, ROUNDS, "--resume", checkpoint)
+    assert "but this search is for" in check_rejected(slotlab, ROUNDS, "--resume", checkpoint)
     assert "search full" in check_rejected(
         slotlab, SMALL, "--search", "exact", "--resume", checkpoint
     )
     complete = checkpoint.read_bytes()
     checkpoint.write_bytes(complete[: len(complete) // 2])
-    assert "damaged or cut short" in check_rejected(slotlab, SMALL, "--resume", checkpoint)
+    assert "corrupt or truncated" in check_rejected(slotlab, SMALL, "--resume", checkpoint)
     damaged = bytearray(complete)
     damaged[len(complete) // 3] ^= 1
     checkpoint.write_bytes(damaged)
-    assert "damaged or cut short" in check_rejected(slotlab, SMALL, "--resume", checkpoint)
+    assert "corrupt or truncated" in check_rejected(slotlab, SMALL, "--resume", checkpoint)
     checkpoint.write_text("no checkpoint at all\n")
     assert "not a checkpoint" in check_rejected(slotlab, SMALL, "--resume", checkpoint)
     checkpoint.unlink()
     assert "cannot read" in check_rejected(slotlab, SMALL, "--resume", checkpoint)
-    assert "--memory" in check_rejected(slotlab, SMALL, "--spill", tmp_path)
+    assert "--max-memory" in check_rejected(slotlab, SMALL, "--spill", tmp_path)
 
 
 def test_memory_limit(slotlab, checkpoint, baseline):
     budget = 60 << 20
-    truncated = json.loads(check(slotlab, MODEL, "--memory", "60M", "--checkpoint", checkpoint))
+    truncated = json.loads(check(slotlab, MODEL, "--max-memory", "60M", "--checkpoint", checkpoint))
     assert truncated["stopped_by"] == "memory"
     assert truncated["verdict"] == "violated"  # found before the limit was reached
     assert truncated["peak_memory_bytes"] <= budget
@@ -118,7 +124,7 @@ def test_memory_limit(slotlab, checkpoint, baseline):
 def test_spills_to_disk(slotlab, tmp_path, baseline):
     complete = json.loads(baseline)
     spilled = json.loads(
-        check(slotlab, MODEL, "--threads", 1, "--memory", "72M", "--spill", tmp_path)
+        check(slotlab, MODEL, "--threads", 1, "--max-memory", "72M", "--spill", tmp_path)
     )
     assert spilled["spilled_bytes"] > 0
     assert spilled["peak_memory_bytes"] <= 72 << 20

@@ -172,7 +172,7 @@ def test_dev_commands_and_presets_exist():
 
 def test_every_command_is_documented(slotlab):
     page = (ROOT / "docs/reference/cli.md").read_text(encoding="utf-8")
-    manual = (ROOT / "cli/man/slotlab.1").read_text(encoding="utf-8")
+    manual = (ROOT / "cli/man/slotlab.1.in").read_text(encoding="utf-8")
     for command in slotlab.list_commands():
         assert re.search(rf"(?m)^\| \[`{command} ?[^`]*`", page)
         assert re.search(rf"(?m)^\.SS {command}$", manual)

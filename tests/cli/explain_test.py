@@ -1,42 +1,46 @@
-"""Tests the explanation of violations."""
+"""Tests `slotlab check --explain`."""
 
 import re
 
 import pytest
 
-from harness import EQUAL_EPOCHS, RIGHT_ORDER, WRONG_ORDER
+from harness import EQUAL_EPOCHS, RIGHT_ORDER, ROOT, WRONG_ORDER, save_counterexample
 
 # The expected cause, by scenario.
 CAUSES = {
     "crashes/power-loss-forgets-importing": "B takes slot 7 (step 4) after B loses power",
     "findings/moves-both-ways": (
-        "B begins a MIGRATE to A after A begins a MIGRATE to B and before it hears from A"
+        "B begins a MIGRATE to A after A begins a MIGRATE to B and before it receives a message from A"
     ),
     "findings/reshard-after-fix": (
-        "D takes slot 12182 (step 4) before it has heard S's new config epoch 4"
+        "D takes slot 12182 (step 4) before it has learned S's new config epoch 4"
     ),
     "findings/two-reshards-at-once": (
-        "O takes slot 12182 (two's step second 4) before it has heard D's new config epoch 4"
+        "O takes slot 12182 (two's step second 4) before it has learned D's new config epoch 4"
     ),
-    "left-out/without-step-4": "A gives slot 7 away (step 5), and nothing that can follow mends it",
+    "left-out/without-step-4": "A releases slot 7 (step 5), and no recovery is possible",
     "manual/wrong-order": (
-        "operator stops or B crashes for good after A gives slot 7 away (step 5) "
+        "operator aborts or B crashes permanently after A releases slot 7 (step 5) "
         "and before B takes slot 7 (step 4)"
     ),
     "order/steps-4-and-5-swapped-but-finished": (
-        "A gives slot 7 away (step 5) before B takes slot 7 (step 4), in every run"
+        "A releases slot 7 (step 5) before B takes slot 7 (step 4), in every run"
     ),
 }
 
 
+def explain(slotlab, *args, status=0):
+    return slotlab.json("check", "--explain", *args, status=status)["explanation"]
+
+
 def test_critical_ordering_of_wrong_order(slotlab):
-    report = slotlab.json("explain", WRONG_ORDER)
-    assert report["question"] == "for good"
+    report = explain(slotlab, WRONG_ORDER)
+    assert report["violation_kind"] == "permanent"
     assert report["exact"]
     assert report["point_of_no_return"]["event"] == 5
     texts = sorted(item["text"] for item in report["deciding_orderings"])
     between = "after step 5 reaches A and before step 4 reaches B"
-    assert texts == [f"B crashes for good {between}", f"operator stops {between}"]
+    assert texts == [f"B crashes permanently {between}", f"operator aborts {between}"]
     assert [item["text"] for item in report["unavoidable_steps"]] == [
         "step 1 reaches B",
         "step 2 reaches A",
@@ -44,43 +48,90 @@ def test_critical_ordering_of_wrong_order(slotlab):
         "step 5 reaches A",
     ]
     assert report["nearest_safe_run"]["first_difference"] == 5
-    assert report["nearest_safe_run"]["does"]["text"] == "step 4 reaches B"
+    assert report["nearest_safe_run"]["alternative"]["text"] == "step 4 reaches B"
 
 
 @pytest.mark.parametrize("file, cause", CAUSES.items())
 def test_cause(slotlab, file, cause):
-    assert slotlab.json("explain", f"scenarios/{file}.yaml")["cause"] == cause
+    assert explain(slotlab, f"scenarios/{file}.yaml")["cause"] == cause
 
 
 def test_suggests_another_step_order(slotlab):
     assert re.search(
-        "^step 4 before step 5: then 'owned' holds in all [0-9,]+ states, "
-        "but for a crash of B for good between steps 4 and 5$",
-        slotlab.json("explain", WRONG_ORDER)["try"],
+        r"^run step 4 before step 5\. slot-has-owner then holds \([0-9,]+ states\), "
+        r"except in runs with the permanent crash of B between steps 4 and 5\.$",
+        explain(slotlab, WRONG_ORDER)["suggestion"],
     )
     # Reordering two steps does not help if the operator aborts between them.
-    stops = slotlab.json("explain", "scenarios/operator-stops/after-step-1.yaml")
-    assert stops["try"] is None
+    aborted = explain(slotlab, "scenarios/operator-stops/after-step-1.yaml")
+    assert aborted["suggestion"] is None
 
 
 def test_trace_is_extended_until_the_violation_is_permanent(slotlab, tmp_path):
     path = tmp_path / "shortest.trace"
     slotlab.output("check", WRONG_ORDER, "--trace", path)
-    report = slotlab.output("explain", path)
-    assert "added" in report
+    report = slotlab.output("check", "--explain", path)
+    assert "Extended:" in report
     assert "exactly when" in report
 
 
 def test_equal_epochs_name_the_winning_claim(slotlab):
-    report = slotlab.json("explain", EQUAL_EPOCHS)
+    report = explain(slotlab, EQUAL_EPOCHS, status=1)
     assert report["exact"]
     assert "A" in report["cause"]
 
 
 def test_no_violation_to_explain(slotlab):
-    report = slotlab.json("explain", RIGHT_ORDER)
+    report = explain(slotlab, RIGHT_ORDER)
     assert report["property"] is None
-    assert report["deciding_orderings"] is None
-    assert "nothing to explain" in slotlab.output("explain", RIGHT_ORDER)
-    slotlab.expect_error("--property", "explain", RIGHT_ORDER, "--property", "ownd")
-    slotlab.output("explain", WRONG_ORDER, "--max-states", "10", status=3)
+    assert report["status"] == "no-counterexample"
+    slotlab.expect(0, "Nothing to explain", "check", "--explain", RIGHT_ORDER)
+    args = ("check", "--explain", RIGHT_ORDER, "--property", "slot-has-owner")
+    slotlab.expect(0, "slot-has-owner is not violated", *args)
+
+
+def test_property_option(slotlab):
+    assert explain(slotlab, WRONG_ORDER, "--property", "views-agree")["property"] == "views-agree"
+    for name, message in (("ownd", "--property"), ("crashed", "cannot explain")):
+        slotlab.expect_error(message, "check", "--explain", WRONG_ORDER, "--property", name)
+
+
+def test_incomplete_search_has_no_explanation(slotlab):
+    args = (WRONG_ORDER, "--max-states", 10)
+    assert explain(slotlab, *args, status=3)["status"] == "inconclusive"
+    slotlab.expect(3, "No explanation was computed", "check", "--explain", *args)
+    output = slotlab.expect(3, "No explanation", "check", "--explain", WRONG_ORDER, "--max-depth", 2)
+    assert "--max-states" not in output
+
+
+def test_exit_status_is_that_of_the_check(slotlab, write_file):
+    text = (ROOT / WRONG_ORDER).read_text().replace("owner: violated", "owner: holds")
+    assert explain(slotlab, write_file(text), status=1)["status"] == "explained"
+
+
+def test_saved_trace_is_the_explained_run(slotlab, tmp_path):
+    path = save_counterexample(slotlab, tmp_path)
+    assert "B crashes" in explain(slotlab, path)["point_of_no_return"]["label"]
+    assert "operator aborts" in explain(slotlab, WRONG_ORDER)["point_of_no_return"]["label"]
+    slotlab.expect_error("--dialect", "check", "--explain", path, "--dialect", "redis-7.0")
+
+
+def test_bystanders_are_pruned(slotlab, write_file):
+    extra = "".join(f"  N{i}: {{epoch: {i}, slots: [anchor]}}\n" for i in range(4, 10))
+    text = (ROOT / WRONG_ORDER).read_text().replace("\noperator:", extra + "operator:")
+    report = slotlab.json("check", "--explain", write_file(text))
+    assert report["pruned_nodes"]
+    assert report["explanation"]["cause"] == CAUSES["manual/wrong-order"]
+
+
+def test_suite_explains_each_case(slotlab):
+    cases = slotlab.json("check", "--explain", RIGHT_ORDER, WRONG_ORDER)["cases"]
+    statuses = [case["check"]["explanation"]["status"] for case in cases]
+    assert statuses == ["no-counterexample", "explained"]
+
+
+def test_json_keys_are_documented(slotlab):
+    document = (ROOT / "docs/reference/json.md").read_text(encoding="utf-8")
+    report = explain(slotlab, WRONG_ORDER)
+    for key in [*report, *report["deciding_orderings"][0], *report["nearest_safe_run"]]:
+        assert f"`{key}`" in document

@@ -7,8 +7,8 @@ def test_lists_every_category(slotlab):
     text = slotlab.run("list").stdout
     for token in (
         "scenarios/manual/right-order.yaml",
-        "owned",
-        "lose reply",
+        "slot-has-owner",
+        "drop-reply",
         "redis-7.0",
         "textbook:two-phase-commit",
     ):
@@ -19,5 +19,5 @@ def test_version_rule_matrix(slotlab):
     matrix = json.loads(slotlab.run("list", "dialects", "--json").stdout)["dialects"]
     assert len(matrix) > 10
     for row in matrix:
-        assert "redis-7.0" in row["in"]
-        assert row["line"]
+        assert "redis-7.0" in row["dialects"]
+        assert row["description"]

@@ -24,7 +24,25 @@ def test_help_lists_exit_statuses(slotlab):
     assert result.returncode == 0
     for status in ("  0 ", "  1 ", "  2 ", "  3 ", "  70 "):
         assert status in result.stdout
-    assert re.search(r"^slotlab \d+\.\d+\.\d+\n$", slotlab.run("--version").stdout)
+
+
+def test_version_is_that_of_the_cmake_project(slotlab):
+    version = re.search(r"project\(slotlab VERSION (\S+)", (ROOT / "CMakeLists.txt").read_text())[1]
+    assert slotlab.output("--version") == f"slotlab {version}\n"
+
+
+def test_help_lists_the_commands(slotlab):
+    user, developer = slotlab.output("--help").split("For Slotlab developers:")
+    pattern = re.compile(r"^  ([a-z][a-z-]+)  ", re.MULTILINE)
+    expected = "check fuzz crash-points show step list test serve diagnose route"
+    assert pattern.findall(user) == expected.split()
+    assert pattern.findall(developer) == ["conform"]
+
+
+@pytest.mark.parametrize("command", ("explain", "find", "survey", "table", "play"))
+def test_removed_commands_are_errors(slotlab, command):
+    slotlab.expect_error(f"unknown command '{command}'", command, WRONG_ORDER)
+    slotlab.expect_error(f"unknown command '{command}'", command, "--help")
 
 
 def test_json_output_has_a_format_version(slotlab, tmp_path):
@@ -46,28 +64,28 @@ def test_json_output_has_a_format_version(slotlab, tmp_path):
     [
         (["chek", RIGHT_ORDER], "did you mean 'check'"),
         (["check"], "PATH"),
-        ([], "A subcommand is required"),
+        ([], "missing command"),
         (["check", RIGHT_ORDER, "--thread", "2"], "did you mean '--threads'"),
         (["check", RIGHT_ORDER, "--threads", "0"], "from 1 to 64"),
         (["check", RIGHT_ORDER, "--threads", "65"], "from 1 to 64"),
         (["check", RIGHT_ORDER, "--threads", "two"], "from 1 to 64"),
         (["check", RIGHT_ORDER, "--threads"], "--threads"),
-        (["check", RIGHT_ORDER, "--memory", "4X"], "4G"),
-        (["check", RIGHT_ORDER, "--memory", "99999999999999G"], "4G"),
-        (["check", RIGHT_ORDER, "--time", "-1"], "--time"),
+        (["check", RIGHT_ORDER, "--max-memory", "4X"], "4G"),
+        (["check", RIGHT_ORDER, "--max-memory", "99999999999999G"], "4G"),
+        (["check", RIGHT_ORDER, "--max-time", "-1"], "--max-time"),
         (["check", RIGHT_ORDER, "--max-states", "0"], "from 1"),
-        (["check", RIGHT_ORDER, "--max-depth", "x"], "whole number"),
+        (["check", RIGHT_ORDER, "--max-depth", "x"], "an integer"),
         (["check", RIGHT_ORDER, "--search", "ful"], "full}"),
-        (["explain", RIGHT_ORDER, "--search", "full"], "no option '--search'"),
+        (["check", RIGHT_ORDER, "--explain", "--search", "full"], "excludes --search"),
         (["check", RIGHT_ORDER, "--dialect", "redis-7"], "redis-7.0"),
-        (["explain", RIGHT_ORDER, WRONG_ORDER], "one argument too many"),
-        (["check", RIGHT_ORDER, WRONG_ORDER, "--trace", "a.trace"], "one scenario file"),
-        (["find", RIGHT_ORDER, "--driver", "pcd"], "{random,pct,both}"),
+        (["show", RIGHT_ORDER, WRONG_ORDER], "unexpected argument"),
+        (["check", RIGHT_ORDER, WRONG_ORDER, "--trace", "a.trace"], "a single scenario file"),
+        (["fuzz", RIGHT_ORDER, "--driver", "pcd"], "{random,pct,both}"),
         (["show", RIGHT_ORDER, "--seed", "18446744073709551616"], "--seed"),
         (["show", RIGHT_ORDER, "--steps", "3"], "--steps requires --seed"),
-        (["find", RIGHT_ORDER, "--max-states", "3"], "--max-states requires --goal"),
+        (["fuzz", RIGHT_ORDER, "--max-states", "3"], "--max-states requires --goal"),
         (["show", SMALL_MODEL], "textbook model"),
-        (["list", "faults", "dialects"], "too many"),
+        (["list", "faults", "dialects"], "unexpected argument"),
         (["check", "textbook:two-phase-comit/3"], "two-phase-commit"),
         (["check", "textbook:two-phase-commit/0"], "two-phase-commit"),
         (["check", "textbook:migrate-core/3-left-0-0"], "migrate-core"),
@@ -80,7 +98,7 @@ def test_invalid_arguments(slotlab, args, message):
 def test_invalid_input_files(slotlab, tmp_path):
     (tmp_path / "junk.yaml").write_bytes(bytes(range(256)) * 10)
     (tmp_path / "empty.yaml").write_text("", encoding="utf-8")
-    (tmp_path / "key.yaml").write_text("title: T\nteaches: U\nclutser: {}\n", encoding="utf-8")
+    (tmp_path / "key.yaml").write_text("title: T\ndescription: U\nclutser: {}\n", encoding="utf-8")
     for name, message in [
         ("missing.yaml", "missing.yaml"),
         ("junk.yaml", "junk.yaml"),
@@ -90,10 +108,10 @@ def test_invalid_input_files(slotlab, tmp_path):
         for command in ("check", "show"):
             assert_rejected(slotlab.run(command, tmp_path / name), message)
     assert_rejected(slotlab.run("show", tmp_path / "missing.trace"), "missing.trace")
-    assert_rejected(slotlab.run("explain", "scenarios/manual"), "a folder", "'slotlab check'")
+    assert_rejected(slotlab.run("show", "scenarios/manual"), "a directory", "'slotlab check'")
     assert slotlab.run("show", RIGHT_ORDER, "--trace", tmp_path / "a.trace").returncode == 0
     assert_rejected(
-        slotlab.run("check", tmp_path / "a.trace"), "a.trace: it is a saved run", "'slotlab show'"
+        slotlab.run("check", tmp_path / "a.trace"), "found a trace", "'slotlab show'"
     )
     assert_rejected(slotlab.run("check", tmp_path / "nowhere" / ".."), "nowhere")
     empty = tmp_path / "nothing"
@@ -105,9 +123,9 @@ def test_invalid_input_files(slotlab, tmp_path):
     "args, expected",
     [
         (("ch",), {"check"}),
-        (("check", "--max"), {"--max-depth", "--max-states"}),
+        (("check", "--max"), {"--max-depth", "--max-states", "--max-memory", "--max-time"}),
         (("check", "--dialect", "valkey-8"), {"valkey-8.0", "valkey-8.1"}),
-        (("explain", "--property", "own"), {"owned", "owner-changed"}),
+        (("check", "--property", "slot"), {"slot-has-owner"}),
         (("list", "f"), {"faults"}),
         (("check", "scen"), set()),
         (("nothing", ""), set()),
@@ -172,13 +190,13 @@ def test_output_cannot_overwrite_input_or_other_output(slotlab, tmp_path):
         ("check", user_path, "--trace", user_path),
         ("show", user_path, "-o", user_path),
         ("check", user_path, "--checkpoint", tmp_path / "." / "mine.yaml"),
-        ("find", user_path, "--trace", user_path),
+        ("fuzz", user_path, "--trace", user_path),
     ):
-        slotlab.expect_error("is what is read", *args)
+        slotlab.expect_error("is also an input", *args)
     assert user_path.read_bytes() == before
     both = tmp_path / "both"
     slotlab.expect_error(
-        "is written by --junit as well", "check", user_path, "--junit", both, "--sarif", both
+        "is also written by --junit", "check", user_path, "--junit", both, "--sarif", both
     )
     assert not both.exists()
 
@@ -195,12 +213,12 @@ def test_builtin_scenarios(slotlab, tmp_path):
     assert f"  {WRONG_ORDER} " in run_outside_tree("list", "scenarios")
     for name in (WRONG_ORDER, "manual/wrong-order", "manual/wrong-order.yaml"):
         assert "slot 7 has no owner" in run_outside_tree("check", name, "--quiet")
-    assert "4 cases as expected" in run_outside_tree("check", "scenarios/manual")
-    assert "there is no 'manual/none'" in run_outside_tree(
+    assert "4 cases passed" in run_outside_tree("check", "scenarios/manual")
+    assert "'manual/none' not found" in run_outside_tree(
         "check", "manual/none", "manual", status=2
     )
     assert "manual/none: cannot be read" in run_outside_tree("check", "manual/none", status=2)
-    run_outside_tree("show", "manual/wrong-order", "--as", "scenario", "-o", "mine.yaml")
+    run_outside_tree("show", "manual/wrong-order", "--format", "scenario", "-o", "mine.yaml")
     assert (tmp_path / "mine.yaml").read_text() == (ROOT / WRONG_ORDER).read_text()
     (tmp_path / "scenarios/manual").mkdir(parents=True)
     (tmp_path / WRONG_ORDER).write_text("title: mine\n")  # a file takes precedence
@@ -210,11 +228,11 @@ def test_builtin_scenarios(slotlab, tmp_path):
 @pytest.mark.parametrize(
     "args",
     (
-        ("table", RIGHT_ORDER, "--process", "operator"),
+        ("crash-points", RIGHT_ORDER, "--process", "operator"),
         ("show", RIGHT_ORDER),
-        ("table", RIGHT_ORDER, "--orders", "--keep", "1<2<3<4<5<6"),
-        ("find", RIGHT_ORDER, "--goal", "unowned"),
-        ("survey", "--situations", 1, "--runs", 1, "--seed", 2),
+        ("crash-points", RIGHT_ORDER, "--orders", "--keep", "1<2<3<4<5<6"),
+        ("fuzz", RIGHT_ORDER, "--goal", "unowned"),
+        ("fuzz", "--count", 1, "--runs", 1, "--seed", 2),
     ),
 )
 def test_assumptions_are_printed(slotlab, args):
@@ -231,7 +249,7 @@ def test_assumptions_are_printed(slotlab, args):
         ["serve", THREE_NODES],
         ["--help"],
         ["conform", TRANSCRIPT],
-        ["table", RIGHT_ORDER, "--process", "operator"],
+        ["crash-points", RIGHT_ORDER, "--process", "operator"],
     ),
 )
 def test_failed_writes(slotlab, args):

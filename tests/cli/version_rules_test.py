@@ -13,7 +13,7 @@ from harness import ROOT
 
 # Rules without such a case. The test fails if this list is too short or too long.
 NO_CASE = {
-    "best-replica-at-once",
+    "best-replica-skips-delay",
     "config-file-atomic",
     "crossslot-first",
     "demote-only-if-all-claimed",
@@ -25,8 +25,7 @@ NO_CASE = {
     "follow-grand-master",
     "gossip-adds-nodes",
     "grand-master-at-role-change",
-    "manual-failover-at-once",
-    "old-role-dropped",
+    "immediate-manual-failover",
     "promotion-always-updates",
     "replica-epoch-is-masters",
     "replicas-broadcast-fail",
@@ -34,9 +33,10 @@ NO_CASE = {
     "reports-need-slots",
     "setslot-takes-timeout",
     "slots-listed-in-order",
-    "slots-read-first",
+    "slots-parsed-first",
+    "stale-role-ignored",
     "todo-read-live",
-    "votes-spaced",
+    "votes-rate-limited",
 }
 TURN_ON_IN = ("redis-3.0", "redis-7.2")  # not all dialects, to limit the run time
 TRANSCRIPTS = ROOT / "tests/data/transcripts"
@@ -89,14 +89,14 @@ def test_each_rule_has_a_case_or_is_listed(slotlab, scenario_texts, transcripts)
     for row in run_json(slotlab, "list", "dialects")["dialects"]:
         flips = [
             (dialect, f"{dialect}{'-' if has else '+'}{row['rule']}")
-            for dialect, has in row["in"].items()
+            for dialect, has in row["dialects"].items()
         ]
         if not (
             any(scenario_fails(slotlab, scenario_texts, *flip) for flip in flips)
             or any(
                 transcript_fails(slotlab, transcripts, *flip)
                 for flip in flips
-                if row["in"][flip[0]] or flip[0] in TURN_ON_IN
+                if row["dialects"][flip[0]] or flip[0] in TURN_ON_IN
             )
         ):
             without_case.add(row["rule"])

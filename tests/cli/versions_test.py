@@ -15,21 +15,21 @@ FINDINGS = (
 # Redis 7.0 added the rule that a replica of a replica moves to the top master.
 CHAINED_REPLICA = """\
 title: A second replica receives the demoted master's heartbeat first
-teaches: Before Redis 7.0 it remains the replica of a replica.
+description: Before Redis 7.0 it remains the replica of a replica.
 dialect: [{}]
 cluster:
-  A: {{slots: [7, home]}}
-  A1: {{replica of: A}}
-  A2: {{replica of: A}}
-network: {{silent: [A1]}}
+  A: {{slots: [7, anchor]}}
+  A1: {{replica-of: A}}
+  A2: {{replica-of: A}}
+network: {{suppress-heartbeats: [A1]}}
 operator:
-  fair: on
+  fair: true
   steps:
     - {{step: f, to: A2, send: CLUSTER FAILOVER}}
-check: {{eventually always: [replicas-follow]}}
+check: {{eventually-always: [replicas-have-master]}}
 expect:
-  replicas-follow: holds
-  redis-6.2: {{replicas-follow: violated}}
+  replicas-have-master: holds
+  redis-6.2: {{replicas-have-master: violated}}
 """
 
 

@@ -123,6 +123,9 @@ std::pair<std::size_t, std::size_t> token_at(const std::string& text, std::size_
   return {begin, end - begin};
 }
 
+const std::vector<std::string> kBoundaryValues = {"0",          "1",   "254", "16383",
+                                                  "4294967295", "any", "[]"};
+
 std::string mutate_scenario(const std::vector<std::string>& texts) {
   std::string text = texts[random_index(texts.size())];
   const std::string& other = texts[random_index(texts.size())];
@@ -138,8 +141,7 @@ std::string mutate_scenario(const std::vector<std::string>& texts) {
         text.replace(begin, length, other, from, count);
         break;
       case 2:
-        text.replace(begin, length,
-                     format_alternatives({"0", "1", "254", "16383", "4294967295", "any", "[]"}));
+        text.replace(begin, length, kBoundaryValues[random_index(kBoundaryValues.size())]);
         break;
       case 3:
         text.erase(begin, length);
@@ -161,7 +163,7 @@ std::string mutate_scenario(const std::vector<std::string>& texts) {
 using Argv = std::vector<std::string>;
 const std::vector<Argv> kCommandLines = {{"check", "--max-depth", "5"},
                                          {"check", "--max-depth", "4", "--json"},
-                                         {"explain", "--max-depth", "5"},
+                                         {"check", "--explain", "--max-depth", "5"},
                                          {"find", "--seeds", "5", "--steps", "60"},
                                          {"show", "--seed", "3", "--steps", "60"},
                                          {"show", "--max-depth", "4", "--format", "html"},
@@ -183,7 +185,7 @@ bool run_mutated_scenario(const std::vector<std::string>& texts) {
   std::ofstream(file, std::ios::binary) << text;
   Argv args = kCommandLines[random_index(kCommandLines.size())];
   args.insert(args.begin() + 1, file);
-  if (args[0] != "step") args.insert(args.end(), {"--time", "3s"});
+  if (args[0] != "step") args.insert(args.end(), {"--max-time", "3s"});
 
   ::testing::internal::CaptureStdout();
   ::testing::internal::CaptureStderr();

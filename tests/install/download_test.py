@@ -59,14 +59,14 @@ def test_scenarios_are_built_in(tmp_path, download_dir):
     assert listed == sorted(
         path.relative_to(ROOT).as_posix() for path in (ROOT / "scenarios").rglob("*.yaml")
     )
-    assert "4 cases as expected, 0 not" in run_in_chroot(
+    assert "4 cases passed, 0 failed" in run_in_chroot(
         tmp_path, download_dir, "check", "scenarios/manual"
     )
-    assert "there is no 'manual/none'" in run_in_chroot(
+    assert "'manual/none' not found" in run_in_chroot(
         tmp_path, download_dir, "check", "manual/none", "manual", status=2
     )
     run_in_chroot(
-        tmp_path, download_dir, "show", "manual/wrong-order", "--as", "scenario", "-o", "mine.yaml"
+        tmp_path, download_dir, "show", "manual/wrong-order", "--format", "scenario", "-o", "mine.yaml"
     )
     assert (tmp_path / "mine.yaml").read_bytes() == (
         ROOT / "scenarios/manual/wrong-order.yaml"
@@ -93,7 +93,7 @@ def test_action_checks_a_directory(tmp_path):
         **os.environ,
         "GITHUB_ACTION_PATH": str(ROOT),
         "SCENARIOS": "mine",
-        "OPTIONS": "--time 60s --memory 4G",
+        "OPTIONS": "--max-time 60s --max-memory 4G",
     }
 
     def run(status):
@@ -110,11 +110,11 @@ def test_action_checks_a_directory(tmp_path):
             env=environment,
         )
 
-    assert "1 case as expected, 0 not" in run(0)
+    assert "1 case passed, 0 failed" in run(0)
     (user_path / "b.yaml").write_text(
-        wrong.replace("owned: violated", "owned: holds"), encoding="utf-8"
+        wrong.replace("slot-has-owner: violated", "slot-has-owner: holds"), encoding="utf-8"
     )
-    assert "1 case as expected, 1 not" in run(1)
+    assert "1 case passed, 1 failed" in run(1)
 
 
 def test_checksums_and_licenses(download_dir):

@@ -2,6 +2,7 @@
 
 import os
 import re
+import shutil
 import subprocess
 
 import pytest
@@ -14,11 +15,11 @@ def build_dir(pytestconfig):
     return pytestconfig.getoption("build_dir").resolve()
 
 
-def call(*args, **options):
+def call(*args, status=0, **options):
     result = subprocess.run(
         [str(w) for w in args], text=True, capture_output=True, check=False, timeout=1000, **options
     )
-    assert result.returncode == 0, f"{args}\n{result.stdout}\n{result.stderr}"
+    assert result.returncode == status, f"{args}\n{result.stdout}\n{result.stderr}"
     return result.stdout
 
 
@@ -48,11 +49,37 @@ def test_installed_program_and_completion(tmp_path, build_dir):
     found = call("bash", "-c", script.format(completion, "slotlab ch", 1), env=environment)
     assert "check" in found.split()
     found = call("bash", "-c", script.format(completion, "slotlab check --max", 2), env=environment)
-    assert set(found.split()) == {"--max-depth", "--max-states"}
+    assert set(found.split()) == {"--max-depth", "--max-states", "--max-memory", "--max-time"}
     found = call(
-        "bash", "-c", script.format(completion, "slotlab table --repair fix-", 3), env=environment
+        "bash", "-c", script.format(completion, "slotlab crash-points --repair fix-", 3), env=environment
     )
     assert set(found.split()) == {"fix-replace", "fix-unreachable"}
+
+
+def test_only_public_headers_are_installed(tmp_path, build_dir):
+    call("cmake", "--install", build_dir, "--prefix", tmp_path)
+    include = tmp_path / "include/slotlab"
+    assert {path.name for path in include.iterdir()} == {"slotlab.h", "sim"}
+    assert not (include / "sim/explain").exists()
+    assert not re.search(r"#include (?!<[a-z_]+>)", (include / "slotlab.h").read_text())
+    for header in include.rglob("*.h"):
+        for name in re.findall(r'#include "(.*?)"', header.read_text()):
+            assert (include / name).is_file(), header
+
+
+def test_api_page_shows_the_example():
+    page = (ROOT / "docs/reference/api.md").read_text(encoding="utf-8")
+    blocks = dict(re.findall(r"^```(\w+)\n(.*?)^```$", page, re.DOTALL | re.MULTILINE))
+    assert blocks["cpp"] == (ROOT / "tests/install/consumer/migration_test.cc").read_text()
+    assert blocks["cmake"] in (ROOT / "tests/install/consumer/CMakeLists.txt").read_text()
+
+
+def check_api_example(directory, executable):
+    """The example passes for a safe procedure, and prints a counterexample for an unsafe one."""
+    shutil.copy(ROOT / "scenarios/manual/right-order.yaml", directory / "migration.yaml")
+    assert "[  PASSED  ] 1 test" in call(executable, cwd=directory)
+    shutil.copy(ROOT / "scenarios/manual/wrong-order.yaml", directory / "migration.yaml")
+    assert "counterexample for slot-has-owner" in call(executable, cwd=directory, status=1)
 
 
 def test_consumer_finds_the_package(tmp_path, build_dir):
@@ -69,8 +96,7 @@ def test_consumer_finds_the_package(tmp_path, build_dir):
         f"-DCMAKE_PREFIX_PATH={tmp_path / 'usr'}",
     )
     call("cmake", "--build", tmp_path / "build")
-    text = call(tmp_path / "build/consumer", ROOT / "scenarios/manual/right-order.yaml")
-    assert text == "288 states, The manual's order\n"
+    check_api_example(tmp_path, tmp_path / "build/migration_test")
     page = (ROOT / "docs/howto/own-model.md").read_text(encoding="utf-8")
     shown = re.search(r"^```text\n(.*?)^```$", page, re.DOTALL | re.MULTILINE)[1]
     assert call(tmp_path / "build/lost_update") == shown

@@ -1,7 +1,7 @@
 # Mutation testing of models/node (docs/internals/mutation-testing.md). Built only on request.
 get_target_property(sources slotlab_node SOURCES)
-# beliefs.cc only formats state for display.
-list(REMOVE_ITEM sources beliefs.cc)
+# local_view.cc only formats state for display.
+list(REMOVE_ITEM sources local_view.cc)
 list(TRANSFORM sources PREPEND models/node/)
 set(mutated ${CMAKE_CURRENT_BINARY_DIR}/mutated)
 list(TRANSFORM sources PREPEND ${mutated}/ OUTPUT_VARIABLE mutated_sources)

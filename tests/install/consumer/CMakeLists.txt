@@ -1,10 +1,12 @@
-# A project that knows Slotlab only as an installed package.
+# A project that uses Slotlab as an installed package.
 cmake_minimum_required(VERSION 3.25)
 project(consumer LANGUAGES CXX)
-find_package(slotlab 0.1 REQUIRED)
-add_executable(consumer main.cc)
-target_link_libraries(consumer PRIVATE slotlab::scenario slotlab::textbook)
 
-# The model of docs/howto/own-model.md, which needs the engine alone.
+find_package(slotlab REQUIRED)
+find_package(GTest REQUIRED)
+add_executable(migration_test migration_test.cc)
+target_link_libraries(migration_test PRIVATE slotlab::slotlab GTest::gtest_main)
+
+# The model of docs/howto/own-model.md needs only the engine.
 add_executable(lost_update lost_update.cc)
 target_link_libraries(lost_update PRIVATE slotlab::sim)

@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-namespace slotlab::cli {
+namespace slotlab {
 namespace {
 
 TEST(Quantities, InsertsThousandsSeparators) {
@@ -24,4 +24,4 @@ TEST(Quantities, FormatsCountsSizesAndDurations) {
 }
 
 }  // namespace
-}  // namespace slotlab::cli
+}  // namespace slotlab

@@ -5,7 +5,7 @@
 
 #include "models/textbook/migrate_core.h"
 
-namespace slotlab::cli {
+namespace slotlab {
 namespace {
 
 // Returns the shortest counterexample for `property`.
@@ -45,4 +45,4 @@ TEST(EvaluateRun, RequiresCycleForLivenessViolation) {
 }
 
 }  // namespace
-}  // namespace slotlab::cli
+}  // namespace slotlab

@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-namespace slotlab::cli {
+namespace slotlab {
 namespace {
 
 using Facts = std::vector<sim::Fact>;
@@ -124,4 +124,4 @@ TEST(FormatTimeline, PrintsErrorRepliesAndNotes) {
 }
 
 }  // namespace
-}  // namespace slotlab::cli
+}  // namespace slotlab

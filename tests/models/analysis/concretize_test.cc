@@ -10,7 +10,7 @@
 #include "models/textbook/textbook.h"
 #include "sim/explain/shrink.h"
 
-namespace slotlab::cli {
+namespace slotlab {
 namespace {
 
 class ConcretizeTextbook : public testing::TestWithParam<std::string> {};
@@ -61,4 +61,4 @@ TEST(Concretize, ClosesCycleWhileMessagesQueueAtBlockedNode) {
 }
 
 }  // namespace
-}  // namespace slotlab::cli
+}  // namespace slotlab

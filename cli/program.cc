@@ -120,7 +120,7 @@ ExitStatus run_program(const std::vector<std::string>& args) {
     return report_bad_input(error.what());
   } catch (const sim::BudgetExceeded& exceeded) {
     write_err(fmt::format("slotlab: stopped before any result was available (reason: {})\n",
-                          exceeded.reason));
+                          sim::to_text(exceeded.reason)));
     return ExitStatus::inconclusive;
   } catch (const std::bad_alloc&) {
     write_err("slotlab: out of memory; set --max-memory to stop earlier with partial results\n");

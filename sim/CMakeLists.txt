@@ -15,7 +15,6 @@ slotlab_library(slotlab_sim
     behaviour/concretize.cc
     behaviour/inert.cc
     behaviour/journal.cc
-    behaviour/observation.cc
     behaviour/step_budgets.cc
     behaviour/successor_builder.cc
     behaviour/system_space.cc
@@ -44,6 +43,8 @@ slotlab_library(slotlab_sim
     liveness/fair_components.cc
     liveness/liveness.cc
     liveness/state_graph.cc
+    os/memory.cc
+    os/stopwatch.cc
     property/property.cc
     random/random.cc
     search/budget.cc
@@ -57,7 +58,6 @@ slotlab_library(slotlab_sim
     search/search_chunk.cc
     search/search_limits.cc
     search/spill_file.cc
-    os/stopwatch.cc
     search/thread_group.cc
     search/visited_set.cc
     search/worker_pool.cc

@@ -11,6 +11,7 @@
 #include "sim/base/assert.h"
 #include "sim/liveness/liveness.h"
 #include "sim/liveness/state_graph.h"
+#include "sim/os/memory.h"
 #include "sim/search/run_path.h"
 #include "sim/search/search.h"
 #include "sim/search/thread_group.h"
@@ -37,12 +38,12 @@ void require_in_range(const ExploreOptions& options) {
 }
 
 // Returns a phrase that completes "the search stopped ...".
-std::string describe_search_stop(const std::string& stopped_by) {
-  if (stopped_by == "memory") return "at its memory budget";
-  if (stopped_by == "time") return "at its time budget";
-  if (stopped_by == "depth") return "at its depth bound";
-  if (stopped_by == "states") return "at its state limit";
-  if (stopped_by == "interrupt") return "when it was interrupted";
+std::string describe_search_stop(StopCause stopped_by) {
+  if (stopped_by == StopCause::memory) return "at its memory budget";
+  if (stopped_by == StopCause::time) return "at its time budget";
+  if (stopped_by == StopCause::depth) return "at its depth bound";
+  if (stopped_by == StopCause::states) return "at its state limit";
+  if (stopped_by == StopCause::interrupt) return "when it was interrupted";
   return "early because all safety and reachability properties were decided";
 }
 
@@ -145,11 +146,12 @@ class Exploration {
     searches_.clear();
     // Liveness is checked on rank 0 only.
     if (options_.communicator == nullptr || options_.communicator->rank() == 0) check_liveness();
+    withdraw_approximate_verdicts();
     result_.bounds = space_.bounds();
     if (options_.communicator != nullptr) share_result(*options_.communicator);
     result_.seconds = stopwatch_.seconds();
     result_.cpu_seconds = stopwatch_.cpu_seconds();
-    result_.peak_memory_bytes = peak_memory_bytes();
+    result_.peak_memory_bytes = os::peak_memory_bytes();
     return std::move(result_);
   }
 
@@ -219,10 +221,7 @@ class Exploration {
         run_round(options_.threads, round, serial[0].get());
       }
       result_.rounds = round;
-      if (!search().refuted() &&
-          (!search().complete() || space_.confirm(search().states(), true))) {
-        break;
-      }
+      if (!search().complete() || space_.validate_reductions()) break;
       saved_search_.reset();
     }
     result_.complete = search().complete();
@@ -269,7 +268,7 @@ class Exploration {
     } else {
       property.explanation = fmt::format("{} in the explored states; the search stopped {}",
                                          always ? "not violated" : "not reached",
-                                         describe_search_stop(result_.stopped_by));
+                                         describe_search_stop(*result_.stopped_by));
     }
   }
 
@@ -303,7 +302,7 @@ class Exploration {
     if (options_.skip_liveness) {
       reason = "liveness was not checked in this search";
     } else if (!result_.complete) {
-      reason = "the search stopped " + describe_search_stop(result_.stopped_by) +
+      reason = "the search stopped " + describe_search_stop(*result_.stopped_by) +
                ", and this property needs the complete state graph";
     } else {
       reason =
@@ -317,6 +316,22 @@ class Exploration {
       } else {
         property.explanation = reason;
       }
+    }
+  }
+
+  // An approximate predicate may wrongly be true, so only an invariant violation remains valid.
+  void withdraw_approximate_verdicts() {
+    for (std::size_t p = 0; p < result_.properties.size(); ++p) {
+      PropertyResult& property = result_.properties[p];
+      if (property.verdict == Verdict::inconclusive) continue;
+      if (property.modality == Modality::always && property.verdict == Verdict::violated) continue;
+      std::string reason = space_.describe_approximation(p);
+      if (reason.empty()) continue;
+      property.verdict = Verdict::inconclusive;
+      property.explanation = std::move(reason);
+      property.states = 0;
+      property.depth.reset();
+      property.run.reset();
     }
   }
 
@@ -376,7 +391,7 @@ class Exploration {
 
   Space& space_;
   const ExploreOptions& options_;
-  const Stopwatch stopwatch_;
+  const os::Stopwatch stopwatch_;
   Checkpointer checkpoints_;
   // The checkpoint to resume from. After the search it is set only if it holds the complete search,
   // and is positioned at the end of the search data.

@@ -35,11 +35,10 @@ struct PropertyResult {
 
 struct ExploreResult {
   bool complete = false;  // all reachable states within the model's bounds were explored
-  // "memory", "time", "depth", "states", "interrupt" or "decided". Empty if the search is complete.
-  std::string stopped_by;
-  std::uint64_t states = 0;       // distinct
-  std::uint64_t transitions = 0;  // enabled actions, summed over all expanded states
-  std::uint32_t depth = 0;        // steps to the farthest state
+  std::optional<StopCause> stopped_by;  // set exactly if the search is incomplete
+  std::uint64_t states = 0;             // distinct
+  std::uint64_t transitions = 0;        // enabled actions, summed over all expanded states
+  std::uint32_t depth = 0;              // steps to the farthest state
   std::uint32_t rounds = 1;
   double seconds = 0;
   double cpu_seconds = 0;

@@ -55,7 +55,7 @@ ReportParts make_report_parts(const CheckOptions& options, const CheckTarget& ta
   const std::string command = make_check_command(options);
   const sim::ExploreResult& search = result.search;
   const std::string higher_limit = fmt::format(" --max-states {}", 10 * search.states);
-  if (search.stopped_by == "states" && target.system) {
+  if (search.stopped_by == sim::StopCause::states && target.system) {
     parts.retry_command = command + (options.explain ? " --explain" : "") + higher_limit;
   }
   const auto reported = find_reported_property(result);

@@ -76,7 +76,7 @@ void search_exhaustively(const CheckTarget& target, const FindOptions& options,
 void shrink_and_record(const CheckTarget& target, const sim::Run& run, std::size_t property,
                        const sim::Budget& budget, ProgressLine& progress_line, FindResult& result) {
   result.shrunk = shrink_counterexample(target, run, property, budget, progress_line);
-  result.shrink_stopped = !result.shrunk->is_minimal && budget.exhausted() != nullptr;
+  result.shrink_stopped = !result.shrunk->is_minimal && budget.exhausted().has_value();
   record_run(target, result.shrunk->run, property, result);
 }
 
@@ -125,7 +125,8 @@ std::string format_seed_statistics(const CheckTarget& target, const SeedSearchRe
 // Explains why no run was found.
 std::string format_not_found(const FindResult& result) {
   const std::string stop_reason =
-      result.search ? result.search->stopped_by : result.seed_search->stopped_by;
+      result.search ? sim::to_text(result.search->stopped_by.value_or(sim::StopCause::decided))
+                    : result.seed_search->stopped_by;
   const std::string stop_description =
       stop_reason == "interrupt" ? "Ctrl-C" : "the limit on " + stop_reason;
   if (result.seed_search) {

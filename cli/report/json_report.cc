@@ -69,7 +69,7 @@ Json check_result_to_json(const CheckTarget& target, const CheckResult& result) 
   json["levels"] = search.states > 0 ? search.depth + 1 : 0;
   json["rounds"] = search.rounds;
   json["complete"] = search.complete;
-  json["stopped_by"] = search.stopped_by.empty() ? Json() : Json(search.stopped_by);
+  json["stopped_by"] = search.stopped_by ? Json(sim::to_text(*search.stopped_by)) : Json();
   json["frontier_size"] = search.frontier_size;
   json["states_left_estimate"] =
       search.estimated_states_left ? Json(*search.estimated_states_left) : Json();

@@ -400,15 +400,14 @@ ExitStatus report_step_orders(const CrashPointsOptions& options) {
     const Interrupt interrupt;
     ProgressLine progress_line(true);
     sim::WorkerPool pool(options.search.threads);
-    for (std::size_t first = 0;
-         first < orders.size() && options.search.budget.exhausted() == nullptr;
+    for (std::size_t first = 0; first < orders.size() && !options.search.budget.exhausted();
          first += kOrderBatchSize) {
       std::vector<OrderResult> batch(std::min(kOrderBatchSize, orders.size() - first));
       pool.run(batch.size(), [&](std::size_t i) {
         batch[i] = check_order(procedure, orders[first + i], options);
       });
       // If the budget is exhausted, keep only the orders whose search completed.
-      const bool within_budget = options.search.budget.exhausted() == nullptr;
+      const bool within_budget = !options.search.budget.exhausted();
       std::copy_if(batch.begin(), batch.end(), std::back_inserter(results),
                    [&](const OrderResult& result) { return within_budget || result.complete; });
       progress_line.show_text(

@@ -341,7 +341,7 @@ std::string Clients::replace_addresses(std::string_view text) const {
 std::string Clients::describe_message(const sim::Message& message) const {
   const auto* reply_message = dynamic_cast<const protocol::ReplyMessage*>(&message);
   return reply_message == nullptr ? Actor::describe_message(message)
-                                  : replace_addresses(protocol::text(reply_message->reply));
+                                  : replace_addresses(protocol::to_text(reply_message->reply));
 }
 
 std::vector<sim::Fact> Clients::local_view() const {

@@ -28,8 +28,9 @@ bool Register::complete(OpId id, const RegisterValue& observed) {
   SIM_ASSERT(pending != pending_.end());
   const std::size_t max_mappings = std::max<std::size_t>(1, kMaxMappings / mappings_.size());
   std::set<ReadMapping> remaining;
-  for (const ReadMapping& each : mappings_)
-    each.complete(id, pending->second, observed, max_mappings, remaining);
+  for (const ReadMapping& each : mappings_) {
+    if (!each.complete(id, pending->second, observed, max_mappings, remaining)) exact_ = false;
+  }
   invalid_read_ = remaining.empty() && pending->second.kind == OpKind::read;
   return retire(id, std::move(remaining));
 }

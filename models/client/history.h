@@ -5,7 +5,7 @@
 // The checker tracks every consistent mapping from replies to writes. If no value is written twice
 // and nothing is deleted, the mapping is unique and the check takes polynomial time. The general
 // problem is hard, so beyond kMaxMappings further replies are left unmapped. The checker may then
-// miss a violation, but it never reports a false one.
+// miss a violation, but it never reports a false one; see Register::is_exact().
 #pragma once
 
 #include <cstddef>
@@ -42,9 +42,11 @@ class Register {
   bool has_invalid_read() const { return invalid_read_; }
   // True if the history is not linearizable.
   bool is_violated() const { return mappings_.empty(); }
+  // False once a reply was left unmapped, after which a violation may go undetected.
+  bool is_exact() const { return exact_; }
   bool operator==(const Register&) const = default;
   auto members() const {
-    return std::tie(mappings_, pending_, invalid_read_, values_at_violation_);
+    return std::tie(mappings_, pending_, invalid_read_, exact_, values_at_violation_);
   }
   // The possible values at the time of the violation.
   const std::set<RegisterValue>& values_at_violation() const { return values_at_violation_; }
@@ -55,6 +57,7 @@ class Register {
   std::set<ReadMapping> mappings_;
   std::map<OpId, Op> pending_;
   bool invalid_read_ = false;
+  bool exact_ = true;
   std::set<RegisterValue> values_at_violation_;
 };
 

@@ -18,19 +18,19 @@ void ReadMapping::begin(OpId id, const Op& op) {
   clusters_.insert(std::upper_bound(clusters_.begin(), clusters_.end(), created), created);
 }
 
-void ReadMapping::complete(OpId id, const Op& op, const RegisterValue& observed,
+bool ReadMapping::complete(OpId id, const Op& op, const RegisterValue& observed,
                            std::size_t max_mappings, std::set<ReadMapping>& out) const {
   const bool removed = op.kind == OpKind::remove && observed;
   if (effective_.contains(id)) {
     // A remove whose effect was observed must report that the key existed.
     if (op.kind == OpKind::write || removed) out.insert(retire(*this, id));
-    return;
+    return true;
   }
   const std::vector<Join> candidates = find_joins(id, op, observed);
   const auto is_free = [&](const Join& each) { return is_unconstrained(each); };
   if (std::any_of(candidates.begin(), candidates.end(), is_free)) {
     out.insert(retire(*this, id));  // This mapping subsumes the other candidates.
-    return;
+    return true;
   }
   if (candidates.size() <= max_mappings) {
     for (const Join& each : candidates) {
@@ -38,7 +38,7 @@ void ReadMapping::complete(OpId id, const Op& op, const RegisterValue& observed,
       next.join(each);
       out.insert(retire(std::move(next), id));
     }
-    return;
+    return true;
   }
   ReadMapping next = *this;
   if (removed) {  // The deleted value is unknown, but the key is now absent.
@@ -46,6 +46,7 @@ void ReadMapping::complete(OpId id, const Op& op, const RegisterValue& observed,
     next.update_precedence(next.clusters_.back(), removes_.at(id));
   }
   out.insert(retire(std::move(next), id));
+  return false;
 }
 
 // Returns every cluster assignment that could explain the reply.

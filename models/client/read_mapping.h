@@ -60,8 +60,8 @@ class ReadMapping {
   void begin(OpId id, const Op& op);
   // Adds one mapping to `out` for each way to explain the reply, and none if it is inconsistent. If
   // there are more than `max_mappings` ways, the reply is left unmapped, which over-approximates
-  // the valid histories.
-  void complete(OpId id, const Op& op, const RegisterValue& observed, std::size_t max_mappings,
+  // the valid histories, and the result is false.
+  bool complete(OpId id, const Op& op, const RegisterValue& observed, std::size_t max_mappings,
                 std::set<ReadMapping>& out) const;
   // Adds the mapping without the operation to `out`, unless its effect has been observed.
   void reject(OpId id, std::set<ReadMapping>& out) const;

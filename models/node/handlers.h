@@ -51,12 +51,12 @@ MessageHandler make_message_handler() {
           .text =
               [](const NodeSettings& settings, const sim::Message& base) {
                 const M& message = static_cast<const M&>(base);
-                if constexpr (requires { text(message, settings.directory, settings.slots); }) {
-                  return text(message, settings.directory, settings.slots);
-                } else if constexpr (requires { text(message, settings.directory); }) {
-                  return text(message, settings.directory);
+                if constexpr (requires { to_text(message, settings.directory, settings.slots); }) {
+                  return to_text(message, settings.directory, settings.slots);
+                } else if constexpr (requires { to_text(message, settings.directory); }) {
+                  return to_text(message, settings.directory);
                 } else {
-                  return text(message);
+                  return to_text(message);
                 }
               }};
 }

@@ -391,7 +391,7 @@ std::string Operator::describe_message(const sim::Message& message) const {
   const auto* response = dynamic_cast<const ReplyMessage*>(&message);
   return response == nullptr
              ? Actor::describe_message(message)
-             : config_->binding.replace_ids_with_names(protocol::text(response->reply));
+             : config_->binding.replace_ids_with_names(protocol::to_text(response->reply));
 }
 
 std::string Operator::format_error() const {

@@ -162,6 +162,14 @@ std::string explain_linearizable(const ActorRoles& roles, const sim::SystemView&
   return linearizable(roles, view) ? "" : find_clients(roles, view)->state().first_violation;
 }
 
+std::string describe_approximate_history(const sim::Actor& actor) {
+  const auto* clients = dynamic_cast<const client::Clients*>(&actor);
+  const auto is_exact = [](const auto& each) { return each.second.is_exact(); };
+  if (clients == nullptr || std::ranges::all_of(clients->state().registers, is_exact)) return {};
+  return "a key's history is too ambiguous to check exactly; write distinct values or use fewer "
+         "concurrent deletes";
+}
+
 bool bounded_redirects(const ActorRoles& roles, const sim::SystemView& view) {
   return explain_bounded_redirects(roles, view).empty();
 }

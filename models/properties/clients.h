@@ -13,6 +13,8 @@ bool no_lost_writes(const ActorRoles& roles, const sim::SystemView& view);
 std::string explain_no_lost_writes(const ActorRoles& roles, const sim::SystemView& view);
 bool linearizable(const ActorRoles& roles, const sim::SystemView& view);
 std::string explain_linearizable(const ActorRoles& roles, const sim::SystemView& view);
+// Returns "" unless `actor` holds a client history that is too ambiguous to check exactly.
+std::string describe_approximate_history(const sim::Actor& actor);
 bool bounded_redirects(const ActorRoles& roles, const sim::SystemView& view);
 std::string explain_bounded_redirects(const ActorRoles& roles, const sim::SystemView& view);
 bool clients_terminate(const ActorRoles& roles, const sim::SystemView& view);

@@ -22,11 +22,11 @@ using sim::Modality;
 std::vector<PropertyInfo> make_registry() {
   return {
       {"slot-has-owner", "Every slot is claimed by a node that is live or can restart.",
-       Modality::always, slot_has_owner, explain_slot_has_owner, ObservedState::claims},
+       Modality::always, slot_has_owner, explain_slot_has_owner},
       {"one-owner", "No two live masters claim the same slot with the same config epoch.",
-       Modality::always, one_owner, explain_one_owner, ObservedState::claims},
+       Modality::always, one_owner, explain_one_owner},
       {"unique-epochs", "No two live masters have the same config epoch.",
-       Modality::eventually_always, unique_epochs, explain_unique_epochs, ObservedState::claims},
+       Modality::eventually_always, unique_epochs, explain_unique_epochs},
       {"views-agree", "All live nodes agree on the owner of each slot, and that owner claims it.",
        Modality::eventually_always, views_agree, explain_views_agree},
       {"no-open-slots", "No slot is in migrating or importing state.", Modality::eventually_always,
@@ -51,90 +51,51 @@ std::vector<PropertyInfo> make_registry() {
       {"no-lost-writes",
        "No acknowledged write is lost, no read returns an invalid value, and no deleted key "
        "reappears. Data stored only on permanently down nodes is exempt.",
-       Modality::always, no_lost_writes, explain_no_lost_writes},
+       Modality::always, no_lost_writes, explain_no_lost_writes, describe_approximate_history},
       {"linearizable", "The client history of each key is linearizable.", Modality::always,
-       linearizable, explain_linearizable},
+       linearizable, explain_linearizable, describe_approximate_history},
       {"bounded-redirects", "No client command exceeds the scenario's redirection limits.",
        Modality::always, bounded_redirects, explain_bounded_redirects},
       {"clients-terminate", "Every client has finished its program.", Modality::eventually_always,
        clients_terminate, explain_clients_terminate},
       {"procedure-terminates",
        "Every operator's procedure has terminated: done, aborted or refused.",
-       Modality::eventually_always, procedure_terminates, explain_procedure_terminates,
-       ObservedState::operators},
+       Modality::eventually_always, procedure_terminates, explain_procedure_terminates},
       {"procedure-done", "Every operator has finished every step.", Modality::sometimes,
-       procedure_done, no_explanation, ObservedState::done},
+       procedure_done, no_explanation},
       {"operator-aborted", "An operator has aborted with steps remaining.", Modality::sometimes,
-       operator_aborted, no_explanation, ObservedState::aborted},
+       operator_aborted, no_explanation},
       {"command-refused", "An operator has ended with an error from a node.", Modality::sometimes,
-       command_refused, no_explanation, ObservedState::refused},
+       command_refused, no_explanation},
       {"client-error", "A client command has failed without a result.", Modality::sometimes,
        client_error, no_explanation},
       {"duplicate-key", "Two masters that are live or can restart store the same key.",
        Modality::sometimes, duplicate_key, no_explanation},
-      {"crashed", "A node is down.", Modality::sometimes, crashed, no_explanation,
-       ObservedState::statuses},
-      {"paused", "A node is paused.", Modality::sometimes, paused, no_explanation,
-       ObservedState::statuses},
+      {"crashed", "A node is down.", Modality::sometimes, crashed, no_explanation},
+      {"paused", "A node is paused.", Modality::sometimes, paused, no_explanation},
       {"partitioned", "A network partition is active.", Modality::sometimes, partitioned,
-       no_explanation, ObservedState::partitions},
+       no_explanation},
       {"owner-changed", "A live node claims a slot that it did not own initially.",
-       Modality::sometimes, owner_changed, no_explanation, ObservedState::claims},
+       Modality::sometimes, owner_changed, no_explanation},
       {"unowned", "Some slot is not claimed by any node that is live or can restart.",
-       Modality::sometimes, unowned, no_explanation, ObservedState::claims},
+       Modality::sometimes, unowned, no_explanation},
       {"failover-impossible", "The negation of failover-possible.", Modality::sometimes,
        failover_impossible, no_explanation},
       {"conflicting-claims", "Two live masters claim the same slot, with any config epochs.",
-       Modality::sometimes, conflicting_claims, no_explanation, ObservedState::claims},
+       Modality::sometimes, conflicting_claims, no_explanation},
       {"epoch-collision", "Two live masters have the same config epoch.", Modality::sometimes,
-       epoch_collision, no_explanation, ObservedState::claims},
+       epoch_collision, no_explanation},
       {"marked-failed", "A live node has marked another node FAIL.", Modality::sometimes,
        marked_failed, no_explanation},
       {"promoted", "A node has replaced another master and serves its anchor slot.",
-       Modality::sometimes, promoted, no_explanation, ObservedState::claims},
+       Modality::sometimes, promoted, no_explanation},
       {"promoted-and-unowned", "A node has replaced a master, and some slot has no owner.",
-       Modality::sometimes, promoted_and_unowned, no_explanation, ObservedState::claims},
+       Modality::sometimes, promoted_and_unowned, no_explanation},
       {"demoted", "A node that initially owned slots is now a replica.", Modality::sometimes,
-       demoted, no_explanation, ObservedState::claims},
+       demoted, no_explanation},
       {"writes-paused", "A node has paused writes for an atomic slot migration.",
        Modality::sometimes, writes_paused, no_explanation},
   };
-}
-
-// Encodes the part of the actor's state that `observed` selects.
-void encode_observed_state(ObservedState observed, const sim::Actor& actor, sim::Encoder& out) {
-  const auto* node = dynamic_cast<const node::Node*>(&actor);
-  const auto* op = dynamic_cast<const oper::Operator*>(&actor);
-  switch (observed) {
-    case ObservedState::all_state:
-      actor.encode(out);
-      break;
-    case ObservedState::claims:
-      if (node == nullptr) break;
-      for (const node::DurableState* config : {&node->state().config, &node->state().written}) {
-        if (!config->nodes.contains(config->me)) continue;  // no configuration is persisted
-        for (std::size_t slot = 0; slot < config->owner.size(); ++slot) {
-          sim::encode(out, claims(*config, static_cast<protocol::SlotClass>(slot)));
-        }
-        sim::encode(out, std::pair(is_master(*config), own_epoch(*config)));
-      }
-      break;
-    case ObservedState::operators:
-      if (op != nullptr) actor.encode(out);
-      break;
-    case ObservedState::done:
-      if (op != nullptr) sim::encode(out, op->is_done());
-      break;
-    case ObservedState::aborted:
-      if (op != nullptr) sim::encode(out, op->is_aborted());
-      break;
-    case ObservedState::refused:
-      if (op != nullptr) sim::encode(out, op->is_refused());
-      break;
-    case ObservedState::statuses:
-    case ObservedState::partitions:
-      break;
-  }
 }
 
 }  // namespace
@@ -164,12 +125,7 @@ sim::Property make_property(std::string_view name, sim::Modality modality, Actor
   property.explain = [roles, explain = entry->explain](const sim::SystemView& view) {
     return explain(*roles, view);
   };
-  property.observes_partitions =
-      entry->observed == ObservedState::partitions || entry->observed == ObservedState::all_state;
-  property.observe = [sees = entry->observed](sim::ActorId, const sim::Actor& actor,
-                                              sim::Encoder& out) {
-    encode_observed_state(sees, actor, out);
-  };
+  property.describe_approximation = entry->describe_approximation;
   return property;
 }
 
@@ -179,8 +135,9 @@ sim::Property make_leads_to(std::string_view from, std::string_view to, ActorRol
   sim::Property property = make_property(from, Modality::always, roles);
   property.name = std::string(from) + " leads to " + std::string(to);
   property.modality = Modality::leads_to;
-  property.observe = nullptr;
-  property.observes_partitions = true;
+  if (then->describe_approximation != nullptr) {
+    property.describe_approximation = then->describe_approximation;
+  }
   property.then = [roles, holds = then->holds](const sim::SystemView& view) {
     return holds(*roles, view);
   };

@@ -34,26 +34,13 @@ using ActorRolesPtr = std::shared_ptr<const ActorRoles>;
 using PredicateFn = bool (*)(const ActorRoles&, const sim::SystemView&);
 using ExplainFn = std::string (*)(const ActorRoles&, const sim::SystemView&);
 
-// The state that a predicate reads, in addition to actor statuses. These declarations are verified
-// by tests/models/properties/observed_state_test.cc.
-enum class ObservedState : std::uint8_t {
-  all_state,
-  claims,      // each node's claimed slots, role and config epoch, in memory and on disk
-  operators,   // all operator state
-  done,        // whether operators have finished
-  aborted,     // whether operators have aborted
-  refused,     // whether operators have ended with an error
-  statuses,    // actor statuses only
-  partitions,  // network partitions
-};
-
 struct PropertyInfo {
   std::string_view name;         // as in scenario files
   std::string_view description;  // shown by `slotlab list`
   sim::Modality modality;        // the typical modality; a scenario may choose another
   PredicateFn holds;
   ExplainFn explain;  // describes the violation in a state where `holds` is false
-  ObservedState observed = ObservedState::all_state;
+  std::string (*describe_approximation)(const sim::Actor&) = nullptr;  // see sim::Property
 };
 
 // Returns all properties in display order: correctness properties, then reachability goals.

@@ -38,7 +38,7 @@ Reply Reply::array(std::vector<Reply> items) {
   return reply;
 }
 
-std::string text(const Reply& reply) {
+std::string to_text(const Reply& reply) {
   switch (reply.type) {
     case Reply::Type::status:
       return "+" + reply.text;
@@ -56,19 +56,19 @@ std::string text(const Reply& reply) {
   std::string out = "[";
   for (const Reply& item : reply.items) {
     if (out.size() > 1) out += ", ";
-    out += text(item);
+    out += to_text(item);
   }
   return out + "]";
 }
 
-std::string text(const ReplyMessage& message) { return text(message.reply); }
+std::string to_text(const ReplyMessage& message) { return to_text(message.reply); }
 
-std::string text(const ConnectionClosed& closed) {
+std::string to_text(const ConnectionClosed& closed) {
   return fmt::format("connection {} is closed", closed.connection);
 }
 
-std::string text(const Disconnected&) { return {}; }
+std::string to_text(const Disconnected&) { return {}; }
 
-std::string text(const Command& command) { return join_with_spaces(command.args); }
+std::string to_text(const Command& command) { return join_with_spaces(command.args); }
 
 }  // namespace slotlab::protocol

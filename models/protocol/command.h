@@ -76,11 +76,11 @@ struct ConnectionClosed final : sim::Message {
 };
 
 // Formats a reply on one line, such as "-MOVED 7 127.0.0.1:7001", "+OK" or "(integer) 3".
-std::string text(const Reply& reply);
-std::string text(const ReplyMessage& message);
+std::string to_text(const Reply& reply);
+std::string to_text(const ReplyMessage& message);
 // Joins the arguments with spaces.
-std::string text(const Command& command);
-std::string text(const ConnectionClosed& closed);
-std::string text(const Disconnected&);  // empty: the receiver supplies the description
+std::string to_text(const Command& command);
+std::string to_text(const ConnectionClosed& closed);
+std::string to_text(const Disconnected&);  // empty: the receiver supplies the description
 
 }  // namespace slotlab::protocol

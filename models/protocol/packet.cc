@@ -61,7 +61,7 @@ std::string_view packet_name(PacketType type) {
   return "?";
 }
 
-std::string text(const Packet& packet, const Directory& directory, const SlotClasses& classes) {
+std::string to_text(const Packet& packet, const Directory& directory, const SlotClasses& classes) {
   std::string out;
   out.reserve(120);
   (out += packet_name(packet.header.type)) += ' ';

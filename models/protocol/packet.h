@@ -96,7 +96,7 @@ struct Packet final : sim::Message {
 };
 
 // Formats a packet on one line with node names: "PING currentEpoch 4 configEpoch 3 slots {7}".
-std::string text(const Packet& packet, const Directory& directory, const SlotClasses& classes);
+std::string to_text(const Packet& packet, const Directory& directory, const SlotClasses& classes);
 // Examples: "PING", "AUTH_REQUEST", "HEARTBEAT".
 std::string_view packet_name(PacketType type);
 

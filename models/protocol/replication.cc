@@ -22,24 +22,24 @@ std::string format_replicated_command(const ReplicatedCommand& command) {
 
 }  // namespace
 
-std::string text(const SyncRequest& request, const Directory& directory) {
+std::string to_text(const SyncRequest& request, const Directory& directory) {
   return fmt::format("{} requests a full sync", directory[request.replica].name);
 }
 
-std::string text(const SyncData& data, const Directory& directory) {
+std::string to_text(const SyncData& data, const Directory& directory) {
   return fmt::format("full sync from {} at offset {}", directory[data.master].name, data.offset);
 }
 
-std::string text(const ReplicatedCommand& command, const Directory&) {
+std::string to_text(const ReplicatedCommand& command, const Directory&) {
   std::string out = "replicated " + format_replicated_command(command);
   return append_number(out += " (offset ", command.offset) += ')';
 }
 
-std::string text(const ReplicationAck& ack, const Directory& directory) {
+std::string to_text(const ReplicationAck& ack, const Directory& directory) {
   return fmt::format("{} acknowledges offset {}", directory[ack.replica].name, ack.offset);
 }
 
-std::string text(const ReplicaDetach& detached, const Directory& directory) {
+std::string to_text(const ReplicaDetach& detached, const Directory& directory) {
   return fmt::format("{} stops replicating", directory[detached.replica].name);
 }
 

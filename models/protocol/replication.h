@@ -67,10 +67,10 @@ struct ReplicaDetach final : sim::Message {
 };
 
 // Each overload formats a message on one line.
-std::string text(const SyncRequest& request, const Directory& directory);
-std::string text(const SyncData& data, const Directory& directory);
-std::string text(const ReplicatedCommand& command, const Directory& directory);
-std::string text(const ReplicationAck& ack, const Directory& directory);
-std::string text(const ReplicaDetach& detached, const Directory& directory);
+std::string to_text(const SyncRequest& request, const Directory& directory);
+std::string to_text(const SyncData& data, const Directory& directory);
+std::string to_text(const ReplicatedCommand& command, const Directory& directory);
+std::string to_text(const ReplicationAck& ack, const Directory& directory);
+std::string to_text(const ReplicaDetach& detached, const Directory& directory);
 
 }  // namespace slotlab::protocol

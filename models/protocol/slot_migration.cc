@@ -38,7 +38,7 @@ std::string format_job_id(const JobId& job) {
   return fmt::format("{:036x}{:02x}{:02x}", 0, index(job.initiator), job.number);
 }
 
-std::string text(const JobMessage& message, const Directory&, const SlotClasses& slots) {
+std::string to_text(const JobMessage& message, const Directory&, const SlotClasses& slots) {
   std::string out(describe_job_message(message.kind));
   if (!message.slots.empty()) out += " " + format_slots(slots, message.slots);
   if (message.kind == JobMessage::Kind::reject) out += " " + message.text;
@@ -49,7 +49,7 @@ std::string text(const JobMessage& message, const Directory&, const SlotClasses&
   return out;
 }
 
-std::string text(const ReplicatedJob& job, const Directory&, const SlotClasses& slots) {
+std::string to_text(const ReplicatedJob& job, const Directory&, const SlotClasses& slots) {
   return fmt::format("migration status of slots {} (offset {})", format_slots(slots, job.slots),
                      job.offset);
 }

@@ -70,7 +70,8 @@ struct ReplicatedJob final : sim::Message {
   void encode(sim::Encoder& out) const override { sim::encode(out, members()); }
 };
 
-std::string text(const JobMessage& message, const Directory& directory, const SlotClasses& slots);
-std::string text(const ReplicatedJob& job, const Directory& directory, const SlotClasses& slots);
+std::string to_text(const JobMessage& message, const Directory& directory,
+                    const SlotClasses& slots);
+std::string to_text(const ReplicatedJob& job, const Directory& directory, const SlotClasses& slots);
 
 }  // namespace slotlab::protocol

@@ -112,10 +112,10 @@ std::string did_you_mean(std::string_view input, const std::vector<std::string>&
 }
 
 std::string quote_input(std::string_view text) {
-  constexpr std::size_t kMaxQuotedBytes = 40;  // bytes
+  constexpr std::size_t kMaxQuotedBytes = 40;
   std::string out = "'";
   std::size_t end = std::min(text.size(), kMaxQuotedBytes);
-  while (end < text.size() && is_utf8_continuation(text[end])) --end;
+  while (end > 0 && end < text.size() && is_utf8_continuation(text[end])) --end;
   for (char c : text.substr(0, end)) {
     out.push_back(is_control(c) ? '.' : c);
   }

@@ -1,5 +1,5 @@
-// Enumerates the actions enabled in one global state, in canonical order. A Builder
-// (SuccessorBuilder) computes the successor for each action.
+// Enumerates the actions enabled in one global state, in canonical order. SuccessorBuilder
+// computes the successor for each action.
 #pragma once
 
 #include <mutex>
@@ -10,7 +10,6 @@
 
 namespace slotlab::sim {
 
-template <class Builder>
 class Expansion {
  public:
   // `done` is the number of successors appended by earlier attempts that ended in a cache miss.
@@ -39,10 +38,10 @@ class Expansion {
 
   // Appends the successor produced by `build`, unless an earlier attempt appended it.
   template <class Build>
-  bool add(Action action, std::uint16_t fairness, const Build& build, bool is_recovery = false) {
+  bool add(Action action, std::uint16_t fairness, const Build& build) {
     if (++enumerated_ <= done_) return true;
     builder_.lookups = 0;
-    if (!build() || !builder_.finish(action, fairness, is_recovery)) {
+    if (!build() || !builder_.finish(action, fairness)) {
       builder_.discard();
       return defer_miss();
     }
@@ -61,11 +60,9 @@ class Expansion {
         if (tables_.is_blocked_on_link(receiver, state_[tables_.state_component(receiver)], link))
           continue;
       }
-      for (std::uint32_t item = 0; item < builder_.deliverable(link); ++item) {
-        if (!add(make_delivery(link, item), static_cast<std::uint16_t>(link),
-                 [&] { return builder_.deliver(link, item); })) {
-          return false;
-        }
+      if (!add(Action::make(ActionKind::deliver, link), static_cast<std::uint16_t>(link),
+               [&] { return builder_.deliver(link); })) {
+        return false;
       }
     }
     return true;
@@ -116,9 +113,7 @@ class Expansion {
       return defer_miss();
     }
     for (const EnabledFault& item : tables_.fault_sets[found->second]) {
-      const bool is_recovery = item.action.kind() == ActionKind::recovery;
-      if (!add(
-              item.action, item.fairness, [&] { return builder_.fault(item); }, is_recovery)) {
+      if (!add(item.action, item.fairness, [&] { return builder_.fault(item); })) {
         return false;
       }
     }
@@ -128,7 +123,7 @@ class Expansion {
   const SystemTables& tables_;
   std::span<const std::uint32_t> state_;
   Successors& out_;
-  Builder builder_;
+  SuccessorBuilder builder_;
   std::size_t done_;
   std::size_t enumerated_ = 0;  // successors enumerated in this attempt
   bool complete_ = true;        // no miss was deferred
@@ -136,9 +131,8 @@ class Expansion {
 
 // Implements Space::expand(). Expands under the shared lock; on a cache miss, computes the entry
 // under the exclusive lock and resumes.
-template <class Builder>
-void expand_with(SystemTables& tables, std::span<const std::uint32_t> state,
-                 const Fingerprint& fingerprint, Successors& out) {
+inline void expand_state(SystemTables& tables, std::span<const std::uint32_t> state,
+                         const Fingerprint& fingerprint, Successors& out) {
   const std::size_t entries = out.entries.size();
   const std::size_t changes = out.changes.size();
   const std::uint64_t lookups = out.lookups;
@@ -146,17 +140,17 @@ void expand_with(SystemTables& tables, std::span<const std::uint32_t> state,
     CacheMiss miss;
     {
       const std::shared_lock lock(tables.mutex);
-      Expansion<Builder> expansion(tables, state, fingerprint, out, done);
+      Expansion expansion(tables, state, fingerprint, out, done);
       if (expansion.run()) return;
       miss = expansion.miss();
       done = expansion.done();
     }
-    const char* const exceeded = out.budget == nullptr ? nullptr : out.budget->exhausted();
-    if (exceeded != nullptr || out.missing != nullptr) {
+    const auto exceeded = out.budget == nullptr ? std::nullopt : out.budget->exhausted();
+    if (exceeded || out.missing != nullptr) {
       out.entries.resize(entries);
       out.changes.resize(changes);
       out.lookups = lookups;
-      if (exceeded != nullptr) throw BudgetExceeded{exceeded};
+      if (exceeded) throw BudgetExceeded{*exceeded};
       return;
     }
     const std::lock_guard lock(tables.mutex);

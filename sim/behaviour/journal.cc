@@ -34,7 +34,7 @@ class JournalReader {
   bool read(T* to, std::size_t count) {
     if (rest_.size() / sizeof(T) < count) return false;
     if (count == 0) return true;  // `to` may be null
-    if (count != 0) std::memcpy(to, rest_.data(), count * sizeof(T));
+    std::memcpy(to, rest_.data(), count * sizeof(T));
     rest_.remove_prefix(count * sizeof(T));
     return true;
   }
@@ -71,11 +71,8 @@ void SystemTables::record_in_journal(const CacheMiss& miss, std::span<const std:
 std::string SystemTables::encode_miss(const CacheMiss& miss,
                                       std::span<const std::uint32_t> state) const {
   const std::uint32_t record[] = {static_cast<std::uint32_t>(miss.kind),
-                                  static_cast<std::uint32_t>(miss.actor),
-                                  miss.a,
-                                  miss.b,
-                                  miss.link,
-                                  miss.c};
+                                  static_cast<std::uint32_t>(miss.actor), miss.a, miss.b,
+                                  miss.link};
   std::string out;
   append_journal_bytes(out, record, std::size(record));
   if (miss.kind == CacheMiss::Kind::faults) append_journal_bytes(out, state.data(), state.size());
@@ -84,14 +81,14 @@ std::string SystemTables::encode_miss(const CacheMiss& miss,
 
 void SystemTables::compute_encoded_miss(std::string_view encoded) {
   JournalReader in(encoded);
-  std::uint32_t record[6];
+  std::uint32_t record[5];
   std::vector<std::uint32_t> state(width);
   const bool valid = in.read(record, std::size(record)) &&
                      (in.remaining() == 0 || in.read(state.data(), state.size())) &&
                      in.remaining() == 0;
   SIM_ASSERT(valid, "received a malformed cache miss from another rank");
   compute({static_cast<CacheMiss::Kind>(record[0]), static_cast<ActorId>(record[1]), record[2],
-           record[3], record[4], record[5]},
+           record[3], record[4]},
           state);
 }
 
@@ -185,13 +182,13 @@ bool SystemTables::can_compute(const CacheMiss& miss, std::span<const std::uint3
   };
   // A step input must also be enabled in state `from`.
   const auto has_input = [&](ActorId actor, Id from, Id id) {
-    return id < cache->input_count(actor) &&
-           (cache->input(actor, id).kind != Input::Kind::step ||
-            std::ranges::count(cache->state(actor, from).step_inputs, id) != 0);
+    return id < cache.input_count(actor) &&
+           (cache.input(actor, id).kind != Input::Kind::step ||
+            std::ranges::count(cache.state(actor, from).step_inputs, id) != 0);
   };
   const auto is_delivery_on = [&](LinkId link, Id id) {
-    if (id >= cache->input_count(receivers[link])) return false;
-    const Input& input = cache->input(receivers[link], id);
+    if (id >= cache.input_count(receivers[link])) return false;
+    const Input& input = cache.input(receivers[link], id);
     return input.kind == Input::Kind::delivery && input.source == link;
   };
   const auto has_channel_state = [&] {

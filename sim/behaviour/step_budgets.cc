@@ -27,7 +27,7 @@ std::optional<std::size_t> find_blocking_budget(const SystemTables& tables,
   for (std::size_t i = 0; i < tables.actors.size(); ++i) {
     const ActorId actor{static_cast<std::uint8_t>(i)};
     const Id local = state[tables.state_component(actor)];
-    for (EnabledStep step : tables.cache->state(actor, local).steps) {
+    for (EnabledStep step : tables.cache.state(actor, local).steps) {
       if (!step.fair || step.budget >= environment.steps_used.size() ||
           tables.system.permits_step(environment, actor, step)) {
         continue;
@@ -53,8 +53,8 @@ World refill_budgets(const SystemTables& tables, std::span<const std::uint32_t> 
   for (LinkId link = 0; link < links.size(); ++link) {
     for (const Id item :
          tables.links[link].channel_states[state[tables.link_component(link)]].items) {
-      const Id message = tables.cache->input(tables.receivers[link], item).message;
-      links[link].push_back(tables.cache->message(message));
+      const Id message = tables.cache.input(tables.receivers[link], item).message;
+      links[link].push_back(tables.cache.message(message));
     }
   }
   return {std::make_shared<const System>(std::move(spec)), std::move(environment),

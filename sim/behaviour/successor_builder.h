@@ -21,8 +21,7 @@ class SuccessorBuilder {
 
   // deliver(), step() and fault() start a successor, and finish() completes it. All four return
   // false on a cache miss.
-  std::uint32_t deliverable(LinkId) const { return 1; }  // only the head of a FIFO link
-  bool deliver(LinkId link, std::uint32_t /*item*/ = 0) {
+  bool deliver(LinkId link) {
     start();
     const std::size_t from = tables_.link_component(link);
     const ChannelState& channel = tables_.links[link].channel_states[state_[from]];
@@ -59,7 +58,7 @@ class SuccessorBuilder {
   // Returns true if the step's link, if any, can take a message. Otherwise flags the bound as hit.
   bool has_capacity(const EnabledAction& item) const;
   // Drops messages that have become inert and appends the successor.
-  bool finish(Action action, std::uint16_t fairness, bool /*is_recovery*/ = false) {
+  bool finish(Action action, std::uint16_t fairness) {
     if (tables_.options.drop_inert && !drop_inert()) return false;
     emit(action, fairness);
     return true;
@@ -84,7 +83,7 @@ class SuccessorBuilder {
     return apply(caller, call.failure_input, loss);
   }
 
- protected:
+ private:
   void start() {
     first_ = out_.changes.size();
     fingerprint_ = from_;

@@ -10,17 +10,14 @@ namespace slotlab::sim {
 
 SystemSpace::SystemSpace(std::shared_ptr<const System> system, std::vector<Property> properties,
                          SystemSpaceOptions options)
-    : SystemSpace(std::make_unique<SystemTables>(
-          std::make_shared<TransitionCache>(std::move(system)), std::move(properties), options)) {}
-
-SystemSpace::SystemSpace(std::unique_ptr<SystemTables> tables) : tables_(std::move(tables)) {}
+    : tables_(std::make_unique<SystemTables>(std::move(system), std::move(properties), options)) {}
 
 SystemSpace::~SystemSpace() = default;
 
 std::size_t SystemSpace::width() const { return tables_->width; }
 
 std::vector<std::vector<std::uint32_t>> SystemSpace::initial() const {
-  return {intern_state(World(tables_->cache->system_ptr()))};
+  return {intern_state(World(tables_->cache.system_ptr()))};
 }
 
 const System& SystemSpace::system() const { return tables_->system; }
@@ -43,7 +40,7 @@ bool SystemSpace::was_injected(std::size_t rule) const {
 std::uint32_t SystemSpace::max_phase(ActorId actor) const {
   std::uint32_t phase = 0;
   for (const EnabledActions& action_set : tables_->actors[index(actor)].action_sets) {
-    phase = std::max(phase, tables_->cache->state(actor, action_set.state).phase);
+    phase = std::max(phase, tables_->cache.state(actor, action_set.state).phase);
   }
   return phase;
 }
@@ -55,13 +52,13 @@ std::vector<std::uint32_t> SystemSpace::intern_state(const World& world) const {
   state.push_back(tables.intern(world.environment()));
   for (std::size_t a = 0; a < tables.actors.size(); ++a) {
     const ActorId id{static_cast<std::uint8_t>(a)};
-    state.push_back(tables.register_state(id, tables.cache->intern(id, world.actor(id).clone())));
+    state.push_back(tables.register_state(id, tables.cache.intern(id, world.actor(id).clone())));
   }
   for (LinkId link = 0; link < tables.links.size(); ++link) {
     std::vector<Id> items;
     for (const MessagePtr& message : world.link(link)) {
-      const Input input{Input::Kind::delivery, link, tables.cache->intern(message)};
-      items.push_back(tables.cache->intern(tables.receivers[link], input));
+      const Input input{Input::Kind::delivery, link, tables.cache.intern(message)};
+      items.push_back(tables.cache.intern(tables.receivers[link], input));
     }
     state.push_back(tables.intern(link, items));
   }
@@ -79,7 +76,7 @@ Fingerprint SystemSpace::fingerprint(std::span<const std::uint32_t> state) const
 
 void SystemSpace::expand(std::span<const std::uint32_t> state, const Fingerprint& fingerprint,
                          Successors& out) const {
-  expand_with<SuccessorBuilder>(*tables_, state, fingerprint, out);
+  expand_state(*tables_, state, fingerprint, out);
 }
 
 PropertyBits SystemSpace::check(std::span<const std::uint32_t> state) const {
@@ -114,12 +111,11 @@ EventLabel SystemSpace::describe(std::span<const std::uint32_t> state, Action ac
   const StateView view = tables.view(state);
   switch (action.kind()) {
     case ActionKind::deliver: {
-      const LinkId link = delivered_link(action);
+      const LinkId link = action.a();
       const ChannelState& channel =
           tables.links[link].channel_states[state[tables.link_component(link)]];
       const ActorId to = tables.receivers[link];
-      const Message& message =
-          tables.cache->input_message(to, channel.items[delivered_item(action)]);
+      const Message& message = tables.cache.input_message(to, channel.head);
       return tables.system.describe_delivery(link, view.actor(to).describe_message(message));
     }
     case ActionKind::step:
@@ -149,10 +145,22 @@ std::vector<Bound> SystemSpace::bounds() const {
 
 std::vector<std::string> SystemSpace::fairness_classes() const { return tables_->class_names; }
 
-// Drops are validated only at the end of a round, so the result does not depend on when this is
-// called.
-bool SystemSpace::confirm(std::uint64_t, bool complete) {
-  if (!complete || tables_->validate_drops()) return true;
+// The action sets list the local states that were reached. They are the same on all ranks and are
+// restored from a checkpoint.
+std::string SystemSpace::describe_approximation(std::size_t property) const {
+  const auto& describe_actor = tables_->properties[property].describe_approximation;
+  for (std::size_t a = 0; describe_actor && a < tables_->actors.size(); ++a) {
+    const ActorId id{static_cast<std::uint8_t>(a)};
+    for (const EnabledActions& action_set : tables_->actors[a].action_sets) {
+      std::string reason = describe_actor(*tables_->cache.state(id, action_set.state).actor);
+      if (!reason.empty()) return reason;
+    }
+  }
+  return {};
+}
+
+bool SystemSpace::validate_reductions() {
+  if (tables_->inert.validate_drops()) return true;
   tables_->compute({.kind = CacheMiss::Kind::begin_round}, {});
   return false;
 }
@@ -163,7 +171,7 @@ std::vector<Space::Statistic> SystemSpace::statistics() const {
   for (const ActorTable& table : tables.actors) states += table.states;
   for (const LinkTable& table : tables.links) channel_states += table.channel_states.size();
   return {{"local states", states},
-          {"messages", tables.cache->message_count()},
+          {"messages", tables.cache.message_count()},
           {"channel states", channel_states},
           {"environments", tables.environments.size()},
           {"local transitions computed", tables.computed}};
@@ -172,7 +180,7 @@ std::vector<Space::Statistic> SystemSpace::statistics() const {
 std::uint64_t SystemSpace::memory_bytes() const {
   const SystemTables& tables = *tables_;
   const std::shared_lock lock(tables.mutex);
-  std::uint64_t sum = tables.cache->memory_bytes() + 20 * tables.checks.size();
+  std::uint64_t sum = tables.cache.memory_bytes() + 20 * tables.checks.size();
   for (const ActorTable& table : tables.actors) {
     for (const auto& transitions : table.dense)
       sum += sizeof(CompactTransition) * transitions.capacity() + 64;

@@ -42,7 +42,8 @@ class SystemSpace : public Space {
   bool has_step_budgets() const override;
   std::string find_blocking_bound(std::span<const std::uint32_t> state,
                                   std::size_t property) const override;
-  bool confirm(std::uint64_t states, bool complete) override;
+  std::string describe_approximation(std::size_t property) const override;
+  bool validate_reductions() override;
   std::vector<Statistic> statistics() const override;
   std::uint64_t memory_bytes() const override;
   std::string save() const override;
@@ -60,8 +61,7 @@ class SystemSpace : public Space {
   // Interns the current state of `world` and returns its components.
   std::vector<std::uint32_t> intern_state(const World& world) const;
 
- protected:
-  explicit SystemSpace(std::unique_ptr<SystemTables> tables);
+ private:
   std::unique_ptr<SystemTables> tables_;
 };
 

@@ -19,10 +19,10 @@ Fingerprint hash_component(std::size_t component, const std::string& bytes) {
 
 }  // namespace
 
-SystemTables::SystemTables(std::shared_ptr<TransitionCache> transition_cache,
-                           std::vector<Property> p, SystemSpaceOptions o)
-    : cache(std::move(transition_cache)),
-      system(cache->system()),
+SystemTables::SystemTables(std::shared_ptr<const System> model, std::vector<Property> p,
+                           SystemSpaceOptions o)
+    : cache(std::move(model)),
+      system(cache.system()),
       properties(std::move(p)),
       options(o),
       first_link(1 + system.actor_count()),
@@ -34,7 +34,8 @@ SystemTables::SystemTables(std::shared_ptr<TransitionCache> transition_cache,
       bound_hit(system.bounds().size()),
       inert(system.actor_count(),
             [this](ActorId actor, Id state, Id input) { return is_no_op(actor, state, input); }) {
-  SIM_ASSERT(properties.size() <= kMaxProperties && links.size() <= kMaxLinks);
+  SIM_ASSERT(properties.size() <= kMaxProperties);
+  SIM_ASSERT(links.size() < kUnfair);  // each link is a fairness class
   for (LinkId id = 0; id < system.link_count(); ++id) {
     const LinkSpec& link = system.spec().links[id];
     component_hashes[link_component(id)].push_back(hash_component(link_component(id), {}));
@@ -60,11 +61,10 @@ Id SystemTables::register_state(ActorId actor, Id state) {
     table.dense_action_sets.resize(state + 1);
   }
   if (hashes[state] != 0) return state;
-  const LocalState& local = cache->state(actor, state);
+  const LocalState& local = cache.state(actor, state);
   hashes[state] = hash_component(state_component(actor), local.bytes);
   ++table.states;
   any_blocked = any_blocked || local.blocked;
-  entered(actor, state);
   return state;
 }
 
@@ -99,7 +99,7 @@ Id SystemTables::intern(LinkId link, const std::vector<Id>& items) {
   Encoder out;
   std::uint16_t in_flight = 0;
   for (const Id item : items) {
-    const Message& message = cache->input_message(receivers[link], item);
+    const Message& message = cache.input_message(receivers[link], item);
     if (message.uses_capacity()) ++in_flight;
     encode(out, encode_message(message));
   }
@@ -131,12 +131,11 @@ std::uint16_t SystemTables::intern_fairness_class(Action action) {
 void SystemTables::compute_transition(ActorId actor, Id state, Id input) {
   ActorTable& table = actors[index(actor)];
   if (find_transition(table, state, input) != nullptr) return;
-  LocalTransition transition =
-      taken_for(actor, state, input, cache->transition(actor, state, input));
+  LocalTransition transition = cache.transition(actor, state, input);
   ++computed;
   register_state(actor, transition.state);
   // A crash drops all messages in flight to the actor, so no message survives this edge.
-  if (cache->input(actor, input).kind != Input::Kind::crash) {
+  if (cache.input(actor, input).kind != Input::Kind::crash) {
     inert.add_edge(actor, state, transition.state);
   }
   const std::vector<Fingerprint>& hashes = component_hashes[state_component(actor)];
@@ -162,7 +161,7 @@ bool SystemTables::is_no_op(ActorId actor, Id state, Id input) {
     return cached->state == state && cached->outputs == kUnknown;
   }
   const auto [it, inserted] = table.no_ops.try_emplace(pair_key(state, input), 0);
-  if (inserted) it->second = is_idle(actor, state, input) ? 1 : 0;
+  if (inserted) it->second = cache.is_no_op(actor, state, input) ? 1 : 0;
   return it->second != 0;
 }
 
@@ -199,7 +198,7 @@ Id SystemTables::find_dropped_reply_env(const EnabledAction& step,
   for (const DroppedReply& variant : step.dropped_replies) {
     if (variant.window == nullptr) return variant.env;
     const ActorId actor = variant.window->actor;
-    if (variant.window->contains(cache->state(actor, state[state_component(actor)]).phase)) {
+    if (variant.window->contains(cache.state(actor, state[state_component(actor)]).phase)) {
       return variant.env;
     }
   }
@@ -209,7 +208,7 @@ Id SystemTables::find_dropped_reply_env(const EnabledAction& step,
 void SystemTables::compute_enabled_actions(Id env, ActorId actor, Id state) {
   if (find_enabled_actions(env, actor, state) != kUnknown) return;
   const Environment environment = environments[env].environment;
-  const LocalState& local = cache->state(actor, state);
+  const LocalState& local = cache.state(actor, state);
   std::vector<EnabledAction> action_set;
   const std::size_t rules = system.spec().faults.size();
   const std::vector<StepBudget>& budgets = system.spec().step_budgets;
@@ -268,8 +267,6 @@ void SystemTables::compute_fast_path(ActorId actor, Id action_set_id, Id item) {
   } else if (environments[step.env].can_enqueue[outputs[0].link]) {
     step.send = outputs[0].link;
     step.message = outputs[0].input;
-    step.only_sends = step.env == action_set.env && step.state == action_set.state &&
-                      step.send == step.required_link;
   }
 }
 
@@ -278,7 +275,7 @@ void SystemTables::compute_faults(std::span<const std::uint32_t> state) {
   if (fault_ids.contains(key)) return;
   const Environment environment = environments[state[0]].environment;
   const auto local = [&](ActorId a) -> const LocalState& {
-    return cache->state(a, state[state_component(a)]);
+    return cache.state(a, state[state_component(a)]);
   };
   const auto phase = [&](ActorId a) { return local(a).phase; };
   const auto can_abort = [&](ActorId a) { return local(a).can_abort; };
@@ -293,7 +290,6 @@ void SystemTables::compute_faults(std::span<const std::uint32_t> state) {
   }
   std::vector<EnabledFault> faults;
   for (const Action action : enabled) {
-    if (leaves_out(action, state)) continue;
     EnabledFault item;
     item.action = action;
     Environment after = environment;
@@ -303,7 +299,7 @@ void SystemTables::compute_faults(std::span<const std::uint32_t> state) {
     const auto set_input = [&](ActorId actor, Input::Kind kind, std::uint32_t source) {
       if (actor == kNoActor) return;
       item.actor = actor;
-      item.input = cache->intern(actor, {kind, source, kUnknown});
+      item.input = cache.intern(actor, {kind, source, kUnknown});
     };
     set_input(item.effect.crashed, Input::Kind::crash,
               static_cast<std::uint32_t>(item.effect.crash));
@@ -366,7 +362,7 @@ std::uint64_t SystemTables::check_key(std::span<const std::uint32_t> state) cons
 }
 
 bool SystemTables::is_blocked_on_link(ActorId actor, Id state, LinkId link) const {
-  const LocalState& local = cache->state(actor, state);
+  const LocalState& local = cache.state(actor, state);
   return local.blocked &&
          std::ranges::find(local.accepted_links, link) == local.accepted_links.end();
 }
@@ -418,7 +414,7 @@ PropertyBits SystemTables::evaluate_properties(std::span<const std::uint32_t> st
 }
 
 const Actor& StateView::actor(ActorId id) const {
-  return *tables_.cache->state(id, state_[tables_.state_component(id)]).actor;
+  return *tables_.cache.state(id, state_[tables_.state_component(id)]).actor;
 }
 const Environment& StateView::environment() const {
   return tables_.environments[state_[0]].environment;

@@ -1,4 +1,4 @@
-// Lookup tables for state expansion, private to SystemSpace and its subclasses.
+// Lookup tables for state expansion, private to SystemSpace.
 //
 //   CompactTransition  the result of one input in one local state
 //   ChannelState       the messages queued on a link, oldest first
@@ -27,14 +27,6 @@ namespace slotlab::sim {
 // Environment and input Ids below these limits index arrays; larger Ids use hash maps.
 inline constexpr Id kDenseEnvironments = 64;
 inline constexpr Id kDenseInputs = 128;
-
-// A delivery packs the link (low 16 bits) and the message's position in the queue (always 0).
-inline constexpr std::size_t kMaxLinks = 1 << 16;
-constexpr Action make_delivery(LinkId link, std::uint32_t item) {
-  return Action::make(ActionKind::deliver, link | item << 16);
-}
-constexpr LinkId delivered_link(Action action) { return action.a() & 0xffff; }
-constexpr std::uint32_t delivered_item(Action action) { return action.a() >> 16; }
 
 // A LocalTransition in the fixed-size form used during expansion.
 struct CompactTransition {
@@ -72,8 +64,7 @@ struct EnabledAction {
   Id state = 0;           // next local state
   LinkId send = kNoLink;  // the link on which `message` is enqueued
   Id message = kUnknown;
-  Fingerprint delta = 0;    // combined fingerprint delta of the environment and the actor
-  bool only_sends = false;  // the step changes only `required_link`
+  Fingerprint delta = 0;  // combined fingerprint delta of the environment and the actor
 
   StepCode code = 0;
   Id input = 0;
@@ -140,16 +131,11 @@ struct CacheMiss {
     filter,
     check,
     begin_round,
-    // Unused.
-    said_by_step,
-    closed,
-    notified,
   };
   Kind kind = Kind::none;
   ActorId actor = kNoActor;
   Id a = 0, b = 0;
   LinkId link = kNoLink;
-  Id c = 0;
 };
 
 // A SystemView that resolves the Ids of a global state to their values.
@@ -167,9 +153,8 @@ class StateView final : public SystemView {
 };
 
 struct SystemTables {
-  SystemTables(std::shared_ptr<TransitionCache> transition_cache, std::vector<Property> properties,
+  SystemTables(std::shared_ptr<const System> model, std::vector<Property> properties,
                SystemSpaceOptions options);
-  virtual ~SystemTables() = default;
 
   // Interning; requires the exclusive lock. A local state must be registered before it is used as a
   // component.
@@ -179,21 +164,21 @@ struct SystemTables {
   std::uint16_t intern_fairness_class(Action action);  // for a step or a recovery
 
   // Cache miss handlers; require the exclusive lock.
-  virtual void compute(const CacheMiss& miss, std::span<const std::uint32_t> state);
+  void compute(const CacheMiss& miss, std::span<const std::uint32_t> state);
   void compute_transition(ActorId actor, Id state, Id input);
   void compute_enabled_actions(Id env, ActorId actor, Id state);
   std::vector<DroppedReply> list_dropped_replies(ActorId caller, std::uint32_t phase,
                                                  const Environment& after);
   void compute_fast_path(ActorId actor, Id action_set, Id item);
   void compute_faults(std::span<const std::uint32_t> state);
+  // Returns the channel state after appending `input`, subject to coalescing and capacity.
+  Id enqueue(LinkId link, Id channel, Id input);
   void compute_push(LinkId link, Id channel, Id input);
   void compute_filter(LinkId link, Id channel, Id state);
   PropertyBits evaluate_properties(std::span<const std::uint32_t> state) const;
   bool is_no_op(ActorId actor, Id state, Id input);
 
-  // Returns true if all messages dropped in this round are still known to be inert.
-  virtual bool validate_drops() const { return inert.validate_drops(); }
-  virtual void begin_round();
+  void begin_round();
 
   std::uint64_t fault_key(std::span<const std::uint32_t> state) const;
   std::uint64_t check_key(std::span<const std::uint32_t> state) const;
@@ -231,7 +216,7 @@ struct SystemTables {
   // Returns true if the actor is blocked in `state` and accepts no messages from `link`.
   bool is_blocked_on_link(ActorId actor, Id state, LinkId link) const;
 
-  std::shared_ptr<TransitionCache> cache;
+  TransitionCache cache;
   const System& system;
   std::vector<Property> properties;
   SystemSpaceOptions options;
@@ -261,24 +246,6 @@ struct SystemTables {
   // that the states in a checkpoint refer to.
   std::vector<CacheMiss> journal;
   std::vector<std::uint32_t> journal_states;  // values of fault_components() per `faults` miss
-
- protected:
-  // Hooks for over-approximating subclasses. The defaults are exact.
-  virtual void entered(ActorId, Id /*state*/) {}
-  // Returns the transition that the search uses instead of the concrete one.
-  virtual LocalTransition taken_for(ActorId, Id /*state*/, Id /*input*/,
-                                    const LocalTransition& transition) {
-    return transition;
-  }
-  virtual bool leaves_out(Action /*fault*/, std::span<const std::uint32_t> /*state*/) {
-    return false;
-  }
-  // Returns true if an input whose transition is not in the tables yet is a no-op.
-  virtual bool is_idle(ActorId actor, Id state, Id input) {
-    return cache->is_no_op(actor, state, input);
-  }
-  // Returns the channel state after appending `input`, subject to coalescing and capacity.
-  virtual Id enqueue(LinkId link, Id channel, Id input);
 };
 
 }  // namespace slotlab::sim

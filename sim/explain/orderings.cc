@@ -201,7 +201,7 @@ std::vector<OrderingResult> evaluate_orderings(const EventGraph& graph, const Ou
     }
   }
   for (std::size_t at = 0; at < all.size(); at += kMaskBits) {
-    if (budget.exhausted() != nullptr) {
+    if (budget.exhausted()) {
       all.resize(at);
       break;
     }

@@ -160,7 +160,7 @@ class Builder {
       return "the state graph exceeds the limit of 2^31 states or edges";
     }
     if (budget_.max_memory_bytes != 0 && memory_bytes() > budget_.max_memory_bytes) {
-      throw BudgetExceeded{"memory"};
+      throw BudgetExceeded{StopCause::memory};
     }
     budget_.check();
     return {};
@@ -186,9 +186,9 @@ class Builder {
 }  // namespace
 
 std::string describe_budget_exceeded(const BudgetExceeded& error) {
-  const std::string_view reason = error.reason;
-  if (reason == "memory") return "the state graph exceeds the memory budget";
-  if (reason == "time") return "the time budget ran out before this property was decided";
+  if (error.reason == StopCause::memory) return "the state graph exceeds the memory budget";
+  if (error.reason == StopCause::time)
+    return "the time budget ran out before this property was decided";
   return "the search was interrupted before this property was decided";
 }
 

@@ -3,9 +3,7 @@
 // inconclusive.
 #pragma once
 
-#include <cstdint>
-
-namespace slotlab::sim {
+namespace slotlab::os {
 
 class Stopwatch {
  public:
@@ -18,10 +16,4 @@ class Stopwatch {
   double cpu_start_;
 };
 
-// Returns the peak resident set size of the process, in bytes.
-std::uint64_t peak_memory_bytes();
-
-// Returns the current resident set size of the process in bytes, or 0 if it is unavailable.
-std::uint64_t resident_bytes();
-
-}  // namespace slotlab::sim
+}  // namespace slotlab::os

@@ -42,12 +42,9 @@ struct Property {
   Predicate then;   // Q, leads_to only
   // Describes the violation in this state, such as "slot 7 has no owner". May return "".
   std::function<std::string(const SystemView&)> explain = nullptr;
-  // Encodes the parts of an actor that the predicates read. If null, they may read all of it. The
-  // predicates must not distinguish two local states with equal encodings, whatever the other
-  // actors and the environment are. They must never read the environment's fault counters.
-  std::function<void(ActorId, const Actor&, Encoder&)> observe = nullptr;
-  // Whether the predicates may read which links are partitioned.
-  bool observes_partitions = true;
+  // Returns why the predicates may wrongly be true while an actor is in this local state, or "" if
+  // they are exact. A search that reaches such a state cannot prove the property.
+  std::function<std::string(const Actor&)> describe_approximation = nullptr;
 };
 
 }  // namespace slotlab::sim

@@ -5,26 +5,38 @@
 
 #include <atomic>
 #include <cstdint>
+#include <optional>
 
 #include "sim/os/stopwatch.h"
 
 namespace slotlab::sim {
 
+// Why a search ended before it was complete.
+enum class StopCause : std::uint8_t {
+  interrupt,
+  time,
+  memory,
+  depth,
+  states,
+  decided,  // all verdicts were already final
+};
+const char* to_text(StopCause cause);  // the name of the enumerator
+
 struct Budget {
   std::uint64_t max_memory_bytes = 0;            // 0: unlimited
   double max_seconds = 0;                        // 0: unlimited
   const std::atomic<bool>* interrupt = nullptr;  // set from a signal handler
-  Stopwatch stopwatch = {};                      // measures the elapsed time
+  os::Stopwatch stopwatch = {};                  // measures the elapsed time
 
-  // Returns "interrupt", "time" or "memory" if the budget is exhausted, otherwise null.
-  const char* exhausted() const;
+  // Returns `interrupt`, `time` or `memory` if the budget is exhausted.
+  std::optional<StopCause> exhausted() const;
   // ERRORS: throws BudgetExceeded if the budget is exhausted.
   void check() const;
 };
 
 // Thrown to abandon a computation. The caller that started it reports the partial result.
 struct BudgetExceeded {
-  const char* reason;  // as returned by Budget::exhausted()
+  StopCause reason;  // as returned by Budget::exhausted()
 };
 
 }  // namespace slotlab::sim

@@ -76,6 +76,9 @@ void CheckpointWriter::commit() {
   std::fclose(state_->file);
   state_->file = nullptr;
   if (std::rename(state_->temp_path.c_str(), state_->path.c_str()) != 0) {
+    const int error = errno;
+    std::remove(state_->temp_path.c_str());
+    errno = error;
     fail_with_errno(state_->path, "write");
   }
   // Sync the directory to make the rename durable.

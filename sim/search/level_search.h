@@ -4,7 +4,6 @@
 #include <array>
 #include <cstdint>
 #include <optional>
-#include <string>
 #include <vector>
 
 #include "sim/os/stopwatch.h"
@@ -16,10 +15,8 @@ namespace slotlab::sim {
 
 class LevelSearch {
  public:
-  bool complete() const { return stopped_by_.empty(); }
-  // Whether a reduction's assumption was refuted, which voids the results. See Space::confirm().
-  bool refuted() const { return refuted_; }
-  const std::string& stopped_by() const { return stopped_by_; }
+  bool complete() const { return !stopped_by_; }
+  std::optional<StopCause> stopped_by() const { return stopped_by_; }
   std::uint64_t transitions() const { return transitions_; }
   std::uint64_t lookups() const { return lookups_; }  // see Successors
   std::uint32_t depth() const { return depth_; }
@@ -59,7 +56,7 @@ class LevelSearch {
   void restore_hit_counts(CheckpointReader& in, std::uint64_t states);
 
   const ExploreOptions& options_;
-  const Stopwatch& stopwatch_;
+  const os::Stopwatch& stopwatch_;
   const Budget budget_;  // the overall budget minus a memory reserve
   const std::uint32_t round_;
   HitCounts hit_counts_{};
@@ -70,8 +67,7 @@ class LevelSearch {
   std::uint32_t depth_ = 0;
   std::vector<std::uint64_t> level_sizes_;  // sizes of all levels started so far
   std::uint64_t states_bytes_ = 0;          // peak so far
-  bool refuted_ = false;
-  std::string stopped_by_;
+  std::optional<StopCause> stopped_by_;
 
  private:
   void count_hits(PropertyBits hits, StateId id);

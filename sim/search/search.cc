@@ -2,7 +2,6 @@
 //
 //   enqueue the initial states
 //   for each level, until the frontier is empty:
-//     restart if the assumptions of the space's reductions have been refuted
 //     stop if interrupted or out of time or memory
 //     expand every frontier state
 //     for each successor that is not in the visited set:
@@ -25,7 +24,6 @@ Search::Search(Space& space, const ExploreOptions& options, Communicator& commun
       communicator_(communicator),
       checkpoints_(checkpoints),
       width_(space.width()),
-      owns_space_(!communicator.is_single_process() || communicator.rank() == 0),
       ranks_in_process_(communicator.is_single_process() ? communicator.size() : 1),
       current_(width_),
       next_(width_),
@@ -76,23 +74,20 @@ void Search::continue_from(const Search& serial) {
 }
 
 void Search::run() {
-  if (!spaces_agree()) {
-    stopped_by_ = "time";
-    return;
-  }
   if (restored_) search_level();
-  while (stopped_by_.empty()) {
+  while (!stopped_by_) {
     needs_workers_ =
         options_.threads > communicator_.size() && next_.size() >= options_.parallel_threshold;
     if (needs_workers_) return;
     if (!begin_level()) break;
     if (options_.stop_when_decided && is_decided(reduce_counts())) {
-      stopped_by_ = "decided";
+      stopped_by_ = StopCause::decided;
     } else {
       search_level();
     }
   }
-  if (checkpoints_.is_enabled() && !complete() && stopped_by_ != "decided") save_checkpoint();
+  if (checkpoints_.is_enabled() && !complete() && stopped_by_ != StopCause::decided)
+    save_checkpoint();
   hit_counts_ = reduce_counts();
   counts_reduced_ = true;
   SendBuffer outgoing;
@@ -113,28 +108,7 @@ void Search::run() {
   }
 }
 
-// Detects whether the budget interrupted a space's precomputation on some processes only.
-bool Search::spaces_agree() const {
-  if (communicator_.is_single_process()) return true;
-  SendBuffer outgoing;
-  for (const Space::Statistic& statistic : space_.statistics()) put(outgoing, statistic.value);
-  const std::vector<std::string_view> all = communicator_.all_gather(outgoing);
-  return std::ranges::all_of(all, [&](std::string_view buffer) { return buffer == all[0]; });
-}
-
-// Calls Space::confirm() once per Space while the other ranks wait.
-bool Search::is_reduction_refuted() {
-  SendBuffer outgoing;
-  put(outgoing, owns_space_ && !space_.confirm(states_, false));
-  bool any_refuted = false;
-  for (const std::string_view buffer : communicator_.all_gather(outgoing))
-    any_refuted |= BufferReader(buffer).take<bool>();
-  return any_refuted;
-}
-
 bool Search::begin_level() {
-  refuted_ = is_reduction_refuted();
-  if (refuted_) return false;
   ++level_;
   level_first_ = first_;
   level_end_ = states_;
@@ -150,12 +124,12 @@ bool Search::begin_level() {
 
 void Search::search_level() {
   if (level_ == options_.max_depth && first_ != level_end_) {
-    stopped_by_ = "depth";
+    stopped_by_ = StopCause::depth;
     return;
   }
-  while (first_ != level_end_ && stopped_by_.empty()) {
+  while (first_ != level_end_ && !stopped_by_) {
     if (is_state_limit_reached()) {
-      stopped_by_ = "states";
+      stopped_by_ = StopCause::states;
     } else {
       search_chunk();
     }

@@ -112,8 +112,6 @@ class Search final : public LevelSearch {
     if (!visited_.has_capacity()) visited_.grow();
     return visited_.insert(fingerprint);
   }
-  bool spaces_agree() const;
-  bool is_reduction_refuted();
   void register_state(const Fingerprint& fingerprint, StateId parent);
   bool begin_level();
   void search_level();
@@ -121,7 +119,7 @@ class Search final : public LevelSearch {
               std::vector<std::uint32_t>& states) const;
 
   // Between chunks; see search_limits.cc.
-  const char* check_limits();
+  std::optional<StopCause> check_limits();
   bool is_state_limit_reached() const;
   std::uint64_t memory_bytes() const;
   std::uint64_t memory_used() const;
@@ -130,11 +128,11 @@ class Search final : public LevelSearch {
   // The steps of one chunk, in order.
   std::uint64_t chunk_size() const;
   void search_chunk();
-  std::vector<BufferReader> expand_chunk(const char* stop_reason);
+  std::vector<BufferReader> expand_chunk(std::optional<StopCause> stop_reason);
   std::uint64_t expand_pending(bool retry, bool& truncate);
   void expand_one(std::uint32_t local, bool retry);
   void truncate_chunk(std::uint64_t end);
-  void build_queries(const char* stop_reason, bool truncate, std::uint64_t reached);
+  void build_queries(std::optional<StopCause> stop_reason, bool truncate, std::uint64_t reached);
   void process_queries(std::vector<BufferReader> queries);
   void process_replies(const std::vector<std::string_view>& replies);
   void build_rows();
@@ -151,7 +149,6 @@ class Search final : public LevelSearch {
   Communicator& communicator_;
   Checkpointer& checkpoints_;
   const std::size_t width_;
-  const bool owns_space_;            // true on exactly one of the ranks that share a Space
   const unsigned ranks_in_process_;  // including this rank
 
   std::unique_ptr<SpillFile> spill_;  // declared first to outlive the log and the queues

@@ -40,14 +40,14 @@ std::uint64_t Search::chunk_size() const {
 }
 
 void Search::search_chunk() {
-  const char* const stop_reason = check_limits();
+  const auto stop_reason = check_limits();
   const std::uint64_t chunk = chunk_size();
   chunk_end_ = std::min(level_end_, first_ + chunk - level_expanded_ % chunk);
   chunk_end_cursor_ =
       load(current_, cursor_, local_index(chunk_end_) - local_index(first_), local_states_);
   save_next_ = communicator_.rank() == 0 && checkpoints_.is_due();
   const std::vector<BufferReader> queries = expand_chunk(stop_reason);
-  if (!stopped_by_.empty()) return;
+  if (stopped_by_) return;
   process_queries(queries);
   process_replies(communicator_.exchange(replies_));
   build_rows();
@@ -64,13 +64,13 @@ void Search::search_chunk() {
 
 // Expands this rank's part of the chunk and returns the queries received from each rank. Truncates
 // the chunk if a rank ends early, and abandons it if any rank has a `stop_reason`.
-std::vector<BufferReader> Search::expand_chunk(const char* stop_reason) {
+std::vector<BufferReader> Search::expand_chunk(std::optional<StopCause> stop_reason) {
   candidates_.clear();
   successors_.clear();
   expansion_counts_.resize(local_states_.size() / width_);
   pending_.resize(expansion_counts_.size());
   std::iota(pending_.begin(), pending_.end(), 0);
-  bool truncate = stop_reason != nullptr;
+  bool truncate = stop_reason.has_value();
   for (bool retry = false;; retry = true) {
     const std::uint64_t reached = expand_pending(retry, truncate);
     build_queries(stop_reason, truncate, reached);
@@ -80,8 +80,8 @@ std::vector<BufferReader> Search::expand_chunk(const char* stop_reason) {
     growing_ranks_ = 0;
     for (const std::string_view buffer : communicator_.exchange(queries_)) {
       BufferReader& in = queries.emplace_back(buffer);
-      const std::string_view reason = in.take_string();
-      if (stopped_by_.empty()) stopped_by_ = reason;
+      const auto reason = in.take<std::optional<StopCause>>();
+      if (!stopped_by_) stopped_by_ = reason;
       truncate = in.take<bool>() || truncate;
       save_next_ = in.take<bool>() || save_next_;
       if (in.take<std::uint64_t>() <= visited_.bytes()) ++growing_ranks_;
@@ -90,7 +90,7 @@ std::vector<BufferReader> Search::expand_chunk(const char* stop_reason) {
         missing.insert(in.take_string());
     }
     if (ranks_in_process_ == 1) growing_ranks_ = 1;
-    if (!stopped_by_.empty() || end == chunk_end_) return queries;
+    if (stopped_by_ || end == chunk_end_) return queries;
     if (truncate) {
       truncate_chunk(end);
       continue;
@@ -167,7 +167,8 @@ void Search::truncate_chunk(std::uint64_t end) {
 
 // Builds a query for each rank: this rank's progress, then for each stripe a length-prefixed list
 // of the candidate fingerprints that the recipient owns.
-void Search::build_queries(const char* stop_reason, bool truncate, std::uint64_t reached) {
+void Search::build_queries(std::optional<StopCause> stop_reason, bool truncate,
+                           std::uint64_t reached) {
   std::uint64_t transitions = 0;
   std::uint64_t lookups = 0;
   for (const ExpansionCounts& counts : expansion_counts_) {
@@ -176,7 +177,7 @@ void Search::build_queries(const char* stop_reason, bool truncate, std::uint64_t
   }
   for (SendBuffer& query : queries_) {
     query.clear();
-    put_string(query, stop_reason == nullptr ? "" : stop_reason);
+    put(query, stop_reason);
     put(query, truncate);
     put(query, save_next_);
     put(query, visited_.bytes());

@@ -1,9 +1,8 @@
 // Work done between chunks: checking limits, reporting progress, growing the visited set and
 // spilling to disk.
-#include <malloc.h>
-
 #include <algorithm>
 
+#include "sim/os/memory.h"
 #include "sim/search/search.h"
 
 namespace slotlab::sim {
@@ -14,9 +13,9 @@ constexpr std::uint64_t kMinSpillBytes = std::uint64_t{4} << 20;  // less is not
 
 }  // namespace
 
-// Returns the reason to stop (see Budget::exhausted), or null. Also spills to disk and grows the
+// Returns the reason to stop (see Budget::exhausted), if any. Also spills to disk and grows the
 // visited set when necessary.
-const char* Search::check_limits() {
+std::optional<StopCause> Search::check_limits() {
   states_bytes_ =
       std::max(states_bytes_, visited_.bytes() + log_.bytes() + current_.bytes() + next_.bytes());
   if (communicator_.rank() == 0 && is_progress_due()) {
@@ -24,17 +23,17 @@ const char* Search::check_limits() {
   }
   const std::uint64_t max_memory = budget_.max_memory_bytes;
   if (spill_ && memory_used() > options_.budget.max_memory_bytes / 4 * 3) spill();
-  if (const char* const stop_reason = budget_.exhausted()) return stop_reason;
-  if (max_memory != 0 && memory_bytes() > max_memory) return "memory";
-  if (!visited_.should_grow()) return nullptr;
+  if (const auto stop_reason = budget_.exhausted()) return stop_reason;
+  if (max_memory != 0 && memory_bytes() > max_memory) return StopCause::memory;
+  if (!visited_.should_grow()) return std::nullopt;
   const std::uint64_t growth =
       (visited_.bytes_after_growth() + VisitedSet::kGrowthOverheadBytes - visited_.bytes()) *
       growing_ranks_;
   const auto fits = [&] { return max_memory == 0 || memory_used() + growth <= max_memory; };
   if (spill_ && !fits()) spill();
-  if (!fits()) return "memory";
+  if (!fits()) return StopCause::memory;
   visited_.grow();
-  return nullptr;
+  return std::nullopt;
 }
 
 bool Search::is_state_limit_reached() const {
@@ -51,12 +50,12 @@ void Search::spill() {
   next_.spill(*spill_, 0);
   log_.spill(*spill_, local_index(level_first_));
   unspillable_bytes_ = movable();
-  malloc_trim(0);  // return the freed memory to the operating system
+  os::trim_heap();
 }
 
 // Both values underestimate: our accounting omits allocator overhead and the program itself, and
 // the resident size omits untouched pages.
-std::uint64_t Search::memory_used() const { return std::max(memory_bytes(), resident_bytes()); }
+std::uint64_t Search::memory_used() const { return std::max(memory_bytes(), os::resident_bytes()); }
 
 // Estimates the process total from this rank, since states are spread evenly over the threads.
 std::uint64_t Search::memory_bytes() const {

@@ -108,12 +108,13 @@ class Space {
                                           std::size_t /*property*/) const {
     return {};
   }
+  // Returns why the property could not be evaluated exactly in some expanded state, or "".
+  virtual std::string describe_approximation(std::size_t /*property*/) const { return {}; }
 
-  // Validates optimistic reductions, which prune based on the behaviour observed so far. The search
-  // calls this with its state count between levels, while no thread is expanding, and once more
-  // with `complete` set at the end. A false result means that an assumption was refuted. The space
-  // has then corrected it, and the search must discard its results and restart.
-  virtual bool confirm(std::uint64_t /*states*/, bool /*complete*/) { return true; }
+  // Validates optimistic reductions, which prune based on the behaviour observed so far. Called
+  // after a complete search. A false result means that an assumption was refuted. The space has
+  // then corrected it, and the search must discard its results and restart.
+  virtual bool validate_reductions() { return true; }
   // Serializes the tables that give interned IDs their meaning, so that another process can resume
   // the search. Returns an empty string if there are none.
   virtual std::string save() const { return {}; }

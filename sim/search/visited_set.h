@@ -10,6 +10,7 @@
 #include <cstdint>
 
 #include "sim/base/assert.h"
+#include "sim/os/memory.h"
 #include "sim/search/space.h"
 
 namespace slotlab::sim {
@@ -54,8 +55,7 @@ class VisitedSet {
   std::uint64_t bytes() const { return bytes_for(lines_); }
   std::uint64_t bytes_after_growth() const { return bytes_for(grown_lines()); }
   // grow() needs little extra memory, because it frees each old page as soon as it is rehashed.
-  static constexpr std::uint64_t kHugePage = std::uint64_t{2} << 20;
-  static constexpr std::uint64_t kGrowthOverheadBytes = 2 * kHugePage;
+  static constexpr std::uint64_t kGrowthOverheadBytes = 2 * os::kHugePage;
 
  private:
   __extension__ using Product = unsigned __int128;

@@ -55,10 +55,6 @@ struct FaultRule {
   CrashKind crash = CrashKind::process_kill;
   std::uint8_t max_count = 1;  // total injections over all targets, 0..254
   std::optional<Window> window;
-  // If set, restricts the rule to the target with this index in `actors` or `pairs`. kNoTarget
-  // disables all targets.
-  std::optional<std::uint32_t> only = std::nullopt;
-  static constexpr std::uint32_t kNoTarget = UINT32_MAX;
 
   std::size_t target_count() const {
     return pairs.empty() ? actors.size() : single_target ? 1 : pairs.size();

@@ -85,7 +85,6 @@ constexpr std::array<FaultHandler, kFaultKindCount> kFaultHandlers = {{
            return target.name() + (power ? " loses power" : " crashes") +
                   permanent_suffix(target.rule);
          },
-     .empties_links = true,
      .resulting_status = Status::down,
      .recovery_text = "restarts"},
     {.kind = FaultKind::partition,
@@ -109,8 +108,7 @@ constexpr std::array<FaultHandler, kFaultKindCount> kFaultHandlers = {{
            return format_partition_event(target, " are partitioned", " is partitioned") +
                   permanent_suffix(target.rule);
          },
-     .targets_links = true,
-     .empties_links = true},
+     .targets_links = true},
     {.kind = FaultKind::pause,
      .can_inject = [](const FaultTarget& target, const Environment& environment,
                       const CanAbort&) { return target.system.is_up(environment, target.actor()); },

@@ -27,8 +27,6 @@ struct FaultHandler {
   void (*inject)(const FaultTarget&, Environment&, System::FaultEffect&);
   std::string (*describe)(const FaultTarget&);  // "A crashes"
   bool targets_links = false;                   // the targets are pairs of actors
-  // Links adjacent to a target may lose their in-flight messages.
-  bool empties_links = false;
   // Status of the target actor until it recovers; `up` if the fault does not change the status.
   Status resulting_status = Status::up;
   const char* recovery_text = "";  // follows the actor's name in the recovery label: "restarts"

@@ -32,8 +32,6 @@ System::System(SystemSpec spec) : spec_(std::move(spec)) {
             "a link must connect two different actors");
     require(link.capacity >= 1 && link.capacity >= link.max_in_flight,
             "link capacity must be at least 1 and at least max_in_flight");
-    require((!link.survives_partition && !link.survives_sender_crash) || !link.persistent,
-            "a link that survives faults must not be persistent");
     streams_ = std::max(streams_, std::size_t{link.stream} + 1);
   }
   link_index_.assign(actors * actors * streams_, kNoLink);
@@ -111,7 +109,6 @@ void System::append_faults(const Environment& env, std::size_t rule,
   const FaultRule& r = spec_.faults[rule];
   const auto rule_index = static_cast<std::uint32_t>(rule);
   for (std::uint32_t t = 0; t < r.target_count(); ++t) {
-    if (r.only && t != *r.only) continue;
     if (find_fault_handler(r.kind).can_inject({*this, r, t}, env, can_abort)) {
       out.push_back(Action::fault(r.kind, rule_index, t));
     }

@@ -33,8 +33,7 @@ struct LinkSpec {
   std::uint16_t max_in_flight = 1;
   std::uint16_t capacity = 4;  // hard limit: excess messages are dropped and the bound is hit
   bool coalesce = false;       // skip a message that equals the last one in the queue
-  bool persistent = true;      // false if the protocol depends on message order and count
-  // TCP-like delivery across faults. Both flags require `persistent` to be false.
+  // TCP-like delivery across faults.
   bool survives_partition = false;     // messages are delivered after the partition heals
   bool survives_sender_crash = false;  // messages are delivered even if the sender crashes
 };

@@ -26,7 +26,8 @@ StateGraph build_state_graph(const CheckTarget& target, const sim::Trace* trace,
   const sim::ExploreResult result = sim::explore(*target.space, options);
   if (!result.complete) {
     return {.dot = {},
-            .error = fmt::format("the search was stopped by {} after {}", result.stopped_by,
+            .error = fmt::format("the search was stopped by {} after {}",
+                                 sim::to_text(*result.stopped_by),
                                  format_count(result.states, "state"))};
   }
   sim::EventGraph graph;

@@ -11,10 +11,6 @@
 extern "C" {
 #endif
 
-static inline int malloc_trim(size_t pad) {
-  (void)pad;
-  return 0;
-}
 static inline int mkostemp(char* name, int flags) {
   (void)name;
   (void)flags;

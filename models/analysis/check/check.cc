@@ -43,17 +43,18 @@ std::uint64_t choose_default_max_states(const CheckTarget& target, const SearchO
 // Appends the limits in `options` to the scenario's bounds, since both restrict the search.
 void add_option_bounds(const SearchOptions& options, std::uint64_t default_max_states,
                        sim::ExploreResult& result) {
-  const auto add = [&](const std::string& name, const char* reason) {
+  const auto add = [&](const std::string& name, sim::StopCause reason) {
     result.bounds.push_back({.name = name, .hit = result.stopped_by == reason});
   };
-  if (options.max_depth) add(fmt::format("depth {}", *options.max_depth), "depth");
-  if (options.max_states || result.stopped_by == "states") {
-    add(format_count(options.max_states.value_or(default_max_states), "state"), "states");
+  if (options.max_depth) add(fmt::format("depth {}", *options.max_depth), sim::StopCause::depth);
+  if (options.max_states || result.stopped_by == sim::StopCause::states) {
+    add(format_count(options.max_states.value_or(default_max_states), "state"),
+        sim::StopCause::states);
   }
   const sim::Budget& budget = options.budget;
   if (budget.max_memory_bytes != 0)
-    add(format_bytes(budget.max_memory_bytes) + " of memory", "memory");
-  if (budget.max_seconds > 0) add(fmt::format("{:g} s", budget.max_seconds), "time");
+    add(format_bytes(budget.max_memory_bytes) + " of memory", sim::StopCause::memory);
+  if (budget.max_seconds > 0) add(fmt::format("{:g} s", budget.max_seconds), sim::StopCause::time);
 }
 
 sim::Verdict combine_verdicts(const CheckTarget& target,

@@ -69,7 +69,8 @@ class CounterexampleValidator {
     for (const sim::Action action : world_.enabled_actions()) {
       if (action.kind() == sim::ActionKind::deliver) {
         const sim::LinkSpec& link = world_.system().spec().links[action.a()];
-        if (link.persistent || (!is_pruned(link.from) && !is_pruned(link.to))) continue;
+        const bool is_cluster_bus = link.stream < protocol::kReplication;
+        if (is_cluster_bus || (!is_pruned(link.from) && !is_pruned(link.to))) continue;
       } else {
         const auto& operators = target_.roles->operators;
         const sim::ActorId actor{static_cast<std::uint8_t>(action.a())};

@@ -45,7 +45,8 @@ std::optional<std::size_t> find_first_violated(const sim::ExploreResult& search)
 // Returns why the search does not decide whether there is a violation to explain, or "".
 std::string find_undecided_reason(const ExplanationReport& report) {
   if (!report.search.complete) {
-    return fmt::format("the search is incomplete (reason: {})", report.search.stopped_by);
+    return fmt::format("the search is incomplete (reason: {})",
+                       sim::to_text(*report.search.stopped_by));
   }
   for (std::size_t i = 0; i < report.search.properties.size(); ++i) {
     const sim::PropertyResult& property = report.search.properties[i];

@@ -199,15 +199,14 @@ ScenarioFuzzResult fuzz_scenarios(const ScenarioFuzzOptions& options, ProgressLi
     std::vector<ScenarioFailures> batch(
         std::min(kScenarioBatchSize, options.scenario_count - totals.scenario_count));
     pool.run(batch.size(), [&](std::size_t i) {
-      if (options.budget.exhausted() == nullptr)
-        batch[i] = generate_and_fuzz(first + i, *dialect, options);
-      batch[i].complete = options.budget.exhausted() == nullptr;
+      if (!options.budget.exhausted()) batch[i] = generate_and_fuzz(first + i, *dialect, options);
+      batch[i].complete = !options.budget.exhausted();
     });
     for (std::size_t i = 0; i < batch.size() && batch[i].complete; ++i) {
       collector.add(std::move(batch[i]), first + i, totals);
     }
-    if (const char* const stop_reason = options.budget.exhausted()) {
-      totals.stopped_by = stop_reason;
+    if (const auto stop_reason = options.budget.exhausted()) {
+      totals.stopped_by = sim::to_text(*stop_reason);
       break;
     }
     if (totals.scenario_count == options.scenario_count) totals.stopped_by = "scenarios";

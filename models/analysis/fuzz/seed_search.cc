@@ -28,8 +28,8 @@ struct SeedAttempt {
 
 // Returns the name of a limit that any rank has exhausted, or "", so that all ranks stop together.
 std::string gather_stop_reason(const sim::Budget& budget) {
-  const char* const local_reason = budget.exhausted();
-  const std::string stop_reason = local_reason == nullptr ? "" : local_reason;
+  const auto local_reason = budget.exhausted();
+  const std::string stop_reason = local_reason ? sim::to_text(*local_reason) : "";
   if (mpi_communicator() == nullptr) return stop_reason;
   sim::SendBuffer outgoing;
   sim::put_bytes(outgoing, stop_reason.data(), stop_reason.size());
@@ -103,7 +103,7 @@ class SeedSearch {
                             kMaxSeedBatch * (communicator == nullptr ? 1 : communicator->size()));
       const std::uint64_t first = options_.first_seed + result.runs;
       std::vector<SeedAttempt> attempts(count);
-      const auto cancelled = [&] { return budget.exhausted() != nullptr; };
+      const auto cancelled = [&] { return budget.exhausted().has_value(); };
       pool.run(count, [&](std::size_t i) {
         if (communicator != nullptr && i % communicator->size() != communicator->rank()) return;
         attempts[i] = run_seed(first + i, cancelled);

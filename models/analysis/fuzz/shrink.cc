@@ -85,7 +85,7 @@ ShrinkResult shrink_counterexample(const CheckTarget& target, const sim::Run& ru
                                    ProgressLine& progress_line) {
   const RunShrinker shrinker(target, property, budget, progress_line);
   ShrinkResult result = shrinker.shrink_with_costs(run);
-  if (budget.exhausted() != nullptr) return result;
+  if (budget.exhausted()) return result;
   if (const auto best = find_minimal_run(*target.space, property, budget)) {
     const sim::RunCost min_cost = shrinker.cost(*best);
     sim::Run candidate =

@@ -94,7 +94,7 @@ CampaignResult Campaign::run_all() {
   const Interrupt interrupt;
   baseline_ = idle_runners_.front()->run({});
   baseline_.outcome.causes = find_causes(baseline_, baseline_);
-  if (Interrupt::flag()) throw sim::BudgetExceeded{"interrupt"};
+  if (Interrupt::flag()) throw sim::BudgetExceeded{sim::StopCause::interrupt};
   CampaignResult result{.runs = {baseline_},
                         .unexpanded = idle_runners_.front()->unexpanded(),
                         .assumptions = idle_runners_.front()->assumptions()};
@@ -104,7 +104,7 @@ CampaignResult Campaign::run_all() {
   if (!options_.requested.empty()) {
     result.baseline = baseline_;
     done = {run(options_.requested)};
-    if (Interrupt::flag()) throw sim::BudgetExceeded{"interrupt"};
+    if (Interrupt::flag()) throw sim::BudgetExceeded{sim::StopCause::interrupt};
     return result;
   }
   for (std::size_t begin = 0, faults = 0; faults < options_.max_faults && result.missing == 0;

@@ -344,7 +344,7 @@ void ClusterServer::deliver_events() {
       std::string bytes;
       live::append_reply(bytes, *event.reply, resp_version(event.connection, it->second));
       transport_.write(event.connection, bytes);
-      record_reply(event.connection, it->second, protocol::text(*event.reply));
+      record_reply(event.connection, it->second, protocol::to_text(*event.reply));
     }
   }
 }
@@ -353,7 +353,7 @@ void ClusterServer::send_reply(ConnectionId id, Client& client, const protocol::
   std::string bytes;
   live::append_reply(bytes, reply, resp_version(id, client));
   client.awaiting_reply = false;
-  log_reply(id, client, protocol::text(reply), false);
+  log_reply(id, client, protocol::to_text(reply), false);
   const std::optional<CommandFault> fault = std::exchange(client.fault, std::nullopt);
   if (!fault) return finish_command(id, bytes);
   if (fault->kind == CommandFault::Kind::hang) return;  // the connection stays busy

@@ -25,7 +25,7 @@ struct PublishMessage final : sim::Message {
   void encode(sim::Encoder& out) const override { sim::encode(out, members()); }
 };
 
-std::string text(const PublishMessage& published) {
+std::string to_text(const PublishMessage& published) {
   return fmt::format("{} {} {}", published.sharded ? "SPUBLISH" : "PUBLISH", published.channel,
                      published.message);
 }

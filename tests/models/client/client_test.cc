@@ -108,7 +108,7 @@ class ClientHarness {
   void collect(const sim::Effects& effects, std::vector<std::string>& sent) {
     for (const sim::Output& output : effects.outputs) {
       const auto& command = dynamic_cast<const protocol::Command&>(*output.message);
-      sent.push_back(std::string(1, "ABC"[index(output.to)]) + ": " + protocol::text(command));
+      sent.push_back(std::string(1, "ABC"[index(output.to)]) + ": " + protocol::to_text(command));
       outstanding_.emplace_back(output.to, command.connection);
     }
   }

@@ -56,7 +56,7 @@ class ScriptedClient final : public sim::Actor {
     effects.call(to, command);
   }
   void receive(sim::ActorId, std::uint8_t, const sim::Message& message, sim::Effects&) override {
-    last = protocol::text(dynamic_cast<const protocol::ReplyMessage&>(message).reply);
+    last = protocol::to_text(dynamic_cast<const protocol::ReplyMessage&>(message).reply);
   }
   void on_call_failed(sim::ActorId, const sim::Message&, sim::Effects&) override {
     last = "no reply";

@@ -298,7 +298,7 @@ class StubNode final : public sim::Actor {
   void receive(ActorId from, std::uint8_t, const sim::Message& message,
                sim::Effects& effects) override {
     const auto& command = dynamic_cast<const protocol::Command&>(message);
-    commands_.push_back(protocol::text(command));
+    commands_.push_back(protocol::to_text(command));
     auto reply = std::make_shared<ReplyMessage>();
     reply->reply = reply_;
     reply->connection = command.connection;

@@ -1,3 +1,3 @@
 slotlab_test(properties_test
-  SOURCES properties_test.cc observed_state_test.cc
+  SOURCES properties_test.cc
   LINKS slotlab_properties)

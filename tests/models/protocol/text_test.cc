@@ -19,7 +19,7 @@ class Texts : public testing::Test {
     packet.header.sender = NodeId{0};
     packet.header.slots.add(1);
   }
-  std::string format_packet() const { return text(packet, directory, classes); }
+  std::string format_packet() const { return to_text(packet, directory, classes); }
 
   Directory directory;
   SlotClasses classes =
@@ -28,19 +28,19 @@ class Texts : public testing::Test {
 };
 
 TEST(ReplyText, FormatsEveryReplyType) {
-  EXPECT_EQ(text(Reply::ok()), "+OK");
-  EXPECT_EQ(text(Reply::error("MOVED 7 127.0.0.1:7001")), "-MOVED 7 127.0.0.1:7001");
-  EXPECT_EQ(text(Reply::integer(3)), "(integer) 3");
-  EXPECT_EQ(text(Reply::bulk("v")), "\"v\"");
-  EXPECT_EQ(text(Reply::nil()), "(nil)");
-  EXPECT_EQ(text(Reply::array({Reply::bulk("a"), Reply::integer(1)})), "[\"a\", (integer) 1]");
-  EXPECT_EQ(text(Reply::array({})), "[]");
+  EXPECT_EQ(to_text(Reply::ok()), "+OK");
+  EXPECT_EQ(to_text(Reply::error("MOVED 7 127.0.0.1:7001")), "-MOVED 7 127.0.0.1:7001");
+  EXPECT_EQ(to_text(Reply::integer(3)), "(integer) 3");
+  EXPECT_EQ(to_text(Reply::bulk("v")), "\"v\"");
+  EXPECT_EQ(to_text(Reply::nil()), "(nil)");
+  EXPECT_EQ(to_text(Reply::array({Reply::bulk("a"), Reply::integer(1)})), "[\"a\", (integer) 1]");
+  EXPECT_EQ(to_text(Reply::array({})), "[]");
 }
 
 TEST(CommandText, JoinsArguments) {
   Command command;
   command.args = {"CLUSTER", "SETSLOT", "7", "STABLE"};
-  EXPECT_EQ(text(command), "CLUSTER SETSLOT 7 STABLE");
+  EXPECT_EQ(to_text(command), "CLUSTER SETSLOT 7 STABLE");
 }
 
 TEST_F(Texts, PingShowsEpochsAndSlots) {
@@ -87,11 +87,11 @@ TEST_F(Texts, ShowsReplicationMessages) {
   command.kind = ReplicatedCommand::Kind::setslot;
   command.args = {"CLUSTER", "SETSLOT", "7", "STABLE"};
   command.offset = 3;
-  EXPECT_EQ(text(command, directory), "replicated CLUSTER SETSLOT 7 STABLE (offset 3)");
+  EXPECT_EQ(to_text(command, directory), "replicated CLUSTER SETSLOT 7 STABLE (offset 3)");
   ReplicationAck ack;
   ack.replica = NodeId{1};
   ack.offset = 3;
-  EXPECT_EQ(text(ack, directory), "B acknowledges offset 3");
+  EXPECT_EQ(to_text(ack, directory), "B acknowledges offset 3");
 }
 
 }  // namespace

@@ -36,9 +36,8 @@ class TableActor final : public Actor {
  public:
   TableActor(std::shared_ptr<const Table> table) : table_(std::move(table)) {}
   std::unique_ptr<Actor> clone() const override { return std::make_unique<TableActor>(*this); }
-  void encode(Encoder& out) const override { sim::encode(out, std::pair(state_, aborted_)); }
+  void encode(Encoder& out) const override { sim::encode(out, state_); }
   void enabled_steps(std::vector<EnabledStep>& out) const override {
-    if (aborted_) return;
     const TableEntry& entry = table_->on_step[state_];
     if (entry.send_to < 0) {
       if (entry.next != state_) out.push_back({.code = 99, .guard = Guard::none});
@@ -54,17 +53,12 @@ class TableActor final : public Actor {
     apply(table_->on_message[std::size_t{state_} * table_->messages + number.value], effects);
   }
   void crash(CrashKind) override { state_ = table_->after_crash[state_]; }
-  bool can_abort() const override { return !aborted_; }
-  void abort() override { aborted_ = true; }
   EventLabel describe_step(StepCode code) const override {
     return {.description = "step " + std::to_string(code)};
   }
   std::vector<Fact> local_view() const override {
-    return {make_flag_fact("state " + std::to_string(state_) + (aborted_ ? ", aborted" : ""))};
+    return {make_flag_fact("state " + std::to_string(state_))};
   }
-  std::uint8_t state() const { return state_; }
-  bool aborted() const { return aborted_; }
-  const Table& table() const { return *table_; }
 
  private:
   void apply(const TableEntry& entry, Effects& effects) {
@@ -77,19 +71,15 @@ class TableActor final : public Actor {
   }
   std::shared_ptr<const Table> table_;
   std::uint8_t state_ = 0;
-  bool aborted_ = false;
 };
 
 // Generates two or three fully connected actors with max_in_flight 1, at most one crash and at most
-// one partition. With `duplicate_states`, state s + half is an equivalent or nearly equivalent copy
-// of state s, and the last actor may abort, in which case it usually has no incoming links.
-inline std::shared_ptr<const System> random_system(bool duplicate_states = false) {
+// one partition.
+inline std::shared_ptr<const System> random_system() {
   // Always use RapidCheck's full size: small sizes generate trivial systems.
   const auto below = [](int n) { return *rc::gen::resize(100, rc::gen::inRange(0, n)); };
   SystemSpec spec;
   const int actors = 2 + below(2);
-  const bool may_abort = duplicate_states && below(2) == 0;
-  const bool last_has_inputs = !may_abort || below(4) == 0;
   for (int a = 0; a < actors; ++a) {
     auto table = std::make_shared<Table>();
     table->states = static_cast<std::uint8_t>(2 + below(3));
@@ -110,51 +100,17 @@ inline std::shared_ptr<const System> random_system(bool duplicate_states = false
       table->on_step.push_back(random_entry(s, 30));
       table->after_crash.push_back(static_cast<std::uint8_t>(below(table->states)));
     }
-    if (duplicate_states) {
-      const std::uint8_t half = table->states;
-      table->states = static_cast<std::uint8_t>(2 * half);
-      for (std::uint8_t s = 0; s < half; ++s) {
-        for (int message = 0; message < 2; ++message) {
-          table->on_message.push_back(
-              table->on_message[std::size_t{s} * 2 + static_cast<std::size_t>(message)]);
-        }
-        table->on_step.push_back(table->on_step[s]);
-        table->after_crash.push_back(table->after_crash[s]);
-      }
-      const auto pick_copy = [&](std::uint8_t state, std::uint8_t next) {
-        const bool stays = next == state % half;
-        if (stays) return state;
-        return static_cast<std::uint8_t>(next + (below(2) == 0 ? half : 0));
-      };
-      for (std::uint8_t s = 0; s < table->states; ++s) {
-        for (std::size_t message = 0; message < 2; ++message) {
-          TableEntry& m = table->on_message[std::size_t{s} * 2 + message];
-          m.next = pick_copy(s, m.next);
-        }
-        table->on_step[s].next = pick_copy(s, table->on_step[s].next);
-        if (below(2) == 0)
-          table->after_crash[s] = static_cast<std::uint8_t>(
-              table->after_crash[s] + (table->after_crash[s] < half ? half : 0));
-      }
-      if (below(2) == 0) {  // make one state differ from its copy
-        const auto perturbed = static_cast<std::uint8_t>(below(table->states));
-        table->on_message[std::size_t{perturbed} * 2].message ^= 1;
-        table->on_message[std::size_t{perturbed} * 2].next =
-            static_cast<std::uint8_t>(below(table->states));
-      }
-    }
     spec.names.push_back(std::string(1, static_cast<char>('A' + a)));
     spec.actors.push_back(std::make_shared<TableActor>(table));
     for (int b = 0; b < actors; ++b) {
-      if (a == b || (b == actors - 1 && !last_has_inputs)) continue;
-      const bool persistent = below(4) != 0;
+      if (a == b) continue;
+      const bool reliable = below(4) == 0;
       spec.links.push_back({.from = ActorId{static_cast<std::uint8_t>(a)},
                             .to = ActorId{static_cast<std::uint8_t>(b)},
                             .max_in_flight = 1,
                             .capacity = 2,
-                            .persistent = persistent,
-                            .survives_partition = !persistent && below(2) == 0,
-                            .survives_sender_crash = !persistent && below(2) == 0});
+                            .survives_partition = reliable && below(2) == 0,
+                            .survives_sender_crash = reliable && below(2) == 0});
     }
   }
   const auto actor = [](int a) { return ActorId{static_cast<std::uint8_t>(a)}; };
@@ -171,50 +127,7 @@ inline std::shared_ptr<const System> random_system(bool duplicate_states = false
   partition.symmetric = below(2) == 0;
   partition.max_count = static_cast<std::uint8_t>(below(2));
   spec.faults = {crash, partition};
-  if (may_abort) {
-    FaultRule abort_rule;
-    abort_rule.kind = FaultKind::abort;
-    abort_rule.name = "abort(s)";
-    abort_rule.actors = {actor(actors - 1)};
-    abort_rule.max_count = 1;
-    spec.faults.push_back(abort_rule);
-  }
   return std::make_shared<const System>(std::move(spec));
-}
-
-// Formats the system for a test failure message.
-inline std::string format_system(const System& system) {
-  std::string text;
-  const auto append_entry = [&](const TableEntry& m) {
-    text += "->" + std::to_string(m.next);
-    if (m.send_to >= 0) {
-      text += " sends " + std::to_string(m.message) + " to " +
-              system.name(ActorId{static_cast<std::uint8_t>(m.send_to)});
-    }
-    text += "; ";
-  };
-  for (std::size_t a = 0; a < system.actor_count(); ++a) {
-    const Table& table = dynamic_cast<const TableActor&>(*system.spec().actors[a]).table();
-    text += "\n" + system.spec().names[a] + ":";
-    for (std::uint8_t s = 0; s < table.states; ++s) {
-      text += "\n  state " + std::to_string(s) + " step ";
-      append_entry(table.on_step[s]);
-      for (std::uint8_t m = 0; m < table.messages; ++m) {
-        text += "on " + std::to_string(m) + " ";
-        append_entry(table.on_message[std::size_t{s} * table.messages + m]);
-      }
-      text += "after a crash " + std::to_string(table.after_crash[s]);
-    }
-  }
-  for (const LinkSpec& link : system.spec().links) {
-    text += "\n" + system.name(link.from) + "->" + system.name(link.to) +
-            (link.persistent ? " persistent" : " in order");
-  }
-  for (const FaultRule& rule : system.spec().faults) {
-    text += "\n" + std::to_string(rule.max_count) + " " + rule.name +
-            (rule.recovers ? " recovers" : "") + (rule.symmetric ? " symmetric" : "");
-  }
-  return text;
 }
 
 }  // namespace slotlab::sim::testing

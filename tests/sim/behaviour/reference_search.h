@@ -55,7 +55,7 @@ inline ReachableSet explore_all(Space& space, std::size_t max_states = SIZE_MAX)
     }
     reached.states = seen.size();
     if (reached.too_large) break;
-    if (space.confirm(reached.states, true)) break;
+    if (space.validate_reductions()) break;
   }
   const std::vector<Bound> bounds = space.bounds();
   reached.capacity_hit = !bounds.empty() && bounds.back().hit;

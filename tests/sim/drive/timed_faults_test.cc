@@ -93,7 +93,6 @@ TEST(TimedFaults, RetransmitsAfterPartitionHeals) {
                   {Instant{5000}, "the links between A and B heal"}};
   SystemSpec spec = ping_pong_spec({.faults = {partition_a_b()}});
   for (LinkSpec& link : spec.links) {
-    link.persistent = false;
     link.survives_partition = true;
   }
   const Lines all = format_events(run(std::move(spec), options));

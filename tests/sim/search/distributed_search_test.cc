@@ -115,8 +115,8 @@ TEST(DistributedSearch, ResumesWithDifferentRankCount) {
     });
     return first;
   };
-  EXPECT_EQ(run_stage(3, false, 1000).stopped_by, "states");
-  EXPECT_EQ(run_stage(2, true, 3000).stopped_by, "states");
+  EXPECT_EQ(run_stage(3, false, 1000).stopped_by, sim::StopCause::states);
+  EXPECT_EQ(run_stage(2, true, 3000).stopped_by, sim::StopCause::states);
   expect_same_result(run_stage(4, true, UINT64_MAX), expected);
 
   run_stage(3, false, 2000);

@@ -36,7 +36,7 @@ TEST(Explorer, CountsStatesTransitionsAndDepth) {
   GraphSpace space = diamond();
   const ExploreResult result = explore(space, {});
   EXPECT_TRUE(result.complete);
-  EXPECT_EQ(result.stopped_by, "");
+  EXPECT_EQ(result.stopped_by, std::nullopt);
   EXPECT_EQ(result.states, 5u);
   EXPECT_EQ(result.transitions, 6u);  // includes the self-loop but not the edge from 5
   EXPECT_EQ(result.depth, 3u);
@@ -127,7 +127,7 @@ TEST(Explorer, DepthBoundMakesVerdictsInconclusive) {
        .then_in = {}}};
   const ExploreResult result = explore(space, {.max_depth = 5});
   EXPECT_FALSE(result.complete);
-  EXPECT_EQ(result.stopped_by, "depth");
+  EXPECT_EQ(result.stopped_by, StopCause::depth);
   EXPECT_EQ(result.states, 6u);
   EXPECT_EQ(result.depth, 5u);
   EXPECT_EQ(result.transitions, 5u);
@@ -162,7 +162,7 @@ TEST(Explorer, StopsAtStateLimit) {
   for (std::uint32_t i = 0; i < 50; ++i) space.properties[0].holds_in[i] = i;
   const ExploreResult result = explore(space, {.max_states = 20});
   EXPECT_FALSE(result.complete);
-  EXPECT_EQ(result.stopped_by, "states");
+  EXPECT_EQ(result.stopped_by, StopCause::states);
   EXPECT_EQ(result.states, 20u);
   EXPECT_EQ(result.properties[0].verdict, Verdict::inconclusive);
 }
@@ -171,7 +171,7 @@ TEST(Explorer, StopsAtMemoryBudget) {
   GraphSpace space = chain(50);
   const ExploreResult result = explore(space, {.budget = {.max_memory_bytes = 1000}});
   EXPECT_FALSE(result.complete);
-  EXPECT_EQ(result.stopped_by, "memory");
+  EXPECT_EQ(result.stopped_by, StopCause::memory);
   EXPECT_LT(result.states, 51u);
 }
 
@@ -179,7 +179,7 @@ TEST(Explorer, StopsAtTimeBudget) {
   GraphSpace space = chain(50);
   const ExploreResult result = explore(space, {.budget = {.max_seconds = 1e-9}});
   EXPECT_FALSE(result.complete);
-  EXPECT_EQ(result.stopped_by, "time");
+  EXPECT_EQ(result.stopped_by, StopCause::time);
 }
 
 TEST(Explorer, KeepsPartialResultsOnInterrupt) {
@@ -187,7 +187,7 @@ TEST(Explorer, KeepsPartialResultsOnInterrupt) {
   space.properties = {{.name = "not 0", .holds_in = {}, .then_in = {}}};
   const std::atomic<bool> interrupt = true;
   const ExploreResult result = explore(space, {.budget = {.interrupt = &interrupt}});
-  EXPECT_EQ(result.stopped_by, "interrupt");
+  EXPECT_EQ(result.stopped_by, StopCause::interrupt);
   EXPECT_EQ(result.properties[0].verdict, Verdict::violated);
   EXPECT_EQ(result.properties[0].depth, 0u);
 }
@@ -198,7 +198,7 @@ TEST(Explorer, StopsWhenDecidedAtTheEndOfALevel) {
       {.name = "not 3", .holds_in = {0, 1, 2}, .then_in = {}},
       {.name = "at 5", .modality = Modality::sometimes, .holds_in = {5}, .then_in = {}}};
   const ExploreResult early = explore(space, {.stop_when_decided = true});
-  EXPECT_EQ(early.stopped_by, "decided");
+  EXPECT_EQ(early.stopped_by, StopCause::decided);
   EXPECT_FALSE(early.complete);
   EXPECT_EQ(early.depth, 5u);
   EXPECT_EQ(early.properties[0].verdict, Verdict::violated);
@@ -221,7 +221,7 @@ TEST(Explorer, SkipsLivenessOnRequest) {
        .then_in = {}},
       {.name = "at 5", .modality = Modality::sometimes, .holds_in = {5}, .then_in = {}}};
   const ExploreResult result = explore(space, {.stop_when_decided = true, .skip_liveness = true});
-  EXPECT_EQ(result.stopped_by, "decided");
+  EXPECT_EQ(result.stopped_by, StopCause::decided);
   EXPECT_EQ(result.properties[0].verdict, Verdict::inconclusive);
   EXPECT_EQ(result.properties[0].explanation, "liveness was not checked in this search");
 }

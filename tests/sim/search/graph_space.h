@@ -46,7 +46,7 @@ class GraphSpace : public Space {
   EventLabel describe(std::span<const std::uint32_t> state, Action action) const override;
   std::vector<Fact> local_view(std::span<const std::uint32_t>) const override { return {}; }
   std::vector<Bound> bounds() const override { return {{.name = "test bound", .hit = true}}; }
-  bool confirm(std::uint64_t, bool complete) override { return !complete || --rounds_needed <= 0; }
+  bool validate_reductions() override { return --rounds_needed <= 0; }
   std::vector<Statistic> statistics() const override {
     return {{.name = "edges", .value = edges.size()}};
   }

@@ -72,7 +72,7 @@ TEST(InterruptedSearch, ContinuesWithAnyThreadCount) {
     for (const int interval : {301, 1013, 2500}) {
       std::atomic<int> count = 0;
       InterruptibleSpace space([&] {
-        if (++count % interval == 0) throw BudgetExceeded{"injected by the test"};
+        if (++count % interval == 0) throw BudgetExceeded{StopCause::interrupt};
       });
       const ExploreResult result =
           explore(space, {.threads = threads, .parallel_threshold = 100, .skip_liveness = true});

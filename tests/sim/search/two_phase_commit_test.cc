@@ -29,7 +29,7 @@ TEST(TwoPhaseCommitSearch, ResultIsIndependentOfThreadCount) {
 TEST(TwoPhaseCommitSearch, StateLimitIsIndependentOfThreadCount) {
   const auto space = textbook::make_two_phase_commit_space(6);
   const ExploreResult serial = explore(*space, {.threads = 1, .max_states = 30'000});
-  EXPECT_EQ(serial.stopped_by, "states");
+  EXPECT_EQ(serial.stopped_by, sim::StopCause::states);
   EXPECT_EQ(serial.properties[0].verdict, Verdict::inconclusive);
   for (const unsigned threads : {2u, 5u}) {
     SCOPED_TRACE(threads);

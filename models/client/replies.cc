@@ -19,17 +19,22 @@ bool has_prefix(const std::string& text, std::string_view prefix) {
   return text.rfind(prefix, 0) == 0;
 }
 
-// Returns the index of the node whose address ends `error`, as in "MOVED 7 127.0.0.1:7001", or
-// kUnknownNode if no node has that address.
-std::uint8_t find_node_by_address(const std::vector<NodeAddress>& nodes, const std::string& error) {
-  const std::size_t space = error.rfind(' ');
-  for (std::size_t i = 0; space != std::string::npos && i < nodes.size(); ++i) {
-    if (error.compare(space + 1, std::string::npos,
-                      fmt::format("{}:{}", nodes[i].ip, nodes[i].port)) == 0) {
-      return static_cast<std::uint8_t>(i);
-    }
+// Returns the index of the node with this address, or kUnknownNode.
+std::uint8_t find_node_by_address(const std::vector<NodeAddress>& nodes, std::string_view ip,
+                                  std::int64_t port) {
+  for (std::size_t i = 0; i < nodes.size(); ++i) {
+    if (nodes[i].ip == ip && nodes[i].port == port) return static_cast<std::uint8_t>(i);
   }
   return kUnknownNode;
+}
+
+// Returns the node named by a redirection such as "MOVED 7 127.0.0.1:7001", or kUnknownNode.
+std::uint8_t find_redirect_target(const std::vector<NodeAddress>& nodes, std::string_view error) {
+  const std::string_view address = split(error, ' ').back();
+  const std::size_t colon = address.rfind(':');
+  if (colon == std::string_view::npos) return kUnknownNode;
+  const auto port = read_number<std::int64_t>(address.substr(colon + 1));
+  return port ? find_node_by_address(nodes, address.substr(0, colon), *port) : kUnknownNode;
 }
 
 protocol::Slot parse_redirect_slot(const std::string& error) {
@@ -160,7 +165,7 @@ bool Clients::follow_redirect(std::size_t session, PendingCommand& pending, std:
   Session& current = state_.sessions[session];
   const Policy& policy = spec_->sessions[session].policy;
   const bool moved = has_prefix(error, "MOVED");
-  const std::uint8_t node = find_node_by_address(spec_->nodes, error);
+  const std::uint8_t node = find_redirect_target(spec_->nodes, error);
   count_redirect(session, pending, moved);
   if (node == kUnknownNode) return false;
   if (!policy.follows_unknown && !current.known_nodes.contains(node)) {
@@ -291,9 +296,8 @@ void Clients::on_slots(std::size_t session, const Reply& reply) {
   for (const Reply& range : reply.items) {
     if (range.items.size() < 3 || range.items[2].items.size() < 2) continue;
     const Reply& master = range.items[2];
-    const std::string address =
-        fmt::format("SLOT {}:{}", master.items[0].text, master.items[1].number);
-    const std::uint8_t node = find_node_by_address(spec_->nodes, address);
+    const std::uint8_t node =
+        find_node_by_address(spec_->nodes, master.items[0].text, master.items[1].number);
     if (node == kUnknownNode) continue;
     if (restricted) current.known_nodes.insert(node);
     // Cache only the slots of keys that have a history.

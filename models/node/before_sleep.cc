@@ -9,6 +9,7 @@
 #include "models/node/heartbeat.h"
 #include "models/node/migration/reconcile.h"
 #include "models/node/persistence/persistence.h"
+#include "sim/base/assert.h"
 
 namespace slotlab::node {
 namespace {
@@ -44,10 +45,11 @@ void before_sleep(Context& context) {
     before_sleep_single_pass(context);
     return;
   }
-  // Flags set during a pass are handled by the next pass. Each election action runs only once; the
-  // bound is needed for a manual failover, which requests a retry on every pass.
+  // Flags set during a pass are handled by the next pass. Each election action and each job
+  // transition happens only once, so a few passes suffice.
   constexpr int kMaxPasses = 8;
-  for (int pass = 0; pass < kMaxPasses && has_work(context.todo); ++pass) {
+  for (int pass = 0; has_work(context.todo); ++pass) {
+    SIM_ASSERT(pass < kMaxPasses, "deferred work keeps requesting more work");
     const Todo todo = std::exchange(context.todo, Todo{});
     run_failover_work(context, todo);
     if (todo.reconcile_jobs || !todo.cancel_jobs_reason.empty()) reconcile_jobs(context, todo);

@@ -15,9 +15,9 @@ namespace {
 
 constexpr std::size_t kMaxListed = 5;  // longer lists are summarized
 
-bool has_check(const Scenario& scenario, std::string_view part_of_name) {
+bool has_check(const Scenario& scenario, std::string_view property) {
   return std::ranges::any_of(scenario.checks, [&](const CheckSpec& check) {
-    return check.name().find(part_of_name) != std::string::npos;
+    return check.property.value == property || check.then == property;
   });
 }
 
@@ -130,8 +130,9 @@ std::vector<Assumption> assumptions(const Scenario& scenario, const std::string&
       !uses_keys(scenario)) {
     list.push_back({"no-keys", "no keys exist"});
   }
-  const bool checks_clients = has_check(scenario, "linearizable") ||
-                              has_check(scenario, "redirects") || has_check(scenario, "client");
+  const bool checks_clients =
+      has_check(scenario, "linearizable") || has_check(scenario, "bounded-redirects") ||
+      has_check(scenario, "clients-terminate") || has_check(scenario, "client-error");
   if (checks_clients && scenario.clients.sessions.empty()) {
     list.push_back({"no-clients", "no clients exist"});
   }

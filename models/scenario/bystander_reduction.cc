@@ -59,7 +59,9 @@ class BystanderReducer {
       : full_(full), layout_(layout) {
     Epoch number = 0;
     for (const NodeSpec& node : full.nodes) {
-      if (!node.replica_of) epochs_[node.name.value] = node.epoch ? node.epoch->value : ++number;
+      if (node.replica_of) continue;
+      ++number;
+      epochs_[node.name.value] = node.epoch ? node.epoch->value : number;
     }
     max_epoch_ = full.current_epoch ? full.current_epoch->value : 0;
     for (const auto& [name, epoch] : epochs_) max_epoch_ = std::max(max_epoch_, epoch);
@@ -168,8 +170,20 @@ class BystanderReducer {
     return comparable;
   }
 
+  // Pruning a step that another operator waits for would remove the dependency.
+  void involve_by_dependency(const std::optional<Sourced<std::string>>& wait_for) {
+    if (!wait_for) return;
+    for (const OperatorSpec& op : full_.operators) {
+      for (const oper::Step& step : op.steps) {
+        if (step.label == *wait_for) involve(step.to.value);
+      }
+    }
+  }
+
   void involve_by_operator(const OperatorSpec& op) {
+    involve_by_dependency(op.wait_for);
     for (const oper::Step& step : op.steps) {
+      involve_by_dependency(step.wait_for);
       if (step.move) {
         involve(step.to.value);
         involve(step.move->to.value);
@@ -197,7 +211,8 @@ class BystanderReducer {
       if (id != protocol::kNoNode) involve(layout_.directory[id].name);
       const auto epoch = read_digits<Epoch>(arg.text);  // CLUSTER SET-CONFIG-EPOCH
       for (const auto& [name, own] : epochs_) {
-        if (epoch == own && equals_ignore_case(command.args[1].text, "SET-CONFIG-EPOCH"))
+        if (epoch == own && command.args.size() > 1 &&
+            equals_ignore_case(command.args[1].text, "SET-CONFIG-EPOCH"))
           involve(name);
       }
     }
@@ -359,6 +374,7 @@ class BystanderReducer {
     };
     widen(fault.window->after, -1);
     widen(fault.window->before, +1);
+    if (!fault.window->after && !fault.window->before) fault.window.reset();
   }
 
   // "D to T", "D, F".

@@ -7,6 +7,7 @@
 #include "models/scenario/aliases.h"
 #include "models/scenario/command_parser.h"
 #include "models/scenario/load_parts.h"
+#include "sim/base/text.h"
 
 namespace slotlab::scenario {
 
@@ -327,8 +328,9 @@ void check_waits(const std::string& file, const std::vector<OperatorSpec>& opera
 }
 
 bool is_cluster_command(const oper::Step& step, const char* subcommand) {
-  return step.send && step.send->args.size() > 1 && step.send->args[0].text == "CLUSTER" &&
-         step.send->args[1].text.starts_with(subcommand);
+  return step.send && step.send->args.size() > 1 &&
+         equals_ignore_case(step.send->args[0].text, "CLUSTER") &&
+         to_upper(step.send->args[1].text).starts_with(subcommand);
 }
 
 // Returns the slots that appear under 'cluster' or 'views', or in an ADDSLOTS step.

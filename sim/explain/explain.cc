@@ -14,7 +14,7 @@ namespace {
 constexpr std::size_t kMaxOrderingPairs = 200'000;  // Above this, `after` candidates are filtered.
 constexpr std::size_t kMaxDecisiveOrderings = 16;   // Limits FaultCase::decisive.
 
-// Returns the position of each label's first occurrence in the run, or kNoNumber if it is absent.
+// Returns the position of each label's first occurrence in the run, or kNoGraphIndex if absent.
 std::vector<std::uint32_t> first_positions(const EventGraph& graph,
                                            const std::vector<std::uint32_t>& run) {
   std::vector<std::uint32_t> position(graph.event_labels.size(), kNoGraphIndex);
@@ -226,6 +226,7 @@ class FaultSets {
         if (outcome.any_violating) {
           minimal_.push_back(set);
           visit(set, std::move(outcome));
+          if (options_.budget.exhausted()) return false;  // the visit may have been truncated
           continue;
         }
         for (const LabelId fault : faults_) {

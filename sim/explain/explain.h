@@ -46,7 +46,7 @@ struct Explanation {
   bool is_final = true;              // False if a further fault could still make the run safe.
   std::vector<LabelId> unavoidable;  // In the order of `run`.
   std::vector<FaultCase> cases;
-  bool cases_complete = true;  // True if `cases` covers all minimal fault sets.
+  bool cases_complete = true;  // False if a limit truncated `cases` or their orderings.
   // Whether the cases together classify every run correctly, with any faults. nullopt if this was
   // not computed.
   std::optional<bool> exact;

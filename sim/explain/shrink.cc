@@ -91,9 +91,13 @@ bool is_complete_fair_run(const Space& space, const std::vector<State>& states, 
   return successors.entries.empty();
 }
 
-// True if P holds in some state and Q never holds from that state on.
+// True if P holds in some state and Q never holds from that state on. Every state of a cycle
+// recurs, so Q must be false in all of them.
 bool has_unmet_obligation(const Space& space, const std::vector<State>& states,
-                          std::size_t property) {
+                          std::size_t cycle_start, std::size_t property) {
+  for (std::size_t i = cycle_start; i < states.size(); ++i) {
+    if (consequent_holds(space, states[i], property)) return false;
+  }
   for (std::size_t i = states.size(); i-- > 0;) {
     if (consequent_holds(space, states[i], property)) return false;
     if (holds(space, states[i], property)) return true;
@@ -249,7 +253,7 @@ std::optional<Run> extract_counterexample(const Space& space, const Run& run,
     }
     case Modality::leads_to:
       if (!is_complete_fair_run(space, states, run) ||
-          !has_unmet_obligation(space, states, property) ||
+          !has_unmet_obligation(space, states, run.cycle_start, property) ||
           !space.find_blocking_bound(states.back(), property).empty()) {
         return std::nullopt;
       }

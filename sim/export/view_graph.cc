@@ -38,24 +38,22 @@ class ViewGraphBuilder {
       if (facts.empty()) facts = {fmt::format("state {}", s)};  // The model has no views.
       const auto [at, inserted] =
           numbers.try_emplace(facts, static_cast<std::uint32_t>(result_.nodes.size()));
-      if (inserted) {
-        result_.nodes.push_back({.facts = std::move(facts), .violated = violated_invariants(s)});
-      }
+      if (inserted) result_.nodes.push_back({.facts = std::move(facts), .violated = {}});
       ViewNode& node = result_.nodes[at->second];
       ++node.states;
+      add_violations(s, node.violated);
       node.initial = node.initial || s < graph_.initial_count;
       node_of_.push_back(at->second);
     }
   }
 
-  std::vector<std::string> violated_invariants(std::uint32_t state) const {
-    std::vector<std::string> names;
+  // States with equal local views can differ in which invariants they violate.
+  void add_violations(std::uint32_t state, std::vector<std::string>& names) const {
     for (std::size_t p = 0; p < space_.property_count(); ++p) {
-      if (space_.property_modality(p) == Modality::always && !graph_.holds(state, p)) {
-        names.push_back(space_.property_name(p));
-      }
+      if (space_.property_modality(p) != Modality::always || graph_.holds(state, p)) continue;
+      const std::string& name = space_.property_name(p);
+      if (std::ranges::find(names, name) == names.end()) names.push_back(name);
     }
-    return names;
   }
 
   void mark_run() {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "models/protocol/packet.h"
 #include "sim/base/encoder.h"
 #include "sim/drive/replay.h"
 #include "sim/system/world.h"

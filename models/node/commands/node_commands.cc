@@ -172,10 +172,11 @@ Reply reset(Context& context, const Args& args) {
 Reply meet(Context& context, const Args& args) {
   const auto port = read_number<std::int64_t>(args[3]);
   if (!port) return invalid_port(context, false, args[3]);
-  const auto bus_port =
-      args.size() > 4 ? read_number<std::int64_t>(args[4]) : std::optional(*port + 10000);
-  if (!bus_port) return invalid_port(context, true, args[4]);
   const auto in_range = [](std::int64_t number) { return number > 0 && number <= 65535; };
+  const std::int64_t default_bus_port = in_range(*port) ? *port + 10000 : 0;
+  const auto bus_port =
+      args.size() > 4 ? read_number<std::int64_t>(args[4]) : std::optional(default_bus_port);
+  if (!bus_port) return invalid_port(context, true, args[4]);
   if (!in_range(*port))
     return err(format_dialect_text(context, ServerString::port_out_of_range, {args[2], args[3]}));
   if (!is_address(args[2]) || !in_range(*bus_port)) {

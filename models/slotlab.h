@@ -38,7 +38,8 @@ struct SearchProgress {
 };
 
 // When a limit or cancellation stops the search, all undecided properties are inconclusive. If no
-// limit is set, the search stops after 10 million states.
+// limit is set, the search stops after 10 million states. Limits are polled, so a small search may
+// finish despite them.
 struct CheckOptions {
   // Server version to model, such as "redis-7.0". Default: the first one that the scenario lists.
   // The scenario's expectations apply only to the dialects that it lists.

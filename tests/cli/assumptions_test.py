@@ -45,9 +45,9 @@ def test_only_applicable_assumptions_are_listed(slotlab):
     plain = run_unwrapped(slotlab, "check", RIGHT_WITH_FAULTS)
     for args, text in [
         ([DATA / "holds-for-one-order-of-epochs.yaml"], "initial epochs B < A"),
-        ([DATA / "focus-drops-the-stale-observer.yaml"], "heartbeats suppressed (A->C)"),
+        ([DATA / "pruning-keeps-the-stale-observer.yaml"], "heartbeats suppressed (A->C)"),
         ([DATA / "restarted-replica.yaml"], "replica validity factor"),
-        ([DATA / "silence-hides-a-lost-slot.yaml"], "partial resync"),
+        ([DATA / "suppression-hides-a-lost-slot.yaml"], "partial resync"),
         ([RIGHT_WITH_FAULTS, "--dialect", "redis-6.2"], "redis-6.2"),
     ]:
         assert text in run_unwrapped(slotlab, "check", "--quiet", "--max-states", 100, *args)
@@ -65,14 +65,14 @@ def test_properties_that_have_nothing_to_check_are_flagged(slotlab, write_file, 
 
 def test_only_masters_without_replicas_are_pruned(slotlab, write_file):
     cluster = TWO_MASTERS + "  C: {slots: [anchor]}\n"
-    assert "pruned: B" in run_unwrapped(slotlab, "check", "--quiet", write_file(cluster + CHECK_OWNER))
+    slotlab.expect(0, "pruned: B", "check", "--quiet", write_file(cluster + CHECK_OWNER))
     cluster += "  B1: {replica-of: B}\n  C1: {replica-of: C}\n"
     assert check(slotlab, write_file(cluster + CHECK_OWNER))["pruned_nodes"] == []
 
 
 @pytest.mark.parametrize("name", ("replicas-that-disagree", "the-stale-observer"))
 def test_violations_that_need_a_replica_are_found(slotlab, name):
-    result = check(slotlab, DATA / f"focus-drops-{name}.yaml", "--max-states", 300000)
+    result = check(slotlab, DATA / f"pruning-keeps-{name}.yaml", "--max-states", 300000)
     assert result["verdict"] == "violated", name
 
 
@@ -145,16 +145,16 @@ def test_expired_last_election_is_not_a_counterexample(slotlab, write_file):
     )
     assert_inconclusive(
         slotlab,
-        write_election(write_file, "leads-to: [{crashed: slot-has-owner}]", "crashed leads to slot-has-owner"),
+        write_election(
+            write_file, "leads-to: [{crashed: slot-has-owner}]", "crashed leads to slot-has-owner"
+        ),
         "more than 1 election",
     )
 
 
 def test_random_search_agrees(slotlab, write_file):
-    result = slotlab.run(
-        "fuzz", write_election(write_file, "eventually-always: [slot-has-owner]", "slot-has-owner", 0), "--seeds", 30
-    )
-    assert result.returncode in (0, 3), result.stdout + result.stderr
+    path = write_election(write_file, "eventually-always: [slot-has-owner]", "slot-has-owner", 0)
+    slotlab.output("fuzz", path, "--runs", 30)
 
 
 def test_violation_that_further_elections_do_not_fix_is_reported(slotlab, write_file):

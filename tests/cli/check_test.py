@@ -357,7 +357,7 @@ def test_junit_and_sarif_reports(slotlab, tmp_path):
 @pytest.mark.no_sanitize
 def test_failure_reports_cause_and_source_line(slotlab, tmp_path):
     path, sarif = tmp_path / "failing.yaml", tmp_path / "report.sarif"
-    text = (ROOT / WRONG_ORDER).read_text().replace("slot-has-owner: violated", "slot-has-owner: holds")
+    text = (ROOT / WRONG_ORDER).read_text().replace("owner: violated", "owner: holds")
     path.write_text(text)
     result = slotlab.run("check", path, "--sarif", sarif)
     assert result.returncode == 1

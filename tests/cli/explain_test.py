@@ -10,7 +10,8 @@ from harness import EQUAL_EPOCHS, RIGHT_ORDER, ROOT, WRONG_ORDER, save_counterex
 CAUSES = {
     "crashes/power-loss-forgets-importing": "B takes slot 7 (step 4) after B loses power",
     "findings/moves-both-ways": (
-        "B begins a MIGRATE to A after A begins a MIGRATE to B and before it receives a message from A"
+        "B begins a MIGRATE to A after A begins a MIGRATE to B "
+        "and before it receives a message from A"
     ),
     "findings/reshard-after-fix": (
         "D takes slot 12182 (step 4) before it has learned S's new config epoch 4"
@@ -100,7 +101,7 @@ def test_incomplete_search_has_no_explanation(slotlab):
     args = (WRONG_ORDER, "--max-states", 10)
     assert explain(slotlab, *args, status=3)["status"] == "inconclusive"
     slotlab.expect(3, "No explanation was computed", "check", "--explain", *args)
-    output = slotlab.expect(3, "No explanation", "check", "--explain", WRONG_ORDER, "--max-depth", 2)
+    output = slotlab.expect(3, "reason: depth", "check", "--explain", WRONG_ORDER, "--max-depth", 2)
     assert "--max-states" not in output
 
 

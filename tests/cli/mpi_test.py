@@ -37,7 +37,7 @@ def run_ranks(slotlab, args, ranks=None):
 def make_commands(path):
     yield ["check", "--json", "--threads", "1", "--max-states", "60000", str(path)]
     if str(path).endswith(".yaml"):
-        yield ["fuzz", "--json", "--seeds", "300", str(path)]
+        yield ["fuzz", "--json", "--runs", "300", str(path)]
         yield [
             "test",
             "--json",

@@ -65,9 +65,8 @@ def test_scenarios_are_built_in(tmp_path, download_dir):
     assert "'manual/none' not found" in run_in_chroot(
         tmp_path, download_dir, "check", "manual/none", "manual", status=2
     )
-    run_in_chroot(
-        tmp_path, download_dir, "show", "manual/wrong-order", "--format", "scenario", "-o", "mine.yaml"
-    )
+    args = ("show", "manual/wrong-order", "--format", "scenario", "-o", "mine.yaml")
+    run_in_chroot(tmp_path, download_dir, *args)
     assert (tmp_path / "mine.yaml").read_bytes() == (
         ROOT / "scenarios/manual/wrong-order.yaml"
     ).read_bytes()

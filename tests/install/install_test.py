@@ -50,9 +50,8 @@ def test_installed_program_and_completion(tmp_path, build_dir):
     assert "check" in found.split()
     found = call("bash", "-c", script.format(completion, "slotlab check --max", 2), env=environment)
     assert set(found.split()) == {"--max-depth", "--max-states", "--max-memory", "--max-time"}
-    found = call(
-        "bash", "-c", script.format(completion, "slotlab crash-points --repair fix-", 3), env=environment
-    )
+    line = "slotlab crash-points --repair fix-"
+    found = call("bash", "-c", script.format(completion, line, 3), env=environment)
     assert set(found.split()) == {"fix-replace", "fix-unreachable"}
 
 

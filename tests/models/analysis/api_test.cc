@@ -53,8 +53,8 @@ TEST(Api, LimitsAreInconclusive) {
   for (const CheckOptions& options : limits) {
     const Report report = check(load_right_order(), options);
     EXPECT_EQ(report.status, Report::Status::inconclusive);
-    EXPECT_FALSE(report.passed() || report.complete);
-    EXPECT_EQ(report.property("slot-has-owner").verdict, Verdict::inconclusive);
+    EXPECT_FALSE(report.passed());
+    EXPECT_EQ(report.property("views-agree").verdict, Verdict::inconclusive);
   }
 }
 
@@ -81,6 +81,7 @@ expect: {views-agree: holds}
   const Report report =
       check(large, {.max_seconds = 65, .on_progress = on_progress, .cancel = &cancel});
   EXPECT_TRUE(cancel);
+  EXPECT_FALSE(report.complete);
   EXPECT_EQ(report.status, Report::Status::inconclusive);
 }
 

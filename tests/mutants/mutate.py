@@ -3,7 +3,8 @@
 
 A mutant replaces a condition by true or false, shifts a comparison by one, or deletes an expression
 statement. Mutants are numbered from 1 and listed in OUTPUT/mutants.json; mutation.h selects one.
-Trace notes, functions named *_text, assertions and the headers of for loops are not mutated.
+Trace notes, functions named *_text or format_*_step, assertions and the headers of for loops are
+not mutated.
 Needs Debian's python3-clang-19. Usage: mutate.py ROOT OUTPUT SOURCE...
 """
 
@@ -273,7 +274,8 @@ def visit_functions(sources, root, node):
                 visit_functions(sources, root, child)
         elif source and child.kind in FUNCTIONS and child.is_definition():
             bodies = [c for c in children(child) if c.kind == CursorKind.COMPOUND_STMT]
-            if source.read_text(child).startswith("constexpr") or child.spelling.endswith("_text"):
+            is_label = re.fullmatch(r"\w+_text|format_\w+_step", child.spelling)
+            if is_label or source.read_text(child).startswith("constexpr"):
                 continue
             source.function = child.spelling
             for body in bodies:

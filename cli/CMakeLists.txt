@@ -60,6 +60,7 @@ slotlab_library(slotlab_cli COLD
     commands/password.cc
     commands/cluster_source.cc
     report/diagnosis_report.cc
+    report/route_report.cc
     interrupt.cc
     web/render_page.cc
     commands/show/state_graph.cc

@@ -7,12 +7,10 @@
 
 #include "cli/commands/options.h"
 #include "cli/commands/password.h"
-#include "models/node/persistence/nodes_text.h"
 #include "models/protocol/dialect.h"
 #include "models/scenario/tree.h"
 #include "sim/base/input_error.h"
 #include "sim/base/printable.h"
-#include "sim/base/text.h"
 
 namespace slotlab::cli {
 namespace {
@@ -20,49 +18,14 @@ namespace {
 // Larger than the limit for scenario files: the output grows with the square of the node count.
 constexpr std::size_t kMaxPastedBytes = 16u << 20;
 
-// CLUSTER NODES lacks the current epoch. Appends the value from CLUSTER INFO in nodes.conf syntax.
-void add_epoch(const std::map<std::string, std::string>& epochs, scenario::NodesDump& dump) {
-  if (epochs.empty()) return;
-  const node::NodesText text = node::parse_nodes_text(dump.text, dump.file);
-  for (const node::NodeLine& line : text.nodes) {
-    const auto it = epochs.find(fmt::format("{}:{}", line.ip, line.port));
-    if (!line.myself || it == epochs.end() || text.current_epoch) continue;
-    if (!read_digits<std::uint64_t>(it->second)) continue;
-    dump.text += fmt::format("vars currentEpoch {} lastVoteEpoch 0\n", it->second);
-  }
-}
-
-Evidence read_files(const std::vector<std::string>& paths) {
-  Evidence evidence;
+std::vector<scenario::NodesDump> read_files(const std::vector<std::string>& paths) {
+  std::vector<scenario::NodesDump> files;
   for (const std::string& path : paths) {
-    const scenario::NodesDump file{
-        printable(path), path == "-" ? std::string(std::istreambuf_iterator<char>(std::cin), {})
-                                     : scenario::read_file(path, kMaxPastedBytes)};
-    if (split_whitespace(file.text).empty()) throw InputError(file.file, {}, "the file is empty");
-    parse_pasted_output(file, evidence.pasted);
-    evidence.versions.merge(parse_versions(file.text));
-    for (scenario::NodesDump& dump : scenario::split_dumps(file.file, file.text)) {
-      if (!dump.text.empty()) evidence.dumps.push_back(std::move(dump));
-    }
+    files.push_back(
+        {printable(path), path == "-" ? std::string(std::istreambuf_iterator<char>(std::cin), {})
+                                      : scenario::read_file(path, kMaxPastedBytes)});
   }
-  const PastedOutput& pasted = evidence.pasted;
-  if (evidence.dumps.empty() && pasted.cluster_down.empty()) {
-    throw InputError(paths.front(), {},
-                     "no CLUSTER NODES output found; collect it from every master, one node per "
-                     "line, or use --from HOST:PORT");
-  }
-  evidence.cluster_down = pasted.cluster_down;
-  evidence.jobs = parse_jobs(pasted.values);
-  if (!evidence.versions.empty()) {
-    evidence.dialect = find_nearest_dialect(*evidence.versions.rbegin());
-  } else if (!evidence.jobs.empty()) {
-    evidence.dialect = evidence.jobs.front().target_driven ? "redis-8" : "valkey-9";
-  }
-  for (const KeyCountReply& each : pasted.keys) {
-    if (each.count > 0) evidence.suspect_slots.push_back({each.slot, each.slot});
-  }
-  for (scenario::NodesDump& dump : evidence.dumps) add_epoch(pasted.epochs, dump);
-  return evidence;
+  return files;
 }
 
 }  // namespace
@@ -99,22 +62,25 @@ void validate_source(const ClusterSource& source) {
   }
 }
 
-Evidence collect_evidence(const ClusterSource& source, ProbeScope scope) {
-  Evidence evidence;
+repair::Evidence collect_evidence(const ClusterSource& source, repair::ProbeScope scope,
+                                  const sim::Budget& budget) {
+  repair::Evidence evidence;
   if (source.from) {
-    const Credentials login{.user = source.user.value_or(""),
-                            .password = read_password(source.prompt_password),
-                            .tls = source.tls ? std::optional(source.tls_files) : std::nullopt};
+    const repair::Credentials login{
+        .user = source.user.value_or(""),
+        .password = read_password(source.prompt_password),
+        .tls = source.tls ? std::optional(source.tls_files) : std::nullopt};
     if (source.user && login.password.empty()) {
       throw InputError("--user: no password; set REDISCLI_AUTH, or use --askpass");
     }
-    evidence = probe_cluster(*source.from, login, scope);
+    evidence = repair::probe_cluster(*source.from, login, scope, budget);
   } else {
-    evidence = read_files(source.files);
+    evidence = repair::parse_evidence(read_files(source.files));
   }
-  evidence.dialect_guessed = !source.dialect && evidence.versions.empty();
-  if (source.dialect) evidence.dialect = *source.dialect;
-  if (evidence.dialect.empty()) evidence.dialect = "redis-7.0";
+  if (source.dialect) {
+    evidence.dialect = *source.dialect;
+    evidence.dialect_guessed = false;
+  }
   return evidence;
 }
 

@@ -28,8 +28,8 @@ void add_source_options(CLI::App& command, ClusterSource& source, const std::str
 // is unknown.
 void validate_source(const ClusterSource& source);
 // Reads the files, or queries the cluster with the password from the environment or the terminal.
-// ERRORS: throws InputError for an unreadable or empty file, for input that has neither CLUSTER
-// NODES output nor a failed cluster state, and as probe_cluster().
-Evidence collect_evidence(const ClusterSource& source, ProbeScope scope);
+// ERRORS: throws InputError for an unreadable file, and as parse_evidence() and probe_cluster().
+repair::Evidence collect_evidence(const ClusterSource& source, repair::ProbeScope scope,
+                                  const sim::Budget& budget = {});
 
 }  // namespace slotlab::cli

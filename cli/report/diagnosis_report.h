@@ -9,8 +9,10 @@
 namespace slotlab::cli {
 
 // `explain`: include a shortest counterexample for each unsafe action.
-std::string format_diagnosis(const Evidence& evidence, const Diagnosis& diagnosis, bool explain);
+std::string format_diagnosis(const repair::Evidence& evidence, const repair::Diagnosis& diagnosis,
+                             bool explain);
 // docs/reference/json.md describes the object.
-Json diagnosis_to_json(const Evidence& evidence, const Diagnosis& diagnosis, bool explain);
+Json diagnosis_to_json(const repair::Evidence& evidence, const repair::Diagnosis& diagnosis,
+                       bool explain);
 
 }  // namespace slotlab::cli

@@ -2,8 +2,26 @@
 
 #include <algorithm>
 
-namespace slotlab::cli {
+namespace slotlab::repair {
 namespace {
+
+using oper::make_command_step;
+using oper::make_migrate_step;
+using oper::make_setslot_step;
+using oper::Plan;
+using oper::slot_arg;
+using protocol::Slot;
+
+constexpr std::uint16_t kKeysPerMigrate = 100;
+
+Plan finalize_plan(Plan plan) {
+  oper::number_steps(plan);
+  for (oper::Step& step : plan) {
+    step.error_policy = oper::kStopOnFailure;
+    if (step.move) step.move->batch = kKeysPerMigrate;
+  }
+  return plan;
+}
 
 // Returns the node with the highest config epoch. REQUIRES: `nodes` is not empty.
 std::string find_highest_epoch_node(const std::set<std::string>& nodes, const Epochs& masters) {
@@ -55,11 +73,12 @@ std::string choose_owner(const SlotStatus& status, const Epochs& masters) {
 // Builds a plan that assigns the slot to `owner`: set it to importing, migrate all keys to it, let
 // it claim the slot, update the former owners, and close the slot on all nodes. `bump` adds CLUSTER
 // BUMPEPOCH; `notify_all` sends SETSLOT NODE to every master whose view differs.
-std::vector<Act> build_repair(SlotStatus status, const Epochs& masters, const std::string& owner,
-                              bool bump, bool notify_all) {
-  std::vector<Act> acts;
-  const auto set_slot = [&](const std::string& node, const std::string& args) {
-    acts.push_back({.to = node, .words = "CLUSTER SETSLOT % " + args});
+Plan build_repair(Slot slot, SlotStatus status, const Epochs& masters, const std::string& owner,
+                  bool bump, bool notify_all) {
+  Plan plan;
+  const auto set_slot = [&](const std::string& node, const char* action,
+                            const std::string& peer = {}) {
+    plan.push_back(make_setslot_step(node, slot, action, peer));
   };
   // An importing node that has no keys and receives no redirections is closed first: on Valkey it
   // could otherwise take the slot when the source releases it.
@@ -80,36 +99,36 @@ std::vector<Act> build_repair(SlotStatus status, const Epochs& masters, const st
   // An importing node that knows no live owner cannot receive keys and ignores gossip about the
   // slot, so set the current owner first.
   if (!claims && (unassigned || !masters.contains(view->second)) && !status.claimants.empty()) {
-    set_slot(owner, "NODE " + *status.claimants.begin());
+    set_slot(owner, "NODE", *status.claimants.begin());
   }
   if (!claims && !others.empty() && !status.importing.contains(owner)) {
-    set_slot(owner, "IMPORTING " + *others.begin());
+    set_slot(owner, "IMPORTING", *others.begin());
   }
   // Orphaned copies are older than an owner's, so migrate them first.
   for (const std::string& other : others) {
     if (status.claimants.contains(other)) continue;
-    if (!status.importing.contains(other)) set_slot(other, "IMPORTING " + owner);
-    acts.push_back({.to = other, .move_to = owner});
+    if (!status.importing.contains(other)) set_slot(other, "IMPORTING", owner);
+    plan.push_back(make_migrate_step(slot, other, owner));
   }
   for (const std::string& other : status.claimants) {
     if (other == owner) continue;
     const auto entry = status.migrating.find(other);
     if (entry == status.migrating.end() || entry->second != owner)
-      set_slot(other, "MIGRATING " + owner);
-    acts.push_back({.to = other, .move_to = owner, .replace = true});
+      set_slot(other, "MIGRATING", owner);
+    plan.push_back(make_migrate_step(slot, other, owner, /*replace=*/true));
   }
   if (!claims) {
     if (unassigned && !status.importing.contains(owner) && others.empty()) {
-      acts.push_back({.to = owner, .words = "CLUSTER ADDSLOTS %"});
+      plan.push_back(make_command_step(owner, {"CLUSTER", "ADDSLOTS", slot_arg(slot)}));
     } else {
-      set_slot(owner, "NODE " + owner);
+      set_slot(owner, "NODE", owner);
     }
   }
-  if (bump) acts.push_back({.to = owner, .words = "CLUSTER BUMPEPOCH"});
+  if (bump) plan.push_back(make_command_step(owner, {"CLUSTER", "BUMPEPOCH"}));
   for (const auto& [node, listed_owner] : status.views) {
     const bool needs_update =
         status.claimants.contains(node) || (notify_all && listed_owner != owner);
-    if (node != owner && needs_update) set_slot(node, "NODE " + owner);
+    if (node != owner && needs_update) set_slot(node, "NODE", owner);
   }
   std::set<std::string> open_nodes;
   for (const auto& [node, to] : status.migrating) {
@@ -122,12 +141,12 @@ std::vector<Act> build_repair(SlotStatus status, const Epochs& masters, const st
     if (!status.claimants.contains(other)) open_nodes.insert(other);
   }
   for (const std::string& node : open_nodes) set_slot(node, "STABLE");
-  return acts;
+  return finalize_plan(std::move(plan));
 }
 
 }  // namespace
 
-std::vector<std::vector<Act>> generate_repairs(const SlotStatus& status, const Epochs& masters) {
+std::vector<Plan> generate_repairs(Slot slot, const SlotStatus& status, const Epochs& masters) {
   if (masters.empty()) return {};
   // The owner's copy of a duplicate key is the newer one. It overwrites the other copy only if the
   // slot moves to that node, so every node with keys is a candidate owner.
@@ -137,63 +156,78 @@ std::vector<std::vector<Act>> generate_repairs(const SlotStatus& status, const E
       if (std::ranges::find(owners, node) == owners.end()) owners.push_back(node);
     }
   }
-  std::vector<std::vector<Act>> candidates;
+  std::vector<Plan> candidates;
   for (const std::string& owner : owners) {
     for (const auto& [bump, notify_all] : {std::pair(false, false), std::pair(false, true),
                                            std::pair(true, false), std::pair(true, true)}) {
-      std::vector<Act> acts = build_repair(status, masters, owner, bump, notify_all);
-      if (!acts.empty() && std::ranges::find(candidates, acts) == candidates.end()) {
-        candidates.push_back(std::move(acts));
+      Plan plan = build_repair(slot, status, masters, owner, bump, notify_all);
+      if (!plan.empty() && std::ranges::find(candidates, plan) == candidates.end()) {
+        candidates.push_back(std::move(plan));
       }
     }
   }
   return candidates;
 }
 
-std::vector<UnsafeCandidate> generate_unsafe_candidates(const SlotStatus& status) {
+Plan make_meet_plan(const std::string& unknown_node, const std::set<std::string>& nodes,
+                    const Epochs& masters) {
+  Plan plan;
+  for (const std::string& node : nodes) {
+    if (!masters.contains(node)) continue;
+    plan.push_back(make_command_step(node, {"CLUSTER", "MEET", oper::address_arg(unknown_node)}));
+  }
+  return finalize_plan(std::move(plan));
+}
+
+std::vector<UnsafeCandidate> generate_unsafe_candidates(Slot slot, const SlotStatus& status) {
   std::vector<UnsafeCandidate> candidates;
-  std::vector<Act> stable;
+  Plan stable;
   std::set<std::string> open_nodes;
   for (const auto* open_states : {&status.migrating, &status.importing}) {
     for (const auto& [node, other] : *open_states) open_nodes.insert(node);
   }
   for (const std::string& node : open_nodes) {
-    stable.push_back({.to = node, .words = "CLUSTER SETSLOT % STABLE"});
+    stable.push_back(make_setslot_step(node, slot, "STABLE"));
   }
   if (!stable.empty())
-    candidates.push_back({.name = "SETSLOT STABLE wherever the slot is open", .acts = stable});
+    candidates.push_back(
+        {.name = "SETSLOT STABLE wherever the slot is open", .plan = finalize_plan(stable)});
   for (const auto& [node, from] : status.importing) {
     if (status.claimants.contains(node)) continue;
     if (status.claimants.empty()) {
       candidates.push_back({.name = "SETSLOT NODE on " + from + " to take the slot back",
-                            .acts = {{.to = from, .words = "CLUSTER SETSLOT % NODE " + from}}});
+                            .plan = finalize_plan({make_setslot_step(from, slot, "NODE", from)})});
     } else {
       candidates.push_back({.name = "SETSLOT NODE on " + node + " before all keys are migrated",
-                            .acts = {{.to = node, .words = "CLUSTER SETSLOT % NODE " + node}}});
+                            .plan = finalize_plan({make_setslot_step(node, slot, "NODE", node)})});
     }
   }
   if (status.is_open())
-    candidates.push_back({.name = "redis-cli --cluster fix", .acts = {}, .runs_cluster_fix = true});
+    candidates.push_back({.name = "redis-cli --cluster fix", .plan = {}, .runs_cluster_fix = true});
   return candidates;
 }
 
-CancelPlan make_cancel_plan(const std::string& source, const std::string& target,
+CancelPlan make_cancel_plan(Slot slot, const std::string& source, const std::string& target,
                             bool target_driven) {
   if (!target_driven) {
-    const Act cancel{.to = source, .words = "CLUSTER CANCELSLOTMIGRATIONS"};
-    return {.start = {.to = source, .words = "CLUSTER MIGRATESLOTS SLOTSRANGE % % NODE " + target},
-            .acts = {cancel},
-            .unsafe = {.name = cancel.words + " during the handover", .acts = {cancel}}};
+    const Plan cancel =
+        finalize_plan({make_command_step(source, {"CLUSTER", "CANCELSLOTMIGRATIONS"})});
+    return {.start = finalize_plan(
+                {make_command_step(source, {"CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", slot_arg(slot),
+                                            slot_arg(slot), "NODE", oper::id_arg(target)})}),
+            .plan = cancel,
+            .unsafe = {.name = "CLUSTER CANCELSLOTMIGRATIONS during the handover", .plan = cancel}};
   }
   // Cancel on the target first: it treats a cancellation on the source as a lost connection and
   // restarts the migration. The source rejects SETSLOT until it has cancelled as well.
   const auto cancel = [](const std::string& node) {
-    return Act{.to = node, .words = "CLUSTER MIGRATION CANCEL ALL", .counts = true};
+    return make_command_step(node, {"CLUSTER", "MIGRATION", "CANCEL", "ALL"});
   };
-  return {.start = {.to = target, .words = "CLUSTER MIGRATION IMPORT % %"},
-          .acts = {cancel(target), cancel(source)},
-          .unsafe = {.name = cancel(source).words + " on " + source + " first",
-                     .acts = {cancel(source)}}};
+  return {.start = finalize_plan({make_command_step(
+              target, {"CLUSTER", "MIGRATION", "IMPORT", slot_arg(slot), slot_arg(slot)})}),
+          .plan = finalize_plan({cancel(target), cancel(source)}),
+          .unsafe = {.name = "CLUSTER MIGRATION CANCEL ALL on " + source + " first",
+                     .plan = finalize_plan({cancel(source)})}};
 }
 
-}  // namespace slotlab::cli
+}  // namespace slotlab::repair

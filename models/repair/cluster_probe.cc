@@ -13,7 +13,7 @@
 #include "sim/base/printable.h"
 #include "sim/base/text.h"
 
-namespace slotlab::cli {
+namespace slotlab::repair {
 namespace {
 
 using live::Connection;
@@ -22,11 +22,10 @@ using protocol::Reply;
 using protocol::Slot;
 using Args = std::vector<std::string>;
 
-constexpr live::Milliseconds kTimeoutMs = 5000;
+constexpr std::int64_t kTimeoutMs = 5000;
 constexpr std::uint64_t kMaxKeyNames = 10000;  // key names read per slot and node
 constexpr std::size_t kMaxErrorBytes = 240;
-constexpr std::int64_t kMaxKeyCount = std::int64_t{1}
-                                      << 40;  // per count, so that sums cannot overflow
+constexpr std::int64_t kMaxKeyCount = std::int64_t{1} << 40;  // so that sums cannot overflow
 
 // Returns the value of the INFO field `name`, or an empty string.
 std::string find_info_field(const std::string& info, const std::string& name) {
@@ -35,14 +34,6 @@ std::string find_info_field(const std::string& info, const std::string& name) {
     if (line.starts_with(name + ":")) return std::string(line.substr(name.size() + 1));
   }
   return {};
-}
-
-// Splits "redis-7.2" into the product and major * 100 + minor.
-std::pair<std::string, int> parse_release(const std::string& name) {
-  const auto dash = name.find('-');
-  const auto parts = split(std::string_view(name).substr(dash + 1), '.');
-  const int minor = parts.size() > 1 ? read_digits<std::uint16_t>(parts[1]).value_or(0) : 0;
-  return {name.substr(0, dash), read_digits<std::uint16_t>(parts[0]).value_or(0) * 100 + minor};
 }
 
 // Appends the scalar elements of a reply in depth-first order.
@@ -137,13 +128,14 @@ KeyCounts count_keys(Connection& connection, std::uint32_t database, bool hides_
 
 class ClusterProbe {
  public:
-  explicit ClusterProbe(const Credentials& credentials) : credentials_(credentials) {}
+  ClusterProbe(const Credentials& credentials, const sim::Budget& budget)
+      : credentials_(credentials), budget_(budget) {}
 
   Evidence run(const std::string& address, ProbeScope scope) {
     out_.live = true;
     if (const auto error = attempt([&] { read_view(address, ""); })) {
       const bool needs_auth = error->find("NOAUTH") != std::string::npos;
-      throw InputError(fmt::format("--from {}: {}; {}", address, *error,
+      throw InputError(fmt::format("cannot query {}: {}; {}", address, *error,
                                    needs_auth ? "set REDISCLI_AUTH, or use --askpass"
                                               : "check the options or try another node"));
     }
@@ -155,6 +147,8 @@ class ClusterProbe {
       for_each_node(&ClusterProbe::read_jobs);
     }
     for (Node& node : nodes_) out_.dumps.push_back(std::move(node.view));
+    out_.dialect_guessed = out_.versions.empty();
+    if (out_.dialect.empty()) out_.dialect = kDefaultDialect;
     return std::move(out_);
   }
 
@@ -169,6 +163,7 @@ class ClusterProbe {
   // Returns the error that ended `queries`, if any, safe for printing.
   template <class Queries>
   std::optional<std::string> attempt(const Queries& queries) const {
+    if (!nodes_.empty() && budget_.exhausted()) return "interrupted";
     try {
       queries();
       return std::nullopt;
@@ -198,8 +193,8 @@ class ClusterProbe {
         continue;
       }
       if (listed_.size() > scenario::kMaxNodes) {
-        throw InputError(fmt::format("--from: the cluster lists more than {} nodes, the maximum",
-                                     scenario::kMaxNodes));
+        throw InputError(
+            fmt::format("the cluster lists more than {} nodes, the maximum", scenario::kMaxNodes));
       }
       const auto error =
           attempt([&] { read_view(fmt::format("{}:{}", line.ip, line.port), line.id); });
@@ -327,6 +322,7 @@ class ClusterProbe {
   }
 
   const Credentials& credentials_;
+  const sim::Budget& budget_;
   std::vector<Node> nodes_;                 // those that returned their view
   std::vector<node::NodeLine> pending_;     // listed, not queried yet
   std::set<std::string> listed_, flagged_;  // node ids
@@ -336,9 +332,9 @@ class ClusterProbe {
 
 }  // namespace
 
-Evidence probe_cluster(const std::string& address, const Credentials& credentials,
-                       ProbeScope scope) {
-  Evidence evidence = ClusterProbe(credentials).run(address, scope);
+Evidence probe_cluster(const std::string& address, const Credentials& credentials, ProbeScope scope,
+                       const sim::Budget& budget) {
+  Evidence evidence = ClusterProbe(credentials, budget).run(address, scope);
   if (!credentials.password.empty()) {
     evidence.migrate_auth = credentials.user.empty() ? Args{"AUTH", "<password>"}
                                                      : Args{"AUTH2", "<user>", "<password>"};
@@ -346,17 +342,4 @@ Evidence probe_cluster(const std::string& address, const Credentials& credential
   return evidence;
 }
 
-std::string find_nearest_dialect(const std::string& version) {
-  if (protocol::find_dialect(version)) return version;
-  const auto [family, wanted] = parse_release(version);
-  std::string best, oldest;
-  for (const std::string& name : protocol::dialect_names()) {
-    const auto [product, number] = parse_release(name);
-    if (product != family) continue;
-    if (oldest.empty() || number < parse_release(oldest).second) oldest = name;
-    if (number <= wanted && (best.empty() || number > parse_release(best).second)) best = name;
-  }
-  return best.empty() ? oldest : best;
-}
-
-}  // namespace slotlab::cli
+}  // namespace slotlab::repair

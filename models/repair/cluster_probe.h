@@ -6,8 +6,9 @@
 
 #include "models/backend/live/tls.h"
 #include "models/repair/evidence.h"
+#include "sim/search/budget.h"
 
-namespace slotlab::cli {
+namespace slotlab::repair {
 
 struct Credentials {
   std::string user;      // empty: the default user
@@ -21,12 +22,9 @@ enum class ProbeScope : std::uint8_t { topology, topology_and_data };
 // Queries the node at HOST:PORT, then every node that a queried node lists. A connection error, an
 // error reply or a malformed reply is recorded in Evidence::failures and ends the queries to that
 // node. The password is not sent to a node that a queried node flags fail or fail?.
+// Once `budget` is exhausted, the remaining queries are recorded as failed.
 // ERRORS: throws InputError if the first node does not return its CLUSTER NODES.
-Evidence probe_cluster(const std::string& address, const Credentials& credentials,
-                       ProbeScope scope);
+Evidence probe_cluster(const std::string& address, const Credentials& credentials, ProbeScope scope,
+                       const sim::Budget& budget = {});
 
-// Returns `version` ("redis-7.0.15") if the model accepts it as a dialect, else the newest dialect
-// of that product that is not newer, else the oldest.
-std::string find_nearest_dialect(const std::string& version);
-
-}  // namespace slotlab::cli
+}  // namespace slotlab::repair

@@ -6,14 +6,13 @@
 
 #include <algorithm>
 
-#include "models/node/persistence/nodes_text.h"
 #include "models/protocol/dialect.h"
 #include "models/repair/hazards.h"
 #include "sim/base/printable.h"
 #include "sim/base/quantities.h"
 #include "sim/base/text.h"
 
-namespace slotlab::cli {
+namespace slotlab::repair {
 namespace {
 
 using protocol::Slot;
@@ -25,14 +24,16 @@ constexpr const char* kWait = "Wait for one node timeout, then run slotlab diagn
 
 class Diagnoser {
  public:
-  Diagnoser(const Evidence& evidence, const Health& health, KeysByNode keys, ProgressLine& progress)
-      : evidence_(evidence), keys_(std::move(keys)), progress_(progress) {
-    out_.health = health;
-    out_.cluster = import_cluster(evidence, health);
+  Diagnoser(const Evidence& evidence, Snapshot snapshot, const sim::Budget& budget,
+            const AnalysisContext& analysis)
+      : evidence_(evidence), keys_(std::move(snapshot.keys)), budget_(budget), analysis_(analysis) {
+    out_.health = std::move(snapshot.health);
+    out_.cluster = std::move(snapshot.cluster);
+    out_.binding = ClusterBinding(out_.cluster, out_.health.dumps);
     for (const scenario::NodeSpec& node : cluster().nodes) {
       names_[node.id->value] = node.name.value;
       if (node.replica_of) continue;
-      if (health.retired.contains(node.id->value)) {
+      if (out_.health.retired.contains(node.id->value)) {
         retired_.insert(node.name.value);
       } else {
         masters_[node.name.value] = node.epoch->value;
@@ -59,6 +60,7 @@ class Diagnoser {
       }
     }
     if (total_states_ > 0) list_assumptions();
+    if (budget_.exhausted()) health.unknown.emplace_back("the diagnosis was interrupted");
     return std::move(out_);
   }
 
@@ -71,19 +73,14 @@ class Diagnoser {
   std::string format_addresses(const std::set<std::string>& names) const {
     return substitute_addresses(out_.cluster, fmt::format("{}", fmt::join(names, ", ")));
   }
-  bool supports_databases() const {
-    return protocol::find_dialect(evidence_.dialect)->descends_from(protocol::Release::valkey_9);
-  }
 
   SlotContext make_context(const SlotStatus& status, Slot slot) const {
-    return {cluster(), status, slot, evidence_.dialect, retired_};
+    return {cluster(), status, slot, evidence_.dialect, retired_, budget_};
   }
 
-  RepairPlan build_plan(const SlotStatus& status, const Finding& finding,
-                        const std::vector<Act>& acts) const {
-    const bool databases = supports_databases() || evidence_.versions.size() != 1;
-    return make_plan({out_.cluster, out_.health.dumps, evidence_, databases}, status, finding.slots,
-                     acts);
+  void set_plan(const SlotStatus& status, const oper::Plan& plan, Finding& finding) const {
+    finding.plan = plan;
+    finding.conditions = derive_conditions(evidence_, out_.cluster, status, plan);
   }
 
   std::optional<Slot> first_slot(const std::string& name) const {
@@ -143,7 +140,7 @@ class Diagnoser {
                       "Migrate the slot's keys in every database (SELECT) before changing its "
                       "owner: the old owner deletes the keys that remain.");
     }
-    if (!evidence_.live && supports_databases()) {
+    if (!evidence_.live && evidence_.supports_databases()) {
       return withhold(finding, "databases other than 0 were not read", kUseFrom);
     }
     // Nodes that may have keys of the slot without owning or importing it.
@@ -204,21 +201,21 @@ class Diagnoser {
   }
 
   // Takes the first candidate that passes the model check.
-  void find_plan(const SlotContext& context, const std::vector<std::vector<Act>>& candidates,
+  void find_plan(const SlotContext& context, const std::vector<oper::Plan>& candidates,
                  Finding& finding) {
     finding.verification = {};
-    for (const std::vector<Act>& acts : candidates) {
-      progress_.show_text(fmt::format("slot {}: checking a repair plan", context.slot));
+    for (const oper::Plan& plan : candidates) {
+      analysis_.on_progress(fmt::format("slot {}: checking a repair plan", context.slot));
       const VerificationResult verification = total_states_ > kMaxTotalStates
                                                   ? VerificationResult{}
-                                                  : count_states(verify_repair(context, acts));
-      if (&acts == &candidates.front() || verification.violated_property.empty())
+                                                  : count_states(verify_repair(context, plan));
+      if (&plan == &candidates.front() || verification.violated_property.empty())
         finding.verification = verification;
       if (!verification.passed()) continue;
-      if (withhold_for_migrate(evidence_, out_, context.status, acts, finding)) {
+      if (withhold_for_migrate(evidence_, out_, context.status, plan, finding)) {
         finding.verification = {};
       } else {
-        finding.plan = build_plan(context.status, finding, acts);
+        set_plan(context.status, plan, finding);
       }
       return;
     }
@@ -236,16 +233,16 @@ class Diagnoser {
                   VerificationResult verification, Finding& finding) {
     if (verification.violated_property.empty() && !verification.complete) unsafe_truncated_ = true;
     const bool violated = !verification.violated_property.empty() &&
-                          !verification.violated_property.ends_with("no-open-slots");
+                          verification.violated_property != "no-open-slots";
     std::string effect = violated ? describe_violation(verification) : "";
     const auto deletes = [&](Slot slot) { return fix_can_delete(keys_, status, slot); };
     if (action.runs_cluster_fix && std::ranges::any_of(finding.slots, deletes)) {
       effect = "can delete keys (docs/findings.md)" + (violated ? " and " + effect : "");
     }
     if (effect.empty()) return;
-    finding.unsafe_actions.push_back({substitute_addresses(out_.cluster, action.name),
-                                      std::move(effect), build_plan(status, finding, action.acts),
-                                      std::move(verification)});
+    finding.unsafe_actions.push_back(
+        {substitute_addresses(out_.cluster, action.name), std::move(effect), action.plan,
+         derive_conditions(evidence_, out_.cluster, status, action.plan), std::move(verification)});
   }
 
   // `disputed`: some slot has no owner or two, so that joining nodes can delete keys.
@@ -255,11 +252,8 @@ class Diagnoser {
       if (out_.health.retired.contains(id(name))) continue;
       Finding finding{
           .problem = fmt::format("{} is unknown to {}", address(name), format_addresses(nodes))};
-      std::vector<Act> acts;
-      for (const std::string& node : nodes) {
-        if (masters_.contains(node)) acts.push_back({.to = node, .words = "CLUSTER MEET " + name});
-      }
-      if (masters_.contains(name) && !acts.empty()) blocker = finding.problem;
+      const oper::Plan plan = make_meet_plan(name, nodes, masters_);
+      if (masters_.contains(name) && !plan.empty()) blocker = finding.problem;
       const auto slot = first_slot(name);
       if (!slot) {
         out_.health.warnings.push_back(finding.problem);
@@ -269,12 +263,12 @@ class Diagnoser {
         withhold(
             finding, "some slots have no owner or two, so joining the nodes can delete keys",
             "Back up the masters and their replicas, and find out which has the current data.");
-      } else if (acts.empty()) {
+      } else if (plan.empty()) {
         withhold(finding, "plans for replicas are not checked", kWait);
       } else if (!withhold_if_blocked(finding)) {
-        find_plan(make_context({.claimants = {name}}, *slot), {acts}, finding);
-        if (finding.verification.violated_property.ends_with(
-                "views-agree")) {  // a restart can undo a handshake
+        find_plan(make_context({.claimants = {name}}, *slot), {plan}, finding);
+        // A restart can undo a handshake.
+        if (finding.verification.violated_property == "views-agree") {
           finding.next_step =
               "Send CLUSTER MEET with its address to these nodes, then run slotlab diagnose again.";
         }
@@ -337,15 +331,16 @@ class Diagnoser {
     leaving_[source] += finding.slots.size();
     finding.problem = fmt::format("atomic slot migration from {} to {} {}", address(source),
                                   address(target), printable(migration.description));
-    const CancelPlan cancel_plan = make_cancel_plan(source, target, migration.job.target_driven);
+    const CancelPlan cancel_plan =
+        make_cancel_plan(finding.slots.front(), source, target, migration.job.target_driven);
     const SlotStatus status{.claimants = {source}, .holders = {source}};
-    const SlotContext context = this->make_context(status, finding.slots.front());
+    const SlotContext context = make_context(status, finding.slots.front());
     if (migration.in_handover) {
       finding.next_step = kWait;
     } else if (!withhold_if_blocked(finding)) {
       finding.verification = count_states(verify_cancel(context, cancel_plan));
       if (finding.verification.passed()) {
-        finding.plan = build_plan(status, finding, cancel_plan.acts);
+        set_plan(status, cancel_plan.plan, finding);
       } else {
         explain_no_plan(finding);
       }
@@ -385,10 +380,11 @@ class Diagnoser {
     for (const auto& [node, count] : slots.keys) finding.keys[address(node)] = count;
     for (const std::string& node : status.possible_holders)
       finding.keys_unknown_at.push_back(address(node));
-    const SlotContext context = this->make_context(status, slots.slots.front());
+    const SlotContext context = make_context(status, slots.slots.front());
     if (!withhold_if_blocked(finding) && !withhold_for_keys(status, finding)) {
       if (!status.is_open() && !status.claimants.empty()) check_self_healing(context, finding);
-      if (!finding.self_healing) find_plan(context, generate_repairs(status, masters_), finding);
+      if (!finding.self_healing)
+        find_plan(context, generate_repairs(context.slot, status, masters_), finding);
       if (!finding.no_plan_reason.empty() && !status.is_open() && status.claimants.size() == 1 &&
           status.holders.size() > status.holders.count(*status.claimants.begin())) {
         finding.next_step =
@@ -400,7 +396,7 @@ class Diagnoser {
       finding.data_loss =
           "possible: a master deletes the keys of a slot that it loses, and no key was found. "
           "Compare with the replicas or a backup";
-    } else if (finding.plan.steps.empty() && !finding.self_healing) {
+    } else if (finding.plan.empty() && !finding.self_healing) {
       finding.data_loss = "unknown";
     } else {
       finding.data_loss = "no further loss expected";
@@ -414,13 +410,13 @@ class Diagnoser {
       }
     }
     // Gossip can take a disputed slot from an owner without any plan.
-    const bool disputed = finding.plan.steps.empty() && status.claimants.size() > 1;
-    for (const std::string& node : disputed ? status.claimants : finding.plan.former_owners) {
+    const bool disputed = finding.plan.empty() && status.claimants.size() > 1;
+    for (const std::string& node : disputed ? status.claimants : finding.conditions.former_owners) {
       leaving_[node] += finding.slots.size();
     }
-    for (const UnsafeCandidate& action : generate_unsafe_candidates(status)) {
+    for (const UnsafeCandidate& action : generate_unsafe_candidates(context.slot, status)) {
       if (!out_.health.problems.empty()) break;  // the model assumes that the masters run
-      progress_.show_text(fmt::format("slot {}: checking unsafe actions", context.slot));
+      analysis_.on_progress(fmt::format("slot {}: checking unsafe actions", context.slot));
       add_unsafe(status, action,
                  total_states_ > kMaxTotalStates
                      ? VerificationResult{}
@@ -454,7 +450,8 @@ class Diagnoser {
 
   const Evidence& evidence_;
   KeysByNode keys_;
-  ProgressLine& progress_;
+  const sim::Budget& budget_;
+  const AnalysisContext& analysis_;
   std::map<std::string, std::string> names_;  // by node id
   Epochs masters_;                            // without retired_
   std::set<std::string> retired_;             // failed masters without slots
@@ -468,33 +465,16 @@ class Diagnoser {
 
 }  // namespace
 
-Diagnosis::Status Diagnosis::status() const {
+Status Diagnosis::status() const {
   if (!health.cluster_down.empty() || !std::ranges::all_of(findings, &Finding::self_healing)) {
-    return Status::problem;
+    return Status::failed;
   }
-  return findings.empty() && health.unknown.empty() ? Status::ok : Status::inconclusive;
+  return findings.empty() && health.unknown.empty() ? Status::passed : Status::inconclusive;
 }
 
-scenario::ImportResult import_cluster(const Evidence& evidence, const Health& health) {
-  if (health.dumps.empty()) return {};
-  scenario::ImportOptions choices{.dialect = evidence.dialect, .slots = evidence.suspect_slots};
-  for (const MigrationJob& job : evidence.jobs) {
-    choices.slots.push_back({job.slots.front().first, job.slots.front().first});
-  }
-  // One slot of each master is modelled individually, so that a check can refer to it.
-  for (const scenario::NodesDump& dump : health.dumps) {
-    for (const node::NodeLine& line : node::parse_nodes_text(dump.text, dump.file).nodes) {
-      if (line.slots.empty()) continue;
-      const Slot first = line.slots.front().first;
-      choices.slots.push_back({first, first});
-    }
-  }
-  return scenario::import_dumps(health.dumps, choices);
+Diagnosis diagnose(const Evidence& evidence, Snapshot snapshot, const sim::Budget& budget,
+                   const AnalysisContext& context) {
+  return Diagnoser(evidence, std::move(snapshot), budget, context).run();
 }
 
-Diagnosis diagnose(const Evidence& evidence, const Health& health, KeysByNode keys,
-                   ProgressLine& progress) {
-  return Diagnoser(evidence, health, std::move(keys), progress).run();
-}
-
-}  // namespace slotlab::cli
+}  // namespace slotlab::repair

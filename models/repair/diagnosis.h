@@ -6,21 +6,23 @@
 #include <string>
 #include <vector>
 
-#include "cli/report/progress.h"
-#include "models/repair/health.h"
-#include "models/repair/plan.h"
+#include "models/analysis/context.h"
+#include "models/repair/cluster_binding.h"
+#include "models/repair/preconditions.h"
+#include "models/repair/snapshot.h"
 #include "models/repair/verification.h"
 
-namespace slotlab::cli {
+namespace slotlab::repair {
 
 struct UnsafeAction {
   std::string name;
-  std::string effect;  // verb phrase: "can delete keys"
-  RepairPlan plan;     // no steps for `--cluster fix`
+  std::string effect;  // "can delete keys"
+  oper::Plan plan;     // empty for `--cluster fix`
+  PlanConditions conditions;
   VerificationResult verification;
 };
 
-// Nodes are identified by address.
+// Nodes are identified by address, except in plans and verification results.
 struct Finding {
   std::vector<protocol::Slot> slots = {};  // ascending; empty for a finding about nodes
   std::string problem = {};                // "half migrated from 10.0.0.1:7001 to 10.0.0.2:7001"
@@ -30,7 +32,8 @@ struct Finding {
   std::string start_first = {};   // a node that appears to be down
   bool self_healing = false;      // expected to resolve without a command
   bool atomic_migration = false;  // an atomic slot migration; the plan cancels it
-  RepairPlan plan = {};
+  oper::Plan plan = {};           // as verified for the first slot; empty if there is none
+  PlanConditions conditions = {};
   std::string no_plan_reason = {};       // why there is no plan
   std::string next_step = {};            // not model-checked; always set if there is no plan
   VerificationResult verification = {};  // the model check of the plan, or of self-healing
@@ -38,23 +41,21 @@ struct Finding {
 };
 
 struct Diagnosis {
-  enum class Status : std::uint8_t { ok, problem, inconclusive };
-
   scenario::ImportResult cluster;
+  ClusterBinding binding;  // for the plans
   Health health;
   std::vector<Finding> findings;
-  std::vector<std::string>
-      migrations_unknown_at;             // masters whose atomic slot migrations are unknown
+  // Masters whose atomic slot migrations were not read.
+  std::vector<std::string> migrations_unknown_at;
   std::vector<std::string> assumptions;  // of the model checks; sentences without a full stop
 
-  // `ok` only if there is no finding and nothing is unknown.
+  // Status::passed only if there is no finding and nothing is unknown.
   Status status() const;
 };
 
-// Imports the members' views. The result has no nodes if health.dumps is empty.
-scenario::ImportResult import_cluster(const Evidence& evidence, const Health& health);
-// `keys` uses the node names of import_cluster().
-Diagnosis diagnose(const Evidence& evidence, const Health& health, KeysByNode keys,
-                   ProgressLine& progress);
+// If `budget` is exhausted, the result has no further plans and is never Status::passed.
+// REQUIRES: `snapshot` was made from `evidence`.
+Diagnosis diagnose(const Evidence& evidence, Snapshot snapshot, const sim::Budget& budget = {},
+                   const AnalysisContext& context = {});
 
-}  // namespace slotlab::cli
+}  // namespace slotlab::repair

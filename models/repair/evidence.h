@@ -11,7 +11,10 @@
 #include "models/repair/pasted_output.h"
 #include "models/repair/slot_status.h"
 
-namespace slotlab::cli {
+namespace slotlab::repair {
+
+// Assumed if the server version is neither reported nor specified.
+inline constexpr const char* kDefaultDialect = "redis-7.0";
 
 // From INFO memory, in bytes.
 struct MemoryUse {
@@ -40,6 +43,24 @@ struct Evidence {
   std::set<std::string> other_databases = {};          // masters with keys outside database 0
   std::set<std::string> disconnected_replicas = {};    // replicas with master_link_status:down
   std::vector<std::string> migrate_auth = {};          // MIGRATE arguments: AUTH <password>
+
+  // Whether the dialect has databases other than 0 in cluster mode.
+  bool supports_databases() const;
 };
 
-}  // namespace slotlab::cli
+// Parses pasted terminal output. Each file may hold the replies of several nodes.
+// REQUIRES: `files` is not empty.
+// ERRORS: throws InputError for an empty file, and for input that has neither CLUSTER NODES output
+// nor a failed cluster state.
+Evidence parse_evidence(const std::vector<scenario::NodesDump>& files);
+
+// Imports all views as a scenario that also models `slots` individually.
+// ERRORS: throws InputError if there is no view, and as scenario::import_dumps().
+scenario::ImportResult import_views(const Evidence& evidence,
+                                    const std::vector<protocol::SlotRange>& slots);
+
+// Returns `version` ("redis-7.0.15") if the model accepts it as a dialect, else the newest dialect
+// of that product that is not newer, else the oldest.
+std::string find_nearest_dialect(const std::string& version);
+
+}  // namespace slotlab::repair

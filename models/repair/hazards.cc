@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-namespace slotlab::cli {
+namespace slotlab::repair {
 namespace {
 
 // Whether the node replies CLUSTERDOWN for a reason other than the one slot that is modelled.
@@ -38,12 +38,13 @@ bool withhold(Finding& finding, const std::string& reason, std::string next_step
 }
 
 bool withhold_for_migrate(const Evidence& evidence, const Diagnosis& diagnosis,
-                          const SlotStatus& status, const std::vector<Act>& acts,
-                          Finding& finding) {
+                          const SlotStatus& status, const oper::Plan& plan, Finding& finding) {
   std::map<std::string, MemoryUse> memory = evidence.memory;
-  for (const Act& act : acts) {
-    if (act.move_to.empty() || !status.may_have_keys(act.to)) continue;
-    for (const std::string& node : {act.to, act.move_to}) {
+  for (const oper::Step& step : plan) {
+    if (!step.move || !status.may_have_keys(step.to.value)) continue;
+    const std::string& from = step.move->from.value;
+    const std::string& to = step.move->to.value;
+    for (const std::string& node : {from, to}) {
       if (!is_down(evidence, diagnosis, status, node)) continue;
       return withhold(
           finding,
@@ -51,15 +52,15 @@ bool withhold_for_migrate(const Evidence& evidence, const Diagnosis& diagnosis,
           "Repair the slots without an owner first, or set cluster-require-full-coverage to no. "
           "When the node reports cluster_state:ok, run slotlab diagnose --from HOST:PORT.");
     }
-    const auto source = memory.find(node_id(diagnosis, act.to)),
-               target = memory.find(node_id(diagnosis, act.move_to));
+    const auto source = memory.find(node_id(diagnosis, from)),
+               target = memory.find(node_id(diagnosis, to));
     if (target == memory.end() || target->second.evicts_above == 0) continue;
     // Key sizes are not read. Allow for all of the source's memory, and as much for buffers.
     auto& [used, limit] = target->second;
     if (source == memory.end() || used > limit || source->second.used > (limit - used) / 2) {
       return withhold(
           finding,
-          diagnosis.cluster.addresses.at(act.move_to) +
+          diagnosis.cluster.addresses.at(to) +
               " evicts keys at maxmemory, and the slot's keys may not fit",
           "Raise its maxmemory, or set its maxmemory-policy to noeviction until the repair is "
           "complete (writes then fail at the limit). Then run slotlab diagnose again.");
@@ -83,9 +84,10 @@ void check_demotion(const Evidence& evidence, Diagnosis& diagnosis, const std::s
   const std::string demotion =
       diagnosis.cluster.addresses.at(node) + " can lose its last slot and become a replica";
   for (Finding& finding : diagnosis.findings) {
-    if (!finding.plan.former_owners.contains(node)) continue;
+    if (!finding.conditions.former_owners.contains(node)) continue;
     if (other_keys) {
-      finding.plan = {};
+      finding.plan.clear();
+      finding.conditions = {};
       finding.verification = {};
       finding.data_loss = "unknown";
       withhold(finding, demotion + ", which deletes any keys that it has of other slots",
@@ -127,4 +129,4 @@ bool fix_can_delete(const KeysByNode& keys, const SlotStatus& status, protocol::
   return false;
 }
 
-}  // namespace slotlab::cli
+}  // namespace slotlab::repair

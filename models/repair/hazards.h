@@ -3,7 +3,7 @@
 
 #include "models/repair/diagnosis.h"
 
-namespace slotlab::cli {
+namespace slotlab::repair {
 
 inline constexpr const char* kUseFrom =
     "Run slotlab diagnose --from HOST:PORT, which counts the keys.";
@@ -16,7 +16,7 @@ bool withhold(Finding& finding, const std::string& reason, std::string next_step
 // Withholds the plan and returns true if a MIGRATE would fail or cause evictions, for reasons that
 // are not modelled.
 bool withhold_for_migrate(const Evidence& evidence, const Diagnosis& diagnosis,
-                          const SlotStatus& status, const std::vector<Act>& acts, Finding& finding);
+                          const SlotStatus& status, const oper::Plan& plan, Finding& finding);
 
 // A master that loses its last slot becomes a replica, and the full synchronization deletes its
 // keys of all slots. `leaving`: the number of slots that it can lose through all findings.
@@ -30,4 +30,4 @@ bool may_have_stale_keys(const SlotStatus& status);
 // rest, and the former owner can then delete those (docs/findings.md).
 bool fix_can_delete(const KeysByNode& keys, const SlotStatus& status, protocol::Slot slot);
 
-}  // namespace slotlab::cli
+}  // namespace slotlab::repair

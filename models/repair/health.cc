@@ -11,7 +11,7 @@
 #include "models/node/persistence/nodes_text.h"
 #include "sim/base/quantities.h"
 
-namespace slotlab::cli {
+namespace slotlab::repair {
 namespace {
 
 using node::NodeLine;
@@ -309,4 +309,4 @@ class HealthCheck {
 
 Health check_health(const Evidence& evidence) { return HealthCheck(evidence).run(); }
 
-}  // namespace slotlab::cli
+}  // namespace slotlab::repair

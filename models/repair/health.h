@@ -9,7 +9,7 @@
 
 #include "models/repair/evidence.h"
 
-namespace slotlab::cli {
+namespace slotlab::repair {
 
 struct NodeProblem {
   std::string description;
@@ -44,4 +44,4 @@ struct Health {
 // ERRORS: throws InputError, with file and line, for malformed CLUSTER NODES output.
 Health check_health(const Evidence& evidence);
 
-}  // namespace slotlab::cli
+}  // namespace slotlab::repair

@@ -10,7 +10,7 @@
 #include "models/protocol/dialect.h"
 #include "sim/base/text.h"
 
-namespace slotlab::cli {
+namespace slotlab::repair {
 namespace {
 
 constexpr std::size_t kIdLength = 40;
@@ -59,7 +59,13 @@ bool is_finished(const MigrationJob& job) {
          (job.state == "failed" && !job.target_driven);
 }
 
-// Describes the job's state as a verb phrase.
+bool is_in_handover(const MigrationJob& job) {
+  constexpr std::array<std::string_view, 5> kHandoverStates = {
+      "failover-paused", "failover-granted", "handoff", "stream-eof", "takeover"};
+  return std::ranges::find(kHandoverStates, job.state) != kHandoverStates.end();
+}
+
+// Returns the text that follows "the migration" in a report.
 std::string describe_job_state(const MigrationJob& job) {
   if (job.state == "failed") {
     const std::string error = job.error.empty() ? "" : ": " + job.error;
@@ -68,7 +74,7 @@ std::string describe_job_state(const MigrationJob& job) {
                          "cancelled" +
                              error;
   }
-  constexpr std::array<std::pair<std::string_view, std::string_view>, 10> kStates = {{
+  constexpr std::array<std::pair<std::string_view, std::string_view>, 5> kStates = {{
       {"none", "waits for the target to delete old keys, or for the end of a CLIENT PAUSE"},
       {"connecting", "is connecting: check that the source and the target reach each other"},
       {"waiting-to-snapshot", "waits for the end of a BGSAVE or BGREWRITEAOF at the source"},
@@ -76,11 +82,6 @@ std::string describe_job_state(const MigrationJob& job) {
       {"waiting-to-pause",
        "cannot catch up with client writes: reduce them, or "
        "raise slot-migration-max-failover-repl-bytes at the source"},
-      {"failover-paused", "is in its handover phase"},
-      {"failover-granted", "is in its handover phase"},
-      {"handoff", "is in its handover phase"},
-      {"stream-eof", "is in its handover phase"},
-      {"takeover", "is in its handover phase"},
   }};
   const auto it = std::ranges::find(kStates, std::string_view(job.state),
                                     [](const auto& each) { return each.first; });
@@ -126,8 +127,7 @@ std::vector<ActiveMigration> find_active_migrations(const std::vector<MigrationJ
       // Prefer the entry of the coordinating node.
       const bool preferred = !migration || job->imports == job->target_driven;
       const std::string description = describe_job_state(*job);
-      const bool in_handover =
-          description.ends_with("handover phase") || (migration && migration->in_handover);
+      const bool in_handover = is_in_handover(*job) || (migration && migration->in_handover);
       if (preferred) migration = ActiveMigration{.job = *job, .description = description};
       migration->in_handover = in_handover;
       if (in_handover) migration->description = "is in its handover phase";
@@ -137,4 +137,4 @@ std::vector<ActiveMigration> find_active_migrations(const std::vector<MigrationJ
   return migrations;
 }
 
-}  // namespace slotlab::cli
+}  // namespace slotlab::repair

@@ -7,7 +7,7 @@
 
 #include "models/protocol/slots.h"
 
-namespace slotlab::cli {
+namespace slotlab::repair {
 
 // A migration as one of its two nodes lists it.
 struct MigrationJob {
@@ -33,4 +33,4 @@ struct ActiveMigration {
 };
 std::vector<ActiveMigration> find_active_migrations(const std::vector<MigrationJob>& jobs);
 
-}  // namespace slotlab::cli
+}  // namespace slotlab::repair

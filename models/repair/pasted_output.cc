@@ -10,7 +10,7 @@
 #include "models/repair/migration_jobs.h"
 #include "sim/base/text.h"
 
-namespace slotlab::cli {
+namespace slotlab::repair {
 namespace {
 
 using Tokens = std::vector<std::string_view>;
@@ -390,4 +390,4 @@ void parse_pasted_output(const scenario::NodesDump& pasted, PastedOutput& out) {
   parser.end();
 }
 
-}  // namespace slotlab::cli
+}  // namespace slotlab::repair

@@ -16,7 +16,7 @@
 #include "models/protocol/slots.h"
 #include "models/scenario/import.h"
 
-namespace slotlab::cli {
+namespace slotlab::repair {
 
 // A node's reply to CLUSTER COUNTKEYSINSLOT or CLUSTER GETKEYSINSLOT.
 struct KeyCountReply {
@@ -37,8 +37,8 @@ struct PastedOutput {
   std::set<std::string> cluster_down;  // FILE:LINE of cluster_state:fail and CLUSTERDOWN
   std::set<std::string> with_keys;     // addresses whose INFO keyspace may list keys
   bool other_databases = false;        // INFO keyspace lists a database other than 0
-  std::vector<std::string>
-      anomalies;  // per file, the first line that rules out an all-clear, and why
+  // For each file, the first line that prevents an OK result, with the reason.
+  std::vector<std::string> anomalies;
 };
 
 // The server versions in INFO output, such as "redis-7.0.15" or "valkey-9.1.0".
@@ -47,4 +47,4 @@ std::set<std::string> parse_versions(std::string_view info);
 // Parses one file and adds its contents to `out`.
 void parse_pasted_output(const scenario::NodesDump& pasted, PastedOutput& out);
 
-}  // namespace slotlab::cli
+}  // namespace slotlab::repair

@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-namespace slotlab::cli {
+namespace slotlab::repair {
 namespace {
 
 using Owners = std::vector<const std::string*>;  // by slot; null if unassigned
@@ -164,4 +164,4 @@ std::string format_slot_list(const std::vector<protocol::Slot>& slots, std::size
   return fmt::format("{}", fmt::join(parts, ", "));
 }
 
-}  // namespace slotlab::cli
+}  // namespace slotlab::repair

@@ -12,7 +12,7 @@
 #include "models/protocol/slots.h"
 #include "models/scenario/import.h"
 
-namespace slotlab::cli {
+namespace slotlab::repair {
 
 // The keys of a slot at one node.
 struct SlotKeys {
@@ -61,4 +61,4 @@ std::string describe(const SlotStatus& status);
 // Returns "38" or "100-103, 200": at most `max_ranges` ranges, then the number of remaining slots.
 std::string format_slot_list(const std::vector<protocol::Slot>& slots, std::size_t max_ranges = 6);
 
-}  // namespace slotlab::cli
+}  // namespace slotlab::repair

@@ -80,16 +80,16 @@ void fuzz_dumps(std::string_view text) {
 
 // The parser for pasted terminal output must accept any text and return only well-formed results.
 void fuzz_pasted(std::string_view text) {
-  cli::PastedOutput out;
-  cli::parse_pasted_output({kFile, std::string(text)}, out);
+  repair::PastedOutput out;
+  repair::parse_pasted_output({kFile, std::string(text)}, out);
   const auto lines = static_cast<std::size_t>(std::ranges::count(text, '\n')) + 1;
-  for (const cli::KeyCountReply& entry : out.keys) {
+  for (const repair::KeyCountReply& entry : out.keys) {
     SIM_ASSERT(entry.line >= 1 && entry.line <= lines && entry.count &&
                entry.slot < protocol::kSlots);
     SIM_ASSERT(!entry.has_all_names || entry.names.size() == *entry.count);
   }
-  for (const cli::ActiveMigration& move :
-       cli::find_active_migrations(cli::parse_jobs(out.values))) {
+  for (const repair::ActiveMigration& move :
+       repair::find_active_migrations(repair::parse_jobs(out.values))) {
     SIM_ASSERT(!move.description.empty() && !move.job.slots.empty());
   }
 }

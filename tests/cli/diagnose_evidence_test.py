@@ -6,8 +6,12 @@ import json
 import os
 import random
 import re
+import signal
 import socketserver
+import ssl
+import subprocess
 import threading
+import time
 
 import pytest
 
@@ -225,8 +229,8 @@ def test_orphaned_keys_may_have_been_deleted(slotlab):
 
 @pytest.mark.parametrize("counts, deletes", [((), True), ((1, 5), True), ((5, 1), False)])
 def test_fix_can_delete_keys(slotlab, counts, deletes):
-    fix = diagnose_slot(slotlab, HALF, *counts)["harm"][-1]
-    assert (fix["command"], "can delete keys" in fix["does"]) == (
+    fix = diagnose_slot(slotlab, HALF, *counts)["unsafe_actions"][-1]
+    assert (fix["command"], "can delete keys" in fix["effect"]) == (
         "redis-cli --cluster fix",
         deletes,
     )
@@ -331,12 +335,14 @@ class Handler(socketserver.StreamRequestHandler):
                 reply = self.server.replies.get(command, "-ERR unknown command\r\n")
                 if reply is None:
                     return
-                self.wfile.write(reply.encode())
+                for chunk in [reply] if isinstance(reply, str) else reply:
+                    self.wfile.write(chunk.encode())
 
 
 @pytest.fixture
 def nodes():
-    """Four scripted nodes. `replies` is keyed by command and subcommand; None disconnects."""
+    """Four scripted nodes. `replies` is keyed by command and subcommand; None disconnects,
+    and an iterator is sent in chunks."""
     nodes = {id: socketserver.TCPServer(("127.0.0.1", 0), Handler) for id in LINES}
     for node in nodes.values():
         node.address, node.received = f"127.0.0.1:{node.server_address[1]}", set()
@@ -418,6 +424,52 @@ def test_failed_migration_query_is_inconclusive(slotlab, nodes):
 def test_replies_are_bounded(slotlab, nodes, reply):
     nodes[B].replies["CLUSTER NODES"] = reply
     assert re.search("too large|too deeply", probe(slotlab, nodes, 3).stdout)
+
+
+@pytest.mark.parametrize("chunk", ("", "x"), ids=("silent", "trickling"))
+def test_reply_times_out(slotlab, nodes, chunk):
+    def reply_slowly():
+        for _ in range(70):
+            time.sleep(0.1)
+            yield chunk
+        yield "\r\n"
+
+    nodes[B].replies["CLUSTER NODES"] = reply_slowly()
+    assert "timed out waiting for a reply" in probe(slotlab, nodes, 3).stdout
+
+
+@pytest.mark.parametrize("open_slots, status", [(None, 3), (HALF, 1)])
+def test_interrupt_prevents_success_and_plans(slotlab, nodes, open_slots, status):
+    def interrupt_and_reply():
+        started.wait()
+        process.send_signal(signal.SIGINT)
+        yield bulk("# Keyspace\r\n")
+
+    started = threading.Event()
+    set_replies(nodes, open_slots=open_slots)
+    nodes[C].replies["INFO keyspace"] = interrupt_and_reply()
+    command = [slotlab.path, "diagnose", "--json", "--from", nodes[A].address]
+    with subprocess.Popen(command, stdout=subprocess.PIPE) as process:
+        started.set()
+        report = json.load(process.stdout)
+    assert process.returncode == status
+    assert "the diagnosis was interrupted" in report["unknown"]
+    for finding in report["findings"]:
+        assert not finding["steps"]
+        assert not any(action["trace"] for action in finding["unsafe_actions"])
+
+
+@pytest.mark.parametrize("host, expected", [("localhost", "localhost"), ("127.0.0.1", None)])
+def test_only_host_names_are_sent_as_sni(slotlab, host, expected):
+    names = []
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)  # no certificate, so the handshake fails
+    context.sni_callback = lambda _socket, name, _context: names.append(name)
+    with socketserver.TCPServer(("127.0.0.1", 0), Handler) as server:
+        server.socket = context.wrap_socket(server.socket, server_side=True)
+        threading.Thread(target=server.handle_request, daemon=True).start()
+        address = f"{host}:{server.server_address[1]}"
+        slotlab.expect_error("handshake failed", "diagnose", "--tls", "--from", address)
+    assert names == [expected]
 
 
 def test_key_counts_must_add_up(slotlab, nodes):

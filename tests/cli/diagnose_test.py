@@ -7,24 +7,25 @@ import socket
 import subprocess
 
 import pytest
+import yaml
 
 from harness import ROOT, assert_rejected
 
 HALF_MOVED = ROOT / "tests/data/dumps/half-moved.txt"
 STALLED_MIGRATION = """\
 title: A migration that hangs
-teaches: An atomic slot migration never completes.
+description: An atomic slot migration never completes.
 dialect: {0}
 cluster:
-  A: {{epoch: 1, slots: [3300, home]}}
-  B: {{epoch: 2, slots: [home]}}
-  C: {{epoch: 3, slots: [home]}}
+  A: {{epoch: 1, slots: [3300, anchor]}}
+  B: {{epoch: 2, slots: [anchor]}}
+  C: {{epoch: 3, slots: [anchor]}}
 operator:
   steps:
     - {{step: hold, to: A, send: DEBUG SLOTMIGRATION PREVENT-PAUSE 1}}
     - {{step: begin, to: {1}}}
-check: {{always: [owned]}}
-expect: {{owned: holds}}
+check: {{always: [slot-has-owner]}}
+expect: {{slot-has-owner: holds}}
 """
 
 
@@ -65,7 +66,7 @@ def query(address, *args):
         return reply()
 
 
-DUMPS = [ROOT / "tests/data/dumps" / name for name in ("half-told-a.txt", "half-told-b.txt")]
+DUMPS = [ROOT / "tests/data/dumps" / name for name in ("unowned-slot-a.txt", "unowned-slot-b.txt")]
 
 
 def diagnose(slotlab, *args):
@@ -75,10 +76,10 @@ def diagnose(slotlab, *args):
 
 
 def test_exported_scenario_can_be_checked(slotlab, tmp_path):
-    generated = tmp_path / "made.yaml"
+    generated = tmp_path / "exported.yaml"
     assert slotlab.run("diagnose", *DUMPS, "--scenario", generated).returncode == 1
     check = json.loads(slotlab.run("check", generated, "--json").stdout)
-    owned = next(p for p in check["properties"] if p["name"] == "owned")
+    owned = next(p for p in check["properties"] if p["name"] == "slot-has-owner")
     assert (owned["verdict"], owned["depth"]) == ("violated", 0)
 
 
@@ -100,22 +101,22 @@ def test_accepts_pasted_terminal_output(slotlab, tmp_path):
     (finding,) = diagnose(slotlab, plain)["findings"]
     assert finding["slots"] == [38]
     assert finding["keys_unknown_at"] == ["127.0.0.1:7400", "127.0.0.1:7401"]
-    assert "half migrated" in finding["wrong"]
+    assert "half migrated" in finding["problem"]
     assert finding["commands"]
 
 
 def test_plan_sends_the_missing_setslot_to_the_target(slotlab):
-    (finding,) = diagnose(slotlab, ROOT / "tests/data/dumps/source-told-first.txt")["findings"]
+    (finding,) = diagnose(slotlab, ROOT / "tests/data/dumps/source-updated-first.txt")["findings"]
     assert finding["slots"] == [40]
     assert finding["commands"] == [
         "On 127.0.0.1:7401: CLUSTER SETSLOT 40 NODE e44c6ded61e4fbc0039006fa731644a749b98e36"
     ]
 
 
-def test_printed_plan_is_the_checked_plan(slotlab):
+def test_printed_plan_is_the_checked_plan(slotlab, write_file):
     text = " ".join(slotlab.run("diagnose", HALF_MOVED).stdout.split())
     assert not re.search(r"set -e|xargs|\$\(", text)
-    report = diagnose(slotlab, HALF_MOVED, "--why")
+    report = diagnose(slotlab, HALF_MOVED, "--explain")
     (finding,) = report["findings"]
     for number, (command, step) in enumerate(zip(finding["commands"], finding["steps"]), 1):
         printed = text.split(f" {number}. {command} Requires: ")[1]
@@ -123,11 +124,17 @@ def test_printed_plan_is_the_checked_plan(slotlab):
         assert reply.startswith(" or ".join(step["expect"]))
         for condition in step["preconditions"]:
             assert condition["text"] in conditions
-    assert finding["scenario"].count("{step:") == len(finding["steps"])
-    assert re.findall(r"on (error|no answer): (\w+)", finding["scenario"]) == [
-        ("error", "stop"),
-        ("no answer", "stop"),
-    ]
+    verified = yaml.safe_load(finding["scenario"])
+    assert len(verified["operator"]["steps"]) == len(finding["steps"])
+    for step, printed in zip(verified["operator"]["steps"], finding["steps"]):
+        assert (step.get("on-error", "stop"), step["on-no-reply"]) == ("stop", "stop")
+        if "send" in step:
+            *args, node = step["send"].split()
+            assert [*args, verified["cluster"][node]["id"]] == printed["command"]
+        else:
+            assert step["replace"] and "REPLACE" in printed["command"]
+    rechecked = slotlab.json("check", write_file(finding["scenario"]))
+    assert rechecked["states"] == finding["states"]
     for statement in (
         "On error: stop",
         "without replicas and failover",
@@ -146,7 +153,7 @@ me@host:~$ redis-cli -h 127.0.0.1 -p 7400 CLUSTER COUNTKEYSINSLOT 38
 
 
 def diagnose_with_replies(slotlab, tmp_path, pasted, *more):
-    replies = tmp_path / "answers.txt"
+    replies = tmp_path / "replies.txt"
     replies.write_text(pasted, encoding="utf-8")
     return diagnose(slotlab, HALF_MOVED, replies, *more)["findings"][0]
 
@@ -181,19 +188,19 @@ def test_reply_is_not_attributed_to_an_unreachable_node(slotlab, tmp_path):
 
 
 def test_reply_from_unknown_node_is_rejected(slotlab, tmp_path):
-    replies = tmp_path / "answers.txt"
+    replies = tmp_path / "replies.txt"
     replies.write_text("$ redis-cli cluster countkeysinslot 38\n5\n", encoding="utf-8")
-    assert_rejected(slotlab.run("diagnose", HALF_MOVED, replies), "answers.txt:1", "127.0.0.1:6379")
+    assert_rejected(slotlab.run("diagnose", HALF_MOVED, replies), "replies.txt:1", "127.0.0.1:6379")
 
 
 def test_unsafe_actions_have_counterexamples(slotlab, tmp_path):
-    actions = diagnose(slotlab, HALF_MOVED, "--why")["findings"][0]["harm"]
+    actions = diagnose(slotlab, HALF_MOVED, "--explain")["findings"][0]["unsafe_actions"]
     assert [action["certain"] for action in actions] == [True, True, False]
     for action in actions:
         trace = tmp_path / "run.trace"
         trace.write_text(action["replay"], encoding="utf-8")
         shown = slotlab.run("show", trace)
-        assert re.search("VIOLATED|and so it stays|for ever", shown.stdout), shown.stderr
+        assert re.search("VIOLATED|forever", shown.stdout), shown.stderr
 
 
 @pytest.mark.parametrize(
@@ -227,7 +234,7 @@ def test_stalled_atomic_slot_migration(slotlab, tmp_path, dialect, begin, status
     pasted.write_text(texts + replies, encoding="utf-8")
     for findings in (live_findings, diagnose(slotlab, pasted)["findings"]):
         (finding,) = findings
-        assert (finding["slots"], finding["by_servers"]) == ([3300], True)
+        assert (finding["slots"], finding["atomic_migration"]) == ([3300], True)
         assert [line.split(" ", 2)[2] for line in finding["commands"]] == cancel
     pasted.write_text(texts, encoding="utf-8")
     incomplete = json.loads(slotlab.run("diagnose", pasted, "--dialect", dialect, "--json").stdout)

@@ -7,13 +7,13 @@ def test_reports_owner_and_redirections(slotlab):
     half = ("--nodes", ROOT / "tests/data/dumps/half-moved.txt")
     one, other = slotlab.json("route", "11316", "foo", *half)["routes"]
     assert (one["slots"], other["slots"]) == ([38], [12182])
-    asks = [item for item in one["answers"] if item["has_none"].startswith("ASK 38 ")]
+    asks = [item for item in one["replies"] if item["has_none"].startswith("ASK 38 ")]
     assert [(item["serves"], item["has_all"]) for item in asks] == [(True, "")]
-    assert sum(item["serves"] for item in other["answers"]) == 1
-    both = slotlab.json("route", "11316", "a{11316}", "--together", *half)["routes"][0]
-    assert any(item["has_some"].startswith("TRYAGAIN") for item in both["answers"])
-    cross = slotlab.json("route", "foo", "bar", "--together", *half, status=1)["routes"][0]
-    assert all(item["has_all"].startswith("CROSSSLOT") for item in cross["answers"])
+    assert sum(item["serves"] for item in other["replies"]) == 1
+    both = slotlab.json("route", "11316", "a{11316}", "--multi-key", *half)["routes"][0]
+    assert any(item["has_some"].startswith("TRYAGAIN") for item in both["replies"])
+    cross = slotlab.json("route", "foo", "bar", "--multi-key", *half, status=1)["routes"][0]
+    assert all(item["has_all"].startswith("CROSSSLOT") for item in cross["replies"])
     groups = slotlab.output("route", "foo", "x{foo}", "bar", "--by", "node", *half).splitlines()
     assert groups[0].split()[1:] == ["foo", "x{foo}"]
     slotlab.expect_error("--from", "route", "foo")

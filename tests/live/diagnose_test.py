@@ -88,29 +88,19 @@ class Cluster(servers.Cluster):
         return result.returncode, json.loads(result.stdout)
 
 
+def make_certificate(directory, name):
+    """Returns the paths of a new self-signed certificate and of its key."""
+    cert, key = f"{directory}/{name} cert.pem", f"{directory}/{name} key.pem"
+    command = f"openssl req -x509 -newkey rsa:2048 -nodes -subj /CN={name}".split()
+    subprocess.run([*command, "-keyout", key, "-out", cert], check=True, capture_output=True)
+    return cert, key
+
+
 class TlsCluster(Cluster):
     """Requires TLS, a client certificate and a password."""
 
     def __init__(self, options, directory):
-        cert, key = f"{directory}/test cert.pem", f"{directory}/key.pem"
-        subprocess.run(
-            [
-                "openssl",
-                "req",
-                "-x509",
-                "-newkey",
-                "rsa:2048",
-                "-nodes",
-                "-subj",
-                "/CN=test",
-                "-keyout",
-                key,
-                "-out",
-                cert,
-            ],
-            check=True,
-            capture_output=True,
-        )
+        self.cert, self.key = cert, key = make_certificate(directory, "test")
         super().__init__(
             options,
             config=[
@@ -143,7 +133,7 @@ class TlsCluster(Cluster):
 
 
 class BrokenSlot:
-    """A slot with keys on master S, the source. D is the destination and C the third master."""
+    """A slot with keys on the source. The other masters are the target and a bystander."""
 
     def __init__(self, cluster):
         self.cluster = cluster
@@ -179,7 +169,7 @@ class BrokenSlot:
             call(node, "CLUSTER", *args)
 
 
-def opened_at_the_destination(case):
+def opened_at_the_target(case):
     case.set(case.target, "IMPORTING", case.source.id)
 
 
@@ -299,7 +289,7 @@ def source_failed_over(case):
     promote(case, "TAKEOVER")
 
 
-def source_died_and_was_replaced(case):
+def source_crashed_and_was_replaced(case):
     half_moved_with_replica(case)
     case.cluster.configure("cluster-replica-no-failover", "yes")
     case.cluster.kill(case.source)
@@ -311,10 +301,10 @@ def epochs_collide(case):
     call(case.target, "CLUSTER", "BUMPEPOCH")
 
 
-WITH_REPLICA = [source_died_and_was_replaced, source_failed_over, half_moved_with_replica]
+WITH_REPLICA = [source_crashed_and_was_replaced, source_failed_over, half_moved_with_replica]
 CORRUPTIONS = [
     *WITH_REPLICA,
-    opened_at_the_destination,
+    opened_at_the_target,
     opened_at_the_source,
     opened,
     half_moved,
@@ -428,7 +418,7 @@ def execute(cluster, finding):
                 raise PlanAborted(f"precondition: {condition['node']} {condition['text']}")
 
     require(finding["preconditions"], None)
-    for slot in [None] if finding["by_servers"] else finding["slots"] or [None]:
+    for slot in [None] if finding["atomic_migration"] else finding["slots"] or [None]:
         for step in finding["steps"]:
             require(step["preconditions"], slot)
             send(cluster, step, slot)
@@ -442,7 +432,7 @@ def repair(case):
         if status == 0:
             assert not find_problem(cluster, case.keys), (find_problem(cluster, case.keys), log)
             return
-        log += [" ".join([item["wrong"], item["no_plan"]]) for item in report["findings"]]
+        log += [" ".join([item["problem"], item["no_plan"]]) for item in report["findings"]]
         log += report["unknown"]
         for finding in report["findings"]:
             if finding["steps"]:
@@ -497,10 +487,10 @@ def test_unsafe_actions(corrupt, live_options):
             case = BrokenSlot(cluster)
             corrupt(case)
             (finding,) = cluster.diagnose()[1]["findings"]
-            certain = [action for action in finding["harm"] if action["certain"]]
+            certain = [action for action in finding["unsafe_actions"] if action["certain"]]
             for step in certain[number]["steps"]:
                 send(cluster, step, case.slot)
-            wait_for(lambda: certain[number]["does"] in assess_damage(case))
+            wait_for(lambda: certain[number]["effect"] in assess_damage(case))
             if number + 1 == len(certain):
                 return
 
@@ -511,6 +501,28 @@ def test_tls_and_password(tmp_path, live_options):
         case.open()
         case.move(KEYS // 2, "AUTH", PASSWORD)
         repair(case)
+
+
+def test_tls_certificates_are_verified(tmp_path, live_options, slotlab, monkeypatch):
+    monkeypatch.setenv("REDISCLI_AUTH", PASSWORD)
+    untrusted, untrusted_key = make_certificate(tmp_path, "untrusted")
+    with TlsCluster(live_options, tmp_path) as cluster:
+        diagnose = ["diagnose", "--from", cluster.nodes[0].address, "--tls"]
+        trust = ["--cacert", cluster.cert]
+        identity = ["--cert", cluster.cert, "--key", cluster.key]
+        assert slotlab.output(*diagnose, *trust, *identity).startswith("OK")
+        for expected, options in [
+            ("certificate verify failed", ["--cacert", untrusted, *identity]),
+            ("certificate verify failed", identity),  # the system trust store
+            ("cannot load CA certificates", ["--cacert", tmp_path / "missing.pem"]),
+            ("cannot load the private key", [*trust, *identity[:-1], untrusted_key]),
+            # The server rejects these clients with an alert or a connection reset.
+            ("cannot query", trust),
+            ("cannot query", [*trust, "--cert", untrusted, "--key", untrusted_key]),
+        ]:
+            slotlab.expect_error(expected, *diagnose, *options)
+        cluster.configure("tls-auth-clients", "no")
+        assert slotlab.output(*diagnose, *trust).startswith("OK")
 
 
 @contextlib.contextmanager
@@ -543,7 +555,7 @@ def test_concurrent_writes(live_options):
             for _ in range(5):
                 status, report = cluster.diagnose()
                 assert status == 0, report
-        slot = servers.key_slot("c")  # owned by D
+        slot = servers.key_slot("c")  # owned by the target
         call(case.source, "CLUSTER", "SETSLOT", slot, "IMPORTING", case.target.id)
         call(case.source, "ASKING")
         call(case.source, "SET", "c", "orphan")
@@ -723,7 +735,7 @@ def test_atomic_migration(live_options):
             )
         )
         findings = cluster.diagnose()[1]["findings"]
-        assert [finding["by_servers"] for finding in findings] == [True], findings
+        assert [finding["atomic_migration"] for finding in findings] == [True], findings
         execute(cluster, findings[0])
         wait_for(lambda: cluster.diagnose()[0] == 0)
         assert not find_problem(cluster, case.keys)

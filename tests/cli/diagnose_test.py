@@ -7,7 +7,6 @@ import socket
 import subprocess
 
 import pytest
-import yaml
 
 from harness import ROOT, assert_rejected
 
@@ -124,15 +123,14 @@ def test_printed_plan_is_the_checked_plan(slotlab, write_file):
         assert reply.startswith(" or ".join(step["expect"]))
         for condition in step["preconditions"]:
             assert condition["text"] in conditions
-    verified = yaml.safe_load(finding["scenario"])
-    assert len(verified["operator"]["steps"]) == len(finding["steps"])
-    for step, printed in zip(verified["operator"]["steps"], finding["steps"]):
-        assert (step.get("on-error", "stop"), step["on-no-reply"]) == ("stop", "stop")
-        if "send" in step:
-            *args, node = step["send"].split()
-            assert [*args, verified["cluster"][node]["id"]] == printed["command"]
+    verified = re.findall(r"{step: .*", finding["scenario"])
+    ids = dict(re.findall(r"(\w+): +{.*?([0-9a-f]{40})", finding["scenario"]))
+    for step, printed in zip(verified, finding["steps"], strict=True):
+        assert "on-no-reply: stop" in step and "on-error" not in step  # on-error defaults to stop
+        if command := re.search(r"CLUSTER [\w ]+", step):
+            assert [ids.get(arg, arg) for arg in command[0].split()] == printed["command"]
         else:
-            assert step["replace"] and "REPLACE" in printed["command"]
+            assert "replace: true" in step and "REPLACE" in printed["command"]
     rechecked = slotlab.json("check", write_file(finding["scenario"]))
     assert rechecked["states"] == finding["states"]
     for statement in (

@@ -67,19 +67,19 @@ slotlab_library(slotlab_cli COLD
     commands/step/session.cc
     commands/step/repl.cc
     commands/step/disabled_events.cc
-    report/crash_table.cc
-    report/order_table.cc
+    report/crash_report.cc
+    report/fuzz_report.cc
+    report/order_report.cc
     report/tool_test_report.cc
     commands/conform.cc
     commands/diagnose.cc
-    commands/find.cc
+    commands/fuzz.cc
     commands/list.cc
     commands/play.cc
     commands/route.cc
     commands/serve.cc
     commands/show.cc
     commands/step.cc
-    commands/survey.cc
     commands/crash_points.cc
     commands/test.cc
     ${CMAKE_CURRENT_BINARY_DIR}/page_template.cc

@@ -51,12 +51,11 @@ void add_conform(Program& program);
 void add_diagnose(Program& program);
 void add_play(Program& program);
 void add_route(Program& program);
-void add_find(Program& program);
+void add_fuzz(Program& program);
 void add_list(Program& program);
 void add_serve(Program& program);
 void add_show(Program& program);
 void add_step(Program& program);
-void add_survey(Program& program);
 void add_crash_points(Program& program);
 void add_test(Program& program);
 

@@ -1,75 +1,101 @@
 """Tests the analysis of crash points and step orders."""
 
-import json
-
 import pytest
 
-from harness import EQUAL_EPOCHS, UNREACHABLE_FAULT, WRONG_ORDER
+from harness import EQUAL_EPOCHS, ROOT, UNREACHABLE_FAULT, WRONG_ORDER
+
+WITH_KEYS = "scenarios/manual/right-order-with-keys.yaml"
+WITH_REPLICAS = "scenarios/crashes/with-keys-and-replicas.yaml"
+
+
+def list_outcomes(rows):
+    """Returns all pairs of a state after the crash and a state after its repair."""
+    outcomes = []
+    for row in rows:
+        for end in row["end_states"]:
+            outcomes += [(end["before_repair"], state) for state in end["after_repair"]]
+    return outcomes
+
+
+def analyze(slotlab, file, process, crash_kind, repair):
+    rows = slotlab.json("crash-points", file, "--process", process, "--repair", repair)["rows"]
+    outcomes = list_outcomes(row for row in rows if row["crash"] == crash_kind)
+    assert outcomes
+    return outcomes
+
+
+def list_lost_keys(state):
+    return [key["key"] for key in state["keys"] if not key["nodes"]]
 
 
 @pytest.mark.no_sanitize
 def test_orders_identifies_critical_steps(slotlab):
-    report = slotlab.json("table", WRONG_ORDER, "--orders", "--keep", "1<2<3<4<6")
-    assert report["conclusion"] == "safe exactly with step 4 before step 5"
+    report = slotlab.json("crash-points", WRONG_ORDER, "--orders", "--keep", "1<2<3<4<6")
+    assert report["sufficient"] == [{"before": "4", "after": "5"}]
+    assert report["necessary"] == [{"before": step, "after": "5"} for step in "1234"]
     safe = [" ".join(item["steps"]) for item in report["orders"] if item["safety"] == "safe"]
     assert safe == ["1 2 3 4 5 6", "1 2 3 4 6 5"]
-    slotlab.expect_error("no step '9'", "table", WRONG_ORDER, "--orders", "--keep", "1<9")
-    many = "scenarios/reports/late-rumour-reverts-a-finished-move.yaml"  # eight steps
-    slotlab.expect_error(f"{many}:18:", "table", many, "--orders")
-    slotlab.expect_error("--orders", "table", WRONG_ORDER, "--keep", "1<2")
     slotlab.expect_error(
-        "--orders excludes --repair", "table", WRONG_ORDER, "--orders", "--repair", "fix"
+        "unknown step '9'", "crash-points", WRONG_ORDER, "--orders", "--keep", "1<9"
+    )
+    many = "scenarios/reports/late-rumour-reverts-a-finished-move.yaml"  # eight steps
+    line = (ROOT / many).read_text().split("- {")[0].count("\n") + 1  # the first step
+    slotlab.expect_error(f"{many}:{line}:", "crash-points", many, "--orders")
+    slotlab.expect_error("--orders", "crash-points", WRONG_ORDER, "--keep", "1<2")
+    slotlab.expect_error(
+        "--orders excludes --repair", "crash-points", WRONG_ORDER, "--orders", "--repair", "fix"
     )
     truncated = slotlab.json(
-        "table", WRONG_ORDER, "--orders", "--keep", "1<2<3<4<6", "--max-depth", "1", status=3
+        "crash-points", WRONG_ORDER, "--orders", "--keep", "1<2<3<4<6", "--max-depth", "1", status=3
     )
-    assert {item["safety"] for item in truncated["orders"]} == {"inconclusive", "UNSAFE"}
+    assert {item["safety"] for item in truncated["orders"]} == {"inconclusive", "unsafe"}
     slotlab.expect_error(
-        "no order keeps", "table", WRONG_ORDER, "--orders", "--keep", "1<2", "--keep", "2<1"
+        "cycle", "crash-points", WRONG_ORDER, "--orders", "--keep", "1<2", "--keep", "2<1"
     )
 
 
 @pytest.mark.no_sanitize
 def test_dependent_procedure_is_rejected(slotlab):
     slotlab.expect_error(
-        "waits for others", "table", "scenarios/tools/one-right-after-the-other.yaml"
+        "waits for another actor", "crash-points", "scenarios/tools/one-right-after-the-other.yaml"
     )
 
 
 @pytest.mark.no_sanitize
 def test_covers_every_step_and_process(slotlab):
-    keys = "scenarios/manual/right-order-with-keys.yaml"
-    report = slotlab.json("table", keys)
+    report = slotlab.json("crash-points", WITH_KEYS)
     assert report["complete"]
-    rows = {(row["step"], row["when"], row["process"], row["death"]): row for row in report["rows"]}
+    rows = {(row["step"], row["when"], row["process"], row["crash"]): row for row in report["rows"]}
     assert len(rows) == len(report["rows"])
     for step in "123456":
-        assert (step, "before", "operator", "for good") in rows
+        assert (step, "before", "operator", "permanent") in rows
         for node in "ABC":
-            for crash_kind in ("for good", "comes back"):
+            for crash_kind in ("permanent", "restart"):
                 assert (step, "before", node, crash_kind) in rows
     # The source deletes a key only after the target has acknowledged it.
     for (_, _, process, crash_kind), row in rows.items():
-        if process == "operator" or crash_kind == "comes back":
+        if process == "operator" or crash_kind == "restart":
             assert not (row["lost"] or row["lost_after_repair"]), row
-    assert all(
-        rows[("4", "before", "B", "for good")]["ends"][0]["before"]["properties"][name]
-        for name in ("owned", "agreed")
-    )
-    lost = rows[("4", "before", "B", "for good")]["ends"][0]["before"]["lost"]
-    assert [text.split()[0] for text in lost] == ["key", "key"]
+    # Between steps 3 and 4, the source owns the slot but the target has the keys.
+    state = rows[("4", "before", "B", "permanent")]["end_states"][0]["before_repair"]
+    assert state["properties"]["slot-has-owner"] and state["properties"]["views-agree"]
+    assert [text.split()[0] for text in state["lost"]] == ["key", "key"]
     both = [
         key
-        for end in rows[("3", "within", "A", "comes back")]["ends"]
-        for key in end["before"]["keys"]
-        if key["at"] == ["A", "B"]
+        for end in rows[("3", "during", "A", "restart")]["end_states"]
+        for key in end["before_repair"]["keys"]
+        if key["nodes"] == ["A", "B"]
     ]
     assert both
+    # The source is dispensable once it has sent all keys, and the bystander always is.
+    for (step, _, process, crash_kind), row in rows.items():
+        if process in "AC" and crash_kind == "permanent":
+            assert row["lost"] == (process == "A" and step in "123"), row
 
 
 @pytest.mark.no_sanitize
 def test_builtin_procedures(slotlab):
-    report = slotlab.json("table", "reshard", "--process", "operator")
+    report = slotlab.json("crash-points", "reshard", "--process", "operator")
     assert [row["step"] for row in report["rows"] if row["when"] == "before"] == [
         "1",
         "2",
@@ -80,17 +106,19 @@ def test_builtin_procedures(slotlab):
     ]
     assert not any(row["lost"] for row in report["rows"])
     # Redis 3.0 updates the source first, so an abort at that point leaves the slot unowned.
-    old = slotlab.json("table", "reshard", "--process", "operator", "--dialect", "redis-3.0")
+    old = slotlab.json("crash-points", "reshard", "--process", "operator", "--dialect", "redis-3.0")
     assert [row["step"] for row in old["rows"] if row["lost"]] == ["5"]
-    fix = slotlab.run("table", "fix", "--process", "operator").stdout
+    fix = slotlab.run("crash-points", "fix", "--process", "operator").stdout
     assert "fix does not repair an abort before 8, before 9" in fix
-    slotlab.expect_error("'redis-1' is none", "table", "reshard", "--dialect", "redis-1")
+    slotlab.expect_error(
+        "unknown dialect 'redis-1'", "crash-points", "reshard", "--dialect", "redis-1"
+    )
 
 
 @pytest.mark.parametrize(
     "repair, owners, message",
     (
-        ("fix", ["A"], "will not"),
+        ("fix", ["A"], "refused to run"),
         ("fix-unreachable", ["B"], "done"),
         ("manual", ["B"], "done"),
         ("none", [], ""),
@@ -98,38 +126,39 @@ def test_builtin_procedures(slotlab):
 )
 @pytest.mark.no_sanitize
 def test_repair_strategies_differ(slotlab, repair, owners, message):
-    keys = "scenarios/manual/right-order-with-keys.yaml"
-    args = ("table", keys, "--process", "A")
+    args = ("crash-points", WITH_KEYS, "--process", "A")
 
     def owner(row):
-        return [after["owners"][0]["owner"] for end in row["ends"] for after in end["after"]]
+        return [state["owners"][0]["owner"] for _, state in list_outcomes([row])]
 
     row = slotlab.json(*args, "--repair", repair)["rows"][0]
-    assert (row["step"], row["death"]) == ("1", "for good")
+    assert (row["step"], row["crash"]) == ("1", "permanent")
     assert owner(row) == owners, repair
-    for after in row["ends"][0]["after"]:
-        assert after["repair"].startswith(message), after
+    for after in row["end_states"][0]["after_repair"]:
+        assert after["repair_status"].startswith(message), after
 
 
 @pytest.mark.no_sanitize
 def test_wrong_order_loses_the_slot_before_step_4(slotlab):
-    rows = slotlab.json("table", WRONG_ORDER, "--process", "operator")["rows"]
+    rows = slotlab.json("crash-points", WRONG_ORDER, "--process", "operator")["rows"]
     lost = [(row["step"], row["when"]) for row in rows if row["lost"]]
     assert lost == [("4", "before")]
-    assert slotlab.output("table", WRONG_ORDER, "--threads", "1") == slotlab.output(
-        "table", WRONG_ORDER, "--threads", "2"
+    assert slotlab.output("crash-points", WRONG_ORDER, "--threads", "1") == slotlab.output(
+        "crash-points", WRONG_ORDER, "--threads", "2"
     )
 
 
 @pytest.mark.no_sanitize
 def test_invalid_input_and_truncated_search(slotlab):
-    slotlab.expect_error("textbook model", "table", EQUAL_EPOCHS)
-    slotlab.expect_error("no operator", "table", "scenarios/lessons/04-ask.yaml")
-    slotlab.expect_error("there is no 'D'", "table", WRONG_ORDER, "--process", "D")
-    slotlab.expect_error("--repair", "table", WRONG_ORDER, "--repair", "glue")
-    slotlab.expect_error("--dialect", "table", WRONG_ORDER, "--dialect", "redis-9.9")
-    slotlab.expect_error("No such file", "table", "scenarios/none.yaml")
-    truncated = slotlab.json("table", WRONG_ORDER, "--max-states", "10", status=3)
+    slotlab.expect_error("textbook model", "crash-points", EQUAL_EPOCHS)
+    slotlab.expect_error("no operator", "crash-points", "scenarios/lessons/04-ask.yaml")
+    slotlab.expect_error(
+        "unknown node or operator 'D'", "crash-points", WRONG_ORDER, "--process", "D"
+    )
+    slotlab.expect_error("--repair", "crash-points", WRONG_ORDER, "--repair", "glue")
+    slotlab.expect_error("unknown dialect", "crash-points", WRONG_ORDER, "--dialect", "redis-9.9")
+    slotlab.expect_error("No such file", "crash-points", "scenarios/none.yaml")
+    truncated = slotlab.json("crash-points", WRONG_ORDER, "--max-states", "10", status=3)
     assert (truncated["complete"], truncated["rows"]) == (False, [])
 
 
@@ -138,8 +167,8 @@ def test_fix_deletes_keys(slotlab):
     for dialect in ("redis-8", "valkey-9"):
         slotlab.expect(
             0,
-            "fix can LOSE DATA after an abort within 3",
-            "table",
+            "fix can LOSE DATA after an abort during 3",
+            "crash-points",
             "reshard",
             "--process",
             "operator",
@@ -147,43 +176,85 @@ def test_fix_deletes_keys(slotlab):
             dialect,
         )
     slotlab.expect(
-        0, "fix can delete keys", "table", "fix", "--process", "operator", "--repair", "none"
+        0, "fix can delete keys", "crash-points", "fix", "--process", "operator", "--repair", "none"
     )
 
 
 def test_unreached_steps(slotlab, write_file):
-    slotlab.expect(0, "never reaches step 2", "table", write_file(UNREACHABLE_FAULT))
+    slotlab.expect(0, "never reaches step 2", "crash-points", write_file(UNREACHABLE_FAULT))
 
 
-def test_table_hides_neither_outcomes_nor_the_approximated_fix(slotlab):
-    text = slotlab.expect(
-        0, "this version's --cluster fix", "table", "reshard", "--dialect", "redis-8"
-    )
-    assert "other ends" not in text
+def test_text_report_shows_every_outcome_and_the_approximated_fix(slotlab):
+    args = ("crash-points", "reshard", "--dialect", "redis-8", "--process", "A")
+    text = " ".join(slotlab.expect(0, "this version's --cluster fix", *args).split())
+    for crashed, repaired in list_outcomes(slotlab.json(*args)["rows"]):
+        assert crashed["text"] in text and repaired["text"] in text
 
 
 def test_truncated_orders(slotlab):
-    text = slotlab.expect(
-        3,
-        "",
-        "table",
-        WRONG_ORDER,
-        "--orders",
-        "--keep",
-        "1<2<3<4<6",
-        "--max-states",
-        100,
-        "--json",
-    )
-    assert not json.loads(text)["complete"]
+    args = ("crash-points", WRONG_ORDER, "--orders", "--keep", "1<2<3<4<6", "--max-states", "100")
+    report = slotlab.json(*args, status=3)
+    assert (report["complete"], report["necessary"]) == (False, [])
+
+
+@pytest.mark.parametrize("constraint", ("1", "1<2<", "1<2,3", ""))
+def test_malformed_constraint(slotlab, constraint):
+    slotlab.expect_error("--keep", "crash-points", WRONG_ORDER, "--orders", "--keep", constraint)
+
+
+@pytest.mark.no_sanitize
+def test_orders_of_a_tool(slotlab):
+    report = slotlab.json("crash-points", "reshard", "--orders", "--keep", "1<2<3<4<6,3<5<6")
+    assert report["sufficient"] == [{"before": "4", "after": "5"}]
+
+
+def test_rebalance_migrates_the_key(slotlab):
+    rows = slotlab.json("crash-points", "rebalance", "--process", "operator")["rows"]
+    locations = [crashed["keys"][0]["nodes"] for crashed, _ in list_outcomes(rows)]
+    assert (locations[0], locations[-1]) == (["A"], ["B"])
 
 
 def test_orders_without_a_requirement(slotlab, write_file):
     text = UNREACHABLE_FAULT.replace("always", "sometimes").replace("holds", "reached")
-    slotlab.expect(2, "no property", "table", write_file(text), "--orders")
+    slotlab.expect(2, "no property", "crash-points", write_file(text), "--orders")
 
 
 def test_orders_with_an_unreachable_fault(slotlab, write_file):
-    slotlab.expect(
-        3, "never injected", "table", write_file(UNREACHABLE_FAULT), "--orders", "--keep", "1<2<3"
-    )
+    path = write_file(UNREACHABLE_FAULT)
+    slotlab.expect(3, "never injected", "crash-points", path, "--orders", "--keep", "1<2<3")
+
+
+@pytest.mark.parametrize("repair", ("fix-unreachable", "manual"))
+@pytest.mark.no_sanitize
+def test_repair_without_the_source_keeps_the_migrated_keys(slotlab, repair):
+    outcomes = analyze(slotlab, WITH_KEYS, "A", "permanent", repair)
+    assert {len(list_lost_keys(crashed)) for crashed, _ in outcomes} == {0, 1, 2}
+    for crashed, repaired in outcomes:
+        assert repaired["owners"][0]["views"] == {"B": "B", "C": "B"}
+        assert (repaired["keys"], repaired["open_slots"]) == (crashed["keys"], [])
+
+
+@pytest.mark.no_sanitize
+def test_duplicate_keys_need_replace(slotlab):
+    """MIGRATE without REPLACE fails with BUSYKEY if its target already has the key."""
+    outcomes = analyze(slotlab, WITH_KEYS, "B", "restart", "fix")
+    failed = [pair for pair in outcomes if pair[1]["repair_status"] != "done"]
+    assert failed
+    for crashed, repaired in failed:
+        assert "BUSYKEY" in repaired["repair_status"]
+        assert ["A", "B"] in [key["nodes"] for key in crashed["keys"]]
+    for _, repaired in analyze(slotlab, WITH_KEYS, "B", "restart", "fix-replace"):
+        assert all(repaired["properties"].values()), repaired
+
+
+# Replication is asynchronous, so the source can delete a key that the target's replica lacks.
+@pytest.mark.parametrize("master, loses_key", (("A", False), ("B", True)))
+@pytest.mark.no_sanitize
+def test_takeover_restores_the_slot_and_the_replicated_keys(slotlab, master, loses_key):
+    outcomes = analyze(slotlab, WITH_REPLICAS, master, "permanent", "takeover")
+    for crashed, repaired in outcomes:
+        assert repaired["properties"]["slot-has-owner"] and repaired["properties"]["views-agree"]
+        assert list_lost_keys(repaired) == list_lost_keys(crashed)
+    assert any(list_lost_keys(repaired) for _, repaired in outcomes) == loses_key
+    assert any(repaired["owners"][0]["owner"] == f"{master}1" for _, repaired in outcomes)
+    assert any("BUSYKEY" in repaired["repair_status"] for _, repaired in outcomes)

@@ -1,29 +1,73 @@
 """Tests random search, scenario generation, goals and shrinking."""
 
+import os
+import pty
+import re
+import signal
+import subprocess
+
 import pytest
 
-from harness import RIGHT_ORDER, UNREACHABLE_FAULT, WRONG_ORDER, save_counterexample
+from harness import RIGHT_ORDER, ROOT, UNREACHABLE_FAULT, WRONG_ORDER, save_counterexample
+
+# For redis-7.0, seed 2 generates two migrations in which one node is both source and target.
+TWO_MIGRATIONS = ("fuzz", "--seed", "2", "--count", "1")
 
 
 @pytest.mark.no_sanitize
 def test_result_is_reproducible_at_any_thread_count(slotlab):
-    one = slotlab.json("find", WRONG_ORDER, "--threads", "1", status=1)
-    assert one == slotlab.json("find", WRONG_ORDER, "--threads", "3", status=1)
-    again = slotlab.json(*one["seeds"]["again"].split()[1:], status=1)
-    assert again["events"] == one["events"]
-    assert [item["name"] for item in one["seeds"]["faults"]] == [
-        "stop of operator",
-        "crash of B for good between steps 5 and 4",
+    one = slotlab.json("fuzz", WRONG_ORDER, "--threads", "1", status=1)
+    assert one == slotlab.json("fuzz", WRONG_ORDER, "--threads", "3", status=1)
+    [finding] = one["findings"]
+    again = slotlab.json(*finding["reproduce"].split()[1:], status=1)
+    assert (again["verdict"], again["findings"]) == ("violated", [finding])
+    assert [fault["name"] for fault in one["statistics"]["faults"]] == [
+        "abort of operator",
+        "permanent crash of B between steps 5 and 4",
     ]
 
 
 @pytest.mark.no_sanitize
-def test_reports_faults_that_never_fired(slotlab):
-    report = slotlab.output(
-        "find", WRONG_ORDER, "--property", "owned", "--steps", "1", "--seeds", "64", status=3
-    )
-    assert "crash of B for good between steps 5 and 4" in report
-    assert "NEVER FIRED" in report
+def test_reports_faults_that_were_never_injected(slotlab):
+    args = ("fuzz", WRONG_ORDER, "--property", "slot-has-owner", "--steps", "1", "--runs", "64")
+    slotlab.expect(0, "never injected, so not tested: permanent crash of B", *args)
+
+
+# A generated scenario gets its runs twice: without and with a fault.
+@pytest.mark.parametrize(
+    "args", (("fuzz", RIGHT_ORDER, "--runs", "2"), (*TWO_MIGRATIONS, "--runs", "1"))
+)
+def test_used_run_budget_passes_without_claiming_a_proof(slotlab, args):
+    text = slotlab.expect(0, "no violation in 2 runs", *args)
+    report = slotlab.json(*args)
+    assert (report["verdict"], report["stopped_by"]) == ("no-violation", None)
+    assert {"sampled", "no-failure-detection"} <= set(report["assumptions"])
+    assert "Assumes:" in text and "holds" not in text + str(report)
+
+
+@pytest.mark.no_sanitize
+def test_used_time_budget_passes(slotlab):
+    report = slotlab.json("fuzz", RIGHT_ORDER, "--runs", "1G", "--max-time", "2s", "--threads", "1")
+    assert (report["verdict"], report["stopped_by"]) == ("no-violation", "time")
+
+
+@pytest.mark.parametrize("file", ([RIGHT_ORDER], []))
+def test_zero_runs_are_inconclusive(slotlab, file):
+    args = ("fuzz", *file, "--steps", "1M", "--max-time", "1ms", "--threads", "1")
+    slotlab.expect(3, "INCONCLUSIVE: no violation in 0 runs", *args)
+
+
+def test_interrupt_is_inconclusive(slotlab):
+    reader, terminal = pty.openpty()
+    command = [slotlab.path, "fuzz", RIGHT_ORDER, "--runs", "1G", "--max-time", "60s"]
+    with subprocess.Popen(command, cwd=ROOT, stdout=subprocess.PIPE, stderr=terminal) as process:
+        os.close(terminal)
+        os.read(reader, 1)  # The progress line appears after the first runs.
+        process.send_signal(signal.SIGINT)
+        report = process.communicate()[0].decode()
+    os.close(reader)
+    assert process.returncode == 3
+    assert re.search(r"INCONCLUSIVE: no violation in [1-9].* \(interrupted\)", report), report
 
 
 # Covers an idle operator, a liveness property, and faults in a quiescent cluster.
@@ -31,53 +75,66 @@ def test_reports_faults_that_never_fired(slotlab):
     "name, dialect, violated",
     (
         ("no-collision-resolution", "redis-7.0-epoch-collision-resolved", "unique-epochs"),
-        ("update-to-replicas", "redis-7.0-update-to-replicas", "procedure-done leads to agreed"),
+        (
+            "update-to-replicas",
+            "redis-7.0-update-to-replicas",
+            "procedure-done leads to views-agree",
+        ),
     ),
 )
 @pytest.mark.no_sanitize
 def test_finds_seeded_bugs(slotlab, name, dialect, violated):
     file = f"scenarios/rules/{name}.yaml"
-    args = ("find", file, "--property", violated, "--seeds", "256")
+    args = ("fuzz", file, "--property", violated, "--runs", "256")
     slotlab.output(*args, "--dialect", dialect, status=1)
-    slotlab.output(*args, status=3)  # with the rule on
+    slotlab.output(*args)  # with the rule enabled
 
 
 # A deadlock is a liveness violation without a cycle.
 @pytest.mark.no_sanitize
 def test_finds_deadlock(slotlab):
-    report = slotlab.json("find", "scenarios/findings/moves-both-ways.yaml", status=1)
-    assert report["property"] == "procedure-ends"
+    report = slotlab.json("fuzz", "scenarios/findings/moves-both-ways.yaml", status=1)
+    assert report["findings"][0]["property"] == "procedure-terminates"
 
 
-# For redis-7.0, seed 2 generates two migrations in which one node is both source and target.
 @pytest.mark.no_sanitize
 def test_known_finding_is_rediscovered_and_can_be_suppressed(slotlab, tmp_path):
-    args = ("survey", "--seed", "2", "--situations", "1")
-    report = slotlab.json(*args, "--threads", "1", "--out", tmp_path, status=1)
-    assert report == slotlab.json(*args, "--threads", "2", status=1)
-    assert {cause["property"] for cause in report["causes"]} == {"keys-kept"}
-    assert "epoch kept: already the greatest" in report["causes"][0]["reasons"]
-    shown = slotlab.output("show", tmp_path / "cause-1.trace", status=1)
-    assert "CLUSTER SETSLOT" in shown
-    finding = "scenarios/findings/two-reshards-at-once.yaml"
-    known = slotlab.json(*args, "--known", finding)
-    assert [cause["known"] for cause in known["causes"]] == [finding]
-    for dialect in ("redis-3.0", "redis-8", "valkey-9"):  # all generated scenarios must load
-        report = slotlab.json(
-            "survey",
-            "--dialect",
-            dialect,
-            "--situations",
-            "200",
-            "--runs",
-            "1",
-            "--steps",
-            "1",
-            status=1,
-        )
-        assert report["situations"] == 200
-    slotlab.expect_error("there is no 'redis-1'", "survey", "--dialect", "redis-1")
-    slotlab.expect_error("survey: there is no 'nowhere'", "survey", "--known", "nowhere")
+    report = slotlab.json(*TWO_MIGRATIONS, "--out", tmp_path, status=1)
+    assert {finding["property"] for finding in report["findings"]} == {"no-key-loss"}
+    finding = report["findings"][0]
+    assert "epoch kept: already the greatest" in finding["signature"]
+    assert slotlab.json(*finding["reproduce"].split()[1:], status=1) == report
+    for file in ("scenarios/findings/two-reshards-at-once.yaml", f"{tmp_path}/violation-1.yaml"):
+        known = slotlab.json(*TWO_MIGRATIONS, "--known", file)
+        assert [finding["known"] for finding in known["findings"]] == [file]
+
+
+@pytest.mark.parametrize("dialect", ("redis-3.0", "redis-8", "valkey-9"))
+@pytest.mark.no_sanitize
+def test_generated_counterexamples_replay_from_their_files(slotlab, tmp_path, dialect):
+    args = ("fuzz", "--dialect", dialect, "--count", "200", "--runs", "1", "--steps", "1")
+    report = slotlab.json(*args, "--out", tmp_path, "--threads", "3", status=1)
+    assert report == slotlab.json(*args, "--threads", "1", status=1)
+    assert report["statistics"]["scenarios"] == 200
+    for number in range(1, len(report["findings"]) + 1):
+        slotlab.output("show", tmp_path / f"violation-{number}.trace", status=1)
+
+
+def test_signatures_ignore_only_notes_that_exist():
+    """Rewording a routine note without updating the list would split equal signatures."""
+    source = (ROOT / "models/analysis/fuzz/failure_signature.cc").read_text()
+    prefixes = re.findall(r'"(?:slot ~: )?(.*)"', source.split("kRoutineNotes")[1].split("};")[0])
+    handlers = "".join(path.read_text() for path in ROOT.glob("models/node/**/*.cc"))
+    assert prefixes
+    assert [prefix for prefix in prefixes if f'"{prefix}' not in handlers] == []
+
+
+def test_invalid_options(slotlab):
+    slotlab.expect_error("unknown dialect 'redis-1'", "fuzz", "--dialect", "redis-1")
+    slotlab.expect_error("nowhere", "fuzz", "--known", "nowhere")
+    slotlab.expect_error("--goal requires FILE", "fuzz", "--goal", "unowned")
+    slotlab.expect_error("--count", "fuzz", RIGHT_ORDER, "--count", "1")
+    slotlab.expect_error("--runs", "fuzz", RIGHT_ORDER, "--runs", "0")
 
 
 def save_passing_trace(slotlab, tmp_path):
@@ -90,48 +147,44 @@ def save_passing_trace(slotlab, tmp_path):
 def test_shrinks_a_trace(slotlab, tmp_path):
     big = save_counterexample(slotlab, tmp_path)
     small = tmp_path / "small.trace"
-    report = slotlab.json("find", big, "--trace", small)
-    assert report["smallest"]
-    assert report["after"] == {"faults": 0, "events": 4, "switches": 0}
+    [finding] = slotlab.json("fuzz", big, "--trace", small)["findings"]
+    assert finding["minimal"]
+    assert finding["shrunk"] == {"faults": 0, "events": 4, "switches": 0}
     slotlab.output("show", small, status=1)
     first = small.read_bytes()
-    slotlab.output("find", big, "--trace", small)
+    slotlab.output("fuzz", big, "--trace", small)
     assert small.read_bytes() == first
-    slotlab.expect_error("violates nothing", "find", save_passing_trace(slotlab, tmp_path))
-    slotlab.expect_error("is made smaller", "find", big, "--goal", "unowned")
+    slotlab.expect_error("violates nothing", "fuzz", save_passing_trace(slotlab, tmp_path))
+    slotlab.expect_error("can only be shrunk", "fuzz", big, "--goal", "unowned")
 
 
 @pytest.mark.no_sanitize
 def test_goal_is_reached_or_proved_unreachable(slotlab, tmp_path):
-    goal = "A.owner(7) = B and B.state = gone"
+    goal = "A.owner(7) = B and B.state = permanently-down"
     saved = tmp_path / "goal.trace"
-    report = slotlab.json("find", WRONG_ORDER, "--goal", goal, "--trace", saved)
-    assert (report["answer"], len(report["events"])) == ("found", 5)
-    assert slotlab.json("find", saved)["goal"] == goal
-    random_report = slotlab.json("find", WRONG_ORDER, "--goal", goal, "--seeds", "1000")
-    assert (random_report["answer"], len(random_report["events"])) == ("found", 5)
-    assert slotlab.json("find", RIGHT_ORDER, "--goal", "unowned")["answer"] == "there is none"
-    slotlab.output("find", RIGHT_ORDER, "--goal", "unowned", "--max-depth", "2", status=3)
-    slotlab.output("find", RIGHT_ORDER, "--goal", "unowned", "--seeds", "10", status=3)
-    slotlab.expect_error("--goal:1:3", "find", RIGHT_ORDER, "--goal", "A.ower(7) = B")
-    slotlab.expect_error("--goal:1:14", "find", RIGHT_ORDER, "--goal", "A.owner(7) = D")
-    slotlab.expect_error("--goal:1:9", "find", RIGHT_ORDER, "--goal", "A.owner(99) = B")
-    slotlab.expect_error("the end", "find", RIGHT_ORDER, "--goal", "not (unowned")
+    report = slotlab.json("fuzz", WRONG_ORDER, "--goal", goal, "--trace", saved)
+    assert (report["verdict"], len(report["findings"][0]["events"])) == ("reached", 5)
+    assert slotlab.json("fuzz", saved)["goal"] == goal
+    report = slotlab.json("fuzz", WRONG_ORDER, "--goal", goal, "--runs", "1000")
+    assert (report["verdict"], len(report["findings"][0]["events"])) == ("reached", 5)
+    assert slotlab.json("fuzz", RIGHT_ORDER, "--goal", "unowned")["verdict"] == "unreachable"
+    slotlab.output("fuzz", RIGHT_ORDER, "--goal", "unowned", "--max-depth", "2", status=3)
+    slotlab.output("fuzz", RIGHT_ORDER, "--goal", "unowned", "--runs", "10", status=3)
+    slotlab.expect_error("--goal:1:3", "fuzz", RIGHT_ORDER, "--goal", "A.ower(7) = B")
+    slotlab.expect_error("--goal:1:14", "fuzz", RIGHT_ORDER, "--goal", "A.owner(7) = D")
+    slotlab.expect_error("--goal:1:9", "fuzz", RIGHT_ORDER, "--goal", "A.owner(99) = B")
+    slotlab.expect_error("the end", "fuzz", RIGHT_ORDER, "--goal", "not (unowned")
     slotlab.expect_error(
-        "longer than 4096 bytes", "find", RIGHT_ORDER, "--goal", "not " * 22000 + "owned"
+        "longer than 4096 bytes", "fuzz", RIGHT_ORDER, "--goal", "not " * 22000 + "crashed"
     )
-    slotlab.expect_error("control character 0x0a", "find", RIGHT_ORDER, "--goal", "A.owner(7)\n= B")
+    slotlab.expect_error("control character 0x0a", "fuzz", RIGHT_ORDER, "--goal", "A.owner(7)\n= B")
 
 
 def test_unreachable_fault(slotlab, write_file):
-    slotlab.expect(3, "NOT FOUND", "find", write_file(UNREACHABLE_FAULT), "--goal", "unowned")
+    slotlab.expect(3, "no run reaches", "fuzz", write_file(UNREACHABLE_FAULT), "--goal", "unowned")
 
 
 def test_shrinking_times_out(slotlab, tmp_path):
     trace = tmp_path / "run.trace"
     slotlab.run("show", WRONG_ORDER, "--seed", 32, "--trace", trace)
-    slotlab.expect(3, "shrinking stopped early", "find", trace, "--time", "1ms")
-
-
-def test_scenario_generation_times_out(slotlab):
-    slotlab.expect(3, "INCONCLUSIVE", "survey", "--time", "1ms")
+    slotlab.expect(3, "shrinking stopped early", "fuzz", trace, "--max-time", "1ms")

@@ -7,7 +7,7 @@ import subprocess
 from harness import THREE_NODES, Connection, make_workspace
 
 # Extra options that keep an example short, or independent of the WebAssembly build.
-OPTIONS = {"survey": "--time 200ms", "test": "--faults 0", "play": "--engine engine.gz"}
+OPTIONS = {"fuzz": "--max-time 200ms", "test": "--faults 0", "play": "--engine engine.gz"}
 # Smaller inputs, and no fixed port.
 SUBSTITUTIONS = {
     "--random 8": "--random 1 --steps 1",
@@ -26,7 +26,7 @@ def test_examples_run(slotlab, tmp_path):
                 (directory / file).write_text(connection.call("CLUSTER", "NODES"))
             connection.close()
         for file in ("run.trace", "big.trace"):
-            slotlab.run("find", "scenarios/manual/wrong-order.yaml", "--trace", directory / file)
+            slotlab.run("fuzz", "scenarios/manual/wrong-order.yaml", "--trace", directory / file)
         (directory / "engine.gz").write_bytes(b"\x1f\x8b")
         substitutions = {**SUBSTITUTIONS, "10.0.0.1:6379": cluster.nodes["A"]}
         for command in slotlab.list_commands():

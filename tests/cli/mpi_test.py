@@ -65,3 +65,11 @@ def test_ranks_match_a_single_process(slotlab, pytestconfig, path):
         expected = run_ranks(slotlab, args)
         for ranks in pytestconfig.getoption("ranks").split(","):
             assert run_ranks(slotlab, args, ranks) == expected
+
+
+def test_ranks_share_generated_scenarios(slotlab, pytestconfig):
+    args = ["fuzz", "--json", "--count", "12", "--runs", "8"]
+    status, report = run_ranks(slotlab, args)
+    assert report["findings"]
+    for ranks in pytestconfig.getoption("ranks").split(","):
+        assert run_ranks(slotlab, args, ranks) == (status, report)

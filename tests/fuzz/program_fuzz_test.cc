@@ -73,11 +73,9 @@ Verdicts search_verdicts(const std::string& text, SearchKind kind) {
 // Runs a random search. Properties for which it finds no violation are inconclusive.
 Verdicts random_search_verdicts(const std::string& text, std::size_t properties) {
   const CheckTarget target = parse_target("random.yaml", text, std::nullopt, SearchKind::exact);
-  ProgressLine line(false);
-  const SeedSearchResult found =
-      search_seeds(target, {.max_seeds = 20, .max_events = 100, .property = {}}, {}, line);
+  const fuzz::SeedResults results = fuzz::search_seeds(target, {.runs = 20, .max_events = 100});
   Verdicts verdicts(properties, sim::Verdict::inconclusive);
-  if (found.counterexample) verdicts[found.counterexample->property] = sim::Verdict::violated;
+  for (const auto& failure : results.failures) verdicts[failure.property] = sim::Verdict::violated;
   return verdicts;
 }
 
@@ -164,7 +162,7 @@ using Argv = std::vector<std::string>;
 const std::vector<Argv> kCommandLines = {{"check", "--max-depth", "5"},
                                          {"check", "--max-depth", "4", "--json"},
                                          {"check", "--explain", "--max-depth", "5"},
-                                         {"find", "--seeds", "5", "--steps", "60"},
+                                         {"fuzz", "--runs", "5", "--steps", "60"},
                                          {"show", "--seed", "3", "--steps", "60"},
                                          {"show", "--max-depth", "4", "--format", "html"},
                                          {"crash-points", "--max-depth", "4"},

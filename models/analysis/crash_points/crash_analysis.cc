@@ -9,18 +9,55 @@
 #include <set>
 #include <utility>
 
-#include "models/operator/operator.h"
+#include "models/analysis/crash_points/tools.h"
 #include "models/scenario/build.h"
+#include "sim/base/quantities.h"
+#include "sim/base/suggestion.h"
+#include "sim/search/worker_pool.h"
 
-namespace slotlab::cli {
+namespace slotlab::crash_points {
 
 namespace {
 
 using protocol::Slot;
 
+struct CrashTarget {
+  scenario::Scenario scenario;  // Has no faults, clients, checks or tools.
+  std::string dialect;
+  RepairKind repair = RepairKind::fix;
+  bool runs_fix = false;  // The procedure or the repair uses `--cluster fix`.
+
+  const oper::Plan& steps() const { return scenario.operators.front().steps; }
+};
+
+CrashTarget make_crash_target(scenario::Scenario scenario, const std::string& dialect,
+                              RepairKind repair) {
+  if (scenario.operators.empty()) {
+    throw InputError(scenario.file, {1, 1},
+                     "the scenario has no operator; add one with 'steps' or a 'tool'");
+  }
+  if (repair == RepairKind::takeover && scenario.servers.max_migrate_timeouts > 0) {
+    throw InputError("the takeover repair needs a scenario without 'max-migrate-timeouts'");
+  }
+  scenario.clients = {};
+  scenario.faults.clear();
+  scenario.checks.clear();
+  scenario.expects.clear();
+  bool runs_fix = repair != RepairKind::none && repair != RepairKind::manual;
+  for (std::size_t i = 0; i < scenario.operators.size(); ++i) {
+    scenario::OperatorSpec& op = scenario.operators[i];
+    op.may_abort = false;
+    if (!op.tool) continue;
+    runs_fix = runs_fix || op.tool->kind == oper::ToolKind::fix;
+    expand_tool(scenario, dialect, i);
+  }
+  return {
+      .scenario = std::move(scenario), .dialect = dialect, .repair = repair, .runs_fix = runs_fix};
+}
+
 std::vector<Slot> list_affected_slots(const CrashTarget& target) {
   std::set<Slot> slots;
-  for (const scenario::StepSpec& step : target.steps()) {
+  for (const oper::Step& step : target.steps()) {
     if (step.move) slots.insert(step.move->slot.value);
     if (!step.send) continue;
     for (const protocol::SlotRange& range : step.send->slots) slots.insert(range.first);
@@ -30,7 +67,7 @@ std::vector<Slot> list_affected_slots(const CrashTarget& target) {
 
 std::string describe_node_role(const CrashTarget& target, const scenario::NodeSpec& node) {
   if (node.replica_of) return "replica of " + node.replica_of->value;
-  for (const scenario::StepSpec& step : target.steps()) {
+  for (const oper::Step& step : target.steps()) {
     if (!step.move) continue;
     if (step.move->from.value == node.name.value) return "source";
     if (step.move->to.value == node.name.value) return "destination";
@@ -38,31 +75,19 @@ std::string describe_node_role(const CrashTarget& target, const scenario::NodeSp
   return "bystander";
 }
 
-// A real slot needs many MIGRATE batches, so an aborted tool leaves keys at both ends. The few keys
-// of a scenario reach those states only with a batch size of one.
-void migrate_single_keys(sim::ActorId id, scenario::CompiledScenario& compiled) {
-  sim::SystemSpec spec = compiled.system->spec();
-  auto& actor = spec.actors[index(id)];
-  const auto& op = dynamic_cast<const oper::Operator&>(*actor);
-  oper::Plan plan = op.plan();
-  for (oper::Step& step : plan) {
-    if (step.move) step.move->batch = 1;
-  }
-  actor = std::make_shared<const oper::Operator>(std::move(plan), op.config());
-  compiled.system = std::make_shared<const sim::System>(std::move(spec));
-}
-
 scenario::CompiledScenario compile_with_crash(const CrashTarget& target, const CrashSpec& crash) {
   scenario::Scenario with_crash = target.scenario;
   scenario::FaultSpec fault;
-  fault.kind = crash.role == "operator" ? sim::FaultKind::abort : sim::FaultKind::crash;
+  fault.kind = crash.kind == CrashKind::abort ? sim::FaultKind::abort : sim::FaultKind::crash;
   fault.actors.push_back({.value = crash.process, .at = {}});
-  fault.recovers = crash.restarts;
+  fault.recovers = crash.kind == CrashKind::restart;
   with_crash.faults.push_back(std::move(fault));
-  scenario::CompiledScenario compiled = scenario::build(with_crash, {.dialect = target.dialect});
-  if (crash.role == "operator")
-    migrate_single_keys(compiled.roles->operators[target.operator_index], compiled);
-  return compiled;
+  // A real slot needs many MIGRATE batches, so an aborted tool leaves keys at both ends. The few
+  // keys of a scenario reach those states only with a batch size of one.
+  for (oper::Step& step : with_crash.operators.front().steps) {
+    if (step.move && crash.kind == CrashKind::abort) step.move->batch = 1;
+  }
+  return scenario::build(with_crash, {.dialect = target.dialect});
 }
 
 // Maps each state that is reachable without faults to its position in the procedure.
@@ -176,17 +201,21 @@ bool add_crash_outcome(QuiescentState end, RepairSimulator* repair,
   return true;
 }
 
-}  // namespace
-
-std::vector<CrashSpec> list_crashes(const CrashTarget& target) {
-  std::vector<CrashSpec> crashes = {
-      {.process = target.scenario.operators[target.operator_index].name.value, .role = "operator"}};
+std::vector<CrashSpec> list_crashes(const CrashTarget& target,
+                                    const std::optional<std::string>& process) {
+  std::vector<std::string> names = {target.scenario.operators.front().name.value};
+  std::vector<CrashSpec> crashes = {{names.front(), CrashKind::abort, "operator"}};
   for (const scenario::NodeSpec& node : target.scenario.nodes) {
-    for (const bool restarts : {false, true}) {
-      crashes.push_back({.process = node.name.value,
-                         .role = describe_node_role(target, node),
-                         .restarts = restarts});
+    names.push_back(node.name.value);
+    for (const CrashKind kind : {CrashKind::permanent, CrashKind::restart}) {
+      crashes.push_back({node.name.value, kind, describe_node_role(target, node)});
     }
+  }
+  if (!process) return crashes;
+  std::erase_if(crashes, [&](const CrashSpec& crash) { return crash.process != *process; });
+  if (crashes.empty()) {
+    throw InputError(fmt::format("unknown node or operator '{}'{}", *process,
+                                 format_name_hint(*process, names)));
   }
   return crashes;
 }
@@ -198,11 +227,10 @@ CrashResult analyze_crash(const CrashTarget& target, const CrashSpec& crash,
   QuiescenceSearch search(compiled.system, compiled.roles);
   if (!search.run(options)) return out;
   std::optional<RepairSimulator> repair;
-  if (target.repair != "none") {
+  if (target.repair != RepairKind::none) {
     repair.emplace(target.scenario, target.dialect, target.repair, list_affected_slots(target));
   }
-  CrashPointIndex points(search, compiled.roles->operators[target.operator_index],
-                         target.steps().size());
+  CrashPointIndex points(search, compiled.roles->operators.front(), target.steps().size());
   for (const auto& [point, states] : find_post_crash_states(search, points)) {
     std::vector<CrashOutcome>& outcomes = out.rows[point];
     for (QuiescentState& end : search.find_end_states(states)) {
@@ -219,6 +247,83 @@ CrashResult analyze_crash(const CrashTarget& target, const CrashSpec& crash,
   return out;
 }
 
+std::vector<std::string> list_crash_warnings(const CrashTarget& target,
+                                             const std::vector<CrashResult>& results) {
+  std::vector<std::string> warnings;
+  if (target.runs_fix) {
+    warnings.emplace_back(
+        "--cluster fix can delete keys, even on an idle cluster, if the destination holds more of "
+        "the slot's keys than the source (seen on Redis 8 and Valkey 9). Finish the migration "
+        "instead.");
+  }
+  std::size_t reached = 0;
+  for (const CrashResult& result : results) {
+    if (!result.complete) return warnings;
+    if (!result.rows.empty()) reached = std::max(reached, result.rows.rbegin()->first.step + 1);
+  }
+  if (reached < target.steps().size()) {
+    warnings.push_back(
+        fmt::format("the procedure never reaches step {}, so no crash was checked from there on",
+                    target.steps()[reached].label.value));
+  }
+  return warnings;
+}
+
+std::vector<scenario::Assumption> list_crash_assumptions(const CrashTarget& target) {
+  scenario::Scenario scenario = target.scenario;
+  scenario::FaultSpec& crash = scenario.faults.emplace_back();
+  crash.kind = sim::FaultKind::crash;
+  crash.any = true;
+  if (target.runs_fix) scenario.operators.emplace_back().tool.emplace().kind = oper::ToolKind::fix;
+  auto list = scenario::assumptions(scenario, target.dialect);
+  list.push_back({"single-crash", "one crash, no clients"});
+  return list;
+}
+
+}  // namespace
+
+CrashAnalysis analyze_crashes(const CheckTarget& target, const CrashOptions& options,
+                              const AnalysisContext& context) {
+  const CrashTarget procedure = make_crash_target(*target.scenario, target.dialect, options.repair);
+  const std::vector<CrashSpec> crashes = list_crashes(procedure, options.process);
+  const sim::ExploreOptions explore = make_worker_options(options.search);
+  context.on_progress("checking " + format_count(crashes.size(), "crash case"));
+  CrashAnalysis analysis;
+  analysis.crashes.resize(crashes.size());
+  sim::WorkerPool pool(options.search.threads);
+  pool.run(crashes.size(), [&](std::size_t i) {
+    analysis.crashes[i] = analyze_crash(procedure, crashes[i], explore);
+  });
+  const bool complete = std::ranges::all_of(analysis.crashes, &CrashResult::complete);
+  analysis.status = complete ? Status::passed : Status::inconclusive;
+  analysis.steps = procedure.steps();
+  analysis.repair = options.repair;
+  analysis.warnings = list_crash_warnings(procedure, analysis.crashes);
+  analysis.assumptions = list_crash_assumptions(procedure);
+  return analysis;
+}
+
+UnsafePoints find_unsafe_points(const CrashResult& result) {
+  const auto has_loss = [](const auto& state) { return !list_losses(state.summary).empty(); };
+  const auto repair_causes_loss = [&](const CrashOutcome& outcome) {
+    return !has_loss(outcome) && std::ranges::any_of(outcome.repaired, has_loss);
+  };
+  const auto is_repaired = [](const CrashOutcome& outcome) {
+    return std::ranges::all_of(outcome.repaired,
+                               [](const RepairedState& state) { return state.violated.empty(); });
+  };
+  UnsafePoints points;
+  for (const auto& [point, outcomes] : result.rows) {
+    if (std::ranges::any_of(outcomes, has_loss)) points.crash_loses_data.push_back(point);
+    if (std::ranges::any_of(outcomes, repair_causes_loss)) {
+      points.repair_loses_data.push_back(point);
+    } else if (!std::ranges::all_of(outcomes, is_repaired)) {
+      points.unrepaired.push_back(point);
+    }
+  }
+  return points;
+}
+
 std::vector<std::string> list_losses(const properties::ClusterSummary& summary) {
   std::vector<std::string> out;
   for (const auto& slot : summary.slots) {
@@ -230,4 +335,20 @@ std::vector<std::string> list_losses(const properties::ClusterSummary& summary) 
   return out;
 }
 
-}  // namespace slotlab::cli
+std::vector<properties::ClusterSummary::Key> list_misplaced_keys(
+    const properties::ClusterSummary& summary) {
+  std::vector<properties::ClusterSummary::Key> misplaced;
+  for (const auto& key : summary.keys) {
+    const auto slot =
+        std::ranges::find(summary.slots, key.slot, &properties::ClusterSummary::Ownership::slot);
+    const auto is_owner = [&](const std::string& node) {
+      return slot != summary.slots.end() && !slot->views.empty() &&
+             std::ranges::all_of(slot->views,
+                                 [&](const auto& view) { return view.second == node; });
+    };
+    if (!key.nodes.empty() && std::ranges::none_of(key.nodes, is_owner)) misplaced.push_back(key);
+  }
+  return misplaced;
+}
+
+}  // namespace slotlab::crash_points

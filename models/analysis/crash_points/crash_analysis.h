@@ -4,32 +4,28 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
+#include "models/analysis/check/target.h"
+#include "models/analysis/context.h"
 #include "models/analysis/crash_points/repair_simulator.h"
-#include "models/scenario/scenario.h"
 
-namespace slotlab::cli {
+namespace slotlab::crash_points {
 
-// The procedure and the repair to analyze.
-struct CrashTarget {
-  scenario::Scenario scenario;  // Has no faults, clients or checks.
-  std::string dialect;
-  std::size_t operator_index = 0;  // The analyzed operator, which must have explicit steps.
-  std::string repair;              // One of kRepairKinds.
-  bool runs_fix = false;           // The procedure or the repair uses `--cluster fix`.
-
-  const std::vector<scenario::StepSpec>& steps() const {
-    return scenario.operators[operator_index].steps;
-  }
+enum class CrashKind : std::uint8_t {
+  abort,      // The operator stops and does not resume.
+  permanent,  // A node crashes and stays down.
+  restart,    // A node crashes and restarts at any later time.
 };
 
 struct CrashSpec {
-  std::string process;
-  std::string role;  // "operator", "source", "destination", "bystander", "replica of A"
-  bool restarts = false;
+  std::string process;  // The name of the operator or node.
+  CrashKind kind = CrashKind::abort;
+  // For display: "operator", "source", "destination", "bystander" or "replica of A".
+  std::string role;
 };
 
 enum class StepTiming : std::uint8_t {
@@ -49,7 +45,7 @@ struct CrashOutcome {
   properties::ClusterSummary summary;       // Excludes operators.
   std::set<std::string> operator_statuses;  // The operator statuses that occur with this state.
   std::vector<std::string> violated;
-  std::set<RepairedState> repaired;  // Empty if the repair is "none".
+  std::set<RepairedState> repaired;  // Empty for RepairKind::none.
   bool operator==(const CrashOutcome&) const = default;
 };
 
@@ -62,13 +58,42 @@ struct CrashResult {
   bool complete = false;  // If false, a search stopped early and `rows` is empty.
 };
 
-// Returns an abort of the operator, followed by a permanent crash and a crash with restart for each
-// node.
-std::vector<CrashSpec> list_crashes(const CrashTarget& target);
-CrashResult analyze_crash(const CrashTarget& target, const CrashSpec& crash,
-                          const sim::ExploreOptions& options);
+struct CrashOptions {
+  RepairKind repair = RepairKind::fix;
+  std::optional<std::string> process = {};  // The process to crash; if unset, each in turn.
+  SearchOptions search = {};  // The depth and state limits apply to each search separately.
+};
+
+struct CrashAnalysis {
+  Status status = Status::inconclusive;  // Passed if all searches completed, even with data loss.
+  oper::Plan steps;                      // The procedure, indexed by CrashPoint::step.
+  RepairKind repair = RepairKind::fix;
+  // The operator's abort, followed by a permanent crash and a restart for each node.
+  std::vector<CrashResult> crashes;
+  std::vector<std::string> warnings;
+  std::vector<scenario::Assumption> assumptions;
+};
+
+// Analyzes the first operator's procedure. Ignores the scenario's faults, clients and checks.
+// REQUIRES: `target` is a scenario, not a textbook model.
+// ERRORS: throws InputError if there is no operator, a tool has no fixed plan, options.process is
+// unknown, or the repair is a takeover and the scenario allows MIGRATE timeouts.
+CrashAnalysis analyze_crashes(const CheckTarget& target, const CrashOptions& options,
+                              const AnalysisContext& context = {});
+
+// The crash points of one CrashResult that have a harmful outcome.
+struct UnsafePoints {
+  std::vector<CrashPoint> crash_loses_data;
+  std::vector<CrashPoint> repair_loses_data;  // The repair does so after a crash that lost nothing.
+  std::vector<CrashPoint>
+      unrepaired;  // Other points at which a violation remains after the repair.
+};
+UnsafePoints find_unsafe_points(const CrashResult& result);
 
 // Lists the slots without an owner and the keys that no node stores: "slot 7", "key k1".
 std::vector<std::string> list_losses(const properties::ClusterSummary& summary);
+// Lists the keys that exist, but not on a node that all live nodes regard as the slot's owner.
+std::vector<properties::ClusterSummary::Key> list_misplaced_keys(
+    const properties::ClusterSummary& summary);
 
-}  // namespace slotlab::cli
+}  // namespace slotlab::crash_points

@@ -6,13 +6,15 @@
 #include "sim/explain/outcome.h"
 #include "sim/explorer.h"
 
-namespace slotlab::cli {
+namespace slotlab::crash_points {
 
 const std::vector<std::string> kEndStateProperties = {
     "slot-has-owner", "one-owner",        "views-agree", "no-open-slots",
     "no-key-loss",    "no-orphaned-keys", "state-ok"};
 
 namespace {
+
+constexpr std::uint64_t kMaxStatesPerSearch = 1'000'000;
 
 std::vector<sim::Property> make_end_state_properties(const properties::ActorRolesPtr& roles) {
   std::vector<sim::Property> out;
@@ -24,6 +26,24 @@ std::vector<sim::Property> make_end_state_properties(const properties::ActorRole
 
 }  // namespace
 
+sim::ExploreOptions make_worker_options(const SearchOptions& options) {
+  sim::ExploreOptions explore = make_explore_options(options, kMaxStatesPerSearch);
+  explore.threads = 1;
+  return explore;
+}
+
+std::vector<std::uint32_t> find_quiescent_states(const sim::EventGraph& graph,
+                                                 const sim::LabelMask& allowed) {
+  // Safe and violating states are treated alike, so the choice of property is arbitrary.
+  const sim::Outcome outcome =
+      sim::compute_outcome(graph, 0, sim::ViolationKind::permanent, allowed);
+  std::vector<std::uint32_t> states;
+  for (const std::uint32_t state : outcome.order) {
+    if (outcome.safe[state] != 0 || outcome.violating[state] != 0) states.push_back(state);
+  }
+  return states;
+}
+
 QuiescenceSearch::QuiescenceSearch(std::shared_ptr<const sim::System> system,
                                    properties::ActorRolesPtr roles)
     : roles_(std::move(roles)),
@@ -33,11 +53,15 @@ QuiescenceSearch::QuiescenceSearch(std::shared_ptr<const sim::System> system,
 bool QuiescenceSearch::run(const sim::ExploreOptions& options) {
   if (!sim::explore(space_, options).complete) return false;
   if (!sim::build_event_graph(space_, {.budget = options.budget}, graph_).empty()) return false;
-  const sim::Outcome outcome =
-      sim::compute_outcome(graph_, 0, sim::ViolationKind::permanent, sim::allow_all(graph_));
-  is_quiescent_.assign(graph_.state_count(), 0);
-  for (const std::uint32_t state : outcome.order) {
-    is_quiescent_[state] = outcome.safe[state] != 0 || outcome.violating[state] != 0 ? 1 : 0;
+  is_end_state_.assign(graph_.state_count(), 0);
+  std::vector<std::uint32_t> drained;
+  for (const std::uint32_t state : find_quiescent_states(graph_, sim::allow_all(graph_))) {
+    is_end_state_[state] = 1;
+    if (has_empty_channels(state)) drained.push_back(state);
+  }
+  // A quiescent state reaches exactly the states of its own component.
+  for (const std::uint32_t state : find_reachable(drained)) {
+    if (!has_empty_channels(state)) is_end_state_[state] = 0;
   }
   return true;
 }
@@ -64,17 +88,17 @@ QuiescentState QuiescenceSearch::capture_state(std::uint32_t state) const {
   return out;
 }
 
-std::vector<QuiescentState> QuiescenceSearch::find_end_states(
+// Returns the states that are reachable from `from` without faults.
+std::vector<std::uint32_t> QuiescenceSearch::find_reachable(
     const std::vector<std::uint32_t>& from) const {
   std::vector<std::uint8_t> seen(graph_.state_count(), 0);
-  std::vector<std::uint32_t> queue, found;
+  std::vector<std::uint32_t> queue;
   for (const std::uint32_t state : from) {
     if (seen[state] == 0) queue.push_back(state);
     seen[state] = 1;
   }
   for (std::size_t i = 0; i < queue.size(); ++i) {
     const std::uint32_t state = queue[i];
-    if (is_quiescent_[state] != 0) found.push_back(state);
     for (std::uint32_t e = graph_.first_edge[state]; e < graph_.first_edge[state + 1]; ++e) {
       const std::uint32_t next = graph_.target[e];
       if (graph_.fault[graph_.label[e]] != 0 || seen[next] != 0) continue;
@@ -82,13 +106,16 @@ std::vector<QuiescentState> QuiescenceSearch::find_end_states(
       queue.push_back(next);
     }
   }
-  const bool any_drained = std::any_of(found.begin(), found.end(),
-                                       [&](std::uint32_t s) { return has_empty_channels(s); });
+  return queue;
+}
+
+std::vector<QuiescentState> QuiescenceSearch::find_end_states(
+    const std::vector<std::uint32_t>& from) const {
   std::vector<QuiescentState> out;
-  for (const std::uint32_t state : found) {
-    if (!any_drained || has_empty_channels(state)) out.push_back(capture_state(state));
+  for (const std::uint32_t state : find_reachable(from)) {
+    if (is_end_state_[state] != 0) out.push_back(capture_state(state));
   }
   return out;
 }
 
-}  // namespace slotlab::cli
+}  // namespace slotlab::crash_points

@@ -5,17 +5,17 @@
 
 #include <cstdint>
 #include <memory>
-#include <optional>
 #include <string>
 #include <vector>
 
+#include "models/analysis/check/options.h"
 #include "models/properties/cluster_summary.h"
 #include "models/scenario/build.h"
 #include "sim/behaviour/system_space.h"
-#include "sim/explain/event_graph.h"
+#include "sim/explain/outcome.h"
 #include "sim/explorer.h"
 
-namespace slotlab::cli {
+namespace slotlab::crash_points {
 
 // A quiescent state, with enough data to start another search from it.
 struct QuiescentState {
@@ -28,6 +28,14 @@ struct QuiescentState {
 // Registry names of the properties that are evaluated in every end state.
 extern const std::vector<std::string> kEndStateProperties;
 
+// Returns the options for one of many searches that run in parallel: one thread, and by default at
+// most one million states.
+sim::ExploreOptions make_worker_options(const SearchOptions& options);
+
+// Returns the reachable quiescent states of the subgraph that `allowed` selects.
+std::vector<std::uint32_t> find_quiescent_states(const sim::EventGraph& graph,
+                                                 const sim::LabelMask& allowed);
+
 // The complete state graph of one system.
 class QuiescenceSearch {
  public:
@@ -37,20 +45,20 @@ class QuiescenceSearch {
 
   const sim::EventGraph& graph() const { return graph_; }
   const sim::SystemSpace& space() const { return space_; }
-  const properties::ActorRoles& roles() const { return *roles_; }
   // Returns the quiescent states that are reachable without faults from `from`, a list of states of
-  // graph(). If any of them have no messages in flight, returns only those.
+  // graph(). A component is represented by its states without messages in flight, if it has any.
   std::vector<QuiescentState> find_end_states(const std::vector<std::uint32_t>& from) const;
 
  private:
   QuiescentState capture_state(std::uint32_t state) const;
+  std::vector<std::uint32_t> find_reachable(const std::vector<std::uint32_t>& from) const;
   bool has_empty_channels(std::uint32_t state) const;
 
   properties::ActorRolesPtr roles_;
   std::vector<sim::Property> properties_;
   sim::SystemSpace space_;
   sim::EventGraph graph_;
-  std::vector<std::uint8_t> is_quiescent_;  // Indexed by state.
+  std::vector<std::uint8_t> is_end_state_;  // Indexed by state.
 };
 
-}  // namespace slotlab::cli
+}  // namespace slotlab::crash_points

@@ -4,13 +4,11 @@
 #include <utility>
 
 #include "models/analysis/crash_points/tools.h"
+#include "models/operator/operator.h"
 #include "models/scenario/build.h"
 #include "sim/base/encoder.h"
 
-namespace slotlab::cli {
-
-const std::vector<std::string> kRepairKinds = {
-    "none", "fix", "fix-replace", "fix-unreachable", "takeover", "manual"};
+namespace slotlab::crash_points {
 
 namespace {
 
@@ -30,14 +28,14 @@ std::string make_unique_operator_name(const scenario::Scenario& scenario) {
 scenario::OperatorSpec make_rerun_operator(const scenario::OperatorSpec& procedure) {
   scenario::OperatorSpec rerun = procedure;
   rerun.may_abort = false;
-  for (scenario::StepSpec& step : rerun.steps) {
+  for (oper::Step& step : rerun.steps) {
     step.error_policy.on_error = oper::OnError::proceed;
     step.error_policy.on_no_reply = oper::OnNoReply::skip;
   }
   return rerun;
 }
 
-scenario::OperatorSpec make_fix_operator(protocol::Slot slot, const std::string& kind,
+scenario::OperatorSpec make_fix_operator(protocol::Slot slot, RepairKind kind,
                                          const std::string& dialect) {
   scenario::OperatorSpec fix;
   fix.fair = true;
@@ -45,8 +43,8 @@ scenario::OperatorSpec make_fix_operator(protocol::Slot slot, const std::string&
   tool.kind = oper::ToolKind::fix;
   tool.version = select_tool_version(dialect);
   tool.slot.value = slot;
-  tool.replace = kind == "fix-replace";
-  tool.unreachable_masters = kind == "fix-unreachable" || kind == "takeover";
+  tool.replace = kind == RepairKind::fix_replace;
+  tool.unreachable_masters = kind == RepairKind::fix_unreachable || kind == RepairKind::takeover;
   fix.tool = std::move(tool);
   return fix;
 }
@@ -62,16 +60,10 @@ scenario::OperatorSpec make_takeover_operator(const scenario::Scenario& base,
           return node.replica_of && node.replica_of->value == master;
         });
     if (replica == base.nodes.end()) continue;
-    scenario::StepSpec step;
+    oper::Step step =
+        oper::make_command_step(replica->name.value, {"CLUSTER", "FAILOVER", "TAKEOVER"});
     step.label.value = "takeover of " + master;
-    step.to = replica->name;
-    scenario::CommandSpec send;
-    send.command_text.value = "CLUSTER FAILOVER TAKEOVER";
-    for (const char* arg : {"CLUSTER", "FAILOVER", "TAKEOVER"}) {
-      send.args.push_back(arg);
-    }
-    step.send = std::move(send);
-    step.error_policy = {.on_error = oper::OnError::proceed, .on_no_reply = oper::OnNoReply::skip};
+    step.error_policy = oper::kContinueOnFailure;
     out.steps.push_back(std::move(step));
   }
   return out;
@@ -106,13 +98,13 @@ void enable_replica_heartbeats(scenario::Scenario& scenario, const QuiescentStat
 
 }  // namespace
 
-RepairSimulator::RepairSimulator(scenario::Scenario base, std::string dialect,
-                                 const std::string& kind, std::vector<protocol::Slot> slots)
+RepairSimulator::RepairSimulator(scenario::Scenario base, std::string dialect, RepairKind kind,
+                                 std::vector<protocol::Slot> slots)
     : base_(std::move(base)),
       dialect_(std::move(dialect)),
       kind_(kind),
       name_(make_unique_operator_name(base_)) {
-  if (kind == "manual") {
+  if (kind == RepairKind::manual) {
     const auto procedure = std::find_if(base_.operators.begin(), base_.operators.end(),
                                         [](const auto& op) { return !op.steps.empty(); });
     repairs_.push_back(make_rerun_operator(*procedure));
@@ -125,7 +117,7 @@ RepairSimulator::RepairSimulator(scenario::Scenario base, std::string dialect,
 std::vector<scenario::OperatorSpec> RepairSimulator::make_operators(
     const QuiescentState& end) const {
   std::vector<scenario::OperatorSpec> repairs = repairs_;
-  if (kind_ == "takeover") {
+  if (kind_ == RepairKind::takeover) {
     scenario::OperatorSpec first = make_takeover_operator(base_, end);
     if (!first.steps.empty()) repairs.insert(repairs.begin(), std::move(first));
   }
@@ -143,12 +135,11 @@ std::vector<QuiescentState> RepairSimulator::run_operator(
     const sim::ExploreOptions& options) const {
   scenario::Scenario with_repair = base_;
   with_repair.operators.push_back(repair);
-  if (kind_ == "takeover") enable_replica_heartbeats(with_repair, end);
+  if (kind_ == RepairKind::takeover) enable_replica_heartbeats(with_repair, end);
   const scenario::CompiledScenario compiled = scenario::build(with_repair, {.dialect = dialect_});
   sim::SystemSpec spec = compiled.system->spec();
   spec.initial_status = end.environment.status;
-  const std::size_t existing_actors =
-      spec.actors.size() - 1;  // All actors except the repair operator.
+  const std::size_t existing_actors = spec.actors.size() - 1;  // Without the repair operator.
   spec.initial_status.resize(existing_actors, sim::Status::up);
   spec.initial_status.push_back(sim::Status::up);
   for (std::size_t a = 0; a < existing_actors; ++a) spec.actors[a] = end.actors[a];
@@ -159,8 +150,8 @@ std::vector<QuiescentState> RepairSimulator::run_operator(
   QuiescenceSearch search(std::make_shared<const sim::System>(std::move(spec)), compiled.roles);
   if (!search.run(options)) return {};
   std::vector<QuiescentState> end_states = search.find_end_states({0});
-  for (QuiescentState& state :
-       end_states) {  // Carry the used step budgets over to the next slot's repair.
+  // Carry the used step budgets over to the next slot's repair.
+  for (QuiescentState& state : end_states) {
     for (std::size_t b = 0; b < budgets; ++b) {
       state.environment.steps_used[b] += end.environment.steps_used[b];
     }
@@ -185,7 +176,9 @@ const std::set<RepairedState>& RepairSimulator::simulate(const QuiescentState& e
     for (auto& [bytes, result] : next) end_states.push_back(std::move(result));
   }
   for (const QuiescentState& result : end_states) {
+    const auto& last = dynamic_cast<const oper::Operator&>(*result.actors.back());
     RepairedState repaired{.status = result.summary.operators.back().second,
+                           .finished = last.is_done(),
                            .summary = result.summary,
                            .violated = result.violated};
     repaired.summary.operators.clear();
@@ -194,4 +187,4 @@ const std::set<RepairedState>& RepairSimulator::simulate(const QuiescentState& e
   return entry->second;
 }
 
-}  // namespace slotlab::cli
+}  // namespace slotlab::crash_points

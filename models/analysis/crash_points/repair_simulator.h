@@ -2,6 +2,7 @@
 // completion. Like an administrator, it observes only the nodes' replies or their absence.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <map>
 #include <set>
@@ -11,14 +12,27 @@
 #include "models/analysis/crash_points/quiescent_states.h"
 #include "models/scenario/scenario.h"
 
-namespace slotlab::cli {
+namespace slotlab::crash_points {
 
-// "none", "fix", "fix-replace", "fix-unreachable", "takeover", "manual"
-extern const std::vector<std::string> kRepairKinds;
+enum class RepairKind : std::uint8_t {
+  none,
+  fix,              // `--cluster fix`, in the version that matches the dialect.
+  fix_replace,      // The same with --cluster-replace.
+  fix_unreachable,  // The same with --cluster-fix-with-unreachable-masters.
+  takeover,         // Promotes a replica of each permanently down master, then fix_unreachable.
+  manual,           // Reruns the procedure, ignoring errors and missing replies.
+};
+// User-visible names, indexed by RepairKind.
+inline constexpr std::array<const char*, 6> kRepairNames = {
+    "none", "fix", "fix-replace", "fix-unreachable", "takeover", "manual"};
+constexpr const char* repair_name(RepairKind kind) {
+  return kRepairNames[static_cast<std::size_t>(kind)];
+}
 
-// The cluster state after a repair.
+// The cluster state after a repair. If it covers several slots, the status is that of the last.
 struct RepairedState {
-  std::string status;                  // "done" or "refused: ...", for the last repaired slot.
+  std::string status;                  // For display: "done", "step 10 refused: ...".
+  bool finished = false;               // The repair executed all of its steps.
   properties::ClusterSummary summary;  // Excludes operators.
   std::vector<std::string> violated;
   auto operator<=>(const RepairedState&) const = default;
@@ -27,8 +41,8 @@ struct RepairedState {
 class RepairSimulator {
  public:
   // The repairs based on `--cluster fix` process `slots` in order.
-  // REQUIRES: `base` has no faults or clients; `kind` is one of kRepairKinds other than "none".
-  RepairSimulator(scenario::Scenario base, std::string dialect, const std::string& kind,
+  // REQUIRES: `base` has no faults or clients; `kind` is not RepairKind::none.
+  RepairSimulator(scenario::Scenario base, std::string dialect, RepairKind kind,
                   std::vector<protocol::Slot> slots);
   // Returns every outcome of repairing `end`, or an empty set if a search was incomplete. Results
   // are memoized.
@@ -44,10 +58,10 @@ class RepairSimulator {
 
   scenario::Scenario base_;
   std::string dialect_;
-  std::string kind_;
+  RepairKind kind_;
   std::string name_;                             // Name of the repair operator.
   std::vector<scenario::OperatorSpec> repairs_;  // Run in sequence, after any takeover.
   std::map<std::string, std::set<RepairedState>> cache_;
 };
 
-}  // namespace slotlab::cli
+}  // namespace slotlab::crash_points

@@ -3,22 +3,20 @@
 #pragma once
 
 #include <cstddef>
+#include <optional>
 #include <string>
-#include <vector>
 
 #include "models/scenario/scenario.h"
 
-namespace slotlab::cli {
+namespace slotlab::crash_points {
 
-// "reshard", "fix", "rebalance"
-extern const std::vector<std::string> kKnownTools;
-// Returns the YAML of a scenario that runs the tool, in the version that matches `dialect`, on two
-// or three masters.
-// REQUIRES: `name` is one of kKnownTools.
-std::string make_tool_scenario(const std::string& name, const std::string& dialect);
+// Returns a scenario that runs the tool "reshard", "fix" or "rebalance" on two or three masters, or
+// nullopt for any other name.
+std::optional<scenario::Scenario> make_tool_scenario(const std::string& name,
+                                                     const std::string& dialect);
+
+// Returns the modelled tool version that is closest to the one shipped with `dialect`.
 oper::ToolVersion select_tool_version(const std::string& dialect);
-// Returns the version as written in a scenario: "7.0" in `tool: reshard 7.0`.
-std::string format_tool_version(const std::string& dialect);
 
 // Replaces the operator's tool with the steps that it executes in a fault-free run. Like the tool,
 // the steps stop at the first command that gets no reply.
@@ -26,4 +24,4 @@ std::string format_tool_version(const std::string& dialect);
 void expand_tool(scenario::Scenario& scenario, const std::string& dialect,
                  std::size_t operator_index);
 
-}  // namespace slotlab::cli
+}  // namespace slotlab::crash_points

@@ -8,9 +8,10 @@
 #include <map>
 #include <set>
 
-#include "models/analysis/fuzz/shrink.h"
+#include "models/analysis/check/timeline.h"
+#include "models/properties/cluster_summary.h"
 
-namespace slotlab::cli {
+namespace slotlab::fuzz {
 namespace {
 
 constexpr std::string_view kNamePlaceholder = "~";
@@ -75,21 +76,30 @@ std::string strip_actor_prefix(const std::string& note) {
 }
 
 // Returns true if two different nodes started importing the same slot.
-bool has_two_importers(const Timeline& timeline) {
-  std::map<std::string, std::string> importers;
-  for (const TimelineEvent& event : timeline.events) {
-    for (const sim::Fact& fact : event.gained) {
-      if (!fact.subject.starts_with("importing ")) continue;
-      if (importers.try_emplace(fact.subject, fact.actor).first->second != fact.actor) return true;
+bool has_two_importers(const CheckTarget& target, const sim::Run& run) {
+  sim::World world(target.system);
+  std::map<std::string, std::string> importers;  // By slot.
+  auto before = properties::summarize_cluster(*target.roles, world).open_slots;
+  for (const sim::Action action : run.actions) {
+    world.take(action, sim::TraceLevel::none);
+    auto after = properties::summarize_cluster(*target.roles, world).open_slots;
+    for (const auto& open : after) {
+      if (open.migrating || std::ranges::find(before, open) != before.end()) continue;
+      if (importers.try_emplace(open.slot, open.node).first->second != open.node) return true;
     }
+    before = std::move(after);
   }
   return false;
 }
 
-std::set<std::string> extract_reasons(const Timeline& timeline, const ActorNameSet& names,
-                                      const std::string& property) {
+}  // namespace
+
+FailureSignature compute_failure_signature(const CheckTarget& target, const sim::Run& run,
+                                           std::size_t property) {
+  const Timeline timeline = make_timeline(target.system, run);
+  const ActorNameSet names = collect_actor_names(*target.system);
   std::set<std::string> reasons;
-  if (has_two_importers(timeline)) reasons.insert("two nodes import one slot");
+  if (has_two_importers(target, run)) reasons.insert("two nodes import one slot");
   bool has_routine_note = false;
   const std::size_t end = timeline.cycle_start.value_or(timeline.events.size());
   for (std::size_t i = 0; i < end; ++i) {
@@ -105,30 +115,11 @@ std::set<std::string> extract_reasons(const Timeline& timeline, const ActorNameS
       }
     }
   }
-  if (!reasons.empty()) return reasons;
+  if (!reasons.empty()) return {reasons.begin(), reasons.end()};
   if (has_routine_note || end == 0)
-    return {fmt::format("only routine state changes ({})", property)};
+    return {fmt::format("only routine state changes ({})", target.properties[property].name)};
   // Fall back to the last event.
   return {mask_names(timeline.events[end - 1].label.description, names)};
 }
 
-}  // namespace
-
-FailureSignature compute_failure_signature(const CheckTarget& target,
-                                           const SeedSearchResult::Counterexample& counterexample,
-                                           const sim::Budget& budget) {
-  ProgressLine no_progress(false);
-  ShrinkResult shrunk =
-      shrink_locally(target, counterexample.run, counterexample.property, budget, no_progress);
-  FailureSignature signature{.property = target.space->property_name(counterexample.property),
-                             .reasons = {},
-                             .cost = shrunk.after,
-                             .run = std::move(shrunk.run),
-                             .timeline = {}};
-  signature.timeline = make_timeline(target.system, signature.run);
-  signature.reasons =
-      extract_reasons(signature.timeline, collect_actor_names(*target.system), signature.property);
-  return signature;
-}
-
-}  // namespace slotlab::cli
+}  // namespace slotlab::fuzz

@@ -2,27 +2,19 @@
 // with the same decisions are attributed to one cause, regardless of the nodes and slots involved.
 #pragma once
 
-#include <set>
 #include <string>
+#include <vector>
 
-#include "models/analysis/check/timeline.h"
-#include "models/analysis/fuzz/seed_search.h"
-#include "sim/explain/shrink.h"
+#include "models/analysis/check/target.h"
 
-namespace slotlab::cli {
+namespace slotlab::fuzz {
 
-struct FailureSignature {
-  std::string property;           // Name of the violated property.
-  std::set<std::string> reasons;  // The decisions, with names and numbers masked. Never empty.
-  sim::RunCost cost;
-  sim::Run run;  // The shrunk counterexample.
-  Timeline timeline;
-};
+// The decisions in a run, with actor names and numbers masked. Sorted, without duplicates.
+using FailureSignature = std::vector<std::string>;
 
-// Shrinks the counterexample and extracts its signature.
-// REQUIRES: `counterexample` comes from a search of `target`.
-FailureSignature compute_failure_signature(const CheckTarget& target,
-                                           const SeedSearchResult::Counterexample& counterexample,
-                                           const sim::Budget& budget);
+// Returns a non-empty signature. Shrink the run first, so that it has no unrelated decisions.
+// REQUIRES: `target` is a scenario, and `run` is a counterexample for the property.
+FailureSignature compute_failure_signature(const CheckTarget& target, const sim::Run& run,
+                                           std::size_t property);
 
-}  // namespace slotlab::cli
+}  // namespace slotlab::fuzz

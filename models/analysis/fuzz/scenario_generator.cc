@@ -1,27 +1,28 @@
 #include "models/analysis/fuzz/scenario_generator.h"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <map>
 #include <set>
 
 #include "models/analysis/crash_points/tools.h"
+#include "sim/random/random.h"
 
-namespace slotlab::cli {
+namespace slotlab::fuzz {
 namespace {
 
 using protocol::Release;
 
 struct TaggedSlot {
-  int number;
+  protocol::Slot number;
   const char* tag;  // A hash tag that maps to this slot.
 };
 constexpr TaggedSlot kTaggedSlots[] = {{3300, "{b}"}, {7365, "{c}"}, {12182, "{foo}"}};
 
 constexpr const char* kOperators[] = {"first", "second", "third"};
 constexpr const char* kClients = "clients";  // The actor that runs all client sessions.
+const std::vector<std::string> kMasters = {"A", "B", "C"};
 constexpr const char* kNewMaster = "N";
 
 bool migrates_slot(ProcedureKind kind) {
@@ -85,7 +86,6 @@ class ScenarioGenerator {
   }
 
  private:
-  inline static const std::vector<std::string> kMasters = {"A", "B", "C"};
   sim::Random& random_;
   std::vector<ProcedureKind> kinds_;
   std::vector<std::string> initial_owners_, final_owners_;  // Indexed like kTaggedSlots.
@@ -93,52 +93,44 @@ class ScenarioGenerator {
   bool has_previous_ = false;
 };
 
-// --- YAML output
-
-std::string format_step_yaml(const char* operator_name, int number, const std::string& to,
-                             const std::string& command, const char* extra_keys = "") {
-  return fmt::format("      - {{step: {} {}, to: {}, send: {}{}}}\n", operator_name, number, to,
-                     command, extra_keys);
+// Valkey starts and cancels an atomic migration at the source, Redis at the destination.
+oper::Plan make_atomic_plan(const GeneratedProcedure& procedure, const std::string& dialect) {
+  const oper::CommandArg slot = oper::slot_arg(kTaggedSlots[procedure.slot_index].number);
+  oper::Step start, cancel;
+  if (protocol::find_dialect(dialect)->descends_from(Release::valkey_9)) {
+    start = oper::make_command_step(procedure.from, {"CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", slot,
+                                                     slot, "NODE", oper::id_arg(procedure.to)});
+    cancel = oper::make_command_step(procedure.from, {"CLUSTER", "CANCELSLOTMIGRATIONS"});
+    cancel.error_policy.on_error = oper::OnError::proceed;
+  } else {
+    start = oper::make_command_step(procedure.to, {"CLUSTER", "MIGRATION", "IMPORT", slot, slot});
+    cancel = oper::make_command_step(procedure.to, {"CLUSTER", "MIGRATION", "CANCEL", "ALL"});
+  }
+  if (procedure.kind == ProcedureKind::atomic_migration) return {start};
+  return {start, cancel};
 }
 
-std::string format_steps_yaml(const GeneratedProcedure& procedure, const char* operator_name,
-                              const protocol::Dialect& dialect) {
-  const int slot = kTaggedSlots[procedure.slot_index].number;
-  const auto setslot = [&](int number, const std::string& to, const std::string& subcommand) {
-    return format_step_yaml(operator_name, number, to,
-                            fmt::format("CLUSTER SETSLOT {} {}", slot, subcommand));
-  };
-  const bool starts_at_source = dialect.descends_from(Release::valkey_9);
-  const std::string open_steps = setslot(1, procedure.to, "IMPORTING " + procedure.from) +
-                                 setslot(2, procedure.from, "MIGRATING " + procedure.to);
-  const std::string atomic_step =
-      starts_at_source
-          ? format_step_yaml(
-                operator_name, 1, procedure.from,
-                fmt::format("CLUSTER MIGRATESLOTS SLOTSRANGE {0} {0} NODE {1}", slot, procedure.to))
-          : format_step_yaml(operator_name, 1, procedure.to,
-                             fmt::format("CLUSTER MIGRATION IMPORT {0} {0}", slot));
+// Returns an empty plan for a tool, which computes its own.
+oper::Plan make_plan(const GeneratedProcedure& procedure, const std::string& dialect) {
+  const protocol::Slot slot = kTaggedSlots[procedure.slot_index].number;
+  const std::string &from = procedure.from, &to = procedure.to;
+  const oper::Step importing = oper::make_setslot_step(to, slot, "IMPORTING", from);
+  const oper::Step migrating = oper::make_setslot_step(from, slot, "MIGRATING", to);
   switch (procedure.kind) {
     case ProcedureKind::migration:
-      return open_steps +
-             fmt::format("      - {{step: {} 3, migrate-keys: {}, from: {}, to: {}}}\n",
-                         operator_name, slot, procedure.from, procedure.to) +
-             setslot(4, procedure.to, "NODE " + procedure.to) +
-             setslot(5, procedure.from, "NODE " + procedure.to);
+      return {importing, migrating, oper::make_migrate_step(slot, from, to),
+              oper::make_setslot_step(to, slot, "NODE", to),
+              oper::make_setslot_step(from, slot, "NODE", to)};
     case ProcedureKind::aborted_migration:
-      return open_steps + setslot(3, procedure.to, "STABLE") + setslot(4, procedure.from, "STABLE");
+      return {importing, migrating, oper::make_setslot_step(to, slot, "STABLE"),
+              oper::make_setslot_step(from, slot, "STABLE")};
     case ProcedureKind::failover:
-      return format_step_yaml(operator_name, 1, procedure.to, "CLUSTER FAILOVER");
+      return {oper::make_command_step(to, {"CLUSTER", "FAILOVER"})};
     case ProcedureKind::takeover:
-      return format_step_yaml(operator_name, 1, procedure.to, "CLUSTER FAILOVER TAKEOVER");
+      return {oper::make_command_step(to, {"CLUSTER", "FAILOVER", "TAKEOVER"})};
     case ProcedureKind::atomic_migration:
-      return atomic_step;
     case ProcedureKind::cancelled_atomic_migration:
-      return atomic_step + (starts_at_source ? format_step_yaml(operator_name, 2, procedure.from,
-                                                                "CLUSTER CANCELSLOTMIGRATIONS",
-                                                                ", on-error: continue")
-                                             : format_step_yaml(operator_name, 2, procedure.to,
-                                                                "CLUSTER MIGRATION CANCEL ALL"));
+      return make_atomic_plan(procedure, dialect);
     case ProcedureKind::reshard:
     case ProcedureKind::fix:
       break;
@@ -146,123 +138,95 @@ std::string format_steps_yaml(const GeneratedProcedure& procedure, const char* o
   return {};
 }
 
-std::string format_operator_yaml(const GeneratedScenario& generated, std::size_t operator_index,
-                                 const protocol::Dialect& dialect) {
-  const GeneratedProcedure& procedure = generated.procedures[operator_index];
-  const char* const operator_name = kOperators[operator_index];
-  const std::string wait_clause =
-      procedure.waits_for_previous ? fmt::format(", wait-for: {}", kOperators[operator_index - 1])
-                                   : std::string();
-  const int slot = kTaggedSlots[procedure.slot_index].number;
-  const std::string version = format_tool_version(dialect.name);
-  if (procedure.kind == ProcedureKind::fix) {
-    return fmt::format("  {}: {{tool: fix {}, slot: {}, fair: true{}}}\n", operator_name, version,
-                       slot, wait_clause);
+scenario::OperatorSpec make_operator(const GeneratedScenario& generated, std::size_t index) {
+  const GeneratedProcedure& procedure = generated.procedures[index];
+  scenario::OperatorSpec op;
+  op.name.value = kOperators[index];
+  op.fair = true;
+  if (procedure.waits_for_previous) op.wait_for.emplace().value = kOperators[index - 1];
+  op.steps = make_plan(procedure, generated.dialect);
+  for (std::size_t i = 0; i < op.steps.size(); ++i) {
+    op.steps[i].label.value = fmt::format("{} {}", op.name.value, i + 1);
   }
-  if (procedure.kind == ProcedureKind::reshard) {
-    return fmt::format("  {}: {{tool: reshard {}, slot: {}, from: {}, to: {}, fair: true{}}}\n",
-                       operator_name, version, slot, procedure.from, procedure.to, wait_clause);
+  if (!op.steps.empty()) return op;
+  scenario::ToolSpec& tool = op.tool.emplace();
+  tool.kind = procedure.kind == ProcedureKind::fix ? oper::ToolKind::fix : oper::ToolKind::reshard;
+  tool.version = crash_points::select_tool_version(generated.dialect);
+  tool.slot.value = kTaggedSlots[procedure.slot_index].number;
+  if (tool.kind == oper::ToolKind::reshard) {
+    tool.from.value = procedure.from;
+    tool.to.value = procedure.to;
   }
-  return fmt::format("  {}:\n    fair: true\n{}    steps:\n{}", operator_name,
-                     procedure.waits_for_previous
-                         ? fmt::format("    wait-for: {}\n", kOperators[operator_index - 1])
-                         : "",
-                     format_steps_yaml(procedure, operator_name, dialect));
+  return op;
 }
 
-// A node's initial slots, keys and open slots, as YAML fragments.
-struct InitialSlots {
-  std::vector<std::string> slots, keys, migrating, importing;
-};
+std::string make_key(const GeneratedProcedure& procedure, int number) {
+  return fmt::format("{}{}", kTaggedSlots[procedure.slot_index].tag, number);
+}
 
-std::map<std::string, InitialSlots> assign_initial_slots(const GeneratedScenario& generated) {
-  std::map<std::string, InitialSlots> by_node;
+// Adds a node. Each slot starts at the source of the first procedure that uses it. For `fix`, the
+// slot is open, and one of its three keys is already on the destination.
+scenario::NodeSpec& add_node(const GeneratedScenario& generated, const std::string& name,
+                             scenario::Scenario& scenario) {
+  scenario::NodeSpec& node = scenario.nodes.emplace_back();
+  scenario::ViewSpec view;
+  node.name.value = view.node.value = name;
   std::set<std::size_t> seen;
   for (const GeneratedProcedure& procedure : generated.procedures) {
     if (!migrates_slot(procedure.kind) || !seen.insert(procedure.slot_index).second) continue;
-    const auto [slot, tag] = kTaggedSlots[procedure.slot_index];
-    by_node[procedure.from].slots.push_back(std::to_string(slot));
-    const bool partly_migrated = procedure.kind == ProcedureKind::fix;
-    by_node[procedure.from].keys.push_back(partly_migrated
-                                               ? fmt::format("{0}: [\"{1}1\", \"{1}2\"]", slot, tag)
-                                               : fmt::format("{}: [\"{}1\"]", slot, tag));
-    if (!partly_migrated) continue;
-    by_node[procedure.to].keys.push_back(fmt::format("{}: [\"{}3\"]", slot, tag));
-    by_node[procedure.from].migrating.push_back(fmt::format("{}: {}", slot, procedure.to));
-    by_node[procedure.to].importing.push_back(fmt::format("{}: {}", slot, procedure.from));
-  }
-  return by_node;
-}
-
-std::string format_cluster_yaml(const GeneratedScenario& generated) {
-  std::map<std::string, InitialSlots> by_node = assign_initial_slots(generated);
-  std::string nodes, views;
-  const auto add_node = [&](const std::string& name, int epoch, const char* anchor) {
-    InitialSlots& initial = by_node[name];
-    if (*anchor != '\0') initial.slots.emplace_back(anchor);
-    nodes += fmt::format("  {}: {{epoch: {}", name, epoch);
-    if (!initial.slots.empty())
-      nodes += fmt::format(", slots: [{}]", fmt::join(initial.slots, ", "));
-    if (!initial.keys.empty())
-      nodes += fmt::format(", keys: {{{}}}", fmt::join(initial.keys, ", "));
-    nodes += "}\n";
-    std::vector<std::string> open_slots;
-    const auto add_open_slots = [&](const char* kind, const std::vector<std::string>& slots) {
-      if (!slots.empty())
-        open_slots.push_back(fmt::format("{}: {{{}}}", kind, fmt::join(slots, ", ")));
-    };
-    add_open_slots("migrating", initial.migrating);
-    add_open_slots("importing", initial.importing);
-    if (!open_slots.empty())
-      views += fmt::format("  {}: {{{}}}\n", name, fmt::join(open_slots, ", "));
-  };
-  const char* const masters[] = {"A", "B", "C"};
-  for (std::size_t i = 0; i < 3; ++i) add_node(masters[i], generated.epochs[i], "anchor");
-  std::set<std::string> others;
-  for (const GeneratedProcedure& procedure : generated.procedures) {
-    if (procedure.to == kNewMaster || !migrates_slot(procedure.kind)) others.insert(procedure.to);
-  }
-  for (const std::string& name : others) {
-    if (name == kNewMaster) {
-      add_node(name, 0, "");
-    } else {
-      nodes += fmt::format("  {}: {{replica-of: {}}}\n", name, name.substr(0, 1));
+    const protocol::Slot slot = kTaggedSlots[procedure.slot_index].number;
+    const Sourced<protocol::SlotRange> range{{slot, slot}, {}};
+    scenario::KeysInSlot keys{.slot = {slot, {}}, .names = {}};
+    if (name == procedure.from) {
+      node.slots.push_back(range);
+      keys.names.push_back({make_key(procedure, 1), {}});
     }
+    if (procedure.kind == ProcedureKind::fix && name == procedure.from) {
+      keys.names.push_back({make_key(procedure, 2), {}});
+      view.migrating.push_back({.slots = range, .node = procedure.to});
+    }
+    if (procedure.kind == ProcedureKind::fix && name == procedure.to) {
+      keys.names.push_back({make_key(procedure, 3), {}});
+      view.importing.push_back({.slots = range, .node = procedure.from});
+    }
+    if (!keys.names.empty()) node.keys.push_back(std::move(keys));
   }
-  return "cluster:\n" + nodes + (views.empty() ? "" : "views:\n" + views);
+  if (!view.migrating.empty() || !view.importing.empty()) scenario.views.push_back(std::move(view));
+  return node;
 }
 
-std::string format_client_yaml(const GeneratedScenario& generated) {
-  const auto first = std::ranges::find_if(
-      generated.procedures,
-      [](const GeneratedProcedure& procedure) { return migrates_slot(procedure.kind); });
-  if (!generated.has_client || first == generated.procedures.end()) return {};
-  const auto [slot, tag] = kTaggedSlots[first->slot_index];
+// Adds the three masters, followed by the replicas and the new master that the procedures need.
+void add_nodes(const GeneratedScenario& generated, scenario::Scenario& scenario) {
+  for (std::size_t i = 0; i < kMasters.size(); ++i) {
+    scenario::NodeSpec& master = add_node(generated, kMasters[i], scenario);
+    master.epoch.emplace().value = generated.epochs[i];
+    master.anchor = true;
+  }
+  std::map<std::string, std::string> master_by_replica;
+  bool needs_new_master = false;
+  for (const GeneratedProcedure& procedure : generated.procedures) {
+    if (!migrates_slot(procedure.kind)) master_by_replica[procedure.to] = procedure.from;
+    if (procedure.from == kNewMaster || procedure.to == kNewMaster) needs_new_master = true;
+  }
+  for (const auto& [replica, master] : master_by_replica) {
+    add_node(generated, replica, scenario).replica_of.emplace().value = master;
+  }
+  if (needs_new_master) add_node(generated, kNewMaster, scenario).epoch.emplace().value = 0;
+}
+
+void add_client(const GeneratedScenario& generated, scenario::Scenario& scenario) {
+  const auto first =
+      std::ranges::find_if(generated.procedures, migrates_slot, &GeneratedProcedure::kind);
+  if (first == generated.procedures.end()) return;
   // In a partly migrated slot, use the key that is already on the destination.
-  const int key = first->kind == ProcedureKind::fix ? 3 : 1;
-  return fmt::format(
-      "clients:\n  sessions:\n    client: {{program: [\"GET {0}{1}\", \"SET {0}{1} new\", "
-      "\"GET {0}{1}\"], map: {{{2}: {3}}}}}\n",
-      tag, key, slot, first->from);
+  const std::string key = make_key(*first, first->kind == ProcedureKind::fix ? 3 : 1);
+  const client::ProgramItem read{.commands = {client::Args{"GET", key}}};
+  const client::ProgramItem write{.commands = {client::Args{"SET", key, "new"}}};
+  scenario::SessionSpec& session = scenario.clients.sessions.emplace_back();
+  session.name.value = "client";
+  session.program = {read, write, read};
+  session.map.emplace_back(kTaggedSlots[first->slot_index].number, first->from);
 }
-
-std::string format_checks_yaml(const GeneratedScenario& generated, const std::string& violated) {
-  const std::vector<std::string> liveness = {"views-agree", "procedure-terminates"};
-  if (!violated.empty()) {
-    const bool is_liveness = std::ranges::find(liveness, violated) != liveness.end();
-    return fmt::format("check:\n  {}: [{}]\nexpect: {{{}: violated}}\n",
-                       is_liveness ? "eventually-always" : "always", violated, violated);
-  }
-  std::vector<std::string> always = {"no-key-loss", "slot-has-owner"};
-  if (!format_client_yaml(generated).empty()) always.emplace_back("no-lost-writes");
-  std::vector<std::string> checked = always;
-  checked.insert(checked.end(), liveness.begin(), liveness.end());
-  return fmt::format("check:\n  always: [{}]\n  eventually-always: [{}]\nexpect: {{{}: holds}}\n",
-                     fmt::join(always, ", "), fmt::join(liveness, ", "),
-                     fmt::join(checked, ": holds, "));
-}
-
-// --- Descriptions
 
 const char* format_procedure_kind(ProcedureKind kind) {
   switch (kind) {
@@ -286,24 +250,44 @@ const char* format_procedure_kind(ProcedureKind kind) {
   return "";
 }
 
+// Example: "migration of slot 3300 from A to B, concurrently with failover from B to B1".
+std::string describe_procedures(const GeneratedScenario& generated) {
+  std::string text;
+  for (const GeneratedProcedure& procedure : generated.procedures) {
+    if (!text.empty()) text += procedure.waits_for_previous ? ", then " : ", concurrently with ";
+    text += format_procedure_kind(procedure.kind);
+    text +=
+        migrates_slot(procedure.kind)
+            ? fmt::format(" of slot {} from {} to {}", kTaggedSlots[procedure.slot_index].number,
+                          procedure.from, procedure.to)
+            : fmt::format(" from {} to {}", procedure.from, procedure.to);
+  }
+  return text;
+}
+
 }  // namespace
 
-GeneratedScenario generate_scenario(sim::Random random, const protocol::Dialect& dialect) {
+GeneratedScenario generate_scenario(std::uint64_t seed, const std::string& dialect,
+                                    bool with_fault) {
+  // The stream names are part of the seed: changing them changes every scenario.
+  sim::Random random = sim::Random(seed).stream("situation");
+  sim::Random fault_random = sim::Random(seed).stream("fault");
   GeneratedScenario generated;
+  generated.dialect = dialect;
   for (std::size_t i = 2; i > 0; --i) {
     std::swap(generated.epochs[i], generated.epochs[random.below(i + 1)]);
   }
-  ScenarioGenerator generator(random, dialect);
+  ScenarioGenerator generator(random, *protocol::find_dialect(dialect));
   const std::size_t count = random.bernoulli(1, 4) ? 3 : 2;
   while (generated.procedures.size() < count)
     generated.procedures.push_back(generator.next_procedure());
   generated.has_client = random.bernoulli(1, 3);
+  if (with_fault) {
+    using enum sim::FaultKind;
+    generated.fault =
+        pick_random<sim::FaultKind>({crash, partition, pause, drop_reply, abort}, fault_random);
+  }
   return generated;
-}
-
-std::string generate_fault(sim::Random random) {
-  return pick_random<std::string>(
-      {"crash: any", "partition: any", "pause: any", "drop-reply: any", "abort: any"}, random);
 }
 
 GeneratedScenario restrict_to_actors(const GeneratedScenario& generated,
@@ -320,35 +304,38 @@ GeneratedScenario restrict_to_actors(const GeneratedScenario& generated,
   return reduced;
 }
 
-std::string format_generated_scenario(const GeneratedScenario& generated,
-                                      const std::string& dialect, const std::string& violated) {
-  const auto rules = protocol::find_dialect(dialect);
-  std::string text =
-      fmt::format("title: {}\ndescription: {}\ndialect: {}\n", describe_procedures(generated),
-                  "A randomly generated combination of cluster operations.", dialect);
-  text += format_cluster_yaml(generated) + "operators:\n";
+scenario::Scenario make_scenario(const GeneratedScenario& generated) {
+  scenario::Scenario scenario;
+  scenario.file = "generated";
+  scenario.title = describe_procedures(generated);
+  scenario.description = "A randomly generated combination of cluster operations.";
+  scenario.dialects.push_back({generated.dialect, {}});
+  add_nodes(generated, scenario);
   for (std::size_t i = 0; i < generated.procedures.size(); ++i) {
-    text += format_operator_yaml(generated, i, *rules);
+    scenario.operators.push_back(make_operator(generated, i));
   }
-  text += format_client_yaml(generated);
-  if (!generated.fault.empty()) {
-    text += fmt::format("faults:\n  - {{{}, max: 1}}\n", generated.fault);
+  if (generated.has_client) add_client(generated, scenario);
+  if (generated.fault) {
+    scenario::FaultSpec& fault = scenario.faults.emplace_back();
+    fault.kind = *generated.fault;
+    fault.any = true;
   }
-  return text + format_checks_yaml(generated, violated);
+  set_default_checks(scenario);
+  return scenario;
 }
 
-std::string describe_procedures(const GeneratedScenario& generated) {
-  std::string text;
-  for (const GeneratedProcedure& procedure : generated.procedures) {
-    if (!text.empty()) text += procedure.waits_for_previous ? ", then " : ", concurrently with ";
-    text += format_procedure_kind(procedure.kind);
-    text +=
-        migrates_slot(procedure.kind)
-            ? fmt::format(" of slot {} from {} to {}", kTaggedSlots[procedure.slot_index].number,
-                          procedure.from, procedure.to)
-            : fmt::format(" from {} to {}", procedure.from, procedure.to);
-  }
-  return text;
+void set_default_checks(scenario::Scenario& scenario) {
+  scenario.checks.clear();
+  scenario.expects.clear();
+  const auto add_check = [&](const char* property, sim::Modality modality) {
+    scenario.checks.push_back({.property = {property, {}}, .then = {}, .modality = modality});
+    scenario.expects.push_back({.check = {property, {}}, .dialect = {}});
+  };
+  add_check("no-key-loss", sim::Modality::always);
+  add_check("slot-has-owner", sim::Modality::always);
+  if (!scenario.clients.sessions.empty()) add_check("no-lost-writes", sim::Modality::always);
+  add_check("views-agree", sim::Modality::eventually_always);
+  add_check("procedure-terminates", sim::Modality::eventually_always);
 }
 
 std::string describe_procedure_kinds(const GeneratedScenario& generated) {
@@ -360,4 +347,4 @@ std::string describe_procedure_kinds(const GeneratedScenario& generated) {
   return text;
 }
 
-}  // namespace slotlab::cli
+}  // namespace slotlab::fuzz

@@ -1,18 +1,17 @@
 // Generates random scenarios that combine routine cluster procedures. The seed determines the
 // procedures, their nodes, whether they overlap, the initial epoch order, the client and the fault.
-// The result is formatted as a scenario file, so any command can load it.
 #pragma once
 
 #include <array>
 #include <cstdint>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
-#include "models/protocol/dialect.h"
-#include "sim/random/random.h"
+#include "models/scenario/scenario.h"
 
-namespace slotlab::cli {
+namespace slotlab::fuzz {
 
 enum class ProcedureKind : std::uint8_t {
   migration,                   // The steps of the CLUSTER SETSLOT documentation.
@@ -27,36 +26,38 @@ enum class ProcedureKind : std::uint8_t {
 
 struct GeneratedProcedure {
   ProcedureKind kind = ProcedureKind::migration;
-  std::size_t slot_index = 0;       // Index into kTaggedSlots.
+  std::size_t slot_index = 0;       // Selects one of three slots; 0 to 2.
   std::string from, to;             // Node names. For a failover, the master and its replica.
   bool waits_for_previous = false;  // Starts only after the previous procedure has finished.
   bool operator==(const GeneratedProcedure&) const = default;
 };
 
+// The random choices that define a scenario.
 struct GeneratedScenario {
-  std::array<int, 3> epochs = {1, 2, 3};       // Config epochs of A, B and C.
-  std::vector<GeneratedProcedure> procedures;  // One to three.
+  std::string dialect;
+  std::array<protocol::Epoch, 3> epochs = {1, 2, 3};  // Config epochs of A, B and C.
+  std::vector<GeneratedProcedure> procedures;         // One to three.
   bool has_client = false;  // A client reads and writes a key in the first migrated slot.
-  std::string fault;        // An entry of 'faults', such as "crash: any"; empty for no fault.
+  std::optional<sim::FaultKind> fault;  // Injected at most once, at any target.
   bool operator==(const GeneratedScenario&) const = default;
 };
 
-// Generates a scenario without a fault.
-GeneratedScenario generate_scenario(sim::Random random, const protocol::Dialect& dialect);
-std::string generate_fault(sim::Random random);
+// `with_fault` does not affect the other choices.
+// REQUIRES: `dialect` names a dialect.
+GeneratedScenario generate_scenario(std::uint64_t seed, const std::string& dialect,
+                                    bool with_fault);
 // Removes the operators and the client unless they are named in `active_actors`. Returns the
 // scenario unchanged if no operator would remain.
 GeneratedScenario restrict_to_actors(const GeneratedScenario& generated,
                                      const std::set<std::string>& active_actors);
 
-// Returns the scenario as YAML. If `violated` names a property, the scenario checks only that
-// property and expects a violation. Otherwise it checks the default properties and expects them to
-// hold.
-std::string format_generated_scenario(const GeneratedScenario& generated,
-                                      const std::string& dialect, const std::string& violated = {});
-// Example: "migration of slot 3300 from A to B, concurrently with failover from B to B1".
-std::string describe_procedures(const GeneratedScenario& generated);
-// Omits nodes and slots: "migration + reshard, then fix", where "+" means concurrently.
+// Builds the scenario, with the default checks.
+scenario::Scenario make_scenario(const GeneratedScenario& generated);
+// Replaces the checks with no-key-loss, slot-has-owner, no-lost-writes (if there are clients),
+// views-agree and procedure-terminates, all expected to hold.
+void set_default_checks(scenario::Scenario& scenario);
+
+// Example: "migration + reshard, then fix", where "+" means concurrently.
 std::string describe_procedure_kinds(const GeneratedScenario& generated);
 
-}  // namespace slotlab::cli
+}  // namespace slotlab::fuzz

@@ -7,7 +7,7 @@
 #include "sim/behaviour/system_space.h"
 #include "sim/explain/explain.h"
 
-namespace slotlab::cli {
+namespace slotlab::fuzz {
 namespace {
 
 constexpr std::uint64_t kMaxMinimizationStates = 50'000;  // State limit of find_minimal_run().
@@ -47,12 +47,12 @@ std::optional<sim::Run> find_minimal_run(sim::Space& reduced, std::size_t proper
 class RunShrinker {
  public:
   RunShrinker(const CheckTarget& target, std::size_t property, const sim::Budget& budget,
-              ProgressLine& progress_line)
+              const AnalysisContext& context)
       : full_space_(target.full_space()),
         options_{.property = property, .system = find_system(*full_space_), .budget = budget} {
-    options_.progress = [&progress_line](const sim::RunCost& cost) {
-      progress_line.show_text(fmt::format("{}, {}", format_count(cost.faults, "fault"),
-                                          format_count(cost.events, "event")));
+    options_.progress = [&context](const sim::RunCost& cost) {
+      context.on_progress(fmt::format("shrinking: {}, {}", format_count(cost.faults, "fault"),
+                                      format_count(cost.events, "event")));
     };
   }
 
@@ -63,8 +63,10 @@ class RunShrinker {
         *full_space_, *sim::extract_counterexample(*full_space_, run, options_.property), options_);
   }
   ShrinkResult shrink_with_costs(const sim::Run& run) const {
-    ShrinkResult result{.run = shrink_run(run), .before = cost(run), .after = {}};
-    result.after = cost(result.run);
+    ShrinkResult result{.run = shrink_run(run), .summary = {}};
+    result.summary.before = cost(run);
+    result.summary.after = cost(result.run);
+    if (!options_.budget.exhausted()) result.summary.minimality = Minimality::local;
     return result;
   }
 
@@ -76,29 +78,33 @@ class RunShrinker {
 }  // namespace
 
 ShrinkResult shrink_locally(const CheckTarget& target, const sim::Run& run, std::size_t property,
-                            const sim::Budget& budget, ProgressLine& progress_line) {
-  return RunShrinker(target, property, budget, progress_line).shrink_with_costs(run);
+                            const sim::Budget& budget, const AnalysisContext& context) {
+  return RunShrinker(target, property, budget, context).shrink_with_costs(run);
 }
 
 ShrinkResult shrink_counterexample(const CheckTarget& target, const sim::Run& run,
                                    std::size_t property, const sim::Budget& budget,
-                                   ProgressLine& progress_line) {
-  const RunShrinker shrinker(target, property, budget, progress_line);
+                                   const AnalysisContext& context) {
+  const RunShrinker shrinker(target, property, budget, context);
   ShrinkResult result = shrinker.shrink_with_costs(run);
-  if (budget.exhausted()) return result;
+  ShrinkSummary& summary = result.summary;
+  if (summary.minimality == Minimality::unknown) return result;
   if (const auto best = find_minimal_run(*target.space, property, budget)) {
     const sim::RunCost min_cost = shrinker.cost(*best);
     sim::Run candidate =
         shrinker.shrink_run(concretize(*target.space, shrinker.full_space(), *best));
     const sim::RunCost cost = shrinker.cost(candidate);
-    if (cost < result.after) {
+    if (cost < summary.after) {
       result.run = std::move(candidate);
-      result.after = cost;
+      summary.after = cost;
     }
-    result.is_minimal =
-        result.after.faults == min_cost.faults && result.after.events == min_cost.events;
+    if (summary.after.faults == min_cost.faults && summary.after.events == min_cost.events) {
+      summary.minimality = Minimality::global;
+      return result;
+    }
   }
+  if (budget.exhausted()) summary.minimality = Minimality::unknown;
   return result;
 }
 
-}  // namespace slotlab::cli
+}  // namespace slotlab::fuzz

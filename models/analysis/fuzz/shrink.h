@@ -2,17 +2,26 @@
 // actors.
 #pragma once
 
-#include "cli/report/progress.h"
 #include "models/analysis/check/target.h"
+#include "models/analysis/context.h"
 #include "sim/explain/shrink.h"
 
-namespace slotlab::cli {
+namespace slotlab::fuzz {
+
+enum class Minimality : std::uint8_t {
+  unknown,  // The budget ended the shrinking.
+  local,    // Removing or reordering events gives no smaller counterexample.
+  global,   // No counterexample has fewer faults, or equally many faults and fewer events.
+};
+
+struct ShrinkSummary {
+  sim::RunCost before, after;
+  Minimality minimality = Minimality::unknown;
+};
 
 struct ShrinkResult {
   sim::Run run;
-  sim::RunCost before, after;
-  // No counterexample has fewer faults, or equally many faults and fewer events.
-  bool is_minimal = false;
+  ShrinkSummary summary;
 };
 
 // Applies shrink_locally(), then searches exhaustively for a minimal counterexample if the property
@@ -20,10 +29,10 @@ struct ShrinkResult {
 // REQUIRES: `run` is a path in the target's unreduced state space and violates the property.
 ShrinkResult shrink_counterexample(const CheckTarget& target, const sim::Run& run,
                                    std::size_t property, const sim::Budget& budget,
-                                   ProgressLine& progress_line);
+                                   const AnalysisContext& context = {});
 // Shrinks only by removing and reordering events. This is fast and usually close to minimal.
 // REQUIRES: the same as shrink_counterexample().
 ShrinkResult shrink_locally(const CheckTarget& target, const sim::Run& run, std::size_t property,
-                            const sim::Budget& budget, ProgressLine& progress_line);
+                            const sim::Budget& budget, const AnalysisContext& context = {});
 
-}  // namespace slotlab::cli
+}  // namespace slotlab::fuzz

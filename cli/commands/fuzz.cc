@@ -1,0 +1,247 @@
+// `slotlab fuzz`: searches random runs of a scenario or of generated scenarios, searches for a
+// goal, or shrinks a trace.
+#include "models/analysis/fuzz/fuzz.h"
+
+#include <fmt/format.h>
+
+#include <filesystem>
+
+#include "cli/commands/command.h"
+#include "cli/commands/options.h"
+#include "cli/interrupt.h"
+#include "cli/mpi_context.h"
+#include "cli/report/fuzz_report.h"
+#include "cli/report/output.h"
+#include "cli/report/progress.h"
+#include "models/analysis/check/scenario_files.h"
+#include "models/analysis/check/trace_replay.h"
+#include "models/scenario/load.h"
+#include "models/scenario/write.h"
+#include "sim/base/input_error.h"
+
+namespace slotlab::cli {
+namespace {
+
+// Generated scenarios are small and numerous, so each gets fewer and shorter runs by default.
+constexpr std::uint64_t kRunsPerGeneratedScenario = 64;
+constexpr std::uint64_t kEventsPerGeneratedRun = 200;
+
+struct FuzzOptions {
+  std::optional<std::string> file;  // A scenario or a trace. If unset, scenarios are generated.
+  std::optional<std::string> goal, property, dialect, driver;
+  std::optional<std::uint64_t> runs, seed, steps, count;
+  std::vector<std::string> known;    // Scenario files and directories.
+  std::optional<std::string> trace;  // Output file.
+  std::optional<std::string> out;    // Output directory.
+  SearchOptions search;
+  bool json = false;
+
+  bool has_random_options() const { return runs || seed || steps || driver; }
+};
+
+fuzz::RunOptions make_fuzz_run_options(const FuzzOptions& options) {
+  fuzz::RunOptions run{.threads = options.search.threads, .budget = options.search.budget};
+  run.seed = options.seed.value_or(run.seed);
+  run.runs = options.runs.value_or(options.file ? run.runs : kRunsPerGeneratedScenario);
+  run.max_events = options.steps.value_or(options.file ? run.max_events : kEventsPerGeneratedRun);
+  if (options.driver == "random") run.scheduler = sim::ChooserKind::uniform;
+  if (options.driver == "pct") run.scheduler = sim::ChooserKind::pct;
+  return run;
+}
+
+void create_output_directory(const std::string& directory) {
+  std::error_code error;
+  std::filesystem::create_directories(directory, error);
+  if (error) {
+    throw InputError(fmt::format("--out: cannot create '{}': {}; expected a writable directory",
+                                 directory, error.message()));
+  }
+  require_writable("--out", directory + "/violation-1.yaml");
+}
+
+fuzz::FuzzResult fuzz_without_file(const FuzzOptions& options, const AnalysisContext& context) {
+  fuzz::GeneratorOptions generator;
+  generator.dialect = options.dialect.value_or(generator.dialect);
+  generator.scenario_count = options.count.value_or(generator.scenario_count);
+  require_dialect(generator.dialect);
+  if (!options.known.empty()) {
+    for (const std::string& file : find_scenario_files(options.known)) {
+      generator.known.push_back(scenario::load_file(file));
+    }
+  }
+  if (options.out) create_output_directory(*options.out);
+  return fuzz::fuzz_generated_scenarios(generator, make_fuzz_run_options(options), context);
+}
+
+fuzz::FuzzResult shrink_trace_file(const FuzzOptions& options, const AnalysisContext& context) {
+  if (options.goal || options.dialect || options.has_random_options()) {
+    throw InputError(
+        fmt::format("fuzz: '{}' is a trace, which can only be shrunk; --goal, --dialect and "
+                    "the random search options require a scenario file",
+                    *options.file));
+  }
+  sim::Trace trace = read_trace_file(*options.file);
+  if (options.property) trace.property = *options.property;
+  return fuzz::shrink_trace(trace, *options.file, options.search.budget, context);
+}
+
+fuzz::FuzzResult fuzz_scenario_file(const FuzzOptions& options, const AnalysisContext& context) {
+  if (is_textbook(*options.file)) {
+    throw InputError(
+        fmt::format("fuzz: '{}' is a textbook model, expected a scenario file", *options.file));
+  }
+  CheckTarget target = load_target(*options.file, options.dialect, SearchKind::exact);
+  if (options.goal && !options.has_random_options()) {
+    return fuzz::search_for_goal(std::move(target), *options.goal, options.search, context);
+  }
+  fuzz::RunOptions run = make_fuzz_run_options(options);
+  if (options.property) {
+    run.property = find_property_index(*target.space, *options.property, "--property");
+  }
+  return fuzz::fuzz_scenario(std::move(target), options.goal, run, context);
+}
+
+fuzz::FuzzResult compute_fuzz_result(const FuzzOptions& options) {
+  const Interrupt interrupt;
+  ProgressLine progress_line(true);
+  const AnalysisContext context = progress_line.make_context();
+  if (!options.file) return fuzz_without_file(options, context);
+  if (is_trace_file(*options.file)) return shrink_trace_file(options, context);
+  return fuzz_scenario_file(options, context);
+}
+
+std::string format_fuzz_command(const FuzzOptions& options, std::uint64_t seed) {
+  std::string text = "slotlab fuzz";
+  if (options.file) {
+    text += fmt::format(" {} --seed {} --runs 1", shell_quote(*options.file), seed);
+  } else {
+    text += fmt::format(" --seed {} --count 1", seed);
+    if (options.runs) text += fmt::format(" --runs {}", *options.runs);
+  }
+  if (options.steps) text += fmt::format(" --steps {}", *options.steps);
+  if (options.driver) text += " --driver " + *options.driver;
+  if (options.goal) text += " --goal " + shell_quote(*options.goal);
+  if (options.property) text += " --property " + shell_quote(*options.property);
+  if (options.dialect) text += " --dialect " + shell_quote(*options.dialect);
+  return text;
+}
+
+// Writes the files that --trace or --out requests, and returns the path of the trace.
+std::string save_fuzz_finding(const FuzzOptions& options, const fuzz::Finding& finding,
+                              std::size_t number) {
+  sim::Trace trace = finding.trace;
+  std::string path = options.trace.value_or("");
+  if (options.out) {
+    const std::string stem = fmt::format("{}/violation-{}", *options.out, number);
+    path = stem + ".trace";
+    trace.scenario_path = stem + ".yaml";
+    write_file("--out", trace.scenario_path, scenario::to_yaml(*finding.scenario));
+  }
+  if (is_root_rank()) sim::write_trace(trace, path);
+  return path;
+}
+
+ExitStatus run_fuzz(const FuzzOptions& options) {
+  if (options.trace) require_writable("--trace", *options.trace);
+  const fuzz::FuzzResult result = compute_fuzz_result(options);
+  std::vector<FindingCommands> commands;
+  std::size_t saved = 0;
+  for (const fuzz::Finding& finding : result.findings) {
+    FindingCommands& entry = commands.emplace_back();
+    if (finding.seed) entry.reproduce = format_fuzz_command(options, *finding.seed);
+    if ((options.trace || options.out) && finding.known_file.empty()) {
+      entry.replay = "slotlab show " + shell_quote(save_fuzz_finding(options, finding, ++saved));
+    }
+  }
+  if (options.trace && saved == 0) {
+    write_err(fmt::format("slotlab: nothing was found, so '{}' was not written\n", *options.trace));
+  }
+  write_out(options.json ? format_json(fuzz_result_to_json(options.file, result, commands))
+                         : format_fuzz_report(result, commands));
+  return to_exit_status(result.status);
+}
+
+std::vector<CLI::Option*> declare_random_search_options(CLI::App& command, FuzzOptions& options) {
+  const std::vector<CLI::Option*> flags = {
+      command
+          .add_option("--runs", options.runs, "Runs per scenario (default: 10000; 64 without FILE)")
+          ->type_name("N")
+          ->transform(count_validator(1, 1'000'000'000'000)),
+      command.add_option("--seed", options.seed, "First seed (default: 1)")
+          ->type_name("N")
+          ->transform(count_validator(0)),
+      command
+          .add_option("--steps", options.steps,
+                      "Maximum random events per run (default: 300; 200 without FILE)")
+          ->type_name("N")
+          ->transform(count_validator(1, 1'000'000)),
+      command
+          .add_option("--driver", options.driver,
+                      "Scheduler: uniformly random, probabilistic concurrency testing (pct), "
+                      "or both in turn (default)")
+          ->type_name("NAME")
+          ->check(CLI::IsMember({"random", "pct", "both"}))};
+  for (CLI::Option* const flag : flags) flag->group("Random search");
+  return flags;
+}
+
+void declare_generator_options(CLI::App& command, FuzzOptions& options) {
+  command.add_option("--count", options.count, "Number of scenarios to generate (default: 300)")
+      ->type_name("N")
+      ->transform(count_validator(1, 1'000'000'000));
+  command
+      .add_option("--known", options.known,
+                  "Scenario files or directories of known violations; matches are only counted")
+      ->type_name("PATH");
+  command
+      .add_option("--out", options.out, "Write a scenario and a trace for each violation to DIR")
+      ->type_name("DIR");
+  for (const char* const flag : {"--count", "--known", "--out"}) {
+    command.get_option(flag)->group("Generated scenarios (without FILE)")->excludes("FILE");
+  }
+}
+
+void declare_fuzz_options(CLI::App& command, FuzzOptions& options) {
+  command.add_option("FILE", options.file,
+                     "Scenario to search, or trace to shrink (default: generate scenarios with "
+                     "concurrent operations)");
+  command
+      .add_option("--goal", options.goal,
+                  "Search for a state, such as 'A.owner(7) = B and B.state = down'; exhaustive "
+                  "unless a random search option is given")
+      ->type_name("GOAL");
+  add_property(command, "--property", options.property, "Check only this property");
+  command.get_option("--property")->excludes("--goal");
+  add_dialect(command, options.dialect);
+  command.get_option("--dialect")
+      ->description("Server version to model (default: from the scenario, or redis-7.0)");
+  add_trace(command, options.trace);
+  add_json(command, options.json);
+  for (const char* const flag : {"--goal", "--property", "--trace"}) {
+    command.get_option(flag)->needs("FILE");
+  }
+  const std::vector<CLI::Option*> random_flags = declare_random_search_options(command, options);
+  declare_generator_options(command, options);
+  add_threads(command, options.search.threads);
+  add_limits(command, options.search);
+  for (const char* const limit : {"--max-depth", "--max-states", "--max-memory"}) {
+    command.get_option(limit)->needs("--goal");
+    for (CLI::Option* const flag : random_flags) command.get_option(limit)->excludes(flag);
+  }
+}
+
+}  // namespace
+
+void add_fuzz(Program& program) {
+  program.add(
+      {.name = "fuzz",
+       .group = kAnalysisGroup,
+       .description = "Search random schedules and concurrent operations for violations",
+       .examples = "  slotlab fuzz scenarios/manual/wrong-order.yaml\n"
+                   "  slotlab fuzz scenarios/manual/wrong-order.yaml --goal 'A.owner(7) = B'\n"
+                   "  slotlab fuzz --dialect redis-8 --count 10 --out violations\n"
+                   "  slotlab fuzz big.trace --trace small.trace"},
+      declare_fuzz_options, run_fuzz);
+}
+
+}  // namespace slotlab::cli

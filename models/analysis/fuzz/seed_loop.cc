@@ -1,0 +1,89 @@
+// Seeds run in batches. MPI ranks split each batch round-robin and exchange all results, including
+// the reason for a cancellation, so that they stop after the same batch.
+#include "models/analysis/fuzz/seed_loop.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "sim/base/quantities.h"
+#include "sim/search/communicator.h"
+#include "sim/search/worker_pool.h"
+
+namespace slotlab::fuzz {
+namespace {
+
+// Batches start at one seed per worker, because a frequent violation appears within the first few
+// seeds, and double up to this size.
+constexpr std::uint64_t kMaxSeedsPerWorker = 32;
+
+void exchange_batch(sim::Communicator& communicator, std::vector<SeedResults>& batch) {
+  sim::SendBuffer outgoing;
+  for (std::size_t i = communicator.rank(); i < batch.size(); i += communicator.size()) {
+    sim::put_object(outgoing, batch[i]);
+  }
+  const auto received = communicator.all_gather(outgoing);
+  std::vector<sim::BufferReader> readers(received.begin(), received.end());
+  for (std::size_t i = 0; i < batch.size(); ++i) {
+    sim::take_object(readers[i % communicator.size()], batch[i]);
+  }
+}
+
+}  // namespace
+
+void RunStatistics::add(const RunStatistics& other) {
+  scenarios += other.scenarios;
+  runs += other.runs;
+  unsettled_runs += other.unsettled_runs;
+  events += other.events;
+  for (const FaultCount& fault : other.faults) {
+    const auto total = std::ranges::find(faults, fault.name, &FaultCount::name);
+    if (total == faults.end()) {
+      faults.push_back(fault);
+    } else {
+      total->planned += fault.planned;
+      total->injected += fault.injected;
+    }
+  }
+}
+
+void SeedResults::add(const SeedResults& other) {
+  statistics.add(other.statistics);
+  failures.insert(failures.end(), other.failures.begin(), other.failures.end());
+  // An interrupt makes the result inconclusive, so a time limit must not hide it.
+  if (!stopped_by || other.stopped_by == sim::StopCause::interrupt) {
+    stopped_by = other.stopped_by;
+  }
+}
+
+SeedResults run_seed_loop(const SeedLoopOptions& options,
+                          const std::function<SeedResults(std::uint64_t)>& run_seed,
+                          const AnalysisContext& context) {
+  sim::Communicator* const ranks = context.communicator;
+  sim::WorkerPool pool(ranks == nullptr ? options.threads : 1);
+  const std::uint64_t workers = ranks == nullptr ? pool.threads() : ranks->size();
+  SeedResults total;
+  std::uint64_t done = 0;
+  while (done < options.seed_count && !total.stopped_by) {
+    const std::uint64_t batch_size = std::clamp(done, workers, workers * kMaxSeedsPerWorker);
+    std::vector<SeedResults> batch(std::min(batch_size, options.seed_count - done));
+    pool.run(batch.size(), [&](std::size_t i) {
+      if (ranks != nullptr && i % ranks->size() != ranks->rank()) return;
+      batch[i].stopped_by = options.budget.exhausted();
+      if (batch[i].stopped_by) return;
+      batch[i] = run_seed(options.first_seed + done + i);
+    });
+    if (ranks != nullptr) exchange_batch(*ranks, batch);
+    for (const SeedResults& results : batch) {
+      total.add(results);
+      if (options.stop_at_failure && !total.failures.empty()) return total;
+    }
+    done += batch.size();
+    context.on_progress(fmt::format("{} of {}, {}", format_number(done),
+                                    format_count(options.seed_count, "seed"),
+                                    format_count(total.statistics.events, "event")));
+  }
+  return total;
+}
+
+}  // namespace slotlab::fuzz

@@ -154,7 +154,7 @@ def test_shrinks_a_trace(slotlab, tmp_path):
     first = small.read_bytes()
     slotlab.output("fuzz", big, "--trace", small)
     assert small.read_bytes() == first
-    slotlab.expect_error("violates nothing", "fuzz", save_passing_trace(slotlab, tmp_path))
+    slotlab.expect_error("violates no property", "fuzz", save_passing_trace(slotlab, tmp_path))
     slotlab.expect_error("can only be shrunk", "fuzz", big, "--goal", "unowned")
 
 

@@ -62,12 +62,14 @@ slotlab_library(slotlab_sim
     search/visited_set.cc
     search/worker_pool.cc
     system/actor.cc
+    system/event.cc
     system/fact.cc
     system/fault_kinds.cc
     system/system.cc
     system/world.cc
     time/time_text.cc
     trace/escape.cc
+    trace/event_text.cc
     trace/fingerprint.cc
     trace/parse_trace.cc
     trace/trace.cc

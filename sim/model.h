@@ -19,7 +19,8 @@
 //   };
 //
 // Every member function must be a pure function of its arguments and the model's parameters.
-// Successors must be emitted in a deterministic order.
+// Successors must be emitted in a deterministic order. The number in an Action identifies the event
+// in traces and explanations, so different events need different numbers.
 #pragma once
 
 #include <concepts>

@@ -62,10 +62,11 @@ ReplayedTrace replay_trace(const CheckTarget& target, const sim::Trace& trace,
     replayed.timeline.events.back().at = trace.events[index].at;
     verdicts.observe(target.properties, current, index + 1);
   };
-  const sim::ReplayResult result = sim::replay(world, sim::extract_labels(trace), record);
+  const sim::ReplayResult result = sim::replay(world, trace.events, record);
   if (result.error) {
-    throw InputError(
-        fmt::format("{}: {}", locate_trace_event(path, result.error->step), result.error->text()));
+    throw InputError(fmt::format("{}: {}",
+                                 locate_trace_event(path, trace.events[result.error->step]),
+                                 result.error->text()));
   }
   replayed.timeline.cycle_start = trace.cycle_start;
   replayed.verdicts = verdicts.finish(trace.cycle_start);
@@ -195,9 +196,12 @@ ExitStatus show_session(const sim::Trace& trace, const ShowOptions& options) {
                                  options.file));
   }
   if (const auto mismatch = serve::replay_session(trace, options.file)) {
-    throw InputError(fmt::format("{}: replay diverges at event {}\nrecorded  {}\nreplayed  {}",
-                                 locate_trace_event(options.file, mismatch->event),
-                                 mismatch->event + 1, mismatch->saved, mismatch->replayed));
+    throw InputError(
+        fmt::format("{}: replay diverges at event {}\nrecorded  {}\nreplayed  {}",
+                    mismatch->event < trace.events.size()
+                        ? locate_trace_event(options.file, trace.events[mismatch->event])
+                        : options.file,
+                    mismatch->event + 1, mismatch->saved, mismatch->replayed));
   }
   std::string text = fmt::format("serve session with {}; the replay produced the same replies\n\n",
                                  format_count(trace.events.size(), "event"));

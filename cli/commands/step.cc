@@ -96,12 +96,9 @@ ExitStatus step(const StepOptions& options) {
   const CheckTarget target = load_step_target(options, trace);
   StepSession session(target);
   if (trace) {
-    const std::vector<std::string> labels = sim::extract_labels(*trace);
-    const std::size_t executed = session.replay(labels);
-    if (executed < labels.size()) {
-      throw InputError(fmt::format("{}: event {} is not enabled: {}",
-                                   locate_trace_event(options.file, executed), executed + 1,
-                                   labels[executed]));
+    if (const auto error = session.replay(trace->events)) {
+      throw InputError(fmt::format(
+          "{}: {}", locate_trace_event(options.file, trace->events[error->step]), error->text()));
     }
     session.go_to(0);
   }

@@ -104,23 +104,29 @@ Json Playground::expand(std::size_t state) {
   return graph_.take_delta();
 }
 
-std::vector<std::string> Playground::collect_labels(const std::vector<std::size_t>& run) {
+static std::vector<std::string> extract_labels(const sim::Trace& trace) {
   std::vector<std::string> labels;
-  std::size_t state = graph_.initial_state();
-  for (const std::size_t event : run) {
-    if (event >= graph_.event_count(state)) throw InputError("event index out of range");
-    labels.push_back(graph_.label(state, event));
-    state = graph_.follow(state, event);
-  }
+  for (const sim::TraceEvent& event : trace.events) labels.push_back(event.label);
   return labels;
 }
 
+std::vector<sim::TraceEvent> Playground::collect_events(const std::vector<std::size_t>& run) {
+  std::vector<sim::TraceEvent> events;
+  sim::World world(extended_.system);
+  for (const std::size_t event : run) {
+    const std::vector<sim::Action> enabled = world.enabled_actions();
+    if (event >= enabled.size()) throw InputError("event index out of range");
+    events.push_back(sim::make_trace_event(world.take(enabled[event]).label));
+  }
+  return events;
+}
+
 sim::Trace Playground::to_trace(const std::vector<std::size_t>& run) {
-  const std::vector<std::string> labels = collect_labels(run);
+  const std::vector<sim::TraceEvent> events = collect_events(run);
   sim::World world(original_.system);
-  const bool fits_original = !sim::replay(world, labels).error;
+  const bool fits_original = !sim::replay(world, events).error;
   sim::Trace trace = make_empty_trace(fits_original ? original_ : extended_, "replay");
-  for (const std::string& label : labels) trace.events.push_back({.at = {}, .label = label});
+  trace.events = events;
   return trace;
 }
 
@@ -147,7 +153,7 @@ Json Playground::replay(const std::vector<std::string>& labels, bool ignore_payl
 
 // Uses the original scenario. Faults that the user injected can recover, but cannot recur.
 CheckTarget Playground::make_continuation(const std::vector<std::size_t>& run) {
-  const std::vector<std::string> prefix = collect_labels(run);
+  const std::vector<sim::TraceEvent> prefix = collect_events(run);
   sim::World extended_world(extended_.system);
   sim::replay(extended_world, prefix);
   CheckTarget target =
@@ -162,7 +168,8 @@ CheckTarget Playground::make_continuation(const std::vector<std::size_t>& run) {
   target.system = std::make_shared<const sim::System>(std::move(spec));
 
   sim::World current(target.system);
-  for (const std::string& label : prefix) {
+  for (const sim::TraceEvent& event : prefix) {
+    const std::string& label = event.label;
     std::vector<sim::Action> enabled = current.enabled_actions();
     std::ranges::reverse(enabled);  // Prefer the rules appended above.
     const auto match = std::ranges::find_if(enabled, [&](sim::Action action) {
@@ -184,7 +191,7 @@ Json Playground::find_counterexample(const std::vector<std::size_t>& run) {
   SearchOptions search;
   search.max_states = kMaxPlaygroundStates;
   const SelectedRun found = select_run(make_continuation(run), std::nullopt, search);
-  const Json response = {{"labels", sim::extract_labels(found.trace)},
+  const Json response = {{"labels", extract_labels(found.trace)},
                          {"explanation", page_explanation_to_json(found.explanation)},
                          {"property", found.property},
                          {"origin", found.origin},
@@ -223,7 +230,7 @@ Json PlaygroundApi::dispatch(const Json& request) {
     }
     Playground playground(trace.scenario_path, trace.scenario_text,
                           dialect.empty() ? std::nullopt : std::optional(dialect));
-    const Json replayed = playground.replay(sim::extract_labels(trace));
+    const Json replayed = playground.replay(extract_labels(trace));
     if (replayed.contains("not_enabled")) {
       throw InputError(fmt::format("event {} is not enabled: {}", replayed.at("run").size() + 1,
                                    replayed.at("not_enabled").get<std::string>()));

@@ -45,8 +45,8 @@ class Playground {
 
  private:
   // ERRORS: throws InputError if `run` is not a path in the graph.
-  std::vector<std::string> collect_labels(const std::vector<std::size_t>& run);
-  // Returns a target whose initial state is the end of `run`. ERRORS: as collect_labels().
+  std::vector<sim::TraceEvent> collect_events(const std::vector<std::size_t>& run);
+  // Returns a target whose initial state is the end of `run`. ERRORS: as collect_events().
   CheckTarget make_continuation(const std::vector<std::size_t>& run);
 
   CheckTarget original_;  // the scenario as written

@@ -307,7 +307,8 @@ sim::EventLabel Clients::describe_step(sim::StepCode code) const {
   if (action >= kRefresh) {
     return {.instance = name,
             .to = spec_->nodes[action - kRefresh].name,
-            .description = "CLUSTER SLOTS"};
+            .description = "CLUSTER SLOTS",
+            .id = {.args = {"refresh", name}}};
   }
   const Request* request = find_outstanding(session);
   const std::vector<PendingCommand> outgoing = select_outgoing(session);
@@ -315,15 +316,22 @@ sim::EventLabel Clients::describe_step(sim::StepCode code) const {
   if (action == kPeerUnreachable) {
     return {.instance = name,
             .description = request ? fmt::format("times out waiting for {}", peer)
-                                   : fmt::format("cannot reach {}", peer)};
+                                   : fmt::format("cannot reach {}", peer),
+            .id = {.args = {request ? "timeout" : "unreachable", name, peer}}};
   }
+  sim::EventId id{.args = {"send", name}};
   std::vector<std::string> texts;
   for (const PendingCommand& each : outgoing) {
     for (const Args& args : next_requests(session, each)) {
+      if (!texts.empty()) id.args.emplace_back(";");
+      id.args.insert(id.args.end(), args.begin(), args.end());
       texts.push_back(fmt::format("{}", fmt::join(args, " ")));
     }
   }
-  return {.instance = name, .to = peer, .description = fmt::format("{}", fmt::join(texts, "; "))};
+  return {.instance = name,
+          .to = peer,
+          .description = fmt::format("{}", fmt::join(texts, "; ")),
+          .id = std::move(id)};
 }
 
 std::string Clients::replace_addresses(std::string_view text) const {

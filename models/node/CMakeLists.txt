@@ -50,6 +50,7 @@ slotlab_library(slotlab_node
     migration/debug_commands.cc
     # The node actor
     before_sleep.cc
+    event_identity.cc
     local_view.cc
     initial.cc
     node.cc

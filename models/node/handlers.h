@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "models/node/context.h"
+#include "models/node/event_identity.h"
 #include "models/node/step_codes.h"
 
 namespace slotlab::node {
@@ -22,7 +23,7 @@ struct TimerHandler {
   void (*append_enabled)(const NodeState&, const NodeSettings&, EnabledSteps&);
   // Executes an enabled step. The caller runs before_sleep() afterwards.
   void (*fire)(Context&, sim::StepCode);
-  // Returns the event label, such as "suspects B". Labels must be unique within a state.
+  // Returns the event label, such as "suspects B". See also identify_step().
   std::string (*text)(const NodeState&, const NodeSettings&, sim::StepCode);
   bool while_busy = false;  // true: enabled only during MIGRATE; false: only outside it
 };
@@ -36,6 +37,7 @@ struct Sender {
 struct MessageHandler {
   const std::type_info* type;
   void (*receive)(Context&, Sender, const sim::Message&);
+  EventArgs (*identify)(const NodeSettings&, const sim::Message&);
   std::string (*text)(const NodeSettings&, const sim::Message&);
 };
 
@@ -47,6 +49,10 @@ MessageHandler make_message_handler() {
           .receive =
               [](Context& context, Sender from, const sim::Message& message) {
                 kReceive(context, from, static_cast<const M&>(message));
+              },
+          .identify =
+              [](const NodeSettings& settings, const sim::Message& message) {
+                return identify(static_cast<const M&>(message), settings);
               },
           .text =
               [](const NodeSettings& settings, const sim::Message& base) {

@@ -101,11 +101,16 @@ sim::EventLabel Node::describe_step(sim::StepCode code) const {
   if (step_kind(code) == StepKind::heartbeat) {
     label.summary = "sends " + settings_->directory[step_node(code)].name + " a heartbeat";
   }
+  label.id.args = identify_step(state_, *settings_, code);
   return label;
 }
 
 bool Node::accepts_while_blocked(sim::ActorId, std::uint8_t stream) const {
   return stream == protocol::kDataReplies;
+}
+
+std::vector<std::string> Node::identify_message(const sim::Message& message) const {
+  return find_handler(message).identify(*settings_, message);
 }
 
 std::string Node::describe_message(const sim::Message& message) const {

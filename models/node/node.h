@@ -38,6 +38,7 @@ class Node final : public sim::Actor {
   void crash(sim::CrashKind kind) override;
   void restart(sim::Effects& effects) override;
   sim::EventLabel describe_step(sim::StepCode code) const override;
+  std::vector<std::string> identify_message(const sim::Message& message) const override;
   std::string describe_message(const sim::Message& message) const override;
   std::vector<sim::Fact> local_view() const override;
 

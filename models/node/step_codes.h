@@ -53,7 +53,19 @@ enum class StepKind : std::uint8_t {
 // trim_slots must remain the last enumerator.
 inline constexpr std::size_t kStepKinds = static_cast<std::size_t>(StepKind::trim_slots) + 1;
 
-inline constexpr std::uint32_t kLinkTimeout = 0;  // StepKind::detached
+// Values of step argument b, by StepKind.
+inline constexpr std::uint32_t kUnreachable = 0;  // suspect
+inline constexpr std::uint32_t kReachable = 1;
+inline constexpr std::uint32_t kElectionTimeout = 0;  // election_timeout
+inline constexpr std::uint32_t kElectionRetry = 1;
+inline constexpr std::uint32_t kRejoinDelayElapsed = 0;  // update_cluster_state
+inline constexpr std::uint32_t kReevaluate = 1;
+inline constexpr std::uint32_t kBlacklist = 0;  // membership_timeout
+inline constexpr std::uint32_t kHandshake = 1;
+inline constexpr std::uint32_t kUnknownNode = 2;
+inline constexpr std::uint32_t kKeyExpires = 0;  // key_expiry
+inline constexpr std::uint32_t kKeyDeleted = 1;
+inline constexpr std::uint32_t kLinkTimeout = 0;  // detached
 inline constexpr std::uint32_t kProcessEnded = 1;
 
 constexpr sim::StepCode make_step(StepKind kind, std::uint32_t a = 0, std::uint32_t b = 0) {

@@ -373,17 +373,22 @@ void Operator::abort() {
 
 sim::EventLabel Operator::describe_step(sim::StepCode code) const {
   const Step& step = current_step();
-  if (code == kPollDependency)
-    return {.description = "checks whether " + current_dependency().description};
-  if (code == kGiveUpWaiting) {
-    return {.description = fmt::format("gives up waiting for {}", step.to.value)};
+  if (code == kPollDependency) {
+    return {.description = "checks whether " + current_dependency().description,
+            .id = {.args = {"poll", step.label.value}}};
   }
-  const std::string command =
-      step.move ? format_args(make_next_migration_args()) : step.send->command_text.value;
+  if (code == kGiveUpWaiting) {
+    return {.description = fmt::format("gives up waiting for {}", step.to.value),
+            .id = {.args = {"give-up", step.to.value}}};
+  }
+  const std::vector<CommandArg> args = step.move ? make_next_migration_args() : step.send->args;
   // In a key migration step, GETKEYSINSLOT carries the step label and MIGRATE does not.
-  return {.to = step.to.value,
-          .description = command,
-          .step = state_.keys.empty() ? step.label.value : std::string()};
+  sim::EventLabel label{
+      .to = step.to.value,
+      .description = step.move ? format_args(args) : step.send->command_text.value,
+      .step = state_.keys.empty() ? step.label.value : std::string()};
+  for (const CommandArg& arg : args) label.id.args.push_back(arg.text);
+  return label;
 }
 
 std::string Operator::describe_message(const sim::Message& message) const {

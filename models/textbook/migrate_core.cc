@@ -88,7 +88,9 @@ class Master final : public sim::Actor {
   std::uint8_t config_epoch() const { return epoch_[self_]; }
 
   EventLabel describe_step(sim::StepCode to) const override {
-    return {.to = name(static_cast<std::uint8_t>(to)), .description = "heartbeat"};
+    return {.to = name(static_cast<std::uint8_t>(to)),
+            .description = "heartbeat",
+            .id = {.args = {"heartbeat"}}};
   }
   std::string describe_message(const Message& message) const override {
     if (const auto* heartbeat = dynamic_cast<const Heartbeat*>(&message)) {
@@ -209,7 +211,9 @@ class Admin final : public sim::Actor {
   std::uint32_t phase() const override { return next_; }
 
   EventLabel describe_step(sim::StepCode) const override {
-    return {.to = Master::name(target()), .description = "S" + std::to_string(step())};
+    return {.to = Master::name(target()),
+            .description = "S" + std::to_string(step()),
+            .id = {.args = {std::to_string(step())}}};
   }
   std::vector<Fact> local_view() const override {
     const std::string progress = next_ == kStopped ? "aborted"

@@ -32,40 +32,42 @@ class Peterson {
 
   std::vector<State> initial_states() const { return {State{}}; }
 
-  // Action p: process p takes its next step. Action p + 2: idle process p raises its flag.
+  // Action 2 * phase + p: process p leaves that phase.
   template <class Emit>
   void successors(const State& now, Emit&& emit) const {
     for (std::uint8_t p = 0; p < 2; ++p) {
       State next = now;
       const auto bit = static_cast<std::uint8_t>(1u << p);
+      const Action action{2 * static_cast<std::uint64_t>(now.phase[p]) + p};
       switch (now.phase[p]) {
         case Phase::idle:
           next.phase[p] = Phase::flagged;
           next.flags = static_cast<std::uint8_t>(now.flags | bit);
-          emit(Action{p + 2u}, next);
+          emit(action, next);
           break;
         case Phase::flagged:
           next.phase[p] = Phase::waiting;
           next.turn = static_cast<std::uint8_t>(1 - p);
-          emit(Action{p}, next);
+          emit(action, next);
           break;
         case Phase::waiting:
           // Enter only if the other process's flag is down or it has yielded the turn.
           if ((now.flags & ~bit) != 0 && now.turn != p) break;
           next.phase[p] = Phase::critical;
-          emit(Action{p}, next);
+          emit(action, next);
           break;
         case Phase::critical:
           next.phase[p] = Phase::idle;
           next.flags = static_cast<std::uint8_t>(now.flags & ~bit);
-          emit(Action{p}, next);
+          emit(action, next);
           break;
       }
     }
   }
 
   std::uint16_t fairness(Action action) const {
-    return action.bits < 2 ? static_cast<std::uint16_t>(action.bits) : sim::kUnfair;
+    const bool is_idle = static_cast<Phase>(action.bits / 2) == Phase::idle;
+    return is_idle ? sim::kUnfair : static_cast<std::uint16_t>(action.bits % 2);
   }
   std::vector<std::string> fairness_classes() const { return {"process 1", "process 2"}; }
 

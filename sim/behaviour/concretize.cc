@@ -25,8 +25,8 @@ class Concretizer {
   // event is impossible in the full system.
   bool take(const Space& space, const Run& run, const std::vector<State>& states, std::size_t i) {
     const Action action = run.actions[i];
-    const std::string label = space.describe(states[i], action).text();
-    while (!is_enabled(action, label)) {
+    const EventId id = space.describe(states[i], action).id;
+    while (!is_enabled(action, id)) {
       const bool delivery = action.kind() == ActionKind::deliver;
       const auto no_op =
           find_no_op_delivery([&](Action other) { return !delivery || other == action; });
@@ -47,7 +47,7 @@ class Concretizer {
     const auto is_kept = [&](Action action) {
       return std::any_of(kept.entries.begin(), kept.entries.end(), [&](const auto& entry) {
         return entry.action == action &&
-               space.describe(reduced, action).text() == full_.describe(state_, action).text();
+               space.describe(reduced, action).id == full_.describe(state_, action).id;
       });
     };
     while (const auto no_op =
@@ -69,11 +69,11 @@ class Concretizer {
   }
 
  private:
-  bool is_enabled(Action action, const std::string& label) {
+  bool is_enabled(Action action, const EventId& id) {
     expand();
     const bool found = std::any_of(successors_.entries.begin(), successors_.entries.end(),
                                    [&](const auto& entry) { return entry.action == action; });
-    return found && full_.describe(state_, action).text() == label;
+    return found && full_.describe(state_, action).id == id;
   }
 
   // Returns a delivery that satisfies `accept` and changes only its own link, if there is one.

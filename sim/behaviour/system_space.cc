@@ -116,7 +116,7 @@ EventLabel SystemSpace::describe(std::span<const std::uint32_t> state, Action ac
           tables.links[link].channel_states[state[tables.link_component(link)]];
       const ActorId to = tables.receivers[link];
       const Message& message = tables.cache.input_message(to, channel.head);
-      return tables.system.describe_delivery(link, view.actor(to).describe_message(message));
+      return tables.system.describe_delivery(link, view.actor(to), message);
     }
     case ActionKind::step:
     case ActionKind::drop_reply: {

@@ -37,7 +37,7 @@ FaultTimers::FaultTimers(const World& world, const Options& options, const Rando
 
 bool FaultTimers::is_window_open(std::size_t rule) const {
   const auto& window = world_.system().spec().faults[rule].window;
-  return !window || window->contains(world_.actor(window->actor).phase());
+  return !window || window->contains(world_.process(window->actor).phase());
 }
 
 void FaultTimers::arm(std::size_t rule, Instant now) {
@@ -79,8 +79,8 @@ void FaultTimers::refresh_windows(const std::vector<ActorId>& touched, Instant n
 std::vector<Action> FaultTimers::enabled_actions() const {
   std::vector<Action> actions;
   world_.system().append_enabled_faults(
-      world_.environment(), [this](ActorId a) { return world_.actor(a).phase(); },
-      [this](ActorId a) { return world_.actor(a).can_abort(); }, actions);
+      world_.environment(), [this](ActorId a) { return world_.process(a).phase(); },
+      [this](ActorId a) { return world_.process(a).can_abort(); }, actions);
   return actions;
 }
 

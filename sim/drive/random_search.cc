@@ -114,7 +114,7 @@ class RandomSearch {
     if (action.kind() == ActionKind::fault) return action.rule();
     return world_.system().find_drop_reply_rule(
         world_.environment(), ActorId{static_cast<std::uint8_t>(action.a())},
-        [this](ActorId id) { return world_.actor(id).phase(); });
+        [this](ActorId id) { return world_.process(id).phase(); });
   }
 
   std::optional<Action> select_due_fault(const std::vector<Action>& enabled, bool immediately) {

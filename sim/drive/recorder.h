@@ -31,11 +31,11 @@ class Recorder {
     const bool needs_notes = options_.keep_steps || options_.observer;
     const TraceLevel trace_level = options_.record_local_views ? TraceLevel::local_views
                                    : needs_notes               ? TraceLevel::notes
-                                                               : TraceLevel::label;
+                                                               : TraceLevel::identity;
     result_.steps.push_back({at, world_.take(action, trace_level)});
     const RunStep& step = result_.steps.back();
     const bool timed = clock_ == Clock::virtual_time;
-    fingerprint_.add(timed ? std::optional(at) : std::nullopt, step.event.label.text());
+    fingerprint_.add(timed ? std::optional(at) : std::nullopt, step.event.label.id);
     if (options_.observer) options_.observer(world_, step);
     return step.event;
   }

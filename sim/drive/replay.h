@@ -14,10 +14,10 @@ namespace slotlab::sim {
 
 struct ReplayError {
   std::size_t step = 0;  // Zero-based index of the event that was not enabled.
-  std::string label;
-  std::vector<std::string> enabled;  // The first 10 enabled events, in canonical order.
-  std::size_t enabled_count = 0;     // Total number of enabled events.
-  std::string text() const;          // A multi-line error message.
+  EventId event;
+  std::vector<EventId> enabled;   // The first 10 enabled events, in canonical order.
+  std::size_t enabled_count = 0;  // Total number of enabled events.
+  std::string text() const;       // A multi-line error message.
 };
 
 struct ReplayResult {
@@ -26,14 +26,17 @@ struct ReplayResult {
   std::optional<ReplayError> error;
 };
 
-// Returns the first enabled action, in canonical order, with the given event label, or nullopt.
-// System and Actor give distinct labels to actions with different effects.
-std::optional<Action> find_action(const World& world, const std::string& label);
+// Returns the enabled action with the given identity, or nullopt.
+std::optional<Action> find_action(const World& world, const EventId& id);
 
-ReplayResult replay(World& world, const std::vector<std::string>& labels,
+// Returns the first enabled action, in canonical order, that injects `fault` or recovers from it,
+// or nullopt. The matching FaultRule determines the details, such as whether a crash is permanent.
+// The sides of a symmetric partition may be given in either order. For FaultKind::drop_reply, the
+// action is a call by `fault.actor`.
+std::optional<Action> find_action(const World& world, const Fault& fault);
+
+// Uses only the identities and the order of the events, not their labels or timestamps.
+ReplayResult replay(World& world, const std::vector<TraceEvent>& events,
                     const RecordOptions& record = {});
-
-// Returns the event labels of a trace. Replay uses only their order and ignores timestamps.
-std::vector<std::string> extract_labels(const Trace& trace);
 
 }  // namespace slotlab::sim

@@ -28,10 +28,8 @@ std::vector<TraceEvent> trace_events(const RunResult& run, Clock clock) {
   std::vector<TraceEvent> events;
   events.reserve(run.steps.size());
   for (const RunStep& step : run.steps) {
-    TraceEvent event;
-    if (clock == Clock::virtual_time) event.at = step.at;
-    event.label = step.event.label.text();
-    events.push_back(std::move(event));
+    events.push_back(make_trace_event(step.event.label));
+    if (clock == Clock::virtual_time) events.back().at = step.at;
   }
   return events;
 }

@@ -43,8 +43,8 @@ struct RunResult {
   std::uint64_t fingerprint = 0;  // A RunFingerprint; includes times for the timed driver.
   Instant end;                    // Timed driver: the time at which the run stopped.
   StopReason stop_reason = StopReason::no_enabled_action;
-  // Timed driver: labels of the planned events that were not enabled when due.
-  std::vector<std::string> skipped;
+  // Timed driver: indices in TimedOptions::plan of the events that were not enabled when due.
+  std::vector<std::size_t> skipped;
 };
 
 enum class Clock : std::uint8_t { none, virtual_time };

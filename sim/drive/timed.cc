@@ -71,14 +71,14 @@ class TimedDriver::Impl {
                  .auto_recover = options.auto_recover,
                  .recovery_delay_min = options.recovery_delay_min,
                  .recovery_delay_max = options.recovery_delay_max},
-                stream("faults"), stream("mendings"), schedule_) {
+                stream("faults"), stream("recoveries"), schedule_) {
     for (std::uint32_t i = 0; i < options_.plan.size(); ++i) {
       schedule(schedule_, options_.plan[i].at,
                {.kind = ScheduledEvent::Kind::planned, .target = i});
     }
     planned_left_ = options_.plan.size();
     for (std::size_t a = 0; a < world.system().actor_count(); ++a) {
-      busy_.push_back(world.actor(ActorId{static_cast<std::uint8_t>(a)}).is_blocked());
+      blocked_.push_back(world.process(ActorId{static_cast<std::uint8_t>(a)}).is_blocked());
     }
     refresh_all_timers();
     if (options_.quiescence_period) {
@@ -146,7 +146,7 @@ class TimedDriver::Impl {
   std::optional<Action> resolve(const ScheduledEvent& due) {
     switch (due.kind) {
       case ScheduledEvent::Kind::planned:
-        return resolve_planned(options_.plan[due.target]);
+        return resolve_planned(due.target);
       case ScheduledEvent::Kind::delivery: {
         // If the receiver has been paused, the message waits until sync_all() reschedules it.
         const Action deliver = Action::make(ActionKind::deliver, due.target);
@@ -162,10 +162,11 @@ class TimedDriver::Impl {
     SIM_ASSERT(false, std::string("invalid kind of scheduled event"));
   }
 
-  std::optional<Action> resolve_planned(const PlannedEvent& event) {
+  std::optional<Action> resolve_planned(std::size_t entry) {
     --planned_left_;
-    const std::optional<Action> action = find_action(world_, event.label);
-    if (!action) skipped_.push_back(event.label);
+    const std::optional<Action> action = std::visit(
+        [&](const auto& event) { return find_action(world_, event); }, options_.plan[entry].event);
+    if (!action) skipped_.push_back(entry);
     return action;
   }
 
@@ -237,9 +238,9 @@ class TimedDriver::Impl {
   // Schedules the queued messages of actors that are no longer blocked.
   void wake_unblocked() {
     for (const ActorId id : touched_) {
-      const bool busy = world_.actor(id).is_blocked();
-      if (busy_[index(id)] && !busy) links_.sync_all(now_);
-      busy_[index(id)] = busy;
+      const bool blocked = world_.process(id).is_blocked();
+      if (blocked_[index(id)] && !blocked) links_.sync_all(now_);
+      blocked_[index(id)] = blocked;
     }
   }
 
@@ -263,9 +264,9 @@ class TimedDriver::Impl {
   StepTimers steps_;
   FaultTimers faults_;
   std::size_t planned_left_ = 0;
-  std::vector<std::string> skipped_;
+  std::vector<std::size_t> skipped_;
   std::vector<ActorId> touched_;
-  std::vector<bool> busy_;                 // Last seen value for each actor.
+  std::vector<bool> blocked_;              // Last seen value for each actor.
   std::optional<ChangeDetector> changes_;  // Set only if quiescence ends the run.
   std::optional<Instant> settled_since_;   // End of the timer round after the last change.
 };

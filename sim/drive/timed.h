@@ -19,7 +19,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
-#include <string>
+#include <variant>
 #include <vector>
 
 #include "sim/drive/recorder.h"
@@ -28,11 +28,11 @@
 
 namespace slotlab::sim {
 
-// An event to execute at a given time, identified by a label such as "B crashes". If it is not
-// enabled at that time, it is reported in RunResult::skipped.
+// A fault, recovery or other event to execute at a given time. If it is not enabled at that time,
+// it is reported in RunResult::skipped.
 struct PlannedEvent {
   Instant at;
-  std::string label;
+  std::variant<Fault, EventId> event;
 };
 
 struct TimedOptions {
@@ -57,6 +57,7 @@ struct TimedOptions {
   // and for at least latency_max. The period starts when all fair timers that were armed at the
   // last change have had their turn. The run is not quiescent while a planned event, random fault
   // or recovery is scheduled. Costs one state encoding per actor touched by an event.
+  // REQUIRES: every process is an Actor.
   std::optional<Duration> quiescence_period = {};
   RecordOptions record = {};
 };

@@ -13,14 +13,14 @@ namespace {
 
 constexpr std::uint32_t kLabelBudgetCheckInterval = 256;  // In states.
 
-// Assigns consecutive IDs to distinct event labels.
+// Assigns consecutive IDs to distinct event identities.
 class LabelInterner {
  public:
   LabelInterner(EventGraph& graph, bool has_faults) : graph_(graph), has_faults_(has_faults) {}
 
   LabelId intern(EventLabel event_label, ActionKind kind) {
     const auto [at, inserted] =
-        ids_.try_emplace(event_label.text(), static_cast<LabelId>(graph_.event_labels.size()));
+        ids_.try_emplace(event_label.id, static_cast<LabelId>(graph_.event_labels.size()));
     if (inserted) {
       graph_.event_labels.push_back(std::move(event_label));
       graph_.kind.push_back(kind);
@@ -34,7 +34,7 @@ class LabelInterner {
  private:
   EventGraph& graph_;
   bool has_faults_;
-  std::map<std::string, LabelId> ids_;
+  std::map<EventId, LabelId> ids_;
 };
 
 // Reconstructs the states and labels the edges.

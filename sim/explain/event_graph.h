@@ -1,5 +1,5 @@
 // The explored state graph with state contents and event labels, from which explanations are
-// computed. Edges with equal labels count as the same event, regardless of the run or state in
+// computed. Edges with equal EventIds are the same event, regardless of the run or state in
 // which they occur.
 #pragma once
 

@@ -23,8 +23,8 @@ class RunAnnotator {
   AnnotatedRun annotate() {
     run_.local_views.push_back(collect_local_views(world_));
     for (const TraceEvent& event : trace_.events) {
-      const auto action = find_action(world_, event.label);
-      SIM_ASSERT(action.has_value(), "trace event is not enabled: " + event.label);
+      const auto action = find_action(world_, event.id);
+      SIM_ASSERT(action.has_value(), "trace event is not enabled: " + event.text());
       take(*action, event);
     }
     return std::move(run_);
@@ -33,8 +33,8 @@ class RunAnnotator {
  private:
   void take(Action action, const TraceEvent& event) {
     const EventLabel label = world_.describe(action);
-    AnnotatedEvent annotated{.label = event.label,
-                             .description = label.to.empty() ? event.label : label.description,
+    AnnotatedEvent annotated{.label = label.text(),
+                             .description = label.to.empty() ? label.text() : label.description,
                              .at = event.at};
     assign_actors(action, label, annotated);
     const std::size_t number = run_.events.size();

@@ -25,6 +25,7 @@ class SystemView {
  public:
   virtual ~SystemView() = default;
   virtual const Actor& actor(ActorId id) const = 0;
+  virtual const Process& process(ActorId id) const { return actor(id); }
   virtual const Environment& environment() const = 0;
   virtual const System& system() const = 0;
 };

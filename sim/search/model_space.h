@@ -52,7 +52,8 @@ class ModelSpace final : public Space {
     return properties_[p].explain ? properties_[p].explain(to_state(state)) : std::string{};
   }
   EventLabel describe(std::span<const std::uint32_t> state, Action action) const override {
-    return {.description = model_.describe(to_state(state), action)};
+    return {.description = model_.describe(to_state(state), action),
+            .id = {.args = {std::to_string(action.bits)}}};
   }
   std::vector<Fact> local_view(std::span<const std::uint32_t> state) const override {
     if constexpr (requires { model_.local_view(to_state(state)); }) {

@@ -1,12 +1,11 @@
-// The actor interface. An actor, such as a cluster node, an operator or a client, is a copyable
-// state machine with deterministic handlers. It has no access to a clock, random numbers or the
-// state of other actors. A handler receives one input (a message, an internal step, a crash),
-// updates the actor and appends its outputs to `Effects`. Drivers differ only in how they choose
-// the next event.
+// The interfaces of a system's participants, such as cluster nodes, operators and clients.
 //
-// The timed driver calls handlers on one mutable instance. The exhaustive search keeps one
-// immutable instance per distinct local state and calls handlers on clones, once per (local state,
-// input).
+// A Process handles one input at a time (a message, an internal step, a crash) and appends its
+// outputs to `Effects`. The timed, random and replay drivers need nothing more.
+//
+// An Actor is a Process whose state can also be copied and compared. The exhaustive search keeps
+// one immutable instance per distinct local state and calls handlers on clones, once per (local
+// state, input).
 #pragma once
 
 #include <cstdint>
@@ -16,6 +15,7 @@
 #include <vector>
 
 #include "sim/base/encoder.h"
+#include "sim/system/event.h"
 #include "sim/system/fact.h"
 #include "sim/time/instant.h"
 
@@ -122,12 +122,9 @@ enum class CrashKind : std::uint8_t {
   power_loss,    // data written after the last sync is lost
 };
 
-class Actor {
+class Process {
  public:
-  virtual ~Actor() = default;
-  virtual std::unique_ptr<Actor> clone() const = 0;
-  // Writes a canonical encoding: two local states are equal if and only if their encodings are.
-  virtual void encode(Encoder& out) const = 0;
+  virtual ~Process() = default;
 
   // Appends the steps enabled in this state, in a deterministic order and with distinct codes.
   virtual void enabled_steps(std::vector<EnabledStep>& out) const = 0;
@@ -158,13 +155,25 @@ class Actor {
   // Returns the actor's progress, which fault rules can refer to (see Window).
   virtual std::uint32_t phase() const;
 
-  // Returns the label of a step; the caller fills in `from`. Distinct steps of one state must have
-  // distinct texts.
+  // Returns the label of a step. The caller fills in `from` and all of `id` except `id.args`, which
+  // defaults to the step code. Distinct steps of one state must differ in `id.args` or `to`.
   virtual EventLabel describe_step(StepCode code) const = 0;
+  // Returns the EventId::args for the delivery of a message over a link: by convention its type,
+  // then its fields. The default is the message's encoding in hexadecimal.
+  virtual std::vector<std::string> identify_message(const Message& message) const;
   // Formats a message that this actor receives: "PING currentEpoch 4 configEpoch 3 slots {7}".
   virtual std::string describe_message(const Message& message) const;
   // Returns the actor's local view in a deterministic order; the caller fills in Fact::actor.
   virtual std::vector<Fact> local_view() const;
+};
+
+// A deterministic state machine. Its handlers must not use a clock, random numbers or the state of
+// other actors.
+class Actor : public Process {
+ public:
+  virtual std::unique_ptr<Actor> clone() const = 0;
+  // Writes a canonical encoding: two local states are equal if and only if their encodings are.
+  virtual void encode(Encoder& out) const = 0;
 };
 
 }  // namespace slotlab::sim

@@ -40,19 +40,4 @@ std::vector<Fact> find_new_facts(const std::vector<Fact>& known, const std::vect
   return missing;
 }
 
-std::string EventLabel::text() const {
-  std::string out;
-  out.reserve(from.size() + instance.size() + to.size() + description.size() + 8);
-  out += from;
-  if (!from.empty() && !instance.empty()) out += ' ';
-  out += instance;
-  if (!to.empty()) {
-    ((out += " -> ") += to) += ": ";
-  } else if (!out.empty()) {
-    out += ' ';
-  }
-  out += description;
-  return out;
-}
-
 }  // namespace slotlab::sim

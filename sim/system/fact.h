@@ -1,5 +1,5 @@
-// Structured descriptions of local views (Fact) and events (EventLabel). Consumers compare the
-// fields and display the texts; they must not parse the texts.
+// The facts that make up an actor's local view. Consumers compare the fields and display the texts;
+// they must not parse the texts.
 #pragma once
 
 #include <compare>
@@ -34,18 +34,5 @@ std::vector<std::string> format_fact(const std::vector<Fact>& facts);
 
 // Returns the elements of `facts` that are not in `known`, preserving their order.
 std::vector<Fact> find_new_facts(const std::vector<Fact>& known, const std::vector<Fact>& facts);
-
-// Describes an event. Traces are saved and replayed by label text, so the actions enabled in one
-// state must have distinct texts.
-struct EventLabel {
-  std::string from = {};         // the acting actor; empty if `description` names it
-  std::string instance = {};     // set if the actor models several instances, such as clients
-  std::string to = {};           // the receiver, if any
-  std::string description = {};  // "CLUSTER SETSLOT 7 NODE B", "A crashes"
-  std::string step = {};         // name of the step in the operator's procedure, if any
-  std::string summary = {};      // optional prose form, following `from`: "sends B a heartbeat"
-  // Formats the label: "operator -> B: CLUSTER SETSLOT 7 NODE B".
-  std::string text() const;
-};
 
 }  // namespace slotlab::sim

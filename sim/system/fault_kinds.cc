@@ -51,7 +51,7 @@ void set_link_status(const FaultTarget& target, Environment& environment, LinkSt
   }
 }
 
-// Formats the actors on one side of a partition: "A", "A+A1".
+// Formats the actors on one side of a partition: "A", "A+A1". Also used in event identities.
 std::string format_partition_side(const FaultTarget& target,
                                   ActorId std::pair<ActorId, ActorId>::*side) {
   std::vector<ActorId> actors;
@@ -74,6 +74,8 @@ std::string format_partition_event(const FaultTarget& target, const char* symmet
 
 constexpr std::array<FaultHandler, kFaultKindCount> kFaultHandlers = {{
     {.kind = FaultKind::crash,
+     .event = EventKind::crash,
+     .recovery_event = EventKind::restart,
      .can_inject =
          [](const FaultTarget& target, const Environment& environment, const CanAbort&) {
            return target.system.is_alive(environment, target.actor());
@@ -88,6 +90,8 @@ constexpr std::array<FaultHandler, kFaultKindCount> kFaultHandlers = {{
      .resulting_status = Status::down,
      .recovery_text = "restarts"},
     {.kind = FaultKind::partition,
+     .event = EventKind::partition,
+     .recovery_event = EventKind::heal,
      .can_inject =
          [](const FaultTarget& target, const Environment& environment, const CanAbort&) {
            return std::ranges::any_of(target.pairs(), [&](const auto& pair) {
@@ -110,6 +114,8 @@ constexpr std::array<FaultHandler, kFaultKindCount> kFaultHandlers = {{
          },
      .targets_links = true},
     {.kind = FaultKind::pause,
+     .event = EventKind::pause,
+     .recovery_event = EventKind::resume,
      .can_inject = [](const FaultTarget& target, const Environment& environment,
                       const CanAbort&) { return target.system.is_up(environment, target.actor()); },
      .inject = [](const FaultTarget& target, Environment& environment,
@@ -118,6 +124,7 @@ constexpr std::array<FaultHandler, kFaultKindCount> kFaultHandlers = {{
      .resulting_status = Status::paused,
      .recovery_text = "resumes"},
     {.kind = FaultKind::abort,
+     .event = EventKind::abort,
      .can_inject =
          [](const FaultTarget& target, const Environment& environment, const CanAbort& can_abort) {
            return target.system.is_up(environment, target.actor()) && can_abort(target.actor());
@@ -127,6 +134,7 @@ constexpr std::array<FaultHandler, kFaultKindCount> kFaultHandlers = {{
      .describe = [](const FaultTarget& target) { return target.name() + " aborts"; }},
     // A variant of the caller's step (ActionKind::drop_reply), never a separate event.
     {.kind = FaultKind::drop_reply,
+     .event = EventKind::drop_reply,
      .can_inject = [](const FaultTarget&, const Environment&, const CanAbort&) { return false; },
      .inject = [](const FaultTarget&, Environment&, FaultEffect&) {},
      .describe = [](const FaultTarget&) { return std::string(); }},
@@ -146,6 +154,24 @@ static_assert(are_fault_handlers_ordered(), "expected one handler per FaultKind,
 
 const FaultHandler& find_fault_handler(FaultKind kind) {
   return kFaultHandlers[static_cast<std::size_t>(kind)];
+}
+
+EventId identify_fault_target(const FaultTarget& target, bool recovery) {
+  const FaultRule& rule = target.rule;
+  const FaultHandler& handler = find_fault_handler(rule.kind);
+  EventId id{.kind = recovery ? *handler.recovery_event : handler.event};
+  if (handler.targets_links) {
+    id.actor = format_partition_side(target, &std::pair<ActorId, ActorId>::first);
+    id.peer = format_partition_side(target, &std::pair<ActorId, ActorId>::second);
+    if (!rule.symmetric) id.args.emplace_back("one-way");
+  } else {
+    id.actor = target.name();
+  }
+  if (rule.kind == FaultKind::crash && rule.crash == CrashKind::power_loss) {
+    id.args.emplace_back("power-loss");
+  }
+  if (handler.recovery_event && !rule.recovers) id.args.emplace_back("permanent");
+  return id;
 }
 
 bool can_heal_partition(const FaultTarget& target, const Environment& environment) {

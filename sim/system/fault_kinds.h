@@ -3,6 +3,7 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string>
 
 #include "sim/system/system.h"
@@ -22,6 +23,8 @@ struct FaultTarget {
 
 struct FaultHandler {
   FaultKind kind;
+  EventKind event;
+  std::optional<EventKind> recovery_event = {};
   bool (*can_inject)(const FaultTarget&, const Environment&,
                      const std::function<bool(ActorId)>& can_abort);
   void (*inject)(const FaultTarget&, Environment&, System::FaultEffect&);
@@ -33,6 +36,9 @@ struct FaultHandler {
 };
 
 const FaultHandler& find_fault_handler(FaultKind kind);
+
+// Returns the identity of a fault, with variant 0. `recovery` is valid only for a partition.
+EventId identify_fault_target(const FaultTarget& target, bool recovery);
 
 // Recovery from a partition, which is identified by its rule and target.
 bool can_heal_partition(const FaultTarget& target, const Environment& environment);

@@ -50,12 +50,26 @@ System::System(SystemSpec spec) : spec_(std::move(spec)) {
         find_fault_handler(rule.kind).targets_links ? !rule.pairs.empty() : !rule.actors.empty(),
         "a fault needs a target");
     require(rule.kind != FaultKind::pause || rule.recovers, "a pause must allow recovery");
+    for (const ActorId target : rule.actors) {
+      require(index(target) < actors, "a fault targets an unknown actor");
+    }
+    for (const auto& [x, y] : rule.pairs) {
+      require(index(x) < actors && index(y) < actors, "a partition targets an unknown actor");
+    }
+    require(!rule.window || index(rule.window->actor) < actors,
+            "a fault window refers to an unknown actor");
   }
 }
 
 LinkId System::link(ActorId from, ActorId to, std::uint8_t stream) const {
   if (stream >= streams_) return kNoLink;
   return link_index_[(index(from) * actor_count() + index(to)) * streams_ + stream];
+}
+
+const Actor& System::initial_actor(ActorId id) const {
+  const auto& actor = spec_.actors[index(id)];
+  if (!actor) throw std::invalid_argument("system: " + name(id) + " has no initial state");
+  return *actor;
 }
 
 Environment System::initial_environment() const {
@@ -193,37 +207,62 @@ std::vector<ActorId> System::find_affected_actors(Action action) const {
 
 EventLabel System::describe_fault(Action action) const {
   const FaultHandler& handler = find_fault_handler(action.fault_kind());
-  if (action.kind() == ActionKind::recovery) {
-    if (handler.targets_links)
-      return {.description =
-                  format_partition_healed({*this, spec_.faults[action.rule()], action.b()})};
-    return {.description = spec_.names[action.b()] + " " + handler.recovery_text};
+  const bool recovery = action.kind() == ActionKind::recovery;
+  if (recovery && !handler.targets_links) {
+    const std::string& actor = spec_.names[action.b()];
+    return {.description = actor + " " + handler.recovery_text,
+            .id = {.kind = *handler.recovery_event, .actor = actor}};
   }
-  const FaultRule& rule = spec_.faults[action.rule()];
-  std::string text = handler.describe({*this, rule, action.b()});
-  // Two rules may inject the same fault at the same target, for example in different windows. They
-  // have separate budgets and are distinct actions, so the label then includes the rule number.
-  for (std::size_t other = 0; other < spec_.faults.size(); ++other) {
-    const FaultRule& r = spec_.faults[other];
-    if (other == action.rule() || r.kind != rule.kind) continue;
-    for (std::size_t t = 0; t < r.target_count(); ++t) {
-      if (handler.describe({*this, r, t}) == text) {
-        return {.description = text + " (fault " + std::to_string(action.rule() + 1) + ")"};
-      }
+  const FaultTarget target{*this, spec_.faults[action.rule()], action.b()};
+  const EventId id = identify_fault_target(target, recovery);
+  EventLabel label{
+      .description = recovery ? format_partition_healed(target) : handler.describe(target),
+      .id = id};
+  // Several rules may allow the same fault, for example in different windows. They have separate
+  // budgets and are distinct actions.
+  std::uint32_t matches = 0;
+  for (const FaultRule& rule : spec_.faults) {
+    for (std::size_t t = 0; rule.kind == handler.kind && t < rule.target_count(); ++t) {
+      const FaultTarget other{*this, rule, t};
+      if (&rule == &target.rule && t == target.target) label.id.variant = matches;
+      const bool may_match = handler.targets_links ? other.pairs()[0] == target.pairs()[0]
+                                                   : other.actor() == target.actor();
+      if (may_match && identify_fault_target(other, recovery) == id) ++matches;
     }
   }
-  return {.description = text};
+  if (matches > 1) append_number(label.description += " (fault ", action.rule() + 1) += ')';
+  return label;
 }
 
-EventLabel System::describe_delivery(LinkId link, std::string message) const {
+EventId System::identify_delivery(LinkId link, const Process& receiver,
+                                  const Message& message) const {
   const LinkSpec& spec = spec_.links[link];
-  if (spec.stream > 0) append_number(message += " (stream ", spec.stream + 1) += ')';
-  return {.from = name(spec.from), .to = name(spec.to), .description = std::move(message)};
+  return {.kind = EventKind::deliver,
+          .actor = name(spec.from),
+          .peer = name(spec.to),
+          .args = receiver.identify_message(message),
+          .variant = spec.stream};
+}
+
+EventLabel System::describe_delivery(LinkId link, const Process& receiver,
+                                     const Message& message) const {
+  const LinkSpec& spec = spec_.links[link];
+  std::string text = receiver.describe_message(message);
+  if (spec.stream > 0) append_number(text += " (stream ", spec.stream + 1) += ')';
+  return {.from = name(spec.from),
+          .to = name(spec.to),
+          .description = std::move(text),
+          .id = identify_delivery(link, receiver, message)};
 }
 
 EventLabel System::describe_step(Action action, EventLabel step) const {
-  step.from = spec_.names[action.a()];
-  if (action.kind() == ActionKind::drop_reply) step.description += " (the reply is lost)";
+  step.id.actor = step.from = spec_.names[action.a()];
+  step.id.peer = step.to;
+  if (step.id.args.empty()) step.id.args.push_back(std::to_string(action.b()));
+  if (action.kind() == ActionKind::drop_reply) {
+    step.id.kind = EventKind::drop_reply;
+    step.description += " (the reply is lost)";
+  }
   return step;
 }
 

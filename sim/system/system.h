@@ -6,7 +6,8 @@
 //
 // Enabled actions are always listed in this canonical order:
 //   1. deliveries, by link
-//   2. steps, by actor and in Actor::enabled_steps() order, each followed by its drop_reply variant
+//   2. steps, by actor and in Process::enabled_steps() order, each followed by its drop_reply
+//   variant
 //   3. faults, by rule and target
 //   4. recoveries
 #pragma once
@@ -45,9 +46,11 @@ struct StepBudget {
 };
 
 struct SystemSpec {
-  std::vector<std::string> names;                    // display names, by actor
-  std::vector<std::shared_ptr<const Actor>> actors;  // initial states
-  std::vector<LinkSpec> links;                       // sorted by (from, to, stream)
+  std::vector<std::string> names;  // by actor; they identify the actors in events
+  // Initial states. A null entry stands for a Process that is passed to the World; such a system
+  // can be run, but not searched exhaustively.
+  std::vector<std::shared_ptr<const Actor>> actors;
+  std::vector<LinkSpec> links;  // sorted by (from, to, stream)
   std::vector<FaultRule> faults;
   std::vector<StepBudget> step_budgets;
   std::vector<Status> initial_status;  // empty: all up
@@ -75,6 +78,8 @@ class System {
   const std::string& name(ActorId id) const { return spec_.names[index(id)]; }
   LinkId link(ActorId from, ActorId to, std::uint8_t stream) const;  // kNoLink if there is none
 
+  // ERRORS: throws std::invalid_argument if the entry in SystemSpec::actors is null.
+  const Actor& initial_actor(ActorId id) const;
   Environment initial_environment() const;
   bool is_up(const Environment& env, ActorId id) const {
     return env.status[index(id)] == Status::up;
@@ -106,7 +111,7 @@ class System {
   bool permits_step(const Environment& env, ActorId actor, const EnabledStep& enabled) const;
 
   // Appends the enabled faults and recoveries in canonical order. The callbacks return
-  // Actor::phase() and Actor::can_abort() in the current state.
+  // Process::phase() and Process::can_abort() in the current state.
   void append_enabled_faults(const Environment& env,
                              const std::function<std::uint32_t(ActorId)>& phase,
                              const std::function<bool(ActorId)>& can_abort,
@@ -132,9 +137,9 @@ class System {
   std::vector<ActorId> find_affected_actors(Action action) const;
   // Returns the label of a fault or recovery, such as "A crashes".
   EventLabel describe_fault(Action action) const;
-  // `message` is the result of the receiver's Actor::describe_message().
-  EventLabel describe_delivery(LinkId link, std::string message) const;
-  // Completes the result of Actor::describe_step() for a step or drop_reply action.
+  EventId identify_delivery(LinkId link, const Process& receiver, const Message& message) const;
+  EventLabel describe_delivery(LinkId link, const Process& receiver, const Message& message) const;
+  // Completes the result of Process::describe_step() for a step or drop_reply action.
   EventLabel describe_step(Action action, EventLabel step) const;
 
   // Returns the spec's bounds with `hit` unset, in this order: fault rules, step budgets and, if

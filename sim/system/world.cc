@@ -1,6 +1,7 @@
 #include "sim/system/world.h"
 
 #include <algorithm>
+#include <stdexcept>
 
 #include "sim/base/assert.h"
 #include "sim/system/dispatch_outputs.h"
@@ -15,11 +16,20 @@ bool is_same_message(const Message& a, const Message& b) {
 
 }  // namespace
 
-World::World(std::shared_ptr<const System> system)
+World::World(std::shared_ptr<const System> system, std::vector<std::unique_ptr<Process>> processes)
     : system_(std::move(system)),
       environment_(system_->initial_environment()),
       links_(system_->link_count()) {
-  for (const auto& actor : system_->spec().actors) actors_.push_back(actor->clone());
+  auto next = processes.begin();
+  for (std::uint8_t a = 0; a < system_->actor_count(); ++a) {
+    if (!system_->spec().actors[a] && next != processes.end()) {
+      actors_.push_back(dynamic_cast<const Actor*>(next->get()));
+      processes_.push_back(std::move(*next++));
+    } else {
+      add_copy(system_->initial_actor(ActorId{a}));
+    }
+  }
+  if (next != processes.end()) throw std::invalid_argument("world: too many processes");
   enabled_steps_.resize(actors_.size());
 }
 
@@ -36,7 +46,7 @@ World::World(const World& other)
       environment_(other.environment_),
       links_(other.links_),
       capacity_hit_(other.capacity_hit_) {
-  for (const auto& actor : other.actors_) actors_.push_back(actor->clone());
+  for (std::uint8_t a = 0; a < system_->actor_count(); ++a) add_copy(other.actor(ActorId{a}));
   enabled_steps_.resize(actors_.size());
 }
 
@@ -45,6 +55,7 @@ World& World::operator=(const World& other) {
     World copy(other);
     std::swap(system_, copy.system_);
     std::swap(environment_, copy.environment_);
+    std::swap(processes_, copy.processes_);
     std::swap(actors_, copy.actors_);
     std::swap(enabled_steps_, copy.enabled_steps_);
     std::swap(links_, copy.links_);
@@ -53,15 +64,27 @@ World& World::operator=(const World& other) {
   return *this;
 }
 
+void World::add_copy(const Actor& original) {
+  std::unique_ptr<Actor> copy = original.clone();
+  actors_.push_back(copy.get());
+  processes_.push_back(std::move(copy));
+}
+
+const Actor& World::actor(ActorId id) const {
+  if (const Actor* found = actors_[index(id)]) return *found;
+  throw std::invalid_argument("world: the state of " + system_->name(id) +
+                              " cannot be copied or compared");
+}
+
 const std::vector<EnabledStep>& World::enabled_steps(ActorId id) const {
   EnabledSteps& cached = enabled_steps_[index(id)];
   if (std::exchange(cached.valid, true)) return cached.list;
   scratch_key_.clear();
-  actor(id).append_enabled_cache_key(scratch_key_);
+  process(id).append_enabled_cache_key(scratch_key_);
   if (!scratch_key_.empty() && scratch_key_ == cached.cache_key) return cached.list;
   std::swap(scratch_key_, cached.cache_key);
   scratch_steps_.clear();
-  actor(id).enabled_steps(scratch_steps_);
+  process(id).enabled_steps(scratch_steps_);
   if (cached.version == 0 || scratch_steps_ != cached.list) {
     ++cached.version;
     std::swap(scratch_steps_, cached.list);
@@ -76,7 +99,7 @@ std::uint64_t World::steps_version(ActorId id) const {
 
 void World::append_steps(ActorId id, std::vector<Action>& out) const {
   if (!system_->is_up(environment_, id)) return;
-  const auto phase = [this](ActorId a) { return actor(a).phase(); };
+  const auto phase = [this](ActorId a) { return process(a).phase(); };
   const bool may_drop_reply = system_->find_drop_reply_rule(environment_, id, phase) != SIZE_MAX;
   const auto actor_index = static_cast<std::uint32_t>(index(id));
   for (const EnabledStep& enabled : enabled_steps(id)) {
@@ -99,7 +122,7 @@ bool World::is_step_enabled(ActorId id, StepCode code, bool drop_reply) const {
     return false;
   }
   if (!drop_reply) return true;
-  const auto phase = [this](ActorId a) { return actor(a).phase(); };
+  const auto phase = [this](ActorId a) { return process(a).phase(); };
   return enabled->guard == Guard::reachable &&
          system_->find_drop_reply_rule(environment_, id, phase) != SIZE_MAX;
 }
@@ -117,7 +140,7 @@ bool World::can_deliver(LinkId id) const {
   if (id >= links_.size() || links_[id].empty()) return false;
   const LinkSpec& link = system_->spec().links[id];
   if (!system_->can_deliver(environment_, link)) return false;
-  const Actor& receiver = actor(link.to);
+  const Process& receiver = process(link.to);
   return !receiver.is_blocked() || receiver.accepts_while_blocked(link.from, link.stream);
 }
 
@@ -132,8 +155,8 @@ std::vector<Action> World::enabled_actions() const {
     append_steps(ActorId{static_cast<std::uint8_t>(a)}, out);
   }
   system_->append_enabled_faults(
-      environment_, [this](ActorId a) { return actor(a).phase(); },
-      [this](ActorId a) { return actor(a).can_abort(); }, out);
+      environment_, [this](ActorId a) { return process(a).phase(); },
+      [this](ActorId a) { return process(a).can_abort(); }, out);
   return out;
 }
 
@@ -150,24 +173,29 @@ bool World::is_enabled(Action action) const {
     default: {
       std::vector<Action> faults;
       system_->append_enabled_faults(
-          environment_, [this](ActorId a) { return actor(a).phase(); },
-          [this](ActorId a) { return actor(a).can_abort(); }, faults);
+          environment_, [this](ActorId a) { return process(a).phase(); },
+          [this](ActorId a) { return process(a).can_abort(); }, faults);
       return std::find(faults.begin(), faults.end(), action) != faults.end();
     }
   }
+}
+
+EventId World::identify(Action action) const {
+  if (action.kind() != ActionKind::deliver) return describe(action).id;
+  const ActorId receiver = system_->spec().links[action.a()].to;
+  return system_->identify_delivery(action.a(), process(receiver), *links_[action.a()].front());
 }
 
 EventLabel World::describe(Action action) const {
   switch (action.kind()) {
     case ActionKind::deliver: {
       const LinkSpec& link = system_->spec().links[action.a()];
-      return system_->describe_delivery(
-          action.a(), actor(link.to).describe_message(*links_[action.a()].front()));
+      return system_->describe_delivery(action.a(), process(link.to), *links_[action.a()].front());
     }
     case ActionKind::step:
     case ActionKind::drop_reply: {
       const ActorId id{static_cast<std::uint8_t>(action.a())};
-      return system_->describe_step(action, actor(id).describe_step(action.b()));
+      return system_->describe_step(action, process(id).describe_step(action.b()));
     }
     default:
       return system_->describe_fault(action);
@@ -177,7 +205,7 @@ EventLabel World::describe(Action action) const {
 std::string World::encode_state() const {
   Encoder out;
   encode(out, environment_);
-  for (const auto& actor : actors_) actor->encode(out);
+  for (std::uint8_t a = 0; a < system_->actor_count(); ++a) actor(ActorId{a}).encode(out);
   for (const auto& link : links_) {
     out.number(static_cast<std::uint32_t>(link.size()));
     for (const MessagePtr& message : link) encode(out, encode_message(*message));
@@ -226,7 +254,7 @@ class World::Host {
   }
   bool is_alive(ActorId id) const { return world_.system_->is_alive(world_.environment_, id); }
   bool deliver_now(ActorId from, const Output& output, Loss& loss) {
-    Actor& to = world_.mutable_actor(output.to);
+    Process& to = world_.mutable_process(output.to);
     if (record_notes_ && output.kind == Output::Kind::reply) {
       std::string text = to.describe_message(*output.message);
       if (!text.empty()) event_.replies.emplace_back(output.to, std::move(text));
@@ -237,7 +265,7 @@ class World::Host {
   }
   bool fail_call(ActorId caller, const Output& call, Loss& loss) {
     Effects effects = this->effects();
-    world_.mutable_actor(caller).on_call_failed(call.to, *call.message, effects);
+    world_.mutable_process(caller).on_call_failed(call.to, *call.message, effects);
     return apply_effects(caller, effects, loss);
   }
 
@@ -251,17 +279,17 @@ void World::execute_fault(Action action, Event& event, Host& host) {
   const System::FaultEffect effect = system_->apply_fault(environment_, action);
   for (const LinkId id : effect.cleared_links) links_[id].clear();
   if (effect.crashed != kNoActor) {
-    mutable_actor(effect.crashed).crash(effect.crash);
+    mutable_process(effect.crashed).crash(effect.crash);
     event.touched.push_back(effect.crashed);
   }
   if (effect.aborted != kNoActor) {
-    mutable_actor(effect.aborted).abort();
+    mutable_process(effect.aborted).abort();
     event.touched.push_back(effect.aborted);
   }
   if (effect.restarted != kNoActor) {
     Effects effects = host.effects();
     Host::Loss no_loss;
-    mutable_actor(effect.restarted).restart(effects);
+    mutable_process(effect.restarted).restart(effects);
     host.apply_effects(effect.restarted, effects, no_loss);
   }
 }
@@ -270,7 +298,8 @@ World::Event World::take(Action action, TraceLevel level) {
   SIM_ASSERT(is_enabled(action));
   Event event;
   event.action = action;
-  if (level >= TraceLevel::label) event.label = describe(action);
+  if (level == TraceLevel::identity) event.label.id = identify(action);
+  if (level >= TraceLevel::notes) event.label = describe(action);
   std::vector<Fact> before;
   if (level == TraceLevel::local_views) before = collect_local_views(*this);
   Host host(*this, event, level);
@@ -282,7 +311,7 @@ World::Event World::take(Action action, TraceLevel level) {
       std::vector<MessagePtr>& queue = links_[action.a()];
       const MessagePtr message = std::move(queue.front());
       queue.erase(queue.begin());
-      mutable_actor(link.to).receive(link.from, link.stream, *message, effects);
+      mutable_process(link.to).receive(link.from, link.stream, *message, effects);
       host.apply_effects(link.to, effects, loss);
       break;
     }
@@ -290,7 +319,7 @@ World::Event World::take(Action action, TraceLevel level) {
     case ActionKind::step: {
       const ActorId id{static_cast<std::uint8_t>(action.a())};
       charge_budgets(id, action.b(), loss.pending);
-      mutable_actor(id).take(action.b(), effects);
+      mutable_process(id).take(action.b(), effects);
       host.apply_effects(id, effects, loss);
       break;
     }
@@ -307,9 +336,6 @@ World::Event World::take(Action action, TraceLevel level) {
 
 World::Event World::call(ActorId from, ActorId to, MessagePtr message) {
   Event event;
-  event.label = {.from = system_->name(from),
-                 .to = system_->name(to),
-                 .description = actor(to).describe_message(*message)};
   Effects effects;
   effects.call(to, std::move(message));
   Host::Loss no_loss;
@@ -324,7 +350,7 @@ void World::charge_budgets(ActorId id, StepCode code, bool drop_reply) {
   if (step != enabled.end() && step->budget != kNoBudget) ++environment_.steps_used[step->budget];
   if (drop_reply) {
     ++environment_.faults_used[system_->find_drop_reply_rule(
-        environment_, id, [this](ActorId a) { return actor(a).phase(); })];
+        environment_, id, [this](ActorId a) { return process(a).phase(); })];
   }
 }
 

@@ -15,11 +15,15 @@ namespace slotlab::sim {
 
 // The detail recorded for an event. Each level includes the previous ones. Formatting an event
 // costs more than executing it.
-enum class TraceLevel : std::uint8_t { none, label, notes, local_views };
+enum class TraceLevel : std::uint8_t { none, identity, notes, local_views };
 
 class World : public SystemView {
  public:
-  explicit World(std::shared_ptr<const System> system);
+  // `processes` replace the null entries of SystemSpec::actors, in order. Unless they are Actors,
+  // the world cannot be copied or encoded; see actor().
+  // ERRORS: throws std::invalid_argument unless there is one process per null entry.
+  explicit World(std::shared_ptr<const System> system,
+                 std::vector<std::unique_ptr<Process>> processes = {});
   // Starts the system's actors in `environment`, with the messages of `links` (one queue per
   // LinkId, oldest first) in flight.
   World(std::shared_ptr<const System> system, Environment environment,
@@ -34,7 +38,7 @@ class World : public SystemView {
   // The result of one action, used for output and by the timed driver.
   struct Event {
     Action action;
-    EventLabel label;                // TraceLevel::label; computed before the action
+    EventLabel label;                // `id`: TraceLevel::identity; texts: TraceLevel::notes
     std::vector<std::string> notes;  // TraceLevel::notes; see Effects::note()
     std::vector<Fact> gained, lost;  // TraceLevel::local_views
     std::vector<LinkId> sent_on;     // links on which a message was enqueued, in order
@@ -46,16 +50,20 @@ class World : public SystemView {
   Event take(Action action, TraceLevel level = TraceLevel::notes);
 
   // Delivers a call from `from` to `to` immediately; the reply may be deferred. Used by actors that
-  // proxy external clients. No driver chooses this event, so it has no Action.
+  // proxy external clients. No driver chooses this event, so it has no action or label.
   Event call(ActorId from, ActorId to, MessagePtr message);
 
+  EventId identify(Action action) const;     // REQUIRES: is_enabled(action)
   EventLabel describe(Action action) const;  // REQUIRES: is_enabled(action)
 
   const System& system() const override { return *system_; }
   const Environment& environment() const override { return environment_; }
-  const Actor& actor(ActorId id) const override { return *actors_[index(id)]; }
+  const Process& process(ActorId id) const final { return *processes_[index(id)]; }
+  // ERRORS: throws std::invalid_argument if the process is not an Actor, as do encode_state() and
+  // the copy operations.
+  const Actor& actor(ActorId id) const override;
   const std::vector<MessagePtr>& link(LinkId id) const { return links_[id]; }
-  // Returns Actor::enabled_steps(), cached until a handler of the actor runs.
+  // Returns Process::enabled_steps(), cached until a handler of the actor runs.
   const std::vector<EnabledStep>& enabled_steps(ActorId id) const;
   // Returns a counter, starting at 1, that increases when a change in enabled_steps() is observed.
   std::uint64_t steps_version(ActorId id) const;
@@ -65,18 +73,19 @@ class World : public SystemView {
   bool capacity_hit() const { return capacity_hit_; }
 
  private:
-  // Cached result of Actor::enabled_steps().
+  // Cached result of Process::enabled_steps().
   struct EnabledSteps {
     bool valid = false;
     std::uint64_t version = 0;
     std::vector<std::uint64_t> cache_key;
     std::vector<EnabledStep> list;
   };
-  // Returns the actor for running a handler, and invalidates its cached steps.
-  Actor& mutable_actor(ActorId id) {
+  // Returns the process for running a handler, and invalidates its cached steps.
+  Process& mutable_process(ActorId id) {
     enabled_steps_[index(id)].valid = false;
-    return *actors_[index(id)];
+    return *processes_[index(id)];
   }
+  void add_copy(const Actor& original);
   bool is_step_enabled(ActorId id, StepCode code, bool drop_reply) const;
   void append_steps(ActorId id, std::vector<Action>& out) const;
   bool can_deliver(LinkId id) const;
@@ -86,12 +95,13 @@ class World : public SystemView {
   void charge_budgets(ActorId id, StepCode code, bool drop_reply);
   std::shared_ptr<const System> system_;
   Environment environment_;
-  std::vector<std::unique_ptr<Actor>> actors_;
+  std::vector<std::unique_ptr<Process>> processes_;
+  std::vector<const Actor*> actors_;                 // the same objects; null if not an Actor
   mutable std::vector<EnabledSteps> enabled_steps_;  // by actor
   std::vector<std::vector<MessagePtr>> links_;       // FIFO; usually at most one message each
   bool capacity_hit_ = false;
-  mutable std::vector<std::uint64_t>
-      scratch_key_;  // scratch buffers are reused to avoid allocation
+  // Scratch buffers, reused to avoid allocation.
+  mutable std::vector<std::uint64_t> scratch_key_;
   mutable std::vector<EnabledStep> scratch_steps_;
 };
 

@@ -8,6 +8,7 @@
 #include <charconv>
 
 #include "sim/base/text.h"
+#include "sim/trace/event_text.h"
 
 namespace slotlab::sim {
 
@@ -22,12 +23,12 @@ std::optional<std::uint64_t> parse_hex(std::string_view text) {
   return value;
 }
 
-void RunFingerprint::add(const std::optional<Instant>& at, std::string_view label) {
+void RunFingerprint::add(const std::optional<Instant>& at, const EventId& id) {
   ++events_;
   line_.clear();
   append_number(line_, events_) += ' ';
   (at ? append_number(line_, at->us) : line_ += '-') += ' ';
-  line_ += label;
+  append_event_id(line_, id);
   // Chaining through the seed yields the fingerprint of every prefix of the run.
   value_ = XXH64(line_.data(), line_.size(), value_);
 }

@@ -1,5 +1,5 @@
 // XXH64 fingerprints of texts and runs. A run's fingerprint covers exactly the number, the virtual
-// time (if any) and the label of each event, in this order. It allows runs to be compared across
+// time (if any) and the identity of each event, in this order. It allows runs to be compared across
 // processes and machines.
 #pragma once
 
@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 
+#include "sim/system/event.h"
 #include "sim/time/instant.h"
 
 namespace slotlab::sim {
@@ -23,7 +24,7 @@ std::optional<std::uint64_t> parse_hex(std::string_view text);
 // Computes the fingerprint of a run incrementally.
 class RunFingerprint {
  public:
-  void add(const std::optional<Instant>& at, std::string_view label);
+  void add(const std::optional<Instant>& at, const EventId& id);
   std::uint64_t value() const { return value_; }  // covers all events added so far
   std::uint64_t events() const { return events_; }
 

@@ -8,6 +8,7 @@
 #include "sim/base/text.h"
 #include "sim/time/time_text.h"
 #include "sim/trace/escape.h"
+#include "sim/trace/event_text.h"
 #include "sim/trace/fingerprint.h"
 #include "sim/trace/trace.h"
 #include "sim/trace/trace_keywords.h"
@@ -83,7 +84,9 @@ class Parser {
     if (current_ != kTraceFirstLine) {
       const std::string_view version = current_.substr(kTraceMagic.size());
       fail(find_column(version),
-           fmt::format("unsupported version `{}`; expected version 1", version));
+           fmt::format("unsupported version `{}`; expected version 2. Record the trace "
+                       "again with this release of slotlab",
+                       version));
     }
   }
 
@@ -195,8 +198,15 @@ class Parser {
       }
       part = skip_separator(part.substr(time.size()), "the time");
     }
-    event.label = unescape(part);
-    if (event.label.empty()) fail(find_column(part), "expected an event label");
+    const std::size_t separator = part.find(kLabelSeparator);
+    const std::string_view padded = part.substr(0, separator);
+    auto id = parse_event_id(padded.substr(0, padded.find_last_not_of(' ') + 1));
+    if (!id) fail(find_column(part), "expected an event such as `crash A` or `step A -> B: ARGS`");
+    event.id = std::move(*id);
+    event.position = {.line = line_, .column = find_column(part)};
+    if (separator != std::string_view::npos) {
+      event.label = unescape(part.substr(separator + kLabelSeparator.size()));
+    }
     trace_.events.push_back(std::move(event));
   }
 

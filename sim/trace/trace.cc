@@ -15,11 +15,14 @@
 #include "sim/base/text.h"
 #include "sim/time/time_text.h"
 #include "sim/trace/escape.h"
+#include "sim/trace/event_text.h"
 #include "sim/trace/fingerprint.h"
 #include "sim/trace/trace_keywords.h"
 
 namespace slotlab::sim {
 namespace {
+
+constexpr std::size_t kIdentityColumns = 40;  // Shorter identities are padded to align the labels.
 
 std::string format_trace_header(const Trace& trace) {
   std::string text = fmt::format("{}\n", kTraceFirstLine);
@@ -47,11 +50,17 @@ using File = std::unique_ptr<std::FILE, int (*)(std::FILE*)>;
 
 }  // namespace
 
+std::string TraceEvent::text() const { return label.empty() ? format_event_id(id) : label; }
+
+TraceEvent make_trace_event(const EventLabel& label, std::optional<Instant> at) {
+  return {.at = at, .id = label.id, .label = label.text()};
+}
+
 std::uint64_t Trace::scenario_hash() const { return xxhash64(scenario_text); }
 
 std::uint64_t Trace::fingerprint() const {
   RunFingerprint fingerprint;
-  for (const TraceEvent& event : events) fingerprint.add(event.at, event.label);
+  for (const TraceEvent& event : events) fingerprint.add(event.at, event.id);
   return fingerprint.value();
 }
 
@@ -65,7 +74,6 @@ std::string find_trace_error(const Trace& trace) {
   }
   for (std::size_t i = 0; i < trace.events.size(); ++i) {
     const TraceEvent& event = trace.events[i];
-    if (event.label.empty()) return "empty event label";
     if (event.at.has_value() != trace.events[0].at.has_value()) {
       return "timestamps must be set on all events or on none";
     }
@@ -91,7 +99,11 @@ std::string format_trace(const Trace& trace) {
     if (trace.cycle_start == i) text += fmt::format("{}\n", kCycleLine);
     text += fmt::format("{:>{}}  ", i + 1, number_width);
     if (timed) text += fmt::format("{:>{}}  ", to_text(*event.at), time_width);
-    text += escape_line(event.label) + "\n";
+    const std::string id = format_event_id(event.id);
+    text += event.label.empty() ? id
+                                : fmt::format("{:<{}}{}{}", id, kIdentityColumns, kLabelSeparator,
+                                              escape_line(event.label));
+    text += '\n';
   }
   return text + fmt::format("{}\n", kScenarioLine) + trace.scenario_text;
 }

@@ -1,4 +1,4 @@
-// Trace files: the event labels of a run and its scenario in one human-readable, replayable text
+// Trace files: the events of a run and its scenario in one human-readable, replayable text
 // file. States are not stored; replay recomputes them. format_trace() and parse_trace() round-trip,
 // and checksums detect corrupted or edited files. The format is specified in
 // docs/reference/trace-format.md.
@@ -11,15 +11,23 @@
 #include <utility>
 #include <vector>
 
+#include "sim/base/input_error.h"
+#include "sim/system/event.h"
 #include "sim/time/instant.h"
 
 namespace slotlab::sim {
 
 struct TraceEvent {
-  std::optional<Instant> at;  // virtual time, non-decreasing; set on all events or on none
-  std::string label;          // non-empty; arbitrary bytes, escaped in the file
-  bool operator==(const TraceEvent&) const = default;
+  std::optional<Instant> at = {};  // virtual time, non-decreasing; set on all events or on none
+  EventId id = {};
+  std::string label = {};  // optional annotation for readers; arbitrary bytes
+  Position position = {};  // of the identity in the file; set by parse_trace()
+  bool operator==(const TraceEvent& other) const { return at == other.at && id == other.id; }
+  // Returns the label, or the formatted identity if there is none.
+  std::string text() const;
 };
+
+TraceEvent make_trace_event(const EventLabel& label, std::optional<Instant> at = {});
 
 struct Trace {
   std::string scenario_path;          // as given on the command line; may be empty

@@ -6,7 +6,8 @@
 namespace slotlab::sim {
 
 inline constexpr std::string_view kTraceMagic = "slotlab-trace ";
-inline constexpr std::string_view kTraceFirstLine = "slotlab-trace 1";
+inline constexpr std::string_view kTraceFirstLine = "slotlab-trace 2";
+inline constexpr std::string_view kLabelSeparator = "  # ";
 inline constexpr std::string_view kScenarioLine = "--- scenario";
 inline constexpr std::string_view kCycleLine = "-- cycle starts here --";
 

@@ -119,7 +119,7 @@ int run(const Options& options) {
       .max_events = 100'000'000,
       .recovery_delay_min = sim::seconds(60),
       .recovery_delay_max = sim::seconds(60),
-      .plan = {{.at = crash_at, .label = crashed_master + " crashes"}},
+      .plan = {{.at = crash_at, .event = sim::Fault{.actor = crashed_master}}},
       .record = {.record_local_views = false, .keep_steps = false, .until = {}, .observer = {}}};
   const sim::RunResult result = sim::run_timed(world, timed_options);
   const double cpu_seconds = seconds_since(start);

@@ -105,9 +105,7 @@ void report_disabled_deliveries(EventQuery& context) {
     const sim::LinkSpec& spec = context.system().spec().links[link];
     for (std::size_t i = 0; i < queue.size(); ++i) {
       const std::string label =
-          context.system()
-              .describe_delivery(link, context.world.actor(spec.to).describe_message(*queue[i]))
-              .text();
+          context.system().describe_delivery(link, context.world.actor(spec.to), *queue[i]).text();
       if (!context.matches(label)) continue;
       if (context.status(spec.to) != sim::Status::up) {
         context.add_reason(label, fmt::format("{} is {}", context.system().name(spec.to),

@@ -261,7 +261,7 @@ ReplResult Repl::save(const Args& args) const {
   if (args.size() != 2) return repl_error("expected save FILE");
   sim::Trace trace = make_empty_trace(session_.target(), "replay");
   for (std::size_t i = 0; i < session_.position(); ++i) {
-    trace.events.push_back({.at = {}, .label = session_.history().events[i].label.text()});
+    trace.events.push_back(sim::make_trace_event(session_.history().events[i].label));
   }
   const std::vector<bool> values = session_.evaluate_properties();
   for (std::size_t i = 0; i < values.size() && trace.property.empty(); ++i) {

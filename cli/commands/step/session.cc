@@ -19,6 +19,14 @@ void StepSession::record(const sim::World::Event& event) {
   ++position_;
 }
 
+sim::RecordOptions StepSession::make_record_options() {
+  sim::RecordOptions options;
+  options.record_local_views = true;
+  options.keep_steps = false;
+  options.observer = [this](const sim::World&, const sim::RunStep& step) { record(step.event); };
+  return options;
+}
+
 void StepSession::take(sim::Action action) {
   discard_undone_events();
   record(world_.take(action, sim::TraceLevel::local_views));
@@ -35,36 +43,26 @@ void StepSession::go_to(std::size_t n) {
 std::size_t StepSession::play(Driver driver, std::uint64_t events, std::uint64_t seed) {
   discard_undone_events();
   const std::size_t before = position_;
-  sim::RecordOptions record_options;
-  record_options.record_local_views = true;
-  record_options.keep_steps = false;
-  record_options.observer = [this](const sim::World&, const sim::RunStep& step) {
-    record(step.event);
-  };
   if (driver == Driver::timed) {
     sim::TimedOptions options;
     options.seed = seed;
     options.max_events = events;
     options.random_faults = true;
-    options.record = record_options;
+    options.record = make_record_options();
     sim::run_timed(world_, options);
   } else {
     sim::RandomOptions options;
     options.seed = seed;
     options.max_steps = events;
-    options.record = record_options;
+    options.record = make_record_options();
     sim::run_random(world_, options);
   }
   return position_ - before;
 }
 
-std::size_t StepSession::replay(const std::vector<std::string>& labels) {
-  for (std::size_t i = 0; i < labels.size(); ++i) {
-    const auto action = sim::find_action(world_, labels[i]);
-    if (!action) return i;
-    take(*action);
-  }
-  return labels.size();
+std::optional<sim::ReplayError> StepSession::replay(const std::vector<sim::TraceEvent>& events) {
+  discard_undone_events();
+  return sim::replay(world_, events, make_record_options()).error;
 }
 
 void StepSession::restart_at(const std::vector<sim::Action>& actions, std::size_t n) {

@@ -11,6 +11,7 @@
 
 #include "models/analysis/check/target.h"
 #include "models/analysis/check/timeline.h"
+#include "sim/drive/replay.h"
 #include "sim/system/world.h"
 
 namespace slotlab::cli {
@@ -33,9 +34,8 @@ class StepSession {
   enum class Driver : std::uint8_t { timed, random };
   // Runs `driver` for at most `events` events. Returns the number executed.
   std::size_t play(Driver driver, std::uint64_t events, std::uint64_t seed);
-  // Executes events by label, stopping at the first that is not enabled. Returns the number
-  // executed.
-  std::size_t replay(const std::vector<std::string>& labels);
+  // Executes the events, stopping with an error at the first that is not enabled.
+  std::optional<sim::ReplayError> replay(const std::vector<sim::TraceEvent>& events);
 
   // Saves the current position and its history as `name`, replacing any bookmark of that name.
   void set_bookmark(const std::string& name);
@@ -50,6 +50,7 @@ class StepSession {
  private:
   void discard_undone_events();
   void record(const sim::World::Event& event);
+  sim::RecordOptions make_record_options();  // appends the events of a driver to the history
   void restart_at(const std::vector<sim::Action>& actions, std::size_t n);
 
   const CheckTarget& target_;

@@ -15,7 +15,7 @@ sim::Trace make_trace(const CheckTarget& target, const std::string& driver,
                       const Timeline& timeline) {
   sim::Trace trace = make_empty_trace(target, driver);
   for (const TimelineEvent& event : timeline.events) {
-    trace.events.push_back({.at = {}, .label = event.label.text()});
+    trace.events.push_back(sim::make_trace_event(event.label));
   }
   trace.cycle_start = timeline.cycle_start;
   return trace;

@@ -14,6 +14,7 @@
 #include "sim/base/suggestion.h"
 #include "sim/explain/shrink.h"
 #include "sim/search/run_path.h"
+#include "sim/trace/event_text.h"
 #include "sim/trace/trace_keywords.h"
 
 namespace slotlab {
@@ -36,13 +37,13 @@ std::string read_file_prefix(const std::string& path) {
   return prefix;
 }
 
-std::optional<sim::Action> find_action_by_label(const sim::Space& space,
-                                                const std::vector<std::uint32_t>& state,
-                                                const std::string& label) {
+std::optional<sim::Action> find_action_by_id(const sim::Space& space,
+                                             const std::vector<std::uint32_t>& state,
+                                             const sim::EventId& id) {
   sim::Successors successors;
   space.expand(state, space.fingerprint(state), successors);
   for (const auto& entry : successors.entries) {
-    if (space.describe(state, entry.action).text() == label) return entry.action;
+    if (space.describe(state, entry.action).id == id) return entry.action;
   }
   return std::nullopt;
 }
@@ -53,7 +54,7 @@ std::string format_enabled_events(const sim::Space& space,
   space.expand(state, space.fingerprint(state), successors);
   std::string text;
   for (std::size_t i = 0; i < successors.entries.size() && i < kMaxListedEvents; ++i) {
-    text += "\n  " + space.describe(state, successors.entries[i].action).text();
+    text += "\n  " + sim::format_event_id(space.describe(state, successors.entries[i].action).id);
   }
   if (successors.entries.size() > kMaxListedEvents) {
     text += fmt::format("\n  and {} more", successors.entries.size() - kMaxListedEvents);
@@ -77,20 +78,9 @@ sim::Trace read_trace_file(const std::string& path) {
   return trace;
 }
 
-std::string locate_trace_event(const std::string& path, std::size_t event) {
-  std::ifstream file(path, std::ios::binary);
-  std::string line;
-  for (std::size_t number = 1, events = 0; std::getline(file, line); ++number) {
-    const std::size_t digit = line.find_first_not_of(' ');
-    if (line == "--- scenario") break;
-    // Only events start with a digit. Headers start with a letter, the cycle marker with '-'.
-    if (digit == std::string::npos || line[digit] < '0' || line[digit] > '9') continue;
-    if (events++ < event) continue;
-    std::size_t column = line.find_first_not_of(' ', line.find(' ', digit));
-    if (line[column] == '+') column = line.find_first_not_of(' ', line.find(' ', column));
-    return fmt::format("{}:{}:{}", path, number, column + 1);
-  }
-  return path;
+std::string locate_trace_event(const std::string& path, const sim::TraceEvent& event) {
+  if (event.position.line == 0) return path;
+  return fmt::format("{}:{}:{}", path, event.position.line, event.position.column);
 }
 
 CheckTarget load_trace_target(const sim::Trace& trace, SearchKind search) {
@@ -123,11 +113,11 @@ sim::Run resolve_trace_actions(const sim::Space& space, const sim::Trace& trace,
   sim::Run run;
   std::vector<std::uint32_t> state = space.initial().front();
   for (const sim::TraceEvent& event : trace.events) {
-    const auto action = find_action_by_label(space, state, event.label);
+    const auto action = find_action_by_id(space, state, event.id);
     if (!action) {
       throw InputError(fmt::format("{}: event {} is not enabled: {}\nenabled events:{}",
-                                   locate_trace_event(path, run.actions.size()),
-                                   run.actions.size() + 1, event.label,
+                                   locate_trace_event(path, event), run.actions.size() + 1,
+                                   sim::format_event_id(event.id),
                                    format_enabled_events(space, state)));
     }
     run.actions.push_back(*action);
@@ -141,7 +131,7 @@ sim::Run project_trace(const sim::Space& reduced, const sim::Trace& trace) {
   sim::Run run;
   std::vector<std::uint32_t> state = reduced.initial().front();
   for (const sim::TraceEvent& event : trace.events) {
-    const auto action = find_action_by_label(reduced, state, event.label);
+    const auto action = find_action_by_id(reduced, state, event.id);
     if (!action) continue;  // Delivery of an inert message.
     run.actions.push_back(*action);
     state = successor(reduced, state, *action);

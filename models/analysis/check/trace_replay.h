@@ -17,9 +17,9 @@ bool is_trace_file(const std::string& path);
 // ERRORS: throws InputError for an unreadable or malformed trace, or an unknown driver.
 sim::Trace read_trace_file(const std::string& path);
 
-// Returns the source location of the label of `event` (0-based), such as "run.trace:14:3". Returns
-// just `path` if the event is not found.
-std::string locate_trace_event(const std::string& path, std::size_t event);
+// Returns the source location of `event`, such as "run.trace:14:3", or just `path` if the event was
+// not read from a file.
+std::string locate_trace_event(const std::string& path, const sim::TraceEvent& event);
 
 // Compiles the scenario or textbook model that the trace was recorded from.
 // ERRORS: throws InputError for an invalid scenario, an unknown property or a `serve` session.

@@ -48,11 +48,11 @@ class CounterexampleValidator {
 
   bool take(const Timeline& timeline, std::size_t from, std::size_t to) {
     for (std::size_t i = from; i < to; ++i) {
-      const std::string label = timeline.events[i].label.text();
-      std::optional<sim::Action> action = sim::find_action(world_, label);
+      const sim::EventId& id = timeline.events[i].label.id;
+      std::optional<sim::Action> action = sim::find_action(world_, id);
       while (!action) {
         if (!step_pruned_nodes()) return false;
-        action = sim::find_action(world_, label);
+        action = sim::find_action(world_, id);
       }
       take(*action);
     }
@@ -70,14 +70,14 @@ class CounterexampleValidator {
     for (const sim::Action action : world_.enabled_actions()) {
       if (action.kind() == sim::ActionKind::deliver) {
         const sim::LinkSpec& link = world_.system().spec().links[action.a()];
-        const bool is_cluster_bus = link.stream < protocol::kReplication;
-        if (is_cluster_bus || (!is_pruned(link.from) && !is_pruned(link.to))) continue;
+        const bool is_bus = link.stream == protocol::kOutbound || link.stream == protocol::kReplies;
+        if (is_bus || (!is_pruned(link.from) && !is_pruned(link.to))) continue;
       } else {
         const auto& operators = target_.roles->operators;
         const sim::ActorId actor{static_cast<std::uint8_t>(action.a())};
         if (action.kind() != sim::ActionKind::step ||
             std::ranges::find(operators, actor) == operators.end() ||
-            std::ranges::find(target_.pruned_nodes, world_.describe(action).to) ==
+            std::ranges::find(target_.pruned_nodes, world_.identify(action).peer) ==
                 target_.pruned_nodes.end()) {
           continue;
         }

@@ -112,7 +112,7 @@ void ClusterServer::record_event(std::string label) {
   if (!options_.record) return;
   session_bytes_ += label.size() + 32;
   if (session_truncated()) return;
-  session_.push_back({.at = now(), .label = std::move(label)});
+  session_.push_back({.at = now(), .id = {.args = {label}}, .label = label});
 }
 
 std::optional<sim::Instant> ClusterServer::next_due() const {

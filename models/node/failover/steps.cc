@@ -53,17 +53,6 @@ EnabledStep timer(sim::StepCode code, Duration min_delay, Duration max_delay) {
 }
 EnabledStep timer(sim::StepCode code, Duration delay) { return timer(code, delay, delay + kCron); }
 
-// Values of step argument b, by StepKind.
-constexpr std::uint32_t kUnreachable = 0;  // suspect
-constexpr std::uint32_t kReachable = 1;
-constexpr std::uint32_t kElectionTimeout = 0;  // election_timeout
-constexpr std::uint32_t kElectionRetry = 1;
-constexpr std::uint32_t kRejoinDelayElapsed = 0;  // update_cluster_state
-constexpr std::uint32_t kReevaluate = 1;
-constexpr std::uint32_t kBlacklist = 0;  // membership_timeout
-constexpr std::uint32_t kHandshake = 1;
-constexpr std::uint32_t kUnknownNode = 2;
-
 void enable_suspicions(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
   if (!settings.failure_detection) return;
   const sim::ActorId own = settings.directory[state.config.me].actor;

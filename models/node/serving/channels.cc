@@ -25,6 +25,10 @@ struct PublishMessage final : sim::Message {
   void encode(sim::Encoder& out) const override { sim::encode(out, members()); }
 };
 
+EventArgs identify(const PublishMessage& published, const NodeSettings&) {
+  return {published.sharded ? "SPUBLISH" : "PUBLISH", published.channel, published.message};
+}
+
 std::string to_text(const PublishMessage& published) {
   return fmt::format("{} {} {}", published.sharded ? "SPUBLISH" : "PUBLISH", published.channel,
                      published.message);

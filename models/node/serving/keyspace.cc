@@ -32,8 +32,6 @@ bool is_expired(const NodeState& state, const std::string& key) {
 }
 
 // Values of argument b of StepKind::key_expiry. Argument a is the key's index in `expires`.
-constexpr std::uint32_t kKeyExpires = 0;
-constexpr std::uint32_t kKeyDeleted = 1;
 constexpr std::uint32_t kMaxVolatileKeys = 256;
 constexpr sim::Duration kExpireCycle = sim::milliseconds(100);
 

@@ -110,8 +110,9 @@ sim::TimedOptions make_timed_options(std::uint64_t seed, std::uint64_t seconds) 
   return options;
 }
 
-sim::PlannedEvent after_one_second(const std::string& label) {
-  return {.at = sim::Instant{1'000'000}, .label = label};
+sim::PlannedEvent crash_after_one_second(const std::string& node) {
+  return {.at = sim::Instant{1'000'000},
+          .event = sim::Fault{.kind = sim::FaultKind::crash, .actor = node}};
 }
 
 class FailoverInEachDialect : public testing::TestWithParam<std::string> {};
@@ -128,7 +129,7 @@ TEST_P(FailoverInEachDialect, PromotesReplicaOfCrashedMaster) {
   for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
     sim::World world = make_world({.dialect = GetParam(), .crashes = {A}, .command = {}});
     sim::TimedOptions options = make_timed_options(seed, 30);
-    options.plan = {after_one_second("A crashes permanently")};
+    options.plan = {crash_after_one_second("A")};
     const sim::RunResult result = run_timed(world, options);
     ASSERT_TRUE(result.skipped.empty());
     for (const NodeId observer : {B, C, A1}) {
@@ -147,7 +148,7 @@ TEST_P(FailoverInEachDialect, RestartedMasterBecomesReplicaOfSuccessor) {
     sim::World world =
         make_world({.dialect = GetParam(), .crashes = {A}, .restarts = true, .command = {}});
     sim::TimedOptions options = make_timed_options(seed, 60);
-    options.plan = {after_one_second("A crashes")};
+    options.plan = {crash_after_one_second("A")};
     const sim::RunResult result = run_timed(world, options);
     ASSERT_TRUE(result.skipped.empty());
     EXPECT_TRUE(get_record(world, A, A).replica) << "seed " << seed;
@@ -164,8 +165,7 @@ TEST_P(FailoverInEachDialect, DoesNotPromoteWithoutMajority) {
   for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
     sim::World world = make_world({.dialect = GetParam(), .crashes = {A, C}, .command = {}});
     sim::TimedOptions options = make_timed_options(seed, 60);
-    options.plan = {after_one_second("A crashes permanently"),
-                    after_one_second("C crashes permanently")};
+    options.plan = {crash_after_one_second("A"), crash_after_one_second("C")};
     const sim::RunResult result = run_timed(world, options);
     ASSERT_TRUE(result.skipped.empty());
     EXPECT_TRUE(get_record(world, A1, A1).replica) << "seed " << seed;

@@ -4,6 +4,7 @@
 #include <rapidcheck/gtest.h>
 
 #include <algorithm>
+#include <set>
 
 #include "models/scenario/build.h"
 #include "models/scenario/load.h"
@@ -27,6 +28,11 @@ sim::StepObserver make_edge_checker(sim::SystemSpace& space, std::vector<std::ui
                      [&](const auto& entry) { return entry.action == step.event.action; });
     RC_ASSERT(edge != successors.entries.end());
     RC_ASSERT(space.describe(state, step.event.action).text() == step.event.label.text());
+    RC_ASSERT(space.describe(state, step.event.action).id == step.event.label.id);
+    std::set<sim::EventId> identities;
+    for (const auto& entry : successors.entries)
+      identities.insert(space.describe(state, entry.action).id);
+    RC_ASSERT(identities.size() == successors.entries.size());
     for (std::uint32_t c = 0; c < edge->change_count; ++c) {
       const sim::Change& change = successors.changes[edge->first_change + c];
       state[change.component] = change.value;
@@ -50,7 +56,7 @@ void check_replay_round_trip(const std::string& scenario, const sim::RunResult& 
   const scenario::CompiledScenario compiled =
       scenario::build(scenario::load_text(parsed.scenario_text, "generated"));
   sim::World world(compiled.system);
-  const sim::ReplayResult replayed = sim::replay(world, sim::extract_labels(parsed));
+  const sim::ReplayResult replayed = sim::replay(world, parsed.events);
   RC_ASSERT(!replayed.error);
   const auto events = sim::trace_events(replayed.run, sim::Clock::none);
   RC_ASSERT(events.size() == parsed.events.size());

@@ -44,7 +44,8 @@ class LetterSpace : public GraphSpace {
   }
   EventLabel describe(std::span<const std::uint32_t>, Action action) const override {
     const std::size_t edge = action.kind() == ActionKind::fault ? action.b() : action.bits;
-    return {.description = std::string(1, static_cast<char>('a' + letters[edge]))};
+    return {.description = std::string(1, static_cast<char>('a' + letters[edge])),
+            .id = {.args = {std::to_string(letters[edge])}}};
   }
   std::vector<Fact> local_view(std::span<const std::uint32_t> state) const override {
     std::vector<Fact> facts;

@@ -53,7 +53,8 @@ std::string GraphSpace::explain(std::size_t, std::span<const std::uint32_t> stat
 }
 
 EventLabel GraphSpace::describe(std::span<const std::uint32_t>, Action action) const {
-  return {.description = "edge " + std::to_string(action.bits)};
+  return {.description = "edge " + std::to_string(action.bits),
+          .id = {.args = {std::to_string(action.bits)}}};
 }
 
 }  // namespace slotlab::sim

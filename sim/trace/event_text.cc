@@ -1,0 +1,100 @@
+#include "sim/trace/event_text.h"
+
+#include <algorithm>
+#include <iterator>
+
+#include "sim/base/text.h"
+#include "sim/trace/escape.h"
+
+namespace slotlab::sim {
+namespace {
+
+// Indexed by EventKind. These names are part of the trace format.
+constexpr std::string_view kEventKindNames[] = {
+    "deliver",   "step", "drop-reply", "crash",      "restart", "pause",   "resume", "abort",
+    "partition", "heal", "connect",    "disconnect", "close",   "command", "reply",  "control"};
+static_assert(std::size(kEventKindNames) == static_cast<std::size_t>(EventKind::control) + 1);
+
+bool needs_quotes(std::string_view token) {
+  const auto is_special = [](char c) {
+    return c <= ' ' || c > '~' || c == '"' || c == '#' || c == '\\';
+  };
+  return token.empty() || token.back() == ':' || token == "->" ||
+         std::ranges::any_of(token, is_special);
+}
+
+void append_token(std::string& out, std::string_view token) {
+  out += ' ';
+  if (!needs_quotes(token)) {
+    out += token;
+    return;
+  }
+  out += '"';
+  for (const char c : escape_line(token)) {
+    out += c == '"' ? "\\x22" : c == '#' ? "\\x23" : std::string_view(&c, 1);
+  }
+  out += '"';
+}
+
+bool consume_prefix(std::string_view& rest, std::string_view prefix) {
+  if (!rest.starts_with(prefix)) return false;
+  rest.remove_prefix(prefix.size());
+  return true;
+}
+
+std::string_view consume_until(std::string_view& rest, std::string_view delimiters) {
+  const std::string_view part = rest.substr(0, rest.find_first_of(delimiters));
+  rest.remove_prefix(part.size());
+  return part;
+}
+
+// The result is unspecified if the token is malformed.
+std::string consume_token(std::string_view& rest) {
+  if (consume_prefix(rest, "\"")) {
+    const auto unescaped = unescape_line(consume_until(rest, "\""));
+    consume_prefix(rest, "\"");
+    const std::string* token = std::get_if<std::string>(&unescaped);
+    return token == nullptr ? std::string() : *token;
+  }
+  std::string_view token = rest.substr(0, rest.find(' '));
+  if (token.ends_with(':')) token.remove_suffix(1);
+  rest.remove_prefix(token.size());
+  return std::string(token);
+}
+
+}  // namespace
+
+void append_event_id(std::string& out, const EventId& id) {
+  out += kEventKindNames[static_cast<std::size_t>(id.kind)];
+  if (id.variant != 0) append_number(out += '/', id.variant);
+  if (!id.actor.empty()) append_token(out, id.actor);
+  if (!id.peer.empty()) append_token(out += " ->", id.peer);
+  if (!id.args.empty()) out += ':';
+  for (const std::string& arg : id.args) append_token(out, arg);
+}
+
+std::string format_event_id(const EventId& id) {
+  std::string text;
+  append_event_id(text, id);
+  return text;
+}
+
+std::optional<EventId> parse_event_id(std::string_view text) {
+  std::string_view rest = text;
+  const auto* name = std::ranges::find(kEventKindNames, consume_until(rest, "/ :"));
+  if (name == std::end(kEventKindNames)) return std::nullopt;
+  EventId id{.kind = static_cast<EventKind>(name - kEventKindNames)};
+  if (consume_prefix(rest, "/")) {
+    id.variant = read_number<std::uint32_t>(consume_until(rest, " :")).value_or(0);
+  }
+  if (!rest.starts_with(" -> ") && consume_prefix(rest, " ")) id.actor = consume_token(rest);
+  if (consume_prefix(rest, " -> ")) id.peer = consume_token(rest);
+  if (consume_prefix(rest, ":")) {
+    while (consume_prefix(rest, " ")) id.args.push_back(consume_token(rest));
+  }
+  // Rejects malformed tokens, trailing text and non-canonical spellings.
+  if (format_event_id(id) != text) return std::nullopt;
+  return id;
+}
+
+}  // namespace slotlab::sim

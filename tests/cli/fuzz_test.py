@@ -113,11 +113,16 @@ def test_known_finding_is_rediscovered_and_can_be_suppressed(slotlab, tmp_path):
 @pytest.mark.no_sanitize
 def test_generated_counterexamples_replay_from_their_files(slotlab, tmp_path, dialect):
     args = ("fuzz", "--dialect", dialect, "--count", "200", "--runs", "1", "--steps", "1")
-    report = slotlab.json(*args, "--out", tmp_path, "--threads", "3", status=1)
-    assert report == slotlab.json(*args, "--threads", "1", status=1)
+    report = slotlab.json(*args, "--out", tmp_path, status=1)
     assert report["statistics"]["scenarios"] == 200
     for number in range(1, len(report["findings"]) + 1):
         slotlab.output("show", tmp_path / f"violation-{number}.trace", status=1)
+
+
+@pytest.mark.no_sanitize
+def test_generated_scenarios_are_reproducible_at_any_thread_count(slotlab):
+    args = ("fuzz", "--count", "12", "--runs", "4", "--steps", "100", "--threads")
+    assert slotlab.json(*args, "1", status=1) == slotlab.json(*args, "3", status=1)
 
 
 def test_signatures_ignore_only_notes_that_exist():
@@ -173,7 +178,7 @@ def test_goal_is_reached_or_proved_unreachable(slotlab, tmp_path):
     slotlab.expect_error("--goal:1:3", "fuzz", RIGHT_ORDER, "--goal", "A.ower(7) = B")
     slotlab.expect_error("--goal:1:14", "fuzz", RIGHT_ORDER, "--goal", "A.owner(7) = D")
     slotlab.expect_error("--goal:1:9", "fuzz", RIGHT_ORDER, "--goal", "A.owner(99) = B")
-    slotlab.expect_error("the end", "fuzz", RIGHT_ORDER, "--goal", "not (unowned")
+    slotlab.expect_error("end of input", "fuzz", RIGHT_ORDER, "--goal", "not (unowned")
     slotlab.expect_error(
         "longer than 4096 bytes", "fuzz", RIGHT_ORDER, "--goal", "not " * 22000 + "crashed"
     )

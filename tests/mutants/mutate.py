@@ -3,8 +3,7 @@
 
 A mutant replaces a condition by true or false, shifts a comparison by one, or deletes an expression
 statement. Mutants are numbered from 1 and listed in OUTPUT/mutants.json; mutation.h selects one.
-Trace notes, functions named *_text or format_*_step, assertions and the headers of for loops are
-not mutated.
+Trace notes, the FORMATTERS, assertions and the headers of for loops are not mutated.
 Needs Debian's python3-clang-19. Usage: mutate.py ROOT OUTPUT SOURCE...
 """
 
@@ -33,6 +32,10 @@ FUNCTIONS = (
     CursorKind.DESTRUCTOR,
 )
 BLOCKS = (CursorKind.COMPOUND_STMT, CursorKind.CASE_STMT, CursorKind.DEFAULT_STMT)
+# Functions that only format event labels or server output.
+FORMATTERS = re.compile(
+    r"format_(\w+_step|\w+_info|nodes|nodes_conf|ranges|setslot_timeout|unknown_node)"
+)
 EXEMPT = re.compile(
     r"[\w.>()-]*\bnote\(|SIM_ASSERT\(|static_assert\(|"
     r"return [\w.]*note\(|return fmt::format\("
@@ -112,7 +115,7 @@ def mutate_comparison(source, node):
     a, b = source.read_text(left), source.read_text(right)
     begin, end = left.extent.end.offset, right.extent.start.offset
     if b == "0" and sign in ("==", "!=", ">"):
-        name = {"==": "none", "!=": "some", ">": "more"}[sign]
+        name = {"==": "is_zero", "!=": "is_nonzero", ">": "is_positive"}[sign]
         n = source.add_mutant(node, f"{a} {sign} 0 becomes {a} {'<=' if sign == '==' else '>'} 1")
         source.wrap_node(node, f"::slotlab::mutation::{name}({n}, (", "")
         source.edits.append((begin, 0, 1, "))", right.extent.end.offset - begin))
@@ -274,8 +277,8 @@ def visit_functions(sources, root, node):
                 visit_functions(sources, root, child)
         elif source and child.kind in FUNCTIONS and child.is_definition():
             bodies = [c for c in children(child) if c.kind == CursorKind.COMPOUND_STMT]
-            is_label = re.fullmatch(r"\w+_text|format_\w+_step", child.spelling)
-            if is_label or source.read_text(child).startswith("constexpr"):
+            is_constexpr = source.read_text(child).startswith("constexpr")
+            if is_constexpr or FORMATTERS.fullmatch(child.spelling):
                 continue
             source.function = child.spelling
             for body in bodies:

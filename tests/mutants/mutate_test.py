@@ -22,7 +22,11 @@ int count(const std::string& text) {
   }
   return n;
 }
-int main() { return greatest(1, 2) + greatest(2, 1) + count("axb") == 6 ? 0 : 1; }
+std::string format_timer_step(int n) { return n > 1 ? "timers" : "timer"; }
+int main(int argc, char**) {
+  if (argc == 0 || !(argc != 0 && argc > 0)) return 1;  // uses each helper for comparisons with 0
+  return greatest(1, 2) + greatest(2, 1) + count("axb") == 6 ? 0 : 1;
+}
 """
 KILLED = {
     "greatest: a > b becomes true": True,

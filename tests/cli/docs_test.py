@@ -205,7 +205,7 @@ def test_documented_exit_statuses(slotlab, tmp_path):
 def test_documented_properties_and_faults_match_the_program(slotlab):
     page = (ROOT / "docs/reference/scenario-format.md").read_text(encoding="utf-8")
     listed = json.loads(slotlab.run("list", "--json").stdout)
-    tables = {"properties": ("property", "situation"), "faults": ("fault",)}
+    tables = {"properties": ("property", "reachability goal"), "faults": ("fault",)}
     for kind, heads in tables.items():
         documented = []
         for head in heads:

@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include <filesystem>
+#include <map>
 #include <set>
 #include <string>
 
@@ -13,6 +14,7 @@
 #include "models/scenario/load.h"
 #include "models/scenario/tree.h"
 #include "models/scenario/write.h"
+#include "sim/base/text.h"
 #include "sim/system/world.h"
 
 namespace slotlab::scenario {
@@ -105,6 +107,26 @@ TEST(Aliases, ResolveInGoals) {
   }
   EXPECT_TRUE(goal_holds_initially(load_text(kAliasesAsNames, "names"),
                                    "stop.owner(7) = nobody and stop.owner(7) != none"));
+}
+
+TEST(Aliases, ReferencePageMatchesTable) {
+  const std::map<AliasKind, std::string> headings = {{AliasKind::key, "## Keys"},
+                                                     {AliasKind::value, "## Values"},
+                                                     {AliasKind::property, "## Properties"},
+                                                     {AliasKind::rule, "## Version rules"},
+                                                     {AliasKind::goal, "## Goal keywords"}};
+  std::vector<std::vector<std::string_view>> expected, documented;
+  for (const Alias& alias : aliases()) {
+    expected.push_back({headings.at(alias.kind), alias.legacy, alias.canonical});
+  }
+  const std::string page = read_file(SLOTLAB_SOURCE_DIR "/docs/reference/aliases.md");
+  std::string_view heading;
+  for (const std::string_view line : split(page, '\n')) {
+    if (line.starts_with("## ")) heading = line;
+    const auto parts = split(line, '`');
+    if (line.starts_with("| `")) documented.push_back({heading, parts.at(1), parts.at(3)});
+  }
+  EXPECT_EQ(documented, expected);
 }
 
 }  // namespace

@@ -120,7 +120,7 @@ TEST(ScenarioSchema, MatchesLoader) {
   if (std::filesystem::exists(committed) && read_file(committed.string()) == generated) return;
   std::ofstream("scenario.schema.json") << generated;
   FAIL() << "the schema is out of date; copy " << std::filesystem::absolute("scenario.schema.json")
-         << " to docs/";
+         << " to docs/reference/";
 }
 
 }  // namespace

@@ -22,12 +22,12 @@ void WorkerPool::run(std::size_t count, const std::function<void(std::size_t)>& 
   }
   task_ = &task;
   count_ = count;
-  next_ = 0;
+  next_ = 1;
   failure_ = nullptr;
   busy_ = static_cast<std::uint32_t>(workers_.size());
   ++generation_;
   generation_.notify_all();
-  run_tasks();
+  run_tasks(0);
   for (std::uint32_t busy = busy_; busy != 0; busy = busy_) busy_.wait(busy);
   if (failure_) std::rethrow_exception(failure_);
 }
@@ -38,14 +38,14 @@ void WorkerPool::run_worker() {
     generation_.wait(seen);
     seen = generation_;
     if (stopping_) return;
-    run_tasks();
+    run_tasks(next_++);
     if (--busy_ == 0) busy_.notify_all();
   }
 }
 
-void WorkerPool::run_tasks() {
+void WorkerPool::run_tasks(std::size_t first) {
   try {
-    for (std::size_t i = next_++; i < count_; i = next_++) (*task_)(i);
+    for (std::size_t i = first; i < count_; i = next_++) (*task_)(i);
   } catch (...) {
     const std::lock_guard lock(failure_mutex_);
     if (!failure_) failure_ = std::current_exception();

@@ -1,6 +1,6 @@
 // A fixed-size thread pool for parallel loops. With one thread, tasks run in order on the calling
-// thread, without locking. Otherwise the assignment of tasks to threads is nondeterministic, and
-// tasks must not depend on it.
+// thread, without locking. Otherwise task 0 runs on the calling thread, and the assignment of the
+// other tasks to threads is nondeterministic.
 #pragma once
 
 #include <atomic>
@@ -30,7 +30,7 @@ class WorkerPool {
 
  private:
   void run_worker();
-  void run_tasks();
+  void run_tasks(std::size_t first);
 
   std::vector<std::thread> workers_;
   const std::function<void(std::size_t)>* task_ = nullptr;

@@ -86,6 +86,7 @@ TEST(Register, HandlesHundredsOfPendingOperations) {
     EXPECT_TRUE(reg.complete(reads[i], std::to_string(i)));
   }
   EXPECT_EQ(reg.possible_values().size(), 200u);
+  EXPECT_TRUE(reg.is_exact());
   EXPECT_TRUE(reg.complete(reg.begin(read()), "7"));
   EXPECT_FALSE(reg.complete(reg.begin(read()), "8"));
 }
@@ -99,6 +100,7 @@ TEST(Register, OverApproximatesBeyondMappingLimit) {
     pending.push_back(reg.begin(remove()));
   }
   for (const OpId id : pending) EXPECT_TRUE(reg.complete(id, "1"));
+  EXPECT_FALSE(reg.is_exact());
   EXPECT_EQ(reg.possible_values(), (std::set<RegisterValue>{std::nullopt, "v"}));
   EXPECT_FALSE(reg.complete(reg.begin(read()), "w"));
 }

@@ -184,6 +184,8 @@ TEST(Meet, MatchesServerErrorsPerVersion) {
   EXPECT_EQ(a.run_text("CLUSTER MEET 127.0.0.1 7001 x"), "ERR Invalid TCP bus port specified: x");
   EXPECT_EQ(a.run_text("CLUSTER MEET 127.0.0.x 7001"),
             "ERR Invalid node address specified: 127.0.0.x:7001");
+  EXPECT_EQ(a.run_text("CLUSTER MEET 127.0.0.1 9223372036854775807"),
+            "ERR Invalid node address specified: 127.0.0.1:9223372036854775807");
   EXPECT_EQ(a.run_text("CLUSTER MEET a:zz 7001"), "ERR Invalid node address specified: a:zz:7001");
   EXPECT_EQ(a.run_text("CLUSTER MEET 1.2.3 7001"),
             "ERR Invalid node address specified: 1.2.3:7001");

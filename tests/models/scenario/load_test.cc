@@ -185,7 +185,8 @@ TEST(ScenarioLoad, AcceptsEveryModelledCommand) {
   for (const node::CommandSpec& spec : node::command_specs()) {
     std::string command(spec.name);
     std::ranges::replace(command, '|', ' ');
-    if (spec.name == "cluster|setslot") command += " 7 STABLE";
+    // Slot 7 has no owner, so it must be quoted. YAML escapes a quote by doubling it.
+    if (spec.name == "cluster|setslot") command += " ''7'' STABLE";
     if (spec.name == "cluster") command += " NODES";
     const std::string text =
         kMinimal + "operator:\n  steps: [{step: 1, to: A, send: '" + command + "'}]\n";
@@ -233,6 +234,19 @@ expect: {slot-has-owner: holds}
   EXPECT_EQ(names("A"), "k1 k2 ");
   EXPECT_EQ(names("A1"), "k1 ");
   EXPECT_EQ(names("B"), "k3 ");
+}
+
+TEST(SlotCheck, IgnoresTheCaseOfCommands) {
+  const auto load_steps = [](const std::string& first_command) {
+    return load_text(
+        "title: t\ncluster: {A: {slots: [7]}}\noperator: {steps: [{step: 1, to: A, send: " +
+            first_command +
+            "}, {step: 2, to: A, send: cluster setslot 8 stable}]}\n"
+            "check: {always: [one-owner]}\nexpect: {one-owner: holds}\n",
+        "test");
+  };
+  EXPECT_THROW(load_steps("ping"), InputError);
+  EXPECT_NO_THROW(load_steps("cluster addslots 8"));
 }
 
 }  // namespace

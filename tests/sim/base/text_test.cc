@@ -80,5 +80,9 @@ TEST(Errors, SanitizesAndTruncatesQuotedInput) {
   EXPECT_EQ(format_alternatives({"a", "b", "c"}), "'a', 'b' or 'c'");
 }
 
+TEST(Text, QuotesLongRunOfContinuationBytes) {
+  EXPECT_EQ(quote_input(std::string(41, '\x80')), "'...'");
+}
+
 }  // namespace
 }  // namespace slotlab

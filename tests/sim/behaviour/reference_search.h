@@ -23,12 +23,14 @@ struct ReachableSet {
   bool too_large = false;
 };
 
-// Explores `space`. Stops and sets `too_large` after more than `max_states` states.
-inline ReachableSet explore_all(Space& space, std::size_t max_states = SIZE_MAX) {
+// Explores `system`. Stops and sets `too_large` if a round exceeds `max_states` states.
+inline ReachableSet explore_all(const std::shared_ptr<const System>& system,
+                                SystemSpaceOptions options, std::size_t max_states = SIZE_MAX) {
+  SystemSpace space(system, {}, options);
   ReachableSet reached;
   for (;; ++reached.rounds) {
     reached.combinations.clear();
-    std::set<State> seen;
+    std::set<State> seen, seen_without_links;
     std::deque<State> frontier;
     for (State& state : space.initial()) {
       if (seen.insert(state).second) frontier.push_back(state);
@@ -40,7 +42,11 @@ inline ReachableSet explore_all(Space& space, std::size_t max_states = SIZE_MAX)
       }
       const State state = frontier.front();
       frontier.pop_front();
-      reached.combinations.insert(format_fact(space.local_view(state)));
+      // Formatting is slow, and local views do not depend on the links.
+      const State without_links(state.data(), state.data() + 1 + system->actor_count());
+      if (seen_without_links.insert(without_links).second) {
+        reached.combinations.insert(format_fact(space.local_view(state)));
+      }
       Successors out;
       space.expand(state, space.fingerprint(state), out);
       for (const Successors::Entry& entry : out.entries) {
@@ -60,12 +66,6 @@ inline ReachableSet explore_all(Space& space, std::size_t max_states = SIZE_MAX)
   const std::vector<Bound> bounds = space.bounds();
   reached.capacity_hit = !bounds.empty() && bounds.back().hit;
   return reached;
-}
-
-inline ReachableSet explore_all(const std::shared_ptr<const System>& system,
-                                SystemSpaceOptions options, std::size_t max_states = SIZE_MAX) {
-  SystemSpace space(system, {}, options);
-  return explore_all(space, max_states);
 }
 
 }  // namespace slotlab::sim::testing

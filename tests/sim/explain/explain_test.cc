@@ -14,6 +14,7 @@
 #include "models/textbook/textbook.h"
 #include "sim/explain/reasons.h"
 #include "sim/explorer.h"
+#include "sim/export/view_graph.h"
 #include "tests/sim/search/graph_space.h"
 
 namespace slotlab::sim {
@@ -322,6 +323,21 @@ TEST_P(OnTextbook, MatchesBruteForce) {
 
 INSTANTIATE_TEST_SUITE_P(MigrateCore, OnTextbook,
                          testing::Values("migrate-core/3-wrong-0-1", "migrate-core/3-wrong-1-1"));
+
+TEST(ViewGraph, MergedNodeListsViolationsOfAllItsStates) {
+  struct SingleViewSpace : GraphSpace {
+    std::vector<Fact> local_view(std::span<const std::uint32_t>) const override {
+      return {make_flag_fact("same")};
+    }
+  } space;
+  space.edges = {{0, 1}, {1, 2}};
+  space.properties = {{"initial", Modality::always, {0}, {}}};
+  EventGraph graph;
+  ASSERT_EQ(build_event_graph(space, {.has_faults = false}, graph), "");
+  const ViewGraph views = build_view_graph(space, graph, {});
+  ASSERT_EQ(views.nodes.size(), 1u);
+  EXPECT_EQ(views.nodes[0].violated, std::vector<std::string>{"initial"});
+}
 
 }  // namespace
 }  // namespace slotlab::sim

@@ -11,6 +11,7 @@
 #include "sim/drive/random_search.h"
 #include "sim/search/run_path.h"
 #include "tests/fuzz/random_scenarios.h"
+#include "tests/sim/search/graph_space.h"
 
 namespace slotlab::sim {
 namespace {
@@ -66,6 +67,16 @@ TEST(Shrink, PreservesLasso) {
     EXPECT_EQ(extract_counterexample(space, smaller, kViewsAgree), smaller);
   }
   EXPECT_GT(lassos, 0u);
+}
+
+TEST(Shrink, RejectsLassoThatReachesTheGoalOnItsCycle) {
+  GraphSpace space;
+  space.edges = {{0, 1}, {1, 2}, {2, 0}};
+  space.properties = {{"reached", Modality::leads_to, {2}, {1}},
+                      {"missed", Modality::leads_to, {2}, {}}};
+  const sim::Run lasso{.actions = {Action{0}, Action{1}, Action{2}}, .cycle_start = 0};
+  EXPECT_FALSE(extract_counterexample(space, lasso, 0));
+  EXPECT_TRUE(extract_counterexample(space, lasso, 1));
 }
 
 }  // namespace

@@ -3,10 +3,13 @@
 #include <gtest/gtest.h>
 
 #include <atomic>
+#include <filesystem>
 #include <stdexcept>
+#include <thread>
 
 #include "sim/behaviour/system_space.h"
 #include "sim/explorer.h"
+#include "sim/search/checkpoint_file.h"
 #include "tests/sim/search/same_result.h"
 #include "tests/sim/toy_actors.h"
 
@@ -138,6 +141,30 @@ TEST(Checkpoint, WriteFailureWarnsWithoutStoppingSearch) {
   expect_same_result(explore(space, options), explore(uninterrupted, {}));
   ASSERT_EQ(warnings.size(), 1u);
   EXPECT_NE(warnings[0].find("cannot write the checkpoint"), std::string::npos);
+}
+
+TEST(SearchProgress, IsReportedFromTheCallingThreadOnly) {
+  std::atomic<int> expansions = 0, reports = 0;
+  InterruptibleSpace space([&] {
+    if (++expansions != 100) return;
+    for (const os::Stopwatch delay; delay.seconds() < 0.6;) std::this_thread::yield();
+  });
+  ExploreOptions options{.threads = 3, .parallel_threshold = 1, .skip_liveness = true};
+  options.progress = [&, caller = std::this_thread::get_id()](const Progress& progress) {
+    EXPECT_EQ(std::this_thread::get_id(), caller);
+    EXPECT_GT(progress.states, 0u);
+    ++reports;
+  };
+  EXPECT_TRUE(explore(space, options).complete);
+  EXPECT_GT(reports, 0);
+}
+
+TEST(CheckpointWriter, RemovesTemporaryFileIfRenameFails) {
+  const std::string path = testing::TempDir() + "slotlab-checkpoint-is-a-directory";
+  std::filesystem::create_directory(path);
+  EXPECT_THROW(CheckpointWriter(path).commit(), InputError);
+  EXPECT_FALSE(std::filesystem::exists(path + ".part"));
+  std::filesystem::remove(path);
 }
 
 }  // namespace

@@ -66,17 +66,6 @@ TEST(TwoPhaseCommitSearch, IncrementalFingerprintsMatchFullFingerprints) {
   }
 }
 
-TEST(TwoPhaseCommitSearch, ReportsProgressFromTheCallingThreadOnly) {
-  const auto space = textbook::make_two_phase_commit_space(6);
-  std::uint64_t last = 0;
-  ExploreOptions options;
-  options.progress = [&](const Progress& progress) {
-    EXPECT_GE(progress.states, last);
-    last = progress.states;
-  };
-  EXPECT_TRUE(explore(*space, options).complete);
-}
-
 TEST(TwoPhaseCommitSpace, RejectsOutOfRangeManagerCount) {
   EXPECT_THROW(textbook::make_two_phase_commit_space(0), InputError);
   EXPECT_THROW(textbook::make_two_phase_commit_space(13), InputError);

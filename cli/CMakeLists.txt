@@ -71,6 +71,7 @@ slotlab_library(slotlab_cli COLD
     report/fuzz_report.cc
     report/order_report.cc
     report/tool_test_report.cc
+    report/conformance_report.cc
     commands/conform.cc
     commands/diagnose.cc
     commands/fuzz.cc

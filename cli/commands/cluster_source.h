@@ -17,7 +17,7 @@ struct ClusterSource {
   std::optional<std::string> from, dialect, user;
   bool prompt_password = false;
   bool tls = false;
-  live::TlsFiles tls_files = {};
+  backend::TlsFiles tls_files = {};
 };
 
 // Declares the input options. `files_option` and `help` are the name and the description of the

@@ -8,6 +8,7 @@
 #include "cli/commands/command.h"
 #include "cli/commands/options.h"
 #include "cli/interrupt.h"
+#include "cli/report/conformance_report.h"
 #include "cli/report/json_report.h"
 #include "cli/report/output.h"
 #include "cli/report/progress.h"
@@ -30,18 +31,18 @@ struct ConformOptions {
   bool json = false;
 };
 
-conform::ConformOptions make_conform_options(const ConformOptions& args,
-                                             const Interrupt& interrupt) {
-  conform::ConformOptions options{.paths = args.paths,
-                                  .random = {},
-                                  .dialect = args.dialect,
-                                  .live = args.live,
-                                  .seed = args.seed,
-                                  .jobs = args.jobs.value_or(args.live ? 4 : 1),
-                                  .interrupt = &interrupt.flag()};
+conformance::ConformOptions make_conform_options(const ConformOptions& args,
+                                                 const Interrupt& interrupt) {
+  conformance::ConformOptions options{.paths = args.paths,
+                                      .random = {},
+                                      .dialect = args.dialect,
+                                      .live = args.live,
+                                      .seed = args.seed,
+                                      .jobs = args.jobs.value_or(args.live ? 4 : 1),
+                                      .interrupt = &interrupt.flag()};
   if (args.random > 0) {
-    options.random =
-        conform::RandomScripts{.first_seed = args.seed, .count = args.random, .steps = args.steps};
+    options.random = conformance::RandomScripts{
+        .first_seed = args.seed, .count = args.random, .steps = args.steps};
     options.seed = 1;
   }
   return options;
@@ -49,9 +50,9 @@ conform::ConformOptions make_conform_options(const ConformOptions& args,
 
 // Saves a random transcript with the live servers' replies if the model disagrees with them. The
 // file reproduces the difference and serves as a regression test after the fix.
-void save_differing_transcript(const ConformOptions& options, const conform::Outcome& outcome) {
-  if (!options.save_directory || outcome.verdict != conform::Verdict::differs) return;
-  if (outcome.live_transcript.empty() || !outcome.name.starts_with("random-")) return;
+void save_differing_transcript(const ConformOptions& options, const conformance::Outcome& outcome) {
+  if (!options.save_directory || outcome.verdict != conformance::Verdict::differs) return;
+  if (outcome.live_transcript.empty() || !outcome.is_random) return;
   const std::filesystem::path path =
       std::filesystem::path(*options.save_directory) / (outcome.name + ".json");
   write_file("--save", path.string(), outcome.live_transcript);
@@ -73,22 +74,21 @@ ExitStatus conform(const ConformOptions& args) {
   const Interrupt interrupt;
   std::optional<ProgressLine> progress(!args.json);
   std::size_t completed = 0;
-  const conform::ConformReport report =
-      conform::conform(make_conform_options(args, interrupt), [&](const conform::Outcome& outcome) {
+  const conformance::ConformReport report = conformance::conform(
+      make_conform_options(args, interrupt), [&](const conformance::Outcome& outcome) {
         ++completed;
         save_differing_transcript(args, outcome);
         if (args.json) return;
         progress->show_text(
             fmt::format("{}: {}", format_count(completed, "transcript"), outcome.file));
-        if (outcome.verdict != conform::Verdict::passed || outcome.attempts > 1) {
-          write_out(conform::format_outcome(outcome));
+        if (outcome.verdict != conformance::Verdict::passed || outcome.attempts > 1) {
+          write_out(format_transcript_outcome(outcome));
         }
       });
   progress.reset();
-  write_out(args.json ? format_json(conform::report_json(report)) : conform::format_totals(report));
-  if (report.count(conform::Verdict::differs) > 0) return ExitStatus::failure;
-  const bool is_complete = !report.interrupted && report.count(conform::Verdict::not_run) == 0;
-  return is_complete ? ExitStatus::success : ExitStatus::inconclusive;
+  write_out(args.json ? format_json(conformance_to_json(report))
+                      : format_conformance_totals(report));
+  return to_exit_status(report.status());
 }
 
 void declare(CLI::App& command, ConformOptions& options) {

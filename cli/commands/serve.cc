@@ -2,16 +2,17 @@
 // file starts the server (models/backend/serve/) and prints its addresses.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <unistd.h>
 
 #include "cli/commands/command.h"
 #include "cli/commands/options.h"
 #include "cli/report/output.h"
-#include "models/analysis/check/make_trace.h"
 #include "models/backend/serve/session.h"
 #include "models/backend/serve/socket_frontend.h"
 #include "models/scenario/load.h"
 #include "models/scenario/tree.h"
 #include "sim/base/input_error.h"
+#include "sim/os/descriptors.h"
 
 namespace slotlab::cli {
 namespace {
@@ -39,13 +40,11 @@ std::string format_startup_info(const serve::SocketFrontend& frontend,
   serve::Json nodes = serve::Json::object();
   const auto& specs = options.scenario.nodes;
   for (std::size_t i = 0; i < specs.size(); ++i) {
-    const node::Node& node = frontend.server().node(i);
-    const std::string node_address =
-        format_loopback_address(node.settings().directory[node.me()].port);
+    const std::string node_address = frontend.server().cluster().endpoints()[i].address();
     nodes[specs[i].name.value] = node_address;
     if (!specs[i].replica_of) seeds.push_back(node_address);
   }
-  const serve::Json info = {{"format", "slotlab-serve/1"},
+  const serve::Json info = {{"format", "slotlab-serve/2"},
                             {"seeds", seeds},
                             {"nodes", std::move(nodes)},
                             {"control", format_loopback_address(frontend.control_port())},
@@ -67,13 +66,16 @@ ExitStatus serve(const ServeOptions& args) {
       .scenario = {},
       .dialect = args.dialect.value_or(scenario.dialects.front().value),
       .seed = args.seed,
-      .record = args.trace.has_value()};
+      .record = args.trace.has_value(),
+      .manual_clock = args.manual_clock};
   options.scenario = serve::prepare_for_serving(std::move(scenario));
-  serve::SocketFrontend frontend(options,
-                                 {.first_port = args.port,
-                                  .control_port = args.control,
-                                  .manual_clock = args.manual_clock,
-                                  .print = [](const std::string& line) { write_out(line); }});
+  const bool is_stream = os::is_pipe_or_socket(STDIN_FILENO) || isatty(STDIN_FILENO) != 0;
+  serve::SocketFrontend frontend(
+      options, {.first_port = args.port,
+                .control_port = args.control,
+                .input = STDIN_FILENO,
+                .input_is_stream = is_stream,
+                .on_input_reply = [](const std::string& line) { write_out(line); }});
   write_out(format_startup_info(frontend, options));
   frontend.run();
   if (args.trace) sim::write_trace(serve::make_session_trace(frontend.server(), text), *args.trace);
@@ -95,13 +97,13 @@ void declare(CLI::App& command, ServeOptions& options) {
                   "First of the nodes' consecutive ports (default: any free ports)")
       ->type_name("N")
       ->transform(count_validator(1024, 55000));
-  command.add_option("--control", options.control, "Control port (default: any free port)")
+  command.add_option("--control-port", options.control, "Control port (default: any free port)")
       ->type_name("N")
       ->transform(count_validator(1024, 65535));
   command.add_option("--bind", options.bind, "Listen address; must be 127.0.0.1")
       ->type_name("ADDRESS");
-  command.add_flag("--hold", options.manual_clock,
-                   "Suspend heartbeats and timers until the 'release' control command");
+  command.add_flag("--manual-clock", options.manual_clock,
+                   "Start with the virtual clock stopped; control commands advance it");
   command.add_option("--seed", options.seed, "Seed for latencies and timers (default: 1)")
       ->type_name("N")
       ->transform(count_validator(0));
@@ -112,12 +114,13 @@ void declare(CLI::App& command, ServeOptions& options) {
 }  // namespace
 
 void add_serve(Program& program) {
-  program.add({.name = "serve",
-               .group = kInspectionGroup,
-               .description = "Serve a simulated cluster to real clients and tools",
-               .examples = "  slotlab serve scenarios/serve/six-nodes.yaml\n"
-                           "  slotlab serve scenarios/serve/three-nodes.yaml --hold --port 7000"},
-              declare, serve);
+  program.add(
+      {.name = "serve",
+       .group = kInspectionGroup,
+       .description = "Serve a simulated cluster to real clients and tools",
+       .examples = "  slotlab serve scenarios/serve/six-nodes.yaml\n"
+                   "  slotlab serve scenarios/serve/three-nodes.yaml --manual-clock --port 7000"},
+      declare, serve);
 }
 
 }  // namespace slotlab::cli

@@ -12,11 +12,14 @@
 #include "cli/report/assumptions.h"
 #include "cli/report/colour.h"
 #include "cli/report/wrap.h"
+#include "models/backend/serve/control_syntax.h"
 #include "sim/base/quantities.h"
 #include "sim/base/text.h"
 
 namespace slotlab::cli {
 namespace {
+
+using tool_test::TestRun;
 
 // The key by which runs are grouped. Sorts the most severe outcome first.
 struct OutcomeKey {
@@ -31,22 +34,22 @@ struct OutcomeKey {
   }
 };
 
-std::vector<std::string> collect_descriptions(const std::vector<Violation>& violations) {
+std::vector<std::string> collect_descriptions(const std::vector<tool_test::Violation>& violations) {
   std::vector<std::string> out;
-  for (const Violation& each : violations) out.push_back(each.text);
+  for (const tool_test::Violation& each : violations) out.push_back(each.text);
   return out;
 }
 
 // Returns the names of the violated properties.
-std::set<std::string> list_violated_properties(const TestOutcome& outcome) {
+std::set<std::string> list_violated_properties(const tool_test::TestOutcome& outcome) {
   std::set<std::string> out;
   for (const auto* violations : {&outcome.lost, &outcome.open}) {
-    for (const Violation& each : *violations) out.insert(each.property);
+    for (const tool_test::Violation& each : *violations) out.insert(each.property);
   }
   return out;
 }
 
-OutcomeKey make_outcome_key(const TestOutcome& outcome) {
+OutcomeKey make_outcome_key(const tool_test::TestOutcome& outcome) {
   return {outcome.failed, collect_descriptions(outcome.lost), collect_descriptions(outcome.open),
           outcome.inconclusive, outcome.exited};
 }
@@ -75,16 +78,20 @@ std::string format_outcome(const OutcomeKey& key) {
 }
 
 // Returns the command line that reproduces this run.
-std::string format_replay_command(const ToolTestOptions& options, const TestRun& run) {
-  std::string text = "slotlab test " + shell_quote(options.file);
+std::string format_replay_command(const tool_test::ToolTestOptions& options, const TestRun& run) {
+  std::string text = "slotlab test " + shell_quote(options.scenario.file);
   if (options.dialect) text += " --dialect " + shell_quote(*options.dialect);
+  if (run.faults.empty()) text += " --faults 0";
+  if (options.timeout_seconds != tool_test::ToolTestOptions().timeout_seconds) {
+    text += fmt::format(" --timeout {}s", options.timeout_seconds);
+  }
   if (options.rerun) text += " --rerun";
   if (options.goal) text += " --goal " + shell_quote(*options.goal);
-  if (options.max_states != ToolTestOptions().max_states)
+  if (options.max_states != tool_test::ToolTestOptions().max_states)
     text += fmt::format(" --max-states {}", options.max_states);
-  for (const TestFault& fault : run.faults) {
-    for (const std::string& line : fault.control_commands)
-      text += " --inject " + shell_quote(line.substr(3));
+  for (const tool_test::TestFault& fault : run.faults) {
+    for (const serve::FaultTrigger& trigger : fault.triggers)
+      text += " --inject " + shell_quote(serve::format_trigger(trigger));
   }
   text += " --";
   for (const std::string& arg : options.program) text += " " + shell_quote(arg);
@@ -95,7 +102,7 @@ std::string format_replay_command(const ToolTestOptions& options, const TestRun&
 std::string format_earlier_faults(const TestRun& run) {
   std::string text;
   for (std::size_t i = 0; i + 1 < run.faults.size(); ++i) {
-    text += fmt::format("{} (command {}), then ", run.faults[i].text, run.faults[i].command);
+    text += fmt::format("{} (command {}), then ", run.faults[i].text, run.faults[i].command());
   }
   return text;
 }
@@ -120,17 +127,17 @@ std::string format_causes(const std::vector<const TestRun*>& group) {
 
 std::string format_logged_command(const TestRun& run, std::uint64_t number) {
   if (number > run.commands.size()) return fmt::format("{:>4}  (not logged)", number);
-  const ToolCommand& command = run.commands[number - 1];
-  return fmt::format("{:>4}  {}: {}", number, command.node, command.text);
+  const tool_test::ToolCommand& command = run.commands[number - 1];
+  return fmt::format("{:>4}  {}: {}", number, command.node, command.text());
 }
 
-std::string format_run_group(const ToolTestOptions& options,
+std::string format_run_group(const tool_test::ToolTestOptions& options,
                              const std::vector<const TestRun*>& group) {
   std::string text;
   // One row per command, with the faults injected at it.
   std::vector<std::pair<std::string, std::vector<std::string>>> rows;
   for (const TestRun* run : group) {
-    const std::uint64_t number = run->faults.back().command;
+    const std::uint64_t number = run->faults.back().command();
     const std::string row = format_logged_command(*run, number);
     const auto it = std::ranges::find(rows, row, [](const auto& each) { return each.first; });
     auto& faults = it == rows.end() ? rows.emplace_back(row, std::vector<std::string>{}) : *it;
@@ -148,18 +155,9 @@ std::string format_command_log(const TestRun& run) {
   return text;
 }
 
-// With `rerun`, a slot that is left open is a violation.
-ExitStatus compute_run_status(const TestOutcome& outcome, bool rerun) {
-  if (!outcome.failed.empty() || !outcome.lost.empty() || (rerun && !outcome.open.empty())) {
-    return ExitStatus::failure;
-  }
-  return outcome.exited && outcome.inconclusive.empty() ? ExitStatus::success
-                                                        : ExitStatus::inconclusive;
-}
-
-const char* status_name(ExitStatus status) {
-  if (status == ExitStatus::success) return "passed";
-  return status == ExitStatus::failure ? "failed" : "inconclusive";
+const char* format_test_status(Status status) {
+  if (status == Status::passed) return "passed";
+  return status == Status::failed ? "failed" : "inconclusive";
 }
 
 std::string format_program_output(const TestRun& run) {
@@ -180,25 +178,13 @@ std::string format_test_run(const TestRun& run) {
                      format_program_output(run));
 }
 
-std::string format_interrupt(const CampaignResult& result) {
+std::string format_interrupt(const tool_test::CampaignResult& result) {
   return fmt::format("interrupted after {} of {}", format_number(result.runs.size()),
                      format_count(result.runs.size() + result.missing, "run"));
 }
 
 std::string format_run_totals(std::span<const TestRun> runs) {
-  std::size_t lost = 0, inconclusive = 0, open = 0, inapplicable = 0, clean = 0;
-  for (const TestRun& run : runs) {
-    const TestOutcome& outcome = run.outcome;
-    if (!outcome.lost.empty()) {
-      ++lost;
-    } else if (compute_run_status(outcome, false) == ExitStatus::inconclusive) {
-      ++inconclusive;
-    } else if (!outcome.open.empty()) {
-      ++open;
-    } else {
-      ++(outcome.inapplicable.empty() ? clean : inapplicable);
-    }
-  }
+  const auto [lost, inconclusive, open, inapplicable, clean] = tool_test::count_outcomes(runs);
   std::string text =
       fmt::format("\n{} with faults: {} with slot or key loss, {} left open, {} clean",
                   format_count(runs.size(), "run"), lost, open, clean);
@@ -207,14 +193,10 @@ std::string format_run_totals(std::span<const TestRun> runs) {
   return text + "\n";
 }
 
-std::vector<std::string> list_unchecked(const ToolTestOptions& options,
-                                        const CampaignResult& result) {
+std::vector<std::string> list_unchecked(const tool_test::ToolTestOptions& options,
+                                        const tool_test::CampaignResult& result) {
   std::vector<std::string> out = {"values of keys", "concurrent client writes"};
-  const auto migrates = [](const ToolCommand& command) {
-    return to_upper(command.text).starts_with("MIGRATE ");
-  };
-  if (std::ranges::none_of((result.baseline ? *result.baseline : result.runs.front()).commands,
-                           migrates)) {
+  if (!result.has_key_transfer()) {
     out.emplace_back("key transfer by MIGRATE (none was sent)");
   }
   if (!options.goal) out.emplace_back("the intended result (--goal)");
@@ -223,24 +205,23 @@ std::vector<std::string> list_unchecked(const ToolTestOptions& options,
   } else if (!options.rerun) {
     out.emplace_back("recovery of open slots and crashed nodes (--rerun)");
   }
-  std::size_t skipped = 0;
-  for (const TestRun& run : result.runs) skipped += run.outcome.search_skipped ? 1 : 0;
+  const std::size_t skipped = result.count_skipped_searches();
   if (skipped > 0)
     out.push_back(fmt::format("other gossip interleavings in {} with a node down",
                               format_count(skipped, "run")));
   return out;
 }
 
-Json test_run_to_json(const ToolTestOptions& options, const TestRun& run) {
-  const TestOutcome& outcome = run.outcome;
+Json test_run_to_json(const tool_test::ToolTestOptions& options, const TestRun& run) {
+  const tool_test::TestOutcome& outcome = run.outcome;
   Json faults = Json::array();
-  for (const TestFault& fault : run.faults) {
-    faults.push_back({{"command", fault.command}, {"fault", fault.text}});
+  for (const tool_test::TestFault& fault : run.faults) {
+    faults.push_back({{"command", fault.command()}, {"fault", fault.text}});
   }
   return {{"faults", std::move(faults)},
-          {"verdict", status_name(compute_run_status(outcome, options.rerun))},
+          {"verdict", format_test_status(outcome.compute_status(options.rerun))},
           {"commands", run.first_command_count},
-          {"end", outcome.termination},
+          {"termination", outcome.termination},
           {"failed", outcome.failed},
           {"lost", collect_descriptions(outcome.lost)},
           {"open", collect_descriptions(outcome.open)},
@@ -254,20 +235,11 @@ Json test_run_to_json(const ToolTestOptions& options, const TestRun& run) {
 
 }  // namespace
 
-ExitStatus compute_exit_status(const ToolTestOptions& options, const CampaignResult& result) {
-  ExitStatus worst = ExitStatus::success;
-  for (const TestReportCase& each : make_test_cases(options, result)) {
-    if (each.status == ExitStatus::failure) return each.status;
-    if (each.status != ExitStatus::success) worst = each.status;
-  }
-  return worst;
-}
-
-std::string format_campaign(const ToolTestOptions& options, const CampaignResult& result) {
+std::string format_campaign(const tool_test::ToolTestOptions& options,
+                            const tool_test::CampaignResult& result) {
   const std::vector<TestRun>& runs = result.runs;
-  std::string text =
-      fmt::format("{}: {}\n", to_upper(status_name(compute_exit_status(options, result))),
-                  fmt::join(options.program, " "));
+  std::string text = fmt::format("{}: {}\n", to_upper(format_test_status(result.status)),
+                                 fmt::join(options.program, " "));
   if (result.missing > 0) text += format_interrupt(result) + "\n";
   if (!result.unexpanded.empty()) {
     text += wrap_list("Not placeholders, passed unchanged: ",
@@ -291,17 +263,18 @@ std::string format_campaign(const ToolTestOptions& options, const CampaignResult
          format_assumptions(result.assumptions);
 }
 
-Json campaign_to_json(const ToolTestOptions& options, const CampaignResult& result) {
+Json campaign_to_json(const tool_test::ToolTestOptions& options,
+                      const tool_test::CampaignResult& result) {
   Json runs = Json::array();
   for (const TestRun& run : result.runs) runs.push_back(test_run_to_json(options, run));
   Json commands = Json::array();
-  for (const ToolCommand& command : result.runs.front().first_commands()) {
-    commands.push_back({{"node", command.node}, {"command", command.text}});
+  for (const tool_test::ToolCommand& command : result.runs.front().first_commands()) {
+    commands.push_back({{"node", command.node}, {"command", command.text()}});
   }
   return {{"format", "slotlab-test/2"},
-          {"subject", options.file},
+          {"target", options.scenario.file},
           {"program", options.program},
-          {"verdict", status_name(compute_exit_status(options, result))},
+          {"verdict", format_test_status(result.status)},
           {"interrupted", result.missing > 0},
           {"runs_planned", result.runs.size() + result.missing},
           {"not_checked", list_unchecked(options, result)},
@@ -312,8 +285,8 @@ Json campaign_to_json(const ToolTestOptions& options, const CampaignResult& resu
           {"runs", std::move(runs)}};
 }
 
-std::vector<TestReportCase> make_test_cases(const ToolTestOptions& options,
-                                            const CampaignResult& result) {
+std::vector<TestReportCase> make_test_cases(const tool_test::ToolTestOptions& options,
+                                            const tool_test::CampaignResult& result) {
   std::vector<TestReportCase> cases;
   const auto add = [&](std::string name, ExitStatus status, const std::string& text) {
     cases.push_back({.file = std::move(name),
@@ -323,11 +296,11 @@ std::vector<TestReportCase> make_test_cases(const ToolTestOptions& options,
                      .text = text});
   };
   const auto add_run = [&](const TestRun& run) {
-    const ExitStatus status = compute_run_status(run.outcome, options.rerun);
+    const ExitStatus status = to_exit_status(run.outcome.compute_status(options.rerun));
     if (status == ExitStatus::success && !run.outcome.inapplicable.empty()) return;
-    std::string name = options.file;
-    for (const TestFault& fault : run.faults) {
-      name += fmt::format(", command {}: {}", fault.command, fault.text);
+    std::string name = options.scenario.file;
+    for (const tool_test::TestFault& fault : run.faults) {
+      name += fmt::format(", command {}: {}", fault.command(), fault.text);
     }
     add(name, status,
         strip_colours(format_outcome(make_outcome_key(run.outcome))) + format_program_output(run) +
@@ -336,7 +309,8 @@ std::vector<TestReportCase> make_test_cases(const ToolTestOptions& options,
   if (result.baseline) add_run(*result.baseline);
   std::ranges::for_each(result.runs, add_run);
   if (result.missing > 0)
-    add(options.file + ", remaining runs", ExitStatus::inconclusive, format_interrupt(result));
+    add(options.scenario.file + ", remaining runs", ExitStatus::inconclusive,
+        format_interrupt(result));
   return cases;
 }
 

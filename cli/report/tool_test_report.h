@@ -12,14 +12,13 @@
 
 namespace slotlab::cli {
 
-// The verdict that all report formats share. A violation takes precedence over inconclusive.
-ExitStatus compute_exit_status(const ToolTestOptions& options, const CampaignResult& result);
-
-std::string format_campaign(const ToolTestOptions& options, const CampaignResult& result);
-Json campaign_to_json(const ToolTestOptions& options, const CampaignResult& result);
+std::string format_campaign(const tool_test::ToolTestOptions& options,
+                            const tool_test::CampaignResult& result);
+Json campaign_to_json(const tool_test::ToolTestOptions& options,
+                      const tool_test::CampaignResult& result);
 // Returns one case per run, except passing runs with an inapplicable fault, and one for an
 // interrupt.
-std::vector<TestReportCase> make_test_cases(const ToolTestOptions& options,
-                                            const CampaignResult& result);
+std::vector<TestReportCase> make_test_cases(const tool_test::ToolTestOptions& options,
+                                            const tool_test::CampaignResult& result);
 
 }  // namespace slotlab::cli

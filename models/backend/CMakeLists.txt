@@ -1,13 +1,19 @@
 slotlab_library(slotlab_backend COLD
   SOURCES
+    cluster.cc
     live/connection.cc
     live/server_process.cc
     live/tls.cc
+    live/live_cluster.cc
+    serve/actions.cc
     serve/cluster_server.cc
     serve/control.cc
+    serve/control_syntax.cc
+    serve/fault_injection.cc
     serve/node_json.cc
     serve/session.cc
     serve/socket_frontend.cc
+    simulated/node_snapshot.cc
     simulated/simulated_cluster.cc
     simulated/stability.cc
   LINKS slotlab_os slotlab_scenario nlohmann_json::nlohmann_json)

@@ -9,4 +9,5 @@ slotlab_library(slotlab_properties
     registry.cc
     reachability.cc
     failover.cc
+    snapshot.cc
   LINKS slotlab_node slotlab_operator slotlab_client slotlab_protocol slotlab_sim fmt::fmt)

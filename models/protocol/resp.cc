@@ -8,10 +8,8 @@
 
 #include "sim/base/text.h"
 
-namespace slotlab::live {
+namespace slotlab::protocol {
 namespace {
-
-using protocol::Reply;
 
 constexpr std::size_t kMaxInlineBytes = std::size_t{64} << 10;
 constexpr std::size_t kMaxRetainedBytes = std::size_t{64} << 10;  // capacity of an empty buffer
@@ -262,4 +260,4 @@ void append_reply(std::string& out, const Reply& reply, int version) {
                                                           : "$-1\r\n";
 }
 
-}  // namespace slotlab::live
+}  // namespace slotlab::protocol

@@ -13,7 +13,7 @@
 
 #include "models/protocol/command.h"
 
-namespace slotlab::live {
+namespace slotlab::protocol {
 
 using Args = std::vector<std::string>;  // a command name followed by its arguments
 
@@ -58,6 +58,6 @@ std::string format_quoted(const Args& args);
 
 void append_request(std::string& out, const Args& args);
 // `version` is the RESP version, 2 or 3.
-void append_reply(std::string& out, const protocol::Reply& reply, int version);
+void append_reply(std::string& out, const Reply& reply, int version);
 
-}  // namespace slotlab::live
+}  // namespace slotlab::protocol

@@ -16,8 +16,8 @@
 namespace slotlab::repair {
 namespace {
 
-using live::Connection;
-using live::ConnectionError;
+using backend::Connection;
+using backend::ConnectionError;
 using protocol::Reply;
 using protocol::Slot;
 using Args = std::vector<std::string>;

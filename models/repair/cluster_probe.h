@@ -13,7 +13,7 @@ namespace slotlab::repair {
 struct Credentials {
   std::string user;      // empty: the default user
   std::string password;  // empty: none
-  std::optional<live::TlsFiles> tls = {};
+  std::optional<backend::TlsFiles> tls = {};
 };
 
 // Topology is CLUSTER NODES, CLUSTER INFO and INFO. Data is key counts and atomic slot migrations.

@@ -1,6 +1,8 @@
 slotlab_library(slotlab_os COLD
   SOURCES
+    child_process.cc
     clock.cc
+    descriptors.cc
     sleep_interceptor.cc
     temporary_directory.cc
-  LINKS fmt::fmt Threads::Threads)
+  LINKS slotlab_sim fmt::fmt Threads::Threads)

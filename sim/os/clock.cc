@@ -3,7 +3,7 @@
 #include <chrono>
 #include <thread>
 
-namespace slotlab::live {
+namespace slotlab::os {
 
 std::uint64_t monotonic_us() {
   const auto elapsed = std::chrono::steady_clock::now().time_since_epoch();
@@ -21,4 +21,4 @@ void sleep_interruptibly(const std::atomic<bool>* interrupt, Milliseconds time) 
   if (interrupt != nullptr && *interrupt) throw Interrupted{};
 }
 
-}  // namespace slotlab::live
+}  // namespace slotlab::os

@@ -5,7 +5,7 @@
 #include <atomic>
 #include <cstdint>
 
-namespace slotlab::live {
+namespace slotlab::os {
 
 using Milliseconds = std::int64_t;
 
@@ -19,4 +19,4 @@ struct Interrupted {};
 // null.
 void sleep_interruptibly(const std::atomic<bool>* interrupt, Milliseconds time);
 
-}  // namespace slotlab::live
+}  // namespace slotlab::os

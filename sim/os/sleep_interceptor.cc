@@ -17,7 +17,7 @@
 
 #include "sim/os/clock.h"
 
-namespace slotlab::live {
+namespace slotlab::os {
 namespace {
 
 constexpr sim::Duration kMaxSleep = sim::seconds(3600);  // longer sleeps take real time
@@ -170,4 +170,4 @@ void SleepInterceptor::respond(std::uint64_t id, std::uint32_t flags) const {
   ioctl(listener_, SECCOMP_IOCTL_NOTIF_SEND, &response);  // may fail if the child has exited
 }
 
-}  // namespace slotlab::live
+}  // namespace slotlab::os

@@ -8,7 +8,7 @@
 
 #include "sim/time/instant.h"
 
-namespace slotlab::live {
+namespace slotlab::os {
 
 class SleepInterceptor {
  public:
@@ -40,4 +40,4 @@ class SleepInterceptor {
   int listener_ = -1;
 };
 
-}  // namespace slotlab::live
+}  // namespace slotlab::os

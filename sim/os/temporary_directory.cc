@@ -6,7 +6,7 @@
 
 #include "sim/base/input_error.h"
 
-namespace slotlab::live {
+namespace slotlab::os {
 
 TemporaryDirectory::TemporaryDirectory() {
   std::string pattern = (std::filesystem::temp_directory_path() / "slotlab-XXXXXX").string();
@@ -26,4 +26,4 @@ void TemporaryDirectory::clear() const {
   }
 }
 
-}  // namespace slotlab::live
+}  // namespace slotlab::os

@@ -3,7 +3,7 @@
 
 #include <filesystem>
 
-namespace slotlab::live {
+namespace slotlab::os {
 
 class TemporaryDirectory {
  public:
@@ -20,4 +20,4 @@ class TemporaryDirectory {
   std::filesystem::path path_;
 };
 
-}  // namespace slotlab::live
+}  // namespace slotlab::os

@@ -95,9 +95,10 @@ void fuzz_pasted(std::string_view text) {
 }
 
 void fuzz_transcript(std::string_view text) {
-  const auto read = try_parse(text, [&] { return conform::parse_transcript(text, kFile); });
+  const auto read = try_parse(text, [&] { return conformance::parse_transcript(text, kFile); });
   if (!read) return;
-  const auto reparsed = conform::parse_transcript(conform::format_json_line(read->json), kFile);
+  const auto reparsed =
+      conformance::parse_transcript(conformance::format_json_line(read->json), kFile);
   SIM_ASSERT(reparsed.json == read->json && reparsed.cluster == read->cluster);
 }
 
@@ -176,24 +177,24 @@ void fuzz_checkpoint(std::string_view text) {
 // RESP requests must parse to the same commands however the input is split into chunks.
 void fuzz_requests(std::string_view text) {
   const auto read = [&](std::size_t chunk_size) {
-    live::RequestReader reader;
-    std::vector<live::Args> commands;
+    protocol::RequestReader reader;
+    std::vector<protocol::Args> commands;
     try {
       for (std::size_t at = 0; at < text.size(); at += chunk_size) {
         reader.feed(text.substr(at, chunk_size));
         while (auto args = reader.next()) commands.push_back(std::move(*args));
       }
-    } catch (const live::ProtocolError& error) {
+    } catch (const protocol::ProtocolError& error) {
       commands.push_back({"refused", error.what()});
     }
     return commands;
   };
   const auto whole = read(text.size());
   SIM_ASSERT(whole == read(1) && whole == read(text.size() / 3 + 1));
-  for (const live::Args& args : whole) {
+  for (const protocol::Args& args : whole) {
     std::string bytes;
-    live::append_request(bytes, args);
-    live::RequestReader reader;
+    protocol::append_request(bytes, args);
+    protocol::RequestReader reader;
     reader.feed(bytes);
     SIM_ASSERT(args.empty() || reader.next() == args);
   }

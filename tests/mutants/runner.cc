@@ -39,11 +39,11 @@ struct Progress {
   std::array<bool, mutation::kMaxMutants> reached;
 };
 
-const conform::Transcript& load_cached(const std::string& file) {
-  static std::map<std::string, conform::Transcript> cache;
+const conformance::Transcript& load_cached(const std::string& file) {
+  static std::map<std::string, conformance::Transcript> cache;
   const auto at = cache.find(file);
   return at != cache.end() ? at->second
-                           : cache.emplace(file, conform::load_transcript(file)).first->second;
+                           : cache.emplace(file, conformance::load_transcript(file)).first->second;
 }
 
 Result run_scenario(const std::string& file) {
@@ -60,8 +60,9 @@ Result run_scenario(const std::string& file) {
 Result run_test(const std::string& kind, const std::string& test) {
   if (kind == "scenarios") return run_scenario(test);
   if (kind == "transcripts") {
-    const conform::Verdict verdict = conform::check_transcript(load_cached(test), {}).verdict;
-    return verdict == conform::Verdict::passed ? kPassed : kFailed;
+    const conformance::Verdict verdict =
+        conformance::check_transcript(load_cached(test), {}).verdict;
+    return verdict == conformance::Verdict::passed ? kPassed : kFailed;
   }
   testing::GTEST_FLAG(filter) = test;
   testing::GTEST_FLAG(catch_exceptions) = false;

@@ -2,13 +2,10 @@ slotlab_library(slotlab_conformance COLD
   SOURCES
     conform.cc
     json.cc
-    live_target.cc
-    live_view.cc
+    migration_steps.cc
     name_map.cc
     random_script.cc
-    report.cc
     runner.cc
-    simulated_target.cc
-    simulated_view.cc
     transcript.cc
+    view_json.cc
   LINKS slotlab_backend)

@@ -8,13 +8,14 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "models/analysis/conformance/live_target.h"
 #include "models/analysis/conformance/random_script.h"
-#include "models/analysis/conformance/simulated_target.h"
+#include "models/backend/live/live_cluster.h"
+#include "models/backend/simulated/simulated_cluster.h"
 #include "sim/base/text.h"
+#include "sim/os/clock.h"
 #include "sim/search/worker_pool.h"
 
-namespace slotlab::conform {
+namespace slotlab::conformance {
 namespace {
 
 namespace fs = std::filesystem;
@@ -28,10 +29,9 @@ protocol::Dialect select_dialect(const Transcript& transcript, const std::string
   if (dialect) return *dialect;
   const std::string known = fmt::format("{}", fmt::join(protocol::dialect_names(), ", "));
   if (options.dialect) {
-    throw InputError(
-        fmt::format("--dialect: unknown dialect '{}'; expected one of: {}", name, known));
+    throw InputError(fmt::format("unknown dialect '{}'; expected one of: {}", name, known));
   }
-  throw InputError(fmt::format("{}: no dialect matches server '{}'; choose one with --dialect: {}",
+  throw InputError(fmt::format("{}: no dialect matches server '{}'; select one of: {}",
                                transcript.file, server, known));
 }
 
@@ -43,7 +43,8 @@ std::vector<std::string> find_unknown_commands(const std::vector<Difference>& di
     return text.is_string() && text.get<std::string>().starts_with(kUnknownCommand);
   };
   for (const Difference& difference : differences) {
-    if (is_unknown(difference.got) && !is_unknown(difference.expected)) {
+    if (difference.script.contains("cmd") && is_unknown(difference.got) &&
+        !is_unknown(difference.expected)) {
       unknown.insert(to_upper(difference.script["cmd"][0].get<std::string>()));
     }
   }
@@ -54,7 +55,10 @@ std::vector<std::string> find_unknown_commands(const std::vector<Difference>& di
 RunOutput compute_expected_output(const Transcript& transcript, const std::string& dialect,
                                   const ConformOptions& options) {
   if (!options.live) return get_recorded_output(transcript);
-  LiveTarget cluster(transcript, *options.live, dialect, options.interrupt);
+  backend::LiveCluster cluster(transcript.cluster, {.binary = *options.live,
+                                                    .dialect = dialect,
+                                                    .config = transcript.config,
+                                                    .interrupt = options.interrupt});
   return run_steps(transcript, cluster);
 }
 
@@ -116,9 +120,14 @@ std::size_t ConformReport::count(Verdict verdict) const {
                     [&](const Outcome& outcome) { return outcome.verdict == verdict; }));
 }
 
+Status ConformReport::status() const {
+  if (count(Verdict::differs) > 0) return Status::failed;
+  return interrupted || count(Verdict::not_run) > 0 ? Status::inconclusive : Status::passed;
+}
+
 Outcome check_transcript(const Transcript& transcript, const ConformOptions& options) {
   const std::string server =
-      options.live ? live::query_version(*options.live).text : transcript.server;
+      options.live ? backend::query_version(*options.live).text : transcript.server;
   const protocol::Dialect dialect = select_dialect(transcript, server, options);
   Outcome outcome{.file = transcript.file,
                   .name = transcript.name,
@@ -132,7 +141,10 @@ Outcome check_transcript(const Transcript& transcript, const ConformOptions& opt
     const bool is_last_attempt = !options.live || outcome.attempts >= options.max_attempts;
     try {
       const RunOutput expected = compute_expected_output(transcript, dialect.name, options);
-      SimulatedTarget cluster(transcript, dialect.name, options.seed);
+      backend::SimulatedCluster cluster(transcript.cluster,
+                                        {.dialect = dialect.name,
+                                         .seed = options.seed,
+                                         .slots = find_referenced_slots(transcript)});
       const RunOutput got = run_steps(transcript, cluster);
       outcome.differences = find_differences(transcript, expected, got);
       outcome.compared =
@@ -141,14 +153,18 @@ Outcome check_transcript(const Transcript& transcript, const ConformOptions& opt
       if (options.live)
         outcome.live_transcript = format_live_transcript(transcript, server, expected);
       if (outcome.differences.empty() || is_last_attempt) break;
-    } catch (const ServersStalled&) {
+    } catch (const backend::ServersStalled&) {
       if (is_last_attempt) throw;
     }
   }
   if (outcome.wait_error) outcome.verdict = Verdict::not_run;
   if (!outcome.differences.empty()) outcome.verdict = Verdict::differs;
   outcome.unknown_commands = find_unknown_commands(outcome.differences);
-  if (!outcome.unknown_commands.empty()) outcome.verdict = Verdict::not_run;
+  // An unimplemented command may cause later differences, but not earlier ones.
+  if (!outcome.differences.empty() &&
+      !find_unknown_commands({outcome.differences.front()}).empty()) {
+    outcome.verdict = Verdict::not_run;
+  }
   return outcome;
 }
 
@@ -188,8 +204,9 @@ ConformReport conform(const ConformOptions& options,
     try {
       if (!options.interrupt || !*options.interrupt) {
         outcome = check_transcript(sources[i].transcript(), options);
+        outcome->is_random = sources[i].random.has_value();
       }
-    } catch (const live::Interrupted&) {
+    } catch (const os::Interrupted&) {
       outcome.reset();
     }
     const std::lock_guard guard(mutex);
@@ -206,4 +223,4 @@ ConformReport conform(const ConformOptions& options,
   return report;
 }
 
-}  // namespace slotlab::conform
+}  // namespace slotlab::conformance

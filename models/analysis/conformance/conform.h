@@ -14,9 +14,10 @@
 
 #include "models/analysis/conformance/runner.h"
 #include "models/analysis/conformance/transcript.h"
+#include "models/analysis/context.h"
 #include "models/protocol/dialect.h"
 
-namespace slotlab::conform {
+namespace slotlab::conformance {
 
 // Randomly generated transcripts. They require live servers to supply the expected replies.
 struct RandomScripts {
@@ -54,12 +55,14 @@ struct Outcome {
   std::vector<std::string> unknown_commands;   // commands that the model lacks, sorted
   std::string live_transcript;                 // JSON text with the live servers' replies
   std::optional<std::string> wait_error = {};  // set if a wait timed out on live servers
+  bool is_random = false;                      // generated from a seed
 };
 
 struct ConformReport {
   std::vector<Outcome> outcomes;  // files in path order, then random transcripts by seed
   bool interrupted = false;       // the remaining transcripts were not run
   std::size_t count(Verdict verdict) const;
+  Status status() const;  // a difference takes precedence over an incomplete run
 };
 
 // Runs one transcript and compares the results.
@@ -75,12 +78,4 @@ ConformReport conform(const ConformOptions& options,
 // ERRORS: throws InputError for a missing path or a directory without transcripts.
 std::vector<std::string> find_transcript_files(const std::vector<std::string>& paths);
 
-// Formats the outcomes with their differences, followed by the totals. Omits passing transcripts if
-// the report has more than 10 outcomes.
-std::string format_report(const ConformReport& report);
-std::string format_outcome(const Outcome& outcome);
-std::string format_totals(const ConformReport& report);
-// Returns the report in the "slotlab-conform/1" format.
-Json report_json(const ConformReport& report);
-
-}  // namespace slotlab::conform
+}  // namespace slotlab::conformance

@@ -2,7 +2,7 @@
 
 #include "sim/base/text.h"
 
-namespace slotlab::conform {
+namespace slotlab::conformance {
 
 Json reply_json(const protocol::Reply& reply) {
   using Type = protocol::Reply::Type;
@@ -66,4 +66,4 @@ std::string format_json_line(const Json& json) {
   return out + (json.is_array() ? "]" : "}");
 }
 
-}  // namespace slotlab::conform
+}  // namespace slotlab::conformance

@@ -7,7 +7,7 @@
 #include "models/protocol/command.h"
 #include "models/scenario/tree.h"
 
-namespace slotlab::conform {
+namespace slotlab::conformance {
 
 using Json = nlohmann::ordered_json;
 
@@ -20,4 +20,4 @@ Json tree_to_json(const scenario::Tree& tree);
 // UTF-8 is replaced.
 std::string format_json_line(const Json& json);
 
-}  // namespace slotlab::conform
+}  // namespace slotlab::conformance

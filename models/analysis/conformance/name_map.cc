@@ -6,7 +6,7 @@
 
 #include "sim/base/assert.h"
 
-namespace slotlab::conform {
+namespace slotlab::conformance {
 namespace {
 
 constexpr std::string_view kIp = "127.0.0.1";
@@ -100,4 +100,4 @@ const std::string& NameMap::find_id(std::string_view name) const {
   return node->id;
 }
 
-}  // namespace slotlab::conform
+}  // namespace slotlab::conformance

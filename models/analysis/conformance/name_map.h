@@ -11,7 +11,7 @@
 
 #include "models/analysis/conformance/json.h"
 
-namespace slotlab::conform {
+namespace slotlab::conformance {
 
 class NameMap {
  public:
@@ -46,4 +46,4 @@ class NameMap {
   std::vector<std::pair<std::string, std::string>> ids_;  // (ID, name), including former IDs
 };
 
-}  // namespace slotlab::conform
+}  // namespace slotlab::conformance

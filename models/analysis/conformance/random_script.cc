@@ -18,7 +18,7 @@
 
 #include "sim/random/random.h"
 
-namespace slotlab::conform {
+namespace slotlab::conformance {
 namespace {
 
 constexpr std::array<int, 5> kSlots = {100, 101, 6000, 6001, 12000};  // owners: A, A, B, B, C
@@ -254,4 +254,4 @@ std::string format_script(const Json& script) {
   return text + "\n}\n";
 }
 
-}  // namespace slotlab::conform
+}  // namespace slotlab::conformance

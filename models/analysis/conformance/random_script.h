@@ -10,7 +10,7 @@
 
 #include "models/analysis/conformance/json.h"
 
-namespace slotlab::conform {
+namespace slotlab::conformance {
 
 struct ScriptOptions {
   std::uint64_t seed = 1;
@@ -23,4 +23,4 @@ Json random_script(const ScriptOptions& options);
 // Formats a script as a transcript file, with one node, step or view per line.
 std::string format_script(const Json& script);
 
-}  // namespace slotlab::conform
+}  // namespace slotlab::conformance

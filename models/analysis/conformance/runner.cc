@@ -1,44 +1,200 @@
 #include "models/analysis/conformance/runner.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
+#include <map>
 #include <set>
 
+#include "models/analysis/conformance/migration_steps.h"
+#include "models/analysis/conformance/view_json.h"
+#include "models/protocol/key_slot.h"
 #include "sim/base/input_error.h"
 #include "sim/base/text.h"
 
-namespace slotlab::conform {
+namespace slotlab::conformance {
 namespace {
 
-WaitStep make_convergence_wait() { return {.condition = {}, .text = "converged"}; }
+// Delays that occur naturally in real time. Commands are a few milliseconds apart, so only messages
+// that a node sends immediately arrive between them.
+constexpr sim::Duration kCommandInterval = sim::milliseconds(3);
+constexpr sim::Duration kRestartDelay = sim::milliseconds(20);
+constexpr sim::Duration kPollLatency = sim::milliseconds(50);
 
-struct StepExecutor {
-  Target& target;
-  RunOutput& output;
+bool is_cluster_command(const std::vector<std::string>& args) {
+  return !args.empty() && equals_ignore_case(args[0], "CLUSTER");
+}
 
-  Json operator()(const CommandStep& step) { return target.execute(step); }
-  Json operator()(const WaitStep& step) {
-    output.wait_error = target.wait(step);
+bool is_hard_reset(const std::vector<std::string>& args) {
+  return args.size() >= 3 && is_cluster_command(args) && equals_ignore_case(args[1], "RESET") &&
+         equals_ignore_case(args[2], "HARD");
+}
+
+class TranscriptRunner {
+ public:
+  TranscriptRunner(const Transcript& transcript, backend::Cluster& cluster)
+      : transcript_(transcript), cluster_(cluster) {
+    for (const backend::Endpoint& node : cluster.endpoints()) {
+      names_.add(node.name, transcript.cluster.node(node.name)->id->value, node.port);
+    }
+    if (auto* model = dynamic_cast<backend::SimulatedCluster*>(&cluster)) {
+      migration_.emplace(*model, names_);
+    }
+  }
+
+  RunOutput run() {
+    for (const Step& step : transcript_.steps) {
+      output_.steps.push_back(std::visit(
+          [this](const auto& action) -> Json { return this->execute(action); }, step.action));
+      if (output_.wait_error) return output_;
+    }
+    execute(WaitStep{});  // waits for convergence
+    if (!output_.wait_error) output_.final_views = collect_views(transcript_.cluster.node_names());
+    return output_;
+  }
+
+ private:
+  Json execute(const CommandStep& step) {
+    protocol::Args args;
+    for (const std::string& arg : step.args) args.push_back(names_.expand(arg));
+    const auto unused = static_cast<std::uint32_t>(connections_.size());
+    const std::uint32_t connection = connections_.emplace(step.connection, unused).first->second;
+    if (!step.task.empty() || step.record == RecordMode::status) require_model();
+    Json result;
+    if (!step.deferred_name.empty()) {
+      require_model().send_deferred(step, std::move(args), connection);
+    } else if (const auto reply = cluster_.send(step.node, std::move(args), connection)) {
+      result = record_reply(step, *reply);
+    } else {
+      result = {{"type", "none"}};
+    }
+    simulate_delay(kCommandInterval);
+    return result;
+  }
+
+  Json execute(const WaitStep& step) {
+    const sim::Duration limit = sim::seconds(step.timeout_s);
+    const std::string elapsed = fmt::format("{} s{}", step.timeout_s,
+                                            cluster_.has_virtual_time() ? " of virtual time" : "");
+    if (step.condition.kind == Condition::Kind::converged) {
+      if (!cluster_.wait_until_stable(limit)) output_.wait_error = "not converged after " + elapsed;
+    } else if (cluster_.advance(limit, [&] { return is_satisfied(step.condition); })) {
+      simulate_delay(kPollLatency);
+      // The recorder numbered the jobs that it saw while polling.
+      if (step.condition.kind == Condition::Kind::job_is) {
+        require_model().query_jobs(step.condition.node);
+      }
+    } else {
+      output_.wait_error = "timed out after " + elapsed;
+    }
     return nullptr;
   }
-  Json operator()(const ViewStep& step) {
+
+  Json execute(const sim::Fault& fault) {
+    cluster_.inject(fault);
+    if (fault.kind == sim::FaultKind::crash && fault.recovery) simulate_delay(kRestartDelay);
+    return nullptr;
+  }
+
+  Json execute(const HandoffStep& step) {
+    require_model().run_until_handoff(step.source);
+    return execute(step.fault);
+  }
+
+  Json execute(const SleepStep& step) {
+    cluster_.advance(sim::milliseconds(step.ms));
+    return nullptr;
+  }
+
+  Json execute(const HoldStep& step) {
+    require_model().hold(step);
+    return nullptr;
+  }
+
+  Json execute(const ViewStep& step) { return collect_views(step.nodes); }
+  Json execute(const DeferredReplyStep& step) { return require_model().read_deferred_reply(step); }
+  Json execute(const StoredKeysStep& step) { return require_model().find_stored_keys(step); }
+
+  // Registers the IDs that a command has created, and returns its reply in transcript format.
+  Json record_reply(const CommandStep& step, const protocol::Reply& reply) {
+    if (step.record == RecordMode::jobs && !reply.is_error()) {
+      return {{"type", "array"}, {"value", require_model().make_jobs_json(reply)}};
+    }
+    if (!step.task.empty()) names_.add_task(step.task, reply.text);
+    if (is_hard_reset(step.args) && !reply.is_error()) {
+      const properties::NodeSnapshot node = cluster_.snapshot_node(step.node);
+      if (node.view) names_.change_id(step.node, node.view->myself().id);
+    }
+    return reduce_reply(names_.normalize(reply_json(reply)), step.record);
+  }
+
+  Json collect_views(const std::vector<std::string>& nodes) {
     Json views = Json::object();
-    for (const std::string& node : step.nodes) views[node] = target.view(node);
+    for (const std::string& name : nodes) {
+      const properties::NodeSnapshot node = cluster_.snapshot_node(name, transcript_.watched_slots);
+      Json& view = views[name] = make_view_json(node, names_);
+      if (node.status != sim::Status::up) continue;
+      if (transcript_.jobs) view["jobs"] = require_model().query_jobs(name);
+      if (!migration_) continue;
+      if (Json tasks = migration_->query_tasks(name); !tasks.empty()) view["tasks"] = tasks;
+    }
     return views;
   }
-  Json operator()(const FaultStep& step) {
-    target.inject_fault(step);
-    return nullptr;
+
+  bool is_satisfied(const Condition& condition) {
+    using Kind = Condition::Kind;
+    const properties::NodeSnapshot node = cluster_.snapshot_node(condition.node);
+    if (node.status != sim::Status::up || !node.view) return false;
+    const properties::LocalView& view = *node.view;
+    switch (condition.kind) {
+      case Kind::is_master:
+        return view.myself().master;
+      case Kind::is_replica_of:
+        return view.myself().replica && view.myself().master_id == names_.find_id(condition.other);
+      case Kind::sees_fail:
+      case Kind::sees_ok: {
+        const node::NodeLine* other = view.find_node(names_.find_id(condition.other));
+        if (other == nullptr) return false;
+        return condition.kind == Kind::sees_fail ? other->fail : !other->fail && !other->pfail;
+      }
+      case Kind::sees_slot_at: {
+        const node::NodeLine* owner = view.find_owner(condition.slot);
+        return owner != nullptr && owner->id == names_.find_id(condition.other);
+      }
+      case Kind::is_ok:
+        return view.state_ok;
+      case Kind::is_down:
+        return !view.state_ok;
+      case Kind::in_sync:
+        return node.in_sync == true;
+      case Kind::job_is:
+      case Kind::task_is:
+      case Kind::task_retried:
+        return require_model().is_satisfied(condition);
+      case Kind::converged:
+        break;
+    }
+    SIM_ASSERT(false, "'converged' is not a per-node condition");
   }
-  Json operator()(const DeferredReplyStep& step) { return target.read_deferred_reply(step); }
-  Json operator()(const HoldStep& step) {
-    target.hold(step);
-    return nullptr;
+
+  void simulate_delay(sim::Duration time) {
+    if (cluster_.has_virtual_time()) cluster_.advance(time);
   }
-  Json operator()(const StoredKeysStep& step) { return target.find_stored_keys(step); }
-  Json operator()(const SleepStep& step) {
-    target.sleep(step);
-    return nullptr;
+
+  MigrationSteps& require_model() {
+    if (migration_) return *migration_;
+    throw InputError(
+        fmt::format("{}: atomic slot migration steps cannot run on live servers; compare with the "
+                    "recorded replies instead",
+                    transcript_.file));
   }
+
+  const Transcript& transcript_;
+  backend::Cluster& cluster_;
+  NameMap names_;
+  std::map<std::string, std::uint32_t> connections_;  // by their names in the transcript
+  std::optional<MigrationSteps> migration_;           // set if the cluster consists of model nodes
+  RunOutput output_;
 };
 
 struct RecordedResult {
@@ -110,21 +266,25 @@ Json strip_numbers(Json reply) {
 
 }  // namespace
 
-Json Target::read_deferred_reply(const DeferredReplyStep&) {
-  throw InputError(std::string(kUnsupportedLiveStep));
-}
-void Target::hold(const HoldStep&) { throw InputError(std::string(kUnsupportedLiveStep)); }
-Json Target::find_stored_keys(const StoredKeysStep&) {
-  throw InputError(std::string(kUnsupportedLiveStep));
-}
-
-bool is_cluster_command(const std::vector<std::string>& args) {
-  return !args.empty() && equals_ignore_case(args[0], "CLUSTER");
-}
-
-bool is_hard_reset(const std::vector<std::string>& args) {
-  return args.size() >= 3 && is_cluster_command(args) && equals_ignore_case(args[1], "RESET") &&
-         equals_ignore_case(args[2], "HARD");
+std::vector<protocol::SlotRange> find_referenced_slots(const Transcript& transcript) {
+  std::vector<protocol::SlotRange> slots;
+  const auto add = [&](protocol::Slot slot) { slots.push_back({slot, slot}); };
+  for (const protocol::Slot slot : transcript.watched_slots) add(slot);
+  for (const Step& step : transcript.steps) {
+    if (const auto* command = std::get_if<CommandStep>(&step.action)) {
+      // Any argument may be a slot or a key. Modelling an extra slot individually is safe.
+      for (const std::string& arg : command->args) {
+        if (const auto slot = protocol::parse_slot(arg)) add(*slot);
+        if (!is_cluster_command(command->args)) add(protocol::key_slot(arg));
+      }
+    } else if (const auto* wait = std::get_if<WaitStep>(&step.action)) {
+      const Condition::Kind kind = wait->condition.kind;
+      if (kind == Condition::Kind::sees_slot_at || kind == Condition::Kind::job_is) {
+        add(wait->condition.slot);
+      }
+    }
+  }
+  return slots;
 }
 
 Json reduce_reply(Json reply, RecordMode record) {
@@ -143,20 +303,8 @@ Json reduce_reply(Json reply, RecordMode record) {
   return reply;
 }
 
-RunOutput run_steps(const Transcript& transcript, Target& target) {
-  RunOutput output;
-  for (const Step& step : transcript.steps) {
-    Json result = std::visit(StepExecutor{target, output}, step.action);
-    output.steps.push_back(std::move(result));
-    if (output.wait_error) return output;
-  }
-  output.wait_error = target.wait(make_convergence_wait());
-  if (output.wait_error) return output;
-  output.final_views = Json::object();
-  for (const std::string& node : transcript.cluster.node_names()) {
-    output.final_views[node] = target.view(node);
-  }
-  return output;
+RunOutput run_steps(const Transcript& transcript, backend::Cluster& cluster) {
+  return TranscriptRunner(transcript, cluster).run();
 }
 
 RunOutput get_recorded_output(const Transcript& transcript) {
@@ -183,7 +331,7 @@ std::vector<Difference> find_differences(const Transcript& transcript, const Run
   for (std::size_t i = 0; i < common_steps; ++i) {
     compare_step(transcript.steps[i], make_difference(i), expected.steps[i], got.steps[i], out);
   }
-  // Compare only whether a wait timed out: the message depends on the target.
+  // Compare only whether a wait timed out: the message depends on the backend.
   if (expected.wait_error.has_value() != got.wait_error.has_value()) {
     const bool at_end = got.steps.size() == transcript.steps.size() && got.final_views.is_null();
     const std::size_t last = common_steps == 0 ? 0 : common_steps - 1;
@@ -201,4 +349,4 @@ std::vector<Difference> find_differences(const Transcript& transcript, const Run
   return out;
 }
 
-}  // namespace slotlab::conform
+}  // namespace slotlab::conformance

@@ -1,4 +1,4 @@
-// Runs a transcript's steps on a target, and compares the results with the transcript or with
+// Runs a transcript's steps on any backend, and compares the results with the transcript or with
 // another run. Comparison is exact, after each reply is reduced according to its RecordMode.
 #pragma once
 
@@ -7,10 +7,10 @@
 #include <string>
 #include <vector>
 
-#include "models/analysis/conformance/target.h"
 #include "models/analysis/conformance/transcript.h"
+#include "models/backend/cluster.h"
 
-namespace slotlab::conform {
+namespace slotlab::conformance {
 
 // The results of running a transcript.
 struct RunOutput {
@@ -19,7 +19,15 @@ struct RunOutput {
   std::optional<std::string> wait_error;  // set if the run ended because a wait timed out
 };
 
-RunOutput run_steps(const Transcript& transcript, Target& target);
+// Returns the watched slots and the slots referenced by the transcript's commands, keys and waits.
+std::vector<protocol::SlotRange> find_referenced_slots(const Transcript& transcript);
+
+// Reduces a reply to the part that `record` selects for comparison. Idempotent.
+Json reduce_reply(Json reply, RecordMode record);
+
+// REQUIRES: `cluster` was started from `transcript.cluster`.
+// ERRORS: throws InputError if the backend cannot execute a step.
+RunOutput run_steps(const Transcript& transcript, backend::Cluster& cluster);
 // Returns the results recorded in the transcript.
 RunOutput get_recorded_output(const Transcript& transcript);
 
@@ -35,4 +43,4 @@ struct Difference {
 std::vector<Difference> find_differences(const Transcript& transcript, const RunOutput& expected,
                                          const RunOutput& got);
 
-}  // namespace slotlab::conform
+}  // namespace slotlab::conformance

@@ -10,7 +10,7 @@
 #include "models/scenario/reader.h"
 #include "sim/base/text.h"
 
-namespace slotlab::conform {
+namespace slotlab::conformance {
 namespace {
 
 using scenario::MapReader;
@@ -310,7 +310,7 @@ ViewStep parse_view_step(const Transcript& transcript, const Value& value) {
   return step;
 }
 
-FaultStep parse_fault(const Transcript& transcript, const Value& value) {
+Step::Action parse_fault(const Transcript& transcript, const Value& value) {
   const std::vector<std::string> faults = {"kill", "restart", "pause", "resume"};
   const MapReader keys = value.open_map();
   const bool known =
@@ -321,19 +321,30 @@ FaultStep parse_fault(const Transcript& transcript, const Value& value) {
   if (map.size() != (when ? 2u : 1u) || map.key(0).text == "when") {
     value.expected("exactly one fault per step");
   }
-  const auto kind = std::find(faults.begin(), faults.end(), map.key(0).text) - faults.begin();
-  FaultStep step{.kind = static_cast<FaultStep::Kind>(kind),
-                 .node = parse_node_name(transcript, map.item(0))};
-  if (!when) return step;
+  const std::string& key = map.key(0).text;
+  const sim::Fault fault{
+      .kind = key == "kill" || key == "restart" ? sim::FaultKind::crash : sim::FaultKind::pause,
+      .actor = parse_node_name(transcript, map.item(0)),
+      .recovery = key == "restart" || key == "resume"};
+  if (!when) return fault;
   const std::string text = when->text();
   const auto tokens = split_whitespace(text);
   if (tokens.size() != 4 || tokens[1] != "has" || tokens[2] != "sent" ||
-      tokens[3] != "STREAM-EOF" || step.kind != FaultStep::Kind::pause) {
+      tokens[3] != "STREAM-EOF" || key != "pause") {
     when->expected("'A has sent STREAM-EOF' in a 'pause' step");
   }
-  step.handoff_source = tokens[0];
-  check_node(transcript, *when, step.handoff_source);
+  const HandoffStep step{.source = std::string(tokens[0]), .fault = fault};
+  check_node(transcript, *when, step.source);
   return step;
+}
+
+std::string parse_deferred_name(const Transcript& transcript, const Value& value) {
+  const bool is_defined = std::ranges::any_of(transcript.steps, [&](const Step& step) {
+    const auto* command = std::get_if<CommandStep>(&step.action);
+    return command != nullptr && command->deferred_name == value.text();
+  });
+  if (!is_defined) value.expected("the 'later' name of an earlier command");
+  return value.text();
 }
 
 // Parses the steps specific to atomic slot migration. Returns false for any other step.
@@ -342,11 +353,12 @@ bool parse_migration_step(const Transcript& transcript, const Value& value, cons
   if (const auto name = map.find("reply_to")) {
     value.map({"reply_to", "reply"});
     check_reply(map.require("reply"), RecordMode::all);
-    step.action =
-        DeferredReplyStep{.name = name->text(), .reply = tree_to_json(map.require("reply").tree())};
+    step.action = DeferredReplyStep{.name = parse_deferred_name(transcript, *name),
+                                    .reply = tree_to_json(map.require("reply").tree())};
   } else if (const auto unanswered = map.find("unanswered")) {
     value.map({"unanswered"});
-    step.action = DeferredReplyStep{.name = unanswered->text(), .reply = nullptr};
+    step.action =
+        DeferredReplyStep{.name = parse_deferred_name(transcript, *unanswered), .reply = nullptr};
   } else if (const auto held = map.find("hold")) {
     value.map({"hold", "before"});
     const std::vector<std::string> points = {"handoff", "snapshot", "trimming"};
@@ -398,26 +410,22 @@ void check_faults(const Transcript& transcript, const Value& steps) {
   std::set<std::string> down, paused;
   const std::vector<Value> values = steps.list("a step");
   for (std::size_t i = 0; i < transcript.steps.size(); ++i) {
-    const auto* fault = std::get_if<FaultStep>(&transcript.steps[i].action);
+    const Step::Action& action = transcript.steps[i].action;
+    const auto* handoff = std::get_if<HandoffStep>(&action);
+    const auto* fault = handoff != nullptr ? &handoff->fault : std::get_if<sim::Fault>(&action);
     if (fault == nullptr) continue;
     if (++count > kMaxFaults) values[i].fail(fmt::format("more than {} faults", kMaxFaults));
-    const std::string& node = fault->node;
-    switch (fault->kind) {
-      case FaultStep::Kind::kill:
-        if (!down.insert(node).second) values[i].fail(node + " is already down");
-        paused.erase(node);
-        break;
-      case FaultStep::Kind::restart:
-        if (down.erase(node) == 0) values[i].fail(node + " is not down");
-        break;
-      case FaultStep::Kind::pause:
-        if (down.contains(node)) values[i].fail(node + " is down");
-        if (!paused.insert(node).second) values[i].fail(node + " is already paused");
-        break;
-      case FaultStep::Kind::resume:
-        if (paused.erase(node) == 0) values[i].fail(node + " is not paused");
-        break;
+    const std::string& node = fault->actor;
+    const bool is_crash = fault->kind == sim::FaultKind::crash;
+    std::set<std::string>& affected = is_crash ? down : paused;
+    const char* const state = is_crash ? "down" : "paused";
+    if (fault->recovery) {
+      if (affected.erase(node) == 0) values[i].fail(node + " is not " + state);
+      continue;
     }
+    if (!is_crash && down.contains(node)) values[i].fail(node + " is down");
+    if (!affected.insert(node).second) values[i].fail(node + " is already " + state);
+    if (is_crash) paused.erase(node);
   }
 }
 
@@ -464,4 +472,4 @@ Transcript load_transcript(const std::string& path) {
   return parse_transcript(scenario::read_file(path), path);
 }
 
-}  // namespace slotlab::conform
+}  // namespace slotlab::conformance

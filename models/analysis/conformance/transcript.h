@@ -17,8 +17,9 @@
 #include "models/protocol/directory.h"
 #include "models/protocol/slots.h"
 #include "models/scenario/scenario.h"
+#include "sim/system/fault.h"
 
-namespace slotlab::conform {
+namespace slotlab::conformance {
 
 // Selects the part of a reply that is compared.
 enum class RecordMode : std::uint8_t {
@@ -78,12 +79,10 @@ struct ViewStep {
   Json views;  // by node name
 };
 
-struct FaultStep {
-  enum class Kind : std::uint8_t { kill, restart, pause, resume };
-  Kind kind = Kind::kill;
-  std::string node;
-  // For a pause: if set, pause as soon as this migration source has sent STREAM-EOF.
-  std::string handoff_source = {};
+// Injects a fault as soon as the source of an atomic slot migration has sent STREAM-EOF.
+struct HandoffStep {
+  std::string source;
+  sim::Fault fault;
 };
 
 // Suspends a node's atomic slot migration before the given phase, or releases it.
@@ -104,9 +103,9 @@ struct SleepStep {
 };
 
 struct Step {
-  std::variant<CommandStep, WaitStep, ViewStep, FaultStep, DeferredReplyStep, HoldStep,
-               StoredKeysStep, SleepStep>
-      action;
+  using Action = std::variant<CommandStep, WaitStep, ViewStep, sim::Fault, HandoffStep,
+                              DeferredReplyStep, HoldStep, StoredKeysStep, SleepStep>;
+  Action action;
   std::size_t line = 0;
   Json script;  // the step as written, without its reply or views
 };
@@ -133,4 +132,4 @@ Transcript load_transcript(const std::string& path);
 // The result may be unknown to protocol::find_dialect().
 std::string make_dialect_name(std::string_view server);
 
-}  // namespace slotlab::conform
+}  // namespace slotlab::conformance

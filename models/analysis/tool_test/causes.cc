@@ -6,11 +6,11 @@
 #include <optional>
 #include <ranges>
 
-namespace slotlab::cli {
+namespace slotlab::tool_test {
 namespace {
 
 std::string format_command(const ToolCommand& command) {
-  return fmt::format("{}: {}", command.node, command.text);
+  return fmt::format("{}: {}", command.node, command.text());
 }
 
 // Whether a node executed an equal command with a number in (after, last].
@@ -18,7 +18,7 @@ bool is_executed(const TestRun& test_run, const ToolCommand& command, std::uint6
                  std::size_t last) {
   for (std::size_t i = after; i < last; ++i) {
     const ToolCommand& each = test_run.commands[i];
-    if (!each.reply.empty() && format_command(each) == format_command(command)) return true;
+    if (!each.reply.empty() && each.is_same_request(command)) return true;
   }
   return false;
 }
@@ -55,7 +55,7 @@ std::string describe_cause(const Violation& violation, const TestRun& test_run,
   const ToolCommand& trigger = test_run.commands.at(violation.since - 1);
   if (resolver == nullptr)
     return fmt::format("the violation begins with {}", format_command(trigger));
-  if (format_command(*resolver) == format_command(trigger))
+  if (resolver->is_same_request(trigger))
     return fmt::format("{} was executed too late", format_command(*resolver));
   return is_executed(test_run, *resolver, violation.since, test_run.commands.size())
              ? fmt::format("{} was executed before {}", format_command(trigger),
@@ -83,7 +83,7 @@ const ToolCommand* find_last_error(const TestRun& test_run, const TestRun& basel
   for (const ToolCommand& each : test_run.commands | std::views::reverse) {
     if (!each.reply.starts_with('-')) continue;
     const bool in_baseline = std::ranges::any_of(baseline.commands, [&](const ToolCommand& other) {
-      return format_command(other) == format_command(each) && other.reply == each.reply;
+      return other.is_same_request(each) && other.reply == each.reply;
     });
     if (!in_baseline || &each == &test_run.commands.back()) return &each;
   }
@@ -110,4 +110,4 @@ std::vector<std::string> find_causes(const TestRun& test_run, const TestRun& bas
   return out;
 }
 
-}  // namespace slotlab::cli
+}  // namespace slotlab::tool_test

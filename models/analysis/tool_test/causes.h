@@ -7,10 +7,10 @@
 
 #include "models/analysis/tool_test/test_runner.h"
 
-namespace slotlab::cli {
+namespace slotlab::tool_test {
 
 // Returns one message per distinct cause, or none if the run has no violation. `baseline` is the
 // fault-free run.
 std::vector<std::string> find_causes(const TestRun& test_run, const TestRun& baseline);
 
-}  // namespace slotlab::cli
+}  // namespace slotlab::tool_test

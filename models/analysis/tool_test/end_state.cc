@@ -6,16 +6,16 @@
 
 #include "sim/base/encoder.h"
 
-namespace slotlab::cli {
+namespace slotlab::tool_test {
 namespace {
 
-const node::DurableState& node_config(const live::SimulatedCluster& cluster, sim::ActorId id) {
-  return live::get_node(cluster.world(), id).state().config;
+const node::DurableState& node_config(const backend::SimulatedCluster& cluster, sim::ActorId id) {
+  return backend::get_node(cluster.world(), id).state().config;
 }
 
 // Returns the configuration of the first running node that satisfies `test`, or null.
 template <class Test>
-const node::DurableState* find_running(const live::SimulatedCluster& cluster, Test test) {
+const node::DurableState* find_running(const backend::SimulatedCluster& cluster, Test test) {
   for (const sim::ActorId id : cluster.nodes()) {
     const bool up = cluster.world().environment().status[index(id)] == sim::Status::up;
     if (up && test(node_config(cluster, id))) return &node_config(cluster, id);
@@ -25,7 +25,7 @@ const node::DurableState* find_running(const live::SimulatedCluster& cluster, Te
 
 }  // namespace
 
-std::string encode_topology(const live::SimulatedCluster& cluster) {
+std::string encode_topology(const backend::SimulatedCluster& cluster) {
   sim::Encoder out;
   for (const sim::ActorId id : cluster.nodes()) {
     const node::DurableState& config = node_config(cluster, id);
@@ -40,7 +40,7 @@ std::string encode_topology(const live::SimulatedCluster& cluster) {
   return out.str();
 }
 
-properties::ActorRolesPtr find_cluster_members(const live::SimulatedCluster& cluster) {
+properties::ActorRolesPtr find_cluster_members(const backend::SimulatedCluster& cluster) {
   auto members = std::make_shared<properties::ActorRoles>(*cluster.roles());
   std::erase_if(members->nodes, [&](sim::ActorId id) {
     const node::DurableState& config = node_config(cluster, id);
@@ -52,7 +52,7 @@ properties::ActorRolesPtr find_cluster_members(const live::SimulatedCluster& clu
   return members;
 }
 
-std::vector<UnservedSlot> find_unserved_slots(const live::SimulatedCluster& cluster) {
+std::vector<UnservedSlot> find_unserved_slots(const backend::SimulatedCluster& cluster) {
   const properties::ActorRoles& roles = *cluster.roles();
   std::vector<UnservedSlot> out;
   for (const sim::ActorId id : cluster.nodes()) {
@@ -82,4 +82,4 @@ std::vector<UnservedSlot> find_unserved_slots(const live::SimulatedCluster& clus
   return out;
 }
 
-}  // namespace slotlab::cli
+}  // namespace slotlab::tool_test

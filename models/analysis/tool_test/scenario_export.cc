@@ -14,10 +14,10 @@
 #include "sim/base/input_error.h"
 #include "sim/base/text.h"
 
-namespace slotlab::cli {
+namespace slotlab::tool_test {
 namespace {
 
-using live::Args;
+using protocol::Args;
 
 constexpr std::array<std::string_view, 15> kReadOnlySubcommands = {"nodes",
                                                                    "info",
@@ -48,26 +48,26 @@ bool is_mutating(const Args& args) {
 
 // Converts a command such as `MIGRATE B "" 0 5000 REPLACE KEYS k` into a step for the slot of k.
 // Returns nullopt for other commands.
-std::optional<scenario::MigrateKeysSpec> parse_migrate(const std::string& from, const Args& args) {
+std::optional<oper::MigrateKeys> parse_migrate(const std::string& from, const Args& args) {
   if (!equals_ignore_case(args[0], "MIGRATE") || args.size() < 5) return std::nullopt;
   const auto matches = [](std::string_view arg) {
     return [arg](const std::string& each) { return equals_ignore_case(each, arg); };
   };
   const auto keys = std::ranges::find_if(args, matches("KEYS"));
-  const std::string& key = args[2].empty() && keys != args.end() ? *(keys + 1) : args[2];
-  return scenario::MigrateKeysSpec{.slot = {.value = protocol::key_slot(key), .at = {}},
+  const std::string& key = args[2].empty() && args.end() - keys > 1 ? *(keys + 1) : args[2];
+  return oper::MigrateKeys{.slot = {.value = protocol::key_slot(key), .at = {}},
                                    .from = {.value = from, .at = {}},
                                    .to = {.value = args[1], .at = {}},
                                    .replace = std::ranges::any_of(args, matches("REPLACE"))};
 }
 
-std::vector<scenario::StepSpec> make_steps(const TestRun& test_run) {
-  std::vector<scenario::StepSpec> steps;
+oper::Plan make_steps(const TestRun& test_run) {
+  oper::Plan steps;
   for (std::size_t i = 0; i < test_run.first_command_count; ++i) {
     const ToolCommand& command = test_run.commands[i];
-    const Args args = live::split_quoted(command.text).value_or(Args{""});
+    const Args& args = command.args;
     if (command.reply.empty() || !is_mutating(args)) continue;
-    scenario::StepSpec step;
+    oper::Step step;
     step.label.value = std::to_string(i + 1);
     step.to.value = command.node;
     step.move = parse_migrate(command.node, args);
@@ -80,7 +80,7 @@ std::vector<scenario::StepSpec> make_steps(const TestRun& test_run) {
     }
     if (!step.move) {
       step.send.emplace();
-      step.send->command_text.value = command.text;
+      step.send->command_text.value = command.text();
     }
     // The program continued after an error reply.
     if (command.reply.starts_with('-') && i + 1 < test_run.first_command_count) {
@@ -94,7 +94,7 @@ std::vector<scenario::StepSpec> make_steps(const TestRun& test_run) {
 }  // namespace
 
 std::string export_scenario(const ToolTestOptions& options, const TestRun& test_run) {
-  scenario::Scenario scenario = serve::prepare_for_serving(scenario::load_file(options.file));
+  scenario::Scenario scenario = serve::prepare_for_serving(options.scenario);
   scenario.title = "Commands recorded by slotlab test";
   scenario.description = fmt::format("Checks all interleavings of the commands sent by: {}",
                                      fmt::join(options.program, " "));
@@ -103,7 +103,8 @@ std::string export_scenario(const ToolTestOptions& options, const TestRun& test_
   program.name.value = "program";
   program.may_abort = true;
   program.steps = make_steps(test_run);
-  if (program.steps.empty()) throw InputError("--record: the program changed nothing");
+  if (program.steps.empty())
+    throw InputError("cannot record a scenario: the program changed nothing");
   const auto add_check = [&](const char* property, sim::Modality modality,
                              scenario::Expectation expectation) {
     scenario::CheckSpec& check = scenario.checks.emplace_back();
@@ -118,8 +119,8 @@ std::string export_scenario(const ToolTestOptions& options, const TestRun& test_
   }
   add_check("procedure-done", sim::Modality::sometimes, scenario::Expectation::reached);
   const std::string text = scenario::to_yaml(scenario);
-  scenario::load_text(text, "--record");  // throws if the result does not load
+  scenario::load_text(text, "recorded scenario");  // throws if the result does not load
   return text;
 }
 
-}  // namespace slotlab::cli
+}  // namespace slotlab::tool_test

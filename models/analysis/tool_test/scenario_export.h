@@ -6,11 +6,11 @@
 
 #include "models/analysis/tool_test/test_runner.h"
 
-namespace slotlab::cli {
+namespace slotlab::tool_test {
 
 // Returns the scenario as YAML. Read-only commands are omitted, and the MIGRATE commands of a slot
 // become one step that migrates all its keys.
 // ERRORS: throws InputError if no step remains or the scenario format cannot express a command.
 std::string export_scenario(const ToolTestOptions& options, const TestRun& test_run);
 
-}  // namespace slotlab::cli
+}  // namespace slotlab::tool_test

@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <cctype>
 
-#include "cli/interrupt.h"
 #include "models/analysis/tool_test/end_state.h"
 #include "models/node/persistence/nodes_text.h"
 #include "models/properties/goal.h"
@@ -14,7 +13,6 @@
 #include "models/scenario/aliases.h"
 #include "models/scenario/build.h"
 #include "models/scenario/import.h"
-#include "models/scenario/load.h"
 #include "sim/base/input_error.h"
 #include "sim/base/printable.h"
 #include "sim/base/quantities.h"
@@ -22,20 +20,14 @@
 #include "sim/behaviour/system_space.h"
 #include "sim/explorer.h"
 
-namespace slotlab::cli {
+namespace slotlab::tool_test {
 namespace {
 
-using sim::Modality;
-
-constexpr std::string_view kInvariants[] = {"slot-has-owner", "one-owner", "no-key-loss"};
-constexpr std::string_view kFinalStateProperties[] = {"views-agree", "no-open-slots",
-                                                      "no-orphaned-keys"};
-
 serve::ClusterServerOptions make_server_options(const ToolTestOptions& options) {
-  scenario::Scenario scenario = scenario::load_file(options.file);
   serve::ClusterServerOptions server;
-  server.dialect = options.dialect.value_or(scenario.dialects.front().value);
-  server.scenario = serve::prepare_for_serving(std::move(scenario));
+  server.dialect = options.dialect.value_or(options.scenario.dialects.front().value);
+  server.scenario = serve::prepare_for_serving(options.scenario);
+  server.manual_clock = true;
   server.scenario.operators.clear();  // the program is the operator
   return server;
 }
@@ -53,11 +45,12 @@ std::vector<protocol::SlotRange> to_slot_ranges(const std::set<protocol::Slot>& 
   return out;
 }
 
-// Attributes an error of the control command `at` to the option --inject, which it implements.
-InputError make_inject_error(std::string_view message) {
-  constexpr std::string_view kPrefix = "at";
-  if (message.starts_with(kPrefix)) message.remove_prefix(kPrefix.size());
-  return InputError("--inject" + printable(message));
+// Replaces an address unless it is the prefix of one with a longer port number.
+void replace_address(std::string& text, const std::string& address, const std::string& name) {
+  for (std::size_t pos = 0; (pos = text.find(address, pos)) != std::string::npos; ++pos) {
+    const char next = text[pos + address.size()];
+    if (next < '0' || next > '9') text.replace(pos, address.size(), name);
+  }
 }
 
 void add_inconclusive(std::string reason, TestOutcome& outcome) {
@@ -77,99 +70,24 @@ void check_exit(const serve::ProgramResult& end, TestRun& test_run) {
 
 }  // namespace
 
-// Starts a new run. Properties are evaluated only if `enabled`.
-void TestRunner::InvariantMonitor::reset(bool enabled) {
-  enabled_ = enabled;
-  running_ = false;
-  roles_ = nullptr;
-  monitored_.clear();
-  lost_.clear();
-  resolved_.clear();
-}
-
-void TestRunner::InvariantMonitor::observe(const live::SimulatedCluster& cluster,
-                                           std::uint64_t command) {
-  if (!enabled_) return;
-  if (roles_ != cluster.roles()) {
-    roles_ = cluster.roles();
-    monitored_.clear();
-    const auto add_property = [&](std::string_view name, bool is_invariant) {
-      monitored_.push_back({.property = properties::make_property(name, Modality::always, roles_),
-                            .is_invariant = is_invariant,
-                            .violation = {}});
-    };
-    for (const std::string_view name : kInvariants) add_property(name, true);
-    for (const std::string_view name : kFinalStateProperties) add_property(name, false);
-  }
-  const bool all_up = std::ranges::all_of(cluster.nodes(), [&](sim::ActorId node) {
-    return cluster.world().environment().status[index(node)] == sim::Status::up;
-  });
-  for (MonitoredProperty& each : monitored_) {
-    if (each.property.holds(cluster.world())) {
-      // A node that is down can hide a violation, which reappears when it restarts.
-      if (!each.violation || !all_up) continue;
-      if (running_) {
-        each.violation->until = command;
-        resolved_.push_back(std::move(*each.violation));
-      }
-      each.violation.reset();
-      continue;
-    }
-    if (!each.violation) {
-      each.violation = Violation{
-          .property = each.property.name, .since = running_ ? command : 0, .initial = command == 0};
-    }
-    if (!each.is_invariant) continue;
-    each.violation->text = each.property.explain(cluster.world());
-    lost_.emplace(each.violation->text, *each.violation);
-  }
-}
-
-void TestRunner::InvariantMonitor::record_loss(const std::string& property,
-                                               const std::string& text) {
-  lost_.emplace(text, Violation{.property = property, .text = text});
-}
-
-void TestRunner::InvariantMonitor::collect_violations(const live::SimulatedCluster& cluster,
-                                                      TestRun& test_run) const {
-  for (const auto& [text, violation] : lost_) test_run.outcome.lost.push_back(violation);
-  for (const UnservedSlot& slot : find_unserved_slots(cluster)) {
-    if (slot.failed_over)
-      test_run.outcome.lost.push_back({.property = "served", .text = slot.text});
-  }
-  const properties::ActorRolesPtr members = find_cluster_members(cluster);
-  for (const MonitoredProperty& each : monitored_) {
-    if (each.is_invariant) continue;
-    const sim::Property property =
-        properties::make_property(each.property.name, Modality::always, members);
-    if (property.holds(cluster.world())) continue;
-    test_run.outcome.open.push_back(
-        each.violation.value_or(Violation{.property = each.property.name}));
-    test_run.outcome.open.back().text = property.explain(cluster.world());
-  }
-  test_run.resolved = resolved_;
-}
-
 TestRunner::TestRunner(ToolTestOptions options, std::shared_ptr<SharedCache> cache)
     : options_(std::move(options)), cache_(std::move(cache)) {
-  serve::ClusterServerOptions server = make_server_options(options_);
-  server.on_event = [this](const live::SimulatedCluster& cluster) {
+  serve::ClusterServerOptions server_options = make_server_options(options_);
+  server_options.on_event = [this](const backend::SimulatedCluster& cluster) {
     // The first call occurs while the frontend is still being constructed.
-    monitor_.observe(cluster, frontend_ && !frontend_->server().log().empty()
-                                  ? frontend_->server().log().back().number
-                                  : 0);
+    monitor_.observe(cluster,
+                     frontend_ && !server().log().empty() ? server().log().back().number : 0);
   };
   monitor_.reset(false);
-  frontend_.emplace(std::move(server), serve::FrontendOptions{.reads_input = false,
-                                                              .manual_clock = true,
-                                                              .interrupt = &Interrupt::flag()});
+  frontend_.emplace(std::move(server_options),
+                    serve::FrontendOptions{.interrupt = options_.interrupt});
   args_ = options_.program;
   std::vector<std::string> seeds;
-  for (std::size_t i = 0; i < frontend_->server().node_count(); ++i) {
-    const node::Node& node = frontend_->server().node(i);
+  for (std::size_t i = 0; i < server().node_count(); ++i) {
+    const node::Node& node = server().node(i);
     const protocol::Identity& identity = node.settings().directory[node.me()];
     const std::string address = fmt::format("{}:{}", identity.ip, identity.port);
-    if (!frontend_->server().scenario().nodes[i].replica_of) seeds.push_back(address);
+    if (!server().scenario().nodes[i].replica_of) seeds.push_back(address);
     for (std::string& arg : args_) {
       replace_all(arg, "{" + identity.name + "}", address);
       replace_all(arg, "{" + identity.name + ".id}", identity.id);
@@ -182,9 +100,8 @@ TestRunner::TestRunner(ToolTestOptions options, std::shared_ptr<SharedCache> cac
     replace_all(arg, "{directory}", directory_->path().string());
   }
   check_placeholders();
-  // Report bad input before the program starts. Each run resets the schedule.
+  // Report bad input before the program starts.
   if (options_.goal) parse_goal();
-  schedule(options_.requested);
 }
 
 // An unknown attribute of a node is an error. Any other name in braces may be a hash tag, so it is
@@ -198,9 +115,9 @@ void TestRunner::check_placeholders() {
       const auto end = std::find_if_not(++pos, arg.end(), is_name_char);
       if (end == pos || end == arg.end() || *end != '}') continue;
       const std::string name(pos, end), node = name.substr(0, name.find('.'));
-      if (frontend_->server().scenario().node(node) != nullptr) {
+      if (server().scenario().node(node) != nullptr) {
         throw InputError(
-            fmt::format("test: unknown placeholder '{{{0}}}', expected {{{1}}}, {{{1}.id}}, "
+            fmt::format("unknown placeholder '{{{0}}}', expected {{{1}}}, {{{1}.id}}, "
                         "{{seeds}} or {{directory}}",
                         name, node));
       }
@@ -211,13 +128,13 @@ void TestRunner::check_placeholders() {
 
 std::vector<scenario::Assumption> TestRunner::assumptions() const {
   // A SimulatedCluster always has failure detection, all heartbeats and a timed network.
-  scenario::Scenario scenario = frontend_->server().scenario();
+  scenario::Scenario scenario = server().scenario();
   scenario.servers.failure_detection = true;
   scenario.network.suppressed_heartbeats.clear();
   scenario::FaultSpec& crash = scenario.faults.emplace_back();
   crash.kind = sim::FaultKind::crash;
   crash.any = true;
-  auto list = scenario::assumptions(scenario, frontend_->server().options().dialect);
+  auto list = scenario::assumptions(scenario, server().options().dialect);
   std::erase_if(list, [](const auto& each) {
     return each.name == "links" || each.name == "no-migrate-timeout" ||
            each.name == "permanent-forget";
@@ -227,66 +144,85 @@ std::vector<scenario::Assumption> TestRunner::assumptions() const {
 }
 
 sim::Predicate TestRunner::parse_goal() const {
-  return properties::parse_goal(*options_.goal, frontend_->server().cluster().roles(),
-                                frontend_->server().scenario().node_names(),
-                                scenario::resolve_goal_word);
+  return properties::parse_goal(*options_.goal, server().cluster().roles(),
+                                server().scenario().node_names(), scenario::resolve_goal_word);
 }
 
 // Replaces ids and addresses with node names, so that the output does not depend on port numbers.
 std::string TestRunner::substitute_names(std::string text) const {
-  const node::Node& node = frontend_->server().node(0);
+  const node::Node& node = server().node(0);
   for (const protocol::Identity& identity : node.settings().directory.identities) {
     replace_all(text, identity.id, identity.name);
-    replace_all(text, fmt::format("{}:{}@{}", identity.ip, identity.port, identity.port + 10000),
-                identity.name);
-    replace_all(text, fmt::format("{}:{}", identity.ip, identity.port), identity.name);
-    replace_all(text, fmt::format("{} {}", identity.ip, identity.port), identity.name);
+    replace_address(text,
+                    fmt::format("{}:{}@{}", identity.ip, identity.port, identity.port + 10000),
+                    identity.name);
+    replace_address(text, fmt::format("{}:{}", identity.ip, identity.port), identity.name);
+    replace_address(text, fmt::format("{} {}", identity.ip, identity.port), identity.name);
   }
   return text;
 }
 
-void TestRunner::send_control(const std::string& line) {
-  const auto args = live::split_quoted(line);
-  if (!args) throw make_inject_error(line + ": unbalanced quotes");
-  const serve::Json reply = frontend_->execute_control(*args);
-  if (reply.contains("error")) throw make_inject_error(reply["error"].get<std::string>());
+protocol::Args TestRunner::substitute_names(const protocol::Args& args) const {
+  const std::vector<backend::Endpoint>& nodes = server().cluster().endpoints();
+  protocol::Args out;
+  for (std::size_t i = 0; i < args.size(); ++i) {
+    const auto node = std::ranges::find_if(nodes, [&](const backend::Endpoint& endpoint) {
+      return i + 1 < args.size() && args[i] == endpoint.ip &&
+             args[i + 1] == std::to_string(endpoint.port);
+    });
+    out.push_back(node == nodes.end() ? substitute_names(args[i]) : node->name);
+    if (node != nodes.end()) ++i;  // skip the port
+  }
+  return out;
 }
 
 std::vector<TestFault> TestRunner::list_faults(std::uint64_t number,
                                                const ToolCommand& command) const {
-  std::vector<TestFault> out = {{number, "program killed before the command", {"kill"}},
-                                {number, "program killed after the command", {"kill after"}},
-                                {number, "connection closed before the command", {"close"}},
-                                {number, "reply dropped", {"lose"}},
-                                {number, "gossip stalls", {"pace 0ms"}}};
-  if (options_.inject_hangs) out.push_back({number, "reply never arrives", {"silence"}});
-  // Pause long enough for the other nodes to detect a failure.
-  const std::uint32_t timeout = frontend_->server().scenario().servers.node_timeout_ms;
-  const std::string wait = fmt::format("advance {}ms", timeout * 5 / 2);
-  for (const std::string& node : frontend_->server().scenario().node_names()) {
-    out.push_back({number, node + " crashes", {"crash " + node}});
-    out.push_back({number, node + " restarts", {"crash " + node, "restart " + node}});
-    out.push_back({number, node + " pauses", {"pause " + node, wait, "resume " + node}});
-  }
-  const auto args = split_whitespace(command.text);
-  if (equals_ignore_case(args[0], "MIGRATE") && args.size() > 1) {
-    for (const std::string& node : {command.node, std::string(args[1])}) {
-      if (frontend_->server().scenario().node(node) == nullptr) continue;  // an unknown target
-      out.push_back({number,
-                     node + " restarts during the command",
-                     {"midway crash " + node, "midway restart " + node}});
+  using serve::CommandFault;
+  using sim::FaultKind;
+  using Timing = serve::FaultTrigger::Timing;
+  std::vector<TestFault> out;
+  const auto add = [&](const std::string& text, const std::vector<serve::Action>& actions,
+                       Timing timing = Timing::before) {
+    out.push_back({.text = text, .triggers = {}});
+    for (const serve::Action& action : actions) {
+      out.back().triggers.push_back({.command = number, .action = action, .timing = timing});
     }
+  };
+  const auto inject = [](FaultKind kind, const std::string& node = {}) {
+    return serve::InjectFault{{.kind = kind, .actor = node}};
+  };
+  const auto recover = [](FaultKind kind, const std::string& node) {
+    return serve::InjectFault{{.kind = kind, .actor = node, .recovery = true}};
+  };
+  add("program killed before the command", {inject(FaultKind::abort)});
+  add("program killed after the command", {inject(FaultKind::abort)}, Timing::after);
+  add("connection closed before the command", {CommandFault{.kind = CommandFault::Kind::reject}});
+  add("reply dropped", {inject(FaultKind::drop_reply)});
+  add("gossip stalls", {serve::SetPace{sim::milliseconds(0)}});
+  if (options_.inject_hangs) {
+    add("reply never arrives", {CommandFault{.kind = CommandFault::Kind::hang}});
   }
-  for (TestFault& fault : out) {
-    for (std::string& line : fault.control_commands) line = fmt::format("at {} {}", number, line);
+  // Pause long enough for the other nodes to detect a failure.
+  const serve::Advance wait{sim::milliseconds(options_.scenario.servers.node_timeout_ms * 5 / 2)};
+  for (const std::string& node : options_.scenario.node_names()) {
+    add(node + " crashes", {inject(FaultKind::crash, node)});
+    add(node + " restarts", {inject(FaultKind::crash, node), recover(FaultKind::crash, node)});
+    add(node + " pauses", {inject(FaultKind::pause, node), wait, recover(FaultKind::pause, node)});
+  }
+  if (!command.is_migrate() || command.args.size() < 2) return out;
+  for (const std::string& node : {command.node, command.args[1]}) {
+    if (options_.scenario.node(node) == nullptr) continue;  // an unknown target
+    add(node + " restarts during the command",
+        {inject(FaultKind::crash, node), recover(FaultKind::crash, node)}, Timing::midway);
   }
   return out;
 }
 
 serve::ProgramResult TestRunner::start_program(TestOutcome& outcome) {
   monitor_.set_program_running(true);
-  const serve::ProgramResult end = frontend_->run_program(
-      args_, static_cast<live::Milliseconds>(options_.timeout_seconds * 1000));
+  const serve::ProgramResult end =
+      frontend_->run_program(args_, static_cast<os::Milliseconds>(options_.timeout_seconds * 1000));
   monitor_.set_program_running(false);
   if (!outcome.termination.empty()) outcome.termination += ", then ";
   switch (end.outcome) {
@@ -305,18 +241,16 @@ serve::ProgramResult TestRunner::start_program(TestOutcome& outcome) {
 }
 
 void TestRunner::settle(TestOutcome& outcome) {
-  if (frontend_->execute_control({"settle"}).contains("error")) {
+  if (!server().settle(serve::Settle::kTimeout)) {
     add_inconclusive("the cluster did not become quiescent", outcome);
   }
 }
 
-bool TestRunner::log_overflowed() const {
-  return frontend_->server().command_count() > frontend_->server().log().size();
-}
+bool TestRunner::log_overflowed() const { return server().command_count() > server().log().size(); }
 
 // Checks that the first invocation of the fault-free run completed its task.
 void TestRunner::check_end_state(const std::string& initial_topology, TestOutcome& outcome) const {
-  const live::SimulatedCluster& cluster = frontend_->server().cluster();
+  const backend::SimulatedCluster& cluster = server().cluster();
   TestRun now;
   monitor_.collect_violations(cluster, now);
   if (!now.outcome.open.empty())
@@ -328,7 +262,7 @@ void TestRunner::check_end_state(const std::string& initial_topology, TestOutcom
   } else if (outcome.failed.empty() && encode_topology(cluster) == initial_topology) {
     add_inconclusive(
         "the program changed no slot, role or membership; if that is intended, state the expected "
-        "result with --goal",
+        "result as a goal",
         outcome);
   }
 }
@@ -336,7 +270,7 @@ void TestRunner::check_end_state(const std::string& initial_topology, TestOutcom
 // Adds the slots that the logged commands refer to. Returns whether slots_ changed.
 bool TestRunner::collect_slots() {
   std::set<protocol::Slot> slots = slots_.value_or(std::set<protocol::Slot>{});
-  for (const serve::LogEntry& command : frontend_->server().log()) {
+  for (const serve::LogEntry& command : server().log()) {
     for (const std::string& arg : command.args) {
       if (const auto slot = protocol::parse_slot(arg)) slots.insert(*slot);
       if (!equals_ignore_case(command.args[0], "CLUSTER")) slots.insert(protocol::key_slot(arg));
@@ -352,13 +286,13 @@ bool TestRunner::collect_slots() {
 void TestRunner::explore_gossip(TestOutcome& outcome) {
   std::vector<scenario::NodesDump> dumps;
   std::string key;
-  for (std::size_t i = 0; i < frontend_->server().node_count(); ++i) {
-    if (frontend_->server().status(i) != sim::Status::up) {
+  for (std::size_t i = 0; i < server().node_count(); ++i) {
+    if (server().status(i) != sim::Status::up) {
       outcome.search_skipped = true;
       return;
     }
-    const node::Node& node = frontend_->server().node(i);
-    dumps.push_back({frontend_->server().scenario().nodes[i].name.value,
+    const node::Node& node = server().node(i);
+    dumps.push_back({server().scenario().nodes[i].name.value,
                      node::format_nodes_conf(node.state().config, node.settings())});
     key += substitute_names(dumps.back().text);
   }
@@ -374,7 +308,7 @@ void TestRunner::explore_gossip(TestOutcome& outcome) {
     monitor_.record_loss("slot-has-owner", result.explanation);
   } else if (result.verdict != sim::Verdict::holds) {
     add_inconclusive(fmt::format("the search of gossip interleavings after the program's exit "
-                                 "stopped at {} (--max-states)",
+                                 "stopped at {}; raise the state limit",
                                  format_count(options_.max_states, "state")),
                      outcome);
   }
@@ -382,8 +316,8 @@ void TestRunner::explore_gossip(TestOutcome& outcome) {
 
 sim::PropertyResult TestRunner::search_from(const std::vector<scenario::NodesDump>& dumps) const {
   scenario::Scenario scenario =
-      scenario::import_dumps(dumps, {.dialect = frontend_->server().options().dialect,
-                                     .slots = to_slot_ranges(*slots_)})
+      scenario::import_dumps(
+          dumps, {.dialect = server().options().dialect, .slots = to_slot_ranges(*slots_)})
           .scenario;
   scenario::CheckSpec check;
   check.property.value = "slot-has-owner";
@@ -392,7 +326,7 @@ sim::PropertyResult TestRunner::search_from(const std::vector<scenario::NodesDum
   sim::SystemSpace space(compiled.system, compiled.properties, {.drop_inert = true});
   sim::ExploreOptions options;
   options.max_states = options_.max_states;
-  options.budget.interrupt = &Interrupt::flag();
+  options.budget.interrupt = options_.interrupt;
   sim::PropertyResult result = sim::explore(space, options).properties.front();
   result.explanation = substitute_names(result.explanation);
   return result;
@@ -400,9 +334,9 @@ sim::PropertyResult TestRunner::search_from(const std::vector<scenario::NodesDum
 
 std::vector<ToolCommand> TestRunner::collect_commands() const {
   std::vector<ToolCommand> out;
-  for (const serve::LogEntry& command : frontend_->server().log()) {
-    out.push_back({.node = frontend_->server().scenario().nodes[command.node].name.value,
-                   .text = substitute_names(live::format_quoted(command.args)),
+  for (const serve::LogEntry& command : server().log()) {
+    out.push_back({.node = server().scenario().nodes[command.node].name.value,
+                   .args = substitute_names(command.args),
                    .reply = printable(substitute_names(command.reply))});
   }
   return out;
@@ -411,18 +345,17 @@ std::vector<ToolCommand> TestRunner::collect_commands() const {
 TestRun TestRunner::run_once(const std::vector<TestFault>& faults) {
   TestRun test_run{.faults = faults};
   monitor_.reset(slots_.has_value());
-  frontend_->server().set_distinguished_slots(slots_ ? std::optional(to_slot_ranges(*slots_))
-                                                     : std::nullopt);
-  frontend_->server().reset();
-  frontend_->server().set_manual_clock(
-      true);  // immediately, so that wall-clock time cannot advance the cluster
-  send_control("pace 1ms");
+  server().set_distinguished_slots(slots_ ? std::optional(to_slot_ranges(*slots_)) : std::nullopt);
+  server().reset();
+  server().set_pace(sim::milliseconds(1));
   if (directory_) directory_->clear();
-  schedule(faults);
+  for (const TestFault& fault : faults) {
+    for (const serve::FaultTrigger& trigger : fault.triggers) server().add_trigger(trigger);
+  }
   TestOutcome& outcome = test_run.outcome;
-  const std::string topology = encode_topology(frontend_->server().cluster());
+  const std::string topology = encode_topology(server().cluster());
   const serve::ProgramResult end = start_program(outcome);
-  test_run.first_command_count = frontend_->server().command_count();
+  test_run.first_command_count = server().command_count();
   if (faults.empty()) {
     outcome.output = printable_lines(substitute_names(end.output));
     check_exit(end, test_run);
@@ -432,17 +365,18 @@ TestRun TestRunner::run_once(const std::vector<TestFault>& faults) {
     settle(outcome);
     if (faults.empty() && outcome.exited) check_end_state(topology, outcome);
     if (options_.rerun && outcome.failed.empty()) {
-      for (const std::string& node : frontend_->server().scenario().node_names()) {
-        frontend_->execute_control({"restart", node});  // fails harmlessly for a running node
+      for (const std::string& node : server().scenario().node_names()) {
+        if (server().cluster().status(node) != sim::Status::down) continue;
+        server().inject({.kind = sim::FaultKind::crash, .actor = node, .recovery = true});
       }
       settle(outcome);
       start_program(outcome);
       explore_gossip(outcome);
       settle(outcome);
     }
-    monitor_.collect_violations(frontend_->server().cluster(), test_run);
+    monitor_.collect_violations(server().cluster(), test_run);
   }
-  for (const serve::UnfiredFault& fault : frontend_->server().unfired_faults()) {
+  for (const serve::UnfiredFault& fault : server().unfired_faults()) {
     if (fault.reached && options_.requested.empty()) {
       outcome.inapplicable.push_back(fault.text);
     } else {
@@ -451,7 +385,7 @@ TestRun TestRunner::run_once(const std::vector<TestFault>& faults) {
   }
   if (log_overflowed()) {
     add_inconclusive(fmt::format("a run of more than {} cannot be checked",
-                                 format_count(frontend_->server().log().size(), "command")),
+                                 format_count(server().log().size(), "command")),
                      outcome);
   } else {
     test_run.commands = collect_commands();
@@ -459,18 +393,13 @@ TestRun TestRunner::run_once(const std::vector<TestFault>& faults) {
   return test_run;
 }
 
-void TestRunner::schedule(const std::vector<TestFault>& faults) {
-  for (const TestFault& fault : faults) {
-    for (const std::string& line : fault.control_commands) send_control(line);
-  }
-}
-
 TestRun TestRunner::run(const std::vector<TestFault>& faults) {
   slots_ = cache_->slots;
   TestRun test_run = run_once(faults);
-  while (!Interrupt::flag() && !log_overflowed() && collect_slots()) test_run = run_once(faults);
+  while (!options_.is_interrupted() && !log_overflowed() && collect_slots())
+    test_run = run_once(faults);
   if (!cache_->slots) cache_->slots = slots_;  // no lock: the first run executes alone
   return test_run;
 }
 
-}  // namespace slotlab::cli
+}  // namespace slotlab::tool_test

@@ -3,18 +3,18 @@
 // so a deterministic program gives reproducible results.
 #pragma once
 
-#include <algorithm>
+#include <atomic>
 #include <cstdint>
 #include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
 #include <set>
-#include <span>
 #include <string>
-#include <tuple>
 #include <vector>
 
+#include "models/analysis/tool_test/invariant_monitor.h"
+#include "models/analysis/tool_test/test_run.h"
 #include "models/backend/serve/socket_frontend.h"
 #include "models/properties/registry.h"
 #include "models/scenario/assumptions.h"
@@ -22,19 +22,10 @@
 #include "sim/explorer.h"
 #include "sim/os/temporary_directory.h"
 
-namespace slotlab::cli {
-
-// A fault that is injected when the cluster receives the program's nth command.
-struct TestFault {
-  std::uint64_t command = 0;                  // 1-based
-  std::string text;                           // for reports: "reply dropped"
-  std::vector<std::string> control_commands;  // control commands: "at 5 crash B"
-  auto members() { return std::tie(command, text, control_commands); }
-  bool operator==(const TestFault&) const = default;
-};
+namespace slotlab::tool_test {
 
 struct ToolTestOptions {
-  std::string file;  // path of the scenario
+  scenario::Scenario scenario;  // defines the nodes and keys; its operators are ignored
   std::optional<std::string> dialect;
   std::vector<std::string> program;   // argv; may contain {A}, {A.id}, {seeds} and {directory}
   unsigned max_faults = 1;            // per run, 0..2
@@ -44,53 +35,10 @@ struct ToolTestOptions {
   double timeout_seconds = 10;        // wall-clock time per invocation of the program
   std::optional<std::string> goal;    // required after the fault-free run; see properties/goal.h
   std::uint64_t max_states = 50'000;  // for each search from the state at the program's exit
-};
+  unsigned threads = 1;               // runs that execute in parallel
+  const std::atomic<bool>* interrupt = nullptr;  // cancels the test; may be null
 
-struct ToolCommand {
-  std::string node, text;  // with names instead of ids and addresses
-  std::string reply;       // one line, also with names; empty if the command was not executed
-  auto members() { return std::tie(node, text, reply); }
-};
-
-// An interval during which a property is violated.
-struct Violation {
-  std::string property;     // "slot-has-owner"
-  std::string text = {};    // "slot 7 has no owner"
-  std::uint64_t since = 0;  // number of the command that introduced it; 0 if none did
-  std::uint64_t until = 0;  // number of the command that resolved it; 0 if none did
-  bool initial = false;     // it existed before the first command
-  auto members() { return std::tie(property, text, since, until, initial); }
-};
-
-// The result of one run.
-struct TestOutcome {
-  std::vector<Violation> lost;            // invariants violated at any time
-  std::vector<Violation> open;            // properties violated in the final state
-  std::vector<std::string> causes;        // see causes.h
-  std::string termination;                // how the program ended: "status 0"
-  bool exited = true;                     // false: the program timed out
-  std::vector<std::string> failed;        // requirements that the fault-free run did not meet
-  std::vector<std::string> inconclusive;  // reasons why the run was not fully checked
-  std::vector<std::string> inapplicable;  // generated faults that were impossible in their state
-  bool search_skipped = false;            // a node was down or paused at the program's exit
-  std::string output;                     // of the fault-free run only; truncated and escaped
-  auto members() {
-    return std::tie(lost, open, causes, termination, exited, failed, inconclusive, inapplicable,
-                    search_skipped, output);
-  }
-};
-
-struct TestRun {
-  std::vector<TestFault> faults;
-  std::vector<ToolCommand> commands = {};  // empty if the command log overflowed
-  std::size_t first_command_count = 0;     // number of commands before --rerun
-  std::vector<Violation> resolved = {};    // violations resolved while the program ran
-  TestOutcome outcome = {};
-  // The logged commands of the program's first invocation.
-  std::span<const ToolCommand> first_commands() const {
-    return std::span(commands).first(std::min(first_command_count, commands.size()));
-  }
-  auto members() { return std::tie(faults, commands, first_command_count, resolved, outcome); }
+  bool is_interrupted() const { return interrupt != nullptr && *interrupt; }
 };
 
 // Results that the runners of all threads share.
@@ -115,31 +63,8 @@ class TestRunner {
   const std::set<std::string>& unexpanded() const { return unexpanded_; }
 
  private:
-  // Evaluates the properties after every event.
-  class InvariantMonitor {
-   public:
-    void reset(bool enabled);
-    void observe(const live::SimulatedCluster& cluster, std::uint64_t command);
-    void set_program_running(bool running) { running_ = running; }
-    void record_loss(const std::string& property, const std::string& text);
-    void collect_violations(const live::SimulatedCluster& cluster, TestRun& test_run) const;
-
-   private:
-    struct MonitoredProperty {
-      sim::Property property;
-      bool is_invariant = true;
-      std::optional<Violation> violation;  // set while the property is violated
-    };
-    properties::ActorRolesPtr roles_;
-    std::vector<MonitoredProperty> monitored_;
-    std::map<std::string, Violation> lost_;
-    std::vector<Violation> resolved_;
-    bool enabled_ = true, running_ = false;
-  };
-
   TestRun run_once(const std::vector<TestFault>& faults);
-  void send_control(const std::string& line);
-  void schedule(const std::vector<TestFault>& faults);
+  serve::ClusterServer& server() const { return frontend_->server(); }
   void check_placeholders();
   sim::Predicate parse_goal() const;
   serve::ProgramResult start_program(TestOutcome& outcome);
@@ -151,6 +76,7 @@ class TestRunner {
   bool collect_slots();
   std::vector<ToolCommand> collect_commands() const;
   std::string substitute_names(std::string text) const;
+  protocol::Args substitute_names(const protocol::Args& args) const;
 
   ToolTestOptions options_;
   std::shared_ptr<SharedCache> cache_;
@@ -158,8 +84,8 @@ class TestRunner {
   std::optional<serve::SocketFrontend> frontend_;
   std::vector<std::string> args_;  // the program's argv, with placeholders expanded
   std::set<std::string> unexpanded_;
-  std::optional<live::TemporaryDirectory> directory_;  // only if the arguments use {directory}
-  std::optional<std::set<protocol::Slot>> slots_;      // modelled individually in this run
+  std::optional<os::TemporaryDirectory> directory_;  // only if the arguments use {directory}
+  std::optional<std::set<protocol::Slot>> slots_;    // modelled individually in this run
 };
 
-}  // namespace slotlab::cli
+}  // namespace slotlab::tool_test

@@ -16,7 +16,7 @@
 #include "models/protocol/resp.h"
 #include "sim/base/text.h"
 
-namespace slotlab::live {
+namespace slotlab::backend {
 
 using protocol::Reply;
 
@@ -30,7 +30,7 @@ constexpr std::size_t kMaxReplyLineBytes = 64u << 10;
 constexpr std::size_t kMaxReplyValues = 500'000;
 constexpr int kMaxReplyDepth = 16;
 
-void set_timeout(int socket, Milliseconds timeout) {
+void set_timeout(int socket, os::Milliseconds timeout) {
   timeval value{};
   value.tv_sec = timeout / 1000;
   value.tv_usec = timeout % 1000 * 1000;
@@ -48,7 +48,7 @@ std::int64_t parse_reply_integer(const std::string& digits) {
 
 }  // namespace
 
-Connection::Connection(const std::string& host, std::uint16_t port, Milliseconds timeout,
+Connection::Connection(const std::string& host, std::uint16_t port, os::Milliseconds timeout,
                        const std::optional<TlsFiles>& tls)
     : timeout_(timeout) {
   addrinfo hints{};
@@ -92,7 +92,7 @@ void Connection::send(const std::string& bytes) {
 
 void Connection::fill_buffer() {
   if (buffer_.size() > kMaxReplyBytes) throw ConnectionError("the reply is too large");
-  if (monotonic_ms() > deadline_) throw ConnectionError("timed out waiting for a reply");
+  if (os::monotonic_ms() > deadline_) throw ConnectionError("timed out waiting for a reply");
   std::array<char, 65536> chunk;
   const ssize_t n = tls_ ? tls_->receive(chunk.data(), chunk.size())
                          : recv(socket_, chunk.data(), chunk.size(), 0);
@@ -157,14 +157,14 @@ std::vector<Reply> Connection::call_all(const std::vector<std::vector<std::strin
   buffer_.erase(0, parsed_);
   parsed_ = values_ = 0;
   for (std::size_t i = 0; i < commands.size(); ++i) {
-    append_request(bytes, commands[i]);
+    protocol::append_request(bytes, commands[i]);
     if ((i + 1) % kPipelineDepth != 0 && i + 1 < commands.size()) continue;
     send(bytes);
     bytes.clear();
-    deadline_ = monotonic_ms() + timeout_;
+    deadline_ = os::monotonic_ms() + timeout_;
     while (replies.size() <= i) replies.push_back(read_reply(0));
   }
   return replies;
 }
 
-}  // namespace slotlab::live
+}  // namespace slotlab::backend

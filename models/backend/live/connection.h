@@ -12,12 +12,12 @@
 #include "models/protocol/command.h"
 #include "sim/os/clock.h"
 
-namespace slotlab::live {
+namespace slotlab::backend {
 
 class Connection {
  public:
   // Connects, using TLS if `tls` is set. ERRORS: throws ConnectionError on failure.
-  Connection(const std::string& host, std::uint16_t port, Milliseconds timeout,
+  Connection(const std::string& host, std::uint16_t port, os::Milliseconds timeout,
              const std::optional<TlsFiles>& tls = {});
   ~Connection();
   Connection(const Connection&) = delete;
@@ -40,8 +40,8 @@ class Connection {
   std::string buffer_;
   std::size_t parsed_ = 0;  // bytes of buffer_ already parsed
   std::size_t values_ = 0;  // parsed in the current call
-  Milliseconds timeout_;
-  Milliseconds deadline_ = 0;  // for the replies to the last batch of commands
+  os::Milliseconds timeout_;
+  os::Milliseconds deadline_ = 0;  // for the replies to the last batch of commands
 };
 
-}  // namespace slotlab::live
+}  // namespace slotlab::backend

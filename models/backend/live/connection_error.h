@@ -3,11 +3,11 @@
 
 #include <stdexcept>
 
-namespace slotlab::live {
+namespace slotlab::backend {
 
 // The server is unreachable, timed out, rejected the connection or sent a malformed reply.
 class ConnectionError : public std::runtime_error {
   using std::runtime_error::runtime_error;
 };
 
-}  // namespace slotlab::live
+}  // namespace slotlab::backend

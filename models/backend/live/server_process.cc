@@ -1,21 +1,8 @@
 #include "models/backend/live/server_process.h"
 
-#include <arpa/inet.h>
-#include <fcntl.h>
-#include <netinet/in.h>
-#include <sys/prctl.h>
-#include <sys/resource.h>
-#include <sys/socket.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <bit>
-#include <cerrno>
-#include <csignal>
-#include <cstring>
-#include <fstream>
-#include <iterator>
 #include <mutex>
 
 #include <fmt/format.h>
@@ -23,95 +10,18 @@
 #include "models/protocol/resp.h"
 #include "sim/base/input_error.h"
 #include "sim/base/text.h"
-#include "sim/os/sleep_interceptor.h"
+#include "sim/os/clock.h"
+#include "sim/os/descriptors.h"
 
-namespace slotlab::live {
+namespace slotlab::backend {
 namespace {
 
-constexpr const char* kQueryConnection = "(slotlab)";
-
-// Runs between fork and exec, so it may make only async-signal-safe calls.
-[[noreturn]] void exec_child(char* const* args, int output, const SleepInterceptor* interceptor) {
-  prctl(PR_SET_PDEATHSIG, SIGKILL);
-  setsid();  // only slotlab receives Ctrl-C; it then stops its children
-  const int dev_null = open("/dev/null", O_RDWR);
-  dup2(dev_null, STDIN_FILENO);
-  dup2(output < 0 ? dev_null : output, STDOUT_FILENO);
-  dup2(STDOUT_FILENO, STDERR_FILENO);
-  if (interceptor != nullptr) interceptor->install();
-  close_range(STDERR_FILENO + 1, ~0U, 0);  // the child must not inherit listening sockets
-  execvp(args[0], args);
-  _exit(127);
-}
-
-}  // namespace
-
-pid_t spawn(std::vector<std::string> args, int output, const SleepInterceptor* interceptor) {
-  std::vector<char*> argv;
-  for (std::string& arg : args) argv.push_back(arg.data());
-  argv.push_back(nullptr);
-  const pid_t pid = fork();
-  if (pid == 0) exec_child(argv.data(), output, interceptor);
-  if (pid < 0) throw InputError(fmt::format("{}: {}", args[0], std::strerror(errno)));
-  return pid;
-}
-
-void raise_open_file_limit() {
-  rlimit limit{};
-  getrlimit(RLIMIT_NOFILE, &limit);
-  limit.rlim_cur = limit.rlim_max;
-  setrlimit(RLIMIT_NOFILE, &limit);
-}
-
-std::optional<std::uint64_t> read_runnable_cpu_ticks(pid_t process) {
-  std::ifstream file(fmt::format("/proc/{}/stat", process));
-  const std::string text{std::istreambuf_iterator<char>(file), {}};
-  // The format is "17 (name) R 1 ...", with an arbitrary name. Fields 14 and 15 are utime and
-  // stime.
-  const std::size_t name = text.rfind(')');
-  if (name == std::string::npos) return std::nullopt;
-  const auto fields = split_whitespace(std::string_view(text).substr(name + 1));
-  if (fields.size() < 13 || fields[0] != "R") return std::nullopt;
-  return read_number<std::uint64_t>(fields[11]).value_or(0) +
-         read_number<std::uint64_t>(fields[12]).value_or(0);
-}
-
-namespace {
-
-std::string capture_output(const std::vector<std::string>& args) {
-  int fds[2];
-  if (pipe2(fds, O_CLOEXEC) != 0) throw InputError(std::strerror(errno));
-  const pid_t pid = spawn(args, fds[1]);
-  close(fds[1]);
-  std::string text;
-  char chunk[4096];
-  for (ssize_t n = 0; text.size() < 65536 && (n = read(fds[0], chunk, sizeof chunk)) > 0;) {
-    text.append(chunk, static_cast<std::size_t>(n));
-  }
-  close(fds[0]);
-  ::kill(-pid, SIGKILL);  // it may still be writing
-  waitpid(pid, nullptr, 0);
-  return text;
-}
-
-bool is_port_free(int port) {
-  const int probe = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  const int on = 1;
-  setsockopt(probe, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
-  sockaddr_in address{};
-  address.sin_family = AF_INET;
-  address.sin_port = htons(static_cast<std::uint16_t>(port));
-  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  const auto* generic = std::bit_cast<const sockaddr*>(&address);
-  const bool free = bind(probe, generic, sizeof address) == 0;
-  close(probe);
-  return free;
-}
+constexpr std::uint32_t kInternalConnection = UINT32_MAX;
 
 }  // namespace
 
 ServerVersion query_version(const std::string& binary) {
-  const std::string text = capture_output({binary, "--version"});
+  const std::string text = os::capture_output({binary, "--version"});
   // "Redis server v=7.0.15 sha=..."; the patch number may have a suffix such as "-rc1".
   const auto tokens = split_whitespace(text);
   for (std::size_t i = 2; i < tokens.size(); ++i) {
@@ -123,14 +33,15 @@ ServerVersion query_version(const std::string& binary) {
                patch = read_digits<int>(parts[2]);
     if (!major || !minor || !patch) continue;
     const std::string name = to_lower(tokens[i - 2]);
-    return {.text = fmt::format("{} {}.{}.{}", format_quoted(Args{name}), *major, *minor, *patch),
+    return {.text = fmt::format("{} {}.{}.{}", protocol::format_quoted(protocol::Args{name}),
+                                *major, *minor, *patch),
             .valkey = name == "valkey",
             .major = *major,
             .minor = *minor};
   }
-  throw InputError(
-      fmt::format("{}: not a Redis or Valkey server (--version printed {})", binary,
-                  format_quoted(Args{text.substr(0, std::min<std::size_t>(60, text.find('\n')))})));
+  throw InputError(fmt::format("{}: not a Redis or Valkey server (--version printed {})", binary,
+                               protocol::format_quoted(protocol::Args{
+                                   text.substr(0, std::min<std::size_t>(60, text.find('\n')))})));
 }
 
 std::vector<std::uint16_t> find_free_ports(std::size_t count) {
@@ -144,7 +55,7 @@ std::vector<std::uint16_t> find_free_ports(std::size_t count) {
   std::vector<std::uint16_t> ports;
   for (int probed = 0; probed < kPorts && ports.size() < count; ++probed) {
     const int port = first + next++ % kPorts;
-    if (is_port_free(port) && is_port_free(port + 10000))
+    if (os::is_port_free(port) && os::is_port_free(port + 10000))
       ports.push_back(static_cast<std::uint16_t>(port));
   }
   if (ports.size() < count) throw InputError("not enough free loopback ports");
@@ -155,52 +66,46 @@ ServerProcess::ServerProcess(std::string binary, std::filesystem::path directory
                              std::uint16_t port)
     : binary_(std::move(binary)), directory_(std::move(directory)), port_(port) {}
 
-ServerProcess::~ServerProcess() { kill(); }
-
-bool ServerProcess::has_exited() {
-  if (waitpid(pid_, nullptr, WNOHANG) != pid_) return false;
-  pid_ = 0;
-  return true;
+sim::Status ServerProcess::status() {
+  if (!process_ || process_->has_exited()) return sim::Status::down;
+  return paused_ ? sim::Status::paused : sim::Status::up;
 }
 
 void ServerProcess::start() {
-  pid_ = spawn({binary_, (directory_ / "server.conf").string()}, -1);
-  paused_ = false;
-  const Milliseconds deadline = monotonic_ms() + 15000;
+  kill();
+  process_.emplace(protocol::Args{binary_, (directory_ / "server.conf").string()});
+  const os::Milliseconds deadline = os::monotonic_ms() + 15000;
   while (true) {
     try {
       if (query({"PING"}) == protocol::Reply::status("PONG")) return;
     } catch (const ConnectionError&) {
       connections_.clear();
     }
-    if (has_exited()) throw InputError(fmt::format("{} exited during startup", binary_));
-    if (monotonic_ms() > deadline) {
+    if (process_->has_exited()) throw InputError(fmt::format("{} exited during startup", binary_));
+    if (os::monotonic_ms() > deadline) {
       throw InputError(fmt::format("{} did not reply to PING within 15 s", binary_));
     }
-    sleep_ms(20);
+    os::sleep_ms(20);
   }
 }
 
 void ServerProcess::kill() {
   connections_.clear();
-  if (pid_ <= 0) return;
-  ::kill(pid_, SIGKILL);
-  waitpid(pid_, nullptr, 0);
-  pid_ = 0;
+  process_.reset();
   paused_ = false;
 }
 
 void ServerProcess::pause() {
-  ::kill(pid_, SIGSTOP);
+  process_->pause();
   paused_ = true;
 }
 
 void ServerProcess::resume() {
-  ::kill(pid_, SIGCONT);
+  process_->resume();
   paused_ = false;
 }
 
-protocol::Reply ServerProcess::call(const std::string& connection,
+protocol::Reply ServerProcess::call(std::uint32_t connection,
                                     const std::vector<std::string>& args) {
   std::unique_ptr<Connection>& cached = connections_[connection];
   if (cached == nullptr) cached = std::make_unique<Connection>("127.0.0.1", port_, 15000);
@@ -213,7 +118,7 @@ protocol::Reply ServerProcess::call(const std::string& connection,
 }
 
 protocol::Reply ServerProcess::query(const std::vector<std::string>& args) {
-  return call(kQueryConnection, args);
+  return call(kInternalConnection, args);
 }
 
-}  // namespace slotlab::live
+}  // namespace slotlab::backend

@@ -10,7 +10,7 @@
 #include <algorithm>
 #include <climits>
 
-namespace slotlab::live {
+namespace slotlab::backend {
 namespace {
 
 [[noreturn]] void fail(const std::string& message) {
@@ -59,11 +59,11 @@ long Tls::receive(char* bytes, std::size_t count) {
   return SSL_read(session_->ssl.get(), bytes, clamp_to_int(count));
 }
 
-}  // namespace slotlab::live
+}  // namespace slotlab::backend
 
 #else
 
-namespace slotlab::live {
+namespace slotlab::backend {
 
 struct Tls::Session {};
 
@@ -73,10 +73,10 @@ Tls::Tls(int, const TlsFiles&) {
 long Tls::send(const char*, std::size_t) { return 0; }
 long Tls::receive(char*, std::size_t) { return 0; }
 
-}  // namespace slotlab::live
+}  // namespace slotlab::backend
 
 #endif
 
-namespace slotlab::live {
+namespace slotlab::backend {
 Tls::~Tls() = default;
-}  // namespace slotlab::live
+}  // namespace slotlab::backend

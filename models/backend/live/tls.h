@@ -5,7 +5,7 @@
 #include <memory>
 #include <string>
 
-namespace slotlab::live {
+namespace slotlab::backend {
 
 // File paths, as in the redis-cli options. Empty paths are ignored.
 struct TlsFiles {
@@ -32,4 +32,4 @@ class Tls {
   std::unique_ptr<Session> session_;
 };
 
-}  // namespace slotlab::live
+}  // namespace slotlab::backend

@@ -9,6 +9,7 @@
 #include "sim/base/assert.h"
 #include "sim/base/input_error.h"
 #include "sim/base/text.h"
+#include "sim/trace/event_text.h"
 
 namespace slotlab::serve {
 namespace {
@@ -82,17 +83,18 @@ ClusterServer::ClusterServer(ClusterServerOptions options, Transport& transport)
 }
 
 void ClusterServer::start() {
-  live::ClusterOptions options{.dialect = options_.dialect,
-                               .seed = options_.seed,
-                               .slots = options_.slots ? *options_.slots : list_all_slots(),
-                               .ports = options_.ports,
-                               .settle = false};
+  manual_clock_ = options_.manual_clock;
+  backend::ClusterOptions options{.dialect = options_.dialect,
+                                  .seed = options_.seed,
+                                  .slots = options_.slots ? *options_.slots : list_all_slots(),
+                                  .ports = options_.ports,
+                                  .settle = false};
   if (options_.on_event) {
     options.observer = [this](const sim::World&, const sim::RunStep&) {
       options_.on_event(*cluster_);
     };
   }
-  cluster_ = std::make_unique<live::SimulatedCluster>(options_.scenario, options);
+  cluster_ = std::make_unique<backend::SimulatedCluster>(options_.scenario, options);
   if (options_.on_event) options_.on_event(*cluster_);
 }
 
@@ -101,18 +103,18 @@ std::string ClusterServer::name(std::size_t node) const {
 }
 
 const node::Node& ClusterServer::node(std::size_t node) const {
-  return live::get_node(cluster_->world(), cluster_->nodes()[node]);
+  return backend::get_node(cluster_->world(), cluster_->nodes()[node]);
 }
 
 sim::Status ClusterServer::status(std::size_t node) const { return cluster_->status(name(node)); }
 
 bool ClusterServer::session_truncated() const { return session_bytes_ > kMaxSessionBytes; }
 
-void ClusterServer::record_event(std::string label) {
-  if (!options_.record) return;
-  session_bytes_ += label.size() + 32;
+void ClusterServer::record_event(sim::EventId event) {
+  if (!options_.record || session_truncated()) return;
+  session_bytes_ += sim::format_event_id(event).size() + 32;
   if (session_truncated()) return;
-  session_.push_back({.at = now(), .id = {.args = {label}}, .label = label});
+  session_.push_back({.at = now(), .id = std::move(event)});
 }
 
 std::optional<sim::Instant> ClusterServer::next_due() const {
@@ -133,8 +135,7 @@ void ClusterServer::advance_to(sim::Instant time) {
     const sim::Instant stop = delayed_.empty() ? time : std::min(time, delayed_.begin()->first);
     if (before >= stop) return;
     if (!manual_clock_) {
-      cluster_->advance(stop - before,
-                        [this](const sim::World&) { return cluster_->has_events(); });
+      cluster_->advance(stop - before, [this] { return cluster_->has_events(); });
     }
     const bool is_idle = !cluster_->has_events() && now() == before;
     deliver_events();
@@ -157,7 +158,7 @@ void ClusterServer::advance(sim::Duration time) {
 
 void ClusterServer::connect(ConnectionId id, std::size_t node) {
   clients_[id] = {.node = node};
-  record_event(fmt::format("client {} connects to {}", id, name(node)));
+  record_event({sim::EventKind::connect, std::to_string(id), name(node)});
 }
 
 bool ClusterServer::is_ready(ConnectionId id) const {
@@ -167,11 +168,14 @@ bool ClusterServer::is_ready(ConnectionId id) const {
 }
 
 void ClusterServer::disconnect(ConnectionId id) {
-  const auto it = clients_.find(id);
-  if (it == clients_.end()) return;
-  const std::size_t node = it->second.node;
-  record_event(fmt::format("client {} leaves", id));
-  clients_.erase(it);
+  if (!clients_.contains(id)) return;
+  record_event({sim::EventKind::disconnect, std::to_string(id)});
+  remove_client(id);
+}
+
+void ClusterServer::remove_client(ConnectionId id) {
+  const std::size_t node = clients_.at(id).node;
+  clients_.erase(id);
   std::erase_if(blocked_, [&](const BlockedCommand& entry) { return entry.client == id; });
   if (status(node) == sim::Status::paused) {
     pending_disconnects_.emplace_back(node, id);
@@ -186,7 +190,7 @@ void ClusterServer::disconnect(ConnectionId id) {
 std::optional<CommandFault> ClusterServer::take_fault(std::size_t node,
                                                       const std::string& command) {
   const auto it = std::ranges::find_if(faults_, [&](const CommandFault& fault) {
-    return fault.node == node &&
+    return fault.node == name(node) &&
            (fault.command == "*" || equals_ignore_case(fault.command, command));
   });
   if (it == faults_.end()) return std::nullopt;
@@ -203,8 +207,7 @@ void ClusterServer::submit(ConnectionId id, Args args) {
   client.busy = true;
   client.command_number = ++command_count_;
   if (options_.record) {
-    record_event(
-        fmt::format("client {} -> {}: {}", id, name(client.node), live::format_quoted(args)));
+    record_event({sim::EventKind::command, std::to_string(id), name(client.node), args});
   }
   log_.push_back({.number = command_count_,
                   .at = now(),
@@ -225,7 +228,7 @@ void ClusterServer::submit(ConnectionId id, Args args) {
     const CommandFault fault = *std::exchange(client.fault, std::nullopt);
     blocked_.push_back({.client = id, .args = std::move(args)});
     if (fault.times == 0)
-      transport_.send_control_reply(fault.request_id, {{"ok", true}, {"kept", blocked_.size()}});
+      transport_.send_control_reply(fault.request_id, {{"ok", true}, {"blocked", blocked_.size()}});
     return;
   }
   execute(id, client, std::move(args));
@@ -234,45 +237,9 @@ void ClusterServer::submit(ConnectionId id, Args args) {
 void ClusterServer::apply_pace(const Client& client, const Args& args) {
   constexpr sim::Duration kMaxPace = sim::seconds(1);
   const bool repeated =
-      !seen_commands_.insert(name(client.node) + " " + live::format_quoted(args)).second;
+      !seen_commands_.insert(name(client.node) + " " + protocol::format_quoted(args)).second;
   current_pace_ = repeated ? std::min(sim::Duration{current_pace_.us * 2}, kMaxPace) : pace_;
   advance(current_pace_);
-}
-
-std::vector<UnfiredFault> ClusterServer::unfired_faults() const {
-  std::vector<UnfiredFault> out;
-  for (const FaultTrigger& trigger : triggers_) {
-    if (trigger.result == "") continue;
-    const bool reached = trigger.command <= command_count_;
-    const std::string reason = trigger.result.value_or(fmt::format(
-        "command {} {}", trigger.command, reached ? "copied no key" : "was never sent"));
-    out.push_back({trigger.text + ": " + reason, reached});
-  }
-  for (const CommandFault& fault : faults_) {
-    if (fault.fired || fault.kind == CommandFault::Kind::block) continue;
-    out.push_back({fmt::format("next {} {}: no such command was sent", name(fault.node),
-                               live::format_quoted(Args{fault.command}))});
-  }
-  return out;
-}
-
-// Fires the triggers for the client's current command. Returns false if it can no longer execute.
-bool ClusterServer::fire_triggers(ConnectionId id, Client& client) {
-  const std::uint64_t number = client.command_number;
-  for (FaultTrigger& trigger : triggers_) {
-    if (trigger.command != number || trigger.midway) continue;
-    trigger.result = trigger.action          ? trigger.action()
-                     : clients_.contains(id) ? ""
-                                             : "the connection was already closed";
-    // A crash may have closed the connection. Later triggers, such as a restart, still fire.
-    if (!trigger.command_fault || !clients_.contains(id)) continue;
-    if (trigger.command_fault == CommandFault::Kind::reject) {
-      close_connection(id, false);
-    } else {
-      client.fault = CommandFault{.kind = *trigger.command_fault, .node = 0, .command = {}};
-    }
-  }
-  return clients_.contains(id) && status(client.node) == sim::Status::up;
 }
 
 void ClusterServer::execute(ConnectionId id, Client& client, Args args) {
@@ -281,7 +248,7 @@ void ClusterServer::execute(ConnectionId id, Client& client, Args args) {
     transport_.write(id, "+OK\r\n");
     return close_connection(id, false);
   }
-  if (equals_ignore_case(args[0], "SHUTDOWN")) return crash(client.node, PortState::refusing);
+  if (equals_ignore_case(args[0], "SHUTDOWN")) return shut_down(id, client);
   auto command = std::make_shared<protocol::Command>();
   command->args = std::move(args);
   command->connection = id;
@@ -304,9 +271,11 @@ std::size_t ClusterServer::key_count() const {
 // Advances a manual clock until a blocking command, such as MIGRATE, completes.
 void ClusterServer::run_until_reply(ConnectionId id, std::uint64_t number) {
   const sim::Instant deadline = now() + kCommandTimeout;
-  std::vector<FaultTrigger*> midway;
-  for (FaultTrigger& entry : triggers_) {
-    if (entry.midway && entry.command == number) midway.push_back(&entry);
+  std::vector<ScheduledTrigger*> midway;
+  for (ScheduledTrigger& entry : triggers_) {
+    if (entry.trigger.timing == FaultTrigger::Timing::midway && entry.trigger.command == number) {
+      midway.push_back(&entry);
+    }
   }
   const std::size_t keys = midway.empty() ? 0 : key_count();
   const auto is_midway = [&] { return !midway.empty() && key_count() > keys; };
@@ -315,10 +284,9 @@ void ClusterServer::run_until_reply(ConnectionId id, std::uint64_t number) {
     return it != clients_.end() && it->second.awaiting_reply;
   };
   while (is_pending() && now() < deadline) {
-    cluster_->advance(deadline - now(),
-                      [&](const sim::World&) { return cluster_->has_events() || is_midway(); });
+    cluster_->advance(deadline - now(), [&] { return cluster_->has_events() || is_midway(); });
     if (is_midway()) {
-      for (FaultTrigger* trigger : std::exchange(midway, {})) trigger->result = trigger->action();
+      for (ScheduledTrigger* entry : std::exchange(midway, {})) fire(*entry, id);
     } else if (!cluster_->has_events()) {
       return;
     }
@@ -333,7 +301,7 @@ int ClusterServer::resp_version(ConnectionId id, const Client& client) const {
 }
 
 void ClusterServer::deliver_events() {
-  for (const live::ClientEvent& event : cluster_->take_events()) {
+  for (const backend::ClientEvent& event : cluster_->take_events()) {
     const auto it = clients_.find(event.connection);
     if (it == clients_.end()) continue;  // the client has disconnected
     if (!event.reply) {
@@ -342,7 +310,7 @@ void ClusterServer::deliver_events() {
       send_reply(event.connection, it->second, *event.reply);
     } else {
       std::string bytes;
-      live::append_reply(bytes, *event.reply, resp_version(event.connection, it->second));
+      protocol::append_reply(bytes, *event.reply, resp_version(event.connection, it->second));
       transport_.write(event.connection, bytes);
       record_reply(event.connection, it->second, protocol::to_text(*event.reply));
     }
@@ -351,7 +319,7 @@ void ClusterServer::deliver_events() {
 
 void ClusterServer::send_reply(ConnectionId id, Client& client, const protocol::Reply& reply) {
   std::string bytes;
-  live::append_reply(bytes, reply, resp_version(id, client));
+  protocol::append_reply(bytes, reply, resp_version(id, client));
   client.awaiting_reply = false;
   log_reply(id, client, protocol::to_text(reply), false);
   const std::optional<CommandFault> fault = std::exchange(client.fault, std::nullopt);
@@ -379,7 +347,7 @@ void ClusterServer::log_reply(ConnectionId id, const Client& client, std::string
 void ClusterServer::record_reply(ConnectionId id, const Client& client, const std::string& reply) {
   if (options_.record) {
     record_event(
-        fmt::format("{} -> client {}: {}", name(client.node), id, truncate_for_log(reply)));
+        {sim::EventKind::reply, std::to_string(id), name(client.node), {truncate_for_log(reply)}});
   }
 }
 
@@ -394,7 +362,9 @@ void ClusterServer::finish_command(ConnectionId id, std::string_view bytes) {
 // Closes a connection from the server side.
 void ClusterServer::close_connection(ConnectionId id, bool abruptly) {
   transport_.close(id, abruptly);
-  disconnect(id);
+  if (!clients_.contains(id)) return;
+  record_event({sim::EventKind::close, std::to_string(id), name(clients_.at(id).node)});
+  remove_client(id);
 }
 
 void ClusterServer::close_connections(std::size_t node) {
@@ -405,25 +375,7 @@ void ClusterServer::close_connections(std::size_t node) {
   for (const ConnectionId id : ids) close_connection(id, true);
 }
 
-void ClusterServer::crash(std::size_t node, PortState port_state) {
-  cluster_->kill(name(node));
-  std::erase_if(pending_disconnects_, [&](const auto& entry) { return entry.first == node; });
-  if (port_state != PortState::open) close_connections(node);
-  transport_.set_port_state(node, port_state);
-  deliver_events();
-}
-
-void ClusterServer::restart(std::size_t node) {
-  close_connections(node);  // a silent crash leaves connections open
-  cluster_->restart(name(node));
-  transport_.set_port_state(node, PortState::open);
-  deliver_events();
-}
-
-void ClusterServer::pause(std::size_t node) { cluster_->pause(name(node)); }
-
-void ClusterServer::resume(std::size_t node) {
-  cluster_->resume(name(node));
+void ClusterServer::resume_clients(std::size_t node) {
   for (const auto& [paused_node, id] : std::exchange(pending_disconnects_, {})) {
     auto closed = std::make_shared<protocol::ConnectionClosed>();
     closed->connection = id;
@@ -439,22 +391,15 @@ void ClusterServer::resume(std::size_t node) {
   }
 }
 
-bool ClusterServer::is_budget_exhausted(sim::FaultKind kind) const {
-  const auto& rules = cluster_->world().system().spec().faults;
-  const auto rule = std::ranges::find(rules, kind, &sim::FaultRule::kind);
-  const auto number = static_cast<std::size_t>(rule - rules.begin());
-  return cluster_->world().environment().faults_used[number] >= rule->max_count;
-}
-
-void ClusterServer::partition(std::size_t a, std::size_t b) {
-  cluster_->partition(name(a), name(b));
-}
-void ClusterServer::heal(std::size_t a, std::size_t b) { cluster_->heal(name(a), name(b)); }
-
-void ClusterServer::release() {
+void ClusterServer::unblock() {
   for (BlockedCommand& blocked : std::exchange(blocked_, {})) {
     const auto it = clients_.find(blocked.client);
-    if (it != clients_.end()) execute(blocked.client, it->second, std::move(blocked.args));
+    if (it == clients_.end()) continue;
+    if (status(it->second.node) == sim::Status::up) {
+      execute(blocked.client, it->second, std::move(blocked.args));
+    } else {
+      blocked_.push_back(std::move(blocked));
+    }
   }
 }
 
@@ -464,7 +409,6 @@ void ClusterServer::reset() {
     transport_.set_port_state(node, PortState::open);
   }
   time_offset_ = now();
-  manual_clock_ = false;
   pace_ = current_pace_ = {};
   seen_commands_.clear();
   command_count_ = 0;

@@ -14,6 +14,7 @@
 #include <string>
 #include <vector>
 
+#include "models/backend/serve/actions.h"
 #include "models/backend/serve/transport.h"
 #include "models/backend/simulated/simulated_cluster.h"
 #include "models/protocol/resp.h"
@@ -22,7 +23,7 @@
 
 namespace slotlab::serve {
 
-using live::Args;
+using protocol::Args;
 
 struct ClusterServerOptions {
   scenario::Scenario scenario;  // the result of prepare_for_serving()
@@ -30,39 +31,18 @@ struct ClusterServerOptions {
   std::uint64_t seed = 1;
   std::vector<std::uint16_t> ports = {};  // one per node, in scenario order
   bool record = false;                    // record events for session()
+  bool manual_clock = false;              // the initial clock mode
   // Slots that are modelled individually. The others are grouped, which is valid as long as no
   // command refers to them.
   std::optional<std::vector<protocol::SlotRange>> slots = {};  // nullopt: all slots
   // Optional callback, invoked after every event. It is also invoked for the initial state.
-  std::function<void(const live::SimulatedCluster&)> on_event = {};
+  std::function<void(const backend::SimulatedCluster&)> on_event = {};
 };
 
 // Distributes the slots that the scenario does not mention evenly among the masters, since clients
 // expect full coverage. Removes the scenario's clients, faults, properties and expectations.
 // ERRORS: throws InputError if no master owns a slot.
 scenario::Scenario prepare_for_serving(scenario::Scenario scenario);
-
-// A fault to inject into the next `times` matching commands at a node.
-struct CommandFault {
-  enum class Kind : std::uint8_t {
-    reply,           // reply with `bytes`; the node does not receive the command
-    delay,           // delay the reply by `delay`
-    truncate_reply,  // close the connection after `count` bytes of the reply
-    drop_reply,      // close the connection instead of replying
-    hang,            // never reply, and keep the connection open
-    block,           // queue the command until release()
-    reject,          // close the connection; the node does not receive the command
-  };
-  Kind kind = Kind::reply;
-  std::size_t node = 0;
-  std::string command;  // case-insensitive command name, or "*"
-  std::uint32_t times = 1;
-  std::string bytes = {};
-  sim::Duration delay = {};
-  std::size_t count = 0;
-  std::uint64_t request_id = 0;  // for `block`: the control request that awaits the commands
-  bool fired = false;            // applied to at least one command
-};
 
 // An entry of the command log. Long arguments and argument lists are truncated.
 struct LogEntry {
@@ -73,19 +53,6 @@ struct LogEntry {
   Args args;
   std::string reply;      // one line; empty until there is a reply
   bool injected = false;  // the reply came from a fault, not from the node
-};
-
-// A fault that fires when the Nth command of the session arrives, before that command executes.
-struct FaultTrigger {
-  std::uint64_t command = 0;                 // 1-based, counted across all nodes
-  std::string text = {};                     // as entered: "at 5 crash B"
-  std::function<std::string()> action = {};  // optional; returns an error, or "" on success
-  std::optional<CommandFault::Kind> command_fault = {};  // reject, drop_reply or hang
-  // Fire during the command instead, as soon as a key exists on two nodes. Requires the manual
-  // clock.
-  bool midway = false;
-  // nullopt if not triggered, empty if the fault was injected, otherwise the error message.
-  std::optional<std::string> result = {};
 };
 
 // A scheduled fault that has not been injected.
@@ -117,20 +84,15 @@ class ClusterServer {
   void submit(ConnectionId id, Args args);  // REQUIRES: is_ready(id)
   void disconnect(ConnectionId id);         // the client closed the connection
 
-  // Fault injection and recovery.
-  // REQUIRES: the node's status permits the operation, and the fault's budget is not exhausted.
-  void crash(std::size_t node, PortState port_state);  // `open` leaves connections hanging
-  void restart(std::size_t node);
-  void pause(std::size_t node);
-  void resume(std::size_t node);
-  void partition(std::size_t a, std::size_t b);
-  void heal(std::size_t a, std::size_t b);
-  bool is_budget_exhausted(sim::FaultKind kind) const;  // reset() restores the budget
+  // Injects a fault into the cluster and applies its effect to the clients' connections. After a
+  // crash, the node's port is in `port_state`; `open` leaves connections hanging.
+  // ERRORS: throws backend::FaultError.
+  void inject(const sim::Fault& fault, PortState port_state = PortState::refusing);
   void add_fault(CommandFault fault) { faults_.push_back(std::move(fault)); }
-  // REQUIRES: `trigger.action` calls neither add_trigger() nor reset().
-  void add_trigger(FaultTrigger trigger) { triggers_.push_back(std::move(trigger)); }
-  void release();  // executes blocked commands in arrival order
-  // Takes effect at the next reset().
+  // ERRORS: throws InputError if the trigger's command has already arrived.
+  void add_trigger(FaultTrigger trigger);
+  void unblock();  // executes the blocked commands of running nodes, in arrival order
+                   // Takes effect at the next reset().
   void set_distinguished_slots(std::optional<std::vector<protocol::SlotRange>> slots) {
     options_.slots = std::move(slots);
   }
@@ -139,8 +101,8 @@ class ClusterServer {
   std::size_t node_count() const { return cluster_->nodes().size(); }
   const node::Node& node(std::size_t node) const;
   sim::Status status(std::size_t node) const;
-  live::SimulatedCluster& cluster() { return *cluster_; }
-  const live::SimulatedCluster& cluster() const { return *cluster_; }
+  backend::SimulatedCluster& cluster() { return *cluster_; }
+  const backend::SimulatedCluster& cluster() const { return *cluster_; }
   const std::deque<LogEntry>& log() const { return log_; }
   // Commands received since the last reset. log() keeps only the last 10,000.
   std::uint64_t command_count() const { return command_count_; }
@@ -149,7 +111,7 @@ class ClusterServer {
   const scenario::Scenario& scenario() const { return options_.scenario; }
 
   // Appends an event to the session trace, if recording is enabled. See session.h.
-  void record_event(std::string label);
+  void record_event(sim::EventId event);
   const std::vector<sim::TraceEvent>& session() const { return session_; }
   bool session_truncated() const;  // recording stops at 48 MiB
 
@@ -160,6 +122,11 @@ class ClusterServer {
     bool awaiting_reply = false;             // the node has not replied yet
     std::optional<CommandFault> fault = {};  // applies to the current command
     std::uint64_t command_number = 0;        // log number of the current command
+  };
+  struct ScheduledTrigger {
+    FaultTrigger trigger;
+    bool attempted = false;
+    std::string error = {};  // set if the attempt failed
   };
   struct DelayedReply {
     ConnectionId client = 0;
@@ -172,6 +139,11 @@ class ClusterServer {
 
   void start();
   void apply_pace(const Client& client, const Args& args);
+  void fire(ScheduledTrigger& scheduled, ConnectionId id);
+  void fail_command(ConnectionId id, CommandFault::Kind kind);
+  void shut_down(ConnectionId id, Client& client);
+  void remove_client(ConnectionId id);
+  void resume_clients(std::size_t node);
   bool fire_triggers(ConnectionId id, Client& client);
   std::optional<CommandFault> take_fault(std::size_t node, const std::string& command);
   void execute(ConnectionId id, Client& client, Args args);
@@ -189,7 +161,7 @@ class ClusterServer {
 
   ClusterServerOptions options_;
   Transport& transport_;
-  std::unique_ptr<live::SimulatedCluster> cluster_;
+  std::unique_ptr<backend::SimulatedCluster> cluster_;
   sim::Instant time_offset_;  // session time that corresponds to cluster time 0
   bool manual_clock_ = false;
   sim::Duration pace_, current_pace_;
@@ -198,7 +170,7 @@ class ClusterServer {
   // Connections closed while their node was paused. The node is notified when it resumes.
   std::vector<std::pair<std::size_t, ConnectionId>> pending_disconnects_;
   std::vector<CommandFault> faults_;
-  std::vector<FaultTrigger> triggers_;
+  std::vector<ScheduledTrigger> triggers_;
   std::multimap<sim::Instant, DelayedReply> delayed_;
   std::vector<BlockedCommand> blocked_;
   std::deque<LogEntry> log_;

@@ -25,7 +25,4 @@ class ControlHandler {
   Transport& transport_;
 };
 
-// Returns one line of help per control command.
-std::string format_control_help();
-
 }  // namespace slotlab::serve

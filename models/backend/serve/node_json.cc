@@ -19,17 +19,22 @@ Json open_slots(const node::Node& node, const protocol::SlotMap& peers) {
 
 }  // namespace
 
-std::string_view format_status(sim::Status status) {
-  switch (status) {
-    case sim::Status::up:
-      return "up";
-    case sim::Status::paused:
-      return "paused";
-    case sim::Status::down:
-    case sim::Status::permanently_down:
-      break;
-  }
-  return "down";
+const oper::Operator& get_operator(const ClusterServer& server, sim::ActorId id) {
+  return dynamic_cast<const oper::Operator&>(server.cluster().world().actor(id));
+}
+
+Json operator_json(const oper::Operator& oper) {
+  using Progress = oper::Progress;
+  const oper::OperatorState& state = oper.state();
+  Json out = {{"finished", state.finished}};
+  const bool has_next = state.finished < oper.plan().size();
+  out["next"] = has_next ? Json(oper.plan()[state.finished].label.value) : Json();
+  out["progress"] = state.progress == Progress::running   ? "running"
+                    : state.progress == Progress::done    ? "done"
+                    : state.progress == Progress::refused ? "refused"
+                                                          : "aborted";
+  if (oper.is_refused()) out["error"] = oper.format_error();
+  return out;
 }
 
 Json node_json(const ClusterServer& server, std::size_t node_index) {
@@ -49,11 +54,11 @@ Json node_json(const ClusterServer& server, std::size_t node_index) {
   return {
       {"address", fmt::format("{}:{}", directory[config.me].ip, directory[config.me].port)},
       {"id", directory[config.me].id},
-      {"is", format_status(server.status(node_index))},
+      {"status", backend::format_status(server.status(node_index))},
       {"role", myself.replica ? "replica" : "master"},
       {"master", myself.master == protocol::kNoNode ? Json() : Json(directory[myself.master].name)},
       {"epoch", myself.config_epoch},
-      {"cluster", node.state().memory.state_ok ? "ok" : "fail"},
+      {"cluster_state", node.state().memory.state_ok ? "ok" : "fail"},
       {"owners", std::move(owners)},
       {"migrating", open_slots(node, config.migrating_to)},
       {"importing", open_slots(node, config.importing_from)},

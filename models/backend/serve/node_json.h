@@ -1,15 +1,15 @@
-// Formats the state of a served node for the control port.
+// Formats the state of served nodes and operators for the control port.
 #pragma once
 
-#include <string_view>
-
 #include "models/backend/serve/cluster_server.h"
+#include "models/operator/operator.h"
 
 namespace slotlab::serve {
 
-// Returns "up", "paused" or "down".
-std::string_view format_status(sim::Status status);
 // Returns the local view of a node, given its index in the scenario.
 Json node_json(const ClusterServer& server, std::size_t node_index);
+
+const oper::Operator& get_operator(const ClusterServer& server, sim::ActorId id);
+Json operator_json(const oper::Operator& oper);
 
 }  // namespace slotlab::serve

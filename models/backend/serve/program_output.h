@@ -1,17 +1,14 @@
 // Captures the output of a program under test without blocking it and in bounded memory.
 #pragma once
 
-#include <fcntl.h>
 #include <unistd.h>
 
 #include <array>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/posix/stream_descriptor.hpp>
-#include <cerrno>
-#include <cstring>
 #include <string>
 
-#include "sim/base/input_error.h"
+#include "sim/os/descriptors.h"
 
 namespace slotlab::serve {
 
@@ -19,10 +16,9 @@ class ProgramOutput {
  public:
   // ERRORS: throws InputError if no pipe can be created.
   explicit ProgramOutput(boost::asio::io_context& io) : reader_(io), writer_(io) {
-    int fds[2];
-    if (pipe2(fds, O_CLOEXEC) != 0) throw InputError(std::string("pipe: ") + std::strerror(errno));
-    reader_.assign(fds[0]);
-    writer_.assign(fds[1]);
+    const os::Pipe ends = os::open_pipe();
+    reader_.assign(ends.reader);
+    writer_.assign(ends.writer);
     reader_.non_blocking(true);
     wait();
   }

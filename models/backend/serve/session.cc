@@ -16,6 +16,7 @@ namespace {
 
 constexpr const char* kPorts = "ports";
 constexpr const char* kDialect = "dialect";
+constexpr const char* kClock = "clock";
 
 // Discards all output. A replay compares the recorded session events instead.
 class NullTransport final : public Transport {
@@ -40,7 +41,8 @@ ClusterServerOptions make_replay_options(const sim::Trace& trace, const std::str
       .scenario = prepare_for_serving(scenario::load_text(trace.scenario_text, path)),
       .dialect = find_setting(trace, kDialect, path),
       .seed = trace.seed.value_or(1),
-      .record = true};
+      .record = true,
+      .manual_clock = find_setting(trace, kClock, path) == "manual"};
   const std::string ports = find_setting(trace, kPorts, path);
   for (const std::string_view token : split(ports, ' ')) {
     const auto port = read_number<std::uint16_t>(token);
@@ -60,41 +62,27 @@ class SessionReplayer {
 
   // Resubmits the event if it is an external input. All other events follow from the inputs.
   void apply(const sim::TraceEvent& event) {
-    std::string_view rest = event.label;
-    const auto consume = [&](std::string_view prefix) {
-      if (!rest.starts_with(prefix)) return false;
-      rest.remove_prefix(prefix.size());
-      return true;
-    };
-    if (consume("control: ")) {
-      advance_to(event);
-      return control_.execute(0, rest);
-    }
-    if (!consume("client ")) return;
-    const std::string_view digits = rest.substr(0, rest.find(' '));
-    const auto id = read_digits<ConnectionId>(digits);
-    if (!id) return;
-    rest.remove_prefix(digits.size());
-    if (consume(" connects to ")) {
+    const sim::EventId& id = event.id;
+    // An output may already have been produced, in which case its time has passed.
+    server_.advance_to(*event.at);
+    if (id.kind == sim::EventKind::control) return control_.execute(0, id.args);
+    const auto client = read_number<ConnectionId>(id.actor);
+    if (!client) return;
+    if (id.kind == sim::EventKind::connect) {
       const std::vector<std::string> names = server_.scenario().node_names();
-      const auto node = std::ranges::find(names, rest);
+      const auto node = std::ranges::find(names, id.peer);
       if (node == names.end()) return;
-      advance_to(event).connect(*id, static_cast<std::size_t>(node - names.begin()));
-    } else if (rest == " leaves") {
-      advance_to(event).disconnect(*id);
-    } else if (consume(" -> ") && rest.find(": ") != std::string_view::npos) {
-      auto args = live::split_quoted(rest.substr(rest.find(": ") + 2));
-      if (args && !args->empty() && advance_to(event).is_ready(*id))
-        server_.submit(*id, std::move(*args));
+      server_.connect(*client, static_cast<std::size_t>(node - names.begin()));
+    } else if (id.kind == sim::EventKind::disconnect) {
+      server_.disconnect(*client);
+    } else if (id.kind == sim::EventKind::command && !id.args.empty() &&
+               server_.is_ready(*client)) {
+      server_.submit(*client, id.args);
     }
   }
   const std::vector<sim::TraceEvent>& session() const { return server_.session(); }
 
  private:
-  ClusterServer& advance_to(const sim::TraceEvent& event) {
-    server_.advance_to(event.at.value_or(server_.now()));
-    return server_;
-  }
   NullTransport transport_;
   ClusterServer server_;
   ControlHandler control_{server_, transport_};
@@ -102,7 +90,7 @@ class SessionReplayer {
 
 std::string format_session_event(const std::vector<sim::TraceEvent>& events, std::size_t number) {
   if (number >= events.size()) return "end of session";
-  return fmt::format("{} {}", sim::to_text(*events[number].at), events[number].label);
+  return fmt::format("{} {}", sim::to_text(*events[number].at), events[number].text());
 }
 
 }  // namespace
@@ -114,6 +102,7 @@ sim::Trace make_session_trace(const ClusterServer& server, const std::string& te
   trace.driver = kSessionDriver;
   trace.seed = options.seed;
   trace.settings = {{kDialect, options.dialect},
+                    {kClock, options.manual_clock ? "manual" : "auto"},
                     {kPorts, fmt::format("{}", fmt::join(options.ports, " "))}};
   trace.events = server.session();
   trace.scenario_text = text;

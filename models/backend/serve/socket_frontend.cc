@@ -1,10 +1,6 @@
 #include "models/backend/serve/socket_frontend.h"
 
 #include <fmt/format.h>
-#include <sys/socket.h>
-#include <sys/stat.h>
-#include <sys/syscall.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -23,7 +19,9 @@
 #include "models/backend/serve/control.h"
 #include "models/backend/serve/program_output.h"
 #include "sim/base/input_error.h"
+#include "sim/os/child_process.h"
 #include "sim/os/clock.h"
+#include "sim/os/descriptors.h"
 #include "sim/os/sleep_interceptor.h"
 
 namespace slotlab::serve {
@@ -38,15 +36,14 @@ constexpr std::size_t kOutputSoftLimit = std::size_t{1} << 20;   // above this, 
 constexpr std::size_t kOutputHardLimit = std::size_t{32} << 20;  // above this, disconnect
 constexpr std::size_t kMaxControlLineBytes = std::size_t{1} << 20;
 constexpr std::uint64_t kNoTimer = UINT64_MAX;
-constexpr std::uint64_t kInternalRequest = UINT64_MAX;  // request ID for execute_control()
-constexpr std::uint64_t kStdinRequest = 0;              // request ID for standard input
+constexpr std::uint64_t kInputRequest = 0;  // request ID for FrontendOptions::input
 
 // A client or control connection.
 struct Peer {
   explicit Peer(tcp::socket accepted) : socket(std::move(accepted)) {}
   tcp::socket socket;
   ConnectionId id = 0;  // 0 for a control connection
-  live::RequestReader requests;
+  protocol::RequestReader requests;
   std::string lines;  // buffered control input; the last line may be incomplete
   std::string out;    // output buffer
   std::size_t written = 0;
@@ -72,7 +69,7 @@ std::string json_line(const Json& json) {
 class SocketFrontend::Impl final : public Transport {
  public:
   Impl(ClusterServerOptions server, FrontendOptions options) : options_(std::move(options)) {
-    live::raise_open_file_limit();
+    os::raise_open_file_limit();
     const std::size_t nodes = server.scenario.nodes.size();
     for (std::size_t i = 0; i < nodes; ++i) {
       const auto requested = static_cast<std::uint16_t>(options_.first_port + i);
@@ -82,8 +79,7 @@ class SocketFrontend::Impl final : public Transport {
     ports_.push_back(listen(options_.control_port));
     server_ = std::make_unique<ClusterServer>(std::move(server), *this);
     control_ = std::make_unique<ControlHandler>(*server_, *this);
-    server_->set_manual_clock(options_.manual_clock);
-    real_origin_ = live::monotonic_us();
+    real_origin_ = os::monotonic_us();
     for (std::size_t i = 0; i < ports_.size(); ++i) accept(i);
   }
 
@@ -92,20 +88,19 @@ class SocketFrontend::Impl final : public Transport {
     signals.async_wait([this](Error error, int) {
       if (!error) io_.stop();
     });
-    if (options_.reads_input) read_input();
+    if (options_.input >= 0) read_input();
     dispatch([] {});
     io_.run();
   }
 
-  ProgramResult run_program(const Args& args, live::Milliseconds limit) {
-    live::SleepInterceptor interceptor;
+  ProgramResult run_program(const Args& args, os::Milliseconds limit) {
+    os::SleepInterceptor interceptor;
     ProgramOutput pipe(io_);
-    program_ = live::spawn(args, pipe.descriptor(), &interceptor);
+    program_.emplace(args, pipe.descriptor(), &interceptor);
     killed_ = false;
     bool exited = false;
-    asio::posix::stream_descriptor pidfd(io_,
-                                         static_cast<int>(syscall(SYS_pidfd_open, program_, 0)));
-    pidfd.async_wait(asio::posix::stream_descriptor::wait_read, [&](Error error) {
+    asio::posix::stream_descriptor exit_event(io_, program_->open_exit_descriptor());
+    exit_event.async_wait(asio::posix::stream_descriptor::wait_read, [&](Error error) {
       exited = !error;
       if (exited) io_.stop();
     });
@@ -118,12 +113,11 @@ class SocketFrontend::Impl final : public Transport {
     count_down(timer, limit, std::nullopt);
     io_.restart();
     io_.run();
-    if (!exited) ::kill(-program_, SIGKILL);
-    int status = 0;
-    waitpid(program_, &status, 0);
-    program_ = 0;
+    if (!exited) program_->kill();
+    const int status = program_->wait();
+    program_.reset();
     const std::string output = pipe.finish();
-    pidfd.close();
+    exit_event.close();
     listener.close();
     timer.cancel();
     io_.restart();
@@ -131,17 +125,10 @@ class SocketFrontend::Impl final : public Transport {
     }
     if (!exited) return {.outcome = ProgramResult::Outcome::timed_out, .output = output};
     if (killed_) return {.outcome = ProgramResult::Outcome::killed, .output = output};
-    if (WEXITSTATUS(status) == 127 && output.empty()) {
+    if (status == os::ChildProcess::kExecFailed && output.empty()) {
       throw InputError(fmt::format("{}: cannot be started", args.front()));
     }
-    return {.status = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status),
-            .output = output};
-  }
-
-  Json execute_control(const Args& args) {
-    control_reply_ = nullptr;
-    dispatch([&] { control_->execute(kInternalRequest, args); });
-    return control_reply_;
+    return {.status = status, .output = output};
   }
 
   ClusterServer& server() const { return *server_; }
@@ -181,21 +168,17 @@ class SocketFrontend::Impl final : public Transport {
       return accept(node);
     }
     port.acceptor.cancel();
-    ::shutdown(port.acceptor.native_handle(), SHUT_RD);
+    os::stop_listening(port.acceptor.native_handle());
   }
   bool kill_program() override {
-    if (program_ <= 0) return false;
+    if (!program_) return false;
     killed_ = true;
-    ::kill(-program_, SIGKILL);
+    program_->kill();
     return true;
   }
   void send_control_reply(std::uint64_t request_id, const Json& reply) override {
-    if (request_id == kInternalRequest) {
-      control_reply_ = reply;
-      return;
-    }
     const std::string line = json_line(reply);
-    if (request_id == kStdinRequest) return options_.print(line);
+    if (request_id == kInputRequest) return options_.on_input_reply(line);
     const auto it = control_peers_.find(request_id);
     if (it == control_peers_.end()) return;
     it->second->out += line;
@@ -204,22 +187,22 @@ class SocketFrontend::Impl final : public Transport {
 
  private:
   // Enforces the timeout, excluding time in which the program or slotlab is starved of CPU.
-  void count_down(asio::steady_timer& timer, live::Milliseconds remaining,
+  void count_down(asio::steady_timer& timer, os::Milliseconds remaining,
                   std::optional<std::uint64_t> last_ticks) {
-    constexpr live::Milliseconds kStep = 50;
+    constexpr os::Milliseconds kStep = 50;
     if (remaining <= 0) return io_.stop();
     timer.expires_after(asio::chrono::milliseconds(std::min(remaining, kStep)));
     timer.async_wait([this, &timer, remaining, last_ticks](Error error) {
-      if (error) return;
+      if (error || !program_) return;
       if (options_.interrupt != nullptr && *options_.interrupt) return io_.stop();
-      const auto ticks = live::read_runnable_cpu_ticks(program_);
+      const auto ticks = program_->read_runnable_cpu_ticks();
       count_down(timer, ticks && ticks == last_ticks ? remaining : remaining - kStep, ticks);
     });
   }
 
   // Completes each of the program's sleeps immediately and advances virtual time instead.
   void handle_sleeps(asio::posix::stream_descriptor& listener,
-                     const live::SleepInterceptor& interceptor) {
+                     const os::SleepInterceptor& interceptor) {
     listener.async_wait(asio::posix::stream_descriptor::wait_read, [&](Error error) {
       if (error || interceptor.has_child_exited()) return;
       if (const auto sleep = interceptor.next()) {
@@ -237,7 +220,7 @@ class SocketFrontend::Impl final : public Transport {
   // Selects a free port if `requested` is 0.
   Port listen(std::uint16_t requested) {
     for (int tries = 0;; ++tries) {
-      const std::uint16_t number = requested != 0 ? requested : live::find_free_ports(1).front();
+      const std::uint16_t number = requested != 0 ? requested : backend::find_free_ports(1).front();
       tcp::acceptor acceptor(io_, tcp::v4());
       acceptor.set_option(tcp::acceptor::reuse_address(true));
       Error error;
@@ -299,7 +282,7 @@ class SocketFrontend::Impl final : public Transport {
 
   // Maps real time to virtual time. Rebases the mapping if the cluster was advanced beyond it.
   sim::Instant virtual_now() {
-    const std::uint64_t real = live::monotonic_us();
+    const std::uint64_t real = os::monotonic_us();
     const sim::Instant now = offset_ + sim::microseconds(real - real_origin_);
     if (server_->now() <= now) return now;
     offset_ = server_->now();
@@ -312,7 +295,7 @@ class SocketFrontend::Impl final : public Transport {
     if (!due) return;
     const sim::Instant now = virtual_now();
     const std::uint64_t wait = *due > now ? (*due - now).us : 0;
-    const std::uint64_t deadline = live::monotonic_us() + wait;
+    const std::uint64_t deadline = os::monotonic_us() + wait;
     if (timer_deadline_ <= deadline) return;  // the timer may fire early, but never late
     timer_deadline_ = deadline;
     timer_.expires_after(asio::chrono::microseconds(wait));
@@ -359,7 +342,7 @@ class SocketFrontend::Impl final : public Transport {
         if (!args) break;
         server_->submit(peer->id, std::move(*args));
       }
-    } catch (const live::ProtocolError& error) {
+    } catch (const protocol::ProtocolError& error) {
       peer->out += fmt::format("-ERR Protocol error: {}\r\n", error.what());
       server_->disconnect(peer->id);
       close(peer->id, false);
@@ -433,35 +416,31 @@ class SocketFrontend::Impl final : public Transport {
     lines.erase(0, begin);
   }
 
-  // A pipe or terminal is read asynchronously, and EOF stops the server because the parent is done
-  // with it. A regular file is executed once at startup.
   void read_input() {
-    struct stat info {};
-    fstat(STDIN_FILENO, &info);
-    if (S_ISFIFO(info.st_mode) || S_ISSOCK(info.st_mode) || isatty(STDIN_FILENO) != 0) {
-      input_.assign(dup(STDIN_FILENO));
+    if (options_.input_is_stream) {
+      input_.assign(dup(options_.input));
       return wait_for_input();
     }
     dispatch([&] {
-      for (ssize_t size; (size = ::read(STDIN_FILENO, chunk_.data(), chunk_.size())) > 0;) {
-        stdin_buffer_.append(chunk_.data(), static_cast<std::size_t>(size));
+      for (ssize_t size; (size = ::read(options_.input, chunk_.data(), chunk_.size())) > 0;) {
+        input_buffer_.append(chunk_.data(), static_cast<std::size_t>(size));
       }
-      execute_lines(kStdinRequest, stdin_buffer_ += '\n');
+      execute_lines(kInputRequest, input_buffer_ += '\n');
     });
   }
 
   void wait_for_input() {
     input_.async_wait(asio::posix::stream_descriptor::wait_read, [this](Error error) {
       if (error) return;
-      const ssize_t size = ::read(STDIN_FILENO, chunk_.data(), chunk_.size());
-      if (size <= 0)
-        dispatch([&] {
-          execute_lines(kStdinRequest, stdin_buffer_ += '\n');
-        });  // an unterminated last line
-      if (size <= 0) return io_.stop();
+      const ssize_t size = ::read(options_.input, chunk_.data(), chunk_.size());
+      if (size <= 0) {
+        // The last line may be unterminated.
+        dispatch([&] { execute_lines(kInputRequest, input_buffer_ += '\n'); });
+        return io_.stop();
+      }
       dispatch([&] {
-        stdin_buffer_.append(chunk_.data(), static_cast<std::size_t>(size));
-        execute_lines(kStdinRequest, stdin_buffer_);
+        input_buffer_.append(chunk_.data(), static_cast<std::size_t>(size));
+        execute_lines(kInputRequest, input_buffer_);
       });
       wait_for_input();
     });
@@ -478,13 +457,12 @@ class SocketFrontend::Impl final : public Transport {
   std::map<ConnectionId, PeerPtr> peers_;
   std::map<std::uint64_t, PeerPtr> control_peers_;
   ConnectionId last_client_ = 0;
-  std::uint64_t last_control_ = kStdinRequest;
+  std::uint64_t last_control_ = kInputRequest;
   std::deque<PeerPtr> work_queue_;  // peers that may have pending input or output
   std::array<char, std::size_t{64} << 10> chunk_;
-  std::string stdin_buffer_;
-  pid_t program_ = 0;
+  std::string input_buffer_;
+  std::optional<os::ChildProcess> program_;
   bool killed_ = false;
-  Json control_reply_;             // reply to the last execute_control()
   std::uint64_t real_origin_ = 0;  // real time at offset_, in microseconds
   sim::Instant offset_;
   std::uint64_t timer_deadline_ = kNoTimer;  // real time, in microseconds
@@ -494,10 +472,9 @@ SocketFrontend::SocketFrontend(ClusterServerOptions server, FrontendOptions opti
     : impl_(std::make_unique<Impl>(std::move(server), std::move(options))) {}
 SocketFrontend::~SocketFrontend() = default;
 void SocketFrontend::run() { impl_->run(); }
-ProgramResult SocketFrontend::run_program(const Args& args, live::Milliseconds limit) {
+ProgramResult SocketFrontend::run_program(const Args& args, os::Milliseconds limit) {
   return impl_->run_program(args, limit);
 }
-Json SocketFrontend::execute_control(const Args& args) { return impl_->execute_control(args); }
 ClusterServer& SocketFrontend::server() const { return impl_->server(); }
 std::uint16_t SocketFrontend::control_port() const { return impl_->control_port(); }
 

@@ -1,4 +1,4 @@
-// Connects a ClusterServer to one loopback port per node, a control port and standard input. A
+// Connects a ClusterServer to one loopback port per node, a control port and a control input. A
 // single-threaded event loop processes each input at the virtual time that corresponds to its
 // arrival. All replies to one read are sent in one write.
 #pragma once
@@ -18,10 +18,11 @@ namespace slotlab::serve {
 struct FrontendOptions {
   std::uint16_t first_port = 0;    // first of consecutive node ports; 0 selects free ports
   std::uint16_t control_port = 0;  // 0 selects a free port
-  bool reads_input = true;         // also read control commands from standard input
-  bool manual_clock = false;       // start with the clock stopped
-  std::function<void(const std::string&)> print = {};  // prints replies to standard input requests
-  const std::atomic<bool>* interrupt = nullptr;        // ends run_program() like a timeout
+  int input = -1;                  // a descriptor with further control commands; -1 for none
+  // true: serve the input as it arrives, and stop at its end. false: execute it once at startup.
+  bool input_is_stream = false;
+  std::function<void(const std::string&)> on_input_reply = [](const std::string&) {};
+  const std::atomic<bool>* interrupt = nullptr;  // ends run_program() like a timeout
 };
 
 // The result of running a program against the cluster.
@@ -40,14 +41,12 @@ class SocketFrontend {
   SocketFrontend(ClusterServerOptions server, FrontendOptions options);
   ~SocketFrontend();
 
-  // Serves until SIGINT or SIGTERM, or until EOF if standard input is a pipe or a terminal.
+  // Serves until SIGINT or SIGTERM, or until the end of an input stream.
   void run();
 
   // Starts a program and serves until it exits. Kills it after `limit`.
   // ERRORS: throws InputError if it cannot be started.
-  ProgramResult run_program(const Args& args, live::Milliseconds limit);
-  // Executes a control command and returns its reply.
-  Json execute_control(const Args& args);
+  ProgramResult run_program(const Args& args, os::Milliseconds limit);
 
   ClusterServer& server() const;
   std::uint16_t control_port() const;

@@ -6,8 +6,9 @@
 #include "models/operator/operator.h"
 #include "models/scenario/build.h"
 #include "sim/base/assert.h"
+#include "sim/drive/replay.h"
 
-namespace slotlab::live {
+namespace slotlab::backend {
 namespace {
 
 using sim::Action;
@@ -100,23 +101,29 @@ SimulatedCluster::SimulatedCluster(const scenario::Scenario& scenario,
                                  .latency_max = sim::milliseconds(1),
                                  .max_events = UINT64_MAX,
                                  .auto_recover = false});
+  for (const sim::ActorId actor : nodes_) {
+    const protocol::Identity& identity = roles_->directory[get_node(*world_, actor).me()];
+    endpoints_.push_back({world_->system().name(actor), identity.ip, identity.port});
+  }
   if (options.settle) wait_until_stable(kStartupTimeout);
 }
 
-SimulatedCluster::PendingCall SimulatedCluster::send(const std::string& node,
-                                                     std::vector<std::string> args,
-                                                     std::uint32_t connection) {
-  const PendingCall pending{.connection = connection, .first_event = events_->size()};
+SimulatedCluster::PendingCall SimulatedCluster::send_async(const std::string& node,
+                                                           std::vector<std::string> args,
+                                                           std::uint32_t connection) {
+  const PendingCall pending{
+      .node = find_actor(node), .connection = connection, .first_event = events_->size()};
   auto command = std::make_shared<protocol::Command>();
   command->args = std::move(args);
   command->connection = connection;
-  post(find_actor(node), std::move(command));
+  post(pending.node, std::move(command));
   return pending;
 }
 
 const ClientEvent* SimulatedCluster::find_event(const PendingCall& pending) const {
   const auto from = events_->begin() + static_cast<std::ptrdiff_t>(pending.first_event);
   const auto it = std::find_if(from, events_->end(), [&](const ClientEvent& entry) {
+    if (entry.node != pending.node) return false;
     return entry.node_exited || (entry.solicited && entry.connection == pending.connection);
   });
   return it == events_->end() ? nullptr : &*it;
@@ -127,12 +134,12 @@ std::optional<protocol::Reply> SimulatedCluster::find_reply(const PendingCall& p
   return event == nullptr ? std::nullopt : event->reply;
 }
 
-std::optional<protocol::Reply> SimulatedCluster::call(const std::string& node,
+std::optional<protocol::Reply> SimulatedCluster::send(const std::string& node,
                                                       std::vector<std::string> args,
                                                       std::uint32_t connection) {
-  const PendingCall pending = send(node, std::move(args), connection);
+  const PendingCall pending = send_async(node, std::move(args), connection);
   if (!is_complete(pending)) {
-    advance(kReplyTimeout, [&](const sim::World&) { return is_complete(pending); });
+    advance(kReplyTimeout, [&] { return is_complete(pending); });
   }
   return find_reply(pending);
 }
@@ -143,61 +150,42 @@ void SimulatedCluster::post(sim::ActorId node, sim::MessagePtr message) {
 
 std::vector<ClientEvent> SimulatedCluster::take_events() { return std::exchange(*events_, {}); }
 
-void SimulatedCluster::advance(sim::Duration time, const sim::StopCondition& until) {
-  driver_->run(time, {.keep_steps = false, .until = until, .observer = observer_});
+bool SimulatedCluster::advance(sim::Duration time, const std::function<bool()>& until) {
+  sim::RecordOptions record{.keep_steps = false, .until = {}, .observer = observer_};
+  if (until) record.until = [&](const sim::World&) { return until(); };
+  driver_->run(time, record);
+  return until && until();
 }
 
 bool SimulatedCluster::wait_until_stable(sim::Duration limit) {
-  const bool stable = live::wait_until_stable(*world_, *driver_, nodes_, limit, observer_);
+  const bool stable = backend::wait_until_stable(*world_, *driver_, nodes_, limit, observer_);
   if (stable) advance(kDrainTime);
   return stable;
 }
 
-void SimulatedCluster::inject_fault(sim::FaultKind kind, const std::string& node) {
-  const std::vector<sim::FaultRule>& rules = world_->system().spec().faults;
-  const auto rule =
-      std::ranges::find_if(rules, [&](const sim::FaultRule& entry) { return entry.kind == kind; });
-  const auto target = std::ranges::find(rule->actors, find_actor(node));
-  driver_->take(Action::fault(kind, static_cast<std::uint32_t>(rule - rules.begin()),
-                              static_cast<std::uint32_t>(target - rule->actors.begin())));
+void SimulatedCluster::check_partition(const sim::Fault& fault) const {
+  const sim::ActorId a = nodes_[find_fault_target(fault.actor)];
+  const sim::ActorId b = nodes_[find_fault_target(fault.peer)];
+  if (a == b) throw FaultError("expected two different nodes");
+  if (world_->system().is_open(world_->environment(), a, b) == fault.recovery) {
+    throw FaultError(fault.recovery ? "the nodes are not partitioned"
+                                    : "the nodes are already partitioned");
+  }
 }
 
-void SimulatedCluster::kill(const std::string& node) {
-  inject_fault(sim::FaultKind::crash, node);
-  advance(kDrainTime);  // let its peers detect the closed connections
-}
-
-void SimulatedCluster::pause(const std::string& node) { inject_fault(sim::FaultKind::pause, node); }
-
-void SimulatedCluster::restart(const std::string& node) {
-  driver_->take(Action::recovery(sim::FaultKind::crash, 0,
-                                 static_cast<std::uint32_t>(index(find_actor(node)))));
-}
-
-void SimulatedCluster::resume(const std::string& node) {
-  driver_->take(Action::recovery(sim::FaultKind::pause, 0,
-                                 static_cast<std::uint32_t>(index(find_actor(node)))));
-}
-
-// The partition rule has one target per pair of nodes, with the lower actor ID first.
-void SimulatedCluster::set_partition(const std::string& a, const std::string& b, bool recover) {
-  const std::vector<sim::FaultRule>& rules = world_->system().spec().faults;
-  const auto rule = std::ranges::find(rules, sim::FaultKind::partition, &sim::FaultRule::kind);
-  const sim::ActorId first = find_actor(a), second = find_actor(b);
-  const auto pair =
-      std::ranges::find(rule->pairs, std::pair(std::min(first, second), std::max(first, second)));
-  SIM_ASSERT(pair != rule->pairs.end(), a);
-  const auto rule_index = static_cast<std::uint32_t>(rule - rules.begin());
-  const auto target = static_cast<std::uint32_t>(pair - rule->pairs.begin());
-  driver_->take(recover ? Action::recovery(sim::FaultKind::partition, rule_index, target)
-                        : Action::fault(sim::FaultKind::partition, rule_index, target));
-}
-
-void SimulatedCluster::partition(const std::string& a, const std::string& b) {
-  set_partition(a, b, false);
-}
-void SimulatedCluster::heal(const std::string& a, const std::string& b) {
-  set_partition(a, b, true);
+void SimulatedCluster::inject(const sim::Fault& fault) {
+  if (fault.kind == sim::FaultKind::partition) {
+    check_partition(fault);
+  } else {
+    const sim::ActorId target = nodes_[find_fault_target(fault.actor)];
+    check_process_fault(fault, world_->environment().status[index(target)]);
+  }
+  const std::optional<Action> action = sim::find_action(*world_, fault);
+  if (!action)
+    throw FaultError("the limit of 254 faults of this kind is reached; reset the cluster");
+  driver_->take(*action);
+  // Let the peers of a crashed node detect the closed connections.
+  if (fault.kind == sim::FaultKind::crash && !fault.recovery) advance(kDrainTime);
 }
 
 bool SimulatedCluster::step_operator(sim::ActorId oper) {
@@ -223,4 +211,4 @@ const node::Node& SimulatedCluster::node(const std::string& name) const {
   return get_node(*world_, find_actor(name));
 }
 
-}  // namespace slotlab::live
+}  // namespace slotlab::backend

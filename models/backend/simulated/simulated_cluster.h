@@ -11,12 +11,13 @@
 #include <string>
 #include <vector>
 
+#include "models/backend/cluster.h"
 #include "models/backend/simulated/stability.h"
 #include "models/properties/registry.h"
 #include "models/protocol/command.h"
 #include "models/scenario/scenario.h"
 
-namespace slotlab::live {
+namespace slotlab::backend {
 
 struct ClusterOptions {
   std::string dialect = {};                     // default: the scenario's first dialect
@@ -36,47 +37,42 @@ struct ClientEvent {
   bool node_exited = false;                   // the node exited, closing all its connections
 };
 
-class SimulatedCluster {
+class SimulatedCluster final : public Cluster {
  public:
   // Starts the cluster. The scenario's faults are ignored; the caller injects faults explicitly.
   // ERRORS: throws InputError for an unknown dialect.
   SimulatedCluster(const scenario::Scenario& scenario, const ClusterOptions& options);
 
+  const std::vector<Endpoint>& endpoints() const override { return endpoints_; }
+  bool has_virtual_time() const override { return true; }
+  // The timeout is 70 s.
+  std::optional<protocol::Reply> send(const std::string& node, protocol::Args args,
+                                      std::uint32_t connection = 0) override;
+  properties::NodeSnapshot snapshot_node(
+      const std::string& node, const std::vector<protocol::Slot>& key_slots = {}) override;
+  // Supports crashes, pauses and symmetric partitions, at most 254 of each.
+  void inject(const sim::Fault& fault) override;
+  bool advance(sim::Duration time, const std::function<bool()>& until = {}) override;
+  bool wait_until_stable(sim::Duration limit) override;
+
   // Identifies a command whose reply may arrive as time advances. At most one per connection.
   struct PendingCall {
+    sim::ActorId node = sim::kNoActor;
     std::uint32_t connection = 0;
     std::size_t first_event = 0;
   };
-  PendingCall send(const std::string& node, std::vector<std::string> args,
-                   std::uint32_t connection);
+  PendingCall send_async(const std::string& node, std::vector<std::string> args,
+                         std::uint32_t connection);
   bool is_complete(const PendingCall& pending) const { return find_event(pending) != nullptr; }
   std::optional<protocol::Reply> find_reply(const PendingCall& pending) const;  // nullopt: no reply
-  // Sends a command and advances time until `node` replies. Returns nullopt if the node is
-  // unreachable, exits, or does not reply within 70 s.
-  std::optional<protocol::Reply> call(const std::string& node, std::vector<std::string> args,
-                                      std::uint32_t connection = 0);
   // Sends a message without waiting. Any reply appears in take_events(), immediately or later.
   // REQUIRES: the node is up.
   void post(sim::ActorId node, sim::MessagePtr message);
   bool has_events() const { return !events_->empty(); }
   std::vector<ClientEvent> take_events();  // returns and clears the pending events
 
-  void advance(sim::Duration time, const sim::StopCondition& until = {});  // stops early on `until`
-  bool wait_until_stable(sim::Duration limit);                             // false on timeout
-
   sim::Instant now() const { return driver_->now(); }
   std::optional<sim::Instant> next_due() const { return driver_->next_due(); }
-
-  // Fault injection and recovery.
-  // REQUIRES: the node's status permits the operation; at most 254 kills, 254 pauses and 254
-  // partitions.
-  void kill(const std::string& node);
-  void restart(const std::string& node);
-  void pause(const std::string& node);
-  void resume(const std::string& node);
-  // Partitions two nodes symmetrically.
-  void partition(const std::string& a, const std::string& b);
-  void heal(const std::string& a, const std::string& b);
 
   // Makes the operator send its next command. Returns false if it is blocked or has ended.
   bool step_operator(sim::ActorId oper);
@@ -93,9 +89,9 @@ class SimulatedCluster {
 
  private:
   const ClientEvent* find_event(const PendingCall& pending) const;  // null if still pending
-  void inject_fault(sim::FaultKind kind, const std::string& node);
-  void set_partition(const std::string& a, const std::string& b, bool recover);
+  void check_partition(const sim::Fault& fault) const;
 
+  std::vector<Endpoint> endpoints_;
   sim::StepObserver observer_;
   properties::ActorRolesPtr roles_;
   NodeActors nodes_;
@@ -106,4 +102,4 @@ class SimulatedCluster {
   std::unique_ptr<sim::TimedDriver> driver_;  // drives world_
 };
 
-}  // namespace slotlab::live
+}  // namespace slotlab::backend

@@ -4,17 +4,15 @@
 #include <map>
 #include <set>
 
+#include "models/backend/cluster.h"
 #include "sim/base/assert.h"
 
-namespace slotlab::live {
+namespace slotlab::backend {
 namespace {
 
 using node::Node;
 using node::NodeRecord;
 using protocol::NodeId;
-
-constexpr sim::Duration kStablePeriod = sim::milliseconds(2200);
-constexpr sim::Duration kFallbackStablePeriod = sim::seconds(8);
 
 bool is_live(const sim::World& world, sim::ActorId actor) {
   return world.system().is_up(world.environment(), actor);
@@ -132,4 +130,4 @@ bool wait_until_stable(const sim::World& world, sim::TimedDriver& driver, const 
          is_stable(world, changes.idle_time_at(run.end));
 }
 
-}  // namespace slotlab::live
+}  // namespace slotlab::backend

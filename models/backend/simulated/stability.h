@@ -1,9 +1,4 @@
-// Detects when a simulated cluster is stable, by the criteria used to record the transcripts:
-// - no running node's view has changed for 2.2 s,
-// - running nodes consider each other healthy,
-// - each unavailable node is PFAIL in all views or FAIL in all views, and
-// - replicas are in sync.
-// A cluster that never meets the last three criteria is stable after 8 s without a change.
+// Implements Cluster::wait_until_stable() on the state of model nodes.
 #pragma once
 
 #include <vector>
@@ -12,7 +7,7 @@
 #include "sim/drive/timed.h"
 #include "sim/system/world.h"
 
-namespace slotlab::live {
+namespace slotlab::backend {
 
 // The actors of a world that are cluster nodes.
 using NodeActors = std::vector<sim::ActorId>;
@@ -27,4 +22,4 @@ bool is_in_sync(const sim::World& world, const node::Node& replica);
 bool wait_until_stable(const sim::World& world, sim::TimedDriver& driver, const NodeActors& nodes,
                        sim::Duration limit, const sim::StepObserver& observer);
 
-}  // namespace slotlab::live
+}  // namespace slotlab::backend

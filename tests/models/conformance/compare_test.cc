@@ -7,7 +7,7 @@
 #include "models/analysis/conformance/json.h"
 #include "tests/models/conformance/small_transcript.h"
 
-namespace slotlab::conform {
+namespace slotlab::conformance {
 namespace {
 
 Outcome check_text(const std::string& text) {
@@ -119,4 +119,4 @@ TEST(ReduceReply, AppliesRecordMode) {
 }
 
 }  // namespace
-}  // namespace slotlab::conform
+}  // namespace slotlab::conformance

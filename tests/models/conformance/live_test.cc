@@ -5,14 +5,14 @@
 #include "models/analysis/conformance/live_target.h"
 #include "tests/models/conformance/small_transcript.h"
 
-namespace slotlab::conform {
+namespace slotlab::conformance {
 namespace {
 
 constexpr const char* kServer = "redis-server";
 
 bool is_server_installed() {
   try {
-    live::query_version(kServer);
+    backend::query_version(kServer);
   } catch (const InputError&) {
     return false;
   }
@@ -20,8 +20,8 @@ bool is_server_installed() {
 }
 
 TEST(Live, RejectsNonServerBinary) {
-  EXPECT_THROW(live::query_version("no-such-server"), InputError);
-  EXPECT_THROW(live::query_version("true"), InputError);
+  EXPECT_THROW(backend::query_version("no-such-server"), InputError);
+  EXPECT_THROW(backend::query_version("true"), InputError);
 }
 
 TEST(Live, FormatsSlotRanges) {
@@ -30,7 +30,7 @@ TEST(Live, FormatsSlotRanges) {
 }
 
 TEST(Live, FreePortsAreDistinctAndHaveValidBusPorts) {
-  const std::vector<std::uint16_t> ports = live::find_free_ports(5);
+  const std::vector<std::uint16_t> ports = backend::find_free_ports(5);
   ASSERT_EQ(ports.size(), 5u);
   for (std::size_t i = 1; i < ports.size(); ++i) EXPECT_LT(ports[i - 1], ports[i]);
   EXPECT_LT(ports.back(), 65535 - 10000);
@@ -67,4 +67,4 @@ TEST(Live, ServersMatchSimulatedNodes) {
 }
 
 }  // namespace
-}  // namespace slotlab::conform
+}  // namespace slotlab::conformance

@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-namespace slotlab::conform {
+namespace slotlab::conformance {
 namespace {
 
 const std::string kA(40, 'a'), kB(40, 'b'), kNew(40, 'c');
@@ -47,4 +47,4 @@ TEST(NameMap, TracksIdChangeAfterHardReset) {
 }
 
 }  // namespace
-}  // namespace slotlab::conform
+}  // namespace slotlab::conformance

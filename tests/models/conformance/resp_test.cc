@@ -6,10 +6,8 @@
 
 #include "sim/random/random.h"
 
-namespace slotlab::live {
+namespace slotlab::protocol {
 namespace {
-
-using protocol::Reply;
 
 struct ParseResult {
   std::vector<Args> commands;
@@ -135,4 +133,4 @@ TEST(ReplyEncoding, FollowsProtocolVersion) {
 }
 
 }  // namespace
-}  // namespace slotlab::live
+}  // namespace slotlab::protocol

@@ -6,7 +6,7 @@
 #include "models/protocol/key_slot.h"
 #include "tests/models/conformance/small_transcript.h"
 
-namespace slotlab::conform {
+namespace slotlab::conformance {
 namespace {
 
 constexpr const char* kDialect = "redis-7.0";
@@ -78,4 +78,4 @@ TEST(SimulatedTarget, RestartedNodePingsFirst) {
 }
 
 }  // namespace
-}  // namespace slotlab::conform
+}  // namespace slotlab::conformance

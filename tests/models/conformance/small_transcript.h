@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-namespace slotlab::conform {
+namespace slotlab::conformance {
 
 inline std::string small_transcript() {
   std::ostringstream text;
@@ -24,4 +24,4 @@ inline std::string edit_small_transcript(std::string_view from, std::string_view
   return text.replace(pos, from.size(), to);
 }
 
-}  // namespace slotlab::conform
+}  // namespace slotlab::conformance

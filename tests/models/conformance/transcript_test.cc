@@ -6,7 +6,7 @@
 
 #include "tests/models/conformance/small_transcript.h"
 
-namespace slotlab::conform {
+namespace slotlab::conformance {
 namespace {
 
 std::string get_parse_error(const std::string& text) {
@@ -183,4 +183,4 @@ TEST(TranscriptParser, RejectsUnreadableFile) {
 }
 
 }  // namespace
-}  // namespace slotlab::conform
+}  // namespace slotlab::conformance

@@ -9,7 +9,7 @@
 
 #include "models/analysis/conformance/conform.h"
 
-namespace slotlab::conform {
+namespace slotlab::conformance {
 namespace {
 
 namespace fs = std::filesystem;
@@ -82,4 +82,4 @@ TEST(TranscriptDirectories, HaveExpectedCountsAndServerVersions) {
 }
 
 }  // namespace
-}  // namespace slotlab::conform
+}  // namespace slotlab::conformance

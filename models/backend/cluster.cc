@@ -1,0 +1,38 @@
+#include "models/backend/cluster.h"
+
+#include <algorithm>
+
+namespace slotlab::backend {
+
+properties::ClusterSnapshot Cluster::snapshot(const std::vector<protocol::Slot>& key_slots) {
+  properties::ClusterSnapshot result;
+  for (const Endpoint& endpoint : endpoints()) {
+    result.nodes.push_back(snapshot_node(endpoint.name, key_slots));
+  }
+  return result;
+}
+
+std::size_t Cluster::find_fault_target(const std::string& node) const {
+  const auto it = std::ranges::find(endpoints(), node, &Endpoint::name);
+  if (it == endpoints().end()) throw FaultError("unknown node '" + node + "'");
+  return static_cast<std::size_t>(it - endpoints().begin());
+}
+
+std::string format_status(sim::Status status) {
+  if (status == sim::Status::up) return "up";
+  return status == sim::Status::paused ? "paused" : "down";
+}
+
+void check_process_fault(const sim::Fault& fault, sim::Status status) {
+  bool applies = false;
+  if (fault.kind == sim::FaultKind::crash) {
+    applies = fault.recovery ? status == sim::Status::down : status <= sim::Status::paused;
+  } else if (fault.kind == sim::FaultKind::pause) {
+    applies = status == (fault.recovery ? sim::Status::paused : sim::Status::up);
+  } else {
+    throw FaultError("this backend does not support this kind of fault");
+  }
+  if (!applies) throw FaultError(fault.actor + " is " + format_status(status));
+}
+
+}  // namespace slotlab::backend

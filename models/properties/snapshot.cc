@@ -1,0 +1,182 @@
+#include "models/properties/snapshot.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <memory>
+
+#include "models/node/node.h"
+#include "models/properties/registry.h"
+#include "sim/base/assert.h"
+#include "sim/system/system.h"
+
+namespace slotlab::properties {
+namespace {
+
+constexpr std::size_t kMaxNodeIds = 253;  // the actor limit of sim::System
+
+// Maps each node ID that occurs in a snapshot to the node that has it, or to null if no node with
+// a known state has it.
+using NodesById = std::map<std::string, const NodeSnapshot*>;
+
+bool is_unknown(const NodeSnapshot& node) {
+  return !node.status || (!node.view && node.status != sim::Status::permanently_down);
+}
+
+NodesById index_nodes(const ClusterSnapshot& snapshot) {
+  NodesById nodes;
+  for (const NodeSnapshot& node : snapshot.nodes) {
+    if (is_unknown(node)) nodes.try_emplace("");  // its ID may be missing from all other views
+    if (is_unknown(node) || !node.view) continue;
+    const node::NodeLine& myself = node.view->myself();
+    nodes[myself.id] = &node;
+    for (const node::NodeLine& line : node.view->nodes) nodes.try_emplace(line.id);
+    for (const node::OpenSlot& open : myself.migrating) nodes.try_emplace(open.id);
+    for (const node::OpenSlot& open : myself.importing) nodes.try_emplace(open.id);
+  }
+  return nodes;
+}
+
+protocol::SlotClasses partition_slots(const NodesById& nodes) {
+  std::vector<protocol::SlotRange> ranges;
+  for (const auto& [id, node] : nodes) {
+    if (node == nullptr) continue;
+    for (const node::NodeLine& line : node->view->nodes) {
+      ranges.insert(ranges.end(), line.slots.begin(), line.slots.end());
+      for (const node::OpenSlot& open : line.migrating) ranges.push_back({open.slot, open.slot});
+      for (const node::OpenSlot& open : line.importing) ranges.push_back({open.slot, open.slot});
+    }
+  }
+  return protocol::SlotClasses::partition(ranges);
+}
+
+// Presents a snapshot as a system state with one model node per node ID.
+//
+// In a complete snapshot, an ID without a process is permanently down. Otherwise it may belong to
+// an unknown node, and gets the state that is most favourable to every property: down, able to
+// restart, and claiming all slots. A violation therefore never depends on an unknown node.
+class SnapshotState final : public sim::SystemView {
+ public:
+  SnapshotState(const NodesById& nodes, bool is_complete) {
+    roles_.slots = partition_slots(nodes);
+    roles_.anchor_owner.assign(roles_.slots.count(), sim::kNoActor);
+    sim::SystemSpec spec;
+    for (const auto& [id, node] : nodes) {
+      roles_.nodes.push_back(sim::ActorId{static_cast<std::uint8_t>(roles_.nodes.size())});
+      spec.names.push_back(node != nullptr ? node->name : "node " + id);
+      roles_.directory.identities.push_back(
+          {.name = spec.names.back(), .id = id, .actor = roles_.nodes.back()});
+    }
+    auto settings = std::make_shared<node::NodeSettings>();
+    settings->directory = roles_.directory;
+    settings->slots = roles_.slots;
+    const sim::Status absent = is_complete ? sim::Status::permanently_down : sim::Status::down;
+    for (const auto& [id, node] : nodes) {
+      environment_.status.push_back(node != nullptr ? *node->status : absent);
+      spec.actors.push_back(std::make_shared<const node::Node>(settings, make_state(id, node)));
+    }
+    system_ = std::make_unique<sim::System>(std::move(spec));
+  }
+
+  const ActorRoles& roles() const { return roles_; }
+  const sim::Actor& actor(sim::ActorId id) const override {
+    return *system_->spec().actors[sim::index(id)];
+  }
+  const sim::Environment& environment() const override { return environment_; }
+  const sim::System& system() const override { return *system_; }
+
+ private:
+  node::NodeState make_state(const std::string& id, const NodeSnapshot* node) const {
+    node::NodeState state;
+    node::DurableState& config = state.config;
+    config.me = roles_.directory.by_id(id);
+    config.nodes[config.me] = {};
+    config.owner.assign(roles_.slots.count(), node != nullptr ? protocol::kNoNode : config.me);
+    config.migrating_to.assign(roles_.slots.count(), protocol::kNoNode);
+    config.importing_from = config.migrating_to;
+    if (node != nullptr) {
+      copy_view(*node->view, config);
+      state.memory.state_ok = node->view->state_ok;
+    }
+    state.keys.resize(roles_.slots.count());
+    state.written = config;
+    return state;
+  }
+
+  void copy_view(const LocalView& view, node::DurableState& config) const {
+    const auto assign = [&](protocol::SlotMap& map, protocol::SlotRange range,
+                            const std::string& id) {
+      const std::size_t last = *roles_.slots.find_class(range.last);
+      for (std::size_t slot = *roles_.slots.find_class(range.first); slot <= last; ++slot) {
+        map.set(slot, roles_.directory.by_id(id));
+      }
+    };
+    for (const node::NodeLine& line : view.nodes) {
+      config.nodes[roles_.directory.by_id(line.id)] = {.replica = line.replica,
+                                                       .config_epoch = line.epoch};
+      for (const protocol::SlotRange range : line.slots) assign(config.owner, range, line.id);
+    }
+    for (const node::OpenSlot& open : view.myself().migrating) {
+      assign(config.migrating_to, {open.slot, open.slot}, open.id);
+    }
+    for (const node::OpenSlot& open : view.myself().importing) {
+      assign(config.importing_from, {open.slot, open.slot}, open.id);
+    }
+  }
+
+  ActorRoles roles_;
+  sim::Environment environment_;
+  std::unique_ptr<sim::System> system_;
+};
+
+}  // namespace
+
+const node::NodeLine& LocalView::myself() const {
+  const auto it = std::ranges::find(nodes, true, &node::NodeLine::myself);
+  SIM_ASSERT(it != nodes.end());
+  return *it;
+}
+
+const node::NodeLine* LocalView::find_node(std::string_view id) const {
+  const auto it = std::ranges::find(nodes, id, &node::NodeLine::id);
+  return it == nodes.end() ? nullptr : &*it;
+}
+
+const node::NodeLine* LocalView::find_owner(protocol::Slot slot) const {
+  for (const node::NodeLine& line : nodes) {
+    for (const protocol::SlotRange range : line.slots) {
+      if (range.first <= slot && slot <= range.last) return &line;
+    }
+  }
+  return nullptr;
+}
+
+protocol::Epoch LocalView::compute_config_epoch() const {
+  const node::NodeLine* master = myself().replica ? find_node(myself().master_id) : nullptr;
+  return master != nullptr ? master->epoch : myself().epoch;
+}
+
+SnapshotResult evaluate_property(std::string_view property, const ClusterSnapshot& snapshot) {
+  SIM_ASSERT(std::ranges::count(kSnapshotProperties, property) == 1, std::string(property));
+  const NodesById nodes = index_nodes(snapshot);
+  if (nodes.empty() || nodes.size() > kMaxNodeIds) {
+    return {.explanation =
+                fmt::format("expected 1 to {} node IDs, found {}", kMaxNodeIds, nodes.size())};
+  }
+  for (const NodeSnapshot& node : snapshot.nodes) {
+    if (is_unknown(node) || !node.view || nodes.at(node.view->myself().id) == &node) continue;
+    return {.explanation = fmt::format("{} has the same ID as another node", node.name)};
+  }
+  const auto unknown = std::ranges::find_if(snapshot.nodes, is_unknown);
+  const bool is_complete = unknown == snapshot.nodes.end();
+  const SnapshotState state(nodes, is_complete);
+  const PropertyInfo& info = *find_property(property);
+  if (!info.holds(state.roles(), state)) {
+    return {.verdict = sim::Verdict::violated, .explanation = info.explain(state.roles(), state)};
+  }
+  if (is_complete) return {.verdict = sim::Verdict::holds};
+  return {.explanation =
+              fmt::format("the state of {} is unknown: {}", unknown->name, unknown->error)};
+}
+
+}  // namespace slotlab::properties

@@ -1,0 +1,65 @@
+// The observable state of a cluster, in a form that every backend can provide. Information that a
+// backend could not obtain is absent, never replaced by a default.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "models/node/persistence/nodes_text.h"
+#include "sim/explorer.h"
+#include "sim/system/environment.h"
+
+namespace slotlab::properties {
+
+// A node's view of the cluster, as in CLUSTER NODES and CLUSTER INFO.
+struct LocalView {
+  std::vector<node::NodeLine> nodes = {};  // exactly one entry has the `myself` flag
+  protocol::Epoch current_epoch = 0;
+  protocol::Epoch config_epoch = 0;  // cluster_my_epoch: a replica reports that of its master
+  bool state_ok = false;             // false for a node that is down
+
+  const node::NodeLine& myself() const;
+  const node::NodeLine* find_node(std::string_view id) const;   // null if not in the table
+  const node::NodeLine* find_owner(protocol::Slot slot) const;  // null if unassigned
+  // Derives `config_epoch` from the node table, for sources that do not report it.
+  protocol::Epoch compute_config_epoch() const;
+};
+
+struct NodeSnapshot {
+  std::string name = {};
+  std::optional<sim::Status> status = {};  // nullopt if unknown
+  // For a node that is down, the view with which it would restart. nullopt if unknown.
+  std::optional<LocalView> view = {};
+  std::string error = {};  // the reason why `view` is unknown
+  // Whether the node is a replica that has reached its master's offset. nullopt if unknown.
+  std::optional<bool> in_sync = {};
+  // Sorted key names, as in CLUSTER GETKEYSINSLOT. The keys of a slot without an entry are unknown.
+  std::map<protocol::Slot, std::vector<std::string>> keys = {};
+};
+
+struct ClusterSnapshot {
+  std::vector<NodeSnapshot> nodes = {};  // one per server process, including unreachable ones
+};
+
+// The properties that depend only on the contents of a snapshot.
+inline constexpr std::string_view kSnapshotProperties[] = {
+    "slot-has-owner", "one-owner",     "unique-epochs",
+    "views-agree",    "no-open-slots", "migration-peers-are-masters",
+    "state-ok"};
+
+struct SnapshotResult {
+  sim::Verdict verdict = sim::Verdict::inconclusive;
+  std::string explanation = {};  // the violation or the missing information
+};
+
+// Evaluates a property for all 16384 slots, with the predicate that the model checker uses. If the
+// status or view of a node is unknown, the verdict is `violated` if the other nodes prove a
+// violation, and otherwise `inconclusive`.
+// REQUIRES: `property` is in kSnapshotProperties.
+SnapshotResult evaluate_property(std::string_view property, const ClusterSnapshot& snapshot);
+
+}  // namespace slotlab::properties

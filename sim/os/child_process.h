@@ -1,0 +1,54 @@
+// Starts and controls child processes.
+#pragma once
+
+#include <sys/types.h>
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "sim/os/sleep_interceptor.h"
+
+namespace slotlab::os {
+
+// A program that runs in its own process group, without input. The destructor kills it, and so does
+// the kernel if the thread that started it exits first.
+class ChildProcess {
+ public:
+  static constexpr int kExecFailed = 127;  // the exit status if the program cannot be executed
+
+  // The descriptor `output` receives both output streams; -1 discards them. If `interceptor` is not
+  // null, it intercepts the program's sleeps.
+  // ERRORS: throws InputError if no process can be created.
+  explicit ChildProcess(std::vector<std::string> args, int output = -1,
+                        const SleepInterceptor* interceptor = nullptr);
+  ~ChildProcess();
+  ChildProcess(const ChildProcess&) = delete;
+  ChildProcess& operator=(const ChildProcess&) = delete;
+
+  // These have no effect once the exit has been observed, because the process ID may be reused.
+  void kill() const;  // also kills the rest of the process group
+  void pause() const;
+  void resume() const;
+
+  bool has_exited();
+  // Blocks until the process exits. Returns its exit status, or 128 plus the fatal signal.
+  int wait();
+  // Returns a descriptor that becomes readable when the process exits. The caller closes it.
+  // ERRORS: throws InputError if the kernel does not support this (before Linux 5.3).
+  int open_exit_descriptor() const;
+  // Returns the CPU time in clock ticks, or nullopt if the process is not runnable.
+  std::optional<std::uint64_t> read_runnable_cpu_ticks() const;
+
+ private:
+  void reap(int flags);
+
+  pid_t pid_ = 0;
+  std::optional<int> exit_status_;
+};
+
+// Runs a program and returns its output. Kills the program after about 64 KiB.
+std::string capture_output(const std::vector<std::string>& args);
+
+}  // namespace slotlab::os

@@ -47,8 +47,8 @@ def test_node_helper_works_without_a_client_library(slotlab):
             const {{ serve }} = require('{PAGES / "slotlab-serve.cjs"}');
             (async () => {{
               const cluster = await serve('scenarios/serve/six-nodes.yaml');
-              const {{ next }} = await cluster.ask('step', 'until', 3);
-              await cluster.ask('fly').catch((error) => console.log(next, error.message));
+              const {{ next }} = await cluster.control('step', 'until', 3);
+              await cluster.control('fly').catch((error) => console.log(next, error.message));
               process.exit(await cluster.close());
             }})();"""
     environment = os.environ | {"SLOTLAB": slotlab.path}
@@ -61,6 +61,5 @@ def test_node_helper_works_without_a_client_library(slotlab):
         capture_output=True,
         check=False,
     )
-    assert (result.returncode, result.stdout) == (0, "4 there is no 'fly'; try help\n"), (
-        result.stderr
-    )
+    assert result.returncode == 0, result.stderr
+    assert result.stdout.startswith("4 unknown control command 'fly'")

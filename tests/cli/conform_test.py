@@ -25,13 +25,30 @@ def test_modified_transcript_fails(slotlab, tmp_path):
     assert json.loads(slotlab.run("conform", wrong, "--json").stdout)["differ"] == 1
 
 
+def test_report_locates_differences(slotlab, write_file):
+    text = (ROOT / "tests/data/conform/small.json").read_text()
+    path = write_file(text.replace('"OK"', '"KO"'), "reply.json")
+    assert slotlab.run("conform", path).stdout.splitlines()[:5] == [
+        f"differs          {path}  (redis-7.0)",
+        '  step 1 (line 12)  {"at": "B", "cmd": ["CLUSTER", "SETSLOT", "100", "IMPORTING", "@A"]}',
+        "    reply",
+        '      expected  {"type": "status", "value": "KO"}',
+        '      got       {"type": "status", "value": "OK"}',
+    ]
+    final = write_file("{}".join(text.rsplit('{"100": "A"}', 1)), "final.json")
+    unknown = write_file(text.replace('"CLUSTER", "MYID"', '"FROBNICATE"'), "unknown.json")
+    report = json.loads(slotlab.run("conform", final, unknown, "--json").stdout)
+    assert report["transcripts"][0]["differences"][0]["step"] == "final"
+    assert report["not_run"] == 1
+
+
 def test_bad_input(slotlab, tmp_path):
     broken = tmp_path / "broken.json"
     broken.write_text('{\n  "name": 3\n}', encoding="utf-8")
     empty = tmp_path / "empty"
     empty.mkdir()
     for args, message in [
-        (["conform"], "TRANSCRIPT"),
+        (["conform"], "expected a transcript"),
         (["conform", broken], "broken.json:"),
         (["conform", tmp_path / "none.json"], "none.json"),
         (["conform", "--random", "3"], "--live"),
@@ -60,4 +77,4 @@ def test_timeout_on_both_sides_is_inconclusive(slotlab, write_file):
 def test_conform_with_an_oversized_version(slotlab, write_file, command):
     server = write_file(f"#!/bin/sh\n{command}\n", "server")
     server.chmod(0o755)
-    slotlab.expect(2, "does not say", "conform", "--live", server, TRANSCRIPT)
+    slotlab.expect(2, "not a Redis or Valkey server", "conform", "--live", server, TRANSCRIPT)

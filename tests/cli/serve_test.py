@@ -132,9 +132,9 @@ def test_cluster_slots_covers_all_slots_and_nodes(cluster, connect):
 
 def test_messages_reach_subscribers_at_other_nodes(connect):
     subscriber, publisher = connect("A"), connect("B")
-    subscriber.call("SUBSCRIBE", "news")
-    assert publisher.call("PUBLISH", "news", "hello") == 0
-    assert subscriber.read() == ["message", "news", "hello"]
+    subscriber.call("SUBSCRIBE", "events")
+    assert publisher.call("PUBLISH", "events", "hello") == 0
+    assert subscriber.read() == ["message", "events", "hello"]
 
 
 def test_scan_returns_every_key(connect):
@@ -164,7 +164,7 @@ def test_reset_restores_the_initial_state(cluster, connect):
 def test_redirections_during_a_paused_migration(cluster, connect):
     a, b = connect("A"), connect("B")
     a.call("MSET", "{b}1", "old", "{b}2", "old")
-    cluster.hold()
+    cluster.clock("manual")
     assert cluster.step("until", 2)["next"] == "3"
     assert a.call("GET", "{b}1") == "old"
     assert a.call("GET", "{b}none") == format_ask(cluster, "B")
@@ -203,7 +203,7 @@ def test_crash_modes(cluster, connect):
         connect("B").call("PING")
     cluster.restart("B")
     connection = connect("B", 0.2)
-    cluster.crash("B", "silent")
+    cluster.crash("B", "hang")
     for item in (connection, connect("B", 0.2)):
         with pytest.raises(TimeoutError):
             item.call("PING")
@@ -249,47 +249,60 @@ def test_injected_replies(cluster, connect):
     start = time.monotonic()
     assert connection.call("PING") == "+PONG"
     assert time.monotonic() - start > 0.14
-    cluster.next("A", "SET", "close", "before", "reply")
+    cluster.next("A", "SET", "drop-reply")
     with pytest.raises(ConnectionError):
         connection.call("SET", "{b}1", "v")
     connection = connect("A")
     assert connection.call("GET", "{b}1") == "v", "it was executed"
-    cluster.next("A", "GET", "close", "after", 5, "bytes")
+    cluster.next("A", "GET", "truncate-reply", 5)
     connection.send("GET", "{b}1")
     assert connection.source.read() == b"$1\r\nv"
 
 
 def test_racing_commands_can_be_ordered(cluster, connect):
     first, second = connect("A"), connect("A")
-    cluster.tell("wait", "for", "A", "SET")
+    cluster.send("block", "A", "SET")
     first.send("SET", "{b}1", "first")
-    assert cluster.answer()["ok"]
+    assert cluster.read_reply()["ok"]
     assert second.call("SET", "{b}1", "second") == "+OK"
-    cluster.release()
+    cluster.unblock()
     assert first.read() == "+OK"
     assert second.call("GET", "{b}1") == "first"
 
 
 def test_control_port_uses_json(cluster):
-    with socket.create_connection(cluster.about["control"].split(":")) as control:
+    with socket.create_connection(cluster.info["control"].split(":")) as control:
         lines = control.makefile("r")
         control.sendall(b'["crash", "B"]\nstate\ncrash B\nfly\ncrash Z\n[1\nnext A GET "x\n')
         assert json.loads(lines.readline()) == {"ok": True}
-        assert json.loads(lines.readline())["nodes"]["B"]["is"] == "down"
+        assert json.loads(lines.readline())["nodes"]["B"]["status"] == "down"
         for error in (
-            "crash: B is down",
-            "there is no 'fly'; try help",
-            "crash: expected one of A, B, C, A1, B1, C1, found 'Z'",
-            "expected a JSON array of words",
-            "the quotes are not balanced",
+            "B is down",
+            "unknown control command 'fly'; 'help' in slotlab serve lists them",
+            "expected one of A, B, C, A1, B1, C1, found 'Z'",
+            "expected a JSON array of strings or integers",
+            "unbalanced quotes",
         ):
             assert json.loads(lines.readline()) == {"error": error}
 
 
+def test_invalid_command_has_no_effect(cluster):
+    with pytest.raises(RuntimeError, match="unexpected argument 'B'"):
+        cluster.pause("A", "B")
+    assert cluster.state()["nodes"]["A"]["status"] == "up"
+
+
+def test_shutdown_respects_the_fault_limit(cluster, connect):
+    for _ in range(254):
+        cluster.crash("C1")
+        cluster.restart("C1")
+    assert "limit of 254 faults" in connect("A").call("SHUTDOWN")
+
+
 def test_partition_heals(cluster):
-    cluster.cut("A", "B")
-    with pytest.raises(RuntimeError, match="cut already"):
-        cluster.cut("B", "A")
+    cluster.partition("A", "B")
+    with pytest.raises(RuntimeError, match="already partitioned"):
+        cluster.partition("B", "A")
     cluster.heal("A", "B")
 
 
@@ -334,7 +347,7 @@ def read_rss(cluster):
 def record_session(slotlab, tmp_path, name):
     """Records a single-connection session under a manual clock and returns the trace path."""
     path = tmp_path / name
-    with slotlab.serve(SIX_NODES, "--trace", path, "--port", 17401, "--hold") as cluster:
+    with slotlab.serve(SIX_NODES, "--trace", path, "--port", 17401, "--manual-clock") as cluster:
         connection = Connection(cluster.nodes["A"])
         connection.call("SET", "{b}1", 'a "b" \x01')
         cluster.step("until", 3)
@@ -348,7 +361,7 @@ def record_session(slotlab, tmp_path, name):
 def test_session_is_a_trace_that_replays(slotlab, tmp_path):
     path = record_session(slotlab, tmp_path, "one.trace")
     text = path.read_text()
-    assert "client 1 -> A: GET {b}1\n" in text
+    assert "command 1 -> A: GET {b}1\n" in text
     result = slotlab.run("show", path)
     assert (result.returncode, result.stderr) == (0, "")
     assert "the same replies" in result.stdout
@@ -356,16 +369,27 @@ def test_session_is_a_trace_that_replays(slotlab, tmp_path):
     changed.write_text(re.sub(r"fingerprint: .*\n", "", text).replace("-ASK 3300", "-ASK 7"))
     result = slotlab.run("show", changed)
     assert result.returncode == 2
-    assert re.search(r"changed.trace:\d+:\d+: .*different now", result.stderr)
+    assert re.search(r"changed.trace:\d+:\d+: .*diverges", result.stderr)
+
+
+def test_replay_uses_the_recorded_clock_mode(slotlab, tmp_path):
+    path = tmp_path / "manual.trace"
+    with slotlab.serve(THREE_NODES, "--trace", path, "--manual-clock") as cluster:
+        connection = Connection(cluster.nodes["A"])
+        connection.call("SET", "{b}1", "v", "PX", 10)
+        time.sleep(0.2)
+        assert connection.call("GET", "{b}1") == "v"
+        connection.close()
+    slotlab.expect(0, "same replies", "show", path)
 
 
 def test_rejects_public_address_and_busy_port(slotlab):
     result = slotlab.run("serve", SIX_NODES, "--bind", "0.0.0.0")
     assert result.returncode == 2
-    assert "--bind: '0.0.0.0' is not served" in result.stderr
+    assert "--bind: '0.0.0.0' is not supported" in result.stderr
     with socket.create_server(("127.0.0.1", 0)) as taken:
         port = taken.getsockname()[1]
-        result = slotlab.run("serve", SIX_NODES, "--control", port)
+        result = slotlab.run("serve", SIX_NODES, "--control-port", port)
         assert result.returncode == 2
         assert f"port {port}: Address already in use" in result.stderr
 
@@ -408,14 +432,14 @@ def test_reshard_and_fix(cluster, connect):
     assert run_tool("check", seed)[0] == 0
 
 
-@pytest.mark.parametrize("line", ("at 3 crash A\n", "next A GET close\n", "at 3 crash A"))
+@pytest.mark.parametrize("line", ("at 3 crash A\n", "next A GET drop-reply\n", "at 3 crash A"))
 def test_faults_that_never_fire(slotlab, line):
     slotlab.expect(3, "never fired", "serve", THREE_NODES, input=line)
 
 
 def record_writes(slotlab, tmp_path, size, count, status):
     trace = tmp_path / "session.trace"
-    with slotlab.serve(THREE_NODES, "--hold", "--trace", trace) as cluster:
+    with slotlab.serve(THREE_NODES, "--manual-clock", "--trace", trace) as cluster:
         connection = Connection(cluster.nodes["A"], timeout=300)
         for _ in range(count):
             assert connection.call("SET", "{b}1", "x" * size) == "+OK"

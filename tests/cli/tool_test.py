@@ -38,8 +38,8 @@ def run_controller(slotlab, *options, bug=()):
 
 def run_with_faults(slotlab, *faults, bug=()):
     """Returns the exit status and the single run with these faults."""
-    options = [token for item in faults for token in ("--at", item)] or ["--faults", 0]
-    status, report = run_controller(slotlab, "--again", *options, bug=bug)
+    options = [token for item in faults for token in ("--inject", item)] or ["--faults", 0]
+    status, report = run_controller(slotlab, "--rerun", *options, bug=bug)
     (run,) = report["runs"]
     return status, run
 
@@ -47,7 +47,7 @@ def run_with_faults(slotlab, *faults, bug=()):
 @pytest.mark.no_sanitize
 def test_correct_controller_tolerates_faults(slotlab, pytestconfig):
     if pytestconfig.getoption("exhaustive"):
-        status, report = run_controller(slotlab, "--again")
+        status, report = run_controller(slotlab, "--rerun")
         bad = [run for run in report["runs"] if run["lost"] or run["open"]]
         assert (status, bad) == (0, [])
         assert len(report["runs"]) > 150
@@ -56,7 +56,7 @@ def test_correct_controller_tolerates_faults(slotlab, pytestconfig):
         [],
         ["7 kill after"],
         ["10 kill"],
-        ["10 lose"],
+        ["10 drop-reply"],
         ["11 crash B"],
         ["5 pace 0ms"],
         ["7 crash B", "7 restart B"],
@@ -67,9 +67,9 @@ def test_correct_controller_tolerates_faults(slotlab, pytestconfig):
 
 @pytest.mark.no_sanitize
 def test_restarted_node_is_reachable(slotlab):
-    status, report = run_controller(slotlab, "--at", "10 crash B", "--at", "10 restart B")
+    status, report = run_controller(slotlab, "--inject", "10 crash B", "--inject", "10 restart B")
     (run,) = report["runs"]
-    assert (status, run["end"], run["open"]) == (0, "status 0", [])
+    assert (status, run["termination"], run["open"]) == (0, "status 0", [])
 
 
 @pytest.mark.no_sanitize
@@ -78,8 +78,8 @@ def test_cause_can_precede_a_restart(slotlab):
         slotlab, "7 midway crash B", "7 midway restart B", bug=["without-replace"]
     )
     assert (
-        'A: MIGRATE B "" 0 5000 KEYS {b}1 {b}2 was done, but '
-        "B: CLUSTER SETSLOT 3300 NODE B did not follow" in run["because"]
+        'A: MIGRATE B "" 0 5000 KEYS {b}1 {b}2 was executed, but '
+        "B: CLUSTER SETSLOT 3300 NODE B did not follow" in run["causes"]
     )
 
 
@@ -88,7 +88,7 @@ def assert_detected(slotlab, bug, *faults, violation, cause):
     status, run = run_with_faults(slotlab, *faults, bug=bug)
     assert status == 1, run
     assert violation in "; ".join(run["lost"] + run["open"])
-    assert cause in "; ".join(run["because"])
+    assert cause in "; ".join(run["causes"])
 
 
 @pytest.mark.no_sanitize
@@ -98,7 +98,7 @@ def test_source_updated_first(slotlab):
         ["source-first"],
         "10 kill after",
         violation="slot 3300 has no owner",
-        cause="A: CLUSTER SETSLOT 3300 NODE B was done before B: CLUSTER SETSLOT 3300 NODE B",
+        cause="A: CLUSTER SETSLOT 3300 NODE B was executed before B: CLUSTER SETSLOT 3300 NODE B",
     )
 
 
@@ -120,7 +120,7 @@ def test_keys_moved_without_replace(slotlab):
         ["without-replace"],
         "7 midway crash A",
         "7 midway restart A",
-        violation="still marked",
+        violation="still open",
         cause="BUSYKEY",
     )
 
@@ -129,16 +129,16 @@ def test_keys_moved_without_replace(slotlab):
 def test_stale_cache_after_restart(slotlab):
     assert_detected(
         slotlab,
-        ["stale-cache", "{folder}"],
+        ["stale-cache", "{directory}"],
         "10 kill after",
-        violation="still marked",
+        violation="still open",
         cause="already the owner",
     )
 
 
 @pytest.mark.no_sanitize
 def test_concurrent_migrations(slotlab):
-    assert_detected(slotlab, ["concurrent"], violation="still marked", cause="not the owner")
+    assert_detected(slotlab, ["concurrent"], violation="still open", cause="not the owner")
 
 
 @pytest.mark.no_sanitize
@@ -186,7 +186,7 @@ def test_sleep_advances_virtual_time(slotlab):
 @pytest.mark.no_sanitize
 def test_output_is_deterministic(slotlab, pytestconfig):
     outputs = {
-        slotlab.run("test", THREE_NODES, "--at", "10 lose", *CONTROLLER).stdout
+        slotlab.run("test", THREE_NODES, "--inject", "10 drop-reply", *CONTROLLER).stdout
         for _ in range(10 if pytestconfig.getoption("exhaustive") else 3)
     }
     assert len(outputs) == 1
@@ -195,10 +195,10 @@ def test_output_is_deterministic(slotlab, pytestconfig):
 @pytest.mark.no_sanitize
 def test_timeout_and_start_failure_are_reported(slotlab):
     result = slotlab.run(
-        "test", THREE_NODES, "--faults", 0, "--limit", "200ms", "--", "tail", "-f", "/dev/null"
+        "test", THREE_NODES, "--faults", 0, "--timeout", "200ms", "--", "tail", "-f", "/dev/null"
     )
     assert result.returncode == 3, result.stderr
-    assert "NOT ENDED" in result.stdout
+    assert "TIMEOUT" in result.stdout
     result = slotlab.run("test", THREE_NODES, "--", "no-such-program")
     assert result.returncode == 2
     assert "no-such-program: cannot be started" in result.stderr
@@ -207,7 +207,7 @@ def test_timeout_and_start_failure_are_reported(slotlab):
 def assert_verdict(slotlab, tmp_path, status, message, script, *options, scenario=THREE_NODES):
     """Tests a shell script. Text, JSON and JUnit must agree with the exit status."""
     junit = tmp_path / "junit.xml"
-    args = [scenario, "--limit", "500s", *(options or ("--faults", 0)), "--", "sh", "-c", script]
+    args = [scenario, "--timeout", "500s", *(options or ("--faults", 0)), "--", "sh", "-c", script]
     text = slotlab.expect(status, message, "test", "--junit", junit, *args)
     name = {0: "passed", 1: "failed", 3: "inconclusive"}[status]
     assert text.startswith(name.upper()), text
@@ -232,12 +232,19 @@ def test_run_without_key_transfer_is_flagged(slotlab, tmp_path):
 
 
 def test_pass_states_its_scope(slotlab, tmp_path):
-    assert "assumes" in assert_verdict(slotlab, tmp_path, 0, "not checked values of keys", RESHARD)
+    text = assert_verdict(slotlab, tmp_path, 0, "Not checked: values of keys", RESHARD)
+    assert "one message schedule" in " ".join(text.split())
+
+
+def test_replay_command_repeats_the_options(slotlab):
+    options = ["--faults", "0", "--timeout", "90s"]
+    result = slotlab.run("test", THREE_NODES, "--json", *options, "--", "true")
+    assert " ".join(options) in json.loads(result.stdout)["runs"][0]["replay"]
 
 
 def test_no_command(slotlab, tmp_path):
     assert_verdict(slotlab, tmp_path, 1, "sent no command", "true")
-    assert_verdict(slotlab, tmp_path, 1, "sent no command", "false", "--at", "1 lose")
+    assert_verdict(slotlab, tmp_path, 1, "sent no command", "false", "--inject", "1 drop-reply")
 
 
 def test_failure_shows_both_streams(slotlab, tmp_path):
@@ -269,7 +276,7 @@ def test_removed_node_is_not_an_open_slot(slotlab):
         "--json",
         "--faults",
         0,
-        "--limit",
+        "--timeout",
         "500s",
         "--",
         "redis-cli",
@@ -285,7 +292,7 @@ def test_removed_node_is_not_an_open_slot(slotlab):
 def test_no_change(slotlab, tmp_path):
     assert_verdict(slotlab, tmp_path, 3, "changed no slot", CLI + " set {06S}1 garbage")
     assert_verdict(
-        slotlab, tmp_path, 3, "changed no slot", CLI + " cluster setslot 0 bogus", "--at", "1 lose"
+        slotlab, tmp_path, 3, "changed no slot", CLI + " cluster setslot 0 bogus", "--inject", "1 drop-reply"
     )
 
 
@@ -304,7 +311,7 @@ def test_slot_stays_with_a_replaced_master(slotlab, tmp_path):
         RESHARD,
         "--dialect",
         "redis-8",
-        "--at",
+        "--inject",
         "18 crash B",
         scenario=SIX_NODES,
     )
@@ -327,23 +334,24 @@ def test_placeholders(slotlab, tmp_path):
     "fault",
     (
         "1 crash NOSUCH",
-        "1 cut A",
+        "1 partition A",
         "1 pause A B",
         "1 advance soon",
-        "1 midway lose",
+        "1 midway drop-reply",
         "1 state",
+        "1 crash A bogus",
         "1 crash 'A",
     ),
 )
 def test_invalid_faults(slotlab, fault):
-    slotlab.expect(2, "--at", "test", THREE_NODES, "--at", fault, "--", "true")
+    slotlab.expect(2, "--inject", "test", THREE_NODES, "--inject", fault, "--", "true")
 
 
 @pytest.mark.parametrize(
-    "fault", ("99 crash A", "1 restart A", "1 midway crash A", "1 crash A bogus")
+    "fault", ("99 crash A", "1 restart A", "1 midway crash A")
 )
 def test_faults_that_never_fire(slotlab, tmp_path, fault):
-    assert_verdict(slotlab, tmp_path, 3, f"never fired: at {fault}", RESHARD, "--at", fault)
+    assert_verdict(slotlab, tmp_path, 3, f"never fired: at {fault}", RESHARD, "--inject", fault)
 
 
 def test_program_that_stops_sending_commands(slotlab, tmp_path):
@@ -362,7 +370,7 @@ def test_program_that_stops_sending_commands(slotlab, tmp_path):
 
 def test_truncated_search(slotlab, tmp_path):
     assert_verdict(
-        slotlab, tmp_path, 3, "stopped at 1 state", RESHARD, "--at", "1 pace 0ms", "--max-states", 1
+        slotlab, tmp_path, 3, "stopped at 1 state", RESHARD, "--inject", "1 pace 0ms", "--max-states", 1
     )
 
 

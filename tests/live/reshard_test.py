@@ -20,13 +20,13 @@ import servers
 
 KEYS = [key for key in (f"k{i}" for i in range(200_000)) if servers.key_slot(key) == 0][:3]
 SCENARIO = """title: Three masters
-teaches: The state after an interrupted reshard.
+description: The state after an interrupted reshard.
 cluster:
   A: {slots: [0-5460], keys: {0: [%s]}}
   B: {slots: [5461-10922]}
   C: {slots: [10923-16383]}
-check: {always: [owned]}
-expect: {owned: holds}
+check: {always: [slot-has-owner]}
+expect: {slot-has-owner: holds}
 """ % ", ".join(KEYS)
 
 # B has one of the keys already.
@@ -41,7 +41,7 @@ RESHARD_FAULTS = [
     ("CLUSTER SETSLOT 0 migrating", "kill after"),
     ("MIGRATE", "kill after"),
     ("CLUSTER SETSLOT 0 node", "kill after"),
-    ("CLUSTER SETSLOT 0 node", "lose"),
+    ("CLUSTER SETSLOT 0 node", "drop-reply"),
 ]
 
 
@@ -194,15 +194,15 @@ class Cluster(servers.Cluster):
         ]
         found = set()
         if any(token[0] == "[" for line in own for token in line[8:]):
-            found.add("closed")
+            found.add("no-open-slots")
         if len(owners) > 1:
-            found.add("agreed")
+            found.add("views-agree")
         if any(int(count) and 0 not in node.claims() for count, node in zip(keys, self.nodes)):
-            found.add("no-stray-key")
+            found.add("no-orphaned-keys")
         if not any(0 in node.claims() for node in self.nodes):
-            found.add("owned")
+            found.add("slot-has-owner")
         if sum(map(int, keys)) < len(KEYS):
-            found.add("keys-kept")
+            found.add("no-key-loss")
         return found
 
 
@@ -251,13 +251,13 @@ def predict_violations(options, scenario, prefix, action, *args):
         number = next(
             n for n, text in zip(itertools.count(1), commands) if text.startswith(prefix.lower())
         )
-        again = ["--again"] if args[0] == "fix" else []
+        rerun = ["--rerun"] if args[0] == "fix" else []
         faults = (
             [action.replace("restart", "crash"), action]
             if action.startswith("restart")
             else [action]
         )
-        (run,) = runs(*(f"--at={number} {item}" for item in faults), *again)["runs"]
+        (run,) = runs(*(f"--inject={number} {item}" for item in faults), *rerun)["runs"]
         return set(run["violated"])
 
 

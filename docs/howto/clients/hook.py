@@ -1,17 +1,18 @@
 #!/usr/bin/env python3
-"""Kills and starts served nodes, for test suites that call a command for it.
+"""Injects faults into a served cluster, for test suites that run an external command to do so.
 
-hook.py CONTROL stop|start|freeze|thaw HOST:PORT     CONTROL as `slotlab serve` prints it
+Usage: hook.py CONTROL stop|start|freeze|thaw HOST:PORT
+CONTROL is the control address that `slotlab serve` prints.
 """
 import json
 import socket
 import sys
 
-VERBS = {"stop": "crash", "start": "restart", "freeze": "pause", "thaw": "resume"}
+COMMANDS = {"stop": "crash", "start": "restart", "freeze": "pause", "thaw": "resume"}
 
-control, verb, node = sys.argv[1:]
+control, action, node = sys.argv[1:]
 host, port = control.split(":")
 with socket.create_connection((host, int(port)), 60) as connection:
-    connection.sendall(json.dumps([VERBS[verb], node]).encode() + b"\n")
-    answer = json.loads(connection.makefile().readline())
-sys.exit(answer.get("error"))
+    connection.sendall(json.dumps([COMMANDS[action], node]).encode() + b"\n")
+    reply = json.loads(connection.makefile().readline())
+sys.exit(reply.get("error"))

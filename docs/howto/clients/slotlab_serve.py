@@ -1,14 +1,14 @@
-"""A cluster of virtual Redis nodes for the tests of a client. Copy this file beside your tests.
+"""Starts a simulated Redis Cluster for client tests. Copy this file into your test directory.
 
-    def test_client_follows_ask(slotlab):
+    def test_client_follows_control(slotlab):
         client = RedisCluster.from_url("redis://" + slotlab.seeds[0])
         client.set("{b}1", "old")
-        slotlab.step("until", 3)              # slot 3300 is half moved, and stays so
+        slotlab.step("until", 3)              # stop in the middle of migrating slot 3300
         assert client.get("{b}1") == b"old"
-        assert [each["command"] for each in slotlab.log("B")][-2:] == ["ASKING", "GET"]
+        assert [entry["command"] for entry in slotlab.log("B")][-2:] == ["ASKING", "GET"]
 
-Every verb that `help` lists is a method. It returns when its effect is complete. The environment
-variable SLOTLAB names the program, if it is not in the path, and SLOTLAB_SCENARIO the file.
+Each control command is a method that returns once the command has taken effect. Set SLOTLAB if the
+program is not on PATH, and SLOTLAB_SCENARIO to select the scenario of the pytest fixture.
 """
 import json
 import os
@@ -22,38 +22,38 @@ class Cluster:
             stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
         first = self.process.stdout.readline()
         if not first:
-            raise RuntimeError(f"slotlab serve ended with status {self.process.wait()}")
+            raise RuntimeError(f"slotlab serve exited with status {self.process.wait()}")
         self.seeds = first.strip().split(",")               # "127.0.0.1:18001" of each master
-        self.about = json.loads(self.process.stdout.readline())
-        self.nodes = self.about["nodes"]                    # addresses by name
+        self.info = json.loads(self.process.stdout.readline())
+        self.nodes = self.info["nodes"]                    # addresses by name
 
-    def tell(self, *words):
-        """Asks without waiting: for `wait`, while this thread makes the commands come."""
-        self.process.stdin.write(json.dumps([str(word) for word in words]) + "\n")
+    def send(self, *args):
+        """Sends a control command without waiting for its reply, as `block` requires."""
+        self.process.stdin.write(json.dumps([str(arg) for arg in args]) + "\n")
         self.process.stdin.flush()
 
-    def answer(self):
-        answer = json.loads(self.process.stdout.readline())
-        if "error" in answer:
-            raise RuntimeError(answer["error"])
-        return answer
+    def read_reply(self):
+        reply = json.loads(self.process.stdout.readline())
+        if "error" in reply:
+            raise RuntimeError(reply["error"])
+        return reply
 
-    def __getattr__(self, verb):
-        def ask(*words):
-            self.tell(verb, *words)
-            answer = self.answer()
-            return answer.get("log", answer)
-        return ask
+    def __getattr__(self, command):
+        def control(*args):
+            self.send(command, *args)
+            reply = self.read_reply()
+            return reply.get("log", reply)
+        return control
 
     def close(self):
-        self.process.stdin.close()  # its end is the end of the cluster
+        self.process.stdin.close()  # the server exits at the end of its input
         self.process.stdout.close()
         return self.process.wait(10)
 
     def __enter__(self):
         return self
 
-    def __exit__(self, *problem):
+    def __exit__(self, *exception):
         self.close()
 
 
@@ -64,10 +64,11 @@ except ImportError:
 else:
     @pytest.fixture(scope="session")
     def slotlab_process():
-        with Cluster(os.environ.get("SLOTLAB_SCENARIO", "scenarios/serve/six-nodes.yaml")) as one:
-            yield one
+        scenario = os.environ.get("SLOTLAB_SCENARIO", "scenarios/serve/six-nodes.yaml")
+        with Cluster(scenario) as process:
+            yield process
 
     @pytest.fixture
     def slotlab(slotlab_process):
-        slotlab_process.reset()  # a start for each test, in a few milliseconds
+        slotlab_process.reset()  # takes a few milliseconds
         return slotlab_process

@@ -56,9 +56,9 @@ std::optional<oper::MigrateKeys> parse_migrate(const std::string& from, const Ar
   const auto keys = std::ranges::find_if(args, matches("KEYS"));
   const std::string& key = args[2].empty() && args.end() - keys > 1 ? *(keys + 1) : args[2];
   return oper::MigrateKeys{.slot = {.value = protocol::key_slot(key), .at = {}},
-                                   .from = {.value = from, .at = {}},
-                                   .to = {.value = args[1], .at = {}},
-                                   .replace = std::ranges::any_of(args, matches("REPLACE"))};
+                           .from = {.value = from, .at = {}},
+                           .to = {.value = args[1], .at = {}},
+                           .replace = std::ranges::any_of(args, matches("REPLACE"))};
 }
 
 oper::Plan make_steps(const TestRun& test_run) {

@@ -2,9 +2,7 @@ slotlab_test(conform_units_test
   SOURCES
     compare_test.cc
     name_map_test.cc
-    resp_test.cc
     transcript_test.cc
-    simulated_target_test.cc
   LINKS slotlab_conformance
   LABELS sanitize)
 slotlab_test(conform_transcripts_test

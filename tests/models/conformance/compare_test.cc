@@ -5,6 +5,8 @@
 
 #include "models/analysis/conformance/conform.h"
 #include "models/analysis/conformance/json.h"
+#include "models/analysis/conformance/view_json.h"
+#include "models/protocol/key_slot.h"
 #include "tests/models/conformance/small_transcript.h"
 
 namespace slotlab::conformance {
@@ -16,7 +18,7 @@ Outcome check_text(const std::string& text) {
 
 TEST(Conform, PassesMatchingTranscript) {
   const Outcome outcome = check_text(small_transcript());
-  EXPECT_EQ(outcome.verdict, Verdict::passed) << format_outcome(outcome);
+  EXPECT_EQ(outcome.verdict, Verdict::passed);
   EXPECT_EQ(outcome.dialect, "redis-7.0");
   EXPECT_EQ(outcome.compared, 5u);  // two replies, one view, two final views
 }
@@ -25,13 +27,10 @@ TEST(Conform, DetectsReplyMismatch) {
   const Outcome outcome =
       check_text(edit_small_transcript("\"value\": \"OK\"", "\"value\": \"KO\""));
   EXPECT_EQ(outcome.verdict, Verdict::differs);
-  EXPECT_EQ(format_outcome(outcome),
-            "differs          small.json  (redis-7.0)\n"
-            "  step 1 (line 12)  {\"at\": \"B\", \"cmd\": [\"CLUSTER\", \"SETSLOT\", \"100\", "
-            "\"IMPORTING\", \"@A\"]}\n"
-            "    reply\n"
-            "      expected  {\"type\": \"status\", \"value\": \"KO\"}\n"
-            "      got       {\"type\": \"status\", \"value\": \"OK\"}\n");
+  ASSERT_EQ(outcome.differences.size(), 1u);
+  EXPECT_EQ(outcome.differences[0].line, 12u);
+  EXPECT_EQ(outcome.differences[0].expected["value"], "KO");
+  EXPECT_EQ(outcome.differences[0].got["value"], "OK");
 }
 
 TEST(Conform, ReportsViewMismatchPerField) {
@@ -61,7 +60,6 @@ TEST(Conform, DetectsFinalViewMismatch) {
   ASSERT_EQ(outcome.differences.size(), 1u);
   EXPECT_EQ(outcome.differences[0].step, 0u);
   EXPECT_EQ(outcome.differences[0].where, "B.importing");
-  EXPECT_EQ(report_json({{outcome}})["transcripts"][0]["differences"][0]["step"], "final");
 }
 
 TEST(Conform, DetectsWaitTimeout) {
@@ -95,12 +93,31 @@ TEST(Conform, ReportsUnimplementedCommands) {
   const Outcome outcome = check_text(known_to_the_server);
   EXPECT_EQ(outcome.verdict, Verdict::not_run);
   EXPECT_EQ(outcome.unknown_commands, std::vector<std::string>{"FROBNICATE"});
-  EXPECT_EQ(report_json({{outcome}})["not_run"], 1);
+  EXPECT_EQ(ConformReport{{outcome}}.status(), Status::inconclusive);
+  // An earlier difference is still reported.
+  std::string both = known_to_the_server;
+  both.replace(both.find("\"OK\""), 4, "\"KO\"");
+  EXPECT_EQ(check_text(both).verdict, Verdict::differs);
   // If the server also rejects the command as unknown, the replies are compared as usual.
   const std::string unknown_to_the_server = edit_small_transcript(
       "[\"CLUSTER\", \"MYID\"], \"reply\": {\"type\": \"bulk\", \"value\": \"@A\"}",
       "[\"FROBNICATE\"], \"reply\": {\"type\": \"error\", \"value\": \"ERR unknown command\"}");
   EXPECT_NE(check_text(unknown_to_the_server).verdict, Verdict::not_run);
+}
+
+TEST(ReferencedSlots, IncludeWatchedSlotsArgumentsAndKeys) {
+  const protocol::SlotRange watched{100, 100};
+  const Transcript transcript =
+      parse_transcript(edit_small_transcript("[\"CLUSTER\", \"MYID\"]", "[\"GET\", \"foo\"]"), "t");
+  const protocol::Slot get = protocol::key_slot("GET"), foo = protocol::key_slot("foo");
+  EXPECT_EQ(find_referenced_slots(transcript),
+            (std::vector<protocol::SlotRange>{watched, watched, {get, get}, {foo, foo}}));
+}
+
+TEST(ViewJson, ReportsNodesWithoutAView) {
+  EXPECT_EQ(make_view_json({.status = sim::Status::paused}, {}).dump(), R"({"paused":true})");
+  EXPECT_EQ(make_view_json({.status = sim::Status::down}, {}).dump(), R"({"down":true})");
+  EXPECT_EQ(make_view_json({.error = "timeout"}, {}).dump(), R"({"unreachable":"timeout"})");
 }
 
 TEST(ReduceReply, AppliesRecordMode) {

@@ -1,8 +1,10 @@
-// Tests LiveTarget. Cases that need redis-server are skipped if it is not installed.
+// Runs transcripts on live servers. Cases that need redis-server are skipped if it is not
+// installed.
 #include <gtest/gtest.h>
 
 #include "models/analysis/conformance/conform.h"
-#include "models/analysis/conformance/live_target.h"
+#include "models/analysis/conformance/view_json.h"
+#include "models/backend/live/live_cluster.h"
 #include "tests/models/conformance/small_transcript.h"
 
 namespace slotlab::conformance {
@@ -39,19 +41,8 @@ TEST(Live, FreePortsAreDistinctAndHaveValidBusPorts) {
 TEST(Live, ServersMatchTranscript) {
   if (!is_server_installed()) GTEST_SKIP() << "redis-server is not installed";
   const Transcript transcript = parse_transcript(small_transcript(), "small.json");
-  RunOutput output;
-  {
-    LiveTarget cluster(transcript, kServer, "redis-7.0");
-    output = run_steps(transcript, cluster);
-    cluster.inject_fault({.kind = FaultStep::Kind::pause, .node = "A"});
-    EXPECT_EQ(cluster.view("A").dump(), R"({"paused":true})");
-    cluster.inject_fault({.kind = FaultStep::Kind::kill, .node = "A"});
-    EXPECT_EQ(cluster.view("A").dump(), R"({"down":true})");
-    CommandStep ping;
-    ping.node = "A";
-    ping.args = {"PING"};
-    EXPECT_EQ(cluster.execute(ping)["type"], "none");
-  }
+  backend::LiveCluster cluster(transcript.cluster, {.binary = kServer, .dialect = "redis-7.0"});
+  const RunOutput output = run_steps(transcript, cluster);
   EXPECT_TRUE(find_differences(transcript, get_recorded_output(transcript), output).empty());
 }
 
@@ -63,7 +54,7 @@ TEST(Live, ServersMatchSimulatedNodes) {
   const Transcript transcript = parse_transcript(
       edit_small_transcript("\"value\": \"OK\"", "\"value\": \"KO\""), "small.json");
   const Outcome outcome = check_transcript(transcript, options);
-  EXPECT_EQ(outcome.verdict, Verdict::passed) << format_outcome(outcome);
+  EXPECT_EQ(outcome.verdict, Verdict::passed);
 }
 
 }  // namespace

@@ -121,6 +121,9 @@ TEST(TranscriptParser, RejectsInvalidSteps) {
   EXPECT_EQ(get_edit_error(wait, "{\"sleep\": 3}"),
             "t.json:16:6: a step: unknown key 'sleep'; expected 'cmd', 'wait', 'look', 'kill', "
             "'restart', 'pause' or 'resume'");
+  EXPECT_EQ(
+      get_edit_error(wait, "{\"unanswered\": \"w1\"}"),
+      "t.json:16:20: 'unanswered': expected the 'later' name of an earlier command, found 'w1'");
   std::string faults = "{\"kill\": \"A\"}";
   for (int i = 0; i < 127; ++i) faults += ", {\"restart\": \"A\"}, {\"kill\": \"A\"}";
   EXPECT_EQ(get_edit_error(wait, faults).substr(0, 10), "t.json:16:");

@@ -3,8 +3,6 @@
 #include <filesystem>
 #include <map>
 
-#include <fmt/format.h>
-#include <fmt/ranges.h>
 #include <gtest/gtest.h>
 
 #include "models/analysis/conformance/conform.h"
@@ -37,8 +35,7 @@ class Transcripts : public testing::TestWithParam<std::string> {};
 
 TEST_P(Transcripts, SimulatedNodesMatchServers) {
   const Outcome outcome = check_transcript(load_transcript(GetParam()), ConformOptions{});
-  EXPECT_EQ(outcome.verdict, Verdict::passed)
-      << format_outcome(outcome) << fmt::format("{}", fmt::join(outcome.unknown_commands, ", "));
+  EXPECT_EQ(outcome.verdict, Verdict::passed) << "for details, run: slotlab conform " << GetParam();
 }
 
 INSTANTIATE_TEST_SUITE_P(Redis7_0_15, Transcripts,
@@ -62,7 +59,7 @@ INSTANTIATE_TEST_SUITE_P(Redis7_4_7, Transcripts,
 INSTANTIATE_TEST_SUITE_P(Valkey9_0_3, Transcripts,
                          testing::ValuesIn(list_transcripts("valkey-9.0.3")), test_name);
 // Regression tests for differences found by `slotlab conform --random`.
-INSTANTIATE_TEST_SUITE_P(Random, Transcripts, testing::ValuesIn(list_transcripts("drawn")),
+INSTANTIATE_TEST_SUITE_P(Random, Transcripts, testing::ValuesIn(list_transcripts("random")),
                          test_name);
 
 TEST(TranscriptDirectories, HaveExpectedCountsAndServerVersions) {

@@ -1,0 +1,87 @@
+// Runs the same test of the Cluster interface on every backend. Needs redis-server on PATH.
+#include <gtest/gtest.h>
+
+#include "models/backend/live/live_cluster.h"
+#include "models/backend/simulated/simulated_cluster.h"
+#include "tests/models/backend/test_cluster.h"
+
+namespace slotlab::backend {
+namespace {
+
+constexpr protocol::Slot kKeySlot = 3300;  // the slot of {b}
+
+class ClusterInterface : public testing::TestWithParam<std::string> {
+ protected:
+  static std::unique_ptr<Cluster> start_cluster() {
+    if (GetParam() == "live") {
+      return std::make_unique<LiveCluster>(make_two_masters(),
+                                           LiveClusterOptions{.binary = "redis-server"});
+    }
+    return std::make_unique<SimulatedCluster>(make_two_masters(),
+                                              ClusterOptions{.slots = {{kKeySlot, kKeySlot}}});
+  }
+
+  properties::SnapshotResult evaluate(std::string_view property) {
+    return properties::evaluate_property(property, cluster_->snapshot());
+  }
+
+  std::unique_ptr<Cluster> cluster_ = start_cluster();
+};
+
+TEST_P(ClusterInterface, SendsCommandsTakesSnapshotsAndInjectsFaults) {
+  using protocol::Reply;
+  Cluster& cluster = *cluster_;
+  const sim::Duration limit = sim::seconds(40);
+  for (const std::string_view property : properties::kSnapshotProperties) {
+    EXPECT_EQ(evaluate(property).verdict, sim::Verdict::holds) << property;
+  }
+  const std::string a = cluster.snapshot_node("A").view.value().myself().id;
+  const std::string b = cluster.snapshot_node("B").view.value().myself().id;
+
+  EXPECT_EQ(cluster.send("A", {"SET", "{b}1", "v"}), Reply::ok());
+  EXPECT_EQ(cluster.snapshot_node("A", {kKeySlot}).keys.at(kKeySlot), protocol::Args{"{b}1"});
+  EXPECT_EQ(cluster.send("B", {"CLUSTER", "SETSLOT", "3300", "IMPORTING", a}), Reply::ok());
+  EXPECT_EQ(evaluate("no-open-slots").explanation,
+            "slot 3300 is still open on B: importing from A");
+
+  // ASKING applies only to its own connection.
+  EXPECT_EQ(cluster.send("B", {"ASKING"}, 1), Reply::ok());
+  EXPECT_EQ(cluster.send("B", {"GET", "{b}1"}, 2),
+            Reply::error("MOVED 3300 " + cluster.endpoints()[0].address()));
+  EXPECT_EQ(cluster.send("B", {"GET", "{b}1"}, 1), Reply::nil());
+
+  EXPECT_THROW(cluster.inject(kRestartA), FaultError);
+  EXPECT_THROW(cluster.inject({.actor = "Z"}), FaultError);
+  EXPECT_THROW(cluster.inject({.kind = sim::FaultKind::abort, .actor = "A"}), FaultError);
+  cluster.inject(kPauseA);
+  EXPECT_EQ(cluster.snapshot_node("A").status, sim::Status::paused);
+  EXPECT_EQ(evaluate("slot-has-owner").verdict,
+            GetParam() == "live" ? sim::Verdict::inconclusive : sim::Verdict::holds);
+  cluster.inject(kResumeA);
+
+  // A crashed node still claims its slots on disk.
+  cluster.inject(kCrashA);
+  EXPECT_THROW(cluster.inject(kPauseA), FaultError);
+  EXPECT_EQ(cluster.snapshot_node("A").status, sim::Status::down);
+  EXPECT_EQ(cluster.send("A", {"PING"}), std::nullopt);
+  EXPECT_EQ(evaluate("slot-has-owner").verdict, sim::Verdict::holds);
+  EXPECT_FALSE(cluster.advance(sim::milliseconds(10), [] { return false; }));
+  EXPECT_TRUE(cluster.advance(limit, [&] { return !cluster.snapshot_node("B").view->state_ok; }));
+  EXPECT_TRUE(cluster.snapshot_node("B").view->find_node(a)->pfail);
+  cluster.inject(kRestartA);
+  ASSERT_TRUE(cluster.wait_until_stable(limit));
+  EXPECT_FALSE(cluster.snapshot_node("B").view->find_node(a)->pfail);
+  EXPECT_EQ(evaluate("state-ok").verdict, sim::Verdict::holds);
+
+  // Updating the source first leaves the slot without an owner.
+  EXPECT_EQ(cluster.send("A", {"FLUSHALL"}), Reply::ok());
+  EXPECT_EQ(cluster.send("A", {"CLUSTER", "SETSLOT", "3300", "NODE", b}), Reply::ok());
+  EXPECT_EQ(evaluate("slot-has-owner").explanation, "slot 3300 has no owner");
+  EXPECT_EQ(evaluate("views-agree").verdict, sim::Verdict::violated);
+}
+
+INSTANTIATE_TEST_SUITE_P(Backends, ClusterInterface, testing::Values("simulated", "live"),
+                         [](const auto& backend) { return backend.param; });
+
+}  // namespace
+}  // namespace slotlab::backend

@@ -6,6 +6,7 @@
 
 #include "models/analysis/tool_test/causes.h"
 #include "sim/base/quantities.h"
+#include "sim/search/communicator.h"
 #include "sim/search/wire.h"
 #include "sim/search/worker_pool.h"
 

@@ -76,9 +76,9 @@ def test_take_selects_events_by_label(slotlab):
         "check",
     )
     for text in (
-        "line 1: 6 possible events have the words 'heartbeat', expected one:",
-        "line 2: no possible event has the words 'zebra'; 'why zebra' says why",
-        "line 3: expected take and words",
+        "line 1: 6 enabled events match 'heartbeat'; add keywords to select one:",
+        "line 2: no enabled event matches 'zebra'; use 'why zebra' for the reason",
+        "line 3: expected take KEYWORDS",
     ):
         assert text in result.stderr
     replies = split_replies(result.stdout)[1:]
@@ -91,8 +91,8 @@ def test_take_selects_events_by_label(slotlab):
 def test_banner_lists_enabled_events(slotlab):
     result = step(slotlab)
     assert result.returncode == 0, result.stderr
-    assert "The manual's wrong order" in result.stdout
-    assert "at the start" in result.stdout
+    assert "Wrong order (source before destination)" in result.stdout
+    assert "initial state" in result.stdout
     assert "operator -> B: CLUSTER SETSLOT 7 IMPORTING A   (step 1)" in result.stdout
 
 
@@ -107,59 +107,59 @@ def test_event_reports_state_changes(slotlab):
 def test_property_change_is_reported(slotlab):
     session = play_counterexample(slotlab)
     assert (
-        "owned is false now: slot 7 has no owner"
+        "slot-has-owner is now false: slot 7 has no owner"
         in split_replies(step(slotlab, *session.commands).stdout)[-1]
     )
-    assert re.search(r"owned +false: slot 7 has no owner", session.do("check"))
+    assert re.search(r"slot-has-owner +false: slot 7 has no owner", session.do("check"))
 
 
 def test_back_and_goto(slotlab):
     session = play_counterexample(slotlab)
     assert "event 3" in session.do("back")
-    assert "1 event known ahead" in session.do("changed")
+    assert "1 event to redo" in session.do("changed")
     assert "event 1" in session.do("back 2")
     assert "event 4" in session.do("goto 4")
-    assert "at the start" in session.do("goto 0")
+    assert "initial state" in session.do("goto 0")
     result = step(slotlab, *session.commands, "goto 5", "back 1")
     assert result.returncode == 2
-    assert "the run has 4 events, expected 0 to 4" in result.stderr
-    assert "only 0 events can be taken back" in result.stderr
+    assert "the trace has 4 events, expected 0 to 4" in result.stderr
+    assert "only 0 events can be undone" in result.stderr
 
 
 def test_branching_discards_redo_history_but_keeps_bookmarks(slotlab):
     session = play_counterexample(slotlab)
     session.do("mark lost", "back 2")
-    text = session.take("operator stops")
-    assert "event 3: operator stops" in text
-    assert "known ahead" not in text
-    assert "GETKEYSINSLOT" in session.do("go lost", "story")
+    text = session.take("operator aborts")
+    assert "event 3: operator aborts" in text
+    assert "to redo" not in text
+    assert "GETKEYSINSLOT" in session.do("go lost", "trace")
     assert "lost   after 4 events" in session.do("marks")
 
 
 def test_local_views(slotlab):
     session = play_counterexample(slotlab)
-    all_views = session.do("believe")
+    all_views = session.do("view")
     for text in ("A\n", "B\n", "owner of 7: B", "importing 7 from A"):
         assert text in all_views
-    assert "owner of 7: B" not in session.do("believe B")
-    result = step(slotlab, "believe D")
+    assert "owner of 7: B" not in session.do("view B")
+    result = step(slotlab, "view D")
     assert result.returncode == 2
-    assert "there is no 'D'" in result.stderr
+    assert "unknown actor 'D'" in result.stderr
 
 
 def test_why(slotlab):
     assert "too early" in split_replies(step(slotlab, "why B crashes").stdout)[-1]
     assert "B is up, not down" in split_replies(step(slotlab, "why B restarts").stdout)[-1]
     ahead = split_replies(step(slotlab, "why -> A: MIGRATING").stdout)[-1]
-    assert 'comes about as "operator -> A: CLUSTER SETSLOT 7 MIGRATING B" after 1 event' in ahead
+    assert '"operator -> A: CLUSTER SETSLOT 7 MIGRATING B" becomes enabled after 1 event' in ahead
     assert (
-        "no such event in the nearest" in split_replies(step(slotlab, "why Z explodes").stdout)[-1]
+        "no matching event within" in split_replies(step(slotlab, "why Z explodes").stdout)[-1]
     )
     session = play_counterexample(slotlab)
-    session.take("B crashes for good")
-    assert "B is down for good" in session.do("why B restarts")
-    assert "B is down for good" in session.do("why -> B: NODE")
-    assert "that is spent" in session.do("why B crashes")
+    session.take("B crashes permanently")
+    assert "B is permanently down" in session.do("why B restarts")
+    assert "B is permanently down" in session.do("why -> B: NODE")
+    assert "exhausted" in session.do("why B crashes")
 
 
 def test_saved_trace_can_be_replayed_and_stepped(slotlab, tmp_path):
@@ -171,16 +171,33 @@ def test_saved_trace_can_be_replayed_and_stepped(slotlab, tmp_path):
     assert "slot 7 has no owner" in result.stdout
     stepped = step(slotlab, "goto 4", target=trace)
     assert stepped.returncode == 0, stepped.stderr
-    assert "(the trace lies ahead: goto 1 to 4)" in stepped.stdout
+    assert "(trace loaded: use goto N, with N from 1 to 4)" in stepped.stdout
     assert "event 4: operator -> A" in stepped.stdout
+
+
+def test_trace_is_replayed_by_identity(slotlab, tmp_path):
+    trace = tmp_path / "run.trace"
+    step(slotlab, "take step 1", "play random 30", f"save {trace}")
+    expected = step(slotlab, "goto 31", "trace", target=trace)
+    assert expected.returncode == 0, expected.stderr
+
+    text, count = re.subn(r"(?m)^( +\d+  .*  # ).*", r"\1reworded", trace.read_text())
+    assert count == 31
+    trace.write_text(text)
+    assert step(slotlab, "goto 31", "trace", target=trace).stdout == expected.stdout
+
+    trace.write_text(re.sub("fingerprint.*\n", "", text).replace("IMPORTING A", "IMPORTING C", 1))
+    result = step(slotlab, target=trace)
+    assert result.returncode == 2
+    assert re.search(r"run.trace:\d+:6: event 1 is not enabled", result.stderr)
 
 
 @pytest.mark.parametrize("driver", ("timed", "random"))
 def test_play_is_the_same_for_the_same_seed(slotlab, driver):
-    first = step(slotlab, f"play {driver} 40 7", "story").stdout
-    assert first == step(slotlab, f"play {driver} 40 7", "story").stdout
-    assert first != step(slotlab, f"play {driver} 40 8", "story").stdout
-    assert re.search(r"played \d+ events?;", first)
+    first = step(slotlab, f"play {driver} 40 7", "trace").stdout
+    assert first == step(slotlab, f"play {driver} 40 7", "trace").stdout
+    assert first != step(slotlab, f"play {driver} 40 8", "trace").stdout
+    assert re.search(r"simulated \d+ events?;", first)
 
 
 def test_invalid_piped_command_exits_2(slotlab):
@@ -202,7 +219,7 @@ def test_invalid_piped_command_exits_2(slotlab):
         result = step(slotlab, text, "list")
         assert result.returncode == 2, text
         assert result.stderr.startswith("slotlab: error: standard input: line 1: ")
-        assert "possible now" in split_replies(result.stdout)[-1]  # the session continues
+        assert "enabled events" in split_replies(result.stdout)[-1]  # the session continues
     assert "did you mean 'back'" in step(slotlab, "bakc").stderr
     assert step(slotlab, "help", "quit", "nonsense").returncode == 0
 
@@ -213,7 +230,7 @@ def test_do(slotlab):
     assert result.stdout.count("\n> ") == 3
     wrong = slotlab.run("step", WRONG_ORDER, "--do", "1; blub")
     assert wrong.returncode == 2
-    assert "slotlab: error: --do: command 2: there is no command 'blub'" in wrong.stderr
+    assert "slotlab: error: --do: command 2: unknown command 'blub'" in wrong.stderr
     assert "blub'" not in wrong.stdout
 
 
@@ -239,7 +256,7 @@ def test_invalid_terminal_command_does_not_affect_exit_status(slotlab):
         output, errors = child.communicate(timeout=60)
         os.close(ours)
     assert child.returncode == 0, errors
-    assert b"there is no command 'blub'" in output
+    assert b"unknown command 'blub'" in output
 
 
 def test_unreadable_input(slotlab, tmp_path, request):

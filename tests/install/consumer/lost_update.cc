@@ -29,7 +29,8 @@ class LostUpdate {
 
   std::vector<State> initial_states() const { return {State{initial_, {}}}; }
 
-  // Either process can take its next step.
+  // Either process can take its next step. Action 2 * i is a read by process i, and 2 * i + 1 is a
+  // write.
   template <class Emit>
   void successors(const State& now, Emit&& emit) const {
     for (std::uint32_t i = 0; i < now.processes.size(); ++i) {
@@ -42,13 +43,13 @@ class LostUpdate {
         next.counter = process.read + 1;
         process = {is_done, 0};  // reset the dead variable to reduce the state count
       }
-      emit(sim::Action{i}, next);
+      emit(sim::Action{2 * i + now.processes[i].step}, next);
     }
   }
 
-  std::string describe(const State& now, sim::Action action) const {
-    const bool reads = now.processes[action.bits].step == ready;
-    return "process " + std::to_string(action.bits + 1) + (reads ? " reads" : " writes");
+  std::string describe(const State&, sim::Action action) const {
+    const bool reads = action.bits % 2 == 0;
+    return "process " + std::to_string(action.bits / 2 + 1) + (reads ? " reads" : " writes");
   }
 
   std::vector<sim::StateProperty<State>> properties() const {

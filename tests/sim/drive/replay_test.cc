@@ -9,13 +9,19 @@
 
 #include "sim/drive/random.h"
 #include "sim/drive/timed.h"
-#include "tests/sim/toy_actors.h"
+#include "tests/sim/drive/timed_fixture.h"
 
 namespace slotlab::sim {
 namespace {
 
 using namespace toys;
-using Lines = std::vector<std::string>;
+
+// The toy actors use the default identities: the step code, or the message in hexadecimal.
+std::vector<TraceEvent> make_events(const Lines& identities) {
+  std::vector<TraceEvent> events;
+  for (const std::string& text : identities) events.push_back({.id = make_event_id(text)});
+  return events;
+}
 
 SystemSpec crash_and_partition_spec() {
   FaultRule crash;
@@ -32,8 +38,8 @@ SystemSpec crash_and_partition_spec() {
 
 TEST(Replay, ExecutesListedEvents) {
   World world(make_system(ping_pong_spec()));
-  const ReplayResult result =
-      replay(world, {"A serves ball 3", "A -> B: ball 3", "B -> A: ball 3"});
+  const ReplayResult result = replay(
+      world, make_events({"step A: 0", "deliver A -> B: 03000000", "deliver B -> A: 03000000"}));
   EXPECT_FALSE(result.error);
   EXPECT_EQ(result.run.stop_reason, StopReason::end_of_trace);
   EXPECT_EQ(result.run.steps.size(), 3u);
@@ -42,40 +48,41 @@ TEST(Replay, ExecutesListedEvents) {
 
 TEST(Replay, RejectsDisabledEventAndListsAlternatives) {
   World world(make_system(ping_pong_spec()));
-  const ReplayResult result = replay(world, {"A serves ball 3", "B -> A: ball 3"});
+  const ReplayResult result = replay(world, make_events({"step A: 0", "deliver B -> A: 03000000"}));
   ASSERT_TRUE(result.error);
   EXPECT_EQ(result.run.stop_reason, StopReason::not_enabled);
   EXPECT_EQ(result.run.steps.size(), 1u);
   EXPECT_EQ(result.error->step, 1u);
   EXPECT_EQ(result.error->text(),
-            "event 2 is not enabled: B -> A: ball 3\n"
+            "event 2 is not enabled: deliver B -> A: 03000000\n"
             "enabled event:\n"
-            "  A -> B: ball 3\n");
+            "  deliver A -> B: 03000000\n");
 }
 
 TEST(Replay, ListsFirstTenEnabledEvents) {
   World world(make_system(heartbeat_spec({.actors = 4})));
-  const ReplayResult result = replay(world, {"n9 sends its heartbeat 0"});
+  const ReplayResult result = replay(world, make_events({"step n9: 0"}));
   ASSERT_TRUE(result.error);
   EXPECT_EQ(result.error->enabled_count, 12u);
   ASSERT_EQ(result.error->enabled.size(), 10u);
-  EXPECT_EQ(result.error->enabled[0], "n0 sends its heartbeat 1");
+  EXPECT_EQ(result.error->enabled[0], make_event_id("step n0: 1"));
   EXPECT_NE(result.error->text().find("  and 2 more\n"), std::string::npos);
 }
 
 TEST(Replay, ReportsThatNoEventIsEnabled) {
   World world(make_system(ring_spec({.rounds = 0})));
-  const ReplayResult result = replay(world, {"A passes the token"});
+  const ReplayResult result = replay(world, make_events({"step A: 7"}));
   ASSERT_TRUE(result.error);
   EXPECT_EQ(result.error->text(),
-            "event 1 is not enabled: A passes the token\nno event is enabled in this state\n");
+            "event 1 is not enabled: step A: 7\nno event is enabled in this state\n");
 }
 
 TEST(Replay, StopsEarlyWhenTheConditionHolds) {
   World world(make_system(ping_pong_spec()));
   RecordOptions record;
   record.until = [](const World& current) { return !current.link(0).empty(); };
-  const ReplayResult result = replay(world, {"A serves ball 3", "A -> B: ball 3"}, record);
+  const ReplayResult result =
+      replay(world, make_events({"step A: 0", "deliver A -> B: 03000000"}), record);
   EXPECT_EQ(result.run.stop_reason, StopReason::condition_met);
   EXPECT_EQ(result.run.steps.size(), 1u);
 }
@@ -91,7 +98,7 @@ TEST(Replay, ReproducesFinalStateOfTimedAndRandomRuns) {
       World replayed(system);
       Trace trace;
       trace.events = trace_events(*run, Clock::none);
-      const ReplayResult result = replay(replayed, extract_labels(trace));
+      const ReplayResult result = replay(replayed, trace.events);
       ASSERT_FALSE(result.error) << result.error->text();
       EXPECT_EQ(result.run.events, run->events);
       EXPECT_EQ(replayed.encode_state(), end->encode_state());
@@ -116,8 +123,9 @@ TEST(TraceEvents, IncludeTimesOnlyWithVirtualClock) {
   const RunResult run = run_timed(world, options);
   const std::vector<TraceEvent> timed = trace_events(run, Clock::virtual_time);
   ASSERT_EQ(timed.size(), 3u);
-  EXPECT_EQ(timed[1], (TraceEvent{Instant{1200}, "A -> B: ball 1"}));
-  EXPECT_EQ(trace_events(run, Clock::none)[1], (TraceEvent{std::nullopt, "A -> B: ball 1"}));
+  EXPECT_EQ(timed[1], (TraceEvent{Instant{1200}, make_event_id("deliver A -> B: 01000000")}));
+  EXPECT_EQ(trace_events(run, Clock::none)[1],
+            (TraceEvent{std::nullopt, make_event_id("deliver A -> B: 01000000")}));
   Trace trace;
   trace.events = timed;
   EXPECT_EQ(trace.fingerprint(), run.fingerprint);

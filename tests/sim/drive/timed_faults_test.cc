@@ -17,7 +17,8 @@ using namespace toys;
 
 TEST(TimedFaults, CrashCancelsTimersAndRestartRearmsThem) {
   TimedOptions options = fixed_latency(milliseconds(1));
-  options.plan = {{Instant{50'000}, "A restarts"}, {Instant{20'000}, "A crashes"}};
+  options.plan = {{Instant{50'000}, recover(FaultKind::crash, "A")},
+                  {Instant{20'000}, inject(FaultKind::crash, "A")}};
   const RunResult result =
       run(counter_spec({.faults = {fault(FaultKind::crash, {id(0)})}}), options);
   EXPECT_EQ(format_events(result),
@@ -31,8 +32,8 @@ TEST(TimedFaults, CrashCancelsTimersAndRestartRearmsThem) {
 TEST(TimedFaults, DoesNotReuseArrivalTimeOfLostMessage) {
   TimedOptions options = fixed_latency(milliseconds(5));
   options.horizon = milliseconds(8);
-  options.plan = {{Instant{1500}, "the links between n0 and n1 are partitioned"},
-                  {Instant{1600}, "the links between n0 and n1 heal"}};
+  options.plan = {{Instant{1500}, inject(FaultKind::partition, "n0", "n1")},
+                  {Instant{1600}, recover(FaultKind::partition, "n0", "n1")}};
   SystemSpec spec = heartbeat_spec({.actors = 2, .delay = {milliseconds(1), milliseconds(1)}});
   spec.faults = {partition_a_b()};
   const RunResult result = run(std::move(spec), options);
@@ -46,7 +47,8 @@ TEST(TimedFaults, DoesNotReuseArrivalTimeOfLostMessage) {
 
 TEST(TimedFaults, MessagesToAPausedActorWaitUntilItResumes) {
   TimedOptions options = fixed_latency(microseconds(200));
-  options.plan = {{Instant{1100}, "B pauses"}, {Instant{5000}, "B resumes"}};
+  options.plan = {{Instant{1100}, inject(FaultKind::pause, "B")},
+                  {Instant{5000}, recover(FaultKind::pause, "B")}};
   const RunResult result =
       run(ping_pong_spec({.serves = 1, .faults = {fault(FaultKind::pause, {id(1)})}}), options);
   EXPECT_EQ(format_events(result),
@@ -59,7 +61,8 @@ TEST(TimedFaults, TimersKeepRunningWhileActorIsPaused) {
   for (const std::uint64_t resumes : {4'000u, 50'000u}) {
     TimedOptions options = fixed_latency(milliseconds(1));
     options.horizon = milliseconds(55);
-    options.plan = {{Instant{2'000}, "A pauses"}, {Instant{resumes}, "A resumes"}};
+    options.plan = {{Instant{2'000}, inject(FaultKind::pause, "A")},
+                    {Instant{resumes}, recover(FaultKind::pause, "A")}};
     const RunResult result =
         run(counter_spec({.faults = {fault(FaultKind::pause, {id(0)})}}), options);
     ASSERT_GE(result.steps.size(), 3u);
@@ -71,14 +74,14 @@ TEST(TimedFaults, TimersKeepRunningWhileActorIsPaused) {
 
 TEST(TimedFaults, PartitionDropsInFlightMessagesAndDelaysSends) {
   TimedOptions options = fixed_latency(microseconds(200));
-  options.plan = {{Instant{1100}, "the links between A and B are partitioned"}};
+  options.plan = {{Instant{1100}, inject(FaultKind::partition, "A", "B")}};
   const RunResult lost = run(ping_pong_spec({.faults = {partition_a_b()}}), options);
   EXPECT_EQ(format_events(lost), (Lines{"+1.000ms A serves ball 3",
                                         "+1.100ms the links between A and B are partitioned"}));
   EXPECT_EQ(lost.stop_reason, StopReason::no_enabled_action);
 
-  options.plan = {{Instant{500}, "the links between A and B are partitioned"},
-                  {Instant{900}, "the links between A and B heal"}};
+  options.plan = {{Instant{500}, inject(FaultKind::partition, "A", "B")},
+                  {Instant{900}, recover(FaultKind::partition, "A", "B")}};
   const RunResult healed = run(ping_pong_spec({.serves = 1, .faults = {partition_a_b()}}), options);
   // The serve is disabled during the partition, so its timer starts when the partition heals.
   EXPECT_EQ(format_events(healed),
@@ -89,8 +92,8 @@ TEST(TimedFaults, PartitionDropsInFlightMessagesAndDelaysSends) {
 
 TEST(TimedFaults, RetransmitsAfterPartitionHeals) {
   TimedOptions options = fixed_latency(microseconds(200));
-  options.plan = {{Instant{1100}, "the links between A and B are partitioned"},
-                  {Instant{5000}, "the links between A and B heal"}};
+  options.plan = {{Instant{1100}, inject(FaultKind::partition, "A", "B")},
+                  {Instant{5000}, recover(FaultKind::partition, "A", "B")}};
   SystemSpec spec = ping_pong_spec({.faults = {partition_a_b()}});
   for (LinkSpec& link : spec.links) {
     link.survives_partition = true;
@@ -108,9 +111,9 @@ TEST(TimedFaults, PlannedRecoveryCancelsAutomaticRecovery) {
   options.auto_recover = true;
   options.recovery_delay_min = options.recovery_delay_max = milliseconds(100);
   options.horizon = milliseconds(155);
-  options.plan = {{Instant{5'000}, "A crashes"},
-                  {Instant{6'000}, "A restarts"},
-                  {Instant{15'000}, "A crashes"}};
+  options.plan = {{Instant{5'000}, inject(FaultKind::crash, "A")},
+                  {Instant{6'000}, recover(FaultKind::crash, "A")},
+                  {Instant{15'000}, inject(FaultKind::crash, "A")}};
   const RunResult result =
       run(counter_spec({.count = {seconds(1), seconds(1)}, .faults = {crash}}), options);
   EXPECT_EQ(format_events(result), (Lines{"+5.000ms A crashes", "+6.000ms A restarts",
@@ -125,7 +128,7 @@ TEST(TimedFaults, RecoversAfterRandomDelay) {
     options.auto_recover = true;
     options.recovery_delay_min = milliseconds(100);
     options.recovery_delay_max = milliseconds(300);
-    options.plan = {{Instant{500}, "the links between A and B are partitioned"}};
+    options.plan = {{Instant{500}, inject(FaultKind::partition, "A", "B")}};
     const RunResult result = run(ping_pong_spec({.faults = {partition_a_b()}}), options);
     ASSERT_GE(result.steps.size(), 2u);
     EXPECT_EQ(result.steps[1].event.label.text(), "the links between A and B heal");
@@ -138,17 +141,19 @@ TEST(TimedFaults, RecoversAfterRandomDelay) {
 
 TEST(TimedFaults, PlannedEventsWinTiesAndAreReportedIfSkipped) {
   TimedOptions options = fixed_latency(microseconds(200));
-  options.plan = {
-      {Instant{1200}, "B crashes"}, {Instant{1300}, "B crashes"}, {Instant{1300}, "no such event"}};
+  options.plan = {{Instant{1200}, inject(FaultKind::crash, "B")},
+                  {Instant{1300}, inject(FaultKind::crash, "B")},
+                  {Instant{1300}, make_event_id("step A: unknown")}};
   const RunResult result =
       run(ping_pong_spec({.faults = {fault(FaultKind::crash, {id(1)})}}), options);
   EXPECT_EQ(format_events(result), (Lines{"+1.000ms A serves ball 3", "+1.200ms B crashes"}));
-  EXPECT_EQ(result.skipped, (Lines{"B crashes", "no such event"}));
+  EXPECT_EQ(result.skipped, (std::vector<std::size_t>{1, 2}));
 }
 
 TEST(TimedFaults, PlannedStepReplacesArmedTimer) {
   TimedOptions options = fixed_latency(microseconds(200));
-  options.plan = {{Instant{300}, "A serves ball 1"}, {Instant{400}, "A -> B: ball 1"}};
+  options.plan = {{Instant{300}, make_event_id("step A: 0")},
+                  {Instant{400}, make_event_id("deliver A -> B: 01000000")}};
   const RunResult result = run(ping_pong_spec({.serves = 1}), options);
   EXPECT_EQ(format_events(result), (Lines{"+0.300ms A serves ball 1", "+0.400ms A -> B: ball 1",
                                           "+0.600ms B -> A: ball 1"}));
@@ -157,7 +162,7 @@ TEST(TimedFaults, PlannedStepReplacesArmedTimer) {
 TEST(TimedFaults, CallerRetriesAfterDroppedReply) {
   FaultRule rule = fault(FaultKind::drop_reply, {id(0)});
   TimedOptions options = fixed_latency(microseconds(200));
-  options.plan = {{Instant{3000}, "client calls (the reply is lost)"}};
+  options.plan = {{Instant{3000}, make_event_id("drop-reply client: 0")}};
   World world(make_system(caller_spec({.faults = {rule}})));
   const RunResult result = run_timed(world, options);
   EXPECT_EQ(format_events(result), (Lines{"+3.000ms client calls (the reply is lost)",

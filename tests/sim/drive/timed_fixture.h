@@ -1,4 +1,4 @@
-// Helpers for the timed driver tests: run formatting, fixed-latency options and fault rules.
+// Helpers for the driver tests: run formatting, fixed-latency options and fault rules.
 #pragma once
 
 #include <memory>
@@ -8,6 +8,7 @@
 
 #include "sim/drive/timed.h"
 #include "sim/time/time_text.h"
+#include "sim/trace/event_text.h"
 #include "tests/sim/toy_actors.h"
 
 namespace slotlab::sim::toys {
@@ -44,6 +45,16 @@ inline FaultRule partition_a_b() {
   rule.pairs = {{id(0), id(1)}};
   return rule;
 }
+
+inline Fault inject(FaultKind kind, std::string actor, std::string peer = {}) {
+  return {.kind = kind, .actor = std::move(actor), .peer = std::move(peer)};
+}
+
+inline Fault recover(FaultKind kind, std::string actor, std::string peer = {}) {
+  return {.kind = kind, .actor = std::move(actor), .peer = std::move(peer), .recovery = true};
+}
+
+inline EventId make_event_id(std::string_view text) { return parse_event_id(text).value(); }
 
 inline RunResult run(SystemSpec spec, const TimedOptions& options) {
   World world(make_system(std::move(spec)));

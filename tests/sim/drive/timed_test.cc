@@ -121,7 +121,7 @@ TEST(TimedDriver, AppliesCallerActionsBetweenSlices) {
   World world(make_system(counter_spec({.faults = {fault(FaultKind::abort, {id(0)})}})));
   class TimedDriver driver(world, options);
   Lines seen = format_events(driver.run(milliseconds(15), {}));
-  driver.take(*find_action(world, "A aborts"));
+  driver.take(*find_action(world, inject(FaultKind::abort, "A")));
   for (const std::string& line : format_events(driver.run(milliseconds(100), {})))
     seen.push_back(line);
   EXPECT_EQ(seen, (Lines{"+10.000ms A counts to 1", "+35.000ms A saves 1"}));
@@ -130,7 +130,7 @@ TEST(TimedDriver, AppliesCallerActionsBetweenSlices) {
 TEST(TimedDriver, CancelsTimerOfDisabledStep) {
   // The counter no longer increments after the fault, but it still saves its value.
   TimedOptions options = fixed_latency(milliseconds(1));
-  options.plan = {{Instant{15'000}, "A aborts"}};
+  options.plan = {{Instant{15'000}, inject(FaultKind::abort, "A")}};
   const RunResult result =
       run(counter_spec({.faults = {fault(FaultKind::abort, {id(0)})}}), options);
   EXPECT_EQ(format_events(result),
@@ -172,7 +172,7 @@ TEST(TimedDriver, NotQuiescentWhilePlannedEventOrRecoveryIsPending) {
   options.quiescence_period = seconds(1);
   options.auto_recover = true;
   options.recovery_delay_min = options.recovery_delay_max = seconds(4);
-  options.plan = {{Instant{3'000'000}, "n0 crashes"}};
+  options.plan = {{Instant{3'000'000}, inject(FaultKind::crash, "n0")}};
   const RunResult result =
       run(heartbeat_spec({.faults = {fault(FaultKind::crash, {id(0)})}}), options);
   EXPECT_EQ(result.stop_reason, StopReason::quiescent);

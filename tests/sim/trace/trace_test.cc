@@ -1,7 +1,6 @@
 // Tests the trace format: round trips, error locations, robustness against arbitrary input, and the
 // example in docs/reference/trace-format.md.
 #include "sim/trace/trace.h"
-#include "sim/base/text.h"
 
 #include <gtest/gtest.h>
 
@@ -14,6 +13,8 @@
 #include <string>
 
 #include "sim/base/input_error.h"
+#include "sim/base/text.h"
+#include "sim/trace/event_text.h"
 #include "sim/trace/fingerprint.h"
 
 namespace slotlab::sim {
@@ -27,9 +28,10 @@ Trace small_trace() {
   Trace trace;
   trace.scenario_path = "scenarios/wrong-order.yaml";
   trace.driver = "exhaustive";
-  trace.property = "owned";
-  trace.events = {{std::nullopt, "operator -> B: CLUSTER SETSLOT 7 IMPORTING A"},
-                  {std::nullopt, "A -> C: PING currentEpoch 4 configEpoch 3 slots {7}"}};
+  trace.property = "slot-has-owner";
+  trace.events = {
+      {.id = {EventKind::step, "operator", "B", {"CLUSTER", "SETSLOT", "7", "IMPORTING", "A"}}},
+      {.id = {EventKind::deliver, "A", "C", {"PING", "4", "3", "{7}"}}, .label = "a ping"}};
   trace.scenario_text = "title: The manual's wrong order\n";
   return trace;
 }
@@ -49,7 +51,7 @@ TEST(FormatTrace, ReproducesDocumentedExample) {
   std::stringstream document;
   document << file.rdbuf();
   const std::string text = document.str();
-  const std::size_t begin = text.find("slotlab-trace 1\n");
+  const std::size_t begin = text.find("slotlab-trace 2\n");
   const std::size_t end = text.find("```", begin);
   ASSERT_NE(end, std::string::npos);
   const std::string example = text.substr(begin, end - begin);
@@ -58,19 +60,19 @@ TEST(FormatTrace, ReproducesDocumentedExample) {
 
 TEST(FormatTrace, WritesHeadersEventsAndScenarioInOrder) {
   EXPECT_EQ(format_trace(small_trace()),
-            "slotlab-trace 1\n"
+            "slotlab-trace 2\n"
             "scenario: scenarios/wrong-order.yaml\n"
             "scenario-hash: " +
                 to_hex(xxhash64("title: The manual's wrong order\n")) +
                 "\n"
                 "driver: exhaustive\n"
-                "property: owned\n"
+                "property: slot-has-owner\n"
                 "fingerprint: " +
                 to_hex(small_trace().fingerprint()) +
                 "\n"
                 "\n"
-                "  1  operator -> B: CLUSTER SETSLOT 7 IMPORTING A\n"
-                "  2  A -> C: PING currentEpoch 4 configEpoch 3 slots {7}\n"
+                "  1  step operator -> B: CLUSTER SETSLOT 7 IMPORTING A\n"
+                "  2  deliver A -> C: PING 4 3 {7}              # a ping\n"
                 "--- scenario\n"
                 "title: The manual's wrong order\n");
 }
@@ -79,15 +81,15 @@ TEST(FormatTrace, WritesSeedSettingsAndTimestamps) {
   const std::string text = format_trace(timed_trace());
   EXPECT_NE(text.find("driver: timed\n"
                       "seed: 42\n"
-                      "property: owned\n"
+                      "property: slot-has-owner\n"
                       "clock: virtual\n"
                       "setting latency-min: 200us\n"
                       "setting latency-max: 2ms\n"),
             std::string::npos)
       << text;
   EXPECT_NE(text.find("\n"
-                      "  1    +1.204ms  operator -> B: CLUSTER SETSLOT 7 IMPORTING A\n"
-                      "  2  +120.400ms  A -> C: PING"),
+                      "  1    +1.204ms  step operator -> B: CLUSTER SETSLOT 7 IMPORTING A\n"
+                      "  2  +120.400ms  deliver A -> C: PING"),
             std::string::npos)
       << text;
 }
@@ -95,14 +97,14 @@ TEST(FormatTrace, WritesSeedSettingsAndTimestamps) {
 TEST(FormatTrace, WritesCycleMarkerForLasso) {
   Trace trace = small_trace();
   trace.cycle_start = 1;
-  EXPECT_NE(format_trace(trace).find("IMPORTING A\n-- cycle starts here --\n  2  A -> C"),
+  EXPECT_NE(format_trace(trace).find("IMPORTING A\n-- cycle starts here --\n  2  deliver A -> C"),
             std::string::npos);
 }
 
 TEST(FormatTrace, EscapesSpecialBytes) {
   Trace trace = small_trace();
   trace.events[0].label = "client 1 -> A: GET a\nb\\c\xff";
-  EXPECT_NE(format_trace(trace).find("  1  client 1 -> A: GET a\\x0ab\\\\c\\xff\n"),
+  EXPECT_NE(format_trace(trace).find("  # client 1 -> A: GET a\\x0ab\\\\c\\xff\n"),
             std::string::npos);
 }
 
@@ -112,7 +114,6 @@ TEST(FormatTrace, RejectsInvalidTrace) {
     corrupt(trace);
     EXPECT_THROW(format_trace(trace), std::invalid_argument);
   };
-  expect_rejected([](Trace& t) { t.events[0].label.clear(); });
   expect_rejected([](Trace& t) { t.events[1].at.reset(); });
   expect_rejected([](Trace& t) { t.events[1].at = Instant{1}; });
   expect_rejected([](Trace& t) { t.cycle_start = 2; });
@@ -123,9 +124,9 @@ TEST(FormatTrace, RejectsInvalidTrace) {
 
 // Generates arbitrary bytes, biased towards characters that are special in lines and escapes.
 rc::Gen<std::string> any_line() {
-  return rc::gen::container<std::string>(
-      rc::gen::oneOf(rc::gen::arbitrary<char>(), rc::gen::inRange(' ', '~'),
-                     rc::gen::element('\\', '\n', ' ', ':', 'x', '\xc3', '\xa9', '-')));
+  return rc::gen::container<std::string>(rc::gen::oneOf(
+      rc::gen::arbitrary<char>(), rc::gen::inRange(' ', '~'),
+      rc::gen::element('\\', '\n', ' ', ':', 'x', '\xc3', '\xa9', '-', '>', '#', '"')));
 }
 
 rc::Gen<std::string> any_setting_name() {
@@ -144,10 +145,18 @@ Trace random_trace() {
     trace.settings.emplace_back(name, value);
   }
   const bool timed = *rc::gen::arbitrary<bool>();
+  const auto any_token = rc::gen::resize(4, any_line());
   Instant at;
   for (const std::string& line : *rc::gen::container<std::vector<std::string>>(any_line())) {
     at = at + Duration{*rc::gen::inRange<std::uint64_t>(0, 5'000'000)};
-    trace.events.push_back({timed ? std::optional(at) : std::nullopt, line + "."});
+    const EventId id{
+        .kind =
+            static_cast<EventKind>(*rc::gen::inRange(0, static_cast<int>(EventKind::control) + 1)),
+        .actor = *any_token,
+        .peer = *any_token,
+        .args = *rc::gen::resize(4, rc::gen::container<std::vector<std::string>>(any_token)),
+        .variant = *rc::gen::element(0u, 1u, UINT32_MAX)};
+    trace.events.push_back({timed ? std::optional(at) : std::nullopt, id, line});
   }
   if (!trace.events.empty() && *rc::gen::arbitrary<bool>()) {
     trace.cycle_start = *rc::gen::inRange<std::size_t>(0, trace.events.size());
@@ -168,7 +177,9 @@ std::string parse_error(const std::string& text) {
 
 RC_GTEST_PROP(Trace, RoundTrips, ()) {
   const Trace trace = random_trace();
-  RC_ASSERT(parse_trace(format_trace(trace), "random.trace") == trace);
+  const Trace parsed = parse_trace(format_trace(trace), "random.trace");
+  RC_ASSERT(parsed == trace);
+  RC_ASSERT(format_trace(parsed) == format_trace(trace));  // also compares the labels
 }
 
 RC_GTEST_PROP(Trace, ParserSurvivesSingleByteCorruption, ()) {
@@ -186,69 +197,72 @@ RC_GTEST_PROP(Trace, RejectsTruncatedFile, ()) {
 
 RC_GTEST_PROP(ParseTrace, SurvivesArbitraryBytes, (const std::string& junk)) {
   RC_ASSERT(parse_error(junk) != "no error");
-  parse_error("slotlab-trace 1\n" + junk);
-  parse_error("slotlab-trace 1\n\n" + junk);
+  parse_error("slotlab-trace 2\n" + junk);
+  parse_error("slotlab-trace 2\n\n" + junk);
 }
 
 // Returns a trace file without checksums that contains the given headers and events.
 std::string make_trace_text(const std::string& headers, const std::string& events) {
-  return "slotlab-trace 1\n" + headers + "\n" + events + "--- scenario\ntitle: T\n";
+  return "slotlab-trace 2\n" + headers + "\n" + events + "--- scenario\ntitle: T\n";
 }
 
 TEST(ParseTrace, AcceptsMissingChecksums) {
-  EXPECT_EQ(parse_error(make_trace_text("", "1  A crashes\n")), "no error");
+  EXPECT_EQ(parse_error(make_trace_text("", "1  crash A\n")), "no error");
   EXPECT_EQ(parse_error(make_trace_text("property:\n", "")), "no error");
 }
 
 TEST(ParseTrace, ReportsLocationAndExpectedInput) {
   const std::pair<std::string, std::string> cases[] = {
-      {"", "t:1:1: expected `slotlab-trace 1`; this is not a trace"},
+      {"", "t:1:1: expected `slotlab-trace 2`; this is not a trace"},
       {std::string("\x7f"
                    "ELF\0\1",
                    6),
-       "t:1:1: expected `slotlab-trace 1`; this is not a trace"},
-      {"slotlab-trace 2\n", "t:1:15: unsupported version `2`; expected version 1"},
-      {"slotlab-trace 1", "t:2:1: unexpected end of file; expected a header or an empty line"},
-      {"slotlab-trace 1\nseed 4\n", "t:2:1: expected a header, `key: value`"},
-      {"slotlab-trace 1\nseed:4\n", "t:2:6: expected a space after the colon"},
-      {"slotlab-trace 1\nsede: 4\n",
+       "t:1:1: expected `slotlab-trace 2`; this is not a trace"},
+      {"slotlab-trace 1\n",
+       "t:1:15: unsupported version `1`; expected version 2. Record the trace again with this "
+       "release of slotlab"},
+      {"slotlab-trace 2", "t:2:1: unexpected end of file; expected a header or an empty line"},
+      {"slotlab-trace 2\nseed 4\n", "t:2:1: expected a header, `key: value`"},
+      {"slotlab-trace 2\nseed:4\n", "t:2:6: expected a space after the colon"},
+      {"slotlab-trace 2\nsede: 4\n",
        "t:2:1: unknown key `sede`; expected scenario, scenario-hash, driver, seed, property, "
        "clock, setting NAME or fingerprint"},
-      {"slotlab-trace 1\nseed: 4\nseed: 4\n", "t:3:1: duplicate header `seed`"},
-      {"slotlab-trace 1\nseed: -4\n", "t:2:7: expected an integer from 0 to 2^64-1"},
-      {"slotlab-trace 1\nseed: 18446744073709551616\n",
+      {"slotlab-trace 2\nseed: 4\nseed: 4\n", "t:3:1: duplicate header `seed`"},
+      {"slotlab-trace 2\nseed: -4\n", "t:2:7: expected an integer from 0 to 2^64-1"},
+      {"slotlab-trace 2\nseed: 18446744073709551616\n",
        "t:2:7: expected an integer from 0 to 2^64-1"},
-      {"slotlab-trace 1\nclock: wall\n", "t:2:8: expected `virtual`"},
-      {"slotlab-trace 1\nfingerprint: 12AB\n",
+      {"slotlab-trace 2\nclock: wall\n", "t:2:8: expected `virtual`"},
+      {"slotlab-trace 2\nfingerprint: 12AB\n",
        "t:2:14: expected sixteen lower-case hexadecimal digits"},
-      {"slotlab-trace 1\nsetting Big: 1\n",
+      {"slotlab-trace 2\nsetting Big: 1\n",
        "t:2:9: invalid setting name `Big`; expected lower-case letters, digits and hyphens"},
-      {"slotlab-trace 1\ndriver: a\\q\n",
+      {"slotlab-trace 2\ndriver: a\\q\n",
        "t:2:10: expected `\\\\` or `\\x` and two hexadecimal digits"},
-      {"slotlab-trace 1\r\n",
+      {"slotlab-trace 2\r\n",
        "t:1:16: control character 0x0d; expected plain text with LF line endings"},
-      {"slotlab-trace 1\ndriver: \xc3\x28\n", "t:2:9: byte 0xc3 is not UTF-8; expected UTF-8 text"},
-      {"slotlab-trace 1\n\n  1  A crashes\n",
+      {"slotlab-trace 2\ndriver: \xc3\x28\n", "t:2:9: byte 0xc3 is not UTF-8; expected UTF-8 text"},
+      {"slotlab-trace 2\n\n  1  crash A\n",
        "t:4:1: unexpected end of file; expected event 2 or `--- scenario`"},
-      {make_trace_text("", "  2  A crashes\n"),
+      {make_trace_text("", "  2  crash A\n"),
        "t:3:3: expected event number 1, a cycle marker or `--- scenario`"},
-      {make_trace_text("", "  1  A crashes\n  1  A restarts\n"),
+      {make_trace_text("", "  1  crash A\n  1  restart A\n"),
        "t:4:3: expected event number 2, a cycle marker or `--- scenario`"},
-      {make_trace_text("", "A crashes\n"),
+      {make_trace_text("", "crash A\n"),
        "t:3:1: expected event number 1, a cycle marker or `--- scenario`"},
-      {make_trace_text("", "  1 A crashes\n"), "t:3:4: expected two spaces after the number"},
-      {make_trace_text("", "  1  \n"), "t:3:6: expected an event label"},
-      {make_trace_text("", "  1  A \\x4\n"),
-       "t:3:8: expected `\\\\` or `\\x` and two hexadecimal digits"},
-      {make_trace_text("clock: virtual\n", "  1  A crashes\n"),
+      {make_trace_text("", "  1 crash A\n"), "t:3:4: expected two spaces after the number"},
+      {make_trace_text("", "  1  \n"),
+       "t:3:6: expected an event such as `crash A` or `step A -> B: ARGS`"},
+      {make_trace_text("", "  1  crash A  # \\x4\n"),
+       "t:3:17: expected `\\\\` or `\\x` and two hexadecimal digits"},
+      {make_trace_text("clock: virtual\n", "  1  crash A\n"),
        "t:4:6: expected a time such as `+1.204ms`, since the clock is virtual"},
-      {make_trace_text("clock: virtual\n", "  1  +2.000ms  A crashes\n  2  +1.999ms  A restarts\n"),
+      {make_trace_text("clock: virtual\n", "  1  +2.000ms  crash A\n  2  +1.999ms  restart A\n"),
        "t:5:6: expected +2.000ms or later; timestamps must not decrease"},
-      {make_trace_text("clock: virtual\n", "  1  +2.000ms A crashes\n"),
+      {make_trace_text("clock: virtual\n", "  1  +2.000ms crash A\n"),
        "t:4:14: expected two spaces after the time"},
-      {make_trace_text("", "  1  A crashes\n-- cycle starts here --\n"),
+      {make_trace_text("", "  1  crash A\n-- cycle starts here --\n"),
        "t:5:1: expected at least one event after the cycle marker"},
-      {make_trace_text("", "-- cycle starts here --\n  1  A\n-- cycle starts here --\n"),
+      {make_trace_text("", "-- cycle starts here --\n  1  crash A\n-- cycle starts here --\n"),
        "t:5:1: duplicate cycle marker; expected at most one"},
   };
   for (const auto& [text, error] : cases) EXPECT_EQ(parse_error(text), error) << text;
@@ -267,8 +281,31 @@ TEST(ParseTrace, ChecksumsDetectEditedEventsAndScenario) {
       << parse_error(scenario);
 }
 
+TEST(ParseTrace, IgnoresEditedLabelAndRecordsPosition) {
+  std::string text = format_trace(small_trace());
+  text.replace(text.find("a ping"), 6, "other  # text");
+  const Trace parsed = parse_trace(text, "t");
+  EXPECT_EQ(parsed, small_trace());
+  EXPECT_EQ(parsed.events[1].label, "other  # text");
+  EXPECT_EQ(parsed.events[1].position, (Position{.line = 9, .column = 6}));
+}
+
+TEST(EventText, QuotesAmbiguousTokens) {
+  const EventId id{EventKind::command, "->", "a:", {"", "a b", "a:b", "\"#\n"}, 2};
+  const std::string text = R"(command/2 "->" -> "a:": "" "a b" a:b "\x22\x23\x0a")";
+  EXPECT_EQ(format_event_id(id), text);
+  EXPECT_EQ(parse_event_id(text), id);
+}
+
+TEST(EventText, RejectsMalformedIdentities) {
+  for (const char* text : {"", "A crashes", "crash A B", "crash A:", "crash/x A", "step A ->",
+                           "step A: \"a b", "step A:  x", "step A: \"\\q\""}) {
+    EXPECT_FALSE(parse_event_id(text)) << text;
+  }
+}
+
 TEST(ParseTrace, RejectsOversizedFile) {
-  const std::string text = "slotlab-trace 1\n" + std::string(kMaxTraceBytes, 'x');
+  const std::string text = "slotlab-trace 2\n" + std::string(kMaxTraceBytes, 'x');
   EXPECT_EQ(parse_error(text), "t: the file is larger than 64 MiB; expected a trace");
 }
 

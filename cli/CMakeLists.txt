@@ -28,7 +28,6 @@ set(portable_sources
   report/suite_report.cc
   report/wrap.cc
   program.cc
-  commands/show/run_selection.cc
   mpi_context.cc
   commands/check.cc
   commands/options.cc
@@ -40,7 +39,7 @@ if(SLOTLAB_WASM)
   # Build only the WebAssembly modules.
   slotlab_library(slotlab_cli COLD
     SOURCES ${portable_sources} wasm/unsupported.cc
-    LINKS slotlab_explain CLI11::CLI11 nlohmann_json::nlohmann_json fmt::fmt)
+    LINKS slotlab_show CLI11::CLI11 nlohmann_json::nlohmann_json fmt::fmt)
   add_executable(engine wasm/engine.cc wasm/memory.cc)
   add_executable(command_line wasm/command_line.cc wasm/engine.cc wasm/memory.cc)
   foreach(module engine command_line)
@@ -54,6 +53,19 @@ if(SLOTLAB_WASM)
   return()
 endif()
 
+set(SLOTLAB_ENGINE "" CACHE FILEPATH "engine.wasm from the wasm preset, to include in HTML pages")
+add_custom_command(
+  OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/page_engine.cc
+  COMMAND ${CMAKE_COMMAND} -DENGINE=${SLOTLAB_ENGINE}
+          -DOUTPUT=${CMAKE_CURRENT_BINARY_DIR}/page_engine.cc
+          -P ${CMAKE_CURRENT_SOURCE_DIR}/web/embed_engine.cmake
+  DEPENDS web/embed_engine.cmake ${PROJECT_SOURCE_DIR}/cmake/literals.cmake ${SLOTLAB_ENGINE}
+  VERBATIM)
+# Compiled separately, so that a change to the page or the engine rebuilds nothing else.
+set(page_sources ${CMAKE_CURRENT_BINARY_DIR}/page_engine.cc
+                 ${CMAKE_CURRENT_BINARY_DIR}/page_template.cc)
+set_source_files_properties(${page_sources} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+
 slotlab_library(slotlab_cli COLD
   SOURCES
     ${portable_sources}
@@ -63,7 +75,6 @@ slotlab_library(slotlab_cli COLD
     report/route_report.cc
     interrupt.cc
     web/render_page.cc
-    commands/show/state_graph.cc
     commands/step/session.cc
     commands/step/repl.cc
     commands/step/disabled_events.cc
@@ -76,17 +87,16 @@ slotlab_library(slotlab_cli COLD
     commands/diagnose.cc
     commands/fuzz.cc
     commands/list.cc
-    commands/play.cc
     commands/route.cc
     commands/serve.cc
     commands/show.cc
     commands/step.cc
     commands/crash_points.cc
     commands/test.cc
-    ${CMAKE_CURRENT_BINARY_DIR}/page_template.cc
+    ${page_sources}
   LINKS
     slotlab_conformance slotlab_crash_points slotlab_explain slotlab_fuzz slotlab_repair
-    slotlab_tool_test
+    slotlab_show slotlab_tool_test
     CLI11::CLI11 nlohmann_json::nlohmann_json fmt::fmt)
 
 # Only this file depends on MPI, so builds with and without it share all other cached objects.

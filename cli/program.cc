@@ -81,7 +81,7 @@ ExitStatus dispatch_command(const std::vector<std::string>& args) {
   app.footer(kFooter);
   Program program(app);
   for (const auto add : {add_diagnose, add_route, add_check, add_fuzz, add_crash_points, add_test,
-                         add_show, add_play, add_step, add_serve, add_list, add_conform}) {
+                         add_show, add_step, add_serve, add_list, add_conform}) {
     add(program);
   }
   if (!args.empty() && args.front() == "--complete") {

@@ -7,8 +7,6 @@ include(CMakePackageConfigHelpers)
 install(TARGETS slotlab RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
 install(DIRECTORY scenarios DESTINATION ${CMAKE_INSTALL_DATADIR}/slotlab)
 install(FILES docs/reference/scenario.schema.json DESTINATION ${CMAKE_INSTALL_DATADIR}/slotlab)
-# The engine for browsers, if ./dev wasm has built it.
-install(FILES build/wasm/engine.wasm.gz DESTINATION ${CMAKE_INSTALL_DATADIR}/slotlab OPTIONAL)
 configure_file(cli/man/slotlab.1.in slotlab.1 @ONLY)
 install(FILES ${PROJECT_BINARY_DIR}/slotlab.1 DESTINATION ${CMAKE_INSTALL_MANDIR}/man1)
 install(FILES cli/completion/slotlab.bash RENAME slotlab
@@ -36,7 +34,6 @@ if(SLOTLAB_STATIC)
 endif()
 include(CPack)
 
-# Only the public headers are installed: slotlab.h, and the engine headers for custom models.
 set(SLOTLAB_INCLUDES ${CMAKE_INSTALL_INCLUDEDIR}/slotlab)
 install(FILES models/slotlab.h DESTINATION ${SLOTLAB_INCLUDES})
 install(CODE "set(SLOTLAB_SOURCE_DIR [[${PROJECT_SOURCE_DIR}]])"

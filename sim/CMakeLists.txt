@@ -35,10 +35,10 @@ slotlab_library(slotlab_sim
     explain/reasons.cc
     explain/shrink.cc
     explorer.cc
+    export/mermaid.cc
     export/view_graph.cc
     export/escape.cc
     export/annotated_run.cc
-    export/viewers.cc
     liveness/blocked_runs.cc
     liveness/fair_components.cc
     liveness/liveness.cc

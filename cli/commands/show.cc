@@ -3,21 +3,19 @@
 
 #include "cli/commands/command.h"
 #include "cli/commands/options.h"
-#include "cli/commands/show/run_selection.h"
-#include "cli/commands/show/state_graph.h"
 #include "cli/report/assumptions.h"
 #include "cli/report/itf.h"
 #include "cli/report/json_report.h"
 #include "cli/report/output.h"
+#include "cli/report/progress.h"
 #include "cli/report/verdicts.h"
-#include "models/analysis/check/make_trace.h"
-#include "models/analysis/check/run_verdicts.h"
+#include "cli/web/page_data.h"
 #include "models/analysis/check/trace_replay.h"
+#include "models/analysis/show/run_selection.h"
+#include "models/analysis/show/state_graph.h"
 #include "models/backend/serve/session.h"
 #include "sim/base/input_error.h"
 #include "sim/base/quantities.h"
-#include "sim/drive/replay.h"
-#include "sim/explain/shrink.h"
 #include "sim/export/annotated_run.h"
 #include "sim/time/time_text.h"
 
@@ -27,51 +25,16 @@ namespace {
 struct ShowOptions {
   std::string file;  // trace or scenario file
   std::string format = "text";
-  std::optional<std::uint64_t> seed;    // if set, simulate in virtual time instead of searching
-  std::uint64_t steps = 200;            // event limit of the simulation
-  std::optional<std::string> property;  // property to find a counterexample for
+  std::optional<std::uint64_t> seed;  // if set, simulate in virtual time instead of searching
+  std::uint64_t steps = show::kDefaultTimedEvents;  // event limit of the simulation
+  std::optional<std::string> property;              // property to find a counterexample for
   std::optional<std::string> dialect;
   std::optional<std::string> out;    // default: standard output
   std::optional<std::string> trace;  // file to save the trace to
   SearchOptions search;
   bool json = false;
+  bool no_engine = false;
 };
-
-// The events of a trace with their effects, and the property verdicts on that trace.
-struct ReplayedTrace {
-  Timeline timeline;
-  std::vector<RunVerdict> verdicts;
-};
-
-ReplayedTrace replay_trace(const CheckTarget& target, const sim::Trace& trace,
-                           const std::string& path) {
-  ReplayedTrace replayed;
-  if (!target.system) {
-    const std::unique_ptr<sim::Space> space = target.full_space();
-    const sim::Run run = resolve_trace_actions(*space, trace, path);
-    return {.timeline = make_timeline(*space, run), .verdicts = evaluate_run(*space, run)};
-  }
-  sim::World world(target.system);
-  RunMonitor verdicts(target.properties);
-  verdicts.observe(target.properties, world, 0);
-  sim::RecordOptions record;
-  record.record_local_views = true;
-  record.observer = [&](const sim::World& current, const sim::RunStep& step) {
-    const std::size_t index = replayed.timeline.events.size();
-    replayed.timeline.events.push_back(make_timeline_event(*target.system, step.event));
-    replayed.timeline.events.back().at = trace.events[index].at;
-    verdicts.observe(target.properties, current, index + 1);
-  };
-  const sim::ReplayResult result = sim::replay(world, trace.events, record);
-  if (result.error) {
-    throw InputError(fmt::format("{}: {}",
-                                 locate_trace_event(path, trace.events[result.error->step]),
-                                 result.error->text()));
-  }
-  replayed.timeline.cycle_start = trace.cycle_start;
-  replayed.verdicts = verdicts.finish(trace.cycle_start);
-  return replayed;
-}
 
 // Formats a timed trace. Consecutive events without an effect are collapsed into a count.
 std::string format_timed_trace(const Timeline& timeline) {
@@ -101,62 +64,53 @@ std::string format_timed_trace(const Timeline& timeline) {
   return text;
 }
 
-bool is_violated(const SelectedRun& run, const ReplayedTrace& replayed) {
-  return run.verdict == sim::Verdict::violated || any_violated(replayed.verdicts);
-}
-
 // The origin of the run, with the assumptions if it reports that there is no violation.
-std::string describe_origin(const CheckTarget& target, const SelectedRun& run) {
+std::string describe_origin(const CheckTarget& target, const show::SelectedRun& run) {
   return run.origin + "\n" +
          (run.verdict == sim::Verdict::holds ? format_assumptions(target.assumptions) : "");
 }
 
-std::string format_shown_run(const CheckTarget& target, const SelectedRun& run,
-                             const ReplayedTrace& replayed) {
+std::string format_shown_run(const CheckTarget& target, const show::SelectedRun& run,
+                             const show::EvaluatedRun& replayed) {
   const Timeline& timeline = replayed.timeline;
   const bool timed = !timeline.events.empty() && timeline.events.front().at;
   return fmt::format("{}{}\n{}\n{}\n{}", target.title,
                      target.dialect.empty() ? "" : ", " + target.dialect,
                      describe_origin(target, run),
                      timed ? format_timed_trace(timeline) : format_timeline(timeline),
-                     format_run_verdicts(replayed.verdicts));
+                     format_run_verdicts(replayed.properties));
 }
 
-Json shown_run_to_json(const CheckTarget& target, const SelectedRun& run,
-                       const ReplayedTrace& replayed) {
+Json shown_run_to_json(const CheckTarget& target, const show::SelectedRun& run,
+                       const show::EvaluatedRun& replayed) {
   Json json = make_json_header(target, "slotlab-show/2");
   json["origin"] = run.origin;
   json["assumptions"] = assumptions_to_json(target.assumptions);
   json["driver"] = run.trace.driver;
   json["seed"] = run.trace.seed ? Json(*run.trace.seed) : Json();
   json["fingerprint"] = sim::to_hex(run.trace.fingerprint());
-  json["verdict"] = is_violated(run, replayed) ? "violated" : "inconclusive";
-  json["properties"] = run_verdicts_to_json(replayed.verdicts);
+  json["verdict"] = verdict_name(replayed.verdict);
+  json["properties"] = run_verdicts_to_json(replayed.properties);
   json["cycle_start"] = run.trace.cycle_start ? Json(*run.trace.cycle_start) : Json();
   json["events"] = timeline_to_json(replayed.timeline);
   return json;
 }
 
-std::string export_run(const CheckTarget& target, const SelectedRun& run,
-                       const std::string& format) {
-  if (format == "html") {
-    const std::unique_ptr<sim::Space> full = target.full_space();
-    return render_page(make_page_data(
-        target, resolve_trace_actions(*full, run.trace, target.name).actions,
-        {.explanation = run.explanation,
-         .origin = run.verdict == sim::Verdict::holds ? describe_origin(target, run) : run.origin,
-         .property = run.property.empty() ? run.trace.property : run.property}));
-  }
+std::string export_run(const CheckTarget& target, const show::SelectedRun& run,
+                       const ShowOptions& options) {
+  if (options.format == "html") return render_page(target, run, !options.no_engine);
   const sim::AnnotatedRun annotated = sim::annotate_run(target.system, run.trace);
-  if (format == "itf") return format_json(trace_to_itf(run.trace, annotated));
-  if (format == "shiviz") return sim::to_shiviz(annotated);
-  if (format == "mermaid") return sim::to_mermaid(annotated, target.title);
-  return sim::to_perfetto(annotated, target.title);
+  return options.format == "itf" ? format_json(trace_to_itf(run.trace, annotated))
+                                 : sim::to_mermaid(annotated, target.title);
 }
 
 ExitStatus show_graph(const CheckTarget& target, const sim::Trace* trace,
                       const ShowOptions& options) {
-  const StateGraph graph = build_state_graph(target, trace, options.search);
+  // Throws if the trace does not replay.
+  if (trace != nullptr) resolve_trace_actions(*target.full_space(), *trace, options.file);
+  const Interrupt interrupt;
+  const show::StateGraph graph =
+      show::build_state_graph(target, trace, options.search, ProgressLine(true).make_context());
   if (!graph.error.empty()) {
     write_err(
         fmt::format("slotlab: cannot build the graph: {}; raise --max-states\n", graph.error));
@@ -166,25 +120,21 @@ ExitStatus show_graph(const CheckTarget& target, const sim::Trace* trace,
   return ExitStatus::success;
 }
 
-SelectedRun select_saved_run(const CheckTarget& target, const sim::Trace& trace,
-                             const ShowOptions& options) {
-  SelectedRun run{.trace = trace, .origin = "a saved trace", .explanation = {}, .property = {}};
-  // Traces with the "replay" driver were built by hand, for example in `slotlab step`.
-  if (trace.driver != "replay") run.origin += fmt::format(", found by the {} driver", trace.driver);
-  if (trace.seed) run.origin += fmt::format(", seed {}", *trace.seed);
-  // Liveness counterexamples need the fairness check, which RunVerdicts does not have.
-  const std::unique_ptr<sim::Space> full = target.full_space();
-  const sim::Run path = resolve_trace_actions(*full, trace, options.file);
-  for (std::size_t i = 0; i < full->property_count(); ++i) {
-    const sim::Modality modality = full->property_modality(i);
-    if (modality == sim::Modality::always || modality == sim::Modality::sometimes) continue;
-    if (!sim::extract_counterexample(*full, path, i)) continue;
-    run.origin += fmt::format("; a counterexample for '{}'", full->property_name(i));
-    run.verdict = sim::Verdict::violated;
+show::SelectedRun select_shown_run(const CheckTarget& target,
+                                   const std::optional<sim::Trace>& saved,
+                                   const ShowOptions& options) {
+  if (options.seed) return show::simulate_timed_run(target, *options.seed, options.steps);
+  const Interrupt interrupt;
+  ProgressLine progress(true);
+  const AnalysisContext context = progress.make_context();
+  if (!saved) return show::select_run(target, options.property, options.search, context);
+  show::SelectedRun run = show::select_saved_run(target, *saved, options.file);
+  if (options.property) {
+    run.property = target.space->property_name(
+        find_property_index(*target.space, *options.property, "--property"));
   }
-  if (options.format == "html") {
-    run.explanation =
-        explain_trace_for_page(target, trace, options.file, options.property, options.search);
+  if (options.format == "html" && !run.property.empty()) {
+    run.explanation = show::explain_trace(target, *saved, run.property, options.search, context);
   }
   return run;
 }
@@ -212,7 +162,10 @@ ExitStatus show_session(const sim::Trace& trace, const ShowOptions& options) {
   return ExitStatus::success;
 }
 
-ExitStatus show(const ShowOptions& options) {
+ExitStatus run_show(const ShowOptions& options) {
+  if (options.no_engine && options.format != "html") {
+    throw InputError("show: --no-engine requires --format html");
+  }
   if (options.out) require_writable("--out", *options.out);
   if (options.trace) require_writable("--trace", *options.trace);
   std::optional<sim::Trace> saved;
@@ -233,27 +186,24 @@ ExitStatus show(const ShowOptions& options) {
     write_result(options.out, target.scenario_text);
     return ExitStatus::success;
   }
-  // Throws if the trace does not replay.
-  if (saved) resolve_trace_actions(*target.full_space(), *saved, options.file);
   if (options.format == "dot") return show_graph(target, saved ? &*saved : nullptr, options);
-  SelectedRun run = saved          ? select_saved_run(target, *saved, options)
-                    : options.seed ? simulate_timed_run(target, *options.seed, options.steps)
-                                   : select_run(target, options.property, options.search);
-  const ReplayedTrace replayed = replay_trace(target, run.trace, options.file);
-  for (const RunVerdict& verdict : replayed.verdicts) {
+  show::SelectedRun run = select_shown_run(target, saved, options);
+  const show::EvaluatedRun replayed = show::evaluate_selected_run(target, run);
+  for (const RunVerdict& verdict : replayed.properties) {
     if (verdict.violated && run.trace.property.empty()) run.trace.property = verdict.name;
   }
+  if (run.property.empty()) run.property = run.trace.property;
   if (options.trace) sim::write_trace(run.trace, *options.trace);
   const ExitStatus status =
       run.verdict == sim::Verdict::inconclusive ? ExitStatus::inconclusive : ExitStatus::success;
   if (options.format != "text") {
-    write_result(options.out, export_run(target, run, options.format));
+    write_result(options.out, export_run(target, run, options));
     if (options.out) write_out(fmt::format("{}: {}", *options.out, describe_origin(target, run)));
     return status;
   }
   write_result(options.out, options.json ? format_json(shown_run_to_json(target, run, replayed))
                                          : format_shown_run(target, run, replayed));
-  return is_violated(run, replayed) ? ExitStatus::failure : status;
+  return replayed.verdict == sim::Verdict::violated ? ExitStatus::failure : status;
 }
 
 void declare(CLI::App& command, ShowOptions& options) {
@@ -264,9 +214,10 @@ void declare(CLI::App& command, ShowOptions& options) {
   CLI::Option* const format_option =
       command.add_option("--format", options.format, "Output format (default: text)")
           ->type_name("FORMAT")
-          ->check(CLI::IsMember(
-              {"text", "html", "mermaid", "itf", "shiviz", "perfetto", "dot", "scenario"}));
+          ->check(CLI::IsMember({"text", "html", "mermaid", "itf", "dot", "scenario"}));
   add_out(command, options.out);
+  command.add_flag("--no-engine", options.no_engine,
+                   "Omit the WebAssembly engine from the HTML page to make it smaller");
   CLI::Option* const seed =
       command.add_option("--seed", options.seed, "Simulate one run in virtual time with this seed")
           ->type_name("N")
@@ -291,14 +242,14 @@ void declare(CLI::App& command, ShowOptions& options) {
 void add_show(Program& program) {
   program.add({.name = "show",
                .group = kInspectionGroup,
-               .description = "Show a trace as text or HTML, or export it for other viewers",
+               .description = "Show a trace as text, an interactive HTML page or a diagram",
                .examples = "  slotlab show run.trace\n"
                            "  slotlab show scenarios/manual/wrong-order.yaml --format html -o "
                            "page.html\n"
                            "  slotlab show scenarios/manual/wrong-order.yaml --seed 32\n"
                            "  slotlab show scenarios/manual/wrong-order.yaml --format scenario -o "
                            "mine.yaml"},
-              declare, show);
+              declare, run_show);
 }
 
 }  // namespace slotlab::cli

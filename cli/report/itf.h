@@ -3,9 +3,6 @@
 // fields are stored under "#meta".
 #pragma once
 
-#include <string>
-#include <string_view>
-
 #include "cli/report/json_report.h"
 #include "sim/export/annotated_run.h"
 #include "sim/trace/trace.h"
@@ -13,7 +10,5 @@
 namespace slotlab::cli {
 
 Json trace_to_itf(const sim::Trace& trace, const sim::AnnotatedRun& run);
-// ERRORS: throws InputError with a location in `file`.
-sim::Trace parse_itf(std::string_view text, const std::string& file);
 
 }  // namespace slotlab::cli

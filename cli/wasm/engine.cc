@@ -5,6 +5,10 @@
 #include "cli/wasm/request.h"
 #include "cli/web/playground.h"
 
+// Implemented by the host. Receives the number of states that a running search has found.
+extern "C" [[clang::import_module("slotlab"), clang::import_name("progress")]] void
+slotlab_progress(double states);
+
 namespace slotlab::cli {
 
 std::string& request_buffer() {
@@ -19,7 +23,9 @@ std::string& response_buffer() {
   return text;
 }
 PlaygroundApi& playground_api() {
-  static PlaygroundApi api;
+  static PlaygroundApi api(AnalysisContext{.on_search_progress = [](const sim::Progress& progress) {
+    slotlab_progress(static_cast<double>(progress.states));
+  }});
   return api;
 }
 

@@ -18,7 +18,6 @@ void add_conform(Program& /*program*/) {}
 void add_diagnose(Program& /*program*/) {}
 void add_fuzz(Program& /*program*/) {}
 void add_list(Program& /*program*/) {}
-void add_play(Program& /*program*/) {}
 void add_route(Program& /*program*/) {}
 void add_serve(Program& /*program*/) {}
 void add_show(Program& /*program*/) {}

@@ -4,10 +4,11 @@
 
 #include <algorithm>
 
-#include "models/analysis/check/timeline.h"
 #include "models/analysis/explain/event_clause.h"
+#include "models/analysis/show/extra_faults.h"
 #include "models/node/node.h"
-#include "sim/base/assert.h"
+#include "sim/base/input_error.h"
+#include "sim/trace/event_text.h"
 
 namespace slotlab::cli {
 namespace {
@@ -17,7 +18,7 @@ bool is_node(const sim::Actor& actor) { return dynamic_cast<const node::Node*>(&
 // Examples: "CLUSTER SETSLOT 7 NODE B", "client 1: GET k", "B's heartbeat reaches A".
 std::string format_caption(const sim::EventLabel& label, sim::ActionKind kind) {
   if (kind == sim::ActionKind::deliver) {
-    std::string message_type = label.description.substr(0, label.description.find(' '));
+    std::string message_type = label.id.args.front();
     if (message_type == "HEARTBEAT") message_type = "heartbeat";
     return fmt::format("{}'s {} reaches {}", label.from, message_type, label.to);
   }
@@ -29,6 +30,37 @@ std::string format_caption(const sim::EventLabel& label, sim::ActionKind kind) {
 std::string format_step_caption(const sim::EventLabel& label) {
   const bool is_numbered = label.step.find_first_of("0123456789") == 0;
   return is_numbered ? "step " + label.step : label.step;
+}
+
+// Describes a migration command in plain words. Returns an empty string for other commands.
+std::string format_command_hint(const std::vector<std::string>& args) {
+  if (args.size() < 4 || args[0] != "CLUSTER") return "";
+  if (args[1] == "GETKEYSINSLOT") return "list the remaining keys in slot " + args[2];
+  if (args.size() < 5 || args[1] != "SETSLOT") return "";
+  if (args[3] == "IMPORTING") return fmt::format("import slot {} from {}", args[2], args[4]);
+  if (args[3] == "MIGRATING") return fmt::format("migrate slot {} to {}", args[2], args[4]);
+  if (args[3] == "NODE") return fmt::format("assign slot {} to {}", args[2], args[4]);
+  return "";
+}
+
+bool is_similar_delivery(const sim::EventId& a, const sim::EventId& b) {
+  return a.kind == sim::EventKind::deliver && b.kind == a.kind && a.actor == b.actor &&
+         a.peer == b.peer && !a.args.empty() && !b.args.empty() && a.args.front() == b.args.front();
+}
+
+// Lists the pairs of actors that are partitioned in at least one direction.
+Json list_partitions(const sim::World& world) {
+  const std::size_t count = world.system().actor_count();
+  const auto is_open = [&](std::size_t from, std::size_t to) {
+    return world.environment().link_status[from * count + to] == sim::LinkStatus::open;
+  };
+  Json pairs = Json::array();
+  for (std::size_t a = 0; a < count; ++a) {
+    for (std::size_t b = a + 1; b < count; ++b) {
+      if (!is_open(a, b) || !is_open(b, a)) pairs.push_back({a, b});
+    }
+  }
+  return pairs;
 }
 
 const char* page_event_kind(const sim::System& system, sim::Action action) {
@@ -49,6 +81,22 @@ const char* page_event_kind(const sim::System& system, sim::Action action) {
 }  // namespace
 
 PageGraph::PageGraph(const CheckTarget& target) : target_(target) {
+  const properties::ActorRoles& roles = *target.roles;
+  const bool only_anchors = std::ranges::count(roles.anchor_owner, sim::kNoActor) == 0;
+  for (std::size_t i = 0; i < roles.slots.count(); ++i) {
+    protocol::SlotSet slot_set;
+    slot_set.add(static_cast<protocol::SlotClass>(i));
+    const std::string slot = protocol::format_slots(roles.slots, slot_set);
+    // The subjects are the keys that node::local_view() uses.
+    if (!only_anchors && roles.anchor_owner[i] != sim::kNoActor) {
+      anchor_subjects_.insert("owner of " + slot);
+      continue;
+    }
+    slots_.push_back(slot);
+    for (const char* const prefix : {"owner of ", "migrating ", "importing ", "keys of "}) {
+      slot_by_subject_[prefix + slot] = slot;
+    }
+  }
   strings_.intern("");
   add(sim::World(target.system));
 }
@@ -63,12 +111,11 @@ PageGraph::State PageGraph::make_state(const sim::World& world) {
   State state{.world = world,
               .facts = facts_.intern_all(sim::collect_local_views(world)),
               .events = {},
-              .truth_mask = 0,
+              .truth_values = {},
               .violations = {}};
-  for (std::size_t i = 0; i < target_.properties.size(); ++i) {
-    const sim::Property& property = target_.properties[i];
+  for (const sim::Property& property : target_.properties) {
     const bool holds = property.holds(world);
-    if (holds) state.truth_mask |= std::uint64_t{1} << i;
+    state.truth_values.push_back(holds);
     state.violations.push_back(
         strings_.intern(!holds && property.explain ? property.explain(world) : ""));
   }
@@ -76,6 +123,8 @@ PageGraph::State PageGraph::make_state(const sim::World& world) {
     const sim::EventLabel event_label = world.describe(action);
     Event event;
     event.action = action;
+    event.id = strings_.intern(sim::format_event_id(event_label.id));
+    event.hint = strings_.intern(format_command_hint(event_label.id.args));
     event.label = strings_.intern(event_label.text());
     event.caption = format_caption(event_label, action.kind());
     event.step = strings_.intern(format_step_caption(event_label));
@@ -85,34 +134,54 @@ PageGraph::State PageGraph::make_state(const sim::World& world) {
   return state;
 }
 
-std::size_t PageGraph::event_index(std::size_t state, sim::Action action) const {
-  const std::vector<Event>& events = states_[state].events;
-  const auto found = std::ranges::find(events, action, &Event::action);
-  SIM_ASSERT(found != events.end(), std::string("a trace event is not enabled"));
-  return static_cast<std::size_t>(found - events.begin());
+sim::EventLabel PageGraph::describe(std::size_t state, std::size_t event) const {
+  return states_[state].world.describe(states_[state].events[event].action);
 }
 
-std::optional<std::size_t> PageGraph::find_event(std::size_t state, const std::string& text) const {
+// Prefers an exact match to an equivalent event.
+std::optional<std::size_t> PageGraph::find_event(std::size_t state, const sim::EventId& id,
+                                                 bool ignore_payload) const {
+  std::optional<std::size_t> found;
   for (std::size_t event = 0; event < event_count(state); ++event) {
-    if (label(state, event) == text) return event;
+    const sim::EventId enabled = describe(state, event).id;
+    if (enabled == id) return event;
+    const bool matches = show::is_equivalent_event(enabled, id) ||
+                         (ignore_payload && is_similar_delivery(enabled, id));
+    if (matches && !found) found = event;
   }
-  return std::nullopt;
+  return found;
 }
 
-std::optional<std::size_t> PageGraph::find_similar_delivery(std::size_t state,
-                                                            const std::string& text) const {
-  const std::size_t separator = text.find(": ");
-  if (separator == std::string::npos) return std::nullopt;
-  const std::string prefix = text.substr(0, text.find(' ', separator + 2));
-  for (std::size_t event = 0; event < event_count(state); ++event) {
-    const bool is_delivery = states_[state].events[event].action.kind() == sim::ActionKind::deliver;
-    if (is_delivery && label(state, event).starts_with(prefix)) return event;
+std::vector<std::size_t> PageGraph::add_enabled_prefix(const std::vector<sim::TraceEvent>& events,
+                                                       bool ignore_payload) {
+  std::vector<std::size_t> path;
+  std::size_t state = initial_state();
+  for (const sim::TraceEvent& event : events) {
+    const std::optional<std::size_t> index = find_event(state, event.id, ignore_payload);
+    if (!index) break;
+    path.push_back(*index);
+    state = follow(state, *index);
   }
-  return std::nullopt;
+  return path;
 }
 
-const std::string& PageGraph::label(std::size_t state, std::size_t event) const {
-  return strings_.values()[states_[state].events[event].label];
+std::vector<std::size_t> PageGraph::add_trace(const std::vector<sim::TraceEvent>& events) {
+  std::vector<std::size_t> path = add_enabled_prefix(events, false);
+  if (path.size() == events.size()) return path;
+  throw InputError(
+      fmt::format("event {} is not enabled: {}", path.size() + 1, events[path.size()].text()));
+}
+
+// Omits the changes to anchor slots, unless the event changed nothing else.
+std::vector<std::string> PageGraph::format_changes(const TimelineEvent& event) const {
+  const auto is_anchor = [&](const sim::Fact& fact) {
+    return anchor_subjects_.contains(fact.subject);
+  };
+  TimelineEvent filtered = event;
+  std::erase_if(filtered.gained, is_anchor);
+  std::erase_if(filtered.lost, is_anchor);
+  const std::vector<std::string> lines = format_event_changes(filtered);
+  return lines.empty() ? format_event_changes(event) : lines;
 }
 
 std::size_t PageGraph::follow(std::size_t state, std::size_t index) {
@@ -130,7 +199,7 @@ std::size_t PageGraph::follow(std::size_t state, std::size_t index) {
   record_link_changes(event, before, after);
   event.actors = find_participants(action, executed);
   const TimelineEvent timeline_event = make_timeline_event(*target_.system, executed);
-  event.changes = strings_.intern_all(format_event_changes(timeline_event));
+  event.changes = strings_.intern_all(format_changes(timeline_event));
   const std::vector<TimelineEvent::Reply> replies = select_notable_replies(timeline_event);
   for (std::size_t i = 0; i < replies.size(); ++i) {
     event.notes.push_back(strings_.intern(format_timeline_reply(replies[i])));
@@ -195,9 +264,9 @@ std::vector<std::size_t> PageGraph::find_participants(sim::Action action,
 Json PageGraph::state_to_json(const State& state) const {
   Json events = Json::array();
   for (const Event& event : state.events) {
-    Json fields = {event.label,  event.caption,
-                   event.target, page_event_kind(*target_.system, event.action),
-                   event.step,   event.to};
+    Json fields = {
+        event.label, event.caption, event.target, page_event_kind(*target_.system, event.action),
+        event.step,  event.to,      event.id,     event.hint};
     if (event.target != kUnexplored) {
       const bool delivery = event.action.kind() == sim::ActionKind::deliver;
       fields.push_back(event.actors);
@@ -210,7 +279,8 @@ Json PageGraph::state_to_json(const State& state) const {
     events.push_back(std::move(fields));
   }
   return {{"facts", state.facts},
-          {"truth_mask", state.truth_mask},
+          {"truth_values", state.truth_values},
+          {"partitions", list_partitions(state.world)},
           {"violations", state.violations},
           {"edges", std::move(events)}};
 }
@@ -224,10 +294,14 @@ Json PageGraph::take_delta() {
   Json facts = Json::array();
   for (; facts_serialized_ < facts_.values().size(); ++facts_serialized_) {
     const sim::Fact& fact = facts_.values()[facts_serialized_];
+    const auto slot = slot_by_subject_.find(fact.subject);
     facts.push_back({{"actor", fact.actor},
                      {"subject", fact.subject},
                      {"value", fact.value},
-                     {"text", fact.text}});
+                     {"text", fact.text},
+                     {"routine", fact.routine},
+                     {"slot", slot == slot_by_subject_.end() ? Json() : Json(slot->second)},
+                     {"anchor", anchor_subjects_.contains(fact.subject)}});
   }
   Json strings = Json::array();
   for (; strings_serialized_ < strings_.values().size(); ++strings_serialized_) {

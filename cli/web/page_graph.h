@@ -7,13 +7,16 @@
 #include <deque>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "cli/report/json_report.h"
 #include "models/analysis/check/target.h"
+#include "models/analysis/check/timeline.h"
 #include "sim/system/world.h"
+#include "sim/trace/trace.h"
 
 namespace slotlab::cli {
 
@@ -46,13 +49,16 @@ class PageGraph {
   std::size_t initial_state() const { return 0; }
   std::size_t size() const { return states_.size(); }
   std::size_t event_count(std::size_t state) const { return states_[state].events.size(); }
-  // Returns the index of `action` among the events of `state`. REQUIRES: `action` is enabled there.
-  std::size_t event_index(std::size_t state, sim::Action action) const;
-  std::optional<std::size_t> find_event(std::size_t state, const std::string& text) const;
-  // Finds a delivery with the same sender, receiver and message type, ignoring the payload.
-  std::optional<std::size_t> find_similar_delivery(std::size_t state,
-                                                   const std::string& text) const;
-  const std::string& label(std::size_t state, std::size_t event) const;
+  // The slots to display. Anchor slots are omitted unless there are no others.
+  const std::vector<std::string>& slots() const { return slots_; }
+  sim::EventLabel describe(std::size_t state, std::size_t event) const;
+
+  // Follows `events` from the initial state until one is not enabled, and returns their indices.
+  // `ignore_payload` matches deliveries by sender, receiver and message type only.
+  std::vector<std::size_t> add_enabled_prefix(const std::vector<sim::TraceEvent>& events,
+                                              bool ignore_payload);
+  // Like add_enabled_prefix(), but throws InputError if an event is not enabled.
+  std::vector<std::size_t> add_trace(const std::vector<sim::TraceEvent>& events);
   // Returns the successor state, adding it if it is new.
   std::size_t follow(std::size_t state, std::size_t event);
   // Computes all successors of `state`.
@@ -68,9 +74,10 @@ class PageGraph {
   static constexpr std::int64_t kUnexplored = -1;  // The successor has not been computed.
   struct Event {
     sim::Action action;
-    std::size_t label = 0;
-    std::string caption;           // short text for the sequence diagram
-    std::size_t step = 0, to = 0;  // string ids, e.g. of "step 4" and "B"; 0 if absent
+    std::size_t id = 0, label = 0;  // string ids
+    std::string caption;            // short text for the sequence diagram
+    // String ids, e.g. of "step 4", "B" and "assign slot 7 to B"; 0 if absent.
+    std::size_t step = 0, to = 0, hint = 0;
     std::int64_t target = kUnexplored;
     std::vector<std::size_t> actors;  // the initiator or sender, then the receivers
     std::vector<sim::LinkId> sent, lost;
@@ -80,12 +87,15 @@ class PageGraph {
     sim::World world;
     std::vector<std::size_t> facts;
     std::vector<Event> events;
-    std::uint64_t truth_mask = 0;
+    std::vector<bool> truth_values;       // value of each property's predicate
     std::vector<std::size_t> violations;  // string id per property; 0 (empty string) if none
     bool serialized = false;
   };
 
   std::size_t add(const sim::World& world);
+  std::optional<std::size_t> find_event(std::size_t state, const sim::EventId& id,
+                                        bool ignore_payload) const;
+  std::vector<std::string> format_changes(const TimelineEvent& event) const;
   State make_state(const sim::World& world);
   void record_link_changes(Event& event, const sim::World& before, const sim::World& after) const;
   std::vector<std::size_t> find_participants(sim::Action action,
@@ -93,6 +103,9 @@ class PageGraph {
   Json state_to_json(const State& state) const;
 
   const CheckTarget& target_;
+  std::vector<std::string> slots_;
+  std::map<std::string, std::string> slot_by_subject_;  // for the facts about `slots_`
+  std::set<std::string> anchor_subjects_;               // of the facts about the omitted slots
   PageInterner<std::string> strings_;
   PageInterner<sim::Fact> facts_;
   std::size_t strings_serialized_ = 0, facts_serialized_ = 0;

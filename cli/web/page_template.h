@@ -1,4 +1,4 @@
-// The HTML template, which embed_page.cmake generates from cli/web/assets/ at build time.
+// The parts of the HTML page that are embedded in the program at build time.
 #pragma once
 
 #include <string_view>
@@ -8,5 +8,9 @@ namespace slotlab::cli {
 // Returns HTML with inlined CSS and JavaScript and the placeholders SLOTLAB_DATA and
 // SLOTLAB_ENGINE.
 std::string_view page_template();
+
+// Returns the gzip-compressed WebAssembly engine in base64, or an empty string if the CMake
+// variable SLOTLAB_ENGINE was not set.
+std::string_view page_engine();
 
 }  // namespace slotlab::cli

@@ -4,79 +4,51 @@
 
 #include <algorithm>
 
-#include "cli/commands/show/run_selection.h"
 #include "cli/report/assumptions.h"
 #include "models/analysis/check/make_trace.h"
+#include "models/analysis/check/trace_replay.h"
+#include "models/analysis/show/extra_faults.h"
 #include "models/protocol/dialect.h"
-#include "models/scenario/load.h"
-#include "models/scenario/write.h"
-#include "sim/base/assert.h"
 #include "sim/base/input_error.h"
-#include "sim/behaviour/system_space.h"
 #include "sim/drive/replay.h"
+#include "sim/trace/event_text.h"
 
 namespace slotlab::cli {
 namespace {
 
-constexpr std::uint8_t kPlaygroundFaultBudget = 99;  // effectively unlimited for interactive use
+// The first states of a trace are expanded in advance, so that they render before the engine
+// starts.
+constexpr std::size_t kMaxPreExpandedStates = 20;
 // Keeps a search in the browser to a few seconds and about 500 MB.
 constexpr std::uint64_t kMaxPlaygroundStates = 2'000'000;
 
-// Returns whether the faults that the playground adds subsume `fault`.
-bool is_subsumed_fault(const scenario::FaultSpec& fault) {
-  const bool is_split = fault.kind == sim::FaultKind::partition && fault.actors.size() > 2;
-  return !is_split && fault.kind != sim::FaultKind::drop_reply && fault.recovers &&
-         fault.symmetric && !fault.power_loss;
-}
-
-// Returns the scenario as YAML, with crashes, partitions, pauses and aborts enabled everywhere.
-std::string enable_all_faults(const std::string& text, const std::string& name) {
-  scenario::Scenario scenario = scenario::load_text(text, name);
-  std::erase_if(scenario.faults, is_subsumed_fault);
-  for (scenario::OperatorSpec& op : scenario.operators) op.may_abort = false;
-  const auto allow = [&](sim::FaultKind kind) {
-    scenario::FaultSpec fault;
-    fault.kind = kind;
-    fault.any = true;
-    fault.max_count = kPlaygroundFaultBudget;
-    scenario.faults.push_back(fault);
-  };
-  allow(sim::FaultKind::crash);
-  if (scenario.nodes.size() > 1) allow(sim::FaultKind::partition);
-  allow(sim::FaultKind::pause);
-  if (!scenario.operators.empty()) allow(sim::FaultKind::abort);
-  return scenario::to_yaml(scenario);
-}
-
-// Removes the " (fault N)" suffixes that distinguish overlapping fault rules in event labels. The
-// playground merges such rules into one.
-std::string strip_rule_suffixes(std::string text) {
-  constexpr std::string_view kPrefix = " (fault ";
-  for (std::size_t position = 0; (position = text.find(kPrefix, position)) != std::string::npos;) {
-    const std::size_t digits = position + kPrefix.size();
-    const std::size_t end = text.find_first_not_of("0123456789", digits);
-    if (end != std::string::npos && end > digits && text[end] == ')') {
-      text.erase(position, end + 1 - position);
-    } else {
-      position = digits;
-    }
+std::vector<sim::TraceEvent> read_request_events(const Json& request) {
+  std::vector<sim::TraceEvent> events;
+  for (const std::string& text : request.value("events", std::vector<std::string>())) {
+    const std::optional<sim::EventId> id = sim::parse_event_id(text);
+    if (!id) throw InputError(fmt::format("malformed event id '{}'", text));
+    events.push_back({.id = *id});
   }
-  return text;
+  return events;
 }
 
-// The state space of a system, starting from a given state.
-class ContinuationSpace : public sim::SystemSpace {
- public:
-  ContinuationSpace(const sim::World& current, std::shared_ptr<const sim::System> system,
-                    const std::vector<sim::Property>& properties, bool drop_inert)
-      : SystemSpace(std::move(system), properties, {.drop_inert = drop_inert}), start_(current) {}
-  std::vector<std::vector<std::uint32_t>> initial() const override {
-    return {intern_state(start_)};
-  }
+std::unique_ptr<Playground> open_request_scenario(const Json& request) {
+  const std::string dialect = request.value("dialect", "");
+  return std::make_unique<Playground>(
+      parse_target(request.value("name", ""), request.value("text", ""),
+                   dialect.empty() ? std::nullopt : std::optional(dialect), SearchKind::exact));
+}
 
- private:
-  sim::World start_;
-};
+// Returns the scenario and the event indices of a trace file.
+Json load_request_trace(const Json& request) {
+  const sim::Trace trace = sim::parse_trace(request.value("text", ""), request.value("name", ""));
+  CheckTarget target = load_trace_target(trace, SearchKind::exact);
+  if (!target.scenario) throw InputError("expected a trace of a scenario, not of a textbook model");
+  const Json data = Playground(std::move(target)).make_initial_data({.trace = trace});
+  Json response = data.at("playground");
+  response["run"] = data.at("run");
+  return response;
+}
 
 Json make_error_response(const std::string& text, Position position = {}) {
   return {{"error", {{"text", text}, {"line", position.line}, {"column", position.column}}}};
@@ -84,17 +56,20 @@ Json make_error_response(const std::string& text, Position position = {}) {
 
 }  // namespace
 
-Playground::Playground(const std::string& name, const std::string& text,
-                       const std::optional<std::string>& dialect)
-    : original_(parse_target(name, text, dialect, SearchKind::exact)),
-      extended_(
-          parse_target(name, enable_all_faults(text, name), original_.dialect, SearchKind::exact)),
+Playground::Playground(CheckTarget target)
+    : original_(std::move(target)),
+      extended_(show::enable_all_faults(original_)),
       graph_(extended_) {}
 
-Json Playground::initial_data() {
-  graph_.expand(graph_.initial_state());
-  Json data = make_page_data(extended_, graph_, {}, {});
+Json Playground::make_initial_data(const show::SelectedRun& run) {
+  const std::vector<std::size_t> path = graph_.add_trace(run.trace.events);
+  const std::size_t count = std::min(graph_.size(), kMaxPreExpandedStates);
+  for (std::size_t state = 0; state < count; ++state) graph_.expand(state);
+  Json data = make_page_data(original_, graph_, path, run);
   data["dialects"] = protocol::dialect_names();
+  data["digest"] = kRulesDigest;
+  data["playground"] = {
+      {"name", original_.name}, {"text", original_.scenario_text}, {"dialect", original_.dialect}};
   return data;
 }
 
@@ -104,146 +79,80 @@ Json Playground::expand(std::size_t state) {
   return graph_.take_delta();
 }
 
-static std::vector<std::string> extract_labels(const sim::Trace& trace) {
-  std::vector<std::string> labels;
-  for (const sim::TraceEvent& event : trace.events) labels.push_back(event.label);
-  return labels;
-}
-
 std::vector<sim::TraceEvent> Playground::collect_events(const std::vector<std::size_t>& run) {
   std::vector<sim::TraceEvent> events;
-  sim::World world(extended_.system);
+  std::size_t state = graph_.initial_state();
   for (const std::size_t event : run) {
-    const std::vector<sim::Action> enabled = world.enabled_actions();
-    if (event >= enabled.size()) throw InputError("event index out of range");
-    events.push_back(sim::make_trace_event(world.take(enabled[event]).label));
+    if (event >= graph_.event_count(state)) throw InputError("event index out of range");
+    events.push_back(sim::make_trace_event(graph_.describe(state, event)));
+    state = graph_.follow(state, event);
   }
   return events;
 }
 
 sim::Trace Playground::to_trace(const std::vector<std::size_t>& run) {
-  const std::vector<sim::TraceEvent> events = collect_events(run);
+  std::vector<sim::TraceEvent> events = collect_events(run);
   sim::World world(original_.system);
   const bool fits_original = !sim::replay(world, events).error;
   sim::Trace trace = make_empty_trace(fits_original ? original_ : extended_, "replay");
-  trace.events = events;
+  trace.events = std::move(events);
   return trace;
 }
 
-Json Playground::replay(const std::vector<std::string>& labels, bool ignore_payload) {
-  Json response;
-  std::vector<std::size_t> run;
-  std::size_t state = graph_.initial_state();
-  for (const std::string& label : labels) {
-    auto event = graph_.find_event(state, label);
-    if (!event) event = graph_.find_event(state, strip_rule_suffixes(label));
-    if (!event && ignore_payload) event = graph_.find_similar_delivery(state, label);
-    if (!event) {
-      response["not_enabled"] = label;
-      break;
-    }
-    run.push_back(*event);
-    state = graph_.follow(state, *event);
-    graph_.expand(state);
-  }
+Json Playground::replay(const std::vector<sim::TraceEvent>& events, bool ignore_payload) {
+  const std::vector<std::size_t> run = graph_.add_enabled_prefix(events, ignore_payload);
+  Json response = graph_.take_delta();
   response["run"] = run;
-  response.update(graph_.take_delta());
+  if (run.size() < events.size()) response["not_enabled"] = events[run.size()].text();
   return response;
 }
 
-// Uses the original scenario. Faults that the user injected can recover, but cannot recur.
-CheckTarget Playground::make_continuation(const std::vector<std::size_t>& run) {
-  const std::vector<sim::TraceEvent> prefix = collect_events(run);
-  sim::World extended_world(extended_.system);
-  sim::replay(extended_world, prefix);
-  CheckTarget target =
-      parse_target(original_.name, original_.scenario_text, original_.dialect, SearchKind::exact);
-  sim::SystemSpec spec = target.system->spec();
-  for (std::size_t rule = 0; rule < extended_world.environment().faults_used.size(); ++rule) {
-    const std::uint8_t uses = extended_world.environment().faults_used[rule];
-    if (uses == 0) continue;
-    spec.faults.push_back(extended_.system->spec().faults[rule]);
-    spec.faults.back().max_count = uses;
-  }
-  target.system = std::make_shared<const sim::System>(std::move(spec));
-
-  sim::World current(target.system);
-  for (const sim::TraceEvent& event : prefix) {
-    const std::string& label = event.label;
-    std::vector<sim::Action> enabled = current.enabled_actions();
-    std::ranges::reverse(enabled);  // Prefer the rules appended above.
-    const auto match = std::ranges::find_if(enabled, [&](sim::Action action) {
-      return strip_rule_suffixes(current.describe(action).text()) == strip_rule_suffixes(label);
-    });
-    SIM_ASSERT(match != enabled.end(), label);
-    current.take(*match, sim::TraceLevel::none);
-  }
-  const auto space = [current, system = target.system,
-                      properties = target.properties](bool drop_inert) {
-    return std::make_unique<ContinuationSpace>(current, system, properties, drop_inert);
-  };
-  target.full_space = [space] { return space(false); };
-  target.space = space(true);
-  return target;
-}
-
-Json Playground::find_counterexample(const std::vector<std::size_t>& run) {
+Json Playground::find_counterexample(const std::vector<std::size_t>& run,
+                                     const AnalysisContext& context) {
   SearchOptions search;
   search.max_states = kMaxPlaygroundStates;
-  const SelectedRun found = select_run(make_continuation(run), std::nullopt, search);
-  const Json response = {{"labels", extract_labels(found.trace)},
-                         {"explanation", page_explanation_to_json(found.explanation)},
-                         {"property", found.property},
-                         {"origin", found.origin},
-                         {"holds", found.verdict == sim::Verdict::holds},
-                         {"violated", found.verdict == sim::Verdict::violated},
-                         {"assumptions", assumptions_to_json(original_.assumptions)}};
-  return Json::parse(strip_rule_suffixes(response.dump()));
+  const show::SelectedRun found =
+      show::select_run(show::make_continuation(original_, extended_, collect_events(run)),
+                       std::nullopt, search, context);
+  Json events = Json::array();
+  for (const sim::TraceEvent& event : found.trace.events) {
+    events.push_back(sim::format_event_id(event.id));
+  }
+  return {{"verdict", verdict_name(*found.verdict)},
+          {"inconclusive_reason", found.inconclusive_reason},
+          {"events", std::move(events)},
+          {"explanation", page_explanation_to_json(found.explanation)},
+          {"property", found.property},
+          {"origin", found.origin},
+          {"assumptions", assumptions_to_json(original_.assumptions)}};
 }
 
 Json PlaygroundApi::dispatch(const Json& request) {
+  if (request.value("digest", kRulesDigest) != kRulesDigest) {
+    throw InputError(
+        "the engine and the page were built from different sources; run ./dev wasm and generate "
+        "the page again");
+  }
   const std::string op = request.at("op").get<std::string>();
-  const auto get_string = [&](const char* key) { return request.value(key, std::string()); };
-  const auto get_optional = [&](const char* key) {
-    return get_string(key).empty() ? std::nullopt : std::optional(get_string(key));
-  };
-  const auto make_playground = [&] {
-    return std::make_unique<Playground>(get_string("name"), get_string("text"),
-                                        get_optional("dialect"));
-  };
   if (op == "open") {
-    playground_ = make_playground();
-    return playground_->initial_data();
+    playground_ = open_request_scenario(request);
+    show::SelectedRun run;
+    run.trace.events = read_request_events(request);
+    return playground_->make_initial_data(run);
   }
   if (op == "validate") {
-    make_playground();
+    open_request_scenario(request);
     return Json::object();
   }
   if (op == "search") {
-    return make_playground()->find_counterexample(request.value("run", std::vector<std::size_t>()));
+    return open_request_scenario(request)->find_counterexample(
+        request.value("run", std::vector<std::size_t>()), context_);
   }
-  if (op == "load") {  // Returns a trace's scenario and event indices.
-    const sim::Trace trace = sim::parse_trace(get_string("text"), get_string("name"));
-    std::string dialect;
-    for (const auto& [name, value] : trace.settings) {
-      if (name == "dialect") dialect = value;
-    }
-    Playground playground(trace.scenario_path, trace.scenario_text,
-                          dialect.empty() ? std::nullopt : std::optional(dialect));
-    const Json replayed = playground.replay(extract_labels(trace));
-    if (replayed.contains("not_enabled")) {
-      throw InputError(fmt::format("event {} is not enabled: {}", replayed.at("run").size() + 1,
-                                   replayed.at("not_enabled").get<std::string>()));
-    }
-    return {{"name", trace.scenario_path},
-            {"text", trace.scenario_text},
-            {"dialect", dialect},
-            {"run", replayed.at("run")}};
-  }
+  if (op == "load") return load_request_trace(request);
   if (!playground_) throw InputError("no scenario has been opened");
   if (op == "expand") return playground_->expand(request.at("state").get<std::size_t>());
   if (op == "replay") {
-    return playground_->replay(request.at("labels").get<std::vector<std::string>>(),
+    return playground_->replay(read_request_events(request),
                                request.value("ignore_payload", false));
   }
   if (op == "save") {

@@ -18,26 +18,27 @@ namespace slotlab::cli {
 
 class Playground {
  public:
-  // Loads the scenario YAML `text`. ERRORS: throws InputError with a location in `name`.
-  Playground(const std::string& name, const std::string& text,
-             const std::optional<std::string>& dialect);
+  // REQUIRES: `target` is a scenario.
+  explicit Playground(CheckTarget target);
   Playground(const Playground&) = delete;
   Playground& operator=(const Playground&) = delete;
 
-  // Returns the page data for the initial state. REQUIRES: no other method has been called.
-  Json initial_data();
+  // Returns the page data for `run`. State ids depend only on the scenario and the events, so the
+  // engine reproduces the ids that the native program embedded in the page.
+  // REQUIRES: no other method has been called.
+  // ERRORS: throws InputError if an event is not enabled.
+  Json make_initial_data(const show::SelectedRun& run);
   // Computes the successors of `state` and returns the graph delta.
   // ERRORS: throws InputError for an unknown state.
   Json expand(std::size_t state);
   // Replays events from the initial state. Returns the graph delta plus "run" (event indices) and,
-  // if the replay stopped early, "not_enabled" (the label at which it stopped). `ignore_payload`
+  // if the replay stopped early, "not_enabled" (the event at which it stopped). `ignore_payload`
   // matches messages by type and endpoints, for replay under another dialect.
-  Json replay(const std::vector<std::string>& labels, bool ignore_payload = false);
+  Json replay(const std::vector<sim::TraceEvent>& events, bool ignore_payload = false);
   // Searches for a counterexample from the end of `run`, using only the scenario's own faults.
-  // Returns {"holds", "violated", "labels", "explanation", "property", "origin", "assumptions"}.
-  // The result is inconclusive if both "holds" and "violated" are false.
-  // ERRORS: throws InputError if `run` is not a path in the graph.
-  Json find_counterexample(const std::vector<std::size_t>& run);
+  // Returns {"verdict", "inconclusive_reason", "events", "explanation", "property", "origin",
+  // "assumptions"}. ERRORS: throws InputError if `run` is not a path in the graph.
+  Json find_counterexample(const std::vector<std::size_t>& run, const AnalysisContext& context);
   // Converts event indices to a trace. It embeds the original scenario if that permits the run, and
   // the scenario with the added faults otherwise.
   // ERRORS: throws InputError if `run` is not a path in the graph.
@@ -46,8 +47,6 @@ class Playground {
  private:
   // ERRORS: throws InputError if `run` is not a path in the graph.
   std::vector<sim::TraceEvent> collect_events(const std::vector<std::size_t>& run);
-  // Returns a target whose initial state is the end of `run`. ERRORS: as collect_events().
-  CheckTarget make_continuation(const std::vector<std::size_t>& run);
 
   CheckTarget original_;  // the scenario as written
   CheckTarget extended_;  // with the playground's additional faults
@@ -56,13 +55,16 @@ class Playground {
 
 // The JSON interface between the page and a Playground. A request such as {"op": "expand", "state":
 // 3} names one of the operations open, validate, search, load, expand, replay and save. A failed
-// request returns {"error": {"text", "line", "column"}}.
+// request returns {"error": {"text", "line", "column"}}. "events" lists event ids, which the page
+// treats as opaque; "run" lists the index of each event among those enabled in its state.
 class PlaygroundApi {
  public:
+  explicit PlaygroundApi(AnalysisContext context = {}) : context_(std::move(context)) {}
   std::string handle(const std::string& request);
 
  private:
   Json dispatch(const Json& request);
+  AnalysisContext context_;
   std::unique_ptr<Playground> playground_;  // null until a scenario is opened
 };
 

@@ -1,10 +1,14 @@
 // Substitutes the data and the engine into the HTML template.
 #include "cli/web/page_data.h"
 #include "cli/web/page_template.h"
+#include "cli/web/playground.h"
 #include "sim/base/assert.h"
 
 namespace slotlab::cli {
 namespace {
+
+// Number of states, in addition to the trace, in a page without the engine.
+constexpr std::size_t kMaxBranchStates = 700;
 
 // Escapes `<` so that untrusted text cannot close the script element.
 std::string escape_for_script(const std::string& json) {
@@ -20,9 +24,7 @@ std::string escape_for_script(const std::string& json) {
   return text;
 }
 
-}  // namespace
-
-std::string render_page(const Json& data, std::string_view engine) {
+std::string fill_template(const Json& data, std::string_view engine) {
   std::string_view rest = page_template();
   std::string text;
   const auto fill = [&](std::string_view placeholder, std::string_view value) {
@@ -37,6 +39,21 @@ std::string render_page(const Json& data, std::string_view engine) {
        escape_for_script(data.dump(-1, ' ', false, Json::error_handler_t::replace)));
   fill("SLOTLAB_ENGINE", engine);
   return text.append(rest);
+}
+
+}  // namespace
+
+std::string render_page(const CheckTarget& target, const show::SelectedRun& run, bool with_engine) {
+  if (with_engine && !page_engine().empty()) {
+    // Load the scenario exactly as the engine will.
+    Playground playground(
+        parse_target(target.name, target.scenario_text, target.dialect, SearchKind::exact));
+    return fill_template(playground.make_initial_data(run), page_engine());
+  }
+  PageGraph graph(target);
+  const std::vector<std::size_t> path = graph.add_trace(run.trace.events);
+  graph.grow(kMaxBranchStates);
+  return fill_template(make_page_data(target, graph, path, run), "");
 }
 
 }  // namespace slotlab::cli

@@ -5,8 +5,7 @@ add_executable(readers_fuzz EXCLUDE_FROM_ALL
   ../../models/repair/pasted_output.cc
   ../../models/analysis/conformance/json.cc
   ../../models/analysis/conformance/transcript.cc
-  ../../models/protocol/resp.cc
-  ../../cli/report/itf.cc)
+  ../../models/protocol/resp.cc)
 target_link_libraries(readers_fuzz PRIVATE
   slotlab_settings slotlab_scenario nlohmann_json::nlohmann_json CLI11::CLI11)
 target_link_options(readers_fuzz PRIVATE -fsanitize=fuzzer)

@@ -14,7 +14,6 @@
 #include <string>
 #include <vector>
 
-#include "cli/report/itf.h"
 #include "models/analysis/conformance/transcript.h"
 #include "models/protocol/resp.h"
 #include "models/repair/migration_jobs.h"
@@ -56,11 +55,6 @@ void fuzz_scenario(std::string_view text) {
 
 void fuzz_trace(std::string_view text) {
   const auto read = try_parse(text, [&] { return sim::parse_trace(text, kFile); });
-  if (read) SIM_ASSERT(sim::parse_trace(sim::format_trace(*read), kFile) == *read);
-}
-
-void fuzz_itf(std::string_view text) {
-  const auto read = try_parse(text, [&] { return cli::parse_itf(text, kFile); });
   if (read) SIM_ASSERT(sim::parse_trace(sim::format_trace(*read), kFile) == *read);
 }
 
@@ -204,10 +198,10 @@ struct Reader {
   std::string_view name;
   void (*read)(std::string_view text);
 };
-constexpr Reader kReaders[] = {
-    {"scenario", fuzz_scenario},     {"trace", fuzz_trace},      {"itf", fuzz_itf},
-    {"dumps", fuzz_dumps},           {"pasted", fuzz_pasted},    {"transcript", fuzz_transcript},
-    {"checkpoint", fuzz_checkpoint}, {"requests", fuzz_requests}};
+constexpr Reader kReaders[] = {{"scenario", fuzz_scenario},     {"trace", fuzz_trace},
+                               {"dumps", fuzz_dumps},           {"pasted", fuzz_pasted},
+                               {"transcript", fuzz_transcript}, {"checkpoint", fuzz_checkpoint},
+                               {"requests", fuzz_requests}};
 const Reader* selected_reader = nullptr;
 
 }  // namespace

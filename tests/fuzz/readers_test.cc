@@ -46,22 +46,20 @@ std::vector<std::string> read_seed_files(const std::vector<std::string>& directo
   return texts;
 }
 
-// Returns a counterexample in trace or ITF format. The hash headers of a trace are removed, because
+// Returns a counterexample trace. Its hash headers are removed, because
 // no mutated input would match them.
-std::string make_seed_trace(bool itf) {
-  const std::string trace = ::testing::TempDir() + "readers_test.trace", other = trace + ".itf";
+std::string make_seed_trace() {
+  const std::string trace = ::testing::TempDir() + "readers_test.trace";
   const std::string scenario = SLOTLAB_SOURCE_DIR "/scenarios/manual/wrong-order.yaml";
   ::testing::internal::CaptureStdout();
   cli::run_program({"check", scenario, "--quiet", "--trace", trace});
-  if (itf) cli::run_program({"show", trace, "--format", "itf", "-o", other});
   ::testing::internal::GetCapturedStdout();
-  std::string text = read_seed_file(itf ? other : trace);
+  std::string text = read_seed_file(trace);
   for (const char* const header : {"scenario-hash: ", "fingerprint: "}) {
-    const std::size_t at = itf ? std::string::npos : text.find(header);
+    const std::size_t at = text.find(header);
     if (at != std::string::npos) text.erase(at, text.find('\n', at) + 1 - at);
   }
   fs::remove(trace);
-  fs::remove(other);
   return text;
 }
 
@@ -69,7 +67,7 @@ std::vector<std::string> load_seeds(const std::string& reader) {
   if (reader == "scenario") return read_seed_files({"scenarios", "tests/data/bad"});
   if (reader == "dumps") return read_seed_files({"tests/data/dumps"});
   if (reader == "transcript") return read_seed_files({"tests/data/transcripts"});
-  if (reader == "trace" || reader == "itf") return {make_seed_trace(reader == "itf")};
+  if (reader == "trace") return {make_seed_trace()};
   return {std::string(30, '\0')};  // a list of edits to a checkpoint
 }
 
@@ -123,7 +121,7 @@ TEST_P(Readers, AcceptOrRejectMutatedInput) {
 }
 
 INSTANTIATE_TEST_SUITE_P(All, Readers,
-                         ::testing::Values("scenario", "trace", "itf", "dumps", "transcript",
+                         ::testing::Values("scenario", "trace", "dumps", "transcript",
                                            "checkpoint"),
                          [](const auto& reader) { return reader.param; });
 

@@ -14,7 +14,6 @@ import { page, nav, lastEvent, redraw, source, stateAt } from "./navigation.js";
 import { makeEventList } from "./enabled_events.js";
 import {
   nodeColour,
-  isAboutAnchorSlot,
   nodes,
   ownerInView,
   findOwners,
@@ -22,7 +21,7 @@ import {
   getLocalViews,
 } from "./state_view.js";
 
-let selected = null; // node name, or "A B" for a link; shown in the card
+let selected = null; // one node name, or two for a link; shown in the card
 
 export function showCluster() {
   const view = getLocalViews(stateAt(nav.position));
@@ -49,7 +48,7 @@ export function drawCluster(id, view, interactive = false) {
   if (interactive) svg.append(...drawInFlightMessages(layout), ...drawLastEvent(layout));
   for (const { name, kind } of page.actors) {
     const shape = kind === "node" ? drawNode(layout, view, name) : drawActor(layout, view, name);
-    if (interactive && kind === "node") makeSelectable(shape, name, `node-${name}`);
+    if (interactive && kind === "node") makeSelectable(shape, [name], `node-${name}`);
     svg.append(shape);
   }
   svg.append(...drawSlotTokens(layout, view));
@@ -137,16 +136,17 @@ function drawLinks(layout) {
       const line = connector(layout.positions.get(a), layout.positions.get(b), 0);
       const group = makeSvg("g", { class: "link", "aria-label": `Link between ${a} and ${b}` });
       group.append(makeSvg("line", { ...line, class: "hit-area" }), makeSvg("line", line));
-      return makeSelectable(group, `${a} ${b}`, `link-${a}-${b}`);
+      return makeSelectable(group, [a, b], `link-${a}-${b}`);
     }),
   );
 }
 
-function makeSelectable(group, key, id) {
-  const button = { id, role: "button", tabindex: 0, "aria-pressed": selected === key };
+function makeSelectable(group, endpoints, id) {
+  const isSelected = String(selected) === String(endpoints);
+  const button = { id, role: "button", tabindex: 0, "aria-pressed": isSelected };
   for (const [name, value] of Object.entries(button)) group.setAttribute(name, value);
   const toggle = () => {
-    selected = selected === key ? null : key;
+    selected = isSelected ? null : endpoints;
     showCluster();
   };
   group.addEventListener("click", toggle);
@@ -161,15 +161,7 @@ function makeSelectable(group, key, id) {
 
 // Draws the links that are partitioned at the current position.
 function drawPartitions(layout) {
-  const partitions = new Map();
-  for (const { event } of nav.path.slice(0, nav.position)) {
-    if (event.actors.length !== 2) continue;
-    const pair = [...event.actors].sort().join();
-    if (event.kind === "fault" && event.caption.includes(" partitioned"))
-      partitions.set(pair, event.actors);
-    if (event.kind === "recovery") partitions.delete(pair);
-  }
-  return [...partitions.values()].map(([a, b]) => {
+  return source.state(stateAt(nav.position)).partitions.map(([a, b]) => {
     const line = connector(layout.of(a), layout.of(b), -12);
     const group = makeSvg("g", { class: "partition" });
     group.append(
@@ -276,13 +268,8 @@ function drawOwnerLabel(layout, view, name) {
 function drawActor(layout, view, name) {
   const { x, y } = layout.positions.get(name);
   const progress = view.get(name).facts.find((fact) => fact.subject === "progress");
-  const next = progress && progress.text.endsWith(" next");
-  const text = !progress
-    ? name
-    : next
-      ? `${name}: ${formatNextStep(progress.value)}`
-      : `${name}: ${progress.value}`;
-  const ended = progress && !next;
+  const ended = progress && !progress.routine;
+  const text = progress ? `${name}: ${ended ? progress.value : progress.text}` : name;
   const width = text.length * 6.8 + 20;
   const group = makeSvg("g", { class: ended ? "actor ended" : "actor" });
   group.append(
@@ -290,10 +277,6 @@ function drawActor(layout, view, name) {
     makeSvg("text", { x, y: y + 4 }, text),
   );
   return group;
-}
-
-export function formatNextStep(stepName) {
-  return `${/^\d/.test(stepName) ? "step " : ""}${stepName} next`;
 }
 
 // Draws the slot next to each node that claims it, or in the middle if none does.
@@ -329,14 +312,14 @@ function showCard(view) {
   const card = byId("card");
   card.hidden = selected === null;
   if (selected === null) return;
-  const endpoints = selected.split(" ");
+  const endpoints = selected;
   if (endpoints.length === 2) {
     card.replaceChildren(makeElement("strong", `Link between ${endpoints[0]} and ${endpoints[1]}`));
   } else {
-    const { facts, status } = view.get(selected);
-    const visible = facts.filter((fact) => !isAboutAnchorSlot(fact.subject));
+    const { facts, status } = view.get(endpoints[0]);
+    const visible = facts.filter((fact) => !fact.anchor);
     card.replaceChildren(
-      makeElement("strong", `Local view of ${selected}${status ? ` (${status})` : ""}: `),
+      makeElement("strong", `Local view of ${endpoints[0]}${status ? ` (${status})` : ""}: `),
       visible.map((fact) => fact.text).join(" · "),
       screenReaderText("."),
     );

@@ -5,7 +5,7 @@ import { drawCluster, showCluster } from "./cluster.js";
 import { byId, clearSizeCache, makeElement } from "./dom.js";
 import { Engine } from "./engine.js";
 import { page, goTo, nav, source } from "./navigation.js";
-import { isAboutAnchorSlot, describeOwnership, getLocalViews } from "./state_view.js";
+import { describeOwnership, getLocalViews } from "./state_view.js";
 import { makeStaticSource } from "./state_source.js";
 
 // {dialect, engine, source, path, result}, or null. `result` is set once the replay has finished:
@@ -34,7 +34,7 @@ async function compareWith(dialect) {
 function formatState(source, state) {
   const { facts, truthValues } = source.state(state);
   return facts
-    .filter(({ subject }) => !isAboutAnchorSlot(subject))
+    .filter(({ anchor }) => !anchor)
     .map(({ actor, text }) => `${actor} ${text}`)
     .sort()
     .concat(truthValues)
@@ -45,10 +45,9 @@ function formatState(source, state) {
 async function replayPath(current) {
   const path = (current.path = nav.path);
   current.result = null;
-  const labels = path.map(({ event }) => event.label);
   const { run, ...delta } = await current.engine.send({
     op: "replay",
-    labels,
+    events: path.map(({ event }) => event.id),
     ignore_payload: true,
   });
   current.source.add(delta);

@@ -14,32 +14,22 @@ const EVENT_GROUPS = [
   ["recovery", "Recoveries"],
 ];
 
-// Short descriptions of the migration commands.
-const COMMAND_HINTS = [
-  [/SETSLOT (\S+) IMPORTING (\S+)/, "import slot $1 from $2"],
-  [/SETSLOT (\S+) MIGRATING (\S+)/, "migrate slot $1 to $2"],
-  [/SETSLOT (\S+) NODE (\S+)/, "assign slot $1 to $2"],
-  [/GETKEYSINSLOT (\S+).*/, "list the remaining keys in slot $1"],
-];
-function formatHint({ caption, to }) {
-  const found = COMMAND_HINTS.find(([command]) => command.test(caption));
-  return found ? `to ${to}: ${caption.replace(/^CLUSTER /, "").replace(...found)}` : `to ${to}`;
-}
-
 export function showEnabledEvents() {
   const box = byId("events");
   const focused = box.contains(document.activeElement);
   box.replaceChildren();
   const state = stateAt(nav.position);
   const { events } = source.state(state);
-  const taken = nav.position < nav.path.length ? nav.path[nav.position].event : null;
+  const taken = nav.position < nav.path.length ? events[nav.path[nav.position].event.index] : null;
   const available = events.filter((event) => event.target !== null || source.expand);
   const noOps = available.filter((event) => event !== taken && isNoOp(state, event));
   for (const [kind, title] of EVENT_GROUPS) {
     const list = available.filter((event) => event.kind === kind && !noOps.includes(event));
     // A playground enables every fault in every state, so collapse the list.
     if (page.playground && kind === "fault") {
-      appendCollapsed(box, `${title} (${list.length})`, list, taken);
+      const others = list.filter((event) => event !== taken);
+      if (list.includes(taken)) box.append(makeElement("h3", title), makeEventList([taken], taken));
+      appendCollapsed(box, `Inject a fault (${others.length})`, others, taken);
     } else if (list.length > 0) {
       box.append(makeElement("h3", title), makeEventList(list, taken));
     }
@@ -77,7 +67,7 @@ export function makeEventList(events, taken) {
     if (known) link.href = hashAfter(event);
     link.append(makeCaption(event, false));
     if (event.kind === "step" && event.to)
-      link.append(makeElement("small", ` ${formatHint(event)}`));
+      link.append(makeElement("small", ` to ${event.to}${event.hint && ": "}${event.hint}`));
     if (event === taken)
       link.append(makeElement("small", onBranch() ? "your choice" : "next in the trace", "taken"));
     item.append(link);
@@ -102,7 +92,8 @@ export function showExplanation() {
   byId("explanation-title").textContent = onBranch()
     ? "Cause of the violation in the original trace"
     : "Cause";
-  byId("cause").textContent = `${capitalize(explanation.cause)}.`;
+  byId("cause").textContent =
+    `${capitalize(explanation.violation)}, because ${explanation.cause}.`;
   byId("suggestion").hidden = !explanation.suggestion;
   byId("suggestion").textContent = explanation.suggestion
     ? `Suggestion: ${explanation.suggestion}.`
@@ -113,10 +104,7 @@ export function showExplanation() {
   const noReturnPosition = findPointOfNoReturn();
   if (noReturnPosition !== null)
     list.append(makeJumpButtons("Point of no return:", [noReturnPosition]));
-  const deciding = new Set(explanation.orderings.flatMap(({ before, after }) => [before, after]));
-  const positions = nav.path
-    .map((_, i) => i + 1)
-    .filter((position) => deciding.has(nav.path[position - 1].event.label));
+  const positions = explanation.deciding;
   if (positions.length > 0) list.append(makeJumpButtons("Deciding events:", positions));
 }
 

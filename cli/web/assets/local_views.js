@@ -3,8 +3,7 @@
 
 import { screenReaderText, byId, makeElement, pluralize } from "./dom.js";
 import { page, nav, stateAt } from "./navigation.js";
-import { formatNextStep } from "./cluster.js";
-import { nodeColour, isAboutAnchorSlot, nodes, getLocalViews } from "./state_view.js";
+import { nodeColour, nodes, getLocalViews } from "./state_view.js";
 
 let expanded = false;
 
@@ -25,8 +24,9 @@ function collectSubjects(views) {
 }
 
 function isShown(subject, before, now) {
-  if (isAboutAnchorSlot(subject)) return false;
-  if (page.slots.some((slot) => subject.endsWith(` ${slot}`))) return true;
+  const { anchor, slot } = page.facts.find((fact) => fact.subject === subject);
+  if (anchor) return false;
+  if (slot) return true;
   const values = nodes
     .filter((name) => !now.get(name).down)
     .map((name) => now.get(name).values.get(subject))
@@ -116,9 +116,7 @@ function showOtherActors(before, now) {
     if (kind === "node") continue;
     const describe = (view) => {
       const actorView = view.get(name);
-      const facts = actorView.facts.map(({ subject, value, text }) =>
-        subject === "progress" && text.endsWith(" next") ? formatNextStep(value) : text,
-      );
+      const facts = actorView.facts.map(({ text }) => text);
       return [actorView.status, ...facts].filter((text) => text).join(", ");
     };
     list.append(

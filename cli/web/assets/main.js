@@ -6,23 +6,27 @@ import { showCluster, initCluster } from "./cluster.js";
 import { showDiagram, initDiagram } from "./diagram.js";
 import { byId, clearSizeCache, pluralize } from "./dom.js";
 import { showLocalViews, initLocalViews } from "./local_views.js";
+import { extractParams } from "./playground.js";
 import { showProperties } from "./properties.js";
-import { page, onMove, navigateToHash } from "./navigation.js";
+import { page, onMove, navigateToHash, redraw } from "./navigation.js";
 import { selectDefaultSlot } from "./state_view.js";
 import { showEnabledEvents, showExplanation } from "./enabled_events.js";
-import { initToolbar, warnIfLinkTruncated } from "./toolbar.js";
+import { initToolbar, showStatus } from "./toolbar.js";
 import { handleKey, showLastEvent, showTimeline, showVerdict, initTimeline } from "./timeline.js";
 
 byId("title").textContent = page.title;
 document.title = `${page.title}: trace`;
 const isEmbedded = parent !== window; // The parent page describes the trace.
-byId("origin").textContent = page.playground
-  ? `Choose the next event. Try to leave slot ${page.slots[0]} without an owner.`
-  : isEmbedded
-    ? page.dialect
-    : `${page.dialect}, ${pluralize(page.run.length, "event")}: ${page.origin}`;
+byId("no-engine").hidden = Boolean(page.playground) || isEmbedded;
+byId("assumptions").textContent = `Assumptions: ${Object.values(page.assumptions).join("; ")}.`;
+
+function showOrigin() {
+  const trace = `, ${pluralize(page.run.length, "event")}: ${page.origin}`;
+  byId("origin").textContent = page.dialect + (page.origin && !isEmbedded ? trace : "");
+}
 
 onMove(() => {
+  showOrigin();
   showVerdict();
   showCluster();
   showComparison();
@@ -39,7 +43,6 @@ initCluster();
 initTimeline();
 initDiagram();
 initLocalViews();
-selectDefaultSlot();
 initToolbar();
 
 byId("help").addEventListener("click", () => byId("help-dialog").showModal());
@@ -64,11 +67,18 @@ new ResizeObserver(([{ contentRect }]) => {
   showComparison();
   showDiagram(false);
 }).observe(document.querySelector("main"));
-addEventListener("hashchange", navigateToHash);
+addEventListener("hashchange", () => {
+  if (page.playground && extractParams(location.hash) !== page.params) location.reload();
+  else navigateToHash();
+});
 addEventListener("keydown", (event) => {
   const handledElsewhere =
     document.querySelector("dialog[open]") || event.target.tagName === "SELECT";
   if (event.ctrlKey || event.altKey || event.metaKey || handledElsewhere) return;
   if (handleKey(event)) event.preventDefault();
 });
-navigateToHash().then(warnIfLinkTruncated);
+if (!(await navigateToHash())) {
+  showStatus("Only part of this link could be replayed. It may be from another version.", true);
+}
+selectDefaultSlot();
+redraw();

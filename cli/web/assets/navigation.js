@@ -10,6 +10,14 @@ export const source = embeddedData.playground
   ? await openPlayground(embeddedData)
   : makeStaticSource(embeddedData);
 export const page = source.page;
+page.params ??= "";
+// A search replaces these members of `page`.
+const initialTrace = {
+  run: page.run,
+  explanation: page.explanation,
+  property: page.property,
+  origin: page.origin,
+};
 
 // path: [{from, event, to}]. rows: [{first, last, noOp}], the positions covered by each row of the
 // sequence diagram. rowOf: the row of each position.
@@ -48,15 +56,19 @@ export function isNoOp(from, event) {
   return source.state(from).truthValues.every((truth, i) => truth === now[i]);
 }
 
+function needsExpansion(state) {
+  return source.expand && source.state(state).events.some(({ target }) => target === null);
+}
+
 async function resolvePath(indices) {
   const path = [];
   let state = 0;
   for (const index of indices) {
+    if (source.state(state).events[index]?.target === null) await source.expand?.(state);
     const event = source.state(state).events[index];
     if (!event || event.target === null) break;
     path.push({ from: state, event, to: event.target });
     state = event.target;
-    if (source.expand) await source.expand(state);
   }
   return path;
 }
@@ -127,15 +139,21 @@ async function setPath(prefix, branch) {
 }
 
 // URL fragments: #4 is position 4 of the trace; #5/4~2 is position 5 of a branch that leaves the
-// trace after event 4. A playground has no fixed trace, so its fragment lists all events, followed
-// by the scenario parameters.
+// trace after event 4. They refer to the initial trace, so that a link also works after a search.
+// The parameters of playground.js may follow.
+
+function commonPrefixLength(a, b) {
+  let length = 0;
+  while (length < a.length && a[length] === b[length]) ++length;
+  return length;
+}
 
 function formatHash(position, prefix, branch) {
-  if (page.playground) {
-    const run = page.run.slice(0, prefix).concat(branch);
-    return `#${position}${run.length > 0 ? `/0~${run.join(".")}` : ""}${page.playground.params}`;
-  }
-  return branch.length === 0 ? `#${position}` : `#${position}/${prefix}~${branch.join(".")}`;
+  const run = page.run.slice(0, prefix).concat(branch);
+  const shared = commonPrefixLength(run, initialTrace.run);
+  const isInitial = shared === run.length && shared === initialTrace.run.length;
+  const path = isInitial ? "" : `/${shared}~${run.slice(shared).join(".")}`;
+  return `#${position}${path}${page.params}`;
 }
 
 export function hashInTrace(position) {
@@ -164,6 +182,19 @@ export function goTo(position, keepHash) {
   nav.position = Math.max(0, Math.min(nav.path.length, position));
   if (!keepHash) updateHash();
   redraw();
+  expandCurrentState();
+}
+
+// Keeps at most one request pending, so that states are skipped while the user moves quickly.
+let expanding = false;
+async function expandCurrentState() {
+  if (expanding || !needsExpansion(stateAt(nav.position))) return;
+  expanding = true;
+  byId("events").setAttribute("aria-busy", "true");
+  while (needsExpansion(stateAt(nav.position))) await source.expand(stateAt(nav.position));
+  byId("events").removeAttribute("aria-busy");
+  expanding = false;
+  redraw();
 }
 
 // Moves by `delta` rows, backwards if negative.
@@ -174,7 +205,7 @@ export function moveRows(delta) {
 
 // Returns the first position, from `first` on, at which the trace's property is violated or
 // reached. For liveness properties this is the end of the path.
-function findKeyPosition(first = 0) {
+export function findKeyPosition(first = 0) {
   const property = page.properties.findIndex(({ name }) => name === page.property);
   if (property < 0) return 0;
   const { modality } = page.properties[property];
@@ -193,23 +224,23 @@ export async function showTrace(past) {
   goTo(findKeyPosition(past));
 }
 
-// Resets the playground to the initial state.
+// Returns to the start of the initial trace.
 export async function resetPlayground() {
-  Object.assign(page, { run: [], explanation: null, property: "" });
-  history.pushState(null, "", `#0${page.playground.params}`);
+  Object.assign(page, initialTrace);
+  history.pushState(null, "", `#0${page.params}`);
   await navigateToHash();
 }
 
+// Resolves to false if only a part of the path in the fragment exists.
 export async function navigateToHash() {
-  const match = /^#(\d+)(?:\/(\d+)~([\d.]+))?(?:&|$)/.exec(location.hash);
-  let branch = match && match[3] ? match[3].split(".").map(Number) : [];
-  let prefix = branch.length > 0 ? Number(match[2]) : page.run.length;
-  if (page.playground) {
-    // Split off the prefix shared with the counterexample.
-    prefix = 0;
-    while (prefix < branch.length && branch[prefix] === page.run[prefix]) ++prefix;
-    branch = branch.slice(prefix);
-  }
-  await setPath(prefix, branch);
-  goTo(match ? Number(match[1]) : findKeyPosition(), true);
+  cancelAnimationFrame(pendingFrame);
+  const [, position, shared, branch] =
+    /^#(\d+)(?:\/(\d+)~([\d.]*))?(?:&|$)/.exec(location.hash) || [];
+  const run = initialTrace.run
+    .slice(0, shared ? Number(shared) : Infinity)
+    .concat(branch ? branch.split(".").map(Number) : []);
+  const prefix = commonPrefixLength(run, page.run);
+  await setPath(prefix, run.slice(prefix));
+  goTo(position ? Number(position) : findKeyPosition(), true);
+  return nav.path.length === run.length;
 }

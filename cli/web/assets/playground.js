@@ -1,12 +1,13 @@
 // Opens the playground: the embedded scenario, or the one in the URL fragment. The fragment is
-// self-contained, so links can be shared: &n= names an embedded scenario, &s= holds a compressed
-// custom scenario, and &d= selects the dialect.
+// self-contained, so links can be shared: &s= holds a compressed custom scenario, and &d= selects
+// the dialect.
 
 import { Engine } from "./engine.js";
-import { makeEngineSource } from "./state_source.js";
+import { makeEngineSource, makeStaticSource } from "./state_source.js";
 
 export let engine = null; // the engine that has the scenario open
 export let loadError = null; // {text, line, column} if the URL's scenario failed to load
+let embeddedConfig = null; // {name, text, dialect} of the scenario in the page
 
 async function pipeBytes(bytes, stream) {
   return new Uint8Array(
@@ -37,41 +38,42 @@ export function extractParams(hash) {
   return begin < 0 ? "" : hash.slice(begin);
 }
 
-export async function formatParams(config, scenarios) {
-  const index = scenarios.findIndex(({ text }) => text === config.text);
-  const scenarioParam =
-    index === 0
-      ? ""
-      : index > 0
-        ? `&n=${encodeURIComponent(scenarios[index].name)}`
-        : `&s=${await encodeScenario(config)}`;
-  return scenarioParam + (config.dialect ? `&d=${encodeURIComponent(config.dialect)}` : "");
+export async function formatParams(config) {
+  const isCustom = config.text !== embeddedConfig.text;
+  if (!isCustom && config.dialect === embeddedConfig.dialect) return "";
+  const scenario = isCustom ? `&s=${await encodeScenario(config)}` : "";
+  return scenario + (config.dialect ? `&d=${encodeURIComponent(config.dialect)}` : "");
 }
 
-async function parseConfig(params, scenarios) {
+async function parseConfig(params) {
   const search = new URLSearchParams(params);
-  const named = search.get("n") && scenarios.find(({ name }) => name === search.get("n"));
-  const { name, text } = search.get("s")
-    ? await decodeScenario(search.get("s"))
-    : named || scenarios[0];
+  const { name, text } = search.get("s") ? await decodeScenario(search.get("s")) : embeddedConfig;
   return { name, text, dialect: search.get("d") || "" };
 }
 
-// Returns the playground's state source. The initial state is embedded, so the page renders before
-// the engine has started.
+// Returns the playground's state source. The trace is embedded, so the page renders before the
+// engine has started.
 export async function openPlayground(embeddedData) {
-  const { scenarios, playground: config } = embeddedData;
+  const { digest, run } = embeddedData;
+  embeddedConfig = embeddedData.playground;
   engine = new Engine();
   const params = extractParams(location.hash);
   if (params) {
     try {
-      const requested = await parseConfig(params, scenarios);
-      const data = await engine.send({ op: "open", ...requested });
-      return makeEngineSource({ ...data, scenarios, playground: { ...requested, params } }, engine);
+      const data = await engine.send({ op: "open", digest, ...(await parseConfig(params)) });
+      return makeEngineSource(makeStaticSource({ ...data, params }), engine, Promise.resolve());
     } catch (error) {
       loadError = error.text ? error : { text: "the URL is malformed", line: 0 };
     }
   }
-  engine.send({ op: "open", ...config }); // State ids match those of the embedded data.
-  return makeEngineSource({ ...embeddedData, playground: { ...config, params: "" } }, engine);
+  const base = makeStaticSource(embeddedData);
+  const events = [];
+  let state = 0;
+  for (const index of run) {
+    const event = base.state(state).events[index];
+    events.push(event.id);
+    state = event.target;
+  }
+  const opened = engine.send({ op: "open", digest, ...embeddedConfig, events });
+  return makeEngineSource(base, engine, opened);
 }

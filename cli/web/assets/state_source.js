@@ -1,7 +1,7 @@
 // A state source hides whether states are embedded in the page or computed on demand:
 //
 //   page           title, actors, links, slots, properties, the trace and its explanation
-//   state(index)   {facts, truthValues, violations, events}; the initial state is 0
+//   state(index)   {facts, truthValues, violations, partitions, events}; the initial state is 0
 //   expand(index)  optional; resolves once every event of the state has a target
 //
 // An event's `target` is the index of its successor state, or null if that has not been computed.
@@ -14,6 +14,8 @@ const EVENT_FIELDS = [
   "kind",
   "step",
   "to",
+  "id",
+  "hint",
   "actors",
   "link",
   "sent",
@@ -33,7 +35,9 @@ export function makeStaticSource(data) {
     fields.forEach((field, i) => {
       entry[EVENT_FIELDS[i]] = field;
     });
-    for (const name of ["label", "step", "to"]) entry[name] = data.strings[entry[name]];
+    for (const name of ["label", "step", "to", "id", "hint"]) {
+      entry[name] = data.strings[entry[name]];
+    }
     entry.changes = lookUpStrings(entry.changes);
     entry.notes = lookUpStrings(entry.notes);
     if (entry.target < 0) entry.target = null;
@@ -42,10 +46,11 @@ export function makeStaticSource(data) {
 
   function state(index) {
     if (!cache.has(index)) {
-      const { facts, truth_mask: mask, violations, edges } = states.get(index);
+      const { facts, truth_values: truthValues, violations, partitions, edges } = states.get(index);
       cache.set(index, {
         facts: facts.map((fact) => data.facts[fact]),
-        truthValues: data.properties.map((_, i) => Math.floor(mask / 2 ** i) % 2 === 1),
+        truthValues,
+        partitions,
         violations: lookUpStrings(violations),
         events: edges.map(decodeEvent),
       });
@@ -64,14 +69,12 @@ export function makeStaticSource(data) {
   return { page: data, state, add };
 }
 
-// Computes successor states on demand. `engine` must have the scenario of `data` open.
-export function makeEngineSource(data, engine) {
-  const base = makeStaticSource(data);
-  const expanded = new Set([0]);
+// Computes successor states on demand. The promise `opened` resolves once `engine` has the same
+// states as the static source `base`.
+export function makeEngineSource(base, engine, opened) {
   async function expand(index) {
-    if (expanded.has(index)) return;
+    await opened;
     base.add(await engine.send({ op: "expand", state: index }));
-    expanded.add(index);
   }
   return { ...base, expand };
 }

@@ -1,18 +1,29 @@
 // Derives local views, slot ownership and the headline from a state.
 
 import { byId, capitalize } from "./dom.js";
-import { page, nav, onBranch, source, stateAt } from "./navigation.js";
+import { page, findKeyPosition, nav, onBranch, source, stateAt } from "./navigation.js";
 
 export const nodes = page.actors
   .filter((actor) => actor.kind === "node")
   .map((actor) => actor.name);
 
-// The slot shown in the cluster and sequence diagrams. Defaults to the slot in the violation.
+// The slot shown in the cluster and sequence diagrams.
 export const selection = { slot: page.slots[0] };
+
+// Selects the slot that a violation most likely concerns: one that does not have exactly one owner,
+// or else the one that changed last.
 export function selectDefaultSlot() {
-  const mentioned = page.explanation ? page.explanation.violation.split(/[^\d-]+/) : [];
-  selection.slot = page.slots.find((slot) => mentioned.includes(slot)) || selection.slot;
-  byId("slots").value = selection.slot;
+  if (!page.explanation) return;
+  const end = findKeyPosition();
+  const view = getLocalViews(stateAt(end));
+  let slot = page.slots.find((candidate) => findOwners(view, candidate).length !== 1);
+  for (let position = end; !slot && position > 0; --position) {
+    const before = source.state(stateAt(position - 1)).facts;
+    const after = source.state(stateAt(position)).facts;
+    const hasChanged = (fact) => before.includes(fact) !== after.includes(fact);
+    slot = [...before, ...after].find((fact) => fact.slot && hasChanged(fact))?.slot;
+  }
+  byId("slots").value = selection.slot = slot || selection.slot;
 }
 
 const viewCache = new Map(); // by source, then by state
@@ -29,7 +40,7 @@ export function getLocalViews(state, stateSource = source) {
     else actorView.facts.push(fact);
   }
   for (const actorView of view.values()) {
-    actorView.down = actorView.status.endsWith("down");
+    actorView.down = actorView.status !== "" && actorView.status !== "paused";
     actorView.values = new Map(actorView.facts.map((fact) => [fact.subject, fact.value]));
   }
   views.set(state, view);
@@ -60,12 +71,6 @@ function joinNames(names) {
   return names.length < 2
     ? names.join("")
     : `${names.slice(0, -1).join(", ")} and ` + names[names.length - 1];
-}
-
-// Returns whether a fact or change is about an anchor slot, which only keeps its node a master.
-export function isAboutAnchorSlot(text) {
-  const found = /owner of ([\d-]+)/.exec(text);
-  return found !== null && !page.slots.includes(found[1]);
 }
 
 const CONSEQUENCES = {

@@ -3,7 +3,7 @@
 import { byId, makeElement, makeSvg } from "./dom.js";
 import { page, hashInTrace, moveRows, goTo, nav, onBranch, source, stateAt } from "./navigation.js";
 import { makeCaption } from "./diagram.js";
-import { computeHeadline, isAboutAnchorSlot, propertyStatus } from "./state_view.js";
+import { computeHeadline, propertyStatus } from "./state_view.js";
 
 export function showVerdict() {
   const { tone, text, detail } = computeHeadline();
@@ -77,9 +77,7 @@ export function showLastEvent() {
           : after.violations[i] || "does not hold now";
     list.append(makeElement("li", `${property.name}: ${description}`, tone));
   });
-  const relevant = event.changes.filter((line) => !isAboutAnchorSlot(line));
-  for (const line of relevant.length > 0 ? relevant : event.changes)
-    list.append(makeElement("li", line));
+  for (const line of event.changes) list.append(makeElement("li", line));
   for (const note of event.notes) list.append(makeElement("li", note, "note"));
   if (!list.firstChild) list.append(makeElement("li", "no change", "note"));
 }

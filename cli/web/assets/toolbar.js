@@ -1,24 +1,23 @@
-// The playground toolbar: counterexample search, scenario and dialect selection, the scenario
-// editor, and saving and loading traces.
+// The playground toolbar: counterexample search, dialect selection, the scenario editor, and saving
+// and loading traces.
 
 import { initComparison } from "./comparison.js";
 import { byId, makeElement, pluralize } from "./dom.js";
 import { Engine } from "./engine.js";
-import { engine, formatParams, extractParams, loadError } from "./playground.js";
-import { page, nav, showTrace, source, resetPlayground } from "./navigation.js";
+import { engine, formatParams, loadError } from "./playground.js";
+import { page, nav, redraw, showTrace, source, resetPlayground } from "./navigation.js";
 import { selectDefaultSlot } from "./state_view.js";
 
-function showStatus(text, isError) {
+export function showStatus(text, isError) {
   byId("status").textContent = text;
   byId("status").className = isError ? "false" : "";
 }
 
 // Changes the URL fragment. The hashchange listener reloads the page if the scenario differs.
 async function openScenario(playground, run) {
-  const params = await formatParams(playground, page.scenarios);
+  const params = await formatParams(playground);
   const hash = run && run.length > 0 ? `#${run.length}/0~${run.join(".")}` : "#0";
   location.hash = hash + params;
-  if (params === page.playground.params) resetPlayground();
 }
 
 // Counterexample search. It uses a separate engine so that the playground stays responsive.
@@ -38,15 +37,35 @@ function formatSearchResult(events, hasPrefix) {
   return `Counterexample found (${count}). Use the arrows below to step through it.`;
 }
 
+// Shows the events `past`, followed by the counterexample that was found from there.
+async function showCounterexample({ events, explanation, property, origin }, past) {
+  const ids = past.map(({ id }) => id).concat(events);
+  const replayed = await engine.send({ op: "replay", events: ids });
+  source.add(replayed);
+  if (replayed.not_enabled) {
+    throw new Error(`the counterexample does not replay: ${replayed.not_enabled} is not enabled`);
+  }
+  if (explanation && past.length > 0) {
+    // If it is 0, the point of no return lies somewhere in `past`.
+    explanation.no_return = explanation.no_return ? explanation.no_return + past.length : null;
+    explanation.deciding = explanation.deciding.map((position) => position + past.length);
+  }
+  if (past.length > 0) origin = `your events, followed by ${origin}`;
+  Object.assign(page, { run: replayed.run, explanation, property, origin });
+  await showTrace(past.length);
+  selectDefaultSlot();
+  redraw();
+  showStatus(formatSearchResult(nav.position - past.length, past.length > 0));
+}
+
 async function searchCounterexample() {
   const current = (searchEngine = new Engine());
   const past = nav.path.slice(0, nav.position).map(({ event }) => event);
   byId("search").hidden = true;
   byId("stop").hidden = false;
   showStatus("Exploring all interleavings…");
-  current.progress = (output) => {
-    const states = /^[\d,]+ states/.exec(output);
-    if (states && searchEngine === current) showStatus(`Searching: ${states[0]} so far`);
+  current.progress = (states) => {
+    if (searchEngine === current) showStatus(`Searching: ${pluralize(states, "state")} so far`);
   };
   try {
     const found = await current.send({
@@ -55,25 +74,16 @@ async function searchCounterexample() {
       run: past.map(({ index }) => index),
     });
     if (searchEngine !== current) return;
-    if (found.holds) {
+    if (found.verdict === "holds") {
       showStatus(
         `No checked property is violated${past.length > 0 ? " from this state" : ""} ` +
           "under the faults that the scenario allows. Assumptions: " +
           `${Object.values(found.assumptions).join("; ")}.`,
       );
-    } else if (!found.violated) {
-      showStatus(`The result is ${found.origin.split(";")[0]}. Run slotlab check for details.`);
+    } else if (found.verdict === "inconclusive") {
+      showStatus(`Inconclusive: ${found.inconclusive_reason}. Run slotlab check for details.`);
     } else {
-      const labels = past.map(({ label }) => label).concat(found.labels);
-      const { run, ...delta } = await engine.send({ op: "replay", labels });
-      source.add(delta);
-      const { explanation } = found;
-      if (explanation?.no_return) explanation.no_return += past.length;
-      else if (explanation && past.length > 0) explanation.no_return = null; // already passed
-      Object.assign(page, { run, explanation, property: found.property });
-      selectDefaultSlot();
-      await showTrace(past.length);
-      showStatus(formatSearchResult(nav.position - past.length, past.length > 0));
+      await showCounterexample(found, past);
     }
   } catch (error) {
     if (searchEngine === current) showStatus(error.text || String(error), true);
@@ -167,35 +177,22 @@ async function loadTrace() {
   }
 }
 
-function initSelectors() {
-  const scenarios = byId("scenarios");
-  page.scenarios.forEach(({ title }, i) => scenarios.append(new Option(title, i)));
-  const selectedIndex = page.scenarios.findIndex(({ text }) => text === page.playground.text);
-  if (selectedIndex < 0) scenarios.append(new Option(page.title, -1));
-  scenarios.value = selectedIndex;
-  scenarios.addEventListener("change", () => {
-    const { name, text } = page.scenarios[scenarios.value];
-    openScenario({ name, text, dialect: "" });
-  });
+function initDialectSelector() {
   const dialects = byId("dialects");
-  dialects.append(...page.dialects.map((name) => new Option(name)));
+  dialects.append(...[...new Set([...page.dialects, page.dialect])].map((name) => new Option(name)));
   dialects.value = page.dialect;
   dialects.addEventListener("change", () =>
     openScenario({ ...page.playground, dialect: dialects.value }),
   );
 }
 
-// Event indices in a link from another Slotlab version may not match this page.
-export function warnIfLinkTruncated() {
-  const requested = /~([\d.]+)/.exec(location.hash);
-  if (!page.playground || !requested || requested[1].split(".").length <= nav.path.length) return;
-  showStatus("Only part of this link could be replayed. It may be from another version.", true);
-}
-
 export function initToolbar() {
   if (!page.playground) return;
   byId("toolbar").hidden = false;
-  initSelectors();
+  addEventListener("unhandledrejection", ({ reason }) => {
+    showStatus(`The WebAssembly engine failed: ${reason.text || reason}`, true);
+  });
+  initDialectSelector();
   initComparison();
   initEditor();
   byId("search").addEventListener("click", searchCounterexample);
@@ -211,8 +208,5 @@ export function initToolbar() {
   byId("save").addEventListener("click", saveTrace);
   byId("load").addEventListener("click", () => byId("trace-file").click());
   byId("trace-file").addEventListener("change", loadTrace);
-  addEventListener("hashchange", () => {
-    if (extractParams(location.hash) !== page.playground.params) location.reload();
-  });
   if (loadError) showStatus(`Cannot load the scenario in this link: ${loadError.text}`, true);
 }

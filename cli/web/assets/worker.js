@@ -1,5 +1,5 @@
 // Runs the WebAssembly engine in a Web Worker so that it does not block the page. Implements the
-// WASI calls that the engine needs, mainly a clock and progress output.
+// imports of the engine: the progress callback and a few WASI calls.
 
 const decoder = new TextDecoder();
 let engine = null;
@@ -8,6 +8,9 @@ const bytes = (pointer, length) => new Uint8Array(engine.memory.buffer, pointer,
 
 const EBADF = 8; // returned by all unimplemented WASI calls
 const host = {
+  progress(states) {
+    postMessage({ progress: states });
+  },
   clock_time_get(clock, precision, pointer) {
     memory().setBigUint64(pointer, BigInt(Math.round(performance.now() * 1e6)), true);
     return 0;
@@ -21,13 +24,7 @@ const host = {
       length += size;
     }
     memory().setUint32(written, length, true);
-    postMessage({ progress: output.replace(/\r|\x1b\[\w/g, "") });
-    return 0;
-  },
-  // Report stderr as a terminal so that the engine prints search progress.
-  fd_fdstat_get(fd, pointer) {
-    bytes(pointer, 24).fill(0);
-    memory().setUint8(pointer, fd === 2 ? 2 : 4);
+    console.warn(output);
     return 0;
   },
   random_get(pointer, length) {

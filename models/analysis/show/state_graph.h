@@ -3,11 +3,11 @@
 
 #include <string>
 
-#include "cli/commands/options.h"
 #include "models/analysis/check/target.h"
+#include "models/analysis/context.h"
 #include "sim/trace/trace.h"
 
-namespace slotlab::cli {
+namespace slotlab::show {
 
 struct StateGraph {
   std::string dot;
@@ -17,6 +17,6 @@ struct StateGraph {
 // Builds the whole graph, or only the neighbourhood of `trace` if that is not null.
 // REQUIRES: `trace` replays on `target`.
 StateGraph build_state_graph(const CheckTarget& target, const sim::Trace* trace,
-                             const SearchOptions& search);
+                             const SearchOptions& search, const AnalysisContext& context = {});
 
-}  // namespace slotlab::cli
+}  // namespace slotlab::show

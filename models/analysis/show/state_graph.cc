@@ -1,28 +1,24 @@
-#include "cli/commands/show/state_graph.h"
+#include "models/analysis/show/state_graph.h"
 
 #include <fmt/format.h>
 
-#include "cli/interrupt.h"
-#include "cli/report/progress.h"
 #include "models/analysis/check/trace_replay.h"
 #include "sim/base/quantities.h"
 #include "sim/behaviour/system_space.h"
 #include "sim/export/view_graph.h"
 
-namespace slotlab::cli {
+namespace slotlab::show {
 namespace {
 
-constexpr std::uint64_t kMaxDotStates = 50'000;  // default for --max-states
+constexpr std::uint64_t kMaxDotStates = 50'000;  // unless the caller sets a limit
 
 }  // namespace
 
 StateGraph build_state_graph(const CheckTarget& target, const sim::Trace* trace,
-                             const SearchOptions& search) {
-  const Interrupt interrupt;
-  ProgressLine line(true);
+                             const SearchOptions& search, const AnalysisContext& context) {
   sim::ExploreOptions options = make_explore_options(search, kMaxDotStates);
   options.skip_liveness = true;
-  options.progress = [&](const sim::Progress& progress) { line.show(progress); };
+  options.progress = context.on_search_progress;
   const sim::ExploreResult result = sim::explore(*target.space, options);
   if (!result.complete) {
     return {.dot = {},
@@ -49,4 +45,4 @@ StateGraph build_state_graph(const CheckTarget& target, const sim::Trace* trace,
       .error = {}};
 }
 
-}  // namespace slotlab::cli
+}  // namespace slotlab::show

@@ -1,0 +1,215 @@
+#include "models/analysis/show/run_selection.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+
+#include "models/analysis/check/make_trace.h"
+#include "models/analysis/check/run_verdicts.h"
+#include "models/analysis/check/trace_replay.h"
+#include "models/analysis/explain/explanation.h"
+#include "sim/base/assert.h"
+#include "sim/base/quantities.h"
+#include "sim/behaviour/concretize.h"
+#include "sim/drive/replay.h"
+#include "sim/drive/timed.h"
+#include "sim/explain/shrink.h"
+
+namespace slotlab::show {
+namespace {
+
+using explain::ExplanationReport;
+
+// Higher than the default for explanations: the failover lessons need up to 305,000 states.
+constexpr std::uint64_t kMaxSelectionStates = 500'000;
+
+// Returns the length of the shortest prefix of `trace` that contains `events` events of the reduced
+// run. The reduction omits deliveries of inert messages.
+std::size_t to_concrete_position(const sim::Space& reduced, const sim::Trace& trace,
+                                 std::size_t events) {
+  std::size_t low = 0, high = trace.events.size();
+  while (low < high) {
+    const std::size_t middle = low + (high - low) / 2;
+    sim::Trace prefix = trace;
+    prefix.events.resize(middle);
+    prefix.cycle_start.reset();
+    if (project_trace(reduced, prefix).actions.size() < events) {
+      low = middle + 1;
+    } else {
+      high = middle;
+    }
+  }
+  return low;
+}
+
+std::vector<std::size_t> find_deciding_positions(const ExplanationReport& report,
+                                                 const sim::Trace& trace) {
+  std::set<sim::EventId> deciding;
+  for (const sim::FaultCase& fault_case : report.explanation->cases) {
+    for (const sim::Ordering& ordering : fault_case.orderings) {
+      for (const sim::LabelId label : {ordering.before, ordering.after}) {
+        if (label != sim::kNoLabel) deciding.insert(report.graph.event_labels[label].id);
+      }
+    }
+  }
+  std::vector<std::size_t> positions;
+  for (std::size_t i = 0; i < trace.events.size(); ++i) {
+    // Orderings refer to the first occurrence of an event.
+    if (deciding.erase(trace.events[i].id) > 0) positions.push_back(i + 1);
+  }
+  return positions;
+}
+
+TraceExplanation make_trace_explanation(const CheckTarget& target, const ExplanationReport& report,
+                                        const sim::Trace& trace) {
+  TraceExplanation result{.violation = report.violation,
+                          .cause = report.cause.text,
+                          .suggestion = report.suggestion,
+                          .no_return = std::nullopt,
+                          .deciding = find_deciding_positions(report, trace)};
+  // The explanation extends a trace that ends early, so the point of no return may lie beyond it.
+  if (report.explanation->given_length == 0 ||
+      report.explanation->point_of_no_return <= report.explanation->given_length) {
+    result.no_return =
+        to_concrete_position(*target.space, trace, report.explanation->point_of_no_return);
+  }
+  return result;
+}
+
+SelectedRun make_selected_run(const CheckTarget& target, const sim::Run& reduced,
+                              std::string property_name, std::string origin) {
+  const std::unique_ptr<sim::Space> full = target.full_space();
+  const sim::Run run = concretize(*target.space, *full, reduced);
+  return {.trace = make_trace(target, "exhaustive", make_timeline(*full, run)),
+          .origin = std::move(origin),
+          .property = std::move(property_name)};
+}
+
+// Textbook models have a state space, but no system of actors.
+EvaluatedRun evaluate_on_space(const CheckTarget& target, const sim::Trace& trace) {
+  const std::unique_ptr<sim::Space> space = target.full_space();
+  const sim::Run run = resolve_trace_actions(*space, trace, target.name);
+  return {.timeline = make_timeline(*space, run), .properties = evaluate_run(*space, run)};
+}
+
+EvaluatedRun evaluate_on_system(const CheckTarget& target, const sim::Trace& trace) {
+  Timeline timeline{.events = {}, .cycle_start = trace.cycle_start};
+  sim::World world(target.system);
+  RunMonitor monitor(target.properties);
+  monitor.observe(target.properties, world, 0);
+  for (const sim::TraceEvent& event : trace.events) {
+    const std::optional<sim::Action> action = sim::find_action(world, event.id);
+    SIM_ASSERT(action.has_value(), "trace event is not enabled: " + event.text());
+    timeline.events.push_back(
+        make_timeline_event(*target.system, world.take(*action, sim::TraceLevel::local_views)));
+    timeline.events.back().at = event.at;
+    monitor.observe(target.properties, world, timeline.events.size());
+  }
+  return {.timeline = std::move(timeline), .properties = monitor.finish(trace.cycle_start)};
+}
+
+}  // namespace
+
+SelectedRun select_run(const CheckTarget& target, const std::optional<std::string>& property,
+                       SearchOptions search, const AnalysisContext& context) {
+  if (!search.max_states) search.max_states = kMaxSelectionStates;
+  const ExplanationReport report =
+      explain::explain_target(target, nullptr, property, search, context);
+  if (report.explanation) {
+    const std::string property_name = target.space->property_name(*report.property);
+    SelectedRun selected = make_selected_run(
+        target, make_explained_run(report), property_name,
+        fmt::format("a counterexample for '{}' with the fewest faults", property_name));
+    selected.explanation = make_trace_explanation(target, report, selected.trace);
+    selected.verdict = sim::Verdict::violated;
+    return selected;
+  }
+  const auto& results = report.search.properties;
+  // A violation without an explanation. Only a complete search has confirmed its reduction; the
+  // counterexample of a truncated one may be spurious.
+  if (report.search.complete && report.property &&
+      results[*report.property].verdict == sim::Verdict::violated) {
+    const sim::PropertyResult& result = results[*report.property];
+    SelectedRun selected = make_selected_run(target, *result.run, result.name,
+                                             fmt::format("a counterexample for '{}'", result.name));
+    selected.verdict = sim::Verdict::violated;
+    return selected;
+  }
+  const bool complete = report.inconclusive_reason.empty();
+  const auto witness = std::find_if(results.rbegin(), results.rend(), [](const auto& entry) {
+    return entry.modality == sim::Modality::sometimes && entry.run;
+  });
+  SelectedRun selected =
+      complete && witness != results.rend()
+          ? make_selected_run(target, *witness->run, witness->name,
+                              fmt::format("a shortest witness for '{}'", witness->name))
+          : simulate_timed_run(target, 1, kDefaultTimedEvents);
+  const std::string result = !complete  ? "inconclusive: " + report.inconclusive_reason
+                             : property ? fmt::format("'{}' is not violated", *property)
+                                        : "no checked property is violated";
+  selected.inconclusive_reason = report.inconclusive_reason;
+  selected.origin = result + "; " + selected.origin;
+  selected.verdict = complete ? sim::Verdict::holds : sim::Verdict::inconclusive;
+  return selected;
+}
+
+SelectedRun simulate_timed_run(const CheckTarget& target, std::uint64_t seed, std::uint64_t steps) {
+  sim::World world(target.system);
+  sim::TimedOptions options;
+  options.seed = seed;
+  options.max_events = steps;
+  options.random_faults = true;
+  options.quiescence_period = sim::seconds(5);
+  const sim::RunResult run = sim::run_timed(world, options);
+  SelectedRun selected{.trace = make_empty_trace(target, "timed")};
+  selected.trace.seed = seed;
+  selected.trace.events = sim::trace_events(run, sim::Clock::virtual_time);
+  selected.origin = fmt::format("a run in virtual time, seed {}, ended after {}: {}", seed,
+                                format_count(run.events, "event"), sim::to_text(run.stop_reason));
+  return selected;
+}
+
+SelectedRun select_saved_run(const CheckTarget& target, const sim::Trace& trace,
+                             const std::string& path) {
+  SelectedRun selected{.trace = trace, .origin = "a saved trace", .property = trace.property};
+  // Traces with the "replay" driver were built by hand, for example in `slotlab step`.
+  if (trace.driver != "replay")
+    selected.origin += fmt::format(", found by the {} driver", trace.driver);
+  if (trace.seed) selected.origin += fmt::format(", seed {}", *trace.seed);
+  const std::unique_ptr<sim::Space> full = target.full_space();
+  const sim::Run run = resolve_trace_actions(*full, trace, path);
+  for (const RunVerdict& verdict : evaluate_run(*full, run)) {
+    if (verdict.violated && selected.property.empty()) selected.property = verdict.name;
+  }
+  // Liveness counterexamples need the fairness check, which evaluate_run() does not have.
+  for (std::size_t i = 0; i < full->property_count(); ++i) {
+    const sim::Modality modality = full->property_modality(i);
+    if (modality == sim::Modality::always || modality == sim::Modality::sometimes) continue;
+    if (!sim::extract_counterexample(*full, run, i)) continue;
+    selected.origin += fmt::format("; a counterexample for '{}'", full->property_name(i));
+    selected.verdict = sim::Verdict::violated;
+  }
+  return selected;
+}
+
+std::optional<TraceExplanation> explain_trace(const CheckTarget& target, const sim::Trace& trace,
+                                              const std::string& property,
+                                              const SearchOptions& search,
+                                              const AnalysisContext& context) {
+  const ExplanationReport report =
+      explain::explain_target(target, &trace, property, search, context);
+  if (!report.explanation) return std::nullopt;
+  return make_trace_explanation(target, report, trace);
+}
+
+EvaluatedRun evaluate_selected_run(const CheckTarget& target, const SelectedRun& run) {
+  EvaluatedRun result =
+      target.system ? evaluate_on_system(target, run.trace) : evaluate_on_space(target, run.trace);
+  result.verdict = any_violated(result.properties)
+                       ? sim::Verdict::violated
+                       : run.verdict.value_or(sim::Verdict::inconclusive);
+  return result;
+}
+
+}  // namespace slotlab::show

@@ -1,387 +1,315 @@
-#!/usr/bin/env python3
-"""The page of slotlab show in a real browser: Debian's chromium, without a window.
+"""Tests the page of `slotlab show --format html` with real key presses and clicks.
 
-page_test.py PROGRAM
-
-Keys are pressed, buttons clicked and links followed as a reader would; what a screen reader is
-given is read from the browser itself. Exits 77 (skipped) where there is no chromium.
+Each test runs with and without the WebAssembly engine.
 """
 
 import pathlib
-import sys
+import re
+import time
 
-from browser_case import RIGHT, WRONG, BrowserCase, main, slotlab
+import pytest
+from selenium.webdriver.common.keys import Keys
 
-FAILOVER = "scenarios/replicas/source-crashes.yaml"
+from harness import ROOT, WRONG_ORDER
 
-
-class Page(BrowserCase):
-    @classmethod
-    def setUpClass(cls):
-        super().setUpClass()
-        cls.wrong = cls.page(WRONG)
-
-    @classmethod
-    def page(cls, subject, *options):
-        return cls.written(pathlib.Path(subject).stem + ".html", "show", subject, "--as", "page",
-                           *options)
-
-    @classmethod
-    def long_run(cls, seed=5):
-        """The page of a run of 2,000 events."""
-        trace = cls.folder / "long.trace"
-        done = slotlab("step", RIGHT, "--do", f"play random 2000 {seed}; save {trace}")
-        if "saved 2,000 events" not in done.stdout:
-            raise AssertionError(done.stdout + done.stderr)
-        return cls.page(trace)
-
-    def open(self, path, place=""):
-        self.browser.open(path, place)
-
-    def press(self, *names):
-        for name in names:
-            self.browser.key(name)
-
-    def count(self):
-        return self.text("count")
-
-    def many(self, selector):
-        return self.browser.run(f"document.querySelectorAll('{selector}').length")
-
-    def answers(self):
-        """What the nodes say when they are asked who has the slot."""
-        return self.browser.run("""[...document.querySelectorAll('#picture .node')]
-                                   .map((node) => node.getAttribute("aria-label"))""")
-
-    def follow(self, words):
-        """Clicks the event that can happen whose text has these words."""
-        self.browser.click(f"""[...document.querySelectorAll('#events a')]
-                               .find((a) => a.textContent.includes({words!r}))""")
-
-    # --- the first look
-
-    def test_it_needs_no_network(self):
-        text = self.wrong.read_text(encoding="utf-8")
-        self.assertNotRegex(text, r'(src|href)="(https?:)?//')
-        self.assertNotRegex(text, r"@import|url\(|fetch\(|XMLHttpRequest|\nimport |\nexport ")
-
-    def test_it_opens_where_it_matters(self):
-        self.open(self.wrong)
-        self.assertEqual(self.count(), "4 / 5")
-        self.assertEqual(self.text("headline"), "Slot 7 has no owner.")
-        self.assertEqual(self.text("harm"), "Nobody serves its keys.")
-        self.assertIn("CLUSTER SETSLOT 7 NODE B to A", self.text("sentence"))
-
-    def test_disagreement_is_seen(self):
-        """Each node points at the one that it names; the slot lies where its owner is."""
-        self.open(self.wrong, "#0")
-        self.assertEqual(self.answers(), ["A: I have it", "B: A has it", "C: A has it"])
-        self.assertEqual(self.many("#picture .points"), 2)
-        self.assertEqual(self.many("#picture .token:not(.nobody)"), 1)
-        self.assertEqual(self.text("headline"), "Slot 7 belongs to A.")
-        self.open(self.wrong, "#4")
-        self.assertEqual(self.answers(), ["A: B has it", "B: A has it", "C: A has it"])
-        self.assertEqual(self.many("#picture .points"), 3)
-        self.assertEqual(self.many("#picture .token.nobody"), 1)
-
-    def test_another_slot_can_be_looked_at(self):
-        self.open(self.page("scenarios/tools/reshard-two.yaml", "--seed", "2"), "#0")
-        self.assertEqual(self.text("headline"), "Slot 1 belongs to A.")
-        self.browser.run("document.getElementById('slots').focus()")
-        self.press("ArrowDown")
-        self.assertEqual(self.text("cluster-title"), "Who has slot 2?")
-        self.assertEqual(self.text("headline"), "Slot 2 belongs to A.")
-
-    def test_a_node_tells_what_it_believes(self):
-        self.open(self.wrong, "#4")
-        self.click("node-B")
-        self.assertIn("importing 7 from A", self.text("card"))
-        self.assertNotIn("1638", self.text("card"))  # private slots are the simulator's affair
-        self.press("Enter")  # the focus has stayed
-        self.assertTrue(self.browser.run("document.getElementById('card').hidden"))
-
-    # --- stepping
-
-    def test_stepping_by_button(self):
-        self.open(self.wrong, "#0")
-        self.click("next")
-        self.assertEqual(self.count(), "1 / 5")
-        self.assertIn("CLUSTER SETSLOT 7 IMPORTING A", self.text("sentence"))
-        self.assertIn("B: importing 7 from A", self.text("changes"))
-        self.click("last")
-        self.assertEqual(self.count(), "5 / 5")
-        self.click("previous")
-        self.assertEqual(self.count(), "4 / 5")
-        self.click("first")
-        self.assertEqual(self.count(), "0 / 5")
-        self.assertTrue(self.browser.run("document.getElementById('previous').disabled"))
-
-    def test_stepping_by_key(self):
-        self.open(self.wrong, "#0")
-        seen = []
-        for name in ("ArrowRight", "ArrowRight", "ArrowRight", "ArrowLeft", "End", "ArrowRight",
-                     "PageUp", "PageDown", "Home", "ArrowLeft"):
-            self.press(name)
-            seen.append(self.count()[0])
-        self.assertEqual("".join(seen), "1232550500")
-        self.press("End")
-        self.assertIn("operator stops", self.text("sentence"))
-        self.assertIn("slot 7 has no owner", self.text("properties"))
-
-    def test_stepping_by_slider_and_by_line(self):
-        self.open(self.wrong)
-        self.browser.run("document.getElementById('slider').focus()")
-        self.press("End", "ArrowLeft")
-        self.assertIn("step 5 CLUSTER SETSLOT 7 NODE B", self.text("sentence"))
-        self.assertIn("owned: slot 7 has no owner", self.text("changes"))
-        self.assertEqual(self.browser.run("location.hash"), "#4")
-        self.browser.click("document.getElementById('row-2')")
-        self.assertEqual(self.count(), "2 / 5")
-        self.press("ArrowDown")  # a click into the diagram puts the keys there
-        self.assertEqual(self.count(), "3 / 5")
-
-    def test_it_plays(self):
-        self.open(self.wrong, "#5")
-        self.click("play")  # from the start again, if it is at the end
-        self.assertEqual(self.count(), "0 / 5")
-        self.browser.run("new Promise((done) => setTimeout(done, 1500))")
-        self.assertEqual(self.count(), "1 / 5")
-        self.press("ArrowRight")  # whoever steps wants to stay
-        self.browser.run("new Promise((done) => setTimeout(done, 1500))")
-        self.assertEqual(self.count(), "2 / 5")
-
-    def test_everything_is_reached_with_the_tab_key(self):
-        self.open(self.wrong, "#4")
-        reached = set()
-        for _ in range(40):
-            self.press("Tab")
-            reached.add(self.browser.run("""(() => { const e = document.activeElement;
-                return e.id || (e.closest("section") || {}).id || e.tagName; })()"""))
-        self.assertLessEqual({"share", "help", "node-A", "node-C", "possible", "rows", "why",
-                              "more", "first", "play", "last", "slider"}, reached)
-        self.open(self.wrong, "#4")
-        for _ in range(40):
-            self.press("Tab")
-            if self.browser.run("document.activeElement.closest('#events a') !== null"):
-                break
-        self.press("Enter")
-        self.assertEqual(self.count(), "5 / 5")  # into the branch
-        self.press("Enter")  # the focus has stayed in the list
-        self.assertEqual(self.count(), "6 / 6")
-
-    # --- what is shown
-
-    def test_beliefs_mark_what_changed(self):
-        self.open(self.wrong, "#4")
-        changed = self.browser.run("""[...document.querySelectorAll('#beliefs td.changed')]
-                                      .map((cell) => cell.innerText)""")
-        self.assertEqual(len(changed), 2)  # the owner, and the mark that is gone
-        self.assertTrue(any(text.endswith("→ B") for text in changed), changed)
-        columns = self.browser.run("""[...document.querySelectorAll('#beliefs thead th')]
-                                      .map((cell) => cell.textContent.trim())""")
-        self.assertEqual(columns, ["fact", "A", "B", "C"])
-        self.assertNotIn("config epoch", self.text("beliefs"))  # on those all agree
-        self.click("more")
-        self.assertIn("config epoch", self.text("beliefs"))
-
-    def test_the_explanation_is_marked(self):
-        self.open(self.wrong)
-        self.assertIn("after A gives slot 7 away (step 5)", self.text("cause"))
-        self.assertIn("Try step 4 before step 5", self.text("remedy"))
-        self.assertEqual(self.many(".no-return"), 1)
-        self.browser.click("document.querySelector('#deciding button')")
-        self.assertEqual(self.count(), "5 / 5")
-
-    def test_a_run_without_violation_has_no_explanation(self):
-        self.open(self.page(RIGHT))
-        self.assertTrue(self.browser.run("document.getElementById('why').hidden"))
-        self.press("End")
-        self.assertEqual(self.text("headline"), "Slot 7 belongs to B.")
-        self.assertNotIn("broken", self.text("properties"))
-
-    def test_quiet_events_share_a_line(self):
-        self.open(self.page(FAILOVER, "--seed", "1"))
-        lines, events = self.many(".row"), int(self.count().split("/")[1])
-        self.assertLess(lines, events / 2)
-        self.assertIn("events: no change", self.text("canvas"))
-        self.click("quiet")
-        self.assertNotIn("events: no change", self.text("canvas"))
-
-    # --- branches
-
-    def test_branches_are_links_there_and_back(self):
-        self.open(self.wrong, "#4")
-        self.follow("CLUSTER SETSLOT 7 NODE B to B")  # so it can still be mended
-        self.assertEqual(self.text("headline"), "Slot 7 belongs to B.")
-        self.assertEqual(self.count(), "5 / 5")
-        self.assertIn("owned: holds now", self.text("changes"))
-        place = self.browser.run("location.hash")
-        self.follow("CLUSTER SETSLOT 7 NODE B to C")
-        self.assertEqual(self.text("harm"), "All nodes agree.")
-        self.press("b")
-        self.assertEqual(self.count(), "4 / 5")
-        self.assertTrue(self.browser.run("document.getElementById('leave').hidden"))
-        self.open(self.wrong, place)  # the address can be kept as a link
-        self.assertEqual(self.text("headline"), "Slot 7 belongs to B.")
-        self.click("leave")
-        self.assertEqual(self.count(), "4 / 5")
-        self.browser.run("history.back()")
-        self.browser.run("new Promise((done) => setTimeout(done, 200))")
-        self.assertEqual(self.text("headline"), "Slot 7 belongs to B.")
-
-    def test_a_source_may_have_to_be_asked_for_states(self):
-        """The view waits for a source that computes them, and then shows the same."""
-        page = self.folder / "asked.html"
-        page.write_text(self.wrong.read_text(encoding="utf-8").replace(
-            ": stillSource(", ": askedSource(") .replace(
-            "function stillSource(", ASKED_SOURCE + "function stillSource("), encoding="utf-8")
-        self.open(page, "#4")
-        self.browser.run("new Promise((done) => setTimeout(done, 300))")
-        self.assertEqual(self.text("headline"), "Slot 7 has no owner.")
-        self.follow("CLUSTER SETSLOT 7 NODE B to B")
-        self.browser.run("new Promise((done) => setTimeout(done, 300))")
-        self.assertEqual(self.text("headline"), "Slot 7 belongs to B.")
-
-    # --- who cannot see it, and who sees it on a phone
-
-    def test_a_screen_reader_is_told(self):
-        self.open(self.wrong, "#0")
-        self.press("ArrowRight")
-        tree = self.browser.read_aloud()
-        controls = [each for each in tree if each[0] in ("button", "slider", "link", "listbox",
-                                                         "option", "table", "region")]
-        self.assertEqual([each for each in controls if not each[1]], [])
-        self.assertGreater(len(controls), 15)
-        self.assertIn("B: A has it", [name for role, name, _ in tree if role == "button"])
-        self.assertTrue(any(properties.get("live") == "polite" for _, _, properties in tree))
-        chosen = [name for role, name, properties in tree
-                  if role == "option" and properties.get("selected")]
-        self.assertEqual(len(chosen), 1)
-        self.assertIn("step 1", chosen[0])
-        images = [name for role, name, _ in tree if role in ("img", "image")]
-        self.assertIn("owned: true from the start, false from event 4", images)
-        headers = {name.strip() for role, name, _ in tree if role == "columnheader"}
-        self.assertLessEqual({"A", "B", "C"}, headers)
-        self.assertEqual(self.browser.run("document.documentElement.lang"), "en")
-
-    def test_what_a_tap_changes_is_in_sight(self):
-        for width, height in ((390, 844), (820, 1180), (1440, 900)):
-            with self.subTest(width):
-                self.browser.look(width=width, height=height)
-                self.open(self.wrong, "#4")
-                self.follow("CLUSTER SETSLOT 7 NODE B to B")
-                for name in ("headline", "sentence", "changes"):
-                    self.assertTrue(self.browser.run(f"""(() => {{
-                        const box = document.getElementById('{name}').getBoundingClientRect();
-                        return box.top >= 0 && box.top + 20 <= innerHeight; }})()"""), name)
-
-    def test_nothing_needs_scrolling_sideways(self):
-        for width in (320, 390, 820, 1440):
-            with self.subTest(width):
-                self.browser.look(width=width, height=700)
-                for place in ("#0", "#4"):
-                    self.open(self.wrong, place)
-                    self.assertEqual(self.browser.run("document.documentElement.scrollWidth"),
-                                     width)
-                    self.assertEqual(self.browser.run("""
-                        [...document.querySelectorAll("section, header, nav, button, svg *")]
-                          .filter((e) => e.getBoundingClientRect().right > innerWidth)
-                          .map((e) => e.id)"""), [])
-
-    def test_text_has_contrast(self):
-        """At least 4.5 to 1 for every text, the figure of WCAG AA, in light and in dark."""
-        for dark in (False, True):
-            with self.subTest(dark=dark):
-                self.browser.look(dark=dark)
-                self.open(self.wrong, "#4")
-                self.assertEqual(self.browser.run(FAINT_TEXTS), [])
-
-    # --- long runs
-
-    def test_two_thousand_steps_stay_smooth(self):
-        page = self.long_run()
-        self.assertLess(page.stat().st_size, 8 << 20)
-        self.open(page, "#0")
-        self.click("quiet")  # else most of them share a few lines
-        self.assertEqual(self.count(), "0 / 2000")
-        before = self.browser.processor_seconds()
-        self.browser.run(PRESS_THROUGH)
-        each = (self.browser.processor_seconds() - before) / 400 * 1000
-        self.assertEqual(self.count(), "400 / 2000")
-        self.assertLess(self.browser.run("document.querySelectorAll('*').length"), 1000)
-        print(f"\na key press in 2,000 events: {each:.1f} ms of processor time", file=sys.stderr)
-        self.assertLess(each, 16)  # a frame
-        self.press("End")
-        self.assertEqual(self.count(), "2000 / 2000")
+RIGHT_ORDER_WITH_FAULTS = "scenarios/manual/right-order.yaml"
 
 
-# A source that knows where the events of a state lead only after it was asked.
-ASKED_SOURCE = """
-function askedSource(data) {
-  const still = stillSource(data);
-  const targets = new Map();
-  const state = (number) => {
-    const one = still.state(number);
-    for (const event of one.events) {
-      if (number === 0 || targets.has(event)) continue;
-      targets.set(event, event.target);
-      event.target = null;
-    }
-    return one;
-  };
-  const grow = async (number) => {
-    await new Promise((done) => setTimeout(done, 5));
-    for (const event of state(number).events) {
-      if (targets.has(event)) event.target = targets.get(event);
-    }
-  };
-  return { about: data, state, grow };
-}
-"""
-
-# Presses the right arrow; after each press the page is laid out again.
-PRESS_THROUGH = """(() => {
-  for (let i = 0; i < 400; ++i) {
-    document.body.dispatchEvent(
-        new KeyboardEvent("keydown", {key: "ArrowRight", bubbles: true, cancelable: true}));
-    document.body.offsetHeight;
-  }
-})()"""
-
-# Texts whose colour is too near to that of what is behind them.
-FAINT_TEXTS = """(() => {
-  const parts = (colour) => colour.match(/[\\d.]+/g).map(Number);
-  const over = (top, below) => {
-    const alpha = top[3] === undefined ? 1 : top[3];
-    return [0, 1, 2].map((i) => top[i] * alpha + below[i] * (1 - alpha));
-  };
-  const behind = (element) => {
-    if (!element) return [255, 255, 255];
-    const colour = parts(getComputedStyle(element).backgroundColor);
-    return colour[3] === 0 ? behind(element.parentElement)
-                           : over(colour, behind(element.parentElement));
-  };
-  const opacity = (element) => element === null ? 1 :
-      Number(getComputedStyle(element).opacity) * opacity(element.parentElement);
-  const light = (colour) => {
-    const [r, g, b] = colour.map((x) => x / 255)
-        .map((x) => x <= 0.03928 ? x / 12.92 : ((x + 0.055) / 1.055) ** 2.4);
-    return 0.2126 * r + 0.7152 * g + 0.0722 * b;
-  };
-  const faint = [];
-  for (const element of document.querySelectorAll("body *:not(script)")) {
-    const own = [...element.childNodes].some((n) => n.nodeType === 3 && n.textContent.trim());
-    if (!own || element.closest("[hidden], .hidden, :disabled")) continue;
-    const back = behind(element);
-    const ink = parts(getComputedStyle(element).color);
-    const shown = over([ink[0], ink[1], ink[2], opacity(element)], back);
-    const [a, b] = [light(shown), light(back)].sort((x, y) => y - x);
-    const contrast = (a + 0.05) / (b + 0.05);
-    if (contrast < 4.5) faint.push(contrast.toFixed(2) + " " + element.textContent);
-  }
-  return faint;
-})()"""
+@pytest.fixture(scope="module", params=[["--no-engine"], []], ids=["static", "engine"])
+def show(make_page, request):
+    return lambda *args: make_page(*args, *request.param)
 
 
-if __name__ == "__main__":
-    main()
+@pytest.fixture(scope="module")
+def page(show):
+    return show(WRONG_ORDER)
+
+
+def read_node_labels(browser):
+    return [node.get_attribute("aria-label") for node in browser.find_all("#picture .node")]
+
+
+def test_needs_no_network(page):
+    text = page.read_text(encoding="utf-8")
+    assert not re.search(r'(src|href)="(https?:)?//', text)
+    assert not re.search(r"@import|url\(|fetch\(|XMLHttpRequest|\nimport |\nexport ", text)
+
+
+def test_opens_at_the_violation(browser, page):
+    browser.open(page)
+    assert browser.text("#count") == "4 / 5"
+    assert browser.text("#headline") == "Slot 7 has no owner."
+    assert browser.text("#detail") == "No node serves its keys."
+    assert "CLUSTER SETSLOT 7 NODE B to A" in browser.text("#event-caption")
+    assert "to B: assign slot 7 to B" in browser.text("#events")
+
+
+def test_static_page_reports_that_it_has_no_engine(browser, make_page):
+    browser.open(make_page(WRONG_ORDER, "--no-engine"))
+    assert "does not include the WebAssembly engine" in browser.find("header").text
+    assert not browser.find("#toolbar").is_displayed()
+
+
+def test_nodes_point_to_the_owner_in_their_view(browser, page):
+    browser.open(page, "#0")
+    assert read_node_labels(browser) == ["A: owner: self", "B: owner: A", "C: owner: A"]
+    assert len(browser.find_all("#picture .owner-arrow")) == 2
+    assert len(browser.find_all("#picture .token:not(.unowned)")) == 1
+    assert browser.text("#headline") == "Slot 7 belongs to A."
+    browser.open(page, "#4")
+    assert read_node_labels(browser) == ["A: owner: B", "B: owner: A", "C: owner: A"]
+    assert len(browser.find_all("#picture .owner-arrow")) == 3
+    assert len(browser.find_all("#picture .token.unowned")) == 1
+
+
+def test_selects_another_slot(browser, show):
+    browser.open(show("scenarios/tools/reshard-two.yaml", "--seed", 2), "#0")
+    assert browser.text("#headline") == "Slot 1 belongs to A."
+    browser.find("#slots").send_keys(Keys.DOWN)
+    assert browser.text("#cluster-title") == "Owner of slot 2"
+    assert browser.text("#headline") == "Slot 2 belongs to A."
+
+
+def test_opens_with_the_affected_slot_selected(browser, show, write_file):
+    text = (ROOT / WRONG_ORDER).read_text().replace("[7, anchor]", "[3, 7, anchor]")
+    browser.open(show(write_file(text)))
+    assert browser.text("#slots option") == "3"
+    assert browser.text("#cluster-title") == "Owner of slot 7"
+
+
+def test_draws_every_link_of_a_group_partition(browser, show, slotlab, write_file, tmp_path):
+    text = (ROOT / WRONG_ORDER).read_text()
+    scenario = write_file(text.replace("faults:", "faults:\n  - {partition: [[A], [B, C]]}"))
+    trace = tmp_path / "run.trace"
+    slotlab.output("step", scenario, "--do", f"take partitioned; save {trace}")
+    browser.open(show(trace), "#1")
+    assert len(browser.find_all("#picture .partition")) == 2
+
+
+def test_clicking_a_node_shows_its_local_view(browser, page):
+    browser.open(page, "#4")
+    browser.click("#node-B")
+    assert "importing 7 from A" in browser.text("#card")
+    assert "1638" not in browser.text("#card"), "anchor slots are hidden"
+    browser.press(Keys.ENTER)  # The node keeps the focus.
+    assert not browser.find("#card").is_displayed()
+
+
+def test_steps_with_buttons(browser, page):
+    browser.open(page, "#0")
+    browser.click("#next")
+    assert browser.text("#count") == "1 / 5"
+    assert "CLUSTER SETSLOT 7 IMPORTING A" in browser.text("#event-caption")
+    assert "B: importing 7 from A" in browser.text("#changes")
+    for button, position in (("#last", 5), ("#previous", 4), ("#first", 0)):
+        browser.click(button)
+        assert browser.text("#count") == f"{position} / 5"
+    assert not browser.find("#previous").is_enabled()
+
+
+def test_steps_with_keys(browser, page):
+    browser.open(page, "#0")
+    keys = "RIGHT RIGHT RIGHT LEFT END RIGHT PAGE_UP PAGE_DOWN HOME LEFT END".split()
+    for key, position in zip(keys, (1, 2, 3, 2, 5, 5, 0, 5, 0, 0, 5), strict=True):
+        browser.press(getattr(Keys, key))
+        assert browser.text("#count") == f"{position} / 5"
+    assert "operator aborts" in browser.text("#event-caption")
+    assert "slot 7 has no owner" in browser.text("#properties")
+
+
+def test_steps_with_slider_and_diagram(browser, page):
+    browser.open(page)
+    browser.evaluate("document.getElementById('slider').focus()")
+    browser.press(Keys.END, Keys.LEFT)
+    assert "step 5 CLUSTER SETSLOT 7 NODE B" in browser.text("#event-caption")
+    assert "slot-has-owner: slot 7 has no owner" in browser.text("#changes")
+    assert browser.evaluate("location.hash") == "#4"
+    browser.click("#row-2")
+    assert browser.text("#count") == "2 / 5"
+    browser.press(Keys.DOWN)  # The click moved the focus to the diagram.
+    assert browser.text("#count") == "3 / 5"
+
+
+def test_playback_restarts_from_the_end_and_stops_on_a_key(browser, page):
+    browser.open(page, "#5")
+    # Record the positions in the page, because polling could miss one on a busy machine.
+    browser.execute_script("""
+        const count = document.getElementById("count");
+        window.positions = [];
+        new MutationObserver(() => positions.push(count.textContent))
+          .observe(count, {childList: true});""")
+    browser.click("#play")
+    browser.wait(lambda: len(browser.evaluate("positions")) >= 2)
+    browser.press(Keys.RIGHT)
+    positions = browser.evaluate("positions")
+    assert positions[:3] == ["0 / 5", "1 / 5", "2 / 5"]
+    time.sleep(1.5)  # longer than the playback interval
+    assert browser.evaluate("positions") == positions
+
+
+def test_tab_key_reaches_every_control(browser, page):
+    browser.open(page, "#4")
+    reached = set()
+    for _ in range(50):
+        browser.press(Keys.TAB)
+        reached.add(browser.evaluate("document.activeElement.closest('[id]')?.id"))
+    expected = "share help node-A node-C events rows deciding more first play last slider"
+    assert set(expected.split()) <= reached
+    browser.open(page, "#4")
+    for _ in range(50):
+        browser.press(Keys.TAB)
+        if browser.find_all("#events a:focus"):
+            break
+    browser.press(Keys.ENTER)
+    browser.wait_for_text("#count", "5 / 5")
+    browser.press(Keys.ENTER)  # The focus stays in the list.
+    browser.wait_for_text("#count", "6 / 6")
+
+
+def test_local_views_highlight_changes(browser, page):
+    browser.open(page, "#4")
+    changed = [cell.get_property("innerText") for cell in browser.find_all("#facts td.changed")]
+    assert len(changed) == 2  # the owner and the migrating state
+    assert any(text.endswith("→ B") for text in changed)
+    headers = [cell.get_property("textContent").strip() for cell in browser.find_all("thead th")]
+    assert headers == ["fact", "A", "B", "C"]
+    assert "config epoch" not in browser.text("#facts"), "all nodes agree on the epochs"
+    browser.click("#more")
+    assert "config epoch" in browser.text("#facts")
+
+
+def test_explains_the_violation(browser, page):
+    browser.open(page)
+    assert "after A releases slot 7 (step 5)" in browser.text("#cause")
+    assert "step 4 before step 5" in browser.text("#suggestion")
+    assert "Deciding events: step 5" in browser.text("#deciding")
+    assert len(browser.find_all(".no-return")) == 1
+    browser.click("#deciding button")
+    assert browser.text("#count") == "5 / 5"
+
+
+def test_run_without_violation_has_no_explanation(browser, show):
+    browser.open(show(RIGHT_ORDER_WITH_FAULTS))
+    browser.press(Keys.END)
+    assert not browser.find("#explanation").is_displayed()
+    assert browser.text("#headline") == "Slot 7 belongs to B."
+    assert "violated" not in browser.text("#properties")
+    assert "no automatic failover" in browser.find("#assumptions").text
+
+
+def test_collapses_events_without_effect(browser, show):
+    browser.open(show("scenarios/replicas/source-crashes.yaml", "--seed", 1))
+    assert len(browser.find_all(".row")) < int(browser.text("#count").split("/")[1]) / 2
+    assert "events: no change" in browser.text("#canvas")
+    browser.click("#no-ops")
+    assert "events: no change" not in browser.text("#canvas")
+
+
+def test_branches_have_links_and_history(browser, page):
+    browser.open(page, "#4")
+    browser.click("#events a", "CLUSTER SETSLOT 7 NODE B to B")
+    assert browser.text("#headline") == "Slot 7 belongs to B."
+    assert browser.text("#count") == "5 / 5"
+    assert "slot-has-owner: holds now" in browser.text("#changes")
+    fragment = browser.evaluate("location.hash")
+    browser.click("#events a", "CLUSTER SETSLOT 7 NODE B to C")
+    assert browser.text("#detail") == "All nodes agree."
+    browser.press("b")
+    assert browser.text("#count") == "4 / 5"
+    assert not browser.find("#leave-branch").is_displayed()
+    browser.open(page, fragment)
+    assert browser.text("#headline") == "Slot 7 belongs to B."
+    browser.click("#leave-branch")
+    assert browser.text("#count") == "4 / 5"
+    browser.back()
+    browser.wait_for_text("#headline", "Slot 7 belongs to B.")
+
+
+def test_reports_a_link_that_does_not_replay(browser, page):
+    browser.open(page, "#5/4~999")
+    assert "Only part of this link" in browser.find("#status").text
+
+
+def test_accessibility_tree(browser, page):
+    browser.open(page, "#0")
+    browser.press(Keys.RIGHT)
+    tree = [
+        {entry["name"]: entry["value"].get("value") for entry in node.get("properties", [])}
+        | {"role": node["role"]["value"], "name": node.get("name", {}).get("value", "").strip()}
+        for node in browser.execute_cdp_cmd("Accessibility.getFullAXTree", {})["nodes"]
+        if not node["ignored"]
+    ]
+
+    def list_names(*roles):
+        return [node["name"] for node in tree if node["role"] in roles]
+
+    controls = list_names("button", "slider", "link", "listbox", "option", "table", "region")
+    assert len(controls) > 15 and all(controls)
+    assert "B: owner: A" in list_names("button")
+    assert any(node.get("live") == "polite" for node in tree)
+    selected = {node["name"] for node in tree if node["role"] == "option" and node.get("selected")}
+    menu_values = {"redis-7.0", "none"}
+    assert selected - menu_values == {"step 1 CLUSTER SETSLOT 7 IMPORTING A"}
+    assert "slot-has-owner: true from the start, false from event 4" in list_names("img", "image")
+    assert {"A", "B", "C"} <= set(list_names("columnheader"))
+    assert browser.evaluate("document.documentElement.lang") == "en"
+
+
+@pytest.mark.parametrize("width, height", [(390, 844), (820, 1180), (1440, 900)])
+def test_effect_of_a_click_is_in_the_viewport(browser, page, width, height):
+    browser.emulate(width, height)
+    browser.open(page, "#4")
+    browser.click("#events a", "CLUSTER SETSLOT 7 NODE B to B")
+    for name in ("headline", "event-caption", "changes"):
+        top = browser.evaluate(f"document.getElementById('{name}').getBoundingClientRect().top")
+        assert 0 <= top <= height - 20
+
+
+@pytest.mark.parametrize("width", [320, 390, 820, 1440])
+def test_no_horizontal_overflow(browser, page, width):
+    browser.emulate(width, 700)
+    for fragment in ("#0", "#4"):
+        browser.open(page, fragment)
+        assert browser.evaluate("document.documentElement.scrollWidth") == width
+        assert not browser.evaluate("""
+            [...document.querySelectorAll("section, header, nav, button, svg *")]
+              .filter((e) => e.getBoundingClientRect().right > innerWidth).map((e) => e.id)""")
+
+
+@pytest.mark.parametrize("scheme", ["light", "dark"])
+def test_text_contrast(browser, page, scheme):
+    browser.emulate(scheme=scheme)
+    browser.open(page, "#4")
+    script = pathlib.Path(__file__).with_name("low_contrast.js").read_text()
+    assert browser.execute_script(script) == []
+
+
+def read_cpu_seconds(browser):
+    """Returns the CPU time of the page's main thread."""
+    metrics = browser.execute_cdp_cmd("Performance.getMetrics", {})["metrics"]
+    return next(metric["value"] for metric in metrics if metric["name"] == "TaskDuration")
+
+
+def test_long_trace_renders_within_a_frame(browser, show, slotlab, tmp_path):
+    trace = tmp_path / "long.trace"
+    commands = f"play random 2000 5; save {trace}"
+    assert "saved 2,000 events" in slotlab.output("step", RIGHT_ORDER_WITH_FAULTS, "--do", commands)
+    page = show(trace)
+    assert page.stat().st_size < 8 << 20
+    browser.open(page, "#0")
+    browser.click("#no-ops")
+    assert browser.text("#count") == "0 / 2000"
+    browser.execute_cdp_cmd("Performance.enable", {"timeDomain": "threadTicks"})
+    start = read_cpu_seconds(browser)
+    browser.execute_script("""
+        for (let i = 0; i < 400; ++i) {
+          document.body.dispatchEvent(
+            new KeyboardEvent("keydown", {key: "ArrowRight", bubbles: true, cancelable: true}));
+          document.body.offsetHeight; // forces a layout
+        }""")
+    milliseconds_per_key = (read_cpu_seconds(browser) - start) / 400 * 1000
+    assert browser.text("#count") == "400 / 2000"
+    assert browser.evaluate("document.querySelectorAll('*').length") < 1000
+    assert milliseconds_per_key < 16
+    browser.press(Keys.END)
+    assert browser.text("#count") == "2000 / 2000"

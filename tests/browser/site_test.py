@@ -1,101 +1,135 @@
-#!/usr/bin/env python3
-"""The web site in a real browser, opened from disk: Debian's chromium, without a window.
+"""Tests the documentation site that `./dev site` builds in build/site."""
 
-site_test.py FOLDER    what `./dev site` has built. Exits 77 (skipped) where there is no chromium.
-"""
-
+import functools
 import html.parser
-import pathlib
+import http.server
 import re
-import sys
-import time
+import threading
 import urllib.parse
 
-from browser_case import BrowserCase, main
+import pytest
 
-SITE = pathlib.Path(sys.argv[1]).resolve()
+from harness import ROOT
+
+SITE = (ROOT / "build/site").resolve()
 
 
-class Places(html.parser.HTMLParser):
-    """What a page links to, and the places in it that have names."""
+class PageLinks(html.parser.HTMLParser):
+    """Collects the anchors of a page, and its links as (tag, URL)."""
 
     def __init__(self, path):
         super().__init__()
-        self.links, self.names = [], {""}
+        self.links, self.anchors = [], {""}
         self.feed(path.read_text(encoding="utf-8"))
 
-    def handle_starttag(self, _, attrs):
+    def handle_starttag(self, tag, attrs):
         attrs = dict(attrs)
-        self.names.add(attrs.get("id", ""))
-        self.links += [attrs[name] for name in ("href", "src") if attrs.get(name)]
+        self.anchors.add(attrs.get("id", ""))
+        self.links += [(tag, attrs[name]) for name in ("href", "src") if attrs.get(name)]
 
 
-class Site(BrowserCase):
-    def judged(self, place, text):
-        """Waits until the judgement in `place`, a selector, begins with `text`."""
-        script = f"document.querySelector('{place} .judged').textContent"
-        until = time.monotonic() + 60
-        while not self.browser.run(script).startswith(text) and time.monotonic() < until:
-            time.sleep(0.1)
-        self.assertTrue(self.browser.run(script).startswith(text), self.browser.run(script))
-
-    def test_every_link_leads_somewhere(self):
-        """On the site, that is: nothing is loaded from anywhere else."""
-        pages = {path: Places(path) for path in SITE.rglob("*.html")
-                 if "clusters" not in path.parts and path.name != "play.html"}
-        self.assertGreater(len(pages), 50)
-        for path, page in pages.items():
-            for link in page.links:
-                if urllib.parse.urlsplit(link).scheme:
-                    continue
-                target, _, name = link.partition("#")
-                found = (path.parent / target).resolve() if target else path
-                with self.subTest(page=path.name, link=link):
-                    self.assertTrue(found.is_file())
-                    if found in pages:
-                        self.assertIn(name, pages[found].names)
-
-    def test_every_lesson_asks_and_shows_a_cluster(self):
-        lessons = sorted((SITE / "docs/tutorial").glob("[01]*.html"))
-        self.assertEqual(len(lessons), 10)
-        for lesson in lessons:
-            with self.subTest(lesson.name):
-                text = lesson.read_text(encoding="utf-8")
-                self.assertIn("<iframe", text)
-                self.assertRegex(text, "data-goal|data-answer")
-
-    def test_every_finding_shows_its_cluster(self):
-        text = (SITE / "docs/findings.html").read_text(encoding="utf-8")
-        findings = [part for part in text.split("<h2 ")[1:] if re.match(r'id="\d-', part)]
-        self.assertEqual(len(findings), 5)
-        for finding in findings:
-            with self.subTest(finding.split("</h2>")[0]):
-                self.assertIn("<iframe", finding)
-
-    def test_a_reader_loses_the_slot(self):
-        self.browser.open(SITE / "index.html")
-        self.assertTrue(self.browser.run("document.querySelector('.judged').hidden"))
-        # As a click on an event does: the page in the page gets another address.
-        frame = "document.querySelector('.cluster iframe')"
-        self.browser.run(f"{frame}.src = {frame}.src.replace('#0', '#4')")
-        self.judged(".cluster", "Done, after 4 events.")
-
-    def test_a_guess_is_judged(self):
-        self.browser.open(SITE / "docs/tutorial/08-failover-in-the-middle.html")
-        self.browser.click("document.querySelector('.guess [value=VIOLATED]')")
-        self.judged(".guess", "Not so: it holds in all")
-        self.browser.click("document.querySelector('.guess [value=holds]')")
-        self.judged(".guess", "Right: it holds in all")
-
-    def test_nothing_needs_scrolling_sideways(self):
-        for width in (390, 820, 1440):
-            self.browser.look(width=width)
-            for name in ("index", "docs/findings", "docs/tutorial/06-the-hand-over", "README"):
-                with self.subTest(width=width, page=name):
-                    self.browser.open(SITE / f"{name}.html")
-                    self.assertEqual(self.browser.run("document.documentElement.scrollWidth"),
-                                     width)
+@pytest.fixture(scope="module")
+def site():
+    """The URL of the site. Its search does not work from a file: URL."""
+    handler = functools.partial(http.server.SimpleHTTPRequestHandler, directory=SITE)
+    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), handler) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        yield f"http://127.0.0.1:{server.server_port}"
+        server.shutdown()
 
 
-if __name__ == "__main__":
-    main()
+def find_lesson(number):
+    return next(SITE.glob(f"tutorial/{number:02}-*.html")).relative_to(SITE)
+
+
+def test_links_resolve_and_resources_are_local():
+    pages = {
+        path: PageLinks(path)
+        for path in SITE.rglob("*.html")
+        if path.parent.name != "clusters" and path.name not in ("playground.html", "404.html")
+    }
+    assert len(pages) > 50
+    broken = []
+    for path, page in pages.items():
+        for tag, link in page.links:
+            url = urllib.parse.urlsplit(urllib.parse.unquote(link))
+            target = (path.parent / url.path).resolve() if url.path else path
+            if url.scheme or url.netloc:
+                is_valid = tag == "a"
+            elif target in pages:
+                is_valid = url.fragment in pages[target].anchors
+            else:
+                is_valid = target.is_file()
+            if not is_valid:
+                broken.append(f"{path.relative_to(SITE)}: {link}")
+    assert broken == []
+
+
+def test_navigation_lists_every_page(browser, site):
+    browser.get(site)
+    tabs = [tab.text for tab in browser.find_all(".md-tabs__link")]
+    assert tabs == ["Home", "Tutorial", "How-to guides", "Reference", "Internals", "Findings"]
+    links = browser.find_all(".md-nav--primary a[href$='.html'].md-nav__link")
+    assert len(links) == len(list(ROOT.glob("docs/**/*.md")))
+
+
+def test_search_finds_a_reference_page(browser, site):
+    browser.get(site)
+    browser.click("input[name=query]")
+    browser.wait_for_text(".md-search-result__meta", "Type to start searching")
+    browser.find("input[name=query]").send_keys("Apalache")
+    result = ".md-search-result__link[href*='reference/show.html']"
+    browser.wait(lambda: browser.find(result).is_displayed())
+    browser.find(result).click()
+    browser.wait_for_text(".md-content h1", "slotlab show")
+
+
+def test_every_lesson_has_a_cluster_and_an_exercise():
+    lessons = sorted(SITE.glob("tutorial/[01]*.html"))
+    assert len(lessons) == 10
+    for lesson in lessons:
+        text = lesson.read_text(encoding="utf-8")
+        assert "<iframe" in text, lesson
+        assert re.search("data-goal|data-answer", text), lesson
+
+
+def test_every_finding_has_a_cluster():
+    text = (SITE / "findings.html").read_text(encoding="utf-8")
+    findings = [section for section in text.split("<h2 ") if re.match(r'id="\d-', section)]
+    assert len(findings) == 5
+    for finding in findings:
+        assert "<iframe" in finding
+
+
+def test_exercise_detects_its_solution(browser, site):
+    browser.get(site)
+    assert browser.text(".feedback") == ""
+    browser.evaluate("document.querySelector('.cluster iframe').scrollIntoView({block: 'center'})")
+    browser.switch_to.frame(browser.find(".cluster iframe"))
+    for caption in ("IMPORTING A", "MIGRATING B", "GETKEYSINSLOT", "NODE B"):
+        browser.wait_for_text("#events", caption)
+        browser.click("#events a", caption)
+    browser.switch_to.default_content()
+    browser.wait_for_text(".feedback", "Solved in 4 events.")
+
+
+def test_cluster_links_to_the_playground(browser, site):
+    browser.get(f"{site}/{find_lesson(2)}")
+    browser.get(browser.find(".cluster a[href*='playground.html']").get_attribute("href"))
+    browser.wait_for_text("#events", "GET foo")
+
+
+def test_quiz_gives_feedback(browser, site):
+    browser.get(f"{site}/{find_lesson(8)}")
+    browser.click(".quiz [value=violated]")
+    assert browser.text(".quiz .feedback").startswith("Incorrect: it holds in all")
+    browser.click(".quiz [value=holds]")
+    assert browser.text(".quiz .feedback").startswith("Correct: it holds in all")
+
+
+@pytest.mark.parametrize("width", [390, 820, 1440])
+def test_no_horizontal_overflow(browser, site, width):
+    browser.emulate(width)
+    for page in ("index.html", "findings.html", find_lesson(6), "source/index.html"):
+        browser.get(f"{site}/{page}")
+        assert browser.evaluate("document.documentElement.scrollWidth") == width

@@ -5,7 +5,14 @@ import re
 
 import pytest
 
-from harness import EQUAL_EPOCHS, RIGHT_ORDER, UNREACHABLE_FAULT, WRONG_ORDER, save_counterexample
+from harness import (
+    EQUAL_EPOCHS,
+    RIGHT_ORDER,
+    ROOT,
+    UNREACHABLE_FAULT,
+    WRONG_ORDER,
+    save_counterexample,
+)
 
 
 def test_seed_determines_timed_run(slotlab, tmp_path):
@@ -25,7 +32,7 @@ def test_counterexample_replays(slotlab, tmp_path):
     assert f"slotlab show '{trace}'" in result.stdout
     replay = slotlab.run("show", trace)
     assert replay.returncode == 1, replay.stderr
-    assert re.search(r"owned +VIOLATED after event \d", replay.stdout)
+    assert re.search(r"slot-has-owner +VIOLATED after event \d", replay.stdout)
 
 
 def test_timed_run_replays_to_the_same_events(slotlab, tmp_path):
@@ -59,54 +66,83 @@ def test_corrupt_trace_is_rejected(slotlab, tmp_path):
 @pytest.mark.no_sanitize
 def test_truncated_search_falls_back_to_a_timed_run(slotlab):
     report = slotlab.json("show", WRONG_ORDER, "--max-states", "1", status=1)
-    assert "the search was ended by states; a run in virtual time" in report["origin"]
-    assert "which 'owned' is violated" in slotlab.json("show", WRONG_ORDER, status=1)["origin"]
+    assert re.match("inconclusive: .*state.*; a run in virtual time", report["origin"])
+    report = slotlab.json("show", WRONG_ORDER, status=1)
+    assert "a counterexample for 'slot-has-owner'" in report["origin"]
 
 
 @pytest.mark.no_sanitize
 def test_dot_export(slotlab, tmp_path):
     for args in ((save_counterexample(slotlab, tmp_path),), (WRONG_ORDER,), (EQUAL_EPOCHS,)):
-        dot = slotlab.output("show", *args, "--as", "dot")
+        dot = slotlab.output("show", *args, "--format", "dot")
         assert dot.startswith("digraph slotlab {")
         assert dot.endswith("}\n")
-    slotlab.output("show", WRONG_ORDER, "--as", "dot", "--max-states", "10", status=3)
+    slotlab.output("show", WRONG_ORDER, "--format", "dot", "--max-states", "10", status=3)
 
 
 @pytest.mark.no_sanitize
 def test_itf_and_mermaid_export(slotlab, tmp_path):
     trace = save_counterexample(slotlab, tmp_path)
     itf = tmp_path / "run.itf.json"
-    slotlab.output("show", trace, "--as", "itf", "-o", itf)
-    again = slotlab.output("show", trace, "--as", "itf")
+    slotlab.output("show", trace, "--format", "itf", "-o", itf)
+    again = slotlab.output("show", trace, "--format", "itf")
     assert again == itf.read_text()
     assert json.loads(again)["states"]
-    diagram = slotlab.output("show", trace, "--as", "mermaid")
+    diagram = slotlab.output("show", trace, "--format", "mermaid")
     assert "sequenceDiagram" in diagram
 
 
 def test_truncated_search_is_inconclusive(slotlab):
     slotlab.expect(3, "inconclusive", "show", RIGHT_ORDER, "--max-states", 10)
-    slotlab.expect(3, "inconclusive", "show", RIGHT_ORDER, "--max-states", 10, "--as", "page")
+    slotlab.expect(3, "inconclusive", "show", RIGHT_ORDER, "--max-states", 10, "--format", "html")
     slotlab.expect(3, "inconclusive", "show", "atomic/one-command", "--max-states", 300)
 
 
 def test_reports_only_the_requested_property(slotlab):
     slotlab.expect(
         1,
-        "'agreed' is not violated",
+        "'views-agree' is not violated",
         "show",
         "scenarios/order/steps-4-and-5-swapped-but-finished.yaml",
         "--property",
-        "agreed",
+        "views-agree",
     )
 
 
 def test_show_liveness_violations(slotlab, tmp_path, write_file):
     text = UNREACHABLE_FAULT.split("faults:")[0] + (
-        "check: {leads to: [{owned: procedure-done}]}\n"
-        "expect: {owned leads to procedure-done: violated}\n"
+        "check: {leads-to: [{slot-has-owner: procedure-done}]}\n"
+        "expect: {slot-has-owner leads to procedure-done: violated}\n"
     )
     scenario, trace = write_file(text), tmp_path / "run.trace"
-    slotlab.expect(1, "is violated", "show", scenario)
+    slotlab.expect(1, "counterexample", "show", scenario)
     slotlab.run("check", scenario, "--trace", trace)
     slotlab.expect(1, "counterexample", "show", trace)
+
+
+def test_only_a_complete_search_reports_holds(slotlab):
+    assert slotlab.json("show", RIGHT_ORDER)["verdict"] == "holds"
+    assert slotlab.json("show", RIGHT_ORDER, "--seed", 1)["verdict"] == "inconclusive"
+    truncated = slotlab.json("show", RIGHT_ORDER, "--max-states", 10, status=3)
+    assert truncated["verdict"] == "inconclusive"
+
+
+def test_extracts_the_scenario_of_a_trace(slotlab, tmp_path):
+    trace = save_counterexample(slotlab, tmp_path)
+    assert slotlab.output("show", trace, "--format", "scenario") == (ROOT / WRONG_ORDER).read_text()
+
+
+@pytest.mark.parametrize("options", [[], ["--no-engine"]])
+def test_html_embeds_the_counterexample_and_escapes_text(slotlab, write_file, options):
+    title = "</script> SLOTLAB_ENGINE"
+    scenario = write_file(re.sub("title: .*", f"title: {title}", (ROOT / WRONG_ORDER).read_text()))
+    page = slotlab.output("show", scenario, "--format", "html", *options)
+    data = json.loads(re.search('id="data">(.*?)</script>', page)[1])
+    assert data["title"] == title
+    assert len(data["run"]) == 5
+    assert data["explanation"]["violation"] == "slot 7 has no owner"
+    assert ("playground" in data) == ('id="engine"></script>' not in page)
+
+
+def test_no_engine_requires_html(slotlab):
+    slotlab.expect_error("requires --format html", "show", WRONG_ORDER, "--no-engine")

@@ -7,5 +7,5 @@ export function notifyParent() {
   if (parent === window) return;
   const { truthValues } = source.state(stateAt(nav.position));
   const holds = Object.fromEntries(page.properties.map(({ name }, i) => [name, truthValues[i]]));
-  parent.postMessage({ slotlab: "here", events: nav.position, holds }, "*");
+  parent.postMessage({ slotlab: "state", events: nav.position, holds }, "*");
 }

@@ -1,5 +1,5 @@
-# The web site follows the main branch. Once, in the repository's settings: Pages, Source, "GitHub
-# Actions". Any other host takes the folder build/site as it is.
+# Publishes the documentation of the main branch. In the repository settings, the source of GitHub
+# Pages must be "GitHub Actions". Any other static host can serve build/site.
 name: site
 on:
   push:
@@ -13,7 +13,7 @@ jobs:
       - run: apt-get update && apt-get install -y git ca-certificates binaryen
       - uses: actions/checkout@v4
       - run: ./dev wasm
-      - run: ./dev site --repository "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY"
+      - run: ./dev site
       - uses: actions/upload-pages-artifact@v3
         with: {path: build/site}
 

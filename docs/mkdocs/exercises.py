@@ -71,7 +71,7 @@ def render_cluster(program, target, goal):
         return run(program, "show", *target, *options), ""
     with tempfile.TemporaryDirectory() as directory:
         trace = f"{directory}/solution.trace"
-        result, _ = check_property(program, target, goal, "--show", goal, "--trace", trace)
+        result, _ = check_property(program, target, goal, "--property", goal, "--trace", trace)
         if result["trace"] is None:
             raise PluginError(f"{target[0]}: '{goal}' has no counterexample or witness")
         value = json.dumps(result["modality"] == "sometimes")

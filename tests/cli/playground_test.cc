@@ -23,8 +23,8 @@ class PlaygroundTest : public testing::Test {
   }
 
   Json send(const Json& request) { return Json::parse(api_.handle(request.dump())); }
-  Json replay(const std::vector<std::string>& labels) {
-    return send({{"op", "replay"}, {"labels", labels}});
+  Json replay(const std::vector<std::string>& events) {
+    return send({{"op", "replay"}, {"events", events}});
   }
   // Searches for a counterexample from the state after `prefix`.
   Json search(const std::vector<std::string>& prefix) {
@@ -43,9 +43,9 @@ TEST_F(PlaygroundTest, FindsReplaysSavesAndLoadsCounterexample) {
       send({{"op", "search"}, {"name", "wrong.yaml"}, {"text", read_wrong_order_scenario()}});
   ASSERT_FALSE(found.contains("error")) << found;
   EXPECT_EQ(found.at("explanation").at("violation"), "slot 7 has no owner");
-  const auto labels = found.at("labels").get<std::vector<std::string>>();
-  const Json replayed = replay(labels);
-  ASSERT_EQ(replayed.at("run").size(), labels.size()) << replayed;
+  const auto events = found.at("events").get<std::vector<std::string>>();
+  const Json replayed = replay(events);
+  ASSERT_EQ(replayed.at("run").size(), events.size()) << replayed;
 
   const Json saved = send({{"op", "save"}, {"run", replayed.at("run")}});
   const std::string text = saved.at("text").get<std::string>();
@@ -56,28 +56,28 @@ TEST_F(PlaygroundTest, FindsReplaysSavesAndLoadsCounterexample) {
   EXPECT_EQ(loaded.at("text"), read_wrong_order_scenario());
 }
 
-const std::vector<std::string> kOpenSlotEvents = {"operator -> B: CLUSTER SETSLOT 7 IMPORTING A",
-                                                  "operator -> A: CLUSTER SETSLOT 7 MIGRATING B"};
+const std::vector<std::string> kOpenSlotEvents = {"step operator -> B: CLUSTER SETSLOT 7 IMPORTING A",
+                                                  "step operator -> A: CLUSTER SETSLOT 7 MIGRATING B"};
 
 TEST_F(PlaygroundTest, SearchesFromCurrentState) {
   const Json from_start = search({});
-  const auto all = from_start.at("labels").get<std::vector<std::string>>();
+  const auto all = from_start.at("events").get<std::vector<std::string>>();
   ASSERT_TRUE(std::equal(kOpenSlotEvents.begin(), kOpenSlotEvents.end(), all.begin()))
       << from_start;
   const Json from_prefix = search(kOpenSlotEvents);
-  EXPECT_EQ(from_prefix.at("labels"), Json(std::vector(all.begin() + 2, all.end())));
+  EXPECT_EQ(from_prefix.at("events"), Json(std::vector(all.begin() + 2, all.end())));
   EXPECT_EQ(from_prefix.at("explanation").at("no_return").get<int>() + 2,
             from_start.at("explanation").at("no_return").get<int>());
 }
 
 TEST_F(PlaygroundTest, SearchDoesNotRepeatUserInjectedFaults) {
   std::vector<std::string> prefix = kOpenSlotEvents;
-  prefix.insert(prefix.end(), {"C crashes", "the links between A and C are partitioned"});
+  prefix.insert(prefix.end(), {"crash C", "partition A -> C"});
   const Json found = search(prefix);
   ASSERT_TRUE(found.at("explanation").is_object()) << found;
-  for (const Json& label : found.at("labels")) {
-    EXPECT_NE(label, "C crashes");
-    prefix.push_back(label);
+  for (const Json& event : found.at("events")) {
+    EXPECT_NE(event, "crash C");
+    prefix.push_back(event);
   }
   EXPECT_FALSE(replay(prefix).contains("not_enabled"));
 }
@@ -85,9 +85,9 @@ TEST_F(PlaygroundTest, SearchDoesNotRepeatUserInjectedFaults) {
 // Valkey 9 takes over an importing slot once the source stops claiming it; Redis 7 does not.
 TEST_F(PlaygroundTest, ReplaysUnderAnotherDialect) {
   std::vector<std::string> steps = kOpenSlotEvents;
-  steps.insert(steps.end(), {"operator -> A: CLUSTER GETKEYSINSLOT 7 10",
-                             "operator -> A: CLUSTER SETSLOT 7 NODE B", "A heartbeat to B",
-                             "A -> B: HEARTBEAT arbitrary payload"});
+  steps.insert(steps.end(), {"step operator -> A: CLUSTER GETKEYSINSLOT 7 10",
+                             "step operator -> A: CLUSTER SETSLOT 7 NODE B", "step A -> B: heartbeat",
+                             "deliver A -> B: HEARTBEAT arbitrary payload"});
   const auto is_owned_after = [&](const char* dialect) {
     std::map<std::size_t, Json> states;
     const auto apply_delta = [&](const Json& delta) {
@@ -97,14 +97,14 @@ TEST_F(PlaygroundTest, ReplaysUnderAnotherDialect) {
                       {"name", "wrong.yaml"},
                       {"text", read_wrong_order_scenario()},
                       {"dialect", dialect}}));
-    const Json replayed = send({{"op", "replay"}, {"labels", steps}, {"ignore_payload", true}});
+    const Json replayed = send({{"op", "replay"}, {"events", steps}, {"ignore_payload", true}});
     apply_delta(replayed);
     EXPECT_EQ(replayed.at("run").size(), steps.size()) << replayed;
     std::size_t state = 0;
     for (const std::size_t event : replayed.at("run")) {
       state = states.at(state).at("edges").at(event).at(2);
     }
-    return (states.at(state).at("truth_mask").get<unsigned>() & 1) != 0;  // the first property
+    return states.at(state).at("truth_values").at(0).get<bool>();  // the first property
   };
   EXPECT_FALSE(is_owned_after("redis-7.0"));
   EXPECT_TRUE(is_owned_after("valkey-9"));
@@ -113,8 +113,8 @@ TEST_F(PlaygroundTest, ReplaysUnderAnotherDialect) {
 
 TEST_F(PlaygroundTest, AllowsFaultsNotListedInScenario) {
   const Json replayed =
-      replay({"C crashes", "the links between A and B are partitioned", "C restarts"});
-  ASSERT_TRUE(replayed.contains("run")) << replayed;
+      replay({"crash C", "partition A -> B", "restart C"});
+  ASSERT_EQ(replayed.at("run").size(), 3U) << replayed;
   const Json saved = send({{"op", "save"}, {"run", replayed.at("run")}});
   const Json loaded = send({{"op", "load"}, {"name", "run.trace"}, {"text", saved.at("text")}});
   EXPECT_EQ(loaded.at("run"), replayed.at("run")) << loaded;
@@ -132,12 +132,25 @@ TEST_F(PlaygroundTest, SendsExpandedStateOnlyOnce) {
   EXPECT_TRUE(send({{"op", "expand"}, {"state", next}}).at("states").empty());
 }
 
+TEST_F(PlaygroundTest, ReplaysFaultsOfOtherRules) {
+  EXPECT_EQ(replay({"crash/7 C", "partition B -> A", "heal B -> A"}).at("run").size(), 3U);
+}
+
+TEST_F(PlaygroundTest, RejectsPageBuiltFromOtherSources) {
+  Json request = data_.at("playground");
+  request["op"] = "open";
+  request["digest"] = data_.at("digest");
+  EXPECT_EQ(send(request), data_);
+  request["digest"] = "other";
+  EXPECT_TRUE(send(request).contains("error"));
+}
+
 TEST_F(PlaygroundTest, ReportsErrorsWithLocation) {
   const Json rejected =
       send({{"op", "validate"}, {"name", "custom.yaml"}, {"text", "title: x\nclutser: 1"}});
   EXPECT_EQ(rejected.at("error").at("line"), 2) << rejected;
   EXPECT_TRUE(send({{"op", "expand"}, {"state", 1'000'000}}).contains("error"));
-  EXPECT_EQ(replay({"C crashes", "unknown event"}).at("not_enabled"), "unknown event");
+  EXPECT_EQ(replay({"crash C", "crash Z"}).at("not_enabled"), "crash Z");
   EXPECT_TRUE(Json::parse(api_.handle("{")).contains("error"));
 }
 

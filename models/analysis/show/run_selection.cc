@@ -197,6 +197,8 @@ std::optional<TraceExplanation> explain_trace(const CheckTarget& target, const s
                                               const std::string& property,
                                               const SearchOptions& search,
                                               const AnalysisContext& context) {
+  const std::size_t index = find_property_index(*target.space, property, "property");
+  if (target.space->property_modality(index) == sim::Modality::sometimes) return std::nullopt;
   const ExplanationReport report =
       explain::explain_target(target, &trace, property, search, context);
   if (!report.explanation) return std::nullopt;

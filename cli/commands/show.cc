@@ -83,7 +83,7 @@ std::string format_shown_run(const CheckTarget& target, const show::SelectedRun&
 
 Json shown_run_to_json(const CheckTarget& target, const show::SelectedRun& run,
                        const show::EvaluatedRun& replayed) {
-  Json json = make_json_header(target, "slotlab-show/2");
+  Json json = make_json_header(target, "slotlab-show/3");
   json["origin"] = run.origin;
   json["assumptions"] = assumptions_to_json(target.assumptions);
   json["driver"] = run.trace.driver;

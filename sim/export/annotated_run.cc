@@ -1,9 +1,6 @@
-// Links are FIFO, so deliveries are matched to send events by queue position. The entries of
-// messages that a fault drops are discarded.
 #include "sim/export/annotated_run.h"
 
 #include <algorithm>
-#include <deque>
 
 #include "sim/base/assert.h"
 #include "sim/drive/replay.h"
@@ -15,7 +12,7 @@ namespace {
 class RunAnnotator {
  public:
   RunAnnotator(const std::shared_ptr<const System>& system, const Trace& trace)
-      : system_(*system), trace_(trace), world_(system), senders_(system->link_count()) {
+      : system_(*system), trace_(trace), world_(system) {
     run_.actors = system->spec().names;
     run_.actors.push_back("environment");
   }
@@ -37,17 +34,7 @@ class RunAnnotator {
                              .description = label.to.empty() ? label.text() : label.description,
                              .at = event.at};
     assign_actors(action, label, annotated);
-    const std::size_t number = run_.events.size();
-    if (action.kind() == ActionKind::deliver && !senders_[action.a()].empty()) {
-      annotated.sent_by = senders_[action.a()].front();
-      senders_[action.a()].pop_front();
-    }
-    const World::Event executed = world_.take(action, TraceLevel::local_views);
-    annotated.gained = executed.gained;
-    for (const LinkId link : executed.sent_on) senders_[link].push_back(number);
-    for (LinkId link = 0; link < senders_.size(); ++link) {
-      while (senders_[link].size() > world_.link(link).size()) senders_[link].pop_front();
-    }
+    annotated.gained = world_.take(action, TraceLevel::local_views).gained;
     run_.events.push_back(std::move(annotated));
     run_.local_views.push_back(collect_local_views(world_));
   }
@@ -88,7 +75,6 @@ class RunAnnotator {
   const System& system_;
   const Trace& trace_;
   World world_;
-  std::vector<std::deque<std::size_t>> senders_;  // Per link: the send event of each message.
   AnnotatedRun run_;
 };
 

@@ -1,5 +1,5 @@
-// The common input of the trace exporters: a run annotated with the actor of each event, the send
-// event of each delivery, and the local views in each state.
+// The common input of the trace exporters: a run annotated with the actor of each event and the
+// local views in each state.
 #pragma once
 
 #include <memory>
@@ -16,11 +16,10 @@ struct AnnotatedEvent {
   std::string label;
   std::string description = {};  // The label without its "sender -> receiver" prefix.
   std::optional<Instant> at = {};
-  std::size_t actor = 0;                    // Index into AnnotatedRun::actors.
-  std::optional<std::size_t> from = {};     // The sender or caller.
-  std::optional<std::size_t> sent_by = {};  // Index of the event that sent the message.
-  bool call = false;                        // `from` calls `actor` synchronously.
-  std::vector<Fact> gained = {};            // Facts that the event added to local views.
+  std::size_t actor = 0;                 // Index into AnnotatedRun::actors.
+  std::optional<std::size_t> from = {};  // The sender or caller.
+  bool call = false;                     // `from` calls `actor` synchronously.
+  std::vector<Fact> gained = {};         // Facts that the event added to local views.
 };
 
 struct AnnotatedRun {
@@ -34,8 +33,7 @@ struct AnnotatedRun {
 // REQUIRES: the trace is a run of the system.
 AnnotatedRun annotate_run(const std::shared_ptr<const System>& system, const Trace& trace);
 
-std::string to_shiviz(const AnnotatedRun& run);
+// Formats the run as a Mermaid sequence diagram.
 std::string to_mermaid(const AnnotatedRun& run, const std::string& title);
-std::string to_perfetto(const AnnotatedRun& run, const std::string& title);
 
 }  // namespace slotlab::sim

@@ -56,8 +56,9 @@ TEST_F(PlaygroundTest, FindsReplaysSavesAndLoadsCounterexample) {
   EXPECT_EQ(loaded.at("text"), read_wrong_order_scenario());
 }
 
-const std::vector<std::string> kOpenSlotEvents = {"step operator -> B: CLUSTER SETSLOT 7 IMPORTING A",
-                                                  "step operator -> A: CLUSTER SETSLOT 7 MIGRATING B"};
+const std::vector<std::string> kOpenSlotEvents = {
+    "step operator -> B: CLUSTER SETSLOT 7 IMPORTING A",
+    "step operator -> A: CLUSTER SETSLOT 7 MIGRATING B"};
 
 TEST_F(PlaygroundTest, SearchesFromCurrentState) {
   const Json from_start = search({});
@@ -86,7 +87,7 @@ TEST_F(PlaygroundTest, SearchDoesNotRepeatUserInjectedFaults) {
 TEST_F(PlaygroundTest, ReplaysUnderAnotherDialect) {
   std::vector<std::string> steps = kOpenSlotEvents;
   steps.insert(steps.end(), {"step operator -> A: CLUSTER GETKEYSINSLOT 7 10",
-                             "step operator -> A: CLUSTER SETSLOT 7 NODE B", "step A -> B: heartbeat",
+                             "step operator -> A: CLUSTER SETSLOT 7 NODE B", "step A: heartbeat B",
                              "deliver A -> B: HEARTBEAT arbitrary payload"});
   const auto is_owned_after = [&](const char* dialect) {
     std::map<std::size_t, Json> states;
@@ -112,8 +113,7 @@ TEST_F(PlaygroundTest, ReplaysUnderAnotherDialect) {
 }
 
 TEST_F(PlaygroundTest, AllowsFaultsNotListedInScenario) {
-  const Json replayed =
-      replay({"crash C", "partition A -> B", "restart C"});
+  const Json replayed = replay({"crash C", "partition A -> B", "restart C"});
   ASSERT_EQ(replayed.at("run").size(), 3U) << replayed;
   const Json saved = send({{"op", "save"}, {"run", replayed.at("run")}});
   const Json loaded = send({{"op", "load"}, {"name", "run.trace"}, {"text", saved.at("text")}});

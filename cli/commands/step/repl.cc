@@ -6,6 +6,7 @@
 #include <optional>
 #include <sstream>
 
+#include "cli/commands/options.h"
 #include "cli/commands/step/disabled_events.h"
 #include "models/analysis/check/make_trace.h"
 #include "sim/base/input_error.h"

@@ -80,8 +80,8 @@ ExitStatus dispatch_command(const std::vector<std::string>& args) {
   app.get_formatter()->label("SUBCOMMAND", "COMMAND");
   app.footer(kFooter);
   Program program(app);
-  for (const auto add : {add_diagnose, add_route, add_check, add_fuzz, add_crash_points, add_test,
-                         add_show, add_step, add_serve, add_list, add_conform}) {
+  for (const auto add : {add_check, add_fuzz, add_crash_points, add_show, add_step, add_list,
+                         add_test, add_serve, add_diagnose, add_route, add_conform}) {
     add(program);
   }
   if (!args.empty() && args.front() == "--complete") {

@@ -12,8 +12,10 @@
 namespace slotlab::cli {
 
 // Section headings of `slotlab --help`.
-inline constexpr const char* kAnalysisGroup = "Analysis";
-inline constexpr const char* kInspectionGroup = "Inspection";
+inline constexpr const char* kAnalysisGroup = "Model checking";
+inline constexpr const char* kInspectionGroup = "Traces and scenarios";
+inline constexpr const char* kToolTestingGroup = "Testing tools and clients";
+inline constexpr const char* kLiveClusterGroup = "Live clusters";
 inline constexpr const char* kDevelopmentGroup = "For Slotlab developers";
 
 struct CommandHelp {

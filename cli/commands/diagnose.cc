@@ -73,7 +73,7 @@ void declare(CLI::App& command, DiagnoseOptions& options) {
 
 void add_diagnose(Program& program) {
   program.add({.name = "diagnose",
-               .group = kAnalysisGroup,
+               .group = kLiveClusterGroup,
                .description = "Find slot problems in a cluster and print a repair plan",
                .examples = "  slotlab diagnose --from 10.0.0.1:6379\n"
                            "  slotlab diagnose nodes-*.txt --keys 10.0.0.1:6379=4"},

@@ -68,7 +68,7 @@ void declare(CLI::App& command, RouteOptions& options) {
 
 void add_route(Program& program) {
   program.add({.name = "route",
-               .group = kAnalysisGroup,
+               .group = kLiveClusterGroup,
                .description = "Show which node serves a key and how the other nodes reply",
                .examples = "  slotlab route user:1 user:2 --from 10.0.0.1:6379\n"
                            "  slotlab route user:1 user:2 --nodes nodes.txt --by node"},

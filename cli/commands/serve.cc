@@ -116,7 +116,7 @@ void declare(CLI::App& command, ServeOptions& options) {
 void add_serve(Program& program) {
   program.add(
       {.name = "serve",
-       .group = kInspectionGroup,
+       .group = kToolTestingGroup,
        .description = "Serve a simulated cluster to real clients and tools",
        .examples = "  slotlab serve scenarios/serve/six-nodes.yaml\n"
                    "  slotlab serve scenarios/serve/three-nodes.yaml --manual-clock --port 7000"},

@@ -124,7 +124,7 @@ void declare(CLI::App& command, TestOptions& options) {
 void add_test(Program& program) {
   program.add(
       {.name = "test",
-       .group = kAnalysisGroup,
+       .group = kToolTestingGroup,
        .description = "Test a resharding tool against a simulated cluster with injected faults",
        .examples = "  slotlab test scenarios/serve/three-nodes.yaml --goal 'B.owner(0) = B' -- \\\n"
                    "    redis-cli --cluster reshard {A} \\\n"

@@ -8,7 +8,9 @@
 #include "sim/base/quantities.h"
 
 namespace slotlab::cli {
+namespace {
 
+// For example "1,234,567 states, 2,000,000/s, depth 17, frontier 30,000, 1.2 GB, 0.6 s".
 std::string format_search_progress(const sim::Progress& progress) {
   const double rate =
       progress.seconds > 0 ? static_cast<double>(progress.states) / progress.seconds : 0;
@@ -20,6 +22,8 @@ std::string format_search_progress(const sim::Progress& progress) {
   if (progress.round > 1) text += fmt::format(", round {}", progress.round);
   return text;
 }
+
+}  // namespace
 
 ProgressLine::ProgressLine(bool enabled) : active_(enabled && ::isatty(STDERR_FILENO) == 1) {}
 
@@ -34,10 +38,6 @@ AnalysisContext ProgressLine::make_context(const std::string& prefix) {
           .on_progress = update,
           .on_warning = [](const auto& text) { write_err("slotlab: warning: " + text + "\n"); },
           .communicator = mpi_communicator()};
-}
-
-void ProgressLine::show(const sim::Progress& progress) {
-  if (active_) show_text(format_search_progress(progress));
 }
 
 void ProgressLine::show_text(const std::string& text) {

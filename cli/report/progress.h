@@ -19,15 +19,11 @@ class ProgressLine {
   // Returns a context that shows progress here, after `prefix`, prints warnings, and distributes
   // work over the MPI ranks. This object must outlive it.
   AnalysisContext make_context(const std::string& prefix = {});
-  void show(const sim::Progress& progress);
   void show_text(const std::string& text);
 
  private:
   bool active_;
   bool shown_ = false;
 };
-
-// For example "1,234,567 states, 2,000,000/s, depth 17, frontier 30,000, 1.2 GB, 0.6 s".
-std::string format_search_progress(const sim::Progress& progress);
 
 }  // namespace slotlab::cli

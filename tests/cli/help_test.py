@@ -6,13 +6,12 @@ import subprocess
 
 from harness import THREE_NODES, Connection, make_workspace
 
-# Extra options that keep an example short, or independent of the WebAssembly build.
-OPTIONS = {"fuzz": "--max-time 200ms", "test": "--faults 0", "play": "--engine engine.gz"}
+# Extra options that keep an example short.
+OPTIONS = {"fuzz": "--max-time 200ms", "test": "--faults 0"}
 # Smaller inputs, and no fixed port.
 SUBSTITUTIONS = {
     "--random 8": "--random 1 --steps 1",
     " --port 7000": "",
-    "scenarios --junit": "scenarios/manual --junit",
     "tests/data/transcripts": "tests/data/transcripts/bumpepoch-alone.json",
 }
 
@@ -27,13 +26,13 @@ def test_examples_run(slotlab, tmp_path):
             connection.close()
         for file in ("run.trace", "big.trace"):
             slotlab.run("fuzz", "scenarios/manual/wrong-order.yaml", "--trace", directory / file)
-        (directory / "engine.gz").write_bytes(b"\x1f\x8b")
         substitutions = {**SUBSTITUTIONS, "10.0.0.1:6379": cluster.nodes["A"]}
-        for command in slotlab.list_commands():
-            page = slotlab.run(command, "--help").stdout.replace("\\\n", "")
-            examples = re.findall(rf"(?m)^  slotlab {command} (.*)", page)
-            assert examples, command
-            for args in examples:
+        for topic in [[], *([name] for name in slotlab.list_commands())]:
+            page = slotlab.output(*topic, "--help").replace("\\\n", "")
+            examples = page.split("Examples:\n")[1].split("\n\n")[0].splitlines()
+            assert examples, topic
+            for example in examples:
+                command, args = re.fullmatch(r"  slotlab (\S+)(.*)", example).groups()
                 for old, new in substitutions.items():
                     args = args.replace(old, new)
                 line = f"{shlex.quote(slotlab.path)} {command} {OPTIONS.get(command, '')} {args}"
@@ -47,11 +46,10 @@ def test_examples_run(slotlab, tmp_path):
                     timeout=600,
                     check=False,
                 )
-                assert result.returncode in ((0,) if command == "test" else (0, 1, 3)), (
-                    result.stderr
-                )
+                statuses = (0,) if command in ("check", "list", "test") else (0, 1, 3)
+                assert result.returncode in statuses, f"{example}\n{result.stderr}"
 
 
 def test_value_names_are_complete(slotlab):
     assert "--from HOST:PORT " in slotlab.run("diagnose", "--help").stdout
-    assert "--as FORMAT " in slotlab.run("show", "--help").stdout
+    assert "--format FORMAT " in slotlab.run("show", "--help").stdout

@@ -1,13 +1,6 @@
 # Requires clang and the flags of the `fuzz` preset. `./dev fuzz` builds and runs it.
-add_executable(readers_fuzz EXCLUDE_FROM_ALL
-  readers_fuzz.cc
-  ../../models/repair/migration_jobs.cc
-  ../../models/repair/pasted_output.cc
-  ../../models/analysis/conformance/json.cc
-  ../../models/analysis/conformance/transcript.cc
-  ../../models/protocol/resp.cc)
-target_link_libraries(readers_fuzz PRIVATE
-  slotlab_settings slotlab_scenario nlohmann_json::nlohmann_json CLI11::CLI11)
+add_executable(readers_fuzz EXCLUDE_FROM_ALL readers_fuzz.cc)
+target_link_libraries(readers_fuzz PRIVATE slotlab_conformance slotlab_repair)
 target_link_options(readers_fuzz PRIVATE -fsanitize=fuzzer)
 
 # Short fuzzing runs for the regular test suite. `./dev fuzz` runs longer ones.

@@ -13,6 +13,7 @@
 #include "cli/report/json_report.h"
 #include "cli/report/output.h"
 #include "cli/report/progress.h"
+#include "cli/report/shell_quote.h"
 #include "cli/report/suite_report.h"
 #include "models/analysis/check/make_trace.h"
 #include "models/analysis/check/scenario_files.h"

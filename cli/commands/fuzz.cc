@@ -13,6 +13,7 @@
 #include "cli/report/fuzz_report.h"
 #include "cli/report/output.h"
 #include "cli/report/progress.h"
+#include "cli/report/shell_quote.h"
 #include "models/analysis/check/scenario_files.h"
 #include "models/analysis/check/trace_replay.h"
 #include "models/scenario/load.h"

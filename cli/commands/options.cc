@@ -211,19 +211,4 @@ void require_distinct_files(const CLI::App& command) {
   }
 }
 
-std::string shell_quote(const std::string& arg) {
-  constexpr std::string_view kSafeCharacters =
-      "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789@%+=:,./-_";
-  if (!arg.empty() && arg.find_first_not_of(kSafeCharacters) == std::string::npos) return arg;
-  std::string quoted = "'";
-  for (const char c : arg) {
-    if (c == '\'') {
-      quoted += "'\\''";
-    } else {
-      quoted += c;
-    }
-  }
-  return quoted + "'";
-}
-
 }  // namespace slotlab::cli

@@ -36,7 +36,5 @@ CLI::Validator suggest_choices(const std::vector<std::string>& choices);
 // Checks that no output file is also an input file or another output file.
 // ERRORS: throws InputError otherwise.
 void require_distinct_files(const CLI::App& command);
-// Quotes `arg` for a POSIX shell, if necessary.
-std::string shell_quote(const std::string& arg);
 
 }  // namespace slotlab::cli

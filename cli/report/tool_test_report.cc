@@ -8,9 +8,9 @@
 #include <map>
 #include <set>
 
-#include "cli/commands/options.h"
 #include "cli/report/assumptions.h"
 #include "cli/report/colour.h"
+#include "cli/report/shell_quote.h"
 #include "cli/report/wrap.h"
 #include "models/backend/serve/control_syntax.h"
 #include "sim/base/quantities.h"

@@ -1,5 +1,6 @@
 // Tests for option validators and shell quoting.
 #include "cli/commands/options.h"
+#include "cli/report/shell_quote.h"
 
 #include <gtest/gtest.h>
 

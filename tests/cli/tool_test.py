@@ -291,9 +291,8 @@ def test_removed_node_is_not_an_open_slot(slotlab):
 
 def test_no_change(slotlab, tmp_path):
     assert_verdict(slotlab, tmp_path, 3, "changed no slot", CLI + " set {06S}1 garbage")
-    assert_verdict(
-        slotlab, tmp_path, 3, "changed no slot", CLI + " cluster setslot 0 bogus", "--inject", "1 drop-reply"
-    )
+    script = CLI + " cluster setslot 0 bogus"
+    assert_verdict(slotlab, tmp_path, 3, "changed no slot", script, "--inject", "1 drop-reply")
 
 
 def test_goal(slotlab, tmp_path):
@@ -369,9 +368,8 @@ def test_program_that_stops_sending_commands(slotlab, tmp_path):
 
 
 def test_truncated_search(slotlab, tmp_path):
-    assert_verdict(
-        slotlab, tmp_path, 3, "stopped at 1 state", RESHARD, "--inject", "1 pace 0ms", "--max-states", 1
-    )
+    options = ["--inject", "1 pace 0ms", "--max-states", 1]
+    assert_verdict(slotlab, tmp_path, 3, "stopped at 1 state", RESHARD, *options)
 
 
 def test_command_log_overflow(slotlab, tmp_path):

@@ -8,6 +8,7 @@
 
 #include "cli/commands/options.h"
 #include "cli/commands/step/disabled_events.h"
+#include "cli/report/shell_quote.h"
 #include "models/analysis/check/make_trace.h"
 #include "sim/base/input_error.h"
 #include "sim/base/quantities.h"

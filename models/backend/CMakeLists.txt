@@ -3,7 +3,6 @@ slotlab_library(slotlab_backend COLD
     cluster.cc
     live/connection.cc
     live/server_process.cc
-    live/tls.cc
     live/live_cluster.cc
     serve/actions.cc
     serve/cluster_server.cc
@@ -17,11 +16,7 @@ slotlab_library(slotlab_backend COLD
     simulated/simulated_cluster.cc
     simulated/stability.cc
   LINKS slotlab_os slotlab_scenario nlohmann_json::nlohmann_json)
-# OpenSSL is optional, and the static build omits it. Without it, `--tls` reports an error.
-if(NOT SLOTLAB_STATIC)
-  find_package(OpenSSL QUIET)
-endif()
-if(OpenSSL_FOUND)
-  target_compile_definitions(slotlab_backend PRIVATE SLOTLAB_TLS)
-  target_link_libraries(slotlab_backend PRIVATE OpenSSL::SSL)
-endif()
+find_package(OpenSSL REQUIRED)
+target_link_libraries(slotlab_backend PRIVATE OpenSSL::SSL)
+# Keep the OpenSSL headers and their macros in one translation unit.
+set_source_files_properties(live/connection.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

@@ -4,7 +4,7 @@
 #include <optional>
 #include <string>
 
-#include "models/backend/live/tls.h"
+#include "models/backend/live/connection.h"
 #include "models/repair/evidence.h"
 #include "sim/search/budget.h"
 

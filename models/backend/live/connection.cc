@@ -1,23 +1,23 @@
 #include "models/backend/live/connection.h"
 
-#include <netdb.h>
-#include <netinet/in.h>
-#include <netinet/tcp.h>
-#include <sys/socket.h>
-#include <unistd.h>
+#include <fcntl.h>
+#include <fmt/format.h>
 
 #include <array>
-#include <cerrno>
-#include <cstring>
-#include <memory>
-
-#include <fmt/format.h>
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/ip/tcp.hpp>
+#include <boost/asio/ssl.hpp>
+#include <boost/asio/write.hpp>
+#include <chrono>
 
 #include "models/protocol/resp.h"
 #include "sim/base/text.h"
 
 namespace slotlab::backend {
 
+namespace asio = boost::asio;
+using asio::ip::tcp;
+using boost::system::error_code;
 using protocol::Reply;
 
 namespace {
@@ -30,14 +30,32 @@ constexpr std::size_t kMaxReplyLineBytes = 64u << 10;
 constexpr std::size_t kMaxReplyValues = 500'000;
 constexpr int kMaxReplyDepth = 16;
 
-void set_timeout(int socket, os::Milliseconds timeout) {
-  timeval value{};
-  value.tv_sec = timeout / 1000;
-  value.tv_usec = timeout % 1000 * 1000;
-  setsockopt(socket, SOL_SOCKET, SO_RCVTIMEO, &value, sizeof value);
-  setsockopt(socket, SOL_SOCKET, SO_SNDTIMEO, &value, sizeof value);
-  const int on = 1;
-  setsockopt(socket, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+void throw_if_failed(const error_code& error, const std::string& action) {
+  if (error) throw ConnectionError(action + ": " + error.message());
+}
+
+asio::ssl::context make_tls_context(const TlsFiles& files) {
+  asio::ssl::context context(asio::ssl::context::tls_client);
+  context.set_verify_mode(asio::ssl::verify_peer);
+  error_code error;
+  if (files.ca_bundle.empty()) {
+    context.set_default_verify_paths(error);
+  } else {
+    context.load_verify_file(files.ca_bundle, error);
+  }
+  throw_if_failed(error, "TLS: cannot load CA certificates from '" + files.ca_bundle + "'");
+  if (!files.certificate.empty()) context.use_certificate_chain_file(files.certificate, error);
+  throw_if_failed(error,
+                  "TLS: cannot load the client certificate from '" + files.certificate + "'");
+  if (!files.key.empty()) context.use_private_key_file(files.key, asio::ssl::context::pem, error);
+  throw_if_failed(error, "TLS: cannot load the private key from '" + files.key + "'");
+  return context;
+}
+
+bool is_ip_address(const std::string& host) {
+  error_code error;
+  asio::ip::make_address(host, error);
+  return !error;
 }
 
 std::int64_t parse_reply_integer(const std::string& digits) {
@@ -48,58 +66,118 @@ std::int64_t parse_reply_integer(const std::string& digits) {
 
 }  // namespace
 
-Connection::Connection(const std::string& host, std::uint16_t port, os::Milliseconds timeout,
-                       const std::optional<TlsFiles>& tls)
-    : timeout_(timeout) {
-  addrinfo hints{};
-  hints.ai_socktype = SOCK_STREAM;
-  addrinfo* found = nullptr;
-  const int status = getaddrinfo(host.c_str(), std::to_string(port).c_str(), &hints, &found);
-  if (status != 0) throw ConnectionError(fmt::format("{}: {}", host, gai_strerror(status)));
-  const std::unique_ptr<addrinfo, decltype(&freeaddrinfo)> addresses(found, freeaddrinfo);
-  std::string error;
-  for (const addrinfo* address = found; address != nullptr; address = address->ai_next) {
-    socket_ = socket(address->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    if (socket_ < 0) throw ConnectionError(std::strerror(errno));
-    set_timeout(socket_, timeout);
-    if (connect(socket_, address->ai_addr, address->ai_addrlen) == 0) {
-      try {
-        if (tls) tls_ = std::make_unique<Tls>(socket_, *tls);
-        return;
-      } catch (const ConnectionError&) {
-        close(socket_);
-        throw;
-      }
+// A byte stream with deadlines. Asio's synchronous operations cannot time out, so each method
+// starts an asynchronous operation and waits for it.
+class Connection::Stream {
+ public:
+  explicit Stream(os::Milliseconds timeout) : timeout_(timeout) {}
+
+  void connect(const std::string& host, std::uint16_t port) {
+    error_code error;
+    const auto entries = tcp::resolver(io_).resolve(host, std::to_string(port), error);
+    for (const auto& entry : entries) {
+      socket_.close(error);
+      restart_deadline();
+      socket_.async_connect(entry.endpoint(), Completion{this});
+      error = wait();
+      if (!error) break;
     }
-    error = std::strerror(errno);
-    close(socket_);
+    throw_if_failed(error, fmt::format("{}:{}", host, port));
+    socket_.set_option(tcp::no_delay(true));
+    fcntl(socket_.native_handle(), F_SETFD, FD_CLOEXEC);  // child processes must not inherit it
   }
-  throw ConnectionError(fmt::format("{}:{}: {}", host, port, error));
+
+  void start_tls(std::string host, const TlsFiles& files) {
+    tls_.emplace(socket_, tls_context_.emplace(make_tls_context(files)));
+    // RFC 6066, section 3, forbids IP addresses in SNI. The call is the expansion of
+    // SSL_set_tlsext_host_name(), whose cast triggers -Wold-style-cast.
+    if (!is_ip_address(host) && SSL_ctrl(tls_->native_handle(), SSL_CTRL_SET_TLSEXT_HOSTNAME,
+                                         TLSEXT_NAMETYPE_host_name, host.data()) != 1) {
+      throw ConnectionError("TLS: invalid host name");
+    }
+    restart_deadline();
+    tls_->async_handshake(asio::ssl::stream_base::client, Completion{this});
+    throw_if_failed(wait(), "TLS: handshake failed");
+  }
+
+  // Also sets the deadline that all reads share until the next write.
+  void write(const std::string& bytes) {
+    restart_deadline();
+    if (tls_) {
+      asio::async_write(*tls_, asio::buffer(bytes), Completion{this});
+    } else {
+      asio::async_write(socket_, asio::buffer(bytes), Completion{this});
+    }
+    throw_if_failed(wait(), "cannot send the command");
+    restart_deadline();
+  }
+
+  // Appends at least one byte to `out`.
+  void read(std::string& out) {
+    std::array<char, 65536> chunk;
+    if (tls_) {
+      tls_->async_read_some(asio::buffer(chunk), Completion{this});
+    } else {
+      socket_.async_read_some(asio::buffer(chunk), Completion{this});
+    }
+    const error_code error = wait();
+    if (error == asio::error::timed_out) throw ConnectionError("timed out waiting for a reply");
+    if (error == asio::error::eof || error == asio::ssl::error::stream_truncated) {
+      throw ConnectionError("the server closed the connection");
+    }
+    throw_if_failed(error, "cannot read the reply");
+    out.append(chunk.data(), transferred_);
+  }
+
+ private:
+  struct Completion {
+    Stream* stream;
+    void operator()(const error_code& error, std::size_t transferred = 0) const {
+      stream->result_ = error;
+      stream->transferred_ = transferred;
+    }
+  };
+
+  void restart_deadline() { deadline_ = std::chrono::steady_clock::now() + timeout_; }
+
+  // Returns the result of the pending operation. At the deadline, closes the socket instead.
+  error_code wait() {
+    result_.reset();
+    io_.restart();
+    io_.run_until(deadline_);
+    if (result_) return *result_;
+    error_code ignored;
+    socket_.close(ignored);
+    io_.run();  // the cancelled operation must release its buffer
+    return asio::error::timed_out;
+  }
+
+  std::chrono::milliseconds timeout_;
+  std::chrono::steady_clock::time_point deadline_;
+  asio::io_context io_;
+  tcp::socket socket_{io_};
+  std::optional<asio::ssl::context> tls_context_;
+  std::optional<asio::ssl::stream<tcp::socket&>> tls_;
+  std::optional<error_code> result_;
+  std::size_t transferred_ = 0;
+};
+
+Connection::Connection(const std::string& host, std::uint16_t port, os::Milliseconds timeout,
+                       const std::optional<TlsFiles>& tls) {
+  try {
+    stream_ = std::make_unique<Stream>(timeout);
+    stream_->connect(host, port);
+    if (tls) stream_->start_tls(host, *tls);
+  } catch (const boost::system::system_error& error) {  // for example, too many open files
+    throw ConnectionError(error.code().message());
+  }
 }
 
-Connection::~Connection() { close(socket_); }
-
-void Connection::send(const std::string& bytes) {
-  for (std::size_t sent = 0; sent < bytes.size();) {
-    const char* rest = bytes.data() + sent;
-    const ssize_t n = tls_ ? tls_->send(rest, bytes.size() - sent)
-                           : ::send(socket_, rest, bytes.size() - sent, MSG_NOSIGNAL);
-    if (n <= 0)
-      throw ConnectionError(fmt::format("cannot send the command: {}", std::strerror(errno)));
-    sent += static_cast<std::size_t>(n);
-  }
-}
+Connection::~Connection() = default;
 
 void Connection::fill_buffer() {
   if (buffer_.size() > kMaxReplyBytes) throw ConnectionError("the reply is too large");
-  if (os::monotonic_ms() > deadline_) throw ConnectionError("timed out waiting for a reply");
-  std::array<char, 65536> chunk;
-  const ssize_t n = tls_ ? tls_->receive(chunk.data(), chunk.size())
-                         : recv(socket_, chunk.data(), chunk.size(), 0);
-  if (n == 0) throw ConnectionError("the server closed the connection");
-  if (n < 0 && errno == EAGAIN) throw ConnectionError("timed out waiting for a reply");
-  if (n < 0) throw ConnectionError(fmt::format("cannot read the reply: {}", std::strerror(errno)));
-  buffer_.append(chunk.data(), static_cast<std::size_t>(n));
+  stream_->read(buffer_);
 }
 
 std::string Connection::read_line() {
@@ -159,9 +237,8 @@ std::vector<Reply> Connection::call_all(const std::vector<std::vector<std::strin
   for (std::size_t i = 0; i < commands.size(); ++i) {
     protocol::append_request(bytes, commands[i]);
     if ((i + 1) % kPipelineDepth != 0 && i + 1 < commands.size()) continue;
-    send(bytes);
+    stream_->write(bytes);
     bytes.clear();
-    deadline_ = os::monotonic_ms() + timeout_;
     while (replies.size() <= i) replies.push_back(read_reply(0));
   }
   return replies;

@@ -1,22 +1,35 @@
-// A blocking RESP2 client connection to a live server.
+// A blocking RESP2 client connection to a live server, over TCP or TLS.
 #pragma once
 
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <stdexcept>
 #include <string>
 #include <vector>
 
-#include "models/backend/live/connection_error.h"
-#include "models/backend/live/tls.h"
 #include "models/protocol/command.h"
 #include "sim/os/clock.h"
 
 namespace slotlab::backend {
 
+// The server is unreachable, timed out, rejected the connection or sent a malformed reply.
+class ConnectionError : public std::runtime_error {
+  using std::runtime_error::runtime_error;
+};
+
+// Paths of PEM files, as in the options of redis-cli. Empty paths are ignored.
+struct TlsFiles {
+  std::string ca_bundle;         // default: the system trust store
+  std::string certificate, key;  // for mutual TLS
+};
+
 class Connection {
  public:
-  // Connects, using TLS if `tls` is set. ERRORS: throws ConnectionError on failure.
+  // Connects, using TLS if `tls` is set. Like redis-cli, verifies the certificate chain but not the
+  // host name. A host name is sent as SNI. `timeout` applies separately to each connection attempt,
+  // to the handshake, and to sending and to receiving each batch of up to 500 commands. ERRORS:
+  // throws ConnectionError on failure.
   Connection(const std::string& host, std::uint16_t port, os::Milliseconds timeout,
              const std::optional<TlsFiles>& tls = {});
   ~Connection();
@@ -30,18 +43,16 @@ class Connection {
   std::vector<protocol::Reply> call_all(const std::vector<std::vector<std::string>>& commands);
 
  private:
-  void send(const std::string& bytes);
+  class Stream;  // keeps Asio and OpenSSL out of this header
+
   void fill_buffer();
   std::string read_line();
   protocol::Reply read_reply(int depth);
 
-  int socket_ = -1;
-  std::unique_ptr<Tls> tls_;
+  std::unique_ptr<Stream> stream_;
   std::string buffer_;
   std::size_t parsed_ = 0;  // bytes of buffer_ already parsed
   std::size_t values_ = 0;  // parsed in the current call
-  os::Milliseconds timeout_;
-  os::Milliseconds deadline_ = 0;  // for the replies to the last batch of commands
 };
 
 }  // namespace slotlab::backend

@@ -67,12 +67,6 @@ struct ViewSpec {
   bool operator==(const ViewSpec&) const = default;
 };
 
-using oper::CommandArg;
-using slotlab::Sourced;
-using StepSpec = oper::Step;
-using CommandSpec = oper::Command;
-using MigrateKeysSpec = oper::MigrateKeys;
-
 // A tool that plans its own steps.
 struct ToolSpec {
   oper::ToolKind kind = oper::ToolKind::fix;

@@ -66,8 +66,8 @@ bool is_id(const std::string& text) {
   return text.size() == 40 && text.find_first_not_of("0123456789abcdef") == std::string::npos;
 }
 
-std::vector<scenario::Sourced<protocol::SlotRange>> parse_slots(const Value& value) {
-  std::vector<scenario::Sourced<protocol::SlotRange>> slots;
+std::vector<Sourced<protocol::SlotRange>> parse_slots(const Value& value) {
+  std::vector<Sourced<protocol::SlotRange>> slots;
   const std::string text = parse_string(value);
   if (text.empty()) return slots;
   for (const std::string_view part : split(text, ',')) {

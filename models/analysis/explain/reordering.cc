@@ -21,7 +21,7 @@ bool reorder_steps(scenario::Scenario& scenario, const Cause& cause) {
   if (op == scenario.operators.end()) return false;
   const auto find_step = [&](const std::string& label) {
     return std::find_if(op->steps.begin(), op->steps.end(),
-                        [&](const scenario::StepSpec& spec) { return spec.label.value == label; });
+                        [&](const oper::Step& spec) { return spec.label.value == label; });
   };
   const auto early = find_step(cause.early_step), late = find_step(cause.late_step);
   if (early >= late || late == op->steps.end()) return false;

@@ -32,7 +32,7 @@ std::vector<scenario::NodesDump> read_files(const std::vector<std::string>& path
 
 void add_source_options(CLI::App& command, ClusterSource& source, const std::string& files_option,
                         const std::string& help) {
-  command.add_option(files_option, source.files, help);
+  command.add_option(files_option, source.files, help)->type_name("FILE");
   command
       .add_option("--from", source.from, "Query this node and all nodes that it lists (read-only)")
       ->type_name("HOST:PORT");

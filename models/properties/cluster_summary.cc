@@ -74,11 +74,12 @@ void add_keys(const ActorRoles& roles, const sim::SystemView& view, SlotClass sl
 }
 
 std::string format_ownership(const ClusterSummary::Ownership& slot) {
-  const std::string owner = format_owner(slot);
   if (slot.views.empty()) return fmt::format("{}: no live nodes", slot.slot);
-  if (owner != "split") return fmt::format("{}: owner is {} on all live nodes", slot.slot, owner);
   std::map<std::string, std::vector<std::string>> by_owner;
   for (const auto& [observer, local_owner] : slot.views) by_owner[local_owner].push_back(observer);
+  if (by_owner.size() == 1) {
+    return fmt::format("{}: owner is {} on all live nodes", slot.slot, by_owner.begin()->first);
+  }
   std::vector<std::string> views;
   for (const auto& [local_owner, observer] : by_owner) {
     views.push_back(fmt::format("{} on {}", local_owner, fmt::join(observer, " and ")));

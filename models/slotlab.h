@@ -47,7 +47,7 @@ struct CheckOptions {
   std::optional<std::uint64_t> max_states = {};        // Positive; may be exceeded slightly.
   std::optional<std::uint32_t> max_depth = {};         // In events from the initial state.
   std::optional<double> max_seconds = {};              // Wall time; positive.
-  std::optional<std::uint64_t> max_memory_bytes = {};  // Of the whole process; positive.
+  std::optional<std::uint64_t> max_memory_bytes = {};  // Process-wide limit; positive.
   unsigned threads = 1;                                // 1 to 64.
   // Called about twice a second on the calling thread. Must not throw.
   std::function<void(const SearchProgress&)> on_progress = {};
@@ -56,7 +56,7 @@ struct CheckOptions {
 };
 
 enum class Verdict : std::uint8_t {
-  holds,         // In all runs, under Report::assumptions. For `sometimes`: reached in some run.
+  holds,  // Holds in all runs under Report::assumptions. For `sometimes`: reachable.
   violated,      // There is a counterexample. For `sometimes`: no run reaches the condition.
   inconclusive,  // The search stopped early, or never reached one of the faults or steps.
 };
@@ -90,7 +90,7 @@ struct Report {
     inconclusive,  // No verdict is unexpected, but at least one is inconclusive.
   };
 
-  std::string title;    // Of the scenario.
+  std::string title;  // The scenario's title.
   std::string dialect;  // The server version that was modelled.
   Status status = Status::inconclusive;
   std::vector<PropertyReport> properties;  // One for each entry of the scenario's `check`.

@@ -9,7 +9,7 @@ namespace slotlab::cli {
 namespace {
 
 constexpr std::size_t kHelpColumns = 80;
-constexpr std::size_t kMaxListedChoices = 10;  // Longer lists are left to `slotlab list`.
+constexpr std::size_t kMaxListedChoices = 10;  // Help omits longer lists; see `slotlab list`.
 
 // Formats a name and its description, which starts on a new line if the name is too long.
 std::string format_help_row(const std::string& name, std::size_t width, const std::string& text) {

@@ -1,4 +1,4 @@
-// JUnit XML and SARIF reports of `slotlab check`, for CI systems.
+// JUnit XML and SARIF reports of `slotlab check` and `slotlab test`, for CI systems.
 #pragma once
 
 #include <cstdint>

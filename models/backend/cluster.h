@@ -64,11 +64,12 @@ class Cluster {
   // ERRORS: throws FaultError, and leaves the cluster unchanged.
   virtual void inject(const sim::Fault& fault) = 0;
 
-  // Lets `time` pass. Stops early and returns true once the optional `until` holds. It is evaluated
-  // after every event in virtual time, and periodically in real time. It may only take snapshots.
+  // Advances time by `time`. Stops early and returns true once the optional `until` holds. The
+  // predicate is evaluated after every event in virtual time, or periodically in real time. It may
+  // take snapshots but must not change the cluster.
   virtual bool advance(sim::Duration time, const std::function<bool()>& until = {}) = 0;
 
-  // Lets time pass until the cluster is stable, by the criteria used to record the transcripts:
+  // Advances time until the cluster is stable, by the criteria used to record the transcripts:
   // - no running node's view has changed for kStablePeriod,
   // - running nodes consider each other healthy,
   // - each unavailable node is PFAIL in all views or FAIL in all views, and

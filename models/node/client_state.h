@@ -23,7 +23,7 @@ using protocol::Reply;
 struct Caller {
   sim::ActorId actor = sim::kNoActor;
   std::uint32_t connection = 0;
-  bool is_node = false;  // a MIGRATE source; the reply uses a link instead of the same event
+  bool is_node = false;  // a MIGRATE source; it gets the reply asynchronously, over a link
   auto members() const { return std::tie(actor, connection, is_node); }
   auto operator<=>(const Caller&) const = default;
 };

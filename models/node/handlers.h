@@ -85,8 +85,9 @@ struct CommandSpec {
   };
   std::string_view name = {};
   int arity = 0;  // argument count including the name; -N means at least N
-  // w: write, r: readonly, a: asking, c: Pub/Sub, p: sharded Pub/Sub, m: not queued by MULTI, s:
-  // allowed for RESP2 subscribers, o: has subcommands, ?: recognized but not modelled.
+  // Flag characters:
+  //   w: write, r: readonly, a: asking, c: Pub/Sub, p: sharded Pub/Sub, m: not queued by MULTI,
+  //   s: allowed for RESP2 subscribers, o: has subcommands, ?: recognized but not modelled.
   std::string_view flags = {};
   Reply (*run)(Context&, const Args&) = nullptr;
   ArgKind arg_kind = ArgKind::none;

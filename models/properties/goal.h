@@ -11,7 +11,7 @@
 //   operator.state = aborted, operator.finished >= 4
 //   unowned, not views-agree                      any registered property
 //
-// `and` and the comma bind tighter than `or`; parentheses group. See docs/reference/cli.md for the
+// `and` and the comma bind tighter than `or`; parentheses group. See docs/reference/fuzz.md for the
 // grammar.
 #pragma once
 

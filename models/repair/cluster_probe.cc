@@ -108,7 +108,7 @@ KeyCounts count_keys(Connection& connection, std::uint32_t database, bool hides_
   commands.push_back({"INFO", "keyspace"});
   KeyCounts counts = parse_counts(connection.call_all(commands), database);
   const auto count_again = [&] { return parse_counts(connection.call_all(commands), database); };
-  // Concurrent writes can make up for hidden keys once, but then the counts change.
+  // Concurrent writes can mask hidden keys in one pass, so confirm the counts with a second.
   if (counts.uncounted == 0 && (!hides_keys || count_again() == counts)) return counts;
   Reply transaction = connection.call({"MULTI"});
   if (!transaction.is_error()) {

@@ -456,7 +456,7 @@ class Diagnoser {
   Epochs masters_;                            // without retired_
   std::set<std::string> retired_;             // failed masters without slots
   std::set<std::string> atomic_targets_;
-  std::map<std::string, std::size_t> leaving_;               // by node: slots that it can lose
+  std::map<std::string, std::size_t> leaving_;  // slots that each node can lose
   std::map<std::string, std::set<std::string>> unknown_to_;  // node -> nodes that do not list it
   std::uint64_t total_states_ = 0;                           // states of all searches
   bool unsafe_truncated_ = false;

@@ -47,7 +47,7 @@ struct Diagnosis {
   std::vector<Finding> findings;
   // Masters whose atomic slot migrations were not read.
   std::vector<std::string> migrations_unknown_at;
-  std::vector<std::string> assumptions;  // of the model checks; sentences without a full stop
+  std::vector<std::string> assumptions;  // model-checking assumptions; no final period
 
   // Status::passed only if there is no finding and nothing is unknown.
   Status status() const;

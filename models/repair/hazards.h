@@ -18,8 +18,9 @@ bool withhold(Finding& finding, const std::string& reason, std::string next_step
 bool withhold_for_migrate(const Evidence& evidence, const Diagnosis& diagnosis,
                           const SlotStatus& status, const oper::Plan& plan, Finding& finding);
 
-// A master that loses its last slot becomes a replica, and the full synchronization deletes its
-// keys of all slots. `leaving`: the number of slots that it can lose through all findings.
+// Withholds or annotates the plans that can take the last slot from `node`. Such a master becomes a
+// replica, and the full resynchronization deletes all its keys. `slots_at_risk` is the number of
+// slots that it can lose across all findings.
 void check_demotion(const Evidence& evidence, Diagnosis& diagnosis, const std::string& node,
                     std::size_t leaving, const std::map<SlotStatus, SlotGroup>& statuses);
 

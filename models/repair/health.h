@@ -1,5 +1,5 @@
 // Node-level checks that need no model: which nodes are failing, and whether the evidence is
-// complete enough for an all-clear or for a repair plan.
+// complete enough for an OK result or for a repair plan.
 #pragma once
 
 #include <map>
@@ -34,7 +34,7 @@ struct Health {
   bool views_agree = true;             // all views assign them to the same nodes
   std::vector<std::string> unchecked;  // addresses of the masters in `retired`
   std::map<std::string, SlotCounts> slots;  // by the id of each node in `dumps`
-  // Sentences without a full stop.
+  // The following lists hold messages without trailing punctuation.
   std::vector<std::string> warnings;   // no slot is affected
   std::vector<std::string> unknown;    // facts that were not read; they prevent an OK result
   std::vector<std::string> anomalies;  // also prevent OK; a finding usually explains them

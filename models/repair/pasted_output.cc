@@ -115,7 +115,7 @@ bool starts_command(const Tokens& tokens, std::size_t at) {
   return found;
 }
 
-// The number of replies to migration queries in `texts`; 0 if a migration is truncated. Consecutive
+// The number of replies to migration queries in `values`; 0 if an entry is truncated. Consecutive
 // lists cannot be distinguished and count as one. A blank line is no evidence of an empty list.
 std::size_t count_job_replies(const std::vector<std::string>& values) {
   std::size_t empty = 0, started = 0, ended = 0;
@@ -200,7 +200,7 @@ class PastedOutputParser {
     }
   }
 
-  // An all-clear requires that every line is understood: any other may be an error message.
+  // Reports an unrecognized line as an anomaly, because it may be an error message.
   void classify(std::string_view line, std::string_view value) {
     const Tokens tokens = split_whitespace(line);
     const bool job_value = std::exchange(job_field_, false);
@@ -357,7 +357,7 @@ class PastedOutputParser {
   bool job_field_ = false;  // the last line was a field name in its reply
   std::size_t line_ = 0;
   bool after_command_ = false;  // the last line was a command
-  // The lines of the current commands, by a text that each of their replies contains.
+  // Line numbers of the pending commands, keyed by a substring that their replies must contain.
   std::map<std::string_view, std::vector<std::size_t>> expected_replies_;
   std::map<std::size_t, std::string> job_queries_;  // addresses by line
   std::vector<std::string> replies_;      // the lines since these commands, without prompts

@@ -21,9 +21,9 @@ bool contains(const protocol::SlotRange& range, Slot slot) {
   return range.first <= slot && slot <= range.last;
 }
 
-// Omits replicas and retired masters; the report states both. A reference to a replica becomes one
-// to its master, and a reference to a retired master one to the slot's owner: an importing node
-// only tests whether the state is set, not which node it names.
+// Removes replicas and failed masters without slots; the report lists both as assumptions.
+// References to a replica are redirected to its master, and references to a failed master to the
+// slot's owner: an importing node only tests whether the state is set, not which node it names.
 void keep_live_masters(const SlotContext& context, Scenario& cluster) {
   std::map<std::string, std::string> omitted;  // omitted node -> its substitute
   protocol::Epoch max_epoch = cluster.current_epoch ? cluster.current_epoch->value : 0;

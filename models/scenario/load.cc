@@ -89,7 +89,7 @@ std::vector<std::string> Scenario::node_names() const {
 }
 
 Expectation Scenario::expected(const std::string& check, const std::string& dialect) const {
-  // A listed name does not take the expectations of another spelling of the same dialect.
+  // A dialect that the scenario lists must match by name. Other names match any equivalent dialect.
   const bool listed =
       std::ranges::any_of(dialects, [&](const auto& each) { return each.value == dialect; });
   const auto matches = [&](const std::string& name) {

@@ -52,7 +52,7 @@ class SystemSpace : public Space {
 
   const System& system() const;
   // Coverage of the states expanded so far: whether SystemSpec::faults[rule] was injected in any,
-  // and the greatest Actor::phase() of an actor.
+  // and the greatest Process::phase() of an actor.
   bool was_injected(std::size_t rule) const;
   std::uint32_t max_phase(ActorId actor) const;
   // Calls `visitor` with a view of `state`. The view is valid only during the call.

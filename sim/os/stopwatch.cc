@@ -1,4 +1,3 @@
-// No other file of the checker may read the wall clock.
 #include "sim/os/stopwatch.h"
 
 #include <sys/resource.h>

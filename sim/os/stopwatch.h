@@ -1,6 +1,5 @@
-// The checker's only real clock. It measures wall and CPU time for budgets, progress and reports.
-// Results do not depend on it, except that a time budget can stop a search early and leave it
-// inconclusive.
+// Measures wall and CPU time for budgets, progress and reports. Results do not depend on it, except
+// that a time budget can stop a search early and leave it inconclusive.
 #pragma once
 
 namespace slotlab::os {

@@ -70,7 +70,7 @@ class ParentLog {
     StateId parent[kSegmentSize];
   };
   void add_segment() {
-    // Left uninitialised: a search of ten states should not touch a segment's every page.
+    // Left uninitialized, so that a small search touches only the pages that it uses.
     segments_.push_back(std::make_unique_for_overwrite<Segment>());
   }
 

@@ -21,7 +21,7 @@
 
 namespace slotlab::sim {
 
-// Index of an actor in its system, 0..253.
+// Index of an actor in its system, 0..252.
 enum class ActorId : std::uint8_t {};
 inline constexpr ActorId kNoActor{255};
 constexpr std::size_t index(ActorId id) { return static_cast<std::size_t>(id); }

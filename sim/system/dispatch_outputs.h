@@ -22,7 +22,7 @@ struct ReplyLoss {
 //   is_reachable(actor, to)           whether a call can be delivered
 //   is_alive(to)                      whether a reply can be delivered
 //   deliver_now(actor, output, loss)  runs the receiver's handler and dispatches its outputs
-//   fail_call(caller, call, loss)     runs Actor::on_call_failed() and dispatches its outputs
+//   fail_call(caller, call, loss)     runs Process::on_call_failed() and dispatches its outputs
 template <class Host, class Outputs, class Call>
 bool dispatch_outputs(Host& host, ActorId actor, const Outputs& outputs, ReplyLoss<Call>& loss) {
   for (const Call& output : outputs) {

@@ -10,7 +10,7 @@
 namespace slotlab::sim {
 
 struct Fact {
-  std::string actor = {};    // the actor whose view this is; empty in Actor::local_view()
+  std::string actor = {};    // the actor whose view this is; empty in Process::local_view()
   std::string subject = {};  // stable key: "owner of 7"
   std::string value = {};    // "A"
   std::string text = {};     // display form: "owner of 7: A", "config epoch 4"

@@ -36,7 +36,7 @@ struct Fault {
   bool operator==(const Fault&) const = default;
 };
 
-// Restricts a rule to states in which the Actor::phase() of `actor` is in [first, last].
+// Restricts a rule to states in which the Process::phase() of `actor` is in [first, last].
 struct Window {
   ActorId actor = kNoActor;
   std::uint32_t first = 0;

@@ -7,7 +7,7 @@
 // Enabled actions are always listed in this canonical order:
 //   1. deliveries, by link
 //   2. steps, by actor and in Process::enabled_steps() order, each followed by its drop_reply
-//   variant
+//      variant
 //   3. faults, by rule and target
 //   4. recoveries
 #pragma once

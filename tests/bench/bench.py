@@ -129,9 +129,9 @@ def main():
 
     # Alternate the runs so that background load affects both equally.
     model = "textbook:migrate-core/3-right-1-1-all-equal-safety"
-    two_model = "textbook:migrate-core/4-right-0-0-safety" if long else model
+    scaling_model = "textbook:migrate-core/4-right-0-0-safety" if long else model
     timings = [
-        [check(program, two_model, "--threads", str(n))["seconds"] for n in (1, 2)]
+        [check(program, scaling_model, "--threads", str(n))["seconds"] for n in (1, 2)]
         for _ in range(REPEAT)
     ]
     print(

@@ -51,7 +51,7 @@ class Cluster(servers.Cluster):
         return [node for node in self.nodes if "master" in node.local_view()[node.id][2]]
 
     def kill(self, victim):
-        """Returns when all other nodes flag it as failed."""
+        """Kills a node and waits until all other nodes mark it FAIL."""
         victim.signal(signal.SIGKILL)
         self.nodes.remove(victim)
         self.configure("cluster-node-timeout", 3000)
@@ -394,7 +394,7 @@ def migrations(node):
 
 
 class PlanAborted(Exception):
-    """The plan's error policy applies."""
+    """A precondition failed or a command returned an unexpected reply."""
 
 
 def send(cluster, step, slot):
@@ -527,7 +527,7 @@ def test_tls_certificates_are_verified(tmp_path, live_options, slotlab, monkeypa
 
 @contextlib.contextmanager
 def writing(node):
-    """Creates keys all the time; half of them expire at once."""
+    """Writes keys continuously; half of them expire after 5 ms."""
     stop = threading.Event()
 
     def write():

@@ -22,7 +22,7 @@ import tomllib
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 REASONS = pathlib.Path(__file__).with_name("reasons.toml")
-SLOW_UNIT_TESTS = "*FailoverInEachDialect*"  # exhaustive searches
+SLOW_UNIT_TESTS = "*FailoverInEachDialect*"  # timed simulations of a whole cluster
 KINDS = ("unit tests", "transcripts", "scenarios")
 KILLED = tuple(f"killed by {kind}" for kind in KINDS)
 OUTCOMES = (*KILLED, "crashed", "timed out", "survived, excused", "survived")

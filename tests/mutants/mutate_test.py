@@ -65,7 +65,7 @@ def test_each_number_selects_its_mutant(tmp_path):
     assert found == KILLED
 
 
-def test_crashes_timeouts_and_excuses_are_not_kills():
+def test_crashes_timeouts_and_survivors_are_not_kills():
     outcomes = [
         "killed by unit tests",
         "killed by transcripts",

@@ -1,6 +1,6 @@
 """Starts a simulated Redis Cluster for client tests. Copy this file into your test directory.
 
-    def test_client_follows_control(slotlab):
+    def test_client_follows_ask(slotlab):
         client = RedisCluster.from_url("redis://" + slotlab.seeds[0])
         client.set("{b}1", "old")
         slotlab.step("until", 3)              # stop in the middle of migrating slot 3300

@@ -119,7 +119,7 @@ std::optional<CheckResult> validate_reduced_result(const CheckTarget& target, Ch
   return result;
 }
 
-// TCP does not drop messages. A counterexample in which a full link does is possibly spurious.
+// TCP does not drop messages, so a counterexample that overflows a link may be spurious.
 void reject_overflowing_runs(const CheckTarget& target, sim::ExploreResult& result) {
   if (!target.system) return;
   for (sim::PropertyResult& property : result.properties) {

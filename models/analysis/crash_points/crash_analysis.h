@@ -81,10 +81,10 @@ struct CrashAnalysis {
 CrashAnalysis analyze_crashes(const CheckTarget& target, const CrashOptions& options,
                               const AnalysisContext& context = {});
 
-// The crash points of one CrashResult that have a harmful outcome.
+// The crash points of one CrashResult that lead to data loss or an unrepaired violation.
 struct UnsafePoints {
   std::vector<CrashPoint> crash_loses_data;
-  std::vector<CrashPoint> repair_loses_data;  // The repair does so after a crash that lost nothing.
+  std::vector<CrashPoint> repair_loses_data;  // The crash loses no data, but the repair does.
   std::vector<CrashPoint>
       unrepaired;  // Other points at which a violation remains after the repair.
 };

@@ -9,7 +9,7 @@
 namespace slotlab::fuzz {
 
 enum class Minimality : std::uint8_t {
-  unknown,  // The budget ended the shrinking.
+  unknown,  // Shrinking stopped at a limit or an interrupt.
   local,    // Removing or reordering events gives no smaller counterexample.
   global,   // No counterexample has fewer faults, or equally many faults and fewer events.
 };

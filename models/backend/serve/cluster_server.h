@@ -92,7 +92,8 @@ class ClusterServer {
   // ERRORS: throws InputError if the trigger's command has already arrived.
   void add_trigger(FaultTrigger trigger);
   void unblock();  // executes the blocked commands of running nodes, in arrival order
-                   // Takes effect at the next reset().
+
+  // Sets ClusterServerOptions::slots. Takes effect at the next reset().
   void set_distinguished_slots(std::optional<std::vector<protocol::SlotRange>> slots) {
     options_.slots = std::move(slots);
   }

@@ -31,7 +31,7 @@ bool is_expired(const NodeState& state, const std::string& key) {
   return at != state.expires.end() && at->second.expired;
 }
 
-// Values of argument b of StepKind::key_expiry. Argument a is the key's index in `expires`.
+// Only this many keys get an expiry timer, because the key's index is an 8-bit step argument.
 constexpr std::uint32_t kMaxVolatileKeys = 256;
 constexpr sim::Duration kExpireCycle = sim::milliseconds(100);
 

@@ -31,7 +31,7 @@ def key_slot(key):
 def parse_slots(line):
     """Returns the owned slots, given the fields of a CLUSTER NODES line."""
     ranges = [token.split("-") for token in line[8:] if token[0] != "["]
-    return {slot for results in ranges for slot in range(int(results[0]), int(results[-1]) + 1)}
+    return {slot for bounds in ranges for slot in range(int(bounds[0]), int(bounds[-1]) + 1)}
 
 
 def wait_until(condition, seconds=20):

@@ -9,7 +9,7 @@ import sys
 
 import servers
 
-SLOTS = 300  # per direction
+SLOTS = 300  # per reshard
 
 
 def reshard(options, overlap):

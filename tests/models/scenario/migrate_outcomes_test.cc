@@ -256,7 +256,7 @@ TEST(Migrate, TimesOutDuringPartitionWithoutRetry) {
   EXPECT_EQ(run.keys(), "a:AB");
 }
 
-// As TCP does: what was sent waits for the link.
+// As with TCP, data sent before the partition is delivered once the link heals.
 TEST(Migrate, SucceedsAfterPartitionHeals) {
   MigrateRun run(kK1, "", kOne);
   run.take("connects to B");

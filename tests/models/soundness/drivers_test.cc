@@ -94,8 +94,8 @@ RC_GTEST_PROP(Drivers, RunsFollowStateGraphAndReplay, ()) {
   check_replay_round_trip(text, timed_run, "timed", sim::Clock::virtual_time);
 }
 
-// World caches enabled steps by Actor::append_enabled_cache_key(). Injects many faults and compares
-// the cached steps with recomputed ones after every event.
+// World caches enabled steps by Process::append_enabled_cache_key(). Injects many faults and
+// compares the cached steps with recomputed ones after every event.
 TEST(Drivers, CachedStepsMatchRecomputedSteps) {
   const scenario::Scenario scenario = scenario::load_text(R"(
 title: migration under many faults

@@ -64,8 +64,8 @@ TEST(Errors, PrefixesMessageWithLocation) {
 }
 
 TEST(Errors, SuggestsOnlyCloseMatches) {
-  const std::vector<std::string> candidates = {"may stop", "steps", "on error"};
-  EXPECT_EQ(did_you_mean("may_stop", candidates), "; did you mean 'may stop'?");
+  const std::vector<std::string> candidates = {"may-abort", "steps", "on-error"};
+  EXPECT_EQ(did_you_mean("may_abort", candidates), "; did you mean 'may-abort'?");
   EXPECT_EQ(did_you_mean("step", candidates), "; did you mean 'steps'?");
   EXPECT_EQ(did_you_mean("stpes", candidates), "; did you mean 'steps'?");
   EXPECT_EQ(did_you_mean("banana", candidates), "");

@@ -60,8 +60,8 @@ Property make_total_received_property(const char* name, Modality modality, std::
 
 std::vector<Property> make_mixed_properties() {
   return {make_total_received_property("always 1", Modality::always, 1),
-          make_total_received_property("once 4", Modality::sometimes, 4),
-          make_total_received_property("once 5", Modality::sometimes, 5),
+          make_total_received_property("reaches 4", Modality::sometimes, 4),
+          make_total_received_property("reaches 5", Modality::sometimes, 5),
           make_total_received_property("converges", Modality::eventually_always, 2),
           make_total_received_property("converges to 4", Modality::eventually_always, 4)};
 }
@@ -87,7 +87,7 @@ TEST(DistributedSearch, StopsAtDecidingLevel) {
     return std::make_unique<SystemSpace>(
         make_crashing_heartbeat_system(),
         std::vector<Property>{make_total_received_property("always 1", Modality::always, 1),
-                              make_total_received_property("once 2", Modality::sometimes, 2)});
+                              make_total_received_property("reaches 2", Modality::sometimes, 2)});
   };
   expect_single_process_result(make, {.stop_when_decided = true});
 }

@@ -226,7 +226,7 @@ TEST(Explorer, SkipsLivenessOnRequest) {
   EXPECT_EQ(result.properties[0].explanation, "liveness was not checked in this search");
 }
 
-TEST(Explorer, RestartsUntilSpaceConfirms) {
+TEST(Explorer, RestartsUntilReductionsAreValid) {
   GraphSpace space = diamond();
   space.rounds_needed = 3;
   const ExploreResult result = explore(space, {});

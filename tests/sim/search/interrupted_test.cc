@@ -41,10 +41,10 @@ class InterruptibleSpace : public SystemSpace {
   // `interrupt` is called before each expansion that is subject to a budget.
   explicit InterruptibleSpace(std::function<void()> interrupt = nullptr)
       : SystemSpace(make_system(heartbeat_spec({.faults = {crash()}})),
-                    {make_received_property("never 5", Modality::always, 0),
+                    {make_received_property("always 0", Modality::always, 0),
                      make_received_property("always 1", Modality::always, 1),
-                     make_received_property("once 4", Modality::sometimes, 4),
-                     make_received_property("once 5", Modality::sometimes, 5),
+                     make_received_property("reaches 4", Modality::sometimes, 4),
+                     make_received_property("reaches 5", Modality::sometimes, 5),
                      make_received_property("converges", Modality::eventually_always, 2),
                      make_received_property("converges to 4", Modality::eventually_always, 4),
                      make_received_property("leads to 4", Modality::leads_to, 1, 4),

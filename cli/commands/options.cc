@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <filesystem>
 #include <map>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -25,7 +26,8 @@ constexpr const char* kLargeSearchGroup = "Large searches";
 CLI::Validator make_number_validator(const CLI::Validator& parser, const std::string& expected) {
   const auto parse = [parser, expected](std::string& text) -> std::string {
     const std::string input = text;
-    const bool is_decimal = input == "0" || (input[0] >= '1' && input[0] <= '9');
+    const bool is_decimal =
+        input == "0" || input.starts_with("0.") || (input[0] >= '1' && input[0] <= '9');
     try {
       if (is_decimal && parser(text).empty()) return "";
     } catch (const CLI::ValidationError&) {
@@ -192,15 +194,26 @@ void add_json(CLI::App& command, bool& json) {
 }
 
 void require_distinct_files(const CLI::App& command) {
+  // A FILE option is an output unless it is listed here, so that a new option is safe by default.
+  const std::set<std::string> input_flags = {"--cacert", "--cert", "--key", "--nodes", "--resume"};
   std::vector<std::pair<std::string, std::string>> used_paths;  // (usage, path)
+  std::vector<const CLI::Option*> outputs;
   for (const CLI::Option* option : command.get_options()) {
-    if (!option->get_positional()) continue;
-    for (const std::string& path : option->results())
-      used_paths.emplace_back("is also an input", path);
+    if (option->get_positional() || input_flags.contains(option->get_name())) {
+      for (const std::string& path : option->results()) {
+        // A search may overwrite the checkpoint that it resumes.
+        if (option->get_name() == "--resume" && command.count("--checkpoint") > 0 &&
+            is_same_file(path, command.get_option("--checkpoint")->results().front())) {
+          continue;
+        }
+        used_paths.emplace_back("is also an input", path);
+      }
+    } else if (option->count() > 0 && option->get_type_name().starts_with("FILE")) {
+      outputs.push_back(option);
+    }
   }
-  for (const char* flag : {"--trace", "--checkpoint", "--out", "--junit", "--sarif"}) {
-    const CLI::Option* const option = command.get_option_no_throw(flag);
-    if (option == nullptr || option->count() == 0) continue;
+  for (const CLI::Option* option : outputs) {
+    const std::string flag = option->get_name();
     const std::string path = option->results().front();
     for (const auto& [description, other] : used_paths) {
       if (!is_same_file(path, other)) continue;

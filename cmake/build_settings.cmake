@@ -44,8 +44,7 @@ if(SLOTLAB_SANITIZE)
 endif()
 
 # slotlab_library(<name> SOURCES a.cc ... LINKS lib ... [COLD])
-# COLD: nothing in it runs once a state, so it is optimised only as far as that builds
-# quickly.
+# COLD: the library is not on the search's hot path, so it is optimized less and builds faster.
 function(slotlab_library name)
   cmake_parse_arguments(ARG "COLD" "" "SOURCES;LINKS" ${ARGN})
   add_library(${name} STATIC ${ARG_SOURCES})
@@ -56,7 +55,7 @@ function(slotlab_library name)
     string(REPLACE slotlab_ "" export_name ${name})
     set_target_properties(${name} PROPERTIES EXPORT_NAME ${export_name})
   endif()
-  # Never exported: our warnings are nobody else's.
+  # The warning options do not propagate to users of the installed package.
   target_link_libraries(${name} PUBLIC $<BUILD_INTERFACE:slotlab_settings> ${ARG_LINKS})
   if(ARG_COLD)
     target_compile_options(${name} PRIVATE $<$<CONFIG:Release>:-O1>)

@@ -56,7 +56,7 @@ struct CheckOptions {
 };
 
 enum class Verdict : std::uint8_t {
-  holds,  // Holds in all runs under Report::assumptions. For `sometimes`: reachable.
+  holds,         // Holds in all runs under Report::assumptions. For `sometimes`: reachable.
   violated,      // There is a counterexample. For `sometimes`: no run reaches the condition.
   inconclusive,  // The search stopped early, or never reached one of the faults or steps.
 };
@@ -90,7 +90,7 @@ struct Report {
     inconclusive,  // No verdict is unexpected, but at least one is inconclusive.
   };
 
-  std::string title;  // The scenario's title.
+  std::string title;    // The scenario's title.
   std::string dialect;  // The server version that was modelled.
   Status status = Status::inconclusive;
   std::vector<PropertyReport> properties;  // One for each entry of the scenario's `check`.

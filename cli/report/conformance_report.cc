@@ -32,7 +32,7 @@ std::string format_difference(const conformance::Difference& difference) {
                      format_compared_value(difference.got));
 }
 
-Json difference_json(const conformance::Difference& difference) {
+Json difference_to_json(const conformance::Difference& difference) {
   Json out = Json::object();
   if (difference.step > 0) {
     out["step"] = difference.step;
@@ -108,7 +108,7 @@ Json conformance_to_json(const conformance::ConformReport& report) {
     if (!outcome.unknown_commands.empty()) entry["unknown_commands"] = outcome.unknown_commands;
     if (!outcome.differences.empty()) {
       for (const conformance::Difference& difference : outcome.differences) {
-        entry["differences"].push_back(difference_json(difference));
+        entry["differences"].push_back(difference_to_json(difference));
       }
     }
     transcripts.push_back(std::move(entry));

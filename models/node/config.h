@@ -38,7 +38,7 @@ struct NodeSettings {
   bool partial_membership = false;
   std::uint8_t streams = 1;             // 1 or 2 FIFO streams per ordered pair of nodes
   bool failure_detection = false;       // enables PFAIL, FAIL and automatic elections
-  bool timed_guards = false;  // enables guards that compare clocks (timed driver)
+  bool timed_guards = false;            // enables guards that compare clocks (timed driver)
   bool power_loss = false;              // track the synced and written nodes.conf separately
   bool can_crash = true;                // false: no crash faults, so nodes.conf is not tracked
   bool full_coverage = true;            // cluster-require-full-coverage

@@ -25,7 +25,7 @@ struct TimerHandler {
   void (*fire)(Context&, sim::StepCode);
   // Returns the event label, such as "suspects B". See also identify_step().
   std::string (*text)(const NodeState&, const NodeSettings&, sim::StepCode);
-  bool while_busy = false;  // true: enabled only during MIGRATE; false: only outside it
+  bool while_blocked = false;  // true: enabled only during MIGRATE; false: only outside it
 };
 
 // The origin of a message.

@@ -115,7 +115,7 @@ std::vector<Handler> collect_handlers(std::vector<Handler> (*Module::*member)())
 void append_enabled_steps(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
   const bool busy = state.memory.migration.has_value();
   for (const TimerHandler& handler : timer_handlers()) {
-    if (handler.while_busy == busy) handler.append_enabled(state, settings, out);
+    if (handler.while_blocked == busy) handler.append_enabled(state, settings, out);
   }
 }
 

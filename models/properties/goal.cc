@@ -149,16 +149,15 @@ class Parser {
               "expected a condition such as 'A.owner(7) = B', or a property from "
               "slotlab list properties");
     }
-    return [cast = roles_, holds = entry->holds](const SystemView& v) { return holds(*cast, v); };
+    return [roles = roles_, holds = entry->holds](const SystemView& v) { return holds(*roles, v); };
   }
 
   Predicate parse_actor_test(const Token& subject) {
     const auto it = std::find(names_.begin(), names_.end(), subject.text);
-    if (it == names_.end()) fail_at(subject, "expected the name of a node or of an operator");
     const ActorId actor{static_cast<std::uint8_t>(it - names_.begin())};
-    const auto& nodes = roles_->nodes;
-    const bool is_node = std::find(nodes.begin(), nodes.end(), actor) != nodes.end();
-    return is_node ? parse_node_test(actor) : parse_operator_test(actor);
+    if (std::ranges::count(roles_->nodes, actor) > 0) return parse_node_test(actor);
+    if (std::ranges::count(roles_->operators, actor) > 0) return parse_operator_test(actor);
+    fail_at(subject, "expected the name of a node or of an operator");
   }
 
   Predicate parse_node_test(ActorId actor) {

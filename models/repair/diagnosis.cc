@@ -119,7 +119,7 @@ class Diagnoser {
     check_membership(disputed);
     check_epochs();
     for (const auto& [status, slots] : statuses) check_slots(status, slots);
-    for (const auto& [node, count] : leaving_)
+    for (const auto& [node, count] : slots_at_risk_)
       check_demotion(evidence_, out_, node, count, statuses);
     if (statuses.empty()) return;
     out_.health.warnings.emplace_back(
@@ -328,7 +328,7 @@ class Diagnoser {
       }
     }
     atomic_targets_.insert(target);
-    leaving_[source] += finding.slots.size();
+    slots_at_risk_[source] += finding.slots.size();
     finding.problem = fmt::format("atomic slot migration from {} to {} {}", address(source),
                                   address(target), printable(migration.description));
     const CancelPlan cancel_plan =
@@ -412,7 +412,7 @@ class Diagnoser {
     // Gossip can take a disputed slot from an owner without any plan.
     const bool disputed = finding.plan.empty() && status.claimants.size() > 1;
     for (const std::string& node : disputed ? status.claimants : finding.conditions.former_owners) {
-      leaving_[node] += finding.slots.size();
+      slots_at_risk_[node] += finding.slots.size();
     }
     for (const UnsafeCandidate& action : generate_unsafe_candidates(context.slot, status)) {
       if (!out_.health.problems.empty()) break;  // the model assumes that the masters run
@@ -456,7 +456,7 @@ class Diagnoser {
   Epochs masters_;                            // without retired_
   std::set<std::string> retired_;             // failed masters without slots
   std::set<std::string> atomic_targets_;
-  std::map<std::string, std::size_t> leaving_;  // slots that each node can lose
+  std::map<std::string, std::size_t> slots_at_risk_;         // slots that each node can lose
   std::map<std::string, std::set<std::string>> unknown_to_;  // node -> nodes that do not list it
   std::uint64_t total_states_ = 0;                           // states of all searches
   bool unsafe_truncated_ = false;

@@ -7,8 +7,8 @@ namespace slotlab::repair {
 namespace {
 
 // Whether the node replies CLUSTERDOWN for a reason other than the one slot that is modelled.
-bool is_down(const Evidence& evidence, const Diagnosis& diagnosis, const SlotStatus& status,
-             const std::string& node) {
+bool is_cluster_down(const Evidence& evidence, const Diagnosis& diagnosis, const SlotStatus& status,
+                     const std::string& node) {
   const auto unserved_in = [&](const auto& view) {
     return view.second.empty() ||
            diagnosis.health.retired.contains(node_id(diagnosis, view.second));
@@ -45,7 +45,7 @@ bool withhold_for_migrate(const Evidence& evidence, const Diagnosis& diagnosis,
     const std::string& from = step.move->from.value;
     const std::string& to = step.move->to.value;
     for (const std::string& node : {from, to}) {
-      if (!is_down(evidence, diagnosis, status, node)) continue;
+      if (!is_cluster_down(evidence, diagnosis, status, node)) continue;
       return withhold(
           finding,
           "MIGRATE fails while the cluster is down on " + diagnosis.cluster.addresses.at(node),
@@ -71,9 +71,9 @@ bool withhold_for_migrate(const Evidence& evidence, const Diagnosis& diagnosis,
 }
 
 void check_demotion(const Evidence& evidence, Diagnosis& diagnosis, const std::string& node,
-                    std::size_t leaving, const std::map<SlotStatus, SlotGroup>& statuses) {
+                    std::size_t slots_at_risk, const std::map<SlotStatus, SlotGroup>& statuses) {
   const auto slots = diagnosis.health.slots.find(node_id(diagnosis, node));
-  if (slots == diagnosis.health.slots.end() || leaving < slots->second.owned) return;
+  if (slots == diagnosis.health.slots.end() || slots_at_risk < slots->second.owned) return;
   const bool other_keys =
       !evidence.live || evidence.uncounted.contains(node_id(diagnosis, node)) ||
       std::ranges::any_of(statuses, [&](const auto& each) {

@@ -22,7 +22,7 @@ bool withhold_for_migrate(const Evidence& evidence, const Diagnosis& diagnosis,
 // replica, and the full resynchronization deletes all its keys. `slots_at_risk` is the number of
 // slots that it can lose across all findings.
 void check_demotion(const Evidence& evidence, Diagnosis& diagnosis, const std::string& node,
-                    std::size_t leaving, const std::map<SlotStatus, SlotGroup>& statuses);
+                    std::size_t slots_at_risk, const std::map<SlotStatus, SlotGroup>& statuses);
 
 // Whether a node may have copies that a client's DEL on another node did not remove.
 bool may_have_stale_keys(const SlotStatus& status);

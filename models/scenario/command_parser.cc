@@ -72,35 +72,35 @@ class CommandParser {
  private:
   // Parses the arguments that the command table declares as nodes, slots or keys.
   void parse_arguments(const node::CommandSpec& spec) {
-    using Names = node::CommandSpec::ArgKind;
+    using ArgKind = node::CommandSpec::ArgKind;
     switch (spec.arg_kind) {
-      case Names::none:
+      case ArgKind::none:
         return;
-      case Names::setslot:
+      case ArgKind::setslot:
         return parse_setslot();
-      case Names::migrate:
+      case ArgKind::migrate:
         if (tokens_.size() > 1) resolve_node(1, CommandArg::Kind::node_address);
         return parse_migrate_keys();
-      case Names::migration:
+      case ArgKind::migration:
         return parse_migration(static_cast<std::size_t>(spec.first));
-      case Names::address:
+      case ArgKind::address:
         // A node name replaces both the host and the port.
         if (tokens_.size() == 3) resolve_node(2, CommandArg::Kind::node_address);
         return;
-      case Names::keys:
-      case Names::slots:
-      case Names::ranges:
-      case Names::nodes:
+      case ArgKind::keys:
+      case ArgKind::slots:
+      case ArgKind::ranges:
+      case ArgKind::nodes:
         break;
     }
     const auto count = static_cast<int>(tokens_.size());
     const int end = std::min(count, spec.last < 0 ? count + spec.last + 1 : spec.last + 1);
     for (int pos = spec.first; pos < end; pos += spec.step) {
       const auto i = static_cast<std::size_t>(pos);
-      if (spec.arg_kind == Names::keys) add_key_slot(i);
-      if (spec.arg_kind == Names::slots) add_slot(i);
-      if (spec.arg_kind == Names::ranges && pos + 1 < end) add_slot_range(i);
-      if (spec.arg_kind == Names::nodes) resolve_node(i, CommandArg::Kind::node_id);
+      if (spec.arg_kind == ArgKind::keys) add_key_slot(i);
+      if (spec.arg_kind == ArgKind::slots) add_slot(i);
+      if (spec.arg_kind == ArgKind::ranges && pos + 1 < end) add_slot_range(i);
+      if (spec.arg_kind == ArgKind::nodes) resolve_node(i, CommandArg::Kind::node_id);
     }
   }
 

@@ -211,7 +211,7 @@ void add_keys(const SystemLayout& layout, const NodeSpec& spec, node::NodeState&
   for (const KeysInSlot& keys : source->keys) {
     const auto slot = layout.slots.find_class(keys.slot.value);
     SIM_ASSERT(slot.has_value());
-    for (const auto& name : keys.names) state.keys[*slot][name.value] = "v0";
+    for (const auto& name : keys.names) state.keys[*slot][name.value] = client::kInitialValue;
   }
 }
 

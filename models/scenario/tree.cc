@@ -89,85 +89,85 @@ class TreeBuilder final : public YAML::EventHandler {
 
   void OnDocumentStart(const YAML::Mark&) override {}
   void OnDocumentEnd() override {}
-  void OnNull(const YAML::Mark& entry, YAML::anchor_t anchor) override {
-    reject_anchor(entry, anchor);
-    add(entry, {});
+  void OnNull(const YAML::Mark& mark, YAML::anchor_t anchor) override {
+    reject_anchor(mark, anchor);
+    add(mark, {});
   }
-  void OnAlias(const YAML::Mark& entry, YAML::anchor_t) override { fail(entry, kNoAliases); }
-  void OnScalar(const YAML::Mark& entry, const std::string& tag, YAML::anchor_t anchor,
+  void OnAlias(const YAML::Mark& mark, YAML::anchor_t) override { fail(mark, kNoAliases); }
+  void OnScalar(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t anchor,
                 const std::string& value) override {
-    reject_anchor(entry, anchor);
-    reject_tag(entry, tag);
+    reject_anchor(mark, anchor);
+    reject_tag(mark, tag);
     Tree scalar;
     scalar.kind = Tree::Kind::scalar;
     scalar.text = value;
     scalar.is_quoted = tag == "!";
-    if (scalar.is_quoted && !entry.is_null() &&
-        !is_closed(lines_.from(static_cast<std::size_t>(entry.line),
-                               static_cast<std::size_t>(entry.column)))) {
-      fail(entry, "unterminated quoted string");
+    if (scalar.is_quoted && !mark.is_null() &&
+        !is_closed(lines_.from(static_cast<std::size_t>(mark.line),
+                               static_cast<std::size_t>(mark.column)))) {
+      fail(mark, "unterminated quoted string");
     }
     // Escapes such as "\x1b" can produce characters that the file itself may not contain.
     if (escapes_ == Escapes::text &&
         std::any_of(value.begin(), value.end(), is_forbidden_control)) {
-      fail(entry, "escaped control character; expected plain text");
+      fail(mark, "escaped control character; expected plain text");
     }
-    add(entry, std::move(scalar));
+    add(mark, std::move(scalar));
   }
-  void OnSequenceStart(const YAML::Mark& entry, const std::string& tag, YAML::anchor_t anchor,
+  void OnSequenceStart(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t anchor,
                        YAML::EmitterStyle::value) override {
-    reject_anchor(entry, anchor);
-    reject_tag(entry, tag);
-    open(entry, Tree::Kind::list);
+    reject_anchor(mark, anchor);
+    reject_tag(mark, tag);
+    open(mark, Tree::Kind::list);
   }
   void OnSequenceEnd() override { open_.pop_back(); }
-  void OnMapStart(const YAML::Mark& entry, const std::string& tag, YAML::anchor_t anchor,
+  void OnMapStart(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t anchor,
                   YAML::EmitterStyle::value) override {
-    reject_anchor(entry, anchor);
-    reject_tag(entry, tag);
-    open(entry, Tree::Kind::map);
+    reject_anchor(mark, anchor);
+    reject_tag(mark, tag);
+    open(mark, Tree::Kind::map);
   }
   void OnMapEnd() override { open_.pop_back(); }
-  void OnAnchor(const YAML::Mark& entry, const std::string& name) override {
-    fail(entry,
+  void OnAnchor(const YAML::Mark& mark, const std::string& name) override {
+    fail(mark,
          "anchor " + quote_input("&" + name) + ": anchors are not allowed; write the value out");
   }
 
-  [[noreturn]] void fail(const YAML::Mark& entry, const std::string& message) const {
-    throw InputError(file_, to_position(entry), message);
+  [[noreturn]] void fail(const YAML::Mark& mark, const std::string& message) const {
+    throw InputError(file_, to_position(mark), message);
   }
-  Position to_position(const YAML::Mark& entry) const {
-    if (entry.is_null()) return {};
-    return lines_.position(static_cast<std::size_t>(entry.line),
-                           static_cast<std::size_t>(entry.column));
+  Position to_position(const YAML::Mark& mark) const {
+    if (mark.is_null()) return {};
+    return lines_.position(static_cast<std::size_t>(mark.line),
+                           static_cast<std::size_t>(mark.column));
   }
 
  private:
-  void reject_anchor(const YAML::Mark& entry, YAML::anchor_t anchor) const {
-    if (anchor != 0) fail(entry, "anchors are not allowed; write the value out");
+  void reject_anchor(const YAML::Mark& mark, YAML::anchor_t anchor) const {
+    if (anchor != 0) fail(mark, "anchors are not allowed; write the value out");
   }
-  void reject_tag(const YAML::Mark& entry, const std::string& tag) const {
+  void reject_tag(const YAML::Mark& mark, const std::string& tag) const {
     if (tag != "?" && tag != "!" && !tag.empty()) {
-      fail(entry, "tag " + quote_input(tag) + ": tags are not allowed");
+      fail(mark, "tag " + quote_input(tag) + ": tags are not allowed");
     }
   }
 
-  void open(const YAML::Mark& entry, Tree::Kind kind) {
+  void open(const YAML::Mark& mark, Tree::Kind kind) {
     if (open_.size() >= kMaxNesting) {
-      fail(entry, fmt::format("nested more than {} deep", kMaxNesting));
+      fail(mark, fmt::format("nested more than {} deep", kMaxNesting));
     }
     Tree tree;
     tree.kind = kind;
-    open_.push_back(add(entry, std::move(tree)));
+    open_.push_back(add(mark, std::move(tree)));
   }
 
   // Appends a value to the innermost open container. Only that container grows, so the pointers in
   // `open_` stay valid.
-  Tree* add(const YAML::Mark& entry, Tree value) {
+  Tree* add(const YAML::Mark& mark, Tree value) {
     if (++values_ > kMaxValues) {
-      fail(entry, fmt::format("more than {} values", kMaxValues));
+      fail(mark, fmt::format("more than {} values", kMaxValues));
     }
-    value.at = to_position(entry);
+    value.at = to_position(mark);
     has_value = true;
     if (open_.empty()) {
       root = std::move(value);
@@ -175,23 +175,23 @@ class TreeBuilder final : public YAML::EventHandler {
     }
     Tree& parent = *open_.back();
     if (parent.kind == Tree::Kind::map && parent.keys.size() == parent.items.size()) {
-      add_key(entry, parent, value);
+      add_key(mark, parent, value);
       return nullptr;
     }
     parent.items.push_back(std::move(value));
     return &parent.items.back();
   }
 
-  void add_key(const YAML::Mark& entry, Tree& parent, const Tree& key) {
+  void add_key(const YAML::Mark& mark, Tree& parent, const Tree& key) {
     if (key.kind != Tree::Kind::scalar)
-      fail(entry, "a key must be a scalar, not a list or a map (check for an unclosed bracket)");
-    if (key.text == "<<") fail(entry, "merge keys ('<<') are not allowed");
+      fail(mark, "a key must be a scalar, not a list or a map (check for an unclosed bracket)");
+    if (key.text == "<<") fail(mark, "merge keys ('<<') are not allowed");
     if (parent.keys.size() >= kMaxKeys)
-      fail(entry, fmt::format("more than {} keys in a map", kMaxKeys));
+      fail(mark, fmt::format("more than {} keys in a map", kMaxKeys));
     for (const Key& other : parent.keys) {
       if (other.text == key.text) {
-        fail(entry, fmt::format("duplicate key {}; first defined on line {}", quote_input(key.text),
-                                other.at.line));
+        fail(mark, fmt::format("duplicate key {}; first defined on line {}", quote_input(key.text),
+                               other.at.line));
       }
     }
     parent.keys.push_back({.text = key.text, .at = key.at});

@@ -34,7 +34,7 @@ struct Tree {
 
 // The characters that escape sequences may produce. `any` allows control characters such as "\x1b",
 // which can occur in recorded server replies.
-enum class Escapes { text, has_value };
+enum class Escapes { text, any };
 
 // Also accepts JSON, which is a subset of YAML. `file` is the name used in errors.
 // ERRORS: throws InputError if the text is too large, is not valid UTF-8 or YAML, contains control

@@ -204,10 +204,10 @@ class Admin final : public sim::Actor {
   }
   void receive(ActorId, std::uint8_t, const Message& message, Effects&) override {
     next_ = dynamic_cast<const AdminReply&>(message).accepted ? static_cast<std::uint8_t>(next_ + 1)
-                                                              : kStopped;
+                                                              : kAborted;
   }
-  bool can_abort() const override { return next_ != kStopped && next_ <= parameters_.nodes + 3; }
-  void abort() override { next_ = kStopped; }
+  bool can_abort() const override { return next_ != kAborted && next_ <= parameters_.nodes + 3; }
+  void abort() override { next_ = kAborted; }
   std::uint32_t phase() const override { return next_; }
 
   EventLabel describe_step(sim::StepCode) const override {
@@ -216,14 +216,14 @@ class Admin final : public sim::Actor {
             .id = {.args = {std::to_string(step())}}};
   }
   std::vector<Fact> local_view() const override {
-    const std::string progress = next_ == kStopped ? "aborted"
+    const std::string progress = next_ == kAborted ? "aborted"
                                  : can_abort()     ? "S" + std::to_string(step()) + " next"
                                                    : "done";
     return {{.subject = "progress", .value = progress, .text = progress, .routine = can_abort()}};
   }
 
  private:
-  static constexpr std::uint8_t kStopped = 0;
+  static constexpr std::uint8_t kAborted = 0;
   // The step's number in the Redis manual. The wrong order swaps steps 4 and 5.
   std::uint8_t step() const {
     if (next_ >= 6) return 6;

@@ -13,7 +13,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-std::string append_errno(const char* message) {
+std::string format_errno_message(const char* message) {
   return std::string(message) + ": " + std::strerror(errno);
 }
 
@@ -55,11 +55,11 @@ std::optional<std::string> write_file_atomically(const std::string& path, std::s
   const std::string temp_path = target + ".part-" + std::to_string(::getpid());
   std::unique_ptr<std::FILE, int (*)(std::FILE*)> file(std::fopen(temp_path.c_str(), "wb"),
                                                        &std::fclose);
-  if (!file) return append_errno("cannot be written");
+  if (!file) return format_errno_message("cannot be written");
   const bool written = std::fwrite(text.data(), 1, text.size(), file.get()) == text.size();
   const bool closed = std::fclose(file.release()) == 0;
   if (written && closed && std::rename(temp_path.c_str(), target.c_str()) == 0) return std::nullopt;
-  const std::string reason = append_errno("cannot be written");
+  const std::string reason = format_errno_message("cannot be written");
   std::remove(temp_path.c_str());
   return reason;
 }

@@ -36,7 +36,7 @@ class ChangeDetector {
     }
   }
 
-  bool changed(const std::vector<ActorId>& touched) {
+  bool detect_changes(const std::vector<ActorId>& touched) {
     bool any = false;
     for (const ActorId id : touched) {
       std::string encoded = encode_actor(id);
@@ -221,7 +221,7 @@ class TimedDriver::Impl {
       faults_.refresh_windows(touched_, now_);
     }
     for (const auto& [id, code] : event.rearmed) steps_.rearm(id, code, now_);
-    if (changes_ && (changes_->changed(touched_) || fault || consumed_budget)) {
+    if (changes_ && (changes_->detect_changes(touched_) || fault || consumed_budget)) {
       steps_.begin_round();
       settled_since_.reset();
     }

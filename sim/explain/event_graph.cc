@@ -76,17 +76,6 @@ std::uint32_t EventGraph::find_edge(std::uint32_t state, Action taken) const {
   return kNoGraphIndex;
 }
 
-std::vector<std::uint32_t> EventGraph::compute_parent_edges() const {
-  std::vector<std::uint32_t> parent_edges(state_count(), kNoGraphIndex);
-  for (std::uint32_t s = 0; s < state_count(); ++s) {
-    for (std::uint32_t e = first_edge[s]; e < first_edge[s + 1]; ++e) {
-      if (target[e] >= initial_count && parent_edges[target[e]] == kNoGraphIndex)
-        parent_edges[target[e]] = e;
-    }
-  }
-  return parent_edges;
-}
-
 std::string build_event_graph(const Space& space, const EventGraphOptions& options,
                               EventGraph& graph) {
   std::string error = build_state_graph(space, options.budget, graph);

@@ -35,9 +35,6 @@ struct EventGraph : StateGraph {
   }
   // Returns the edge that leaves `state` with the given action, or UINT32_MAX.
   std::uint32_t find_edge(std::uint32_t state, Action taken) const;
-  // Returns, for each state, the edge that first reached it in breadth-first order, or UINT32_MAX
-  // for an initial state.
-  std::vector<std::uint32_t> compute_parent_edges() const;
 };
 
 struct EventGraphOptions {

@@ -10,8 +10,6 @@ namespace slotlab::sim {
 
 class SpillFile {
  public:
-  static constexpr std::uint64_t kInvalidOffset = UINT64_MAX;
-
   // Creates the file in `directory`.
   // ERRORS: the constructor, append() and read() throw an InputError that names the directory.
   explicit SpillFile(std::string directory);

@@ -134,7 +134,7 @@ int run(const Options& options) {
   fmt::print("ended: {}, all agree: {}, fingerprint {}\n", sim::to_text(result.stop_reason),
              agreed ? "yes" : "NO", sim::to_hex(result.fingerprint));
   if (!agreed) fmt::print("{}\n", compiled.properties[0].explain(world));
-  return 0;
+  return agreed ? 0 : 1;
 }
 
 }  // namespace

@@ -193,3 +193,10 @@ def test_shrinking_times_out(slotlab, tmp_path):
     trace = tmp_path / "run.trace"
     slotlab.run("show", WRONG_ORDER, "--seed", 32, "--trace", trace)
     slotlab.expect(3, "shrinking stopped early", "fuzz", trace, "--max-time", "1ms")
+
+
+def test_goal_on_the_clients_is_an_input_error(slotlab):
+    slotlab.expect_error(
+        "expected the name of a node or of an operator",
+        *("fuzz", "scenarios/findings/fix-under-traffic.yaml", "--goal", "clients.state = done"),
+    )

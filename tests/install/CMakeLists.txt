@@ -3,6 +3,6 @@ slotlab_pytest(install_test LABELS slow
   ARGS --build-dir=${PROJECT_BINARY_DIR} -k "not debian_package")
 find_program(DPKG_DEB dpkg-deb)
 if(DPKG_DEB)
-  slotlab_pytest(deb_test FILE install_test.py LABELS slow
+  slotlab_pytest(deb_test FILE install_test.py LABELS slow debian
     ARGS --build-dir=${PROJECT_BINARY_DIR} -k debian_package)
 endif()

@@ -20,7 +20,7 @@ target_compile_options(slotlab_mutated_node PRIVATE
   -w -include ${CMAKE_CURRENT_SOURCE_DIR}/mutation.h $<$<CONFIG:Release>:-O1>)
 
 # Needs python3-clang-19.
-slotlab_pytest(mutate_test)
+slotlab_pytest(mutate_test LABELS debian)
 
 # All tests of the node in one program. The mutated objects take precedence over the library.
 add_executable(slotlab_mutants EXCLUDE_FROM_ALL runner.cc $<TARGET_OBJECTS:slotlab_mutated_node>)

@@ -94,7 +94,7 @@ struct TranscriptSource {
   std::optional<ScriptOptions> random;
 
   Transcript transcript() const {
-    return random ? parse_transcript(format_script(random_script(*random)), file)
+    return random ? parse_transcript(format_script(generate_script(*random)), file)
                   : load_transcript(file);
   }
 };

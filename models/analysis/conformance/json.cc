@@ -4,7 +4,7 @@
 
 namespace slotlab::conformance {
 
-Json reply_json(const protocol::Reply& reply) {
+Json reply_to_json(const protocol::Reply& reply) {
   using Type = protocol::Reply::Type;
   switch (reply.type) {
     case Type::status:
@@ -21,7 +21,7 @@ Json reply_json(const protocol::Reply& reply) {
       break;
   }
   Json items = Json::array();
-  for (const protocol::Reply& item : reply.items) items.push_back(reply_json(item));
+  for (const protocol::Reply& item : reply.items) items.push_back(reply_to_json(item));
   Json out = {{"type", "array"}};
   out["value"] = std::move(items);
   return out;

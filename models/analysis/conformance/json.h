@@ -12,7 +12,7 @@ namespace slotlab::conformance {
 using Json = nlohmann::ordered_json;
 
 // Converts a reply, for example to {"type": "status", "value": "OK"}.
-Json reply_json(const protocol::Reply& reply);
+Json reply_to_json(const protocol::Reply& reply);
 // Converts a parsed tree to JSON, dropping source locations.
 Json tree_to_json(const scenario::Tree& tree);
 

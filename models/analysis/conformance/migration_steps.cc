@@ -13,7 +13,7 @@ constexpr sim::Duration kDeferredReplyTimeout = sim::seconds(40);
 constexpr std::uint8_t kQueryConnection = 255;
 
 // Returns a field of a map encoded as a flat array, or "" if the field is missing.
-std::string field(const protocol::Reply& map, std::string_view name) {
+std::string find_reply_field(const protocol::Reply& map, std::string_view name) {
   for (std::size_t i = 0; i + 1 < map.items.size(); i += 2) {
     if (map.items[i].text == name) return map.items[i + 1].text;
   }
@@ -25,19 +25,20 @@ std::string field(const protocol::Reply& map, std::string_view name) {
 Json MigrationSteps::make_jobs_json(const protocol::Reply& reply) {
   // The reply lists the newest job first, but placeholders are numbered from the oldest.
   for (auto job = reply.items.rbegin(); job != reply.items.rend(); ++job) {
-    names_.intern_job(field(*job, "name"));
+    names_.intern_job(find_reply_field(*job, "name"));
   }
   Json jobs = Json::array();
   for (const protocol::Reply& job : reply.items) {
     Json& entry = jobs.emplace_back();
-    entry["job"] = names_.intern_job(field(job, "name"));
-    entry["operation"] = field(job, "operation");
-    entry["slots"] = field(job, "slot_ranges");
-    const std::string source = field(job, "source_node"), target = field(job, "target_node");
+    entry["job"] = names_.intern_job(find_reply_field(job, "name"));
+    entry["operation"] = find_reply_field(job, "operation");
+    entry["slots"] = find_reply_field(job, "slot_ranges");
+    const std::string source = find_reply_field(job, "source_node"),
+                      target = find_reply_field(job, "target_node");
     if (!source.empty()) entry["source"] = names_.find_name(source);
     if (!target.empty()) entry["target"] = names_.find_name(target);
-    entry["state"] = field(job, "state");
-    entry["message"] = names_.normalize(field(job, "message"));
+    entry["state"] = find_reply_field(job, "state");
+    entry["message"] = names_.normalize(find_reply_field(job, "message"));
   }
   return jobs;
 }
@@ -61,8 +62,8 @@ Json MigrationSteps::query_tasks(const std::string& node) {
   if (cluster_.node(node).settings().migrations == node::AtomicMigration::by_target) {
     const protocol::Reply reply = query(node, {"CLUSTER", "MIGRATION", "STATUS", "ALL"});
     for (const protocol::Reply& task : reply.items) {
-      tasks.emplace(names_.normalize(field(task, "id")),
-                    field(task, "operation") + " " + field(task, "state"));
+      tasks.emplace(names_.normalize(find_reply_field(task, "id")),
+                    find_reply_field(task, "operation") + " " + find_reply_field(task, "state"));
     }
   }
   return tasks;
@@ -91,7 +92,7 @@ Json MigrationSteps::read_deferred_reply(const DeferredReplyStep& step) {
     cluster_.advance(kDeferredReplyTimeout, [&] { return cluster_.is_complete(call); });
   }
   const auto response = cluster_.find_reply(call);
-  return response ? names_.normalize(reply_json(*response)) : Json(nullptr);
+  return response ? names_.normalize(reply_to_json(*response)) : Json(nullptr);
 }
 
 void MigrationSteps::hold(const HoldStep& step) {

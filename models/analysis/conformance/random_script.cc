@@ -237,7 +237,7 @@ std::string format_view_lines(const Json& views, const std::string& indent) {
 
 }  // namespace
 
-Json random_script(const ScriptOptions& options) { return ScriptGenerator(options).generate(); }
+Json generate_script(const ScriptOptions& options) { return ScriptGenerator(options).generate(); }
 
 std::string format_script(const Json& script) {
   std::string text;

@@ -18,7 +18,7 @@ struct ScriptOptions {
 };
 
 // Returns a transcript as JSON, with dummy replies ("nil") and views ("down").
-Json random_script(const ScriptOptions& options);
+Json generate_script(const ScriptOptions& options);
 
 // Formats a script as a transcript file, with one node, step or view per line.
 std::string format_script(const Json& script);

@@ -125,7 +125,7 @@ class TranscriptRunner {
       const properties::NodeSnapshot node = cluster_.snapshot_node(step.node);
       if (node.view) names_.change_id(step.node, node.view->myself().id);
     }
-    return reduce_reply(names_.normalize(reply_json(reply)), step.record);
+    return reduce_reply(names_.normalize(reply_to_json(reply)), step.record);
   }
 
   Json collect_views(const std::vector<std::string>& nodes) {
@@ -213,7 +213,7 @@ struct RecordedResult {
 // Compares two values, ignoring the order of object keys.
 bool is_same_json(const Json& a, const Json& b) { return nlohmann::json(a) == nlohmann::json(b); }
 
-Json member(const Json& object, const std::string& key) {
+Json get_member(const Json& object, const std::string& key) {
   return object.is_object() && object.contains(key) ? object[key] : Json(nullptr);
 }
 
@@ -230,11 +230,11 @@ std::set<std::string> collect_keys(const Json& a, const Json& b) {
 void compare_views(const Json& expected, const Json& got, Difference difference,
                    std::vector<Difference>& out) {
   for (const std::string& node : collect_keys(expected, got)) {
-    const Json expected_view = member(expected, node), actual_view = member(got, node);
+    const Json expected_view = get_member(expected, node), actual_view = get_member(got, node);
     for (const std::string& field : collect_keys(expected_view, actual_view)) {
       difference.where = node + "." + field;
-      difference.expected = member(expected_view, field);
-      difference.got = member(actual_view, field);
+      difference.expected = get_member(expected_view, field);
+      difference.got = get_member(actual_view, field);
       if (!is_same_json(difference.expected, difference.got)) out.push_back(difference);
     }
   }

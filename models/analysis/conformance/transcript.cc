@@ -439,7 +439,7 @@ std::string make_dialect_name(std::string_view server) {
 
 Transcript parse_transcript(std::string_view text, const std::string& file) {
   // JSON is valid YAML. Unlike scenarios, replies may contain any escape sequence.
-  const scenario::Tree tree = scenario::parse_tree(text, file, scenario::Escapes::has_value);
+  const scenario::Tree tree = scenario::parse_tree(text, file, scenario::Escapes::any);
   const Value root(tree, tree.at, file, "a transcript");
   const MapReader map = root.map({"name", "about", "rule", "server", "config", "persistence",
                                   "watch", "jobs", "nodes", "steps", "final"});

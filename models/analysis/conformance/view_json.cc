@@ -26,7 +26,7 @@ std::vector<SlotRange> complement_ranges(std::vector<SlotRange> assigned) {
   return gaps;
 }
 
-Json open_slots_json(const std::vector<node::OpenSlot>& open_slots, const NameMap& names) {
+Json open_slots_to_json(const std::vector<node::OpenSlot>& open_slots, const NameMap& names) {
   Json out = Json::object();
   for (const node::OpenSlot& open_slot : open_slots) {
     out[std::to_string(open_slot.slot)] = names.find_name(open_slot.id);
@@ -80,8 +80,8 @@ Json make_view_json(const properties::NodeSnapshot& snapshot, const NameMap& nam
   view["epochs"] = epochs;
   view["replicas"] = replicas;
   view["failed"] = failed;
-  view["migrating"] = open_slots_json(me.migrating, names);
-  view["importing"] = open_slots_json(me.importing, names);
+  view["migrating"] = open_slots_to_json(me.migrating, names);
+  view["importing"] = open_slots_to_json(me.importing, names);
   // CLUSTER NODES reports a slot that is both migrating and importing only as migrating.
   for (const node::OpenSlot& open : me.migrating)
     view["importing"].erase(std::to_string(open.slot));

@@ -76,6 +76,7 @@ std::vector<StepLocation> locate_steps(const CheckTarget& target, const Cause& c
   if (!target.scenario || cause.early_step.empty()) return steps;
   for (const std::string& label : {cause.early_step, cause.late_step}) {
     for (const scenario::OperatorSpec& op : target.scenario->operators) {
+      if (op.name.value != cause.operator_name) continue;
       for (const oper::Step& step : op.steps) {
         if (step.label.value == label) steps.push_back({label, step.label.at.line});
       }

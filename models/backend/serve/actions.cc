@@ -73,7 +73,7 @@ struct ActionExecutor {
     if (!action.until.empty() && !is_finished() && !oper.is_refused()) {
       throw InputError(fmt::format("the operator ended without reaching step '{}'", action.until));
     }
-    reply.update(operator_json(oper));
+    reply.update(operator_to_json(oper));
   }
 };
 

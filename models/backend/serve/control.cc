@@ -27,10 +27,11 @@ Json make_log_reply(const ClusterServer& server, const std::string& node) {
 Json make_state_reply(const ClusterServer& server) {
   Json nodes = Json::object(), operators = Json::object();
   for (std::size_t i = 0; i < server.node_count(); ++i) {
-    nodes[server.scenario().nodes[i].name.value] = node_json(server, i);
+    nodes[server.scenario().nodes[i].name.value] = node_to_json(server, i);
   }
   for (const sim::ActorId id : server.cluster().operators()) {
-    operators[server.cluster().world().system().name(id)] = operator_json(get_operator(server, id));
+    operators[server.cluster().world().system().name(id)] =
+        operator_to_json(get_operator(server, id));
   }
   return {{"ok", true},
           {"ms", static_cast<double>(server.now().us) / 1000},

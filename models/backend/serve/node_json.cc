@@ -7,7 +7,7 @@
 namespace slotlab::serve {
 namespace {
 
-Json open_slots(const node::Node& node, const protocol::SlotMap& peers) {
+Json open_slots_to_json(const node::Node& node, const protocol::SlotMap& peers) {
   Json out = Json::object();
   for (std::size_t slot = 0; slot < peers.size(); ++slot) {
     if (peers[slot] == protocol::kNoNode) continue;
@@ -23,7 +23,7 @@ const oper::Operator& get_operator(const ClusterServer& server, sim::ActorId id)
   return dynamic_cast<const oper::Operator&>(server.cluster().world().actor(id));
 }
 
-Json operator_json(const oper::Operator& oper) {
+Json operator_to_json(const oper::Operator& oper) {
   using Progress = oper::Progress;
   const oper::OperatorState& state = oper.state();
   Json out = {{"finished", state.finished}};
@@ -37,7 +37,7 @@ Json operator_json(const oper::Operator& oper) {
   return out;
 }
 
-Json node_json(const ClusterServer& server, std::size_t node_index) {
+Json node_to_json(const ClusterServer& server, std::size_t node_index) {
   const node::Node& node = server.node(node_index);
   const node::DurableState& config = node.state().config;
   const protocol::Directory& directory = node.settings().directory;
@@ -60,8 +60,8 @@ Json node_json(const ClusterServer& server, std::size_t node_index) {
       {"epoch", myself.config_epoch},
       {"cluster_state", node.state().memory.state_ok ? "ok" : "fail"},
       {"owners", std::move(owners)},
-      {"migrating", open_slots(node, config.migrating_to)},
-      {"importing", open_slots(node, config.importing_from)},
+      {"migrating", open_slots_to_json(node, config.migrating_to)},
+      {"importing", open_slots_to_json(node, config.importing_from)},
       {"keys", keys}};
 }
 

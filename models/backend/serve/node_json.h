@@ -7,9 +7,9 @@
 namespace slotlab::serve {
 
 // Returns the local view of a node, given its index in the scenario.
-Json node_json(const ClusterServer& server, std::size_t node_index);
+Json node_to_json(const ClusterServer& server, std::size_t node_index);
 
 const oper::Operator& get_operator(const ClusterServer& server, sim::ActorId id);
-Json operator_json(const oper::Operator& oper);
+Json operator_to_json(const oper::Operator& oper);
 
 }  // namespace slotlab::serve

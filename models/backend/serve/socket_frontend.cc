@@ -60,7 +60,7 @@ struct Port {
   PortState port_state = PortState::open;
 };
 
-std::string json_line(const Json& json) {
+std::string format_control_reply(const Json& json) {
   return json.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n";
 }
 
@@ -177,7 +177,7 @@ class SocketFrontend::Impl final : public Transport {
     return true;
   }
   void send_control_reply(std::uint64_t request_id, const Json& reply) override {
-    const std::string line = json_line(reply);
+    const std::string line = format_control_reply(reply);
     if (request_id == kInputRequest) return options_.on_input_reply(line);
     const auto it = control_peers_.find(request_id);
     if (it == control_peers_.end()) return;

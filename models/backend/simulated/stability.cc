@@ -19,7 +19,7 @@ bool is_live(const sim::World& world, sim::ActorId actor) {
 }
 
 // Encodes the node's cluster configuration, cluster state and migration jobs.
-std::string signature(const Node& node) {
+std::string encode_view(const Node& node) {
   sim::Encoder out;
   sim::encode(out, node.state().config);
   sim::encode(out, node.state().memory.state_ok);
@@ -32,14 +32,14 @@ class ChangeTracker {
  public:
   ChangeTracker(const sim::World& world, const NodeActors& nodes, sim::Instant now)
       : now_(now), last_change_(now) {
-    for (const sim::ActorId actor : nodes) signatures_[actor] = signature(get_node(world, actor));
+    for (const sim::ActorId actor : nodes) signatures_[actor] = encode_view(get_node(world, actor));
   }
   void observe(const sim::World& world, const sim::RunStep& step) {
     now_ = step.at;
     for (const sim::ActorId actor : step.event.touched) {
       const auto entry = signatures_.find(actor);
       if (entry == signatures_.end()) continue;
-      std::string current = signature(get_node(world, actor));
+      std::string current = encode_view(get_node(world, actor));
       if (current == entry->second) continue;
       entry->second = std::move(current);
       last_change_ = now_;

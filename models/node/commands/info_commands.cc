@@ -201,7 +201,7 @@ Reply cluster_info(Context& context, const Args&) {
   return Reply::bulk(std::move(text)).as(Reply::WireType::verbatim);
 }
 
-Reply find_replicas(Context& context, const Args& args) {
+Reply cluster_replicas(Context& context, const Args& args) {
   const NodeId node = find_known_node(context.state, context.settings, args[2]);
   if (node == kNoNode) return unknown_node(args[2]);
   if (context.find(node)->replica) return err("The specified node is not a master");
@@ -229,16 +229,17 @@ Reply not_modelled(Context&, const Args& args) {
 
 std::vector<CommandSpec> info_commands() {
   constexpr auto k70 = protocol::Release::redis_7_0;
-  return {since(k70, {"cluster|help", 2, "?", not_modelled}),
-          {"cluster|info", 2, "", cluster_info},
-          since(k70, {"cluster|links", 2, "?", not_modelled}),
-          {"cluster|myid", 2, "", my_id},
-          since(protocol::Release::redis_7_2, {"cluster|myshardid", 2, "", my_shard_id}),
-          {"cluster|nodes", 2, "", cluster_nodes},
-          since(k70, with_args({"cluster|replicas", 3, "", find_replicas}, ArgKind::nodes, 2, 2)),
-          since(k70, {"cluster|shards", 2, "", cluster_shards}),
-          with_args({"cluster|slaves", 3, "", find_replicas}, ArgKind::nodes, 2, 2),
-          {"cluster|slots", 2, "", cluster_slots}};
+  return {
+      since(k70, {"cluster|help", 2, "?", not_modelled}),
+      {"cluster|info", 2, "", cluster_info},
+      since(k70, {"cluster|links", 2, "?", not_modelled}),
+      {"cluster|myid", 2, "", my_id},
+      since(protocol::Release::redis_7_2, {"cluster|myshardid", 2, "", my_shard_id}),
+      {"cluster|nodes", 2, "", cluster_nodes},
+      since(k70, with_args({"cluster|replicas", 3, "", cluster_replicas}, ArgKind::nodes, 2, 2)),
+      since(k70, {"cluster|shards", 2, "", cluster_shards}),
+      with_args({"cluster|slaves", 3, "", cluster_replicas}, ArgKind::nodes, 2, 2),
+      {"cluster|slots", 2, "", cluster_slots}};
 }
 
 }  // namespace slotlab::node

@@ -10,7 +10,7 @@
 namespace slotlab::node {
 namespace {
 
-using Shape = Reply::WireType;
+using WireType = Reply::WireType;
 
 Reply make_map_reply(std::vector<std::pair<std::string_view, Reply>> members) {
   std::vector<Reply> items;
@@ -18,7 +18,7 @@ Reply make_map_reply(std::vector<std::pair<std::string_view, Reply>> members) {
     items.push_back(Reply::bulk(std::string(name)));
     items.push_back(std::move(value));
   }
-  return Reply::array(std::move(items)).as(Shape::map);
+  return Reply::array(std::move(items)).as(WireType::map);
 }
 
 Reply make_flags_reply(const CommandSpec& spec) {
@@ -31,7 +31,7 @@ Reply make_flags_reply(const CommandSpec& spec) {
   add(spec.has('a'), "asking");
   add(spec.has('c'), "pubsub");
   add(spec.arg_kind == ArgKind::migrate, "movablekeys");
-  return Reply::array(std::move(flags)).as(Shape::set);
+  return Reply::array(std::move(flags)).as(WireType::set);
 }
 
 // Argument positions of the first and last key, and the stride between keys.
@@ -49,7 +49,7 @@ Reply key_specs(const CommandSpec& spec) {
   if (range.first > 0) {
     const int last = range.last < 0 ? range.last : range.last - range.first;
     entries.push_back(make_map_reply(
-        {{"flags", Reply::array({Reply::status(spec.has('w') ? "RW" : "RO")}).as(Shape::set)},
+        {{"flags", Reply::array({Reply::status(spec.has('w') ? "RW" : "RO")}).as(WireType::set)},
          {"begin_search",
           make_map_reply({{"type", Reply::bulk("index")},
                           {"spec", make_map_reply({{"index", Reply::integer(range.first)}})}})},
@@ -59,7 +59,7 @@ Reply key_specs(const CommandSpec& spec) {
                                                    {"keystep", Reply::integer(range.step)},
                                                    {"limit", Reply::integer(0)}})}})}}));
   }
-  return Reply::array(std::move(entries)).as(Shape::set);
+  return Reply::array(std::move(entries)).as(WireType::set);
 }
 
 bool is_supported(const Context& context, const CommandSpec& spec) {
@@ -81,7 +81,7 @@ Reply entry(const Context& context, const CommandSpec& spec) {
       subcommands.push_back(entry(context, each));
     }
   }
-  const Reply none = Reply::array({}).as(Shape::set);
+  const Reply none = Reply::array({}).as(WireType::set);
   items.insert(items.end(), {none, none, key_specs(spec), Reply::array(std::move(subcommands))});
   return Reply::array(std::move(items));
 }
@@ -110,7 +110,7 @@ Reply command_info(Context& context, const Args& args) {
   for (std::size_t i = 2; i < args.size(); ++i) {
     const CommandSpec* spec = find_command(context, args[i]);
     entries.push_back(spec == nullptr || !is_supported(context, *spec)
-                          ? Reply::nil().as(Shape::null_array)
+                          ? Reply::nil().as(WireType::null_array)
                           : entry(context, *spec));
   }
   return Reply::array(std::move(entries));

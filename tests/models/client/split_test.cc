@@ -21,11 +21,11 @@ const Keys kKeys = {"a", "b", "foo", "bar", "hello", "ab", "abc", "123456789", "
 const Groups kBySlot = {{"hello"}, {"b", "b"},    {"bar"}, {"abc"},
                         {"foo"},   {"123456789"}, {"ab"},  {"a", "{a}x"}};
 
-std::string owner_of(Slot slot) { return slot <= 5460 ? "A" : slot <= 10922 ? "B" : "C"; }
+std::string find_owner(Slot slot) { return slot <= 5460 ? "A" : slot <= 10922 ? "B" : "C"; }
 
 SlotMap complete_map() {
   SlotMap map;
-  for (Slot slot = 0; slot < protocol::kSlots; ++slot) map[slot] = owner_of(slot);
+  for (Slot slot = 0; slot < protocol::kSlots; ++slot) map[slot] = find_owner(slot);
   return map;
 }
 

@@ -122,13 +122,13 @@ TEST(ViewJson, ReportsNodesWithoutAView) {
 
 TEST(ReduceReply, AppliesRecordMode) {
   const auto bulk = [](const char* text) { return protocol::Reply::bulk(text); };
-  const Json reply = reply_json(protocol::Reply::array({bulk("b"), bulk("a")}));
+  const Json reply = reply_to_json(protocol::Reply::array({bulk("b"), bulk("a")}));
   EXPECT_EQ(reduce_reply(reply, RecordMode::all), reply);
   EXPECT_EQ(reduce_reply(reply, RecordMode::length).dump(), R"({"type":"array","length":2})");
   EXPECT_EQ(reduce_reply(reply, RecordMode::type).dump(), R"({"type":"array"})");
   EXPECT_EQ(reduce_reply(reply, RecordMode::sorted),
-            reply_json(protocol::Reply::array({bulk("a"), bulk("b")})));
-  const Json error = reply_json(protocol::Reply::error("ERR no"));
+            reply_to_json(protocol::Reply::array({bulk("a"), bulk("b")})));
+  const Json error = reply_to_json(protocol::Reply::error("ERR no"));
   EXPECT_EQ(reduce_reply(error, RecordMode::sorted), error);
   EXPECT_EQ(reduce_reply(error, RecordMode::length), error);
   const Json length = reduce_reply(reply, RecordMode::length);

@@ -93,11 +93,11 @@ TEST(MigrationCommands, SyncslotsValidatesArguments) {
 TEST(MigrationCommands, ListsJobFieldsInValkey) {
   MigrationHarness a(A, "valkey-9");
   a.set_phase(JobPhase::streaming);
-  std::string expect_names;
+  std::string field_names;
   const protocol::Reply jobs = a.run("CLUSTER GETSLOTMIGRATIONS");
   const std::vector<protocol::Reply>& fields = jobs.items.at(0).items;
-  for (std::size_t i = 0; i < fields.size(); i += 2) expect_names += fields[i].text + " ";
-  EXPECT_EQ(expect_names,
+  for (std::size_t i = 0; i < fields.size(); i += 2) field_names += fields[i].text + " ";
+  EXPECT_EQ(field_names,
             "name operation slot_ranges target_node source_node create_time last_update_time "
             "last_ack_time state message cow_size remaining_repl_size ");
 }

@@ -14,7 +14,7 @@ namespace {
 
 using protocol::Rule;
 
-Rule rule_number(std::size_t i) { return static_cast<Rule>(i); }
+Rule to_rule(std::size_t i) { return static_cast<Rule>(i); }
 
 std::string toggle_rule(const std::string& dialect, Rule rule) {
   const auto base = protocol::find_dialect(dialect);
@@ -28,7 +28,7 @@ std::set<Rule> find_covered_rules(const Scenario& scenario) {
   const auto& dialects = scenario.dialects;
   for (const auto& dialect : dialects) {
     for (std::size_t i = 0; i < protocol::kRuleCount; ++i) {
-      const std::string other = toggle_rule(dialect.value, rule_number(i));
+      const std::string other = toggle_rule(dialect.value, to_rule(i));
       if (std::none_of(dialects.begin(), dialects.end(),
                        [&](const auto& d) { return d.value == other; })) {
         continue;
@@ -38,7 +38,7 @@ std::set<Rule> find_covered_rules(const Scenario& scenario) {
             return scenario.expected(check.name(), dialect.value) !=
                    scenario.expected(check.name(), other);
           });
-      if (differs) covered.insert(rule_number(i));
+      if (differs) covered.insert(to_rule(i));
     }
   }
   return covered;
@@ -52,15 +52,15 @@ TEST(Rules, EveryOwnershipRuleHasScenario) {
     covered.insert(found.begin(), found.end());
   }
   for (std::size_t i = 0; i < protocol::kRuleCount; ++i) {
-    if (!protocol::rule_affects_ownership(rule_number(i))) continue;
-    EXPECT_TRUE(covered.contains(rule_number(i))) << protocol::rule_name(rule_number(i));
+    if (!protocol::rule_affects_ownership(to_rule(i))) continue;
+    EXPECT_TRUE(covered.contains(to_rule(i))) << protocol::rule_name(to_rule(i));
   }
 }
 
 TEST(Rules, AtLeastTwentyAffectOwnership) {
   std::size_t count = 0;
   for (std::size_t i = 0; i < protocol::kRuleCount; ++i) {
-    if (protocol::rule_affects_ownership(rule_number(i))) ++count;
+    if (protocol::rule_affects_ownership(to_rule(i))) ++count;
   }
   EXPECT_GE(count, 20u);
 }

@@ -8,7 +8,6 @@
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/ssl.hpp>
 #include <boost/asio/write.hpp>
-#include <chrono>
 
 #include "models/protocol/resp.h"
 #include "sim/base/text.h"
@@ -138,13 +137,13 @@ class Connection::Stream {
     }
   };
 
-  void restart_deadline() { deadline_ = std::chrono::steady_clock::now() + timeout_; }
+  void restart_deadline() { deadline_ = os::monotonic_ms() + timeout_; }
 
   // Returns the result of the pending operation. At the deadline, closes the socket instead.
   error_code wait() {
     result_.reset();
     io_.restart();
-    io_.run_until(deadline_);
+    io_.run_for(asio::chrono::milliseconds(deadline_ - os::monotonic_ms()));
     if (result_) return *result_;
     error_code ignored;
     socket_.close(ignored);
@@ -152,8 +151,8 @@ class Connection::Stream {
     return asio::error::timed_out;
   }
 
-  std::chrono::milliseconds timeout_;
-  std::chrono::steady_clock::time_point deadline_;
+  os::Milliseconds timeout_;
+  os::Milliseconds deadline_ = 0;
   asio::io_context io_;
   tcp::socket socket_{io_};
   std::optional<asio::ssl::context> tls_context_;

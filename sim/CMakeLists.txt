@@ -65,6 +65,7 @@ slotlab_library(slotlab_sim
     system/event.cc
     system/fact.cc
     system/fault_kinds.cc
+    system/note.cc
     system/system.cc
     system/world.cc
     time/time_text.cc

@@ -45,7 +45,7 @@ Timeline substitute_timeline_addresses(const scenario::ImportResult& cluster, Ti
     for (auto* facts : {&event.gained, &event.lost}) {
       for (sim::Fact& fact : *facts) replace(fact.actor, fact.text);
     }
-    for (std::string& note : event.notes) replace(note);
+    for (sim::Note& note : event.notes) replace(note.actor, note.text);
     for (TimelineEvent::Reply& reply : event.replies) replace(reply.caller, reply.text);
   }
   return run;

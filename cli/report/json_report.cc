@@ -38,7 +38,7 @@ Json timeline_to_json(const Timeline& timeline) {
     json["text"] = event.label.text();
     if (!event.gained.empty()) json["gained"] = sim::format_fact(event.gained);
     if (!event.lost.empty()) json["lost"] = sim::format_fact(event.lost);
-    if (!event.notes.empty()) json["notes"] = event.notes;
+    for (const sim::Note& note : event.notes) json["notes"].push_back(sim::format_note(note));
     for (const auto& reply : event.replies) json["replies"].push_back(format_timeline_reply(reply));
     events.push_back(std::move(json));
   }

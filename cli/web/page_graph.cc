@@ -205,7 +205,8 @@ std::size_t PageGraph::follow(std::size_t state, std::size_t index) {
     event.notes.push_back(strings_.intern(format_timeline_reply(replies[i])));
     event.caption += (i == 0 ? " \u2192 " : ", ") + replies[i].text;
   }
-  for (const std::string& note : executed.notes) event.notes.push_back(strings_.intern(note));
+  for (const sim::Note& note : executed.notes)
+    event.notes.push_back(strings_.intern(sim::format_note(note)));
   return target;
 }
 

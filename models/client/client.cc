@@ -10,6 +10,7 @@
 
 #include "models/protocol/key_slot.h"
 #include "sim/base/assert.h"
+#include "sim/base/text.h"
 
 namespace slotlab::client {
 
@@ -338,10 +339,7 @@ std::string Clients::replace_addresses(std::string_view text) const {
   std::string out(text);
   for (const NodeAddress& node : spec_->nodes) {
     const std::string address = fmt::format("{}:{}", node.ip, node.port);
-    for (std::size_t at = out.find(address); at != std::string::npos; at = out.find(address, at)) {
-      out.replace(at, address.size(), node.name);
-      at += node.name.size();
-    }
+    replace_all(out, address, node.name);
   }
   return out;
 }

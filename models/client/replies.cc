@@ -217,11 +217,11 @@ void Clients::on_reply_lost(const Request& request, sim::Effects& effects) {
       !is_last_attempt(policy, pending->attempts)) {
     if (maybe_executed) begin_ops(session, *pending);  // The first attempt stays pending.
     prepare_retry(session, *pending);
-    effects.note("no reply; will retry the command");
+    effects.note_routine("no reply; will retry the command");
     return;
   }
   if (maybe_executed) {
-    effects.note("no reply; the outcome is unknown");
+    effects.note_routine("no reply; the outcome is unknown");
     current.errors = saturate(static_cast<std::uint8_t>(current.errors + 1), 254);
     finish(session, request.command);
   } else {
@@ -231,7 +231,13 @@ void Clients::on_reply_lost(const Request& request, sim::Effects& effects) {
 
 void Clients::fail_command(std::size_t session, PendingCommand& pending, const std::string& reason,
                            sim::Effects& effects) {
-  effects.note("command failed: " + replace_addresses(reason));
+  const std::vector<std::string_view> tokens = split(reason, ' ');
+  if (tokens.size() == 3 && (tokens[0] == "MOVED" || tokens[0] == "ASK")) {
+    effects.note("command failed: " + std::string(tokens[0]) + " {} {}", tokens[1],
+                 replace_addresses(tokens[2]));
+  } else {
+    effects.note("command failed: " + replace_addresses(reason));
+  }
   Session& current = state_.sessions[session];
   current.errors = saturate(static_cast<std::uint8_t>(current.errors + 1), 254);
   for (const auto& [key, id] : pending.ops) state_.registers.at(key).reject(id);

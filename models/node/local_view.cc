@@ -39,7 +39,8 @@ void write_myself(FactWriter& out) {
   out.facts.push_back({.subject = "config epoch of " + out.name(config.me),
                        .value = epoch,
                        .text = "config epoch " + epoch,
-                       .gossiped = true});
+                       .gossiped = true,
+                       .authoritative = true});
   out.phrase("current epoch", std::to_string(config.current_epoch));
   out.facts.back().gossiped = true;
   if (config.last_vote_epoch != 0) {

@@ -2,8 +2,6 @@
 // deferred work.
 #include "models/node/node.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <utility>
 
@@ -80,7 +78,7 @@ void Node::receive(sim::ActorId from, std::uint8_t stream, const sim::Message& m
 }
 
 void Node::on_call_failed(sim::ActorId, const sim::Message&, sim::Effects& effects) {
-  effects.note("no reply; the full sync will be retried");
+  effects.note_routine("no reply; the full sync will be retried");
 }
 
 void Node::crash(sim::CrashKind kind) { discard_volatile_state(state_, *settings_, kind); }

@@ -137,7 +137,7 @@ std::string format_detach_step(const NodeState&, const NodeSettings& settings, s
 // Replies with a snapshot if this node is the requested master and is not blocked.
 void on_sync_request(Context& context, Sender from, const protocol::SyncRequest& request) {
   if (context.memory().migration) {
-    context.effects.note("blocked in MIGRATE: full sync refused");
+    context.effects.note_routine("blocked in MIGRATE: full sync refused");
     return;
   }
   if (request.master != context.me() || context.my_record().replica) {

@@ -2,6 +2,8 @@
 
 #include <stdexcept>
 
+#include "sim/base/text.h"
+
 namespace slotlab::oper {
 
 const protocol::Identity& Binding::find_node(const std::string& name) const {
@@ -30,10 +32,7 @@ std::vector<std::string> Binding::resolve(const std::vector<CommandArg>& args) c
 std::string Binding::replace_ids_with_names(std::string_view reply) const {
   std::string out(reply);
   for (const protocol::Identity& node : nodes.identities) {
-    for (auto pos = out.find(node.id); pos != std::string::npos; pos = out.find(node.id, pos)) {
-      out.replace(pos, node.id.size(), node.name);
-      pos += node.name.size();
-    }
+    replace_all(out, node.id, node.name);
   }
   return out;
 }

@@ -205,7 +205,8 @@ void Operator::on_command_reply(const Reply& reply, sim::Effects& effects) {
       .text = needs_text ? config_->binding.replace_ids_with_names(flatten_reply(reply))
                          : std::string()};
   if (current_step().until && !matches(result, *current_step().until)) {
-    retry_or_abort("condition not met: " + format_condition(*current_step().until), effects);
+    const std::string reason = "condition not met: " + format_condition(*current_step().until);
+    effects.note(reason + "; " + retry_or_abort());
   } else {
     finish_step(result);
   }
@@ -288,33 +289,30 @@ void Operator::on_missing_reply(sim::Effects& effects) {
   state_.keys.clear();
   switch (current_step().error_policy.on_no_reply) {
     case OnNoReply::wait:
-      effects.note("no reply; will resend the command");
+      effects.note_routine("no reply; will resend the command");
       return;
     case OnNoReply::stop:
       if (restart_probing()) {
-        effects.note("no reply; probes the cluster again");
+        effects.note_routine("no reply; probes the cluster again");
         return;
       }
-      effects.note("no reply; aborts");
+      effects.note_routine("no reply; aborts");
       end(Progress::aborted);
       return;
     case OnNoReply::skip:
-      effects.note("no reply; skips to the next step");
+      effects.note_routine("no reply; skips to the next step");
       finish_step(kNoReply);
       return;
     case OnNoReply::retry:
-      retry_or_abort("no reply", effects);
+      effects.note_routine("no reply; {}", retry_or_abort());
       return;
   }
 }
 
-void Operator::retry_or_abort(const std::string& reason, sim::Effects& effects) {
-  if (consume_retry()) {
-    effects.note(reason + "; will retry");
-  } else {
-    effects.note(reason + "; retry limit reached, aborts");
-    end(Progress::aborted);
-  }
+const char* Operator::retry_or_abort() {
+  if (consume_retry()) return "will retry";
+  end(Progress::aborted);
+  return "retry limit reached, aborts";
 }
 
 bool Operator::consume_retry() {

@@ -120,7 +120,7 @@ class Operator final : public sim::Actor {
   void on_reply_error(const std::string& error, sim::Effects& effects);
   void on_keys_reply(const sim::Message& message);
   void on_command_reply(const protocol::Reply& reply, sim::Effects& effects);
-  void retry_or_abort(const std::string& reason, sim::Effects& effects);
+  const char* retry_or_abort();  // returns the decision, for a note
   sim::Fact make_progress_fact() const;
 
   // A plan with its names and labels resolved. All copies of an operator share it.

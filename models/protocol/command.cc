@@ -61,6 +61,19 @@ std::string to_text(const Reply& reply) {
   return out + "]";
 }
 
+namespace {
+
+bool is_multiline(const Reply& reply) {
+  for (const Reply& item : reply.items) {
+    if (is_multiline(item)) return true;
+  }
+  return reply.text.find('\n') != std::string::npos;
+}
+
+}  // namespace
+
+bool ReplyMessage::is_routine_reply() const { return reply == Reply::ok() || is_multiline(reply); }
+
 std::string to_text(const ReplyMessage& message) { return to_text(message.reply); }
 
 std::string to_text(const ConnectionClosed& closed) {

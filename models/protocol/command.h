@@ -58,7 +58,8 @@ struct Reply {
 struct ReplyMessage final : sim::Message {
   Reply reply;
   std::uint32_t connection = 0;
-  bool solicited = true;  // false for a Pub/Sub message pushed to a subscriber
+  bool solicited = true;                   // false for a Pub/Sub message pushed to a subscriber
+  bool is_routine_reply() const override;  // +OK, or multi-line text such as CLUSTER NODES
   auto members() const { return std::tie(reply, connection, solicited); }
   void encode(sim::Encoder& out) const override { sim::encode(out, members()); }
 };

@@ -103,9 +103,10 @@ scenario::OperatorSpec make_query_operator(const RoutedCluster& cluster,
 // Returns an error reply with the node's display name ("MOVED 7 10.0.0.1:7001"), or an empty string
 // if the reply is not an error.
 std::string format_route_error(const RoutedCluster& cluster, const protocol::Directory& directory,
-                               std::string reply) {
-  if (!reply.starts_with('-')) return {};
-  reply.erase(0, 1);
+                               const sim::Message& message) {
+  const auto* response = dynamic_cast<const protocol::ReplyMessage*>(&message);
+  if (response == nullptr || !response->reply.is_error()) return {};
+  std::string reply = response->reply.text;
   for (const protocol::Identity& node : directory.identities) {
     const std::string address = fmt::format("{}:{}", node.ip, node.port);
     const std::size_t pos = reply.find(address);
@@ -149,7 +150,7 @@ std::vector<std::string> simulate_queries(const RoutedCluster& cluster,
     const sim::World::Event event = world.take(*next);
     out.push_back(event.replies.empty() ? "no reply"
                                         : format_route_error(cluster, compiled.roles->directory,
-                                                             event.replies.front().second));
+                                                             *event.replies.front().message));
   }
   return out;
 }

@@ -50,6 +50,9 @@ std::string join_with_spaces(const std::vector<std::string>& tokens);  // separa
 // Splits at spaces, tabs, CR and LF, and drops empty parts.
 std::vector<std::string_view> split_whitespace(std::string_view text);
 
+// Replaces each occurrence of `from`, left to right. REQUIRES: `from` is not empty.
+void replace_all(std::string& text, std::string_view from, std::string_view to);
+
 // Whether the byte is an ASCII control character: 0x00 to 0x1f, or 0x7f.
 bool is_control(char c);
 

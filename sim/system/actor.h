@@ -17,6 +17,7 @@
 #include "sim/base/encoder.h"
 #include "sim/system/event.h"
 #include "sim/system/fact.h"
+#include "sim/system/note.h"
 #include "sim/time/instant.h"
 
 namespace slotlab::sim {
@@ -34,6 +35,8 @@ class Message {
   // Returns true if the message counts towards LinkSpec::max_in_flight. Messages that a handler
   // sends unconditionally return false, so that they do not disable steps that send spontaneously.
   virtual bool uses_capacity() const { return true; }
+  // Returns true if the message is a reply that timelines omit, such as an acknowledgement.
+  virtual bool is_routine_reply() const { return false; }
 };
 // Returns the message's encoding prefixed with its type name, which distinguishes messages of
 // different types with equal encodings.
@@ -107,13 +110,18 @@ class Effects {
   // Restarts the timer of an internal step. Only the timed driver uses this.
   void rearm(StepCode code) { rearmed.push_back(code); }
   // Records a decision for the trace, such as the rule that fired or why a message was ignored.
-  void note(std::string_view reason) {
-    if (wants_notes) notes.emplace_back(reason);
+  // `pattern` identifies the decision. `args` are the names and numbers for its "{}" placeholders.
+  void note(std::string_view pattern, const auto&... args) {
+    if (wants_notes) notes.push_back(make_note(pattern, {NoteArg(args)...}, /*routine=*/false));
+  }
+  // Like note(), for a decision that also occurs when a procedure runs in isolation.
+  void note_routine(std::string_view pattern, const auto&... args) {
+    if (wants_notes) notes.push_back(make_note(pattern, {NoteArg(args)...}, /*routine=*/true));
   }
 
   std::vector<Output> outputs;
   std::vector<StepCode> rearmed;
-  std::vector<std::string> notes;
+  std::vector<Note> notes;
   bool wants_notes = true;  // if false, notes are discarded and handlers need not build them
 };
 

@@ -18,6 +18,7 @@ struct Fact {
   std::string gained_text = {}, lost_text = {};
   bool routine = false;   // changes are not worth reporting, such as operator progress
   bool gossiped = false;  // propagated between actors, so a different value indicates a stale view
+  bool authoritative = false;  // a gossiped fact about the actor itself, such as its config epoch
   auto operator<=>(const Fact&) const = default;
 };
 

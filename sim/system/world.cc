@@ -226,8 +226,8 @@ class World::Host {
     event_.touched.push_back(id);
     event_.rearmed.reserve(event_.rearmed.size() + effects.rearmed.size());
     for (const StepCode code : effects.rearmed) event_.rearmed.emplace_back(id, code);
-    for (const std::string& note : effects.notes) {
-      event_.notes.push_back(world_.system_->name(id) + ": " + note);
+    for (const Note& note : effects.notes) {
+      event_.notes.emplace_back(note).actor = world_.system_->name(id);
     }
     return dispatch_outputs(*this, id, effects.outputs, loss);
   }
@@ -257,7 +257,7 @@ class World::Host {
     Process& to = world_.mutable_process(output.to);
     if (record_notes_ && output.kind == Output::Kind::reply) {
       std::string text = to.describe_message(*output.message);
-      if (!text.empty()) event_.replies.emplace_back(output.to, std::move(text));
+      if (!text.empty()) event_.replies.push_back({output.to, output.message, std::move(text)});
     }
     Effects effects = this->effects();
     to.receive(from, output.stream, *output.message, effects);

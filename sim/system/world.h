@@ -37,14 +37,19 @@ class World : public SystemView {
 
   // The result of one action, used for output and by the timed driver.
   struct Event {
+    struct Reply {
+      ActorId caller;
+      MessagePtr message;
+      std::string text;
+    };
     Action action;
     EventLabel label;                // `id`: TraceLevel::identity; texts: TraceLevel::notes
-    std::vector<std::string> notes;  // TraceLevel::notes; see Effects::note()
+    std::vector<Note> notes;         // TraceLevel::notes; see Effects::note()
     std::vector<Fact> gained, lost;  // TraceLevel::local_views
     std::vector<LinkId> sent_on;     // links on which a message was enqueued, in order
     std::vector<std::pair<ActorId, StepCode>> rearmed;
-    std::vector<std::pair<ActorId, std::string>> replies;  // TraceLevel::notes; (caller, text)
-    std::vector<ActorId> touched;                          // actors whose handlers ran
+    std::vector<Reply> replies;    // TraceLevel::notes
+    std::vector<ActorId> touched;  // actors whose handlers ran
   };
   // Executes `action`. REQUIRES: is_enabled(action).
   Event take(Action action, TraceLevel level = TraceLevel::notes);

@@ -103,6 +103,7 @@ def test_known_finding_is_rediscovered_and_can_be_suppressed(slotlab, tmp_path):
     assert {finding["property"] for finding in report["findings"]} == {"no-key-loss"}
     finding = report["findings"][0]
     assert "epoch kept: already the greatest" in finding["signature"]
+    assert not {"epoch bumped", "slot ~: assigned to the claimant"} & set(finding["signature"])
     assert slotlab.json(*finding["reproduce"].split()[1:], status=1) == report
     for file in ("scenarios/findings/two-reshards-at-once.yaml", f"{tmp_path}/violation-1.yaml"):
         known = slotlab.json(*TWO_MIGRATIONS, "--known", file)
@@ -123,15 +124,6 @@ def test_generated_counterexamples_replay_from_their_files(slotlab, tmp_path, di
 def test_generated_scenarios_are_reproducible_at_any_thread_count(slotlab):
     args = ("fuzz", "--count", "12", "--runs", "4", "--steps", "100", "--threads")
     assert slotlab.json(*args, "1", status=1) == slotlab.json(*args, "3", status=1)
-
-
-def test_signatures_ignore_only_notes_that_exist():
-    """Rewording a routine note without updating the list would split equal signatures."""
-    source = (ROOT / "models/analysis/fuzz/failure_signature.cc").read_text()
-    prefixes = re.findall(r'"(?:slot ~: )?(.*)"', source.split("kRoutineNotes")[1].split("};")[0])
-    handlers = "".join(path.read_text() for path in ROOT.glob("models/node/**/*.cc"))
-    assert prefixes
-    assert [prefix for prefix in prefixes if f'"{prefix}' not in handlers] == []
 
 
 def test_invalid_options(slotlab):

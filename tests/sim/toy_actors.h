@@ -147,7 +147,7 @@ class Counter : public Toy<Counter> {
     if (code == kSave) saved_ = value_;
   }
   void crash(CrashKind) override { value_ = saved_; }
-  void restart(Effects& effects) override { effects.note("reads back " + std::to_string(value_)); }
+  void restart(Effects& effects) override { effects.note("reads back {}", value_); }
   bool can_abort() const override { return !aborted_; }
   void abort() override { aborted_ = true; }
   std::uint32_t phase() const override { return value_; }

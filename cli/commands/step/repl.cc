@@ -94,7 +94,7 @@ std::string Repl::format_position() const {
   for (const std::string& line : format_event_changes(event)) text += "    " + line + "\n";
   for (const auto& reply : select_notable_replies(event))
     text += "    " + format_timeline_reply(reply) + "\n";
-  for (const std::string& line : event.notes) text += "    (" + line + ")\n";
+  for (const sim::Note& note : event.notes) text += "    (" + sim::format_note(note) + ")\n";
   if (session_.history_size() > session_.position()) {
     text += fmt::format("    ({} to redo: goto {})\n",
                         format_count(session_.history_size() - session_.position(), "event"),

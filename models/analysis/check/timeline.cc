@@ -64,8 +64,10 @@ TimelineEvent make_timeline_event(const sim::System& system, const sim::World::E
                        .notes = event.notes,
                        .replies = {},
                        .at = {}};
-  for (const auto& [caller, reply] : event.replies) {
-    result.replies.push_back({.caller = system.name(caller), .text = reply});
+  for (const sim::World::Event::Reply& reply : event.replies) {
+    result.replies.push_back({.caller = system.name(reply.caller),
+                              .text = reply.text,
+                              .routine = reply.message->is_routine_reply()});
   }
   return result;
 }
@@ -102,10 +104,7 @@ std::string format_timeline_reply(const TimelineEvent::Reply& reply) {
 std::vector<TimelineEvent::Reply> select_notable_replies(const TimelineEvent& event) {
   std::vector<TimelineEvent::Reply> replies;
   std::copy_if(event.replies.begin(), event.replies.end(), std::back_inserter(replies),
-               [](const TimelineEvent::Reply& reply) {
-                 const bool multiline = reply.text.find('\n') != std::string::npos;
-                 return reply.text != "+OK" && !multiline;
-               });
+               [](const TimelineEvent::Reply& reply) { return !reply.routine; });
   return replies;
 }
 
@@ -149,7 +148,8 @@ std::string format_timeline(const Timeline& timeline) {
       lines.push_back(format_timeline_reply(reply));
     }
     if (lines.empty()) {
-      for (const std::string& note : timeline.events[i].notes) lines.push_back("(" + note + ")");
+      for (const sim::Note& note : timeline.events[i].notes)
+        lines.push_back("(" + sim::format_note(note) + ")");
     }
     for (const std::string& line : lines) {
       if (used > left_columns) {

@@ -18,11 +18,12 @@ struct TimelineEvent {
   struct Reply {
     std::string caller;  // The actor that receives the reply.
     std::string text;
+    bool routine = false;  // See sim::Message::is_routine_reply().
   };
   sim::EventLabel label;
-  std::vector<sim::Fact> gained;   // Facts added to local views: "B: importing 7 from A".
-  std::vector<sim::Fact> lost;     // Facts removed from local views.
-  std::vector<std::string> notes;  // Diagnostic notes recorded by handlers.
+  std::vector<sim::Fact> gained;  // Facts added to local views: "B: importing 7 from A".
+  std::vector<sim::Fact> lost;    // Facts removed from local views.
+  std::vector<sim::Note> notes;   // Diagnostic notes recorded by handlers.
   std::vector<Reply> replies;
   std::optional<sim::Instant> at;  // Virtual time, if the run is timed.
 };

@@ -5,18 +5,12 @@
 #include <fmt/format.h>
 
 #include "sim/base/assert.h"
+#include "sim/base/text.h"
 
 namespace slotlab::conformance {
 namespace {
 
 constexpr std::string_view kIp = "127.0.0.1";
-
-void replace_all(std::string& text, std::string_view from, std::string_view to) {
-  for (std::size_t pos = text.find(from); pos != std::string::npos; pos = text.find(from, pos)) {
-    text.replace(pos, from.size(), to);
-    pos += to.size();
-  }
-}
 
 }  // namespace
 

@@ -212,19 +212,16 @@ class CauseFinder {
 
   // Looks for a fact about the updated node itself that has the same value and is stale at `to`,
   // and returns its text. This is more specific: a new current epoch is often the node's own
-  // "config epoch 4". Such facts are recognized by their wording, which differs from a peer's.
+  // "config epoch 4".
   std::string describe_own_update(const Fact& update, const std::string& to) const {
     const std::vector<Fact> facts =
         summarizer_.local_views(states_[explanation_.point_of_no_return - 1]);
     for (const Fact& own : facts) {
-      if (own.actor != update.actor || !own.gossiped || own.value != update.value) continue;
+      if (own.actor != update.actor || !own.authoritative || own.value != update.value) continue;
       for (const Fact& other : facts) {
         const bool is_stale =
             other.actor == to && other.subject == own.subject && other.value != own.value;
-        if (is_stale &&
-            other.text.size() - other.value.size() != own.text.size() - own.value.size()) {
-          return own.text;
-        }
+        if (is_stale) return own.text;
       }
     }
     return {};

@@ -32,13 +32,6 @@ serve::ClusterServerOptions make_server_options(const ToolTestOptions& options) 
   return server;
 }
 
-void replace_all(std::string& text, const std::string& from, const std::string& to) {
-  for (std::size_t pos = text.find(from); pos != std::string::npos; pos = text.find(from, pos)) {
-    text.replace(pos, from.size(), to);
-    pos += to.size();
-  }
-}
-
 std::vector<protocol::SlotRange> to_slot_ranges(const std::set<protocol::Slot>& slots) {
   std::vector<protocol::SlotRange> out;
   for (const protocol::Slot slot : slots) out.push_back({slot, slot});

@@ -24,7 +24,7 @@ Caller make_caller(const PendingSetslot& pending) {
 void on_replicated(Context& context, Sender, const protocol::ReplicatedCommand& command) {
   if (apply_replicated(context, command) != ApplyResult::run_setslot) return;
   const Reply reply = setslot_from_master(context, command.args);
-  if (reply.is_error()) context.effects.note("replicated SETSLOT rejected: " + reply.text);
+  if (reply.is_error()) context.effects.note("replicated SETSLOT rejected: {}", reply.text);
   acknowledge(context, command.master, command.offset);
 }
 
@@ -37,7 +37,7 @@ void on_acknowledged(Context& context, Sender, const protocol::ReplicationAck& a
   while (!pending.empty() && pending.front().acknowledged.size() >= pending.front().needed) {
     const PendingSetslot ready = std::move(pending.front());
     pending.erase(pending.begin());
-    context.effects.note("SETSLOT resumed: the replicas acknowledged it");
+    context.effects.note_routine("SETSLOT resumed: the replicas acknowledged it");
     Reply reply = resume_setslot(context, ready.args);
     before_sleep(context);
     send_reply(context, make_caller(ready), std::move(reply));

@@ -1,8 +1,6 @@
 // Failure reports and the PFAIL and FAIL transitions.
 #include "models/node/failover/detection.h"
 
-#include <fmt/format.h>
-
 #include "models/node/failover/cluster_state.h"
 #include "models/node/failover/membership.h"
 #include "models/node/failover/peer_state.h"
@@ -57,7 +55,7 @@ void mark_node_as_failing_if_needed(Context& context, NodeId node) {
   if (may_report(context, context.me())) ++reports;
   if (reports < quorum(context.state)) return context.effects.note("fail report: no majority yet");
   set_failed(context, node);
-  context.effects.note(fmt::format("marks {} FAIL: quorum reached", node_name(context, node)));
+  context.effects.note("marks {} FAIL: quorum reached", node_name(context, node));
   if (!context.my_record().replica || context.rule(Rule::replicas_broadcast_fail)) {
     broadcast_fail(context, node);
   }
@@ -65,8 +63,8 @@ void mark_node_as_failing_if_needed(Context& context, NodeId node) {
 
 void drop_fail_report(Context& context, NodeId node, NodeId reporter) {
   update_peer_state(context, node, [&](PeerState& memory) { memory.fail_reports.erase(reporter); });
-  context.effects.note(fmt::format("{} no longer reports {}", node_name(context, reporter),
-                                   node_name(context, node)));
+  context.effects.note("{} no longer reports {}", node_name(context, reporter),
+                       node_name(context, node));
 }
 
 void process_known_node_gossip(Context& context, NodeId sender,
@@ -100,7 +98,7 @@ void drop_omitted_reports(Context& context, NodeId sender, const protocol::Packe
 void suspect(Context& context, NodeId node) {
   NodeRecord& record = context.config().nodes.at(node);
   record.pfail = true;
-  context.effects.note(fmt::format("suspects {}", node_name(context, node)));
+  context.effects.note("suspects {}", node_name(context, node));
   // The server updates the cluster state at the end of the same cron pass but does not save.
   context.todo.update_state = true;
   const bool only_voter = context.memory().size == 1 && may_report(context, context.me());
@@ -125,8 +123,8 @@ void on_fail_packet(Context& context, NodeId sender, NodeId failed) {
   }
   if (record->fail) return context.effects.note("FAIL ignored: already failed");
   set_failed(context, failed);
-  context.effects.note(fmt::format("marks {} FAIL: reported by {}", node_name(context, failed),
-                                   node_name(context, sender)));
+  context.effects.note("marks {} FAIL: reported by {}", node_name(context, failed),
+                       node_name(context, sender));
 }
 
 void clear_failure_if_needed(Context& context, NodeId node) {
@@ -135,14 +133,14 @@ void clear_failure_if_needed(Context& context, NodeId node) {
     record.pfail = false;
     context.todo.update_state = true;
     context.todo.save = true;
-    context.effects.note(fmt::format("{} is no longer suspected", node_name(context, node)));
+    context.effects.note("{} is no longer suspected", node_name(context, node));
     return;
   }
   if (!record.fail) return;
   if (record.replica || !owns_slots(context.state, node) ||
       peer_state(context.state, node).fail_undo_elapsed) {
     clear_failed(context, node);
-    context.effects.note(fmt::format("clears FAIL for {}", node_name(context, node)));
+    context.effects.note("clears FAIL for {}", node_name(context, node));
     return;
   }
   context.effects.note("FAIL kept: the master owns slots and failed recently");

@@ -1,8 +1,6 @@
 // Handshakes, FORGET and node discovery by gossip.
 #include "models/node/failover/membership.h"
 
-#include <fmt/format.h>
-
 #include "models/node/failover/peer_state.h"
 #include "models/node/heartbeat.h"
 #include "models/node/ownership/slot_table.h"
@@ -34,7 +32,7 @@ void start_handshake(Context& context, NodeId node, HandshakeType handshake_type
                               ? PacketType::heartbeat
                               : PacketType::ping;
   send_packet(context, node, build_packet(context, type, node));
-  context.effects.note(fmt::format("handshake with {}", context.settings.directory[node].name));
+  context.effects.note("handshake with {}", context.settings.directory[node].name);
 }
 
 NodeId find_identity(const NodeState& state, const NodeSettings& settings, std::string_view ip,
@@ -59,8 +57,7 @@ void expire_handshake(Context& context, NodeId node) {
   const NodeRecord* record = context.find(node);
   if (record == nullptr || !record->handshake) return;
   del_node(context, node);
-  context.effects.note(
-      fmt::format("handshake with {} timed out", context.settings.directory[node].name));
+  context.effects.note("handshake with {} timed out", context.settings.directory[node].name);
 }
 
 void process_unknown_node_gossip(Context& context, const protocol::GossipEntry& entry) {
@@ -89,8 +86,7 @@ void process_unknown_node_gossip(Context& context, const protocol::GossipEntry& 
     update_peer_state(context, entry.node,
                       [](PeerState& memory) { memory.fail_undo_elapsed = true; });
   }
-  context.effects.note(
-      fmt::format("learns of {} by gossip", context.settings.directory[entry.node].name));
+  context.effects.note("learns of {} by gossip", context.settings.directory[entry.node].name);
 }
 
 void forget_node(Context& context, NodeId node) {
@@ -109,8 +105,7 @@ void process_forgotten(Context& context, const protocol::Packet& packet) {
       context.effects.note("forgotten node ignored: refers to this node's master");
     } else {
       forget_node(context, node);
-      context.effects.note(
-          fmt::format("forgets {} through gossip", context.settings.directory[node].name));
+      context.effects.note("forgets {} through gossip", context.settings.directory[node].name);
     }
   }
 }

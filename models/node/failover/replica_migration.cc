@@ -1,8 +1,6 @@
 // Candidate and target selection for replica migration.
 #include "models/node/failover/replica_migration.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <array>
 
@@ -81,8 +79,7 @@ std::vector<NodeId> replica_migration_targets(const NodeState& state,
 }
 
 void migrate_replica(Context& context, NodeId orphan) {
-  context.effects.note(
-      fmt::format("migrates to orphaned master {}", context.settings.directory[orphan].name));
+  context.effects.note("migrates to orphaned master {}", context.settings.directory[orphan].name);
   set_my_master(context, {.master = orphan, .close_slots = true});
   // Since 7.2, changing the shard ID schedules a save.
   if (context.rule(protocol::Rule::shard_ids)) context.todo.save = true;

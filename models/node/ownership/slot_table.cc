@@ -146,7 +146,7 @@ void set_my_master(Context& context, SetMyMaster to) {
   leave_replication(context);
   context.memory().manual = {};
   if (!context.rule(Rule::votes_survive_reparenting)) context.memory().election = {};
-  context.effects.note("became a replica");
+  context.effects.note_routine("became a replica");
 }
 
 // SOURCE: Redis 7.0.15, clusterDelNode.

@@ -1,8 +1,6 @@
 // Updates the owner of each slot, then this node's role and keys.
 #include "models/node/ownership/update_slots.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 
 #include "models/node/ownership/slot_table.h"
@@ -36,12 +34,13 @@ void schedule_config_update(Context& context) {
 }
 
 // Adds a per-slot note, because the slots of one claim can have different outcomes.
-void note(Context& context, SlotClass slot, std::string_view reason) {
+void note(Context& context, SlotClass slot, std::string_view reason, bool routine = false) {
   if (!context.effects.wants_notes) return;
   SlotSet one;
   one.add(slot);
-  context.effects.note(
-      fmt::format("slot {}: {}", protocol::format_slots(context.settings.slots, one), reason));
+  const sim::NoteArg slots(protocol::format_slots(context.settings.slots, one));
+  context.effects.notes.push_back(
+      sim::make_note("slot {}: " + std::string(reason), {slots}, routine));
 }
 
 void update_open_state_of_taken_slot(Update& update, SlotClass slot) {
@@ -76,7 +75,7 @@ void take_slot(Update& update, SlotClass slot) {
   add_slot(context, update.sender, slot);
   context.memory().not_claiming.remove(slot);
   schedule_config_update(context);
-  note(context, slot, "assigned to the claimant");
+  note(context, slot, "assigned to the claimant", /*routine=*/true);
 }
 
 void process_claimed_slot(Update& update, SlotClass slot) {
@@ -138,7 +137,7 @@ void process_unclaimed_slot(Update& update, SlotClass slot) {
   if (update.config().owner[slot] == update.sender && context.rule(Rule::not_claiming_remembered) &&
       !context.memory().not_claiming.has(slot)) {
     context.memory().not_claiming.add(slot);
-    note(context, slot, "the owner stopped claiming it");
+    note(context, slot, "the owner stopped claiming it", /*routine=*/true);
   }
   repoint_migrating(update, slot);
   finalise_import(update, slot);
@@ -225,7 +224,7 @@ void update_role_and_keys(Update& update) {
   if (follow_claimant(update) || follow_grand_master(update) || update.dirty.empty()) return;
   if (is_trimmed_by_migration(update)) return;
   for (const SlotClass slot : update.dirty) delete_keys_in_slot(update.context, slot);
-  update.context.effects.note("keys of a lost slot deleted");
+  update.context.effects.note_routine("keys of a lost slot deleted");
 }
 
 }  // namespace

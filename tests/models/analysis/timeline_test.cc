@@ -114,13 +114,13 @@ TEST(FormatTimeline, ShowsCycleStart) {
 TEST(FormatTimeline, PrintsErrorRepliesAndNotes) {
   Timeline timeline;
   timeline.events = {make_event("one"), make_event("two"), make_event("three")};
-  timeline.events[0].replies = {{"operator", "+OK"}};
+  timeline.events[0].replies = {{"operator", "+OK", /*routine=*/true}};
   timeline.events[1].replies = {{"operator", "-ERR no"}};
-  timeline.events[2].notes = {"stale_config_epoch"};
+  timeline.events[2].notes = {{.actor = "A", .text = "stale epoch"}};
   EXPECT_EQ(format_timeline(timeline),
             "  1  one\n"
             "  2  two     reply to operator: -ERR no\n"
-            "  3  three   (stale_config_epoch)\n");
+            "  3  three   (A: stale epoch)\n");
 }
 
 }  // namespace

@@ -130,7 +130,7 @@ void TestNode::restart() {
 }
 
 bool TestNode::has_note(std::string_view reason) const {
-  return std::find(effects.notes.begin(), effects.notes.end(), reason) != effects.notes.end();
+  return std::ranges::find(effects.notes, reason, &sim::Note::text) != effects.notes.end();
 }
 
 std::vector<protocol::Packet> TestNode::sent_to(NodeId node) const {

@@ -177,7 +177,8 @@ TEST(Operator, WaitPolicyResendsCommand) {
   op.on_call_failed(kB, *effects.outputs[0].message, effects);
   before.connection = 1;  // the reply may still arrive on the old connection
   EXPECT_TRUE(op.state() == before);
-  EXPECT_EQ(effects.notes, std::vector<std::string>{"no reply; will resend the command"});
+  ASSERT_EQ(effects.notes.size(), 1u);
+  EXPECT_EQ(effects.notes[0].text, "no reply; will resend the command");
   EXPECT_EQ(get_enabled_steps(op).size(), 1u);  // giving up is not enabled
 }
 
@@ -189,7 +190,7 @@ TEST(Operator, IgnoresLateReply) {
   op.take(Operator::kNextCommand, effects);
   ReplyMessage late = make_reply_message(Reply::error("ERR no"));
   op.receive(kB, 0, late, effects);
-  EXPECT_EQ(effects.notes.back(), "unexpected reply ignored");
+  EXPECT_EQ(effects.notes.back().text, "unexpected reply ignored");
   EXPECT_TRUE(op.state().waiting);
   ReplyMessage now = make_reply_message(Reply::ok());
   now.connection = 1;
@@ -267,7 +268,8 @@ TEST(Operator, IgnoresUnexpectedReplies) {
   sim::Effects effects;
   op.receive(kB, 0, make_reply_message(Reply::ok()), effects);
   EXPECT_EQ(op.state(), before);
-  EXPECT_EQ(effects.notes, std::vector<std::string>{"unexpected reply ignored"});
+  ASSERT_EQ(effects.notes.size(), 1u);
+  EXPECT_EQ(effects.notes[0].text, "unexpected reply ignored");
   op.take(Operator::kNextCommand, effects);
   op.receive(kA, 0, make_reply_message(Reply::ok()), effects);  // from another node
   EXPECT_TRUE(op.state().waiting);

@@ -105,7 +105,7 @@ class MigrateRun {
     return out;
   }
   void record_reply(const sim::World::Event& event) {
-    for (const auto& [actor, text] : event.replies) {
+    for (const auto& [actor, message, text] : event.replies) {
       if (world_.system().name(actor) == "operator") reply_ = text;
     }
   }

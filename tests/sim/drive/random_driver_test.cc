@@ -120,7 +120,8 @@ TEST(RandomDriver, StopsWhenTheConditionHolds) {
   const RunResult result = run_random_spec(ping_pong_spec(), options);
   EXPECT_EQ(result.stop_reason, StopReason::condition_met);
   EXPECT_EQ(result.steps.size(), 3u);
-  EXPECT_EQ(result.steps[2].event.notes, std::vector<std::string>{"A: caught"});
+  ASSERT_EQ(result.steps[2].event.notes.size(), 1u);
+  EXPECT_EQ(format_note(result.steps[2].event.notes[0]), "A: caught");
 }
 
 TEST(PctChooser, HeartbeatsDoNotStarveOtherThreads) {

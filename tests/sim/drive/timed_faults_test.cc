@@ -25,7 +25,9 @@ TEST(TimedFaults, CrashCancelsTimersAndRestartRearmsThem) {
             (Lines{"+10.000ms A counts to 1", "+20.000ms A crashes", "+50.000ms A restarts",
                    "+60.000ms A counts to 1", "+70.000ms A counts to 2", "+80.000ms A counts to 3",
                    "+85.000ms A saves 3"}));
-  EXPECT_EQ(result.steps[2].event.notes, Lines{"A: reads back 0"});
+  ASSERT_EQ(result.steps[2].event.notes.size(), 1u);
+  EXPECT_EQ(format_note(result.steps[2].event.notes[0]), "A: reads back 0");
+  EXPECT_EQ(result.steps[2].event.notes[0].id, "reads back ~");
   EXPECT_TRUE(result.skipped.empty());
 }
 

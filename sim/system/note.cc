@@ -1,0 +1,21 @@
+#include "sim/system/note.h"
+
+namespace slotlab::sim {
+
+Note make_note(std::string_view pattern, std::initializer_list<NoteArg> args, bool routine) {
+  constexpr std::string_view kPlaceholder = "{}";
+  Note note{.routine = routine};
+  for (const NoteArg& arg : args) {
+    const std::string_view literal = pattern.substr(0, pattern.find(kPlaceholder));
+    note.id.append(literal).append(kOmittedArg);
+    note.text.append(literal).append(arg.text);
+    pattern = pattern.substr(literal.size() + kPlaceholder.size());
+  }
+  note.id += pattern;
+  note.text += pattern;
+  return note;
+}
+
+std::string format_note(const Note& note) { return note.actor + ": " + note.text; }
+
+}  // namespace slotlab::sim

@@ -197,10 +197,9 @@ Reply reset_connection(Context& context, const Args&) {
   return Reply::status("RESET");
 }
 
-void postpone(Context& context, const Args& args, std::string_view reason) {
+void postpone(Context& context, const Args& args) {
   context.memory().waiting.push_back({.caller = context.caller, .args = args});
   context.reply_later = true;
-  context.effects.note(fmt::format("{}: command postponed", reason));
 }
 
 Reply process(Context& context, const CommandSpec* spec, const Args& args, Connection& connection) {
@@ -217,9 +216,10 @@ Reply process(Context& context, const CommandSpec* spec, const Args& args, Conne
     return reject_command(spec, connection, *std::move(rejection));
   }
   if (writes_are_paused(context.state) && may_write(context, *spec, connection)) {
-    postpone(context, args,
-             pauses_writes(context.state.jobs) ? "paused for a slot handoff"
-                                               : "paused for a manual failover");
+    postpone(context, args);
+    context.effects.note_routine(
+        "paused for a {}: command postponed",
+        pauses_writes(context.state.jobs) ? "slot handoff" : "manual failover");
     return Reply::nil();
   }
   if (connection.in_multi && !spec->has('m')) {
@@ -255,21 +255,22 @@ std::optional<Reply> resume_transaction(Context& context, Migration ended, Reply
   return rest;
 }
 
-// Returns the reason to postpone the caller's next command, or an empty string. Commands on one
-// connection stay in order, so a postponed command also blocks later ones.
-std::string_view blocking_reason(const Context& context, const Caller& caller) {
-  const VolatileState& memory = context.state.memory;
-  if (memory.migration) return "blocked in MIGRATE";
-  const bool behind = std::ranges::any_of(
-      memory.waiting, [&](const WaitingCommand& each) { return each.caller == caller; });
-  return behind ? "an earlier command is pending" : "";
+// Commands on one connection stay in order, so a postponed command also blocks later ones.
+bool has_postponed_command(const Context& context, const Caller& caller) {
+  return std::ranges::any_of(context.state.memory.waiting,
+                             [&](const WaitingCommand& each) { return each.caller == caller; });
 }
 
 void run(Context& context, const Caller& caller, const Args& args) {
   context.caller = caller;
   context.reply_later = context.in_exec = false;
-  if (const std::string_view reason = blocking_reason(context, caller); !reason.empty()) {
-    return postpone(context, args, reason);
+  if (context.state.memory.migration) {
+    context.effects.note_routine("blocked in MIGRATE: command postponed");
+    return postpone(context, args);
+  }
+  if (has_postponed_command(context, caller)) {
+    context.effects.note("an earlier command is pending: command postponed");
+    return postpone(context, args);
   }
   Reply reply = serve(context, args);
   before_sleep(context);

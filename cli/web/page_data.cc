@@ -30,6 +30,7 @@ std::string actor_kind(const sim::Actor& actor) {
 Json page_explanation_to_json(const std::optional<show::TraceExplanation>& explanation) {
   if (!explanation) return Json();
   return {{"violation", explanation->violation},
+          {"permanent", explanation->permanent},
           {"cause", explanation->cause},
           {"suggestion", explanation->suggestion},
           {"no_return", explanation->no_return ? Json(*explanation->no_return) : Json()},

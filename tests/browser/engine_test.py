@@ -63,7 +63,7 @@ def test_injects_faults_that_the_scenario_does_not_list(browser, page):
 
 def test_finds_and_saves_a_counterexample(browser, page, slotlab, tmp_path):
     browser.open(page)
-    Select(browser.find("#dialects")).select_by_visible_text("redis-6.2")
+    Select(browser.find("#dialects")).select_by_visible_text("redis-7.2")
     browser.wait_for_text("#count", "0 / 0")
     browser.click("#search")
     browser.wait_for_text("#status", "Counterexample found (4 events)")
@@ -74,7 +74,7 @@ def test_finds_and_saves_a_counterexample(browser, page, slotlab, tmp_path):
     browser.click("#save")
     trace = tmp_path / "run.trace"
     browser.wait(lambda: trace.exists() and trace.stat().st_size)
-    assert "redis-6.2" in slotlab.expect(1, "slot 7 has no owner", "show", trace)
+    assert "redis-7.2" in slotlab.expect(1, "slot 7 has no owner", "show", trace)
 
 
 def test_searches_from_the_current_state(browser, page):

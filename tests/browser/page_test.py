@@ -40,7 +40,7 @@ def test_opens_at_the_violation(browser, page):
     assert browser.text("#count") == "4 / 5"
     assert browser.text("#headline") == "Slot 7 has no owner."
     assert browser.text("#detail") == "No node serves its keys."
-    assert "CLUSTER SETSLOT 7 NODE B to A" in browser.text("#event-caption")
+    assert "CLUSTER SETSLOT 7 NODE B (sent to A)" in browser.text("#event-caption")
     assert "to B: assign slot 7 to B" in browser.text("#events")
 
 
@@ -207,12 +207,12 @@ def test_collapses_events_without_effect(browser, show):
 
 def test_branches_have_links_and_history(browser, page):
     browser.open(page, "#4")
-    browser.click("#events a", "CLUSTER SETSLOT 7 NODE B to B")
+    browser.click("#events a", "CLUSTER SETSLOT 7 NODE B Send to B")
     assert browser.text("#headline") == "Slot 7 belongs to B."
     assert browser.text("#count") == "5 / 5"
     assert "slot-has-owner: holds now" in browser.text("#changes")
     fragment = browser.evaluate("location.hash")
-    browser.click("#events a", "CLUSTER SETSLOT 7 NODE B to C")
+    browser.click("#events a", "CLUSTER SETSLOT 7 NODE B Send to C")
     assert browser.text("#detail") == "All nodes agree."
     browser.press("b")
     assert browser.text("#count") == "4 / 5"
@@ -259,7 +259,7 @@ def test_accessibility_tree(browser, page):
 def test_effect_of_a_click_is_in_the_viewport(browser, page, width, height):
     browser.emulate(width, height)
     browser.open(page, "#4")
-    browser.click("#events a", "CLUSTER SETSLOT 7 NODE B to B")
+    browser.click("#events a", "CLUSTER SETSLOT 7 NODE B Send to B")
     for name in ("headline", "event-caption", "changes"):
         top = browser.evaluate(f"document.getElementById('{name}').getBoundingClientRect().top")
         assert 0 <= top <= height - 20

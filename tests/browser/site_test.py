@@ -130,6 +130,6 @@ def test_quiz_gives_feedback(browser, site):
 @pytest.mark.parametrize("width", [390, 820, 1440])
 def test_no_horizontal_overflow(browser, site, width):
     browser.emulate(width)
-    for page in ("index.html", "findings.html", find_lesson(6), "source/index.html"):
+    for page in ("index.html", "findings.html", find_lesson(6), "reference/show.html"):
         browser.get(f"{site}/{page}")
         assert browser.evaluate("document.documentElement.scrollWidth") == width

@@ -34,7 +34,7 @@ export function showEnabledEvents() {
       box.append(makeElement("h3", title), makeEventList(list, taken));
     }
   }
-  appendCollapsed(box, `${pluralize(noOps.length, "message")} without effect`, noOps, taken);
+  appendCollapsed(box, `${pluralize(noOps.length, "event")} without effect`, noOps, taken);
   const unexplored = events.filter((event) => !available.includes(event));
   appendCollapsed(
     box,
@@ -66,10 +66,10 @@ export function makeEventList(events, taken) {
     const link = makeElement(known ? "a" : "span", undefined, known ? "event" : "event unexplored");
     if (known) link.href = hashAfter(event);
     link.append(makeCaption(event, false));
-    if (event.kind === "step" && event.to)
-      link.append(makeElement("small", ` to ${event.to}${event.hint && ": "}${event.hint}`));
+    const hint = ` Send to ${event.to}${event.hint && ": "}${event.hint}`;
+    if (event.kind === "step" && event.to) link.append(makeElement("small", hint, "hint"));
     if (event === taken)
-      link.append(makeElement("small", onBranch() ? "your choice" : "next in the trace", "taken"));
+      link.prepend(makeElement("small", onBranch() ? "your choice" : "next in the trace", "taken"));
     item.append(link);
     list.append(item);
   }
@@ -92,11 +92,12 @@ export function showExplanation() {
   byId("explanation-title").textContent = onBranch()
     ? "Cause of the violation in the original trace"
     : "Cause";
+  const duration = explanation.permanent ? ". This can persist forever," : ",";
   byId("cause").textContent =
-    `${capitalize(explanation.violation)}, because ${explanation.cause}.`;
+    `${capitalize(explanation.violation)}${duration} because ${explanation.cause}.`;
   byId("suggestion").hidden = !explanation.suggestion;
   byId("suggestion").textContent = explanation.suggestion
-    ? `Suggestion: ${explanation.suggestion}.`
+    ? `Suggestion: ${explanation.suggestion}`
     : "";
   const list = byId("deciding");
   list.replaceChildren();

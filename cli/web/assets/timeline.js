@@ -59,7 +59,7 @@ export function showLastEvent() {
   }
   const { from, to, event } = nav.path[nav.position - 1];
   const content = makeCaption(event, false);
-  if (event.kind === "step" && event.to) content.append(` to ${event.to}`);
+  if (event.kind === "step" && event.to) content.append(` (sent to ${event.to})`);
   byId("event-caption").replaceChildren(content);
   byId("event-caption").title = event.label;
   const before = source.state(from),

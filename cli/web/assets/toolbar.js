@@ -179,7 +179,7 @@ async function loadTrace() {
 
 function initDialectSelector() {
   const dialects = byId("dialects");
-  dialects.append(...[...new Set([...page.dialects, page.dialect])].map((name) => new Option(name)));
+  for (const name of new Set([...page.dialects, page.dialect])) dialects.append(new Option(name));
   dialects.value = page.dialect;
   dialects.addEventListener("change", () =>
     openScenario({ ...page.playground, dialect: dialects.value }),

@@ -63,11 +63,13 @@ std::vector<std::size_t> find_deciding_positions(const ExplanationReport& report
 
 TraceExplanation make_trace_explanation(const CheckTarget& target, const ExplanationReport& report,
                                         const sim::Trace& trace) {
-  TraceExplanation result{.violation = report.violation,
-                          .cause = report.cause.text,
-                          .suggestion = report.suggestion,
-                          .no_return = std::nullopt,
-                          .deciding = find_deciding_positions(report, trace)};
+  TraceExplanation result{
+      .violation = report.violation,
+      .permanent = report.explanation->violation_kind != sim::ViolationKind::any_state,
+      .cause = report.cause.text,
+      .suggestion = report.suggestion,
+      .no_return = std::nullopt,
+      .deciding = find_deciding_positions(report, trace)};
   // The explanation extends a trace that ends early, so the point of no return may lie beyond it.
   if (report.explanation->given_length == 0 ||
       report.explanation->point_of_no_return <= report.explanation->given_length) {

@@ -20,6 +20,7 @@ inline constexpr std::uint64_t kDefaultTimedEvents = 200;
 // The explanation of a violation. Position n is the state after n events of the trace.
 struct TraceExplanation {
   std::string violation;                 // e.g. "slot 7 has no owner"
+  bool permanent = false;                // the violation can persist forever
   std::string cause;                     // a clause that can follow "because"
   std::string suggestion;                // a safe order of steps; empty if none was found
   std::optional<std::size_t> no_return;  // first position at which the violation is inevitable

@@ -50,4 +50,8 @@ int getrusage(int /*who*/, rusage* usage) {
 
 // Thread-local destructors never run, because the only thread never exits.
 int __cxa_thread_atexit(void (*)(void*), void*, void*) { return 0; }
+
+// Debian's compiler-rt (__umodti3) uses a stack protector, which its wasi-libc does not provide.
+unsigned long __stack_chk_guard = 0xff0a0d00;
+void __stack_chk_fail() { std::abort(); }
 }

@@ -181,7 +181,7 @@ def test_list_of_migrations_must_be_complete(slotlab):
         "Error: cannot run redis-cli cluster nodes",
     ),
 )
-def test_error_that_names_a_command_is_no_command(slotlab, line):
+def test_error_that_names_a_command_is_not_parsed_as_one(slotlab, line):
     check(slotlab, format_views((A, B)) + line + "\n" + format_view(C), 3, "-:11: this line is not")
 
 

@@ -248,5 +248,5 @@ def test_relative_links_resolve():
             flags=re.DOTALL | re.MULTILINE,
         )
         for link in re.findall(r"\]\(([^)#]+)(?:#[^)]*)?\)", text):
-            if not re.match(r"[a-z]+:|\.\./\.\./releases/", link):
+            if not re.match(r"[a-z]+:", link):
                 assert (document.parent / link).exists(), (document, link)

@@ -22,7 +22,7 @@ def download_dir(pytestconfig):
 
 def call(*args, status=0, **options):
     result = subprocess.run(
-        [str(w) for w in args],
+        [str(arg) for arg in args],
         text=True,
         stdout=subprocess.PIPE,
         stderr=subprocess.STDOUT,

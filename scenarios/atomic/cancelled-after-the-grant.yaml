@@ -5,7 +5,7 @@ title: Cancellation after the handover is granted
 description: An OK reply to a cancellation does not guarantee that the source keeps the slot.
 dialect: valkey-9
 cluster:
-  A: {epoch: 1, slots: [3300, anchor]}
+  A: {epoch: 1, slots: [3300, anchor]}    # anchor: a slot that never migrates
   B: {epoch: 2, slots: [anchor]}
 operator:
   fair: true

@@ -5,7 +5,7 @@ title: The destination crashes before announcing its ownership
 description: A destination crash immediately after the handover loses later writes.
 dialect: valkey-9
 cluster:
-  A: {epoch: 1, slots: [3300, anchor]}
+  A: {epoch: 1, slots: [3300, anchor]}    # anchor: a slot that never migrates
   B: {epoch: 2, slots: [anchor]}
 operator:
   fair: true

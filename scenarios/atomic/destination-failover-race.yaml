@@ -6,14 +6,14 @@ title: A replaced destination master reclaims all slots of its shard
 description: FAILOVER TAKEOVER is unsafe in a shard that is importing slots.
 dialect: redis-8
 cluster:
-  A: {epoch: 2, slots: [3300, anchor]}
+  A: {epoch: 2, slots: [3300, anchor]}    # anchor: a slot that never migrates
   B: {epoch: 1, slots: [7, anchor]}
   B1: {replica-of: B}
 operator:
   fair: true
   steps:
     - {step: move, to: B, send: CLUSTER MIGRATION IMPORT 3300 3300}
-    - {step: over, to: B1, send: CLUSTER FAILOVER TAKEOVER}
+    - {step: failover, to: B1, send: CLUSTER FAILOVER TAKEOVER}
 network: {suppress-heartbeats: [A, B, B1]}
 check:
   always: [one-owner]

@@ -6,14 +6,14 @@ title: The destination's replica is promoted without the slot
 description: Wait until all nodes agree on the owner before running FAILOVER TAKEOVER.
 dialect: valkey-9
 cluster:
-  A: {epoch: 1, slots: [3300, anchor], keys: {3300: ["{b}1"]}}
+  A: {epoch: 1, slots: [3300, anchor], keys: {3300: ["{b}1"]}}  # anchor: a slot that never migrates
   B: {epoch: 2, slots: [anchor]}
   B1: {replica-of: B}
 operator:
   fair: true
   steps:
     - {step: move, to: A, send: CLUSTER MIGRATESLOTS SLOTSRANGE 3300 3300 NODE B}
-    - {step: over, to: B1, send: CLUSTER FAILOVER TAKEOVER}
+    - {step: failover, to: B1, send: CLUSTER FAILOVER TAKEOVER}
 faults:
   - {crash: B, max: 1, restart: never}
 network: {suppress-heartbeats: [A, B, B1]}

@@ -4,7 +4,7 @@ title: Import cancelled on the source
 description: A Redis 8 migration must be cancelled on the destination.
 dialect: redis-8
 cluster:
-  A: {epoch: 1, slots: [3300, anchor]}
+  A: {epoch: 1, slots: [3300, anchor]}    # anchor: a slot that never migrates
   B: {epoch: 2, slots: [anchor]}
 operator:
   fair: true

@@ -5,7 +5,7 @@ title: Redis 8 atomic slot migration with a crash
 description: A failed migration can leave orphaned keys on a Redis 8 source.
 dialect: redis-8
 cluster:
-  A: {epoch: 1, slots: [3300, anchor], keys: {3300: ["{b}1"]}}
+  A: {epoch: 1, slots: [3300, anchor], keys: {3300: ["{b}1"]}}  # anchor: a slot that never migrates
   B: {epoch: 2, slots: [anchor]}
   C: {epoch: 3, slots: [anchor]}
 operator:

@@ -5,7 +5,7 @@ title: The import completes after the source has timed out
 description: A Redis 8 destination takes ownership even if the source has aborted the migration.
 dialect: redis-8
 cluster:
-  A: {epoch: 1, slots: [3300, anchor]}
+  A: {epoch: 1, slots: [3300, anchor]}    # anchor: a slot that never migrates
   B: {epoch: 2, slots: [anchor]}
 operator:
   fair: true

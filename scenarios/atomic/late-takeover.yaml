@@ -6,7 +6,7 @@ title: The destination takes ownership after the source has timed out
 description: Writes can be lost when a Valkey source's write pause expires, as its log warns.
 dialect: valkey-9
 cluster:
-  A: {epoch: 1, slots: [3300, anchor]}
+  A: {epoch: 1, slots: [3300, anchor]}    # anchor: a slot that never migrates
   B: {epoch: 2, slots: [anchor]}
 operator:
   fair: true

@@ -5,7 +5,7 @@ title: Only one copy of the keys after the handover
 description: Immediately after an atomic slot migration, the keys may not be replicated yet.
 dialect: valkey-9
 cluster:
-  A: {epoch: 1, slots: [3300, anchor], keys: {3300: ["{b}1"]}}
+  A: {epoch: 1, slots: [3300, anchor], keys: {3300: ["{b}1"]}}  # anchor: a slot that never migrates
   B: {epoch: 2, slots: [anchor]}
   B1: {replica-of: B}
 operator:

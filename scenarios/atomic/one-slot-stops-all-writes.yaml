@@ -4,7 +4,7 @@ title: The handover of one slot pauses all writes
 description: During the handover, the source blocks writes to all of its slots.
 dialect: valkey-9
 cluster:
-  A: {epoch: 1, slots: [3300, anchor]}
+  A: {epoch: 1, slots: [3300, anchor]}    # anchor: a slot that never migrates
   B: {epoch: 2, slots: [anchor]}
 operator:
   fair: true

@@ -5,7 +5,7 @@ title: A partition hides the completed import from the source
 description: A partition of the cluster bus alone can lose writes after a handover.
 dialect: redis-8
 cluster:
-  A: {epoch: 1, slots: [3300, anchor]}
+  A: {epoch: 1, slots: [3300, anchor]}    # anchor: a slot that never migrates
   B: {epoch: 2, slots: [anchor]}
 operator:
   fair: true

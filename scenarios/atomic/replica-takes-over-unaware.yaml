@@ -6,14 +6,14 @@ title: The source's replica reclaims the slot without its keys
 description: FAILOVER TAKEOVER is unsafe in a shard that is exporting slots.
 dialect: valkey-9
 cluster:
-  A: {epoch: 1, slots: [3300, anchor], keys: {3300: ["{b}1"]}}
+  A: {epoch: 1, slots: [3300, anchor], keys: {3300: ["{b}1"]}}  # anchor: a slot that never migrates
   B: {epoch: 2, slots: [anchor]}
   A1: {replica-of: A}
 operator:
   fair: true
   steps:
     - {step: move, to: A, send: CLUSTER MIGRATESLOTS SLOTSRANGE 3300 3300 NODE B}
-    - {step: over, to: A1, send: CLUSTER FAILOVER TAKEOVER}
+    - {step: failover, to: A1, send: CLUSTER FAILOVER TAKEOVER}
 check:
   always: [slot-has-owner, no-key-loss]
   eventually-always: [views-agree]

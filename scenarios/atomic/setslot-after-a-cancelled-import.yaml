@@ -4,7 +4,7 @@ title: SETSLOT after a cancelled import
 description: A SETSLOT-based tool can fail on a slot whose atomic import was cancelled.
 dialect: redis-8
 cluster:
-  A: {epoch: 1, slots: [3300, anchor]}
+  A: {epoch: 1, slots: [3300, anchor]}    # anchor: a slot that never migrates
   B: {epoch: 2, slots: [anchor]}
 operator:
   fair: true

@@ -6,14 +6,14 @@ title: The source's replica and the destination both claim the slot
 description: FAILOVER TAKEOVER is unsafe in a shard that is exporting slots.
 dialect: redis-8
 cluster:
-  A: {epoch: 2, slots: [3300, anchor]}
+  A: {epoch: 2, slots: [3300, anchor]}    # anchor: a slot that never migrates
   B: {epoch: 1, slots: [anchor]}
   A1: {replica-of: A}
 operator:
   fair: true
   steps:
     - {step: move, to: B, send: CLUSTER MIGRATION IMPORT 3300 3300}
-    - {step: over, to: A1, send: CLUSTER FAILOVER TAKEOVER}
+    - {step: failover, to: A1, send: CLUSTER FAILOVER TAKEOVER}
 network: {suppress-heartbeats: [A, B, A1]}
 check:
   always: [one-owner]

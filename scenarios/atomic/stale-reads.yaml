@@ -4,7 +4,7 @@ title: Stale reads during the handover
 description: A client can read an outdated value from the source during the handover.
 dialect: valkey-9
 cluster:
-  A: {epoch: 1, slots: [3300, anchor], keys: {3300: ["{b}1"]}}
+  A: {epoch: 1, slots: [3300, anchor], keys: {3300: ["{b}1"]}}  # anchor: a slot that never migrates
   B: {epoch: 2, slots: [anchor]}
 operator:
   fair: true

@@ -4,7 +4,7 @@ title: A bystander with a different local view
 description: Bystander reduction must keep one bystander for each distinct local view.
 dialect: redis-7.0
 cluster:
-  A: {epoch: 1, slots: [7, anchor]}
+  A: {epoch: 1, slots: [7, anchor]}    # anchor: a slot that never migrates
   B: {epoch: 3, slots: [anchor]}
   C: {epoch: 2, slots: [anchor]}
 views:

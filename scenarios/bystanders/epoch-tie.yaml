@@ -4,7 +4,7 @@ title: A bystander with the source's config epoch
 description: Bystander reduction must keep a node whose epoch collides with an involved master's.
 dialect: redis-7.0
 cluster:
-  A: {epoch: 1, slots: [7, anchor]}
+  A: {epoch: 1, slots: [7, anchor]}    # anchor: a slot that never migrates
   B: {epoch: 2, slots: [anchor]}
   C: {epoch: 1, slots: [anchor]}
 operator:

@@ -4,7 +4,7 @@ title: A bystander with the highest config epoch
 description: Bystander reduction may prune the node but must preserve its epoch.
 dialect: redis-7.0
 cluster:
-  A: {epoch: 1, slots: [7, anchor]}
+  A: {epoch: 1, slots: [7, anchor]}    # anchor: a slot that never migrates
   B: {epoch: 2, slots: [anchor]}
   C: {epoch: 3, slots: [anchor]}
 operator:

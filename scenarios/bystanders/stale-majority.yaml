@@ -4,7 +4,7 @@ title: An election decided by three stale masters out of five
 description: Bystander reduction must preserve quorums if elections are possible.
 dialect: redis-7.0
 cluster:
-  A: {epoch: 4, slots: [anchor]}
+  A: {epoch: 4, slots: [anchor]}    # anchor: a slot that never migrates
   B: {epoch: 5, slots: [7, anchor], keys: {7: 1}}
   C: {epoch: 3, slots: [anchor]}
   D: {epoch: 2, slots: [anchor]}
@@ -18,7 +18,7 @@ views:
 operator:
   fair: true
   steps:
-    - {step: over, to: A1, send: CLUSTER FAILOVER FORCE}
+    - {step: failover, to: A1, send: CLUSTER FAILOVER FORCE}
 network: {suppress-heartbeats: [A, B, C, D, E, A1]}
 check:
   always: [no-key-loss]

@@ -5,7 +5,7 @@ title: Only one of two bystanders receives a crashed node's claim
 description: If bystanders relay updates, each crash can require one more bystander.
 dialect: redis-7.0
 cluster:
-  A: {epoch: 5, slots: [7, anchor]}
+  A: {epoch: 5, slots: [7, anchor]}    # anchor: a slot that never migrates
   X: {epoch: 8, slots: [anchor]}
   Y: {epoch: 7, slots: [anchor]}
   D: {epoch: 2, slots: [anchor]}

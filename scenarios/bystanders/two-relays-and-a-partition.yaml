@@ -5,7 +5,7 @@ title: Two relaying bystanders and one partition
 description: Each permanent fault with the target `any` requires one more bystander.
 dialect: redis-7.0
 cluster:
-  A: {epoch: 3, slots: [anchor]}
+  A: {epoch: 3, slots: [anchor]}    # anchor: a slot that never migrates
   B: {epoch: 5, slots: [7, anchor]}
   C: {epoch: 2, slots: [anchor]}
   D: {epoch: 1, slots: [anchor]}

@@ -4,7 +4,7 @@ description: After step 4, the slot's availability depends on the destination.
 dialect: redis-7.0
 
 cluster:
-  A: {epoch: 1, slots: [7, anchor]}    # the source
+  A: {epoch: 1, slots: [7, anchor]}    # the source; anchor: a slot that never migrates
   B: {epoch: 2, slots: [anchor]}       # the destination
   C: {epoch: 3, slots: [anchor]}       # a bystander
 

@@ -6,7 +6,7 @@ description: The importing state is not durable, so verify it before step 4.
 dialect: redis-7.0
 
 cluster:
-  A: {epoch: 2, slots: [7, anchor]}    # the source
+  A: {epoch: 2, slots: [7, anchor]}    # the source; anchor: a slot that never migrates
   B: {epoch: 1, slots: [anchor]}       # the destination
   C: {epoch: 3, slots: [anchor]}       # a bystander
 

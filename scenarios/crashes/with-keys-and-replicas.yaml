@@ -6,7 +6,7 @@ description: Replicas track the keys and the slot. Use crash-points to see the e
 dialect: [redis-7.0, valkey-8.0]
 
 cluster:
-  A: {epoch: 1, slots: [7, anchor], keys: {7: 1}}    # the source
+  A: {epoch: 1, slots: [7, anchor], keys: {7: 1}}  # the source; anchor: a slot that never migrates
   B: {epoch: 2, slots: [anchor]}                     # the destination
   A1: {replica-of: A}
   B1: {replica-of: B}

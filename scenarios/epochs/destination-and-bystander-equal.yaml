@@ -5,7 +5,7 @@ description: An epoch collision that does not involve the source is safe.
 dialect: redis-7.0
 
 cluster:
-  A: {epoch: 1, slots: [7, anchor]}    # the source
+  A: {epoch: 1, slots: [7, anchor]}    # the source; anchor: a slot that never migrates
   B: {epoch: 2, slots: [anchor]}       # the destination
   C: {epoch: 2, slots: [anchor]}       # a bystander
 

@@ -4,7 +4,7 @@ description: Step 4 skips the epoch bump if the destination does not need it.
 dialect: redis-7.0
 
 cluster:
-  A: {epoch: 1, slots: [7, anchor]}    # the source
+  A: {epoch: 1, slots: [7, anchor]}    # the source; anchor: a slot that never migrates
   B: {epoch: 3, slots: [anchor]}       # the destination
   C: {epoch: 2, slots: [anchor]}       # a bystander
 

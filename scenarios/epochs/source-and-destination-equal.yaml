@@ -7,7 +7,7 @@ description: The documented order is safe only if the initial config epochs are 
 dialect: redis-7.0
 
 cluster:
-  A: {epoch: 1, slots: [7, anchor]}    # the source
+  A: {epoch: 1, slots: [7, anchor]}    # the source; anchor: a slot that never migrates
   B: {epoch: 1, slots: [anchor]}       # the destination
   C: {epoch: 2, slots: [anchor]}       # a bystander
 

@@ -5,7 +5,7 @@ description: Step 4 bumps the epoch, so the initial order of the epochs does not
 dialect: redis-7.0
 
 cluster:
-  A: {epoch: 3, slots: [7, anchor]}    # the source
+  A: {epoch: 3, slots: [7, anchor]}    # the source; anchor: a slot that never migrates
   B: {epoch: 1, slots: [anchor]}       # the destination
   C: {epoch: 2, slots: [anchor]}       # a bystander
 

@@ -6,7 +6,7 @@ title: A stale heartbeat arrives during the handover
 description: Wait for the cluster to converge before migrating a slot back.
 dialect: valkey-9
 cluster:
-  A: {epoch: 3, slots: [3300, anchor]}
+  A: {epoch: 3, slots: [3300, anchor]}    # anchor: a slot that never migrates
   B: {epoch: 1, slots: [anchor]}
 operators:
   first:
@@ -20,7 +20,7 @@ operators:
     fair: true
     wait-for: first
     steps:
-      - {step: back, to: B, send: CLUSTER MIGRATESLOTS SLOTSRANGE 3300 3300 NODE A}
+      - {step: move-back, to: B, send: CLUSTER MIGRATESLOTS SLOTSRANGE 3300 3300 NODE A}
 check:
   always: [slot-has-owner]
   eventually-always: [views-agree]

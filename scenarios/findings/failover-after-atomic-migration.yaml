@@ -6,7 +6,7 @@ description: A node with a stale view can undo a completed migration and cause k
 dialect: valkey-9
 
 cluster:
-  A: {epoch: 1, slots: [3300, anchor], keys: {3300: ["{b}1"]}}
+  A: {epoch: 1, slots: [3300, anchor], keys: {3300: ["{b}1"]}}  # anchor: a slot that never migrates
   B: {epoch: 2, slots: [anchor]}
   C: {epoch: 3, slots: [anchor]}
   A1: {replica-of: A}
@@ -15,7 +15,7 @@ operator:
   fair: true
   steps:
     - {step: move, to: A, send: CLUSTER MIGRATESLOTS SLOTSRANGE 3300 3300 NODE B}
-    - {step: over, to: A1, send: CLUSTER FAILOVER TAKEOVER}
+    - {step: failover, to: A1, send: CLUSTER FAILOVER TAKEOVER}
 
 network: {suppress-heartbeats: [A, B, C, A1]}
 

@@ -7,7 +7,7 @@ description: After a migration, delay failover until all nodes report the new ow
 dialect: [redis-8, valkey-9]
 
 cluster:
-  A: {epoch: 1, slots: [7, anchor]}
+  A: {epoch: 1, slots: [7, anchor]}    # anchor: a slot that never migrates
   B: {epoch: 2, slots: [anchor]}
   C: {epoch: 3, slots: [anchor]}
   A1: {replica-of: A}
@@ -19,7 +19,7 @@ operator:
     - {step: 2, to: A, send: CLUSTER SETSLOT 7 MIGRATING B}
     - {step: 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
     - {step: 5, to: A, send: CLUSTER SETSLOT 7 NODE B}
-    - {step: over, to: A1, send: CLUSTER FAILOVER TAKEOVER}
+    - {step: failover, to: A1, send: CLUSTER FAILOVER TAKEOVER}
 
 # A sends heartbeats to C, because before Redis 8.6 a master does not broadcast its demotion.
 network: {suppress-heartbeats: [B, C, A1, [A, B], [A, A1]]}

@@ -4,7 +4,7 @@ title: An interrupted migration is completed manually under traffic
 description: All keys stay accessible while an interrupted migration is completed.
 dialect: [redis-7.0, redis-7.2, valkey-8.0]
 
-cluster:
+cluster:    # anchor: a slot that never migrates
   S: {epoch: 1, slots: [12182, anchor], keys: {12182: ["{foo}1", "{foo}2"]}}
   D: {epoch: 2, slots: [anchor], keys: {12182: ["{foo}3"]}}
 

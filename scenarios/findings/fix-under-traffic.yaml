@@ -6,7 +6,7 @@ title: redis-cli --cluster fix rolls back a migration under traffic
 description: Do not roll back a partially migrated slot while clients are using it.
 dialect: [redis-7.0, redis-7.2, valkey-8.0]
 
-cluster:
+cluster:    # anchor: a slot that never migrates
   S: {epoch: 1, slots: [12182, anchor], keys: {12182: ["{foo}1", "{foo}2"]}}
   D: {epoch: 2, slots: [anchor], keys: {12182: ["{foo}3"]}}
 

@@ -7,18 +7,18 @@ description: Concurrent migrations in opposite directions between two nodes can 
 dialect: [redis-7.0, redis-7.2, valkey-8.0]
 
 cluster:
-  A: {epoch: 1, slots: [7, anchor], keys: {7: 1}}
+  A: {epoch: 1, slots: [7, anchor], keys: {7: 1}}    # anchor: a slot that never migrates
   B: {epoch: 2, slots: [12182, anchor], keys: {12182: [foo]}}
 
 operators:
   there:
     fair: true
     steps:
-      - {step: there 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
-      - {step: there 2, to: A, send: CLUSTER SETSLOT 7 MIGRATING B}
-      - {step: there 3, migrate-keys: 7, from: A, to: B}
-      - {step: there 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
-      - {step: there 5, to: A, send: CLUSTER SETSLOT 7 NODE B}
+      - {step: forward 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
+      - {step: forward 2, to: A, send: CLUSTER SETSLOT 7 MIGRATING B}
+      - {step: forward 3, migrate-keys: 7, from: A, to: B}
+      - {step: forward 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
+      - {step: forward 5, to: A, send: CLUSTER SETSLOT 7 NODE B}
   back:
     fair: true
     steps:

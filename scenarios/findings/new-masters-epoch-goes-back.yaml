@@ -3,16 +3,16 @@
 # its own epoch to 4. As a result, C's older claim wins on B1, while B1's claim wins on C.
 title: A promoted replica's config epoch decreases
 description: Do not migrate slots immediately after a failover.
-dialect: [redis-8, valkey-8.0, redis-8-same-shard-keeps-slots]
+dialect: [redis-8, valkey-8.0, redis-8-same-shard-keeps-slots]    # -rule: without that rule
 cluster:
-  B: {epoch: 2, slots: [anchor]}
+  B: {epoch: 2, slots: [anchor]}    # anchor: a slot that never migrates
   C: {epoch: 3, slots: [7, anchor]}
   B1: {replica-of: B}
 operator:
   fair: true
   steps:
-    - {step: over, to: B1, send: CLUSTER FAILOVER TAKEOVER}
-    - {step: raise, to: C, send: CLUSTER BUMPEPOCH}
+    - {step: failover, to: B1, send: CLUSTER FAILOVER TAKEOVER}
+    - {step: bump-epoch, to: C, send: CLUSTER BUMPEPOCH}
     - {step: 1, to: B1, send: CLUSTER SETSLOT 7 IMPORTING C}
     - {step: 4, to: B1, send: CLUSTER SETSLOT 7 NODE B1}
 network: {suppress-heartbeats: [[B, C], [C, B]]}

@@ -5,7 +5,7 @@ description: Wait until all nodes report the same current epoch before the next 
 dialect: [redis-7.0, redis-7.2, valkey-8.0]
 
 cluster:
-  S: {epoch: 1, slots: [8, anchor]}
+  S: {epoch: 1, slots: [8, anchor]}    # anchor: a slot that never migrates
   D: {epoch: 2, slots: [12182, anchor], keys: {12182: [foo]}}
   O: {epoch: 3, slots: [anchor]}
 
@@ -16,7 +16,7 @@ operator:
     - {step: first 2, to: S, send: CLUSTER SETSLOT 8 MIGRATING D}
     - {step: first 4, to: D, send: CLUSTER SETSLOT 8 NODE D}
     - {step: first 5, to: S, send: CLUSTER SETSLOT 8 NODE D}
-    - {step: heard, to: O, send: CLUSTER INFO, until: contains current_epoch:4, retries: unlimited}
+    - {step: wait, to: O, send: CLUSTER INFO, until: contains current_epoch:4, retries: unlimited}
     - {step: 1, to: O, send: CLUSTER SETSLOT 12182 IMPORTING D}
     - {step: 2, to: D, send: CLUSTER SETSLOT 12182 MIGRATING O}
     - {step: 3, migrate-keys: 12182, from: D, to: O}

@@ -9,7 +9,7 @@ description: After --cluster fix, let the new epoch propagate before the next mi
 dialect: [redis-7.0, redis-7.2, valkey-8.0]
 
 cluster:
-  S: {epoch: 1, slots: [12182, anchor], keys: {12182: [foo]}}
+  S: {epoch: 1, slots: [12182, anchor], keys: {12182: [foo]}}  # anchor: a slot that never migrates
   D: {epoch: 3, slots: [anchor]}
   O: {epoch: 2, slots: [anchor]}
 

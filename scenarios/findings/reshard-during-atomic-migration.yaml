@@ -8,7 +8,7 @@ description: Concurrent migrations in opposite directions are unsafe with either
 dialect: redis-8
 
 cluster:
-  B: {epoch: 2, slots: [3300, anchor], keys: {3300: ["{b}1"]}}
+  B: {epoch: 2, slots: [3300, anchor], keys: {3300: ["{b}1"]}}  # anchor: a slot that never migrates
   C: {epoch: 1, slots: [7365, anchor], keys: {7365: ["{c}1"]}}
 
 operators:

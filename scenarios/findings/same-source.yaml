@@ -5,7 +5,7 @@ description: Different slots can migrate concurrently if no node is both source 
 dialect: [redis-7.0, redis-7.2, valkey-8.0]
 
 cluster:
-  A: {epoch: 2, slots: [7, 8, anchor], keys: {7: 1, 8: 1}}
+  A: {epoch: 2, slots: [7, 8, anchor], keys: {7: 1, 8: 1}}    # anchor: a slot that never migrates
   B: {epoch: 1, slots: [anchor]}
   C: {epoch: 3, slots: [anchor]}
 

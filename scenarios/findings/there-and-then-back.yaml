@@ -5,7 +5,7 @@ description: Migrations in opposite directions are safe if they run one at a tim
 dialect: [redis-7.0, redis-7.2, valkey-8.0]
 
 cluster:
-  A: {epoch: 2, slots: [7, anchor], keys: {7: 1}}
+  A: {epoch: 2, slots: [7, anchor], keys: {7: 1}}    # anchor: a slot that never migrates
   B: {epoch: 1, slots: [12182, anchor], keys: {12182: [foo]}}
 
 operator:
@@ -16,7 +16,7 @@ operator:
     - {step: first 3, migrate-keys: 7, from: A, to: B}
     - {step: first 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
     - {step: first 5, to: A, send: CLUSTER SETSLOT 7 NODE B}
-    - {step: heard, to: A, send: CLUSTER INFO, until: contains current_epoch:3, retries: unlimited}
+    - {step: wait, to: A, send: CLUSTER INFO, until: contains current_epoch:3, retries: unlimited}
     - {step: 1, to: A, send: CLUSTER SETSLOT 12182 IMPORTING B}
     - {step: 2, to: B, send: CLUSTER SETSLOT 12182 MIGRATING A}
     - {step: 3, migrate-keys: 12182, from: B, to: A}

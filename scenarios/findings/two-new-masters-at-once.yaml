@@ -8,7 +8,7 @@ description: Concurrent reshards from one source select the same slots.
 dialect: [redis-7.0, redis-7.2, valkey-8.0]
 
 cluster:
-  A: {epoch: 1, slots: [12182, anchor], keys: {12182: [foo]}}
+  A: {epoch: 1, slots: [12182, anchor], keys: {12182: [foo]}}  # anchor: a slot that never migrates
   B: {epoch: 2, slots: [anchor]}
   C: {epoch: 3, slots: [anchor]}
 

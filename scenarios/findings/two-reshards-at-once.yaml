@@ -9,7 +9,7 @@ description: Concurrent migrations are unsafe if a node is both a source and a d
 dialect: [redis-7.0, redis-7.2, valkey-8.0]
 
 cluster:
-  S: {epoch: 1, slots: [8, anchor]}
+  S: {epoch: 1, slots: [8, anchor]}    # anchor: a slot that never migrates
   D: {epoch: 2, slots: [12182, anchor], keys: {12182: [foo]}}
   O: {epoch: 3, slots: [anchor]}
 

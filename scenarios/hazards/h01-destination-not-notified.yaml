@@ -1,4 +1,4 @@
-# Hazard H1. Step 5 runs before step 4, and the operator aborts between them. The source stops
+# Step 5 runs before step 4, and the operator aborts between them. The source stops
 # claiming the slot, the destination never starts, and all other nodes point to one of the two.
 # Heartbeats cannot repair this because no node claims the slot. In Valkey 8, the importing node
 # takes ownership automatically.
@@ -7,7 +7,7 @@ description: Shows which server versions recover from an abort in the wrong orde
 dialect: [redis-3.0, redis-7.0, redis-7.2, valkey-8.0]
 
 cluster:
-  A: {epoch: 1, slots: [7, anchor]}    # the source
+  A: {epoch: 1, slots: [7, anchor]}    # the source; anchor: a slot that never migrates
   B: {epoch: 2, slots: [anchor]}       # the destination
   C: {epoch: 3, slots: [anchor]}       # a bystander
 

@@ -1,4 +1,4 @@
-# Hazard H3. Step 5 is omitted, so the source learns the new owner from the cluster bus. All nodes
+# Step 5 is omitted, so the source learns the new owner from the cluster bus. All nodes
 # agree on the owner, but the source stays in the migrating state indefinitely. If it regains the
 # slot, it will redirect requests for all missing keys. Valkey 8 clears the migrating state when the
 # owner changes.
@@ -7,7 +7,7 @@ description: Step 5 is required even though gossip propagates the new owner.
 dialect: [redis-3.0, redis-7.0, redis-7.2, valkey-8.0]
 
 cluster:
-  A: {epoch: 1, slots: [7, anchor]}    # the source
+  A: {epoch: 1, slots: [7, anchor]}    # the source; anchor: a slot that never migrates
   B: {epoch: 2, slots: [anchor]}       # the destination
   C: {epoch: 3, slots: [anchor]}       # a bystander
 

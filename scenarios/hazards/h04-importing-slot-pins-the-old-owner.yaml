@@ -1,4 +1,4 @@
-# Hazard H4. The source's replica is promoted during a migration. The destination ignores claims to
+# The source's replica is promoted during a migration. The destination ignores claims to
 # a slot that it is importing, so it still maps the slot to the old master. When that node rejoins
 # as a replica, the slot becomes unassigned, and the destination enters cluster state fail and
 # rejects all keys. Valkey 8 does not ignore these claims.
@@ -7,7 +7,7 @@ description: Ignoring gossip about an importing slot leaves the destination with
 dialect: [redis-3.0, redis-7.0, redis-7.2, valkey-8.0]
 
 cluster:
-  A: {epoch: 1, slots: [7, anchor]}    # the source
+  A: {epoch: 1, slots: [7, anchor]}    # the source; anchor: a slot that never migrates
   B: {epoch: 2, slots: [anchor]}       # the destination
   A1: {replica-of: A}
 
@@ -15,7 +15,7 @@ operator:
   fair: true
   steps:
     - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
-    - {step: over, to: A1, send: CLUSTER FAILOVER TAKEOVER}
+    - {step: failover, to: A1, send: CLUSTER FAILOVER TAKEOVER}
 
 faults:
   - {crash: A, max: 1, after-step: 1}

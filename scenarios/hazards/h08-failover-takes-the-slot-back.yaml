@@ -1,4 +1,4 @@
-# Hazard H8. The source's replica is promoted by FAILOVER TAKEOVER before it learns that the
+# The source's replica is promoted by FAILOVER TAKEOVER before it learns that the
 # destination owns the slot. It claims all of its master's slots in its view, and picks the same
 # config epoch as the destination. The slot has two owners until the node with the smaller ID wins
 # the epoch collision. slot-has-owner holds only because the source's heartbeats are suppressed:
@@ -8,7 +8,7 @@ description: A forced failover of the source can undo a completed migration.
 dialect: [redis-3.0, redis-7.0, redis-7.2, valkey-8.0]
 
 cluster:
-  A: {epoch: 2, slots: [7, anchor]}    # the source
+  A: {epoch: 2, slots: [7, anchor]}    # the source; anchor: a slot that never migrates
   B: {epoch: 1, slots: [anchor]}       # the destination
   A1: {replica-of: A}
 
@@ -16,7 +16,7 @@ operator:
   steps:
     - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
     - {step: 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
-    - {step: force, to: A1, send: CLUSTER FAILOVER TAKEOVER}
+    - {step: failover, to: A1, send: CLUSTER FAILOVER TAKEOVER}
 
 network: {suppress-heartbeats: [A]}
 

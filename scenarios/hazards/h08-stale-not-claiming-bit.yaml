@@ -1,6 +1,6 @@
-# A continuation of hazard H8 in Redis 7.0. The replica has recorded that its master stopped
+# A failover after a migration in Redis 7.0. The replica has recorded that its master stopped
 # claiming the slot (owner_not_claiming_slot), but has not received the destination's claim. The bit
-# survives its promotion (H11), so it releases the slot on the destination's next heartbeat.
+# survives its promotion, so it releases the slot on the destination's next heartbeat.
 # Meanwhile its own broadcast makes the destination release the slot, which stays unowned
 # permanently.
 title: Two nodes release the slot to each other
@@ -8,7 +8,7 @@ description: A stale not-claiming bit turns two conflicting claims into an unown
 dialect: [redis-3.0, redis-7.0, redis-7.2, valkey-8.0]
 
 cluster:
-  A: {epoch: 1, slots: [7, anchor]}    # the source
+  A: {epoch: 1, slots: [7, anchor]}    # the source; anchor: a slot that never migrates
   B: {epoch: 2, slots: [anchor]}       # the destination
   A1: {replica-of: A}
 
@@ -16,7 +16,7 @@ operator:
   steps:
     - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
     - {step: 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
-    - {step: force, to: A1, send: CLUSTER FAILOVER TAKEOVER}
+    - {step: failover, to: A1, send: CLUSTER FAILOVER TAKEOVER}
 
 check:
   always: [slot-has-owner]

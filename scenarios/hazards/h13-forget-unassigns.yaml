@@ -1,4 +1,4 @@
-# Hazard H13. Forgetting a live master also unassigns its slots. Up to Redis 7.0, only the node that
+# Forgetting a live master also unassigns its slots. Up to Redis 7.0, only the node that
 # received the command is affected, until gossip adds the master again. Since 7.2, all nodes forget
 # the master within seconds and ignore its claims.
 title: CLUSTER FORGET of a live master
@@ -6,7 +6,7 @@ description: The server version determines whether FORGET affects one node or al
 dialect: [redis-3.0, redis-7.0, redis-7.2, valkey-8.0]
 
 cluster:
-  A: {epoch: 1, slots: [7, anchor]}
+  A: {epoch: 1, slots: [7, anchor]}    # anchor: a slot that never migrates
   B: {epoch: 2, slots: [anchor]}
   C: {epoch: 3, slots: [anchor]}
 

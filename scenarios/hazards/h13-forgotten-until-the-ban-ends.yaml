@@ -6,7 +6,7 @@ description: A forgotten node's slots stay unassigned locally while the node is 
 dialect: redis-7.0
 
 cluster:
-  A: {epoch: 1, slots: [7, anchor]}
+  A: {epoch: 1, slots: [7, anchor]}    # anchor: a slot that never migrates
   B: {epoch: 2, slots: [anchor]}
   C: {epoch: 3, slots: [anchor]}
 

@@ -1,4 +1,4 @@
-# Hazard H16. B holds the only copy of a key in A's slot, and its importing state was cleared by
+# B holds the only copy of a key in A's slot, and its importing state was cleared by
 # SETSLOT STABLE or a power loss. When B restarts, versions up to Redis 7.2 set the slot to
 # importing. Valkey 8 deletes the key.
 title: A restart deletes keys
@@ -6,12 +6,12 @@ description: In Valkey 8, partially migrated keys survive a restart only in an i
 dialect: [redis-3.0, redis-7.0, redis-7.2, valkey-8.0]
 
 cluster:
-  A: {epoch: 1, slots: [7, anchor]}
+  A: {epoch: 1, slots: [7, anchor]}    # anchor: a slot that never migrates
   B: {epoch: 2, slots: [anchor], keys: {7: 1}}
 
 operator:
   steps:
-    - {step: look, to: B, send: CLUSTER INFO}
+    - {step: read-info, to: B, send: CLUSTER INFO}
 
 faults:
   - {crash: B, max: 1}

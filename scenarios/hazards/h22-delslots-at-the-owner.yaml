@@ -1,18 +1,18 @@
-# Hazard H22. DELSLOTS changes only the local view. All other nodes still map the slot to the former
+# DELSLOTS changes only the local view. All other nodes still map the slot to the former
 # owner, because heartbeats do not propagate that a slot is unassigned.
 title: DELSLOTS on the owner
 description: Unassigning a slot on its owner does not unassign it on other nodes.
 dialect: [redis-3.0, redis-7.0, redis-7.2, valkey-8.0]
 
 cluster:
-  A: {epoch: 1, slots: [7, anchor]}
+  A: {epoch: 1, slots: [7, anchor]}    # anchor: a slot that never migrates
   B: {epoch: 2, slots: [anchor]}
   C: {epoch: 3, slots: [anchor]}
 
 operator:
   fair: true
   steps:
-    - {step: drop, to: A, send: CLUSTER DELSLOTS 7}
+    - {step: delete-slot, to: A, send: CLUSTER DELSLOTS 7}
 
 faults:
   - {crash: A, max: 1}

@@ -5,7 +5,7 @@ description: SETSLOT refuses to release a non-empty slot, but a claim from the b
 dialect: redis-7.0
 
 cluster:
-  A: {epoch: 1, slots: [7, anchor], keys: {7: 1}}    # the source
+  A: {epoch: 1, slots: [7, anchor], keys: {7: 1}}  # the source; anchor: a slot that never migrates
   B: {epoch: 2, slots: [anchor]}                     # the destination
   C: {epoch: 3, slots: [anchor]}                     # a bystander
 

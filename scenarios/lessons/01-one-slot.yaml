@@ -5,13 +5,13 @@ description: Each node has a local view of slot ownership, and heartbeats carry 
 dialect: redis-7.0
 
 cluster:
-  A: {epoch: 1, slots: [7, anchor]}
+  A: {epoch: 1, slots: [7, anchor]}    # anchor: a slot that never migrates
   B: {epoch: 2, slots: [anchor]}
   C: {epoch: 3, slots: [anchor]}
 
 operator:
   steps:
-    - {step: look, to: A, send: CLUSTER INFO}
+    - {step: read-info, to: A, send: CLUSTER INFO}
 
 check:
   always: [slot-has-owner, one-owner, views-agree]

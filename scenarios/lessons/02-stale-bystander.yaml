@@ -5,7 +5,7 @@ description: MOVED reflects the local view, so a stale view costs only an extra 
 dialect: redis-7.0
 
 cluster:
-  A: {epoch: 1, slots: [7, anchor]}
+  A: {epoch: 1, slots: [7, anchor]}    # anchor: a slot that never migrates
   B: {epoch: 2, slots: [anchor]}
   C: {epoch: 3, slots: [anchor]}
 

@@ -5,7 +5,7 @@ description: Each node replies MOVED from its own slot map, so a stale map adds 
 dialect: [redis-7.0, redis-3.0, redis-7.2, valkey-8.0]
 
 cluster:
-  A: {epoch: 1, slots: [anchor]}
+  A: {epoch: 1, slots: [anchor]}    # anchor: a slot that never migrates
   B: {epoch: 3, slots: [12182, anchor], keys: {12182: [foo]}}
   C: {epoch: 2, slots: [anchor]}
 

@@ -6,7 +6,7 @@ description: The source redirects clients to a destination that does not accept 
 dialect: [redis-7.0, redis-3.0, redis-7.2, valkey-8.0]
 
 cluster:
-  A: {epoch: 1, slots: [12182, anchor]}
+  A: {epoch: 1, slots: [12182, anchor]}    # anchor: a slot that never migrates
   B: {epoch: 2, slots: [anchor]}
 
 operator:

@@ -5,7 +5,7 @@ title: Client requests to an open slot
 description: The source serves the keys that it holds and replies ASK for all others.
 dialect: [redis-7.0, redis-3.0, redis-7.2, valkey-8.0]
 
-cluster:
+cluster:    # anchor: a slot that never migrates
   A: {epoch: 1, slots: [12182, anchor], keys: {12182: ["{foo}1"]}}
   B: {epoch: 2, slots: [anchor], keys: {12182: ["{foo}2"]}}
 

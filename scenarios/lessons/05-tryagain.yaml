@@ -4,7 +4,7 @@ title: Two keys on different nodes
 description: A multi-key command fails with TRYAGAIN until all its keys are on one node.
 dialect: [redis-7.0, redis-3.0, redis-7.2, valkey-8.0]
 
-cluster:
+cluster:    # anchor: a slot that never migrates
   A: {epoch: 1, slots: [12182, anchor], keys: {12182: ["{foo}1"]}}
   B: {epoch: 2, slots: [anchor], keys: {12182: ["{foo}2"]}}
 

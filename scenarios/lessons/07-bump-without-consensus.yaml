@@ -5,7 +5,7 @@ description: In step 4, the destination creates a new config epoch without consu
 dialect: [redis-7.0, redis-3.0, redis-7.2, valkey-8.0]
 
 cluster:
-  A: {epoch: 3, slots: [7, anchor]}    # the source
+  A: {epoch: 3, slots: [7, anchor]}    # the source; anchor: a slot that never migrates
   B: {epoch: 1, slots: [anchor]}       # the destination
   C: {epoch: 2, slots: [anchor]}       # a bystander
 

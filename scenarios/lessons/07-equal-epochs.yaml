@@ -5,12 +5,12 @@ description: The node with the smaller ID resolves an epoch collision by bumping
 dialect: redis-7.0
 
 cluster:
-  A: {epoch: 1, slots: [7, anchor]}
+  A: {epoch: 1, slots: [7, anchor]}    # anchor: a slot that never migrates
   B: {epoch: 1, slots: [anchor]}
 
 operator:
   steps:
-    - {step: look, to: A, send: CLUSTER INFO}
+    - {step: read-info, to: A, send: CLUSTER INFO}
 
 check:
   always: [slot-has-owner]

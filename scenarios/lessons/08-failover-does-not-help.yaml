@@ -8,7 +8,7 @@ description: A promoted replica inherits only its master's slots, so it cannot r
 dialect: [redis-7.0, redis-3.0, redis-7.2, valkey-8.0]
 
 cluster:
-  A: {epoch: 1, slots: [7, anchor]}    # the source
+  A: {epoch: 1, slots: [7, anchor]}    # the source; anchor: a slot that never migrates
   B: {epoch: 2, slots: [anchor]}       # the destination
   B1: {replica-of: B}
 
@@ -18,10 +18,10 @@ operator:
     - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
     - {step: 2, to: A, send: CLUSTER SETSLOT 7 MIGRATING B}
     - {step: 5, to: A, send: CLUSTER SETSLOT 7 NODE B}
-    - {step: take over, to: B1, send: CLUSTER FAILOVER TAKEOVER}
+    - {step: failover, to: B1, send: CLUSTER FAILOVER TAKEOVER}
 
 faults:
-  - {crash: B, max: 1, between-steps: [5, take over], restart: never}
+  - {crash: B, max: 1, between-steps: [5, failover], restart: never}
 
 check:
   eventually-always: [views-agree]

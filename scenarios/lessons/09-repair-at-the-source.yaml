@@ -7,7 +7,7 @@ description: The source's old config epoch is sufficient only if no other node c
 dialect: [redis-3.0, redis-7.0, redis-7.2, valkey-8.0]
 
 cluster:
-  A: {epoch: 1, slots: [7, anchor]}
+  A: {epoch: 1, slots: [7, anchor]}    # anchor: a slot that never migrates
   B: {epoch: 2, slots: [anchor]}
   C: {epoch: 3, slots: [anchor]}
 

@@ -6,7 +6,7 @@ description: SETSLOT STABLE undoes steps 1 and 2 and nothing else.
 dialect: [redis-7.0, redis-3.0, redis-7.2, valkey-8.0]
 
 cluster:
-  A: {epoch: 1, slots: [7, anchor]}
+  A: {epoch: 1, slots: [7, anchor]}    # anchor: a slot that never migrates
   B: {epoch: 2, slots: [anchor]}
   C: {epoch: 3, slots: [anchor]}
 

@@ -8,7 +8,7 @@ description: With durable keys and without failover, no restart during MIGRATE l
 dialect: redis-7.0
 
 cluster:
-  A: {epoch: 1, slots: [7, anchor], keys: {7: 2}}    # the source, with two keys of the slot
+  A: {epoch: 1, slots: [7, anchor], keys: {7: 2}}  # the source; anchor: a slot that never migrates
   B: {epoch: 2, slots: [anchor]}                     # the destination
   C: {epoch: 3, slots: [anchor]}                     # a bystander
 

@@ -5,7 +5,7 @@ description: Aborting a migration in the documented order causes no redirection 
 dialect: redis-7.0
 
 cluster:
-  A: {epoch: 1, slots: [7, anchor], keys: {7: ["k{41432}"]}}
+  A: {epoch: 1, slots: [7, anchor], keys: {7: ["k{41432}"]}}    # anchor: a slot that never migrates
   B: {epoch: 2, slots: [anchor]}
   C: {epoch: 3, slots: [anchor]}
 

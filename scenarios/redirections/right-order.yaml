@@ -6,7 +6,7 @@ description: In the documented order, the number of redirections per command is 
 dialect: redis-7.0
 
 cluster:
-  A: {epoch: 1, slots: [7, anchor], keys: {7: ["k{41432}"]}}
+  A: {epoch: 1, slots: [7, anchor], keys: {7: ["k{41432}"]}}    # anchor: a slot that never migrates
   B: {epoch: 2, slots: [anchor]}
   C: {epoch: 3, slots: [anchor]}
 

@@ -5,7 +5,7 @@ title: Redirections of a command on two existing keys
 description: A command on two keys must wait until both are on the same node.
 dialect: redis-7.0
 
-cluster:
+cluster:    # anchor: a slot that never migrates
   A: {epoch: 1, slots: [7, anchor], keys: {7: ["k{41432}", "l{41432}"]}}
   B: {epoch: 2, slots: [anchor]}
   C: {epoch: 3, slots: [anchor]}

@@ -6,7 +6,7 @@ description: A command that creates two keys loops until the slot is closed.
 dialect: redis-7.0
 
 cluster:
-  A: {epoch: 1, slots: [7, anchor]}
+  A: {epoch: 1, slots: [7, anchor]}    # anchor: a slot that never migrates
   B: {epoch: 2, slots: [anchor]}
   C: {epoch: 3, slots: [anchor]}
 

@@ -7,7 +7,7 @@ description: Checks the documented order against a restart and failover of the d
 dialect: [redis-3.0, redis-7.0, redis-7.2, valkey-8.0]
 
 cluster:
-  A: {epoch: 1, slots: [7, anchor]}    # the source
+  A: {epoch: 1, slots: [7, anchor]}    # the source; anchor: a slot that never migrates
   B: {epoch: 2, slots: [anchor]}       # the destination
   B1: {replica-of: B}
 
@@ -22,7 +22,7 @@ operators:
       - {step: 5, to: A, send: CLUSTER SETSLOT 7 NODE B}
   admin:
     steps:
-      - {step: over, to: B1, send: CLUSTER FAILOVER TAKEOVER}
+      - {step: failover, to: B1, send: CLUSTER FAILOVER TAKEOVER}
 
 faults:
   - {crash: B, max: 1}

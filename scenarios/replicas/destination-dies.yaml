@@ -6,7 +6,7 @@ description: Checks the documented order against the loss and failover of the de
 dialect: [redis-3.0, redis-7.0, redis-7.2, valkey-8.0]
 
 cluster:
-  A: {epoch: 1, slots: [7, anchor]}    # the source
+  A: {epoch: 1, slots: [7, anchor]}    # the source; anchor: a slot that never migrates
   B: {epoch: 2, slots: [anchor]}       # the destination
   B1: {replica-of: B}
 
@@ -22,7 +22,7 @@ operators:
   admin:
     fair: true
     steps:
-      - {step: over, to: B1, send: CLUSTER FAILOVER TAKEOVER}
+      - {step: failover, to: B1, send: CLUSTER FAILOVER TAKEOVER}
 
 faults:
   - {crash: B, max: 1, restart: never}

@@ -6,7 +6,7 @@ description: Up to Redis 7.2, the source's replica reports migrated keys as miss
 dialect: [redis-3.0, redis-7.0, redis-7.2, valkey-8.0]
 
 cluster:
-  A: {epoch: 1, slots: [3300, anchor], keys: {3300: ["{b}1"]}}
+  A: {epoch: 1, slots: [3300, anchor], keys: {3300: ["{b}1"]}}  # anchor: a slot that never migrates
   B: {epoch: 2, slots: [anchor]}
   C: {epoch: 3, slots: [anchor]}
   A1: {replica-of: A}

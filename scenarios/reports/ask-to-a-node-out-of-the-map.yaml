@@ -5,7 +5,7 @@ description: A client must connect to nodes that it knows only from an ASK reply
 dialect: [redis-3.0, redis-7.0, redis-7.2, valkey-8.0]
 
 cluster:
-  S: {epoch: 1, slots: [3300, anchor]}
+  S: {epoch: 1, slots: [3300, anchor]}    # anchor: a slot that never migrates
   D: {epoch: 2, keys: {3300: ["{b}1"]}}
 
 views:

@@ -6,7 +6,7 @@ description: A new master can be the target of ASK before it appears in any slot
 dialect: [redis-3.0, redis-7.0, redis-7.2, valkey-8.0]
 
 cluster:
-  S: {epoch: 1, slots: [3300, anchor]}
+  S: {epoch: 1, slots: [3300, anchor]}    # anchor: a slot that never migrates
   D: {epoch: 2, keys: {3300: ["{b}1"]}}
 
 views:

@@ -6,7 +6,7 @@ description: ASK applies to one command and MOVED to the slot. Confusing them ad
 dialect: [redis-7.0, valkey-8.0]
 
 cluster:
-  S: {epoch: 1, slots: [3300, anchor], keys: {3300: ["{b}2"]}}
+  S: {epoch: 1, slots: [3300, anchor], keys: {3300: ["{b}2"]}}  # anchor: a slot that never migrates
   D: {epoch: 2, slots: [anchor], keys: {3300: ["{b}1"]}}
 
 views:

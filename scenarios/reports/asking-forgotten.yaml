@@ -5,7 +5,7 @@ description: Without ASKING, a client is in a redirection loop until the migrati
 dialect: [redis-7.0, valkey-8.0]
 
 cluster:
-  S: {epoch: 1, slots: [3300, anchor]}
+  S: {epoch: 1, slots: [3300, anchor]}    # anchor: a slot that never migrates
   D: {epoch: 2, slots: [anchor], keys: {3300: ["{b}1"]}}
 
 views:

@@ -4,7 +4,7 @@ description: With ASKING, the command succeeds after one redirection.
 dialect: [redis-7.0, valkey-8.0]
 
 cluster:
-  S: {epoch: 1, slots: [3300, anchor]}
+  S: {epoch: 1, slots: [3300, anchor]}    # anchor: a slot that never migrates
   D: {epoch: 2, slots: [anchor], keys: {3300: ["{b}1"]}}
 
 views:

@@ -6,7 +6,7 @@ description: On a shared connection, ASKING and its command must be sent togethe
 dialect: [redis-7.0, valkey-8.0]
 
 cluster:
-  S: {epoch: 1, slots: [3300, anchor]}
+  S: {epoch: 1, slots: [3300, anchor]}    # anchor: a slot that never migrates
   D: {epoch: 2, slots: [anchor], keys: {3300: ["{b}1"]}}
 
 views:

@@ -4,14 +4,14 @@ description: After the owner unassigns a slot, other nodes still map the slot to
 dialect: [redis-3.0, redis-7.0, redis-7.2, valkey-8.0]
 
 cluster:
-  A: {epoch: 1, slots: [7, anchor]}
+  A: {epoch: 1, slots: [7, anchor]}    # anchor: a slot that never migrates
   B: {epoch: 2, slots: [anchor]}
   C: {epoch: 3, slots: [anchor]}
 
 operator:
   fair: true
   steps:
-    - {step: drop, to: A, send: CLUSTER DELSLOTS 7}
+    - {step: delete-slot, to: A, send: CLUSTER DELSLOTS 7}
 
 check:
   always: [slot-has-owner]

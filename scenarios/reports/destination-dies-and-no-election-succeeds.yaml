@@ -8,7 +8,7 @@ description: A replica that is denied votes for a stale epoch needs an UPDATE to
 dialect: [redis-7.0, redis-7.2, valkey-8.0]
 
 cluster:
-  S: {epoch: 2, slots: [7, anchor]}    # the source
+  S: {epoch: 2, slots: [7, anchor]}    # the source; anchor: a slot that never migrates
   D: {epoch: 1, slots: [anchor]}       # the destination
   O: {epoch: 3, slots: [anchor]}       # a bystander, and the second voter
   D1: {replica-of: D}

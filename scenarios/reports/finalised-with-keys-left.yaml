@@ -5,7 +5,7 @@ description: SETSLOT NODE on the destination loses the keys that are still on th
 dialect: [redis-7.0, redis-3.0, redis-7.2, valkey-8.0]
 
 cluster:
-  S: {epoch: 1, slots: [3300, anchor], keys: {3300: ["{b}1"]}}
+  S: {epoch: 1, slots: [3300, anchor], keys: {3300: ["{b}1"]}}  # anchor: a slot that never migrates
   D: {epoch: 2, slots: [anchor]}
 
 operator:

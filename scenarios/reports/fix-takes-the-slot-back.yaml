@@ -5,7 +5,7 @@ title: redis-cli --cluster fix rolls back a migration
 description: The tool resumes a migration only if the destination holds no keys of the slot.
 dialect: [redis-7.0, valkey-8.0]
 
-cluster:
+cluster:    # anchor: a slot that never migrates
   S: {epoch: 1, slots: [3300, anchor], keys: {3300: ["{b}1", "{b}2"]}}
   D: {epoch: 2, slots: [anchor], keys: {3300: ["{b}3"]}}
 

@@ -7,7 +7,7 @@ description: Checks whether redis-cli --cluster fix can lose the only copy of a 
 dialect: [redis-7.0, valkey-8.0]
 
 cluster:
-  S: {epoch: 1, slots: [3300, anchor]}
+  S: {epoch: 1, slots: [3300, anchor]}    # anchor: a slot that never migrates
   D: {epoch: 3, slots: [anchor], keys: {3300: ["{b}1"]}}
 
 views:

@@ -7,7 +7,7 @@ dialect: [redis-3.0, redis-7.0, redis-7.2, valkey-8.0]
 
 cluster:
   A: {epoch: 1, slots: [7]}         # the source, with no other slots
-  B: {epoch: 2, slots: [anchor]}    # the destination
+  B: {epoch: 2, slots: [anchor]}    # the destination; anchor: a slot that never migrates
 
 operator:
   fair: true

@@ -8,7 +8,7 @@ description: A node with a partially updated view can make the owner release its
 dialect: [redis-3.0, redis-7.0, redis-7.2, valkey-8.0]
 
 cluster:
-  S: {epoch: 1, slots: [7, anchor]}
+  S: {epoch: 1, slots: [7, anchor]}    # anchor: a slot that never migrates
   D: {epoch: 2, slots: [8, anchor]}
   O: {epoch: 3, slots: [anchor]}    # receives delayed heartbeats
 

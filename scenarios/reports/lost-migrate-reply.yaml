@@ -7,7 +7,7 @@ description: A lost MIGRATE reply leaves two copies of a key, and DEL removes on
 dialect: [redis-7.0, redis-3.0, valkey-8.0]
 
 cluster:
-  S: {epoch: 1, slots: [3300, anchor], keys: {3300: ["{b}1"]}}
+  S: {epoch: 1, slots: [3300, anchor], keys: {3300: ["{b}1"]}}  # anchor: a slot that never migrates
   D: {epoch: 2, slots: [anchor]}
 
 operator:

@@ -7,7 +7,7 @@ description: A claim without an epoch bump can lose to a single stale heartbeat.
 dialect: [redis-3.0, redis-7.0, redis-7.2, valkey-8.0]
 
 cluster:
-  A: {epoch: 2, slots: [7, anchor]}    # the source
+  A: {epoch: 2, slots: [7, anchor]}    # the source; anchor: a slot that never migrates
   B: {epoch: 1, slots: [anchor]}       # the destination
   C: {epoch: 3, slots: [anchor]}       # a bystander
 

@@ -8,7 +8,7 @@ description: Without an epoch bump, convergence depends on the not-claiming bit.
 dialect: [redis-3.0, redis-7.0, redis-7.2, valkey-8.0]
 
 cluster:
-  A: {epoch: 2, slots: [7, anchor]}    # the source
+  A: {epoch: 2, slots: [7, anchor]}    # the source; anchor: a slot that never migrates
   B: {epoch: 1, slots: [anchor]}       # the destination
   C: {epoch: 3, slots: [anchor]}       # a bystander
 

@@ -7,7 +7,7 @@ description: A replacement node needs a config epoch before CLUSTER MEET.
 dialect: [redis-7.0, redis-7.2, valkey-8.0]
 
 cluster:
-  A: {epoch: 1, slots: [anchor]}
+  A: {epoch: 1, slots: [anchor]}    # anchor: a slot that never migrates
   X: {epoch: 3, slots: [7]}
   N: {epoch: 0}
 
@@ -19,14 +19,14 @@ views:
 operator:
   fair: true
   steps:
-    - {step: add, to: N, send: CLUSTER ADDSLOTS 7}
+    - {step: add-slot, to: N, send: CLUSTER ADDSLOTS 7}
     - {step: meet, to: N, send: CLUSTER MEET A}
-    - {step: known, to: N, send: CLUSTER NODES, until: contains X, retries: unlimited}
+    - {step: await-node, to: N, send: CLUSTER NODES, until: contains X, retries: unlimited}
     - {step: forget A, to: A, send: CLUSTER FORGET X}
     - {step: forget N, to: N, send: CLUSTER FORGET X}
 
 faults:
-  - {crash: X, max: 1, restart: never, before-step: add}
+  - {crash: X, max: 1, restart: never, before-step: add-slot}
 
 check:
   leads-to: [{procedure-done: slot-has-owner}]

@@ -7,19 +7,19 @@ description: Reassigning an unreachable master's slots loses data if that master
 dialect: [redis-3.0, redis-7.0, redis-7.2, valkey-8.0]
 
 cluster:
-  M: {epoch: 1, slots: [3300, anchor], keys: {3300: ["{b}1"]}}
+  M: {epoch: 1, slots: [3300, anchor], keys: {3300: ["{b}1"]}}  # anchor: a slot that never migrates
   N: {epoch: 2, slots: [anchor]}
   O: {epoch: 3, slots: [anchor]}
 
 operator:
   fair: true
   steps:
-    - {step: take, to: N, send: CLUSTER DELSLOTS 3300}
-    - {step: give, to: N, send: CLUSTER ADDSLOTS 3300}
-    - {step: bump, to: N, send: CLUSTER BUMPEPOCH}
+    - {step: delete-slot, to: N, send: CLUSTER DELSLOTS 3300}
+    - {step: add-slot, to: N, send: CLUSTER ADDSLOTS 3300}
+    - {step: bump-epoch, to: N, send: CLUSTER BUMPEPOCH}
 
 faults:
-  - {partition: [operator, M], max: 1, before-step: take}
+  - {partition: [operator, M], max: 1, before-step: delete-slot}
 
 network: {suppress-heartbeats: [O]}
 

@@ -10,7 +10,7 @@ description: Do not run redis-cli --cluster fix while a migration is in progress
 dialect: [redis-7.0, redis-7.2, valkey-8.0]
 
 cluster:
-  S: {epoch: 1, slots: [3300, anchor], keys: {3300: ["{b}1"]}}
+  S: {epoch: 1, slots: [3300, anchor], keys: {3300: ["{b}1"]}}  # anchor: a slot that never migrates
   D: {epoch: 2, slots: [anchor]}
 
 operators:

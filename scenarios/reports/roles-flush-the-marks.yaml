@@ -6,7 +6,7 @@ description: A manual failover loses the migrating state, just like an automatic
 dialect: [redis-3.0, redis-7.0, redis-7.2, valkey-8.0]
 
 cluster:
-  S: {epoch: 1, slots: [3300, anchor], keys: {3300: ["{b}1"]}}
+  S: {epoch: 1, slots: [3300, anchor], keys: {3300: ["{b}1"]}}  # anchor: a slot that never migrates
   D: {epoch: 2, slots: [anchor]}
   O: {epoch: 3, slots: [anchor]}
   S1: {replica-of: S}
@@ -16,7 +16,7 @@ operator:
     - {step: 1, to: D, send: CLUSTER SETSLOT 3300 IMPORTING S}
     - {step: 2, to: S, send: CLUSTER SETSLOT 3300 MIGRATING D}
     - {step: 3, to: S, send: 'MIGRATE D "" 0 60000 KEYS {b}1'}
-    - {step: fail over, to: S1, send: CLUSTER FAILOVER}
+    - {step: failover, to: S1, send: CLUSTER FAILOVER}
 
 clients:
   sessions:

@@ -7,7 +7,7 @@ description: The outcome depends on which of the crashed node's messages were de
 dialect: [redis-7.0, redis-7.2, valkey-8.0]
 
 cluster:
-  S: {epoch: 2, slots: [7, anchor]}    # the source
+  S: {epoch: 2, slots: [7, anchor]}    # the source; anchor: a slot that never migrates
   D: {epoch: 1, slots: [anchor]}       # the destination
   O: {epoch: 3, slots: [anchor]}       # a bystander, and the second voter
   D1: {replica-of: D}

@@ -5,7 +5,7 @@ description: During a migration, it is possible that no node holds all keys of a
 dialect: [redis-3.0, redis-7.0, redis-7.2, valkey-8.0]
 
 cluster:
-  S: {epoch: 1, slots: [3300, anchor], keys: {3300: ["{b}2"]}}
+  S: {epoch: 1, slots: [3300, anchor], keys: {3300: ["{b}2"]}}  # anchor: a slot that never migrates
   D: {epoch: 2, slots: [anchor], keys: {3300: ["{b}1"]}}
 
 views:

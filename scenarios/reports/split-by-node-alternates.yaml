@@ -6,7 +6,7 @@ title: A SplitByNode group with two owners
 description: Keys that alternate between two owners cause one MOVED per change of owner.
 dialect: redis-7.0
 
-cluster:
+cluster:    # anchor: a slot that never migrates
   S: {epoch: 1, slots: [5061, anchor], keys: {5061: ["bar", "{bar}2"]}}
   D: {epoch: 2, slots: [3300, anchor], keys: {3300: ["b", "{b}2"]}}
 

@@ -5,7 +5,7 @@ title: Keys of two nodes sent as a batch
 description: A batch needs no redirection if the client's slot map is correct.
 dialect: redis-7.0
 
-cluster:
+cluster:    # anchor: a slot that never migrates
   S: {epoch: 1, slots: [5061, anchor], keys: {5061: ["bar", "{bar}2"]}}
   D: {epoch: 2, slots: [3300, anchor], keys: {3300: ["b", "{b}2"]}}
 

@@ -1,10 +1,10 @@
-# Step 5 runs first, and the operator aborts before step 4 (hazard H1).
+# Step 5 runs first, and the operator aborts before step 4.
 title: An import completes automatically
 description: The auto-finalise-import rule of Valkey 8 repairs the wrong order.
-dialect: [valkey-8.0, valkey-8.0-auto-finalise-import]
+dialect: [valkey-8.0, valkey-8.0-auto-finalise-import]    # -rule: without that rule
 
 cluster:
-  A: {epoch: 1, slots: [7, anchor]}    # the source
+  A: {epoch: 1, slots: [7, anchor]}    # the source; anchor: a slot that never migrates
   B: {epoch: 2, slots: [anchor]}       # the destination
   C: {epoch: 3, slots: [anchor]}       # a bystander
 

@@ -2,10 +2,10 @@
 # next heartbeat. In that interval, other nodes can learn the new owner only from the broadcast.
 title: Between step 4 and the destination's next heartbeat
 description: The broadcast after an import announces the new owner immediately.
-dialect: [redis-7.0, redis-7.0-broadcast-after-import]
+dialect: [redis-7.0, redis-7.0-broadcast-after-import]    # -rule: without that rule
 
 cluster:
-  A: {epoch: 1, slots: [7, anchor]}    # the source
+  A: {epoch: 1, slots: [7, anchor]}    # the source; anchor: a slot that never migrates
   B: {epoch: 2, slots: [anchor]}       # the destination
   C: {epoch: 3, slots: [anchor]}       # a bystander
 

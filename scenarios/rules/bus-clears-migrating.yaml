@@ -1,10 +1,10 @@
-# Step 5 is omitted, and the source learns the new owner from the cluster bus (hazard H3).
+# Step 5 is omitted, and the source learns the new owner from the cluster bus.
 title: Migrating state after an ownership change through gossip
 description: Without step 5, only the bus-clears-migrating rule clears the migrating state.
-dialect: [redis-7.0, redis-7.0+bus-clears-migrating]
+dialect: [redis-7.0, redis-7.0+bus-clears-migrating]    # +rule: with that rule
 
 cluster:
-  A: {epoch: 1, slots: [7, anchor]}    # the source
+  A: {epoch: 1, slots: [7, anchor]}    # the source; anchor: a slot that never migrates
   B: {epoch: 2, slots: [anchor]}       # the destination
   C: {epoch: 3, slots: [anchor]}       # a bystander
 

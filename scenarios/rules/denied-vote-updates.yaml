@@ -3,10 +3,10 @@
 # old epoch. If the voter also sends an UPDATE, D1 learns of the slot and can win the next election.
 title: A denied vote triggers an UPDATE
 description: A master that denies its vote sends an UPDATE so that the next election can succeed.
-dialect: [valkey-9, valkey-9-denied-vote-updates]
+dialect: [valkey-9, valkey-9-denied-vote-updates]    # -rule: without that rule
 
 cluster:
-  S: {epoch: 2, slots: [7, anchor]}    # the source
+  S: {epoch: 2, slots: [7, anchor]}    # the source; anchor: a slot that never migrates
   D: {epoch: 1, slots: [anchor]}       # the destination
   O: {epoch: 3, slots: [anchor]}       # a bystander, and the second voter
   D1: {replica-of: D}

@@ -3,10 +3,10 @@
 # maps the slot to A indefinitely.
 title: An importing node learns of a failover from the old master
 description: When a master announces its demotion, its slots are reassigned to the new master.
-dialect: [redis-8, redis-8-failover-moves-slots]
+dialect: [redis-8, redis-8-failover-moves-slots]    # -rule: without that rule
 
 cluster:
-  A: {epoch: 1, slots: [7, anchor]}
+  A: {epoch: 1, slots: [7, anchor]}    # anchor: a slot that never migrates
   B: {epoch: 2, slots: [anchor]}
   A1: {replica-of: A}
 
@@ -14,7 +14,7 @@ operator:
   fair: true
   steps:
     - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
-    - {step: over, to: A1, send: CLUSTER FAILOVER TAKEOVER}
+    - {step: failover, to: A1, send: CLUSTER FAILOVER TAKEOVER}
 
 check:
   leads-to: [{procedure-done: views-agree}]

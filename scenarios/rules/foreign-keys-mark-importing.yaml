@@ -2,15 +2,15 @@
 # the slot to importing. Valkey 8 deletes the key.
 title: A node restarts with a key in another node's slot
 description: A restart can set a slot to importing without an operator command.
-dialect: [redis-7.0, redis-7.0-foreign-keys-mark-importing]
+dialect: [redis-7.0, redis-7.0-foreign-keys-mark-importing]    # -rule: without that rule
 
 cluster:
-  A: {epoch: 1, slots: [7, anchor]}
+  A: {epoch: 1, slots: [7, anchor]}    # anchor: a slot that never migrates
   B: {epoch: 2, slots: [anchor], keys: {7: 1}}
 
 operator:
   steps:
-    - {step: look, to: B, send: CLUSTER INFO}
+    - {step: read-info, to: B, send: CLUSTER INFO}
 
 faults:
   - {crash: B, max: 1}

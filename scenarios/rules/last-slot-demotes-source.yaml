@@ -3,11 +3,11 @@
 # without slots.
 title: A master releases its last slot
 description: With last-slot-demotes-source, a master that releases its last slot becomes a replica.
-dialect: [redis-7.0, redis-7.0-last-slot-demotes-source]
+dialect: [redis-7.0, redis-7.0-last-slot-demotes-source]    # -rule: without that rule
 
 cluster:
   A: {epoch: 1, slots: [7]}         # the source, with no other slots
-  B: {epoch: 2, slots: [anchor]}    # the destination
+  B: {epoch: 2, slots: [anchor]}    # the destination; anchor: a slot that never migrates
   C: {epoch: 3, slots: [anchor]}    # a bystander
 
 operator:

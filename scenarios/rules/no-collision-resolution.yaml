@@ -3,10 +3,10 @@
 # indefinitely.
 title: Without epoch collision resolution
 description: Collision resolution keeps epochs distinct, but can break a concurrent migration.
-dialect: [redis-7.0, redis-7.0-epoch-collision-resolved]
+dialect: [redis-7.0, redis-7.0-epoch-collision-resolved]    # -rule: without that rule
 
 cluster:
-  A: {epoch: 1, slots: [7, anchor]}    # the source
+  A: {epoch: 1, slots: [7, anchor]}    # the source; anchor: a slot that never migrates
   B: {epoch: 1, slots: [anchor]}       # the destination
   C: {epoch: 2, slots: [anchor]}       # a bystander
 

@@ -2,10 +2,10 @@
 # next heartbeat reclaims the slot, and step 5 then leaves it permanently without an owner.
 title: Without the epoch bump in step 4
 description: The epoch bump without consensus makes the destination's claim win.
-dialect: [redis-7.0, redis-7.0-bump-on-import]
+dialect: [redis-7.0, redis-7.0-bump-on-import]    # -rule: without that rule
 
 cluster:
-  A: {epoch: 2, slots: [7, anchor]}    # the source
+  A: {epoch: 2, slots: [7, anchor]}    # the source; anchor: a slot that never migrates
   B: {epoch: 1, slots: [anchor]}       # the destination
   C: {epoch: 3, slots: [anchor]}       # a bystander
 

@@ -3,10 +3,10 @@
 # delayed.
 title: Without tracking of owners that stopped claiming a slot
 description: The not-claiming bit lets a bystander recover from a premature SETSLOT NODE.
-dialect: [redis-7.0, redis-7.0-not-claiming-remembered]
+dialect: [redis-7.0, redis-7.0-not-claiming-remembered]    # -rule: without that rule
 
 cluster:
-  A: {epoch: 1, slots: [7, anchor]}    # the source
+  A: {epoch: 1, slots: [7, anchor]}    # the source; anchor: a slot that never migrates
   B: {epoch: 2, slots: [anchor]}       # the destination
   C: {epoch: 3, slots: [anchor]}       # a bystander
 

@@ -3,17 +3,17 @@
 # cluster state is fail.
 title: The old master's demotion arrives before the new master's claim
 description: A demoted master's slots must stay assigned until the new master claims them.
-dialect: [valkey-8.0, valkey-8.0-same-shard-keeps-slots]
+dialect: [valkey-8.0, valkey-8.0-same-shard-keeps-slots]    # -rule: without that rule
 
 cluster:
-  A: {epoch: 1, slots: [7, anchor]}
+  A: {epoch: 1, slots: [7, anchor]}    # anchor: a slot that never migrates
   B: {epoch: 2, slots: [anchor]}
   A1: {replica-of: A}
 
 operator:
   fair: true
   steps:
-    - {step: over, to: A1, send: CLUSTER FAILOVER TAKEOVER}
+    - {step: failover, to: A1, send: CLUSTER FAILOVER TAKEOVER}
 
 check:
   always: [state-ok]

@@ -2,17 +2,17 @@
 # unchanged. If it is accepted, the slot is assigned to a node that cannot claim it.
 title: A slot is assigned to a replica
 description: SETSLOT must check that the target node is a master.
-dialect: [redis-7.0, redis-7.0-setslot-checks-replica-target]
+dialect: [redis-7.0, redis-7.0-setslot-checks-replica-target]    # -rule: without that rule
 
 cluster:
-  A: {epoch: 1, slots: [7, anchor]}    # the source
+  A: {epoch: 1, slots: [7, anchor]}    # the source; anchor: a slot that never migrates
   B: {epoch: 2, slots: [anchor]}       # the destination
   B1: {replica-of: B}
 
 operator:
   fair: true
   steps:
-    - {step: slip, to: A, send: CLUSTER SETSLOT 7 NODE B1}
+    - {step: assign-to-replica, to: A, send: CLUSTER SETSLOT 7 NODE B1}
 
 check:
   always: [slot-has-owner]

@@ -4,10 +4,10 @@
 # can undo.
 title: The destination's replica is promoted after a migration
 description: Applying SETSLOT on the replicas first preserves the slot across a failover.
-dialect: [valkey-8.0, valkey-8.0-setslot-replicated-first]
+dialect: [valkey-8.0, valkey-8.0-setslot-replicated-first]    # -rule: without that rule
 
 cluster:
-  A: {epoch: 1, slots: [7, anchor]}    # the source
+  A: {epoch: 1, slots: [7, anchor]}    # the source; anchor: a slot that never migrates
   B: {epoch: 2, slots: [anchor]}       # the destination
   B1: {replica-of: B}
 
@@ -17,7 +17,7 @@ operator:
     - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
     - {step: 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
     - {step: 5, to: A, send: CLUSTER SETSLOT 7 NODE B}
-    - {step: over, to: B1, send: CLUSTER FAILOVER TAKEOVER}
+    - {step: failover, to: B1, send: CLUSTER FAILOVER TAKEOVER}
 
 faults:
   - {crash: B, max: 1, after-step: 5, restart: never}

@@ -3,15 +3,15 @@
 # other node to send one.
 title: Failure detection with a single voting master
 description: A single voting master must not wait for failure reports from other nodes.
-dialect: [redis-7.0, redis-7.0+single-master-marks-fail]
+dialect: [redis-7.0, redis-7.0+single-master-marks-fail]    # +rule: with that rule
 
 cluster:
-  A: {epoch: 1, slots: [7, anchor]}
+  A: {epoch: 1, slots: [7, anchor]}    # anchor: a slot that never migrates
   B: {epoch: 2}
 
 operator:
   steps:
-    - {step: look, to: A, send: CLUSTER INFO}
+    - {step: read-info, to: A, send: CLUSTER INFO}
 
 faults:
   - {crash: B, max: 1}

@@ -2,19 +2,19 @@
 # operator then requests a failover to its replica.
 title: Failover of a master without slots
 description: Checks whether a shard without slots can fail over.
-dialect: [valkey-8.0, valkey-8.0-slotless-master-failover]
+dialect: [valkey-8.0, valkey-8.0-slotless-master-failover]    # -rule: without that rule
 
 cluster:
   A: {epoch: 1, slots: [7]}
-  B: {epoch: 2, slots: [anchor]}
+  B: {epoch: 2, slots: [anchor]}    # anchor: a slot that never migrates
   A1: {replica-of: A}
 
 operator:
   fair: true
   steps:
-    - {step: away, to: A, send: CLUSTER SETSLOT 7 NODE B}
-    - {step: here, to: B, send: CLUSTER SETSLOT 7 NODE B}
-    - {step: over, to: A1, send: CLUSTER FAILOVER FORCE}
+    - {step: release-slot, to: A, send: CLUSTER SETSLOT 7 NODE B}
+    - {step: claim-slot, to: B, send: CLUSTER SETSLOT 7 NODE B}
+    - {step: failover, to: A1, send: CLUSTER FAILOVER FORCE}
 
 servers: {allow-replica-migration: false, max-elections: 1}
 

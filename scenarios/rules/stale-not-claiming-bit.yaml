@@ -6,16 +6,16 @@ dialect:
   [redis-7.0, redis-7.0+addslot-clears-not-claiming, redis-7.0+delslot-clears-not-claiming]
 
 cluster:
-  A: {epoch: 1, slots: [7, anchor]}
+  A: {epoch: 1, slots: [7, anchor]}    # anchor: a slot that never migrates
   B: {epoch: 2, slots: [anchor]}
   A1: {replica-of: A}
 
 operator:
   fair: true
   steps:
-    - {step: give, to: A, send: CLUSTER SETSLOT 7 NODE B}
-    - {step: take, to: A, send: CLUSTER SETSLOT 7 NODE A}
-    - {step: over, to: A1, send: CLUSTER FAILOVER TAKEOVER}
+    - {step: release-slot, to: A, send: CLUSTER SETSLOT 7 NODE B}
+    - {step: claim-slot, to: A, send: CLUSTER SETSLOT 7 NODE A}
+    - {step: failover, to: A1, send: CLUSTER FAILOVER TAKEOVER}
 
 check:
   leads-to: [{procedure-done: views-agree}]

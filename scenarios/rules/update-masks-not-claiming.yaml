@@ -3,10 +3,10 @@
 # B's claim loses because B takes slot 7 without IMPORTING, and therefore without an epoch bump.
 title: An UPDATE lists a slot that its owner has released
 description: An UPDATE must omit the slots that the owner has stopped claiming.
-dialect: [redis-7.2, redis-7.2-update-masks-not-claiming]
+dialect: [redis-7.2, redis-7.2-update-masks-not-claiming]    # -rule: without that rule
 
 cluster:
-  A: {epoch: 1, slots: [7, anchor]}
+  A: {epoch: 1, slots: [7, anchor]}    # anchor: a slot that never migrates
   B: {epoch: 2, slots: [8, anchor]}
   C: {epoch: 3, slots: [anchor]}
 

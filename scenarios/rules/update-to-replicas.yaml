@@ -2,10 +2,10 @@
 # replica advertises a slot that its master has lost, and sends it an UPDATE.
 title: A replica advertises its master's stale slots
 description: Replicas also need UPDATE messages to converge.
-dialect: [redis-7.0, redis-7.0-update-to-replicas]
+dialect: [redis-7.0, redis-7.0-update-to-replicas]    # -rule: without that rule
 
 cluster:
-  A: {epoch: 2, slots: [7, anchor]}    # the source
+  A: {epoch: 2, slots: [7, anchor]}    # the source; anchor: a slot that never migrates
   B: {epoch: 1, slots: [anchor]}       # the destination
   A1: {replica-of: A}
 

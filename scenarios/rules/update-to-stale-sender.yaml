@@ -2,10 +2,10 @@
 # claims the slot with a stale config epoch, and sends it an UPDATE.
 title: A master advertises a stale claim
 description: An UPDATE corrects a master that cannot receive the new owner's heartbeats.
-dialect: [redis-7.0, redis-7.0-update-to-stale-sender]
+dialect: [redis-7.0, redis-7.0-update-to-stale-sender]    # -rule: without that rule
 
 cluster:
-  A: {epoch: 1, slots: [7, anchor]}    # the source
+  A: {epoch: 1, slots: [7, anchor]}    # the source; anchor: a slot that never migrates
   B: {epoch: 2, slots: [anchor]}       # the destination
   C: {epoch: 3, slots: [anchor]}       # a bystander
 

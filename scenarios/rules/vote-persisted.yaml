@@ -3,21 +3,21 @@
 # FAILOVER FORCE lets their running master be the voter, so one vote is a majority.
 title: A voter loses its vote in a crash
 description: A vote must be persisted before it is sent.
-dialect: [redis-7.0, redis-7.0-vote-persisted]
+dialect: [redis-7.0, redis-7.0-vote-persisted]    # -rule: without that rule
 
 cluster:
-  A: {epoch: 1, slots: [7, anchor]}
+  A: {epoch: 1, slots: [7, anchor]}    # anchor: a slot that never migrates
   A1: {replica-of: A}
   A2: {replica-of: A}
 
 operator:
   fair: true
   steps:
-    - {step: one, to: A1, send: CLUSTER FAILOVER FORCE}
-    - {step: two, to: A2, send: CLUSTER FAILOVER FORCE}
+    - {step: failover-A1, to: A1, send: CLUSTER FAILOVER FORCE}
+    - {step: failover-A2, to: A2, send: CLUSTER FAILOVER FORCE}
 
 faults:
-  - {crash: A, max: 1, after-step: one}
+  - {crash: A, max: 1, after-step: failover-A1}
 
 servers: {max-elections: 2}
 network: {suppress-heartbeats: [A, A1, A2]}

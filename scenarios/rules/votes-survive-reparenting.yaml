@@ -4,10 +4,10 @@
 # the replica has become the owner of that slot.
 title: Votes to replace one master are used to replace another
 description: A replica must reset its election when it changes masters.
-dialect: [redis-7.0, redis-7.0-votes-survive-reparenting]
+dialect: [redis-7.0, redis-7.0-votes-survive-reparenting]    # -rule: without that rule
 
 cluster:
-  A: {epoch: 1, slots: [anchor]}
+  A: {epoch: 1, slots: [anchor]}    # anchor: a slot that never migrates
   B: {epoch: 2, slots: [7, anchor]}
   C: {epoch: 3, slots: [anchor]}
   A1: {replica-of: A}
@@ -15,12 +15,12 @@ cluster:
 operator:
   fair: true
   steps:
-    - {step: over, to: A1, send: CLUSTER FAILOVER FORCE}
-    - {step: move, to: A1, send: CLUSTER REPLICATE B}
-    - {step: A knows, to: A, send: CLUSTER SETSLOT 7 NODE C}
-    - {step: C knows, to: C, send: CLUSTER SETSLOT 7 NODE C}
-    - {step: again, to: A1, send: CLUSTER FAILOVER FORCE}
-    - {step: proof, to: A1, send: CLUSTER SETSLOT 7 MIGRATING C}
+    - {step: failover, to: A1, send: CLUSTER FAILOVER FORCE}
+    - {step: change-master, to: A1, send: CLUSTER REPLICATE B}
+    - {step: notify-A, to: A, send: CLUSTER SETSLOT 7 NODE C}
+    - {step: notify-C, to: C, send: CLUSTER SETSLOT 7 NODE C}
+    - {step: second-failover, to: A1, send: CLUSTER FAILOVER FORCE}
+    - {step: verify-owner, to: A1, send: CLUSTER SETSLOT 7 MIGRATING C}
 
 servers: {max-elections: 2}
 network: {suppress-heartbeats: [A, B, C, A1]}

@@ -6,7 +6,7 @@ title: Six nodes for client testing
 description: Shows a slot migration from a client's point of view.
 
 cluster:
-  A: {slots: [3300, anchor]}    # the source
+  A: {slots: [3300, anchor]}    # the source; anchor: a slot that never migrates
   B: {slots: [anchor]}          # the destination
   C: {slots: [anchor]}
   A1: {replica-of: A}

@@ -3,7 +3,7 @@
 title: Three masters for testing a migration tool
 description: The documented order, as a migration tool must implement it.
 
-cluster:
+cluster:    # anchor: a slot that never migrates
   # `redis-cli --cluster reshard` takes the lowest slots first.
   A: {slots: [0, 3300, anchor], keys: {0: ["{06S}1", "{06S}2"], 3300: ["{b}1", "{b}2"]}}
   B: {slots: [anchor]}

@@ -8,7 +8,7 @@ description: With --cluster-search-multiple-owners, the old owner's keys are orp
 dialect: redis-7.0
 
 cluster:
-  A: {epoch: 1, slots: [7, anchor], keys: {7: 1}}
+  A: {epoch: 1, slots: [7, anchor], keys: {7: 1}}    # anchor: a slot that never migrates
   B: {epoch: 2, slots: [anchor], keys: {7: 2}}
   C: {epoch: 3, slots: [anchor]}
 

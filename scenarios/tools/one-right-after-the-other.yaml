@@ -4,7 +4,7 @@ title: Two back-to-back reshards
 description: Sequential reshards are safe only after the first has propagated to all nodes.
 dialect: [redis-7.0, valkey-8.0]
 cluster:
-  A: {epoch: 1, slots: [7, anchor]}
+  A: {epoch: 1, slots: [7, anchor]}    # anchor: a slot that never migrates
   B: {epoch: 2, slots: [8, anchor], keys: {8: 1}}
   C: {epoch: 3, slots: [anchor]}
 operators:

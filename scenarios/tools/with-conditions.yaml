@@ -8,7 +8,7 @@ description: Counting keys before step 4 prevents key loss, but a rollback can o
 dialect: redis-7.0
 
 cluster:
-  A: {epoch: 1, slots: [7, anchor], keys: {7: 1}}
+  A: {epoch: 1, slots: [7, anchor], keys: {7: 1}}    # anchor: a slot that never migrates
   B: {epoch: 2, slots: [anchor]}
 
 operator:

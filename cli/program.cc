@@ -14,6 +14,7 @@
 #include "cli/mpi_context.h"
 #include "cli/report/help_formatter.h"
 #include "cli/report/output.h"
+#include "models/analysis/check/stop_text.h"
 #include "sim/base/assert.h"
 #include "sim/base/input_error.h"
 #include "sim/base/suggestion.h"
@@ -118,8 +119,8 @@ ExitStatus run_program(const std::vector<std::string>& args) {
   } catch (const InputError& error) {
     return report_bad_input(error.what());
   } catch (const sim::BudgetExceeded& exceeded) {
-    write_err(fmt::format("slotlab: stopped before any result was available (reason: {})\n",
-                          sim::to_text(exceeded.reason)));
+    write_err(fmt::format("slotlab: stopped before any result was available ({})\n",
+                          format_stop_cause(exceeded.reason)));
     return ExitStatus::inconclusive;
   } catch (const std::bad_alloc&) {
     write_err("slotlab: out of memory; set --max-memory to stop earlier with partial results\n");

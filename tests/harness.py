@@ -34,6 +34,7 @@ faults:
 check: {always: [slot-has-owner]}
 expect: {slot-has-owner: holds}
 """
+UNREACHABLE_STEP = UNREACHABLE_FAULT.replace("faults:\n  - {crash: B, between-steps: [2, 3]}\n", "")
 
 # JSON keys that vary between runs. All others are independent of thread count, process and build.
 MEASURED = (

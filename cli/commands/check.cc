@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <filesystem>
 
 #include "cli/commands/command.h"
 #include "cli/commands/options.h"
@@ -175,6 +176,19 @@ CaseReport run_suite_case(const SuiteCase& test_case, CheckOptions options) {
   return make_case_report(test_case, result, explanation, options.explain);
 }
 
+// require_distinct_files() sees only the arguments, not the files in a directory.
+void validate_report_path(std::string_view flag, const std::string& path,
+                          const std::vector<std::string>& inputs) {
+  require_writable(flag, path);
+  std::error_code ignored;
+  if (!std::filesystem::exists(path, ignored)) return;
+  for (const std::string& file : find_scenario_files(inputs)) {
+    if (!std::filesystem::equivalent(path, file, ignored)) continue;
+    throw InputError(
+        fmt::format("{}: {}: this file is also an input; choose another path", flag, path));
+  }
+}
+
 void validate_suite_options(const CheckOptions& options) {
   const SearchOptions& search = options.search;
   for (const auto& [flag, given] :
@@ -186,8 +200,8 @@ void validate_suite_options(const CheckOptions& options) {
                     "--junit or --sarif",
                     flag));
   }
-  if (options.junit) require_writable("--junit", *options.junit);
-  if (options.sarif) require_writable("--sarif", *options.sarif);
+  if (options.junit) validate_report_path("--junit", *options.junit, options.paths);
+  if (options.sarif) validate_report_path("--sarif", *options.sarif, options.paths);
 }
 
 ExitStatus check_all(const CheckOptions& options) {
@@ -224,7 +238,8 @@ ExitStatus run_check(const CheckOptions& given) {
 void declare(CLI::App& command, CheckOptions& options) {
   command
       .add_option("PATH", options.paths,
-                  "Scenario files, directories, built-in scenarios or textbook models (see "
+                  "Scenario files, directories, built-in scenarios or textbook:NAME (example "
+                  "models, some with published state counts; see "
                   "slotlab list); with --explain, also a saved trace")
       ->required();
   add_dialect(command, options.dialect);

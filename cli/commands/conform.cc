@@ -123,6 +123,8 @@ void declare(CLI::App& command, ConformOptions& options) {
       ->type_name("DIR")
       ->needs(random);
   add_dialect(command, options.dialect);
+  command.get_option("--dialect")
+      ->description("Server version to model (default: the version that recorded the transcript)");
   add_json(command, options.json);
 }
 

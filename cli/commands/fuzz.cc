@@ -50,6 +50,18 @@ fuzz::RunOptions make_fuzz_run_options(const FuzzOptions& options) {
   return run;
 }
 
+// Returns "DIRECTORY/violation-N" for the lowest N that has neither a scenario nor a trace.
+std::string find_unused_stem(const std::string& directory) {
+  for (std::size_t number = 1;; ++number) {
+    std::string stem = fmt::format("{}/violation-{}", directory, number);
+    std::error_code ignored;
+    if (!std::filesystem::exists(stem + ".yaml", ignored) &&
+        !std::filesystem::exists(stem + ".trace", ignored)) {
+      return stem;
+    }
+  }
+}
+
 void create_output_directory(const std::string& directory) {
   std::error_code error;
   std::filesystem::create_directories(directory, error);
@@ -57,7 +69,7 @@ void create_output_directory(const std::string& directory) {
     throw InputError(fmt::format("--out: cannot create '{}': {}; expected a writable directory",
                                  directory, error.message()));
   }
-  require_writable("--out", directory + "/violation-1.yaml");
+  require_writable("--out", find_unused_stem(directory) + ".yaml");
 }
 
 fuzz::FuzzResult fuzz_without_file(const FuzzOptions& options, const AnalysisContext& context) {
@@ -128,12 +140,11 @@ std::string format_fuzz_command(const FuzzOptions& options, std::uint64_t seed) 
 }
 
 // Writes the files that --trace or --out requests, and returns the path of the trace.
-std::string save_fuzz_finding(const FuzzOptions& options, const fuzz::Finding& finding,
-                              std::size_t number) {
+std::string save_fuzz_finding(const FuzzOptions& options, const fuzz::Finding& finding) {
   sim::Trace trace = finding.trace;
   std::string path = options.trace.value_or("");
   if (options.out) {
-    const std::string stem = fmt::format("{}/violation-{}", *options.out, number);
+    const std::string stem = find_unused_stem(*options.out);
     path = stem + ".trace";
     trace.scenario_path = stem + ".yaml";
     write_file("--out", trace.scenario_path, scenario::to_yaml(*finding.scenario));
@@ -146,15 +157,14 @@ ExitStatus run_fuzz(const FuzzOptions& options) {
   if (options.trace) require_writable("--trace", *options.trace);
   const fuzz::FuzzResult result = compute_fuzz_result(options);
   std::vector<FindingCommands> commands;
-  std::size_t saved = 0;
   for (const fuzz::Finding& finding : result.findings) {
     FindingCommands& entry = commands.emplace_back();
     if (finding.seed) entry.reproduce = format_fuzz_command(options, *finding.seed);
     if ((options.trace || options.out) && finding.known_file.empty()) {
-      entry.replay = "slotlab show " + shell_quote(save_fuzz_finding(options, finding, ++saved));
+      entry.replay = "slotlab show " + shell_quote(save_fuzz_finding(options, finding));
     }
   }
-  if (options.trace && saved == 0) {
+  if (options.trace && result.findings.empty()) {
     write_err(fmt::format("slotlab: nothing was found, so '{}' was not written\n", *options.trace));
   }
   write_out(options.json ? format_json(fuzz_result_to_json(options.file, result, commands))

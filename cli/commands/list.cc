@@ -145,10 +145,12 @@ struct Topic {
   Items (*items)();
 };
 
-constexpr Topic kTopics[] = {{"scenarios", "Scenarios", list_scenarios},
-                             {"properties", "Properties", list_properties},
-                             {"faults", "Faults", list_faults},
-                             {"textbook", "Textbook models", list_textbook_models}};
+constexpr Topic kTopics[] = {
+    {"scenarios", "Scenarios", list_scenarios},
+    {"properties", "Properties", list_properties},
+    {"faults", "Faults", list_faults},
+    {"textbook", "Textbook models (examples, some with published state counts)",
+     list_textbook_models}};
 
 ExitStatus list(const ListOptions& options) {
   const auto is_selected = [&](const char* topic) {

@@ -95,7 +95,7 @@ void add_search_kind(CLI::App& command, SearchOptions& search) {
   command
       .add_option_function<std::string>(
           "--search", store,
-          "Search with state-space reductions (exact) or without (full); verdicts are equal "
+          "Search the reduced (exact) or unreduced (full) state space; verdicts are equal "
           "(default: exact, full for textbook models)")
       ->type_name("KIND")
       ->check(CLI::IsMember(std::vector<std::string>(kSearchKinds.begin(), kSearchKinds.end())))

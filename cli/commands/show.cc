@@ -166,6 +166,9 @@ ExitStatus run_show(const ShowOptions& options) {
   if (options.no_engine && options.format != "html") {
     throw InputError("show: --no-engine requires --format html");
   }
+  if (options.dialect && options.format == "scenario") {
+    throw InputError("show: --format scenario prints the scenario unchanged; omit --dialect");
+  }
   if (options.out) require_writable("--out", *options.out);
   if (options.trace) require_writable("--trace", *options.trace);
   std::optional<sim::Trace> saved;

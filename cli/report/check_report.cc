@@ -7,6 +7,7 @@
 #include "cli/report/table.h"
 #include "cli/report/verdicts.h"
 #include "cli/report/wrap.h"
+#include "models/analysis/check/stop_text.h"
 #include "sim/base/quantities.h"
 
 namespace slotlab::cli {
@@ -32,10 +33,7 @@ std::string format_search_counts(const sim::ExploreResult& result) {
                                     fmt::format("depth {}", result.depth)};
   if (result.rounds > 1) parts.push_back(format_count(result.rounds, "round"));
   if (!result.complete) {
-    parts.push_back(
-        fmt::format("INCOMPLETE (reason: {})", result.stopped_by == sim::StopCause::interrupt
-                                                   ? "Ctrl-C"
-                                                   : sim::to_text(*result.stopped_by)));
+    parts.push_back(fmt::format("INCOMPLETE ({})", format_stop_cause(*result.stopped_by)));
     parts.push_back(fmt::format("{} in the frontier", format_count(result.frontier_size, "state")));
     parts.push_back(format_remaining_states(result));
   } else if (result.bounds.empty()) {

@@ -34,7 +34,7 @@ std::string format_procedure_step(const oper::Step& step) {
 }
 
 std::string format_crash_point(const CrashAnalysis& analysis, const CrashPoint& point) {
-  return fmt::format("{} {}", step_timing_name(point.timing),
+  return fmt::format("{} step {}", step_timing_name(point.timing),
                      analysis.steps[point.step].label.value);
 }
 
@@ -75,7 +75,7 @@ std::string format_crash_outcome(const CrashOutcome& outcome) {
   return out;
 }
 
-// Lists lost data, open slots and misplaced keys, such as "B importing 7 from A, k2 on B". Returns
+// Lists lost data, open slots and misplaced keys, such as "k2 orphaned on B". Returns
 // "healthy" if there is no problem.
 std::string format_remaining_problems(const properties::ClusterSummary& summary,
                                       const std::vector<std::string>& violated) {
@@ -84,7 +84,7 @@ std::string format_remaining_problems(const properties::ClusterSummary& summary,
   for (const auto& open_slot : summary.open_slots)
     parts.push_back(properties::format_open_slot(open_slot));
   for (const auto& key : crash_points::list_misplaced_keys(summary)) {
-    parts.push_back(fmt::format("{} on {}", key.key, fmt::join(key.nodes, " and ")));
+    parts.push_back(fmt::format("{} orphaned on {}", key.key, fmt::join(key.nodes, " and ")));
   }
   if (parts.empty() && !violated.empty()) parts.push_back(format_summary(summary));
   return parts.empty() ? "healthy" : fmt::format("{}", fmt::join(parts, ", "));
@@ -106,7 +106,7 @@ std::string format_abort_rows(const CrashAnalysis& analysis, const CrashResult& 
       description +=
           fmt::format(". After {}: {}", repair_name(analysis.repair), fmt::join(after, "; or "));
     }
-    text += wrap_text(fmt::format("  {:<10}  ", format_crash_point(analysis, point)), description);
+    text += wrap_text(fmt::format("  {:<14}  ", format_crash_point(analysis, point)), description);
   }
   return text;
 }

@@ -234,8 +234,9 @@ std::string format_exact_condition(const ExplanationReport& report) {
       });
   if (!all_concise) return "";
   const bool is_exact = explanation.exact.value_or(explanation.cases.size() == 1);
-  std::string text =
-      is_exact ? "violated exactly when" : "without other faults, violated exactly when";
+  std::string text = is_exact ? "" : "without other faults, ";
+  if (explanation.violation_kind == sim::ViolationKind::permanent) text += "permanently ";
+  text += "violated exactly when";
   for (std::size_t i = 0; i < explanation.cases.size(); ++i) {
     text += fmt::format("{}{}", i == 0 ? "\n" : "\nor ",
                         format_fault_case(report, explanation.cases[i]));

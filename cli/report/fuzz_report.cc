@@ -96,6 +96,7 @@ std::string format_fuzz_verdict(const fuzz::FuzzResult& result) {
   std::string text = "the goal was not reached";
   if (!result.goal) text = result.findings.empty() ? "no violation" : "no new violation";
   if (result.statistics) text += " in " + format_count(result.statistics->runs, "run");
+  if (!result.coverage_gap.empty()) text += ", but " + result.coverage_gap;
   if (result.search && result.search->complete) {
     text += ", but " + result.search->properties.front().explanation;
   }
@@ -222,6 +223,7 @@ Json fuzz_result_to_json(const std::optional<std::string>& file, const fuzz::Fuz
   json["dialect"] = result.dialect.empty() ? Json() : Json(result.dialect);
   json["goal"] = result.goal ? Json(*result.goal) : Json();
   json["verdict"] = fuzz_verdict_name(result);
+  json["coverage_gap"] = result.coverage_gap.empty() ? Json() : Json(result.coverage_gap);
   json["stopped_by"] = stopped ? Json(sim::to_text(*result.stopped_by)) : Json();
   json["assumptions"] = assumptions_to_json(result.assumptions);
   json["statistics"] = result.statistics ? run_statistics_to_json(*result.statistics) : Json();

@@ -34,9 +34,11 @@ std::string format_order_outcome(const CheckTarget& target, const OrderResult& o
     if (property.modality == sim::Modality::sometimes) continue;
     verdicts.push_back(fmt::format("{} {}", property.name, verdict_name(order.verdicts[i])));
   }
-  const std::string safety[] = {green("SAFE"), red("UNSAFE"), yellow("INCONCLUSIVE")};
+  const std::string safety[] = {green("SAFE"), red("UNSAFE"), yellow("INCONCLUSIVE"),
+                                yellow("BLOCKED")};
   std::string text = fmt::format("{}: {}\n", safety[static_cast<std::size_t>(order.safety)],
                                  fmt::join(verdicts, ", "));
+  if (!order.blocked_reason.empty()) text += wrap_text("  Blocked:   ", order.blocked_reason);
   for (const std::string& fault : order.unreachable_faults) {
     text += wrap_text("  Fault:     ", fault + " (never injected)");
   }
@@ -50,12 +52,21 @@ std::string format_order_outcome(const CheckTarget& target, const OrderResult& o
 
 std::string format_order_conclusion(const OrderAnalysis& analysis) {
   const std::string total = format_count(analysis.order_count, "order");
+  if (!analysis.coverage_gap.empty()) {
+    return fmt::format("{}: {}\n", yellow("INCONCLUSIVE"), analysis.coverage_gap);
+  }
   if (analysis.status != Status::passed) {
     return fmt::format("{}: not every order was fully checked (results for {} of {})\n",
                        yellow("INCONCLUSIVE"), analysis.orders.size(), total);
   }
   const auto safe = std::ranges::count(analysis.orders, OrderSafety::safe, &OrderResult::safety);
-  const std::string text = fmt::format("Safe: {} of {}\n", safe, total);
+  std::string text = fmt::format("Safe: {} of {}\n", safe, total);
+  const auto blocked =
+      std::ranges::count(analysis.orders, OrderSafety::blocked, &OrderResult::safety);
+  if (blocked > 0) {
+    text += fmt::format(
+        "Blocked: {} (a step never completes; counted as neither safe nor unsafe)\n", blocked);
+  }
   if (analysis.necessary.empty()) return text;
   const bool sufficient = !analysis.sufficient.empty();
   std::vector<std::string> constraints;
@@ -76,7 +87,7 @@ Json constraints_to_json(const std::vector<crash_points::OrderConstraint>& const
 }
 
 Json order_to_json(const CheckTarget& target, const OrderResult& order) {
-  static constexpr const char* kSafetyNames[] = {"safe", "unsafe", "inconclusive"};
+  static constexpr const char* kSafetyNames[] = {"safe", "unsafe", "inconclusive", "blocked"};
   Json verdicts = Json::object();
   for (std::size_t i = 0; i < order.verdicts.size(); ++i) {
     verdicts[target.properties[i].name] = verdict_name(order.verdicts[i]);
@@ -84,6 +95,7 @@ Json order_to_json(const CheckTarget& target, const OrderResult& order) {
   return {{"steps", order.steps},
           {"safety", kSafetyNames[static_cast<std::size_t>(order.safety)]},
           {"verdicts", verdicts},
+          {"blocked_reason", order.blocked_reason.empty() ? Json() : Json(order.blocked_reason)},
           {"unreachable_faults", order.unreachable_faults},
           {"end_states", format_summaries(order.end_states)},
           {"end_states_with_faults", format_summaries(order.end_states_with_faults)},
@@ -117,6 +129,7 @@ Json order_analysis_to_json(const CheckTarget& target, const OrderAnalysis& anal
   Json json = make_json_header(target, "slotlab-orders/2");
   json["total_orders"] = analysis.order_count;
   json["complete"] = analysis.status == Status::passed;
+  json["coverage_gap"] = analysis.coverage_gap.empty() ? Json() : Json(analysis.coverage_gap);
   json["assumptions"] = assumptions_to_json(target.assumptions);
   json["necessary"] = constraints_to_json(analysis.necessary);
   json["sufficient"] = constraints_to_json(analysis.sufficient);

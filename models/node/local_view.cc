@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "models/node/migration/jobs.h"
+#include "sim/base/quantities.h"
 #include "sim/base/text.h"
 
 namespace slotlab::node {
@@ -157,7 +158,7 @@ void write_data(FactWriter& out) {
   if (state.memory.migration) {
     const Migration& migration = *state.memory.migration;
     out.label("blocked in MIGRATE to " + migration.address,
-              fmt::format("{} key(s) awaiting a reply", migration.keys.size()));
+              format_count(migration.keys.size(), "key") + " awaiting a reply");
     out.facts.back().gained_text = "begins a MIGRATE to " + migration.address;
   }
   for (const auto& [key, expiry] : state.expires) {

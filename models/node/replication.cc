@@ -131,7 +131,7 @@ void detach(Context& context, NodeId replica) {
 std::string format_detach_step(const NodeState&, const NodeSettings& settings, sim::StepCode code) {
   const std::string& name = settings.directory[step_node(code)].name;
   return step_b(code) == kProcessEnded ? fmt::format("detects that replica {} crashed", name)
-                                       : fmt::format("connection to replica {} times out", name);
+                                       : fmt::format("times out waiting for replica {}", name);
 }
 
 // Replies with a snapshot if this node is the requested master and is not blocked.

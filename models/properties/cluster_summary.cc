@@ -74,17 +74,22 @@ void add_keys(const ActorRoles& roles, const sim::SystemView& view, SlotClass sl
 }
 
 std::string format_ownership(const ClusterSummary::Ownership& slot) {
-  if (slot.views.empty()) return fmt::format("{}: no live nodes", slot.slot);
+  if (slot.views.empty()) return fmt::format("slot {}: no live nodes", slot.slot);
   std::map<std::string, std::vector<std::string>> by_owner;
-  for (const auto& [observer, local_owner] : slot.views) by_owner[local_owner].push_back(observer);
+  for (const auto& [observer, local_owner] : slot.views) {
+    by_owner[local_owner == "none" ? "no node" : local_owner].push_back(observer);
+  }
   if (by_owner.size() == 1) {
-    return fmt::format("{}: owner is {} on all live nodes", slot.slot, by_owner.begin()->first);
+    return fmt::format("slot {}: all live nodes see {} as the owner", slot.slot,
+                       by_owner.begin()->first);
   }
   std::vector<std::string> views;
-  for (const auto& [local_owner, observer] : by_owner) {
-    views.push_back(fmt::format("{} on {}", local_owner, fmt::join(observer, " and ")));
+  for (const auto& [local_owner, observers] : by_owner) {
+    views.push_back(fmt::format("{} {} {}{}", fmt::join(observers, " and "),
+                                observers.size() == 1 ? "sees" : "see", local_owner,
+                                views.empty() ? " as the owner" : ""));
   }
-  return fmt::format("{}: owner is {}", slot.slot, fmt::join(views, ", "));
+  return fmt::format("slot {}: {}", slot.slot, fmt::join(views, ", "));
 }
 
 // Groups the keys that are stored on the same set of nodes.

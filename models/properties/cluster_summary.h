@@ -44,7 +44,7 @@ ClusterSummary summarize_cluster(const ActorRoles& roles, const sim::SystemView&
 std::string format_owner(const ClusterSummary::Ownership& slot);
 // Example: "A migrating 7 to B".
 std::string format_open_slot(const ClusterSummary::OpenSlot& open_slot);
-// Formats one line, such as "7: owner is B on all live nodes; k1 on A and B; C down".
+// Formats one line, such as "slot 7: all live nodes see B as the owner; k1 on A; C down".
 std::string format_summary(const ClusterSummary& summary);
 
 }  // namespace slotlab::properties

@@ -82,7 +82,7 @@ std::string describe_disagreement(const ActorRoles& roles, const sim::SystemView
       owner = local_owner;
       reference_node = config.me;
     } else if (local_owner != owner) {
-      return fmt::format("owner is {1} on {0}, {3} on {2}", node_name(roles, reference_node),
+      return fmt::format("{} sees {} as the owner, {} sees {}", node_name(roles, reference_node),
                          node_name(roles, owner), node_name(roles, config.me),
                          node_name(roles, local_owner));
     }

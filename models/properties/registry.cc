@@ -87,7 +87,9 @@ std::vector<PropertyInfo> make_registry() {
        epoch_collision, no_explanation},
       {"marked-failed", "A live node has marked another node FAIL.", Modality::sometimes,
        marked_failed, no_explanation},
-      {"promoted", "A node has replaced another master and serves its anchor slot.",
+      {"promoted",
+       "A node has replaced another master and serves its anchor slot (a slot that never "
+       "migrates).",
        Modality::sometimes, promoted, no_explanation},
       {"promoted-and-unowned", "A node has replaced a master, and some slot has no owner.",
        Modality::sometimes, promoted_and_unowned, no_explanation},

@@ -51,7 +51,7 @@ constexpr std::array<RuleRow, kRuleCount> kRuleRows = {{
     {Rule::demote_only_if_all_claimed, "demote-only-if-all-claimed", kOther,
      "With replica migration off, a master that loses all its slots replicates the new "
      "owner only if that node claims no other slots."},
-    {Rule::follow_grand_master, "follow-grand-master", kOther,
+    {Rule::follow_grand_master, "sub-replica-reparents-on-update", kOther,
      "A sub-replica switches to its master's master at the end of every slot update."},
     {Rule::bus_clears_migrating, "bus-clears-migrating", kOwner,
      "A slot's migrating state is cleared when a node in another shard takes the slot."},
@@ -107,7 +107,7 @@ constexpr std::array<RuleRow, kRuleCount> kRuleRows = {{
     {Rule::demote_within_shard, "demote-within-shard", kOther,
      "With replica migration off, a master that loses all its slots replicates the new "
      "owner only if both are in the same shard."},
-    {Rule::grand_master_at_role_change, "grand-master-at-role-change", kOther,
+    {Rule::grand_master_at_role_change, "replica-reparents-on-demotion", kOther,
      "A replica whose master is demoted switches to the new master immediately."},
     {Rule::promotion_always_updates, "promotion-always-updates", kOther,
      "The first header of a promoted replica runs the slot update even if it claims nothing new."},
@@ -179,7 +179,7 @@ constexpr std::array<RuleRow, kRuleCount> kRuleRows = {{
     {Rule::granted_slot_accepts_any_claim, "granted-slot-accepts-any-claim", kOther,
      "After handing off a slot, the source of an atomic slot migration accepts a claim on "
      "it with any config epoch."},
-    {Rule::todo_read_live, "todo-read-live", kOther,
+    {Rule::todo_read_live, "before-sleep-rereads-flags", kOther,
      "Flags set during clusterBeforeSleep take effect in the same call or are lost."},
 }};
 

@@ -84,6 +84,8 @@ constexpr Alias kAliases[] = {
     {AliasKind::property, "writers-wait", "writes-paused"},
 
     {AliasKind::rule, "best-replica-at-once", "best-replica-skips-delay"},
+    {AliasKind::rule, "follow-grand-master", "sub-replica-reparents-on-update"},
+    {AliasKind::rule, "grand-master-at-role-change", "replica-reparents-on-demotion"},
     {AliasKind::rule, "granted-slot-is-anybodys", "granted-slot-accepts-any-claim"},
     {AliasKind::rule, "later-options", "extended-command-options"},
     {AliasKind::rule, "lone-master-fails-alone", "single-master-marks-fail"},
@@ -94,6 +96,7 @@ constexpr Alias kAliases[] = {
     {AliasKind::rule, "shard-mates-keep-marks", "same-shard-keeps-open-slots"},
     {AliasKind::rule, "slots-read-first", "slots-parsed-first"},
     {AliasKind::rule, "stranger-meets", "meet-without-inbound-link"},
+    {AliasKind::rule, "todo-read-live", "before-sleep-rereads-flags"},
     {AliasKind::rule, "votes-spaced", "votes-rate-limited"},
 
     {AliasKind::goal, "current", "current-epoch"},

@@ -84,7 +84,7 @@ std::vector<std::string> find_missing_rules(const SystemLayout& layout,
   });
   if (runs_fix && (layout.dialect.descends_from(protocol::Release::redis_8) ||
                    layout.dialect.descends_from(protocol::Release::valkey_8_0))) {
-    rules.emplace_back("this version's --cluster fix");
+    rules.emplace_back("changes to --cluster fix after redis-cli 7.0.15");
   }
   return rules;
 }
@@ -107,11 +107,11 @@ std::vector<Assumption> assumptions(const Scenario& scenario, const std::string&
     list.push_back(
         {"suppressed-heartbeats", format_suppressed(scenario.network.suppressed_heartbeats)});
   }
-  list.push_back({"initial-order", format_epoch_order(scenario) + ", fixed ids"});
+  list.push_back({"initial-order", format_epoch_order(scenario) + ", fixed node IDs"});
   const unsigned heartbeats = scenario.network.max_heartbeats_in_flight;
-  list.push_back(
-      {"links", fmt::format("{}{} heartbeat{} per link", settings.streams == 1 ? "FIFO, " : "",
-                            heartbeats, heartbeats == 1 ? "" : "s")});
+  list.push_back({"links", fmt::format("{}{} heartbeat{} in flight",
+                                       settings.streams == 1 ? "FIFO links, " : "", heartbeats,
+                                       heartbeats == 1 ? "" : "s")});
   if (settings.has_writers && settings.can_crash && settings.persist_keys) {
     list.push_back({"durable-keys", "durable keys"});
   }

@@ -11,6 +11,7 @@
 
 #include "models/node/persistence/nodes_text.h"
 #include "models/scenario/write.h"
+#include "sim/base/quantities.h"
 
 namespace slotlab::scenario {
 namespace {
@@ -142,7 +143,9 @@ class DumpImporter {
   void note_handshakes(const Dump& dump) {
     const auto count = std::count_if(dump.text.nodes.begin(), dump.text.nodes.end(),
                                      [](const NodeLine& line) { return line.handshake; });
-    if (count > 0) add_note(fmt::format("{}: {} handshake line(s) skipped.", dump.file, count));
+    if (count > 0)
+      add_note(fmt::format("{}: {} skipped.", dump.file,
+                           format_count(static_cast<std::uint64_t>(count), "handshake line")));
   }
 
   // Returns the node's own line, or its line in the first dump that lists it.

@@ -9,6 +9,7 @@
 #include "models/protocol/key_slot.h"
 #include "models/scenario/build.h"
 #include "models/scenario/build_parts.h"
+#include "sim/base/quantities.h"
 #include "sim/base/text.h"
 
 namespace slotlab::scenario {
@@ -215,7 +216,7 @@ void add_keys(const SystemLayout& layout, const NodeSpec& spec, node::NodeState&
   }
 }
 
-// Lists the modelled slots, such as "7, 3 anchor slot(s)".
+// Lists the modelled slots, such as "7 plus 3 anchor slots (never migrated)".
 std::string format_modelled_slots(const SystemLayout& layout) {
   std::set<Slot> anchors;
   for (const auto& [name, slot] : layout.anchors) anchors.insert(slot);
@@ -226,8 +227,10 @@ std::string format_modelled_slots(const SystemLayout& layout) {
     out.push_back(range.first == range.last ? fmt::format("{}", range.first)
                                             : fmt::format("{}-{}", range.first, range.last));
   }
-  if (!anchors.empty()) out.push_back(fmt::format("{} anchor slot(s)", anchors.size()));
-  return out.empty() ? "none" : fmt::format("{}", fmt::join(out, ", "));
+  const std::string numbered = fmt::format("{}", fmt::join(out, ", "));
+  if (anchors.empty()) return out.empty() ? "none" : numbered;
+  return (out.empty() ? "" : numbered + " plus ") + format_count(anchors.size(), "anchor slot") +
+         " (never migrated)";
 }
 
 // Atomic slot migration is enabled only if it can be used, so it does not affect other scenarios.

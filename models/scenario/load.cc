@@ -24,7 +24,8 @@ Scenario load_text(std::string_view text, const std::string& name, SchemaNode* s
   if (tree.kind == Tree::Kind::null) {
     throw InputError(name, {}, "empty file; a scenario begins with 'title: ...'");
   }
-  const MapReader top = Value(tree, tree.at, name, "the scenario", schema).map(kTopKeys);
+  const Value root(tree, tree.at, name, "the scenario", schema);
+  const MapReader top = root.map(kTopKeys);
   Scenario scenario;
   scenario.file = name;
   scenario.title = top.require("title").text("a title");
@@ -43,6 +44,11 @@ Scenario load_text(std::string_view text, const std::string& name, SchemaNode* s
   scenario.clients = read_clients(top, scenario);
   scenario.faults = read_faults(top, scenario);
   scenario.checks = read_checks(top);
+  if (!top.find("expect")) {
+    root.fail(
+        "the scenario: key 'expect' is missing; list the expected verdict of each checked "
+        "property, as in 'expect: {slot-has-owner: holds}'");
+  }
   scenario.expects = read_expects(top, scenario);
   return scenario;
 }

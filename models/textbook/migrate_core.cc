@@ -332,12 +332,12 @@ std::unique_ptr<sim::SystemSpace> make_migrate_core(const MigrateCore& parameter
   spec.actors.push_back(std::make_shared<Admin>(parameters));
   sim::FaultRule crash;
   crash.kind = sim::FaultKind::crash;
-  crash.name = "crash(es) of any node";
+  crash.name = "crash of any node";
   crash.actors = masters;
   crash.max_count = parameters.max_crashes;
   sim::FaultRule stop;
   stop.kind = sim::FaultKind::abort;
-  stop.name = "abort(s) of the admin";
+  stop.name = "abort of the admin";
   stop.actors = {admin};
   stop.max_count = parameters.max_admin_aborts;
   spec.faults = {crash, stop};

@@ -15,8 +15,20 @@ void require(bool condition, const std::string& message) {
   if (!condition) throw std::invalid_argument("system: " + message);
 }
 
+// Pluralizes the noun before the first preposition: "crash of B" becomes "crashes of B".
+std::string pluralize_phrase(std::string phrase) {
+  std::size_t end = phrase.size();
+  for (const char* preposition : {" of ", " to ", " in ", " from ", " between "}) {
+    end = std::min(end, phrase.find(preposition));
+  }
+  const std::string noun = phrase.substr(0, end);
+  if (noun.ends_with("sh") || noun.ends_with("ss")) return phrase.insert(end, "es");
+  if (noun.ends_with("ly")) return phrase.replace(end - 1, 1, "ies");
+  return noun.empty() || noun.ends_with('s') ? phrase : phrase.insert(end, "s");
+}
+
 std::string format_bound_name(std::uint64_t n, const std::string& unit) {
-  return std::to_string(n) + " " + unit;
+  return std::to_string(n) + " " + (n == 1 ? unit : pluralize_phrase(unit));
 }
 
 }  // namespace
@@ -281,8 +293,8 @@ std::vector<Bound> System::bounds() const {
       capacity = std::min(capacity, link.capacity);
     }
     bounds.push_back(
-        {format_bound_name(max_in_flight, "spontaneous message(s) in flight per link")});
-    bounds.push_back({format_bound_name(capacity, "messages of any kind per link")});
+        {format_bound_name(max_in_flight, "timer-triggered message in flight per link")});
+    bounds.push_back({format_bound_name(capacity, "message of any kind per link")});
   }
   return bounds;
 }

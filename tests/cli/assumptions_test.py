@@ -141,7 +141,7 @@ def test_expired_last_election_is_not_a_counterexample(slotlab, write_file):
     assert_inconclusive(
         slotlab,
         write_election(write_file, "eventually-always: [slot-has-owner]", "slot-has-owner", 0),
-        "more than 0 election",
+        "more than 0 elections",
     )
     assert_inconclusive(
         slotlab,

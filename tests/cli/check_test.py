@@ -381,3 +381,11 @@ def test_failure_summary_names_the_unexpected_verdict(slotlab, tmp_path, write_f
 def test_time_limit_below_one_second_is_reported(slotlab):
     report = slotlab.json("check", LARGE_MODEL, "--max-time", "200ms", status=3)
     assert report["bounds_hit"] == ["0.2 s"]
+
+
+@pytest.mark.parametrize("flag", ("--junit", "--sarif"))
+def test_report_does_not_overwrite_a_scenario_in_a_directory(slotlab, tmp_path, flag):
+    path = tmp_path / "input.yaml"
+    shutil.copy(ROOT / RIGHT_ORDER, path)
+    slotlab.expect_error("is also an input", "check", tmp_path, flag, path)
+    assert path.read_text() == (ROOT / RIGHT_ORDER).read_text()

@@ -2,7 +2,7 @@
 
 import pytest
 
-from harness import EQUAL_EPOCHS, ROOT, UNREACHABLE_FAULT, WRONG_ORDER
+from harness import EQUAL_EPOCHS, ROOT, UNREACHABLE_FAULT, UNREACHABLE_STEP, WRONG_ORDER
 
 WITH_KEYS = "scenarios/manual/right-order-with-keys.yaml"
 WITH_REPLICAS = "scenarios/crashes/with-keys-and-replicas.yaml"
@@ -109,7 +109,7 @@ def test_builtin_procedures(slotlab):
     old = slotlab.json("crash-points", "reshard", "--process", "operator", "--dialect", "redis-3.0")
     assert [row["step"] for row in old["rows"] if row["lost"]] == ["5"]
     fix = slotlab.run("crash-points", "fix", "--process", "operator").stdout
-    assert "fix does not repair an abort before 8, before 9" in fix
+    assert "fix does not repair an abort before step 8, before step 9" in " ".join(fix.split())
     slotlab.expect_error(
         "unknown dialect 'redis-1'", "crash-points", "reshard", "--dialect", "redis-1"
     )
@@ -167,7 +167,7 @@ def test_fix_deletes_keys(slotlab):
     for dialect in ("redis-8", "valkey-9"):
         slotlab.expect(
             0,
-            "fix can LOSE DATA after an abort during 3",
+            "fix can LOSE DATA after an abort during step 3",
             "crash-points",
             "reshard",
             "--process",
@@ -186,7 +186,7 @@ def test_unreached_steps(slotlab, write_file):
 
 def test_text_report_shows_every_outcome_and_the_approximated_fix(slotlab):
     args = ("crash-points", "reshard", "--dialect", "redis-8", "--process", "A")
-    text = " ".join(slotlab.expect(0, "this version's --cluster fix", *args).split())
+    text = " ".join(slotlab.expect(0, "redis-cli 7.0.15", *args).split())
     for crashed, repaired in list_outcomes(slotlab.json(*args)["rows"]):
         assert crashed["text"] in text and repaired["text"] in text
 
@@ -221,7 +221,24 @@ def test_orders_without_a_requirement(slotlab, write_file):
 
 def test_orders_with_an_unreachable_fault(slotlab, write_file):
     path = write_file(UNREACHABLE_FAULT)
-    slotlab.expect(3, "never injected", "crash-points", path, "--orders", "--keep", "1<2<3")
+    text = slotlab.expect(3, "never injected", "crash-points", path, "--orders", "--keep", "1<2<3")
+    assert "INCONCLUSIVE: no order reaches the fault '" in text
+
+
+def test_orders_are_inconclusive_if_none_completes(slotlab, write_file):
+    path = write_file(UNREACHABLE_STEP)
+    text = slotlab.expect(3, "INCONCLUSIVE: no order completes", "crash-points", path, "--orders")
+    assert "no run completes step 1" in text and "SAFE" not in text
+
+
+def test_blocked_order_is_not_safe(slotlab, write_file):
+    # B accepts step 1 only after step 2 has made it the owner.
+    text = UNREACHABLE_STEP.replace("SETSLOT 7 STABLE", "SETSLOT 7 NODE B", 1)
+    report = slotlab.json("crash-points", write_file(text), "--orders", "--keep", "1<3,2<3")
+    assert [(order["safety"], order["blocked_reason"]) for order in report["orders"]] == [
+        ("blocked", "no run completes step 1"),
+        ("safe", None),
+    ]
 
 
 @pytest.mark.parametrize("repair", ("fix-unreachable", "manual"))

@@ -101,7 +101,9 @@ def test_incomplete_search_has_no_explanation(slotlab):
     args = (WRONG_ORDER, "--max-states", 10)
     assert explain(slotlab, *args, status=3)["status"] == "inconclusive"
     slotlab.expect(3, "No explanation was computed", "check", "--explain", *args)
-    output = slotlab.expect(3, "reason: depth", "check", "--explain", WRONG_ORDER, "--max-depth", 2)
+    output = slotlab.expect(
+        3, "depth limit reached", "check", "--explain", WRONG_ORDER, "--max-depth", 2
+    )
     assert "--max-states" not in output
 
 

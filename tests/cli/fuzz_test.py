@@ -8,7 +8,14 @@ import subprocess
 
 import pytest
 
-from harness import RIGHT_ORDER, ROOT, UNREACHABLE_FAULT, WRONG_ORDER, save_counterexample
+from harness import (
+    RIGHT_ORDER,
+    ROOT,
+    UNREACHABLE_FAULT,
+    UNREACHABLE_STEP,
+    WRONG_ORDER,
+    save_counterexample,
+)
 
 # For redis-7.0, seed 2 generates two migrations in which one node is both source and target.
 TWO_MIGRATIONS = ("fuzz", "--seed", "2", "--count", "1")
@@ -30,15 +37,16 @@ def test_result_is_reproducible_at_any_thread_count(slotlab):
 @pytest.mark.no_sanitize
 def test_reports_faults_that_were_never_injected(slotlab):
     args = ("fuzz", WRONG_ORDER, "--property", "slot-has-owner", "--steps", "1", "--runs", "64")
-    slotlab.expect(0, "never injected, so not tested: permanent crash of B", *args)
+    slotlab.expect(3, "never injected, so not tested: permanent crash of B", *args)
 
 
 # A generated scenario gets its runs twice: without and with a fault.
 @pytest.mark.parametrize(
-    "args", (("fuzz", RIGHT_ORDER, "--runs", "2"), (*TWO_MIGRATIONS, "--runs", "1"))
+    "args, runs",
+    ((("fuzz", RIGHT_ORDER, "--runs", "30"), 30), ((*TWO_MIGRATIONS, "--runs", "1"), 2)),
 )
-def test_used_run_budget_passes_without_claiming_a_proof(slotlab, args):
-    text = slotlab.expect(0, "no violation in 2 runs", *args)
+def test_used_run_budget_passes_without_claiming_a_proof(slotlab, args, runs):
+    text = slotlab.expect(0, f"no violation in {runs} runs", *args)
     report = slotlab.json(*args)
     assert (report["verdict"], report["stopped_by"]) == ("no-violation", None)
     assert {"sampled", "no-failure-detection"} <= set(report["assumptions"])
@@ -179,6 +187,40 @@ def test_goal_is_reached_or_proved_unreachable(slotlab, tmp_path):
 
 def test_unreachable_fault(slotlab, write_file):
     slotlab.expect(3, "no run reaches", "fuzz", write_file(UNREACHABLE_FAULT), "--goal", "unowned")
+
+
+def test_uncompleted_step_is_inconclusive(slotlab, write_file):
+    path = write_file(UNREACHABLE_STEP)
+    slotlab.expect(3, "but no run completes step 1", "fuzz", path, "--runs", 20)
+
+
+def test_uninjected_fault_is_inconclusive(slotlab, write_file):
+    # Seed 2 completes the procedure, but does not inject the crash.
+    path = write_file(UNREACHABLE_FAULT.replace("MIGRATING", "IMPORTING"))
+    report = slotlab.json("fuzz", path, "--seed", 2, "--runs", 1, status=3)
+    assert report["coverage_gap"].startswith("no run injects the fault")
+    assert slotlab.json("fuzz", path, "--runs", 30)["coverage_gap"] is None
+
+
+@pytest.mark.parametrize("args", (("--runs", 20), ("--goal", "not (linearizable)")))
+@pytest.mark.parametrize("pairs, status", ((1, 0), (8, 3)))
+def test_history_above_capacity_is_inconclusive(slotlab, write_file, args, pairs, status):
+    path = write_file(
+        "title: t\ncluster: {A: {slots: [3300]}}\n"
+        "clients: {sessions: {c: {program: [[" + "SET b 1, DEL b, " * pairs + "GET b]]}}}\n"
+        "check: {always: [linearizable]}\nexpect: {linearizable: holds}\n"
+    )
+    assert ("too ambiguous" in slotlab.output("fuzz", path, *args, status=status)) == (status == 3)
+
+
+@pytest.mark.no_sanitize
+def test_out_does_not_overwrite_files(slotlab, tmp_path):
+    existing = [tmp_path / "violation-1.yaml", tmp_path / "violation-2.trace"]
+    for path in existing:
+        path.write_text(UNREACHABLE_STEP)
+    slotlab.expect(1, "violation-3.trace", *TWO_MIGRATIONS, "--known", tmp_path, "--out", tmp_path)
+    assert [path.read_text() for path in existing] == [UNREACHABLE_STEP] * 2
+    slotlab.output("show", tmp_path / "violation-3.trace", status=1)
 
 
 def test_shrinking_times_out(slotlab, tmp_path):

@@ -15,6 +15,11 @@ from harness import (
 )
 
 
+def test_scenario_format_rejects_a_dialect(slotlab):
+    args = ("show", RIGHT_ORDER, "--format", "scenario", "--dialect", "valkey-9")
+    slotlab.expect_error("omit --dialect", *args)
+
+
 def test_seed_determines_timed_run(slotlab, tmp_path):
     texts, traces = [], []
     for seed in (7, 7, 8):

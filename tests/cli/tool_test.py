@@ -151,6 +151,13 @@ def test_recorded_scenario_can_be_checked(slotlab, tmp_path, bug, status):
 
 
 @pytest.mark.no_sanitize
+def test_recorded_scenario_keeps_the_dialect(slotlab, tmp_path):
+    file = tmp_path / "recorded.yaml"
+    run_controller(slotlab, "--faults", 0, "--record", file, "--dialect", "valkey-9")
+    assert "dialect: [valkey-9]\n" in file.read_text()
+
+
+@pytest.mark.no_sanitize
 def test_output_is_independent_of_thread_count(slotlab):
     script = (
         "import socket; at = socket.create_connection('{A}'.split(':'));"

@@ -15,6 +15,7 @@ from harness import ROOT
 NO_CASE = {
     "best-replica-skips-delay",
     "config-file-atomic",
+    "before-sleep-rereads-flags",
     "crossslot-first",
     "demote-only-if-all-claimed",
     "demote-within-shard",
@@ -22,12 +23,11 @@ NO_CASE = {
     "equal-offsets-ranked-by-id",
     "failed-masters-ranked",
     "first-eval-counts-zero-masters",
-    "follow-grand-master",
     "gossip-adds-nodes",
-    "grand-master-at-role-change",
     "immediate-manual-failover",
     "promotion-always-updates",
     "replica-epoch-is-masters",
+    "replica-reparents-on-demotion",
     "replicas-broadcast-fail",
     "replicate-broadcasts",
     "reports-need-slots",
@@ -35,7 +35,7 @@ NO_CASE = {
     "slots-listed-in-order",
     "slots-parsed-first",
     "stale-role-ignored",
-    "todo-read-live",
+    "sub-replica-reparents-on-update",
     "votes-rate-limited",
 }
 TURN_ON_IN = ("redis-3.0", "redis-7.2")  # not all dialects, to limit the run time

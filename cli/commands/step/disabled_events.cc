@@ -65,8 +65,8 @@ std::string explain_disabled_step(const EventQuery& context, sim::ActorId id,
   if (enabled.budget != sim::kNoBudget) {
     const sim::StepBudget& budget = system.spec().step_budgets[enabled.budget];
     if (context.env().steps_used[enabled.budget] >= budget.max_count) {
-      return fmt::format("the scenario allows {} {}, and that budget is exhausted",
-                         budget.max_count, budget.name);
+      return fmt::format("the scenario's budget of {} for '{}' is exhausted", budget.max_count,
+                         budget.name);
     }
   }
   if (enabled.guard == sim::Guard::unreachable) {
@@ -135,7 +135,7 @@ std::string explain_disabled_fault(const EventQuery& context, std::size_t rule_i
                                    std::size_t target) {
   const sim::FaultRule& rule = context.system().spec().faults[rule_index];
   if (context.env().faults_used[rule_index] >= rule.max_count) {
-    return fmt::format("the scenario allows {} {}, and that budget is exhausted", rule.max_count,
+    return fmt::format("the scenario's budget of {} for '{}' is exhausted", rule.max_count,
                        rule.name);
   }
   if (rule.window) {

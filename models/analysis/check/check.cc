@@ -8,6 +8,7 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
+#include "models/analysis/check/step_coverage.h"
 #include "models/analysis/check/validation.h"
 #include "sim/base/input_error.h"
 #include "sim/base/quantities.h"
@@ -140,12 +141,8 @@ void reject_overflowing_runs(const CheckTarget& target, sim::ExploreResult& resu
 
 // Returns "no run completes step 2", or an empty string. REQUIRES: `space` was fully explored.
 std::string find_unreached_step(const CheckTarget& target, const sim::SystemSpace& space) {
-  for (std::size_t i = 0; i < target.scenario->operators.size(); ++i) {
-    const auto& steps = target.scenario->operators[i].steps;
-    const std::uint32_t completed = space.max_phase(target.roles->operators[i]);
-    if (completed < steps.size()) return "no run completes step " + steps[completed].label.value;
-  }
-  return {};
+  return describe_unreached_step(
+      *target.scenario, [&](std::size_t i) { return space.max_phase(target.roles->operators[i]); });
 }
 
 // Returns the restrictions that only the search reveals.

@@ -119,6 +119,19 @@ CheckTarget compile_target(const scenario::Scenario& scenario,
   return target;
 }
 
+// Returns a property that `goal` names and whose predicate can be approximate, or null. A node or
+// key with the name of a property also matches, which can only make a result inconclusive.
+const properties::PropertyInfo* find_approximate_property(std::string_view goal) {
+  for (std::size_t begin = 0; begin < goal.size();) {
+    const std::size_t end = std::min(goal.find_first_of(" \t(),", begin), goal.size());
+    const auto* property =
+        properties::find_property(scenario::resolve_goal_word(goal.substr(begin, end - begin)));
+    if (property != nullptr && property->describe_approximation != nullptr) return property;
+    begin = end + 1;
+  }
+  return nullptr;
+}
+
 }  // namespace
 
 void set_reachability_goal(const std::string& goal, CheckTarget& target) {
@@ -129,6 +142,9 @@ void set_reachability_goal(const std::string& goal, CheckTarget& target) {
                         .holds = [reached](const sim::SystemView& view) { return !reached(view); },
                         .then = nullptr,
                         .explain = nullptr}};
+  if (const auto* property = find_approximate_property(goal)) {
+    target.properties.front().describe_approximation = property->describe_approximation;
+  }
   const auto make_space = [system = target.system, never = target.properties](bool drop_inert) {
     return std::make_unique<sim::SystemSpace>(system, never,
                                               sim::SystemSpaceOptions{.drop_inert = drop_inert});

@@ -15,9 +15,9 @@ bool has_same_subject(const sim::Fact& fact, const sim::Fact& other) {
   return fact.actor == other.actor && fact.subject == other.subject;
 }
 
-// For example "B: no longer importing 7 from A".
+// For example "B: no longer true: importing 7 from A".
 std::string format_lost_fact(sim::Fact fact) {
-  fact.text = "no longer " + fact.text;
+  fact.text = "no longer true: " + fact.text;
   return sim::format_fact(fact);
 }
 

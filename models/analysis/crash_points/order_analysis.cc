@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <numeric>
 
+#include "models/analysis/check/step_coverage.h"
 #include "models/analysis/crash_points/quiescent_states.h"
 #include "models/analysis/crash_points/tools.h"
 #include "sim/base/quantities.h"
@@ -126,6 +127,8 @@ OrderResult check_order(const OrderTarget& target, const StepOrder& order,
   for (const auto& property : search.properties) result.verdicts.push_back(property.verdict);
   result.states = search.states;
   if (!search.complete) return result;
+  result.blocked_reason = describe_unreached_step(
+      permuted, [&](std::size_t i) { return space.max_phase(compiled.roles->operators[i]); });
   const std::vector<sim::FaultRule>& faults = compiled.system->spec().faults;
   for (std::size_t rule = 0; rule < faults.size(); ++rule) {
     if (!space.was_injected(rule)) result.unreachable_faults.insert(faults[rule].name);
@@ -161,19 +164,19 @@ std::vector<OrderResult> check_orders(const OrderTarget& target,
   return results;
 }
 
-// Reordering can make a fault unreachable. A fault that is unreachable in every order was never
-// tested, so every "holds" becomes inconclusive.
-void require_reachable_faults(std::vector<OrderResult>& results) {
-  if (results.empty()) return;
+// Reordering can make a fault or a step unreachable. Describes what no order tested, if anything.
+std::string find_coverage_gap(const std::vector<OrderResult>& results) {
+  if (results.empty()) return {};
   const auto is_never_injected = [&](const std::string& fault) {
     return std::ranges::all_of(results, [&](const OrderResult& result) {
       return result.unreachable_faults.contains(fault);
     });
   };
-  if (std::ranges::none_of(results.front().unreachable_faults, is_never_injected)) return;
-  for (OrderResult& result : results) {
-    std::ranges::replace(result.verdicts, sim::Verdict::holds, sim::Verdict::inconclusive);
+  for (const std::string& fault : results.front().unreachable_faults) {
+    if (is_never_injected(fault)) return fmt::format("no order reaches the fault '{}'", fault);
   }
+  const auto is_blocked = [](const OrderResult& result) { return !result.blocked_reason.empty(); };
+  return std::ranges::all_of(results, is_blocked) ? "no order completes all steps" : "";
 }
 
 OrderSafety classify_order(const scenario::Scenario& scenario, const OrderResult& result) {
@@ -183,11 +186,12 @@ OrderSafety classify_order(const scenario::Scenario& scenario, const OrderResult
     if (result.verdicts[i] == sim::Verdict::violated) return OrderSafety::unsafe;
     undecided = undecided || result.verdicts[i] == sim::Verdict::inconclusive;
   }
-  return undecided ? OrderSafety::unknown : OrderSafety::safe;
+  if (undecided) return OrderSafety::unknown;
+  return result.blocked_reason.empty() ? OrderSafety::safe : OrderSafety::blocked;
 }
 
 // Records the constraint if it is necessary for safety.
-// REQUIRES: every order is safe or unsafe.
+// REQUIRES: no order's safety is unknown.
 void evaluate_constraint(const OrderConstraint& constraint, OrderAnalysis& analysis) {
   const auto has_order = [&](OrderSafety safety, bool satisfied) {
     return std::ranges::any_of(analysis.orders, [&](const OrderResult& order) {
@@ -211,13 +215,17 @@ OrderAnalysis analyze_orders(const CheckTarget& target,
   OrderAnalysis analysis;
   analysis.order_count = orders.size();
   analysis.orders = check_orders(procedure, orders, options, context);
-  require_reachable_faults(analysis.orders);
+  const std::string gap = find_coverage_gap(analysis.orders);
   bool complete = analysis.orders.size() == orders.size();
+  if (complete) analysis.coverage_gap = gap;  // A cancelled order might have closed the gap.
   for (OrderResult& order : analysis.orders) {
+    if (!gap.empty()) {
+      std::ranges::replace(order.verdicts, sim::Verdict::holds, sim::Verdict::inconclusive);
+    }
     order.safety = classify_order(procedure.scenario, order);
     complete = complete && order.complete && order.safety != OrderSafety::unknown;
   }
-  if (!complete) return analysis;
+  if (!complete || !gap.empty()) return analysis;
   analysis.status = Status::passed;
   for (const oper::Step& before : procedure.steps()) {
     for (const oper::Step& after : procedure.steps()) {

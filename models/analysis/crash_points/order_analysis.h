@@ -18,7 +18,8 @@ struct OrderConstraint {
   std::string before, after;
 };
 
-enum class OrderSafety : std::uint8_t { safe, unsafe, unknown };
+// An order is blocked if it violates no property, but has a step that no run completes.
+enum class OrderSafety : std::uint8_t { safe, unsafe, unknown, blocked };
 
 struct OrderResult {
   std::vector<std::string> steps;  // Labels, in execution order.
@@ -28,11 +29,13 @@ struct OrderResult {
   bool complete = false;  // If false, a limit stopped the search and there are no end states.
   std::set<properties::ClusterSummary> end_states;              // Reachable without faults.
   std::set<properties::ClusterSummary> end_states_with_faults;  // With zero or more faults.
+  std::string blocked_reason;                // "no run completes step 2", or empty.
   std::set<std::string> unreachable_faults;  // Faults that no run of this order injects.
 };
 
 struct OrderAnalysis {
   Status status = Status::inconclusive;  // Passed if every order was decided, even as unsafe.
+  std::string coverage_gap;              // Set if no order completes or reaches some fault.
   std::size_t order_count = 0;           // The number of orders that satisfy the constraints.
   std::vector<OrderResult> orders;       // Omits the orders that the budget cancelled.
   // The constraints that every safe order satisfies and some unsafe order does not. Empty if the

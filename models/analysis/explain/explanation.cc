@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "models/analysis/check/stop_text.h"
 #include "models/analysis/check/trace_replay.h"
 #include "models/analysis/explain/reordering.h"
 #include "sim/base/assert.h"
@@ -45,8 +46,8 @@ std::optional<std::size_t> find_first_violated(const sim::ExploreResult& search)
 // Returns why the search does not decide whether there is a violation to explain, or "".
 std::string find_undecided_reason(const ExplanationReport& report) {
   if (!report.search.complete) {
-    return fmt::format("the search is incomplete (reason: {})",
-                       sim::to_text(*report.search.stopped_by));
+    return fmt::format("the search is incomplete ({})",
+                       format_stop_cause(*report.search.stopped_by));
   }
   for (std::size_t i = 0; i < report.search.properties.size(); ++i) {
     const sim::PropertyResult& property = report.search.properties[i];

@@ -7,6 +7,7 @@
 #include <algorithm>
 
 #include "models/analysis/check/make_trace.h"
+#include "models/analysis/check/step_coverage.h"
 #include "models/analysis/check/trace_replay.h"
 #include "models/analysis/fuzz/make_result.h"
 #include "sim/base/input_error.h"
@@ -36,12 +37,29 @@ Finding make_shrunk_finding(const CheckTarget& target, const ShrinkResult& shrun
   return finding;
 }
 
+// Describes a step or fault of the scenario that no run tested, or returns an empty string.
+// REQUIRES: at least one run completed.
+std::string describe_untested_part(const CheckTarget& target, const SeedResults& seeds) {
+  std::string step = describe_unreached_step(
+      *target.scenario, [&](std::size_t i) { return seeds.completed_steps[i]; });
+  if (!step.empty()) return step;
+  for (const FaultCount& fault : seeds.statistics.faults) {
+    if (fault.injected == 0) return fmt::format("no run injects the fault '{}'", fault.name);
+  }
+  return {};
+}
+
+bool has_new_finding(const FuzzResult& result) {
+  return std::ranges::any_of(result.findings,
+                             [](const Finding& finding) { return finding.known_file.empty(); });
+}
+
 Status evaluate_random_search(const FuzzResult& result) {
-  const bool found = std::ranges::any_of(
-      result.findings, [](const Finding& finding) { return finding.known_file.empty(); });
+  const bool found = has_new_finding(result);
   // Random runs cannot show that a goal is unreachable.
   if (result.goal) return found ? Status::passed : Status::inconclusive;
   if (found) return Status::failed;
+  if (!result.coverage_gap.empty()) return Status::inconclusive;
   const bool used_budget = !result.stopped_by || result.stopped_by == sim::StopCause::time;
   return used_budget && result.statistics->runs > 0 ? Status::passed : Status::inconclusive;
 }
@@ -71,6 +89,9 @@ void finish_random_search(const SeedResults& seeds, const RunOptions& options, F
   result.stopped_by = seeds.stopped_by;
   result.assumptions.push_back({"sampled", "sampled runs (not exhaustive) of at most " +
                                                format_count(options.max_events, "random event")});
+  if (result.coverage_gap.empty() && !has_new_finding(result)) {
+    result.coverage_gap = seeds.approximation;
+  }
   result.status = evaluate_random_search(result);
 }
 
@@ -93,6 +114,8 @@ FuzzResult fuzz_scenario(CheckTarget target, const std::optional<std::string>& g
                                           is_pct ? "pct" : "random", failure.seed);
     finding.seed = failure.seed;
     add_finding(std::move(finding), result);
+  } else if (seeds.statistics.runs > 0) {
+    result.coverage_gap = describe_untested_part(target, seeds);
   }
   finish_random_search(seeds, options, result);
   return result;

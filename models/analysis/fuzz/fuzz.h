@@ -33,8 +33,11 @@ struct Finding {
 
 struct FuzzResult {
   // Failed if the search found a new violation. Passed if it used its run or time budget without
-  // one, decided the goal, or shrank the trace. Otherwise inconclusive.
+  // one and has no coverage gap, decided the goal, or shrank the trace. Otherwise inconclusive.
   Status status = Status::inconclusive;
+  // Why random runs without a finding do not pass: a step that never completed, a fault that was
+  // never injected, or a property that could not be evaluated exactly. Otherwise empty.
+  std::string coverage_gap;
   std::string title;
   std::string dialect;  // Empty for the trace of a textbook model.
   std::optional<std::string> goal;

@@ -49,6 +49,11 @@ void RunStatistics::add(const RunStatistics& other) {
 
 void SeedResults::add(const SeedResults& other) {
   statistics.add(other.statistics);
+  completed_steps.resize(std::max(completed_steps.size(), other.completed_steps.size()));
+  for (std::size_t i = 0; i < other.completed_steps.size(); ++i) {
+    completed_steps[i] = std::max(completed_steps[i], other.completed_steps[i]);
+  }
+  if (approximation.empty()) approximation = other.approximation;
   failures.insert(failures.end(), other.failures.begin(), other.failures.end());
   // An interrupt makes the result inconclusive, so a time limit must not hide it.
   if (!stopped_by || other.stopped_by == sim::StopCause::interrupt) {

@@ -55,10 +55,14 @@ struct Failure {
 struct SeedResults {
   RunStatistics statistics;
   std::vector<Failure> failures;
-  std::optional<sim::StopCause> stopped_by;  // Set if the budget cancelled any work.
+  std::optional<sim::StopCause> stopped_by;    // Set if the budget cancelled any work.
+  std::vector<std::uint32_t> completed_steps;  // By operator: the maximum over all runs.
+  std::string approximation;  // Why a run may have missed a violation; see sim::Property.
 
   void add(const SeedResults& other);
-  auto members() { return std::tie(statistics, failures, stopped_by); }
+  auto members() {
+    return std::tie(statistics, failures, stopped_by, completed_steps, approximation);
+  }
 };
 
 struct SeedLoopOptions {

@@ -19,6 +19,9 @@ class SeedRunner {
     for (std::size_t i = 0; i < target.properties.size(); ++i) {
       const sim::Property& property = target.properties[i];
       if (options.property && i != *options.property) continue;
+      if (property.describe_approximation && property.modality != sim::Modality::sometimes) {
+        approximate_properties_.push_back(i);
+      }
       if (property.modality == sim::Modality::always) invariants_.push_back(i);
       if (property.modality == sim::Modality::eventually_always ||
           property.modality == sim::Modality::leads_to) {
@@ -35,7 +38,8 @@ class SeedRunner {
 
   SeedResults run_seed(std::uint64_t seed) const {
     SeedResults results;
-    const auto violates_invariant = [&](const sim::World& world) {
+    const auto check_state = [&](const sim::World& world) {
+      record_coverage(world, results);
       return std::ranges::any_of(
           invariants_, [&](std::size_t i) { return !target_.properties[i].holds(world); });
     };
@@ -47,10 +51,13 @@ class SeedRunner {
         sim::run_random_search(initial_world_, {.seed = seed,
                                                 .max_events = options_.max_events,
                                                 .chooser_kind = select_scheduler(options_, seed),
-                                                .violated = violates_invariant,
+                                                .violated = check_state,
                                                 .cancelled = is_cancelled,
                                                 .settle = !liveness_properties_.empty()});
-    if (outcome.cancelled) return results;
+    if (outcome.cancelled) {
+      results.completed_steps.clear();
+      return results;
+    }
     results.statistics = compute_statistics(outcome);
     if (!outcome.violated && !outcome.settled) return results;
 
@@ -64,6 +71,22 @@ class SeedRunner {
   }
 
  private:
+  void record_coverage(const sim::World& world, SeedResults& results) const {
+    const std::vector<sim::ActorId>& operators = target_.roles->operators;
+    results.completed_steps.resize(operators.size());
+    for (std::size_t i = 0; i < operators.size(); ++i) {
+      results.completed_steps[i] =
+          std::max(results.completed_steps[i], world.process(operators[i]).phase());
+    }
+    for (const std::size_t property : approximate_properties_) {
+      for (std::size_t i = 0; i < world.system().actor_count(); ++i) {
+        if (!results.approximation.empty()) return;
+        const sim::Actor& actor = world.actor(sim::ActorId{static_cast<std::uint8_t>(i)});
+        results.approximation = target_.properties[property].describe_approximation(actor);
+      }
+    }
+  }
+
   RunStatistics compute_statistics(const sim::RandomSearchResult& outcome) const {
     RunStatistics statistics;
     statistics.runs = 1;
@@ -88,6 +111,7 @@ class SeedRunner {
   // depend on the order of queries.
   const std::unique_ptr<sim::Space> space_;
   std::vector<std::size_t> invariants_, liveness_properties_;  // Indices of the checked properties.
+  std::vector<std::size_t> approximate_properties_;            // Those that can be approximate.
 };
 
 }  // namespace

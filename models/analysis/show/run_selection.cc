@@ -177,7 +177,7 @@ SelectedRun select_saved_run(const CheckTarget& target, const sim::Trace& trace,
   SelectedRun selected{.trace = trace, .origin = "a saved trace", .property = trace.property};
   // Traces with the "replay" driver were built by hand, for example in `slotlab step`.
   if (trace.driver != "replay")
-    selected.origin += fmt::format(", found by the {} driver", trace.driver);
+    selected.origin += fmt::format(", found by {} search", trace.driver);
   if (trace.seed) selected.origin += fmt::format(", seed {}", *trace.seed);
   const std::unique_ptr<sim::Space> full = target.full_space();
   const sim::Run run = resolve_trace_actions(*full, trace, path);

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "models/analysis/check/stop_text.h"
 #include "models/analysis/check/trace_replay.h"
 #include "sim/base/quantities.h"
 #include "sim/behaviour/system_space.h"
@@ -22,8 +23,8 @@ StateGraph build_state_graph(const CheckTarget& target, const sim::Trace* trace,
   const sim::ExploreResult result = sim::explore(*target.space, options);
   if (!result.complete) {
     return {.dot = {},
-            .error = fmt::format("the search was stopped by {} after {}",
-                                 sim::to_text(*result.stopped_by),
+            .error = fmt::format("the search stopped ({}) after {}",
+                                 format_stop_cause(*result.stopped_by),
                                  format_count(result.states, "state"))};
   }
   sim::EventGraph graph;

@@ -98,6 +98,7 @@ std::string export_scenario(const ToolTestOptions& options, const TestRun& test_
   scenario.title = "Commands recorded by slotlab test";
   scenario.description = fmt::format("Checks all interleavings of the commands sent by: {}",
                                      fmt::join(options.program, " "));
+  if (options.dialect) scenario.dialects = {{.value = *options.dialect, .at = {}}};
   scenario.operators.clear();
   scenario::OperatorSpec& program = scenario.operators.emplace_back();
   program.name.value = "program";

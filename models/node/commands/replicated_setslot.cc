@@ -65,7 +65,7 @@ void on_setslot_timeout(Context& context, sim::StepCode code) {
 }
 
 std::string format_setslot_timeout(const NodeState&, const NodeSettings&, sim::StepCode code) {
-  return fmt::format("pending SETSLOT {} times out", step_b(code) + 1);
+  return fmt::format("times out replicating pending SETSLOT {}", step_b(code) + 1);
 }
 
 }  // namespace

@@ -264,7 +264,7 @@ std::span<const TimerHandler> failover_steps() {
          });
        },
        [](StateRef, SettingsRef settings, Code code) {
-         return fmt::format("failure report from {} about {} expires",
+         return fmt::format("expires the failure report from {} about {}",
                             settings.directory[NodeId{step_b(code)}].name, name(settings, code));
        }},
       {StepKind::fail_undo_timeout, enable_fail_undo_timeouts,
@@ -273,7 +273,7 @@ std::span<const TimerHandler> failover_steps() {
                            [](PeerState& memory) { memory.fail_undo_elapsed = true; });
        },
        [](StateRef, SettingsRef settings, Code code) {
-         return fmt::format("FAIL undo time for {} elapses", name(settings, code));
+         return fmt::format("reaches the FAIL undo time for {}", name(settings, code));
        }},
       {StepKind::vote_cooldown, enable_vote_cooldowns,
        [](Context& context, Code code) {
@@ -281,7 +281,7 @@ std::span<const TimerHandler> failover_steps() {
                            [](PeerState& memory) { memory.voted_recently = false; });
        },
        [](StateRef, SettingsRef settings, Code code) {
-         return fmt::format("vote cooldown for replicas of {} ends", name(settings, code));
+         return fmt::format("ends its vote cooldown for replicas of {}", name(settings, code));
        }},
       {StepKind::election_scheduled, enable_election,
        [](Context& context, Code) {
@@ -293,26 +293,28 @@ std::span<const TimerHandler> failover_steps() {
        }},
       {StepKind::election_due, enable_election_due,
        [](Context& context, Code) { on_election_due(context); },
-       [](StateRef, SettingsRef, Code) -> std::string { return "its election is due"; }},
+       [](StateRef, SettingsRef, Code) -> std::string { return "is due to start its election"; }},
       {StepKind::election_timeout, enable_election_timeout,
        [](Context& context, Code code) {
          step_b(code) == kElectionTimeout ? on_election_timeout(context)
                                           : on_election_retry(context);
        },
        [](StateRef, SettingsRef, Code code) -> std::string {
-         return step_b(code) == kElectionTimeout ? "its election expires"
-                                                 : "election retry delay elapses";
+         return step_b(code) == kElectionTimeout ? "times out waiting for votes"
+                                                 : "reaches the end of its election retry delay";
        }},
       {StepKind::manual_failover_timeout, enable_manual_failover_timeout,
        [](Context& context, Code) { on_manual_failover_timeout(context); },
-       [](StateRef, SettingsRef, Code) -> std::string { return "manual failover times out"; }},
+       [](StateRef, SettingsRef, Code) -> std::string {
+         return "times out during a manual failover";
+       }},
       {StepKind::update_cluster_state, enable_state_update,
        [](Context& context, Code code) {
          if (step_b(code) == kRejoinDelayElapsed) context.memory().rejoin_delay = RejoinDelay::none;
          context.todo.update_state = true;
        },
        [](StateRef, SettingsRef, Code code) -> std::string {
-         return step_b(code) == kRejoinDelayElapsed ? "rejoin delay elapses"
+         return step_b(code) == kRejoinDelayElapsed ? "reaches the end of its rejoin delay"
                                                     : "evaluates the cluster state";
        }},
       {StepKind::membership_timeout, enable_membership_timeouts,
@@ -323,9 +325,10 @@ std::span<const TimerHandler> failover_steps() {
          context.memory().blacklist.erase(step_node(code));
        },
        [](StateRef, SettingsRef settings, Code code) {
-         const char* const text = step_b(code) == kHandshake     ? "the handshake with {} times out"
-                                  : step_b(code) == kUnknownNode ? "receives MEET from {}"
-                                                                 : "blacklist entry for {} expires";
+         const char* const text = step_b(code) == kHandshake ? "times out in the handshake with {}"
+                                  : step_b(code) == kUnknownNode
+                                      ? "receives MEET from {}"
+                                      : "expires the blacklist entry for {}";
          return fmt::format(fmt::runtime(text), name(settings, code));
        }},
       {StepKind::migrate_replica, enable_replica_migration,

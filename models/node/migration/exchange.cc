@@ -373,11 +373,11 @@ std::string format_job_step(const NodeState& state, const NodeSettings& settings
     case StepKind::job_resume:
       return fmt::format("resumes the migration of {}", slots);
     case StepKind::job_pause_timeout:
-      return fmt::format("write pause for the migration of {} times out", slots);
+      return fmt::format("times out in the write pause for the migration of {}", slots);
     case StepKind::job_disconnect:
       return fmt::format("loses the connection for the migration of {}", slots);
     case StepKind::job_timeout:
-      return fmt::format("connection for the migration of {} times out", slots);
+      return fmt::format("times out on the connection for the migration of {}", slots);
     default:
       return fmt::format("begins the import of {}", slots);
   }

@@ -70,8 +70,9 @@ void on_key_expiry(Context& context, sim::StepCode code) {
 }
 
 std::string format_expiry_step(const NodeState& state, const NodeSettings&, sim::StepCode code) {
-  return fmt::format("key {} {}", expiring_key(state, code),
-                     step_b(code) == kKeyExpires ? "expires" : "is deleted by active expiry");
+  return fmt::format("{} key {}",
+                     step_b(code) == kKeyExpires ? "reaches the expiry time of" : "deletes expired",
+                     expiring_key(state, code));
 }
 
 }  // namespace

@@ -14,6 +14,7 @@
 #include "models/node/step_codes.h"
 #include "models/protocol/packet.h"
 #include "sim/base/assert.h"
+#include "sim/base/quantities.h"
 
 namespace slotlab::node {
 namespace {
@@ -282,9 +283,10 @@ std::string format_migrate_step(const NodeState& state, const NodeSettings&, sim
   const std::string& target = migration.address;
   switch (step_kind(code)) {
     case StepKind::migrate_connect:
-      return fmt::format("connects to {} and sends {} key(s)", target, migration.keys.size());
+      return fmt::format("connects to {} and sends {}", target,
+                         format_count(migration.keys.size(), "key"));
     case StepKind::migrate_refused:
-      return fmt::format("connection to {} is refused", target);
+      return fmt::format("fails to connect to {} (connection refused)", target);
     case StepKind::migrate_connect_timeout:
       return fmt::format("cannot connect to {}", target);
     case StepKind::migrate_read_timeout:

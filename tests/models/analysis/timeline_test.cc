@@ -57,7 +57,7 @@ TEST(FormatEventChanges, OmitsRoutineProgress) {
 TEST(FormatEventChanges, ReportsRemovedFact) {
   EXPECT_EQ(format_event_changes(make_event(
                 "x", {}, {with_actor("A", sim::make_phrase_fact("migrating 7", "to B"))})),
-            std::vector<std::string>{"A: no longer migrating 7 to B"});
+            std::vector<std::string>{"A: no longer true: migrating 7 to B"});
 }
 
 TEST(FormatTimeline, AlignsChangesInOneColumn) {

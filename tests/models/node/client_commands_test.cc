@@ -104,10 +104,11 @@ TEST(Expiry, InvalidatesWatch) {
     harness.put_key(kSlot7, kSlot7Key);
     harness.state.expires[kSlot7Key] = {.ttl_ms = 5};
     for (const char* const command : {"READONLY", "WATCH 41432", "MULTI"}) harness.run(command);
-    EXPECT_EQ(format_timers(expiry_steps(), harness), Lines{"key 41432 expires: 5 to 5 ms"});
+    EXPECT_EQ(format_timers(expiry_steps(), harness),
+              Lines{"reaches the expiry time of key 41432: 5 to 5 ms"});
     harness.take(make_step(StepKind::key_expiry, 0, 0));
     EXPECT_EQ(harness.run("EXEC").type, Reply::Type::nil);
-    const Lines deleted{"key 41432 is deleted by active expiry: 0 to 100 ms"};
+    const Lines deleted{"deletes expired key 41432: 0 to 100 ms"};
     EXPECT_EQ(format_timers(expiry_steps(), harness), node == A ? deleted : Lines{});
     if (node == A) harness.take(make_step(StepKind::key_expiry, 0, 1));
     EXPECT_EQ(harness.state.keys[kSlot7].empty(), node == A);

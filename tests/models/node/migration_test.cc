@@ -12,12 +12,13 @@ namespace {
 using Kind = JobMessage::Kind;
 
 const std::string kAdvanceTimer = "resumes the migration of 7: 0 to 100 ms";
-const std::string kPauseTimer = "write pause for the migration of 7 times out: ";
+const std::string kPauseTimer = "times out in the write pause for the migration of 7: ";
 std::string disconnect_timer(const std::string& peer) {
   return "loses the connection for the migration of 7: 2 to 10 ms, " + peer + " dead";
 }
 std::string idle_timer(const std::string& peer) {
-  return "connection for the migration of 7 times out: 60000 to 61000 ms, " + peer + " partitioned";
+  return "times out on the connection for the migration of 7: 60000 to 61000 ms, " + peer +
+         " partitioned";
 }
 
 TEST(MigrationTimers, SourceTimersPerPhase) {

@@ -395,7 +395,8 @@ TEST(ReplicatedSetslot, TimeoutZeroWaitsIndefinitely) {
     TestNode b(B, kReplicated);
     b.setslot(std::string("7 IMPORTING A TIMEOUT ") + ms);
     const std::vector<std::string> steps = step_labels(Node(b.settings, b.state));
-    EXPECT_EQ(std::count(steps.begin(), steps.end(), "pending SETSLOT 1 times out"), timeouts);
+    EXPECT_EQ(std::count(steps.begin(), steps.end(), "times out replicating pending SETSLOT 1"),
+              timeouts);
   }
 }
 

@@ -44,12 +44,12 @@ TEST(TimerBounds, MasterWithTimedGuards) {
             (Lines{"suspects A1: 15000 to 22600 ms, A1 unreachable",
                    "suspects A1, although it is reachable: 15000 to 150000 ms, A1 reachable, "
                    "unfair, budgeted",
-                   "failure report from B about C expires: 30000 to 30100 ms",
-                   "FAIL undo time for B elapses: 30000 to 30100 ms",
-                   "vote cooldown for replicas of B ends: 30000 to 30100 ms",
-                   "manual failover times out: 5000 to 5100 ms",
-                   "blacklist entry for D expires: 60000 to 60100 ms",
-                   "the handshake with B1 times out: 15000 to 15100 ms",
+                   "expires the failure report from B about C: 30000 to 30100 ms",
+                   "reaches the FAIL undo time for B: 30000 to 30100 ms",
+                   "ends its vote cooldown for replicas of B: 30000 to 30100 ms",
+                   "times out during a manual failover: 5000 to 5100 ms",
+                   "expires the blacklist entry for D: 60000 to 60100 ms",
+                   "times out in the handshake with B1: 15000 to 15100 ms",
                    "receives MEET from D: 15000 to 15100 ms, D reachable"}));
 }
 
@@ -60,7 +60,7 @@ TEST(TimerBounds, BlacklistUsesConfiguredTtl) {
     settings.failure_detection = false;
     settings.blacklist_ttl = sim::seconds(7);
   });
-  EXPECT_EQ(failover_timer_lines(a), (Lines{"blacklist entry for D expires: 7000 to 7100 ms"}));
+  EXPECT_EQ(failover_timer_lines(a), (Lines{"expires the blacklist entry for D: 7000 to 7100 ms"}));
   change(a, [](NodeSettings& settings) { settings.blacklist_ttl.reset(); });
   EXPECT_TRUE(failover_timer_lines(a).empty());
 }
@@ -73,12 +73,12 @@ TEST(TimerBounds, MasterWithoutTimedGuards) {
             (Lines{"suspects A1: 15000 to 22600 ms, A1 unreachable",
                    "suspects A1, although it is reachable: 15000 to 150000 ms, A1 reachable, "
                    "unfair, budgeted",
-                   "failure report from B about C expires: 30000 to 30100 ms, B unreachable",
-                   "FAIL undo time for B elapses: 30000 to 30100 ms, B reachable",
-                   "vote cooldown for replicas of B ends: 30000 to 30100 ms",
-                   "manual failover times out: 5000 to 5100 ms, A1 unreachable",
-                   "blacklist entry for D expires: 60000 to 60100 ms",
-                   "the handshake with B1 times out: 15000 to 15100 ms, B1 unreachable",
+                   "expires the failure report from B about C: 30000 to 30100 ms, B unreachable",
+                   "reaches the FAIL undo time for B: 30000 to 30100 ms, B reachable",
+                   "ends its vote cooldown for replicas of B: 30000 to 30100 ms",
+                   "times out during a manual failover: 5000 to 5100 ms, A1 unreachable",
+                   "expires the blacklist entry for D: 60000 to 60100 ms",
+                   "times out in the handshake with B1: 15000 to 15100 ms, B1 unreachable",
                    "receives MEET from D: 15000 to 15100 ms, D reachable"}));
   change(a, [](NodeSettings& settings) { settings.has_writers = false; });  // A1 sends no abort
   a.state.memory.peers.clear();
@@ -87,8 +87,8 @@ TEST(TimerBounds, MasterWithoutTimedGuards) {
   a.record(B1).no_addr = true;
   a.record(A1).fail = true;  // the age of a replica's FAIL flag is never checked
   EXPECT_EQ(failover_timer_lines(a),
-            (Lines{"FAIL undo time for B elapses: 30000 to 30100 ms, B reachable",
-                   "manual failover times out: 5000 to 5100 ms"}));
+            (Lines{"reaches the FAIL undo time for B: 30000 to 30100 ms, B reachable",
+                   "times out during a manual failover: 5000 to 5100 ms"}));
 }
 
 TEST(TimerBounds, HaveMinimumForShortNodeTimeouts) {
@@ -99,11 +99,13 @@ TEST(TimerBounds, HaveMinimumForShortNodeTimeouts) {
   a1.record(A).fail = true;
   a1.state.memory.peers[A].fail_undo_elapsed = true;
   a1.state.memory.election = {.scheduled = true, .due = true, .sent = true};
-  EXPECT_EQ(failover_timer_lines(a1), (Lines{"its election expires: 2000 to 2100 ms",
-                                             "the handshake with D times out: 1000 to 1100 ms"}));
+  EXPECT_EQ(failover_timer_lines(a1),
+            (Lines{"times out waiting for votes: 2000 to 2100 ms",
+                   "times out in the handshake with D: 1000 to 1100 ms"}));
   a1.state.memory.election.scheduled = false;
-  EXPECT_EQ(failover_timer_lines(a1), (Lines{"election retry delay elapses: 2000 to 2100 ms",
-                                             "the handshake with D times out: 1000 to 1100 ms"}));
+  EXPECT_EQ(failover_timer_lines(a1),
+            (Lines{"reaches the end of its election retry delay: 2000 to 2100 ms",
+                   "times out in the handshake with D: 1000 to 1100 ms"}));
 }
 
 TEST(TimerBounds, ElectionDelayDependsOnRankAndDialect) {
@@ -155,13 +157,13 @@ TEST(TimerBounds, MasterRejoinDelay) {
   };
   EXPECT_EQ(timers(RejoinDelay::none, 15000), Lines{"evaluates the cluster state: 0 to 100 ms"});
   EXPECT_EQ(timers(RejoinDelay::after_start, 15000),
-            Lines{"rejoin delay elapses: 2000 to 2100 ms"});
+            Lines{"reaches the end of its rejoin delay: 2000 to 2100 ms"});
   EXPECT_EQ(timers(RejoinDelay::after_minority, 15000),
-            Lines{"rejoin delay elapses: 5000 to 5100 ms"});
+            Lines{"reaches the end of its rejoin delay: 5000 to 5100 ms"});
   EXPECT_EQ(timers(RejoinDelay::after_minority, 3000),
-            Lines{"rejoin delay elapses: 3000 to 3100 ms"});
+            Lines{"reaches the end of its rejoin delay: 3000 to 3100 ms"});
   EXPECT_EQ(timers(RejoinDelay::after_minority, 1000),
-            Lines{"rejoin delay elapses: 2000 to 2100 ms"});
+            Lines{"reaches the end of its rejoin delay: 2000 to 2100 ms"});
 }
 
 TEST(FailoverTimer, RunsOnlyIfItHasWork) {
@@ -234,7 +236,7 @@ TEST(TimerBounds, ReplicationDelays) {
   for (const std::string dialect : {"redis-7.0", "valkey-8.0"}) {
     Harness a(A, failover_options(dialect));
     a.state.memory.attached = {A1};
-    const Lines expected = {"connection to replica A1 times out: 0 to 60000 ms, A1 partitioned",
+    const Lines expected = {"times out waiting for replica A1: 0 to 60000 ms, A1 partitioned",
                             "detects that replica A1 crashed: 0 to 1 ms, A1 dead"};
     EXPECT_EQ(format_timers(replication_steps(), a), dialect == "valkey-8.0" ? expected : Lines{});
   }

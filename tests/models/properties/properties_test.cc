@@ -24,7 +24,7 @@ TEST_F(Properties, InitialStateReachesNoGoal) {
 }
 
 TEST_F(Properties, SlotHasOwnerRequiresSelfClaim) {
-  config(kA).owner[kSlot7] = kB;  // step 5 before step 4: the owner is B on A and A on B
+  config(kA).owner[kSlot7] = kB;  // step 5 before step 4: A sees B as the owner, B sees A
   EXPECT_EQ(evaluate("slot-has-owner"), "slot 7 has no owner");
   EXPECT_EQ(evaluate("unowned"), "holds");
   config(kB).owner[kSlot7] = kB;
@@ -98,7 +98,7 @@ TEST_F(Properties, UniqueEpochsComparesOwnEpochsOfLiveMasters) {
 
 TEST_F(Properties, ViewsAgreeComparesAllLiveNodes) {
   config(kC).owner[kSlot7] = kB;
-  EXPECT_EQ(evaluate("views-agree"), "slot 7: owner is A on A, B on C");
+  EXPECT_EQ(evaluate("views-agree"), "slot 7: A sees A as the owner, C sees B");
   set(kC, Status::down);
   EXPECT_EQ(evaluate("views-agree"), "holds");
   set(kC, Status::up);
@@ -285,13 +285,15 @@ TEST_F(Properties, FailedCommandIsClientError) {
 
 TEST_F(Properties, SummaryListsOwnersOpenSlotsAndKeys) {
   add_initial_key();
-  EXPECT_EQ(format_summary(summarize()), "7: owner is A on all live nodes; k{41432} on A");
+  EXPECT_EQ(format_summary(summarize()),
+            "slot 7: all live nodes see A as the owner; k{41432} on A");
   config(kA).migrating_to[kSlot7] = kB;
   config(kB).owner[kSlot7] = kB;
   put_key(kB, "older");
   const ClusterSummary split_summary = summarize();
-  EXPECT_EQ(format_summary(split_summary),
-            "7: owner is A on A and C, B on B; A migrating 7 to B; k{41432} on A and B");
+  EXPECT_EQ(
+      format_summary(split_summary),
+      "slot 7: A and C see A as the owner, B sees B; A migrating 7 to B; k{41432} on A and B");
   ASSERT_EQ(split_summary.slots.size(), 1u);  // anchor slots are omitted
   EXPECT_EQ(format_owner(split_summary.slots[0]), "split");
   EXPECT_TRUE(split_summary.slots[0].owned);
@@ -302,8 +304,9 @@ TEST_F(Properties, SummaryListsOwnersOpenSlotsAndKeys) {
   remove_key(kB);
   states[1].written.owner[kSlot7] = kA;
   const ClusterSummary lost = summarize();
-  EXPECT_EQ(format_summary(lost),
-            "7: owner is A on all live nodes; k{41432} on no node; B down; A permanently down");
+  EXPECT_EQ(
+      format_summary(lost),
+      "slot 7: all live nodes see A as the owner; k{41432} on no node; B down; A permanently down");
   EXPECT_FALSE(lost.slots[0].owned);
 }
 

@@ -116,13 +116,13 @@ inline std::shared_ptr<const System> random_system() {
   const auto actor = [](int a) { return ActorId{static_cast<std::uint8_t>(a)}; };
   FaultRule crash;
   crash.kind = FaultKind::crash;
-  crash.name = "crash(es)";
+  crash.name = "crash";
   crash.actors = {actor(0), actor(1)};
   crash.max_count = static_cast<std::uint8_t>(below(2));
   crash.recovers = below(2) == 0;
   FaultRule partition;
   partition.kind = FaultKind::partition;
-  partition.name = "partition(s)";
+  partition.name = "partition";
   partition.pairs = {{actor(0), actor(1)}};
   partition.symmetric = below(2) == 0;
   partition.max_count = static_cast<std::uint8_t>(below(2));

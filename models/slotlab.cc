@@ -48,7 +48,13 @@ SearchOptions make_search_options(const CheckOptions& options) {
   require_positive("max_states", options.max_states);
   require_positive("max_seconds", options.max_seconds);
   require_positive("max_memory_bytes", options.max_memory_bytes);
+  if (options.max_delays > sim::kMaxDelays) {
+    throw Error(
+        fmt::format("max_delays is {}; expected 0 to {}", *options.max_delays, sim::kMaxDelays));
+  }
   SearchOptions search;
+  search.allow_bounded = true;
+  search.max_delays = options.max_delays;
   search.threads = options.threads;
   search.max_states = options.max_states;
   search.max_depth = options.max_depth;
@@ -70,6 +76,7 @@ AnalysisContext make_context(const CheckOptions& options) {
 
 Verdict to_public(sim::Verdict verdict) {
   if (verdict == sim::Verdict::holds) return Verdict::holds;
+  if (verdict == sim::Verdict::bounded) return Verdict::bounded;
   return verdict == sim::Verdict::violated ? Verdict::violated : Verdict::inconclusive;
 }
 
@@ -91,7 +98,8 @@ PropertyReport make_property_report(const CheckTarget& target, const CheckResult
   if (const auto& timeline = result.timelines[index]) {
     auto& run =
         property.modality == sim::Modality::sometimes ? report.witness : report.counterexample;
-    run = EventSequence{format_event_labels(*timeline), timeline->cycle_start};
+    run = EventSequence{format_event_labels(*timeline), timeline->cycle_start,
+                        property.found_by == sim::SearchStage::exhaustive};
   }
   return report;
 }
@@ -107,6 +115,11 @@ Report make_report(const CheckTarget& target, const CheckResult& result) {
   for (const auto& assumption : result.assumptions) report.assumptions.push_back(assumption.text);
   report.states = result.search.states;
   report.complete = result.search.complete;
+  if (result.bounded) {
+    const auto levels = static_cast<std::uint32_t>(result.bounded->level_states.size());
+    if (levels > 0) report.completed_delays = levels - 1;
+    report.walks = result.bounded->walks;
+  }
   return report;
 }
 
@@ -169,7 +182,9 @@ std::ostream& operator<<(std::ostream& out, const Report& report) {
   }
   for (const PropertyReport& property : report.properties) {
     if (!property.counterexample) continue;
-    out << "Shortest counterexample for " << property.name << ":\n" << *property.counterexample;
+    out << (property.counterexample->is_shortest ? "Shortest" : "Shrunk") << " counterexample for "
+        << property.name << ":\n"
+        << *property.counterexample;
   }
   return out << fmt::format("Assumes: {}\nExplored: {}{}\n", fmt::join(report.assumptions, "; "),
                             format_count(report.states, "state"),
@@ -192,6 +207,7 @@ std::ostream& operator<<(std::ostream& out, Report::Status status) {
 
 std::ostream& operator<<(std::ostream& out, Verdict verdict) {
   if (verdict == Verdict::holds) return out << "holds";
+  if (verdict == Verdict::bounded) return out << "bounded";
   return out << (verdict == Verdict::violated ? "violated" : "inconclusive");
 }
 

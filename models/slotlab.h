@@ -38,8 +38,9 @@ struct SearchProgress {
 };
 
 // When a limit or cancellation stops the search, all undecided properties are inconclusive. If no
-// limit is set, the search stops after 10 million states. Limits are polled, so a small search may
-// finish despite them.
+// limit is set, the exhaustive search stops after 10 million states, and a scenario that is too
+// large for it is also searched with delay bounding and random walks. Limits are polled, so a small
+// search may finish despite them.
 struct CheckOptions {
   // Server version to model, such as "redis-7.0". Default: the first one that the scenario lists.
   // The scenario's expectations apply only to the dialects that it lists.
@@ -49,7 +50,11 @@ struct CheckOptions {
   std::optional<double> max_seconds = {};              // Wall time; positive.
   std::optional<std::uint64_t> max_memory_bytes = {};  // Process-wide limit; positive.
   unsigned threads = 1;                                // 1 to 64.
-  // Called about twice a second on the calling thread. Must not throw.
+  // Explores only the runs with at most this many delays; 0 to 100. A delay is one deviation from a
+  // default schedule, such as a slow link. Overrides the scenario's `max-delays`.
+  std::optional<std::uint32_t> max_delays = {};
+  // Called about twice a second during the exhaustive search, on the calling thread. Must not
+  // throw.
   std::function<void(const SearchProgress&)> on_progress = {};
   // Set the flag from any thread to stop the search. It must outlive the call to check().
   const std::atomic<bool>* cancel = nullptr;
@@ -59,6 +64,7 @@ enum class Verdict : std::uint8_t {
   holds,         // Holds in all runs under Report::assumptions. For `sometimes`: reachable.
   violated,      // There is a counterexample. For `sometimes`: no run reaches the condition.
   inconclusive,  // The search stopped early, or never reached one of the faults or steps.
+  bounded,       // No violation with up to Report::completed_delays delays. This is not a proof.
 };
 
 // A sequence of events that starts in the initial state.
@@ -68,6 +74,8 @@ struct EventSequence {
   std::vector<std::string> events;
   // Set for a lasso: the events from this index on repeat forever.
   std::optional<std::size_t> cycle_start;
+  // True if the exhaustive search found the run. Other runs are shrunk, but need not be shortest.
+  bool is_shortest = false;
 };
 
 struct PropertyReport {
@@ -75,15 +83,16 @@ struct PropertyReport {
   Verdict verdict = Verdict::inconclusive;
   std::optional<Verdict> expected;  // From `expect`; unset for a dialect that is not listed.
   std::string summary;              // One line, such as "holds in all 1,909 states (as expected)".
-  // A shortest violating run. Set if a property other than `sometimes` is violated.
+  // A violating run. Set if a property other than `sometimes` is violated.
   std::optional<EventSequence> counterexample;
-  // A shortest run that reaches the condition. Set if a `sometimes` property holds.
+  // A run that reaches the condition. Set if a `sometimes` property holds.
   std::optional<EventSequence> witness;
 };
 
 struct Report {
   // The verdicts compared with the scenario's expectations. Without expectations, every property
-  // must hold.
+  // must hold. `bounded` counts as `holds` if the options or the scenario ask for a delay bound,
+  // and otherwise as inconclusive.
   enum class Status : std::uint8_t {
     passed,        // All verdicts are as expected. This includes expected violations.
     failed,        // At least one verdict is conclusive and not as expected.
@@ -99,6 +108,9 @@ struct Report {
   std::vector<std::string> assumptions;
   std::uint64_t states = 0;  // Distinct states explored.
   bool complete = false;     // True if all reachable states were explored.
+  // The greatest number of delays for which all runs were explored; unset if there is none.
+  std::optional<std::uint32_t> completed_delays;
+  std::uint64_t walks = 0;  // Completed random walks.
 
   // Returns false for both failed and inconclusive results.
   bool passed() const { return status == Status::passed; }
@@ -130,7 +142,7 @@ class Scenario {
   std::shared_ptr<const Data> data_;
 };
 
-// Explores all interleavings of the scenario in one dialect, like `slotlab check FILE`.
+// Checks the scenario in one dialect, like `slotlab check FILE`.
 // ERRORS: throws Error for an unknown dialect, an option that is out of range, or a scenario that
 // cannot be built in the dialect.
 Report check(const Scenario& input, const CheckOptions& options = {});

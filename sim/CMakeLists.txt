@@ -74,4 +74,11 @@ slotlab_library(slotlab_sim
     trace/fingerprint.cc
     trace/parse_trace.cc
     trace/trace.cc
+    bounded/bounded_search.cc
+    bounded/delay_levels.cc
+    bounded/delay_scheduler.cc
+    bounded/guided_walks.cc
+    bounded/property_monitor.cc
+    bounded/stepper.cc
+    bounded/work_meter.cc
   LINKS Boost::headers fmt::fmt Threads::Threads)

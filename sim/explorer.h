@@ -14,7 +14,10 @@
 
 namespace slotlab::sim {
 
-enum class Verdict : std::uint8_t { holds, violated, inconclusive };
+// `bounded` means no violation within a delay bound (sim/bounded). explore() never returns it.
+enum class Verdict : std::uint8_t { holds, violated, inconclusive, bounded };
+
+enum class SearchStage : std::uint8_t { exhaustive, level, walk };
 
 struct PropertyResult {
   std::string name;
@@ -31,6 +34,9 @@ struct PropertyResult {
   // with a shortest stem, or a finite run that ends in a terminal state.
   std::optional<Run> run;
   std::string explanation;  // one sentence, may be empty
+  // For any other stage, `run` need not be shortest, `depth` is the length of its stem and `states`
+  // is not counted.
+  SearchStage found_by = SearchStage::exhaustive;
 };
 
 struct ExploreResult {

@@ -43,6 +43,7 @@ std::string make_check_command(const CheckOptions& options) {
   std::string text = "slotlab check " + shell_quote(options.paths.front());
   if (options.dialect) text += " --dialect " + shell_quote(*options.dialect);
   if (options.property) text += " --property " + shell_quote(*options.property);
+  if (options.search.max_delays) text += fmt::format(" --delays {}", *options.search.max_delays);
   if (options.all_nodes) text += " --all-nodes";
   return text;
 }
@@ -57,7 +58,12 @@ ReportParts make_report_parts(const CheckOptions& options, const CheckTarget& ta
   const std::string command = make_check_command(options);
   const sim::ExploreResult& search = result.search;
   const std::string higher_limit = fmt::format(" --max-states {}", 10 * search.states);
-  if (search.stopped_by == sim::StopCause::states && target.system) {
+  const bool has_bounded_verdict = std::ranges::count(search.properties, sim::Verdict::bounded,
+                                                      &sim::PropertyResult::verdict) > 0;
+  if (has_bounded_verdict && !result.max_delays) {
+    parts.accept_command =
+        fmt::format("{} --delays {}", command, result.bounded->level_states.size() - 1);
+  } else if (search.stopped_by == sim::StopCause::states && target.system) {
     parts.retry_command = command + (options.explain ? " --explain" : "") + higher_limit;
   }
   const auto reported = find_reported_property(result);
@@ -154,9 +160,15 @@ ExitStatus check_one(const CheckOptions& options) {
     if (options.dialect) {
       throw InputError("--dialect: a trace records its dialect; omit the option");
     }
+    if (options.search.max_delays) {
+      throw InputError("--delays: explaining a trace needs the exhaustive search; omit the option");
+    }
+    // The trace may need more delays than its scenario's `max-delays`.
+    CheckOptions exhaustive = options;
+    exhaustive.search.allow_bounded = false;
     // The trace may involve any node, so none is pruned.
     const sim::Trace trace = read_trace_file(path);
-    return check_and_report(options, load_trace_target(trace, SearchKind::exact), &trace);
+    return check_and_report(exhaustive, load_trace_target(trace, SearchKind::exact), &trace);
   }
   CheckTarget target = load_target(path, options.dialect, options.search.kind);
   if (!options.all_nodes) prune_bystanders(target);
@@ -229,6 +241,7 @@ ExitStatus check_all(const CheckOptions& options) {
 
 ExitStatus run_check(const CheckOptions& given) {
   CheckOptions options = given;
+  options.search.allow_bounded = true;
   if (options.explain) options.search.kind = SearchKind::exact;  // Also for textbook models.
   const bool is_single = options.paths.size() == 1 && !options.junit && !options.sarif &&
                          !is_scenario_directory(options.paths.front());
@@ -243,6 +256,12 @@ void declare(CLI::App& command, CheckOptions& options) {
                   "slotlab list); with --explain, also a saved trace")
       ->required();
   add_dialect(command, options.dialect);
+  command
+      .add_option("--delays", options.search.max_delays,
+                  "Explore only the runs with up to K delayed links, timers or nodes, and accept "
+                  "the verdict 'bounded'")
+      ->type_name("K")
+      ->transform(count_validator(0, sim::kMaxDelays));
   auto* explain_flag =
       command.add_flag("--explain", options.explain, "Explain the cause of a violation in detail");
   add_trace(command, options.trace);

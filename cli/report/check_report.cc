@@ -32,7 +32,9 @@ std::string format_search_counts(const sim::ExploreResult& result) {
                                     format_count(result.transitions, "transition"),
                                     fmt::format("depth {}", result.depth)};
   if (result.rounds > 1) parts.push_back(format_count(result.rounds, "round"));
-  if (!result.complete) {
+  if (result.stopped_by == sim::StopCause::decided) {
+    parts.push_back("stopped because all properties are decided");
+  } else if (!result.complete) {
     parts.push_back(fmt::format("INCOMPLETE ({})", format_stop_cause(*result.stopped_by)));
     parts.push_back(fmt::format("{} in the frontier", format_count(result.frontier_size, "state")));
     parts.push_back(format_remaining_states(result));
@@ -58,16 +60,35 @@ std::string format_search_bounds(const sim::ExploreResult& result) {
   return text;
 }
 
-// Formats the state count and fault bounds for the default, non-verbose report.
-std::string format_search_summary(const CheckTarget& target, const sim::ExploreResult& result) {
-  if (!result.complete) return format_search_counts(result);
-  const std::string states = format_count(result.states, "state");
+std::string format_fault_bounds(const sim::ExploreResult& result) {
   std::vector<std::string> allowed;
   for (const sim::Bound& bound : result.bounds) {
     if (bound.is_budget) allowed.push_back(bound.name);
   }
-  const std::string faults =
-      allowed.empty() ? "without faults" : fmt::format("with at most {}", fmt::join(allowed, ", "));
+  return allowed.empty() ? "without faults"
+                         : fmt::format("with at most {}", fmt::join(allowed, ", "));
+}
+
+std::string format_bounded_search(const CheckResult& result) {
+  if (!result.bounded) return "";
+  std::string text = describe_bounded_search(*result.bounded);
+  const sim::ExploreResult& search = result.search;
+  if (result.max_delays && search.stopped_by != sim::StopCause::delays) {
+    text +=
+        fmt::format("; level {} stopped after {} ({})", result.bounded->level_states.size(),
+                    format_count(search.states, "state"), format_stop_cause(*search.stopped_by));
+  }
+  text += "; " + format_fault_bounds(search) +
+          "\nBy default, messages arrive before timers fire. A delay suspends one link, timer or "
+          "node, or lets a command or fault interrupt a message exchange.";
+  return wrap_text(fmt::format("{:<{}}", "Bounded:", kIndent), text);
+}
+
+// Formats the state count and fault bounds for the default, non-verbose report.
+std::string format_search_summary(const CheckTarget& target, const sim::ExploreResult& result) {
+  if (!result.complete) return format_search_counts(result);
+  const std::string states = format_count(result.states, "state");
+  const std::string faults = format_fault_bounds(result);
   return wrap_text(fmt::format("{:<{}}", "Explored:", kIndent),
                    target.system == nullptr
                        ? "all " + states
@@ -112,15 +133,21 @@ std::string format_check_report(const CheckTarget& target, const CheckResult& re
   const sim::ExploreResult& search = result.search;
   std::string text = target.title + "\n\n" + format_verdicts(target, result) + "\n";
   if (!parts.evidence.empty()) text += parts.evidence + "\n";
-  text += parts.verbose ? format_search_counts(search) + format_search_bounds(search) +
-                              format_target_settings(target) + format_search_cost(search)
-                        : format_search_summary(target, search);
+  if (!result.max_delays) {
+    text += parts.verbose ? format_search_counts(search) : format_search_summary(target, search);
+  }
+  text += format_bounded_search(result);
+  if (parts.verbose) {
+    text +=
+        format_search_bounds(search) + format_target_settings(target) + format_search_cost(search);
+  }
   const auto append_command = [&](const char* label, const std::string& command_line) {
     if (!command_line.empty()) text += fmt::format("{:<{}}{}\n", label, kIndent, command_line);
   };
   append_command("Explain:", parts.explain_command);
   append_command("Replay:", parts.replay_command);
   append_command("Retry:", parts.retry_command);
+  append_command("Accept:", parts.accept_command);
   return text;
 }
 

@@ -13,6 +13,7 @@ struct ReportParts {
   std::string explain_command;  // Computes a missing explanation.
   std::string replay_command;   // Replays the reported trace.
   std::string retry_command;    // Repeats the search with a higher limit.
+  std::string accept_command;   // Asks for the delay bound that the search reached.
   bool verbose = false;         // Include bounds, settings and resource usage.
 };
 

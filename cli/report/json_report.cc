@@ -7,6 +7,20 @@
 namespace slotlab::cli {
 namespace {
 
+const char* search_stage_name(sim::SearchStage stage) {
+  if (stage == sim::SearchStage::exhaustive) return "exhaustive";
+  return stage == sim::SearchStage::level ? "level" : "walk";
+}
+
+Json bounded_search_to_json(const CheckResult& result) {
+  if (!result.bounded) return Json();
+  const std::vector<std::uint64_t>& levels = result.bounded->level_states;
+  return {{"requested_delays", result.max_delays ? Json(*result.max_delays) : Json()},
+          {"completed_delays", levels.empty() ? Json() : Json(levels.size() - 1)},
+          {"level_states", levels},
+          {"walks", result.bounded->walks}};
+}
+
 Json property_result_to_json(const CheckTarget& target, const CheckResult& result,
                              std::size_t index) {
   const sim::PropertyResult& property = result.search.properties[index];
@@ -15,8 +29,11 @@ Json property_result_to_json(const CheckTarget& target, const CheckResult& resul
   json["modality"] = modality_name(property.modality);
   json["verdict"] = verdict_name(property.verdict);
   json["expected"] = target.has_expectations ? Json(verdict_name(target.expected[index])) : Json();
-  const bool inconclusive = property.verdict == sim::Verdict::inconclusive;
-  json["states"] = inconclusive ? Json() : Json(property.states);
+  const bool is_counted = property.verdict != sim::Verdict::inconclusive &&
+                          property.verdict != sim::Verdict::bounded &&
+                          property.found_by == sim::SearchStage::exhaustive;
+  json["states"] = is_counted ? Json(property.states) : Json();
+  json["found_by"] = property.run ? Json(search_stage_name(property.found_by)) : Json();
   json["depth"] = property.depth ? Json(*property.depth) : Json();
   json["explanation"] = property.explanation;
   json["trace"] =
@@ -62,6 +79,7 @@ Json check_result_to_json(const CheckTarget& target, const CheckResult& result) 
     json["properties"].push_back(property_result_to_json(target, result, i));
   }
   json["assumptions"] = assumptions_to_json(result.assumptions);
+  json["bounded"] = bounded_search_to_json(result);
   json["states"] = search.states;
   json["transitions"] = search.transitions;
   json["states_generated"] = search.transitions + result.initial_states;

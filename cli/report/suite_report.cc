@@ -49,10 +49,13 @@ std::string describe_unexpected_result(const CheckTarget& target, const CheckRes
         "'{}' {}; expected {}", properties[i].name, format_verdict(properties[i].verdict),
         format_verdict(target.has_expectations ? target.expected[i] : sim::Verdict::holds));
   }
-  const auto inconclusive =
-      std::ranges::find(properties, sim::Verdict::inconclusive, &sim::PropertyResult::verdict);
-  SIM_ASSERT(inconclusive != properties.end());
-  return fmt::format("'{}' is inconclusive: {}", inconclusive->name, inconclusive->explanation);
+  for (std::size_t i = 0; i < properties.size(); ++i) {
+    if (meets_expectation(target, result, i)) continue;
+    return fmt::format("'{}' is {}: {}", properties[i].name, verdict_name(properties[i].verdict),
+                       properties[i].explanation);
+  }
+  SIM_ASSERT(false, "a case that did not pass meets all expectations");
+  return "";
 }
 
 std::string indent_details(const std::string& text) {
@@ -84,6 +87,11 @@ CaseReport make_case_report(const SuiteCase& test_case, const CaseResult& result
   report.json = check_result_to_json(target, check);
   if (explain_in_full) report.json["explanation"] = explanation_to_json(target, explanation);
   const bool passed = result.status == CaseStatus::passed;
+  if (check.bounded) {
+    report.note = "bounded: " + describe_bounded_search(*check.bounded);
+    report.statistics += ", " + report.note;
+    report.note += "\n" + strip_colours(format_verdicts(target, check));
+  }
   report.details = passed && !explain_in_full
                        ? format_assumptions(check.assumptions)
                        : format_verdicts(target, check) +
@@ -155,7 +163,8 @@ std::vector<TestReportCase> to_test_cases(const std::vector<CaseReport>& reports
                      .status = to_exit_status(report.status),
                      .summary = report.summary,
                      .text = strip_colours(report.details),
-                     .line = report.line});
+                     .line = report.line,
+                     .note = report.note});
   }
   return cases;
 }

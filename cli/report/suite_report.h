@@ -16,6 +16,7 @@ struct CaseReport {
   SuiteCase test_case;
   CaseStatus status = CaseStatus::inconclusive;
   std::string summary;     // One-line description of the failure, if any.
+  std::string note;        // The extent of the delay-bounded search, if any.
   std::string statistics;  // State count and time; empty if no search ran.
   std::string details;     // Assumptions; on failure also verdicts and counterexample.
   std::uint32_t line = 0;  // Source line of the failure; 0 if unknown.

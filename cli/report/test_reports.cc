@@ -44,7 +44,10 @@ std::string format_junit_xml(const std::vector<TestReportCase>& cases) {
         fmt::format("    <testcase classname=\"{}\" name=\"{}\"", sim::escape_xml(test_case.file),
                     sim::escape_xml(format_test_case_name(test_case)));
     if (test_case.status == ExitStatus::success) {
-      text += "/>\n";
+      text += test_case.note.empty()
+                  ? "/>\n"
+                  : fmt::format(">\n      <system-out>{}</system-out>\n    </testcase>\n",
+                                sim::escape_xml(test_case.note));
       continue;
     }
     // Inconclusive is an error: CI systems show a skipped case as a pass.

@@ -17,6 +17,7 @@ struct TestReportCase {
   std::string summary;     // One-line description of the failure, if any.
   std::string text;        // The full report.
   std::uint32_t line = 0;  // Source line of the failure; 0 if unknown.
+  std::string note = {};   // Qualifies a success, for example with its delay bound.
 };
 
 // Omits timings so that the output is deterministic.

@@ -38,6 +38,7 @@ std::string colour_by_verdict(sim::Verdict verdict, std::string_view text) {
     case sim::Verdict::violated:
       return red(text);
     case sim::Verdict::inconclusive:
+    case sim::Verdict::bounded:
       return yellow(text);
   }
   return std::string(text);

@@ -7,6 +7,7 @@
 #include "models/scenario/load_parts.h"
 #include "models/scenario/tree.h"
 #include "sim/base/assert.h"
+#include "sim/bounded/bounded_search.h"
 
 namespace slotlab::scenario {
 
@@ -15,7 +16,7 @@ namespace {
 const std::vector<std::string> kTopKeys = {"title",     "description", "dialect",       "rules",
                                            "cluster",   "views",       "current-epoch", "operator",
                                            "operators", "clients",     "faults",        "network",
-                                           "servers",   "check",       "expect"};
+                                           "servers",   "max-delays",  "check",         "expect"};
 
 }  // namespace
 
@@ -43,6 +44,9 @@ Scenario load_text(std::string_view text, const std::string& name, SchemaNode* s
   scenario.operators = read_operators(top, scenario);
   scenario.clients = read_clients(top, scenario);
   scenario.faults = read_faults(top, scenario);
+  if (const auto delays = top.find("max-delays")) {
+    scenario.max_delays = static_cast<std::uint32_t>(delays->number(0, sim::kMaxDelays));
+  }
   scenario.checks = read_checks(top);
   if (!top.find("expect")) {
     root.fail(
@@ -114,7 +118,8 @@ Expectation Scenario::expected(const std::string& check, const std::string& dial
 bool Scenario::operator==(const Scenario& other) const {
   const auto fields = [](const Scenario& s) {
     return std::tie(s.title, s.description, s.dialects, s.rules, s.current_epoch, s.nodes, s.views,
-                    s.operators, s.clients, s.faults, s.network, s.servers, s.checks, s.expects);
+                    s.operators, s.clients, s.faults, s.network, s.servers, s.max_delays, s.checks,
+                    s.expects);
   };
   return fields(*this) == fields(other);
 }

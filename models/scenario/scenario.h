@@ -204,6 +204,7 @@ struct Scenario {
   std::vector<FaultSpec> faults;
   NetworkSpec network;
   ServerSpec servers;
+  std::optional<std::uint32_t> max_delays;  // requests a delay-bounded check
   std::vector<CheckSpec> checks;
   std::vector<ExpectSpec> expects;
 

@@ -401,6 +401,7 @@ std::string to_yaml(const Scenario& scenario) {
   }
   if (scenario.network != NetworkSpec()) out += "\n" + format_network(scenario.network);
   if (scenario.servers != ServerSpec()) out += "\n" + format_servers(scenario.servers);
+  if (scenario.max_delays) out += fmt::format("\nmax-delays: {}\n", *scenario.max_delays);
   return out + "\n" + format_checks(scenario) + "\n" + format_expects(scenario);
 }
 

@@ -62,6 +62,7 @@ class SystemSpace : public Space {
   std::vector<std::uint32_t> intern_state(const World& world) const;
 
  private:
+  friend class DelayScheduler;  // computes single transitions instead of all successors
   std::unique_ptr<SystemTables> tables_;
 };
 

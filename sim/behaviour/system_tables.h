@@ -1,4 +1,4 @@
-// Lookup tables for state expansion, private to SystemSpace.
+// Lookup tables for state expansion, private to SystemSpace and sim/bounded.
 //
 //   CompactTransition  the result of one input in one local state
 //   ChannelState       the messages queued on a link, oldest first

@@ -18,6 +18,8 @@ const char* to_text(StopCause cause) {
       return "states";
     case StopCause::decided:
       return "decided";
+    case StopCause::delays:
+      return "delays";
   }
   return "";
 }

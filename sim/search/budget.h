@@ -19,6 +19,7 @@ enum class StopCause : std::uint8_t {
   depth,
   states,
   decided,  // all verdicts were already final
+  delays,   // all runs within the delay bound were explored (sim/bounded)
 };
 const char* to_text(StopCause cause);  // the name of the enumerator
 

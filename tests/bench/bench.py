@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
-"""Benchmarks the checker on textbook models and scenarios. Fails on an incorrect state count.
+"""Benchmarks the checker on textbook models and scenarios. Fails on an incorrect state count
+or a missed target of the delay-bounded search.
 
 Rates are transitions per CPU second, which reduces the effect of other load. If SPIN is installed,
 both checkers run the same two-phase commit model several times. The ratio of their best rates is
@@ -38,9 +39,15 @@ SCENARIOS = [
     "scenarios/network/two-streams.yaml",
 ]
 REPEAT = 3
+# (number in tests/data/ladder, delays) -> target in CPU seconds for completing that level.
+LEVEL_TARGETS = {(n, 0): 15 if n in (6, 8) else 1 for n in range(1, 9)}
+LEVEL_TARGETS |= {(n, 1): 25 for n in (1, 2, 3, 4, 5, 7)}
+MAX_LEVEL_BYTES = 2**30
+PLAIN_CHECK_TARGET = 60  # CPU seconds for a check without options
+MAX_MISSED_VIOLATIONS = 2  # pairs of shipped scenario and property, with up to 2 delays
 
 
-def check(program, target, *flags):
+def check(program, target, *flags, statuses=(0, 1)):
     result = subprocess.run(
         [program, "check", target, "--json", *flags],
         cwd=ROOT,
@@ -48,7 +55,7 @@ def check(program, target, *flags):
         text=True,
         check=False,
     )
-    if result.returncode not in (0, 1):
+    if result.returncode not in statuses:
         raise RuntimeError(f"{target}: exit status {result.returncode}: {result.stderr.strip()}")
     return json.loads(result.stdout)
 
@@ -106,6 +113,47 @@ def measure_spin(directory, managers):
     return max(rates)
 
 
+def bench_ladder(program):
+    """Measures the searches for clusters with failover. Returns the number of missed targets."""
+    files = dict(enumerate(sorted((ROOT / "tests/data/ladder").glob("*.yaml")), start=1))
+    results = []
+
+    def record(name, report, max_seconds, is_correct):
+        results.append(is_correct and report["cpu_seconds"] <= max_seconds)
+        print(
+            f"{name:<52} {report['states']:>12,} {report['cpu_seconds']:>7.2f} {max_seconds:>7} "
+            f"{report['peak_memory_bytes'] >> 20:>7} {'ok' if results[-1] else 'MISSED'}",
+            flush=True,
+        )
+
+    print(f"\n{'automatic failover':<52} {'states':>12} {'cpu s':>7} {'target':>7} {'MB':>7}")
+    for (number, delays), seconds in LEVEL_TARGETS.items():
+        report = check(program, files[number], "--delays", str(delays), statuses=(0, 3))
+        is_complete = report["bounded"]["completed_delays"] == delays
+        fits = report["peak_memory_bytes"] <= MAX_LEVEL_BYTES
+        record(f"{files[number].stem} --delays {delays}", report, seconds, is_complete and fits)
+    report = check(program, files[5], "--threads", "1", statuses=(0, 3))
+    record(files[5].stem, report, PLAIN_CHECK_TARGET, report["as_expected"])
+    # Uses the whole budget. A bound that was not requested must not pass.
+    report = check(program, files[1], "--threads", "1", statuses=(3,))
+    record(files[1].stem, report, PLAIN_CHECK_TARGET, report["verdict"] == "bounded")
+    return results.count(False)
+
+
+def bench_recall(program):
+    """Returns whether 2 delays find enough of the expected violations, and no others."""
+    suite = check(program, "scenarios", "--delays", "2", "--max-states", "1M", statuses=(0, 3))
+    verdicts = [
+        ((case["file"], entry["name"]), entry["verdict"])
+        for case in suite["cases"]
+        for entry in case["check"]["properties"]
+        if entry["expected"] == "violated" and entry["modality"] != "sometimes"
+    ]
+    missed = {key for key, verdict in verdicts if verdict != "violated"}
+    print(f"\nshipped scenarios, --delays 2: {len(missed)} of {len(dict(verdicts))} missed")
+    return len(missed) <= MAX_MISSED_VIOLATIONS
+
+
 def main():
     program = os.path.abspath(sys.argv[1])
     long = "--long" in sys.argv[2:]
@@ -145,6 +193,9 @@ def main():
     for kind in ("full", "exact"):
         report = check(program, model, "--search", kind)
         print(f"--search {kind:<15} {report['states']:>12,} states")
+
+    mismatches += bench_ladder(program)
+    mismatches += not bench_recall(program)
 
     if shutil.which("spin") is None:
         print("\nSPIN is not installed; skipping the comparison")

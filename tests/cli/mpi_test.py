@@ -37,6 +37,7 @@ def run_ranks(slotlab, args, ranks=None):
 def make_commands(path):
     yield ["check", "--json", "--threads", "1", "--max-states", "60000", str(path)]
     if str(path).endswith(".yaml"):
+        yield ["check", "--json", "--delays", "1", "--max-states", "60000", str(path)]
         yield ["fuzz", "--json", "--runs", "300", str(path)]
         yield [
             "test",

@@ -7,7 +7,7 @@ import collections
 LAYERS = {
     "": ["sim", "models", "cli", "tests"],
     "sim": ["base", "time random", "os", "system property model", "trace", "search", "liveness",
-            "explorer", "drive behaviour", "explain export"],
+            "explorer", "drive behaviour", "explain export", "bounded"],
     "models": ["protocol textbook", "node operator client", "properties", "scenario", "backend",
                "analysis", "repair", "slotlab"],
     "models/node": [
@@ -30,7 +30,7 @@ BANS = [
     Ban(r"\bstd::unordered_\w+|<unordered_(?:map|set)>", "std::unordered_*",
         "use std::map or std::set"),
     Ban(r"\bboost::unordered_\w+|<boost/unordered", "a hash container", "use std::map",
-        ("sim/search/", "sim/liveness/", "sim/behaviour/")),
+        ("sim/search/", "sim/liveness/", "sim/behaviour/", "sim/bounded/")),
     Ban(r"<random>|\bstd::(?:mt19937\w*|random_device|\w+_distribution)\b|(?<![\w.>])s?rand\s*\(",
         "a library random generator", "use sim/random"),
     Ban(r"<(?:chrono|ctime|time\.h|sys/time\.h)>|\bstd::chrono\b|\bclock_gettime\b", "a wall clock",

@@ -58,8 +58,8 @@ function firstDifference(a, b) {
 }
 
 // Returns a description of the first difference, or "" if there is none.
-async function compare(file) {
-  const command = ["check", file, "--max-states", bound];
+async function compare(file, ...options) {
+  const command = ["check", file, "--max-states", bound, ...options];
   const expected = await run(path.resolve(program), [...command, "--threads", "1"]);
   const actual = await run(process.execPath, ["--no-warnings", "--liftoff-only", self, "--in-wasm",
                                               path.resolve(engine), ...command]);
@@ -79,7 +79,10 @@ async function work() {
   }
 }
 await Promise.all(os.cpus().map(work));
+if (args.length === 0) {
+  differences.push(await compare("tests/data/ladder/3-wrong-order-3+3.yaml", "--delays", "0"));
+}
 const failed = differences.filter((text) => text !== "");
 for (const text of failed) console.log(text);
-console.log(`${files.length - failed.length} passed, ${failed.length} failed`);
+console.log(`${differences.length - failed.length} passed, ${failed.length} failed`);
 process.exit(failed.length > 0 ? 1 : 0);

@@ -18,6 +18,7 @@ slotlab_library(slotlab_check COLD
     options.cc
     run_verdicts.cc
     scenario_files.cc
+    stages.cc
     suite.cc
     target.cc
     timeline.cc

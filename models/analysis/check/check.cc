@@ -8,11 +8,11 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
+#include "models/analysis/check/stages.h"
 #include "models/analysis/check/step_coverage.h"
 #include "models/analysis/check/validation.h"
 #include "sim/base/input_error.h"
 #include "sim/base/quantities.h"
-#include "sim/behaviour/concretize.h"
 #include "sim/behaviour/system_space.h"
 
 namespace slotlab {
@@ -64,17 +64,21 @@ sim::Verdict combine_verdicts(const CheckTarget& target,
   for (const sim::PropertyResult& property : properties) {
     if (!target.must_reach && property.modality == sim::Modality::sometimes) continue;
     if (property.verdict == sim::Verdict::violated) return sim::Verdict::violated;
-    if (property.verdict == sim::Verdict::inconclusive) verdict = sim::Verdict::inconclusive;
+    if (property.verdict != sim::Verdict::holds && verdict != sim::Verdict::inconclusive) {
+      verdict = property.verdict;
+    }
   }
   return verdict;
 }
 
-Status status_without_expectation(sim::Verdict verdict) {
-  switch (verdict) {
+Status status_without_expectation(const CheckResult& result) {
+  switch (result.verdict) {
     case sim::Verdict::holds:
       return Status::passed;
     case sim::Verdict::violated:
       return Status::failed;
+    case sim::Verdict::bounded:
+      return result.max_delays ? Status::passed : Status::inconclusive;
     case sim::Verdict::inconclusive:
       return Status::inconclusive;
   }
@@ -82,12 +86,15 @@ Status status_without_expectation(sim::Verdict verdict) {
 }
 
 // An unexpected verdict takes precedence over an inconclusive one.
-void compare_with_expected(const std::vector<sim::Verdict>& expected, CheckResult& result) {
+void compare_with_expected(const CheckTarget& target, CheckResult& result) {
   result.status = Status::passed;
   const auto& properties = result.search.properties;
   for (std::size_t i = 0; i < properties.size(); ++i) {
-    const bool inconclusive = properties[i].verdict == sim::Verdict::inconclusive;
-    result.unexpected[i] = !inconclusive && properties[i].verdict != expected[i];
+    if (meets_expectation(target, result, i)) continue;
+    // An expected violation may need more delays, so `bounded` does not contradict it.
+    const bool inconclusive = properties[i].verdict == sim::Verdict::inconclusive ||
+                              properties[i].verdict == sim::Verdict::bounded;
+    result.unexpected[i] = !inconclusive;
     if (result.unexpected[i]) result.status = Status::failed;
     if (inconclusive && result.status == Status::passed) {
       result.status = Status::inconclusive;
@@ -139,15 +146,33 @@ void reject_overflowing_runs(const CheckTarget& target, sim::ExploreResult& resu
   }
 }
 
-// Returns "no run completes step 2", or an empty string. REQUIRES: `space` was fully explored.
-std::string find_unreached_step(const CheckTarget& target, const sim::SystemSpace& space) {
-  return describe_unreached_step(
-      *target.scenario, [&](std::size_t i) { return space.max_phase(target.roles->operators[i]); });
+// REQUIRES: `space` was fully explored.
+sim::SearchCoverage compute_coverage(const sim::SystemSpace& space) {
+  sim::SearchCoverage coverage;
+  for (std::size_t rule = 0; rule < space.system().spec().faults.size(); ++rule) {
+    coverage.injected.push_back(space.was_injected(rule));
+  }
+  for (std::size_t i = 0; i < space.system().actor_count(); ++i) {
+    coverage.max_phase.push_back(space.max_phase(static_cast<sim::ActorId>(i)));
+  }
+  return coverage;
+}
+
+bool has_complete_level(const CheckResult& result) {
+  return result.bounded && !result.bounded->level_states.empty();
+}
+
+// Returns "no run completes step 2", or an empty string.
+std::string find_unreached_step(const CheckTarget& target, const sim::SearchCoverage& coverage) {
+  return describe_unreached_step(*target.scenario, [&](std::size_t i) {
+    return coverage.max_phase[sim::index(target.roles->operators[i])];
+  });
 }
 
 // Returns the restrictions that only the search reveals.
 std::vector<scenario::Assumption> find_restrictions(const CheckTarget& target,
-                                                    const sim::ExploreResult& result) {
+                                                    const CheckResult& check) {
+  const sim::ExploreResult& result = check.search;
   std::vector<scenario::Assumption> list;
   const auto* space = dynamic_cast<const sim::SystemSpace*>(target.space.get());
   if (!target.system || space == nullptr) return list;
@@ -155,9 +180,45 @@ std::vector<scenario::Assumption> find_restrictions(const CheckTarget& target,
   if (target.system->link_count() > 0 && !result.bounds.empty() && result.bounds.back().hit) {
     list.push_back({"link-capacity", "at most " + result.bounds.back().name});
   }
-  const std::string unreached = result.complete ? find_unreached_step(target, *space) : "";
+  std::string unreached;
+  if (result.complete) {
+    unreached = find_unreached_step(target, compute_coverage(*space));
+  } else if (has_complete_level(check)) {
+    unreached = find_unreached_step(target, check.bounded->coverage);
+    if (!unreached.empty()) unreached += " " + sim::format_delay_bound(*check.bounded);
+  }
   if (!unreached.empty()) list.push_back({"unreached-steps", unreached});
+  const auto is_bounded_liveness = [](const sim::PropertyResult& property) {
+    return property.verdict == sim::Verdict::bounded && property.modality != sim::Modality::always;
+  };
+  if (std::ranges::any_of(result.properties, is_bounded_liveness)) {
+    list.push_back({"bounded-liveness",
+                    "liveness checked on one fair continuation per run, within the election and "
+                    "timeout budgets"});
+  }
   return list;
+}
+
+// Changes `verdict` to inconclusive if `coverage` lacks a step or a fault. `scope` is appended to
+// the explanation.
+void withdraw_uncovered(const CheckTarget& target, const sim::SearchCoverage& coverage,
+                        sim::Verdict verdict, const std::string& scope,
+                        sim::ExploreResult& result) {
+  const bool reports_progress = std::ranges::any_of(result.properties, [](const auto& property) {
+    return property.name == "procedure-done" || property.name == "command-refused";
+  });
+  std::string gap = reports_progress ? "" : find_unreached_step(target, coverage);
+  const std::vector<sim::FaultRule>& faults = target.system->spec().faults;
+  for (std::size_t rule = 0; rule < faults.size(); ++rule) {
+    if (!coverage.injected[rule]) {
+      gap = fmt::format("no run reaches the fault '{}'", faults[rule].name);
+    }
+  }
+  for (sim::PropertyResult& property : result.properties) {
+    if (gap.empty() || property.verdict != verdict || property.run) continue;
+    property.verdict = sim::Verdict::inconclusive;
+    property.explanation = gap + scope;
+  }
 }
 
 }  // namespace
@@ -165,21 +226,13 @@ std::vector<scenario::Assumption> find_restrictions(const CheckTarget& target,
 void require_coverage(const CheckTarget& target, sim::ExploreResult& result) {
   const auto* space = dynamic_cast<const sim::SystemSpace*>(target.space.get());
   if (!target.system || space == nullptr || !result.complete) return;
-  const bool reports_progress = std::ranges::any_of(result.properties, [](const auto& property) {
-    return property.name == "procedure-done" || property.name == "command-refused";
-  });
-  std::string gap = reports_progress ? "" : find_unreached_step(target, *space);
-  const std::vector<sim::FaultRule>& faults = target.system->spec().faults;
-  for (std::size_t rule = 0; rule < faults.size(); ++rule) {
-    if (!space->was_injected(rule)) {
-      gap = fmt::format("no run reaches the fault '{}'", faults[rule].name);
-    }
-  }
-  for (sim::PropertyResult& property : result.properties) {
-    if (gap.empty() || property.verdict != sim::Verdict::holds || property.run) continue;
-    property.verdict = sim::Verdict::inconclusive;
-    property.explanation = gap;
-  }
+  withdraw_uncovered(target, compute_coverage(*space), sim::Verdict::holds, "", result);
+}
+
+bool meets_expectation(const CheckTarget& target, const CheckResult& result, std::size_t index) {
+  sim::Verdict verdict = result.search.properties[index].verdict;
+  if (verdict == sim::Verdict::bounded && result.max_delays) verdict = sim::Verdict::holds;
+  return verdict == (target.has_expectations ? target.expected[index] : sim::Verdict::holds);
 }
 
 CheckResult check_target(CheckTarget& target, const SearchOptions& options,
@@ -203,20 +256,29 @@ CheckResult check_target(CheckTarget& target, const SearchOptions& options,
   explore.communicator = context.communicator;
   if (explore.communicator != nullptr) explore.threads = 1;
   CheckResult result;
-  result.search = sim::explore(*target.space, explore);
-  sim::concretize(*target.space, *target.full_space(), result.search);
+  if (const auto delays = find_requested_delays(target, options)) {
+    result = search_with_delays(target, *delays, explore, context);
+  } else if (options.allow_bounded && default_max_states == kDefaultMaxStates &&
+             target.search == SearchKind::exact) {
+    result = search_in_stages(target, explore, context);
+  } else {
+    result = search_exhaustively(target, explore);
+  }
   require_coverage(target, result.search);
+  if (has_complete_level(result)) {
+    withdraw_uncovered(target, result.bounded->coverage, sim::Verdict::bounded,
+                       " " + sim::format_delay_bound(*result.bounded), result.search);
+  }
   reject_overflowing_runs(target, result.search);
   result.assumptions = target.assumptions;
-  std::ranges::move(find_restrictions(target, result.search),
-                    std::back_inserter(result.assumptions));
+  std::ranges::move(find_restrictions(target, result), std::back_inserter(result.assumptions));
   add_option_bounds(options, default_max_states, result.search);
   result.initial_states = target.space->initial().size();
   const auto& properties = result.search.properties;
   result.verdict = combine_verdicts(target, properties);
-  result.status = status_without_expectation(result.verdict);
+  result.status = status_without_expectation(result);
   result.unexpected.assign(properties.size(), false);
-  if (target.has_expectations) compare_with_expected(target.expected, result);
+  if (target.has_expectations) compare_with_expected(target, result);
   for (const sim::PropertyResult& property : properties) {
     result.timelines.push_back(make_property_timeline(target, property));
   }
@@ -248,6 +310,8 @@ const char* verdict_name(sim::Verdict verdict) {
       return "violated";
     case sim::Verdict::inconclusive:
       return "inconclusive";
+    case sim::Verdict::bounded:
+      return "bounded";
   }
   return "";
 }

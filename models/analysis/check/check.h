@@ -9,6 +9,7 @@
 #include "models/analysis/check/target.h"
 #include "models/analysis/check/timeline.h"
 #include "models/analysis/context.h"
+#include "sim/bounded/bounded_search.h"
 #include "sim/explorer.h"
 
 namespace slotlab {
@@ -18,6 +19,10 @@ inline constexpr std::uint64_t kDefaultMaxStates = 10'000'000;
 
 struct CheckResult {
   sim::ExploreResult search;  // Its bounds include the limits from SearchOptions.
+  // The requested delay bound. If set, `search` has the counts of the delay-bounded levels, and
+  // otherwise those of the exhaustive search.
+  std::optional<std::uint32_t> max_delays;
+  std::optional<sim::BoundedSummary> bounded;  // Set if delay-bounded levels were searched.
   sim::Verdict verdict = sim::Verdict::inconclusive;
   // nullopt if the target has no expectations: a textbook model, or a dialect that the scenario
   // does not list.
@@ -46,11 +51,15 @@ void require_coverage(const CheckTarget& target, sim::ExploreResult& result);
 
 // Explores the target and evaluates its properties. If `target.reduced` is set, explores that
 // instead and validates its traces on the full cluster. If validation fails, discards the reduction
-// and explores the full cluster.
+// and explores the full cluster. See stages.h for the searches that `options.allow_bounded` adds.
 CheckResult check_target(CheckTarget& target, const SearchOptions& options,
                          const AnalysisContext& context = {});
 
-// Returns "holds", "violated" or "inconclusive".
+// Returns true if the property at `index` has its expected verdict, which is `holds` for a target
+// without expectations. `bounded` counts as `holds` only if the bound was requested.
+bool meets_expectation(const CheckTarget& target, const CheckResult& result, std::size_t index);
+
+// Returns "holds", "violated", "inconclusive" or "bounded".
 const char* verdict_name(sim::Verdict verdict);
 // Returns "always", "eventually-always", "leads-to" or "sometimes".
 const char* modality_name(sim::Modality modality);

@@ -24,8 +24,10 @@ sim::Trace make_trace(const CheckTarget& target, const std::string& driver,
 std::optional<sim::Trace> make_trace(const CheckTarget& target, const CheckResult& result) {
   const auto reported = find_reported_property(result);
   if (!reported) return std::nullopt;
-  sim::Trace trace = make_trace(target, "exhaustive", *result.timelines[*reported]);
   const sim::PropertyResult& property = result.search.properties[*reported];
+  const bool is_exhaustive = property.found_by == sim::SearchStage::exhaustive;
+  sim::Trace trace =
+      make_trace(target, is_exhaustive ? "exhaustive" : "bounded", *result.timelines[*reported]);
   if (property.verdict == sim::Verdict::violated) trace.property = property.name;
   return trace;
 }

@@ -1,4 +1,4 @@
-// Options of an exhaustive search. All search kinds give the same verdicts; see
+// Options of a search. All search kinds give the same verdicts; see
 // docs/internals/reductions.md.
 #pragma once
 
@@ -31,6 +31,10 @@ struct SearchOptions {
   std::optional<std::string> checkpoint;  // Checkpoint file to write.
   double checkpoint_seconds = 60;         // Interval between checkpoints.
   std::optional<std::string> resume;      // Checkpoint file to resume from.
+  // Lets check_target() use delay-bounded levels and guided walks, and return Verdict::bounded.
+  bool allow_bounded = false;
+  // Overrides the scenario's `max-delays`; 0 to sim::kMaxDelays. Requires `allow_bounded`.
+  std::optional<std::uint32_t> max_delays;
 };
 
 // Converts to the options of sim::explore(). `default_max_states` applies if `search` has no state

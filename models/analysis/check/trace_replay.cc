@@ -23,8 +23,8 @@ namespace {
 constexpr std::size_t kMaxListedEvents = 10;
 
 // Valid values of the `driver` header; see docs/reference/trace-format.md.
-const std::vector<std::string> kTraceDrivers = {"exhaustive", "timed",  "random",
-                                                "pct",        "replay", sim::kSessionDriver};
+const std::vector<std::string> kTraceDrivers = {
+    "exhaustive", "bounded", "timed", "random", "pct", "replay", sim::kSessionDriver};
 
 constexpr std::size_t kFilePrefixBytes = 4096;
 

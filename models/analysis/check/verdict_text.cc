@@ -29,6 +29,8 @@ std::string describe_property_result(const sim::PropertyResult& property,
         return prefix + format_event_depth(property.depth.value_or(0));
       }
       return (has_explanation ? property.explanation + "; " : "") + "this can persist forever";
+    case sim::Verdict::bounded:
+      return property.explanation;
     case sim::Verdict::inconclusive:
       if (has_explanation) return property.explanation;
       return sometimes ? "not reached in the explored states"
@@ -48,6 +50,8 @@ const char* verdict_label(sim::Modality modality, sim::Verdict verdict) {
       return sometimes ? "UNREACHABLE" : "VIOLATED";
     case sim::Verdict::inconclusive:
       return "inconclusive";
+    case sim::Verdict::bounded:
+      return "bounded";
   }
   return "";
 }
@@ -57,9 +61,18 @@ std::string describe_verdict(const CheckTarget& target, const CheckResult& resul
   const sim::PropertyResult& property = result.search.properties[index];
   std::string text = describe_property_result(property, result.search);
   if (!target.has_expectations) return text;
-  if (property.verdict == target.expected[index]) return text + " (as expected)";
+  if (meets_expectation(target, result, index)) return text + " (as expected)";
   return fmt::format("{} (EXPECTED: {})", text,
                      to_lower(verdict_label(property.modality, target.expected[index])));
+}
+
+std::string describe_bounded_search(const sim::BoundedSummary& summary) {
+  std::string text = "no level complete";
+  if (!summary.level_states.empty()) {
+    text = fmt::format("all runs {} ({})", sim::format_delay_bound(summary),
+                       format_count(summary.level_states.back(), "state"));
+  }
+  return summary.walks == 0 ? text : text + "; " + format_count(summary.walks, "guided walk");
 }
 
 std::string format_counterexample(const CheckResult& result) {
@@ -73,10 +86,11 @@ std::string format_counterexample(const CheckResult& result) {
                        violated ? "violated" : "reached");
   }
   const std::size_t stem = timeline.cycle_start.value_or(timeline.events.size());
-  return fmt::format("Shortest {} for {} ({}{}):\n{}", violated ? "counterexample" : "witness",
-                     property.name, format_count(stem, "event"),
-                     stem < timeline.events.size() ? ", then a cycle" : "",
-                     format_timeline(timeline));
+  return fmt::format(
+      "{} {} for {} ({}{}):\n{}",
+      property.found_by == sim::SearchStage::exhaustive ? "Shortest" : "Shrunk",
+      violated ? "counterexample" : "witness", property.name, format_count(stem, "event"),
+      stem < timeline.events.size() ? ", then a cycle" : "", format_timeline(timeline));
 }
 
 }  // namespace slotlab

@@ -7,13 +7,16 @@
 
 namespace slotlab {
 
-// Returns "holds", "VIOLATED", "reached", "UNREACHABLE" or "inconclusive".
+// Returns "holds", "VIOLATED", "reached", "UNREACHABLE", "bounded" or "inconclusive".
 const char* verdict_label(sim::Modality modality, sim::Verdict verdict);
 
 // Returns the text that follows the verdict of the property at `index`, such as "in all 2,691
 // states (as expected)".
 std::string describe_verdict(const CheckTarget& target, const CheckResult& result,
                              std::size_t index);
+
+// Returns a text such as "all runs with up to 1 delay (64,000 states); 500 guided walks".
+std::string describe_bounded_search(const sim::BoundedSummary& summary);
 
 // Formats the counterexample or witness of find_reported_property(); empty if there is none.
 std::string format_counterexample(const CheckResult& result);

@@ -45,6 +45,10 @@ std::optional<std::size_t> find_first_violated(const sim::ExploreResult& search)
 
 // Returns why the search does not decide whether there is a violation to explain, or "".
 std::string find_undecided_reason(const ExplanationReport& report) {
+  if (report.search.stopped_by == sim::StopCause::delays ||
+      report.search.stopped_by == sim::StopCause::decided) {
+    return "explanations require a complete exhaustive search";
+  }
   if (!report.search.complete) {
     return fmt::format("the search is incomplete ({})",
                        format_stop_cause(*report.search.stopped_by));

@@ -47,6 +47,8 @@ servers:
   failure-detection: true
   max-false-suspicions: 3
   max-elections: 2
+max-delays: 1
+
 check:
   always: [slot-has-owner, one-owner]
   eventually-always: [views-agree]

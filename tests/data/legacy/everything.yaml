@@ -48,6 +48,8 @@ servers:
   failure detection: on
   suspicions of live peers: 3
   elections: 2
+max-delays: 1
+
 check:
   always: [owned, one-owner]
   eventually always: [agreed]

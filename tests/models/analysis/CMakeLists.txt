@@ -1,5 +1,6 @@
 slotlab_test(analysis_test
-  SOURCES concretize_test.cc reordering_test.cc run_verdicts_test.cc timeline_test.cc
+  SOURCES concretize_test.cc expectations_test.cc reordering_test.cc run_verdicts_test.cc
+          timeline_test.cc
   LINKS slotlab_explain)
 slotlab_test(api_test SOURCES api_test.cc LINKS slotlab::slotlab LABELS sanitize)
 slotlab_test(bystander_reduction_test SOURCES bystander_reduction_test.cc LINKS slotlab_check)

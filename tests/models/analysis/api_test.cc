@@ -85,13 +85,25 @@ expect: {views-agree: holds}
   EXPECT_EQ(report.status, Report::Status::inconclusive);
 }
 
+TEST(Api, ReportsARequestedDelayBound) {
+  const Report report =
+      check(Scenario::from_file(SLOTLAB_SOURCE_DIR "/tests/data/ladder/3-wrong-order-3+3.yaml"),
+            {.max_delays = 0});
+  ASSERT_TRUE(report.passed()) << report;
+  EXPECT_FALSE(report.complete);
+  EXPECT_EQ(report.completed_delays, 0u);
+  EXPECT_EQ(report.property("one-owner").verdict, Verdict::bounded);
+  EXPECT_FALSE(report.property("slot-has-owner").counterexample->is_shortest);
+}
+
 TEST(Api, RejectsInvalidInput) {
   EXPECT_THROW(Scenario::from_builtin("manual/none"), Error);
   EXPECT_THROW(Scenario::from_file("manual/wrong-order"), Error);
   EXPECT_THROW(Scenario::from_file(SLOTLAB_SOURCE_DIR), Error);
   const std::vector<CheckOptions> invalid = {
       {.dialect = "memcached"}, {.max_states = 0}, {.max_seconds = std::nan("")},
-      {.max_memory_bytes = 0},  {.threads = 0},    {.threads = 65}};
+      {.max_memory_bytes = 0},  {.threads = 0},    {.threads = 65},
+      {.max_delays = 101}};
   for (const CheckOptions& options : invalid) {
     EXPECT_THROW(check(load_right_order(), options), Error);
   }

@@ -38,6 +38,7 @@ char check_agreement(const MigrateCore& core) {
       return '+';
     case sim::Verdict::violated:
       return '-';
+    case sim::Verdict::bounded:
     case sim::Verdict::inconclusive:
       break;
   }

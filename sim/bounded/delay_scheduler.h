@@ -1,0 +1,93 @@
+// A deterministic default scheduler, and the deviations from it that a search may choose.
+//
+// The default action delivers a pending message, or else fires the shortest server timer that has
+// an effect. All other actions are external events: commands, faults and recoveries. One delay
+// does one of the following:
+//   - suspends a link, a timer, or all links into or out of an actor, until it is resumed;
+//   - sends a heartbeat and suspends its link just before an external step makes it stale;
+//   - interrupts a message exchange or a round of gossip with an external event or a resumption.
+//
+// SOURCE: Emmi, Qadeer and Rakamaric, "Delay-bounded scheduling", POPL 2011.
+#pragma once
+
+#include <compare>
+#include <optional>
+#include <vector>
+
+#include "sim/bounded/stepper.h"
+#include "sim/random/random.h"
+
+namespace slotlab::sim {
+
+struct Suspension {
+  enum class Kind : std::uint8_t { link, input, output, timer };
+  // `target` is a link or an actor; `code` identifies a timer.
+  constexpr Suspension(Kind kind, std::size_t target, StepCode code = 0)
+      : bits(static_cast<std::uint64_t>(kind) << 56 | std::uint64_t{target} << 32 | code) {}
+  constexpr Kind kind() const { return static_cast<Kind>(bits >> 56); }
+  auto operator<=>(const Suspension&) const = default;
+  std::uint64_t bits;
+};
+
+struct ScheduledState : GlobalState {
+  std::vector<Suspension> suspended;  // sorted
+  bool is_gossiping = false;          // a heartbeat was sent since the last external event
+  // The liveness properties whose goal is outstanding; maintained by PropertyMonitor.
+  std::uint32_t unmet = 0;
+
+  Fingerprint compute_key() const;  // covers all members
+};
+
+struct Choice {
+  enum class Kind : std::uint8_t { standard, heartbeat, external, suspend, resume };
+  Kind kind = Kind::standard;  // the first two are the default action
+  bool is_fair = false;        // a fair run cannot ignore this choice forever
+  std::uint32_t delays = 0;
+  std::optional<Action> stale_heartbeat = {};  // taken before `action`
+  std::optional<Action> action = {};
+  std::optional<Suspension> suspension = {};  // ended by `resume`, otherwise started
+};
+
+class DelayScheduler {
+ public:
+  // `space` and `meter` must outlive the scheduler. See Stepper for requirements and errors.
+  DelayScheduler(SystemSpace& space, std::vector<ActorId> servers, WorkMeter& meter);
+
+  const ScheduledState& initial() const { return initial_; }
+  Stepper& stepper() { return stepper_; }
+
+  // Replaces `out` with the choices that cost at most `max_delays`. The default action is first.
+  void list_choices(const ScheduledState& state, std::uint32_t max_delays,
+                    std::vector<Choice>& out);
+  // Applies a choice from list_choices(state) and appends its actions to `path`.
+  void take(ScheduledState& state, const Choice& choice, std::vector<Action>& path);
+  // Randomizes the order in which ties between links and between servers are broken.
+  void shuffle(Random& random);
+  // From now on, interrupting a message exchange or a round of gossip costs no delay.
+  void make_interruptions_free() { has_free_interruptions_ = true; }
+
+ private:
+  struct DefaultAction {
+    std::optional<Action> action = {};
+    bool is_heartbeat = false;
+    std::uint64_t wait_us = UINT64_MAX;  // the timer's longest delay; 0 for a delivery
+  };
+  DefaultAction find_default(const ScheduledState& state);
+  bool is_flowing(const ScheduledState& state, LinkId link) const;
+  bool has_effect(const ScheduledState& state, LinkId link, Id message, int depth);
+  void add_external_events(const ScheduledState& state, std::uint32_t delays,
+                           std::vector<Choice>& out);
+  void add_stale_heartbeats(const ScheduledState& state, Choice choice, std::vector<Choice>& out);
+  void add_suspensions(Action action, std::vector<Choice>& out) const;
+
+  Stepper stepper_;
+  const std::vector<LinkSpec>& links_;
+  std::vector<ActorId> servers_;  // in scheduling order
+  std::vector<LinkId> link_order_;
+  std::vector<bool> is_server_;  // by actor
+  bool has_free_interruptions_ = false;
+  ScheduledState initial_;
+  GlobalState lookahead_;  // scratch
+};
+
+}  // namespace slotlab::sim

@@ -1,0 +1,155 @@
+"""Delay-bounded checks: verdicts, exit statuses and reports."""
+
+import pytest
+
+from harness import RIGHT_ORDER, ROOT, SMALL_MODEL, UNREACHABLE_FAULT, mask_json
+
+# With one delay, the only permitted election can expire. A real replica then tries again.
+FAILOVER = """title: t
+cluster:
+  A: {slots: [7, anchor]}
+  B: {slots: [anchor]}
+  C: {slots: [anchor]}
+  A1: {replica-of: A}
+servers: {failure-detection: true}
+faults: [{crash: A, restart: never}]
+check: {eventually-always: [slot-has-owner]}
+expect: {slot-has-owner: holds}
+"""
+
+# SOURCE: a separate implementation of delay bounding found the same violations without a delay.
+LEVEL_0_VIOLATIONS = {
+    1: set(),
+    2: set(),
+    3: {"slot-has-owner", "views-agree"},
+    4: {"one-owner", "views-agree"},
+    5: {"one-owner"},
+    6: {"no-key-loss", "no-lost-writes"},
+    7: {"one-owner", "no-key-loss"},
+    8: {"one-owner"},
+}
+
+
+def find_ladder(number):
+    return next((ROOT / "tests/data/ladder").glob(f"{number}-*.yaml"))
+
+
+def select(report, verdict):
+    return {entry["name"] for entry in report["properties"] if entry["verdict"] == verdict}
+
+
+@pytest.mark.parametrize("number", LEVEL_0_VIOLATIONS)
+def test_level_0_of_the_ladder(slotlab, number):
+    # Files 5 to 8 also expect violations that need delays.
+    report = slotlab.json("check", find_ladder(number), "--delays", 0, status=3 * (number > 4))
+    assert report["bounded"]["completed_delays"] == 0
+    assert select(report, "violated") == LEVEL_0_VIOLATIONS[number]
+    assert select(report, "holds") == {"promoted-and-unowned" if number == 3 else "promoted"}
+    assert not select(report, "inconclusive")
+
+
+@pytest.mark.parametrize("name", ["one-owner", "views-agree"])
+def test_counterexample_replays_and_is_not_called_shortest(slotlab, tmp_path, name):
+    trace = tmp_path / "run.trace"
+    args = ["check", find_ladder(4), "--delays", 0, "--property", name, "--trace", trace]
+    assert "hortest" not in slotlab.expect(0, f"Shrunk counterexample for {name}", *args)
+    slotlab.expect(1, f"{name} VIOLATED", "show", trace)
+
+
+def test_expired_election_is_not_a_violation(slotlab, write_file):
+    message = (
+        "slot-has-owner bounded no violation with up to 2 delays, "
+        "excluding runs that need more than 1 election (as expected)"
+    )
+    output = slotlab.expect(0, message, "check", write_file(FAILOVER), "--delays", 2)
+    assert "holds" not in output
+    assert "A delay" in output
+
+
+@pytest.mark.parametrize("dialect", ["redis-8.8", "valkey-9.1"])
+def test_reports_state_the_limits_of_bounded_liveness(slotlab, write_file, tmp_path, dialect):
+    args = ["check", write_file(FAILOVER + f"dialect: {dialect}\n"), "--delays"]
+    assert "excluding" not in slotlab.expect(0, "one fair continuation per run", *args, 0)
+    junit = tmp_path / "results.xml"
+    slotlab.expect(0, "one fair continuation per run", *args, 1, "--junit", junit)
+    assert "excluding runs that need more than 1 election" in junit.read_text()
+
+
+def test_ambiguous_history_is_inconclusive(slotlab, write_file):
+    path = write_file(f"""title: t
+cluster: {{A: {{slots: [3300]}}}}
+clients: {{sessions: {{c: {{program: [[{"SET b 1, DEL b, " * 8}GET b]]}}}}}}
+check: {{always: [linearizable]}}
+expect: {{linearizable: holds}}
+""")
+    slotlab.expect(3, "inconclusive a key's history is too ambiguous", "check", path, "--delays", 1)
+
+
+def test_explaining_a_trace_ignores_the_scenario_bound(slotlab, write_file, tmp_path):
+    text = (ROOT / "scenarios/manual/wrong-order.yaml").read_text()
+    trace = tmp_path / "run.trace"
+    slotlab.output("check", write_file(text + "max-delays: 0\n"), "--delays", 2, "--trace", trace)
+    report = slotlab.json("check", trace, "--explain")
+    assert (report["complete"], report["bounded"]) == (True, None)
+    slotlab.expect_error("omit the option", "check", trace, "--explain", "--delays", 0)
+
+
+def test_failover_without_a_majority_is_a_violation(slotlab, write_file):
+    path = write_file(FAILOVER.replace("  C: {slots: [anchor]}\n", ""))
+    slotlab.expect(1, "slot-has-owner VIOLATED", "check", path, "--delays", 0)
+
+
+def test_scenario_key_requests_a_bound_and_the_option_overrides_it(slotlab, write_file, tmp_path):
+    path = write_file(FAILOVER + "max-delays: 1\n")
+    report = slotlab.json("check", path)
+    assert (report["verdict"], report["complete"]) == ("bounded", False)
+    assert report["bounded"]["completed_delays"] == 1
+    assert slotlab.json("check", path, "--delays", 0)["bounded"]["completed_delays"] == 0
+    assert slotlab.json("check", path, "--dialect", "valkey-9")["as_expected"] is None
+    junit = tmp_path / "results.xml"
+    slotlab.expect(0, "bounded: all runs with up to 1 delay", "check", path, "--junit", junit)
+    assert "<system-out>bounded: all runs with up to 1 delay" in junit.read_text()
+
+
+def test_missing_expected_violation_is_inconclusive(slotlab, write_file, tmp_path):
+    junit = tmp_path / "results.xml"
+    path = write_file(FAILOVER.replace("holds", "violated"))
+    slotlab.expect(3, "(EXPECTED: violated)", "check", path, "--delays", 0, "--junit", junit)
+    assert "is bounded: no violation with 0 delays" in junit.read_text()
+
+
+def test_incomplete_level_is_inconclusive(slotlab):
+    args = ["check", find_ladder(2), "--delays", 1, "--max-states", 5000]
+    slotlab.expect(3, "inconclusive no violation with 0 delays, but level 1 is incomplete", *args)
+
+
+def test_unreached_fault_is_inconclusive(slotlab, write_file):
+    path = write_file(UNREACHABLE_FAULT)
+    slotlab.expect(3, "inconclusive no run reaches the fault", "check", path, "--delays", 1)
+
+
+def test_unreached_condition_is_inconclusive(slotlab, write_file):
+    text = FAILOVER.split("faults:")[0]
+    path = write_file(text + "check: {sometimes: [promoted]}\nexpect: {promoted: unreachable}\n")
+    slotlab.expect(3, "inconclusive not reached with 0 delays", "check", path, "--delays", 0)
+
+
+def test_plain_check_finds_a_deep_violation_at_any_thread_count(slotlab):
+    args = ["check", "tests/data/failover/step-4-undoes-a-failover.yaml", "--json", "--threads"]
+    one, two = (mask_json(slotlab.output(*args, threads)) for threads in (1, 2))
+    assert one == two
+    assert '"found_by": "level"' in one
+    assert '"stopped_by": "decided"' in one
+
+
+def test_small_scenarios_and_explicit_limits_use_only_the_exhaustive_search(slotlab):
+    assert slotlab.json("check", RIGHT_ORDER)["bounded"] is None
+    assert slotlab.json("check", find_ladder(2), "--max-states", 100, status=3)["bounded"] is None
+
+
+def test_rejects_invalid_bounds(slotlab, write_file, tmp_path):
+    slotlab.expect_error("from 0 to 100", "check", RIGHT_ORDER, "--delays", 101)
+    slotlab.expect_error(":11:13:", "check", write_file(FAILOVER + "max-delays: 101\n"))
+    slotlab.expect_error("omit the delay bound", "check", SMALL_MODEL, "--delays", 1)
+    args = ["check", RIGHT_ORDER, "--delays", 1, "--checkpoint", tmp_path / "saved"]
+    slotlab.expect_error("cannot use checkpoints", *args)

@@ -1,0 +1,33 @@
+# No violation with up to 1 delay. `holds` means that no counterexample is known.
+title: Documented order, 3+1 nodes, crash of the source
+dialect: redis-7.2
+
+cluster:
+  A: {slots: [7, anchor]}
+  B: {slots: [anchor]}
+  C: {slots: [anchor]}
+  A1: {replica-of: A}
+
+servers: {failure-detection: true}
+
+operator:
+  fair: true
+  steps:
+    - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
+    - {step: 2, to: A, send: CLUSTER SETSLOT 7 MIGRATING B}
+    - {step: 3, migrate-keys: 7, from: A, to: B}
+    - {step: 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
+    - {step: 5, to: A, send: CLUSTER SETSLOT 7 NODE B}
+    - {step: 6, to: C, send: CLUSTER SETSLOT 7 NODE B}
+
+faults:
+  - {crash: A}
+
+check:
+  always: [slot-has-owner, one-owner]
+  sometimes: [promoted]
+
+expect:
+  slot-has-owner: holds
+  one-owner: holds
+  promoted: reached

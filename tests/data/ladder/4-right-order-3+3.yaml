@@ -1,0 +1,39 @@
+# one-owner: the destination is failed over, restarts and bumps its epoch to that of its successor
+# (0 delays). views-agree: the source is failed over after step 1, and the importing node is left
+# without an owner for the slot (0 delays). `holds` means that no counterexample is known.
+title: Documented order, 3+3 nodes, one crash
+dialect: redis-7.2
+
+cluster:
+  A: {slots: [7, anchor]}
+  B: {slots: [anchor]}
+  C: {slots: [anchor]}
+  A1: {replica-of: A}
+  B1: {replica-of: B}
+  C1: {replica-of: C}
+
+servers: {failure-detection: true}
+
+operator:
+  fair: true
+  steps:
+    - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
+    - {step: 2, to: A, send: CLUSTER SETSLOT 7 MIGRATING B}
+    - {step: 3, migrate-keys: 7, from: A, to: B}
+    - {step: 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
+    - {step: 5, to: A, send: CLUSTER SETSLOT 7 NODE B}
+    - {step: 6, to: C, send: CLUSTER SETSLOT 7 NODE B}
+
+faults:
+  - {crash: any}
+
+check:
+  always: [slot-has-owner, one-owner]
+  eventually-always: [views-agree]
+  sometimes: [promoted]
+
+expect:
+  slot-has-owner: holds
+  one-owner: violated
+  views-agree: violated
+  promoted: reached

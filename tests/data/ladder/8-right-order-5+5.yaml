@@ -1,0 +1,46 @@
+# one-owner: the destination is failed over, restarts and bumps its epoch to that of its successor
+# (0 delays). slot-has-owner: C1 misses both the migration and the failover of the source, then
+# sends B an UPDATE that removes the slot. The guided walks find this run. It implies the
+# violation of views-agree.
+title: Documented order, 5+5 nodes, one crash
+dialect: redis-8
+
+cluster:
+  A: {slots: [7, anchor]}
+  B: {slots: [anchor]}
+  C: {slots: [anchor]}
+  D: {slots: [anchor]}
+  E: {slots: [anchor]}
+  A1: {replica-of: A}
+  B1: {replica-of: B}
+  C1: {replica-of: C}
+  D1: {replica-of: D}
+  E1: {replica-of: E}
+
+servers: {failure-detection: true}
+
+operator:
+  fair: true
+  steps:
+    - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
+    - {step: 2, to: A, send: CLUSTER SETSLOT 7 MIGRATING B}
+    - {step: 3, migrate-keys: 7, from: A, to: B}
+    - {step: 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
+    - {step: 5, to: A, send: CLUSTER SETSLOT 7 NODE B}
+    - {step: 6C, to: C, send: CLUSTER SETSLOT 7 NODE B}
+    - {step: 6D, to: D, send: CLUSTER SETSLOT 7 NODE B}
+    - {step: 6E, to: E, send: CLUSTER SETSLOT 7 NODE B}
+
+faults:
+  - {crash: any}
+
+check:
+  always: [slot-has-owner, one-owner]
+  eventually-always: [views-agree]
+  sometimes: [promoted]
+
+expect:
+  slot-has-owner: violated
+  one-owner: violated
+  views-agree: violated
+  promoted: reached

@@ -129,7 +129,8 @@ std::string format_abort_verdict(const CrashAnalysis& analysis, const CrashResul
                         format_crash_points(analysis, unsafe.unrepaired));
   }
   if (unsafe.repair_loses_data.empty() && unsafe.unrepaired.empty()) {
-    text += fmt::format("; {} repairs the states below, with these keys and no clients", name);
+    text += fmt::format("; {} repairs every abort, given the scenario's keys and no client traffic",
+                        name);
   }
   return text;
 }

@@ -357,7 +357,7 @@ std::vector<sim::Fact> Clients::local_view() const {
     const auto add = [&](std::string value) {
       facts.push_back(sim::make_labelled_fact(spec_->sessions[i].name, std::move(value)));
     };
-    add(is_finished(i) ? "done" : fmt::format("{} finished", current.item));
+    add(is_finished(i) ? "done" : fmt::format("requests completed {}", current.item));
     for (const auto& [slot, node] : current.slot_map) {
       add(fmt::format("slot {} at {}", slot, spec_->nodes[node].name));
     }
@@ -368,7 +368,7 @@ std::vector<sim::Fact> Clients::local_view() const {
   }
   for (const auto& [key, reg] : state_.registers) {
     facts.push_back(sim::make_labelled_fact(
-        "key " + key,
+        "valid values of " + key,
         reg.is_violated() ? std::string("not linearizable") : format_value(reg.possible_values())));
   }
   return facts;

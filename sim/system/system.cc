@@ -260,7 +260,7 @@ EventLabel System::describe_delivery(LinkId link, const Process& receiver,
                                      const Message& message) const {
   const LinkSpec& spec = spec_.links[link];
   std::string text = receiver.describe_message(message);
-  if (spec.stream > 0) append_number(text += " (stream ", spec.stream + 1) += ')';
+  if (spec.stream > 0) append_number(text += " (connection ", spec.stream + 1) += ')';
   return {.from = name(spec.from),
           .to = name(spec.to),
           .description = std::move(text),

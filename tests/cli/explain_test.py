@@ -19,7 +19,9 @@ CAUSES = {
     "findings/two-reshards-at-once": (
         "O takes slot 12182 (two's step second 4) before it has learned D's new config epoch 4"
     ),
-    "left-out/without-step-4": "A releases slot 7 (step 5), and no recovery is possible",
+    "left-out/without-step-4": (
+        "A releases slot 7 (step 5), and no later event restores the property"
+    ),
     "manual/wrong-order": (
         "operator aborts or B crashes permanently after A releases slot 7 (step 5) "
         "and before B takes slot 7 (step 4)"

@@ -80,7 +80,7 @@ class CauseFinder {
     if (index == 0) {
       cause.text = "the violation exists from the initial state" +
                    (recovery ? " until " + summarizer_.summarize_label(*recovery).text()
-                             : std::string(", and no recovery is possible"));
+                             : std::string(", and no later event restores the property"));
       return cause;
     }
     const std::uint32_t edge = explanation_.run[index - 1];
@@ -88,7 +88,7 @@ class CauseFinder {
     cause.text = summary.text();
     set_step(graph_.label[edge], cause);
     if (!recovery) {
-      cause.text += ", and no recovery is possible";
+      cause.text += ", and no later event restores the property";
       return cause;
     }
     cause.text += fmt::format(" before {}, in every run",

@@ -18,10 +18,10 @@ std::string format_event_clause(const sim::EventLabel& label, sim::ActionKind ki
                        kind == sim::ActionKind::drop_reply ? " and its reply is lost" : "");
   }
   if (kind == sim::ActionKind::deliver) {
-    return fmt::format("{} receives from {}: {}", label.to, label.from, label.description);
+    return fmt::format("{} receives \"{}\" from {}", label.to, label.description, label.from);
   }
   const std::string& sender = label.instance.empty() ? label.from : label.instance;
-  return fmt::format("{} sends {}: {}", sender, label.to, label.description);
+  return fmt::format("{} sends \"{}\" to {}", sender, label.description, label.to);
 }
 
 std::string format_event_clause_with_command(const sim::EventLabel& label, sim::ActionKind kind) {

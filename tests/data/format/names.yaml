@@ -14,6 +14,9 @@ rules:
   slots-parsed-first: true
   meet-without-inbound-link: true
   votes-rate-limited: true
+  sub-replica-reparents-on-update: true
+  replica-reparents-on-demotion: true
+  before-sleep-rereads-flags: true
 cluster:
   A: {slots: [7, anchor]}
   B: {slots: [anchor]}

@@ -15,6 +15,9 @@ rules:
   slots-read-first: on
   stranger-meets: on
   votes-spaced: on
+  follow-grand-master: on
+  grand-master-at-role-change: on
+  todo-read-live: on
 cluster:
   A: {slots: [7, home]}
   B: {slots: [home]}

@@ -227,7 +227,7 @@ Tree parse_tree(std::string_view text, const std::string& file, Escapes escapes)
     }
   } catch (const YAML::Exception& error) {
     // Only an undefined alias gets here; a defined one was rejected at its anchor.
-    const bool alias = error.msg == YAML::ErrorMsg::UNKNOWN_ANCHOR;
+    const bool alias = error.msg.starts_with(YAML::ErrorMsg::UNKNOWN_ANCHOR);
     throw InputError(file, builder.to_position(error.mark),
                      alias ? kNoAliases : "invalid YAML: " + error.msg);
   }

@@ -75,7 +75,7 @@ std::string format_crash_outcome(const CrashOutcome& outcome) {
   return out;
 }
 
-// Lists lost data, open slots and misplaced keys, such as "k2 orphaned on B". Returns
+// Lists lost data, open slots and misplaced keys, such as "key k2 stored on B". Returns
 // "healthy" if there is no problem.
 std::string format_remaining_problems(const properties::ClusterSummary& summary,
                                       const std::vector<std::string>& violated) {
@@ -84,7 +84,7 @@ std::string format_remaining_problems(const properties::ClusterSummary& summary,
   for (const auto& open_slot : summary.open_slots)
     parts.push_back(properties::format_open_slot(open_slot));
   for (const auto& key : crash_points::list_misplaced_keys(summary)) {
-    parts.push_back(fmt::format("{} orphaned on {}", key.key, fmt::join(key.nodes, " and ")));
+    parts.push_back(fmt::format("key {} stored on {}", key.key, fmt::join(key.nodes, " and ")));
   }
   if (parts.empty() && !violated.empty()) parts.push_back(format_summary(summary));
   return parts.empty() ? "healthy" : fmt::format("{}", fmt::join(parts, ", "));

@@ -146,8 +146,8 @@ void write_data(FactWriter& out) {
   const NodeRecord& mine = state.config.nodes.at(state.config.me);
   if (mine.replica && mine.master != kNoNode) {
     const bool follows = state.memory.replicating_from == mine.master;
-    out.label("data set",
-              (follows ? "replicated from " : "not yet synced from ") + out.name(mine.master));
+    out.label("replication",
+              (follows ? "streaming from " : "not yet synced from ") + out.name(mine.master));
   }
   for (std::size_t i = 0; i < state.keys.size(); ++i) {
     if (state.keys[i].empty()) continue;

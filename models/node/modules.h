@@ -8,9 +8,9 @@ namespace slotlab::node {
 
 // Appends all enabled steps in StepKind order.
 void append_enabled_steps(const NodeState& state, const NodeSettings& settings, EnabledSteps& out);
-// Appends a cache key that determines the enabled steps. Appends nothing unless timed guards are on
-// and no election, migration or expiry is pending. Any state that a timer's enabling condition
-// reads must either be in the key or disable it.
+// Appends the key under which the enabled steps are cached. Appends nothing, which turns caching
+// off, if `timed_guards` is off or an election, migration or expiry is pending. Every field that a
+// timer's guard reads must be in the key or turn caching off.
 void append_enabled_cache_key(const NodeState& state, const NodeSettings& settings,
                               std::vector<std::uint64_t>& out);
 const TimerHandler& find_handler(sim::StepCode code);

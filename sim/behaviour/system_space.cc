@@ -22,7 +22,7 @@ std::vector<std::vector<std::uint32_t>> SystemSpace::initial() const {
 
 const System& SystemSpace::system() const { return tables_->system; }
 
-// An environment can be interned without being reached, but only reached ones have action sets.
+// Scans the cache of enabled actions, because the table of fault states includes unreached ones.
 bool SystemSpace::was_injected(std::size_t rule) const {
   const auto injected = [&](Id env) {
     return tables_->environments[env].environment.faults_used[rule] > 0;
@@ -145,8 +145,8 @@ std::vector<Bound> SystemSpace::bounds() const {
 
 std::vector<std::string> SystemSpace::fairness_classes() const { return tables_->class_names; }
 
-// The action sets list the local states that were reached. They are the same on all ranks and are
-// restored from a checkpoint.
+// Every reached local state has an entry in the cache of enabled actions. The entries are the same
+// on all ranks and are restored from a checkpoint.
 std::string SystemSpace::describe_approximation(std::size_t property) const {
   const auto& describe_actor = tables_->properties[property].describe_approximation;
   for (std::size_t a = 0; describe_actor && a < tables_->actors.size(); ++a) {

@@ -1,4 +1,4 @@
-"""A server version gets its own rules, wherever it is named or detected."""
+"""Tests that the specified or detected server version selects the right dialect."""
 
 import json
 import re

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <csignal>
 #include <new>
 
@@ -73,6 +74,16 @@ std::string format_parse_error(const CLI::App& app, const CLI::ParseError& error
   return fmt::format("unknown command '{}'{}", arg, format_name_hint(arg, names));
 }
 
+// Recent versions of CLI11 treat an empty value, such as an unset shell variable, as no option.
+void require_nonempty_values(const CLI::App& command) {
+  for (const CLI::Option* option : command.get_options()) {
+    const bool takes_value = !option->get_positional() && option->get_expected_min() > 0;
+    if (takes_value && std::ranges::count(option->results(), "") > 0) {
+      throw InputError(fmt::format("{}: the value is empty", option->get_name()));
+    }
+  }
+}
+
 ExitStatus dispatch_command(const std::vector<std::string>& args) {
   CLI::App app(kAbout, "slotlab");
   app.formatter(std::make_shared<HelpFormatter>());
@@ -91,7 +102,10 @@ ExitStatus dispatch_command(const std::vector<std::string>& args) {
   }
   // Runs after parsing and before the command.
   app.parse_complete_callback([&app] {
-    for (const CLI::App* command : app.get_subcommands()) require_distinct_files(*command);
+    for (const CLI::App* command : app.get_subcommands()) {
+      require_nonempty_values(*command);
+      require_distinct_files(*command);
+    }
   });
   try {
     app.require_subcommand(1);

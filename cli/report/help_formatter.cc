@@ -27,6 +27,13 @@ std::vector<std::string> list_option_choices(const CLI::Option& option) {
   return CLI::detail::split(type.substr(begin + 1, type.rfind('}') - begin - 1), ',');
 }
 
+// Recent versions of CLI11 would reflow the footer, which removes the layout of the examples.
+std::string HelpFormatter::make_help(const CLI::App* app, std::string name,
+                                     CLI::AppFormatMode mode) const {
+  return make_description(app) + make_usage(app, name) + make_positionals(app) +
+         make_groups(app, mode) + make_subcommands(app, mode) + "\n" + app->get_footer() + "\n";
+}
+
 std::string HelpFormatter::make_option(const CLI::Option* option, bool positional) const {
   std::string name = make_option_name(option, positional);
   if (!positional && option->get_type_size() != 0) {

@@ -289,11 +289,14 @@ std::span<const TimerHandler> failover_steps() {
          election_step(context);
        },
        [](StateRef state, SettingsRef, Code) -> std::string {
-         return state.memory.election.scheduled ? "continues its election" : "schedules an election";
+         return state.memory.election.scheduled ? "continues its election"
+                                                : "schedules an election";
        }},
       {StepKind::election_due, enable_election_due,
        [](Context& context, Code) { on_election_due(context); },
-       [](StateRef, SettingsRef, Code) -> std::string { return "reaches the end of its election delay"; }},
+       [](StateRef, SettingsRef, Code) -> std::string {
+         return "reaches the end of its election delay";
+       }},
       {StepKind::election_timeout, enable_election_timeout,
        [](Context& context, Code code) {
          step_b(code) == kElectionTimeout ? on_election_timeout(context)

@@ -290,7 +290,8 @@ RC_GTEST_PROP(Reasons, AreSmallestDistinguishingSets, ()) {
   const EventGraph graph = build_graph(space);
   const auto explanation =
       explain(graph, {.property = 0, .violation_kind = ViolationKind::any_state});
-  RC_PRE(explanation && explanation->point_of_no_return > 0 && explanation->is_final);
+  RC_PRE(explanation.has_value());  // RapidCheck overloads &&, so it does not short-circuit.
+  RC_PRE(explanation->point_of_no_return > 0 && explanation->is_final);
   std::uint32_t from = 0;
   for (std::size_t i = 0; i + 1 < explanation->point_of_no_return; ++i)
     from = graph.target[explanation->run[i]];

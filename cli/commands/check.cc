@@ -258,8 +258,8 @@ void declare(CLI::App& command, CheckOptions& options) {
   add_dialect(command, options.dialect);
   command
       .add_option("--delays", options.search.max_delays,
-                  "Explore only the runs with up to K delayed links, timers or nodes, and accept "
-                  "the verdict 'bounded'")
+                  "Delay-bounded search: delay a link, timer or node at most K times per run; "
+                  "finding no violation counts as success (verdict 'bounded')")
       ->type_name("K")
       ->transform(count_validator(0, sim::kMaxDelays));
   auto* explain_flag =

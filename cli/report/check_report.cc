@@ -31,7 +31,7 @@ std::string format_search_counts(const sim::ExploreResult& result) {
   std::vector<std::string> parts = {format_count(result.states, "state"),
                                     format_count(result.transitions, "transition"),
                                     fmt::format("depth {}", result.depth)};
-  if (result.rounds > 1) parts.push_back(format_count(result.rounds, "round"));
+  if (result.rounds > 1) parts.push_back(fmt::format("{} search passes", result.rounds));
   if (result.stopped_by == sim::StopCause::decided) {
     parts.push_back("stopped because all properties are decided");
   } else if (!result.complete) {

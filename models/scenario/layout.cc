@@ -229,8 +229,8 @@ std::string format_modelled_slots(const SystemLayout& layout) {
   }
   const std::string numbered = fmt::format("{}", fmt::join(out, ", "));
   if (anchors.empty()) return out.empty() ? "none" : numbered;
-  return (out.empty() ? "" : numbered + " plus ") + format_count(anchors.size(), "anchor slot") +
-         " (never migrated)";
+  return (out.empty() ? "" : "{" + numbered + "} and ") +
+         format_count(anchors.size(), "anchor slot") + " (never migrated)";
 }
 
 // Atomic slot migration is enabled only if it can be used, so it does not affect other scenarios.
@@ -399,7 +399,8 @@ Settings describe_settings(const SystemLayout& layout, const node::NodeSettings&
   out.emplace_back("heartbeats", scenario.network.merged_heartbeats
                                      ? "merged: PING, PONG and broadcasts are one message"
                                      : "PING and PONG as servers send them");
-  out.emplace_back("streams", fmt::format("{} per ordered pair of nodes", settings.streams));
+  out.emplace_back("streams",
+                   fmt::format("{} (FIFO links per ordered pair of nodes)", settings.streams));
   out.emplace_back("heartbeats in flight",
                    fmt::format("at most {} per stream", scenario.network.max_heartbeats_in_flight));
   out.emplace_back("messages in flight",

@@ -2,7 +2,7 @@
 //
 //   CompactTransition  the result of one input in one local state
 //   ChannelState       the messages queued on a link, oldest first
-//   EnabledActions     the steps of one local state that one environment permits
+//   EnabledActions     the steps enabled in a local state, given the active faults and budgets
 //
 // Entries are addressed by Id. A missing entry is computed under the exclusive lock, using the
 // TransitionCache.
@@ -53,7 +53,7 @@ struct SingletonChannel {
 // A variant of a step in which one fault rule drops the reply to its call.
 struct DroppedReply {
   Id env = 0;                      // the environment after the step
-  const Window* window = nullptr;  // condition on another actor's phase; null if there is none
+  const Window* window = nullptr;  // the steps between which the fault may occur, or null
 };
 
 struct EnabledAction {
@@ -156,8 +156,8 @@ struct SystemTables {
   SystemTables(std::shared_ptr<const System> model, std::vector<Property> properties,
                SystemSpaceOptions options);
 
-  // Interning; requires the exclusive lock. A local state must be registered before it is used as a
-  // component.
+  // Interning; requires the exclusive lock. A local state must be registered before it is used in a
+  // state vector.
   Id register_state(ActorId actor, Id state);
   Id intern(const Environment& environment);
   Id intern(LinkId link, const std::vector<Id>& items);
@@ -202,7 +202,7 @@ struct SystemTables {
     return id < component_hashes[component].size() && component_hashes[component][id] != 0;
   }
   bool can_compute(const CacheMiss& miss, std::span<const std::uint32_t> state) const;
-  // Serializes a miss so that another rank can compute the same entry (Successors::missing).
+  // Serializes a miss so that another MPI rank can compute the same entry (Successors::missing).
   std::string encode_miss(const CacheMiss& miss, std::span<const std::uint32_t> state) const;
   void compute_encoded_miss(std::string_view encoded);
   std::uint64_t digest() const;  // hash of all component values, in Id order

@@ -18,9 +18,9 @@ enum class HandshakeType : std::uint8_t { meet, ping };
 // SOURCE: Redis 7.0.15, clusterStartHandshake in src/cluster.c.
 void start_handshake(Context& context, NodeId node, HandshakeType handshake_type);
 
-// Returns the identity for a handshake with an address, or kNoNode if no node has that address. A
-// hard reset changes the ID but not the address, so this is the first identity of that process that
-// is not yet known, or its last one.
+// Returns the node ID for a handshake with an address, or kNoNode if no node has that address. A
+// hard reset changes the ID but not the address, so this is the first of that server's IDs that
+// this node does not know, or the last if it knows them all.
 NodeId find_identity(const NodeState& state, const NodeSettings& settings, std::string_view ip,
                      std::uint16_t port);
 

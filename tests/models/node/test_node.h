@@ -17,7 +17,7 @@
 namespace slotlab::node {
 
 inline constexpr NodeId A{0}, B{1}, C{2}, A1{3}, B1{4}, D{5};  // D is not in the cluster
-// The slot classes, one each for slots 1, 2, 3, 7 and 8.
+// Indices of the modelled slot ranges; each holds one of the slots 1, 2, 3, 7 and 8.
 inline constexpr SlotClass kAnchorA = 0, kAnchorB = 1, kAnchorC = 2, kSlot7 = 3, kSlot8 = 4;
 
 std::string hex_id(NodeId node);  // ids sort in node index order

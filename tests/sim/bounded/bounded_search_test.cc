@@ -29,7 +29,7 @@ Predicate is_in_state(std::uint8_t actor, std::uint8_t state) {
   };
 }
 
-// The properties: `bad` is never true, is eventually false, does not last, and is reachable.
+// The properties: always !bad; eventually always !bad; bad leads to !bad; sometimes bad.
 BoundedModel make_model(std::shared_ptr<const System> system, const Predicate& bad,
                         std::size_t servers) {
   const Predicate good = [bad](const SystemView& view) { return !bad(view); };
@@ -146,13 +146,13 @@ TEST(BoundedSearch, ASuspendedLinkIsNoLivenessViolation) {
   EXPECT_EQ(list_verdicts(result), (std::vector{violated, bounded, bounded, holds}));
 }
 
-TEST(BoundedSearch, IsInconclusiveWithoutACompleteLevel) {
+TEST(BoundedSearch, IsInconclusiveIfNoDelayBoundIsFullyExplored) {
   for (const BoundedOptions& options : {BoundedOptions{.max_states = 3}, {.max_depth = 3}}) {
     EXPECT_EQ(list_verdicts(search_bounded(make_race(2), options)), std::vector(4, inconclusive));
   }
 }
 
-TEST(BoundedSearch, RanksAgreeAndStopTogether) {
+TEST(BoundedSearch, DistributedRanksAgreeAndStopTogether) {
   for (const bool is_interrupted : {false, true}) {
     const std::atomic<bool> interrupt = is_interrupted;
     const BoundedOptions options{

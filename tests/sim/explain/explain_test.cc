@@ -150,11 +150,11 @@ std::string find_contradiction(const EventGraph& graph, const Explanation& expla
       const bool predicted = all_true(fault_case.orderings, run);
       if (run.bad && !predicted) return "a violating run without the necessary orderings";
       if (fault_case.exact && predicted && !run.bad)
-        return "a safe run with the deciding orderings";
+        return "a safe run satisfies the orderings reported as sufficient";
       if (run.bad && !all_true(fault_case.fault_window, run))
         return "a violating run outside the fault window";
       for (const Ordering& each : fault_case.decisive) {
-        if (is_true(each, run) != run.bad) return "a decisive ordering misclassifies a run";
+        if (is_true(each, run) != run.bad) return "a reported ordering misclassifies a run";
       }
     }
     if (!some_bad) return "a set of faults without a violating run";
@@ -245,7 +245,7 @@ RC_GTEST_PROP(Explain, MatchesBruteForce, (bool permanent)) {
   RC_ASSERT(find_contradiction(graph, *explanation, *runs) == std::string());
 }
 
-// Finds the smallest sets of subjects that distinguish `from` from every state in which the same
+// Finds the smallest sets of variables that distinguish `from` from every state in which the same
 // event is safe.
 std::set<std::set<std::string>> brute_force_reasons(const LetterSpace& space,
                                                     const EventGraph& graph, const Outcome& outcome,

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "sim/property/severity.h"
 #include "sim/search/options.h"
 #include "sim/search/run_path.h"
 #include "sim/search/space.h"
@@ -37,6 +38,9 @@ struct PropertyResult {
   // For any other stage, `run` need not be shortest, `depth` is the length of its stem and `states`
   // is not counted.
   SearchStage found_by = SearchStage::exhaustive;
+  // Of the counterexample; explore() leaves it unset. If it is set, the run of an invariant may
+  // continue past the first violation, which is at `depth`, to show the consequences.
+  std::optional<Severity> severity = {};
 };
 
 struct ExploreResult {

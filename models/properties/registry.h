@@ -34,6 +34,13 @@ using ActorRolesPtr = std::shared_ptr<const ActorRoles>;
 using PredicateFn = bool (*)(const ActorRoles&, const sim::SystemView&);
 using ExplainFn = std::string (*)(const ActorRoles&, const sim::SystemView&);
 
+// The part of the state that a predicate reads.
+enum class Scope : std::uint8_t {
+  cluster,  // the current state of nodes, operators and clients
+  data,     // stored values, or the values that clients have read
+  history,  // a record of past events, which outlasts a recovery
+};
+
 struct PropertyInfo {
   std::string_view name;         // as in scenario files
   std::string_view description;  // shown by `slotlab list`
@@ -41,6 +48,7 @@ struct PropertyInfo {
   PredicateFn holds;
   ExplainFn explain;  // describes the violation in a state where `holds` is false
   std::string (*describe_approximation)(const sim::Actor&) = nullptr;  // see sim::Property
+  Scope scope = Scope::cluster;
 };
 
 // Returns all properties in display order: correctness properties, then reachability goals.

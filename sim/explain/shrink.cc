@@ -131,16 +131,17 @@ class Shrinker {
     Run run{.initial = best_.initial, .actions = {}};
     options_.budget.check();
     ActionReplayer replayer(space_, best_.initial, &options_.budget);
-    const bool always = space_.property_modality(options_.property) == Modality::always;
+    const bool truncates =
+        !options_.accept && space_.property_modality(options_.property) == Modality::always;
     for (std::size_t i = 0; i < actions.size(); ++i) {
       if (i == cycle_start) run.cycle_start = run.actions.size();
       if (replayer.take(actions[i])) run.actions.push_back(actions[i]);
-      if (always && !holds(space_, replayer.state(), options_.property)) break;
+      if (truncates && !holds(space_, replayer.state(), options_.property)) break;
     }
     if (!(cost(run) < cost_)) return false;
     auto part = extract_counterexample(space_, run, options_.property);
-    if (!part || !(cost(*part) < cost_)) return false;
-    best_ = std::move(*part);
+    if (!part || (options_.accept && !options_.accept(run))) return false;
+    best_ = options_.accept ? std::move(run) : std::move(*part);
     cost_ = cost(best_);
     if (options_.progress) options_.progress(cost_);
     return true;

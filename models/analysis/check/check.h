@@ -17,6 +17,13 @@ namespace slotlab {
 // State limit for scenarios when SearchOptions sets no limit.
 inline constexpr std::uint64_t kDefaultMaxStates = 10'000'000;
 
+// The description of a counterexample. Its severity is in sim::PropertyResult.
+struct ViolationSummary {
+  std::string outcome = {};              // The reason for the severity.
+  std::string cause = {};                // The decisive events of the run.
+  std::vector<std::string> delays = {};  // Deviations from the default schedule that it needs.
+};
+
 struct CheckResult {
   sim::ExploreResult search;  // Its bounds include the limits from SearchOptions.
   // The requested delay bound. If set, `search` has the counts of the delay-bounded levels, and
@@ -30,6 +37,7 @@ struct CheckResult {
   Status status = Status::inconclusive;
   std::vector<bool> unexpected;  // Per property: conclusive, but not the expected verdict.
   std::vector<std::optional<Timeline>> timelines;  // Per property: counterexample or witness.
+  std::vector<std::optional<ViolationSummary>> violations;  // Per property: set with a severity.
   // The target's assumptions, followed by the restrictions that arose during the search.
   std::vector<scenario::Assumption> assumptions;
   std::size_t initial_states = 1;

@@ -26,6 +26,8 @@ struct TimelineEvent {
   std::vector<sim::Note> notes;   // Diagnostic notes recorded by handlers.
   std::vector<Reply> replies;
   std::optional<sim::Instant> at;  // Virtual time, if the run is timed.
+  // Set for a routine event that a summary may fold: "gossip", "failure detection", "election".
+  std::string routine_activity = {};
 };
 
 struct Timeline {
@@ -42,6 +44,7 @@ Timeline make_timeline(const std::shared_ptr<const sim::System>& system, const s
 TimelineEvent make_timeline_event(const sim::System& system, const sim::World::Event& event);
 
 // Formats numbered events. Changes appear to the right of a label, or below it if it is long.
+// Consecutive events with a `routine_activity` share one line.
 std::string format_timeline(const Timeline& timeline);
 // Returns one line per fact that was added, or removed without replacement ("B: no longer ...").
 // Omits routine operator progress and the view changes implied by a crash.

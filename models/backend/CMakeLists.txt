@@ -1,5 +1,6 @@
 slotlab_library(slotlab_backend COLD
   SOURCES
+    actor_driver.cc
     cluster.cc
     live/connection.cc
     live/server_process.cc

@@ -277,8 +277,11 @@ void Operator::on_reply_error(const std::string& error, sim::Effects& effects) {
   end(Progress::refused);
 }
 
-void Operator::on_call_failed(sim::ActorId, const sim::Message&, sim::Effects& effects) {
-  if (is_blocked_on_dependency()) return;
+void Operator::on_call_failed(sim::ActorId, const sim::Message& request, sim::Effects& effects) {
+  if (!is_running() || is_blocked_on_dependency()) return;
+  // On real nodes, a connection can fail after the operator has stopped waiting for it.
+  const auto* command = dynamic_cast<const protocol::Command*>(&request);
+  if (command != nullptr && command->connection != state_.connection) return;
   ++state_.connection;
   on_missing_reply(effects);
 }

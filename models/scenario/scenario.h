@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -190,6 +191,8 @@ struct ExpectSpec {
   bool operator==(const ExpectSpec&) const = default;
 };
 
+struct Script;  // script.h
+
 struct Scenario {
   std::string file;
   std::string title;
@@ -201,6 +204,7 @@ struct Scenario {
   std::vector<ViewSpec> views;  // at most one for each node
   std::vector<OperatorSpec> operators;
   ClientsSpec clients;
+  std::shared_ptr<const Script> script = {};  // runs only on server binaries; may be null
   std::vector<FaultSpec> faults;
   NetworkSpec network;
   ServerSpec servers;

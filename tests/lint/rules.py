@@ -14,7 +14,7 @@ LAYERS = {
         "client_state job_state state config context step_codes event_identity handlers replies",
         "ownership serving persistence heartbeat replication", "failover migration",
         "receive heartbeat_timers commands modules before_sleep local_view initial", "node"],
-    "models/backend": ["cluster", "simulated live", "serve"],
+    "models/backend": ["cluster actor_driver", "simulated live", "serve"],
     "models/analysis": ["context", "check", "explain", "crash_points show",
                         "fuzz tool_test conformance"],
     "cli": ["exit_status interrupt mpi_context", "report", "web", "commands", "program",

@@ -41,6 +41,7 @@ struct NodeLine {
   std::string ip;  // empty: no address
   std::uint16_t port = 0;
   std::uint16_t bus_port = 0;
+  std::string hostname;  // cluster-announce-hostname, 7.0 and later
   std::string shard_id;  // 7.2 and later, in nodes.conf
   bool myself = false, master = false, replica = false, pfail = false, fail = false;
   bool handshake = false, no_addr = false, no_failover = false;
@@ -55,6 +56,10 @@ struct NodesText {
   std::vector<NodeLine> nodes;
   std::optional<std::uint64_t> current_epoch, last_vote_epoch;  // from the "vars" line
 };
+
+// Whether the text is an IPv4 or IPv6 address, a host name, or empty. Hosts end up in commands that
+// people copy, so shell syntax and a leading '-' are rejected.
+bool is_host(std::string_view text);
 
 // Parses CLUSTER NODES output or nodes.conf of any dialect.
 // ERRORS: throws InputError with the line number in `file` and the expected syntax.

@@ -19,16 +19,10 @@ bool is_node_id(std::string_view text) {
          });
 }
 
-// An IPv4 or IPv6 address, a host name, or empty. Hosts end up in commands that people copy, so
-// shell syntax and a leading '-' are rejected.
-bool is_host(std::string_view text) {
-  return text.size() <= 255 && !text.starts_with('-') &&
-         to_lower(text).find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789.:-_%") == text.npos;
-}
-
 // "ip:port[@bus_port][,hostname[,name=value]...]"
 ParseError read_address(std::string_view text, NodeLine& out) {
   const auto parts = split(text, ',');
+  if (parts.size() > 1 && is_host(parts[1])) out.hostname = parts[1];
   std::optional<std::uint16_t> tls_port;
   for (std::size_t i = 2; i < parts.size(); ++i) {
     if (parts[i].starts_with("tls-port="))
@@ -146,6 +140,11 @@ ParseError read_vars(const std::vector<std::string_view>& fields, NodesText& out
 }
 
 }  // namespace
+
+bool is_host(std::string_view text) {
+  return text.size() <= 255 && !text.starts_with('-') &&
+         to_lower(text).find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789.:-_%") == text.npos;
+}
 
 NodesText parse_nodes_text(std::string_view text, const std::string& file) {
   require_text(text, file);

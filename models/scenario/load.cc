@@ -7,7 +7,7 @@
 #include "models/scenario/load_parts.h"
 #include "models/scenario/tree.h"
 #include "sim/base/assert.h"
-#include "sim/bounded/bounded_search.h"
+#include "sim/bounded/summary.h"
 
 namespace slotlab::scenario {
 

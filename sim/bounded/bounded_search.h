@@ -10,11 +10,10 @@
 #include <string>
 #include <vector>
 
+#include "sim/bounded/summary.h"
 #include "sim/explorer.h"
 
 namespace slotlab::sim {
-
-inline constexpr std::uint32_t kMaxDelays = 100;
 
 struct BoundedModel {
   std::shared_ptr<const System> system;
@@ -40,19 +39,6 @@ struct BoundedOptions {
   std::function<void(const std::string&)> progress = nullptr;
 };
 
-// The parts of a system that a search exercised.
-struct SearchCoverage {
-  std::vector<bool> injected;            // by fault rule
-  std::vector<std::uint32_t> max_phase;  // by actor: the greatest Actor::phase()
-};
-
-struct BoundedSummary {
-  // Entry k is the number of distinct states with up to k delays. Lists complete levels only.
-  std::vector<std::uint64_t> level_states;
-  std::uint64_t walks = 0;  // completed
-  SearchCoverage coverage;  // of the complete levels
-};
-
 struct BoundedResult {
   // Never `complete`. The counts are those of the levels, and `stopped_by` is StopCause::delays if
   // the last level was completed. A property without a run is `bounded` if level 0 is complete,
@@ -65,8 +51,5 @@ struct BoundedResult {
 // Stops early once every property has a counterexample or witness. The result is deterministic
 // unless `options.budget` runs out.
 BoundedResult search_bounded(const BoundedModel& model, const BoundedOptions& options);
-
-// Returns "with 0 delays" or "with up to 2 delays". REQUIRES: level 0 is complete.
-std::string format_delay_bound(const BoundedSummary& summary);
 
 }  // namespace slotlab::sim

@@ -9,7 +9,7 @@
 #include "models/analysis/check/target.h"
 #include "models/analysis/check/timeline.h"
 #include "models/analysis/context.h"
-#include "sim/bounded/bounded_search.h"
+#include "sim/bounded/summary.h"
 #include "sim/explorer.h"
 
 namespace slotlab {

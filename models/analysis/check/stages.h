@@ -3,6 +3,7 @@
 #pragma once
 
 #include "models/analysis/check/check.h"
+#include "sim/bounded/bounded_search.h"
 
 namespace slotlab {
 

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <vector>
 
 #include "models/protocol/dialect.h"
 #include "models/protocol/directory.h"
@@ -43,6 +44,8 @@ struct NodeSettings {
   bool can_crash = true;                // false: no crash faults, so nodes.conf is not tracked
   bool full_coverage = true;            // cluster-require-full-coverage
   bool allow_replica_migration = true;  // cluster-allow-replica-migration
+  // The nodes whose configuration file sets cluster-replica-no-failover.
+  std::vector<sim::ActorId> no_failover = {};
   sim::Duration node_timeout = sim::milliseconds(15000);
   // Time for which FORGET blacklists a node. nullopt means that the entry never expires.
   std::optional<sim::Duration> blacklist_ttl = sim::seconds(60);

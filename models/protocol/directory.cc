@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "models/protocol/id_comparisons.h"
+
 namespace slotlab::protocol {
 namespace {
 
@@ -14,6 +16,11 @@ NodeId find_identity(const Directory& directory, Match match) {
 }
 
 }  // namespace
+
+bool Directory::has_smaller_id(NodeId a, NodeId b) const {
+  if (comparisons) comparisons->add(a, b);
+  return (*this)[a].id < (*this)[b].id;
+}
 
 NodeId Directory::by_id(std::string_view id) const {
   return find_identity(*this, [&](const Identity& identity) { return identity.id == id; });

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -28,17 +29,21 @@ struct Identity {
   std::uint16_t port = 0;  // bus port is port + 10000
 };
 
+class IdComparisons;
+
 // All identities that may occur in a run, indexed by NodeId. Epoch collisions are resolved by
 // comparing the 40-digit ids (has_smaller_id()), not the indices.
 struct Directory {
   std::vector<Identity> identities;
   // For each identity, its replacement after CLUSTER RESET HARD, or kNoNode if none is left.
   std::vector<NodeId> after_reset;
+  // If set, records the calls of has_smaller_id(). Copies of the directory share it.
+  std::shared_ptr<IdComparisons> comparisons = {};
 
   // ERRORS: std::out_of_range for kNoNode.
   const Identity& operator[](NodeId id) const { return identities.at(index(id)); }
   std::size_t count() const { return identities.size(); }
-  bool has_smaller_id(NodeId a, NodeId b) const { return (*this)[a].id < (*this)[b].id; }
+  bool has_smaller_id(NodeId a, NodeId b) const;
   NodeId by_id(std::string_view id) const;  // kNoNode if unknown
   NodeId by_name(std::string_view name) const;
   NodeId by_address(std::string_view ip, std::uint16_t port) const;

@@ -24,6 +24,7 @@ slotlab_library(slotlab_scenario COLD
     load_cluster.cc
     load_clients.cc
     load_operator.cc
+    failover_defaults.cc
     fault_syntax.cc
     load_faults.cc
     load_check.cc

@@ -269,11 +269,11 @@ oper::Tool make_tool(const SystemLayout& layout, const ToolSpec& spec) {
 std::vector<sim::StepBudget> make_budgets(const Scenario& scenario, node::NodeSettings& settings) {
   const ServerSpec& servers = scenario.servers;
   const bool elections =
-      servers.failure_detection || sends_command(scenario, {"CLUSTER", "FAILOVER"});
+      has_failure_detection(scenario) || sends_command(scenario, {"CLUSTER", "FAILOVER"});
   std::vector<sim::StepBudget> budgets;
   if (elections) {
     budgets = {{.name = "false suspicion", .max_count = servers.max_false_suspicions},
-               {.name = "election", .max_count = servers.max_elections}};
+               {.name = "election", .max_count = compute_max_elections(scenario)}};
   }
   if (servers.max_migrate_timeouts > 0) {
     settings.migrate_timeout_budget = static_cast<std::uint8_t>(budgets.size());

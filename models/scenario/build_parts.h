@@ -43,6 +43,8 @@ bool sends_data_commands(const Scenario& scenario);
 bool uses_keys(const Scenario& scenario);
 // Whether the cluster has replicas initially, or might gain one whose data matters.
 bool uses_replication(const Scenario& scenario);
+// The number of steps that send a command that starts with `args`, ignoring case.
+std::size_t count_commands(const Scenario& scenario, const std::vector<std::string>& args);
 // Whether any operator sends a command that starts with `args`, ignoring case.
 bool sends_command(const Scenario& scenario, const std::vector<std::string>& args);
 

@@ -104,7 +104,7 @@ class BystanderReducer {
 
   // Whether majorities can affect the result.
   bool depends_on_majorities() const {
-    return full_.servers.failure_detection || sends_command(full_, {"CLUSTER", "FAILOVER"}) ||
+    return has_failure_detection(full_) || sends_command(full_, {"CLUSTER", "FAILOVER"}) ||
            checks_any_of({"failover-possible", "failover-impossible"});
   }
 

@@ -6,6 +6,7 @@
 #include <set>
 
 #include "models/node/initial.h"
+#include "models/protocol/id_comparisons.h"
 #include "models/protocol/key_slot.h"
 #include "models/scenario/build.h"
 #include "models/scenario/build_parts.h"
@@ -118,6 +119,7 @@ protocol::Directory make_directory(const Scenario& scenario, const LiveOptions* 
   }
   if (live != nullptr || sends_command(scenario, {"CLUSTER", "RESET"}))
     add_spare_identities(directory, used);
+  directory.comparisons = std::make_shared<protocol::IdComparisons>();
   return directory;
 }
 
@@ -247,7 +249,7 @@ node::AtomicMigration select_migration_mode(const SystemLayout& layout) {
 
 }  // namespace
 
-bool sends_command(const Scenario& scenario, const std::vector<std::string>& args) {
+std::size_t count_commands(const Scenario& scenario, const std::vector<std::string>& args) {
   const auto has_prefix = [&](const oper::Step& step) {
     if (!step.send || step.send->args.size() < args.size()) return false;
     for (std::size_t i = 0; i < args.size(); ++i) {
@@ -255,10 +257,15 @@ bool sends_command(const Scenario& scenario, const std::vector<std::string>& arg
     }
     return true;
   };
-  return std::any_of(scenario.operators.begin(), scenario.operators.end(),
-                     [&](const OperatorSpec& op) {
-                       return std::any_of(op.steps.begin(), op.steps.end(), has_prefix);
-                     });
+  std::size_t count = 0;
+  for (const OperatorSpec& op : scenario.operators) {
+    count += static_cast<std::size_t>(std::ranges::count_if(op.steps, has_prefix));
+  }
+  return count;
+}
+
+bool sends_command(const Scenario& scenario, const std::vector<std::string>& args) {
+  return count_commands(scenario, args) > 0;
 }
 
 bool sends_data_commands(const Scenario& scenario) {
@@ -266,7 +273,7 @@ bool sends_data_commands(const Scenario& scenario) {
     if (!step.send) return false;
     const std::string name = to_upper(step.send->args.front().text);
     return name != "CLUSTER" && name != "MIGRATE" && name != "PING" && name != "INFO" &&
-           name != "ROLE";
+           name != "ROLE" && name != "CONFIG";
   };
   return std::ranges::any_of(scenario.operators, [&](const OperatorSpec& op) {
     return std::ranges::any_of(op.steps, may_write);
@@ -282,7 +289,7 @@ bool uses_replication(const Scenario& scenario) {
   const auto is_replica = [](const NodeSpec& node) { return node.replica_of.has_value(); };
   // A master that loses its last slot becomes a replica. That matters if it can be promoted.
   const bool promotes =
-      scenario.servers.failure_detection || sends_command(scenario, {"CLUSTER", "FAILOVER"});
+      has_failure_detection(scenario) || sends_command(scenario, {"CLUSTER", "FAILOVER"});
   return std::ranges::any_of(scenario.nodes, is_replica) ||
          sends_command(scenario, {"CLUSTER", "REPLICATE"}) ||
          (promotes && !std::ranges::all_of(scenario.nodes, &NodeSpec::anchor));
@@ -352,7 +359,10 @@ node::NodeSettings make_node_settings(const SystemLayout& layout) {
                                   return !view.unknown.empty();
                                 });
   settings.streams = scenario.network.streams;
-  settings.failure_detection = scenario.servers.failure_detection;
+  settings.failure_detection = has_failure_detection(scenario);
+  for (const NodeSpec& node : scenario.nodes) {
+    if (node.no_failover) settings.no_failover.push_back(layout.actors.at(node.name.value));
+  }
   settings.full_coverage = scenario.servers.require_full_coverage;
   settings.allow_replica_migration = scenario.servers.allow_replica_migration;
   settings.node_timeout = sim::milliseconds(scenario.servers.node_timeout_ms);

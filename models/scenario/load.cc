@@ -40,7 +40,7 @@ Scenario load_text(std::string_view text, const std::string& name, SchemaNode* s
   }
   scenario.views = read_views(top, scenario);
   scenario.network = read_network(top, scenario);
-  scenario.servers = read_servers(top);
+  scenario.servers = read_servers(top, scenario);
   scenario.operators = read_operators(top, scenario);
   scenario.clients = read_clients(top, scenario);
   scenario.faults = read_faults(top, scenario);

@@ -108,7 +108,7 @@ std::string read_id(const Value& value) {
 NodeSpec read_node(const Value& value, Sourced<std::string> name) {
   NodeSpec node;
   node.name = std::move(name);
-  const MapReader map = value.map({"epoch", "slots", "replica-of", "keys", "id"});
+  const MapReader map = value.map({"epoch", "slots", "replica-of", "keys", "id", "no-failover"});
   if (const auto id = map.find("id")) node.id = {.value = read_id(*id), .at = id->at()};
   if (const auto master = map.find("replica-of")) {
     node.replica_of = {.value = master->text("the name of a master"), .at = master->at()};
@@ -118,6 +118,7 @@ NodeSpec read_node(const Value& value, Sourced<std::string> name) {
   if (const auto epoch = map.find("epoch")) {
     node.epoch = {.value = epoch->number(0, UINT32_MAX), .at = epoch->at()};
   }
+  if (const auto flag = map.find("no-failover")) node.no_failover = flag->flag();
   if (const auto slots = map.find("slots")) read_slots(*slots, node);
   if (const auto keys = map.find("keys")) read_keys(*keys, node);
   return node;
@@ -333,7 +334,7 @@ NetworkSpec read_network(const MapReader& top, const Scenario& scenario) {
   return network;
 }
 
-ServerSpec read_servers(const MapReader& top) {
+ServerSpec read_servers(const MapReader& top, const Scenario& scenario) {
   ServerSpec servers;
   const auto value = top.find("servers");
   if (!value) return servers;
@@ -341,7 +342,7 @@ ServerSpec read_servers(const MapReader& top) {
                                     "persist-keys", "allow-reads-when-down", "node-timeout-ms",
                                     "blacklist-ttl-ms", "failure-detection", "max-false-suspicions",
                                     "max-elections", "max-migrate-timeouts"});
-  const auto flag = [&](const char* key, bool& target) {
+  const auto flag = [&](const char* key, auto& target) {
     if (const auto item = map.find(key)) target = item->flag();
   };
   flag("require-full-coverage", servers.require_full_coverage);
@@ -357,7 +358,8 @@ ServerSpec read_servers(const MapReader& top) {
   }
   if (const auto n = map.find("max-false-suspicions")) {
     servers.max_false_suspicions = static_cast<std::uint8_t>(n->number(0, 254));
-    if (servers.max_false_suspicions > 0 && !servers.failure_detection) {
+    if (servers.max_false_suspicions > 0 &&
+        !servers.failure_detection.value_or(has_failure_detection(scenario))) {
       n->fail("'max-false-suspicions' needs 'failure-detection: true'");
     }
   }

@@ -44,6 +44,7 @@ struct NodeSpec {
   std::vector<Sourced<protocol::SlotRange>> slots;  // masters only
   bool anchor = false;                              // owns an extra slot that is never migrated
   std::vector<KeysInSlot> keys;
+  bool no_failover = false;  // cluster-replica-no-failover in the configuration file
   // Overrides of position-dependent defaults, set by the bystander reduction. Not in the file
   // format.
   std::optional<protocol::Slot> anchor_slot;
@@ -163,9 +164,12 @@ struct ServerSpec {
   std::uint32_t node_timeout_ms = 15000;  // 1..86400000
   // Lifetime of a CLUSTER FORGET entry, 1..86400000. Unset means unlimited.
   std::optional<std::uint32_t> blacklist_ttl_ms = 60000;
-  bool failure_detection = false;
+  // Overrides of defaults that depend on the cluster. Read them with has_failure_detection() and
+  // compute_max_elections().
+  std::optional<bool> failure_detection = {};
+  std::optional<std::uint8_t> max_elections = {};  // elections started per run; 0..254
+
   std::uint8_t max_false_suspicions = 0;  // PFAIL flags on live, reachable peers; 0..254
-  std::uint8_t max_elections = 1;         // elections started per run; 0..254
   std::uint8_t max_migrate_timeouts = 0;  // MIGRATE timeouts with a reachable target; 0..254
   // Timeouts of atomic slot migration. Only transcripts set them.
   std::uint32_t write_pause_timeout_ms = 10000;
@@ -220,5 +224,13 @@ struct Scenario {
   // Ignores the file name and source positions.
   bool operator==(const Scenario& other) const;
 };
+
+// Returns whether nodes detect failures and hold elections. By default they do if the cluster has a
+// replica or an operator creates one.
+bool has_failure_detection(const Scenario& scenario);
+
+// Returns the number of elections that a search allows per run, 0..254. The default lets every
+// replica of every master that can fail hold an election, and allows one retry per failure.
+std::uint8_t compute_max_elections(const Scenario& scenario);
 
 }  // namespace slotlab::scenario

@@ -59,6 +59,7 @@ std::string format_node(const NodeSpec& node) {
   std::vector<std::string> pairs;
   if (node.id) pairs.push_back(fmt::format("id: \"{}\"", node.id->value));
   if (node.replica_of) pairs.push_back("replica-of: " + format_scalar(node.replica_of->value));
+  if (node.no_failover) pairs.emplace_back("no-failover: true");
   if (node.epoch) pairs.push_back(fmt::format("epoch: {}", node.epoch->value));
   std::vector<std::string> slots;
   for (const auto& range : node.slots) slots.push_back(format_yaml_range(range.value));
@@ -327,9 +328,11 @@ std::string format_servers(const ServerSpec& servers) {
     out +=
         servers.blacklist_ttl_ms ? fmt::format("{}\n", *servers.blacklist_ttl_ms) : "unlimited\n";
   }
-  out += fmt::format("  failure-detection: {}\n", format_bool(servers.failure_detection));
+  if (servers.failure_detection.has_value()) {
+    out += fmt::format("  failure-detection: {}\n", format_bool(*servers.failure_detection));
+  }
   out += fmt::format("  max-false-suspicions: {}\n", servers.max_false_suspicions);
-  out += fmt::format("  max-elections: {}\n", servers.max_elections);
+  if (servers.max_elections) out += fmt::format("  max-elections: {}\n", *servers.max_elections);
   return out + fmt::format("  max-migrate-timeouts: {}\n", servers.max_migrate_timeouts);
 }
 

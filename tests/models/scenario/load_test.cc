@@ -43,7 +43,7 @@ TEST(ScenarioLoad, UsesDocumentedDefaults) {
   EXPECT_EQ(s.network.max_heartbeats_in_flight, 1);
   EXPECT_EQ(s.network.max_messages_in_flight, 8);
   EXPECT_TRUE(s.network.merged_heartbeats);
-  EXPECT_FALSE(s.servers.failure_detection);
+  EXPECT_FALSE(has_failure_detection(s));
   EXPECT_EQ(s.servers.node_timeout_ms, 15000u);
   EXPECT_EQ(s.expected("slot-has-owner", "redis-7.0"), Expectation::holds);
 }

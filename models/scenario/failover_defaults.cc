@@ -1,0 +1,67 @@
+// The defaults of 'failure-detection' and 'max-elections'. They are derived when a scenario is
+// compiled, so they also follow the nodes and faults that an analysis adds.
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "models/scenario/build_parts.h"
+#include "models/scenario/fault_syntax.h"
+#include "models/scenario/scenario.h"
+
+namespace slotlab::scenario {
+namespace {
+
+constexpr std::size_t kMaxElections = 254;
+
+// Returns an estimate of how often a master can be marked FAIL in one run.
+std::size_t count_failures(const Scenario& scenario) {
+  std::set<std::string> initially_failing;
+  for (const ViewSpec& view : scenario.views) {
+    initially_failing.insert(view.failed.begin(), view.failed.end());
+    initially_failing.insert(view.suspects.begin(), view.suspects.end());
+  }
+  std::size_t count = initially_failing.size() + scenario.servers.max_false_suspicions;
+  // Only a minority of the masters can be marked FAIL because of one partition.
+  const auto masters = static_cast<std::size_t>(
+      std::ranges::count_if(scenario.nodes, [](const NodeSpec& node) { return !node.replica_of; }));
+  const std::size_t minority = masters < 3 ? 1 : (masters - 1) / 2;
+  for (const FaultSpec& fault : scenario.faults) {
+    if (fault_syntax(fault.kind).targets_operators()) continue;
+    const bool splits_cluster = fault.kind == sim::FaultKind::partition && !fault.any;
+    count += fault.max_count * (splits_cluster ? minority : 1);
+  }
+  return count;
+}
+
+// Returns the greatest number of replicas that one master can have; at least 1.
+std::size_t count_candidates(const Scenario& scenario) {
+  std::map<std::string, std::size_t> replicas;
+  std::size_t max = 0;
+  for (const NodeSpec& node : scenario.nodes) {
+    if (node.replica_of) max = std::max(max, ++replicas[node.replica_of->value]);
+  }
+  return std::max<std::size_t>(1, max + count_commands(scenario, {"CLUSTER", "REPLICATE"}));
+}
+
+}  // namespace
+
+bool has_failure_detection(const Scenario& scenario) {
+  if (scenario.servers.failure_detection.has_value()) return *scenario.servers.failure_detection;
+  const auto is_replica = [](const NodeSpec& node) { return node.replica_of.has_value(); };
+  const auto has_replica = [](const ViewSpec& view) { return !view.replicas.empty(); };
+  return std::ranges::any_of(scenario.nodes, is_replica) ||
+         std::ranges::any_of(scenario.views, has_replica) ||
+         sends_command(scenario, {"CLUSTER", "REPLICATE"});
+}
+
+std::uint8_t compute_max_elections(const Scenario& scenario) {
+  if (scenario.servers.max_elections) return *scenario.servers.max_elections;
+  std::size_t count = count_commands(scenario, {"CLUSTER", "FAILOVER"}) -
+                      count_commands(scenario, {"CLUSTER", "FAILOVER", "TAKEOVER"});
+  if (has_failure_detection(scenario)) {
+    count += count_failures(scenario) * (count_candidates(scenario) + 1);
+  }
+  return static_cast<std::uint8_t>(std::clamp<std::size_t>(count, 1, kMaxElections));
+}
+
+}  // namespace slotlab::scenario

@@ -8,5 +8,6 @@ slotlab_library(slotlab_operator
     plan.cc
     planner.cc
     slot_selection.cc
+    step_cursor.cc
     tool.cc
   LINKS slotlab_protocol slotlab_sim fmt::fmt)

@@ -29,31 +29,12 @@ void check_step(const Step& step, const Binding& binding) {
           "waits for an unknown operator or step");
   if (step.move) {
     require(!step.until, "'until' cannot be used when migrating keys");
+    require(step.expect.empty(), "'expect' cannot be used when migrating keys");
     require(step.move->batch >= 1 && step.move->batch <= 1000, "keys per MIGRATE must be 1..1000");
     binding.find_node(step.move->to.value);  // throws if the node is unknown
   } else {
     require(!binding.resolve(step.send->args).empty(), "the command is empty");
   }
-}
-
-// Converts a reply to the text on which conditions are evaluated.
-std::string flatten_reply(const Reply& reply) {
-  switch (reply.type) {
-    case Reply::Type::integer:
-      return std::to_string(reply.number);
-    case Reply::Type::nil:
-      return "nil";
-    case Reply::Type::array: {
-      std::string out;
-      for (const Reply& item : reply.items) out += (out.empty() ? "" : " ") + flatten_reply(item);
-      return out;
-    }
-    case Reply::Type::status:
-    case Reply::Type::error:
-    case Reply::Type::bulk:
-      return reply.text;
-  }
-  return {};
 }
 
 const StepResult kNoReply;
@@ -82,6 +63,9 @@ void Operator::set_plan(Plan plan) {
   for (std::size_t i = 0; i < plan.size(); ++i) {
     const Step& step = plan[i];
     bound.targets.push_back(config_->binding.find_node(step.to.value).actor);
+    for (const Condition& condition : list_conditions(step)) {
+      if (condition.test == Condition::Test::knows_epoch) bound.records_epochs = true;
+    }
     if (!step.only_if) continue;
     const auto earlier = std::ranges::find(plan, step.only_if->step, &Step::label);
     if (earlier == plan.end()) {
@@ -98,9 +82,9 @@ const Dependency& Operator::current_dependency() const {
   return config_->binding.dependencies.at(current_step().wait_for->value);
 }
 
-std::vector<CommandArg> Operator::make_next_migration_args() const {
-  const MigrateKeys& move = *current_step().move;
-  return state_.keys.empty() ? make_getkeys_args(move) : make_migrate_args(move, state_.keys);
+sim::ActorId Operator::current_target() const {
+  if (state_.cursor.resolving == 0) return plan_->targets[state_.finished];
+  return config_->binding.find_node(state_.cursor.next_node(current_step())).actor;
 }
 
 std::unique_ptr<sim::Actor> Operator::clone() const { return std::make_unique<Operator>(*this); }
@@ -151,8 +135,8 @@ void Operator::take(sim::StepCode code, sim::Effects& effects) {
 void Operator::send(sim::Effects& effects) {
   const Step& step = current_step();
   auto command = std::make_shared<protocol::Command>();
-  command->args = step.move ? config_->binding.resolve(make_next_migration_args())
-                            : config_->binding.resolve(step.send->args);
+  command->args =
+      config_->binding.resolve(state_.cursor.next_request(step, config_->migrate_options).args);
   command->connection = state_.connection;
   state_.waiting = true;
   effects.call(current_target(), std::move(command));
@@ -185,10 +169,9 @@ void Operator::receive(sim::ActorId from, std::uint8_t, const sim::Message& mess
     return;
   }
   state_.waiting = false;
-  if (response->reply.is_error()) {
-    on_reply_error(response->reply.text, effects);
-  } else if (current_step().move) {
-    on_keys_reply(message);
+  if (response->reply.is_error() ||
+      state_.cursor.next_purpose(current_step()) != Request::Purpose::command) {
+    advance_cursor(response->reply, kSuccess, effects);
   } else {
     if (probe_plan_ && !state_.planned) {
       record_probe_reply(*config_->tool, state_.finished, response->reply.text,
@@ -199,16 +182,24 @@ void Operator::receive(sim::ActorId from, std::uint8_t, const sim::Message& mess
 }
 
 void Operator::on_command_reply(const Reply& reply, sim::Effects& effects) {
-  const bool needs_text = current_step().until || !plan_->dependents.empty();
+  const Step& step = current_step();
+  const bool needs_text =
+      step.until || !step.expect.empty() || !plan_->dependents.empty() || plan_->records_epochs;
   const StepResult result{
       .status = StepResult::Status::ok,
       .text = needs_text ? config_->binding.replace_ids_with_names(flatten_reply(reply))
                          : std::string()};
-  if (current_step().until && !matches(result, *current_step().until)) {
-    const std::string reason = "condition not met: " + format_condition(*current_step().until);
+  if (plan_->records_epochs) record_reported_epoch(result.text, state_.epochs);
+  for (const Condition& condition : step.expect) {
+    if (matches(result, condition, state_.epochs)) continue;
+    on_reply_error("condition not met: " + format_condition(condition), effects);
+    return;
+  }
+  if (step.until && !matches(result, *step.until, state_.epochs)) {
+    const std::string reason = "condition not met: " + format_condition(*step.until);
     effects.note(reason + "; " + retry_or_abort());
   } else {
-    finish_step(result);
+    advance_cursor(reply, result, effects);
   }
 }
 
@@ -235,19 +226,17 @@ bool Operator::restart_probing() {
   return true;
 }
 
-// A GETKEYSINSLOT reply supplies the next batch; an empty batch finishes the step. A MIGRATE reply
-// (OK or NOKEY) leads to another GETKEYSINSLOT.
-void Operator::on_keys_reply(const sim::Message& message) {
-  const Reply& reply = static_cast<const ReplyMessage&>(message).reply;
-  const bool is_key_list = state_.keys.empty();
-  state_.keys.clear();
-  if (!is_key_list) return;
-  for (const Reply& item : reply.items) state_.keys.push_back(item.text);
-  if (state_.keys.empty()) finish_step(kSuccess);
+void Operator::advance_cursor(const Reply& reply, const StepResult& result, sim::Effects& effects) {
+  const StepCursor::Result outcome = state_.cursor.advance(current_step(), reply);
+  if (outcome == StepCursor::Result::finished) {
+    finish_step(result);
+  } else if (outcome == StepCursor::Result::failed) {
+    on_reply_error(reply.is_error() ? reply.text : "unexpected reply", effects);
+  }
 }
 
 void Operator::on_reply_error(const std::string& error, sim::Effects& effects) {
-  state_.keys.clear();
+  state_.cursor = {};
   for (const std::string& prefix : current_step().ignored_errors) {
     if (error.rfind(prefix, 0) != 0) continue;
     effects.note("the tool ignores this error");
@@ -289,7 +278,7 @@ void Operator::on_call_failed(sim::ActorId, const sim::Message& request, sim::Ef
 void Operator::on_missing_reply(sim::Effects& effects) {
   SIM_ASSERT(is_running());
   state_.waiting = false;
-  state_.keys.clear();
+  state_.cursor = {};
   switch (current_step().error_policy.on_no_reply) {
     case OnNoReply::wait:
       effects.note_routine("no reply; will resend the command");
@@ -331,7 +320,8 @@ void Operator::record_result(const StepResult& result) {
   const auto [first, last] = plan_->dependents.equal_range(state_.finished);
   for (auto pos = first; pos != last; ++pos) {
     const std::uint16_t later = pos->second;
-    if (later > state_.finished && matches(result, plan_->steps[later].only_if->condition)) {
+    if (later > state_.finished &&
+        matches(result, plan_->steps[later].only_if->condition, state_.epochs)) {
       state_.enabled_conditionals.insert(later);
     }
   }
@@ -348,7 +338,7 @@ void Operator::finish_step(const StepResult& result) {
   }
   state_.failed_attempts = 0;
   state_.dependency_met = false;
-  state_.keys.clear();
+  state_.cursor = {};
   if (state_.finished < plan_->steps.size()) return;
   if (probe_plan_ && !state_.planned) {
     start_tool_plan();
@@ -362,7 +352,8 @@ void Operator::end(Progress outcome) {
   state_.progress = outcome;
   state_.waiting = state_.dependency_met = false;
   state_.failed_attempts = state_.connection = 0;
-  state_.keys.clear();
+  state_.cursor = {};
+  state_.epochs.clear();
   state_.enabled_conditionals.clear();
   if (outcome == Progress::done) state_.snapshots.clear();
 }
@@ -378,17 +369,19 @@ sim::EventLabel Operator::describe_step(sim::StepCode code) const {
     return {.description = "checks whether " + current_dependency().description,
             .id = {.args = {"poll", step.label.value}}};
   }
+  const Request request = next_request();
   if (code == kGiveUpWaiting) {
-    return {.description = fmt::format("gives up waiting for {}", step.to.value),
-            .id = {.args = {"give-up", step.to.value}}};
+    return {.description = fmt::format("gives up waiting for {}", request.node),
+            .id = {.args = {"give-up", request.node}}};
   }
-  const std::vector<CommandArg> args = step.move ? make_next_migration_args() : step.send->args;
-  // In a key migration step, GETKEYSINSLOT carries the step label and MIGRATE does not.
+  // In a key migration step, only GETKEYSINSLOT carries the step label.
+  const bool is_command = request.purpose == Request::Purpose::command;
+  const bool has_label = is_command || request.purpose == Request::Purpose::list_keys;
   sim::EventLabel label{
-      .to = step.to.value,
-      .description = step.move ? format_args(args) : step.send->command_text.value,
-      .step = state_.keys.empty() ? step.label.value : std::string()};
-  for (const CommandArg& arg : args) label.id.args.push_back(arg.text);
+      .to = request.node,
+      .description = is_command ? step.send->command_text.value : format_args(request.args),
+      .step = has_label ? step.label.value : std::string()};
+  for (const CommandArg& arg : request.args) label.id.args.push_back(arg.text);
   return label;
 }
 
@@ -432,8 +425,9 @@ sim::Fact Operator::make_progress_fact() const {
 std::vector<sim::Fact> Operator::local_view() const {
   std::vector<sim::Fact> facts = {make_progress_fact()};
   if (state_.progress != Progress::running) return facts;
-  if (!state_.keys.empty()) {
-    facts.push_back(sim::make_labelled_fact("keys to migrate", join_with_spaces(state_.keys)));
+  if (!state_.cursor.keys.empty()) {
+    facts.push_back(
+        sim::make_labelled_fact("keys to migrate", join_with_spaces(state_.cursor.keys)));
   }
   if (state_.waiting) facts.push_back(sim::make_phrase_fact("waits for", current_step().to.value));
   if (is_blocked_on_dependency())

@@ -17,6 +17,7 @@
 
 #include "models/operator/binding.h"
 #include "models/operator/plan.h"
+#include "models/operator/step_cursor.h"
 #include "models/operator/tool.h"
 #include "models/protocol/command.h"
 #include "sim/system/actor.h"
@@ -28,7 +29,7 @@ enum class Progress : std::uint8_t {
   running,
   done,     // every step is finished
   aborted,  // aborted by a fault, or gave up waiting for a reply
-  refused,  // a node replied with an error, or the tool declined to run
+  refused,  // an error or unexpected reply, or the tool declined to run
 };
 
 struct OperatorState {
@@ -38,15 +39,16 @@ struct OperatorState {
   std::uint8_t failed_attempts = 0;  // failed attempts at the current step
   std::uint8_t connection = 0;       // incremented on a timeout, so that a late reply is ignored
   std::set<std::uint16_t> enabled_conditionals;  // later steps whose `only_if` condition is met
-  std::vector<std::string> keys;                 // returned by GETKEYSINSLOT, to be migrated next
-  std::string error;  // the error that ended the plan, as received ("ERR ..."), if any
+  StepCursor cursor;                             // the position within the current step
+  ReportedEpochs epochs;  // recorded only if the plan has a knows_epoch condition
+  std::string error;      // the error that ended the plan, as received ("ERR ..."), if any
   std::vector<NodeSnapshot> snapshots;  // tools only: probe results, which determine the plan
   bool planned = false;         // tools only: probing is complete and the computed plan is running
   bool dependency_met = false;  // the dependency of the current step is satisfied
 
   auto members() const {
     return std::tie(finished, progress, waiting, failed_attempts, connection, enabled_conditionals,
-                    keys, error, snapshots, planned, dependency_met);
+                    cursor, epochs, error, snapshots, planned, dependency_met);
   }
   bool operator==(const OperatorState&) const = default;
 };
@@ -61,6 +63,8 @@ struct OperatorConfig {
   // If set, the initial plan is make_probe_steps(), and the tool computes the rest from the
   // replies.
   std::optional<Tool> tool;
+  // Added to each MIGRATE that is sent, but not to its description: AUTH and the password.
+  std::vector<std::string> migrate_options = {};
 };
 
 class Operator final : public sim::Actor {
@@ -83,6 +87,8 @@ class Operator final : public sim::Actor {
   bool is_refused() const { return state_.progress == Progress::refused; }
   // Returns the error that ended the plan, with node ids replaced by names, or an empty string.
   std::string format_error() const;
+  // Returns the command that kNextCommand sends, without `migrate_options`. REQUIRES: is_running().
+  Request next_request() const { return state_.cursor.next_request(current_step()); }
 
   std::unique_ptr<sim::Actor> clone() const override;
   void encode(sim::Encoder& out) const override;
@@ -106,9 +112,8 @@ class Operator final : public sim::Actor {
     return current_step().wait_for && !state_.dependency_met;
   }
   const Step& current_step() const { return plan_->steps[state_.finished]; }
-  sim::ActorId current_target() const { return plan_->targets[state_.finished]; }
+  sim::ActorId current_target() const;
   const Dependency& current_dependency() const;
-  std::vector<CommandArg> make_next_migration_args() const;
   void send(sim::Effects& effects);
   void on_missing_reply(sim::Effects& effects);
   bool consume_retry();  // returns false if the retry limit is reached
@@ -118,7 +123,8 @@ class Operator final : public sim::Actor {
   bool restart_probing();
   void end(Progress outcome);
   void on_reply_error(const std::string& error, sim::Effects& effects);
-  void on_keys_reply(const sim::Message& message);
+  void advance_cursor(const protocol::Reply& reply, const StepResult& result,
+                      sim::Effects& effects);
   void on_command_reply(const protocol::Reply& reply, sim::Effects& effects);
   const char* retry_or_abort();  // returns the decision, for a note
   sim::Fact make_progress_fact() const;
@@ -129,6 +135,7 @@ class Operator final : public sim::Actor {
     std::vector<sim::ActorId> targets;  // indexed by step
     // Step indices: from a step to the steps whose `only_if` refers to it.
     std::multimap<std::uint16_t, std::uint16_t> dependents;
+    bool records_epochs = false;
   };
   void set_plan(Plan plan);
 

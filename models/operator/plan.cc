@@ -40,6 +40,13 @@ Step make_migrate_step(protocol::Slot slot, std::string from, std::string to, bo
   return step;
 }
 
+std::vector<Condition> list_conditions(const Step& step) {
+  std::vector<Condition> conditions = step.expect;
+  if (step.until) conditions.push_back(*step.until);
+  if (step.only_if) conditions.push_back(step.only_if->condition);
+  return conditions;
+}
+
 void number_steps(Plan& plan) {
   for (std::size_t i = 0; i < plan.size(); ++i) plan[i].label.value = std::to_string(i + 1);
 }
@@ -50,9 +57,10 @@ std::vector<CommandArg> make_getkeys_args(const MigrateKeys& move) {
 
 std::vector<CommandArg> make_migrate_args(const MigrateKeys& move,
                                           const std::vector<std::string>& keys,
-                                          const std::vector<std::string>& options) {
-  std::vector<CommandArg> args = {"MIGRATE", address_arg(move.to.value), "", "0",
-                                  std::to_string(move.timeout_ms)};
+                                          const std::vector<std::string>& options,
+                                          std::uint32_t database) {
+  std::vector<CommandArg> args = {"MIGRATE", address_arg(move.to.value), "",
+                                  std::to_string(database), std::to_string(move.timeout_ms)};
   if (move.replace) args.emplace_back("REPLACE");
   args.insert(args.end(), options.begin(), options.end());
   args.emplace_back("KEYS");

@@ -79,6 +79,14 @@ struct Command {
   bool operator==(const Command&) const = default;
 };
 
+// The handling of a key that exists on both nodes, unless MigrateKeys::replace is set. The losing
+// copy is read with PTTL and DUMP first, so that the driver of the operator can save it.
+enum class OnDuplicate : std::uint8_t {
+  fail,         // BUSYKEY is an error
+  keep_source,  // migrate this key with REPLACE
+  keep_target,  // delete the source's copy
+};
+
 // Step 3 of the documented migration procedure, as tools implement it: repeat CLUSTER GETKEYSINSLOT
 // and MIGRATE on the source until no keys are returned.
 // SOURCE: Redis 7.0.15, clusterManagerMigrateKeysInSlot in src/redis-cli.c.
@@ -88,6 +96,7 @@ struct MigrateKeys {
   bool replace = false;              // MIGRATE ... REPLACE
   std::uint16_t batch = 10;          // keys per MIGRATE, 1..1000
   std::uint32_t timeout_ms = 60000;  // the timeout argument of MIGRATE
+  OnDuplicate duplicates = OnDuplicate::fail;
   bool operator==(const MigrateKeys&) const = default;
 };
 
@@ -108,6 +117,10 @@ struct Step {
   std::optional<OnlyIf> only_if;                 // the step is skipped unless this matches
   std::optional<Sourced<std::string>> wait_for;  // another operator or one of its steps
   std::optional<Condition> until;                // `send` only: resend until the reply matches
+  // `send` only: a reply that does not match all of these is an error. Tested before `until`.
+  std::vector<Condition> expect = {};
+  // Repeats the step in database 0 and in each database that INFO keyspace lists on node `to`.
+  bool each_database = false;
   bool operator==(const Step&) const = default;
 };
 
@@ -122,6 +135,9 @@ Step make_setslot_step(std::string to, protocol::Slot slot, std::string action,
                        std::string peer = {});
 Step make_migrate_step(protocol::Slot slot, std::string from, std::string to, bool replace = false);
 
+// Returns the conditions of `expect`, `until` and `only_if`.
+std::vector<Condition> list_conditions(const Step& step);
+
 // Labels the steps "1", "2" and so on.
 void number_steps(Plan& plan);
 
@@ -129,7 +145,8 @@ void number_steps(Plan& plan);
 std::vector<CommandArg> make_getkeys_args(const MigrateKeys& move);
 std::vector<CommandArg> make_migrate_args(const MigrateKeys& move,
                                           const std::vector<std::string>& keys,
-                                          const std::vector<std::string>& options = {});
+                                          const std::vector<std::string>& options = {},
+                                          std::uint32_t database = 0);
 
 // Joins arguments with spaces, quoting them where a scenario file requires it.
 std::string format_args(const std::vector<CommandArg>& args);

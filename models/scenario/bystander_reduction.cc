@@ -189,9 +189,11 @@ class BystanderReducer {
         involve(step.move->to.value);
       }
       if (step.send) involve_by_command(step);
-      if (step.until) involve(step.to.value);
+      for (const oper::Condition& condition : oper::list_conditions(step)) {
+        involve(step.to.value);
+        for (const std::string& node : condition.nodes) involve(node);
+      }
       if (!step.only_if) continue;
-      involve(step.to.value);
       for (const oper::Step& other : op.steps) {
         if (other.label == step.only_if->step) involve(other.to.value);
       }

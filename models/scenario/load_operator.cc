@@ -44,9 +44,9 @@ std::string read_label(const Value& value) {
 oper::Step read_send(const MapReader& map, const Value& send,
                      const std::vector<std::string>& nodes) {
   oper::Step step;
-  if (const auto from = map.find("from")) from->fail("'from' requires a step with 'migrate-keys'");
-  if (const auto replace = map.find("replace")) {
-    replace->fail("'replace' requires a step with 'migrate-keys'");
+  for (const char* key : {"from", "replace", "batch", "duplicates"}) {
+    const auto value = map.find(key);
+    if (value) value->fail(fmt::format("'{}' requires a step with 'migrate-keys'", key));
   }
   step.to = read_reference(map.require("to"), nodes, "node");
   step.send = parse_command(send, nodes);
@@ -63,6 +63,14 @@ oper::Step read_migrate_keys(const MapReader& map, const Value& slot,
   move.to = read_reference(map.require("to"), nodes, "node");
   if (move.from == move.to) map.require("to").fail("keys cannot move from a node to itself");
   if (const auto replace = map.find("replace")) move.replace = replace->flag();
+  if (const auto batch = map.find("batch")) {
+    move.batch = static_cast<std::uint16_t>(batch->number(1, 1000));
+  }
+  if (const auto duplicates = map.find("duplicates")) {
+    if (move.replace) duplicates->fail("give either 'replace' or 'duplicates', not both");
+    move.duplicates =
+        static_cast<oper::OnDuplicate>(duplicates->choice({"fail", "keep-source", "keep-target"}));
+  }
   step.to = move.from;
   step.move = std::move(move);
   return step;
@@ -94,15 +102,47 @@ oper::OnlyIf read_if(const Value& value, const oper::Plan& earlier) {
   return {.step = {.value = match->label.value, .at = value.at()}, .condition = *condition};
 }
 
-oper::Condition read_until(const Value& value, const oper::Step& step) {
-  if (step.move) value.fail("'until' requires a step with 'send'");
+// Reads a condition of `key`, which is "until" or "expect".
+oper::Condition read_reply_condition(const Value& value, const char* key, const oper::Step& step) {
+  if (step.move) value.fail(fmt::format("'{}' requires a step with 'send'", key));
   const auto condition = oper::parse_condition(value.text("a condition"));
   if (!condition) value.expected(kConditions);
   if (condition->test == oper::Condition::Test::failed ||
       condition->test == oper::Condition::Test::succeeded) {
-    value.fail("'until': expected a condition on the reply text; use 'on-error' to handle errors");
+    value.fail(fmt::format(
+        "'{}': expected a condition on the reply text; use 'on-error' to handle errors", key));
+  }
+  if (condition->tests_view() &&
+      !equals_ignore_case(oper::format_args(step.send->args), "CLUSTER NODES")) {
+    value.fail(fmt::format("'{}': this condition requires 'send: CLUSTER NODES'", key));
   }
   return *condition;
+}
+
+void read_reply_checks(const MapReader& map, oper::Step& step) {
+  if (const auto until = map.find("until"))
+    step.until = read_reply_condition(*until, "until", step);
+  if (const auto expect = map.find("expect")) {
+    for (const Value& item : expect->list_or_one("a condition")) {
+      step.expect.push_back(read_reply_condition(item, "expect", step));
+    }
+  }
+  if (const auto prefixes = map.find("ignore-errors")) {
+    for (const Value& item : prefixes->list_or_one("the start of an error")) {
+      step.ignored_errors.push_back(item.text("the start of an error"));
+    }
+  }
+}
+
+void check_condition_nodes(const Value& value, const oper::Step& step,
+                           const std::vector<std::string>& nodes) {
+  for (const oper::Condition& condition : oper::list_conditions(step)) {
+    for (const std::string& node : condition.nodes) {
+      if (node.empty() || std::ranges::count(nodes, node) > 0) continue;
+      value.fail(fmt::format("unknown node {} in a condition; expected {}", quote_input(node),
+                             format_alternatives(nodes)));
+    }
+  }
 }
 
 // check_waits() validates the reference after all operators have been read.
@@ -117,7 +157,8 @@ oper::Step read_step(const Value& value, const std::vector<std::string>& nodes,
                      const oper::ErrorPolicy& error_policy, const oper::Plan& earlier) {
   const MapReader map =
       value.map({"step", "to", "send", "migrate-keys", "from", "replace", "on-error", "on-no-reply",
-                 "retries", "if", "until", "wait-for"});
+                 "retries", "if", "until", "wait-for", "expect", "ignore-errors", "batch",
+                 "duplicates", "each-database"});
   const auto send = map.find("send");
   const auto move = map.find("migrate-keys");
   if (send.has_value() == move.has_value()) {
@@ -129,7 +170,9 @@ oper::Step read_step(const Value& value, const std::vector<std::string>& nodes,
   step.error_policy = error_policy;
   read_error_policy(map, step.error_policy);
   if (const auto only_if = map.find("if")) step.only_if = read_if(*only_if, earlier);
-  if (const auto until = map.find("until")) step.until = read_until(*until, step);
+  read_reply_checks(map, step);
+  check_condition_nodes(value, step, nodes);
+  if (const auto flag = map.find("each-database")) step.each_database = flag->flag();
   step.wait_for = read_wait_for(map);
   return step;
 }

@@ -130,17 +130,39 @@ void add_error_policy(const oper::ErrorPolicy& error_policy, std::vector<std::st
   }
 }
 
+void add_migrate_options(const oper::MigrateKeys& move, std::vector<std::string>& pairs) {
+  if (move.replace) pairs.emplace_back("replace: true");
+  if (move.batch != oper::MigrateKeys().batch)
+    pairs.push_back(fmt::format("batch: {}", move.batch));
+  if (move.duplicates == oper::OnDuplicate::keep_source)
+    pairs.emplace_back("duplicates: keep-source");
+  if (move.duplicates == oper::OnDuplicate::keep_target)
+    pairs.emplace_back("duplicates: keep-target");
+}
+
+void add_reply_checks(const oper::Step& step, std::vector<std::string>& pairs) {
+  std::vector<std::string> expect, ignored;
+  for (const auto& each : step.expect)
+    expect.push_back(format_scalar(oper::format_condition(each)));
+  for (const auto& each : step.ignored_errors) ignored.push_back(format_scalar(each));
+  if (!expect.empty()) pairs.push_back(fmt::format("expect: [{}]", fmt::join(expect, ", ")));
+  if (!ignored.empty())
+    pairs.push_back(fmt::format("ignore-errors: [{}]", fmt::join(ignored, ", ")));
+}
+
 std::string format_step(const oper::Step& step) {
   std::vector<std::string> pairs = {"step: " + format_scalar(step.label.value)};
   if (step.move) {
     pairs.push_back(fmt::format("migrate-keys: {}", step.move->slot.value));
     pairs.push_back("from: " + format_scalar(step.move->from.value));
     pairs.push_back("to: " + format_scalar(step.move->to.value));
-    if (step.move->replace) pairs.emplace_back("replace: true");
+    add_migrate_options(*step.move, pairs);
   } else {
     pairs.push_back("to: " + format_scalar(step.to.value));
     pairs.push_back("send: " + format_scalar(step.send->command_text.value));
   }
+  if (step.each_database) pairs.emplace_back("each-database: true");
+  add_reply_checks(step, pairs);
   add_error_policy(step.error_policy, pairs);
   if (step.only_if) {
     pairs.push_back("if: " + format_scalar(step.only_if->step.value + " " +

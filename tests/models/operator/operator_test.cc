@@ -258,7 +258,7 @@ TEST(Operator, ListsKeysAgainAfterFailedMigrate) {
   step(op, Reply::array({Reply::bulk("k1")}));
   step(op, Reply::error("IOERR error or timeout writing to target instance"));
   EXPECT_TRUE(op.is_running());
-  EXPECT_TRUE(op.state().keys.empty());
+  EXPECT_TRUE(op.state().cursor.keys.empty());
   EXPECT_EQ(op.describe_step(Operator::kNextCommand).description, "CLUSTER GETKEYSINSLOT 7 10");
 }
 

@@ -1,7 +1,10 @@
 slotlab_library(slotlab_backend COLD
   SOURCES
     actor_driver.cc
+    call_table.cc
     cluster.cc
+    reply_reader.cc
+    server_inspection.cc
     live/connection.cc
     live/server_process.cc
     live/live_cluster.cc

@@ -23,6 +23,12 @@ std::string format_status(sim::Status status) {
   return status == sim::Status::paused ? "paused" : "down";
 }
 
+void reject_fault_options(const sim::Fault& fault) {
+  if (fault.power_loss) throw FaultError("this backend does not support power loss");
+  if (fault.one_way) throw FaultError("this backend does not support one-way faults");
+  if (!fault.binary.empty()) throw FaultError("this backend cannot change a node's binary");
+}
+
 void check_process_fault(const sim::Fault& fault, sim::Status status) {
   bool applies = false;
   if (fault.kind == sim::FaultKind::crash) {

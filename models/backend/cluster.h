@@ -1,5 +1,6 @@
 // The interface to a running cluster. Code that uses only this interface works on model nodes in
-// virtual time (simulated/) and on server processes in real time (live/).
+// virtual time (simulated/), and on server binaries in virtual time (process/) or real time
+// (live/).
 //
 // Nodes are identified by their names in the scenario. A Cluster is not thread-safe.
 #pragma once
@@ -32,6 +33,15 @@ struct FaultError : InputError {
   using InputError::InputError;
 };
 
+// Identifies a command that was sent with Cluster::send_async().
+using CallId = std::uint64_t;
+
+struct CallResult {
+  bool complete = false;
+  // nullopt in a complete call: the connection failed, and the command may have been executed.
+  std::optional<protocol::Reply> reply = {};
+};
+
 // See Cluster::wait_until_stable().
 inline constexpr sim::Duration kStablePeriod = sim::milliseconds(2200);
 inline constexpr sim::Duration kFallbackStablePeriod = sim::seconds(8);
@@ -44,6 +54,8 @@ class Cluster {
   virtual const std::vector<Endpoint>& endpoints() const = 0;
   // Returns true if time passes only in calls that wait.
   virtual bool has_virtual_time() const = 0;
+  // Returns the time since the cluster was created.
+  virtual sim::Instant now() const = 0;
 
   // Sends a command and waits for its reply. Commands with the same node and `connection` share
   // connection state such as ASKING and MULTI. Returns nullopt if the node is unreachable, exits or
@@ -51,6 +63,16 @@ class Cluster {
   // REQUIRES: `node` exists.
   virtual std::optional<protocol::Reply> send(const std::string& node, protocol::Args args,
                                               std::uint32_t connection = 0) = 0;
+
+  // Sends a command without waiting. The call has no timeout; disconnect() abandons it.
+  // REQUIRES: `node` exists, and the previous call on this connection is complete.
+  virtual CallId send_async(const std::string& node, protocol::Args args,
+                            std::uint32_t connection = 0) = 0;
+  // Returns the state of a call without waiting. May be used in the predicate of advance(). The
+  // result stays available until it has been returned and the connection is used again.
+  virtual CallResult poll(CallId call) = 0;
+  // Closes a connection, if it is open. A pending call completes without a reply.
+  virtual void disconnect(const std::string& node, std::uint32_t connection) = 0;
 
   // Returns the state of a node, including its keys in `key_slots`. Takes no virtual time. A failed
   // query is reported in the result.
@@ -84,6 +106,9 @@ class Cluster {
 
 // Returns "up", "paused" or "down".
 std::string format_status(sim::Status status);
+
+// ERRORS: throws FaultError for a power loss, a one-way fault or a change of binary.
+void reject_fault_options(const sim::Fault& fault);
 
 // Checks that a crash, a pause or a recovery from one applies to a node with this status.
 // ERRORS: throws FaultError otherwise, and for any other kind of fault.

@@ -23,6 +23,12 @@ constexpr std::array<FaultSyntax, sim::kFaultKindCount> kFaultSyntax = {{
      "An operator aborts its procedure between any two commands."},
     {FaultKind::drop_reply, "drop-reply", "dropped reply", TargetKind::callers, "", "",
      "A command is executed, but its reply is lost."},
+    {FaultKind::delay, "delay", "delay", TargetKind::pairs, "", "symmetric",
+     "The links between two sides are temporarily slow in one or both directions. Injected only "
+     "into server binaries."},
+    {FaultKind::reset, "reset", "connection reset", TargetKind::pairs, "", "",
+     "The TCP connections between two sides are reset and data in flight is lost. Injected only "
+     "into server binaries."},
 }};
 
 constexpr bool is_syntax_table_ordered() {

@@ -36,6 +36,13 @@ struct KeysInSlot {
   bool operator==(const KeysInSlot&) const = default;
 };
 
+// A redis.conf directive for real server binaries.
+struct ServerOption {
+  Sourced<std::string> name;
+  std::string value;
+  bool operator==(const ServerOption&) const = default;
+};
+
 struct NodeSpec {
   Sourced<std::string> name;
   std::optional<Sourced<std::string>> id;          // 40 hexadecimal digits
@@ -49,6 +56,9 @@ struct NodeSpec {
   // format.
   std::optional<protocol::Slot> anchor_slot;
   std::optional<std::uint16_t> port;
+  // Settings for real server binaries.
+  Sourced<std::string> binary = {};        // a name that the caller binds; empty: the default
+  std::vector<ServerOption> options = {};  // override ServerSpec::options
   bool operator==(const NodeSpec&) const = default;
 };
 
@@ -137,6 +147,8 @@ struct FaultSpec {
   bool power_loss = false;                   // crash
   std::uint8_t max_count = 1;                // 1..254
   std::optional<WindowSpec> window;
+  sim::Duration max_delay = sim::seconds(1);  // delay: the largest added latency
+  Sourced<std::string> restart_binary = {};   // crash: see sim::Fault::binary
   bool operator==(const FaultSpec& other) const;
 };
 
@@ -174,6 +186,7 @@ struct ServerSpec {
   // Timeouts of atomic slot migration. Only transcripts set them.
   std::uint32_t write_pause_timeout_ms = 10000;
   std::uint32_t replication_timeout_ms = 60000;
+  std::vector<ServerOption> options = {};  // for real server binaries
   bool operator==(const ServerSpec&) const = default;
 };
 

@@ -10,7 +10,7 @@ namespace slotlab::sim {
 namespace {
 
 // Action groups in sampling order: deliveries, steps, then each fault kind and its recovery.
-constexpr std::size_t kGroups = 2 + 2 * kFaultKindCount;
+constexpr std::size_t kGroups = 2 + 2 * kRuleFaultKindCount;
 std::size_t action_group(Action action) {
   switch (action.kind()) {
     case ActionKind::deliver:

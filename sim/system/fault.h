@@ -12,27 +12,35 @@
 #include <vector>
 
 #include "sim/system/actor.h"
+#include "sim/time/instant.h"
 
 namespace slotlab::sim {
 
-// Each kind is implemented by a FaultHandler in fault_kinds.cc.
+// The kinds up to drop_reply can be used in a FaultRule, and have a handler in fault_kinds.cc.
 enum class FaultKind : std::uint8_t {
   crash,       // the process terminates; messages to and from it are lost
   partition,   // disconnects two actors in one or both directions; in-flight messages are lost
   pause,       // suspends the process; messages to it stay queued
   abort,       // the actor permanently abandons its work but keeps its state
   drop_reply,  // a call is executed, but its reply is dropped
+  // The remaining kinds apply only to real programs (sim/process).
+  delay,  // adds latency between two actors in one or both directions
+  reset,  // resets the open connections between two actors; has no recovery
 };
-// drop_reply must remain the last enumerator.
-inline constexpr std::size_t kFaultKindCount = static_cast<std::size_t>(FaultKind::drop_reply) + 1;
+inline constexpr std::size_t kRuleFaultKindCount = static_cast<std::size_t>(FaultKind::delay);
+inline constexpr std::size_t kFaultKindCount = static_cast<std::size_t>(FaultKind::reset) + 1;
 
 // One fault to inject, or the recovery from it. Actors are identified by name, so the same value
 // applies to a simulated system and to real servers.
 struct Fault {
   FaultKind kind = FaultKind::crash;
   std::string actor = {};
-  std::string peer = {};  // The other end of a partition; otherwise empty.
-  bool recovery = false;  // Restart, heal or resume instead.
+  std::string peer = {};    // The other end of a network fault; otherwise empty.
+  bool recovery = false;    // Restart, heal or resume instead.
+  bool one_way = false;     // A partition or delay affects only the direction from actor to peer.
+  bool power_loss = false;  // A crash also drops unsynced writes.
+  Duration delay = {};      // The latency that a delay adds.
+  std::string binary = {};  // A restart switches to the binary with this name, unless it is empty.
   bool operator==(const Fault&) const = default;
 };
 

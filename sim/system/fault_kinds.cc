@@ -72,7 +72,7 @@ std::string format_partition_event(const FaultTarget& target, const char* symmet
                                : "the link from " + a + " to " + b + one_way_suffix;
 }
 
-constexpr std::array<FaultHandler, kFaultKindCount> kFaultHandlers = {{
+constexpr std::array<FaultHandler, kRuleFaultKindCount> kFaultHandlers = {{
     {.kind = FaultKind::crash,
      .event = EventKind::crash,
      .recovery_event = EventKind::restart,
@@ -141,7 +141,7 @@ constexpr std::array<FaultHandler, kFaultKindCount> kFaultHandlers = {{
 }};
 
 constexpr bool are_fault_handlers_ordered() {
-  for (std::size_t i = 0; i < kFaultKindCount; ++i) {
+  for (std::size_t i = 0; i < kRuleFaultKindCount; ++i) {
     if (static_cast<std::size_t>(kFaultHandlers[i].kind) != i ||
         kFaultHandlers[i].inject == nullptr)
       return false;

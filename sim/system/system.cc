@@ -156,7 +156,7 @@ void System::append_enabled_faults(const Environment& env,
     if (is_rule_active(env, rule, phase)) append_faults(env, rule, can_abort, out);
   }
   for (std::uint32_t a = 0; a < actor_count(); ++a) {
-    for (std::size_t k = 0; k < kFaultKindCount; ++k) {
+    for (std::size_t k = 0; k < kRuleFaultKindCount; ++k) {
       const FaultHandler& handler = find_fault_handler(static_cast<FaultKind>(k));
       if (env.status[a] != Status::up && env.status[a] == handler.resulting_status) {
         out.push_back(Action::recovery(handler.kind, 0, a));

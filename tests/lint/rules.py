@@ -7,14 +7,15 @@ import collections
 LAYERS = {
     "": ["sim", "models", "cli", "tests"],
     "sim": ["base", "time random", "os", "system property model", "trace", "search", "liveness",
-            "explorer", "drive behaviour", "explain export", "bounded"],
+            "explorer", "drive behaviour", "explain export", "bounded process"],
     "models": ["protocol textbook", "node operator client", "properties", "scenario", "backend",
                "analysis", "repair", "slotlab"],
     "models/node": [
         "client_state job_state state config context step_codes event_identity handlers replies",
         "ownership serving persistence heartbeat replication", "failover migration",
         "receive heartbeat_timers commands modules before_sleep local_view initial", "node"],
-    "models/backend": ["cluster actor_driver", "simulated live", "serve"],
+    "models/backend": ["cluster actor_driver reply_reader", "call_table server_inspection",
+                       "simulated live process", "serve"],
     "models/analysis": ["context", "check", "explain", "crash_points show",
                         "fuzz tool_test conformance"],
     "cli": ["exit_status interrupt mpi_context", "report", "web", "commands", "program",

@@ -87,11 +87,11 @@ bool MigrationSteps::is_satisfied(const Condition& condition) const {
 }
 
 Json MigrationSteps::read_deferred_reply(const DeferredReplyStep& step) {
-  const backend::SimulatedCluster::PendingCall& call = deferred_.at(step.name);
-  if (!step.reply.is_null() && !cluster_.is_complete(call)) {
-    cluster_.advance(kDeferredReplyTimeout, [&] { return cluster_.is_complete(call); });
+  const backend::CallId call = deferred_.at(step.name);
+  if (!step.reply.is_null() && !cluster_.poll(call).complete) {
+    cluster_.advance(kDeferredReplyTimeout, [&] { return cluster_.poll(call).complete; });
   }
-  const auto response = cluster_.find_reply(call);
+  const auto response = cluster_.poll(call).reply;
   return response ? names_.normalize(reply_to_json(*response)) : Json(nullptr);
 }
 

@@ -38,7 +38,7 @@ class MigrationSteps {
 
   backend::SimulatedCluster& cluster_;
   NameMap& names_;
-  std::map<std::string, backend::SimulatedCluster::PendingCall> deferred_;  // by name
+  std::map<std::string, backend::CallId> deferred_;  // by name
 };
 
 }  // namespace slotlab::conformance

@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <poll.h>
 
 #include <array>
 #include <boost/asio/io_context.hpp>
@@ -25,9 +26,7 @@ namespace {
 constexpr std::size_t kPipelineDepth = 500;
 // Limits for the replies of one call.
 constexpr std::size_t kMaxReplyBytes = 64u << 20;
-constexpr std::size_t kMaxReplyLineBytes = 64u << 10;
 constexpr std::size_t kMaxReplyValues = 500'000;
-constexpr int kMaxReplyDepth = 16;
 
 void throw_if_failed(const error_code& error, const std::string& action) {
   if (error) throw ConnectionError(action + ": " + error.message());
@@ -55,12 +54,6 @@ bool is_ip_address(const std::string& host) {
   error_code error;
   asio::ip::make_address(host, error);
   return !error;
-}
-
-std::int64_t parse_reply_integer(const std::string& digits) {
-  const auto number = read_number<std::int64_t>(digits);
-  if (!number) throw ConnectionError("invalid integer in reply: " + digits);
-  return *number;
 }
 
 }  // namespace
@@ -109,6 +102,13 @@ class Connection::Stream {
     }
     throw_if_failed(wait(), "cannot send the command");
     restart_deadline();
+  }
+
+  // Returns true if read() would not wait. Also restarts the deadline.
+  bool poll_input() {
+    restart_deadline();
+    pollfd request = {socket_.native_handle(), POLLIN, 0};
+    return ::poll(&request, 1, 0) > 0;
   }
 
   // Appends at least one byte to `out`.
@@ -174,55 +174,43 @@ Connection::Connection(const std::string& host, std::uint16_t port, os::Millisec
 
 Connection::~Connection() = default;
 
+void Connection::reset_limits() {
+  bytes_ = 0;
+  first_value_ = reader_.value_count();
+}
+
 void Connection::fill_buffer() {
-  if (buffer_.size() > kMaxReplyBytes) throw ConnectionError("the reply is too large");
-  stream_->read(buffer_);
+  if (bytes_ > kMaxReplyBytes) throw ConnectionError("the reply is too large");
+  std::string chunk;
+  stream_->read(chunk);
+  bytes_ += chunk.size();
+  reader_.feed(chunk);
 }
 
-std::string Connection::read_line() {
-  std::size_t end = buffer_.find("\r\n", parsed_);
-  while (end == std::string::npos) {
-    if (buffer_.size() - parsed_ > kMaxReplyLineBytes)
+std::optional<Reply> Connection::parse_reply() {
+  try {
+    std::optional<Reply> reply = reader_.next();
+    if (reader_.value_count() - first_value_ > kMaxReplyValues) {
       throw ConnectionError("the reply is too large");
-    fill_buffer();
-    end = buffer_.find("\r\n", parsed_);
+    }
+    return reply;
+  } catch (const protocol::ProtocolError& error) {
+    throw ConnectionError(error.what());
   }
-  std::string line = buffer_.substr(parsed_, end - parsed_);
-  parsed_ = end + 2;
-  return line;
 }
 
-Reply Connection::read_reply(int depth) {
-  if (depth > kMaxReplyDepth) throw ConnectionError("the reply is nested too deeply");
-  if (++values_ > kMaxReplyValues) throw ConnectionError("the reply is too large");
-  const std::string header = read_line();
-  if (header.empty()) throw ConnectionError("malformed reply: empty line");
-  std::string payload = header.substr(1);
-  switch (header[0]) {
-    case '+':
-      return Reply::status(std::move(payload));
-    case '-':
-      return Reply::error(std::move(payload));
-    case ':':
-      return Reply::integer(parse_reply_integer(payload));
-    case '$': {
-      if (parse_reply_integer(payload) < 0) return Reply::nil();
-      const auto size = static_cast<std::size_t>(parse_reply_integer(payload));
-      if (size > kMaxReplyBytes) throw ConnectionError("the reply is too large");
-      while (buffer_.size() < parsed_ + size + 2) fill_buffer();
-      std::string value = buffer_.substr(parsed_, size);
-      parsed_ += size + 2;
-      return Reply::bulk(std::move(value));
-    }
-    case '*': {
-      const std::int64_t size = parse_reply_integer(payload);
-      if (size < 0) return Reply::nil();
-      std::vector<Reply> items;
-      for (std::int64_t i = 0; i < size; ++i) items.push_back(read_reply(depth + 1));
-      return Reply::array(std::move(items));
-    }
-    default:
-      throw ConnectionError("unknown reply type: " + header);
+void Connection::send(const std::vector<std::string>& args) {
+  reset_limits();
+  std::string bytes;
+  protocol::append_request(bytes, args);
+  stream_->write(bytes);
+}
+
+std::optional<Reply> Connection::try_receive() {
+  while (true) {
+    if (std::optional<Reply> reply = parse_reply()) return reply;
+    if (!stream_->poll_input()) return std::nullopt;
+    fill_buffer();
   }
 }
 
@@ -231,14 +219,19 @@ Reply Connection::call(const std::vector<std::string>& args) { return call_all({
 std::vector<Reply> Connection::call_all(const std::vector<std::vector<std::string>>& commands) {
   std::vector<Reply> replies;
   std::string bytes;
-  buffer_.erase(0, parsed_);
-  parsed_ = values_ = 0;
+  reset_limits();
   for (std::size_t i = 0; i < commands.size(); ++i) {
     protocol::append_request(bytes, commands[i]);
     if ((i + 1) % kPipelineDepth != 0 && i + 1 < commands.size()) continue;
     stream_->write(bytes);
     bytes.clear();
-    while (replies.size() <= i) replies.push_back(read_reply(0));
+    while (replies.size() <= i) {
+      if (std::optional<Reply> reply = parse_reply()) {
+        replies.push_back(std::move(*reply));
+      } else {
+        fill_buffer();
+      }
+    }
   }
   return replies;
 }

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "models/backend/reply_reader.h"
 #include "models/protocol/command.h"
 #include "sim/os/clock.h"
 
@@ -42,17 +43,21 @@ class Connection {
   // Like call(), but pipelines independent commands. Returns the replies in order.
   std::vector<protocol::Reply> call_all(const std::vector<std::vector<std::string>>& commands);
 
+  // The two halves of call(), for a connection without TLS. try_receive() does not wait.
+  void send(const std::vector<std::string>& args);
+  std::optional<protocol::Reply> try_receive();
+
  private:
   class Stream;  // keeps Asio and OpenSSL out of this header
 
+  void reset_limits();
   void fill_buffer();
-  std::string read_line();
-  protocol::Reply read_reply(int depth);
+  std::optional<protocol::Reply> parse_reply();
 
   std::unique_ptr<Stream> stream_;
-  std::string buffer_;
-  std::size_t parsed_ = 0;  // bytes of buffer_ already parsed
-  std::size_t values_ = 0;  // parsed in the current call
+  ReplyReader reader_;
+  std::size_t bytes_ = 0;        // received in the current call
+  std::size_t first_value_ = 0;  // reader_.value_count() at the start of the current call
 };
 
 }  // namespace slotlab::backend

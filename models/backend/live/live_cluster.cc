@@ -5,16 +5,14 @@
 #include <algorithm>
 #include <fstream>
 
+#include "models/backend/server_inspection.h"
 #include "models/node/node.h"
 #include "models/scenario/build.h"
 #include "models/scenario/tree.h"
-#include "sim/base/text.h"
 #include "sim/os/clock.h"
 
 namespace slotlab::backend {
 namespace {
-
-using InfoFields = std::map<std::string, std::string>;
 
 constexpr std::uint64_t kPollIntervalMs = 50;
 
@@ -47,68 +45,6 @@ std::string format_server_config(const ServerProcess& server, const ServerVersio
   std::string text;
   for (const auto& [key, value] : config) text += fmt::format("{} {}\n", key, value);
   return text;
-}
-
-// ERRORS: throws ConnectionError if the reply is missing or an error.
-protocol::Reply query_checked(ServerProcess& server, const protocol::Args& args) {
-  protocol::Reply reply = server.query(args);
-  if (reply.is_error()) throw ConnectionError(join_with_spaces(args) + ": " + reply.text);
-  return reply;
-}
-
-// Returns the "key:value" lines of an INFO or CLUSTER INFO reply.
-InfoFields query_info(ServerProcess& server, const protocol::Args& args) {
-  const protocol::Reply reply = query_checked(server, args);
-  InfoFields fields;
-  for (const std::string_view line : split_whitespace(reply.text)) {
-    const std::size_t colon = line.find(':');
-    if (colon != std::string::npos) fields.emplace(line.substr(0, colon), line.substr(colon + 1));
-  }
-  return fields;
-}
-
-std::uint64_t parse_info_number(const InfoFields& fields, const std::string& key) {
-  const auto it = fields.find(key);
-  const auto number = it == fields.end() ? std::nullopt : read_number<std::uint64_t>(it->second);
-  if (!number) throw ConnectionError("the reply has no numeric field " + key);
-  return *number;
-}
-
-properties::LocalView parse_local_view(const std::string& text, const std::string& source) {
-  node::NodesText table = node::parse_nodes_text(text, source);
-  if (std::ranges::count(table.nodes, true, &node::NodeLine::myself) != 1) {
-    throw InputError(source + ": expected exactly one 'myself' entry");
-  }
-  std::ranges::sort(table.nodes, {}, &node::NodeLine::id);
-  return {.nodes = std::move(table.nodes), .current_epoch = table.current_epoch.value_or(0)};
-}
-
-properties::LocalView read_persisted_view(const ServerProcess& server) {
-  const std::string path = (server.directory() / "nodes.conf").string();
-  properties::LocalView view = parse_local_view(scenario::read_file(path), path);
-  view.config_epoch = view.compute_config_epoch();
-  return view;
-}
-
-properties::LocalView query_view(ServerProcess& server) {
-  properties::LocalView view =
-      parse_local_view(query_checked(server, {"CLUSTER", "NODES"}).text, "CLUSTER NODES");
-  InfoFields info = query_info(server, {"CLUSTER", "INFO"});
-  view.current_epoch = parse_info_number(info, "cluster_current_epoch");
-  view.config_epoch = parse_info_number(info, "cluster_my_epoch");
-  view.state_ok = info["cluster_state"] == "ok";
-  return view;
-}
-
-std::vector<std::string> query_keys(ServerProcess& server, protocol::Slot slot) {
-  const std::string number = std::to_string(slot);
-  const std::int64_t count = query_checked(server, {"CLUSTER", "COUNTKEYSINSLOT", number}).number;
-  const protocol::Reply reply =
-      query_checked(server, {"CLUSTER", "GETKEYSINSLOT", number, std::to_string(count)});
-  std::vector<std::string> keys;
-  for (const protocol::Reply& key : reply.items) keys.push_back(key.text);
-  std::ranges::sort(keys);
-  return keys;
 }
 
 }  // namespace
@@ -162,56 +98,53 @@ std::optional<protocol::Reply> LiveCluster::send(const std::string& node, protoc
   }
 }
 
-ServerProcess* LiveCluster::find_server(const node::NodeLine* line) {
-  if (line == nullptr) return nullptr;
-  const auto it = std::ranges::find(endpoints_, line->port, &Endpoint::port);
-  return it == endpoints_.end() ? nullptr : &servers_.at(it->name);
+CallId LiveCluster::send_async(const std::string& node, protocol::Args args,
+                               std::uint32_t connection) {
+  const CallId call = calls_.add({node, connection});
+  try {
+    servers_.at(node).connect(connection).send(args);
+  } catch (const ConnectionError&) {
+    disconnect(node, connection);
+  }
+  return call;
 }
 
-std::optional<bool> LiveCluster::query_in_sync(ServerProcess& server,
-                                               const properties::LocalView& view) {
-  if (!view.myself().replica) return false;
-  ServerProcess* const master = find_server(view.find_node(view.myself().master_id));
-  if (master == nullptr || master->status() != sim::Status::up) return std::nullopt;
+CallResult LiveCluster::poll(CallId call) {
+  if (CallResult result = calls_.poll(call); result.complete) return result;
+  const auto& [node, connection] = calls_.connection(call);
   try {
-    // Read the master's offset first, so that a synchronized replica is never behind.
-    InfoFields source = query_info(*master, {"INFO", "replication"});
-    InfoFields replica = query_info(server, {"INFO", "replication"});
-    return source["role"] == "master" && replica["master_link_status"] == "up" &&
-           replica["master_sync_in_progress"] == "0" &&
-           parse_info_number(replica, "slave_repl_offset") >=
-               parse_info_number(source, "master_repl_offset");
+    if (auto reply = servers_.at(node).connect(connection).try_receive()) {
+      calls_.complete_oldest({node, connection}, std::move(*reply));
+    }
   } catch (const ConnectionError&) {
-    return std::nullopt;
+    disconnect(node, connection);
   }
+  return calls_.poll(call);
+}
+
+void LiveCluster::disconnect(const std::string& node, std::uint32_t connection) {
+  servers_.at(node).disconnect(connection);
+  calls_.complete_all({node, connection}, std::nullopt);
 }
 
 properties::NodeSnapshot LiveCluster::snapshot_node(const std::string& node,
                                                     const std::vector<protocol::Slot>& key_slots) {
-  ServerProcess& server = servers_.at(node);
-  properties::NodeSnapshot result{.name = node, .status = server.status()};
-  try {
-    if (result.status == sim::Status::paused) {
-      result.error = "the server is paused";
-    } else if (result.status == sim::Status::down) {
-      result.in_sync = false;
-      result.view = read_persisted_view(server);
-    } else {
-      for (const protocol::Slot slot : key_slots) result.keys[slot] = query_keys(server, slot);
-      result.view = query_view(server);
-      result.in_sync = query_in_sync(server, *result.view);
-    }
-  } catch (const ConnectionError& error) {
-    result.error = error.what();
-  } catch (const InputError& error) {
-    result.error = error.what();
-  }
-  return result;
+  const auto query = [&](const std::string& name, const protocol::Args& args) {
+    const bool is_up = servers_.at(name).status() == sim::Status::up;
+    return is_up ? send(name, args, ServerProcess::kInternalConnection) : std::nullopt;
+  };
+  const auto read_nodes_conf = [&](const std::string& name) {
+    return scenario::read_file((servers_.at(name).directory() / "nodes.conf").string());
+  };
+  const ServerInspector inspector{endpoints_, query, read_nodes_conf};
+  return inspector.snapshot_node(node, servers_.at(node).status(), key_slots);
 }
 
 void LiveCluster::inject(const sim::Fault& fault) {
   ServerProcess& server = servers_.at(endpoints_[find_fault_target(fault.actor)].name);
+  reject_fault_options(fault);
   check_process_fault(fault, server.status());
+  if (fault.kind == sim::FaultKind::crash) calls_.fail_node(fault.actor);
   if (fault.kind == sim::FaultKind::crash) return fault.recovery ? server.start() : server.kill();
   return fault.recovery ? server.resume() : server.pause();
 }
@@ -227,65 +160,8 @@ bool LiveCluster::advance(sim::Duration time, const std::function<bool()>& until
   return true;
 }
 
-bool LiveCluster::is_unavailable(const node::NodeLine* line) {
-  ServerProcess* const server = find_server(line);
-  return server != nullptr && server->status() != sim::Status::up;
-}
-
-// Returns true if no failure detection, handshake or synchronization is visibly in progress.
-// REQUIRES: the views of all running nodes are known.
-bool LiveCluster::is_settled(const properties::ClusterSnapshot& state) {
-  std::map<std::string, bool> fail_flags;  // of unavailable nodes, in the first view
-  for (const properties::NodeSnapshot& observer : state.nodes) {
-    if (observer.status != sim::Status::up) continue;
-    for (const node::NodeLine& line : observer.view->nodes) {
-      if (line.myself) continue;
-      const bool failing = line.fail || line.pfail;
-      if (is_unavailable(&line)) {
-        if (!failing || fail_flags.emplace(line.id, line.fail).first->second != line.fail)
-          return false;
-      } else if (failing || !line.connected || line.handshake || line.no_addr) {
-        return false;
-      } else if (line.id == observer.view->myself().master_id && observer.in_sync != true) {
-        return false;
-      }
-    }
-  }
-  return true;
-}
-
-// Encodes the views of all running nodes for change detection. Returns nullopt if one is unknown.
-std::optional<std::string> LiveCluster::encode_views(const properties::ClusterSnapshot& state) {
-  std::string out;
-  for (const properties::NodeSnapshot& observer : state.nodes) {
-    if (observer.status != sim::Status::up) continue;
-    if (!observer.view) return std::nullopt;
-    out += fmt::format("\n{} {}", observer.view->state_ok, observer.view->current_epoch);
-    for (const node::NodeLine& line : observer.view->nodes) {
-      // The link to an unavailable node changes with every attempt to reconnect.
-      out += fmt::format("\n{} {} {} {}{}{}{}{}{}{}", line.id, line.epoch, line.master_id,
-                         line.connected || is_unavailable(&line), line.master, line.replica,
-                         line.pfail, line.fail, line.handshake, line.no_addr);
-      for (const auto& range : line.slots) out += fmt::format(" {}-{}", range.first, range.last);
-      for (const auto& open : line.migrating) out += fmt::format(" {}>{}", open.slot, open.id);
-      for (const auto& open : line.importing) out += fmt::format(" {}<{}", open.slot, open.id);
-    }
-  }
-  return out;
-}
-
 bool LiveCluster::wait_until_stable(sim::Duration limit) {
-  std::optional<std::string> previous;
-  std::uint64_t last_change = 0;
-  return advance(limit, [&] {
-    const properties::ClusterSnapshot state = snapshot();
-    const std::optional<std::string> views = encode_views(state);
-    const std::uint64_t now = os::monotonic_us();
-    if (views != previous) last_change = now;
-    previous = views;
-    return views &&
-           now - last_change >= (is_settled(state) ? kStablePeriod : kFallbackStablePeriod).us;
-  });
+  return poll_until_stable(*this, limit, sim::milliseconds(kPollIntervalMs));
 }
 
 }  // namespace slotlab::backend

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "models/backend/call_table.h"
 #include "models/backend/cluster.h"
 #include "models/backend/live/server_process.h"
 #include "models/scenario/scenario.h"
@@ -36,9 +37,14 @@ class LiveCluster final : public Cluster {
 
   const std::vector<Endpoint>& endpoints() const override { return endpoints_; }
   bool has_virtual_time() const override { return false; }
+  sim::Instant now() const override { return {os::monotonic_us() - start_us_}; }
   // The timeout is 15 s.
   std::optional<protocol::Reply> send(const std::string& node, protocol::Args args,
                                       std::uint32_t connection = 0) override;
+  CallId send_async(const std::string& node, protocol::Args args,
+                    std::uint32_t connection = 0) override;
+  CallResult poll(CallId call) override;
+  void disconnect(const std::string& node, std::uint32_t connection) override;
   // The view of a paused server is unknown.
   properties::NodeSnapshot snapshot_node(
       const std::string& node, const std::vector<protocol::Slot>& key_slots = {}) override;
@@ -49,16 +55,13 @@ class LiveCluster final : public Cluster {
 
  private:
   void write_files(const scenario::Scenario& scenario) const;
-  ServerProcess* find_server(const node::NodeLine* line);  // by address; null if there is none
-  std::optional<bool> query_in_sync(ServerProcess& server, const properties::LocalView& view);
-  bool is_unavailable(const node::NodeLine* line);
-  bool is_settled(const properties::ClusterSnapshot& state);
-  std::optional<std::string> encode_views(const properties::ClusterSnapshot& state);
 
   LiveClusterOptions options_;
   os::TemporaryDirectory directory_;  // declared before servers_ so that it outlives them
   std::vector<Endpoint> endpoints_;
   std::map<std::string, ServerProcess> servers_;  // by node name
+  CallTable calls_;
+  std::uint64_t start_us_ = os::monotonic_us();
 };
 
 }  // namespace slotlab::backend

@@ -14,11 +14,6 @@
 #include "sim/os/descriptors.h"
 
 namespace slotlab::backend {
-namespace {
-
-constexpr std::uint32_t kInternalConnection = UINT32_MAX;
-
-}  // namespace
 
 ServerVersion query_version(const std::string& binary) {
   const std::string text = os::capture_output({binary, "--version"});
@@ -77,7 +72,7 @@ void ServerProcess::start() {
   const os::Milliseconds deadline = os::monotonic_ms() + 15000;
   while (true) {
     try {
-      if (query({"PING"}) == protocol::Reply::status("PONG")) return;
+      if (call(kInternalConnection, {"PING"}) == protocol::Reply::status("PONG")) return;
     } catch (const ConnectionError&) {
       connections_.clear();
     }
@@ -107,18 +102,18 @@ void ServerProcess::resume() {
 
 protocol::Reply ServerProcess::call(std::uint32_t connection,
                                     const std::vector<std::string>& args) {
-  std::unique_ptr<Connection>& cached = connections_[connection];
-  if (cached == nullptr) cached = std::make_unique<Connection>("127.0.0.1", port_, 15000);
   try {
-    return cached->call(args);
+    return connect(connection).call(args);
   } catch (const ConnectionError&) {
     connections_.erase(connection);
     throw;
   }
 }
 
-protocol::Reply ServerProcess::query(const std::vector<std::string>& args) {
-  return call(kInternalConnection, args);
+Connection& ServerProcess::connect(std::uint32_t connection) {
+  std::unique_ptr<Connection>& cached = connections_[connection];
+  if (cached == nullptr) cached = std::make_unique<Connection>("127.0.0.1", port_, 15000);
+  return *cached;
 }
 
 }  // namespace slotlab::backend

@@ -32,6 +32,8 @@ std::vector<std::uint16_t> find_free_ports(std::size_t count);
 
 class ServerProcess {
  public:
+  static constexpr std::uint32_t kInternalConnection = UINT32_MAX;  // for slotlab's own queries
+
   // REQUIRES: `directory` contains server.conf when start() is called.
   ServerProcess(std::string binary, std::filesystem::path directory, std::uint16_t port);
 
@@ -49,8 +51,9 @@ class ServerProcess {
   // Executes a command on the given connection, which is opened on first use.
   // ERRORS: throws ConnectionError.
   protocol::Reply call(std::uint32_t connection, const std::vector<std::string>& args);
-  // Like call(), on a connection reserved for slotlab's own queries.
-  protocol::Reply query(const std::vector<std::string>& args);
+  // Returns the given connection, opening it if needed. ERRORS: throws ConnectionError.
+  Connection& connect(std::uint32_t connection);
+  void disconnect(std::uint32_t connection) { connections_.erase(connection); }
 
  private:
   std::string binary_;

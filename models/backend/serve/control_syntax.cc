@@ -247,6 +247,9 @@ struct ActionFormatter {
         return {fault.recovery ? "heal" : "partition", fault.actor, fault.peer};
       case FaultKind::pause:
         return {fault.recovery ? "resume" : "pause", fault.actor};
+      case FaultKind::delay:
+      case FaultKind::reset:
+        throw InputError("the control protocol has no command for this kind of fault");
       case FaultKind::crash:
         break;
     }

@@ -108,47 +108,68 @@ SimulatedCluster::SimulatedCluster(const scenario::Scenario& scenario,
   if (options.settle) wait_until_stable(kStartupTimeout);
 }
 
-SimulatedCluster::PendingCall SimulatedCluster::send_async(const std::string& node,
-                                                           std::vector<std::string> args,
-                                                           std::uint32_t connection) {
-  const PendingCall pending{
-      .node = find_actor(node), .connection = connection, .first_event = events_->size()};
+ConnectionKey SimulatedCluster::resolve_connection(const std::string& node,
+                                                   std::uint32_t connection) const {
+  const auto it = reopened_.find({node, connection});
+  return {node, it == reopened_.end() ? connection : it->second};
+}
+
+void SimulatedCluster::collect_replies() {
+  for (; collected_events_ < events_->size(); ++collected_events_) {
+    const ClientEvent& event = (*events_)[collected_events_];
+    const std::string& name = world_->system().name(event.node);
+    if (event.node_exited) {
+      calls_.fail_node(name);
+    } else if (event.solicited) {
+      calls_.complete_all({name, event.connection}, event.reply);
+    }
+  }
+}
+
+CallId SimulatedCluster::send_async(const std::string& node, protocol::Args args,
+                                    std::uint32_t connection) {
+  collect_replies();
+  const ConnectionKey key = resolve_connection(node, connection);
   auto command = std::make_shared<protocol::Command>();
   command->args = std::move(args);
-  command->connection = connection;
-  post(pending.node, std::move(command));
-  return pending;
+  command->connection = key.second;
+  post(find_actor(node), std::move(command));
+  return calls_.add(key);
 }
 
-const ClientEvent* SimulatedCluster::find_event(const PendingCall& pending) const {
-  const auto from = events_->begin() + static_cast<std::ptrdiff_t>(pending.first_event);
-  const auto it = std::find_if(from, events_->end(), [&](const ClientEvent& entry) {
-    if (entry.node != pending.node) return false;
-    return entry.node_exited || (entry.solicited && entry.connection == pending.connection);
-  });
-  return it == events_->end() ? nullptr : &*it;
+CallResult SimulatedCluster::poll(CallId call) {
+  collect_replies();
+  return calls_.poll(call);
 }
 
-std::optional<protocol::Reply> SimulatedCluster::find_reply(const PendingCall& pending) const {
-  const ClientEvent* const event = find_event(pending);
-  return event == nullptr ? std::nullopt : event->reply;
+void SimulatedCluster::disconnect(const std::string& node, std::uint32_t connection) {
+  collect_replies();
+  const ConnectionKey key = resolve_connection(node, connection);
+  calls_.complete_all(key, std::nullopt);
+  reopened_[{node, connection}] = next_reopened_++;
+  if (status(node) != sim::Status::up) return;
+  auto closed = std::make_shared<protocol::ConnectionClosed>();
+  closed->connection = key.second;
+  post(find_actor(node), std::move(closed));
 }
 
 std::optional<protocol::Reply> SimulatedCluster::send(const std::string& node,
                                                       std::vector<std::string> args,
                                                       std::uint32_t connection) {
-  const PendingCall pending = send_async(node, std::move(args), connection);
-  if (!is_complete(pending)) {
-    advance(kReplyTimeout, [&] { return is_complete(pending); });
-  }
-  return find_reply(pending);
+  const CallId call = send_async(node, std::move(args), connection);
+  if (!poll(call).complete) advance(kReplyTimeout, [&] { return poll(call).complete; });
+  return poll(call).reply;
 }
 
 void SimulatedCluster::post(sim::ActorId node, sim::MessagePtr message) {
   driver_->call(external_client_, node, std::move(message));
 }
 
-std::vector<ClientEvent> SimulatedCluster::take_events() { return std::exchange(*events_, {}); }
+std::vector<ClientEvent> SimulatedCluster::take_events() {
+  collect_replies();
+  collected_events_ = 0;
+  return std::exchange(*events_, {});
+}
 
 bool SimulatedCluster::advance(sim::Duration time, const std::function<bool()>& until) {
   sim::RecordOptions record{.keep_steps = false, .until = {}, .observer = observer_};
@@ -174,6 +195,7 @@ void SimulatedCluster::check_partition(const sim::Fault& fault) const {
 }
 
 void SimulatedCluster::inject(const sim::Fault& fault) {
+  reject_fault_options(fault);
   if (fault.kind == sim::FaultKind::partition) {
     check_partition(fault);
   } else {

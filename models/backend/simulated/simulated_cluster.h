@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "models/backend/call_table.h"
 #include "models/backend/cluster.h"
 #include "models/backend/simulated/stability.h"
 #include "models/properties/registry.h"
@@ -48,6 +49,10 @@ class SimulatedCluster final : public Cluster {
   // The timeout is 70 s.
   std::optional<protocol::Reply> send(const std::string& node, protocol::Args args,
                                       std::uint32_t connection = 0) override;
+  CallId send_async(const std::string& node, protocol::Args args,
+                    std::uint32_t connection = 0) override;
+  CallResult poll(CallId call) override;
+  void disconnect(const std::string& node, std::uint32_t connection) override;
   properties::NodeSnapshot snapshot_node(
       const std::string& node, const std::vector<protocol::Slot>& key_slots = {}) override;
   // Supports crashes, pauses and symmetric partitions, at most 254 of each.
@@ -55,23 +60,13 @@ class SimulatedCluster final : public Cluster {
   bool advance(sim::Duration time, const std::function<bool()>& until = {}) override;
   bool wait_until_stable(sim::Duration limit) override;
 
-  // Identifies a command whose reply may arrive as time advances. At most one per connection.
-  struct PendingCall {
-    sim::ActorId node = sim::kNoActor;
-    std::uint32_t connection = 0;
-    std::size_t first_event = 0;
-  };
-  PendingCall send_async(const std::string& node, std::vector<std::string> args,
-                         std::uint32_t connection);
-  bool is_complete(const PendingCall& pending) const { return find_event(pending) != nullptr; }
-  std::optional<protocol::Reply> find_reply(const PendingCall& pending) const;  // nullopt: no reply
   // Sends a message without waiting. Any reply appears in take_events(), immediately or later.
   // REQUIRES: the node is up.
   void post(sim::ActorId node, sim::MessagePtr message);
   bool has_events() const { return !events_->empty(); }
   std::vector<ClientEvent> take_events();  // returns and clears the pending events
 
-  sim::Instant now() const { return driver_->now(); }
+  sim::Instant now() const override { return driver_->now(); }
   std::optional<sim::Instant> next_due() const { return driver_->next_due(); }
 
   // Makes the operator send its next command. Returns false if it is blocked or has ended.
@@ -88,7 +83,8 @@ class SimulatedCluster final : public Cluster {
   sim::ActorId external_client() const { return external_client_; }
 
  private:
-  const ClientEvent* find_event(const PendingCall& pending) const;  // null if still pending
+  ConnectionKey resolve_connection(const std::string& node, std::uint32_t connection) const;
+  void collect_replies();
   void check_partition(const sim::Fault& fault) const;
 
   std::vector<Endpoint> endpoints_;
@@ -98,6 +94,11 @@ class SimulatedCluster final : public Cluster {
   std::vector<sim::ActorId> operators_;
   sim::ActorId external_client_ = sim::kNoActor;
   std::shared_ptr<std::vector<ClientEvent>> events_;
+  std::size_t collected_events_ = 0;  // the prefix of `events_` that `calls_` reflects
+  CallTable calls_;
+  // A reopened connection gets a new number, so that it cannot receive a late reply.
+  std::map<ConnectionKey, std::uint32_t> reopened_;
+  std::uint32_t next_reopened_ = 0xC0000000;
   std::unique_ptr<sim::World> world_;
   std::unique_ptr<sim::TimedDriver> driver_;  // drives world_
 };

@@ -23,7 +23,7 @@ TEST(SimulatedCluster, MatchesRepliesByNode) {
   const auto migrate = cluster.send_async(
       "A", {"MIGRATE", target.ip, std::to_string(target.port), "{b}1", "0", "5000"}, 0);
   cluster.send("B", {"PING"});
-  EXPECT_FALSE(cluster.is_complete(migrate));
+  EXPECT_FALSE(cluster.poll(migrate).complete);
 }
 
 TEST(SimulatedCluster, IsDeterministicForSameSeed) {

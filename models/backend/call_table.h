@@ -1,0 +1,37 @@
+// The bookkeeping behind Cluster::send_async() and Cluster::poll(), shared by the backends.
+#pragma once
+
+#include <map>
+#include <string>
+#include <utility>
+
+#include "models/backend/cluster.h"
+
+namespace slotlab::backend {
+
+using ConnectionKey = std::pair<std::string, std::uint32_t>;  // node and connection number
+
+class CallTable {
+ public:
+  // Adds a pending call, and forgets the results on this connection that poll() has returned.
+  CallId add(const ConnectionKey& connection);
+  // These have no effect if no call is pending.
+  void complete_oldest(const ConnectionKey& connection, protocol::Reply reply);
+  void complete_all(const ConnectionKey& connection, const std::optional<protocol::Reply>& reply);
+  void fail_node(const std::string& node);
+
+  // REQUIRES: the call has not been forgotten.
+  const ConnectionKey& connection(CallId call) const { return calls_.at(call).connection; }
+  CallResult poll(CallId call);
+
+ private:
+  struct Call {
+    ConnectionKey connection;
+    CallResult result = {};
+    bool returned = false;
+  };
+  std::map<CallId, Call> calls_;
+  CallId next_ = 1;
+};
+
+}  // namespace slotlab::backend

@@ -1,0 +1,19 @@
+// Threads that each stay on one core, together with the processes that they start.
+#pragma once
+
+#include <functional>
+
+namespace slotlab::os {
+
+// Returns the number of cores that the calling thread may use, at least 1.
+unsigned available_cores();
+
+// Calls work(0) to work(count - 1) on one new thread each, and waits for all of them. The threads
+// are pinned to different cores while there are enough.
+// ERRORS: rethrows the exception of the lowest-numbered worker that failed.
+void run_pinned_workers(unsigned count, const std::function<void(unsigned worker)>& work);
+
+// Returns the CPU time of this process and of the children that it has reaped, in seconds.
+double cpu_seconds_with_children();
+
+}  // namespace slotlab::os

@@ -1,0 +1,155 @@
+// Runs unmodified programs deterministically, with a virtual clock, seeded randomness, and a
+// simulated network and file system. One process runs at a time, until all its threads block, and
+// computing takes no virtual time. No real socket or file is created.
+// See docs/internals/process-simulation.md.
+//
+// A Simulation must be used and destroyed by the thread that created it; the kernel kills its
+// processes when that thread ends. Simulations are independent of each other, and are much faster
+// inside os::run_pinned_workers().
+//
+// ERRORS: functions that run a process throw SimulationError or os::Interrupted.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "sim/process/types.h"
+#include "sim/system/actor.h"
+#include "sim/system/environment.h"
+
+namespace slotlab::sim::process {
+
+struct SimulationOptions {
+  std::uint64_t seed = 1;  // for latencies and the programs' entropy
+  LatencyProfile latency = {};
+  // A process that uses this much user CPU time without blocking is terminated as hanging.
+  Duration hang_cpu_time = seconds(1);
+  bool debuggable = false;  // lets any process of the same user attach a debugger
+  const std::atomic<bool>* interrupt = nullptr;  // once set, runs throw os::Interrupted
+};
+
+class Simulation {
+ public:
+  // ERRORS: throws SimulationError on platforms other than Linux on x86-64.
+  explicit Simulation(const SimulationOptions& options = {});
+  ~Simulation();
+  Simulation(const Simulation&) = delete;
+  Simulation& operator=(const Simulation&) = delete;
+
+  // Hosts and programs.
+
+  // Connections to `ports` are routed to the new host even while nothing listens there.
+  HostId add_host(const std::vector<std::uint16_t>& ports = {});
+  // Starts a program and runs it until it blocks. REQUIRES: the host is down.
+  void start(HostId host, const Program& program);
+  // Kills the host's processes. A power loss also reverts each file to its last fsync, and the host
+  // is silent until the next start(); only the caller's own connections are reset at once.
+  void crash(HostId host, CrashKind kind = CrashKind::process_kill);
+  void set_paused(HostId host, bool paused);             // like SIGSTOP: segments still arrive
+  Status status(HostId host) const;                      // up, paused or down
+  const std::vector<Termination>& terminations() const;  // oldest first
+  // Returns the standard output and error of all programs that have run on the host. Beyond 8 MiB,
+  // the older half is discarded.
+  const std::string& output(HostId host) const;
+  // Returns the real process ID of the host's program, or 0 if it is down. restore() changes it.
+  int pid(HostId host) const;
+  // Returns the gdb command line that attaches to the host's program.
+  std::vector<std::string> debugger_command(HostId host) const;
+
+  // Files. Paths are relative to the working directory of the host's programs.
+
+  void write_file(HostId host, const std::string& path, std::string_view contents);  // and syncs
+  void remove_file(HostId host, const std::string& path);                            // if it exists
+  std::optional<std::string> read_file(HostId host, const std::string& path) const;
+  std::vector<std::string> list_files(HostId host) const;  // recursive and sorted
+
+  // Time.
+
+  Instant now() const;
+  // Runs all events of the next `time`. Stops early and returns true once `until` holds, which is
+  // evaluated first and after every event. It may use immediate connections.
+  bool advance(Duration time, const std::function<bool()>& until = {});
+  // Runs all events that are due now.
+  void settle() { advance({}); }
+  // Moves one host's clock forward. Its timers fire in the next settle() or advance().
+  void advance_clock(HostId host, Duration time);
+  Instant clock(HostId host) const;
+  // Replaces the source of future latencies and entropy, typically after restore().
+  void reseed(std::uint64_t seed, const LatencyProfile& latency = {});
+  void set_hang_cpu_time(Duration limit);
+
+  // The caller's connections, identified by their outgoing stream. Their buffers are unlimited.
+
+  // An `immediate` connection is for inspection. It has no latency and ignores network faults, and
+  // write() runs the receiving host, and no other, until it blocks.
+  StreamId connect(std::uint16_t port, bool immediate = false);
+  void write(StreamId connection, std::string_view bytes);
+  std::string read(StreamId connection);    // removes and returns the bytes that have arrived
+  bool is_open(StreamId connection) const;  // false once refused, reset or closed by the peer
+  void close(StreamId connection);          // invalidates the ID
+  // While intercepting, the caller accepts every connection that a program opens, in place of its
+  // destination. accept() returns them, oldest first, and never waits.
+  void set_intercepting(bool intercepting);
+  std::optional<AcceptedConnection> accept();
+  // Counts the arrivals of data, and the closures, on connections that are not immediate.
+  std::uint64_t external_events() const;
+
+  // Network control. These functions run no process: call settle() to let the receivers react.
+
+  Link link(HostId from, HostId to) const;
+  void set_link(HostId from, HostId to, Link link);
+  // Discards the next data that the listener on `port` sends to `client`, and resets that
+  // connection.
+  void drop_next_reply(std::uint16_t port, HostId client);
+  // In directed mode, segments between hosts arrive only through deliver(). The caller's own
+  // connections have no latency, so settle() completes a request without advancing any clock.
+  void set_directed(bool directed);
+  // In either mode, held segments arrive only through deliver().
+  void hold(StreamId stream, bool held);
+  void hold_port(std::uint16_t port, bool held);  // both directions, including future connections
+  // Returns the streams from one host to another by increasing ID. A connection exists until both
+  // sockets are closed. The pointers are valid until the next non-const call.
+  std::vector<const Stream*> streams(HostId from, HostId to) const;
+  const Stream* find_stream(StreamId stream) const;  // null if it no longer exists
+  // Delivers the oldest segment, even on a blocked link. REQUIRES: there is one.
+  void deliver(StreamId stream);
+  // Delivers the next `count` bytes and any handshake before them, splitting a segment if needed.
+  // REQUIRES: that many bytes are in flight.
+  void deliver_bytes(StreamId stream, std::size_t count);
+  // Like deliver_bytes(), but the receiver does not get the bytes. TCP cannot do this.
+  void discard_bytes(StreamId stream, std::size_t count);
+  // Appends data as if the sender had written it.
+  void inject_bytes(StreamId stream, std::string_view bytes);
+  // Fails both sockets with ECONNRESET, and discards the segments in flight.
+  void reset(StreamId stream);
+  // Fails only the sender's socket. The data that it has sent can still be delivered.
+  void reset_sender(StreamId stream);
+  // Calls `observer` before each delivery. It must not use the simulation, other than now().
+  void observe(std::function<void(const Stream&, const Segment&)> observer);
+
+  // Snapshots.
+
+  // The complete state, including a suspended copy of each process (about 2 MB for a server).
+  struct Snapshot;
+  std::shared_ptr<const Snapshot> save();
+  // A snapshot can be restored any number of times. REQUIRES: this simulation saved it.
+  void restore(const Snapshot& snapshot);
+
+  // Returns a hash of every delivered segment with its time, all output and all files.
+  std::uint64_t digest() const;
+  // Counts deliveries and process activations: a deterministic measure of work.
+  std::uint64_t event_count() const;
+
+ private:
+  class Coordinator;
+  std::unique_ptr<Coordinator> coordinator_;
+};
+
+}  // namespace slotlab::sim::process

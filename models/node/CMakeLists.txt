@@ -39,6 +39,7 @@ slotlab_library(slotlab_node
     commands/info_commands.cc
     commands/node_commands.cc
     commands/replicated_setslot.cc
+    commands/wait.cc
     commands/slot_commands.cc
     commands/table_commands.cc
     # Atomic slot migration

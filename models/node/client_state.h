@@ -50,9 +50,10 @@ struct Connection {
   std::uint8_t protocol = 2;  // RESP version, 2 or 3
   std::string name;           // set by CLIENT SETNAME
   std::set<Subscription> subscriptions;
+  std::uint64_t write_offset = 0;  // the replication offset that WAIT waits for (woff)
   auto members() const {
     return std::tie(asking, readonly, in_multi, dirty_exec, dirty_cas, queue, watched, protocol,
-                    name, subscriptions);
+                    name, subscriptions, write_offset);
   }
   bool operator==(const Connection&) const = default;
 };
@@ -98,6 +99,16 @@ struct Migration {
                     timeout_ms, error, deleted_keys, in_exec, remaining_commands, replies);
   }
   bool operator==(const Migration&) const = default;
+};
+
+// A client that is blocked in WAIT.
+struct PendingWait {
+  Caller caller;
+  std::uint64_t offset = 0;
+  std::uint64_t needed = 0;      // number of replicas
+  std::uint64_t timeout_ms = 0;  // 0: none
+  auto members() const { return std::tie(caller, offset, needed, timeout_ms); }
+  bool operator==(const PendingWait&) const = default;
 };
 
 struct WaitingCommand {

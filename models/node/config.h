@@ -51,6 +51,7 @@ struct NodeSettings {
   std::optional<sim::Duration> blacklist_ttl = sim::seconds(60);
   bool persist_keys = true;      // keys survive a restart (an append-only file)
   bool reads_when_down = false;  // cluster-allow-reads-when-down
+  bool uses_wait = false;        // track the replication offsets that WAIT needs
   bool data_links = false;       // MIGRATE can connect to other nodes
   // The step budget charged when a MIGRATE to a reachable target times out. sim::kNoBudget disables
   // such timeouts.

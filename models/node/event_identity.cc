@@ -63,6 +63,8 @@ EventArgs identify_step(const NodeState& state, const NodeSettings& settings, si
       return {"load-snapshot", identify_node(settings, state.memory.replicating_from)};
     case StepKind::setslot_timeout:
       return {"setslot-timeout", std::to_string(b + 1)};
+    case StepKind::wait_timeout:
+      return {"wait-timeout", std::to_string(b + 1)};
     case StepKind::detached:
       return with_node(b == kProcessEnded ? "replica-crashed" : "replica-timeout");
     case StepKind::key_expiry:

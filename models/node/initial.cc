@@ -24,6 +24,7 @@ NodeRecord make_record(const NodeSettings& settings, NodeId id, const InitialNod
   NodeRecord record;
   record.replica = node.master != kNoNode;
   record.master = node.master;
+  record.no_failover = std::ranges::count(settings.no_failover, settings.directory[id].actor) > 0;
   if (settings.dialect.has(protocol::Rule::shard_ids)) {
     record.shard = record.replica ? node.master : id;
   }

@@ -164,6 +164,7 @@ void write_data(FactWriter& out) {
   for (const auto& [key, expiry] : state.expires) {
     out.phrase("key " + key, expiry.expired ? "has expired" : "will expire");
   }
+  if (!state.memory.waits.empty()) out.plain("waiting for replicas: WAIT");
   for (const PendingSetslot& pending : state.memory.pending) {
     out.plain("waiting for replicas: " + join_with_spaces(pending.args));
   }

@@ -12,6 +12,7 @@
 #include "models/node/commands/command_table.h"
 #include "models/node/commands/dispatch.h"
 #include "models/node/commands/replicated_setslot.h"
+#include "models/node/commands/wait.h"
 #include "models/node/failover/steps.h"
 #include "models/node/heartbeat_timers.h"
 #include "models/node/migration/commands.h"
@@ -38,6 +39,7 @@ constexpr Module kModules[] = {
     {.steps = failover_steps},
     {.steps = replication_steps, .messages = replication_messages},
     {.steps = replicated_setslot_steps, .messages = replicated_setslot_messages},
+    {.steps = wait_steps, .commands = wait_commands},
     {.messages = client_messages, .commands = connection_commands},
     {.steps = expiry_steps, .commands = key_commands},
     {.commands = string_commands},
@@ -125,7 +127,8 @@ void append_enabled_cache_key(const NodeState& state, const NodeSettings& settin
   const bool cacheable = settings.timed_guards && memory.state_ok && !memory.election.scheduled &&
                          !memory.election.due && !memory.manual.running && !memory.migration &&
                          !memory.loading && memory.blacklist.empty() && state.expires.empty() &&
-                         state.jobs.list.empty() && state.jobs.pending_trims.empty();
+                         state.jobs.list.empty() && state.jobs.pending_trims.empty() &&
+                         memory.waits.empty();
   if (!cacheable) return;
   // This runs after each event, on hundreds of records. The first eight bytes of a record contain
   // every field except the epoch, so copy them directly.

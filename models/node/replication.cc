@@ -7,6 +7,7 @@
 #include <memory>
 #include <utility>
 
+#include "models/node/replies.h"
 #include "models/node/serving/keyspace.h"
 #include "models/protocol/packet.h"
 #include "models/protocol/slot_migration.h"
@@ -105,16 +106,19 @@ std::string format_full_sync_step(const NodeState&, const NodeSettings& settings
 
 constexpr sim::Duration kResetDetectionDelay = sim::milliseconds(1);
 
-// Enabled only in dialects where SETSLOT waits for the attached replicas.
+// Enabled only if SETSLOT or WAIT depends on the attached replicas.
 void enable_detach(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
-  if (!settings.dialect.has(Rule::setslot_replicated_first)) return;
+  const bool setslot_waits = settings.dialect.has(Rule::setslot_replicated_first);
+  if (!setslot_waits && !settings.uses_wait) return;
   for (const NodeId replica : state.memory.attached) {
     // A crash closes the connection and is detected immediately. A partition needs a timeout.
     const sim::ActorId peer = settings.directory[replica].actor;
-    out.push_back({.code = make_step(StepKind::detached, replica, kLinkTimeout),
-                   .guard = sim::Guard::unresponsive,
-                   .peer = peer,
-                   .delay_max = settings.replication_timeout});
+    if (setslot_waits) {
+      out.push_back({.code = make_step(StepKind::detached, replica, kLinkTimeout),
+                     .guard = sim::Guard::unresponsive,
+                     .peer = peer,
+                     .delay_max = settings.replication_timeout});
+    }
     out.push_back({.code = make_step(StepKind::detached, replica, kProcessEnded),
                    .guard = sim::Guard::dead,
                    .peer = peer,
@@ -125,6 +129,7 @@ void enable_detach(const NodeState& state, const NodeSettings& settings, Enabled
 void detach(Context& context, NodeId replica) {
   context.memory().attached.erase(replica);
   context.memory().syncing.erase(replica);
+  context.memory().acknowledged.erase(replica);
   context.effects.note("a replica disconnected");
 }
 
@@ -177,6 +182,8 @@ void on_sync_data(Context& context, Sender, const protocol::SyncData& data) {
   std::erase_if(context.state.jobs.list, [](const Job& job) { return !is_finished(job.phase); });
   if (context.rule(Rule::setslot_replicated_first)) {
     context.memory().loading = {data.migrating_to, data.importing_from};
+  } else if (context.settings.uses_wait) {
+    acknowledge(context, data.master, data.offset);
   }
 }
 
@@ -199,6 +206,13 @@ void leave_replication(Context& context) {
   close_master_link(context);
   context.memory().attached.clear();
   context.memory().syncing.clear();
+  context.memory().acknowledged.clear();
+  // SOURCE: Redis 7.0.15, disconnectAllBlockedClients.
+  for (const auto& [number, wait] : std::exchange(context.memory().waits, {})) {
+    send_reply(context, wait.caller,
+               Reply::error("UNBLOCKED force unblock from blocking operation, instance state "
+                            "changed (master -> replica?)"));
+  }
 }
 
 void propagate_set(Context& context, SlotClass slot, const std::string& key,
@@ -254,6 +268,31 @@ std::size_t online_replicas(const NodeState& state) {
   return state.memory.attached.size() - state.memory.syncing.size();
 }
 
+std::size_t count_acknowledgements(const NodeState& state, std::uint64_t offset) {
+  const VolatileState& memory = state.memory;
+  std::size_t count = 0;
+  for (const NodeId replica : memory.attached) {
+    const auto entry = memory.acknowledged.find(replica);
+    const std::uint64_t reached = entry == memory.acknowledged.end() ? 0 : entry->second;
+    if (reached >= offset && !memory.syncing.contains(replica)) ++count;
+  }
+  return count;
+}
+
+void record_replica_offset(Context& context, NodeId replica, std::uint64_t offset) {
+  VolatileState& memory = context.memory();
+  if (!context.settings.uses_wait || !memory.attached.contains(replica)) return;
+  if (offset != 0) memory.acknowledged[replica] = offset;
+  for (auto& [number, wait] : std::exchange(memory.waits, {})) {
+    const std::size_t count = count_acknowledgements(context.state, wait.offset);
+    if (count < wait.needed) {
+      memory.waits[number] = wait;
+    } else {
+      send_reply(context, wait.caller, Reply::integer(static_cast<std::int64_t>(count)));
+    }
+  }
+}
+
 std::span<const TimerHandler> replication_steps() {
   static constexpr TimerHandler kHandlers[] = {
       {StepKind::full_sync, enable_full_sync, request_full_sync, format_full_sync_step},
@@ -285,6 +324,7 @@ bool advance_replication_offset(Context& context, NodeId master, std::uint64_t o
   }
   finish_loading(context);  // the snapshot precedes the stream
   memory.offset = offset;
+  if (context.settings.uses_wait) acknowledge(context, master, offset);
   return true;
 }
 

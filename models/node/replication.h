@@ -36,6 +36,13 @@ bool needs_full_sync(const NodeState& state);
 // Returns the number of replicas that must acknowledge a SETSLOT.
 std::size_t online_replicas(const NodeState& state);
 
+// Returns the number of online replicas that have acknowledged `offset`.
+// REQUIRES: NodeSettings::uses_wait. SOURCE: Redis 7.0.15, replicationCountAcksByOffset.
+std::size_t count_acknowledgements(const NodeState& state, std::uint64_t offset);
+// Records a replica's progress, and replies to each WAIT that it completes.
+// SOURCE: Redis 7.0.15, processClientsWaitingReplicas.
+void record_replica_offset(Context& context, NodeId replica, std::uint64_t offset);
+
 // Handlers for full sync and disconnection. commands/replicated_setslot.h receives the stream.
 std::span<const TimerHandler> replication_steps();
 std::vector<MessageHandler> replication_messages();
@@ -44,7 +51,7 @@ std::vector<MessageHandler> replication_messages();
 // command.
 enum class ApplyResult : std::uint8_t { ignored, applied, run_setslot };
 // Accepts a stream message if it comes from the current master and has the next offset. Otherwise
-// detaches from `master` and returns false.
+// detaches from `master` and returns false. If the run uses WAIT, acknowledges each message.
 bool advance_replication_offset(Context& context, NodeId master, std::uint64_t offset);
 ApplyResult apply_replicated(Context& context, const protocol::ReplicatedCommand& command);
 void acknowledge(Context& context, NodeId master, std::uint64_t offset);

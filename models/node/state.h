@@ -161,10 +161,13 @@ struct VolatileState {
   std::optional<Migration> migration;        // the MIGRATE that blocks the node
   std::vector<WaitingCommand> waiting;       // postponed commands, in arrival order
   std::uint8_t data_connection = 0;          // ID of the current MIGRATE connection
+  // Both are empty unless NodeSettings::uses_wait is set.
+  std::map<NodeId, std::uint64_t> acknowledged;  // replication offset by attached replica
+  std::map<std::uint8_t, PendingWait> waits;     // by timer number
   auto members() const {
     return std::tie(peers, not_claiming, blacklist, state_ok, size, rejoin_delay, election, manual,
                     replicating_from, loading, attached, syncing, offset, pending, connections,
-                    migration, waiting, data_connection);
+                    migration, waiting, data_connection, acknowledged, waits);
   }
   bool operator==(const VolatileState&) const = default;
 };

@@ -19,6 +19,8 @@ enum class StepKind : std::uint8_t {
   load_snapshot,  // the replica finishes loading the snapshot
   // commands/replicated_setslot.cc
   setslot_timeout,  // b: index of the pending command
+  // commands/wait.cc
+  wait_timeout,  // b: key in VolatileState::waits
   // replication.cc
   detached,  // a: replica, b: kLinkTimeout or kProcessEnded
   // serving/keyspace.cc

@@ -84,6 +84,7 @@ enum class Rule : std::uint8_t {
   exec_checks_key_presence,        // in MULTI, only EXEC checks for missing keys of an open slot
   unowned_keys_hidden,             // keys in unowned slots are neither counted nor listed
   granted_slot_accepts_any_claim,  // after handoff, the source accepts a claim with any epoch
+  wait_covers_own_writes,          // WAIT ignores the writes of other connections
   todo_read_live,                  // 3.0: flags set during clusterBeforeSleep apply immediately
 };
 // Must refer to the last enumerator.

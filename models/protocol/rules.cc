@@ -179,6 +179,8 @@ constexpr std::array<RuleRow, kRuleCount> kRuleRows = {{
     {Rule::granted_slot_accepts_any_claim, "granted-slot-accepts-any-claim", kOther,
      "After handing off a slot, the source of an atomic slot migration accepts a claim on "
      "it with any config epoch."},
+    {Rule::wait_covers_own_writes, "wait-covers-own-writes", kOther,
+     "WAIT waits for the last write of its connection, not for its last command."},
     {Rule::todo_read_live, "before-sleep-rereads-flags", kOther,
      "Flags set during clusterBeforeSleep take effect in the same call or are lost."},
 }};

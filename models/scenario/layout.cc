@@ -273,7 +273,7 @@ bool sends_data_commands(const Scenario& scenario) {
     if (!step.send) return false;
     const std::string name = to_upper(step.send->args.front().text);
     return name != "CLUSTER" && name != "MIGRATE" && name != "PING" && name != "INFO" &&
-           name != "ROLE" && name != "CONFIG";
+           name != "ROLE" && name != "CONFIG" && name != "WAIT";
   };
   return std::ranges::any_of(scenario.operators, [&](const OperatorSpec& op) {
     return std::ranges::any_of(op.steps, may_write);
@@ -372,6 +372,7 @@ node::NodeSettings make_node_settings(const SystemLayout& layout) {
   }
   settings.persist_keys = scenario.servers.persist_keys;
   settings.reads_when_down = scenario.servers.reads_when_down;
+  settings.uses_wait = layout.is_live || sends_command(scenario, {"WAIT"});
   settings.data_links = layout.is_live || uses_keys(scenario);
   settings.migrations = select_migration_mode(layout);
   settings.write_pause_timeout = sim::milliseconds(scenario.servers.write_pause_timeout_ms);

@@ -8,6 +8,7 @@
 
 #include "models/node/before_sleep.h"
 #include "models/node/commands/command_table.h"
+#include "models/node/commands/wait.h"
 #include "models/node/failover/manual.h"
 #include "models/node/serving/keyspace.h"
 #include "models/protocol/packet.h"
@@ -284,6 +285,8 @@ void on_command(Context& context, Sender from, const protocol::Command& command)
 void on_connection_closed(Context& context, Sender from, const protocol::ConnectionClosed& end) {
   const Caller caller{from.actor, end.connection, false};
   context.memory().connections.erase(caller);
+  std::erase_if(context.memory().waits,
+                [&](const auto& entry) { return entry.second.caller == caller; });
   std::erase_if(context.memory().waiting,
                 [&](const WaitingCommand& each) { return each.caller == caller; });
 }
@@ -298,7 +301,9 @@ Reply serve(Context& context, const Args& args) {
   Connection& connection = current_connection(context);
   const CommandSpec* spec = find_command(context, args[0]);
   const std::size_t waiting = context.memory().waiting.size();
+  const std::uint64_t offset = context.memory().offset;
   Reply reply = process(context, spec, args, connection);
+  update_write_offset(context, context.caller, context.memory().offset != offset);
   // A postponed command is processed again later and must keep its ASKING flag.
   if (context.memory().waiting.size() == waiting) clear_asking(spec, connection);
   erase_default_connection(context);
@@ -310,7 +315,9 @@ void resume_after_migrate(Context& context) {
   Migration ended = *std::exchange(context.memory().migration, std::nullopt);
   Reply result = *std::exchange(context.migrate_reply, std::nullopt);
   const Caller caller = ended.caller;
+  const std::uint64_t offset = context.memory().offset;
   std::optional<Reply> reply = resume_transaction(context, std::move(ended), std::move(result));
+  update_write_offset(context, caller, context.memory().offset != offset);
   before_sleep(context);
   if (reply) send_reply(context, caller, *std::move(reply));
 }

@@ -25,12 +25,13 @@ void on_replicated(Context& context, Sender, const protocol::ReplicatedCommand& 
   if (apply_replicated(context, command) != ApplyResult::run_setslot) return;
   const Reply reply = setslot_from_master(context, command.args);
   if (reply.is_error()) context.effects.note("replicated SETSLOT rejected: {}", reply.text);
-  acknowledge(context, command.master, command.offset);
+  if (!context.settings.uses_wait) acknowledge(context, command.master, command.offset);
 }
 
 void on_acknowledged(Context& context, Sender, const protocol::ReplicationAck& ack) {
   auto& pending = context.memory().pending;
   context.memory().syncing.erase(ack.replica);
+  record_replica_offset(context, ack.replica, ack.offset);
   for (PendingSetslot& each : pending) {
     if (ack.offset >= each.offset) each.acknowledged.insert(ack.replica);
   }

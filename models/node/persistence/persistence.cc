@@ -35,6 +35,7 @@ void record_interrupted_clients(NodeState& state) {
     state.interrupted_clients.insert(pending.caller);
   }
   for (const WaitingCommand& waiting : state.memory.waiting) record(waiting.caller);
+  for (const auto& [number, wait] : state.memory.waits) record(wait.caller);
   if (state.memory.migration) record(state.memory.migration->caller);
 }
 
@@ -123,6 +124,9 @@ void load_config(Context& context) {
   DurableState& config = context.config();
   SIM_ASSERT(config.me != kNoNode && config.nodes.contains(config.me));
   config.current_epoch = std::max(config.current_epoch, greatest_config_epoch(config));
+  // A restart undoes CONFIG SET. SOURCE: Redis 7.0.15, clusterUpdateMyselfFlags in clusterInit.
+  context.my_record().no_failover =
+      std::ranges::count(context.settings.no_failover, context.actor_of(config.me)) > 0;
 }
 
 void verify_config_with_data(Context& context) {

@@ -7,6 +7,7 @@
 #include <memory>
 #include <utility>
 
+#include "models/node/commands/wait.h"
 #include "models/node/replication.h"
 #include "models/node/replies.h"
 #include "models/node/serving/dump.h"
@@ -130,6 +131,7 @@ Reply finish_migrate(Context& context, Reply reply) {
     context.state.unlogged.erase(key);
     propagate_delete(context, migration.slot, key);
   }
+  update_write_offset(context, migration.caller, !migration.deleted_keys.empty());
   migration.deleted_keys.clear();
   return reply;
 }

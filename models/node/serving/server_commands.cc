@@ -171,6 +171,34 @@ Reply role(Context& context, const Args&) {
       {Reply::bulk("master"), Reply::integer(offset), Reply::array(std::move(replicas))});
 }
 
+constexpr std::string_view kNoFailover = "cluster-replica-no-failover";
+constexpr std::string_view kNoFailoverAlias = "cluster-slave-no-failover";
+
+bool has_no_failover_option(const Context& context) {
+  return context.settings.dialect.descends_from(protocol::Release::redis_7_0);
+}
+
+// Other nodes learn the flag from the next heartbeat.
+// SOURCE: Redis 7.0.15, configSetCommand and clusterUpdateMyselfFlags.
+Reply config_set(Context& context, const Args& args) {
+  const std::string name = to_lower(args[2]);
+  if (args.size() != 4 || (name != kNoFailover && name != kNoFailoverAlias)) {
+    return err(fmt::format("CONFIG SET is not modelled, except for {}", kNoFailover));
+  }
+  if (!has_no_failover_option(context)) return err("Unsupported CONFIG parameter: " + args[2]);
+  const bool is_set = equals_ignore_case(args[3], "yes");
+  if (!is_set && !equals_ignore_case(args[3], "no")) {
+    return err(fmt::format(
+        "CONFIG SET failed (possibly related to argument '{}') - argument must be 'yes' or 'no'",
+        name));
+  }
+  if (context.my_record().no_failover != is_set) {
+    context.my_record().no_failover = is_set;
+    context.todo.save = context.todo.update_state = true;
+  }
+  return Reply::ok();
+}
+
 // Reports the scenario's settings and those that tools use to detect persistence.
 Reply config_get(Context& context, const Args& args) {
   const NodeSettings& settings = context.settings;
@@ -182,6 +210,9 @@ Reply config_get(Context& context, const Args& args) {
       {"cluster-require-full-coverage", yes_or_no(settings.full_coverage)},
       {"save", ""},
   };
+  if (has_no_failover_option(context)) {
+    values.emplace_back(kNoFailover, yes_or_no(context.my_record().no_failover));
+  }
   // valkey-cli 9.1.0 aborts a reshard without it (getDatabases in src/valkey-cli.c).
   if (settings.dialect.descends_from(protocol::Release::valkey_9)) {
     values.emplace_back("cluster-databases", "1");
@@ -216,6 +247,7 @@ std::vector<CommandSpec> server_commands() {
           {"info", -1, "", info},
           {"role", 1, "", role},
           {"config|get", -3, "", config_get},
+          {"config|set", -4, "", config_set},
           {"flushall", -1, "w", flush},
           {"flushdb", -1, "w", flush},
           many_keys({"blpop", -3, "w?", blocking_pop}, -2)};

@@ -16,7 +16,7 @@ operator:
     - {step: failover, to: B1, send: CLUSTER FAILOVER TAKEOVER}
 faults:
   - {crash: B, max: 1, restart: never}
-network: {suppress-heartbeats: [A, B, B1]}
+max-delays: 1
 check:
   sometimes: [promoted-and-unowned]
 expect: {promoted-and-unowned: reached}

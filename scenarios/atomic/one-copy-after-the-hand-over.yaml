@@ -14,7 +14,6 @@ operator:
     - {step: move, to: A, send: CLUSTER MIGRATESLOTS SLOTSRANGE 3300 3300 NODE B}
 faults:
   - {crash: B, max: 1, restart: never}
-network: {suppress-heartbeats: [A, B, B1]}
 check:
   always: [no-key-loss]
 expect: {no-key-loss: violated}

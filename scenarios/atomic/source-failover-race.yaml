@@ -14,7 +14,7 @@ operator:
   steps:
     - {step: move, to: B, send: CLUSTER MIGRATION IMPORT 3300 3300}
     - {step: failover, to: A1, send: CLUSTER FAILOVER TAKEOVER}
-network: {suppress-heartbeats: [A, B, A1]}
+max-delays: 1
 check:
   always: [one-owner]
 expect: {one-owner: violated}

@@ -19,7 +19,7 @@ operator:
   fair: true
   steps:
     - {step: failover, to: A1, send: CLUSTER FAILOVER FORCE}
-network: {suppress-heartbeats: [A, B, C, D, E, A1]}
+max-delays: 1
 check:
   always: [no-key-loss]
 expect: {no-key-loss: violated}

@@ -1,6 +1,6 @@
 # Migrates a slot with one key between two masters that have one replica each. The scenario has no
 # faults; `slotlab crash-points` injects a crash of each node in turn. To bound the state space, the
-# replicas' periodic heartbeats are suppressed and the bystander is omitted.
+# bystander is omitted.
 title: Documented order with a key and replicas
 description: Replicas track the keys and the slot. Use crash-points to see the effect of failover.
 dialect: [redis-7.0, valkey-8.0]
@@ -20,8 +20,6 @@ operator:
     - {step: 3, migrate-keys: 7, from: A, to: B}
     - {step: 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
     - {step: 5, to: A, send: CLUSTER SETSLOT 7 NODE B}
-
-network: {suppress-heartbeats: [A1, B1]}
 
 check:
   always: [slot-has-owner, one-owner, no-key-loss]

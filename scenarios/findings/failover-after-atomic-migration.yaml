@@ -17,7 +17,7 @@ operator:
     - {step: move, to: A, send: CLUSTER MIGRATESLOTS SLOTSRANGE 3300 3300 NODE B}
     - {step: failover, to: A1, send: CLUSTER FAILOVER TAKEOVER}
 
-network: {suppress-heartbeats: [A, B, C, A1]}
+max-delays: 2
 
 check:
   always: [slot-has-owner, no-key-loss]

@@ -21,8 +21,7 @@ operator:
     - {step: 5, to: A, send: CLUSTER SETSLOT 7 NODE B}
     - {step: failover, to: A1, send: CLUSTER FAILOVER TAKEOVER}
 
-# A sends heartbeats to C, because before Redis 8.6 a master does not broadcast its demotion.
-network: {suppress-heartbeats: [B, C, A1, [A, B], [A, A1]]}
+max-delays: 2
 
 check:
   always: [slot-has-owner]

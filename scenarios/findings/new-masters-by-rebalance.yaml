@@ -11,8 +11,6 @@ cluster:
 
 operator: {tool: rebalance 7.0, use-empty-masters: true, fair: true}
 
-network: {suppress-heartbeats: [C]}
-
 check:
   always: [no-key-loss, slot-has-owner]
   eventually-always: [views-agree, procedure-terminates]

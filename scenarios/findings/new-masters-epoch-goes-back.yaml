@@ -15,7 +15,7 @@ operator:
     - {step: bump-epoch, to: C, send: CLUSTER BUMPEPOCH}
     - {step: 1, to: B1, send: CLUSTER SETSLOT 7 IMPORTING C}
     - {step: 4, to: B1, send: CLUSTER SETSLOT 7 NODE B1}
-network: {suppress-heartbeats: [[B, C], [C, B]]}
+max-delays: 2
 check:
   always: [slot-has-owner]
   eventually-always: [views-agree]

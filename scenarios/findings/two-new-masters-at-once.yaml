@@ -30,7 +30,7 @@ operators:
       - {step: second 4, to: C, send: CLUSTER SETSLOT 12182 NODE C}
       - {step: second 5, to: A, send: CLUSTER SETSLOT 12182 NODE C}
 
-network: {suppress-heartbeats: [A, C]}
+max-delays: 1
 
 check:
   always: [no-key-loss]

@@ -30,8 +30,6 @@ operators:
       - {step: second 4, to: O, send: CLUSTER SETSLOT 12182 NODE O}
       - {step: second 5, to: D, send: CLUSTER SETSLOT 12182 NODE O}
 
-network: {suppress-heartbeats: [S, O]}
-
 check:
   always: [no-key-loss, slot-has-owner]
   sometimes: [procedure-done]

@@ -18,7 +18,9 @@ operator:
     - {step: failover, to: A1, send: CLUSTER FAILOVER TAKEOVER}
 
 faults:
-  - {crash: A, max: 1, after-step: 1}
+  - {crash: A, max: 1}
+
+max-delays: 2
 
 check:
   always: [slot-has-owner]

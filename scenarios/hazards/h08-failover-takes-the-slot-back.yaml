@@ -1,8 +1,7 @@
-# The source's replica is promoted by FAILOVER TAKEOVER before it learns that the
-# destination owns the slot. It claims all of its master's slots in its view, and picks the same
-# config epoch as the destination. The slot has two owners until the node with the smaller ID wins
-# the epoch collision. slot-has-owner holds only because the source's heartbeats are suppressed:
-# without suppress-heartbeats, redis-7.0 violates it after 8 events.
+# The source's replica is promoted by FAILOVER TAKEOVER before it learns that the destination owns
+# the slot. It claims all of its master's slots in its view, and picks the same config epoch as the
+# destination. The slot has two owners until the node with the smaller ID wins the epoch collision.
+# In redis-7.0 both can also release the slot; see h08-stale-not-claiming-bit.yaml.
 title: A stale replica reclaims the migrated slot
 description: A forced failover of the source can undo a completed migration.
 dialect: [redis-3.0, redis-7.0, redis-7.2, valkey-8.0]
@@ -18,7 +17,7 @@ operator:
     - {step: 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
     - {step: failover, to: A1, send: CLUSTER FAILOVER TAKEOVER}
 
-network: {suppress-heartbeats: [A]}
+max-delays: 2
 
 check:
   always: [slot-has-owner, one-owner]
@@ -28,3 +27,4 @@ expect:
   slot-has-owner: holds
   one-owner: violated
   conflicting-claims: reached
+  redis-7.0: {slot-has-owner: violated}

@@ -1,7 +1,9 @@
 # Runs the documented procedure on three masters with one replica each. Any one node may crash and
 # restart, any one link may be partitioned and heal, and the operator may abort. Each of the two
 # connections between a pair of nodes may have two heartbeats in flight. The search is inconclusive
-# within the default limits and runs only if this file is named explicitly.
+# within the default limits and runs only if this file is named explicitly. It is a workload for the
+# exhaustive search, so failover is disabled. With failover, both invariants are violated; see
+# scenarios/failover.
 title: Three masters and three replicas with a crash and a partition
 description: Without failover, the documented order should tolerate a restart and a partition.
 dialect: [redis-7.0, redis-3.0, redis-7.2, valkey-8.0]
@@ -24,6 +26,7 @@ operator:
     - {step: 5, to: A, send: CLUSTER SETSLOT 7 NODE B}
     - {step: 6, to: C, send: CLUSTER SETSLOT 7 NODE B}
 
+servers: {failure-detection: false}
 network: {streams: 2, max-heartbeats-in-flight: 2}
 
 faults:

@@ -1,7 +1,8 @@
-# B and C may be permanently partitioned from each other before step 1. Without step 6, C would map
-# the slot to A indefinitely (see bystander-partitioned-without-step-6.yaml).
+# B and C may be permanently partitioned from each other. Step 6 gives C the new owner, but not its
+# config epoch, so delayed heartbeats can revert it. See also
+# bystander-partitioned-without-step-6.yaml.
 title: A bystander is partitioned from the destination
-description: Step 6 updates nodes that cannot receive the destination's heartbeats.
+description: Step 6 does not reliably update a node that is partitioned from the destination.
 dialect: redis-7.0
 
 cluster:
@@ -20,11 +21,11 @@ operator:
     - {step: 6, to: C, send: CLUSTER SETSLOT 7 NODE B}
 
 faults:
-  - {partition: [B, C], before-step: 1, heals: never}
+  - {partition: [B, C], heals: never}
 
 check:
   always: [slot-has-owner]
   eventually-always: [views-agree]
   sometimes: [partitioned]
 
-expect: {slot-has-owner: holds, views-agree: holds, partitioned: reached}
+expect: {slot-has-owner: holds, views-agree: violated, partitioned: reached}

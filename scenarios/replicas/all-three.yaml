@@ -1,6 +1,4 @@
-# To bound the state space, the replicas send no periodic heartbeats and receive them only from
-# their own masters. Broadcasts are still delivered. The other scenarios in this directory have a
-# single replica, which allows more heartbeats to be modelled.
+# Three masters with one replica each, and no fault. scenarios/failover adds a failure of any node.
 title: Documented order with one replica per master
 description: Without faults, the procedure is safe in a cluster with replicas.
 dialect: [redis-3.0, redis-7.0, redis-7.2, valkey-8.0]
@@ -23,8 +21,7 @@ operator:
     - {step: 5, to: A, send: CLUSTER SETSLOT 7 NODE B}
     - {step: 6, to: C, send: CLUSTER SETSLOT 7 NODE B}
 
-network:
-  suppress-heartbeats: [A1, B1, C1, [A, B1], [A, C1], [B, A1], [B, C1], [C, A1], [C, B1]]
+max-delays: 2
 
 check:
   always: [slot-has-owner, one-owner]

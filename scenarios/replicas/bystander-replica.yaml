@@ -1,5 +1,4 @@
-# The replica receives heartbeats, but its own periodic heartbeats are suppressed because they
-# greatly enlarge the state space.
+# Only the bystander has a replica.
 title: Documented order with a replica of the bystander
 description: Checks how a replica of the bystander affects a migration without faults.
 dialect: [redis-3.0, redis-7.0, redis-7.2, valkey-8.0]
@@ -20,7 +19,7 @@ operator:
     - {step: 5, to: A, send: CLUSTER SETSLOT 7 NODE B}
     - {step: 6, to: C, send: CLUSTER SETSLOT 7 NODE B}
 
-network: {suppress-heartbeats: [C1]}
+max-delays: 2
 
 check:
   always: [slot-has-owner, one-owner]

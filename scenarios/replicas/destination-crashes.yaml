@@ -1,7 +1,6 @@
 # The destination may crash and restart once, at any time, and an administrator may promote its
-# replica at any time. FAILOVER TAKEOVER replaces failure detection and the election, which end in
-# the same promotion but greatly enlarge the state space. For the same reason, the bystander is
-# omitted and the replica's periodic heartbeats are suppressed.
+# replica at any time. One of two masters is not a majority, so this cluster needs FAILOVER
+# TAKEOVER. See scenarios/failover for elections.
 title: The destination crashes and its replica is promoted
 description: Checks the documented order against a restart and failover of the destination.
 dialect: [redis-3.0, redis-7.0, redis-7.2, valkey-8.0]
@@ -27,7 +26,7 @@ operators:
 faults:
   - {crash: B, max: 1}
 
-network: {suppress-heartbeats: [B1]}
+max-delays: 1
 
 check:
   always: [slot-has-owner, one-owner]

@@ -1,6 +1,6 @@
 # The destination may fail permanently at any time, and an administrator eventually promotes its
-# replica. FAILOVER TAKEOVER replaces failure detection and the election, which end in the same
-# promotion but greatly enlarge the state space. The bystander is omitted for the same reason.
+# replica. One of two masters is not a majority, so this cluster needs FAILOVER TAKEOVER. See
+# scenarios/failover for elections.
 title: The destination fails permanently and its replica is promoted
 description: Checks the documented order against the loss and failover of the destination.
 dialect: [redis-3.0, redis-7.0, redis-7.2, valkey-8.0]
@@ -26,6 +26,8 @@ operators:
 
 faults:
   - {crash: B, max: 1, restart: never}
+
+max-delays: 2
 
 check:
   eventually-always: [views-agree, no-open-slots]

@@ -1,5 +1,4 @@
-# The replica receives heartbeats, but its own periodic heartbeats are suppressed because they
-# greatly enlarge the state space.
+# Only the destination has a replica. In valkey-8.0, the slot can stay open after the procedure.
 title: Documented order with a replica of the destination
 description: Checks how a replica of the destination affects a migration without faults.
 dialect: [redis-3.0, redis-7.0, redis-7.2, valkey-8.0]
@@ -20,7 +19,7 @@ operator:
     - {step: 5, to: A, send: CLUSTER SETSLOT 7 NODE B}
     - {step: 6, to: C, send: CLUSTER SETSLOT 7 NODE B}
 
-network: {suppress-heartbeats: [B1]}
+max-delays: 2
 
 check:
   always: [slot-has-owner, one-owner]

@@ -24,8 +24,6 @@ clients:
       reads-from: A1
       program: ["GET {b}1"]
 
-network: {suppress-heartbeats: [A, B, C, A1]}
-
 check:
   always: [no-lost-writes]
   sometimes: [procedure-done]

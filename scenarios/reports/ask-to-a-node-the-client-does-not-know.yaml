@@ -20,8 +20,6 @@ clients:
       map: {3300: S}
       program: ["GET {b}1"]
 
-network: {suppress-heartbeats: [S, D]}
-
 check:
   always: [bounded-redirects, linearizable]
   sometimes: [client-error]

@@ -21,8 +21,6 @@ clients:
       map: {3300: S}
       program: ["GET {b}1", "GET {b}2"]
 
-network: {suppress-heartbeats: [S, D]}
-
 check:
   always: [bounded-redirects, no-lost-writes, linearizable]
 

@@ -18,8 +18,6 @@ clients:
       map: {3300: S}
       program: ["GET {b}1"]
 
-network: {suppress-heartbeats: [S, D]}
-
 check:
   always: [bounded-redirects, linearizable, no-lost-writes]
   sometimes: [client-error]

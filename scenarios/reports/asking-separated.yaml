@@ -26,8 +26,6 @@ clients:
       map: {3300: D}
       program: ["GET {b}1"]
 
-network: {suppress-heartbeats: [S, D]}
-
 check:
   always: [bounded-redirects, linearizable]
 

@@ -2,8 +2,8 @@
 # destination fails permanently before its replica learns the new owner, and the replica is elected
 # without the slot. This requires that the voters know no higher epoch for D than D1 does; otherwise
 # see destination-dies-and-no-election-succeeds.yaml. Valkey 8 runs SETSLOT on the replicas first.
-# Only the voters exchange periodic heartbeats here, and step 4 broadcasts one.
-# valkey-stale-heartbeat-reverts-setslot.yaml shows the effect of one more heartbeat on Valkey.
+# That is sufficient only without heartbeats from S to D1, which
+# valkey-stale-heartbeat-reverts-setslot.yaml allows.
 title: The destination fails before its replica learns of the migration
 description: SETSLOT must be applied on the replicas before their master.
 dialect: [redis-7.0, redis-7.2, valkey-8.0]
@@ -25,14 +25,15 @@ operator:
 faults:
   - {crash: D, max: 1, after-step: 5, restart: never}
 
-servers: {failure-detection: true}
+network: {suppress-heartbeats: [[S, D1]]}
 
-network: {suppress-heartbeats: [D, D1, [S, D], [S, D1], [O, D], [O, D1]]}
+max-delays: 2
 
 check:
-  sometimes: [promoted, promoted-and-unowned]
+  leads-to: [{promoted: slot-has-owner}]
+  sometimes: [promoted]
 
 expect:
   promoted: reached
-  promoted-and-unowned: reached
-  valkey-8.0: {promoted-and-unowned: unreachable}
+  promoted leads to slot-has-owner: violated
+  valkey-8.0: {promoted leads to slot-has-owner: holds}

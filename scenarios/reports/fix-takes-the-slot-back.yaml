@@ -15,8 +15,6 @@ views:
 
 operator: {tool: fix 7.0, slot: 3300, fair: true}
 
-network: {suppress-heartbeats: [S, D]}
-
 check:
   always: [no-lost-writes, no-key-loss]
   eventually-always: [no-open-slots, slot-has-owner]

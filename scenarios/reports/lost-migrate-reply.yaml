@@ -25,8 +25,6 @@ clients:
 
 servers: {max-migrate-timeouts: 1}
 
-network: {suppress-heartbeats: [S, D]}
-
 check:
   always: [no-lost-writes, linearizable]
   sometimes: [duplicate-key, command-refused]

@@ -24,8 +24,6 @@ clients:
       map: {3300: S}
       program: [transaction: ["SET {b}1 v"], "GET {b}1"]
 
-network: {suppress-heartbeats: [S, D]}
-
 check:
   always: [no-lost-writes]
 

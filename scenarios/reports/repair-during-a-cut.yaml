@@ -19,9 +19,7 @@ operator:
     - {step: bump-epoch, to: N, send: CLUSTER BUMPEPOCH}
 
 faults:
-  - {partition: [operator, M], max: 1, before-step: delete-slot}
-
-network: {suppress-heartbeats: [O]}
+  - {partition: [operator, M], max: 1}
 
 check:
   always: [slot-has-owner, no-key-loss]

@@ -24,9 +24,9 @@ clients:
       map: {3300: S1}
       program: ["GET {b}1"]
 
-servers: {failure-detection: true}
 
-network: {suppress-heartbeats: [D, O, S, S1]}
+max-delays: 2
+
 
 check:
   always: [no-lost-writes]

@@ -23,8 +23,6 @@ operator:
 faults:
   - {crash: D, max: 1, after-step: 5, restart: never}
 
-servers: {failure-detection: true}
-
 network: {suppress-heartbeats: [D, D1, [S, D], [S, D1], [O, D], [O, D1]]}
 
 check:

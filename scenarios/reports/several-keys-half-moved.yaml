@@ -19,8 +19,6 @@ clients:
       map: {3300: S}
       program: ["MGET {b}1 {b}2"]
 
-network: {suppress-heartbeats: [S, D]}
-
 check:
   always: [bounded-redirects, linearizable]
   sometimes: [client-error]

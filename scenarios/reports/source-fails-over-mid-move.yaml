@@ -24,11 +24,11 @@ clients:
       program: ["GET {b}1"]
 
 faults:
-  - {crash: S, max: 1, after-step: 3, restart: never}
+  - {crash: S, max: 1, restart: never}
 
-servers: {failure-detection: true}
 
-network: {suppress-heartbeats: [S, S1, [D, S], [D, S1], [O, S], [O, S1]]}
+max-delays: 1
+
 
 check:
   always: [no-lost-writes]

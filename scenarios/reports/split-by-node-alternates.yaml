@@ -19,8 +19,6 @@ clients:
       map: {3300: S, 5061: S}
       program: ["GET b", "GET bar", "GET {b}2", "GET {bar}2"]
 
-network: {suppress-heartbeats: [S, D]}
-
 check:
   always: [bounded-redirects, linearizable]
 

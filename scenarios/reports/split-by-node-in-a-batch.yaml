@@ -17,8 +17,6 @@ clients:
       map: {3300: D, 5061: S}
       program: [{batch: ["GET b", "GET bar", "GET {b}2", "GET {bar}2"]}]
 
-network: {suppress-heartbeats: [S, D]}
-
 check:
   always: [bounded-redirects, linearizable]
   eventually-always: [clients-terminate]

@@ -23,9 +23,9 @@ operator:
 faults:
   - {crash: D, max: 1, after-step: 5, restart: never}
 
-servers: {failure-detection: true}
 
-network: {suppress-heartbeats: [D, D1, [S, D], [O, D], [O, D1]]}
+max-delays: 1
+
 
 check:
   sometimes: [promoted, promoted-and-unowned]

@@ -20,11 +20,11 @@ operator:
     - {step: 5, to: S, send: CLUSTER SETSLOT 7 NODE D}
 
 faults:
-  - {crash: D, max: 1, after-step: 5, restart: never}
+  - {crash: D, max: 1, restart: never}
 
-servers: {failure-detection: true}
 
-network: {suppress-heartbeats: [D, [D1, D], [S, D], [S, D1], [O, D], [O, D1]]}
+max-delays: 1
+
 
 check:
   eventually-always: [failover-possible]

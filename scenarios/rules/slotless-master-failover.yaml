@@ -16,7 +16,7 @@ operator:
     - {step: claim-slot, to: B, send: CLUSTER SETSLOT 7 NODE B}
     - {step: failover, to: A1, send: CLUSTER FAILOVER FORCE}
 
-servers: {allow-replica-migration: false, max-elections: 1}
+servers: {allow-replica-migration: false}
 
 check:
   sometimes: [procedure-done, demoted]

@@ -17,10 +17,9 @@ operator:
     - {step: failover-A2, to: A2, send: CLUSTER FAILOVER FORCE}
 
 faults:
-  - {crash: A, max: 1, after-step: failover-A1}
+  - {crash: A, max: 1}
 
-servers: {max-elections: 2}
-network: {suppress-heartbeats: [A, A1, A2]}
+max-delays: 1
 
 check:
   always: [one-owner]

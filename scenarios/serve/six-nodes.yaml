@@ -1,7 +1,7 @@
 # Three masters with one replica each, for connecting real clients and tools through `slotlab
 # serve`. On request, the operator migrates slot 3300, which holds all keys with the hash tag {b}.
-# When served, the nodes cover all 16384 slots, all send heartbeats, and detect a failure after two
-# seconds. The checks here only confirm that the procedure can complete.
+# When served, the nodes cover all 16384 slots and detect a failure after two seconds. The checks
+# here only confirm that the procedure can complete.
 title: Six nodes for client testing
 description: Shows a slot migration from a client's point of view.
 
@@ -22,8 +22,9 @@ operator:
     - {step: 5, to: A, send: CLUSTER SETSLOT 3300 NODE B}
     - {step: 6, to: C, send: CLUSTER SETSLOT 3300 NODE B}
 
-network: {suppress-heartbeats: [A, B, C, A1, B1, C1]}
 servers: {node-timeout-ms: 2000}
+
+max-delays: 1
 
 check:
   always: [slot-has-owner]

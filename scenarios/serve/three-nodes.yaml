@@ -18,7 +18,6 @@ operator:
     - {step: 5, to: A, send: CLUSTER SETSLOT 3300 NODE B}
     - {step: 6, to: C, send: CLUSTER SETSLOT 3300 NODE B}
 
-network: {suppress-heartbeats: [A, B, C]}
 servers: {node-timeout-ms: 2000}
 
 check:

@@ -10,7 +10,7 @@ cluster:
 operators:
   first: {tool: reshard 7.0, slot: 7, from: A, to: B, fair: true}
   second: {tool: reshard 7.0, slot: 8, from: B, to: C, fair: true, wait-for: first}
-network: {suppress-heartbeats: [A, C]}
+max-delays: 1
 check:
   always: [slot-has-owner, no-key-loss]
 expect: {slot-has-owner: violated, no-key-loss: violated}

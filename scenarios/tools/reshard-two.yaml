@@ -12,8 +12,6 @@ cluster:
 
 operator: {tool: reshard 7.0, slots: 2, from: [B, A], to: C, may-abort: true, fair: true}
 
-network: {suppress-heartbeats: [B]}
-
 check:
   always: [slot-has-owner, one-owner]
   eventually-always: [views-agree, no-open-slots]

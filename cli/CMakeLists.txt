@@ -21,6 +21,7 @@ set(portable_sources
   report/colour.cc
   report/help_formatter.cc
   report/itf.cc
+  report/initial_orders_report.cc
   report/json_report.cc
   report/output.cc
   report/progress.cc

@@ -11,6 +11,7 @@
 #include "cli/interrupt.h"
 #include "cli/report/check_report.h"
 #include "cli/report/explanation_report.h"
+#include "cli/report/initial_orders_report.h"
 #include "cli/report/json_report.h"
 #include "cli/report/output.h"
 #include "cli/report/progress.h"
@@ -32,6 +33,7 @@ struct CheckOptions {
   std::optional<std::string> property;      // Property whose trace to report.
   std::optional<std::string> junit, sarif;  // Output paths.
   bool explain = false;
+  bool all_orders = false;
   bool json = false;
   bool quiet = false;
   bool verbose = false;
@@ -44,6 +46,7 @@ std::string make_check_command(const CheckOptions& options) {
   if (options.dialect) text += " --dialect " + shell_quote(*options.dialect);
   if (options.property) text += " --property " + shell_quote(*options.property);
   if (options.search.max_delays) text += fmt::format(" --delays {}", *options.search.max_delays);
+  if (options.all_orders) text += " --all-orders";
   if (options.all_nodes) text += " --all-nodes";
   return text;
 }
@@ -150,6 +153,30 @@ ExitStatus check_and_report(const CheckOptions& options, CheckTarget target,
   return to_exit_status(result.status);
 }
 
+ExitStatus check_orders_and_report(const CheckOptions& options, const CheckTarget& original) {
+  const std::optional<std::size_t> selected = select_checked_property(options, original, nullptr);
+  InitialOrdersResult orders;
+  {
+    const Interrupt interrupt;
+    ProgressLine progress(!options.quiet);
+    orders = check_initial_orders(original, options.search, selected, progress.make_context());
+  }
+  const CheckTarget& target = orders.example_target;
+  CheckResult& result = orders.example;
+  result.selected_property = selected;
+  if (options.trace) save_reported_trace(*options.trace, target, result);
+  if (options.json) {
+    write_out(format_json(initial_orders_to_json(orders, check_result_to_json(target, result))));
+  } else {
+    ReportParts parts = make_report_parts(options, target, result, {});
+    parts.explain_command.clear();
+    write_out(format_initial_orders(orders));
+    write_out(options.quiet ? format_verdicts(target, result)
+                            : format_check_report(target, result, parts));
+  }
+  return to_exit_status(orders.status);
+}
+
 ExitStatus check_one(const CheckOptions& options) {
   if (options.trace) require_writable("--trace", *options.trace);
   if (options.search.checkpoint && options.search.checkpoint != options.search.resume) {
@@ -171,6 +198,7 @@ ExitStatus check_one(const CheckOptions& options) {
     return check_and_report(exhaustive, load_trace_target(trace, SearchKind::exact), &trace);
   }
   CheckTarget target = load_target(path, options.dialect, options.search.kind);
+  if (options.all_orders) return check_orders_and_report(options, target);
   if (!options.all_nodes) prune_bystanders(target);
   return check_and_report(options, std::move(target), nullptr);
 }
@@ -211,6 +239,11 @@ void validate_suite_options(const CheckOptions& options) {
         fmt::format("check: {} requires a single scenario file and cannot be combined with "
                     "--junit or --sarif",
                     flag));
+  }
+  if (options.all_orders) {
+    throw InputError(
+        "check: --all-orders requires a single scenario file and cannot be combined with --junit "
+        "or --sarif");
   }
   if (options.junit) validate_report_path("--junit", *options.junit, options.paths);
   if (options.sarif) validate_report_path("--sarif", *options.sarif, options.paths);
@@ -277,6 +310,10 @@ void declare(CLI::App& command, CheckOptions& options) {
       ->type_name("FILE");
   add_search_kind(command, options.search);
   explain_flag->excludes(quiet)->excludes("--search");
+  command
+      .add_flag("--all-orders", options.all_orders,
+                "Check every order of the initial config epochs and node IDs")
+      ->excludes(explain_flag);
   command.add_flag("--all-nodes", options.all_nodes,
                    "Do not prune masters uninvolved in the scenario");
   add_threads(command, options.search.threads);

@@ -268,6 +268,13 @@ std::size_t online_replicas(const NodeState& state) {
   return state.memory.attached.size() - state.memory.syncing.size();
 }
 
+void update_write_offset(Context& context, const Caller& caller, bool has_propagated) {
+  VolatileState& memory = context.memory();
+  if (!context.settings.uses_wait || caller.is_node || memory.offset == 0) return;
+  if (!has_propagated && context.rule(Rule::wait_covers_own_writes)) return;
+  memory.connections[caller].write_offset = memory.offset;
+}
+
 std::size_t count_acknowledgements(const NodeState& state, std::uint64_t offset) {
   const VolatileState& memory = state.memory;
   std::size_t count = 0;

@@ -36,6 +36,10 @@ bool needs_full_sync(const NodeState& state);
 // Returns the number of replicas that must acknowledge a SETSLOT.
 std::size_t online_replicas(const NodeState& state);
 
+// Advances the write offset of `caller` after one of its commands. Before Redis 7.2 every command
+// does so, and WAIT then also covers earlier writes of other connections, such as MIGRATE's.
+// SOURCE: woff in processCommand of Redis 7.0.15, and in call of Redis 7.2.4.
+void update_write_offset(Context& context, const Caller& caller, bool has_propagated);
 // Returns the number of online replicas that have acknowledged `offset`.
 // REQUIRES: NodeSettings::uses_wait. SOURCE: Redis 7.0.15, replicationCountAcksByOffset.
 std::size_t count_acknowledgements(const NodeState& state, std::uint64_t offset);

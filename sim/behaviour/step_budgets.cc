@@ -14,6 +14,7 @@ namespace {
 
 constexpr int kMaxRetries = 32;  // budgeted steps in one continuation
 constexpr int kMaxContinuationEvents = 50'000;
+constexpr int kStableEvents = 200;  // how long the goal of eventually-always must stay true
 
 const EnabledStep& find_step(const World& world, Action action) {
   const auto& steps = world.enabled_steps(ActorId{static_cast<std::uint8_t>(action.a())});
@@ -62,9 +63,10 @@ World refill_budgets(const SystemTables& tables, std::span<const std::uint32_t> 
 }
 
 // Runs a benign schedule: pending messages first, otherwise a random fair step. Returns true if
-// `goal` stayed false while all retries were used, or until the event limit.
-bool never_reaches(World& world, const Predicate& goal) {
+// `goal` becomes true and stays so for `duration` events or until the run ends.
+bool recovers(World& world, const Predicate& goal, int duration) {
   Random random(1);
+  int true_for = 0;
   for (int events = 0, retries = 0; events < kMaxContinuationEvents && retries < kMaxRetries;
        ++events) {
     std::vector<Action> actions = world.enabled_actions();
@@ -78,9 +80,10 @@ bool never_reaches(World& world, const Predicate& goal) {
     const Action next = actions[static_cast<std::size_t>(random.below(actions.size()))];
     if (next.kind() == ActionKind::step && find_step(world, next).budget != kNoBudget) ++retries;
     world.take(next, TraceLevel::none);
-    if (goal(world)) return false;
+    true_for = goal(world) ? true_for + 1 : 0;
+    if (true_for == duration) break;
   }
-  return true;
+  return true_for > 0;
 }
 
 }  // namespace
@@ -94,9 +97,10 @@ std::string SystemSpace::find_blocking_bound(std::span<const std::uint32_t> stat
   if (!budget) return {};
   const Property& checked = tables_->properties[property];
   World world = refill_budgets(*tables_, state);
-  if (never_reaches(world, checked.modality == Modality::leads_to ? checked.then : checked.holds)) {
-    return {};
-  }
+  const bool has_recovered = checked.modality == Modality::leads_to
+                                 ? recovers(world, checked.then, 1)
+                                 : recovers(world, checked.holds, kStableEvents);
+  if (!has_recovered) return {};
   return system().bounds()[system().spec().faults.size() + *budget].name;
 }
 

@@ -14,6 +14,7 @@ set_source_files_properties(${CMAKE_CURRENT_BINARY_DIR}/rules_digest.cc
 slotlab_library(slotlab_check COLD
   SOURCES
     check.cc
+    initial_orders.cc
     make_trace.cc
     options.cc
     run_verdicts.cc

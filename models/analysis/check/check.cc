@@ -11,6 +11,7 @@
 #include "models/analysis/check/stages.h"
 #include "models/analysis/check/step_coverage.h"
 #include "models/analysis/check/validation.h"
+#include "models/node/failover/steps.h"
 #include "sim/base/input_error.h"
 #include "sim/base/quantities.h"
 #include "sim/behaviour/system_space.h"
@@ -169,6 +170,14 @@ std::string find_unreached_step(const CheckTarget& target, const sim::SearchCove
   });
 }
 
+// System::bounds() lists the step budgets after the faults.
+bool has_hit_election_bound(const CheckTarget& target, const sim::ExploreResult& result) {
+  const sim::SystemSpec& spec = target.system->spec();
+  const std::size_t bound = spec.faults.size() + node::kElectionBudget;
+  return node::kElectionBudget < spec.step_budgets.size() && bound < result.bounds.size() &&
+         result.bounds[bound].hit;
+}
+
 // Returns the restrictions that only the search reveals.
 std::vector<scenario::Assumption> find_restrictions(const CheckTarget& target,
                                                     const CheckResult& check) {
@@ -179,6 +188,12 @@ std::vector<scenario::Assumption> find_restrictions(const CheckTarget& target,
   // System::bounds() lists the link capacity last.
   if (target.system->link_count() > 0 && !result.bounds.empty() && result.bounds.back().hit) {
     list.push_back({"link-capacity", "at most " + result.bounds.back().name});
+  }
+  if (has_hit_election_bound(target, result)) {
+    list.push_back(
+        {"election-bound",
+         "at most " + format_count(scenario::compute_max_elections(*target.scenario), "election") +
+             " per run"});
   }
   std::string unreached;
   if (result.complete) {

@@ -8,8 +8,8 @@
 
 #include "models/node/before_sleep.h"
 #include "models/node/commands/command_table.h"
-#include "models/node/commands/wait.h"
 #include "models/node/failover/manual.h"
+#include "models/node/replication.h"
 #include "models/node/serving/keyspace.h"
 #include "models/protocol/packet.h"
 

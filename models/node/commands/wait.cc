@@ -83,13 +83,6 @@ std::string format_wait_timeout_step(const NodeState&, const NodeSettings&, sim:
 
 }  // namespace
 
-void update_write_offset(Context& context, const Caller& caller, bool has_propagated) {
-  VolatileState& memory = context.memory();
-  if (!context.settings.uses_wait || caller.is_node || memory.offset == 0) return;
-  if (!has_propagated && context.rule(protocol::Rule::wait_covers_own_writes)) return;
-  memory.connections[caller].write_offset = memory.offset;
-}
-
 std::span<const TimerHandler> wait_steps() {
   static constexpr TimerHandler kHandlers[] = {
       {StepKind::wait_timeout, enable_wait_timeouts, on_wait_timeout, format_wait_timeout_step}};

@@ -7,7 +7,6 @@
 #include <memory>
 #include <utility>
 
-#include "models/node/commands/wait.h"
 #include "models/node/replication.h"
 #include "models/node/replies.h"
 #include "models/node/serving/dump.h"

@@ -161,6 +161,7 @@ void on_sync_request(Context& context, Sender from, const protocol::SyncRequest&
     data->importing_from = context.config().importing_from;
   }
   context.effects.reply(from.actor, std::move(data));
+  record_replica_offset(context, request.replica, context.memory().offset);
   for (const Job& job : context.state.jobs.list) {  // the snapshot includes active imports
     if (job.is_import && !is_finished(job.phase)) propagate_job(context, job);
   }
@@ -182,8 +183,6 @@ void on_sync_data(Context& context, Sender, const protocol::SyncData& data) {
   std::erase_if(context.state.jobs.list, [](const Job& job) { return !is_finished(job.phase); });
   if (context.rule(Rule::setslot_replicated_first)) {
     context.memory().loading = {data.migrating_to, data.importing_from};
-  } else if (context.settings.uses_wait) {
-    acknowledge(context, data.master, data.offset);
   }
 }
 

@@ -91,6 +91,7 @@ PropertyReport make_property_report(const CheckTarget& target, const CheckResult
   PropertyReport report;
   report.name = property.name;
   report.verdict = to_public(property.verdict);
+  report.severity = property.severity;
   if (target.has_expectations) report.expected = to_public(target.expected[index]);
   report.summary = fmt::format("{}{} {}", verdict_label(property.modality, property.verdict),
                                report.verdict == Verdict::holds ? "" : ":",
@@ -99,7 +100,7 @@ PropertyReport make_property_report(const CheckTarget& target, const CheckResult
     auto& run =
         property.modality == sim::Modality::sometimes ? report.witness : report.counterexample;
     run = EventSequence{format_event_labels(*timeline), timeline->cycle_start,
-                        property.found_by == sim::SearchStage::exhaustive};
+                        is_shortest_run(property)};
   }
   return report;
 }

@@ -20,6 +20,8 @@
 #include <string_view>
 #include <vector>
 
+#include "sim/property/severity.h"
+
 namespace slotlab {
 
 // Invalid input. For an error in a scenario, what() is "FILE:LINE:COLUMN: MESSAGE". A violated
@@ -67,6 +69,8 @@ enum class Verdict : std::uint8_t {
   bounded,       // No violation with up to Report::completed_delays delays. This is not a proof.
 };
 
+using sim::Severity;  // transient, documented or permanent
+
 // A sequence of events that starts in the initial state.
 struct EventSequence {
   // Labels for display, such as "operator -> A: CLUSTER SETSLOT 7 NODE B". Their wording may change
@@ -83,6 +87,7 @@ struct PropertyReport {
   Verdict verdict = Verdict::inconclusive;
   std::optional<Verdict> expected;  // From `expect`; unset for a dialect that is not listed.
   std::string summary;              // One line, such as "holds in all 1,909 states (as expected)".
+  std::optional<Severity> severity;  // Of the counterexample, which is the worst one found.
   // A violating run. Set if a property other than `sometimes` is violated.
   std::optional<EventSequence> counterexample;
   // A run that reaches the condition. Set if a `sometimes` property holds.

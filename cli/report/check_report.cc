@@ -104,6 +104,19 @@ std::string format_search_cost(const sim::ExploreResult& result) {
                      format_bytes(result.peak_memory_bytes));
 }
 
+// Says how far the search for worse violations went, unless all violations are permanent.
+std::string format_severity_search(const CheckResult& result) {
+  std::vector<std::string> names;
+  for (const sim::PropertyResult& property : result.search.properties) {
+    if (property.severity && property.severity != sim::Severity::permanent) {
+      names.push_back(property.name);
+    }
+  }
+  if (names.empty()) return "";
+  return wrap_text(fmt::format("{:<{}}", "Severity:", kIndent),
+                   fmt::format("{}: {}", fmt::join(names, ", "), describe_severity_search(result)));
+}
+
 std::string format_target_settings(const CheckTarget& target) {
   std::vector<std::string> parts;
   for (const auto& [name, value] : target.settings) {
@@ -125,7 +138,8 @@ std::string format_verdicts(const CheckTarget& target, const CheckResult& result
                     describe_verdict(target, result, i)});
   }
   const std::string text = format_table(rows);
-  return result.assumptions.empty() ? text : text + "\n" + format_assumptions(result.assumptions);
+  if (result.assumptions.empty()) return text;
+  return text + "\n" + format_severity_search(result) + format_assumptions(result.assumptions);
 }
 
 std::string format_check_report(const CheckTarget& target, const CheckResult& result,

@@ -7,7 +7,7 @@
 
 #include "cli/report/wrap.h"
 #include "models/analysis/check/verdict_text.h"
-#include "models/analysis/explain/event_clause.h"
+#include "models/analysis/check/event_clause.h"
 #include "sim/base/quantities.h"
 
 namespace slotlab::cli {
@@ -23,13 +23,13 @@ std::string format_labelled_paragraph(const std::string& label, const std::strin
 }
 
 std::string format_graph_event(const ExplanationReport& report, sim::LabelId label) {
-  return explain::format_event_clause(report.graph.event_labels[label], report.graph.kind[label]);
+  return format_event_clause(report.graph.event_labels[label], report.graph.kind[label]);
 }
 
 // Formats the event on an edge of the graph, with the command if it is an operator step.
 std::string format_graph_edge(const ExplanationReport& report, std::uint32_t edge) {
   const sim::LabelId label = report.graph.label[edge];
-  return explain::format_event_clause_with_command(report.graph.event_labels[label],
+  return format_event_clause_with_command(report.graph.event_labels[label],
                                                    report.graph.kind[label]);
 }
 
@@ -201,11 +201,11 @@ const char* violation_kind_name(sim::ViolationKind kind) {
   return "";
 }
 
-// For example "slot 7 has no owner (permanent)".
+// For example "slot 7 has no owner (no recovery)".
 std::string format_violation_clause(const ExplanationReport& report) {
   switch (report.explanation->violation_kind) {
     case sim::ViolationKind::permanent:
-      return report.violation + " (permanent)";
+      return report.violation + " (no recovery)";
     case sim::ViolationKind::any_state:
       return report.violation + " in a reachable state";
     case sim::ViolationKind::fair_cycle:
@@ -257,7 +257,7 @@ std::string format_cause_section(const CheckTarget& target, const ExplanationRep
 
 std::string format_missing_explanation(const CheckTarget& target, const ExplanationReport& report) {
   if (!report.inconclusive_reason.empty()) {
-    return wrap_text("", "No explanation was computed: " + report.inconclusive_reason + ".");
+    return wrap_text("", "The analysis of all runs was skipped: " + report.inconclusive_reason + ".");
   }
   if (!report.property) return "Nothing to explain: there is no counterexample.\n";
   return fmt::format("Nothing to explain: {} is not violated.\n",
@@ -301,15 +301,40 @@ std::string format_ordering(const ExplanationReport& report, const sim::Ordering
              : first + " before " + format_graph_event(report, ordering.after);
 }
 
+bool explains_reported_run(const CheckResult& result, const ExplanationReport& report) {
+  if (!report.explanation) return false;
+  const sim::PropertyResult& property = result.search.properties[*report.property];
+  if (property.found_by == sim::SearchStage::exhaustive) return true;
+  // The search went on for a worse run. The graph covers it if the violation itself is lasting.
+  return report.explanation->violation_kind == sim::ViolationKind::permanent &&
+         result.violations[*report.property]->outcome == report.violation;
+}
+
+std::string format_outcome(sim::Severity severity, const ViolationSummary& violation) {
+  const std::string delays = fmt::format("{}", fmt::join(violation.delays, ";\n"));
+  return format_labelled_paragraph(
+             "Outcome:", fmt::format("{} ({})", violation.outcome, severity_name(severity))) +
+         format_labelled_paragraph("Delays:", delays.empty() ? "none needed" : delays);
+}
+
 std::string format_evidence(const CheckTarget& target, const CheckResult& result,
                             const ExplanationReport& report, bool in_full) {
-  const std::string shortest = format_counterexample(result);
-  if (report.explanation) {
-    return format_cause_section(target, report) + "\n" +
-           (in_full ? format_explained_run(target, report) : shortest);
+  if (report.explanation && in_full) {
+    return format_cause_section(target, report) + "\n" + format_explained_run(target, report);
   }
-  const std::string notice = in_full ? format_missing_explanation(target, report) : "";
-  return notice + (notice.empty() || shortest.empty() ? "" : "\n") + shortest;
+  std::string run = format_counterexample(result);
+  std::string heading = in_full ? format_missing_explanation(target, report) : "";
+  const auto reported = find_reported_property(result);
+  if (reported && result.violations[*reported]) {
+    const ViolationSummary& violation = *result.violations[*reported];
+    heading += explains_reported_run(result, report)
+                   ? format_cause_section(target, report)
+                   : format_labelled_paragraph("Cause:", violation.cause);
+    run += "\n" + format_outcome(*result.search.properties[*reported].severity, violation);
+  } else if (report.explanation) {
+    heading += format_cause_section(target, report);
+  }
+  return heading + (heading.empty() || run.empty() ? "" : "\n") + run;
 }
 
 Json explanation_to_json(const CheckTarget& target, const ExplanationReport& report) {

@@ -23,4 +23,9 @@ std::string summarize_explanation(const explain::ExplanationReport& report);
 std::string format_ordering(const explain::ExplanationReport& report,
                             const sim::Ordering& ordering);
 
+// Whether the cause in `report`, which comes from the state graph, applies to the run in `result`.
+bool explains_reported_run(const CheckResult& result, const explain::ExplanationReport& report);
+// Formats the "Outcome" and "Delays" lines that follow a counterexample.
+std::string format_outcome(sim::Severity severity, const ViolationSummary& violation);
+
 }  // namespace slotlab::cli

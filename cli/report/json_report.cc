@@ -3,6 +3,7 @@
 #include <cmath>
 
 #include "cli/report/assumptions.h"
+#include "models/analysis/check/verdict_text.h"
 
 namespace slotlab::cli {
 namespace {
@@ -36,6 +37,13 @@ Json property_result_to_json(const CheckTarget& target, const CheckResult& resul
   json["found_by"] = property.run ? Json(search_stage_name(property.found_by)) : Json();
   json["depth"] = property.depth ? Json(*property.depth) : Json();
   json["explanation"] = property.explanation;
+  const std::optional<ViolationSummary>& violation = result.violations[index];
+  const bool may_be_worse = violation && property.severity != sim::Severity::permanent;
+  json["severity"] = violation ? Json(severity_name(*property.severity)) : Json();
+  json["severity_search"] = may_be_worse ? Json(describe_severity_search(result)) : Json();
+  json["outcome"] = violation ? Json(violation->outcome) : Json();
+  json["cause"] = violation ? Json(violation->cause) : Json();
+  json["delays"] = violation ? Json(violation->delays) : Json();
   json["trace"] =
       result.timelines[index] ? Json(format_event_labels(*result.timelines[index])) : Json();
   const bool lasso = result.timelines[index] && result.timelines[index]->cycle_start;

@@ -90,20 +90,29 @@ CaseReport make_case_report(const SuiteCase& test_case, const CaseResult& result
   if (check.bounded) {
     report.note = "bounded: " + describe_bounded_search(*check.bounded);
     report.statistics += ", " + report.note;
-    report.note += "\n" + strip_colours(format_verdicts(target, check));
+    report.note += "\n";
   }
+  const auto reported = find_reported_property(check);
+  if (check.bounded || reported) report.note += strip_colours(format_verdicts(target, check));
   report.details = passed && !explain_in_full
                        ? format_assumptions(check.assumptions)
                        : format_verdicts(target, check) +
                              format_evidence(target, check, explanation, explain_in_full);
   if (passed) return report;
   // The explained violation may be an expected one, and thus not the reason for the failure.
-  const bool explains_failure =
-      explanation.explanation &&
-      (!target.has_expectations || check.unexpected[*explanation.property]);
-  report.summary = explains_failure ? summarize_explanation(explanation)
-                                    : describe_unexpected_result(target, check);
-  if (explains_failure && !explanation.steps.empty()) report.line = explanation.steps.front().line;
+  report.summary = describe_unexpected_result(target, check);
+  if (!reported || (target.has_expectations && !check.unexpected[*reported])) return report;
+  const sim::PropertyResult& property = check.search.properties[*reported];
+  if (explains_reported_run(check, explanation)) {
+    report.summary = summarize_explanation(explanation);
+    if (!explanation.steps.empty()) report.line = explanation.steps.front().line;
+  } else if (const auto& violation = check.violations[*reported]) {
+    report.summary = fmt::format("'{}' is violated, because {}", property.name, violation->cause);
+  }
+  report.severity = property.severity;
+  if (report.severity) {
+    report.summary = fmt::format("{}: {}", severity_name(*report.severity), report.summary);
+  }
   return report;
 }
 
@@ -164,7 +173,7 @@ std::vector<TestReportCase> to_test_cases(const std::vector<CaseReport>& reports
                      .summary = report.summary,
                      .text = strip_colours(report.details),
                      .line = report.line,
-                     .note = report.note});
+                     .note = report.note, .severity = report.severity});
   }
   return cases;
 }

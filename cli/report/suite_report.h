@@ -16,11 +16,12 @@ struct CaseReport {
   SuiteCase test_case;
   CaseStatus status = CaseStatus::inconclusive;
   std::string summary;     // One-line description of the failure, if any.
-  std::string note;        // The extent of the delay-bounded search, if any.
+  std::string note;        // The extent of a delay-bounded search, and expected violations.
   std::string statistics;  // State count and time; empty if no search ran.
   std::string details;     // Assumptions; on failure also verdicts and counterexample.
   std::uint32_t line = 0;  // Source line of the failure; 0 if unknown.
   Json json;               // The result of the check; null if no search ran.
+  std::optional<sim::Severity> severity;  // Of the violation that fails the case, if any.
 };
 
 // Includes all of `explanation` if `explain_in_full` is true, and otherwise only the cause.

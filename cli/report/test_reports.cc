@@ -52,7 +52,9 @@ std::string format_junit_xml(const std::vector<TestReportCase>& cases) {
     }
     // Inconclusive is an error: CI systems show a skipped case as a pass.
     const char* element = test_case.status == ExitStatus::failure ? "failure" : "error";
-    text += fmt::format(">\n      <{0} message=\"{1}\">{2}</{0}>\n    </testcase>\n", element,
+    const std::string type =
+        test_case.severity ? fmt::format(" type=\"{}\"", severity_name(*test_case.severity)) : "";
+    text += fmt::format(">\n      <{0}{1} message=\"{2}\">{3}</{0}>\n    </testcase>\n", element, type,
                         sim::escape_xml(test_case.summary), sim::escape_xml(test_case.text));
   }
   return text + "  </testsuite>\n</testsuites>\n";
@@ -78,6 +80,9 @@ Json make_sarif_report(const std::vector<TestReportCase>& cases) {
          {"message",
           {{"text", fmt::format("{}: {}", format_test_case_name(test_case), test_case.summary)}}},
          {"locations", Json::array({location})}});
+    if (test_case.severity) {
+      results.back()["properties"] = {{"severity", severity_name(*test_case.severity)}};
+    }
   }
   Json run;
   run["tool"] = {{"driver", {{"name", "slotlab"}, {"rules", rules}}}};

@@ -18,6 +18,7 @@ struct TestReportCase {
   std::string text;        // The full report.
   std::uint32_t line = 0;  // Source line of the failure; 0 if unknown.
   std::string note = {};   // Qualifies a success, for example with its delay bound.
+  std::optional<sim::Severity> severity = {};  // Of the violation that causes the failure.
 };
 
 // Omits timings so that the output is deterministic.

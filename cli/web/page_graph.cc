@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "models/analysis/explain/event_clause.h"
+#include "models/analysis/check/event_clause.h"
 #include "models/analysis/show/extra_faults.h"
 #include "models/node/node.h"
 #include "sim/base/input_error.h"
@@ -22,7 +22,7 @@ std::string format_caption(const sim::EventLabel& label, sim::ActionKind kind) {
     if (message_type == "HEARTBEAT") message_type = "heartbeat";
     return fmt::format("{}'s {} reaches {}", label.from, message_type, label.to);
   }
-  if (label.to.empty()) return explain::format_event_clause(label, kind);
+  if (label.to.empty()) return format_event_clause(label, kind);
   return label.instance.empty() ? label.description : label.instance + ": " + label.description;
 }
 

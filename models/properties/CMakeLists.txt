@@ -2,6 +2,7 @@
 slotlab_library(slotlab_properties
   SOURCES
     clients.cc
+    damage.cc
     goal.cc
     keys.cc
     ownership.cc

@@ -136,7 +136,24 @@ std::string format_copies(const ActorRoles& roles, const sim::SystemView& view,
   return out.empty() ? "no copy" : out;
 }
 
+std::string describe_unreadable_key(const ActorRoles& roles, const sim::SystemView& view,
+                                    const KeyExpectation& expectation) {
+  return fmt::format("{}: expected {} to be readable, found {}", expectation.key,
+                     client::format_value(expectation.acceptable),
+                     format_copies(roles, view, expectation));
+}
+
 }  // namespace
+
+std::vector<KeyStatus> inspect_keys(const ActorRoles& roles, const sim::SystemView& view) {
+  std::vector<KeyStatus> keys;
+  for (const KeyExpectation& key : collect_expectations(roles, view)) {
+    keys.push_back({key.slot, key.key, key.acceptable,
+                    is_readable(roles, view, key) ? "" : describe_unreadable_key(roles, view, key),
+                    is_lost_with_node(roles, view, key)});
+  }
+  return keys;
+}
 
 bool no_lost_writes(const ActorRoles& roles, const sim::SystemView& view) {
   return !find_lost_write(roles, view).has_value();
@@ -145,10 +162,8 @@ bool no_lost_writes(const ActorRoles& roles, const sim::SystemView& view) {
 std::string explain_no_lost_writes(const ActorRoles& roles, const sim::SystemView& view) {
   const auto lost = find_lost_write(roles, view);
   if (!lost) return {};
-  const std::string expected_values = client::format_value(lost->acceptable);
   if (lost->bad_read) return find_clients(roles, view)->state().first_violation;
-  return fmt::format("{}: expected {} to be readable, found {}", lost->key, expected_values,
-                     format_copies(roles, view, *lost));
+  return describe_unreadable_key(roles, view, *lost);
 }
 
 bool linearizable(const ActorRoles& roles, const sim::SystemView& view) {

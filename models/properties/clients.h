@@ -2,11 +2,25 @@
 // scenario without clients, the initial keys are the expected data.
 #pragma once
 
+#include <optional>
+#include <set>
 #include <string>
+#include <vector>
 
 #include "models/properties/registry.h"
 
 namespace slotlab::properties {
+
+struct KeyStatus {
+  protocol::SlotClass slot = 0;
+  std::string key;
+  std::set<std::optional<std::string>> acceptable;  // by the client history; nullopt: no such key
+  std::string problem;                              // empty if an acceptable value is readable
+  bool is_lost_with_node = false;  // only permanently down nodes store an acceptable value
+};
+
+// Returns the status of the initial keys and of all keys that clients use.
+std::vector<KeyStatus> inspect_keys(const ActorRoles& roles, const sim::SystemView& view);
 
 // See docs/internals/decisions/0010-lost-keys.md for the losses that count as violations.
 bool no_lost_writes(const ActorRoles& roles, const sim::SystemView& view);

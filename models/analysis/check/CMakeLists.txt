@@ -14,8 +14,12 @@ set_source_files_properties(${CMAKE_CURRENT_BINARY_DIR}/rules_digest.cc
 slotlab_library(slotlab_check COLD
   SOURCES
     check.cc
+    classifier.cc
+    continuation.cc
+    event_clause.cc
     initial_orders.cc
     make_trace.cc
+    needed_delays.cc
     options.cc
     run_verdicts.cc
     scenario_files.cc
@@ -26,5 +30,6 @@ slotlab_library(slotlab_check COLD
     trace_replay.cc
     validation.cc
     verdict_text.cc
+    violation.cc
     ${CMAKE_CURRENT_BINARY_DIR}/rules_digest.cc
   LINKS slotlab_scenario slotlab_textbook)

@@ -11,6 +11,7 @@
 #include "models/analysis/check/stages.h"
 #include "models/analysis/check/step_coverage.h"
 #include "models/analysis/check/validation.h"
+#include "models/analysis/check/violation.h"
 #include "models/node/failover/steps.h"
 #include "sim/base/input_error.h"
 #include "sim/base/quantities.h"
@@ -107,8 +108,21 @@ void compare_with_expected(const CheckTarget& target, CheckResult& result) {
 std::optional<Timeline> make_property_timeline(const CheckTarget& target,
                                                const sim::PropertyResult& property) {
   if (!property.run) return std::nullopt;
-  if (target.system) return make_timeline(target.system, *property.run);
-  return make_timeline(*target.full_space(), *property.run);
+  if (!target.system) return make_timeline(*target.full_space(), *property.run);
+  Timeline timeline = make_timeline(target.system, *property.run);
+  mark_routine_events(target, timeline.cycle_start ? 0 : property.depth.value_or(0), timeline);
+  return timeline;
+}
+
+// REQUIRES: `run` violates the invariant.
+std::uint32_t count_events_to_violation(const CheckTarget& target, std::size_t property,
+                                        const sim::Run& run) {
+  sim::World world(target.system);
+  std::uint32_t events = 0;
+  while (target.properties[property].holds(world)) {
+    world.take(run.actions[events++], sim::TraceLevel::none);
+  }
+  return events;
 }
 
 // Maps the traces of the reduced cluster to the full cluster. Returns nullopt if one of them does
@@ -123,7 +137,10 @@ std::optional<CheckResult> validate_reduced_result(const CheckTarget& target, Ch
     // Events that involve pruned nodes.
     const std::size_t added_events = property.run->actions.size() - events;
     if (property.depth) *property.depth += static_cast<std::uint32_t>(added_events);
-    result.timelines[i] = make_timeline(target.system, *property.run);
+    if (property.modality == sim::Modality::always) {
+      property.depth = count_events_to_violation(target, i, *property.run);
+    }
+    result.timelines[i] = make_property_timeline(target, property);
   }
   return result;
 }
@@ -285,6 +302,8 @@ CheckResult check_target(CheckTarget& target, const SearchOptions& options,
                        " " + sim::format_delay_bound(*result.bounded), result.search);
   }
   reject_overflowing_runs(target, result.search);
+  // Ranks would see a budget run out at different points, and then disagree about the runs.
+  summarize_violations(target, context.communicator ? sim::Budget{} : options.budget, result);
   result.assumptions = target.assumptions;
   std::ranges::move(find_restrictions(target, result), std::back_inserter(result.assumptions));
   add_option_bounds(options, default_max_states, result.search);
@@ -310,7 +329,9 @@ std::optional<std::size_t> find_reported_property(const CheckResult& result) {
   for (std::size_t i = 0; i < properties.size(); ++i) {
     if (properties[i].verdict != sim::Verdict::violated || !properties[i].run) continue;
     const auto rank = [&](std::size_t p) {
-      return std::pair(!result.unexpected[p], properties[p].run->actions.size());
+      const auto severity = properties[p].severity.value_or(sim::Severity::permanent);
+      return std::tuple(!result.unexpected[p], -static_cast<int>(severity),
+                        properties[p].run->actions.size());
     };
     if (!first || rank(i) < rank(*first)) first = i;
   }

@@ -1,6 +1,7 @@
 #include "models/analysis/check/timeline.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 
@@ -35,6 +36,25 @@ std::string format_endpoints(const sim::EventLabel& label) {
   if (label.to.empty()) return {};
   const std::string instance = label.instance.empty() ? "" : " " + label.instance;
   return label.from + instance + " -> " + label.to;
+}
+
+// Returns the end of the routine events that start at `first`, if they are worth folding, and
+// otherwise `first`. A cycle is never folded.
+std::size_t find_fold_end(const Timeline& timeline, std::size_t first) {
+  constexpr std::size_t kMinFoldedEvents = 3;
+  const std::size_t stem = timeline.cycle_start.value_or(timeline.events.size());
+  std::size_t end = first;
+  while (end < stem && !timeline.events[end].routine_activity.empty()) ++end;
+  return end - first >= kMinFoldedEvents ? end : first;
+}
+
+std::string format_fold(const Timeline& timeline, std::size_t first, std::size_t end) {
+  std::vector<std::string> activities;
+  for (std::size_t i = first; i < end; ++i) {
+    const std::string& activity = timeline.events[i].routine_activity;
+    if (std::ranges::count(activities, activity) == 0) activities.push_back(activity);
+  }
+  return fmt::format("     (events {} to {}: {})\n", first + 1, end, fmt::join(activities, ", "));
 }
 
 }  // namespace
@@ -140,6 +160,11 @@ std::string format_timeline(const Timeline& timeline) {
         return text + "     this state then persists forever\n";
       }
       text += "     cycle (repeats forever):\n";
+    }
+    if (const std::size_t end = find_fold_end(timeline, i); end > i) {
+      text += format_fold(timeline, i, end);
+      i = end - 1;
+      continue;
     }
     text += left_cells[i];
     std::size_t used = left_cells[i].size();

@@ -23,8 +23,7 @@ class CounterexampleValidator {
     if (!take(timeline, 0, stem)) return std::nullopt;
     if (property_.modality == sim::Modality::always ||
         property_.modality == sim::Modality::sometimes) {
-      const bool wanted = property_.modality == sim::Modality::sometimes;
-      while (property_.holds(world_) != wanted) {
+      while (!was_decided_ && !is_decided()) {
         if (!step_pruned_nodes()) return std::nullopt;
       }
       return std::move(run_);
@@ -41,7 +40,13 @@ class CounterexampleValidator {
   }
 
  private:
+  // Whether the state violates the invariant, or reaches the `sometimes` property.
+  bool is_decided() const {
+    return property_.holds(world_) == (property_.modality == sim::Modality::sometimes);
+  }
+
   void take(sim::Action action) {
+    was_decided_ = was_decided_ || is_decided();
     world_.take(action);
     run_.actions.push_back(action);
   }
@@ -134,6 +139,7 @@ class CounterexampleValidator {
   const sim::Property& property_;
   sim::World world_;
   sim::Run run_;
+  bool was_decided_ = false;  // In an earlier state: a run may continue past its violation.
 };
 
 }  // namespace

@@ -1,6 +1,7 @@
 #include "models/analysis/check/verdict_text.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "sim/base/quantities.h"
 #include "sim/base/text.h"
@@ -60,6 +61,7 @@ std::string describe_verdict(const CheckTarget& target, const CheckResult& resul
                              std::size_t index) {
   const sim::PropertyResult& property = result.search.properties[index];
   std::string text = describe_property_result(property, result.search);
+  if (property.severity) text = fmt::format("{}: {}", severity_name(*property.severity), text);
   if (!target.has_expectations) return text;
   if (meets_expectation(target, result, index)) return text + " (as expected)";
   return fmt::format("{} (EXPECTED: {})", text,
@@ -75,6 +77,24 @@ std::string describe_bounded_search(const sim::BoundedSummary& summary) {
   return summary.walks == 0 ? text : text + "; " + format_count(summary.walks, "guided walk");
 }
 
+std::string describe_severity_search(const CheckResult& result) {
+  std::vector<std::string> parts;
+  if (result.bounded && !result.bounded->level_states.empty()) {
+    parts.push_back(sim::format_delay_bound(*result.bounded));
+  }
+  if (result.bounded && result.bounded->walks > 0) {
+    parts.push_back("in " + format_count(result.bounded->walks, "walk"));
+  }
+  if (parts.empty()) return "no search for a worse violation was completed";
+  return fmt::format("no worse violation found {}", fmt::join(parts, " or "));
+}
+
+bool is_shortest_run(const sim::PropertyResult& property) {
+  return property.found_by == sim::SearchStage::exhaustive &&
+         (property.modality != sim::Modality::always ||
+          property.depth == property.run->actions.size());
+}
+
 std::string format_counterexample(const CheckResult& result) {
   const auto reported = find_reported_property(result);
   if (!reported) return "";
@@ -88,7 +108,7 @@ std::string format_counterexample(const CheckResult& result) {
   const std::size_t stem = timeline.cycle_start.value_or(timeline.events.size());
   return fmt::format(
       "{} {} for {} ({}{}):\n{}",
-      property.found_by == sim::SearchStage::exhaustive ? "Shortest" : "Shrunk",
+      is_shortest_run(property) ? "Shortest" : "Shrunk",
       violated ? "counterexample" : "witness", property.name, format_count(stem, "event"),
       stem < timeline.events.size() ? ", then a cycle" : "", format_timeline(timeline));
 }

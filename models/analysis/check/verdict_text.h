@@ -21,4 +21,11 @@ std::string describe_bounded_search(const sim::BoundedSummary& summary);
 // Formats the counterexample or witness of find_reported_property(); empty if there is none.
 std::string format_counterexample(const CheckResult& result);
 
+// Describes how far the search went for a property whose violation is not permanent: "no worse
+// violation found with up to 1 delay".
+std::string describe_severity_search(const CheckResult& result);
+
+// Whether no shorter counterexample or witness exists. REQUIRES: property.run is set.
+bool is_shortest_run(const sim::PropertyResult& property);
+
 }  // namespace slotlab

@@ -1,7 +1,6 @@
 slotlab_library(slotlab_explain COLD
   SOURCES
     cause.cc
-    event_clause.cc
     event_summary.cc
     explanation.cc
     reordering.cc

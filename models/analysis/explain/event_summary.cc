@@ -4,7 +4,7 @@
 
 #include <optional>
 
-#include "models/analysis/explain/event_clause.h"
+#include "models/analysis/check/event_clause.h"
 
 namespace slotlab::explain {
 

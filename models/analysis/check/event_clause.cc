@@ -1,8 +1,8 @@
-#include "models/analysis/explain/event_clause.h"
+#include "models/analysis/check/event_clause.h"
 
 #include <fmt/format.h>
 
-namespace slotlab::explain {
+namespace slotlab {
 
 std::string format_operator_step(const sim::EventLabel& label) {
   // "operator" is the default name of a scenario's only operator.
@@ -29,4 +29,4 @@ std::string format_event_clause_with_command(const sim::EventLabel& label, sim::
   return label.step.empty() ? text : fmt::format("{} ({})", text, label.description);
 }
 
-}  // namespace slotlab::explain
+}  // namespace slotlab

@@ -7,7 +7,7 @@
 #include "sim/system/action.h"
 #include "sim/system/fact.h"
 
-namespace slotlab::explain {
+namespace slotlab {
 
 // Returns "step 5", or "mover's step 5" for a named operator.
 // REQUIRES: label.step is not empty.
@@ -16,4 +16,4 @@ std::string format_event_clause(const sim::EventLabel& label, sim::ActionKind ki
 // Appends the command of an operator step: "step 5 reaches A (CLUSTER SETSLOT 7 NODE B)".
 std::string format_event_clause_with_command(const sim::EventLabel& label, sim::ActionKind kind);
 
-}  // namespace slotlab::explain
+}  // namespace slotlab

@@ -1,0 +1,94 @@
+// Follows one run and determines the damage that it leaves. Unlike a property, this depends on the
+// history: a missing key may be an unreplicated write of a failed master, or a bug.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "models/node/state.h"
+#include "models/properties/clients.h"
+#include "sim/property/severity.h"
+
+namespace slotlab::properties {
+
+// A change in a node's role, in the slots that it claims, in its keys or in its open slots.
+struct Milestone {
+  enum class Kind : std::uint8_t { promotion, demotion, claim, data, open_slot };
+  Kind kind = Kind::claim;
+  std::size_t event = 0;  // 1-based
+  sim::ActorId node = sim::kNoActor;
+  std::string text = {};  // "B1 replaces B as master"
+};
+
+struct Damage {
+  // In the order of reporting.
+  enum class Kind : std::uint8_t { undone_failover, data, unowned_slot, views, documented_data };
+  Kind kind = Kind::data;
+  std::string text = {};  // "the failover from B to B1 is undone"
+  std::size_t event = 0;  // the number of events after which it is visible
+
+  sim::Severity severity() const {
+    return kind == Kind::documented_data ? sim::Severity::documented : sim::Severity::permanent;
+  }
+};
+
+// Whether no partition separates two live nodes.
+bool is_connected(const ActorRoles& roles, const sim::SystemView& view);
+
+// SOURCE: Redis Cluster specification, "Write safety", for the documented losses.
+class DamageMonitor {
+ public:
+  // REQUIRES: `roles` and the actors of all views are immutable and outlive the monitor, as the
+  // actors of a sim::SystemSpace do.
+  DamageMonitor(const ActorRoles& roles, const sim::SystemView& initial);
+
+  // Observes the state after the next event.
+  void observe(const sim::SystemView& view);
+  // Returns the damage in the order of Damage::Kind. `view` is the last observed state, which should
+  // be quiescent.
+  std::vector<Damage> list_damage(const sim::SystemView& view) const;
+  const std::vector<Milestone>& milestones() const { return milestones_; }
+
+ private:
+  using Value = std::optional<std::string>;
+  struct NodeHistory {
+    sim::ActorId id = sim::kNoActor;
+    const node::NodeState* state = nullptr;
+    sim::Status status = sim::Status::up;
+    bool has_failed = false;  // it was down, paused or partitioned at some time
+    // The promoted replica that has replaced this master, until this node is demoted.
+    const NodeHistory* successor = nullptr;
+    std::set<protocol::SlotClass> contested = {};  // claimed by both since the promotion
+    std::map<std::string, std::vector<Value>> values = {};  // by key, oldest first; never empty
+  };
+
+  const std::string& name(const NodeHistory& node) const;
+  void add_milestone(Milestone::Kind kind, const NodeHistory& node, const std::string& action);
+  std::size_t find_last_event(Milestone::Kind up_to) const;
+  void observe_role(NodeHistory& node, const node::NodeState& before);
+  void observe_failover(NodeHistory& master, const NodeHistory& successor);
+  void observe_slot(NodeHistory& node, const node::NodeState& before, protocol::SlotClass slot);
+  void observe_keys(NodeHistory& node, const node::NodeState& before, protocol::SlotClass slot,
+                    bool has_new_status);
+  void observe_replies(const sim::SystemView& view);
+  void add_unreplicated_write(const NodeHistory& master, const std::string& key, const Value& value);
+  std::string find_documented_loss(const KeyStatus& key) const;
+  std::string find_documented_stale_copy(const KeyStatus& key, bool reads_replicas) const;
+
+  const ActorRoles& roles_;
+  std::size_t events_ = 0;
+  std::vector<NodeHistory> nodes_;
+  std::vector<Milestone> milestones_;
+  std::vector<Damage> damage_;  // the irreversible damage so far
+  // The writes (key and value) whose loss is documented, each with the reason.
+  std::map<std::pair<std::string, Value>, std::string> unprotected_writes_;
+  std::set<std::string> expiring_keys_, keys_with_bad_reply_;
+};
+
+}  // namespace slotlab::properties

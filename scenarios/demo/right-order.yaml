@@ -1,0 +1,35 @@
+# The same cluster and crash as in wrong-order.yaml, with the documented order.
+title: The documented order, and the destination fails
+description: The slot is left without an owner, even after a successful failover.
+dialect: redis-7.0
+
+cluster:
+  A: {slots: [7, anchor]}    # the source; anchor: a slot that never migrates
+  B: {slots: [anchor]}       # the destination
+  C: {slots: [anchor]}
+  A1: {replica-of: A}
+  B1: {replica-of: B}
+  C1: {replica-of: C}
+
+servers: {failure-detection: true}
+
+operator:
+  fair: true
+  steps:
+    - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
+    - {step: 2, to: A, send: CLUSTER SETSLOT 7 MIGRATING B}
+    - {step: 3, migrate-keys: 7, from: A, to: B}
+    - {step: 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
+    - {step: 5, to: A, send: CLUSTER SETSLOT 7 NODE B}
+    - {step: 6, to: C, send: CLUSTER SETSLOT 7 NODE B}
+
+faults:
+  - {crash: B, restart: never}
+
+max-delays: 1
+
+check:
+  eventually-always: [slot-has-owner, views-agree]
+  sometimes: [promoted, procedure-done]
+
+expect: {slot-has-owner: holds, views-agree: holds, promoted: reached, procedure-done: reached}

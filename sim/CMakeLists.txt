@@ -79,6 +79,7 @@ slotlab_library(slotlab_sim
     bounded/delay_scheduler.cc
     bounded/guided_walks.cc
     bounded/property_monitor.cc
+    bounded/scheduled_space.cc
     bounded/stepper.cc
     bounded/work_meter.cc
   LINKS Boost::headers fmt::fmt Threads::Threads)

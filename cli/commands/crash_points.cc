@@ -102,6 +102,12 @@ void declare_crash_points_options(CLI::App& command, CrashPointsOptions& options
   command.add_option("--process", options.process, "Crash only this node or operator")
       ->type_name("NAME")
       ->excludes(orders);
+  command
+      .add_option("--delays", options.search.max_delays,
+                  "Search only runs with at most K delays, as clusters with failover require")
+      ->type_name("K")
+      ->transform(count_validator(0, sim::kMaxDelays))
+      ->excludes(orders);
   add_dialect(command, options.dialect);
   add_json(command, options.json);
   add_threads(command, options.search.threads);

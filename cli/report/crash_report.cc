@@ -8,6 +8,7 @@
 #include "cli/report/assumptions.h"
 #include "cli/report/table.h"
 #include "cli/report/wrap.h"
+#include "sim/base/quantities.h"
 
 namespace slotlab::cli {
 namespace {
@@ -65,6 +66,11 @@ std::string format_crash_outcome(const CrashOutcome& outcome) {
       wrap_text("    End state:    ",
                 fmt::format("{}. {}", format_end_state(outcome.summary, outcome.violated),
                             fmt::join(outcome.operator_statuses, "; or ")));
+  if (outcome.severity) {
+    std::string text = severity_name(*outcome.severity);
+    if (!outcome.undone_failover.empty()) text += ": " + outcome.undone_failover;
+    out += wrap_text("    Severity:     ", text);
+  }
   for (const RepairedState& repaired : outcome.repaired) {
     const bool same = repaired.summary == outcome.summary && repaired.violated == outcome.violated;
     std::string after =
@@ -148,6 +154,16 @@ std::string format_node_crash_rows(const CrashAnalysis& analysis, const CrashRes
   return text;
 }
 
+std::string format_crash_delay_bound(const CrashAnalysis& analysis) {
+  if (!analysis.max_delays) return "";
+  std::string text = fmt::format(
+      "a crash at any point of the runs with {}{}; repairs without delays. Other schedules may end "
+      "differently.",
+      *analysis.max_delays == 0 ? "" : "up to ", format_count(*analysis.max_delays, "delay"));
+  if (!analysis.is_bound_requested) text += " Pass --delays 0 to accept this bound.";
+  return wrap_text("Bounded:    ", text);
+}
+
 Json end_state_to_json(const properties::ClusterSummary& summary,
                        const std::vector<std::string>& violated) {
   Json json;
@@ -185,6 +201,8 @@ Json crash_outcome_to_json(const CrashOutcome& outcome) {
   Json json;
   json["before_repair"] = end_state_to_json(outcome.summary, outcome.violated);
   json["before_repair"]["operators"] = outcome.operator_statuses;
+  json["severity"] = outcome.severity ? Json(severity_name(*outcome.severity)) : Json();
+  json["failover_undone"] = !outcome.undone_failover.empty();
   json["after_repair"] = Json::array();
   for (const RepairedState& repaired : outcome.repaired) {
     Json after = {{"repair_status", repaired.status}};
@@ -227,6 +245,7 @@ std::string format_crash_report(const CheckTarget& target, const CrashAnalysis& 
   std::string text =
       fmt::format("{}, {}\n\n{}\n", target.title, target.dialect, format_table(steps, 2));
   text += fmt::format("Repair:     {}\n", repair_name(analysis.repair));
+  text += format_crash_delay_bound(analysis);
   for (const CrashResult& result : analysis.crashes) {
     if (result.crash.kind != CrashKind::abort || !result.complete) continue;
     text += wrap_text("Abort:      ", format_abort_verdict(analysis, result));
@@ -235,9 +254,9 @@ std::string format_crash_report(const CheckTarget& target, const CrashAnalysis& 
   for (const CrashResult& result : analysis.crashes) {
     text += fmt::format("\n{}\n", format_crash(result.crash));
     if (!result.complete) {
-      text += interrupted
-                  ? "  inconclusive: interrupted\n"
-                  : "  inconclusive: limit reached; raise --max-states or the other limits\n";
+      text += interrupted ? "  inconclusive: interrupted\n"
+                          : "  inconclusive: limit reached; raise --max-states or the other "
+                            "limits, or pass --delays 0\n";
     } else if (result.crash.kind == CrashKind::abort) {
       text += format_abort_rows(analysis, result);
     } else {
@@ -251,6 +270,7 @@ Json crash_analysis_to_json(const CheckTarget& target, const CrashAnalysis& anal
   Json json = make_json_header(target, "slotlab-crash-points/1");
   json["repair"] = repair_name(analysis.repair);
   json["complete"] = analysis.status == Status::passed;
+  json["max_delays"] = analysis.max_delays ? Json(*analysis.max_delays) : Json();
   json["warnings"] = analysis.warnings;
   json["assumptions"] = assumptions_to_json(analysis.assumptions);
   json["rows"] = Json::array();

@@ -9,6 +9,7 @@
 #include <set>
 #include <utility>
 
+#include "models/analysis/check/violation.h"
 #include "models/analysis/crash_points/tools.h"
 #include "models/scenario/build.h"
 #include "sim/base/quantities.h"
@@ -140,7 +141,7 @@ class CrashPointIndex {
     const auto [entry, inserted] = phases_.try_emplace(local, 0);
     if (inserted) {
       search_.space().visit_state(
-          graph_.state(state),
+          search_.system_state(state),
           [&, phase = &entry->second](const auto& view) { *phase = view.actor(op_).phase(); });
     }
     return entry->second;
@@ -187,15 +188,19 @@ bool add_crash_outcome(QuiescentState end, RepairSimulator* repair,
   end.summary.operators.clear();
   const auto existing =
       std::find_if(outcomes.begin(), outcomes.end(), [&](const CrashOutcome& outcome) {
-        return outcome.summary == end.summary && outcome.violated == end.violated;
+        return outcome.summary == end.summary && outcome.violated == end.violated &&
+               outcome.undone_failover == end.undone_failover;
       });
   if (existing != outcomes.end()) {
     existing->repaired.insert(repaired.begin(), repaired.end());
     existing->operator_statuses.insert(operators);
+    existing->severity = std::max(existing->severity, end.severity);
   } else {
     outcomes.push_back({.summary = std::move(end.summary),
                         .operator_statuses = {operators},
                         .violated = std::move(end.violated),
+                        .severity = end.severity,
+                        .undone_failover = std::move(end.undone_failover),
                         .repaired = std::move(repaired)});
   }
   return true;
@@ -224,8 +229,9 @@ CrashResult analyze_crash(const CrashTarget& target, const CrashSpec& crash,
                           const sim::ExploreOptions& options) {
   CrashResult out{.crash = crash, .rows = {}, .complete = false};
   const scenario::CompiledScenario compiled = compile_with_crash(target, crash);
-  QuiescenceSearch search(compiled.system, compiled.roles);
+  QuiescenceSearch search(compiled.system, compiled.roles, target.scenario.max_delays);
   if (!search.run(options)) return out;
+  out.has_blocked_states = search.has_blocked_states();
   std::optional<RepairSimulator> repair;
   if (target.repair != RepairKind::none) {
     repair.emplace(target.scenario, target.dialect, target.repair, list_affected_slots(target));
@@ -240,7 +246,8 @@ CrashResult analyze_crash(const CrashTarget& target, const CrashSpec& crash,
       }
     }
     std::sort(outcomes.begin(), outcomes.end(), [](const CrashOutcome& a, const CrashOutcome& b) {
-      return std::tie(a.summary, a.violated) < std::tie(b.summary, b.violated);
+      return std::tie(a.summary, a.violated, a.undone_failover) <
+             std::tie(b.summary, b.violated, b.undone_failover);
     });
   }
   out.complete = true;
@@ -255,6 +262,11 @@ std::vector<std::string> list_crash_warnings(const CrashTarget& target,
         "--cluster fix can delete keys, even on an idle cluster, if the destination holds more of "
         "the slot's keys than the source (seen on Redis 8 and Valkey 9). Finish the migration "
         "instead.");
+  }
+  if (std::ranges::any_of(results, &CrashResult::has_blocked_states)) {
+    warnings.emplace_back(
+        "some runs need more elections or timeouts than the scenario allows, and their end states "
+        "are not listed; raise 'max-elections'");
   }
   std::size_t reached = 0;
   for (const CrashResult& result : results) {
@@ -284,18 +296,23 @@ std::vector<scenario::Assumption> list_crash_assumptions(const CrashTarget& targ
 
 CrashAnalysis analyze_crashes(const CheckTarget& target, const CrashOptions& options,
                               const AnalysisContext& context) {
-  const CrashTarget procedure = make_crash_target(*target.scenario, target.dialect, options.repair);
+  CrashAnalysis analysis;
+  CrashTarget procedure = make_crash_target(*target.scenario, target.dialect, options.repair);
+  auto& max_delays = procedure.scenario.max_delays;
+  if (options.search.max_delays) max_delays = options.search.max_delays;
+  analysis.is_bound_requested = max_delays.has_value();
+  if (!max_delays && needs_delay_bound(procedure.scenario)) max_delays = 0;
+  analysis.max_delays = max_delays;
   const std::vector<CrashSpec> crashes = list_crashes(procedure, options.process);
   const sim::ExploreOptions explore = make_worker_options(options.search);
   context.on_progress("checking " + format_count(crashes.size(), "crash case"));
-  CrashAnalysis analysis;
   analysis.crashes.resize(crashes.size());
   sim::WorkerPool pool(options.search.threads);
   pool.run(crashes.size(), [&](std::size_t i) {
     analysis.crashes[i] = analyze_crash(procedure, crashes[i], explore);
   });
   const bool complete = std::ranges::all_of(analysis.crashes, &CrashResult::complete);
-  analysis.status = complete ? Status::passed : Status::inconclusive;
+  if (complete && (!max_delays || analysis.is_bound_requested)) analysis.status = Status::passed;
   analysis.steps = procedure.steps();
   analysis.repair = options.repair;
   analysis.warnings = list_crash_warnings(procedure, analysis.crashes);

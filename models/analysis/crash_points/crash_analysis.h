@@ -45,6 +45,8 @@ struct CrashOutcome {
   properties::ClusterSummary summary;       // Excludes operators.
   std::set<std::string> operator_statuses;  // The operator statuses that occur with this state.
   std::vector<std::string> violated;
+  std::optional<sim::Severity> severity;  // See QuiescentState.
+  std::string undone_failover;
   std::set<RepairedState> repaired;  // Empty for RepairKind::none.
   bool operator==(const CrashOutcome&) const = default;
 };
@@ -55,7 +57,8 @@ using CrashRows = std::map<CrashPoint, std::vector<CrashOutcome>>;
 struct CrashResult {
   CrashSpec crash;
   CrashRows rows;
-  bool complete = false;  // If false, a search stopped early and `rows` is empty.
+  bool complete = false;            // If false, a search stopped early and `rows` is empty.
+  bool has_blocked_states = false;  // See QuiescenceSearch.
 };
 
 struct CrashOptions {
@@ -65,8 +68,11 @@ struct CrashOptions {
 };
 
 struct CrashAnalysis {
-  Status status = Status::inconclusive;  // Passed if all searches completed, even with data loss.
-  oper::Plan steps;                      // The procedure, indexed by CrashPoint::step.
+  // Passed if all searches completed, even with data loss, under no delay bound or a requested one.
+  Status status = Status::inconclusive;
+  std::optional<std::uint32_t> max_delays;  // nullopt if all interleavings were searched.
+  bool is_bound_requested = false;
+  oper::Plan steps;  // The procedure, indexed by CrashPoint::step.
   RepairKind repair = RepairKind::fix;
   // The operator's abort, followed by a permanent crash and a restart for each node.
   std::vector<CrashResult> crashes;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "models/properties/registry.h"
+#include "sim/bounded/scheduled_space.h"
 #include "sim/explain/outcome.h"
 #include "sim/explorer.h"
 
@@ -45,14 +46,27 @@ std::vector<std::uint32_t> find_quiescent_states(const sim::EventGraph& graph,
 }
 
 QuiescenceSearch::QuiescenceSearch(std::shared_ptr<const sim::System> system,
-                                   properties::ActorRolesPtr roles)
+                                   properties::ActorRolesPtr roles,
+                                   std::optional<std::uint32_t> max_delays)
     : roles_(std::move(roles)),
       properties_(make_end_state_properties(roles_)),
-      space_(std::move(system), properties_, {.drop_inert = true}) {}
+      space_(std::move(system), properties_, {.drop_inert = !max_delays}) {
+  if (max_delays) {
+    scheduled_ = std::make_unique<sim::ScheduledSpace>(space_, roles_->nodes, *max_delays);
+  }
+}
 
 bool QuiescenceSearch::run(const sim::ExploreOptions& options) {
-  if (!sim::explore(space_, options).complete) return false;
-  if (!sim::build_event_graph(space_, {.budget = options.budget}, graph_).empty()) return false;
+  sim::Space& space = scheduled_ ? *scheduled_ : space_;
+  if (!sim::explore(space, options).complete) return false;
+  if (!sim::build_event_graph(space, {.budget = options.budget}, graph_).empty()) return false;
+  // States are numbered breadth-first, so the smallest predecessor is on a shortest path.
+  parent_.assign(graph_.state_count(), 0);
+  for (auto state = graph_.state_count(); state-- > 0;) {
+    for (std::uint32_t e = graph_.first_edge[state]; e < graph_.first_edge[state + 1]; ++e) {
+      parent_[graph_.target[e]] = state;
+    }
+  }
   is_end_state_.assign(graph_.state_count(), 0);
   std::vector<std::uint32_t> drained;
   for (const std::uint32_t state : find_quiescent_states(graph_, sim::allow_all(graph_))) {
@@ -63,19 +77,63 @@ bool QuiescenceSearch::run(const sim::ExploreOptions& options) {
   for (const std::uint32_t state : find_reachable(drained)) {
     if (!has_empty_channels(state)) is_end_state_[state] = 0;
   }
+  for (std::uint32_t state = 0; state < graph_.state_count(); ++state) {
+    if (is_end_state_[state] == 0 || !is_blocked_by_bound(state)) continue;
+    is_end_state_[state] = 0;
+    has_blocked_states_ = true;
+  }
   return true;
 }
 
 bool QuiescenceSearch::has_empty_channels(std::uint32_t state) const {
-  const auto tuple = graph_.state(state);
+  const auto tuple = system_state(state);
   const std::size_t first_link = 1 + space_.system().actor_count();
   return std::all_of(tuple.begin() + static_cast<std::ptrdiff_t>(first_link), tuple.end(),
                      [](std::uint32_t channel) { return channel == 0; });
 }
 
+// Whether a property is violated only because the search allows no further election or timeout.
+bool QuiescenceSearch::is_blocked_by_bound(std::uint32_t state) const {
+  for (std::size_t p = 0; p < properties_.size(); ++p) {
+    if (graph_.holds(state, p)) continue;
+    if (!space_.find_blocking_bound(system_state(state), p).empty()) return true;
+  }
+  return false;
+}
+
+// Returns the damage of a shortest run to `state`.
+std::vector<properties::Damage> QuiescenceSearch::list_damage(std::uint32_t state) const {
+  std::vector<std::uint32_t> path = {state};
+  while (path.back() != 0) path.push_back(parent_[path.back()]);
+  std::optional<properties::DamageMonitor> monitor;
+  std::vector<properties::Damage> damage;
+  for (; !path.empty(); path.pop_back()) {
+    space_.visit_state(system_state(path.back()), [&](const sim::SystemView& view) {
+      if (monitor) {
+        monitor->observe(view);
+      } else {
+        monitor.emplace(*roles_, view);
+      }
+      if (path.size() == 1) damage = monitor->list_damage(view);
+    });
+  }
+  return damage;
+}
+
+void QuiescenceSearch::classify(std::uint32_t state, QuiescentState& out) const {
+  using Kind = properties::Damage::Kind;
+  std::vector<std::string> unexplained = out.violated;
+  for (const properties::Damage& damage : list_damage(state)) {
+    out.severity = std::max(out.severity, std::optional(damage.severity()));
+    if (damage.kind == Kind::documented_data) std::erase(unexplained, "no-key-loss");
+    if (damage.kind == Kind::undone_failover) out.undone_failover = damage.text;
+  }
+  if (!unexplained.empty()) out.severity = sim::Severity::permanent;
+}
+
 QuiescentState QuiescenceSearch::capture_state(std::uint32_t state) const {
   QuiescentState out;
-  space_.visit_state(graph_.state(state), [&](const sim::SystemView& view) {
+  space_.visit_state(system_state(state), [&](const sim::SystemView& view) {
     for (std::size_t a = 0; a < space_.system().actor_count(); ++a) {
       out.actors.push_back(view.actor(sim::ActorId{static_cast<std::uint8_t>(a)}).clone());
     }
@@ -85,6 +143,7 @@ QuiescentState QuiescenceSearch::capture_state(std::uint32_t state) const {
       if (!property.holds(view)) out.violated.push_back(property.name);
     }
   });
+  classify(state, out);
   return out;
 }
 

@@ -147,7 +147,8 @@ std::vector<QuiescentState> RepairSimulator::run_operator(
   for (std::size_t b = 0; b < budgets; ++b) {
     spec.step_budgets[b].max_count -= end.environment.steps_used[b];
   }
-  QuiescenceSearch search(std::make_shared<const sim::System>(std::move(spec)), compiled.roles);
+  QuiescenceSearch search(std::make_shared<const sim::System>(std::move(spec)), compiled.roles,
+                          base_.max_delays ? std::optional(0u) : std::nullopt);
   if (!search.run(options)) return {};
   std::vector<QuiescentState> end_states = search.find_end_states({0});
   // Carry the used step budgets over to the next slot's repair.

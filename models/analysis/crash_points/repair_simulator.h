@@ -41,6 +41,7 @@ struct RepairedState {
 class RepairSimulator {
  public:
   // The repairs based on `--cluster fix` process `slots` in order.
+  // If `base` has a delay bound, repairs run with 0 delays.
   // REQUIRES: `base` has no faults or clients; `kind` is not RepairKind::none.
   RepairSimulator(scenario::Scenario base, std::string dialect, RepairKind kind,
                   std::vector<protocol::Slot> slots);

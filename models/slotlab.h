@@ -85,8 +85,8 @@ struct EventSequence {
 struct PropertyReport {
   std::string name;  // For example "slot-has-owner" or "crashed leads to views-agree".
   Verdict verdict = Verdict::inconclusive;
-  std::optional<Verdict> expected;  // From `expect`; unset for a dialect that is not listed.
-  std::string summary;              // One line, such as "holds in all 1,909 states (as expected)".
+  std::optional<Verdict> expected;   // From `expect`; unset for a dialect that is not listed.
+  std::string summary;               // One line, such as "holds in all 1,909 states (as expected)".
   std::optional<Severity> severity;  // Of the counterexample, which is the worst one found.
   // A violating run. Set if a property other than `sometimes` is violated.
   std::optional<EventSequence> counterexample;

@@ -66,8 +66,8 @@ std::string format_timed_trace(const Timeline& timeline) {
 
 // The origin of the run, with the assumptions if it reports that there is no violation.
 std::string describe_origin(const CheckTarget& target, const show::SelectedRun& run) {
-  return run.origin + "\n" +
-         (run.verdict == sim::Verdict::holds ? format_assumptions(target.assumptions) : "");
+  const bool is_clear = run.verdict == sim::Verdict::holds || run.verdict == sim::Verdict::bounded;
+  return run.origin + "\n" + (is_clear ? format_assumptions(target.assumptions) : "");
 }
 
 std::string format_shown_run(const CheckTarget& target, const show::SelectedRun& run,

@@ -6,8 +6,8 @@
 #include <algorithm>
 
 #include "cli/report/wrap.h"
-#include "models/analysis/check/verdict_text.h"
 #include "models/analysis/check/event_clause.h"
+#include "models/analysis/check/verdict_text.h"
 #include "sim/base/quantities.h"
 
 namespace slotlab::cli {
@@ -30,7 +30,7 @@ std::string format_graph_event(const ExplanationReport& report, sim::LabelId lab
 std::string format_graph_edge(const ExplanationReport& report, std::uint32_t edge) {
   const sim::LabelId label = report.graph.label[edge];
   return format_event_clause_with_command(report.graph.event_labels[label],
-                                                   report.graph.kind[label]);
+                                          report.graph.kind[label]);
 }
 
 // Formats the faults and orderings of a case: "B crashes after step 5 reaches A and before step 4
@@ -257,7 +257,8 @@ std::string format_cause_section(const CheckTarget& target, const ExplanationRep
 
 std::string format_missing_explanation(const CheckTarget& target, const ExplanationReport& report) {
   if (!report.inconclusive_reason.empty()) {
-    return wrap_text("", "The analysis of all runs was skipped: " + report.inconclusive_reason + ".");
+    return wrap_text("",
+                     "The analysis of all runs was skipped: " + report.inconclusive_reason + ".");
   }
   if (!report.property) return "Nothing to explain: there is no counterexample.\n";
   return fmt::format("Nothing to explain: {} is not violated.\n",

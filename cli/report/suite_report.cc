@@ -173,7 +173,8 @@ std::vector<TestReportCase> to_test_cases(const std::vector<CaseReport>& reports
                      .summary = report.summary,
                      .text = strip_colours(report.details),
                      .line = report.line,
-                     .note = report.note, .severity = report.severity});
+                     .note = report.note,
+                     .severity = report.severity});
   }
   return cases;
 }

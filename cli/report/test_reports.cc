@@ -54,8 +54,8 @@ std::string format_junit_xml(const std::vector<TestReportCase>& cases) {
     const char* element = test_case.status == ExitStatus::failure ? "failure" : "error";
     const std::string type =
         test_case.severity ? fmt::format(" type=\"{}\"", severity_name(*test_case.severity)) : "";
-    text += fmt::format(">\n      <{0}{1} message=\"{2}\">{3}</{0}>\n    </testcase>\n", element, type,
-                        sim::escape_xml(test_case.summary), sim::escape_xml(test_case.text));
+    text += fmt::format(">\n      <{0}{1} message=\"{2}\">{3}</{0}>\n    </testcase>\n", element,
+                        type, sim::escape_xml(test_case.summary), sim::escape_xml(test_case.text));
   }
   return text + "  </testsuite>\n</testsuites>\n";
 }

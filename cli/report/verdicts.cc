@@ -47,12 +47,14 @@ std::string colour_by_verdict(sim::Verdict verdict, std::string_view text) {
 Json run_verdicts_to_json(const std::vector<RunVerdict>& verdicts) {
   Json json = Json::array();
   for (const RunVerdict& verdict : verdicts) {
-    json.push_back({{"name", verdict.name},
-                    {"modality", modality_name(verdict.modality)},
-                    {"violated", verdict.violated},
-                    {"event", verdict.event ? Json(*verdict.event) : Json()},
-                    {"holds_at_end", verdict.holds_at_end},
-                    {"explanation", verdict.explanation}});
+    json.push_back(
+        {{"name", verdict.name},
+         {"modality", modality_name(verdict.modality)},
+         {"violated", verdict.violated},
+         {"severity", verdict.severity ? Json(severity_name(*verdict.severity)) : Json()},
+         {"event", verdict.event ? Json(*verdict.event) : Json()},
+         {"holds_at_end", verdict.holds_at_end},
+         {"explanation", verdict.explanation}});
   }
   return json;
 }
@@ -60,7 +62,9 @@ Json run_verdicts_to_json(const std::vector<RunVerdict>& verdicts) {
 std::string format_run_verdicts(const std::vector<RunVerdict>& verdicts) {
   std::vector<TableRow> rows;
   for (const RunVerdict& verdict : verdicts) {
-    rows.push_back({verdict.name, format_run_verdict(verdict)});
+    std::string text = format_run_verdict(verdict);
+    if (verdict.severity) text += fmt::format(" ({})", severity_name(*verdict.severity));
+    rows.push_back({verdict.name, text});
   }
   return format_table(rows);
 }

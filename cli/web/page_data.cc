@@ -29,8 +29,12 @@ std::string actor_kind(const sim::Actor& actor) {
 
 Json page_explanation_to_json(const std::optional<show::TraceExplanation>& explanation) {
   if (!explanation) return Json();
+  const RunSummary& summary = explanation->summary;
   return {{"violation", explanation->violation},
-          {"permanent", explanation->permanent},
+          {"severity", summary.is_violation ? Json(severity_name(summary.severity)) : Json()},
+          {"severity_search", explanation->severity_search},
+          {"outcome", summary.outcome},
+          {"delays", summary.delays},
           {"cause", explanation->cause},
           {"suggestion", explanation->suggestion},
           {"no_return", explanation->no_return ? Json(*explanation->no_return) : Json()},

@@ -50,8 +50,8 @@ class DamageMonitor {
 
   // Observes the state after the next event.
   void observe(const sim::SystemView& view);
-  // Returns the damage in the order of Damage::Kind. `view` is the last observed state, which should
-  // be quiescent.
+  // Returns the damage in the order of Damage::Kind. `view` is the last observed state, which
+  // should be quiescent.
   std::vector<Damage> list_damage(const sim::SystemView& view) const;
   const std::vector<Milestone>& milestones() const { return milestones_; }
 
@@ -64,7 +64,7 @@ class DamageMonitor {
     bool has_failed = false;  // it was down, paused or partitioned at some time
     // The promoted replica that has replaced this master, until this node is demoted.
     const NodeHistory* successor = nullptr;
-    std::set<protocol::SlotClass> contested = {};  // claimed by both since the promotion
+    std::set<protocol::SlotClass> contested = {};           // claimed by both since the promotion
     std::map<std::string, std::vector<Value>> values = {};  // by key, oldest first; never empty
   };
 
@@ -77,7 +77,8 @@ class DamageMonitor {
   void observe_keys(NodeHistory& node, const node::NodeState& before, protocol::SlotClass slot,
                     bool has_new_status);
   void observe_replies(const sim::SystemView& view);
-  void add_unreplicated_write(const NodeHistory& master, const std::string& key, const Value& value);
+  void add_unreplicated_write(const NodeHistory& master, const std::string& key,
+                              const Value& value);
   std::string find_documented_loss(const KeyStatus& key) const;
   std::string find_documented_stale_copy(const KeyStatus& key, bool reads_replicas) const;
 

@@ -51,7 +51,8 @@ std::vector<PropertyInfo> make_registry() {
       {"no-lost-writes",
        "No acknowledged write is lost, no read returns an invalid value, and no deleted key "
        "reappears. Data stored only on permanently down nodes is exempt.",
-       Modality::always, no_lost_writes, explain_no_lost_writes, describe_approximate_history, Scope::data},
+       Modality::always, no_lost_writes, explain_no_lost_writes, describe_approximate_history,
+       Scope::data},
       {"linearizable", "The client history of each key is linearizable.", Modality::always,
        linearizable, explain_linearizable, describe_approximate_history, Scope::data},
       {"bounded-redirects", "No client command exceeds the scenario's redirection limits.",

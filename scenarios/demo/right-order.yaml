@@ -1,6 +1,9 @@
-# The same cluster and crash as in wrong-order.yaml, with the documented order.
+# The cluster and the crash of wrong-order.yaml, with the documented order. If messages arrive
+# promptly (0 delays), B1 learns of step 4 before B can crash, and inherits slot 7. This is not a
+# proof: unannounced-claim.yaml needs only one delay. slot-has-owner is checked as a liveness
+# property, since no slot of B has an owner between the crash and the promotion.
 title: The documented order, and the destination fails
-description: The slot is left without an owner, even after a successful failover.
+description: Without delays, the slot has an owner again after the failover.
 dialect: redis-7.0
 
 cluster:
@@ -26,7 +29,7 @@ operator:
 faults:
   - {crash: B, restart: never}
 
-max-delays: 1
+max-delays: 0
 
 check:
   eventually-always: [slot-has-owner, views-agree]

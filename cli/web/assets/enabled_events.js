@@ -92,9 +92,8 @@ export function showExplanation() {
   byId("explanation-title").textContent = onBranch()
     ? "Cause of the violation in the original trace"
     : "Cause";
-  const duration = explanation.permanent ? ". This can persist forever," : ",";
-  byId("cause").textContent =
-    `${capitalize(explanation.violation)}${duration} because ${explanation.cause}.`;
+  byId("cause").textContent = `${capitalize(explanation.violation)}, because ${explanation.cause}.`;
+  showSeverity(explanation);
   byId("suggestion").hidden = !explanation.suggestion;
   byId("suggestion").textContent = explanation.suggestion
     ? `Suggestion: ${explanation.suggestion}`
@@ -107,6 +106,16 @@ export function showExplanation() {
     list.append(makeJumpButtons("Point of no return:", [noReturnPosition]));
   const positions = explanation.deciding;
   if (positions.length > 0) list.append(makeJumpButtons("Deciding events:", positions));
+}
+
+function showSeverity({ severity, outcome, severity_search: search, delays }) {
+  byId("severity").hidden = byId("delays").hidden = !severity;
+  if (!severity) return;
+  byId("severity").replaceChildren(
+    makeElement("strong", `Severity: ${severity}.`),
+    ` Outcome: ${outcome}.${search ? ` ${capitalize(search)}.` : ""}`,
+  );
+  byId("delays").textContent = `Delays: ${delays.join("; ") || "none needed"}.`;
 }
 
 function makeJumpButtons(text, positions) {

@@ -63,7 +63,7 @@ async function searchCounterexample() {
   const past = nav.path.slice(0, nav.position).map(({ event }) => event);
   byId("search").hidden = true;
   byId("stop").hidden = false;
-  showStatus("Exploring all interleavings…");
+  showStatus("Searching…");
   current.progress = (states) => {
     if (searchEngine === current) showStatus(`Searching: ${pluralize(states, "state")} so far`);
   };
@@ -78,6 +78,11 @@ async function searchCounterexample() {
       showStatus(
         `No checked property is violated${past.length > 0 ? " from this state" : ""} ` +
           "under the faults that the scenario allows. Assumptions: " +
+          `${Object.values(found.assumptions).join("; ")}.`,
+      );
+    } else if (found.verdict === "bounded") {
+      showStatus(
+        `Bounded: ${found.inconclusive_reason}. This is not a proof. Assumptions: ` +
           `${Object.values(found.assumptions).join("; ")}.`,
       );
     } else if (found.verdict === "inconclusive") {

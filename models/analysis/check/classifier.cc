@@ -179,7 +179,8 @@ std::optional<Classification> Classifier::classify(const sim::Property& property
     return other.name == property.name && other.modality == property.modality;
   });
   SIM_ASSERT(found != target_.properties.end(), property.name);
-  Classification result = evaluate(static_cast<std::size_t>(found - target_.properties.begin()), run);
+  Classification result =
+      evaluate(static_cast<std::size_t>(found - target_.properties.begin()), run);
   if (!result.is_violation) return std::nullopt;
   return result;
 }

@@ -44,8 +44,8 @@ class Classifier {
   ~Classifier();
 
   // Returns nullopt unless `run` or its continuation violates the property. `run` may go past the
-  // violation of an invariant; a fault after the final recovery is unrelated to it and ends the run.
-  // REQUIRES: `run` is a path of the unreduced system, and a counterexample if it is a lasso.
+  // violation of an invariant; a fault after the final recovery is unrelated to it and ends the
+  // run. REQUIRES: `run` is a path of the unreduced system, and a counterexample if it is a lasso.
   // `property` equals an element of target.properties that is not a `sometimes` property.
   std::optional<Classification> classify(const sim::Property& property, const sim::Run& run);
   // Like classify(), but takes an index and also describes a run without a violation.

@@ -154,7 +154,8 @@ class DelayReducer {
       return scheduler_.stepper().is_enabled(state_, action);
     }
     scheduler_.list_choices(state_, 0, choices_);
-    return std::ranges::any_of(choices_, [&](const auto& choice) { return choice.action == action; });
+    return std::ranges::any_of(choices_,
+                               [&](const auto& choice) { return choice.action == action; });
   }
 
   void take(sim::Action action) {

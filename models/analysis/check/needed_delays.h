@@ -1,6 +1,7 @@
 // Determines which delays a counterexample needs. Its events are replayed with all messages, gossip
-// and shorter timers handled promptly, except for a set of delays. That set starts as everything and
-// is reduced until any further reduction changes the outcome. Internal to models/analysis/check.
+// and shorter timers handled promptly, except for a set of delays. That set starts as everything
+// and is reduced until any further reduction changes the outcome. Internal to
+// models/analysis/check.
 #pragma once
 
 #include <cstddef>

@@ -22,8 +22,9 @@ struct RunVerdict {
   // nullopt if there is no such state, and for other modalities.
   std::optional<std::size_t> event;
   std::string explanation;
-  bool holds_at_end = true;  // Value of P in the last observed state.
-  bool violated = false;     // True if this run is a counterexample.
+  bool holds_at_end = true;                    // Value of P in the last observed state.
+  bool violated = false;                       // True if this run is a counterexample.
+  std::optional<sim::Severity> severity = {};  // Of a violation, if the caller has classified it.
 };
 
 // Evaluates properties incrementally, one state at a time. A lasso violates `eventually-always P`

@@ -107,8 +107,7 @@ std::string format_counterexample(const CheckResult& result) {
   }
   const std::size_t stem = timeline.cycle_start.value_or(timeline.events.size());
   return fmt::format(
-      "{} {} for {} ({}{}):\n{}",
-      is_shortest_run(property) ? "Shortest" : "Shrunk",
+      "{} {} for {} ({}{}):\n{}", is_shortest_run(property) ? "Shortest" : "Shrunk",
       violated ? "counterexample" : "witness", property.name, format_count(stem, "event"),
       stem < timeline.events.size() ? ", then a cycle" : "", format_timeline(timeline));
 }

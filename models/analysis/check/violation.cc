@@ -59,6 +59,8 @@ class RunDescriber {
 
   RunSummary describe() {
     RunSummary summary;
+    if (!result_.is_violation) return summary;
+    summary.is_violation = true;
     summary.severity = result_.severity;
     summary.outcome = result_.outcome;
     if (result_.severity == sim::Severity::transient && result_.recovery) {
@@ -157,7 +159,8 @@ class RunDescriber {
   // Returns the first milestone of the default schedule from before `fork` that the run has not
   // reached at `decisive`, or "".
   std::string describe_preempted_event(std::size_t fork, std::size_t decisive) {
-    const Classification safe = classifier_.evaluate(property_, make_prefix(stem_.actions, fork - 1));
+    const Classification safe =
+        classifier_.evaluate(property_, make_prefix(stem_.actions, fork - 1));
     for (const Milestone& milestone : safe.milestones) {
       if (milestone.event < fork) continue;
       const auto same = std::ranges::find_if(result_.milestones, [&](const Milestone& other) {
@@ -332,6 +335,12 @@ RunSummary summarize_run(const CheckTarget& target, std::size_t property, const 
   Classifier classifier(target);
   const sim::Budget unlimited;
   return RunDescriber(classifier, property, run, unlimited).describe();
+}
+
+bool needs_delay_bound(const scenario::Scenario& scenario) {
+  constexpr std::size_t kMaxExhaustiveNodes = 3;
+  return scenario.max_delays ||
+         (scenario::has_failure_detection(scenario) && scenario.nodes.size() > kMaxExhaustiveNodes);
 }
 
 void mark_routine_events(const CheckTarget& target, std::size_t keep, Timeline& timeline) {

@@ -67,7 +67,8 @@ bool is_equivalent_event(const sim::EventId& a, const sim::EventId& b) {
 }
 
 CheckTarget make_continuation(const CheckTarget& original, const CheckTarget& extended,
-                              const std::vector<sim::TraceEvent>& prefix) {
+                              const std::vector<sim::TraceEvent>& prefix,
+                              std::vector<sim::Action>& prefix_actions) {
   sim::World extended_world(extended.system);
   sim::replay(extended_world, prefix);
   CheckTarget target = make_target(*original.scenario, original.dialect, SearchKind::exact);
@@ -89,6 +90,7 @@ CheckTarget make_continuation(const CheckTarget& original, const CheckTarget& ex
     });
     SIM_ASSERT(match != enabled.end(), event.text());
     current.take(*match, sim::TraceLevel::none);
+    prefix_actions.push_back(*match);
   }
   const auto space = [current, system = target.system,
                       properties = target.properties](bool drop_inert) {

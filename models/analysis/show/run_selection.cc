@@ -5,9 +5,11 @@
 #include <algorithm>
 #include <set>
 
+#include "models/analysis/check/classifier.h"
 #include "models/analysis/check/make_trace.h"
 #include "models/analysis/check/run_verdicts.h"
 #include "models/analysis/check/trace_replay.h"
+#include "models/analysis/check/verdict_text.h"
 #include "models/analysis/explain/explanation.h"
 #include "sim/base/assert.h"
 #include "sim/base/quantities.h"
@@ -63,13 +65,11 @@ std::vector<std::size_t> find_deciding_positions(const ExplanationReport& report
 
 TraceExplanation make_trace_explanation(const CheckTarget& target, const ExplanationReport& report,
                                         const sim::Trace& trace) {
-  TraceExplanation result{
-      .violation = report.violation,
-      .permanent = report.explanation->violation_kind != sim::ViolationKind::any_state,
-      .cause = report.cause.text,
-      .suggestion = report.suggestion,
-      .no_return = std::nullopt,
-      .deciding = find_deciding_positions(report, trace)};
+  TraceExplanation result{.violation = report.violation,
+                          .cause = report.cause.text,
+                          .suggestion = report.suggestion,
+                          .no_return = std::nullopt,
+                          .deciding = find_deciding_positions(report, trace)};
   // The explanation extends a trace that ends early, so the point of no return may lie beyond it.
   if (report.explanation->given_length == 0 ||
       report.explanation->point_of_no_return <= report.explanation->given_length) {
@@ -99,6 +99,7 @@ EvaluatedRun evaluate_on_system(const CheckTarget& target, const sim::Trace& tra
   Timeline timeline{.events = {}, .cycle_start = trace.cycle_start};
   sim::World world(target.system);
   RunMonitor monitor(target.properties);
+  sim::Run run{.actions = {}, .cycle_start = trace.cycle_start.value_or(SIZE_MAX)};
   monitor.observe(target.properties, world, 0);
   for (const sim::TraceEvent& event : trace.events) {
     const std::optional<sim::Action> action = sim::find_action(world, event.id);
@@ -106,15 +107,104 @@ EvaluatedRun evaluate_on_system(const CheckTarget& target, const sim::Trace& tra
     timeline.events.push_back(
         make_timeline_event(*target.system, world.take(*action, sim::TraceLevel::local_views)));
     timeline.events.back().at = event.at;
+    run.actions.push_back(*action);
     monitor.observe(target.properties, world, timeline.events.size());
   }
-  return {.timeline = std::move(timeline), .properties = monitor.finish(trace.cycle_start)};
+  std::vector<RunVerdict> verdicts = monitor.finish(trace.cycle_start);
+  for (std::size_t i = 0; i < verdicts.size(); ++i) {
+    if (verdicts[i].violated) verdicts[i].severity = Classifier(target).evaluate(i, run).severity;
+  }
+  return {.timeline = std::move(timeline), .properties = std::move(verdicts)};
 }
 
-}  // namespace
+// Adds the severity and the delays of `run`, and its cause unless the state graph has provided one.
+// Positions count from the end of the first `offset` events.
+void add_run_summary(const CheckTarget& target, const std::string& property, const sim::Run& run,
+                     std::size_t offset, std::optional<TraceExplanation>& explanation) {
+  const std::size_t index = find_property_index(*target.space, property, "property");
+  const RunSummary summary = summarize_run(target, index, run);
+  if (!explanation) {
+    explanation = {.violation = fmt::format("'{}' is violated", property), .cause = summary.cause};
+    if (summary.decisive_event > offset && summary.decisive_event <= run.actions.size()) {
+      explanation->deciding = {summary.decisive_event - offset};
+    }
+  }
+  explanation->summary = summary;
+}
 
-SelectedRun select_run(const CheckTarget& target, const std::optional<std::string>& property,
-                       SearchOptions search, const AnalysisContext& context) {
+// Returns the last `sometimes` property that has a witness.
+std::optional<std::size_t> find_last_witness(const sim::ExploreResult& search) {
+  for (std::size_t i = search.properties.size(); i-- > 0;) {
+    const sim::PropertyResult& result = search.properties[i];
+    if (result.modality == sim::Modality::sometimes && result.run) return i;
+  }
+  return std::nullopt;
+}
+
+// Returns a witness or a timed run, with the weakest verdict of the selected properties.
+SelectedRun select_run_without_violation(const CheckTarget& target, CheckResult result) {
+  sim::Verdict verdict = sim::Verdict::holds;
+  std::string text = "no checked property is violated";
+  for (std::size_t i = 0; i < result.search.properties.size(); ++i) {
+    const sim::PropertyResult& property = result.search.properties[i];
+    if (result.selected_property.value_or(i) != i || verdict == sim::Verdict::inconclusive)
+      continue;
+    if (property.verdict == sim::Verdict::holds || property.verdict == sim::Verdict::violated) {
+      if (result.selected_property) text = fmt::format("'{}' is not violated", property.name);
+      continue;
+    }
+    verdict = result.max_delays ? property.verdict : sim::Verdict::inconclusive;
+    text = property.explanation.empty() ? "the search is incomplete" : property.explanation;
+  }
+  SelectedRun selected;
+  result.selected_property = find_last_witness(result.search);
+  if (result.selected_property) {
+    selected.trace = *make_trace(target, result);
+    selected.property = result.search.properties[*result.selected_property].name;
+    selected.origin = fmt::format("a witness for '{}'", selected.property);
+  } else {
+    selected = simulate_timed_run(target, 1, kDefaultTimedEvents);
+  }
+  selected.verdict = verdict;
+  if (verdict != sim::Verdict::holds) {
+    selected.inconclusive_reason = text;
+    text = fmt::format("{}: {}", verdict_name(verdict), text);
+  }
+  selected.origin = text + "; " + selected.origin;
+  return selected;
+}
+
+// Returns the run that `slotlab check` reports.
+SelectedRun select_checked_run(const CheckTarget& target,
+                               const std::optional<std::string>& property, SearchOptions search,
+                               const AnalysisContext& context) {
+  std::optional<std::size_t> index;
+  if (property) {
+    index = find_property_index(*target.space, *property, "--property");
+    explain::require_explainable(target, *index);
+  }
+  search.allow_bounded = true;
+  CheckTarget copy = make_target(*target.scenario, target.dialect);
+  CheckResult result = check_target(copy, search, context);
+  result.selected_property = index;
+  index = find_reported_property(result);
+  if (!index) return select_run_without_violation(target, std::move(result));
+  const sim::PropertyResult& found = result.search.properties[*index];
+  SelectedRun selected{.trace = *make_trace(target, result),
+                       .origin = fmt::format("a counterexample for '{}'", found.name),
+                       .property = found.name,
+                       .verdict = sim::Verdict::violated};
+  add_run_summary(target, found.name, *found.run, 0, selected.explanation);
+  if (!found.explanation.empty()) selected.explanation->violation = found.explanation;
+  if (found.severity != sim::Severity::permanent) {
+    selected.explanation->severity_search = describe_severity_search(result);
+  }
+  return selected;
+}
+
+SelectedRun select_exhaustively(const CheckTarget& target,
+                                const std::optional<std::string>& property, SearchOptions search,
+                                const AnalysisContext& context) {
   if (!search.max_states) search.max_states = kMaxSelectionStates;
   const ExplanationReport report =
       explain::explain_target(target, nullptr, property, search, context);
@@ -139,13 +229,11 @@ SelectedRun select_run(const CheckTarget& target, const std::optional<std::strin
     return selected;
   }
   const bool complete = report.inconclusive_reason.empty();
-  const auto witness = std::find_if(results.rbegin(), results.rend(), [](const auto& entry) {
-    return entry.modality == sim::Modality::sometimes && entry.run;
-  });
+  const std::optional<std::size_t> witness = find_last_witness(report.search);
   SelectedRun selected =
-      complete && witness != results.rend()
-          ? make_selected_run(target, *witness->run, witness->name,
-                              fmt::format("a shortest witness for '{}'", witness->name))
+      complete && witness
+          ? make_selected_run(target, *results[*witness].run, results[*witness].name,
+                              fmt::format("a shortest witness for '{}'", results[*witness].name))
           : simulate_timed_run(target, 1, kDefaultTimedEvents);
   const std::string result = !complete  ? "inconclusive: " + report.inconclusive_reason
                              : property ? fmt::format("'{}' is not violated", *property)
@@ -154,6 +242,39 @@ SelectedRun select_run(const CheckTarget& target, const std::optional<std::strin
   selected.origin = result + "; " + selected.origin;
   selected.verdict = complete ? sim::Verdict::holds : sim::Verdict::inconclusive;
   return selected;
+}
+
+}  // namespace
+
+SelectedRun select_continuation(const CheckTarget& target, const std::vector<sim::Action>& prefix,
+                                const std::optional<std::string>& property,
+                                const SearchOptions& search, const AnalysisContext& context) {
+  SelectedRun selected = select_exhaustively(target, property, search, context);
+  if (selected.verdict != sim::Verdict::violated) return selected;
+  sim::Run run = resolve_trace_actions(*target.full_space(), selected.trace, target.name);
+  run.actions.insert(run.actions.begin(), prefix.begin(), prefix.end());
+  if (run.cycle_start != SIZE_MAX) run.cycle_start += prefix.size();
+  add_run_summary(target, selected.property, run, prefix.size(), selected.explanation);
+  return selected;
+}
+
+SelectedRun select_run(const CheckTarget& target, const std::optional<std::string>& property,
+                       const SearchOptions& search, const AnalysisContext& context) {
+  if (needs_delay_bound(*target.scenario)) {
+    return select_checked_run(target, property, search, context);
+  }
+  SelectedRun selected = select_continuation(target, {}, property, search, context);
+  const bool is_final = selected.explanation
+                            ? selected.explanation->summary.severity == sim::Severity::permanent
+                            : selected.verdict == sim::Verdict::holds || search.max_states;
+  if (is_final) return selected;
+  SelectedRun checked = select_checked_run(target, property, search, context);
+  if (!selected.explanation) return checked;
+  if (!checked.explanation) return selected;
+  selected.explanation->severity_search = checked.explanation->severity_search;
+  const bool is_worse =
+      checked.explanation->summary.severity > selected.explanation->summary.severity;
+  return is_worse ? checked : selected;
 }
 
 SelectedRun simulate_timed_run(const CheckTarget& target, std::uint64_t seed, std::uint64_t steps) {
@@ -201,10 +322,18 @@ std::optional<TraceExplanation> explain_trace(const CheckTarget& target, const s
                                               const AnalysisContext& context) {
   const std::size_t index = find_property_index(*target.space, property, "property");
   if (target.space->property_modality(index) == sim::Modality::sometimes) return std::nullopt;
-  const ExplanationReport report =
-      explain::explain_target(target, &trace, property, search, context);
-  if (!report.explanation) return std::nullopt;
-  return make_trace_explanation(target, report, trace);
+  std::optional<TraceExplanation> explanation;
+  if (!needs_delay_bound(*target.scenario)) {
+    const ExplanationReport report =
+        explain::explain_target(target, &trace, property, search, context);
+    if (report.explanation) explanation = make_trace_explanation(target, report, trace);
+  }
+  const std::unique_ptr<sim::Space> full = target.full_space();
+  const sim::Run run = resolve_trace_actions(*full, trace, target.name);
+  if (explanation || sim::extract_counterexample(*full, run, index)) {
+    add_run_summary(target, property, run, 0, explanation);
+  }
+  return explanation;
 }
 
 EvaluatedRun evaluate_selected_run(const CheckTarget& target, const SelectedRun& run) {

@@ -10,6 +10,7 @@
 #include "models/analysis/check/run_verdicts.h"
 #include "models/analysis/check/target.h"
 #include "models/analysis/check/timeline.h"
+#include "models/analysis/check/violation.h"
 #include "models/analysis/context.h"
 #include "sim/trace/trace.h"
 
@@ -19,12 +20,13 @@ inline constexpr std::uint64_t kDefaultTimedEvents = 200;
 
 // The explanation of a violation. Position n is the state after n events of the trace.
 struct TraceExplanation {
-  std::string violation;                 // e.g. "slot 7 has no owner"
-  bool permanent = false;                // the violation can persist forever
-  std::string cause;                     // a clause that can follow "because"
-  std::string suggestion;                // a safe order of steps; empty if none was found
-  std::optional<std::size_t> no_return;  // first position at which the violation is inevitable
-  std::vector<std::size_t> deciding;     // positions after the events whose order decides it
+  std::string violation;                      // e.g. "slot 7 has no owner"
+  std::string cause;                          // a clause that can follow "because"
+  std::string suggestion = {};                // a safe order of steps; empty if none was found
+  std::optional<std::size_t> no_return = {};  // from here on, the violation is inevitable
+  std::vector<std::size_t> deciding = {};     // positions after the events whose order decides it
+  RunSummary summary = {};
+  std::string severity_search = {};  // how far the search for a worse violation went; may be empty
 };
 
 struct SelectedRun {
@@ -33,14 +35,19 @@ struct SelectedRun {
   std::optional<TraceExplanation> explanation = {};
   std::string property = {};                 // the violated or reached property, or empty
   std::optional<sim::Verdict> verdict = {};  // none: no search, and no liveness violation
-  std::string inconclusive_reason = {};      // set if the verdict is inconclusive
+  std::string inconclusive_reason = {};      // set if the verdict is inconclusive or bounded
 };
 
-// Returns the counterexample with the fewest faults for `property` (default: any property). If
+// Returns the worst counterexample that is found for `property` (default: any property). If
 // there is none or the search is incomplete, returns a witness or a timed run; `origin` and
 // `verdict` report which.
 SelectedRun select_run(const CheckTarget& target, const std::optional<std::string>& property,
-                       SearchOptions search, const AnalysisContext& context = {});
+                       const SearchOptions& search, const AnalysisContext& context = {});
+// Like select_run(), but only searches exhaustively, for the counterexample with the fewest faults.
+// `prefix` leads from the system's initial state to that of target.space; see make_continuation().
+SelectedRun select_continuation(const CheckTarget& target, const std::vector<sim::Action>& prefix,
+                                const std::optional<std::string>& property,
+                                const SearchOptions& search, const AnalysisContext& context = {});
 // Simulates at most `steps` events in virtual time. `seed` determines both delays and faults.
 SelectedRun simulate_timed_run(const CheckTarget& target, std::uint64_t seed, std::uint64_t steps);
 // Wraps a trace that was read from `path`, and determines which property it violates, if any.
@@ -48,8 +55,7 @@ SelectedRun simulate_timed_run(const CheckTarget& target, std::uint64_t seed, st
 SelectedRun select_saved_run(const CheckTarget& target, const sim::Trace& trace,
                              const std::string& path);
 
-// Explains how `trace` violates `property`. Returns nullopt if it does not, or if the search
-// exceeds its budget.
+// Explains how `trace` violates `property`. Returns nullopt if it does not.
 // REQUIRES: `trace` replays on `target`.
 std::optional<TraceExplanation> explain_trace(const CheckTarget& target, const sim::Trace& trace,
                                               const std::string& property,

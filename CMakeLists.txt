@@ -28,6 +28,12 @@ else()
   endif()
   find_package(CLI11 2.1 REQUIRED)
   find_package(nlohmann_json 3.11 REQUIRED)
+  # sim/process needs Linux on x86-64 with glibc. Elsewhere, --server reports an error.
+  if(CMAKE_SYSTEM_NAME STREQUAL "Linux" AND CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64"
+     AND CMAKE_SIZEOF_VOID_P EQUAL 8)
+    include(CheckCXXSymbolExists)
+    check_cxx_symbol_exists(__GLIBC__ features.h SLOTLAB_SIMULATES_PROCESSES)
+  endif()
 endif()
 
 add_subdirectory(sim)

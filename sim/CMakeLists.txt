@@ -1,6 +1,7 @@
 # The simulation and model-checking engine. It does not depend on Redis.
 if(NOT SLOTLAB_WASM)
   add_subdirectory(os)
+  add_subdirectory(process)
 endif()
 slotlab_library(slotlab_sim
   SOURCES

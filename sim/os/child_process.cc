@@ -9,7 +9,9 @@
 
 #include <cerrno>
 #include <csignal>
+#include <cstdlib>
 #include <cstring>
+#include <filesystem>
 #include <fstream>
 #include <iterator>
 
@@ -103,6 +105,16 @@ std::optional<std::uint64_t> ChildProcess::read_runnable_cpu_ticks() const {
   if (fields.size() < 13 || fields[0] != "R") return std::nullopt;
   return read_number<std::uint64_t>(fields[11]).value_or(0) +
          read_number<std::uint64_t>(fields[12]).value_or(0);
+}
+
+std::string find_executable(const std::string& program) {
+  if (program.find('/') != std::string::npos) return std::filesystem::absolute(program).string();
+  const char* const directories = std::getenv("PATH");
+  for (const auto directory : split(directories == nullptr ? "/usr/bin" : directories, ':')) {
+    const std::filesystem::path path = std::filesystem::path(directory) / program;
+    if (access(path.c_str(), X_OK) == 0 && !is_directory(path)) return absolute(path).string();
+  }
+  throw InputError(quote_input(program) + " is not in PATH; specify a path that contains '/'");
 }
 
 std::string capture_output(const std::vector<std::string>& args) {

@@ -48,6 +48,10 @@ class ChildProcess {
   std::optional<int> exit_status_;
 };
 
+// Returns the absolute path of a program. A name without a slash is looked up in PATH.
+// ERRORS: throws InputError if that lookup fails.
+std::string find_executable(const std::string& program);
+
 // Runs a program and returns its output. Kills the program after about 64 KiB.
 std::string capture_output(const std::vector<std::string>& args);
 

@@ -35,6 +35,8 @@ struct SimulationOptions {
   const std::atomic<bool>* interrupt = nullptr;  // once set, runs throw os::Interrupted
 };
 
+class Scheduler;
+
 class Simulation {
  public:
   // ERRORS: throws SimulationError on platforms other than Linux on x86-64.
@@ -148,8 +150,7 @@ class Simulation {
   std::uint64_t event_count() const;
 
  private:
-  class Coordinator;
-  std::unique_ptr<Coordinator> coordinator_;
+  std::unique_ptr<Scheduler> scheduler_;
 };
 
 }  // namespace slotlab::sim::process

@@ -24,6 +24,9 @@ LAYERS = {
 # In these directories, entries of the same layer may not include each other either.
 STRICT = ("models", "models/backend", "models/analysis")
 
+# The parts of sim/process that are built only on Linux.
+GUEST_SUPPORT = ("sim/process/guest/", "sim/process/guest_pool.cc", "sim/process/launch.cc")
+
 # `pattern` is an error in sim/, models/ and cli/, except in paths that start with one of `allowed`.
 Ban = collections.namedtuple("Ban", "pattern name advice allowed", defaults=[()])
 BANS = [
@@ -35,13 +38,13 @@ BANS = [
     Ban(r"<random>|\bstd::(?:mt19937\w*|random_device|\w+_distribution)\b|(?<![\w.>])s?rand\s*\(",
         "a library random generator", "use sim/random"),
     Ban(r"<(?:chrono|ctime|time\.h|sys/time\.h)>|\bstd::chrono\b|\bclock_gettime\b", "a wall clock",
-        "use sim/time or sim/os", ("sim/os/", "cli/wasm/")),
+        "use sim/time or sim/os", ("sim/os/", "cli/wasm/", *GUEST_SUPPORT)),
     Ban(r"\b(?:sleep|usleep|nanosleep|sleep_for|sleep_until)\s*\(", "sleeping", "use virtual time",
         ("sim/os/",)),
     Ban(r"<thread>|<future>|\bstd::(?:jthread|thread|async)\b|\bthread_local\b", "a thread",
         "use the workers of sim/search", ("sim/search/", "sim/os/")),
     Ban(r"\b(?:secure_)?getenv\b", "getenv", "add an option",
-        ("cli/report/colour", "cli/commands/password", "cli/mpi_context")),
+        ("cli/report/colour", "cli/commands/password", "cli/mpi_context", "sim/os/child_process")),
     Ban(r"\bsetlocale\b|\bstd::locale\b", "a locale", "use sim/base/text"),
     Ban(r"\bu?intptr_t\b", "an address as a number", "use an index",
         ("sim/search/", "sim/os/", "cli/wasm/")),
@@ -51,7 +54,7 @@ BANS = [
     Ban(r"<(?:linux/\w+|malloc|sys/(?:prctl|syscall|epoll|eventfd|signalfd))\.h>|\bMADV_\w+"
         r"|\b(?:malloc_trim|mremap|prctl|pipe2|accept4|close_range|memfd_create|fallocate)\b"
         r"|\b(?:O_TMPFILE|SOCK_CLOEXEC|SOCK_NONBLOCK|RUSAGE_THREAD)\b",
-        "a Linux-only call", "wrap it in sim/os", ("sim/os/",)),
+        "a Linux-only call", "wrap it in sim/os", ("sim/os/", *GUEST_SUPPORT)),
     # The library takes values and returns values.
     Ban(r"<CLI/|\bCLI::", "CLI11", "take an options struct", ("cli/",)),
     Ban(r"<iostream>|\bstd::(?:cin|cout|cerr|clog)\b|\bfmt::print\b|(?<![\w.>])(?:f?printf|puts)\("

@@ -1,0 +1,35 @@
+// The real processes of a simulation and the memory that they share. This is the coordinator's
+// only platform-specific part. Functions throw SimulationError and os::Interrupted.
+#pragma once
+
+#include <atomic>
+#include <memory>
+#include <optional>
+
+#include "sim/process/kernel.h"
+#include "sim/process/types.h"
+
+namespace slotlab::sim::process {
+
+// A real process, which is suspended between calls. The destructor kills and reaps it.
+class Guest {
+ public:
+  virtual ~Guest() = default;
+  virtual int pid() const = 0;
+  // Runs the process as `task` until it blocks. If it ends, returns the kind, code and stack.
+  virtual std::optional<Termination> run(Ref<Task> task, Duration hang_cpu_time) = 0;
+  virtual std::unique_ptr<Guest> copy() = 0;
+};
+
+class GuestPool {
+ public:
+  // `interrupt` may be null. The guests share the ownership of their pool.
+  static std::shared_ptr<GuestPool> create(bool debuggable, const std::atomic<bool>* interrupt);
+
+  virtual ~GuestPool() = default;
+  virtual Kernel& kernel() = 0;
+  // Loads a program, and suspends it before its constructors run.
+  virtual std::unique_ptr<Guest> load(const Program& program) = 0;
+};
+
+}  // namespace slotlab::sim::process

@@ -1,0 +1,10 @@
+// Replaces guest_pool.cc on platforms that the preload library does not support.
+#include "sim/process/guest_pool.h"
+
+namespace slotlab::sim::process {
+
+std::shared_ptr<GuestPool> GuestPool::create(bool, const std::atomic<bool>*) {
+  throw SimulationError("simulating a binary requires Linux on x86-64 with glibc");
+}
+
+}  // namespace slotlab::sim::process

@@ -1,0 +1,128 @@
+// The simulated TCP network: connections and their segments in flight. It is an ordinary value in
+// the coordinator, and updates the guests' sockets in the shared Kernel. Functions without a
+// comment implement those of the same name in Simulation.
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <string_view>
+#include <utility>
+
+#include "sim/process/kernel.h"
+#include "sim/process/types.h"
+#include "sim/random/random.h"
+
+namespace slotlab::sim::process {
+
+using DeliveryObserver = std::function<void(const Stream&, const Segment&)>;
+
+// Returns a hash of `bytes` that also depends on `digest`.
+std::uint64_t extend_digest(std::uint64_t digest, std::string_view bytes);
+
+class Network {
+ public:
+  // Both arguments must outlive the network and its copies.
+  Network(Kernel& kernel, const DeliveryObserver& observer)
+      : kernel_(&kernel), observer_(&observer) {}
+
+  void reseed(Random random, const LatencyProfile& latency);
+  Duration sample_latency();
+  void route(std::uint16_t port, HostId host) { routes_[port] = host; }
+  // A host without power neither sends nor receives.
+  void set_powered(HostId host, bool powered);
+  // Executes a request that concerns one of the host's sockets.
+  void handle(HostId host, const Request& request, std::string payload);
+
+  // Returns the stream with the earliest segment that is neither held nor blocked, or null.
+  const Stream* find_next() const;
+  std::uint64_t digest() const { return digest_; }
+  std::uint64_t delivery_count() const { return delivery_count_; }
+
+  StreamId connect(std::uint16_t port, bool immediate);
+  bool is_immediate(StreamId connection) const { return ends_.at(connection).immediate; }
+  std::string read(StreamId connection) { return std::exchange(ends_.at(connection).input, {}); }
+  bool is_open(StreamId connection) const { return !ends_.at(connection).end_of_input; }
+  void close(StreamId connection) { release(ends_.at(connection), Segment::Type::fin); }
+  void set_intercepting(bool intercepting) { intercepting_ = intercepting; }
+  std::optional<AcceptedConnection> accept();
+  std::uint64_t external_events() const { return external_events_; }
+
+  Link link(HostId from, HostId to) const;
+  void set_link(HostId from, HostId to, Link link);
+  void drop_next_reply(std::uint16_t port, HostId client) {
+    dropped_replies_.emplace(port, client);
+  }
+  void set_directed(bool directed);
+  void hold(StreamId stream, bool held);
+  void hold_port(std::uint16_t port, bool held);
+  std::vector<const Stream*> streams(HostId from, HostId to) const;
+  const Stream* find_stream(StreamId stream) const;
+  void deliver(StreamId stream);
+  // Removes the next `count` bytes, and delivers them unless `discard` is set.
+  void take_bytes(StreamId stream, std::size_t count, bool discard);
+  void inject_bytes(StreamId stream, std::string bytes);
+  void reset(StreamId stream);
+  void reset_sender(StreamId stream);
+
+ private:
+  using QueueKey = std::pair<Instant, std::uint64_t>;  // a segment's due time and serial number
+
+  // One end of a connection, with the stream that it sends.
+  struct End : Stream {
+    Ref<File> socket;        // null at the caller's end, before the SYN arrives, and after release
+    bool has_owner = false;  // a guest or the caller has yet to close this end
+    bool immediate = false;
+    bool unroutable = false;
+    std::uint32_t remote_ip = kLoopbackIp;
+    std::uint16_t local_port = 0;
+    std::optional<QueueKey> queued;
+    // The receiving state of the caller's end.
+    std::string input;
+    bool end_of_input = false;
+  };
+
+  Instant now() const { return {static_cast<std::uint64_t>(kernel_->now)}; }
+  End& opposite(const End& end) { return ends_.at(reverse(end.id)); }
+  File* find_socket(const End& end) { return end.socket ? &(*kernel_)[end.socket] : nullptr; }
+  HostId find_route(std::uint16_t port, HostId fallback) const;
+  End& create_connection(HostId from, HostId to, std::uint16_t port);
+  void connect_socket(HostId host, File& socket);
+  void close_socket(File& socket);
+  void release(End& end, Segment::Type notice);
+  void erase_if_unused(StreamId stream);
+
+  bool is_deliverable(const End& end) const;
+  void schedule(End& end);
+  void schedule_all();
+  void send(End& end, Segment::Type type, std::string bytes = {});
+  Segment pop(End& end);
+  void discard_in_flight(End& end);
+
+  void record(const End& sender, const Segment& segment);
+  bool should_drop(const End& sender);
+  void receive(End& end, const Segment& segment);
+  void receive_syn(End& end);
+  void fail(End& end);
+
+  Kernel* kernel_;
+  const DeliveryObserver* observer_;
+  Random random_{0};
+  LatencyProfile latency_;
+  bool directed_ = false, intercepting_ = false;
+  std::map<StreamId, End> ends_;
+  std::map<QueueKey, StreamId> queue_;  // the oldest segment of each deliverable stream
+  std::map<std::uint16_t, HostId> routes_;
+  std::map<std::uint16_t, Ref<File>> listeners_;
+  std::map<std::pair<HostId, HostId>, Link> links_;
+  std::set<HostId> unpowered_;
+  std::set<std::uint16_t> held_ports_;
+  std::multiset<std::pair<std::uint16_t, HostId>> dropped_replies_;
+  std::deque<AcceptedConnection> accepted_;
+  StreamId next_stream_ = 2;
+  std::uint64_t next_serial_ = 0, digest_ = 0, delivery_count_ = 0, external_events_ = 0;
+};
+
+}  // namespace slotlab::sim::process

@@ -1,0 +1,218 @@
+#include "sim/process/scheduler.h"
+
+#include <algorithm>
+#include <csignal>
+#include <cstring>
+
+#include "sim/base/assert.h"
+
+namespace slotlab::sim::process {
+namespace {
+
+constexpr std::size_t kMaxOutputBytes = std::size_t{8} << 20;
+
+std::vector<ScheduledProcess> copy_processes(const std::vector<ScheduledProcess>& processes) {
+  std::vector<ScheduledProcess> copies;
+  for (const ScheduledProcess& each : processes)
+    copies.push_back({each.host, each.task, each.guest->copy()});
+  return copies;
+}
+
+// A child that exits, or that its parent kills, has not failed.
+bool is_fatal_error(const Termination& end) {
+  constexpr int kErrorSignals[] = {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGTRAP, SIGABRT};
+  if (end.kind == Termination::Kind::signal) return std::ranges::count(kErrorSignals, end.code) > 0;
+  return end.kind == Termination::Kind::hang;
+}
+
+int encode_wait_status(const Termination& end) {
+  if (end.kind == Termination::Kind::exit) return end.code << 8;
+  return end.kind == Termination::Kind::hang ? SIGKILL : end.code;
+}
+
+}  // namespace
+
+void fail_simulation(const char* reason) { throw SimulationError(reason); }
+
+Scheduler::Scheduler(const SimulationOptions& options)
+    : pool_(GuestPool::create(options.debuggable, options.interrupt)),
+      kernel_(pool_->kernel()),
+      hang_cpu_time_(options.hang_cpu_time),
+      state_{Network(kernel_, observer_)} {
+  kernel_.start_unix_seconds = kStartUnixSeconds;
+  add_host();  // kExternalHost
+}
+
+HostId Scheduler::add_host() {
+  Machine& added = kernel_.create<Machine>();
+  kernel_.create_file(added, "").is_directory = true;
+  state_.hosts.push_back({kernel_.ref(added)});
+  return static_cast<HostId>(state_.hosts.size() - 1);
+}
+
+void Scheduler::start(HostId host, const Program& program) {
+  SIM_ASSERT(host != kExternalHost && state_.hosts.at(host).status == Status::down);
+  std::unique_ptr<Guest> guest = pool_->load(program);
+  Task& task = kernel_.create<Task>();
+  task.machine = state_.hosts[host].machine;
+  task.pid = kernel_.next_pid++;
+  File& input = kernel_.open(task.machine, File::Kind::input);
+  kernel_.append(input.input, program.input.data(), program.input.size());
+  task.files[0] = kernel_.ref(input);
+  task.files[1] = kernel_.ref(kernel_.open(task.machine, File::Kind::output));
+  task.files[2] = kernel_.ref(kernel_.open(task.machine, File::Kind::output));
+  processes_.push_back({host, kernel_.ref(task), std::move(guest)});
+  state_.hosts[host].status = Status::up;
+  network().set_powered(host, true);
+  run_host(host);
+}
+
+void Scheduler::crash(HostId host, CrashKind kind) {
+  if (kind == CrashKind::power_loss) {
+    network().set_powered(host, false);
+    kernel_.drop_unsynced(machine(host));
+  }
+  for (std::size_t i = processes_.size(); i-- > 0;) {
+    if (processes_[i].host == host) remove_process(i);
+  }
+  state_.hosts.at(host).status = Status::down;
+}
+
+int Scheduler::pid(HostId host) const {
+  const auto it = std::ranges::find(processes_, host, &ScheduledProcess::host);
+  return it == processes_.end() ? 0 : it->guest->pid();
+}
+
+std::int64_t Scheduler::find_wake_time(const ScheduledProcess& process) {
+  if (state_.hosts[process.host].status != Status::up) return kNoDeadline;
+  const Task& task = kernel_[process.task];
+  const Machine& host = kernel_[task.machine];
+  if (task.seen_changes != host.changes) return kernel_.now;
+  if (task.wake_time == kNoDeadline) return kNoDeadline;
+  return std::max(kernel_.now, task.wake_time - host.clock_offset);
+}
+
+// At equal times, processes precede segments, and older processes precede newer ones.
+bool Scheduler::step(Instant deadline) {
+  std::int64_t time = kNoDeadline;
+  std::size_t next = 0;
+  for (std::size_t i = 0; i < processes_.size() && time > kernel_.now; ++i) {
+    if (const std::int64_t wake_time = find_wake_time(processes_[i]); wake_time < time) {
+      time = wake_time;
+      next = i;
+    }
+  }
+  const Stream* const stream = time > kernel_.now ? network().find_next() : nullptr;
+  const std::int64_t arrival =
+      stream == nullptr ? kNoDeadline : static_cast<std::int64_t>(stream->in_flight.front().due.us);
+  const std::int64_t first = std::min(time, arrival);
+  if (first == kNoDeadline || static_cast<std::uint64_t>(first) > deadline.us) return false;
+  kernel_.now = std::max(kernel_.now, first);
+  if (arrival < time) {
+    network().deliver(stream->id);
+  } else {
+    activate(next);
+  }
+  return true;
+}
+
+void Scheduler::run_host(HostId host) {
+  const auto is_runnable = [&](const ScheduledProcess& process) {
+    return process.host == host && find_wake_time(process) == kernel_.now;
+  };
+  while (true) {
+    const auto it = std::ranges::find_if(processes_, is_runnable);
+    if (it == processes_.end()) return;
+    activate(static_cast<std::size_t>(it - processes_.begin()));
+  }
+}
+
+void Scheduler::flush(StreamId connection) {
+  const Stream& request = *network().find_stream(connection);
+  const Stream& reply = *network().find_stream(reverse(connection));
+  while (!request.in_flight.empty() || !reply.in_flight.empty()) {
+    while (!request.in_flight.empty()) network().deliver(request.id);
+    while (!reply.in_flight.empty()) network().deliver(reply.id);
+    run_host(request.to);
+  }
+}
+
+void Scheduler::activate(std::size_t index) {
+  const ScheduledProcess& process = processes_[index];
+  const std::int64_t clock_offset = machine(process.host).clock_offset;
+  ++state_.activations;
+  std::optional<Termination> end = process.guest->run(process.task, hang_cpu_time_);
+  // Busy waiting advances the clock, in a hang by an amount that depends on the real machine.
+  if (end && end->kind == Termination::Kind::hang)
+    machine(process.host).clock_offset = clock_offset;
+  handle_requests(process.host, process.guest.get());
+  if (end) handle_termination(index, std::move(*end));
+}
+
+void Scheduler::handle_requests(HostId host, Guest* sender) {
+  for (Request request; kernel_.consume(kernel_.requests, &request, sizeof request) > 0;) {
+    std::string payload(std::min(request.size, kernel_.requests.size()), '\0');
+    kernel_.consume(kernel_.requests, payload.data(), payload.size());
+    if (request.type == Request::Type::output) {
+      std::string& output = state_.hosts[host].output;
+      output += payload;
+      if (output.size() > kMaxOutputBytes) output.erase(0, output.size() - kMaxOutputBytes / 2);
+    } else if (request.type == Request::Type::fork) {
+      SIM_ASSERT(sender != nullptr);
+      add_child(host, {request.object}, *sender);
+    } else {
+      network().handle(host, request, std::move(payload));
+    }
+  }
+}
+
+// The child starts after a random delay, or as soon as anything happens on its host.
+void Scheduler::add_child(HostId host, Ref<Task> task, Guest& parent) {
+  const auto delay = static_cast<std::int64_t>(network().sample_latency().us);
+  kernel_[task].wake_time = kernel_.now + machine(host).clock_offset + delay;
+  kernel_[task].seen_changes = machine(host).changes;
+  processes_.push_back({host, task, parent.copy()});
+}
+
+void Scheduler::handle_termination(std::size_t index, Termination end) {
+  const Ref<Task> task = processes_[index].task;
+  end.host = processes_[index].host;
+  end.is_child = kernel_[task].parent_pid != 0;
+  end.time = {static_cast<std::uint64_t>(kernel_.now)};
+  if (!end.is_child || is_fatal_error(end)) state_.terminations.push_back(end);
+  if (!end.is_child) return crash(end.host, CrashKind::process_kill);
+  for (const ScheduledProcess& process : processes_) {
+    for (Task::Child& child : kernel_[process.task].children) {
+      if (child.task == task) child = {child.pid, {}, encode_wait_status(end)};
+    }
+  }
+  ++machine(end.host).changes;
+  remove_process(index);
+}
+
+void Scheduler::remove_process(std::size_t index) {
+  const HostId host = processes_[index].host;
+  Task& task = kernel_[processes_[index].task];
+  processes_.erase(processes_.begin() + static_cast<std::ptrdiff_t>(index));
+  for (const Ref<File> file : task.files) {
+    if (file) kernel_.release(kernel_[file]);
+  }
+  kernel_.destroy(task);
+  handle_requests(host, nullptr);
+}
+
+std::shared_ptr<const Simulation::Snapshot> Scheduler::save() {
+  std::string bytes(reinterpret_cast<const char*>(&kernel_), kernel_.used);
+  return std::make_shared<const Simulation::Snapshot>(
+      Simulation::Snapshot{&kernel_, std::move(bytes), state_, copy_processes(processes_)});
+}
+
+void Scheduler::restore(const Simulation::Snapshot& snapshot) {
+  SIM_ASSERT(snapshot.origin == &kernel_);
+  processes_.clear();
+  std::memcpy(static_cast<void*>(&kernel_), snapshot.kernel.data(), snapshot.kernel.size());
+  state_ = snapshot.state;
+  processes_ = copy_processes(snapshot.processes);
+}
+
+}  // namespace slotlab::sim::process

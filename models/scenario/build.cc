@@ -315,8 +315,9 @@ std::vector<sim::FaultRule> make_faults(const SystemLayout& layout) {
     abort_fault.actors = {op.name};
     faults.push_back(make_fault(layout, abort_fault));
   }
-  for (const FaultSpec& fault : layout.scenario->faults)
-    faults.push_back(make_fault(layout, fault));
+  for (const FaultSpec& fault : layout.scenario->faults) {
+    if (is_modelled(fault.kind)) faults.push_back(make_fault(layout, fault));
+  }
   return faults;
 }
 

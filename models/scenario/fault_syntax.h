@@ -31,6 +31,11 @@ struct FaultSyntax {
 const std::array<FaultSyntax, sim::kFaultKindCount>& fault_syntax_table();
 const FaultSyntax& fault_syntax(sim::FaultKind kind);
 
+// Returns false for the kinds that can be injected only into server binaries.
+inline bool is_modelled(sim::FaultKind kind) {
+  return static_cast<std::size_t>(kind) < sim::kRuleFaultKindCount;
+}
+
 // Returns the name printed with the bounds, such as "permanent partition between A and B".
 std::string format_fault_name(const FaultSpec& fault);
 

@@ -62,7 +62,7 @@ Scenario load_file(const std::string& path) { return load_text(read_file(path), 
 bool FaultSpec::operator==(const FaultSpec& other) const {
   const auto fields = [](const FaultSpec& f) {
     return std::tie(f.kind, f.any, f.actors, f.first_side_size, f.symmetric, f.recovers,
-                    f.power_loss, f.max_count, f.window);
+                    f.power_loss, f.max_count, f.window, f.max_delay, f.restart_binary);
   };
   return fields(*this) == fields(other);
 }

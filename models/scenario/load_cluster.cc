@@ -10,6 +10,7 @@
 #include "models/scenario/command_parser.h"
 #include "models/scenario/load.h"
 #include "models/scenario/load_parts.h"
+#include "models/scenario/server_options.h"
 
 namespace slotlab::scenario {
 
@@ -108,7 +109,8 @@ std::string read_id(const Value& value) {
 NodeSpec read_node(const Value& value, Sourced<std::string> name) {
   NodeSpec node;
   node.name = std::move(name);
-  const MapReader map = value.map({"epoch", "slots", "replica-of", "keys", "id", "no-failover"});
+  const MapReader map =
+      value.map({"epoch", "slots", "replica-of", "keys", "id", "no-failover", "binary", "options"});
   if (const auto id = map.find("id")) node.id = {.value = read_id(*id), .at = id->at()};
   if (const auto master = map.find("replica-of")) {
     node.replica_of = {.value = master->text("the name of a master"), .at = master->at()};
@@ -121,6 +123,8 @@ NodeSpec read_node(const Value& value, Sourced<std::string> name) {
   if (const auto flag = map.find("no-failover")) node.no_failover = flag->flag();
   if (const auto slots = map.find("slots")) read_slots(*slots, node);
   if (const auto keys = map.find("keys")) read_keys(*keys, node);
+  if (const auto binary = map.find("binary")) node.binary = read_binary_name(*binary);
+  if (const auto options = map.find("options")) node.options = read_server_options(*options);
   return node;
 }
 
@@ -341,7 +345,7 @@ ServerSpec read_servers(const MapReader& top, const Scenario& scenario) {
   const MapReader map = value->map({"require-full-coverage", "allow-replica-migration",
                                     "persist-keys", "allow-reads-when-down", "node-timeout-ms",
                                     "blacklist-ttl-ms", "failure-detection", "max-false-suspicions",
-                                    "max-elections", "max-migrate-timeouts"});
+                                    "max-elections", "max-migrate-timeouts", "options"});
   const auto flag = [&](const char* key, auto& target) {
     if (const auto item = map.find(key)) target = item->flag();
   };
@@ -369,6 +373,7 @@ ServerSpec read_servers(const MapReader& top, const Scenario& scenario) {
   if (const auto n = map.find("max-migrate-timeouts")) {
     servers.max_migrate_timeouts = static_cast<std::uint8_t>(n->number(0, 254));
   }
+  if (const auto options = map.find("options")) servers.options = read_server_options(*options);
   return servers;
 }
 

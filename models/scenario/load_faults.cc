@@ -6,6 +6,7 @@
 #include "models/scenario/aliases.h"
 #include "models/scenario/fault_syntax.h"
 #include "models/scenario/load_parts.h"
+#include "models/scenario/server_options.h"
 
 namespace slotlab::scenario {
 
@@ -46,6 +47,8 @@ std::vector<std::string> allowed_fault_keys(const FaultSyntax& syntax) {
   for (const std::string_view key : {syntax.key, syntax.recovery_key, syntax.option_key}) {
     if (!key.empty()) keys.emplace_back(key);
   }
+  if (syntax.kind == sim::FaultKind::crash) keys.emplace_back("restart-binary");
+  if (syntax.kind == sim::FaultKind::delay) keys.emplace_back("max-delay-ms");
   keys.insert(keys.end(), {"max", "between-steps", "after-step", "before-step"});
   return keys;
 }
@@ -73,7 +76,9 @@ void read_partition(const Value& value, const Scenario& scenario, FaultSpec& fau
   std::vector<std::string> names = scenario.node_names();
   for (const std::string& name : operator_names(scenario)) names.push_back(name);
   fault.any = is_any(value);
-  if (fault.any && scenario.nodes.size() < 2) value.fail("'partition: any' needs two nodes");
+  if (fault.any && scenario.nodes.size() < 2) {
+    value.fail(fmt::format("'{}: any' needs two nodes", fault_syntax(fault.kind).key));
+  }
   if (fault.any) return;
   const std::string expected = "a pair such as [A, B] or [[A, A1], B], or 'any'";
   if (!value.is_list()) value.expected(expected);
@@ -150,6 +155,12 @@ void read_fault_options(const MapReader& map, const FaultSyntax& syntax, const S
     read_recovery(map, std::string(syntax.recovery_key), fault.recovers);
   if (const auto flag = map.find("symmetric")) fault.symmetric = flag->flag();
   if (const auto flag = map.find("power-loss")) fault.power_loss = flag->flag();
+  if (const auto ms = map.find("max-delay-ms"))
+    fault.max_delay = sim::milliseconds(ms->number(1, 86400000));
+  if (const auto binary = map.find("restart-binary")) {
+    if (!fault.recovers) binary->fail("'restart-binary' cannot be combined with 'restart: never'");
+    fault.restart_binary = read_binary_name(*binary);
+  }
 }
 
 }  // namespace

@@ -55,6 +55,13 @@ std::string format_flow_map(const std::vector<std::string>& pairs) {
   return fmt::format("{{{}}}", fmt::join(pairs, ", "));
 }
 
+std::string format_server_options(const std::vector<ServerOption>& options) {
+  std::vector<std::string> pairs;
+  for (const auto& [name, value] : options)
+    pairs.push_back(format_scalar(name.value) + ": " + format_scalar(value));
+  return "options: " + format_flow_map(pairs);
+}
+
 std::string format_node(const NodeSpec& node) {
   std::vector<std::string> pairs;
   if (node.id) pairs.push_back(fmt::format("id: \"{}\"", node.id->value));
@@ -70,6 +77,8 @@ std::string format_node(const NodeSpec& node) {
     keys.push_back(fmt::format("{}: {}", each.slot.value, format_name_list(each.names)));
   }
   if (!keys.empty()) pairs.push_back("keys: " + format_flow_map(keys));
+  if (!node.binary.value.empty()) pairs.push_back("binary: " + format_scalar(node.binary.value));
+  if (!node.options.empty()) pairs.push_back(format_server_options(node.options));
   return format_flow_map(pairs);
 }
 
@@ -297,7 +306,8 @@ std::string format_clients(const ClientsSpec& clients) {
 std::string format_targets(const FaultSpec& fault) {
   if (fault.any) return "any";
   const std::span<const Sourced<std::string>> actors = fault.actors;
-  const bool has_groups = fault.kind == sim::FaultKind::partition && actors.size() > 2;
+  const bool has_groups =
+      fault_syntax(fault.kind).target_kind == FaultSyntax::TargetKind::pairs && actors.size() > 2;
   if (!has_groups) return format_name_list(actors);
   return fmt::format("[{}, {}]", format_name_list(actors.first(fault.first_side_size)),
                      format_name_list(actors.subspan(fault.first_side_size)));
@@ -310,6 +320,10 @@ std::string format_fault_entry(const FaultSpec& fault) {
   if (!fault.symmetric) pairs.emplace_back("symmetric: false");
   if (!fault.recovers) pairs.push_back(fmt::format("{}: never", syntax.recovery_key));
   if (fault.power_loss) pairs.emplace_back("power-loss: true");
+  if (fault.kind == sim::FaultKind::delay)
+    pairs.push_back(fmt::format("max-delay-ms: {}", (fault.max_delay.us + 999) / 1000));
+  if (!fault.restart_binary.value.empty())
+    pairs.push_back("restart-binary: " + format_scalar(fault.restart_binary.value));
   if (fault.max_count != 1) pairs.push_back(fmt::format("max: {}", fault.max_count));
   if (fault.window && fault.window->after) {
     pairs.push_back("after-step: " + format_scalar(fault.window->after->value));
@@ -353,6 +367,7 @@ std::string format_servers(const ServerSpec& servers) {
   if (servers.failure_detection.has_value()) {
     out += fmt::format("  failure-detection: {}\n", format_bool(*servers.failure_detection));
   }
+  if (!servers.options.empty()) out += "  " + format_server_options(servers.options) + "\n";
   out += fmt::format("  max-false-suspicions: {}\n", servers.max_false_suspicions);
   if (servers.max_elections) out += fmt::format("  max-elections: {}\n", *servers.max_elections);
   return out + fmt::format("  max-migrate-timeouts: {}\n", servers.max_migrate_timeouts);

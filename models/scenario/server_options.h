@@ -1,0 +1,26 @@
+// The scenario keys that apply only to server binaries: 'options', 'binary' and 'restart-binary'.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "models/scenario/reader.h"
+#include "models/scenario/scenario.h"
+
+namespace slotlab::scenario {
+
+// A name has 1 to 40 letters, digits, '.', '-' and '_', so it cannot be a path.
+bool is_binary_name(std::string_view text);
+Sourced<std::string> read_binary_name(const Value& value);
+// Returns every use of a binary's name by a node or a fault.
+std::vector<Sourced<std::string>> list_binary_names(const Scenario& scenario);
+
+// ERRORS: throws InputError if the option is malformed, loads code, or cannot be simulated.
+void check_server_option(const std::string& file, const ServerOption& option);
+std::vector<ServerOption> read_server_options(const Value& value);
+
+// Describes each option, binary and fault that the model does not apply, such as "option hz".
+std::vector<std::string> list_server_only_settings(const Scenario& scenario);
+
+}  // namespace slotlab::scenario

@@ -71,6 +71,7 @@ slotlab_library(slotlab_cli COLD
   SOURCES
     ${portable_sources}
     commands/password.cc
+    commands/server_option.cc
     commands/cluster_source.cc
     report/diagnosis_report.cc
     report/route_report.cc

@@ -19,7 +19,13 @@ slotlab_library(slotlab_backend COLD
     simulated/node_snapshot.cc
     simulated/simulated_cluster.cc
     simulated/stability.cc
-  LINKS slotlab_os slotlab_scenario nlohmann_json::nlohmann_json)
+    process/faults.cc
+    process/process_cluster.cc
+    process/reference_run.cc
+    process/server_binary.cc
+    process/server_setup.cc
+    process/startup.cc
+  LINKS slotlab_os slotlab_process slotlab_scenario nlohmann_json::nlohmann_json)
 find_package(OpenSSL REQUIRED)
 target_link_libraries(slotlab_backend PRIVATE OpenSSL::SSL)
 # Keep the OpenSSL headers and their macros in one translation unit.

@@ -11,6 +11,15 @@
 
 namespace slotlab::backend {
 
+// The version that a server binary reports for --version.
+struct ServerVersion {
+  std::string text;  // "redis 7.0.15"
+  bool valkey = false;
+  int major = 0, minor = 0, patch = 0;
+};
+// ERRORS: throws InputError, which names `binary`, if `text` is not a server's version.
+ServerVersion parse_server_version(const std::string& text, const std::string& binary);
+
 // Executes a command on a node. Returns nullopt if there is no reply.
 using ServerQuery =
     std::function<std::optional<protocol::Reply>(const std::string& node, const protocol::Args&)>;

@@ -17,26 +17,7 @@ namespace slotlab::backend {
 
 ServerVersion query_version(const std::string& binary) {
   const std::string text = os::capture_output({binary, "--version"});
-  // "Redis server v=7.0.15 sha=..."; the patch number may have a suffix such as "-rc1".
-  const auto tokens = split_whitespace(text);
-  for (std::size_t i = 2; i < tokens.size(); ++i) {
-    if (!equals_ignore_case(tokens[i - 1], "server") || !tokens[i].starts_with("v=")) continue;
-    const auto parts =
-        split(tokens[i].substr(0, tokens[i].find_first_not_of("0123456789.", 2)).substr(2), '.');
-    if (parts.size() < 3) continue;
-    const auto major = read_digits<int>(parts[0]), minor = read_digits<int>(parts[1]),
-               patch = read_digits<int>(parts[2]);
-    if (!major || !minor || !patch) continue;
-    const std::string name = to_lower(tokens[i - 2]);
-    return {.text = fmt::format("{} {}.{}.{}", protocol::format_quoted(protocol::Args{name}),
-                                *major, *minor, *patch),
-            .valkey = name == "valkey",
-            .major = *major,
-            .minor = *minor};
-  }
-  throw InputError(fmt::format("{}: not a Redis or Valkey server (--version printed {})", binary,
-                               protocol::format_quoted(protocol::Args{
-                                   text.substr(0, std::min<std::size_t>(60, text.find('\n')))})));
+  return parse_server_version(text, binary);
 }
 
 std::vector<std::uint16_t> find_free_ports(std::size_t count) {

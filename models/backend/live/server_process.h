@@ -12,17 +12,12 @@
 #include <vector>
 
 #include "models/backend/live/connection.h"
+#include "models/backend/server_inspection.h"
 #include "sim/os/child_process.h"
 #include "sim/system/environment.h"
 
 namespace slotlab::backend {
 
-// The version that a server binary reports for --version.
-struct ServerVersion {
-  std::string text;  // "redis 7.0.15"
-  bool valkey = false;
-  int major = 0, minor = 0;
-};
 // ERRORS: throws InputError if `binary` cannot be run or does not report a server version.
 ServerVersion query_version(const std::string& binary);
 

@@ -11,6 +11,7 @@
 
 #include "models/backend/cluster.h"
 #include "models/backend/process/server_binary.h"
+#include "models/backend/process/server_setup.h"
 #include "models/scenario/scenario.h"
 #include "sim/process/simulation.h"
 
@@ -115,7 +116,20 @@ class ProcessCluster final : public Cluster {
   void restore(const SavedState& saved);  // REQUIRES: this cluster saved it
 
  private:
+  struct ClientConnection;
+  struct Member;
   struct State;
+
+  Member& find_member(const std::string& name) const;
+  const ServerSetup& find_setup(const std::string& node) const;
+  void register_node(ServerSetup setup, const std::string& binary);
+  void start_node(const std::string& node);
+  void start_new_node(const std::string& node);
+  void finish_setup(bool holds_bus);
+  void inject_network_fault(const sim::Fault& fault);
+  void write_command(ClientConnection& connection, const protocol::Args& args);
+  std::optional<protocol::Reply> read_reply(const std::string& node, ClientConnection& connection);
+  void collect_replies();
 
   ProcessClusterOptions options_;
   sim::process::Simulation simulation_;

@@ -20,18 +20,19 @@ struct ServerSetup {
   ServerConfig config = {};
   std::map<std::string, std::string> files = {};  // nodes.conf and the keys, by path
   std::vector<protocol::Args> commands = {};      // to execute right after the first start
+  std::size_t key_count = 0;                      // in `files`
 };
 
 // Returns the setup of each node, in scenario order. `overrides` take precedence over the scenario.
-// ERRORS: throws InputError for an option that a scenario may not set.
+// ERRORS: throws InputError for an unbound binary, an unsupported option, or a replica whose keys
+// differ from those of its master.
 std::vector<ServerSetup> make_server_setups(const scenario::Scenario& scenario,
+                                            const ServerBinaries& binaries,
                                             const ServerConfig& overrides = {});
 
-// Returns the setup of a master without slots that knows no other node. `number` is its 0-based
-// position in the cluster, and determines its ID.
+// Returns the setup of a server that starts without files. The caller sets the endpoint.
 ServerSetup make_empty_server_setup(const scenario::Scenario& scenario,
-                                    const ServerConfig& overrides, Endpoint endpoint,
-                                    std::size_t number);
+                                    const ServerConfig& overrides);
 
 // Adds the settings that this version needs in a simulation. The server logs to standard output.
 sim::process::Program make_server_program(const ServerBinary& binary, const ServerSetup& setup);

@@ -7,3 +7,11 @@ slotlab_test(backend_test
     snapshot_test.cc
   LINKS slotlab_backend
   LABELS sanitize)
+
+if(SLOTLAB_SIMULATES_PROCESSES)
+  target_compile_definitions(backend_test PRIVATE SLOTLAB_SIMULATES_PROCESSES)
+  # tests/live also runs this on the other servers, and runs the soak tests nightly.
+  slotlab_test(process_cluster_test SOURCES process_cluster_test.cc LINKS slotlab_backend
+    LABELS sanitize)
+  set_tests_properties(process_cluster_test PROPERTIES ENVIRONMENT "GTEST_FILTER=-Soak.*")
+endif()

@@ -127,6 +127,8 @@ void ProcessCluster::start_node(const std::string& node) {
 
 void ProcessCluster::start_new_node(const std::string& node) {
   start_node(node);
+  // Valkey 9.1 sleeps before it listens, to calibrate its clock.
+  advance(kWritableDelay, [&] { return status(node) != sim::Status::up || query(node, {"PING"}); });
   for (const ServerFailure& failure : failures()) {
     if (failure.node != node || failure.kind != ServerFailure::Kind::exit) continue;
     throw InputError(fmt::format("{} does not start as node {}: {}; check the server options",

@@ -48,7 +48,7 @@ unsigned find_ready_events(File& file, unsigned events) {
 }
 
 // Calls `count_ready` until it returns a nonzero value or the timeout expires.
-long poll_until_ready(int timeout_ms, auto count_ready) {
+long poll_until_ready(long timeout_ms, auto count_ready) {
   const std::int64_t deadline = timeout_ms < 0 ? kNoDeadline : local_time() + timeout_ms * 1000L;
   throttle_polling();
   while (true) {
@@ -129,6 +129,19 @@ long write_event(File& file, Parts parts) {
   file.position += value;
   kernel().notify(file);
   return sizeof value;
+}
+
+// Stores in `ready` the first `count` descriptors of `set` that have `event`, and counts them.
+long select_ready(int count, const fd_set* set, unsigned event, fd_set& ready) {
+  long total = 0;
+  for (int descriptor = 0; set != nullptr && descriptor < count; ++descriptor) {
+    File* const file = find_file(descriptor);
+    if (file == nullptr || !FD_ISSET(descriptor, set) || find_ready_events(*file, event) == 0)
+      continue;
+    FD_SET(descriptor, &ready);
+    ++total;
+  }
+  return total;
 }
 
 void set_flags(File& file, int flags) {
@@ -337,6 +350,27 @@ long sys_poll(pollfd* entries, unsigned count, int timeout_ms) {
     }
     return ready;
   });
+}
+
+// The timeout is rounded down to milliseconds, so that a crash handler that polls with a very short
+// one can finish while the clocks are stopped.
+long sys_pselect(int count, fd_set* read, fd_set* write, fd_set* except, const timespec* timeout) {
+  fd_set readable = {}, writable = {};
+  const long ready =
+      poll_until_ready(timeout == nullptr ? -1 : to_microseconds(*timeout) / 1000, [&] {
+        return select_ready(count, read, POLLIN, readable) +
+               select_ready(count, write, POLLOUT, writable);
+      });
+  if (read != nullptr) *read = readable;
+  if (write != nullptr) *write = writable;
+  if (except != nullptr) *except = {};
+  return ready;
+}
+
+long sys_select(int count, fd_set* read, fd_set* write, fd_set* except, const timeval* timeout) {
+  if (timeout == nullptr) return sys_pselect(count, read, write, except, nullptr);
+  const timespec time{timeout->tv_sec, timeout->tv_usec * 1000};
+  return sys_pselect(count, read, write, except, &time);
 }
 
 }  // namespace slotlab::sim::process::guest

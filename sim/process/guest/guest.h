@@ -7,6 +7,7 @@
 #include <poll.h>
 #include <signal.h>
 #include <sys/epoll.h>
+#include <sys/select.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
@@ -110,6 +111,8 @@ long sys_eventfd2(unsigned value, int flags);
 long sys_epoll_ctl(int epoll, int operation, int descriptor, const epoll_event* event);
 long sys_epoll_wait(int epoll, epoll_event* out, int capacity, int timeout_ms);
 long sys_poll(pollfd* entries, unsigned count, int timeout_ms);
+long sys_select(int count, fd_set* read, fd_set* write, fd_set* except, const timeval* timeout);
+long sys_pselect(int count, fd_set* read, fd_set* write, fd_set* except, const timespec* timeout);
 
 // sockets.cc
 

@@ -164,6 +164,8 @@ constexpr std::pair<std::size_t, Handler> kHandlerList[] = {
     {SYS_epoll_wait, calls<sys_epoll_wait>},
     {SYS_epoll_pwait, calls<sys_epoll_wait>},
     {SYS_poll, calls<sys_poll>},
+    {SYS_select, calls<sys_select>},
+    {SYS_pselect6, calls<sys_pselect>},
     // Sockets.
     {SYS_socket, calls<sys_socket>},
     {SYS_bind, calls<sys_bind>},

@@ -24,12 +24,12 @@ struct DiagnoseOptions {
 };
 
 // Applies a --keys argument such as "10.0.0.1:7001=4".
-void apply_key_count(const std::string& arg, repair::Snapshot& snapshot) {
+void apply_key_count(const std::string& arg, repair::Evidence& evidence) {
   const auto equals = arg.rfind('=');
   const auto count = equals == std::string::npos
                          ? std::nullopt
                          : read_number<std::uint64_t>(std::string_view(arg).substr(equals + 1));
-  if (count && repair::add_key_count(snapshot, arg.substr(0, equals), *count)) return;
+  if (count && repair::add_key_count(evidence, arg.substr(0, equals), *count)) return;
   throw InputError(
       fmt::format("--keys: expected ADDRESS=N with the address of a listed node, found '{}'", arg));
 }
@@ -39,26 +39,26 @@ ExitStatus diagnose_cluster(const DiagnoseOptions& options) try {
   if (options.scenario) require_writable("--scenario", *options.scenario);
   const Interrupt interrupt;
   const sim::Budget budget{.interrupt = &interrupt.flag()};
-  const repair::Evidence evidence =
+  repair::Evidence evidence =
       collect_evidence(options.source, repair::ProbeScope::topology_and_data, budget);
-  repair::Snapshot snapshot = repair::make_snapshot(evidence);
-  for (const std::string& arg : options.keys) apply_key_count(arg, snapshot);
+  for (const std::string& arg : options.keys) apply_key_count(arg, evidence);
+  const repair::Diagnosis diagnosis = repair::diagnose(evidence);
   if (options.scenario) {
     write_file("--scenario", *options.scenario,
-               scenario::format_import(repair::import_views(evidence, evidence.suspect_slots)));
+               scenario::format_import(repair::import_topology(diagnosis.topology, evidence.dialect,
+                                                               {}, /*letter_names=*/true)));
   }
-  const repair::Diagnosis diagnosis =
-      repair::diagnose(evidence, std::move(snapshot), budget, ProgressLine(true).make_context());
-  write_out(options.json ? format_json(diagnosis_to_json(evidence, diagnosis, options.explain))
-                         : format_diagnosis(evidence, diagnosis, options.explain));
+  write_out(options.json ? format_json(diagnosis_to_json(evidence, diagnosis))
+                         : format_diagnosis(evidence, diagnosis));
   return to_exit_status(diagnosis.status());
 } catch (const InputError& error) {
   throw InputError(printable(error.what()));
 }
 
 void declare(CLI::App& command, DiagnoseOptions& options) {
-  add_source_options(command, options.source, "NODES",
-                     "Files with the CLUSTER NODES output of every master; - for standard input");
+  add_source_options(command, options.source, "INPUT",
+                     "Output of CLUSTER NODES, SHARDS, SLOTS, INFO or --cluster check, nodes.conf "
+                     "or logs; - for standard input");
   command
       .add_option("--keys", options.keys, "Key count of each affected slot on a node (with files)")
       ->type_name("ADDRESS=N")
@@ -74,7 +74,7 @@ void declare(CLI::App& command, DiagnoseOptions& options) {
 void add_diagnose(Program& program) {
   program.add({.name = "diagnose",
                .group = kLiveClusterGroup,
-               .description = "Find slot problems in a cluster and print a repair plan",
+               .description = "Find out why slots are not served, and print a plan (read-only)",
                .examples = "  slotlab diagnose --from 10.0.0.1:6379\n"
                            "  slotlab diagnose nodes-*.txt --keys 10.0.0.1:6379=4"},
               declare, diagnose_cluster);

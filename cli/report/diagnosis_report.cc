@@ -1,4 +1,5 @@
-// The report: the result first, then the findings, the evidence and the assumptions.
+// The report: client impact, then each finding with its cause, data at risk and plan, then what
+// was not inspected.
 #include "cli/report/diagnosis_report.h"
 
 #include <fmt/format.h>
@@ -8,7 +9,6 @@
 
 #include "cli/report/colour.h"
 #include "cli/report/wrap.h"
-#include "models/scenario/write.h"
 #include "sim/base/quantities.h"
 #include "sim/base/text.h"
 
@@ -18,12 +18,7 @@ namespace {
 using repair::Diagnosis;
 using repair::Evidence;
 using repair::Finding;
-using repair::Precondition;
-
-// Describes oper::kStopOnFailure, the error policy of all repair plans.
-constexpr const char* kErrorPolicy =
-    "stop if a precondition is false or a reply is missing or different. Do not skip or retry the "
-    "step: run slotlab diagnose again.";
+using repair::format_names;
 
 std::string format_section(const char* label, const std::string& text) {
   return text.empty() ? "" : wrap_text(fmt::format("{:<13}", label), text);
@@ -36,97 +31,81 @@ std::string format_section_items(const char* label, const std::vector<std::strin
   return text;
 }
 
-Timeline substitute_timeline_addresses(const scenario::ImportResult& cluster, Timeline run) {
-  const auto replace = [&](auto&... texts) {
-    ((texts = repair::substitute_addresses(cluster, texts)), ...);
-  };
-  for (TimelineEvent& event : run.events) {
-    replace(event.label.from, event.label.to, event.label.description);
-    for (auto* facts : {&event.gained, &event.lost}) {
-      for (sim::Fact& fact : *facts) replace(fact.actor, fact.text);
-    }
-    for (sim::Note& note : event.notes) replace(note.actor, note.text);
-    for (TimelineEvent::Reply& reply : event.replies) replace(reply.caller, reply.text);
-  }
-  return run;
+// Returns "1 slot (38) is" or "3 slots (1-3) are".
+std::string format_slot_subject(const repair::SlotSet& slots) {
+  return fmt::format("{} ({}) {}", format_count(slots.count(), "slot"),
+                     repair::format_slot_list(repair::list_slots(slots)),
+                     slots.count() == 1 ? "is" : "are");
 }
 
-// Formats the steps of a finding's plans for the real cluster, with the placeholders <slot>,
-// <keys>, <user> and <password>.
-struct StepFormatter {
-  const Evidence& evidence;
-  const Diagnosis& diagnosis;
-  const Finding& finding;
-
-  const std::string& address(const oper::Step& step) const {
-    return diagnosis.cluster.addresses.at(step.to.value);
+// Returns clauses without a final period, the most severe first.
+std::vector<std::string> list_client_effects(const Evidence& evidence, const Diagnosis& diagnosis) {
+  const repair::Impact& impact = diagnosis.impact;
+  std::vector<std::string> effects;
+  if (!impact.refusing.empty()) {
+    const bool outside = std::ranges::all_of(impact.refusing, [&](const std::string& name) {
+      return diagnosis.topology.members.contains(name) && diagnosis.topology.at(name).outside;
+    });
+    effects.push_back((outside ? "clients get CLUSTERDOWN from "
+                               : "the cluster is down (cluster_state:fail) according to ") +
+                      format_names(impact.refusing));
+  } else if (impact.no_quorum && evidence.infos.empty() && !evidence.live) {
+    effects.emplace_back("the cluster is down on the nodes that reach no majority of the masters");
   }
-
-  std::vector<std::string> resolve(std::vector<oper::CommandArg> args) const {
-    for (oper::CommandArg& arg : args) {
-      if (arg.kind == oper::CommandArg::Kind::slot && finding.slots.size() > 1) arg = "<slot>";
-    }
-    return diagnosis.binding.resolve(args);
+  if (impact.unserved.any()) {
+    const bool state_unknown = effects.empty() && evidence.infos.empty() && !evidence.live;
+    effects.push_back(format_slot_subject(impact.unserved) + " not served");
+    if (state_unknown)
+      effects.back() += ", which can take the whole cluster down (cluster-require-full-coverage)";
+  } else if (impact.reported_unserved > 0) {
+    effects.push_back("no reachable owner is reported for " +
+                      format_count(impact.reported_unserved, "slot"));
   }
-
-  std::vector<std::string> make_command(const oper::Step& step) const {
-    if (step.send) return resolve(step.send->args);
-    return resolve(oper::make_migrate_args(*step.move, {"<keys>"}, evidence.migrate_auth));
+  if (const repair::SlotSet slots = impact.misrouted & ~impact.unserved; slots.any()) {
+    effects.push_back(format_slot_subject(slots) +
+                      " inconsistent, so requests can fail or miss keys");
   }
-
-  // Returns the command whose reply replaces <keys>, if any.
-  std::vector<std::string> make_key_query(const oper::Step& step) const {
-    return step.move ? resolve(oper::make_getkeys_args(*step.move)) : std::vector<std::string>();
+  if (const repair::SlotSet slots = impact.redirected & ~impact.unserved; slots.any()) {
+    effects.push_back(format_slot_subject(slots) +
+                      " open, so clients get ASK redirections and multi-key commands can fail");
   }
-
-  std::string format(const oper::Step& step) const {
-    SIM_ASSERT(step.error_policy == oper::kStopOnFailure);
-    const std::vector<std::string> args = make_command(step);
-    return fmt::format("On {}: {}", address(step), oper::format_args({args.begin(), args.end()}));
+  if (std::ranges::count(diagnosis.findings, repair::FindingKind::hidden_keys, &Finding::kind) >
+      0) {
+    effects.emplace_back("clients cannot read some keys");
   }
-};
-
-// One line per node.
-std::string format_preconditions(const std::vector<Precondition>& conditions) {
-  std::map<std::string, std::vector<std::string>> by_node;
-  for (const Precondition& each : conditions) by_node[each.node].push_back(each.text);
-  std::string text;
-  for (const auto& [node, facts] : by_node) {
-    text += fmt::format("{}{} {}", text.empty() ? "" : "\n", node, fmt::join(facts, ", "));
-  }
-  return text;
+  return effects;
 }
 
-std::string format_repair_plan(const StepFormatter& formatter) {
-  const Finding& finding = formatter.finding;
-  std::string instructions = "run these commands in order, then run slotlab diagnose again.";
-  if (finding.atomic_migration) {
-    instructions =
-        "only if the migration makes no progress, cancel all migrations of these nodes: " +
-        instructions;
-  } else if (finding.slots.size() > 1) {
-    instructions += " Finish all steps for one <slot> before the next: " +
-                    repair::format_slot_list(finding.slots, SIZE_MAX);
+std::string describe_impact(const Evidence& evidence, const Diagnosis& diagnosis) {
+  const std::vector<std::string> effects = list_client_effects(evidence, diagnosis);
+  if (!effects.empty()) return fmt::format("{}.", fmt::join(effects, "; "));
+  if (diagnosis.status() == Status::passed) {
+    return evidence.live
+               ? "all slots are served, none is open, and no reachable master has orphaned keys."
+               : "in these views all slots are served and none is open. Keys were not checked.";
   }
-  std::string text = format_section("Repair:", instructions) +
-                     format_section("Valid if:", format_preconditions(finding.conditions.initial));
-  for (std::size_t i = 0; i < finding.plan.size(); ++i) {
-    const oper::Step& step = finding.plan[i];
-    text += fmt::format("{:>3}. {}\n", step.label.value, formatter.format(step));
-    text += wrap_text("     Requires: ", format_preconditions(finding.conditions.by_step[i]));
-    if (step.move) {
-      text += fmt::format("     <keys>:   the reply to {} on that node; repeat until it is empty\n",
-                          join_with_spaces(formatter.make_key_query(step)));
-    }
-    text +=
-        fmt::format("     Reply:    {}\n", fmt::join(repair::list_expected_replies(step), " or "));
-  }
-  return text + format_section("On error:", kErrorPolicy) +
-         format_section(
-             "Verified:",
-             fmt::format("model-checked without replicas and failover: all interleavings with "
-                         "one node restart, one dropped reply and an abort at any step ({}).",
-                         format_count(finding.verification.states, "state")));
+  if (!diagnosis.has_problems())
+    return "no slot is known to be affected, but the evidence is incomplete.";
+  if (diagnosis.status() == Status::inconclusive) return "the cluster has not converged yet.";
+  const auto first = diagnosis.findings.front().kind;
+  if (first == repair::FindingKind::unjoined_node)
+    return "a node is outside the cluster and serves no clients.";
+  if (first == repair::FindingKind::separate_clusters)
+    return "clients see different data on different nodes.";
+  return diagnosis.list_unknown().empty() ? "all slots are served, but the cluster needs attention."
+                                          : "the effect on clients is unknown.";
+}
+
+std::string format_impact(const Evidence& evidence, const Diagnosis& diagnosis) {
+  const Status status = diagnosis.status();
+  const std::string result = status == Status::passed   ? green("OK")
+                             : status == Status::failed ? red("PROBLEM")
+                                                        : yellow("INCONCLUSIVE");
+  return wrap_text("", result + ": " + describe_impact(evidence, diagnosis));
+}
+
+repair::Names list_uncounted_nodes(const Finding& finding) {
+  return finding.status ? finding.status->possible_holders : repair::Names();
 }
 
 std::string format_key_counts(const Evidence& evidence, const Finding& finding) {
@@ -134,69 +113,55 @@ std::string format_key_counts(const Evidence& evidence, const Finding& finding) 
   for (const auto& [node, count] : finding.keys) {
     parts.push_back(fmt::format("{} on {}", format_number(count), node));
   }
-  if (!finding.keys_unknown_at.empty()) {
-    parts.push_back(fmt::format("unknown on {} (CLUSTER COUNTKEYSINSLOT)",
-                                fmt::join(finding.keys_unknown_at, " and ")));
+  if (const repair::Names nodes = list_uncounted_nodes(finding); !nodes.empty()) {
+    parts.push_back(
+        fmt::format("unknown on {} (CLUSTER COUNTKEYSINSLOT)", fmt::join(nodes, " and ")));
   }
   if (parts.empty()) return evidence.live ? "none found" : "none in the input";
   return fmt::format("{}", fmt::join(parts, ", "));
 }
 
-std::string format_finding(const Evidence& evidence, const Diagnosis& diagnosis,
-                           const Finding& finding, bool explain) {
-  const std::string slots = finding.slots.empty()
-                                ? ""
-                                : fmt::format("Slot{} {}: ", finding.slots.size() > 1 ? "s" : "",
-                                              repair::format_slot_list(finding.slots));
-  std::string text = wrap_text("", slots + finding.problem);
-  if (!slots.empty() && !finding.atomic_migration)
-    text += format_section("Keys:", format_key_counts(evidence, finding));
-  text += format_section("Data loss:", finding.data_loss);
-  if (!finding.plan.empty()) text += format_repair_plan({evidence, diagnosis, finding});
-  text += format_section("Repair:", finding.self_healing
-                                        ? "none needed if the nodes can reach each other"
-                                        : finding.no_plan_reason);
-  text += format_section("Next step:", finding.next_step);
-  for (const repair::UnsafeAction& action : finding.unsafe_actions) {
-    text += format_section("Unsafe:", action.name + ": " + action.effect);
-    if (explain && action.verification.counterexample) {
-      text += format_timeline(
-          substitute_timeline_addresses(diagnosis.cluster, *action.verification.counterexample));
-    }
+std::string format_finding(const Evidence& evidence, const Finding& finding) {
+  std::string cause = finding.problem + ".";
+  if (finding.status || finding.migration) {
+    cause = fmt::format("Slot{} {}: {}", finding.slots.size() > 1 ? "s" : "",
+                        repair::format_slot_list(finding.slots), cause);
   }
-  return text;
+  std::string text = format_section(finding.warning ? "Warning:" : "Cause:", cause);
+  if (finding.status) text += format_section("Keys:", format_key_counts(evidence, finding));
+  text += format_section("At risk:", finding.data_at_risk);
+  return text + format_section("Next step:", finding.next_step);
 }
 
-std::string format_diagnosis_status(const Evidence& evidence, const Diagnosis& diagnosis) {
-  if (diagnosis.status() == Status::passed) {
-    if (evidence.live && !diagnosis.health.unchecked.empty()) {
-      return fmt::format(
-          "{}: every slot has one reachable owner, and no reachable master has an open slot or "
-          "orphaned keys. Not checked: failed master {}.",
-          green("OK"), fmt::join(diagnosis.health.unchecked, ", "));
-    }
-    return green("OK") + (evidence.live
-                              ? ": every slot has one reachable owner, no slot is open, and no "
-                                "master has orphaned keys."
-                              : ": in these views every slot has one healthy owner and no slot is "
-                                "open. Keys were not checked.");
+// Returns how to obtain the missing facts; empty if none are missing.
+std::string suggest_more_evidence(const Evidence& evidence, const Diagnosis& diagnosis) {
+  if (diagnosis.list_unknown().empty()) return "";
+  if (evidence.live) {
+    return diagnosis.missing.empty()
+               ? "Resolve what is unknown, then run slotlab diagnose again."
+               : "The cluster does not flag these masters, so check the access from this host. Use "
+                 "--map for port-forwards. Then run slotlab diagnose again.";
   }
-  if (diagnosis.status() == Status::inconclusive) {
-    return yellow("INCONCLUSIVE") + (diagnosis.findings.empty()
-                                         ? ": the evidence is incomplete."
-                                         : ": the cluster has not converged yet.");
+  std::string text =
+      "Run slotlab diagnose --from HOST:PORT, or add the current CLUSTER NODES and CLUSTER INFO "
+      "output of ";
+  text += diagnosis.missing.empty() ? "every node" : format_names(diagnosis.missing);
+  if (!diagnosis.migrations_unknown_at.empty()) {
+    text += ", and each master's " + join_with_spaces(repair::make_job_query(evidence.dialect));
   }
-  if (diagnosis.health.cluster_down.empty()) {
-    return red("PROBLEM") + ": " + format_count(diagnosis.findings.size(), "finding") + ".";
-  }
-  return fmt::format("{}: the cluster is down (cluster_state:fail) according to {}.",
-                     red("PROBLEM"), fmt::join(diagnosis.health.cluster_down, ", "));
+  return text + ".";
 }
 
 // Lists the checks that this kind of input cannot support. Failed queries are reported separately.
-std::vector<std::string> list_unchecked(const Evidence& evidence, const repair::Health& health) {
+std::vector<std::string> list_unchecked(const Evidence& evidence, const Diagnosis& diagnosis) {
   std::vector<std::string> items = {"keys deleted earlier", "data on replicas"};
-  for (const std::string& node : health.unchecked) items.push_back("keys on failed master " + node);
+  for (const auto& [name, member] : diagnosis.topology.members) {
+    if (!member.is_down()) continue;
+    if (member.is_retired() && !member.line.replica)
+      items.push_back("keys on failed master " + name);
+    if (!member.is_owner() && !member.facts.failure.empty())
+      items.push_back(fmt::format("{} ({})", name, member.facts.failure));
+  }
   if (evidence.live) return items;
   items.emplace_back("orphaned keys and reachability (use --from)");
   if (repair::make_job_query(evidence.dialect).empty() && evidence.dialect_guessed) {
@@ -205,125 +170,67 @@ std::vector<std::string> list_unchecked(const Evidence& evidence, const repair::
   return items;
 }
 
-Json preconditions_to_json(const std::vector<Precondition>& conditions) {
-  Json list = Json::array();
-  for (const Precondition& each : conditions) {
-    list.push_back(
-        {{"node", each.node}, {"check", each.check}, {"value", each.value}, {"text", each.text}});
-  }
-  return list;
+std::string describe_evidence(const Evidence& evidence, const Diagnosis& diagnosis) {
+  std::string text = evidence.views.empty()
+                         ? "no node table"
+                         : fmt::format("{} of {}", format_count(evidence.views.size(), "view"),
+                                       format_count(diagnosis.topology.members.size(), "node"));
+  if (!evidence.versions.empty()) text += fmt::format(" ({})", format_names(evidence.versions));
+  std::size_t counted = 0;
+  for (const auto& [id, facts] : evidence.nodes) counted += facts.keys.complete ? 1 : 0;
+  if (evidence.live) text += ", the key counts of " + format_count(counted, "master");
+  return text + ".";
 }
 
-void add_steps(const StepFormatter& formatter, const oper::Plan& plan,
-               const repair::PlanConditions& conditions, Json& json) {
-  json["commands"] = Json::array();
-  json["steps"] = Json::array();
-  for (std::size_t i = 0; i < plan.size(); ++i) {
-    const oper::Step& step = plan[i];
-    json["commands"].push_back(formatter.format(step));
-    json["steps"].push_back({{"node", formatter.address(step)},
-                             {"command", formatter.make_command(step)},
-                             {"keys_from", formatter.make_key_query(step)},
-                             {"preconditions", preconditions_to_json(conditions.by_step[i])},
-                             {"expect", repair::list_expected_replies(step)}});
-  }
-}
-
-Json finding_to_json(const Evidence& evidence, const Diagnosis& diagnosis, const Finding& finding,
-                     bool explain) {
-  Json json = {{"slots", finding.slots},
-               {"problem", finding.problem},
-               {"keys", finding.keys},
-               {"keys_unknown_at", finding.keys_unknown_at},
-               {"data_loss", finding.data_loss},
-               {"self_healing", finding.self_healing},
-               {"atomic_migration", finding.atomic_migration},
-               {"start_first", finding.start_first},
-               {"no_plan", finding.no_plan_reason},
-               {"next_step", finding.next_step},
-               {"preconditions", preconditions_to_json(finding.conditions.initial)}};
-  const StepFormatter formatter{evidence, diagnosis, finding};
-  add_steps(formatter, finding.plan, finding.conditions, json);
-  json["states"] = finding.verification.states;
-  json["scenario"] = explain && finding.verification.passed()
-                         ? Json(scenario::to_yaml(finding.verification.scenario))
-                         : Json();
-  json["unsafe_actions"] = Json::array();
-  for (const repair::UnsafeAction& action : finding.unsafe_actions) {
-    const repair::VerificationResult& verification = action.verification;
-    Json entry = {
-        {"command", action.name},
-        {"effect", action.effect},
-        {"certain", verification.certain},
-        {"trace", verification.counterexample
-                      ? timeline_to_json(substitute_timeline_addresses(
-                            diagnosis.cluster, *verification.counterexample))
-                      : Json()},
-        {"replay", explain ? Json(verification.trace ? sim::format_trace(*verification.trace) : "")
-                           : Json()}};
-    add_steps(formatter, action.plan, action.conditions, entry);
-    json["unsafe_actions"].push_back(std::move(entry));
-  }
-  return json;
+Json finding_to_json(const Finding& finding) {
+  return {{"kind", repair::finding_kind_name(finding.kind)},
+          {"slots", finding.slots},
+          {"nodes", finding.nodes},
+          {"problem", finding.problem},
+          {"keys", finding.keys},
+          {"keys_unknown_at", list_uncounted_nodes(finding)},
+          {"data_at_risk", finding.data_at_risk},
+          {"self_healing", finding.self_healing},
+          {"start_first", finding.start_first},
+          {"next_step", finding.next_step}};
 }
 
 }  // namespace
 
-std::string format_diagnosis(const Evidence& evidence, const Diagnosis& diagnosis, bool explain) {
-  std::string text = wrap_text("", format_diagnosis_status(evidence, diagnosis));
-  const auto plans = std::ranges::count_if(
-      diagnosis.findings, [](const Finding& finding) { return !finding.plan.empty(); });
-  if (plans > 0) {
-    text +=
-        "Check that no reshard, rebalance or fix is running: an active migration looks the same.\n"
-        "Check preconditions with CLUSTER NODES, CLUSTER COUNTKEYSINSLOT and INFO.\n";
-  }
-  if (plans > 1)
-    text += "Each plan was checked from the current state: run one, then diagnose again.\n";
-  for (const Finding& finding : diagnosis.findings) {
-    text += "\n" + format_finding(evidence, diagnosis, finding, explain);
-  }
-  text += "\n" + format_section_items("Unknown:", diagnosis.health.unknown);
-  if (diagnosis.findings.empty() && diagnosis.status() != Status::passed) {
-    text += format_section(
-        "Next step:",
-        evidence.live ? "Resolve any error above, then run slotlab diagnose again."
-                      : "Collect current CLUSTER NODES and CLUSTER INFO output from every node, "
-                        "or run slotlab diagnose --from HOST:PORT.");
-  }
-  std::string sources = "the views of " + format_count(evidence.dumps.size(), "node");
-  if (!evidence.versions.empty())
-    sources += fmt::format(" ({})", fmt::join(evidence.versions, ", "));
-  if (evidence.live)
-    sources += ", the key counts of " + format_count(evidence.keys.size(), "master");
-  return text + format_section_items("Warning:", diagnosis.health.warnings) +
-         format_section("Evidence:", sources + ".") +
-         format_section(
-             "Not checked:",
-             fmt::format("{}.", fmt::join(list_unchecked(evidence, diagnosis.health), ", "))) +
-         format_section_items("Assumptions:", diagnosis.assumptions);
+std::string format_diagnosis(const Evidence& evidence, const Diagnosis& diagnosis) {
+  std::string text = format_impact(evidence, diagnosis);
+  for (const Finding& finding : diagnosis.findings)
+    text += "\n" + format_finding(evidence, finding);
+  text += "\n" + format_section_items("Unknown:", diagnosis.list_unknown());
+  text += format_section("Next step:", suggest_more_evidence(evidence, diagnosis));
+  text += format_section("Evidence:", describe_evidence(evidence, diagnosis));
+  return text +
+         format_section("Not checked:",
+                        fmt::format("{}.", fmt::join(list_unchecked(evidence, diagnosis), ", ")));
 }
 
-Json diagnosis_to_json(const Evidence& evidence, const Diagnosis& diagnosis, bool explain) {
+Json diagnosis_to_json(const Evidence& evidence, const Diagnosis& diagnosis) {
   const Status status = diagnosis.status();
-  Json findings = Json::array();
+  Json findings = Json::array(), warnings = Json::array();
   for (const Finding& finding : diagnosis.findings) {
-    findings.push_back(finding_to_json(evidence, diagnosis, finding, explain));
+    (finding.warning ? warnings : findings).push_back(finding_to_json(finding));
   }
-  return {{"format", "slotlab-diagnosis/3"},
+  return {{"format", "slotlab-diagnosis/4"},
           {"status", status == Status::passed   ? "ok"
                      : status == Status::failed ? "problem"
                                                 : "inconclusive"},
+          {"impact", describe_impact(evidence, diagnosis)},
+          {"unserved_slots", std::max<std::uint64_t>(diagnosis.impact.unserved.count(),
+                                                     diagnosis.impact.reported_unserved)},
+          {"refusing_clients", diagnosis.impact.refusing},
           {"findings", findings},
-          {"on_error", kErrorPolicy},
-          {"refusing_clients", diagnosis.health.cluster_down},
-          {"missing_nodes", diagnosis.health.missing},
+          {"warnings", warnings},
+          {"missing_nodes", diagnosis.missing},
           {"migrations_unknown_at", diagnosis.migrations_unknown_at},
-          {"unknown", diagnosis.health.unknown},
-          {"warnings", diagnosis.health.warnings},
+          {"unknown", diagnosis.list_unknown()},
+          {"next_step", suggest_more_evidence(evidence, diagnosis)},
           {"versions", evidence.versions},
-          {"not_checked", list_unchecked(evidence, diagnosis.health)},
-          {"assumptions", diagnosis.assumptions}};
+          {"not_checked", list_unchecked(evidence, diagnosis)}};
 }
 
 }  // namespace slotlab::cli

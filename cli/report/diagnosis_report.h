@@ -4,15 +4,12 @@
 #include <string>
 
 #include "cli/report/json_report.h"
-#include "models/repair/diagnosis.h"
+#include "models/repair/findings/diagnosis.h"
 
 namespace slotlab::cli {
 
-// `explain`: include a shortest counterexample for each unsafe action.
-std::string format_diagnosis(const repair::Evidence& evidence, const repair::Diagnosis& diagnosis,
-                             bool explain);
+std::string format_diagnosis(const repair::Evidence& evidence, const repair::Diagnosis& diagnosis);
 // docs/reference/json.md describes the object.
-Json diagnosis_to_json(const repair::Evidence& evidence, const repair::Diagnosis& diagnosis,
-                       bool explain);
+Json diagnosis_to_json(const repair::Evidence& evidence, const repair::Diagnosis& diagnosis);
 
 }  // namespace slotlab::cli

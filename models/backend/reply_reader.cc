@@ -29,10 +29,10 @@ void ReplyReader::feed(std::string_view bytes) {
 std::optional<ReplyReader::PartialValue> ReplyReader::read_value() {
   const std::size_t start = parsed_;
   const std::size_t end = buffer_.find("\r\n", start);
-  if (end == std::string::npos) {
-    if (buffer_.size() - start > kMaxReplyLineBytes) throw ProtocolError("the reply is too large");
-    return std::nullopt;
+  if ((end == std::string::npos ? buffer_.size() : end + 1) - start > kMaxReplyLineBytes) {
+    throw ProtocolError("the reply is too large");
   }
+  if (end == std::string::npos) return std::nullopt;
   if (end == start) throw ProtocolError("malformed reply: empty line");
   const char type = buffer_[start];
   std::string payload = buffer_.substr(start + 1, end - start - 1);
@@ -43,13 +43,17 @@ std::optional<ReplyReader::PartialValue> ReplyReader::read_value() {
   if (type != '$' && type != '*') throw ProtocolError("unknown reply type: " + (type + payload));
 
   const std::int64_t length = parse_reply_integer(payload);
-  if (length < 0) return PartialValue{Reply::nil()};
+  if (length < -1) throw ProtocolError("malformed reply: negative length");
+  if (length == -1) return PartialValue{Reply::nil()};
   if (type == '*') return PartialValue{Reply::array({}), length};
   const auto size = static_cast<std::size_t>(length);
   if (size > kMaxBulkBytes) throw ProtocolError("the reply is too large");
   if (buffer_.size() < parsed_ + size + 2) {
     parsed_ = start;
     return std::nullopt;
+  }
+  if (buffer_.compare(parsed_ + size, 2, "\r\n") != 0) {
+    throw ProtocolError("malformed reply: a string does not have its declared length");
   }
   parsed_ += size + 2;
   return PartialValue{Reply::bulk(buffer_.substr(end + 2, size))};

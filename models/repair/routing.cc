@@ -3,11 +3,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <map>
 
 #include "models/protocol/key_slot.h"
-#include "models/repair/cluster_binding.h"
-#include "models/repair/health.h"
+#include "models/repair/findings/diagnosis.h"
 #include "models/scenario/build.h"
 #include "sim/system/world.h"
 
@@ -18,13 +16,8 @@ namespace {
 struct RoutedCluster {
   scenario::Scenario scenario;
   std::string dialect;
-  std::map<std::string, std::string> addresses;  // by node name; empty for a scenario file
-  std::vector<std::string> cluster_down = {};  // addresses of nodes that report cluster_state:fail
+  Names cluster_down = {};                // nodes that report cluster_state:fail
   std::vector<std::string> unknown = {};  // reasons why real nodes may not reply as the model does
-  const std::string& display_name(const std::string& node) const {
-    const auto known = addresses.find(node);
-    return known == addresses.end() ? node : known->second;
-  }
 };
 
 // The keys of a query that every node is assumed to store.
@@ -39,45 +32,36 @@ std::vector<protocol::Slot> list_distinct_slots(const RouteQuery& query) {
   return slots;
 }
 
-// Whether redirections lead to every key: one agreed owner, and a migration open at both ends.
-bool redirections_terminate(SlotStatus status) {
-  if (status.claimants.size() != 1) return false;
-  const auto open = status.migrating.find(*status.claimants.begin());
-  if (open != status.migrating.end() && status.importing.erase(open->second) > 0) {
-    status.migrating.erase(open);
-  }
-  return status.is_healthy();
-}
-
 RoutedCluster import_routed_cluster(const Evidence& evidence,
                                     const std::vector<RouteQuery>& queries) {
-  const Health health = check_health(evidence);
+  const Diagnosis diagnosis = diagnose(evidence);
   std::vector<protocol::SlotRange> queried;
   for (const RouteQuery& query : queries) {
     for (const protocol::Slot slot : list_distinct_slots(query)) queried.push_back({slot, slot});
   }
-  const scenario::ImportResult imported = import_views(evidence, queried);
-  RoutedCluster cluster{.scenario = imported.scenario,
-                        .dialect = evidence.dialect,
-                        .addresses = imported.addresses,
-                        .cluster_down = health.cluster_down,
-                        .unknown = health.anomalies};
+  RoutedCluster cluster{
+      .scenario = import_topology(diagnosis.topology, evidence.dialect, queried).scenario,
+      .dialect = evidence.dialect,
+      .cluster_down = diagnosis.impact.refusing,
+      .unknown = diagnosis.unknown};
   std::vector<std::string>& unknown = cluster.unknown;
-  unknown.insert(unknown.end(), health.unknown.begin(), health.unknown.end());
-  for (const NodeProblem& problem : health.problems) unknown.push_back(problem.description);
-  for (const std::string& node : health.cluster_down) {
-    unknown.push_back("the cluster is down according to " + node);
+  unknown.insert(unknown.end(), diagnosis.anomalies.begin(), diagnosis.anomalies.end());
+  if (!cluster.cluster_down.empty()) {
+    unknown.push_back("the cluster is down according to " + format_names(cluster.cluster_down));
   }
   // The model omits unassigned slots, and only a live node reports their effect.
-  if (!health.covered && !evidence.live) {
+  if (!diagnosis.covered && !evidence.live) {
     unknown.emplace_back("some slots are unassigned, which by default takes the cluster down");
   }
-  for (const auto& [status, slots] : group_slots_by_status(imported, {})) {
+  for (const Finding& finding : diagnosis.findings) {
+    if (!finding.warning && finding.kind < FindingKind::slot_state)
+      unknown.push_back(finding.problem);
+    if (finding.warning || (finding.status && finding.status->is_reachable())) continue;
     for (const protocol::SlotRange& range : queried) {
-      if (redirections_terminate(status) || !std::ranges::binary_search(slots.slots, range.first))
+      if (finding.kind < FindingKind::slot_state ||
+          !std::ranges::binary_search(finding.slots, range.first))
         continue;
-      unknown.push_back(fmt::format("slot {}: {}", range.first,
-                                    substitute_addresses(imported, describe(status))));
+      unknown.push_back(fmt::format("slot {}: {}", range.first, finding.problem));
     }
   }
   return cluster;
@@ -100,10 +84,9 @@ scenario::OperatorSpec make_query_operator(const RoutedCluster& cluster,
   return op;
 }
 
-// Returns an error reply with the node's display name ("MOVED 7 10.0.0.1:7001"), or an empty string
+// Returns an error reply with the node's name ("MOVED 7 10.0.0.1:7001"), or an empty string
 // if the reply is not an error.
-std::string format_route_error(const RoutedCluster& cluster, const protocol::Directory& directory,
-                               const sim::Message& message) {
+std::string format_route_error(const protocol::Directory& directory, const sim::Message& message) {
   const auto* response = dynamic_cast<const protocol::ReplyMessage*>(&message);
   if (response == nullptr || !response->reply.is_error()) return {};
   std::string reply = response->reply.text;
@@ -111,7 +94,7 @@ std::string format_route_error(const RoutedCluster& cluster, const protocol::Dir
     const std::string address = fmt::format("{}:{}", node.ip, node.port);
     const std::size_t pos = reply.find(address);
     if (pos == std::string::npos || pos + address.size() != reply.size()) continue;
-    return reply.replace(pos, address.size(), cluster.display_name(node.name));
+    return reply.replace(pos, address.size(), node.name);
   }
   return reply;
 }
@@ -149,7 +132,7 @@ std::vector<std::string> simulate_queries(const RoutedCluster& cluster,
     });
     const sim::World::Event event = world.take(*next);
     out.push_back(event.replies.empty() ? "no reply"
-                                        : format_route_error(cluster, compiled.roles->directory,
+                                        : format_route_error(compiled.roles->directory,
                                                              *event.replies.front().message));
   }
   return out;
@@ -167,7 +150,7 @@ RoutingResult collect_replies(const RoutedCluster& cluster,
   const std::size_t nodes = cluster.scenario.nodes.size();
   for (std::size_t i = 0; i < none.size(); ++i) {
     const std::string& node = cluster.scenario.nodes[i % nodes].name.value;
-    NodeReplies node_replies{cluster.display_name(node), none[i], first[i], all[i]};
+    NodeReplies node_replies{node, none[i], first[i], all[i]};
     if (std::ranges::count(cluster.cluster_down, node_replies.node) > 0) {
       node_replies.none = node_replies.first = node_replies.all = "CLUSTERDOWN The cluster is down";
     }
@@ -187,7 +170,7 @@ Status RoutingResult::status() const {
 
 RoutingResult route_keys(const scenario::Scenario& scenario, const std::string& dialect,
                          const std::vector<RouteQuery>& queries) {
-  return collect_replies({.scenario = scenario, .dialect = dialect, .addresses = {}}, queries);
+  return collect_replies({.scenario = scenario, .dialect = dialect}, queries);
 }
 
 RoutingResult route_keys(const Evidence& evidence, const std::vector<RouteQuery>& queries) {

@@ -6,7 +6,8 @@
 #include <vector>
 
 #include "models/analysis/context.h"
-#include "models/repair/evidence.h"
+#include "models/repair/evidence/evidence.h"
+#include "models/scenario/scenario.h"
 
 namespace slotlab::repair {
 
@@ -39,7 +40,7 @@ struct RoutingResult {
 // Routes the queries in the initial state of a scenario.
 RoutingResult route_keys(const scenario::Scenario& scenario, const std::string& dialect,
                          const std::vector<RouteQuery>& queries);
-// Routes the queries in a real cluster. ERRORS: as for import_views().
+// Routes the queries in a real cluster. ERRORS: as for import_topology().
 RoutingResult route_keys(const Evidence& evidence, const std::vector<RouteQuery>& queries);
 
 }  // namespace slotlab::repair

@@ -14,7 +14,6 @@ slotlab_library(slotlab_scenario COLD
   SOURCES
     aliases.cc
     assumptions.cc
-    dumps.cc
     bystander_reduction.cc
     import.cc
     tree.cc

@@ -25,7 +25,7 @@ using protocol::SlotRange;
 struct Dump {
   std::string file;
   node::NodesText text;
-  std::map<std::string, const NodeLine*> lines;  // by id
+  std::map<std::string, const NodeLine*> lines = {};  // by id
   const NodeLine* me = nullptr;
   std::vector<int> owner = std::vector<int>(kSlots, -1);  // node index by slot; -1: unassigned
 
@@ -42,13 +42,6 @@ struct Dump {
 
 bool is_hexadecimal(const std::string& id) {
   return id.find_first_not_of("0123456789abcdef") == std::string::npos;
-}
-
-Dump read_dump(const NodesDump& input) {
-  Dump dump;
-  dump.file = input.file;
-  dump.text = node::parse_nodes_text(input.text, input.file);
-  return dump;
 }
 
 // Stores pointers to the lines, so it must be called after `dump` has reached its final address.
@@ -73,9 +66,11 @@ void index(Dump& dump) {
 
 class DumpImporter {
  public:
-  DumpImporter(const std::vector<NodesDump>& input, const ImportOptions& options)
-      : options_(options) {
-    for (const NodesDump& each : input) dumps_.push_back(read_dump(each));
+  DumpImporter(std::vector<NodesTable> input, const ImportOptions& options) : options_(options) {
+    for (NodesTable& each : input) dumps_.push_back({each.file, std::move(each.text)});
+    for (const SlotRange& range : options.slots) {
+      for (std::size_t slot = range.first; slot <= range.last; ++slot) requested_[slot] = true;
+    }
     for (Dump& dump : dumps_) index(dump);
     out_.scenario.dialects = {{.value = options.dialect, .at = {}}};
     list_nodes();
@@ -183,8 +178,8 @@ class DumpImporter {
     return address;
   }
 
-  // Masters are A, B, C in the order of their ids, replicas A1, A2, B1.
-  void name_by_letters() {
+  // By default, masters are A, B, C in the order of their ids, replicas A1, A2, B1.
+  void assign_names() {
     std::size_t masters = 0;
     for (const std::string& id : ids_) {
       if (!find_master(id).empty()) continue;
@@ -198,6 +193,7 @@ class DumpImporter {
       if (!master.empty()) names_[id] = fmt::format("{}{}", names_[master], ++replicas[master]);
     }
     for (const std::string& id : ids_) {
+      if (!options_.names.empty()) names_[id] = options_.names.at(id);
       const std::string address = find_address(id);
       out_.addresses[names_[id]] = address.empty() ? "node-" + id.substr(0, 8) : address;
       if (!address.empty()) add_note(fmt::format("{} is {}.", names_[id], address));
@@ -215,7 +211,7 @@ class DumpImporter {
                        "not supported",
                        master));
     }
-    name_by_letters();
+    assign_names();
     for (const std::string& id : ids_) {
       if (find_dump(id)) {
         out_.nodes_with_dump.insert(names_[id]);
@@ -283,12 +279,6 @@ class DumpImporter {
                        [&](const Dump& dump) { return dump.owner[slot] == dump.owner[slot - 1]; });
   }
 
-  bool is_requested(std::size_t slot) const {
-    return std::any_of(options_.slots.begin(), options_.slots.end(), [&](const SlotRange& range) {
-      return range.first <= slot && slot <= range.last;
-    });
-  }
-
   // Returns each open slot individually, and disputed or requested slots as ranges that are uniform
   // in every view. A master's remaining slots are represented by its anchor slot.
   std::vector<SlotRange> compute_modelled_ranges() {
@@ -300,7 +290,7 @@ class DumpImporter {
     std::size_t undisputed = 0, unassigned = 0;
     bool can_extend = false;  // the last range ends at the previous slot and may be extended
     for (std::size_t slot = 0; slot < kSlots; ++slot) {
-      if (!is_open(slot) && !is_requested(slot) && !is_disputed(slot)) {
+      if (!is_open(slot) && !requested_[slot] && !is_disputed(slot)) {
         (owner_[slot] < 0 ? unassigned : undisputed) += 1;
         if (owner_[slot] >= 0) has_anchor_.insert(owner_[slot]);
         if (owner_[slot] < 0) {
@@ -337,6 +327,7 @@ class DumpImporter {
     NodeSpec spec;
     spec.name = {.value = names_[id], .at = {}};
     spec.id = {{.value = id, .at = {}}};
+    spec.no_failover = baseline(id).no_failover;
     const std::string master = find_master(id);
     if (!master.empty()) {
       spec.replica_of = {{.value = names_[master], .at = {}}};
@@ -457,6 +448,7 @@ class DumpImporter {
   std::map<std::string, std::string> names_;  // by id
   std::vector<int> owner_;                    // index into ids_ by slot; -1: unassigned
   std::set<protocol::Slot> open_;
+  std::vector<bool> requested_ = std::vector<bool>(kSlots);
   std::set<int> has_anchor_;
   Epoch cluster_epoch_ = 0;
   ImportResult out_;
@@ -465,7 +457,15 @@ class DumpImporter {
 }  // namespace
 
 ImportResult import_dumps(const std::vector<NodesDump>& dumps, const ImportOptions& options) {
-  return DumpImporter(dumps, options).run();
+  std::vector<NodesTable> tables;
+  for (const NodesDump& dump : dumps) {
+    tables.push_back({dump.file, node::parse_nodes_text(dump.text, dump.file)});
+  }
+  return import_tables(std::move(tables), options);
+}
+
+ImportResult import_tables(std::vector<NodesTable> tables, const ImportOptions& options) {
+  return DumpImporter(std::move(tables), options).run();
 }
 
 std::string format_import(const ImportResult& imported) {

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "models/node/persistence/nodes_text.h"
 #include "models/protocol/slots.h"
 #include "models/scenario/scenario.h"
 
@@ -18,18 +19,22 @@ struct NodesDump {
   std::string text;  // CLUSTER NODES, or nodes.conf
 };
 
-// Splits pasted terminal output into dumps, skipping prompts and unrelated lines. Line numbers are
-// preserved. A line that resembles a node line is never skipped.
-std::vector<NodesDump> split_dumps(const std::string& file, std::string_view pasted);
+// A parsed dump.
+struct NodesTable {
+  std::string file;
+  node::NodesText text;
+};
 
 struct ImportOptions {
   std::string dialect;
   // Slots to model individually, in addition to open slots and slots on which the dumps disagree.
   std::vector<protocol::SlotRange> slots = {};
+  // Node names by id, for all nodes or for none. Default: A, A1, B and so on.
+  std::map<std::string, std::string> names = {};
 };
 
 struct ImportResult {
-  Scenario scenario;                                     // nodes are named A, A1, B, ...
+  Scenario scenario;
   std::vector<protocol::SlotRange> modelled_slots = {};  // includes unassigned slots
   std::set<std::string> nodes_with_dump = {};            // node names
   std::map<std::string, std::string> addresses = {};     // "10.0.0.1:7001", by node
@@ -39,6 +44,7 @@ struct ImportResult {
 // ERRORS: throws InputError with file and line if a dump is malformed, does not have exactly one
 // `myself` line or comes from the same node as another, or if there are more than 100 nodes.
 ImportResult import_dumps(const std::vector<NodesDump>& dumps, const ImportOptions& options);
+ImportResult import_tables(std::vector<NodesTable> tables, const ImportOptions& options);
 
 // Returns the scenario as YAML, with the notes in a leading comment.
 std::string format_import(const ImportResult& imported);

@@ -5,12 +5,14 @@
 #include <map>
 #include <set>
 
+#include "models/node/persistence/nodes_text.h"
 #include "models/protocol/key_slot.h"
 #include "models/scenario/aliases.h"
 #include "models/scenario/command_parser.h"
 #include "models/scenario/load.h"
 #include "models/scenario/load_parts.h"
 #include "models/scenario/server_options.h"
+#include "sim/base/text.h"
 
 namespace slotlab::scenario {
 
@@ -210,6 +212,10 @@ Sourced<std::string> read_name(const Key& key, const MapReader& map, std::size_t
   bool valid = !key.text.empty() && key.text.size() <= 16 && is_letter(key.text[0]);
   for (char c : key.text) {
     valid = valid && (is_letter(c) || (c >= '0' && c <= '9') || c == '-' || c == '_');
+  }
+  // Scenarios from `diagnose` name their nodes HOST:PORT.
+  if (const auto colon = key.text.rfind(':'); colon != std::string::npos) {
+    valid = node::is_host(key.text) && read_number<std::uint16_t>(key.text.substr(colon + 1));
   }
   if (!valid || key.text == "any" || key.text == "none") {
     map.fail_at_key(

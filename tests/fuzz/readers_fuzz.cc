@@ -1,4 +1,4 @@
-// libFuzzer targets for the file parsers and the RESP request parser.
+// libFuzzer targets for the file parsers and the RESP parsers.
 //   readers_fuzz READER [libFuzzer options] [DIRECTORY...]
 // For any input, a parser must either report an error with its location, or return a value that
 // survives a round trip through text. `./dev fuzz` runs all targets.
@@ -15,14 +15,16 @@
 #include <vector>
 
 #include "models/analysis/conformance/transcript.h"
+#include "models/backend/reply_reader.h"
 #include "models/protocol/resp.h"
-#include "models/repair/migration_jobs.h"
-#include "models/repair/pasted_output.h"
+#include "models/repair/findings/diagnosis.h"
+#include "models/repair/pasted/parse_evidence.h"
 #include "models/scenario/import.h"
 #include "models/scenario/load.h"
 #include "models/scenario/write.h"
 #include "sim/base/assert.h"
 #include "sim/base/input_error.h"
+#include "sim/base/printable.h"
 #include "sim/behaviour/system_space.h"
 #include "sim/explorer.h"
 #include "sim/search/checkpoint_file.h"
@@ -72,19 +74,26 @@ void fuzz_dumps(std::string_view text) {
   }
 }
 
-// The parser for pasted terminal output must accept any text and return only well-formed results.
+// Any text that the parser accepts must yield a diagnosis that is safe to print and has next steps.
 void fuzz_pasted(std::string_view text) {
-  repair::PastedOutput out;
-  repair::parse_pasted_output({kFile, std::string(text)}, out);
-  const auto lines = static_cast<std::size_t>(std::ranges::count(text, '\n')) + 1;
-  for (const repair::KeyCountReply& entry : out.keys) {
-    SIM_ASSERT(entry.line >= 1 && entry.line <= lines && entry.count &&
-               entry.slot < protocol::kSlots);
-    SIM_ASSERT(!entry.has_all_names || entry.names.size() == *entry.count);
+  const auto evidence = try_parse(text, [&] {
+    return repair::parse_evidence({{kFile, std::string(text)}});
+  });
+  if (!evidence) return;
+  for (const auto& [id, facts] : evidence->nodes) {
+    for (const auto& [slot, keys] : facts.keys.slots) {
+      SIM_ASSERT(slot < protocol::kSlots && keys.names.size() <= keys.count);
+    }
   }
-  for (const repair::ActiveMigration& move :
-       repair::find_active_migrations(repair::parse_jobs(out.values))) {
+  for (const repair::ActiveMigration& move : repair::find_active_migrations(evidence->jobs)) {
     SIM_ASSERT(!move.description.empty() && !move.job.slots.empty());
+  }
+  const repair::Diagnosis diagnosis = repair::diagnose(*evidence);
+  for (const std::string& reason : diagnosis.list_unknown())
+    SIM_ASSERT(printable(reason) == reason);
+  for (const repair::Finding& finding : diagnosis.findings) {
+    const std::string shown = finding.problem + finding.data_at_risk + finding.next_step;
+    SIM_ASSERT(!finding.next_step.empty() && printable(shown) == shown);
   }
 }
 
@@ -194,6 +203,28 @@ void fuzz_requests(std::string_view text) {
   }
 }
 
+// RESP replies must parse to the same values however the input is split into chunks, and survive a
+// round trip.
+void fuzz_replies(std::string_view text) {
+  const auto read = [](std::string_view bytes, std::size_t chunk_size) {
+    backend::ReplyReader reader;
+    std::string encoded, failure;
+    try {
+      for (std::size_t at = 0; at < bytes.size(); at += chunk_size) {
+        reader.feed(bytes.substr(at, chunk_size));
+        while (const auto reply = reader.next()) protocol::append_reply(encoded, *reply, 2);
+      }
+    } catch (const protocol::ProtocolError& error) {
+      failure = error.what();
+    }
+    return std::pair(encoded, failure);
+  };
+  const auto whole = read(text, text.size());
+  SIM_ASSERT(whole == read(text, 1) && whole == read(text, text.size() / 3 + 1));
+  SIM_ASSERT(whole.first.size() <= text.size());
+  SIM_ASSERT(read(whole.first, text.size()) == std::pair(whole.first, std::string()));
+}
+
 struct Reader {
   std::string_view name;
   void (*read)(std::string_view text);
@@ -201,7 +232,7 @@ struct Reader {
 constexpr Reader kReaders[] = {{"scenario", fuzz_scenario},     {"trace", fuzz_trace},
                                {"dumps", fuzz_dumps},           {"pasted", fuzz_pasted},
                                {"transcript", fuzz_transcript}, {"checkpoint", fuzz_checkpoint},
-                               {"requests", fuzz_requests}};
+                               {"requests", fuzz_requests},     {"replies", fuzz_replies}};
 const Reader* selected_reader = nullptr;
 
 }  // namespace

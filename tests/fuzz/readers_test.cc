@@ -66,8 +66,10 @@ std::string make_seed_trace() {
 std::vector<std::string> load_seeds(const std::string& reader) {
   if (reader == "scenario") return read_seed_files({"scenarios", "tests/data/bad"});
   if (reader == "dumps") return read_seed_files({"tests/data/dumps"});
-  if (reader == "pasted") return read_seed_files({"tests/data/pasted"});
+  if (reader == "pasted") return read_seed_files({"tests/data/pasted", "tests/data/dumps"});
   if (reader == "requests") return {"*2\r\n$3\r\nGET\r\n$3\r\nfoo\r\n", "SET k \"a b\"\r\nPING\n"};
+  if (reader == "replies")
+    return {"*3\r\n$2\r\nab\r\n*1\r\n:-7\r\n$-1\r\n", "+OK\r\n-ERR x\r\n*0\r\n"};
   if (reader == "transcript") return read_seed_files({"tests/data/transcripts"});
   if (reader == "trace") return {make_seed_trace()};
   return {std::string(30, '\0')};  // a list of edits to a checkpoint
@@ -124,7 +126,7 @@ TEST_P(Readers, AcceptOrRejectMutatedInput) {
 
 INSTANTIATE_TEST_SUITE_P(All, Readers,
                          ::testing::Values("scenario", "trace", "dumps", "transcript", "checkpoint",
-                                           "pasted", "requests"),
+                                           "pasted", "requests", "replies"),
                          [](const auto& reader) { return reader.param; });
 
 }  // namespace

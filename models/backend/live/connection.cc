@@ -2,8 +2,11 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <openssl/x509v3.h>
 #include <poll.h>
 
+#include <algorithm>
 #include <array>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
@@ -32,7 +35,7 @@ void throw_if_failed(const error_code& error, const std::string& action) {
   if (error) throw ConnectionError(action + ": " + error.message());
 }
 
-asio::ssl::context make_tls_context(const TlsFiles& files) {
+asio::ssl::context make_tls_context(const TlsOptions& files) {
   asio::ssl::context context(asio::ssl::context::tls_client);
   context.set_verify_mode(asio::ssl::verify_peer);
   error_code error;
@@ -54,6 +57,19 @@ bool is_ip_address(const std::string& host) {
   error_code error;
   asio::ip::make_address(host, error);
   return !error;
+}
+
+void verify_server_name(SSL* connection, const std::vector<std::string>& names) {
+  const std::unique_ptr<X509, void (*)(X509*)> peer(SSL_get_peer_certificate(connection),
+                                                    X509_free);
+  const auto matches = [&](const std::string& name) {
+    return is_ip_address(name)
+               ? X509_check_ip_asc(peer.get(), name.c_str(), 0) == 1
+               : X509_check_host(peer.get(), name.data(), name.size(), 0, nullptr) == 1;
+  };
+  if (peer && std::ranges::any_of(names, matches)) return;
+  throw ConnectionError(fmt::format("TLS: the certificate is not valid for {} (see --sni)",
+                                    fmt::join(names, " or ")));
 }
 
 }  // namespace
@@ -79,21 +95,25 @@ class Connection::Stream {
     fcntl(socket_.native_handle(), F_SETFD, FD_CLOEXEC);  // child processes must not inherit it
   }
 
-  void start_tls(std::string host, const TlsFiles& files) {
-    tls_.emplace(socket_, tls_context_.emplace(make_tls_context(files)));
+  void start_tls(const std::string& host, const TlsOptions& options) {
+    tls_.emplace(socket_, tls_context_.emplace(make_tls_context(options)));
+    std::vector<std::string> names = options.server_names;
+    if (names.empty()) names.push_back(host);
+    const auto sni = std::ranges::find_if_not(names, is_ip_address);
     // RFC 6066, section 3, forbids IP addresses in SNI. The call is the expansion of
     // SSL_set_tlsext_host_name(), whose cast triggers -Wold-style-cast.
-    if (!is_ip_address(host) && SSL_ctrl(tls_->native_handle(), SSL_CTRL_SET_TLSEXT_HOSTNAME,
-                                         TLSEXT_NAMETYPE_host_name, host.data()) != 1) {
+    if (sni != names.end() && SSL_ctrl(tls_->native_handle(), SSL_CTRL_SET_TLSEXT_HOSTNAME,
+                                       TLSEXT_NAMETYPE_host_name, sni->data()) != 1) {
       throw ConnectionError("TLS: invalid host name");
     }
     restart_deadline();
     tls_->async_handshake(asio::ssl::stream_base::client, Completion{this});
     throw_if_failed(wait(), "TLS: handshake failed");
+    if (options.verify_name) verify_server_name(tls_->native_handle(), names);
   }
 
   // Also sets the deadline that all reads share until the next write.
-  void write(const std::string& bytes) {
+  void write(const std::string& bytes, os::Milliseconds grace = 0) {
     restart_deadline();
     if (tls_) {
       asio::async_write(*tls_, asio::buffer(bytes), Completion{this});
@@ -102,6 +122,7 @@ class Connection::Stream {
     }
     throw_if_failed(wait(), "cannot send the command");
     restart_deadline();
+    deadline_ += grace;
   }
 
   // Returns true if read() would not wait. Also restarts the deadline.
@@ -162,7 +183,7 @@ class Connection::Stream {
 };
 
 Connection::Connection(const std::string& host, std::uint16_t port, os::Milliseconds timeout,
-                       const std::optional<TlsFiles>& tls) {
+                       const std::optional<TlsOptions>& tls) {
   try {
     stream_ = std::make_unique<Stream>(timeout);
     stream_->connect(host, port);
@@ -216,14 +237,16 @@ std::optional<Reply> Connection::try_receive() {
 
 Reply Connection::call(const std::vector<std::string>& args) { return call_all({args}).front(); }
 
-std::vector<Reply> Connection::call_all(const std::vector<std::vector<std::string>>& commands) {
+std::vector<Reply> Connection::call_all(const std::vector<std::vector<std::string>>& commands,
+                                        os::Milliseconds grace) {
   std::vector<Reply> replies;
+  replies.reserve(commands.size());
   std::string bytes;
   reset_limits();
   for (std::size_t i = 0; i < commands.size(); ++i) {
     protocol::append_request(bytes, commands[i]);
     if ((i + 1) % kPipelineDepth != 0 && i + 1 < commands.size()) continue;
-    stream_->write(bytes);
+    stream_->write(bytes, grace);
     bytes.clear();
     while (replies.size() <= i) {
       if (std::optional<Reply> reply = parse_reply()) {

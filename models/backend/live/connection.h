@@ -19,20 +19,23 @@ class ConnectionError : public std::runtime_error {
   using std::runtime_error::runtime_error;
 };
 
-// Paths of PEM files, as in the options of redis-cli. Empty paths are ignored.
-struct TlsFiles {
-  std::string ca_bundle;         // default: the system trust store
-  std::string certificate, key;  // for mutual TLS
+struct TlsOptions {
+  // Paths of PEM files, as in the options of redis-cli. Empty paths are ignored.
+  std::string ca_bundle = {};              // default: the system trust store
+  std::string certificate = {}, key = {};  // for mutual TLS
+  // Host names or IP addresses; default: the host connected to. The server's certificate must be
+  // valid for one of them. The first host name is sent as SNI.
+  std::vector<std::string> server_names = {};
+  bool verify_name = true;  // the certificate chain is always verified
 };
 
 class Connection {
  public:
-  // Connects, using TLS if `tls` is set. Like redis-cli, verifies the certificate chain but not the
-  // host name. A host name is sent as SNI. `timeout` applies separately to each connection attempt,
-  // to the handshake, and to sending and to receiving each batch of up to 500 commands. ERRORS:
-  // throws ConnectionError on failure.
+  // Connects, using TLS if `tls` is set. `timeout` applies separately to each connection attempt,
+  // to the handshake, and to sending and to receiving each batch of up to 500 commands.
+  // ERRORS: throws ConnectionError on failure.
   Connection(const std::string& host, std::uint16_t port, os::Milliseconds timeout,
-             const std::optional<TlsFiles>& tls = {});
+             const std::optional<TlsOptions>& tls = {});
   ~Connection();
   Connection(const Connection&) = delete;
   Connection& operator=(const Connection&) = delete;
@@ -40,8 +43,10 @@ class Connection {
   // ERRORS: throws ConnectionError if the reply is late or malformed, or exceeds 64 MB, 500,000
   // values or 16 levels of nesting. The connection is unusable afterwards.
   protocol::Reply call(const std::vector<std::string>& args);
-  // Like call(), but pipelines independent commands. Returns the replies in order.
-  std::vector<protocol::Reply> call_all(const std::vector<std::vector<std::string>>& commands);
+  // Like call(), but pipelines independent commands. Returns the replies in order. `grace` is
+  // added to the timeout for replies.
+  std::vector<protocol::Reply> call_all(const std::vector<std::vector<std::string>>& commands,
+                                        os::Milliseconds grace = 0);
 
   // The two halves of call(), for a connection without TLS. try_receive() does not wait.
   void send(const std::vector<std::string>& args);

@@ -65,32 +65,6 @@ TEST(Import, ReproducesClusterState) {
   EXPECT_EQ(initial_node_state(compiled, 1).config.owner[*slot], b);
 }
 
-// Wraps lines at the last space before `width`, as a chat client does.
-std::string wrap_lines(std::size_t width, std::string text) {
-  for (std::size_t begin = 0, blank = 0, i = 0; i < text.size(); ++i) {
-    if (text[i] == '\n') begin = blank = i + 1;
-    if (text[i] == ' ') blank = i;
-    if (i - begin < width || blank <= begin) continue;
-    text[blank] = '\n';
-    begin = blank + 1;
-  }
-  return text;
-}
-
-TEST(Import, RejoinsWrappedLines) {
-  const std::string original = half_migrated_dumps()[0].text + half_migrated_dumps()[1].text;
-  const auto expected = import_dumps(split_dumps("chat", original), {.dialect = "redis-7.0"});
-  for (const std::size_t width : {72u, 80u, 100u}) {
-    const std::string wrapped = wrap_lines(width, original);
-    ASSERT_NE(wrapped, original);
-    const auto read = import_dumps(split_dumps("chat", wrapped), {.dialect = "redis-7.0"});
-    EXPECT_EQ(read.scenario, expected.scenario) << wrapped;
-  }
-  const std::string with_reply = original + "12\n";  // a COUNTKEYSINSLOT reply, not a slot
-  EXPECT_EQ(import_dumps(split_dumps("chat", with_reply), {.dialect = "redis-7.0"}).scenario,
-            expected.scenario);
-}
-
 TEST(Import, RoundTripsNodesConf) {
   const Scenario once = import_and_load(half_migrated_dumps(), {.dialect = "redis-7.2"});
   const CompiledScenario compiled = build(once, {});

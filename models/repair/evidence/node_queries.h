@@ -1,0 +1,33 @@
+// Read-only queries to one node.
+// ERRORS: all throw backend::ConnectionError for a missing, malformed or error reply.
+#pragma once
+
+#include "models/repair/evidence/evidence.h"
+#include "models/repair/evidence/transport.h"
+
+namespace slotlab::repair {
+
+// Sends CLUSTER NODES. The result has a `myself` line.
+// ERRORS: also throws InputError for a malformed line.
+View query_view(Session& session, const Address& address);
+
+// Sends CLUSTER INFO and INFO. A node that is loading its data set is an error.
+void query_status(Session& session, View& view, NodeFacts& facts);
+
+// Returns the port at which other nodes reach this one, or 0 for the port in `self`. CLUSTER NODES
+// lists the port for the client's kind of connection, but MIGRATE uses TLS exactly if tls-cluster
+// is set. Error replies are ignored.
+// SOURCE: Redis 7.0.15, migrateGetSocket and deriveAnnouncedPorts in src/cluster.c.
+std::uint16_t query_peer_port(Session& session, const node::NodeLine& self, bool session_uses_tls);
+
+// Counts the keys of each slot in all databases, and leaves any of them selected.
+// REQUIRES: query_status() has succeeded, and database 0 is selected.
+void query_key_counts(Session& session, NodeFacts& facts);
+
+// Adds the names of the slot's keys in the selected database.
+void query_key_names(Session& session, protocol::Slot slot, SlotKeys& keys);
+
+// Lists the atomic slot migrations, if this server version has them.
+std::vector<MigrationJob> query_jobs(Session& session, const std::string& version);
+
+}  // namespace slotlab::repair

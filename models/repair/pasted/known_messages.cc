@@ -1,0 +1,83 @@
+// Messages of servers and of redis-cli that indicate a specific problem.
+// SOURCE: Redis 7.0.15, src/cluster.c, src/rdb.c and src/redis-cli.c.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "models/repair/pasted/pasted_text.h"
+
+namespace slotlab::repair {
+namespace {
+
+struct MessagePattern {
+  const char* text;
+  const char* problem;
+  const char* next_step;
+  bool about_slots = false;
+};
+
+constexpr const char* kCollectViews =
+    "Add the CLUSTER NODES output of every node, or run slotlab diagnose --from HOST:PORT.";
+
+constexpr MessagePattern kMessagePatterns[] = {
+    {"Nodes don't agree about configuration", "The nodes have different slot maps", kCollectViews},
+    {"Not all 16384 slots are covered", "Some slots have no reachable owner", kCollectViews, true},
+    {"The following slots are open", "Some slots are open", kCollectViews, true},
+    {"Can't handle RDB format version",
+     "Incompatible versions: a node cannot load data that a newer or different server wrote",
+     "Compare INFO server on the node and on its master. Run the master's version on it; during an "
+     "upgrade, upgrade replicas first."},
+    {"DUMP payload version or checksum are wrong",
+     "Incompatible versions: the target of a MIGRATE cannot read the source's format",
+     "The keys are still on the source. Compare INFO server on both nodes, and upgrade the target "
+     "before you continue the migration."},
+    {"corrupted cluster config file", "A node cannot load its nodes.conf",
+     "Back up the file and run slotlab diagnose on it. If a newer version wrote it, start that "
+     "version. Do not delete the file on a master: the node would lose its id and its slots."},
+    {"for longer than allowed",
+     "A replica does not start an election, because of cluster-replica-validity-factor",
+     "Restart its master. If that is permanently down, check with INFO keyspace that the replica "
+     "has the data, then send it CLUSTER FAILOVER FORCE."},
+    {"is not empty. Either the node already knows",
+     "redis-cli refuses to add a node that has keys or already belongs to a cluster",
+     "Add its CLUSTER NODES and INFO keyspace output. Do not reset it before you know whether it "
+     "has the only copy of its keys."},
+    {"BUSYKEY Target key name already exists",
+     "A key exists on both the source and the target of a migration", kCollectViews, true},
+    {"I have keys for slot", "A node started with orphaned keys, of a slot that another node owns",
+     "Back up its data files, then run slotlab diagnose --from HOST:PORT, which counts the keys.",
+     true},
+    {"This instance has cluster support disabled", "A server does not run in cluster mode",
+     "Check the address. If it is meant to be a cluster node, start it with cluster-enabled yes."},
+};
+
+// "Could not connect to Redis at 10.0.0.1:6379: Connection refused"
+std::optional<Address> parse_connect_error(std::string_view line) {
+  const auto at = std::min(line.find("Could not connect to "), line.find("can't connect to node "));
+  if (at == line.npos) return std::nullopt;
+  for (std::string_view token : split_at_any(line.substr(at), " ")) {
+    if (token.ends_with(':')) token.remove_suffix(1);
+    if (auto address = parse_address(token)) return address;
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+void find_known_messages(PastedText& text) {
+  std::vector<KnownMessage>& messages = text.evidence.messages;
+  for (PastedLine& line : text.lines) {
+    if (const auto address = parse_connect_error(line.text)) {
+      text.evidence.unreachable.insert(address->text());
+    }
+    for (const MessagePattern& pattern : kMessagePatterns) {
+      if (!has_substring(line.text, pattern.text)) continue;
+      line.recognized = true;
+      if (std::ranges::count(messages, pattern.problem, &KnownMessage::problem) > 0) continue;
+      messages.push_back({fmt::format("{}:{}", text.file, line.number), pattern.problem,
+                          pattern.next_step, pattern.about_slots});
+    }
+  }
+}
+
+}  // namespace slotlab::repair

@@ -72,7 +72,7 @@ def test_only_masters_without_replicas_are_pruned(slotlab, write_file):
 
 @pytest.mark.parametrize("name", ("replicas-that-disagree", "the-stale-observer"))
 def test_violations_that_need_a_replica_are_found(slotlab, name):
-    result = check(slotlab, DATA / f"pruning-keeps-{name}.yaml", "--max-states", 300000)
+    result = check(slotlab, DATA / f"pruning-keeps-{name}.yaml", "--delays", 2)
     assert result["verdict"] == "violated", name
 
 

@@ -55,8 +55,11 @@ def test_critical_ordering_of_wrong_order(slotlab):
 
 
 @pytest.mark.parametrize("file, cause", CAUSES.items())
-def test_cause(slotlab, file, cause):
-    assert explain(slotlab, f"scenarios/{file}.yaml")["cause"] == cause
+def test_cause(slotlab, write_file, file, cause):
+    text = (ROOT / f"scenarios/{file}.yaml").read_text()
+    if file == "findings/two-reshards-at-once":  # the full state graph takes seconds to analyse
+        text += "network: {suppress-heartbeats: [S, O]}\n"
+    assert explain(slotlab, write_file(text))["cause"] == cause
 
 
 def test_suggests_another_step_order(slotlab):

@@ -12,6 +12,9 @@ FINDINGS = (
     "scenarios/findings/failover-before-all-have-heard.yaml",
     "scenarios/findings/new-masters-epoch-goes-back.yaml",
 )
+# The heartbeats that play no part in each finding. With them, Redis 7.0 has another violation
+# (scenarios/hazards/h08-stale-not-claiming-bit.yaml).
+SUPPRESSED = ("[B, C, A1, [A, B], [A, A1]]", "[[B, C], [C, B]]")
 # Redis 7.0 added the rule that a replica of a replica moves to the top master.
 CHAINED_REPLICA = """\
 title: A second replica receives the demoted master's heartbeat first
@@ -37,7 +40,7 @@ def check(slotlab, path, dialect):
     return json.loads(slotlab.run("check", path, "--dialect", dialect, "--json").stdout)
 
 
-@pytest.mark.parametrize("path", FINDINGS)
+@pytest.mark.parametrize("path, suppressed", list(zip(FINDINGS, SUPPRESSED)))
 @pytest.mark.parametrize(
     "dialect, verdict",
     (
@@ -47,9 +50,11 @@ def check(slotlab, path, dialect):
         ("redis-7.4.7", "violated"),
     ),
 )
-def test_findings_agree_with_real_servers(slotlab, path, dialect, verdict):
+def test_findings_agree_with_real_servers(slotlab, write_file, path, suppressed, dialect, verdict):
     # With the order of messages forced, 7.2.11 and 7.4.7 lose the slot and 7.0.15 keeps it.
-    assert check(slotlab, path, dialect)["verdict"] == verdict
+    network = f"network: {{suppress-heartbeats: {suppressed}}}"
+    forced = write_file(re.sub("max-delays: .*", network, (ROOT / path).read_text()))
+    assert check(slotlab, forced, dialect)["verdict"] == verdict
 
 
 def test_expectations_are_per_version(slotlab, tmp_path):

@@ -1,0 +1,39 @@
+# Failover is enabled again right after step 6, when B1 may have neither the key nor the new owner.
+# See docs/howto/migrate-under-failover.md.
+title: Failover disabled during the six steps
+description: One crash and an automatic failover can lose the keys of the slot.
+dialect: [redis-7.0, redis-7.2, redis-8, valkey-8.0, valkey-9]
+
+cluster:    # anchor: a slot that never migrates
+  A: {slots: [12182, anchor], keys: {12182: [foo]}}
+  B: {slots: [anchor]}
+  C: {slots: [anchor]}
+  A1: {replica-of: A}
+  B1: {replica-of: B}
+  C1: {replica-of: C}
+
+operator:
+  fair: true
+  steps:
+    - {step: disable A1, to: A1, send: CONFIG SET cluster-replica-no-failover yes}
+    - {step: disable B1, to: B1, send: CONFIG SET cluster-replica-no-failover yes}
+    - {step: 1, to: B, send: CLUSTER SETSLOT 12182 IMPORTING A}
+    - {step: 2, to: A, send: CLUSTER SETSLOT 12182 MIGRATING B}
+    - {step: 3, migrate-keys: 12182, from: A, to: B}
+    - {step: 4, to: B, send: CLUSTER SETSLOT 12182 NODE B}
+    - {step: 5, to: A, send: CLUSTER SETSLOT 12182 NODE B}
+    - {step: 6, to: C, send: CLUSTER SETSLOT 12182 NODE B}
+    - {step: enable A1, to: A1, send: CONFIG SET cluster-replica-no-failover no}
+    - {step: enable B1, to: B1, send: CONFIG SET cluster-replica-no-failover no}
+
+faults:
+  - {crash: any}
+
+max-delays: 0
+
+check:
+  always: [one-owner, no-key-loss]
+
+expect:
+  one-owner: violated
+  no-key-loss: violated

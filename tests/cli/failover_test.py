@@ -1,0 +1,150 @@
+"""The failover defaults, `check --all-orders`, and the commands that guard a migration."""
+
+import itertools
+import json
+
+import pytest
+
+from harness import ROOT, SMALL_MODEL, WRONG_ORDER
+
+FOUR_NODES = """title: t
+cluster:
+  A: {slots: [7, anchor]}
+  B: {slots: [anchor]}
+  C: {slots: [anchor]}
+  A1: {replica-of: A}
+"""
+A_FAILS = "faults: [{crash: A, restart: never}]\n"
+# B and A1 collide unless B starts with the greater epoch. The smaller ID then takes epoch 4.
+COLLISION = """title: t
+dialect: redis-7.2
+cluster:
+  A: {epoch: %d, id: "%s", slots: [7, anchor]}
+  B: {epoch: %d, id: "%s", slots: [anchor]}
+  A1: {replica-of: A, id: "%s"}
+operator:
+  steps:
+    - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
+    - {step: 2, to: B, send: CLUSTER SETSLOT 7 NODE B}
+    - {step: 3, to: A1, send: CLUSTER FAILOVER TAKEOVER}
+    - {step: 4, to: B, send: CLUSTER NODES, expect: epoch 4 B}
+network: {suppress-heartbeats: [A, B, A1]}
+check: {always: [one-owner], sometimes: [procedure-done]}
+expect: {one-owner: holds, procedure-done: reached}
+"""
+
+
+def check(slotlab, *args):
+    return json.loads(slotlab.run("check", "--json", "--threads", 1, *args).stdout)
+
+
+def make_operator(*steps):
+    lines = "".join(f"    - {{step: {i}, {step}}}\n" for i, step in enumerate(steps))
+    return "operator:\n  fair: true\n  retries: unlimited\n  steps:\n" + lines
+
+
+def make_collision(epochs=(1, 2), digits="abc"):
+    a, b, a1 = (digit * 40 for digit in digits)
+    return COLLISION % (epochs[0], a, epochs[1], b, a1)
+
+
+@pytest.fixture
+def reaches(slotlab, write_file):
+    def run(text, goal, delays=0):
+        path = write_file(f"{text}check: {{sometimes: [{goal}]}}\nexpect: {{{goal}: reached}}\n")
+        return check(slotlab, path, "--delays", delays)["properties"][0]["trace"] is not None
+
+    return run
+
+
+def test_failover_is_on_unless_it_is_disabled(reaches):
+    assert reaches(FOUR_NODES + A_FAILS, "promoted")
+    assert not reaches(FOUR_NODES + A_FAILS + "servers: {failure-detection: false}\n", "promoted")
+    with_flag = FOUR_NODES.replace("of: A", "of: A, no-failover: true")
+    assert not reaches(with_flag + A_FAILS, "promoted")
+
+
+def test_replica_that_an_operator_adds_is_promoted(reaches):
+    text = FOUR_NODES.replace("replica-of: A", "slots: []") + A_FAILS
+    assert reaches(text + make_operator("to: A1, send: CLUSTER REPLICATE A"), "promoted")
+
+
+def test_election_is_retried(reaches):
+    # The first election is in epoch 4.
+    text = FOUR_NODES + A_FAILS + make_operator("to: A1, send: CLUSTER NODES, until: epoch 5 A1")
+    assert reaches(text, "procedure-done", delays=1)
+    assert not reaches(text + "servers: {max-elections: 1}\n", "procedure-done", delays=1)
+
+
+def test_each_failure_gets_its_election(reaches):
+    text = FOUR_NODES + "faults: [{crash: [A, A1], max: 3}]\n"
+    text += make_operator("to: A1, send: CLUSTER NODES, until: epoch 6 A1")
+    assert reaches(text, "procedure-done")
+
+
+def test_brief_recovery_after_the_election_bound_does_not_count(slotlab, write_file):
+    text = FOUR_NODES + A_FAILS + "servers: {max-elections: 0}\n"
+    text += make_operator(
+        "to: A1, send: CLUSTER NODES, until: master A1", "to: A1, send: CLUSTER SETSLOT 7 NODE B"
+    )
+    text += "check: {eventually-always: [slot-has-owner]}\nexpect: {slot-has-owner: violated}\n"
+    result = check(slotlab, write_file(text), "--delays", 0)
+    assert result["verdict"] == "violated"
+    assert result["assumptions"]["election-bound"] == "at most 0 elections per run"
+
+
+def test_demotion_unblocks_wait(reaches):
+    text = FOUR_NODES + make_operator(
+        "to: A1, send: CLUSTER FAILOVER",
+        "to: A, send: WAIT 2 0, ignore-errors: UNBLOCKED",
+    )
+    assert reaches(text, "procedure-done", delays=1)
+
+
+@pytest.mark.parametrize("dialect, can_lag", (("redis-7.0", False), ("redis-7.2", True)))
+def test_wait_covers_migrated_keys_only_before_7_2(reaches, dialect, can_lag):
+    text = FOUR_NODES.replace("B: {slots: [anchor]", "B: {slots: [8, anchor], keys: {8: 1}")
+    text += f"dialect: {dialect}\n" + make_operator(
+        "to: A, send: CLUSTER SETSLOT 8 IMPORTING B",
+        "migrate-keys: 8, from: B, to: A",
+        "to: A, send: PING",
+        "to: A, send: WAIT 1 0",
+        "to: A1, send: CLUSTER COUNTKEYSINSLOT 8, expect: is 1",
+    )
+    assert reaches(text, "procedure-done")
+    assert reaches(text, "command-refused", delays=1) == can_lag
+
+
+def test_all_orders_agrees_with_a_check_of_each_order(slotlab, write_file):
+    orders = itertools.product(itertools.permutations((1, 2)), itertools.permutations("abc"))
+    each = [check(slotlab, write_file(make_collision(*order)))["properties"] for order in orders]
+    with_trace = [sum(result[i]["trace"] is not None for result in each) for i in range(2)]
+    combined = check(slotlab, write_file(make_collision()), "--all-orders")
+    assert [item["orders"] for item in combined["properties"]] == with_trace == [6, 3]
+    assert combined["orders"] == combined["checked_orders"] == 12
+
+
+def test_violation_in_another_order_fails_and_replays(slotlab, write_file, tmp_path):
+    path, trace = write_file(make_collision()), tmp_path / "run.trace"
+    assert check(slotlab, path)["properties"][0]["verdict"] == "holds"
+    slotlab.expect(1, "epochs B 1, A 2", "check", path, "--all-orders", "--trace", trace)
+    assert "TAKEOVER" in slotlab.run("show", trace).stdout
+
+
+def test_all_orders_passes_only_if_every_search_is_complete(slotlab):
+    args = ("check", "scenarios/manual/right-order-without-faults.yaml", "--all-orders")
+    slotlab.expect(0, "in 36 of 36 orders", *args)
+    slotlab.expect(3, "inconclusive", *args, "--max-states", 10)
+
+
+@pytest.mark.parametrize(
+    "args, message",
+    (
+        ([SMALL_MODEL], "no epochs"),
+        ([WRONG_ORDER, WRONG_ORDER], "single scenario"),
+        ([ROOT / "tests/data/ladder/8-right-order-5+5.yaml"], "fewer nodes"),
+    ),
+)
+def test_all_orders_rejects_unsuitable_input(slotlab, args, message):
+    result = slotlab.run("check", "--all-orders", *args)
+    assert result.returncode == 2 and message in result.stderr

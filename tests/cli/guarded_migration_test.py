@@ -1,0 +1,83 @@
+"""The bounds and the remaining losses that docs/howto/migrate-under-failover.md states."""
+
+import json
+import re
+
+import pytest
+
+from harness import ROOT
+
+DIALECTS = ("redis-7.0", "redis-7.2", "redis-8", "valkey-8.0", "valkey-9")
+PROCEDURES = [("guarded", dialect) for dialect in DIALECTS] + [
+    ("guarded-atomic-redis", "redis-8"),
+    ("guarded-atomic-valkey", "valkey-9"),
+]
+
+
+def load(name, fault="crash: any"):
+    return (ROOT / f"scenarios/failover/{name}.yaml").read_text().replace("crash: any", fault)
+
+
+def remove_steps(text, labels):
+    return re.sub(rf"    - {{step: ({labels})\b[^{{]*}}\n", "", text)
+
+
+def load_after_disabling(name):
+    """Starts with failover disabled, and lets only the source or the destination crash."""
+    text = remove_steps(load(name, "crash: [A, B]"), "disable|check")
+    return re.sub("replica-of: [AB]", r"\g<0>, no-failover: true", text)
+
+
+@pytest.fixture
+def find_violations(slotlab, write_file):
+    def run(text, dialect, *options):
+        args = ("--dialect", dialect, "--max-states", "50M", "--json", *options)
+        properties = json.loads(slotlab.run("check", write_file(text), *args).stdout)["properties"]
+        assert all(item["verdict"] != "inconclusive" for item in properties)
+        return {item["name"] for item in properties if item["verdict"] == "violated"}
+
+    return run
+
+
+@pytest.mark.parametrize("fault", ("crash: any", "pause: any"))
+@pytest.mark.parametrize("name, dialect", PROCEDURES)
+def test_one_fault_without_delays(find_violations, name, dialect, fault):
+    assert not find_violations(load(name, fault), dialect)
+
+
+@pytest.mark.parametrize("name, dialect", PROCEDURES)
+def test_one_delay(find_violations, name, dialect):
+    assert not find_violations(load_after_disabling(name), dialect, "--delays", 1)
+
+
+@pytest.mark.parametrize("dialect", ("redis-8", "valkey-9"))
+def test_all_orders(find_violations, dialect):
+    assert not find_violations(load_after_disabling("guarded"), dialect, "--all-orders")
+
+
+@pytest.mark.parametrize("dialect", DIALECTS)
+def test_client_write(find_violations, dialect):
+    text = remove_steps(load_after_disabling("guarded"), "enable")
+    text = text.replace(", promoted]", "]").replace("promoted: reached", "no-lost-writes: holds")
+    text = text.replace("no-key-loss]", "no-key-loss, no-lost-writes]")
+    text += "clients: {sessions: {c: {map: {12182: A}, program: [SET foo new]}}}\n"
+    assert not find_violations(text, dialect)
+
+
+def test_each_guard_is_needed(find_violations):
+    fault = "crash: B, after-step: enable B1, restart: never"
+    text = load_after_disabling("guarded").replace("crash: [A, B]", fault)
+    options = ("redis-8", "--delays", 1)
+    assert find_violations(text, *options) == {"slot-has-owner"}  # only until B1 is promoted
+    assert "no-key-loss" in find_violations(remove_steps(text, "write"), *options)
+    assert "views-agree" in find_violations(remove_steps(text, "poll"), *options)
+
+
+def test_master_that_never_restarts_is_not_replaced(find_violations):
+    text = load("guarded", "crash: B, restart: never")
+    assert "slot-has-owner" in find_violations(text, "redis-8")
+
+
+def test_restart_of_a_replica_removes_the_guard(find_violations):
+    faults = "crash: B1, between-steps: [check B1, 1]}\n  - {crash: B, between-steps: [3, 4]"
+    assert "no-key-loss" in find_violations(load("guarded", faults), "redis-8")

@@ -1,4 +1,5 @@
-// A uniquely named temporary directory. The destructor removes it with its contents.
+// A uniquely named temporary directory. The destructor removes it with its contents. If the
+// process is killed first, the next TemporaryDirectory of the same user removes it.
 #pragma once
 
 #include <filesystem>
@@ -18,6 +19,7 @@ class TemporaryDirectory {
 
  private:
   std::filesystem::path path_;
+  int lock_ = -1;  // a descriptor whose lock shows that the directory is in use
 };
 
 }  // namespace slotlab::os

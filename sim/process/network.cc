@@ -141,7 +141,7 @@ void Network::handle(HostId host, const Request& request, std::string payload) {
     case Request::Type::connect:
       return connect_socket(host, socket);
     case Request::Type::send:
-      return inject_bytes(socket.stream, std::move(payload));
+      return write(socket.stream, std::move(payload));
     case Request::Type::shutdown:
       return send(ends_.at(socket.stream), Segment::Type::fin);
     case Request::Type::close:
@@ -182,7 +182,7 @@ void Network::send(End& end, Segment::Type type, std::string bytes) {
   if (end.in_flight.size() == 1) schedule(end);
 }
 
-void Network::inject_bytes(StreamId stream, std::string bytes) {
+void Network::write(StreamId stream, std::string bytes) {
   End& end = ends_.at(stream);
   if (!end.sender_closed && !bytes.empty()) send(end, Segment::Type::data, std::move(bytes));
 }
@@ -210,7 +210,6 @@ void Network::record(const End& sender, const Segment& segment) {
                                   static_cast<std::uint64_t>(segment.type)};
   digest_ = extend_digest(XXH3_64bits(header, sizeof header), segment.bytes);
   ++delivery_count_;
-  if (*observer_) (*observer_)(sender, segment);
 }
 
 bool Network::should_drop(const End& sender) {
@@ -227,7 +226,7 @@ void Network::deliver(StreamId stream) {
   if (!sender.has_owner) erase_if_unused(stream);
 }
 
-void Network::take_bytes(StreamId stream, std::size_t count, bool discard) {
+void Network::deliver_bytes(StreamId stream, std::size_t count) {
   // A delivery can reset the connection, which discards the remaining bytes.
   while (count > 0 && ends_.contains(stream) && !ends_.at(stream).in_flight.empty()) {
     End& end = ends_.at(stream);
@@ -237,11 +236,7 @@ void Network::take_bytes(StreamId stream, std::size_t count, bool discard) {
       first.bytes.erase(0, count);
     }
     count -= end.in_flight.front().bytes.size();
-    if (discard && first.type == Segment::Type::data) {
-      pop(end);
-    } else {
-      deliver(stream);
-    }
+    deliver(stream);
   }
 }
 
@@ -310,8 +305,6 @@ void Network::reset(StreamId stream) {
   }
   erase_if_unused(stream);
 }
-
-void Network::reset_sender(StreamId stream) { fail(ends_.at(stream)); }
 
 void Network::set_powered(HostId host, bool powered) {
   const bool changed = powered ? unpowered_.erase(host) > 0 : unpowered_.insert(host).second;

@@ -4,7 +4,6 @@
 #pragma once
 
 #include <deque>
-#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -17,16 +16,13 @@
 
 namespace slotlab::sim::process {
 
-using DeliveryObserver = std::function<void(const Stream&, const Segment&)>;
-
 // Returns a hash of `bytes` that also depends on `digest`.
 std::uint64_t extend_digest(std::uint64_t digest, std::string_view bytes);
 
 class Network {
  public:
-  // Both arguments must outlive the network and its copies.
-  Network(Kernel& kernel, const DeliveryObserver& observer)
-      : kernel_(&kernel), observer_(&observer) {}
+  // The kernel must outlive the network and its copies.
+  explicit Network(Kernel& kernel) : kernel_(&kernel) {}
 
   void reseed(Random random, const LatencyProfile& latency);
   Duration sample_latency();
@@ -43,6 +39,7 @@ class Network {
 
   StreamId connect(std::uint16_t port, bool immediate);
   bool is_immediate(StreamId connection) const { return ends_.at(connection).immediate; }
+  void write(StreamId stream, std::string bytes);
   std::string read(StreamId connection) { return std::exchange(ends_.at(connection).input, {}); }
   bool is_open(StreamId connection) const { return !ends_.at(connection).end_of_input; }
   void close(StreamId connection) { release(ends_.at(connection), Segment::Type::fin); }
@@ -61,11 +58,8 @@ class Network {
   std::vector<const Stream*> streams(HostId from, HostId to) const;
   const Stream* find_stream(StreamId stream) const;
   void deliver(StreamId stream);
-  // Removes the next `count` bytes, and delivers them unless `discard` is set.
-  void take_bytes(StreamId stream, std::size_t count, bool discard);
-  void inject_bytes(StreamId stream, std::string bytes);
+  void deliver_bytes(StreamId stream, std::size_t count);
   void reset(StreamId stream);
-  void reset_sender(StreamId stream);
 
  private:
   using QueueKey = std::pair<Instant, std::uint64_t>;  // a segment's due time and serial number
@@ -108,7 +102,6 @@ class Network {
   void fail(End& end);
 
   Kernel* kernel_;
-  const DeliveryObserver* observer_;
   Random random_{0};
   LatencyProfile latency_;
   bool directed_ = false, intercepting_ = false;

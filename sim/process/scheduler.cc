@@ -38,7 +38,7 @@ Scheduler::Scheduler(const SimulationOptions& options)
     : pool_(GuestPool::create(options.debuggable, options.interrupt)),
       kernel_(pool_->kernel()),
       hang_cpu_time_(options.hang_cpu_time),
-      state_{Network(kernel_, observer_)} {
+      state_{Network(kernel_)} {
   kernel_.start_unix_seconds = kStartUnixSeconds;
   add_host();  // kExternalHost
 }

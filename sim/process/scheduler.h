@@ -47,7 +47,6 @@ class Scheduler {
   Network& network() { return state_.network; }
   Machine& machine(HostId host) { return kernel_[state_.hosts.at(host).machine]; }
   void set_hang_cpu_time(Duration limit) { hang_cpu_time_ = limit; }
-  void observe(DeliveryObserver observer) { observer_ = std::move(observer); }
 
   HostId add_host();
   void start(HostId host, const Program& program);
@@ -74,7 +73,6 @@ class Scheduler {
   std::shared_ptr<GuestPool> pool_;
   Kernel& kernel_;
   Duration hang_cpu_time_;
-  DeliveryObserver observer_;
   CoordinatorState state_;
   std::vector<ScheduledProcess> processes_;  // oldest first
 };

@@ -123,7 +123,7 @@ void Simulation::reseed(std::uint64_t seed, const LatencyProfile& latency) {
 void Simulation::set_hang_cpu_time(Duration limit) { scheduler_->set_hang_cpu_time(limit); }
 
 void Simulation::write(StreamId connection, std::string_view bytes) {
-  inject_bytes(connection, bytes);
+  scheduler_->network().write(connection, std::string(bytes));
   if (scheduler_->network().is_immediate(connection)) scheduler_->flush(connection);
 }
 
@@ -178,22 +178,10 @@ const Stream* Simulation::find_stream(StreamId stream) const {
 void Simulation::deliver(StreamId stream) { scheduler_->network().deliver(stream); }
 
 void Simulation::deliver_bytes(StreamId stream, std::size_t count) {
-  scheduler_->network().take_bytes(stream, count, /*discard=*/false);
-}
-
-void Simulation::discard_bytes(StreamId stream, std::size_t count) {
-  scheduler_->network().take_bytes(stream, count, /*discard=*/true);
-}
-
-void Simulation::inject_bytes(StreamId stream, std::string_view bytes) {
-  scheduler_->network().inject_bytes(stream, std::string(bytes));
+  scheduler_->network().deliver_bytes(stream, count);
 }
 
 void Simulation::reset(StreamId stream) { scheduler_->network().reset(stream); }
-
-void Simulation::reset_sender(StreamId stream) { scheduler_->network().reset_sender(stream); }
-
-void Simulation::observe(DeliveryObserver observer) { scheduler_->observe(std::move(observer)); }
 
 std::shared_ptr<const Simulation::Snapshot> Simulation::save() { return scheduler_->save(); }
 

@@ -125,16 +125,8 @@ class Simulation {
   // Delivers the next `count` bytes and any handshake before them, splitting a segment if needed.
   // REQUIRES: that many bytes are in flight.
   void deliver_bytes(StreamId stream, std::size_t count);
-  // Like deliver_bytes(), but the receiver does not get the bytes. TCP cannot do this.
-  void discard_bytes(StreamId stream, std::size_t count);
-  // Appends data as if the sender had written it.
-  void inject_bytes(StreamId stream, std::string_view bytes);
   // Fails both sockets with ECONNRESET, and discards the segments in flight.
   void reset(StreamId stream);
-  // Fails only the sender's socket. The data that it has sent can still be delivered.
-  void reset_sender(StreamId stream);
-  // Calls `observer` before each delivery. It must not use the simulation, other than now().
-  void observe(std::function<void(const Stream&, const Segment&)> observer);
 
   // Snapshots.
 

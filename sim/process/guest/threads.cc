@@ -39,6 +39,7 @@ constexpr std::int64_t kSecond = 1'000'000;
 constexpr unsigned kMaxIdlePolls = 200;
 constexpr unsigned kMaxClockReads = 1'000'000;
 constexpr std::int64_t kPollingPause = 1000;
+constexpr unsigned kPollsBetweenPauses = 10;
 
 struct Thread {
   int tid = 0;  // 0: the entry is unused
@@ -177,7 +178,9 @@ std::int64_t to_microseconds(const timespec& time) {
 void await_change(std::int64_t deadline) { block(deadline, true); }
 
 void throttle_polling() {
-  if (++idle_polls > kMaxIdlePolls) await_change(local_time() + kPollingPause);
+  if (++idle_polls <= kMaxIdlePolls) return;
+  await_change(local_time() + kPollingPause);
+  idle_polls = kMaxIdlePolls - kPollsBetweenPauses;
 }
 
 void note_progress() { idle_polls = 0; }

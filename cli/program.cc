@@ -19,6 +19,7 @@
 #include "sim/base/assert.h"
 #include "sim/base/input_error.h"
 #include "sim/base/suggestion.h"
+#include "sim/os/clock.h"
 #include "sim/search/budget.h"
 
 namespace slotlab::cli {
@@ -135,6 +136,9 @@ ExitStatus run_program(const std::vector<std::string>& args) {
   } catch (const sim::BudgetExceeded& exceeded) {
     write_err(fmt::format("slotlab: stopped before any result was available ({})\n",
                           format_stop_cause(exceeded.reason)));
+    return ExitStatus::inconclusive;
+  } catch (const os::Interrupted&) {
+    write_err("slotlab: interrupted before any result was available\n");
     return ExitStatus::inconclusive;
   } catch (const std::bad_alloc&) {
     write_err("slotlab: out of memory; set --max-memory to stop earlier with partial results\n");

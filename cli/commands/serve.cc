@@ -10,6 +10,7 @@
 #include "models/backend/serve/session.h"
 #include "models/backend/serve/socket_frontend.h"
 #include "models/scenario/load.h"
+#include "models/scenario/server_options.h"
 #include "models/scenario/tree.h"
 #include "sim/base/input_error.h"
 #include "sim/os/descriptors.h"
@@ -69,6 +70,10 @@ ExitStatus serve(const ServeOptions& args) {
       .record = args.trace.has_value(),
       .manual_clock = args.manual_clock};
   options.scenario = serve::prepare_for_serving(std::move(scenario));
+  if (const auto ignored = scenario::list_server_only_settings(options.scenario);
+      !ignored.empty()) {
+    throw InputError(args.file, {}, "model nodes cannot apply " + ignored.front() + "; remove it");
+  }
   const bool is_stream = os::is_pipe_or_socket(STDIN_FILENO) || isatty(STDIN_FILENO) != 0;
   serve::SocketFrontend frontend(
       options, {.first_port = args.port,

@@ -26,7 +26,7 @@ std::size_t count_failures(const Scenario& scenario) {
       std::ranges::count_if(scenario.nodes, [](const NodeSpec& node) { return !node.replica_of; }));
   const std::size_t minority = masters < 3 ? 1 : (masters - 1) / 2;
   for (const FaultSpec& fault : scenario.faults) {
-    if (fault_syntax(fault.kind).targets_operators()) continue;
+    if (fault_syntax(fault.kind).targets_operators() || !is_modelled(fault.kind)) continue;
     const bool splits_cluster = fault.kind == sim::FaultKind::partition && !fault.any;
     count += fault.max_count * (splits_cluster ? minority : 1);
   }

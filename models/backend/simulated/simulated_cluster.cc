@@ -206,8 +206,11 @@ void SimulatedCluster::inject(const sim::Fault& fault) {
   if (!action)
     throw FaultError("the limit of 254 faults of this kind is reached; reset the cluster");
   driver_->take(*action);
+  if (fault.kind != sim::FaultKind::crash || fault.recovery) return;
   // Let the peers of a crashed node detect the closed connections.
-  if (fault.kind == sim::FaultKind::crash && !fault.recovery) advance(kDrainTime);
+  advance(kDrainTime);
+  collect_replies();
+  calls_.fail_node(fault.actor);
 }
 
 bool SimulatedCluster::step_operator(sim::ActorId oper) {

@@ -27,6 +27,15 @@ function(live_finding name labels script)
   set_tests_properties(live_${name}_${release} PROPERTIES LABELS "slow;${labels}" RUN_SERIAL ON)
 endfunction()
 
+# Registers a suite of process_cluster_test for the current `server`. It runs in virtual time.
+function(simulated_test name suite labels)
+  if(SLOTLAB_SIMULATES_PROCESSES)
+    add_test(NAME ${name}_${release} COMMAND process_cluster_test --gtest_filter=${suite}.*)
+    set_tests_properties(${name}_${release} PROPERTIES
+      LABELS "slow;${labels}" ENVIRONMENT SLOTLAB_SERVER=${server})
+  endif()
+endfunction()
+
 foreach(server IN LISTS servers)
   string(REGEX REPLACE "-server$" "-cli" tool ${server})
   execute_process(COMMAND ${server} --version OUTPUT_VARIABLE banner)
@@ -37,6 +46,8 @@ foreach(server IN LISTS servers)
   set(product ${CMAKE_MATCH_1})
   set(version ${CMAKE_MATCH_2})
   set(release ${product}-${version})
+  simulated_test(process_cluster Binaries live)
+  simulated_test(process_soak Soak "live;nightly")
 
   live_test(diagnose diagnose_test.py
     -k "not unowned_slot and not other_databases and not atomic_migration")

@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "models/backend/live/live_cluster.h"
+#include "models/backend/process/process_cluster.h"
 #include "models/backend/simulated/simulated_cluster.h"
 #include "tests/models/backend/test_cluster.h"
 
@@ -16,6 +17,11 @@ class ClusterInterface : public testing::TestWithParam<std::string> {
     if (GetParam() == "live") {
       return std::make_unique<LiveCluster>(make_two_masters(),
                                            LiveClusterOptions{.binary = "redis-server"});
+    }
+    if (GetParam() == "process") {
+      return std::make_unique<ProcessCluster>(
+          make_two_masters(),
+          ProcessClusterOptions{.binaries = {{"", identify_server("redis-server")}}});
     }
     return std::make_unique<SimulatedCluster>(make_two_masters(),
                                               ClusterOptions{.slots = {{kKeySlot, kKeySlot}}});
@@ -56,7 +62,7 @@ TEST_P(ClusterInterface, SendsCommandsTakesSnapshotsAndInjectsFaults) {
   cluster.inject(kPauseA);
   EXPECT_EQ(cluster.snapshot_node("A").status, sim::Status::paused);
   EXPECT_EQ(evaluate("slot-has-owner").verdict,
-            GetParam() == "live" ? sim::Verdict::inconclusive : sim::Verdict::holds);
+            GetParam() != "simulated" ? sim::Verdict::inconclusive : sim::Verdict::holds);
   cluster.inject(kResumeA);
 
   // A crashed node still claims its slots on disk.
@@ -80,7 +86,40 @@ TEST_P(ClusterInterface, SendsCommandsTakesSnapshotsAndInjectsFaults) {
   EXPECT_EQ(evaluate("views-agree").verdict, sim::Verdict::violated);
 }
 
-INSTANTIATE_TEST_SUITE_P(Backends, ClusterInterface, testing::Values("simulated", "live"),
+TEST_P(ClusterInterface, SendsWithoutWaiting) {
+  Cluster& cluster = *cluster_;
+  const auto await = [&](CallId call) {
+    EXPECT_TRUE(cluster.advance(sim::seconds(40), [&] { return cluster.poll(call).complete; }));
+    return cluster.poll(call).reply;
+  };
+  const auto migrate = [&](const char* timeout_ms) {
+    const std::string port = std::to_string(cluster.endpoints()[1].port);
+    return cluster.send_async("A", {"MIGRATE", "127.0.0.1", port, "b", "0", timeout_ms});
+  };
+  EXPECT_EQ(await(cluster.send_async("A", {"SET", "b", "v"})), protocol::Reply::ok());
+  cluster.inject({.kind = sim::FaultKind::pause, .actor = "B"});
+
+  // The reply to an abandoned call must not reach the next one.
+  const CallId abandoned = migrate("100");
+  cluster.disconnect("A", 0);
+  EXPECT_EQ(await(abandoned), std::nullopt);
+  cluster.advance(sim::milliseconds(200));
+  EXPECT_EQ(await(cluster.send_async("A", {"PING"})), protocol::Reply::status("PONG"));
+
+  const CallId blocked = migrate("60000");
+  cluster.inject(kCrashA);
+  EXPECT_EQ(await(blocked), std::nullopt);
+}
+
+const std::string kBackends[] = {
+    "simulated",
+    "live",
+#ifdef SLOTLAB_SIMULATES_PROCESSES
+    "process",
+#endif
+};
+
+INSTANTIATE_TEST_SUITE_P(Backends, ClusterInterface, testing::ValuesIn(kBackends),
                          [](const auto& backend) { return backend.param; });
 
 }  // namespace

@@ -7,6 +7,9 @@
 #include <set>
 
 #include "models/backend/process/reference_run.h"
+#include "models/scenario/assumptions.h"
+#include "models/scenario/build.h"
+#include "models/scenario/write.h"
 #include "sim/os/memory.h"
 #include "sim/os/pinned_workers.h"
 #include "tests/models/backend/test_cluster.h"
@@ -99,6 +102,11 @@ TEST(Binaries, AreValidated) {
   }
 }
 
+TEST(Binaries, ThatReadTheRealClockAreRejected) {
+  EXPECT_PRED_FORMAT2(IsSubstring, "two runs with the same seed differ",
+                      capture_error([] { validate_server(SLOTLAB_TEST_GUEST); }));
+}
+
 TEST(Binaries, StartInTheScenariosState) {
   ProcessCluster cluster = start(R"(
 cluster:
@@ -141,6 +149,19 @@ TEST(Binaries, RejectUnsafeAndUnknownSettings) {
     const std::string text = std::string("cluster: {A: {") + setting + ", slots: [7]}}";
     EXPECT_PRED_FORMAT2(IsSubstring, message, capture_error([&] { start(text); }));
   }
+}
+
+TEST(ServerOnlySettings, AreWrittenBackAndListedAsAssumptions) {
+  const scenario::Scenario loaded = parse(R"(
+cluster: {A: {slots: [7], binary: old, options: {save: ""}}, B: {}, C: {}}
+servers: {options: {hz: 15}}
+faults: [{delay: [[A, B], C], max-delay-ms: 5}, {reset: [A, B]}, {crash: A, restart-binary: new}]
+)");
+  EXPECT_TRUE(scenario::load_text(scenario::to_yaml(loaded), "copy.yaml") == loaded);
+  EXPECT_EQ(scenario::build(loaded).system->spec().faults.size(), 1u);
+  EXPECT_EQ(scenario::assumptions(loaded, "").back().text,
+            "ignored by the model: binary new, binary old, connection reset between A and B, "
+            "delay between A+B and C, option hz, option save");
 }
 
 TEST(Binaries, CannotReachTheRealMachine) {
@@ -263,6 +284,7 @@ TEST(Binaries, ReportFailuresAsValues) {
   for (const auto& [command, kind, summary] : cases) {
     EXPECT_EQ(call(cluster, "A", command), "no reply");
     cluster.inject(kRestartA);
+    cluster.advance(seconds(1));
     ASSERT_FALSE(cluster.failures().empty());
     EXPECT_EQ(cluster.failures().back().kind, kind);
     EXPECT_PRED_FORMAT2(IsSubstring, summary, cluster.failures().back().summary);
@@ -281,6 +303,7 @@ TEST(Binaries, ChangeAtARestart) {
   cluster.inject({.actor = "A", .recovery = true, .binary = "new"});
   EXPECT_EQ(cluster.failures().at(0).kind, ServerFailure::Kind::exit);
   cluster.inject({.actor = "A", .recovery = true, .binary = "default"});
+  cluster.advance(seconds(1));
   EXPECT_EQ(call(cluster, "A", {"DBSIZE"}), "1");
 }
 

@@ -89,7 +89,7 @@ Json shown_run_to_json(const CheckTarget& target, const show::SelectedRun& run,
   json["driver"] = run.trace.driver;
   json["seed"] = run.trace.seed ? Json(*run.trace.seed) : Json();
   json["fingerprint"] = sim::to_hex(run.trace.fingerprint());
-  json["verdict"] = sim::verdict_name(replayed.verdict);
+  json["verdict"] = slotlab::verdict_name(replayed.verdict);
   json["properties"] = run_verdicts_to_json(replayed.properties);
   json["cycle_start"] = run.trace.cycle_start ? Json(*run.trace.cycle_start) : Json();
   json["events"] = timeline_to_json(replayed.timeline);

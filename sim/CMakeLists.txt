@@ -22,7 +22,6 @@ slotlab_library(slotlab_sim
     behaviour/system_tables.cc
     drive/choosers.cc
     drive/fault_timers.cc
-    drive/random_search.cc
     drive/link_clocks.cc
     drive/random.cc
     drive/replay.cc
@@ -81,6 +80,7 @@ slotlab_library(slotlab_sim
     bounded/guided_walks.cc
     bounded/property_monitor.cc
     bounded/scheduled_space.cc
+    bounded/result_collector.cc
     bounded/stepper.cc
-    bounded/work_meter.cc
+    bounded/task_runner.cc
   LINKS Boost::headers fmt::fmt Threads::Threads)

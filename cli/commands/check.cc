@@ -128,7 +128,10 @@ ExitStatus check_and_report(const CheckOptions& options, CheckTarget target,
   {
     const Interrupt interrupt;
     ProgressLine progress(!options.quiet);
-    const AnalysisContext context = progress.make_context();
+    AnalysisContext context = progress.make_context();
+    if (!options.quiet) {
+      context.on_violation = [&](const auto& property) { progress.print_violation(property); };
+    }
     result = check_target(target, options.search, context);
     result.selected_property = selected;
     if (options.explain || (!options.quiet && !options.json)) {

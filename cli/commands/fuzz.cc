@@ -29,7 +29,7 @@ constexpr std::uint64_t kEventsPerGeneratedRun = 200;
 
 struct FuzzOptions {
   std::optional<std::string> file;  // A scenario or a trace. If unset, scenarios are generated.
-  std::optional<std::string> goal, property, dialect, driver;
+  std::optional<std::string> goal, property, dialect, fail_on;
   std::optional<std::uint64_t> runs, seed, steps, count;
   std::vector<std::string> known;    // Scenario files and directories.
   std::optional<std::string> trace;  // Output file.
@@ -37,7 +37,7 @@ struct FuzzOptions {
   SearchOptions search;
   bool json = false;
 
-  bool has_random_options() const { return runs || seed || steps || driver; }
+  bool has_random_options() const { return runs || seed || steps || fail_on; }
 };
 
 fuzz::RunOptions make_fuzz_run_options(const FuzzOptions& options) {
@@ -45,8 +45,7 @@ fuzz::RunOptions make_fuzz_run_options(const FuzzOptions& options) {
   run.seed = options.seed.value_or(run.seed);
   run.runs = options.runs.value_or(options.file ? run.runs : kRunsPerGeneratedScenario);
   run.max_events = options.steps.value_or(options.file ? run.max_events : kEventsPerGeneratedRun);
-  if (options.driver == "random") run.scheduler = sim::ChooserKind::uniform;
-  if (options.driver == "pct") run.scheduler = sim::ChooserKind::pct;
+  if (options.fail_on) run.fail_on = *sim::parse_severity(*options.fail_on);
   return run;
 }
 
@@ -126,13 +125,13 @@ fuzz::FuzzResult compute_fuzz_result(const FuzzOptions& options) {
 std::string format_fuzz_command(const FuzzOptions& options, std::uint64_t seed) {
   std::string text = "slotlab fuzz";
   if (options.file) {
-    text += fmt::format(" {} --seed {} --runs 1", shell_quote(*options.file), seed);
+    text += fmt::format(" {} --seed {}", shell_quote(*options.file), seed);
   } else {
     text += fmt::format(" --seed {} --count 1", seed);
-    if (options.runs) text += fmt::format(" --runs {}", *options.runs);
   }
+  if (options.runs) text += fmt::format(" --runs {}", *options.runs);
   if (options.steps) text += fmt::format(" --steps {}", *options.steps);
-  if (options.driver) text += " --driver " + *options.driver;
+  if (options.fail_on) text += " --fail-on " + *options.fail_on;
   if (options.goal) text += " --goal " + shell_quote(*options.goal);
   if (options.property) text += " --property " + shell_quote(*options.property);
   if (options.dialect) text += " --dialect " + shell_quote(*options.dialect);
@@ -183,15 +182,15 @@ std::vector<CLI::Option*> declare_random_search_options(CLI::App& command, FuzzO
           ->transform(count_validator(0)),
       command
           .add_option("--steps", options.steps,
-                      "Maximum random events per run (default: 300; 200 without FILE)")
+                      "Maximum random events per run (default: 600; 200 without FILE)")
           ->type_name("N")
           ->transform(count_validator(1, 1'000'000)),
       command
-          .add_option("--driver", options.driver,
-                      "Scheduler: uniformly random, probabilistic concurrency testing (pct), "
-                      "or both in turn (default)")
-          ->type_name("NAME")
-          ->check(CLI::IsMember({"random", "pct", "both"}))};
+          .add_option("--fail-on", options.fail_on,
+                      "Mildest violation that fails: transient, documented or permanent (default)")
+          ->type_name("SEVERITY")
+          ->check(CLI::IsMember(
+              std::vector<std::string>(sim::kSeverityNames.begin(), sim::kSeverityNames.end())))};
   for (CLI::Option* const flag : flags) flag->group("Random search");
   return flags;
 }

@@ -58,6 +58,10 @@ std::string format_fuzz_finding(const fuzz::Finding& finding, const FindingComma
   } else {
     text += format_timeline(finding.timeline) + (finding.shrunk ? "\n" : "");
   }
+  if (const auto& found = finding.classification) {
+    text += wrap_text("Severity:   ",
+                      fmt::format("{}: {}", sim::severity_name(found->severity), found->outcome));
+  }
   if (const auto& shrunk = finding.shrunk) {
     static constexpr const char* kMinimality[] = {"shrinking stopped early", "locally minimal",
                                                   "minimal"};
@@ -95,6 +99,10 @@ std::string format_fuzz_verdict(const fuzz::FuzzResult& result) {
   if (result.goal && passed) return green("UNREACHABLE") + ": no state satisfies the goal";
   std::string text = "the goal was not reached";
   if (!result.goal) text = result.findings.empty() ? "no violation" : "no new violation";
+  if (!result.tolerated.empty()) {
+    const auto worst = std::ranges::max(result.tolerated, {}, &fuzz::ToleratedViolation::severity);
+    text += fmt::format(" worse than {}", sim::severity_name(worst.severity));
+  }
   if (result.statistics) text += " in " + format_count(result.statistics->runs, "run");
   if (!result.coverage_gap.empty()) text += ", but " + result.coverage_gap;
   if (result.search && result.search->complete) {
@@ -111,8 +119,7 @@ std::string format_run_statistics(const fuzz::RunStatistics& statistics, bool fo
   std::string warnings;
   const char* label = "Faults:";
   for (const fuzz::FaultCount& fault : statistics.faults) {
-    text += fmt::format("{:<12}{}: {} planned, {} injected\n", label, fault.name,
-                        format_number(fault.planned), format_number(fault.injected));
+    text += fmt::format("{:<12}{}: {}\n", label, fault.name, format_count(fault.injected, "run"));
     label = "";
     if (fault.injected == 0 && !found) {
       warnings += wrap_text("Warning:    ", "never injected, so not tested: " + fault.name);
@@ -152,8 +159,7 @@ Json run_statistics_to_json(const fuzz::RunStatistics& statistics) {
             {"events", statistics.events},
             {"faults", Json::array()}};
   for (const fuzz::FaultCount& fault : statistics.faults) {
-    json["faults"].push_back(
-        {{"name", fault.name}, {"planned", fault.planned}, {"injected", fault.injected}});
+    json["faults"].push_back({{"name", fault.name}, {"injected", fault.injected}});
   }
   return json;
 }
@@ -174,6 +180,9 @@ Json fuzz_finding_to_json(const fuzz::Finding& finding, const FindingCommands& c
   const Timeline& timeline = finding.timeline;
   Json json;
   json["property"] = finding.property;
+  const auto& classification = finding.classification;
+  json["severity"] = classification ? Json(sim::severity_name(classification->severity)) : Json();
+  json["outcome"] = classification ? Json(classification->outcome) : Json();
   json["seed"] = finding.seed ? Json(*finding.seed) : Json();
   json["reproduce"] = finding.seed ? Json(commands.reproduce) : Json();
   json["original"] = shrunk ? run_cost_to_json(shrunk->before) : Json();
@@ -207,6 +216,11 @@ std::string format_fuzz_report(const fuzz::FuzzResult& result,
     }
   }
   text += known;
+  for (const fuzz::ToleratedViolation& violation : result.tolerated) {
+    text += wrap_text("Tolerated:  ",
+                      fmt::format("a {0} violation of {1} (see it with --fail-on {0})",
+                                  sim::severity_name(violation.severity), violation.property));
+  }
   const bool found = count_new_findings(result) > 0;
   if (result.statistics) text += format_run_statistics(*result.statistics, found);
   if (result.search && !found) text += format_goal_search(*result.search);
@@ -228,6 +242,11 @@ Json fuzz_result_to_json(const std::optional<std::string>& file, const fuzz::Fuz
   json["assumptions"] = assumptions_to_json(result.assumptions);
   json["statistics"] = result.statistics ? run_statistics_to_json(*result.statistics) : Json();
   json["search"] = result.search ? goal_search_to_json(*result.search) : Json();
+  json["tolerated"] = Json::array();
+  for (const fuzz::ToleratedViolation& violation : result.tolerated) {
+    json["tolerated"].push_back(
+        {{"property", violation.property}, {"severity", sim::severity_name(violation.severity)}});
+  }
   json["findings"] = Json::array();
   for (std::size_t i = 0; i < result.findings.size(); ++i) {
     json["findings"].push_back(fuzz_finding_to_json(result.findings[i], commands[i]));

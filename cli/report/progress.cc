@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <utility>
+
 #include "cli/mpi_context.h"
 #include "cli/report/output.h"
 #include "sim/base/quantities.h"
@@ -27,8 +29,10 @@ std::string format_search_progress(const sim::Progress& progress) {
 
 ProgressLine::ProgressLine(bool enabled) : active_(enabled && ::isatty(STDERR_FILENO) == 1) {}
 
-ProgressLine::~ProgressLine() {
-  if (shown_) write_err("\r\x1b[K");
+ProgressLine::~ProgressLine() { clear(); }
+
+void ProgressLine::clear() {
+  if (std::exchange(shown_, false)) write_err("\r\x1b[K");
 }
 
 AnalysisContext ProgressLine::make_context(const std::string& prefix) {
@@ -38,6 +42,13 @@ AnalysisContext ProgressLine::make_context(const std::string& prefix) {
           .on_progress = update,
           .on_warning = [](const auto& text) { write_err("slotlab: warning: " + text + "\n"); },
           .communicator = mpi_communicator()};
+}
+
+void ProgressLine::print_violation(const sim::PropertyResult& property) {
+  clear();
+  write_err(
+      fmt::format("slotlab: found a {} violation of {}; Ctrl-C ends the search and reports it\n",
+                  sim::severity_name(*property.severity), property.name));
 }
 
 void ProgressLine::show_text(const std::string& text) {

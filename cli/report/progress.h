@@ -20,8 +20,13 @@ class ProgressLine {
   // work over the MPI ranks. This object must outlive it.
   AnalysisContext make_context(const std::string& prefix = {});
   void show_text(const std::string& text);
+  // Prints a line that stays, even if standard error is not a terminal.
+  // REQUIRES: property.severity is set.
+  void print_violation(const sim::PropertyResult& property);
 
  private:
+  void clear();
+
   bool active_;
   bool shown_ = false;
 };

@@ -19,110 +19,110 @@ class BoundedSearch {
   BoundedSearch(const BoundedModel& model, const BoundedOptions& options)
       : model_(model),
         options_(options),
-        space_(model.system, model.properties),
-        meter_(options, [this] { return describe_progress(); }),
-        scheduler_(space_, model.servers, meter_),
-        monitor_(model, options, space_, scheduler_.stepper(), meter_),
-        levels_(options, scheduler_, monitor_, meter_) {}
+        runner_(model, options),
+        collector_(model, options),
+        levels_(model, options, runner_, collector_),
+        walks_(model, options, runner_, collector_) {}
 
   BoundedResult run() {
     const os::Stopwatch stopwatch;
-    ExploreResult result;
+    ExploreResult& search = result_.search;
     try {
-      result.stopped_by = search_levels();
-      run_walks();
+      search.stopped_by = search_levels();
+      walks_.search();
     } catch (const BudgetExceeded& error) {
-      result.stopped_by = error.reason;
+      search.stopped_by = error.reason;
     }
-    result.properties = monitor_.results();
-    for (std::size_t p = 0; p < result.properties.size(); ++p) {
-      decide(p, *result.stopped_by, result.properties[p]);
-    }
-    result.states = levels_.states();
-    result.transitions = levels_.transitions();
-    result.depth = levels_.depth();
-    const auto states = static_cast<double>(result.states);
-    result.collision_probability = std::ldexp(states * states, -65);  // the birthday bound
-    result.bounds = space_.bounds();
-    result.statistics = space_.statistics();
-    result.tables_bytes = space_.memory_bytes();
-    result.seconds = stopwatch.seconds();
-    result.cpu_seconds = stopwatch.cpu_seconds();
-    result.peak_memory_bytes = os::peak_memory_bytes();
-    return {std::move(result), summary_};
+    result_.summary.walks = walks_.count();
+    result_.walks = walks_.statistics();
+    result_.gaps = collector_.gaps();
+    search.properties = collector_.results();
+    const ReachedLimits limits = runner_.finish();
+    for (std::size_t p = 0; p < search.properties.size(); ++p) decide(p, limits.approximations[p]);
+    search.bounds = model_.system->bounds();
+    for (std::size_t i = 0; i < search.bounds.size(); ++i)
+      search.bounds[i].hit = limits.bounds[i] != 0;
+    search.states = levels_.states();
+    search.transitions = levels_.transitions();
+    search.depth = levels_.depth();
+    const auto states = static_cast<double>(search.states);
+    search.collision_probability = std::ldexp(states * states, -65);  // the birthday bound
+    search.seconds = stopwatch.seconds();
+    search.cpu_seconds = stopwatch.cpu_seconds();
+    search.peak_memory_bytes = os::peak_memory_bytes();
+    return std::move(result_);
   }
 
  private:
+  // Walks make better use of the work than a level that remains incomplete.
+  bool can_afford_next_level() const {
+    constexpr std::uint64_t kMinGrowth = 5;
+    return collector_.work() <= options_.max_level_work / kMinGrowth;
+  }
+
   StopCause search_levels() {
     for (std::uint32_t level = 0; level <= options_.max_delays; ++level) {
+      if (!collector_.is_finished() && !can_afford_next_level()) return StopCause::states;
       if (const auto cause = levels_.search(level)) return *cause;
-      summary_.level_states.push_back(levels_.states());
-      summary_.coverage = levels_.coverage();
+      result_.summary.level_states.push_back(levels_.states());
+      result_.summary.coverage = levels_.coverage();
     }
     return StopCause::delays;
   }
 
-  void run_walks() {
-    monitor_.set_stage(SearchStage::walk);
-    GuidedWalks walks(model_, options_.seed, scheduler_, monitor_, meter_);
-    while (monitor_.undecided() != 0 && meter_.total() < options_.max_total_work) {
-      walks.walk();
-      ++summary_.walks;
-    }
-  }
-
-  void decide(std::size_t p, StopCause cause, PropertyResult& property) const {
-    if (property.modality == Modality::always && property.run) return;
+  void decide(std::size_t p, const std::string& approximation) {
+    PropertyResult& property = result_.search.properties[p];
     // An approximate predicate may wrongly be true, so only an invariant violation remains valid.
-    if (std::string reason = space_.describe_approximation(p); !reason.empty()) {
-      property.verdict = Verdict::inconclusive;
-      property.explanation = std::move(reason);
-      property.run.reset();
-      property.depth.reset();
+    if (property.run && (property.modality == Modality::always || approximation.empty())) return;
+    if (!approximation.empty()) result_.gaps[p] = approximation;
+    property.verdict = Verdict::inconclusive;
+    property.run.reset();
+    property.depth.reset();
+    property.severity.reset();
+    if (!result_.gaps[p].empty()) {
+      property.explanation = result_.gaps[p];
+    } else if (result_.summary.level_states.empty()) {
+      property.explanation =
+          fmt::format("level 0 is incomplete (reason: {})", to_text(*result_.search.stopped_by));
+    } else if (property.modality == Modality::sometimes) {
+      property.explanation = "not reached " + describe_scope();
+    } else {
+      property.verdict = Verdict::bounded;
+      property.explanation = "no violation " + describe_scope();
+      if (property.modality == Modality::leads_to && !collector_.was_satisfied(p)) {
+        property.explanation += ", vacuously: its premise is never reached";
+      }
+      if (const std::string& bound = collector_.blocking_bound(p); !bound.empty()) {
+        property.explanation += fmt::format(", with no delay after {}", bound);
+      }
     }
-    std::string exclusion;
-    if (property.verdict == Verdict::bounded) {  // the monitor excluded some runs
-      exclusion = ", " + std::exchange(property.explanation, {});
-      property.verdict = Verdict::inconclusive;
-    }
-    if (property.run || !property.explanation.empty()) return;
-    if (summary_.level_states.empty()) {
-      property.explanation = fmt::format("level 0 is incomplete (reason: {})", to_text(cause));
-      return;
-    }
-    const bool is_sometimes = property.modality == Modality::sometimes;
-    if (!is_sometimes) property.verdict = Verdict::bounded;
-    property.explanation =
-        (is_sometimes ? "not reached " : "no violation ") + format_delay_bound(summary_);
-    if (summary_.walks > 0)
-      property.explanation += " or in " + format_count(summary_.walks, "walk");
-    property.explanation += exclusion;
   }
 
-  std::string describe_progress() const {
-    std::string text = summary_.walks == 0
-                           ? fmt::format("level {}: {}", summary_.level_states.size(),
-                                         format_count(levels_.states(), "state"))
-                           : format_count(summary_.walks, "guided walk");
-    if (options_.max_total_work > 0) {
-      text += fmt::format(", {}% of the budget", 100 * meter_.total() / options_.max_total_work);
-    }
-    const auto violated =
-        std::ranges::count(monitor_.results(), Verdict::violated, &PropertyResult::verdict);
-    return text + ", " + format_count(static_cast<std::uint64_t>(violated), "violation");
+  std::string describe_scope() const {
+    const std::uint64_t walks = result_.summary.walks;
+    return format_delay_bound(result_.summary) +
+           (walks == 0 ? "" : " or in " + format_count(walks, "walk"));
   }
 
   const BoundedModel& model_;
   const BoundedOptions& options_;
-  SystemSpace space_;
-  WorkMeter meter_;
-  DelayScheduler scheduler_;
-  PropertyMonitor monitor_;
+  TaskRunner runner_;
+  ResultCollector collector_;
   DelayLevels levels_;
-  BoundedSummary summary_;
+  GuidedWalks walks_;
+  BoundedResult result_;
 };
 
 }  // namespace
+
+void SearchCoverage::add(const SearchCoverage& other) {
+  injected.resize(std::max(injected.size(), other.injected.size()));
+  max_phase.resize(std::max(max_phase.size(), other.max_phase.size()));
+  for (std::size_t i = 0; i < other.injected.size(); ++i) injected[i] += other.injected[i];
+  for (std::size_t i = 0; i < other.max_phase.size(); ++i) {
+    max_phase[i] = std::max(max_phase[i], other.max_phase[i]);
+  }
+}
 
 BoundedResult search_bounded(const BoundedModel& model, const BoundedOptions& options) {
   return BoundedSearch(model, options).run();

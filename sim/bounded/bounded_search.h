@@ -15,6 +15,10 @@
 
 namespace slotlab::sim {
 
+// Returns the severity of a counterexample, which may continue past the violation of an invariant.
+// The result must not depend on earlier calls.
+using RunClassifier = std::function<Severity(const Property&, const Run&)>;
+
 struct BoundedModel {
   std::shared_ptr<const System> system;
   std::vector<Property> properties;
@@ -22,34 +26,60 @@ struct BoundedModel {
   std::vector<ActorId> servers;
   // Encodes the part of a server's state that guides the walks. Required for walks only.
   std::function<std::string(const Actor&)> encode_feature = nullptr;
+  // Creates the classifier of one thread. The search for a property then continues until it has a
+  // permanent violation. If null, any violation decides its property.
+  std::function<RunClassifier()> make_classifier = nullptr;
+  // The search starts after these actions. If there are any, runs begin with them and are not
+  // shrunk.
+  std::vector<Action> prefix = {};
 };
 
-// Work is a deterministic estimate of CPU time. One unit is one cached transition.
+// Work is a deterministic estimate of CPU time. One unit is one transition. Limits on states and
+// work are checked between batches of tasks, so the search may exceed them slightly.
 struct BoundedOptions {
   std::uint32_t max_delays = kMaxDelays;      // the last level; 0 to kMaxDelays
   std::uint64_t max_states = UINT64_MAX;      // distinct states of all levels
-  std::uint32_t max_depth = UINT32_MAX;       // events per run of a level
+  std::uint32_t max_depth = UINT32_MAX;       // events per run
   std::uint64_t max_level_work = UINT64_MAX;  // the levels stop after this much work
   std::uint64_t max_total_work = 0;           // the walks use what the levels leave of this
-  std::uint64_t seed = 1;                     // of the walks
+  std::uint64_t max_walks = UINT64_MAX;
+  std::optional<std::size_t> max_walk_events = {};  // random events; default: 100 per actor
+  bool settles_every_walk = false;  // otherwise, only a sample continues to quiescence
+  std::uint64_t seed = 1;           // of the walks
+  // Ends the whole search at the first violation of at least this severity.
+  std::optional<Severity> stop_at = {};
+  bool shrinks_counterexamples = true;  // witnesses are always shrunk
+  unsigned threads = 1;                 // at least 1; ignored with a communicator
   Budget budget = {};
-  // All ranks run the same search and stop together. Null for a single process.
-  Communicator* communicator = nullptr;
+  Communicator* communicator = nullptr;  // the ranks that share the work; null for one process
   // Called about twice a second with a line such as "level 1: 20,000 states".
   std::function<void(const std::string&)> progress = nullptr;
+  // Called for the first violation of each property, and for each worse one.
+  std::function<void(const PropertyResult&)> on_violation = nullptr;
+};
+
+struct WalkStatistics {
+  std::uint64_t events = 0;
+  std::uint64_t unsettled = 0;  // walks whose fair continuation never repeated a state
+  SearchCoverage coverage;
 };
 
 struct BoundedResult {
   // Never `complete`. The counts are those of the levels, and `stopped_by` is StopCause::delays if
   // the last level was completed. A property without a run is `bounded` if level 0 is complete,
-  // except that an unreached `sometimes` property is inconclusive. Runs are shrunk, and are paths
-  // of the unreduced system. A run overflows a link only if no other was found.
+  // except that an unreached `sometimes` property is inconclusive. Runs are paths of the unreduced
+  // system. A run overflows a link only if no other was found.
   ExploreResult search;
   BoundedSummary summary;
+  WalkStatistics walks;
+  // By property: why its result is unreliable, or an empty string. If it has a run nevertheless,
+  // that run overflows a link.
+  std::vector<std::string> gaps;
 };
 
-// Stops early once every property has a counterexample or witness. The result is deterministic
-// unless `options.budget` runs out.
+// Stops early once every property is decided. Unless `options.budget` runs out, the result is
+// deterministic and independent of the number of threads and ranks. Callbacks in `options` run on
+// the calling thread.
 BoundedResult search_bounded(const BoundedModel& model, const BoundedOptions& options);
 
 }  // namespace slotlab::sim

@@ -1,108 +1,232 @@
 #include "sim/bounded/delay_levels.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
+#include <utility>
+
+#include "sim/base/quantities.h"
+#include "sim/os/memory.h"
 
 namespace slotlab::sim {
 namespace {
 
-// Limits the stack if a counter in the model grows forever.
-constexpr std::uint32_t kMaxLevelRunEvents = 20'000;
+// Ends a run if a counter in the model grows forever.
+constexpr std::uint32_t kMaxLevelRunEvents = 10'000;
 // Free interruptions make a level up to 7 times larger, which is too much for the first two.
 constexpr std::uint32_t kFirstLevelWithFreeInterruptions = 2;
+constexpr std::uint64_t kWorkPerLevelTask = 4096;
+// The tasks of a batch may visit the same states. Small searches avoid that by using fewer stacks.
+constexpr std::uint64_t kMaxStacks = 16, kStatesPerStack = 100'000;
+// The number of fair schedules that are tried from a cycle without suspensions.
+constexpr std::uint64_t kSchedulesPerCycle = 8;
 
 }  // namespace
 
-DelayLevels::DelayLevels(const BoundedOptions& options, DelayScheduler& scheduler,
-                         PropertyMonitor& monitor, WorkMeter& meter)
-    : options_(options), scheduler_(scheduler), monitor_(monitor), meter_(meter), frames_(1) {
-  const System& system = scheduler.stepper().tables().system;
-  coverage_.injected.resize(system.spec().faults.size());
-  coverage_.max_phase.resize(system.actor_count());
-}
+// A visited state with choices that have not been taken yet.
+struct DelayLevels::Branch {
+  RunPrefix prefix;
+  Fingerprint key = 0;
+  std::uint32_t delays_left = 0;
+  std::vector<Choice> choices;
+  bool is_new = false;                       // created in the current batch
+  std::optional<ScheduledState> state = {};  // valid only within one task
+  auto members() { return std::tie(prefix, key, delays_left, choices, is_new); }
+};
+
+struct DelayLevels::TaskResult {
+  struct Visit {
+    Fingerprint key = 0;
+    std::uint32_t delays_left = 0;
+  };
+  TaskReport report;
+  Stack stack;
+  std::vector<Visit> visits;
+  std::uint64_t transitions = 0;
+  std::uint32_t depth = 0;
+  bool is_truncated = false;
+  auto members() { return std::tie(report, stack, visits, transitions, depth, is_truncated); }
+};
+
+// Advances one stack.
+class DelayLevels::Task {
+ public:
+  Task(const DelayLevels& levels, TaskWorker& worker, TaskResult& result)
+      : levels_(levels), worker_(worker), result_(result), stack_(result.stack) {}
+
+  void run() {
+    const std::uint64_t max_work = worker_.meter.total() + kWorkPerLevelTask;
+    while (!stack_.empty() && worker_.meter.total() < max_work &&
+           worker_.monitor.undecided() != 0 &&
+           levels_.states() + visit_ids_.size() <= levels_.options_.max_states) {
+      take_pending_choice();
+      const std::ptrdiff_t height = std::ssize(stack_);
+      follow_default_schedule();
+      worker_.monitor.count_faults(state_);
+      if (path_.size() > kMaxLevelRunEvents) stack_.erase(stack_.begin() + height, stack_.end());
+      // Early deviations come first, which finds shorter runs first.
+      std::reverse(stack_.begin() + height, stack_.end());
+    }
+    for (Branch& branch : stack_) branch.state.reset();
+  }
+
+ private:
+  void take(const Choice& choice) {
+    worker_.scheduler.take(state_, choice, path_);
+    delays_left_ -= choice.delays;
+    ++result_.transitions;
+  }
+
+  void take_pending_choice() {
+    Branch& branch = stack_.back();
+    if (!branch.state) branch.state = worker_.replay(branch.prefix);
+    state_ = *branch.state;
+    path_ = branch.prefix.path;
+    delays_left_ = branch.delays_left;
+    take(branch.choices.back());
+    branch.choices.pop_back();
+    if (branch.choices.empty()) stack_.pop_back();
+  }
+
+  // Takes the first fair choice of each state and pushes the others. A task never stops in between,
+  // so each cycle of such choices is found by the first run that enters it.
+  void follow_default_schedule() {
+    const std::size_t first_visit = result_.visits.size();
+    while (const std::optional<Fingerprint> key = visit(first_visit)) {
+      worker_.scheduler.list_choices(state_, delays_left_, choices_);
+      std::optional<Choice> next;
+      if (const auto fair = std::ranges::find_if(choices_, &Choice::is_fair);
+          fair != choices_.end()) {
+        next = *fair;
+        choices_.erase(fair);
+      }
+      if (!choices_.empty()) {
+        stack_.push_back({make_prefix(state_, path_), *key, delays_left_, choices_, true, state_});
+      }
+      if (!next) {
+        worker_.monitor.check_outcome(state_, path_);
+        return;
+      }
+      take(*next);
+    }
+  }
+
+  // Returns the key of the current state if it must be expanded. The visits from `first_visit` on
+  // belong to the current run.
+  std::optional<Fingerprint> visit(std::size_t first_visit) {
+    if (path_.size() > std::min(levels_.options_.max_depth, kMaxLevelRunEvents)) {
+      result_.is_truncated = true;
+      return std::nullopt;
+    }
+    worker_.monitor.observe(state_, path_);
+    const Fingerprint key = state_.compute_key();
+    const auto earlier = visit_ids_.find(key);
+    if (earlier != visit_ids_.end() &&
+        result_.visits[earlier->second].delays_left >= delays_left_) {
+      if (earlier->second >= first_visit) check_cycle(key);
+      return std::nullopt;
+    }
+    if (levels_.is_visited(key, delays_left_)) return std::nullopt;
+    visit_ids_[key] = static_cast<Id>(result_.visits.size());
+    result_.visits.push_back({key, delays_left_});
+    result_.depth = std::max(result_.depth, static_cast<std::uint32_t>(path_.size()));
+    return key;
+  }
+
+  // The cycle itself may be unfair, so it only marks a state from which to look for a fair one.
+  void check_cycle(Fingerprint key) {
+    worker_.monitor.check_outcome(state_, path_);
+    if (!state_.suspended.empty()) return;
+    for (std::uint64_t i = 0; i < kSchedulesPerCycle; ++i) {
+      worker_.monitor.check_liveness(state_, path_, i == 0 ? 0 : mix_keys(key, i));
+    }
+  }
+
+  const DelayLevels& levels_;
+  TaskWorker& worker_;
+  TaskResult& result_;
+  Stack& stack_;
+  IdMap visit_ids_;  // key of a state -> index of its last visit in result_.visits
+
+  // The current run.
+  ScheduledState state_;
+  std::vector<Action> path_;
+  std::uint32_t delays_left_ = 0;
+  std::vector<Choice> choices_;
+};
 
 std::optional<StopCause> DelayLevels::search(std::uint32_t max_delays) {
   if (max_delays == kFirstLevelWithFreeInterruptions) {
-    scheduler_.make_interruptions_free();
-    for (auto& [key, visit] : visited_) visit.min_delays = 0;
+    for (auto& [key, min_delays] : visited_) min_delays = 0;
   }
-  path_.clear();
-  frames_[0].state = scheduler_.initial();
-  frames_[0].delays_left = max_delays;
-  enter();
-  while (height_ > 0) {
-    Frame& frame = frames_[height_ - 1];
-    if (frame.next_choice == frame.choices.size()) {
-      --height_;
-      continue;
+  std::vector<Stack> stacks(1);
+  stacks[0].push_back(
+      {.prefix = {model_.prefix}, .delays_left = max_delays, .choices = {Choice{}}});
+  const auto advance = [&](TaskWorker& worker, std::size_t i, TaskResult& result) {
+    check_memory();
+    worker.scheduler.set_free_interruptions(max_delays >= kFirstLevelWithFreeInterruptions);
+    result.stack = std::move(stacks[i]);
+    Task(*this, worker, result).run();
+  };
+  while (!stacks.empty()) {
+    if (collector_.is_finished()) return StopCause::decided;
+    if (collector_.work() >= options_.max_level_work) return StopCause::states;
+    split_stacks(stacks);
+    auto results = runner_.run<TaskResult>(stacks.size(), collector_.worst(), advance);
+    stacks.clear();
+    for (TaskResult& result : results) {
+      merge(result);
+      if (!result.stack.empty()) stacks.push_back(std::move(result.stack));
     }
-    if (monitor_.undecided() == 0) return StopCause::decided;
-    if (states() >= options_.max_states || meter_.total() >= options_.max_level_work) {
-      return StopCause::states;
-    }
-    // Deviations come before the default action, which finds shorter runs first.
-    const Choice& choice = frame.choices[frame.choices.size() - ++frame.next_choice];
-    Frame& child = frames_[height_];
-    child.state = frame.state;
-    child.delays_left = frame.delays_left - choice.delays;
-    path_.resize(frame.path_length);
-    scheduler_.take(child.state, choice, path_);
-    ++transitions_;
-    enter();
+    if (states() > options_.max_states && !collector_.is_finished()) return StopCause::states;
+    collector_.report_progress(
+        fmt::format("level {}: {}", max_delays, format_count(states(), "state")));
   }
   if (is_truncated_) return StopCause::depth;
   return std::nullopt;
 }
 
-// Pushes frames_[height_], unless its state was already expanded with as many delays left.
-void DelayLevels::enter() {
-  if (path_.size() > std::min(options_.max_depth, kMaxLevelRunEvents)) {
-    is_truncated_ = true;
-    return;
-  }
-  Frame& frame = frames_[height_];
-  monitor_.observe(frame.state, path_);
-  frame.key = frame.state.compute_key();
-  if (visited_.size() == visited_.max_load()) {  // the table is about to double
-    meter_.poll(std::uint64_t{2} * visited_.bucket_count() * (sizeof(Fingerprint) + sizeof(Visit)));
-  }
-  const auto [entry, is_new] = visited_.try_emplace(frame.key);
-  Visit& visit = entry->second;
-  if (frame.delays_left < visit.min_delays) {
-    if (visit.frame < height_ && frames_[visit.frame].key == frame.key) check_cycle(visit.frame);
-    return;
-  }
-  visit = {frame.delays_left + 1, height_};
-  if (is_new) record_coverage(frame.state);
-  depth_ = std::max(depth_, static_cast<std::uint32_t>(path_.size()));
-  frame.path_length = path_.size();
-  frame.next_choice = 0;
-  scheduler_.list_choices(frame.state, frame.delays_left, frame.choices);
-  if ((frame.state.unmet & monitor_.undecided()) != 0 &&
-      std::ranges::none_of(frame.choices, &Choice::is_fair)) {
-    monitor_.check_liveness(frame.state, path_);
-  }
-  if (++height_ == frames_.size()) frames_.emplace_back();
+bool DelayLevels::is_visited(Fingerprint key, std::uint32_t delays_left) const {
+  const auto entry = visited_.find(key);
+  return entry != visited_.end() && delays_left < entry->second;
 }
 
-// The cycle itself may be unfair, so it only marks a place from which to look for a fair one.
-void DelayLevels::check_cycle(std::size_t first_frame) {
-  const Frame& last = frames_[height_];
-  if (last.delays_left != frames_[first_frame].delays_left) return;  // it cannot repeat forever
-  std::uint32_t unmet = 0;
-  for (std::size_t i = first_frame; i < height_; ++i) unmet |= frames_[i].state.unmet;
-  if ((unmet & monitor_.undecided()) != 0) monitor_.check_liveness(last.state, path_);
+// Stops the search before the visited set doubles beyond the memory budget.
+void DelayLevels::check_memory() const {
+  const std::uint64_t limit = options_.budget.max_memory_bytes;
+  if (limit == 0 || states() + kMaxStacks * kWorkPerLevelTask < visited_.max_load()) return;
+  const auto growth = std::uint64_t{2} * visited_.bucket_count() * sizeof(IdMap::value_type);
+  if (os::resident_bytes() + growth > limit) throw BudgetExceeded{StopCause::memory};
 }
 
-void DelayLevels::record_coverage(const ScheduledState& state) {
-  const Stepper& stepper = scheduler_.stepper();
-  const Environment& environment = stepper.environment(state).environment;
-  for (std::size_t rule = 0; rule < coverage_.injected.size(); ++rule) {
-    if (environment.faults_used[rule] > 0) coverage_.injected[rule] = true;
+// Neighbouring branches lead to similar states, so they stay together.
+void DelayLevels::split_stacks(std::vector<Stack>& stacks) const {
+  while (stacks.size() < std::min(kMaxStacks, 1 + states() / kStatesPerStack)) {
+    Stack& largest =
+        *std::ranges::max_element(stacks, {}, [](const Stack& stack) { return stack.size(); });
+    if (largest.size() < 2) return;
+    const auto middle = largest.begin() + std::ssize(largest) / 2;
+    Stack lower(std::make_move_iterator(largest.begin()), std::make_move_iterator(middle));
+    largest.erase(largest.begin(), middle);
+    stacks.push_back(std::move(lower));
   }
-  for (std::size_t i = 0; i < coverage_.max_phase.size(); ++i) {
-    const std::uint32_t phase = stepper.local_state(state, static_cast<ActorId>(i)).phase;
-    coverage_.max_phase[i] = std::max(coverage_.max_phase[i], phase);
+}
+
+void DelayLevels::merge(TaskResult& result) {
+  // If several tasks of the batch have visited a state, only the first continues from it.
+  std::erase_if(result.stack, [&](const Branch& branch) {
+    return branch.is_new && is_visited(branch.key, branch.delays_left);
+  });
+  for (Branch& branch : result.stack) branch.is_new = false;
+  for (const TaskResult::Visit& visit : result.visits) {
+    Id& min_delays = visited_[visit.key];
+    min_delays = std::max(min_delays, visit.delays_left + 1);
   }
+  transitions_ += result.transitions;
+  depth_ = std::max(depth_, result.depth);
+  is_truncated_ = is_truncated_ || result.is_truncated;
+  coverage_.add(result.report.coverage);
+  collector_.merge(result.report, SearchStage::level);
 }
 
 }  // namespace slotlab::sim

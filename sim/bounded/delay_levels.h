@@ -1,20 +1,25 @@
 // Delay-bounded depth-first search. Level k visits every state that the DelayScheduler can reach
-// with at most k delays. Liveness is checked from quiescent states and from cycles.
+// with at most k delays.
+//
+// The pending choices are divided among several stacks. In one batch, each stack is advanced by a
+// fixed amount of work against the visited set of the previous batch. The schedule of this work is
+// therefore the same for any number of threads or ranks.
 #pragma once
 
-#include <deque>
 #include <optional>
 #include <vector>
 
-#include "sim/bounded/property_monitor.h"
+#include "sim/bounded/result_collector.h"
+#include "sim/bounded/task_runner.h"
 
 namespace slotlab::sim {
 
 class DelayLevels {
  public:
   // All arguments must outlive the search.
-  DelayLevels(const BoundedOptions& options, DelayScheduler& scheduler, PropertyMonitor& monitor,
-              WorkMeter& meter);
+  DelayLevels(const BoundedModel& model, const BoundedOptions& options, TaskRunner& runner,
+              ResultCollector& collector)
+      : model_(model), options_(options), runner_(runner), collector_(collector) {}
 
   // Returns nullopt if the level is complete, and otherwise why it is not.
   // REQUIRES: all lower levels are complete. ERRORS: propagates BudgetExceeded.
@@ -27,30 +32,22 @@ class DelayLevels {
   const SearchCoverage& coverage() const { return coverage_; }
 
  private:
-  struct Frame {
-    ScheduledState state;
-    Fingerprint key = 0;
-    std::uint32_t delays_left = 0;
-    std::size_t path_length = 0;
-    std::vector<Choice> choices;
-    std::size_t next_choice = 0;
-  };
-  struct Visit {
-    std::uint32_t min_delays = 0;  // a visit with fewer delays left finds nothing new
-    std::uint32_t frame = 0;       // its position on the stack at the last visit
-  };
-  void enter();
-  void check_cycle(std::size_t first_frame);
-  void record_coverage(const ScheduledState& state);
+  struct Branch;
+  struct TaskResult;
+  class Task;
+  using Stack = std::vector<Branch>;
 
+  bool is_visited(Fingerprint key, std::uint32_t delays_left) const;
+  void check_memory() const;
+  void split_stacks(std::vector<Stack>& stacks) const;
+  void merge(TaskResult& result);
+
+  const BoundedModel& model_;
   const BoundedOptions& options_;
-  DelayScheduler& scheduler_;
-  PropertyMonitor& monitor_;
-  WorkMeter& meter_;
-  boost::unordered_flat_map<Fingerprint, Visit, IntegerHash> visited_;
-  std::deque<Frame> frames_;  // the stack, followed by at least one frame for reuse
-  std::uint32_t height_ = 0;
-  std::vector<Action> path_;
+  TaskRunner& runner_;
+  ResultCollector& collector_;
+  // Key of a state -> the fewest delays left with which another visit can find something new.
+  IdMap visited_;
   bool is_truncated_ = false;
   std::uint64_t transitions_ = 0;
   std::uint32_t depth_ = 0;

@@ -14,10 +14,6 @@ constexpr Duration kMaxImmediateTimer = milliseconds(10);
 // The number of replies that has_effect() follows, as in PING, PONG, UPDATE.
 constexpr int kMaxReplyDepth = 3;
 
-bool is_suspended(const ScheduledState& state, Suspension suspension) {
-  return std::ranges::binary_search(state.suspended, suspension.bits, {}, &Suspension::bits);
-}
-
 Action make_step_action(ActorId actor, StepCode code, ActionKind kind = ActionKind::step) {
   return Action::make(kind, static_cast<std::uint32_t>(actor), code);
 }
@@ -54,6 +50,9 @@ DelayScheduler::DelayScheduler(SystemSpace& space, std::vector<ActorId> servers,
 }
 
 void DelayScheduler::shuffle(Random& random) {
+  // The result must not depend on earlier calls.
+  std::iota(link_order_.begin(), link_order_.end(), LinkId{0});
+  std::ranges::sort(servers_);
   shuffle_portably(link_order_, random);
   shuffle_portably(servers_, random);
 }
@@ -61,9 +60,9 @@ void DelayScheduler::shuffle(Random& random) {
 bool DelayScheduler::is_flowing(const ScheduledState& state, LinkId link) const {
   if (!stepper_.can_receive(state, link)) return false;
   return state.suspended.empty() ||
-         !(is_suspended(state, {Suspension::Kind::link, link}) ||
-           is_suspended(state, {Suspension::Kind::input, index(links_[link].to)}) ||
-           is_suspended(state, {Suspension::Kind::output, index(links_[link].from)}));
+         !(state.is_suspended({Suspension::Kind::link, link}) ||
+           state.is_suspended({Suspension::Kind::input, index(links_[link].to)}) ||
+           state.is_suspended({Suspension::Kind::output, index(links_[link].from)}));
 }
 
 // Whether sending the message now, or a reply to it, would change an actor. A reply may wait on an
@@ -100,7 +99,7 @@ DelayScheduler::DefaultAction DelayScheduler::find_default(const ScheduledState&
         continue;
       const bool is_heartbeat = stepper_.is_heartbeat(state, server, step);
       if (is_heartbeat && !has_effect(state, step.send, step.message, 0)) continue;
-      if (is_suspended(state, {Suspension::Kind::timer, index(server), step.code})) continue;
+      if (state.is_suspended({Suspension::Kind::timer, index(server), step.code})) continue;
       best = {make_step_action(server, step.code), is_heartbeat, timer->delay_max.us};
     }
   }
@@ -216,7 +215,7 @@ void DelayScheduler::take(ScheduledState& state, const Choice& choice, std::vect
   }
   if (choice.kind == Choice::Kind::resume) {
     std::erase(state.suspended, *choice.suspension);
-  } else if (choice.suspension && !is_suspended(state, *choice.suspension)) {
+  } else if (choice.suspension && !state.is_suspended(*choice.suspension)) {
     state.suspended.insert(std::ranges::lower_bound(state.suspended, *choice.suspension),
                            *choice.suspension);
   }

@@ -10,6 +10,7 @@
 // SOURCE: Emmi, Qadeer and Rakamaric, "Delay-bounded scheduling", POPL 2011.
 #pragma once
 
+#include <algorithm>
 #include <compare>
 #include <optional>
 #include <vector>
@@ -19,22 +20,33 @@
 
 namespace slotlab::sim {
 
+// Hashes an ordered pair. For a fixed `first`, distinct values of `second` give distinct results.
+inline std::uint64_t mix_keys(std::uint64_t first, std::uint64_t second) {
+  std::uint64_t state = splitmix64(first) ^ second;
+  return splitmix64(state);
+}
+
 struct Suspension {
   enum class Kind : std::uint8_t { link, input, output, timer };
+  Suspension() = default;
   // `target` is a link or an actor; `code` identifies a timer.
   constexpr Suspension(Kind kind, std::size_t target, StepCode code = 0)
       : bits(static_cast<std::uint64_t>(kind) << 56 | std::uint64_t{target} << 32 | code) {}
   constexpr Kind kind() const { return static_cast<Kind>(bits >> 56); }
   auto operator<=>(const Suspension&) const = default;
-  std::uint64_t bits;
+  std::uint64_t bits = 0;
 };
 
 struct ScheduledState : GlobalState {
   std::vector<Suspension> suspended;  // sorted
   bool is_gossiping = false;          // a heartbeat was sent since the last external event
-  // The liveness properties whose goal is outstanding; maintained by PropertyMonitor.
+  // The liveness properties whose goal is outstanding and, if violations are classified, the
+  // invariants that the run has violated. Maintained by PropertyMonitor.
   std::uint32_t unmet = 0;
 
+  bool is_suspended(Suspension suspension) const {
+    return std::ranges::binary_search(suspended, suspension.bits, {}, &Suspension::bits);
+  }
   Fingerprint compute_key() const;  // covers all members
 };
 
@@ -63,8 +75,8 @@ class DelayScheduler {
   void take(ScheduledState& state, const Choice& choice, std::vector<Action>& path);
   // Randomizes the order in which ties between links and between servers are broken.
   void shuffle(Random& random);
-  // From now on, interrupting a message exchange or a round of gossip costs no delay.
-  void make_interruptions_free() { has_free_interruptions_ = true; }
+  // Sets whether a message exchange or a round of gossip can be interrupted without a delay.
+  void set_free_interruptions(bool is_free) { has_free_interruptions_ = is_free; }
 
  private:
   struct DefaultAction {

@@ -2,27 +2,37 @@
 #include "sim/bounded/guided_walks.h"
 
 #include <algorithm>
+#include <bit>
 #include <utility>
+
+#include "sim/base/quantities.h"
 
 namespace slotlab::sim {
 namespace {
 
 // Walk lengths, in events per actor.
 constexpr std::size_t kFreshWalkEvents = 100, kResumedWalkEvents = 10;
-// One in so many walks starts in the initial state, or ends with a liveness check.
-constexpr std::uint64_t kFreshWalkPeriod = 8, kLivenessWalkPeriod = 32;
+// One in so many walks starts in the initial state, and one in so many takes unscheduled actions.
+// The first walks do both more often, since a short search gains little from its corpus.
+constexpr std::uint64_t kEarlyWalks = 2048, kEarlyWalkPeriod = 2, kLateWalkPeriod = 8;
+// One in so many resumed walks continues to quiescence.
+constexpr std::uint64_t kSettledWalkPeriod = 32;
 constexpr std::uint64_t kMaxTournamentSize = 16;
+// A batch is a fraction of the walks so far, because the corpus changes fastest at the start.
+constexpr std::uint64_t kWalkBatchDivisor = 16, kMaxWalkBatch = 256;
+constexpr std::size_t kMaxCorpusEntries = 500'000;
 
 // The relative probabilities of the choices in one walk.
 // SOURCE: varying them between walks follows Groce et al., "Swarm testing", ISSTA 2012.
 class WalkWeights {
  public:
-  explicit WalkWeights(Random& random)
-      : command_(sample(random, 4, 12)),
-        fault_(sample(random, 0, 7)),
+  WalkWeights(Random& random, std::size_t actors)
+      : fault_(sample(random, 0, 7)),
         recovery_(sample(random, 0, 6)),
         suspend_(sample(random, 6, 11)),
-        resume_(sample(random, 0, 6)) {}
+        resume_(sample(random, 0, 6)) {
+    while (steps_.size() < actors) steps_.push_back(sample(random, 4, 13));
+  }
 
   // REQUIRES: `choices` is not empty.
   const Choice& choose(const std::vector<Choice>& choices, Random& random) const {
@@ -49,115 +59,253 @@ class WalkWeights {
       return kind == Suspension::Kind::link || kind == Suspension::Kind::timer ? suspend_ : 0;
     }
     if (choice.kind != Choice::Kind::external) return kDefaultWeight;
-    if (choice.stale_heartbeat) return command_ * suspend_ / kDefaultWeight;
-    if (choice.action->kind() == ActionKind::step) return command_;
+    if (choice.stale_heartbeat) return steps_[choice.action->a()] * suspend_ / kDefaultWeight;
+    if (choice.action->kind() == ActionKind::step) return steps_[choice.action->a()];
     return choice.action->kind() == ActionKind::recovery ? recovery_ : fault_;
   }
 
-  std::uint64_t command_, fault_, recovery_, suspend_, resume_;
+  std::uint64_t fault_, recovery_, suspend_, resume_;
+  std::vector<std::uint64_t> steps_;  // by actor
 };
 
 }  // namespace
 
-GuidedWalks::GuidedWalks(const BoundedModel& model, std::uint64_t seed, DelayScheduler& scheduler,
-                         PropertyMonitor& monitor, WorkMeter& meter)
-    : model_(model),
-      scheduler_(scheduler),
-      monitor_(monitor),
-      meter_(meter),
-      random_(seed),
-      features_(model.servers.size()) {}
+struct GuidedWalks::WalkResult {
+  // A state with pairs of features that the corpus lacks, or has only with a longer path.
+  struct Discovery {
+    RunPrefix prefix;
+    std::vector<Fingerprint> pairs;
+    auto members() { return std::tie(prefix, pairs); }
+  };
+  TaskReport report;
+  std::vector<Discovery> discoveries;
+  std::vector<Id> hits;  // indices of the other corpus entries that the walk has passed
+  std::uint64_t events = 0;
+  auto members() { return std::tie(report, discoveries, hits, events); }
+};
 
-void GuidedWalks::walk() {
-  meter_.add(1);
-  scheduler_.shuffle(random_);
-  const WalkWeights weights(random_);
-  const std::uint32_t undecided = monitor_.undecided();
-  const std::size_t events = choose_start();
-  const std::size_t end = path_.size() + events;
-  last_features_.assign(model_.servers.size(), kUnknown);
-  while (path_.size() < end && monitor_.undecided() == undecided) {
-    update_corpus();
-    scheduler_.list_choices(state_, kMaxDelays, choices_);
-    if (choices_.empty()) break;
-    take(weights.choose(choices_, random_));
+class GuidedWalks::Walk {
+ public:
+  Walk(const GuidedWalks& walks, std::uint64_t number, TaskWorker& worker, WalkResult& result)
+      : walks_(walks),
+        model_(walks.model_),
+        options_(walks.options_),
+        worker_(worker),
+        result_(result),
+        random_(mix_keys(options_.seed, number)),
+        features_(model_.servers.size()) {
+    const std::uint64_t period = number < kEarlyWalks ? kEarlyWalkPeriod : kLateWalkPeriod;
+    is_fresh_ = random_.below(period) == 0 || walks.corpus_.empty();
+    if (random_.below(period) == 0) unscheduled_sixteenths_ = random_.between(1, 14);
   }
-  // A new safety violation often comes with a liveness violation.
-  if (monitor_.undecided() != undecided || random_.below(kLivenessWalkPeriod) == 0) {
-    run_to_quiescence();
-    if ((state_.unmet & monitor_.undecided()) != 0) monitor_.check_liveness(state_, path_);
+
+  void run() {
+    PropertyMonitor& monitor = worker_.monitor;
+    worker_.meter.add(1);
+    worker_.scheduler.set_free_interruptions(false);
+    worker_.scheduler.shuffle(random_);
+    const std::uint32_t undecided = monitor.undecided();
+    const RunPrefix start = is_fresh_ ? RunPrefix{model_.prefix} : choose_corpus_entry();
+    state_ = worker_.replay(start);
+    path_ = start.path;
+    monitor.observe(state_, path_);
+    take_random_events();
+    // A new safety violation often comes with a liveness violation.
+    if (options_.settles_every_walk || is_fresh_ || monitor.undecided() != undecided ||
+        random_.below(kSettledWalkPeriod) == 0) {
+      if (unscheduled_sixteenths_ > 0) monitor.check_liveness(state_, path_, random_.bits());
+      settle();
+    }
+    monitor.count_faults(state_);
+    result_.events = path_.size();
+  }
+
+ private:
+  RunPrefix choose_corpus_entry() {
+    const CorpusEntry* rarest = &sample(walks_.corpus_);
+    for (std::uint64_t n = random_.below(kMaxTournamentSize); n > 0; --n) {
+      const CorpusEntry& entry = sample(walks_.corpus_);
+      if (entry.hits < rarest->hits) rarest = &entry;
+    }
+    RunPrefix prefix = *rarest->prefix;
+    prefix.suspended.clear();
+    for (const Suspension suspension : rarest->prefix->suspended) {
+      if (random_.bernoulli(3, 4)) prefix.suspended.push_back(suspension);
+    }
+    return prefix;
+  }
+
+  template <class Range>
+  const typename Range::value_type& sample(const Range& range) {
+    return range[static_cast<std::size_t>(random_.below(range.size()))];
+  }
+
+  // Returns the length of the path at which the random events end.
+  std::size_t choose_end() {
+    const std::size_t actors = model_.system->actor_count();
+    const std::size_t limit = options_.max_walk_events.value_or(kFreshWalkEvents * actors);
+    std::size_t events = is_fresh_ ? limit : kResumedWalkEvents * actors;
+    // A livelock may be reachable only before the run has finished its work.
+    if (unscheduled_sixteenths_ > 0 && random_.bernoulli(1, 4)) {
+      events >>= random_.below(static_cast<std::uint64_t>(std::bit_width(events)));
+    }
+    return std::min(
+        {path_.size() + events, model_.prefix.size() + limit, std::size_t{options_.max_depth}});
+  }
+
+  void take_random_events() {
+    const WalkWeights weights(random_, model_.system->actor_count());
+    const std::uint32_t undecided = worker_.monitor.undecided();
+    const std::size_t end = choose_end();
+    while (path_.size() < end && worker_.monitor.undecided() == undecided) {
+      record_features();
+      if (random_.bernoulli(unscheduled_sixteenths_, 16)) {
+        take_unscheduled_action();
+        continue;
+      }
+      worker_.scheduler.list_choices(state_, kMaxDelays, choices_);
+      if (choices_.empty()) break;
+      // The run may also stay here forever.
+      if (is_fresh_ && std::ranges::none_of(choices_, &Choice::is_fair)) check_new_outcome();
+      take(weights.choose(choices_, random_));
+    }
+  }
+
+  void check_new_outcome() {
+    const Fingerprint key = state_.compute_key();
+    if (std::exchange(checked_key_, key) != key) worker_.monitor.check_outcome(state_, path_);
+  }
+
+  // Delivers any message or fires any timer, including the heartbeats that the scheduler skips.
+  // With these actions, every run of the system is a possible walk.
+  void take_unscheduled_action() {
+    Stepper& stepper = worker_.scheduler.stepper();
+    choices_.clear();
+    for (LinkId link = 0; link < model_.system->link_count(); ++link) {
+      const Action delivery = Action::make(ActionKind::deliver, link);
+      const bool is_delayed = state_.is_suspended({Suspension::Kind::link, link});
+      if (stepper.is_enabled(state_, delivery) && (!is_delayed || random_.bernoulli(1, 8))) {
+        choices_.push_back({.action = delivery});
+      }
+    }
+    for (const ActorId server : model_.servers) {
+      for (const EnabledAction& step : stepper.list_steps(state_, server)) {
+        if (step.fairness == kUnfair || !stepper.has_capacity(state_, step)) continue;
+        const auto actor = static_cast<std::uint32_t>(server);
+        choices_.push_back({.action = Action::make(ActionKind::step, actor, step.code)});
+      }
+    }
+    if (!choices_.empty()) take(sample(choices_));
+  }
+
+  void take(const Choice& choice) {
+    // Listing the choices and evaluating the properties cost more than the transition.
+    worker_.meter.add(model_.servers.size() / 2);
+    worker_.scheduler.take(state_, choice, path_);
+    if (choice.action) worker_.monitor.observe(state_, path_);
+  }
+
+  // Follows the default schedule until the run is quiescent or repeats a state.
+  void settle() {
+    state_.suspended.clear();
+    IdMap seen;
+    const std::size_t end = path_.size() + kFreshWalkEvents * model_.system->actor_count();
+    for (;;) {
+      if (path_.size() >= options_.max_depth) return;
+      worker_.scheduler.list_choices(state_, 0, choices_);
+      const auto fair = std::ranges::find_if(choices_, &Choice::is_fair);
+      if (fair == choices_.end()) break;
+      if (path_.size() >= end || !seen.try_emplace(state_.compute_key()).second) {
+        worker_.monitor.check_liveness(state_, path_, 0);
+        break;
+      }
+      take(*fair);
+    }
+    check_new_outcome();
+  }
+
+  // `server` is an index into BoundedModel::servers.
+  Fingerprint compute_feature(std::size_t server) {
+    const Stepper& stepper = worker_.scheduler.stepper();
+    const ActorId actor = model_.servers[server];
+    const Id local = stepper.local_id(state_, actor);
+    std::vector<Fingerprint>& known = worker_.features[server];
+    if (known.size() <= local) known.resize(local + 1);
+    if (known[local] != 0) return known[local];
+    Fingerprint hash = server + 1;
+    for (const char byte : model_.encode_feature(*stepper.local_state(state_, actor).actor)) {
+      hash = mix_keys(hash, static_cast<unsigned char>(byte));
+    }
+    return known[local] = hash;
+  }
+
+  void record_features() {
+    std::vector<Fingerprint> pairs;
+    for (std::size_t a = 0; a < features_.size(); ++a) {
+      const Fingerprint changed = compute_feature(a);
+      if (std::exchange(features_[a], changed) == changed) continue;
+      for (std::size_t b = 0; b < features_.size(); ++b) {
+        const Fingerprint pair = changed + compute_feature(b);
+        const auto known = walks_.corpus_ids_.find(pair);
+        if (known == walks_.corpus_ids_.end() ||
+            path_.size() < walks_.corpus_[known->second].prefix->path.size()) {
+          pairs.push_back(pair);
+        } else {
+          result_.hits.push_back(known->second);
+        }
+      }
+    }
+    if (pairs.empty()) return;
+    result_.discoveries.push_back({make_prefix(state_, path_), std::move(pairs)});
+  }
+
+  const GuidedWalks& walks_;
+  const BoundedModel& model_;
+  const BoundedOptions& options_;
+  TaskWorker& worker_;
+  WalkResult& result_;
+  Random random_;
+  bool is_fresh_ = false;                     // starts in the initial state
+  std::uint64_t unscheduled_sixteenths_ = 0;  // the probability of an unscheduled action
+  ScheduledState state_;
+  std::vector<Action> path_;
+  std::vector<Fingerprint> features_;  // by server, at the last call of record_features()
+  Fingerprint checked_key_ = 0;        // the state at the last call of check_new_outcome()
+  std::vector<Choice> choices_;
+};
+
+void GuidedWalks::search() {
+  const auto walk = [&](TaskWorker& worker, std::size_t i, WalkResult& result) {
+    Walk(*this, count_ + i, worker, result).run();
+  };
+  while (!collector_.is_finished() && collector_.work() < options_.max_total_work &&
+         count_ < options_.max_walks) {
+    const auto batch = static_cast<std::size_t>(
+        std::min({1 + count_ / kWalkBatchDivisor, kMaxWalkBatch, options_.max_walks - count_}));
+    for (WalkResult& result : runner_.run<WalkResult>(batch, collector_.worst(), walk)) {
+      if (!collector_.is_finished()) merge(result);
+    }
+    runner_.trim_caches();
+    collector_.report_progress(format_count(count_, "guided walk"));
   }
 }
 
-// Sets state_ and path_, and returns the number of events to add.
-std::size_t GuidedWalks::choose_start() {
-  if (corpus_.empty() || random_.below(kFreshWalkPeriod) == 0) {
-    state_ = scheduler_.initial();
-    path_.clear();
-    monitor_.observe(state_, path_);
-    return kFreshWalkEvents * model_.system->actor_count();
-  }
-  const CorpusEntry* rarest = nullptr;
-  for (std::uint64_t n = random_.between(1, kMaxTournamentSize); n > 0; --n) {
-    const CorpusEntry& entry = corpus_[static_cast<std::size_t>(random_.below(corpus_.size()))];
-    if (rarest == nullptr || entry.hits < rarest->hits) rarest = &entry;
-  }
-  state_ = rarest->state;
-  path_ = rarest->path;
-  state_.suspended.clear();
-  for (const Suspension suspension : rarest->state.suspended) {
-    if (random_.bernoulli(3, 4)) state_.suspended.push_back(suspension);
-  }
-  return kResumedWalkEvents * model_.system->actor_count();
-}
-
-void GuidedWalks::take(const Choice& choice) {
-  meter_.add(1);  // suspensions take time too, but are not transitions
-  scheduler_.take(state_, choice, path_);
-  if (choice.action) monitor_.observe(state_, path_);
-}
-
-void GuidedWalks::run_to_quiescence() {
-  state_.suspended.clear();
-  for (std::size_t n = kFreshWalkEvents * model_.system->actor_count(); n > 0; --n) {
-    scheduler_.list_choices(state_, 0, choices_);
-    const auto fair = std::ranges::find_if(choices_, &Choice::is_fair);
-    if (fair == choices_.end()) return;
-    take(*fair);
-  }
-}
-
-// `server` is an index into BoundedModel::servers.
-Id GuidedWalks::intern_feature(std::size_t server) {
-  const Stepper& stepper = scheduler_.stepper();
-  const ActorId actor = model_.servers[server];
-  const Id local = stepper.local_id(state_, actor);
-  std::vector<Id>& known = features_[server];
-  if (known.size() <= local) known.resize(local + 1, kUnknown);
-  if (known[local] == kUnknown) {
-    std::string bytes = model_.encode_feature(*stepper.local_state(state_, actor).actor);
-    bytes.push_back(static_cast<char>(actor));
-    const auto next_id = static_cast<Id>(feature_ids_.size());
-    known[local] = feature_ids_.try_emplace(std::move(bytes), next_id).first->second;
-  }
-  return known[local];
-}
-
-void GuidedWalks::update_corpus() {
-  for (std::size_t a = 0; a < last_features_.size(); ++a) {
-    const Id changed = intern_feature(a);
-    if (std::exchange(last_features_[a], changed) == changed) continue;
-    for (std::size_t b = 0; b < last_features_.size(); ++b) {
-      const Id other = intern_feature(b);
-      const auto [id, is_new] =
-          corpus_ids_.try_emplace(pair_key(std::min(changed, other), std::max(changed, other)),
-                                  static_cast<Id>(corpus_.size()));
-      if (is_new) corpus_.emplace_back();
+void GuidedWalks::merge(WalkResult& result) {
+  collector_.merge(result.report, SearchStage::walk);
+  ++count_;
+  statistics_.events += result.events;
+  if (result.report.is_unsettled) ++statistics_.unsettled;
+  statistics_.coverage.add(result.report.coverage);
+  for (const Id entry : result.hits) ++corpus_[entry].hits;
+  for (WalkResult::Discovery& discovery : result.discoveries) {
+    const auto prefix = std::make_shared<const RunPrefix>(std::move(discovery.prefix));
+    for (const Fingerprint pair : discovery.pairs) {
+      if (corpus_.size() == kMaxCorpusEntries && !corpus_ids_.contains(pair)) continue;
+      const auto [id, is_new] = corpus_ids_.try_emplace(pair, static_cast<Id>(corpus_.size()));
+      if (is_new) corpus_.push_back({prefix});
       CorpusEntry& entry = corpus_[id->second];
       ++entry.hits;
-      if (!is_new && entry.path.size() <= path_.size()) continue;
-      entry.state = state_;
-      entry.path = path_;
+      if (prefix->path.size() < entry.prefix->path.size()) entry.prefix = prefix;
     }
   }
 }

@@ -1,51 +1,52 @@
 // Coverage-guided random walks over the choices of a DelayScheduler, with no limit on delays. A
 // state that shows a new pair of server features (BoundedModel::encode_feature) joins the corpus,
 // and most walks start from a corpus entry whose pair is rare.
+//
+// Walks run in batches, and see the corpus of the previous batch. The n-th walk depends only on the
+// seed and on n, not on the limits or on the number of threads.
 #pragma once
 
-#include <deque>
+#include <memory>
 #include <vector>
 
-#include "sim/bounded/property_monitor.h"
+#include "sim/bounded/result_collector.h"
+#include "sim/bounded/task_runner.h"
 
 namespace slotlab::sim {
 
 class GuidedWalks {
  public:
-  // The references must outlive the object. Walks change the scheduler's tie-breaking order.
-  GuidedWalks(const BoundedModel& model, std::uint64_t seed, DelayScheduler& scheduler,
-              PropertyMonitor& monitor, WorkMeter& meter);
+  // All arguments must outlive the object.
+  GuidedWalks(const BoundedModel& model, const BoundedOptions& options, TaskRunner& runner,
+              ResultCollector& collector)
+      : model_(model), options_(options), runner_(runner), collector_(collector) {}
 
-  // Runs one walk. ERRORS: propagates BudgetExceeded.
-  void walk();
+  // Walks until a limit is reached or the collector is finished. This changes the order in which
+  // the workers' schedulers break ties, so no level may follow.
+  // ERRORS: propagates BudgetExceeded.
+  void search();
+
+  std::uint64_t count() const { return count_; }  // completed walks
+  const WalkStatistics& statistics() const { return statistics_; }
 
  private:
   struct CorpusEntry {
-    ScheduledState state;
-    std::vector<Action> path;  // the shortest one seen with this pair of features
+    std::shared_ptr<const RunPrefix> prefix;  // the shortest one seen with this pair of features
     std::uint64_t hits = 0;
   };
-  std::size_t choose_start();
-  Id intern_feature(std::size_t server);
-  void update_corpus();
-  void take(const Choice& choice);
-  void run_to_quiescence();
+  struct WalkResult;
+  class Walk;
+
+  void merge(WalkResult& result);
 
   const BoundedModel& model_;
-  DelayScheduler& scheduler_;
-  PropertyMonitor& monitor_;
-  WorkMeter& meter_;
-  Random random_;
-  std::deque<CorpusEntry> corpus_;
+  const BoundedOptions& options_;
+  TaskRunner& runner_;
+  ResultCollector& collector_;
+  std::vector<CorpusEntry> corpus_;
   IdMap corpus_ids_;  // pair of features -> index into corpus_
-  BytesMap feature_ids_;
-  std::vector<std::vector<Id>> features_;  // by server and local state; kUnknown if not computed
-
-  // The current walk.
-  ScheduledState state_;
-  std::vector<Action> path_;
-  std::vector<Id> last_features_;  // by server
-  std::vector<Choice> choices_;
+  std::uint64_t count_ = 0;
+  WalkStatistics statistics_;
 };
 
 }  // namespace slotlab::sim

@@ -2,57 +2,19 @@
 
 #include <algorithm>
 #include <bit>
-
-#include "sim/base/assert.h"
-#include "sim/explain/shrink.h"
+#include <utility>
 
 namespace slotlab::sim {
 namespace {
 
-constexpr std::size_t kMaxRoundsPerLasso = 1000;
+constexpr std::size_t kMaxRoundRobinRounds = 1000, kMaxRandomRounds = 32;
+constexpr std::uint64_t kMaxPassesPerRound = 4;
+// Approximate costs, in transitions.
+constexpr std::uint64_t kBlockingBoundWork = 2000, kClassificationWorkPerEvent = 2;
 
 template <class Function>
 void for_each_property(std::uint32_t set, const Function& function) {
   for (; set != 0; set &= set - 1) function(static_cast<std::size_t>(std::countr_zero(set)));
-}
-
-// A witness is a counterexample to the opposite invariant, which the shrinker can handle.
-Property make_refutable(Property property) {
-  if (property.modality != Modality::sometimes) return property;
-  property.modality = Modality::always;
-  property.holds = [reached = property.holds](const SystemView& view) { return !reached(view); };
-  property.explain = nullptr;
-  return property;
-}
-
-struct WorldReplay {
-  bool overflows = false;  // a full link dropped a message in the stem
-  std::string explanation;
-};
-
-// Confirms a counterexample with the real handlers, independently of the transition tables.
-WorldReplay replay_on_world(const BoundedModel& model, const Property& property, const Run& run) {
-  World world(model.system);
-  const auto take = [&](Action action) {
-    SIM_ASSERT(world.is_enabled(action), "a counterexample does not replay");
-    world.take(action, TraceLevel::none);
-  };
-  std::size_t next = 0;
-  while (next < std::min(run.cycle_start, run.actions.size())) take(run.actions[next++]);
-  WorldReplay replay;
-  replay.overflows = world.capacity_hit();
-  const std::string cycle_entry = world.encode_state();
-  const Predicate& goal = property.modality == Modality::leads_to ? property.then : property.holds;
-  while (next < run.actions.size() && goal(world)) take(run.actions[next++]);
-  SIM_ASSERT(!goal(world), "a replayed counterexample satisfies its property");
-  if (property.modality == Modality::leads_to) {
-    replay.explanation = "the goal is never reached";
-  } else if (property.explain) {
-    replay.explanation = property.explain(world);
-  }
-  while (next < run.actions.size()) take(run.actions[next++]);
-  SIM_ASSERT(world.encode_state() == cycle_entry, "a replayed cycle does not close");
-  return replay;
 }
 
 }  // namespace
@@ -63,21 +25,12 @@ struct PropertyMonitor::FairRound {
   std::uint32_t unmet_throughout = 0;
 };
 
-PropertyMonitor::PropertyMonitor(const BoundedModel& model, const BoundedOptions& options,
-                                 const SystemSpace& space, Stepper& stepper, WorkMeter& meter)
-    : model_(model),
-      options_(options),
-      space_(space),
-      stepper_(stepper),
-      meter_(meter),
-      results_(model.properties.size()),
-      candidates_(model.properties.size()) {
-  for (std::size_t p = 0; p < results_.size(); ++p) {
+PropertyMonitor::PropertyMonitor(const BoundedModel& model, const SystemSpace& space,
+                                 Stepper& stepper, WorkMeter& meter)
+    : model_(model), space_(space), stepper_(stepper), meter_(meter) {
+  for (std::size_t p = 0; p < model.properties.size(); ++p) {
     const Modality modality = model.properties[p].modality;
-    results_[p].name = model.properties[p].name;
-    results_[p].modality = modality;
     const std::uint32_t bit = 1u << p;
-    undecided_ |= bit;
     if (modality == Modality::always) always_ |= bit;
     if (modality == Modality::sometimes) sometimes_ |= bit;
     if (modality == Modality::eventually_always) eventually_ |= bit;
@@ -85,55 +38,117 @@ PropertyMonitor::PropertyMonitor(const BoundedModel& model, const BoundedOptions
   }
 }
 
+void PropertyMonitor::begin_task(const WorstSeverities& known) {
+  worst_ = known;
+  undecided_ = 0;
+  for (std::size_t p = 0; p < known.size(); ++p) {
+    if (known[p] != Severity::permanent) undecided_ |= 1u << p;
+  }
+  initial_work_ = meter_.total();
+  round_ids_.clear();
+  report_ = {};
+  report_.blocking_bounds.resize(known.size());
+  report_.coverage.injected.resize(model_.system->spec().faults.size());
+  report_.coverage.max_phase.resize(model_.system->actor_count());
+}
+
+TaskReport PropertyMonitor::end_task() {
+  report_.work = meter_.total() - initial_work_;
+  return std::move(report_);
+}
+
 // Returns the properties whose predicate P is true.
-std::uint32_t PropertyMonitor::update_unmet(ScheduledState& state) const {
+std::uint32_t PropertyMonitor::update_unmet(ScheduledState& state) {
   const PropertyBits bits = space_.check(state.components);
   const auto p = static_cast<std::uint32_t>(bits);
   const auto q = static_cast<std::uint32_t>(bits >> kMaxProperties);
-  state.unmet = (eventually_ & ~p) | (leads_to_ & (state.unmet | p) & ~q);
+  const std::uint32_t violated = model_.make_classifier ? always_ & (state.unmet | ~p) : 0;
+  state.unmet = violated | (eventually_ & ~p) | (leads_to_ & (state.unmet | p) & ~q);
+  report_.satisfied |= p;
   return p;
 }
 
 void PropertyMonitor::observe(ScheduledState& state, const std::vector<Action>& path) {
   const std::uint32_t satisfied = update_unmet(state);
   const std::uint32_t hits = (always_ & ~satisfied) | (sometimes_ & satisfied);
-  for_each_property(hits & undecided_, [&](std::size_t p) { record(p, {.actions = path}); });
+  for_each_property(hits & undecided_, [&](std::size_t p) {
+    // Further violations are classified once per run, by check_outcome().
+    if (!worst_[p]) record(p, {.actions = path});
+  });
+  std::vector<std::uint32_t>& phases = report_.coverage.max_phase;
+  for (std::size_t i = 0; i < phases.size(); ++i) {
+    phases[i] = std::max(phases[i], stepper_.local_state(state, static_cast<ActorId>(i)).phase);
+  }
 }
 
-// Takes each fair action that is enabled at the start of the round, unless it is disabled when its
-// turn comes. A cycle of whole rounds is therefore weakly fair.
-void PropertyMonitor::run_fair_round(ScheduledState& state, Run& run, FairRound& round) {
-  const auto take = [&](Action action) {
-    stepper_.take(state, action);
-    run.actions.push_back(action);
-    update_unmet(state);
-    round.unmet_somewhere |= state.unmet;
-    round.unmet_throughout &= state.unmet;
-  };
-  round = {run.actions.size(), state.unmet, state.unmet};
+void PropertyMonitor::check_outcome(const ScheduledState& state, const std::vector<Action>& path) {
+  const std::uint32_t unmet = state.unmet & undecided_;
+  for_each_property(unmet & always_, [&](std::size_t p) { record(p, {.actions = path}); });
+  if ((unmet & ~always_) != 0) check_liveness(state, path, 0);
+}
+
+void PropertyMonitor::count_faults(const ScheduledState& state) {
+  const Environment& environment = stepper_.environment(state).environment;
+  for (std::size_t rule = 0; rule < report_.coverage.injected.size(); ++rule) {
+    if (environment.faults_used[rule] > 0) ++report_.coverage.injected[rule];
+  }
+}
+
+// Returns the actions of one pass of a round, in order. Pass 0 has all enabled fair actions. Any
+// other pass has a random half of the enabled actions, without faults.
+std::vector<Action> PropertyMonitor::plan_pass(const ScheduledState& state, std::uint64_t schedule,
+                                               std::uint64_t pass) {
+  const auto rank = [&](Action action) { return mix_keys(mix_keys(schedule, pass), action.bits); };
   successors_.clear();
   space_.expand(state.components, state.fingerprint, successors_);
+  std::vector<Action> actions;
   for (const Successors::Entry& entry : successors_.entries) {
-    if (entry.fairness != kUnfair && stepper_.is_enabled(state, entry.action)) take(entry.action);
+    const bool is_planned = pass == 0
+                                ? entry.fairness != kUnfair
+                                : !is_fault(entry.action.kind()) && rank(entry.action) % 2 == 0;
+    if (is_planned) actions.push_back(entry.action);
   }
   // As in sim/liveness, a run ends only if no action at all is enabled.
-  if (run.actions.size() == round.first_action && !successors_.entries.empty()) {
-    take(successors_.entries[0].action);
+  if (pass == 0 && actions.empty() && !successors_.entries.empty()) {
+    actions.push_back(successors_.entries[0].action);
   }
+  if (schedule != 0) std::ranges::sort(actions, {}, rank);
+  return actions;
 }
 
-void PropertyMonitor::check_liveness(const ScheduledState& from, const std::vector<Action>& path) {
+// Pass 0 takes each fair action that is enabled at its start, unless it is disabled when its turn
+// comes. A cycle of whole rounds is therefore weakly fair.
+PropertyMonitor::FairRound PropertyMonitor::run_fair_round(ScheduledState& state, Run& run,
+                                                           std::uint64_t schedule) {
+  FairRound round{run.actions.size(), state.unmet, state.unmet};
+  for (std::uint64_t pass = 0; pass <= schedule % kMaxPassesPerRound; ++pass) {
+    const std::vector<Action> actions = plan_pass(state, schedule, pass);
+    for (const Action action : actions) {
+      if (action != actions.front() && !stepper_.is_enabled(state, action)) continue;
+      stepper_.take(state, action);
+      run.actions.push_back(action);
+      update_unmet(state);
+      round.unmet_somewhere |= state.unmet;
+      round.unmet_throughout &= state.unmet;
+    }
+  }
+  return round;
+}
+
+void PropertyMonitor::check_liveness(const ScheduledState& from, const std::vector<Action>& path,
+                                     std::uint64_t schedule) {
+  if ((undecided_ & (eventually_ | leads_to_)) == 0) return;
   ScheduledState state = from;
   state.suspended.clear();
   state.is_gossiping = false;
   Run run{.actions = path};
   std::vector<FairRound> rounds;
   const std::size_t first_id = round_ids_.size();
-  while (rounds.size() < kMaxRoundsPerLasso) {
-    const auto [known, is_new] =
-        round_ids_.try_emplace(state.compute_key(), static_cast<Id>(round_ids_.size()));
+  while (rounds.size() < (schedule == 0 ? kMaxRoundRobinRounds : kMaxRandomRounds)) {
+    const auto [known, is_new] = round_ids_.try_emplace(mix_keys(schedule, state.compute_key()),
+                                                        static_cast<Id>(round_ids_.size()));
     if (is_new) {
-      run_fair_round(state, run, rounds.emplace_back());
+      rounds.push_back(run_fair_round(state, run, schedule));
       continue;
     }
     if (known->second < first_id) return;  // an earlier call has checked the rest of this run
@@ -142,11 +157,7 @@ void PropertyMonitor::check_liveness(const ScheduledState& from, const std::vect
     check_lasso(state, run, cycle);
     return;
   }
-  for_each_property(eventually_ | leads_to_, [&](std::size_t p) {
-    if (results_[p].run) return;
-    results_[p].verdict = Verdict::inconclusive;
-    results_[p].explanation = "a fair run neither ends nor repeats a state";
-  });
+  if (schedule == 0) report_.is_unsettled = true;
 }
 
 void PropertyMonitor::check_lasso(const ScheduledState& state, const Run& run,
@@ -158,40 +169,28 @@ void PropertyMonitor::check_lasso(const ScheduledState& state, const Run& run,
     pending &= round.unmet_throughout;
   }
   for_each_property((unstable | pending) & undecided_, [&](std::size_t p) {
-    meter_.add(kContinuationWork);
-    const std::string bound = space_.find_blocking_bound(state.components, p);
-    if (bound.empty()) {
+    meter_.add(kBlockingBoundWork);
+    const auto [entry, is_new] = blocking_bounds_.try_emplace({state.fingerprint, p});
+    if (is_new) entry->second = space_.find_blocking_bound(state.components, p);
+    if (entry->second.empty()) {
       record(p, run);
-    } else if (!results_[p].run && results_[p].explanation.empty()) {
-      // The verdict is provisional: search_bounded() keeps it only if a level is complete.
-      results_[p].verdict = Verdict::bounded;
-      results_[p].explanation = "excluding runs that need more than " + bound;
+    } else {
+      report_.blocking_bounds[p] = entry->second;
     }
   });
 }
 
-// A run that overflows a link is kept, but the search continues for a better one. There can be
-// millions of such runs, so only the 1st, 2nd, 4th, 8th, ... candidate is examined.
-void PropertyMonitor::record(std::size_t property, const Run& run) {
-  if (!std::has_single_bit(++candidates_[property])) return;
-  const Property refuted = make_refutable(model_.properties[property]);
-  const SystemSpace space(model_.system, {refuted});
-  const std::optional<Run> found = extract_counterexample(space, run, 0);
-  SIM_ASSERT(found.has_value(), "the bounded search reported a run that is not a counterexample");
-  if (options_.progress) options_.progress("shrinking the run for " + refuted.name);
-  // Ranks would see a budget run out at different points, and then disagree about the run.
-  const Budget budget = options_.communicator == nullptr ? options_.budget : Budget{};
-  Run best = shrink(space, *found, {.system = model_.system.get(), .budget = budget});
-  if (replay_on_world(model_, refuted, best).overflows) best = *found;
-  WorldReplay replay = replay_on_world(model_, refuted, best);
-
-  PropertyResult& result = results_[property];
-  result.verdict = result.modality == Modality::sometimes ? Verdict::holds : Verdict::violated;
-  result.depth = static_cast<std::uint32_t>(std::min(best.cycle_start, best.actions.size()));
-  result.run = std::move(best);
-  result.explanation = std::move(replay.explanation);
-  result.found_by = stage_;
-  if (!replay.overflows) undecided_ &= ~(1u << property);
+void PropertyMonitor::record(std::size_t property, Run run) {
+  Severity severity = Severity::permanent;
+  if (model_.make_classifier && model_.properties[property].modality != Modality::sometimes) {
+    if (!classify_) classify_ = model_.make_classifier();
+    meter_.add(kClassificationWorkPerEvent * run.actions.size());
+    severity = classify_(model_.properties[property], run);
+  }
+  if (severity <= worst_[property]) return;
+  worst_[property] = severity;
+  if (severity == Severity::permanent) undecided_ &= ~(1u << property);
+  report_.candidates.push_back({property, severity, std::move(run)});
 }
 
 }  // namespace slotlab::sim

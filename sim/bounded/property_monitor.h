@@ -1,51 +1,96 @@
-// Evaluates properties along the runs of a bounded search, and keeps one validated and shrunk
-// counterexample or witness for each.
+// Evaluates properties along the runs of one task of a bounded search.
 #pragma once
 
+#include <map>
+#include <tuple>
 #include <vector>
 
+#include "sim/bounded/bounded_search.h"
 #include "sim/bounded/delay_scheduler.h"
 
 namespace slotlab::sim {
 
+// By property: the severity of its worst run so far. A witness counts as permanent, and so does any
+// counterexample in a model without a classifier.
+using WorstSeverities = std::vector<std::optional<Severity>>;
+
+// A counterexample or witness that has not been validated yet.
+struct CandidateRun {
+  std::size_t property = 0;
+  Severity severity = Severity::permanent;
+  Run run;
+  auto members() { return std::tie(property, severity, run.actions, run.cycle_start); }
+};
+
+// The observations of one task. They do not depend on the thread or rank that ran it.
+struct TaskReport {
+  std::uint64_t work = 0;
+  std::optional<StopCause> stopped_by;  // if set, the task was abandoned
+  std::vector<CandidateRun> candidates;
+  std::uint32_t satisfied = 0;  // bit p: the predicate P of property p was true in some state
+  bool is_unsettled = false;    // a fair continuation never repeated a state
+  std::vector<std::string> blocking_bounds;  // by property; see Space::find_blocking_bound()
+  SearchCoverage coverage;
+
+  auto members() {
+    return std::tie(work, stopped_by, candidates, satisfied, is_unsettled, blocking_bounds,
+                    coverage);
+  }
+};
+
+// In all functions, `path` leads from the initial state to `state`.
 class PropertyMonitor {
  public:
   // All arguments must outlive the monitor. `stepper` operates on `space`.
-  PropertyMonitor(const BoundedModel& model, const BoundedOptions& options,
-                  const SystemSpace& space, Stepper& stepper, WorkMeter& meter);
+  PropertyMonitor(const BoundedModel& model, const SystemSpace& space, Stepper& stepper,
+                  WorkMeter& meter);
+
+  // The task reports only runs that are worse than `known`.
+  void begin_task(const WorstSeverities& known);
+  TaskReport end_task();
 
   // Checks the `always` and `sometimes` properties and updates `state.unmet`. Call it for every
-  // state of a run. `path` leads from the initial state to `state`.
+  // state of a run.
   void observe(ScheduledState& state, const std::vector<Action>& path);
-  // Extends `path` with a fair schedule that ignores all suspensions, until a state repeats, and
-  // checks the liveness properties on that lasso.
-  void check_liveness(const ScheduledState& from, const std::vector<Action>& path);
+  // Checks a run that is quiescent or repeats itself: classifies its invariant violations, and
+  // checks liveness on a round-robin continuation if a goal is unmet.
+  void check_outcome(const ScheduledState& state, const std::vector<Action>& path);
+  // Extends `path` with a periodic fair schedule that ignores all suspensions, until a state
+  // repeats, and checks the liveness properties on that lasso. Schedule 0 is round-robin; any other
+  // value is the seed of a random one.
+  void check_liveness(const ScheduledState& from, const std::vector<Action>& path,
+                      std::uint64_t schedule);
+  // Adds the faults of a finished run to the coverage.
+  void count_faults(const ScheduledState& state);
 
-  // Bit p is set while property p has no counterexample or witness.
+  // Bit p is set while property p has neither a witness nor a permanent violation.
   std::uint32_t undecided() const { return undecided_; }
-  void set_stage(SearchStage stage) { stage_ = stage; }
-  // A property without a run is inconclusive. It has an explanation if it could not be evaluated.
-  const std::vector<PropertyResult>& results() const { return results_; }
 
  private:
   struct FairRound;
-  std::uint32_t update_unmet(ScheduledState& state) const;
-  void run_fair_round(ScheduledState& state, Run& run, FairRound& round);
+  std::uint32_t update_unmet(ScheduledState& state);
+  std::vector<Action> plan_pass(const ScheduledState& state, std::uint64_t schedule,
+                                std::uint64_t pass);
+  FairRound run_fair_round(ScheduledState& state, Run& run, std::uint64_t schedule);
   void check_lasso(const ScheduledState& state, const Run& run, std::span<const FairRound> cycle);
-  void record(std::size_t property, const Run& run);
+  void record(std::size_t property, Run run);
 
   const BoundedModel& model_;
-  const BoundedOptions& options_;
   const SystemSpace& space_;
   Stepper& stepper_;
   WorkMeter& meter_;
-  SearchStage stage_ = SearchStage::level;
+  RunClassifier classify_;  // created on first use
   // Sets of properties, one bit each.
-  std::uint32_t always_ = 0, sometimes_ = 0, eventually_ = 0, leads_to_ = 0, undecided_ = 0;
-  std::vector<PropertyResult> results_;
-  std::vector<std::uint64_t> candidates_;  // by property: runs passed to record()
-  IdMap round_ids_;  // key of the state at the start of a fair round -> serial number
+  std::uint32_t always_ = 0, sometimes_ = 0, eventually_ = 0, leads_to_ = 0;
+  std::map<std::pair<Fingerprint, std::size_t>, std::string> blocking_bounds_;  // a cache
   Successors successors_;
+
+  // The current task.
+  WorstSeverities worst_;
+  std::uint32_t undecided_ = 0;
+  std::uint64_t initial_work_ = 0;
+  IdMap round_ids_;  // schedule and state at the start of a fair round -> serial number
+  TaskReport report_;
 };
 
 }  // namespace slotlab::sim

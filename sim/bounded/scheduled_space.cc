@@ -14,10 +14,7 @@ Fingerprint fingerprint_schedule(const ScheduledState& state, std::uint32_t dela
 
 ScheduledSpace::ScheduledSpace(SystemSpace& space, std::vector<ActorId> servers,
                                std::uint32_t max_delays)
-    : space_(space),
-      max_delays_(max_delays),
-      meter_(options_, nullptr),
-      scheduler_(space, std::move(servers), meter_) {}
+    : space_(space), max_delays_(max_delays), scheduler_(space, std::move(servers), meter_) {}
 
 std::uint32_t ScheduledSpace::intern(const ScheduledState& state, std::uint32_t delays_left) const {
   const auto [entry, is_new] = ids_.try_emplace({state.suspended, state.is_gossiping, delays_left},

@@ -57,7 +57,6 @@ class ScheduledSpace final : public Space {
 
   const SystemSpace& space_;
   const std::uint32_t max_delays_;
-  BoundedOptions options_;
   WorkMeter meter_;
   mutable DelayScheduler scheduler_;
   mutable std::map<Schedule, std::uint32_t> ids_;

@@ -7,7 +7,8 @@
 namespace slotlab::sim {
 
 void Stepper::compute(const CacheMiss& miss, const GlobalState& state) {
-  meter_.add(kCacheMissWork);
+  constexpr std::uint64_t kCacheMissWork = 16;
+  meter_.poll(kCacheMissWork);
   tables_.compute(miss, state.components);
 }
 

@@ -1,39 +1,36 @@
-// Counts the work of a bounded search, polls its budget and reports its progress.
+// Counts the work of one thread and polls its budget. Cache misses are not counted, because they
+// depend on the tasks that the thread has run before.
 #pragma once
 
 #include <cstdint>
-#include <functional>
-#include <string>
 
-#include "sim/bounded/bounded_search.h"
+#include "sim/search/budget.h"
 
 namespace slotlab::sim {
 
-// Approximate costs, relative to one cached transition.
-inline constexpr std::uint64_t kCacheMissWork = 4;
-inline constexpr std::uint64_t kContinuationWork = 2000;  // Space::find_blocking_bound()
-
 class WorkMeter {
  public:
-  // `options` must outlive the meter. `describe` returns the progress line.
-  WorkMeter(const BoundedOptions& options, std::function<std::string()> describe);
+  explicit WorkMeter(const Budget& budget = {}) : budget_(budget) {}
 
-  // Collective: all ranks must add the same amounts in the same order.
-  // ERRORS: throws BudgetExceeded on all ranks if the budget of any rank is exhausted.
+  // ERRORS (both functions): throws BudgetExceeded soon after the budget is exhausted.
   void add(std::uint64_t work) {
     total_ += work;
-    if (total_ >= next_poll_) poll();
+    poll(work);
+  }
+  // Accounts for time that does not count as work.
+  void poll(std::uint64_t work) {
+    constexpr std::uint64_t kWorkBetweenPolls = 4096;
+    since_poll_ += work;
+    if (since_poll_ < kWorkBetweenPolls) return;
+    since_poll_ = 0;
+    budget_.check();
   }
   std::uint64_t total() const { return total_; }
-  // Like add(), but also throws if `extra_bytes` more would exceed the memory budget.
-  void poll(std::uint64_t extra_bytes = 0);
 
  private:
-  const BoundedOptions& options_;
-  std::function<std::string()> describe_;
+  Budget budget_;
   std::uint64_t total_ = 0;
-  std::uint64_t next_poll_ = 0;
-  double reported_seconds_;
+  std::uint64_t since_poll_ = 0;
 };
 
 }  // namespace slotlab::sim

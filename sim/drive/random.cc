@@ -13,8 +13,6 @@ std::unique_ptr<Chooser> make_chooser(const RandomOptions& options) {
       return std::make_unique<KindChooser>(options.seed, options.weights);
     case ChooserKind::uniform:
       return std::make_unique<UniformChooser>(options.seed);
-    case ChooserKind::pct:
-      return std::make_unique<PctChooser>(options.seed, options.pct);
   }
   SIM_ASSERT(false, std::string("invalid chooser kind"));
 }

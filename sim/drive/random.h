@@ -1,6 +1,6 @@
-// The random driver, for state spaces that are too large to search exhaustively. A chooser selects
-// one enabled action at a time until none is left or the step limit is reached. A run is
-// reproducible from its seed.
+// The random driver executes a single run, for the stepper and for tests. A chooser selects one
+// enabled action at a time until none is left or the step limit is reached. A run is reproducible
+// from its seed. To search for violations, use the walks of sim/bounded.
 #pragma once
 
 #include <cstdint>
@@ -11,20 +11,18 @@
 
 namespace slotlab::sim {
 
-enum class ChooserKind : std::uint8_t { by_kind, uniform, pct };
+enum class ChooserKind : std::uint8_t { by_kind, uniform };
 
 struct RandomOptions {
   std::uint64_t seed = 1;
   std::uint64_t max_steps = 1000;  // Counts events of all kinds.
   ChooserKind chooser_kind = ChooserKind::by_kind;
   KindWeights weights = {};  // Used only by ChooserKind::by_kind.
-  PctOptions pct = {};       // Used only by ChooserKind::pct.
   RecordOptions record = {};
 };
 
 // Runs `world` from its current state. The stop reason is no_enabled_action, condition_met or
 // event_limit.
-// ERRORS: throws std::invalid_argument if an option is out of range.
 RunResult run_random(World& world, const RandomOptions& options);
 
 // Like run_random(), with a custom chooser.

@@ -49,7 +49,7 @@ def test_used_run_budget_passes_without_claiming_a_proof(slotlab, args, runs):
     text = slotlab.expect(0, f"no violation in {runs} runs", *args)
     report = slotlab.json(*args)
     assert (report["verdict"], report["stopped_by"]) == ("no-violation", None)
-    assert {"sampled", "no-failure-detection"} <= set(report["assumptions"])
+    assert {"sampled", "links"} <= set(report["assumptions"])
     assert "Assumes:" in text and "holds" not in text + str(report)
 
 
@@ -93,9 +93,32 @@ def test_interrupt_is_inconclusive(slotlab):
 @pytest.mark.no_sanitize
 def test_finds_seeded_bugs(slotlab, name, dialect, violated):
     file = f"scenarios/rules/{name}.yaml"
-    args = ("fuzz", file, "--property", violated, "--runs", "256")
+    args = ("fuzz", file, "--property", violated, "--runs", "256", "--fail-on", "documented")
     slotlab.output(*args, "--dialect", dialect, status=1)
     slotlab.output(*args)  # with the rule enabled
+
+
+@pytest.mark.no_sanitize
+def test_only_permanent_violations_fail_by_default(slotlab, write_file):
+    path = write_file(
+        """title: t
+cluster: {A: {slots: [7, anchor]}, B: {slots: [anchor]}}
+operator:
+  fair: true
+  steps:
+    - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
+    - {step: 5, to: A, send: CLUSTER SETSLOT 7 NODE B}
+    - {step: 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
+check: {always: [slot-has-owner]}
+expect: {slot-has-owner: violated}
+"""
+    )
+    args = ("fuzz", path, "--runs", 20)
+    slotlab.expect(0, "no violation worse than transient in 20 runs", *args)
+    tolerated = slotlab.json(*args)["tolerated"]
+    assert tolerated == [{"property": "slot-has-owner", "severity": "transient"}]
+    [finding] = slotlab.json(*args, "--fail-on", "transient", status=1)["findings"]
+    assert (finding["severity"], finding["minimal"]) == ("transient", True)
 
 
 # A deadlock is a liveness violation without a cycle.
@@ -153,8 +176,9 @@ def test_shrinks_a_trace(slotlab, tmp_path):
     big = save_counterexample(slotlab, tmp_path)
     small = tmp_path / "small.trace"
     [finding] = slotlab.json("fuzz", big, "--trace", small)["findings"]
-    assert finding["minimal"]
-    assert finding["shrunk"] == {"faults": 0, "events": 4, "switches": 0}
+    # Without the fault, the violation would be transient.
+    assert finding["severity"] == "permanent"
+    assert finding["shrunk"] == {"faults": 1, "events": 5, "switches": 1}
     slotlab.output("show", small, status=1)
     first = small.read_bytes()
     slotlab.output("fuzz", big, "--trace", small)
@@ -195,9 +219,9 @@ def test_uncompleted_step_is_inconclusive(slotlab, write_file):
 
 
 def test_uninjected_fault_is_inconclusive(slotlab, write_file):
-    # Seed 2 completes the procedure, but does not inject the crash.
+    # One random event completes no step, and the rest of a run injects no fault.
     path = write_file(UNREACHABLE_FAULT.replace("MIGRATING", "IMPORTING"))
-    report = slotlab.json("fuzz", path, "--seed", 2, "--runs", 1, status=3)
+    report = slotlab.json("fuzz", path, "--steps", 1, "--runs", 30, status=3)
     assert report["coverage_gap"].startswith("no run injects the fault")
     assert slotlab.json("fuzz", path, "--runs", 30)["coverage_gap"] is None
 

@@ -80,7 +80,7 @@ def test_json_output_has_a_format_version(slotlab, tmp_path):
         (["check", RIGHT_ORDER, "--dialect", "redis-7"], "redis-7.0"),
         (["show", RIGHT_ORDER, WRONG_ORDER], "unexpected argument"),
         (["check", RIGHT_ORDER, WRONG_ORDER, "--trace", "a.trace"], "a single scenario file"),
-        (["fuzz", RIGHT_ORDER, "--driver", "pcd"], "{random,pct,both}"),
+        (["fuzz", RIGHT_ORDER, "--fail-on", "mild"], "{transient,documented,permanent}"),
         (["show", RIGHT_ORDER, "--seed", "18446744073709551616"], "--seed"),
         (["show", RIGHT_ORDER, "--steps", "3"], "--steps requires --seed"),
         (["fuzz", RIGHT_ORDER, "--max-states", "3"], "--max-states requires --goal"),

@@ -73,7 +73,8 @@ Verdicts search_verdicts(const std::string& text, SearchKind kind) {
 // Runs a random search. Properties for which it finds no violation are inconclusive.
 Verdicts random_search_verdicts(const std::string& text, std::size_t properties) {
   const CheckTarget target = parse_target("random.yaml", text, std::nullopt, SearchKind::exact);
-  const fuzz::SeedResults results = fuzz::search_seeds(target, {.runs = 20, .max_events = 100});
+  const fuzz::SeedResults results = fuzz::search_seeds(
+      target, {.runs = 20, .max_events = 100, .fail_on = sim::Severity::transient});
   Verdicts verdicts(properties, sim::Verdict::inconclusive);
   for (const auto& failure : results.failures) verdicts[failure.property] = sim::Verdict::violated;
   return verdicts;

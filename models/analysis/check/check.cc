@@ -34,15 +34,6 @@ std::string make_checkpoint_identity(const CheckTarget& target) {
                             XXH3_64bits(target.scenario_text.data(), target.scenario_text.size()));
 }
 
-// The default limit counts states, so that results are equal on every machine. Any explicit limit
-// or checkpoint option disables it.
-std::uint64_t choose_default_max_states(const CheckTarget& target, const SearchOptions& options) {
-  const sim::Budget& budget = options.budget;
-  const bool has_limit = options.max_states || options.max_depth || options.checkpoint ||
-                         options.resume || budget.max_memory_bytes != 0 || budget.max_seconds > 0;
-  return has_limit || target.system == nullptr ? UINT64_MAX : kDefaultMaxStates;
-}
-
 // Appends the limits in `options` to the scenario's bounds, since both restrict the search.
 void add_option_bounds(const SearchOptions& options, std::uint64_t default_max_states,
                        sim::ExploreResult& result) {
@@ -224,9 +215,8 @@ std::vector<scenario::Assumption> find_restrictions(const CheckTarget& target,
     return property.verdict == sim::Verdict::bounded && property.modality != sim::Modality::always;
   };
   if (std::ranges::any_of(result.properties, is_bounded_liveness)) {
-    list.push_back({"bounded-liveness",
-                    "liveness checked on one fair continuation per run, within the election and "
-                    "timeout budgets"});
+    list.push_back(
+        {"bounded-liveness", "liveness checked on a sample of the fair continuations of each run"});
   }
   return list;
 }
@@ -290,9 +280,8 @@ CheckResult check_target(CheckTarget& target, const SearchOptions& options,
   CheckResult result;
   if (const auto delays = find_requested_delays(target, options)) {
     result = search_with_delays(target, *delays, explore, context);
-  } else if (options.allow_bounded && default_max_states == kDefaultMaxStates &&
-             target.search == SearchKind::exact) {
-    result = search_in_stages(target, explore, context);
+  } else if (uses_stages(target, options)) {
+    result = search_in_stages(target, options, explore, context);
   } else {
     result = search_exhaustively(target, explore);
   }

@@ -27,10 +27,9 @@ int rank_choice(const sim::Choice& choice) {
 Continuation::Continuation(const CheckTarget& target)
     : nodes_(target.roles->nodes),
       space_(allow_retries(*target.system), target.properties),
-      meter_(options_, nullptr),
       scheduler_(space_, nodes_, meter_),
       state_(scheduler_.initial()) {
-  scheduler_.make_interruptions_free();
+  scheduler_.set_free_interruptions(true);
 }
 
 void Continuation::restart() {

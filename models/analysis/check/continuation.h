@@ -33,7 +33,6 @@ class Continuation {
  private:
   std::vector<sim::ActorId> nodes_;
   sim::SystemSpace space_;
-  sim::BoundedOptions options_;
   sim::WorkMeter meter_;
   sim::DelayScheduler scheduler_;
   sim::ScheduledState state_;

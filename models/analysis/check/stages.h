@@ -7,8 +7,20 @@
 
 namespace slotlab {
 
-// Describes a scenario to sim::search_bounded(). REQUIRES: target.system is not null.
+// Describes a scenario to sim::search_bounded().
+// REQUIRES: `target` is a scenario and outlives the model.
 sim::BoundedModel make_bounded_model(const CheckTarget& target);
+
+// Gives levels and walks about as much work as an exhaustive search of `max_states` states takes.
+void limit_by_states(std::uint64_t max_states, sim::BoundedOptions& options);
+
+// Whether a check combines the searches. Checkpoints, the unreduced search and a delay bound each
+// select a single one. ERRORS: see find_requested_delays().
+bool uses_stages(const CheckTarget& target, const SearchOptions& options);
+
+// Returns the state limit that applies if `options` has none. Any other limit or a checkpoint
+// option lifts it, unless the exhaustive search has no prospect of finishing.
+std::uint64_t choose_default_max_states(const CheckTarget& target, const SearchOptions& options);
 
 // Returns the delay bound that `options` or the scenario asks for, if any.
 // ERRORS: throws InputError if it is combined with a textbook model, checkpoints or spilling.
@@ -25,10 +37,10 @@ CheckResult search_exhaustively(const CheckTarget& target, const sim::ExploreOpt
 CheckResult search_with_delays(const CheckTarget& target, std::uint32_t max_delays,
                                const sim::ExploreOptions& options, const AnalysisContext& context);
 
-// Runs a small exhaustive search. If that does not finish, runs the levels, the walks and the
-// exhaustive search up to options.max_states, until all properties are decided. May replace
-// target.space. REQUIRES: the target is a scenario with SearchKind::exact.
-CheckResult search_in_stages(CheckTarget& target, const sim::ExploreOptions& options,
-                             const AnalysisContext& context);
+// Runs a small exhaustive search, then the levels and the walks, then the exhaustive search up to
+// options.max_states, until all properties are decided. `limits` has the user's explicit limits.
+// May replace target.space. REQUIRES: uses_stages(target, limits).
+CheckResult search_in_stages(CheckTarget& target, const SearchOptions& limits,
+                             const sim::ExploreOptions& options, const AnalysisContext& context);
 
 }  // namespace slotlab

@@ -77,6 +77,9 @@ FuzzResult make_result(const CheckTarget& target) {
 Finding make_finding(const CheckTarget& target, const sim::Run& run, std::size_t property) {
   Finding finding;
   finding.property = target.space->property_name(property);
+  if (has_severity(target, property)) {
+    finding.classification = Classifier(target).classify(target.properties[property], run);
+  }
   finding.timeline =
       target.system ? make_timeline(target.system, run) : make_timeline(*target.full_space(), run);
   finding.trace = make_trace(target, "replay", finding.timeline);
@@ -86,6 +89,7 @@ Finding make_finding(const CheckTarget& target, const sim::Run& run, std::size_t
 
 void finish_random_search(const SeedResults& seeds, const RunOptions& options, FuzzResult& result) {
   result.statistics = seeds.statistics;
+  result.tolerated = seeds.tolerated;
   result.stopped_by = seeds.stopped_by;
   result.assumptions.push_back({"sampled", "sampled runs (not exhaustive) of at most " +
                                                format_count(options.max_events, "random event")});
@@ -109,9 +113,7 @@ FuzzResult fuzz_scenario(CheckTarget target, const std::optional<std::string>& g
     const Failure& failure = seeds.failures.front();
     const ShrinkResult shrunk =
         shrink_counterexample(target, failure.run, failure.property, options.budget, context);
-    const bool is_pct = select_scheduler(options, failure.seed) == sim::ChooserKind::pct;
-    Finding finding = make_shrunk_finding(target, shrunk, failure.property,
-                                          is_pct ? "pct" : "random", failure.seed);
+    Finding finding = make_shrunk_finding(target, shrunk, failure.property, "random", failure.seed);
     finding.seed = failure.seed;
     add_finding(std::move(finding), result);
   } else if (seeds.statistics.runs > 0) {

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "models/analysis/check/classifier.h"
 #include "models/analysis/check/timeline.h"
 #include "models/analysis/fuzz/seed_search.h"
 #include "sim/trace/trace.h"
@@ -17,7 +18,8 @@ namespace slotlab::fuzz {
 
 // A counterexample or, if the search has a goal, a run that reaches it.
 struct Finding {
-  std::string property;  // The violated property, or kGoal.
+  std::string property;                          // The violated property, or kGoal.
+  std::optional<Classification> classification;  // Unset for a goal or a textbook model.
   Timeline timeline;
   sim::Trace trace;
   std::optional<std::uint64_t> seed;    // Set if a random search found the run.
@@ -41,7 +43,8 @@ struct FuzzResult {
   std::string title;
   std::string dialect;  // Empty for the trace of a textbook model.
   std::optional<std::string> goal;
-  std::vector<Finding> findings;             // At most one, unless the scenarios are generated.
+  std::vector<Finding> findings;  // At most one, unless the scenarios are generated.
+  std::vector<ToleratedViolation> tolerated;
   std::optional<RunStatistics> statistics;   // Set by a random search.
   std::optional<sim::ExploreResult> search;  // Set by an exhaustive search.
   std::optional<sim::StopCause> stopped_by;

@@ -41,7 +41,6 @@ void RunStatistics::add(const RunStatistics& other) {
     if (total == faults.end()) {
       faults.push_back(fault);
     } else {
-      total->planned += fault.planned;
       total->injected += fault.injected;
     }
   }
@@ -55,6 +54,9 @@ void SeedResults::add(const SeedResults& other) {
   }
   if (approximation.empty()) approximation = other.approximation;
   failures.insert(failures.end(), other.failures.begin(), other.failures.end());
+  for (const ToleratedViolation& violation : other.tolerated) {
+    if (std::ranges::count(tolerated, violation) == 0) tolerated.push_back(violation);
+  }
   // An interrupt makes the result inconclusive, so a time limit must not hide it.
   if (!stopped_by || other.stopped_by == sim::StopCause::interrupt) {
     stopped_by = other.stopped_by;

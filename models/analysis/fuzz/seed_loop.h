@@ -18,9 +18,16 @@ namespace slotlab::fuzz {
 
 struct FaultCount {
   std::string name;            // The name of the fault rule.
-  std::uint64_t planned = 0;   // Injections that the seeds scheduled.
-  std::uint64_t injected = 0;  // Planned injections that became possible before their run ended.
-  auto members() { return std::tie(name, planned, injected); }
+  std::uint64_t injected = 0;  // Runs with this fault.
+  auto members() { return std::tie(name, injected); }
+};
+
+// A violation that is milder than RunOptions::fail_on.
+struct ToleratedViolation {
+  std::string property;
+  sim::Severity severity = sim::Severity::transient;
+  bool operator==(const ToleratedViolation&) const = default;
+  auto members() { return std::tie(property, severity); }
 };
 
 struct RunStatistics {
@@ -55,13 +62,14 @@ struct Failure {
 struct SeedResults {
   RunStatistics statistics;
   std::vector<Failure> failures;
+  std::vector<ToleratedViolation> tolerated;
   std::optional<sim::StopCause> stopped_by;    // Set if the budget cancelled any work.
   std::vector<std::uint32_t> completed_steps;  // By operator: the maximum over all runs.
   std::string approximation;  // Why a run may have missed a violation; see sim::Property.
 
   void add(const SeedResults& other);
   auto members() {
-    return std::tie(statistics, failures, stopped_by, completed_steps, approximation);
+    return std::tie(statistics, failures, tolerated, stopped_by, completed_steps, approximation);
   }
 };
 

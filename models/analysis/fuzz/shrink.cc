@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "models/analysis/check/stages.h"
 #include "sim/base/quantities.h"
 #include "sim/behaviour/concretize.h"
 #include "sim/behaviour/system_space.h"
@@ -46,21 +47,27 @@ std::optional<sim::Run> find_minimal_run(sim::Space& reduced, std::size_t proper
 // Shrinks the runs of one target by removing and reordering events.
 class RunShrinker {
  public:
-  RunShrinker(const CheckTarget& target, std::size_t property, const sim::Budget& budget,
-              const AnalysisContext& context)
+  RunShrinker(const CheckTarget& target, const sim::Run& original, std::size_t property,
+              const sim::Budget& budget, const AnalysisContext& context)
       : full_space_(target.full_space()),
         options_{.property = property, .system = find_system(*full_space_), .budget = budget} {
     options_.progress = [&context](const sim::RunCost& cost) {
       context.on_progress(fmt::format("shrinking: {}, {}", format_count(cost.faults, "fault"),
                                       format_count(cost.events, "event")));
     };
+    if (!has_severity(target, property)) return;
+    const sim::Property& violated = target.properties[property];
+    const sim::RunClassifier classify = make_bounded_model(target).make_classifier();
+    options_.accept = [&violated, classify, severity = classify(violated, original)](
+                          const sim::Run& run) { return classify(violated, run) >= severity; };
   }
 
   const sim::Space& full_space() const { return *full_space_; }
   sim::RunCost cost(const sim::Run& run) const { return sim::compute_cost(run, options_.system); }
+  bool is_as_severe(const sim::Run& run) const { return !options_.accept || options_.accept(run); }
   sim::Run shrink_run(const sim::Run& run) const {
-    return sim::shrink(
-        *full_space_, *sim::extract_counterexample(*full_space_, run, options_.property), options_);
+    const sim::Run prefix = *sim::extract_counterexample(*full_space_, run, options_.property);
+    return sim::shrink(*full_space_, is_as_severe(prefix) ? prefix : run, options_);
   }
   ShrinkResult shrink_with_costs(const sim::Run& run) const {
     ShrinkResult result{.run = shrink_run(run), .summary = {}};
@@ -77,15 +84,19 @@ class RunShrinker {
 
 }  // namespace
 
+bool has_severity(const CheckTarget& target, std::size_t property) {
+  return target.system != nullptr && target.properties[property].name != kGoal;
+}
+
 ShrinkResult shrink_locally(const CheckTarget& target, const sim::Run& run, std::size_t property,
                             const sim::Budget& budget, const AnalysisContext& context) {
-  return RunShrinker(target, property, budget, context).shrink_with_costs(run);
+  return RunShrinker(target, run, property, budget, context).shrink_with_costs(run);
 }
 
 ShrinkResult shrink_counterexample(const CheckTarget& target, const sim::Run& run,
                                    std::size_t property, const sim::Budget& budget,
                                    const AnalysisContext& context) {
-  const RunShrinker shrinker(target, property, budget, context);
+  const RunShrinker shrinker(target, run, property, budget, context);
   ShrinkResult result = shrinker.shrink_with_costs(run);
   ShrinkSummary& summary = result.summary;
   if (summary.minimality == Minimality::unknown) return result;
@@ -94,7 +105,7 @@ ShrinkResult shrink_counterexample(const CheckTarget& target, const sim::Run& ru
     sim::Run candidate =
         shrinker.shrink_run(concretize(*target.space, shrinker.full_space(), *best));
     const sim::RunCost cost = shrinker.cost(candidate);
-    if (cost < summary.after) {
+    if (cost < summary.after && shrinker.is_as_severe(candidate)) {
       result.run = std::move(candidate);
       summary.after = cost;
     }

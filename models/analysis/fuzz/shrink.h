@@ -1,5 +1,5 @@
 // Shrinks a counterexample, minimizing first faults, then events, then context switches between
-// actors.
+// actors. The result is at least as severe as the original.
 #pragma once
 
 #include "models/analysis/check/target.h"
@@ -23,6 +23,9 @@ struct ShrinkResult {
   sim::Run run;
   ShrinkSummary summary;
 };
+
+// Returns false for a goal, and for the properties of a textbook model.
+bool has_severity(const CheckTarget& target, std::size_t property);
 
 // Applies shrink_locally(), then searches exhaustively for a minimal counterexample if the property
 // is an invariant and the state space is small.

@@ -152,6 +152,58 @@ TEST(BoundedSearch, IsInconclusiveIfNoDelayBoundIsFullyExplored) {
   }
 }
 
+TEST(BoundedSearch, ReportsAnUnreachedPremise) {
+  const auto explain = [](std::uint8_t bad_state) {
+    return search_bounded(make_race(bad_state), {.max_delays = 0}).search.properties[2].explanation;
+  };
+  EXPECT_EQ(explain(2), "no violation with 0 delays, vacuously: its premise is never reached");
+  EXPECT_EQ(explain(0), "no violation with 0 delays");
+}
+
+// The invariant is violated only at the start. That counts as permanent if B wins the race later.
+TEST(BoundedSearch, ContinuesPastAMildViolation) {
+  BoundedModel model = make_race(0);
+  model.properties.resize(1);
+  model.make_classifier = [&] {
+    return [&](const Property&, const sim::Run& run) {
+      World world(model.system);
+      for (const Action action : run.actions) world.take(action, TraceLevel::none);
+      return is_in_state(2, 2)(world) ? Severity::permanent : Severity::transient;
+    };
+  };
+  const auto search = [&](const BoundedOptions& options) {
+    return search_bounded(model, options).search.properties[0];
+  };
+  EXPECT_EQ(search({.max_delays = 0}).severity, Severity::transient);
+  EXPECT_EQ(search({.max_delays = 1, .stop_at = Severity::transient}).severity,
+            Severity::transient);
+  EXPECT_EQ(search({.max_delays = 0, .max_total_work = 10'000}).severity, Severity::permanent);
+  const PropertyResult worst = search({.max_delays = 1});
+  ASSERT_EQ(worst.severity, Severity::permanent);
+  EXPECT_EQ(worst.depth, 0u);
+  EXPECT_EQ(worst.run->actions.size(), 2u);
+}
+
+// A and B send forever. C is in state 2 only after two consecutive messages of B, which happens
+// neither in the default schedule nor in round-robin order.
+TEST(BoundedSearch, FindsALivelockThatRoundRobinMisses) {
+  SystemSpec spec = make_race(2).system->spec();
+  for (std::uint8_t sender = 0; sender < 2; ++sender) {
+    Table table;
+    table.on_step = {{1, 2, sender}, {0, 2, sender}};
+    spec.actors[sender] = std::make_shared<TableActor>(std::make_shared<Table>(table));
+  }
+  Table receiver;
+  receiver.on_step = {{0}, {1}, {2}};
+  receiver.on_message = {{0}, {1}, {0}, {2}, {0}, {2}};
+  spec.actors[2] = std::make_shared<TableActor>(std::make_shared<Table>(receiver));
+  const BoundedModel model =
+      make_model(std::make_shared<const System>(std::move(spec)), is_in_state(2, 2), 3);
+  const BoundedResult result = search_bounded(model, {.max_delays = 0});
+  EXPECT_EQ(result.search.properties[1].verdict, violated);
+  EXPECT_EQ(result.search.properties[2].verdict, bounded);  // fairness lets A end it
+}
+
 TEST(BoundedSearch, DistributedRanksAgreeAndStopTogether) {
   for (const bool is_interrupted : {false, true}) {
     const std::atomic<bool> interrupt = is_interrupted;
@@ -166,6 +218,8 @@ TEST(BoundedSearch, DistributedRanksAgreeAndStopTogether) {
       if (rank == 0) own.budget = {};
       const BoundedResult result = search_bounded(make_race(0), own);
       EXPECT_EQ(result.search.stopped_by, alone.search.stopped_by);
+      if (is_interrupted) return;  // rank 1 reports it with its first task
+      EXPECT_EQ(result.walks.events, alone.walks.events);
       EXPECT_EQ(result.summary.walks, alone.summary.walks);
       EXPECT_EQ(list_verdicts(result), list_verdicts(alone));
     });

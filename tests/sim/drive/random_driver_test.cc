@@ -17,8 +17,7 @@ namespace {
 
 using namespace toys;
 
-constexpr ChooserKind kChooserKinds[] = {ChooserKind::by_kind, ChooserKind::uniform,
-                                         ChooserKind::pct};
+constexpr ChooserKind kChooserKinds[] = {ChooserKind::by_kind, ChooserKind::uniform};
 
 FaultRule make_crash_rule(std::vector<ActorId> actors, std::uint8_t max_count = 1) {
   FaultRule rule;
@@ -122,63 +121,6 @@ TEST(RandomDriver, StopsWhenTheConditionHolds) {
   EXPECT_EQ(result.steps.size(), 3u);
   ASSERT_EQ(result.steps[2].event.notes.size(), 1u);
   EXPECT_EQ(format_note(result.steps[2].event.notes[0]), "A: caught");
-}
-
-TEST(PctChooser, HeartbeatsDoNotStarveOtherThreads) {
-  for (std::uint64_t seed = 0; seed < 8; ++seed) {
-    World world(make_system(heartbeat_spec({.actors = 4})));
-    run_random(world, {.seed = seed, .max_steps = 2000, .chooser_kind = ChooserKind::pct});
-    for (std::size_t a = 0; a < 4; ++a)
-      EXPECT_EQ(as<HeartbeatSender>(world, a).sender_count(), 3u) << seed;
-  }
-}
-
-// Counts the context switches between actors.
-std::size_t count_switches(const RunResult& run) {
-  std::size_t switches = 0;
-  for (std::size_t i = 1; i < run.steps.size(); ++i) {
-    if (run.steps[i].event.action.a() != run.steps[i - 1].event.action.a()) ++switches;
-  }
-  return switches;
-}
-
-TEST(PctChooser, DoesNotPreemptWithoutChangePoints) {
-  // The counter with the higher priority runs to completion before the other starts.
-  SystemSpec spec;
-  spec.names = make_actor_names(2);
-  const auto counter = std::make_shared<Counter>(3, DelayRange{}, DelayRange{});
-  spec.actors = {counter, counter};
-  for (std::uint64_t seed = 0; seed < 20; ++seed) {
-    const RunResult result = run_random_spec(
-        spec,
-        {.seed = seed, .chooser_kind = ChooserKind::pct, .pct = {.depth = 1, .quantum = 100}});
-    const std::size_t switches = count_switches(result);
-    EXPECT_EQ(switches, 1u) << seed;
-  }
-}
-
-TEST(PctChooser, ChangePointPreemptsRunningThread) {
-  SystemSpec spec;
-  spec.names = make_actor_names(2);
-  const auto counter = std::make_shared<Counter>(10, DelayRange{}, DelayRange{});
-  spec.actors = {counter, counter};
-  std::size_t interrupted = 0;
-  for (std::uint64_t seed = 0; seed < 50; ++seed) {
-    const RunResult result =
-        run_random_spec(spec, {.seed = seed,
-                               .chooser_kind = ChooserKind::pct,
-                               .pct = {.depth = 2, .expected_steps = 12, .quantum = 1000}});
-    const std::size_t switches = count_switches(result);
-    EXPECT_LE(switches, 2u);
-    if (switches == 2) ++interrupted;
-  }
-  EXPECT_GT(interrupted, 25u);
-}
-
-TEST(PctChooser, RejectsOutOfRangeOptions) {
-  EXPECT_THROW(PctChooser(1, {.depth = 0}), std::invalid_argument);
-  EXPECT_THROW(PctChooser(1, {.expected_steps = 0}), std::invalid_argument);
-  EXPECT_THROW(PctChooser(1, {.quantum = 0}), std::invalid_argument);
 }
 
 }  // namespace

@@ -138,8 +138,7 @@ TEST(DriverSoundness, EveryTimedRunIsAPathOfTheGraph) {
 
 TEST(DriverSoundness, EveryRandomRunIsAPathOfTheGraph) {
   for (const SystemSpec& spec : systems()) {
-    for (const ChooserKind choice :
-         {ChooserKind::by_kind, ChooserKind::uniform, ChooserKind::pct}) {
+    for (const ChooserKind choice : {ChooserKind::by_kind, ChooserKind::uniform}) {
       for (std::uint64_t seed = 0; seed < 20; ++seed) {
         const auto system = make_system(spec);
         PathChecker path(system);

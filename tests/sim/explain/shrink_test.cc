@@ -8,7 +8,7 @@
 #include "models/scenario/build.h"
 #include "models/scenario/load.h"
 #include "sim/behaviour/system_space.h"
-#include "sim/drive/random_search.h"
+#include "sim/bounded/bounded_search.h"
 #include "sim/search/run_path.h"
 #include "tests/fuzz/random_scenarios.h"
 #include "tests/sim/search/graph_space.h"
@@ -16,19 +16,31 @@
 namespace slotlab::sim {
 namespace {
 
+// Returns the unshrunk counterexample of a few walks.
+std::optional<Run> find_by_walks(const scenario::CompiledScenario& compiled, std::size_t property,
+                                 std::uint64_t seed) {
+  const BoundedModel model{
+      compiled.system, {compiled.properties[property]}, compiled.roles->nodes, [](const Actor&) {
+        return std::string();
+      }};
+  const BoundedOptions options{.max_level_work = 0,
+                               .max_total_work = UINT64_MAX,
+                               .max_walks = 4,
+                               .max_walk_events = 80,
+                               .seed = seed,
+                               .shrinks_counterexamples = false};
+  return search_bounded(model, options).search.properties[0].run;
+}
+
 RC_GTEST_PROP(Shrink, ProducesLocallyMinimalCounterexample, ()) {
   const std::string text = generators::random_scenario();
   RC_LOG() << text;
   const scenario::CompiledScenario compiled = scenario::build(scenario::load_text(text, "random"));
-  RandomSearchOptions search{.seed = *rc::gen::arbitrary<std::uint64_t>(), .max_events = 80};
-  search.chooser_kind = *rc::gen::element(ChooserKind::uniform, ChooserKind::pct);
-  search.violated = [&](const World& world) { return !compiled.properties[0].holds(world); };
-  const RandomSearchResult found = run_random_search(World(compiled.system), search);
-  RC_PRE(found.violated);
-  RC_ASSERT(run_random_search(World(compiled.system), search).actions == found.actions);
+  const auto found = find_by_walks(compiled, 0, *rc::gen::arbitrary<std::uint64_t>());
+  RC_PRE(found.has_value());
 
   const SystemSpace space(compiled.system, compiled.properties);
-  const auto original = extract_counterexample(space, {.actions = found.actions}, 0);
+  const auto original = extract_counterexample(space, *found, 0);
   RC_ASSERT(original.has_value());
   const ShrinkOptions options{.property = 0, .system = compiled.system.get()};
   const Run smaller = shrink(space, *original, options);
@@ -55,11 +67,10 @@ TEST(Shrink, PreservesLasso) {
   const SystemSpace space(compiled.system, compiled.properties);
   std::size_t lassos = 0;
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
-    const RandomSearchResult found =
-        run_random_search(World(compiled.system), {.seed = seed, .max_events = 60, .settle = true});
-    const sim::Run run{.actions = found.actions, .cycle_start = found.cycle_start};
     constexpr std::size_t kViewsAgree = 1;
-    if (!extract_counterexample(space, run, kViewsAgree)) continue;
+    const auto found = find_by_walks(compiled, kViewsAgree, seed);
+    if (!found) continue;
+    const sim::Run& run = *found;
     ++lassos;
     const ShrinkOptions options{.property = kViewsAgree, .system = compiled.system.get()};
     const sim::Run smaller = shrink(space, run, options);

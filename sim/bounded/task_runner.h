@@ -1,0 +1,99 @@
+// Runs batches of tasks of a bounded search on threads or MPI ranks. Each has its own transition
+// cache, so tasks exchange runs and fingerprints, never interned states.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "sim/bounded/property_monitor.h"
+#include "sim/search/communicator.h"
+#include "sim/search/worker_pool.h"
+
+namespace slotlab::sim {
+
+// A ScheduledState in a form that is valid on every worker.
+struct RunPrefix {
+  std::vector<Action> path;
+  std::vector<Suspension> suspended = {};
+  bool is_gossiping = false;
+  std::uint32_t unmet = 0;
+  auto members() { return std::tie(path, suspended, is_gossiping, unmet); }
+};
+
+RunPrefix make_prefix(const ScheduledState& state, const std::vector<Action>& path);
+
+// The data of one thread or rank. Apart from caches, it keeps nothing between tasks.
+struct TaskWorker {
+  TaskWorker(const BoundedModel& model, const Budget& budget);
+  ScheduledState replay(const RunPrefix& prefix);
+
+  SystemSpace space;
+  WorkMeter meter;
+  DelayScheduler scheduler;
+  PropertyMonitor monitor;
+  // Hashes of BoundedModel::encode_feature, by server and local state; 0 if not computed.
+  std::vector<std::vector<Fingerprint>> features;
+};
+
+// The limits that any worker's transitions have reached.
+struct ReachedLimits {
+  std::vector<std::uint8_t> bounds;         // parallel to System::bounds()
+  std::vector<std::string> approximations;  // by property; see Space::describe_approximation()
+
+  void add(const ReachedLimits& other);
+  auto members() { return std::tie(bounds, approximations); }
+};
+
+// All ranks must call run() and finish() together.
+class TaskRunner {
+ public:
+  // The arguments must outlive the runner.
+  TaskRunner(const BoundedModel& model, const BoundedOptions& options);
+
+  // Calls task(worker, i, results[i]) for each i below `count`, and returns all results on all
+  // ranks. Result has members() and a TaskReport named `report`, which this function sets.
+  template <class Result, class Task>
+  std::vector<Result> run(std::size_t count, const WorstSeverities& known, const Task& task) {
+    std::vector<Result> results(count);
+    distribute(count, [&](TaskWorker& worker, std::size_t i) {
+      results[i].report = run_task(worker, known, [&] { task(worker, i, results[i]); });
+    });
+    exchange(results);
+    return results;
+  }
+  // Frees the caches that have grown large. This changes no result.
+  void trim_caches();
+  // Frees all caches.
+  ReachedLimits finish();
+
+ private:
+  void distribute(std::size_t count, const std::function<void(TaskWorker&, std::size_t)>& task);
+  TaskReport run_task(TaskWorker& worker, const WorstSeverities& known,
+                      const std::function<void()>& task) const;
+  void release(std::unique_ptr<TaskWorker>& worker);
+
+  // Copies element i from rank i modulo the number of ranks to all others.
+  template <class Result>
+  void exchange(std::vector<Result>& results) {
+    Communicator* const ranks = options_.communicator;
+    if (ranks == nullptr) return;
+    SendBuffer outgoing;
+    for (std::size_t i = ranks->rank(); i < results.size(); i += ranks->size()) {
+      put_object(outgoing, results[i]);
+    }
+    const std::vector<std::string_view> received = ranks->all_gather(outgoing);
+    std::vector<BufferReader> readers(received.begin(), received.end());
+    for (std::size_t i = 0; i < results.size(); ++i) {
+      take_object(readers[i % ranks->size()], results[i]);
+    }
+  }
+
+  const BoundedModel& model_;
+  const BoundedOptions& options_;
+  WorkerPool pool_;
+  std::vector<std::unique_ptr<TaskWorker>> workers_;  // by thread; created on first use
+  ReachedLimits limits_;                              // of the released workers
+};
+
+}  // namespace slotlab::sim

@@ -1,0 +1,204 @@
+#include "tests/models/soundness/cluster_case.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <map>
+
+#include "models/protocol/dialect.h"
+
+namespace slotlab::generators {
+namespace {
+
+constexpr std::size_t kFirstSlot = 7;
+
+// Uniform at any RapidCheck size. Shrinks towards `low`.
+rc::Gen<std::size_t> generate_number(std::size_t low, std::size_t high) {
+  return rc::gen::resize(rc::kNominalSize, rc::gen::inRange(low, high + 1));
+}
+
+// Shrinks towards false.
+rc::Gen<bool> generate_flag(std::size_t one_in) {
+  return rc::gen::map(generate_number(1, one_in), [=](std::size_t n) { return n == one_in; });
+}
+
+// Shrinks by removing and by shrinking elements. Few lists are empty.
+template <class T>
+rc::Gen<std::vector<T>> generate_list(std::size_t max_size, rc::Gen<T> element) {
+  const auto lists = rc::gen::container<std::vector<T>>(std::move(element));
+  return rc::gen::map(rc::gen::resize(4, lists), [=](std::vector<T> list) {
+    list.resize(std::min(list.size(), max_size));
+    return list;
+  });
+}
+
+// Returns the position of node `i` among the first `count` nodes, from 1.
+std::size_t rank_node(const std::array<std::size_t, ClusterCase::kMaxNodes>& order, std::size_t i,
+                      std::size_t count) {
+  std::size_t rank = 1;
+  for (std::size_t j = 0; j < count; ++j) {
+    if (std::pair(order.at(j), j) < std::pair(order.at(i), i)) ++rank;
+  }
+  return rank;
+}
+
+char name_master(std::size_t i) { return static_cast<char>('A' + i); }
+
+std::string name_node(const ClusterCase& cluster, std::size_t i) {
+  i %= cluster.nodes();
+  return i < cluster.masters ? std::string(1, name_master(i))
+                             : fmt::format("R{}", i - cluster.masters + 1);
+}
+
+std::string format_slots(const ClusterCase& cluster, std::size_t master) {
+  // Properties ignore anchor slots, so there is always another one.
+  std::string slots = master == 0 && cluster.migrations.empty() ? "1, " : "";
+  std::vector<std::string> keys;
+  for (std::size_t i = 0; i < cluster.migrations.size(); ++i) {
+    if (cluster.migrations[i].source % cluster.masters != master) continue;
+    slots += fmt::format("{}, ", kFirstSlot + i);
+    if (cluster.migrations[i].has_key) keys.push_back(fmt::format("{}: 1", kFirstSlot + i));
+  }
+  return fmt::format("slots: [{}anchor]", slots) +
+         (keys.empty() ? "" : fmt::format(", keys: {{{}}}", fmt::join(keys, ", ")));
+}
+
+std::string format_nodes(const ClusterCase& cluster) {
+  const std::size_t masters = cluster.masters + cluster.bystanders;
+  const auto format_id = [&](std::size_t i) {
+    return fmt::format("{:f<40x}", rank_node(cluster.id_order, i, ClusterCase::kMaxNodes));
+  };
+  std::string text = "cluster:\n";
+  for (std::size_t i = 0; i < masters; ++i) {
+    text += fmt::format("  {}: {{id: {}, epoch: {}, {}}}\n", name_master(i), format_id(i),
+                        rank_node(cluster.epoch_order, i, masters), format_slots(cluster, i));
+  }
+  for (std::size_t i = 0; i < cluster.replicas.size(); ++i) {
+    text += fmt::format("  R{}: {{id: {}, replica-of: {}}}\n", i + 1, format_id(masters + i),
+                        name_master(cluster.replicas[i] % cluster.masters));
+  }
+  return text;
+}
+
+std::vector<std::string> list_steps(const ClusterCase& cluster, const std::string& dialect,
+                                    const MigrationCase& migration, std::size_t slot) {
+  const std::size_t distance = 1 + migration.destination % (cluster.masters - 1);
+  const char from = name_master(migration.source % cluster.masters);
+  const char to = name_master((migration.source + distance) % cluster.masters);
+  if (migration.is_atomic && dialect == "valkey-9") {
+    return {fmt::format("to: {0}, send: CLUSTER MIGRATESLOTS SLOTSRANGE {1} {1} NODE {2}", from,
+                        slot, to)};
+  }
+  if (migration.is_atomic && dialect == "redis-8") {
+    return {fmt::format("to: {0}, send: CLUSTER MIGRATION IMPORT {1} {1}", to, slot)};
+  }
+  std::vector<std::string> steps;
+  const auto set_slot = [&](char receiver, const char* action, char peer) {
+    steps.push_back(
+        fmt::format("to: {}, send: CLUSTER SETSLOT {} {} {}", receiver, slot, action, peer));
+  };
+  if (!migration.skips_importing) set_slot(to, "IMPORTING", from);
+  set_slot(from, "MIGRATING", to);
+  if (migration.has_key && !migration.skips_importing) {
+    steps.push_back(fmt::format("migrate-keys: {}, from: {}, to: {}", slot, from, to));
+  }
+  set_slot(migration.assigns_source_first ? from : to, "NODE", to);
+  set_slot(migration.assigns_source_first ? to : from, "NODE", to);
+  for (std::size_t i = 0; migration.notifies_others && i < cluster.masters + cluster.bystanders;
+       ++i) {
+    if (name_master(i) != from && name_master(i) != to) set_slot(name_master(i), "NODE", to);
+  }
+  return steps;
+}
+
+std::string format_operators(const ClusterCase& cluster, const std::string& dialect) {
+  std::string text = cluster.migrations.empty() ? "" : "operators:\n";
+  for (std::size_t i = 0; i < cluster.migrations.size(); ++i) {
+    text += fmt::format("  op{}:\n    fair: true\n    steps:\n", i);
+    std::size_t label = 100 * i;
+    for (const auto& step : list_steps(cluster, dialect, cluster.migrations[i], kFirstSlot + i)) {
+      text += fmt::format("      - {{step: {}, {}}}\n", ++label, step);
+    }
+  }
+  return text;
+}
+
+// Returns an empty string if the fault has no target.
+std::string format_fault(const ClusterCase& cluster, const FaultCase& fault) {
+  const std::string node = name_node(cluster, fault.node);
+  switch (fault.kind) {
+    case FaultCase::Kind::crash:
+      return "crash: " + node;
+    case FaultCase::Kind::permanent_crash:
+      return "crash: " + node + ", restart: never";
+    case FaultCase::Kind::power_loss:
+      return "crash: " + node + ", power-loss: true";
+    case FaultCase::Kind::pause:
+      return "pause: " + node;
+    case FaultCase::Kind::partition:
+      return fmt::format("partition: [{}, {}]", node, name_node(cluster, fault.node + 1));
+    case FaultCase::Kind::abort:
+      return cluster.migrations.empty() ? "" : "abort: op0";
+    case FaultCase::Kind::drop_reply:
+      return cluster.migrations.empty() ? "" : "drop-reply: op0";
+  }
+  return "";
+}
+
+std::string format_faults(const ClusterCase& cluster) {
+  std::map<std::string, int> counts;
+  for (const FaultCase& fault : cluster.faults) ++counts[format_fault(cluster, fault)];
+  counts.erase("");
+  std::string text = counts.empty() ? "" : "faults:\n";
+  for (const auto& [rule, count] : counts)
+    text += fmt::format("  - {{{}, max: {}}}\n", rule, count);
+  return text;
+}
+
+}  // namespace
+
+rc::Gen<ClusterCase> generate_cluster_case(const CaseLimits& limits) {
+  using rc::gen::set;
+  const auto index = generate_number(0, ClusterCase::kMaxNodes - 1);
+  const auto order = rc::gen::container<std::array<std::size_t, ClusterCase::kMaxNodes>>(index);
+  const auto migration = rc::gen::build<MigrationCase>(
+      set(&MigrationCase::source, index), set(&MigrationCase::destination, index),
+      set(&MigrationCase::is_atomic, generate_flag(2)),
+      set(&MigrationCase::skips_importing, generate_flag(6)),
+      set(&MigrationCase::assigns_source_first, generate_flag(3)),
+      set(&MigrationCase::notifies_others, generate_flag(2)),
+      set(&MigrationCase::has_key, generate_flag(4)));
+  const auto kind = rc::gen::cast<FaultCase::Kind>(
+      generate_number(0, static_cast<std::size_t>(FaultCase::Kind::drop_reply)));
+  const auto fault =
+      rc::gen::build<FaultCase>(set(&FaultCase::kind, kind), set(&FaultCase::node, index));
+  return rc::gen::build<ClusterCase>(
+      set(&ClusterCase::migrations, generate_list(limits.migrations, migration)),
+      set(&ClusterCase::faults, generate_list(limits.faults, fault)),
+      set(&ClusterCase::replicas, generate_list(limits.replicas, index)),
+      set(&ClusterCase::masters, generate_number(2, limits.masters)),
+      set(&ClusterCase::dialect, generate_number(0, protocol::version_names().size() - 1)),
+      set(&ClusterCase::epoch_order, order), set(&ClusterCase::id_order, order));
+}
+
+rc::Gen<ClusterCase> generate_failover_case(const CaseLimits& limits) {
+  const auto has_node_fault = [](const ClusterCase& cluster) {
+    return !cluster.replicas.empty() && !cluster.faults.empty() &&
+           cluster.faults[0].kind <= FaultCase::Kind::pause;
+  };
+  return rc::gen::map(rc::gen::suchThat(generate_cluster_case(limits), has_node_fault),
+                      [](ClusterCase cluster) {
+                        cluster.masters = std::max<std::size_t>(cluster.masters, 3);
+                        cluster.faults[0].node = cluster.replicas[0] % cluster.masters;
+                        return cluster;
+                      });
+}
+
+std::string format_scenario(const ClusterCase& cluster) {
+  const std::string dialect = protocol::version_names().at(cluster.dialect);
+  return fmt::format("title: Generated case\ndialect: {}\n{}{}{}", dialect, format_nodes(cluster),
+                     format_operators(cluster, dialect), format_faults(cluster));
+}
+
+}  // namespace slotlab::generators

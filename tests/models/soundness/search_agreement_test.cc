@@ -1,0 +1,118 @@
+// Compares `check` with the unreduced search and with random walks on generated clusters with
+// replicas and automatic failover. See docs/internals/property-tests.md.
+#include <gtest/gtest.h>
+#include <rapidcheck/gtest.h>
+
+#include "models/analysis/check/make_trace.h"
+#include "models/analysis/check/stages.h"
+#include "models/analysis/check/trace_replay.h"
+#include "sim/drive/replay.h"
+#include "sim/explain/shrink.h"
+#include "tests/models/soundness/cluster_case.h"
+
+namespace slotlab::generators {
+namespace {
+
+constexpr const char* kAllPropertyKinds = R"(check:
+  always: [slot-has-owner, one-owner, no-key-loss]
+  eventually-always: [views-agree]
+  leads-to: [{unowned: slot-has-owner}]
+  sometimes: [promoted]
+expect: {slot-has-owner: holds, one-owner: holds, no-key-loss: holds, views-agree: holds,
+         unowned leads to slot-has-owner: holds, promoted: reached}
+)";
+
+rc::Gen<ClusterCase> generate_with_replica(const CaseLimits& limits) {
+  return rc::gen::suchThat(generate_cluster_case(limits),
+                           [](const ClusterCase& cluster) { return !cluster.replicas.empty(); });
+}
+
+// Writes the run as a trace, and replays that text on the scenario that it embeds.
+void assert_trace_replays(const CheckTarget& target, std::size_t property, const sim::Run& run) {
+  const sim::Trace trace = sim::parse_trace(
+      sim::format_trace(make_trace(target, "replay", make_timeline(target.system, run))), "trace");
+  const CheckTarget loaded = load_trace_target(trace, SearchKind::full);
+  sim::World world(loaded.system);
+  RC_ASSERT(!sim::replay(world, trace.events).error);
+  if (loaded.properties[property].modality == sim::Modality::sometimes) {
+    RC_ASSERT(loaded.properties[property].holds(world));
+    return;
+  }
+  const sim::Run resolved = resolve_trace_actions(*loaded.space, trace, "trace");
+  RC_ASSERT(sim::extract_counterexample(*loaded.space, resolved, property).has_value());
+}
+
+sim::ExploreResult search_by_walks(const CheckTarget& target, std::uint64_t walks,
+                                   std::uint64_t level_work = 0) {
+  sim::BoundedModel model = make_bounded_model(target);
+  model.make_classifier = nullptr;
+  const sim::BoundedOptions options{.max_delays = 0,
+                                    .max_level_work = level_work,
+                                    .max_total_work = UINT64_MAX,
+                                    .max_walks = walks,
+                                    .settles_every_walk = true,
+                                    .seed = 2,  // `check` uses 1
+                                    .shrinks_counterexamples = false};
+  return sim::search_bounded(model, options).search;
+}
+
+bool is_conclusive(const sim::PropertyResult& property) {
+  return property.verdict == sim::Verdict::holds || property.verdict == sim::Verdict::violated;
+}
+
+RC_GTEST_PROP(Searches, AgreeOnClustersWithReplicas, ()) {
+  // The exhaustive searches finish only on the smallest clusters.
+  const ClusterCase cluster = *rc::gen::weightedOneOf<ClusterCase>(
+      {{2, generate_with_replica({.masters = 2, .replicas = 1, .migrations = 1, .faults = 1})},
+       {1, generate_with_replica({.replicas = 2})},
+       {1, generate_failover_case({.replicas = 2, .migrations = 1})}});
+  CheckTarget target =
+      parse_target("generated", format_scenario(cluster) + kAllPropertyKinds, {}, {});
+  SearchOptions options;
+  options.allow_bounded = true;
+  options.max_states = 5000;
+  prune_bystanders(target);
+  const sim::ExploreResult checked = check_target(target, options).search;
+  const sim::ExploreResult unreduced =
+      sim::explore(*target.full_space(), {.max_states = checked.complete ? 50'000u : 5000u});
+  const sim::ExploreResult walked = search_by_walks(target, 30);
+  for (std::size_t p = 0; p < target.properties.size(); ++p) {
+    RC_LOG() << target.properties[p].name << "\n";
+    std::optional<sim::Verdict> verdict;
+    for (const sim::ExploreResult* result : {&checked, &unreduced, &walked}) {
+      const sim::PropertyResult& property = result->properties[p];
+      if (property.run) assert_trace_replays(target, p, *property.run);
+      if (!is_conclusive(property)) continue;
+      RC_ASSERT(property.verdict == verdict.value_or(property.verdict));
+      verdict = property.verdict;
+    }
+  }
+  RC_CLASSIFY(checked.complete, "check is exhaustive");
+  RC_CLASSIFY(unreduced.complete, "the unreduced search is complete");
+  RC_CLASSIFY(checked.properties[0].run.has_value(), "a slot has no owner");
+  RC_CLASSIFY(checked.properties.back().run.has_value(), "a replica is promoted");
+}
+
+RC_GTEST_PROP(Pruning, Experiment, ()) {
+  ClusterCase cluster = *rc::gen::noShrink(
+      generate_with_replica({.masters = 2, .replicas = 2, .migrations = 1, .faults = 1}));
+  cluster.bystanders = 4;
+  RC_PRE(!cluster.faults.empty() && !cluster.migrations.empty());
+  cluster.faults[0].node = cluster.replicas[0] % 2;
+  RC_PRE(cluster.faults[0].kind < FaultCase::Kind::partition);
+  CheckTarget target =
+      parse_target("generated", format_scenario(cluster) + kAllPropertyKinds, {}, {});
+  prune_bystanders(target);
+  RC_PRE(bool(target.reduced));
+  const auto full = search_by_walks(target, 0, 1000000),
+             red = search_by_walks(*target.reduced, 0, 1000000);
+  for (std::size_t p = 0; p < target.properties.size(); ++p) {
+    if (full.properties[p].verdict != red.properties[p].verdict)
+      std::cout << "DIFF " << target.properties[p].name << " full "
+                << verdict_name(full.properties[p].verdict) << "\n"
+                << cluster;
+  }
+}
+
+}  // namespace
+}  // namespace slotlab::generators

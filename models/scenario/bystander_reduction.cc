@@ -5,9 +5,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <functional>
 #include <map>
-#include <numeric>
 #include <set>
 
 #include "models/scenario/build_parts.h"
@@ -18,8 +16,6 @@ namespace slotlab::scenario {
 namespace {
 
 using protocol::Epoch;
-
-constexpr std::size_t kMaxCandidates = 200'000;  // candidate class sizes to try
 
 bool is_query(const oper::Command& command) {
   static const std::set<std::string> kQueries = {
@@ -68,7 +64,7 @@ class BystanderReducer {
   }
 
   std::optional<BystanderReduction> run() {
-    if (has_slot_selecting_tool()) return std::nullopt;
+    if (has_slot_selecting_tool() || depends_on_majorities()) return std::nullopt;
     involve_by_cluster();
     for (const ViewSpec& view : full_.views) involve_by_view(view);
     for (const OperatorSpec& op : full_.operators) involve_by_operator(op);
@@ -80,7 +76,7 @@ class BystanderReducer {
       for (const auto& actor : fault.actors) involve(actor.value);
     }
     classify_bystanders();
-    if (!choose_representatives()) return std::nullopt;
+    choose_representatives();
     if (pruned_.empty()) return std::nullopt;
     return BystanderReduction{.scenario = make_reduced_scenario(),
                               .pruned = sort_in_file_order(pruned_),
@@ -102,7 +98,8 @@ class BystanderReducer {
     });
   }
 
-  // Whether majorities can affect the result.
+  // Whether majorities can affect the result. Every master is then a voter that cannot be pruned;
+  // see tests/data/failover/pruning-changes-the-quorum.yaml.
   bool depends_on_majorities() const {
     return has_failure_detection(full_) || sends_command(full_, {"CLUSTER", "FAILOVER"}) ||
            checks_any_of({"failover-possible", "failover-impossible"});
@@ -273,43 +270,30 @@ class BystanderReducer {
     }
   }
 
-  // Decides how many members of each class to keep. Returns false if no sound choice is known.
-  bool choose_representatives() {
-    std::vector<std::size_t> sizes;
-    for (const auto& [signature, names] : classes_) sizes.push_back(names.size());
-    if (depends_on_majorities()) {
-      // A fault on an arbitrary node can split the votes of a class.
-      if (std::ranges::any_of(full_.faults, targets_any_node)) return false;
-      const auto minimal = minimize_class_sizes(involved_.size(), sizes);
-      if (!minimal) return false;
-      sizes = *minimal;
-    } else {
-      // Each permanent fault may disable one gossip relay. If some nodes can communicate only
-      // through relays, each fault that clears a link also needs one more: one relay may have
-      // received an earlier message while another has not. See
-      // scenarios/bystanders/two-relays-and-a-crash.yaml.
-      const bool needs_relay = !full_.network.suppressed_heartbeats.empty() ||
-                               std::ranges::any_of(full_.faults, [](const FaultSpec& fault) {
-                                 return fault.kind == sim::FaultKind::partition && !fault.recovers;
-                               });
-      std::size_t relays = 1;
-      for (const FaultSpec& fault : full_.faults) {
-        const bool empties_links =
-            fault.kind == sim::FaultKind::crash || fault.kind == sim::FaultKind::partition;
-        const bool disables_relay = targets_any_node(fault) && !fault.recovers;
-        const bool has_sides = fault.kind == sim::FaultKind::partition && !fault.any;
-        const std::size_t links =
-            has_sides ? fault.first_side_size * (fault.actors.size() - fault.first_side_size) : 1;
-        if (disables_relay || (needs_relay && empties_links)) relays += fault.max_count * links;
-      }
-      for (std::size_t& size : sizes) size = std::min(size, relays);
+  // Decides how many members of each class to keep.
+  void choose_representatives() {
+    // Each permanent fault may disable one gossip relay. If some nodes can communicate only
+    // through relays, each fault that clears a link also needs one more: one relay may have
+    // received an earlier message while another has not. See
+    // scenarios/bystanders/two-relays-and-a-crash.yaml.
+    const bool needs_relay = !full_.network.suppressed_heartbeats.empty() ||
+                             std::ranges::any_of(full_.faults, [](const FaultSpec& fault) {
+                               return fault.kind == sim::FaultKind::partition && !fault.recovers;
+                             });
+    std::size_t relays = 1;
+    for (const FaultSpec& fault : full_.faults) {
+      const bool empties_links =
+          fault.kind == sim::FaultKind::crash || fault.kind == sim::FaultKind::partition;
+      const bool disables_relay = targets_any_node(fault) && !fault.recovers;
+      const bool has_sides = fault.kind == sim::FaultKind::partition && !fault.any;
+      const std::size_t links =
+          has_sides ? fault.first_side_size * (fault.actors.size() - fault.first_side_size) : 1;
+      if (disables_relay || (needs_relay && empties_links)) relays += fault.max_count * links;
     }
-    for (std::size_t i = 0; i < classes_.size(); ++i) {
-      kept_.push_back(sizes[i]);
-      pruned_.insert(classes_[i].second.begin() + static_cast<std::ptrdiff_t>(sizes[i]),
-                     classes_[i].second.end());
+    for (const auto& [signature, names] : classes_) {
+      kept_.push_back(std::min(names.size(), relays));
+      pruned_.insert(names.begin() + static_cast<std::ptrdiff_t>(kept_.back()), names.end());
     }
-    return true;
   }
 
   std::vector<std::string> sort_in_file_order(const std::set<std::string>& names) const {
@@ -424,51 +408,6 @@ class BystanderReducer {
 };
 
 }  // namespace
-
-std::optional<std::vector<std::size_t>> minimize_class_sizes(
-    std::size_t others, const std::vector<std::size_t>& class_sizes) {
-  const std::size_t n = class_sizes.size();
-  if (n > 6) return std::nullopt;
-  const auto total = [](const auto& sizes) {
-    return std::accumulate(sizes.begin(), sizes.end(), std::size_t{0});
-  };
-  // Some of the other masters may have no slots yet, and therefore no vote.
-  const auto wins = [&](const std::vector<std::size_t>& sizes, std::size_t voters,
-                        std::size_t other_votes, std::size_t coalition) {
-    std::size_t votes = other_votes;
-    for (std::size_t i = 0; i < n; ++i) votes += (coalition >> i & 1) != 0 ? sizes[i] : 0;
-    return votes > (voters + total(sizes)) / 2;
-  };
-  const auto preserves_majorities = [&](const std::vector<std::size_t>& sizes) {
-    for (std::size_t voters = 0; voters <= others; ++voters) {
-      for (std::size_t supporters = 0; supporters <= voters; ++supporters) {
-        for (std::size_t coalition = 0; coalition < std::size_t{1} << n; ++coalition) {
-          if (wins(sizes, voters, supporters, coalition) !=
-              wins(class_sizes, voters, supporters, coalition))
-            return false;
-        }
-      }
-    }
-    return true;
-  };
-  std::size_t tries = 0;
-  for (std::size_t sum = n; sum <= total(class_sizes); ++sum) {
-    // Enumerate the class sizes with this sum in lexicographic order.
-    std::vector<std::size_t> sizes(n, 1);
-    const std::function<bool(std::size_t, std::size_t)> divide = [&](std::size_t i,
-                                                                     std::size_t left) {
-      if (i == n) return left == 0 && preserves_majorities(sizes);
-      for (sizes[i] = 1; sizes[i] <= std::min(left, class_sizes[i]); ++sizes[i]) {
-        if (++tries > kMaxCandidates) return false;
-        if (divide(i + 1, left - sizes[i])) return true;
-      }
-      return false;
-    };
-    if (divide(0, sum)) return sizes;
-    if (tries > kMaxCandidates) return std::nullopt;
-  }
-  return class_sizes;
-}
 
 std::optional<BystanderReduction> reduce_bystanders(const Scenario& scenario,
                                                     const std::string& dialect) {

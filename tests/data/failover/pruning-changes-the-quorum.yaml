@@ -14,7 +14,6 @@ cluster:
   A2: {replica-of: A}
 
 views:
-  A1: {owners: {7: none}}
   A: {masters: [A1], owners: {7: A1}}
   A2: {masters: [A1], owners: {7: A1}}
   C: {masters: [A1], owners: {7: A1}}

@@ -35,17 +35,17 @@ std::string diff_verdicts(const slotlab::CheckResult& reduced, const slotlab::Ch
   return text;
 }
 
-TEST(BystanderReduction, PreservesMajorities) {
-  using Sizes = std::vector<std::size_t>;
-  const auto kept = [](std::size_t others, const Sizes& kinds) {
-    return scenario::minimize_class_sizes(others, kinds).value();
-  };
-  EXPECT_EQ(kept(2, {1}), Sizes{1});
-  EXPECT_EQ(kept(2, {2}), Sizes{2});
-  for (const std::size_t count : {3u, 5u, 18u, 98u}) EXPECT_EQ(kept(2, {count}), Sizes{3}) << count;
-  EXPECT_EQ(kept(3, {18}), Sizes{4});
-  EXPECT_EQ(kept(2, {1, 17}), (Sizes{1, 4}));
-  EXPECT_EQ(kept(2, {9, 9}), (Sizes{2, 2}));
+TEST(BystanderReduction, KeepsAllVoters) {
+  const std::string file =
+      SLOTLAB_SOURCE_DIR "/tests/data/failover/pruning-changes-the-quorum.yaml";
+  for (const std::string& dialect : read_scenario_dialects(file)) {
+    CheckTarget target = load_target(file, dialect, {});
+    prune_bystanders(target);
+    SearchOptions options;
+    options.allow_bounded = true;
+    options.max_delays = 0;
+    EXPECT_EQ(check_target(target, options).status, Status::passed) << dialect;
+  }
 }
 
 TEST(BystanderReduction, PreservesScenarioVerdicts) {

@@ -6,7 +6,7 @@
 namespace slotlab::cli {
 namespace {
 
-const char* verdict_name(conformance::Verdict verdict) {
+const char* conformance_verdict_name(conformance::Verdict verdict) {
   switch (verdict) {
     case conformance::Verdict::passed:
       return "passed";
@@ -50,8 +50,8 @@ Json difference_to_json(const conformance::Difference& difference) {
 }  // namespace
 
 std::string format_transcript_outcome(const conformance::Outcome& outcome) {
-  const std::string heading =
-      fmt::format("{:<16} {}  ({})", verdict_name(outcome.verdict), outcome.file, outcome.dialect);
+  const std::string heading = fmt::format(
+      "{:<16} {}  ({})", conformance_verdict_name(outcome.verdict), outcome.file, outcome.dialect);
   const std::string attempts =
       outcome.attempts > 1 ? fmt::format("  {} attempts", outcome.attempts) : std::string();
   switch (outcome.verdict) {
@@ -101,7 +101,7 @@ Json conformance_to_json(const conformance::ConformReport& report) {
                   {"name", outcome.name},
                   {"server", outcome.server},
                   {"dialect", outcome.dialect},
-                  {"verdict", verdict_name(outcome.verdict)}};
+                  {"verdict", conformance_verdict_name(outcome.verdict)}};
     entry["compared"] = outcome.compared;
     entry["attempts"] = outcome.attempts;
     if (outcome.wait_error) entry["wait_error"] = *outcome.wait_error;

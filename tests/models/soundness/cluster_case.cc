@@ -65,7 +65,7 @@ std::string format_slots(const ClusterCase& cluster, std::size_t master) {
 }
 
 std::string format_nodes(const ClusterCase& cluster) {
-  const std::size_t masters = cluster.masters + cluster.bystanders;
+  const std::size_t masters = cluster.masters;
   const auto format_id = [&](std::size_t i) {
     return fmt::format("{:f<40x}", rank_node(cluster.id_order, i, ClusterCase::kMaxNodes));
   };
@@ -105,8 +105,7 @@ std::vector<std::string> list_steps(const ClusterCase& cluster, const std::strin
   }
   set_slot(migration.assigns_source_first ? from : to, "NODE", to);
   set_slot(migration.assigns_source_first ? to : from, "NODE", to);
-  for (std::size_t i = 0; migration.notifies_others && i < cluster.masters + cluster.bystanders;
-       ++i) {
+  for (std::size_t i = 0; migration.notifies_others && i < cluster.masters; ++i) {
     if (name_master(i) != from && name_master(i) != to) set_slot(name_master(i), "NODE", to);
   }
   return steps;

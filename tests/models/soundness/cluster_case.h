@@ -34,7 +34,6 @@ struct ClusterCase {
   std::size_t dialect = 0;  // an index into protocol::version_names()
   std::size_t masters = 2;
   std::vector<std::size_t> replicas;  // the master of each
-  std::size_t bystanders = 0;         // further masters that nothing refers to; not generated
   // Sort keys by node. Equal keys leave the nodes in the order of the file.
   std::array<std::size_t, kMaxNodes> epoch_order = {}, id_order = {};
   std::vector<MigrationCase> migrations;  // concurrent, one slot each

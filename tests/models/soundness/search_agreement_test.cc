@@ -42,14 +42,12 @@ void assert_trace_replays(const CheckTarget& target, std::size_t property, const
   RC_ASSERT(sim::extract_counterexample(*loaded.space, resolved, property).has_value());
 }
 
-sim::ExploreResult search_by_walks(const CheckTarget& target, std::uint64_t walks,
-                                   std::uint64_t level_work = 0) {
+sim::ExploreResult search_by_walks(const CheckTarget& target) {
   sim::BoundedModel model = make_bounded_model(target);
   model.make_classifier = nullptr;
-  const sim::BoundedOptions options{.max_delays = 0,
-                                    .max_level_work = level_work,
+  const sim::BoundedOptions options{.max_level_work = 0,
                                     .max_total_work = UINT64_MAX,
-                                    .max_walks = walks,
+                                    .max_walks = 30,
                                     .settles_every_walk = true,
                                     .seed = 2,  // `check` uses 1
                                     .shrinks_counterexamples = false};
@@ -75,7 +73,7 @@ RC_GTEST_PROP(Searches, AgreeOnClustersWithReplicas, ()) {
   const sim::ExploreResult checked = check_target(target, options).search;
   const sim::ExploreResult unreduced =
       sim::explore(*target.full_space(), {.max_states = checked.complete ? 50'000u : 5000u});
-  const sim::ExploreResult walked = search_by_walks(target, 30);
+  const sim::ExploreResult walked = search_by_walks(target);
   for (std::size_t p = 0; p < target.properties.size(); ++p) {
     RC_LOG() << target.properties[p].name << "\n";
     std::optional<sim::Verdict> verdict;
@@ -91,27 +89,6 @@ RC_GTEST_PROP(Searches, AgreeOnClustersWithReplicas, ()) {
   RC_CLASSIFY(unreduced.complete, "the unreduced search is complete");
   RC_CLASSIFY(checked.properties[0].run.has_value(), "a slot has no owner");
   RC_CLASSIFY(checked.properties.back().run.has_value(), "a replica is promoted");
-}
-
-RC_GTEST_PROP(Pruning, Experiment, ()) {
-  ClusterCase cluster = *rc::gen::noShrink(
-      generate_with_replica({.masters = 2, .replicas = 2, .migrations = 1, .faults = 1}));
-  cluster.bystanders = 4;
-  RC_PRE(!cluster.faults.empty() && !cluster.migrations.empty());
-  cluster.faults[0].node = cluster.replicas[0] % 2;
-  RC_PRE(cluster.faults[0].kind < FaultCase::Kind::partition);
-  CheckTarget target =
-      parse_target("generated", format_scenario(cluster) + kAllPropertyKinds, {}, {});
-  prune_bystanders(target);
-  RC_PRE(bool(target.reduced));
-  const auto full = search_by_walks(target, 0, 1000000),
-             red = search_by_walks(*target.reduced, 0, 1000000);
-  for (std::size_t p = 0; p < target.properties.size(); ++p) {
-    if (full.properties[p].verdict != red.properties[p].verdict)
-      std::cout << "DIFF " << target.properties[p].name << " full "
-                << verdict_name(full.properties[p].verdict) << "\n"
-                << cluster;
-  }
 }
 
 }  // namespace

@@ -19,6 +19,7 @@ enum class Precondition {
   imports_first,      // The destination has received SETSLOT IMPORTING.
   has_replica,        // A master that never restarts has a replica...
   has_majority,       // ... and at least two other masters can elect it.
+  no_power_loss,      // A node restarts with the last nodes.conf that it has written.
   one_fault,          // At most one fault occurs.
   one_migration,      // At most one slot migrates.
   no_delay,           // No delay occurs if a failover can coincide with the migration.
@@ -37,6 +38,11 @@ ClusterCase enforce_preconditions(ClusterCase cluster, std::optional<Preconditio
   if (waived != Precondition::one_fault && cluster.faults.size() > 1) cluster.faults.resize(1);
   if (waived != Precondition::one_migration && cluster.migrations.size() > 1) {
     cluster.migrations.resize(1);
+  }
+  for (FaultCase& fault : cluster.faults) {
+    if (waived != Precondition::no_power_loss && fault.kind == FaultCase::Kind::power_loss) {
+      fault.kind = FaultCase::Kind::crash;
+    }
   }
   const bool loses_node =
       std::ranges::count(cluster.faults, FaultCase::Kind::permanent_crash, &FaultCase::kind) > 0;
@@ -139,6 +145,11 @@ TEST(SlotOwnership, FailsWithoutAReplica) {
 
 TEST(SlotOwnership, FailsWithoutAMajority) {
   EXPECT_TRUE(refute_without(Precondition::has_majority, generate_cluster_case({})));
+}
+
+TEST(SlotOwnership, FailsWithAPowerLoss) {
+  EXPECT_TRUE(refute_without(Precondition::no_power_loss,
+                             generate_cluster_case({.masters = 2, .replicas = 0})));
 }
 
 TEST(SlotOwnership, FailsWithTwoFaults) {

@@ -74,6 +74,8 @@ slotlab_library(slotlab_cli COLD
     commands/server_option.cc
     commands/cluster_source.cc
     report/diagnosis_report.cc
+    report/plan_report.cc
+    report/repair_report.cc
     report/route_report.cc
     interrupt.cc
     web/render_page.cc
@@ -87,6 +89,7 @@ slotlab_library(slotlab_cli COLD
     report/conformance_report.cc
     commands/conform.cc
     commands/diagnose.cc
+    commands/repair.cc
     commands/fuzz.cc
     commands/list.cc
     commands/route.cc

@@ -51,6 +51,7 @@ class Program {
 void add_check(Program& program);
 void add_conform(Program& program);
 void add_diagnose(Program& program);
+void add_repair(Program& program);
 void add_route(Program& program);
 void add_fuzz(Program& program);
 void add_list(Program& program);

@@ -42,14 +42,18 @@ ExitStatus diagnose_cluster(const DiagnoseOptions& options) try {
   repair::Evidence evidence =
       collect_evidence(options.source, repair::ProbeScope::topology_and_data, budget);
   for (const std::string& arg : options.keys) apply_key_count(arg, evidence);
-  const repair::Diagnosis diagnosis = repair::diagnose(evidence);
+  repair::Diagnosis diagnosis = repair::diagnose(evidence);
   if (options.scenario) {
     write_file("--scenario", *options.scenario,
                scenario::format_import(repair::import_topology(diagnosis.topology, evidence.dialect,
                                                                {}, /*letter_names=*/true)));
   }
-  write_out(options.json ? format_json(diagnosis_to_json(evidence, diagnosis))
-                         : format_diagnosis(evidence, diagnosis));
+  const repair::RepairPlans plans =
+      repair::plan_repairs(evidence, diagnosis, {.unsafe_actions = true, .budget = budget},
+                           ProgressLine(true).make_context());
+  write_out(options.json
+                ? format_json(diagnosis_to_json(evidence, diagnosis, plans, options.explain))
+                : format_diagnosis(evidence, diagnosis, plans, options.explain));
   return to_exit_status(diagnosis.status());
 } catch (const InputError& error) {
   throw InputError(printable(error.what()));
@@ -63,7 +67,8 @@ void declare(CLI::App& command, DiagnoseOptions& options) {
       .add_option("--keys", options.keys, "Key count of each affected slot on a node (with files)")
       ->type_name("ADDRESS=N")
       ->excludes("--from");
-  command.add_flag("--explain", options.explain, "Show a counterexample for each unsafe action");
+  command.add_flag("--explain", options.explain,
+                   "Show the checks of each step, and counterexamples");
   command.add_option("--scenario", options.scenario, "Write the cluster state as a scenario file")
       ->type_name("FILE");
   add_json(command, options.json);

@@ -8,6 +8,7 @@
 #include <algorithm>
 
 #include "cli/report/colour.h"
+#include "cli/report/plan_report.h"
 #include "cli/report/wrap.h"
 #include "sim/base/quantities.h"
 #include "sim/base/text.h"
@@ -19,17 +20,6 @@ using repair::Diagnosis;
 using repair::Evidence;
 using repair::Finding;
 using repair::format_names;
-
-std::string format_section(const char* label, const std::string& text) {
-  return text.empty() ? "" : wrap_text(fmt::format("{:<13}", label), text);
-}
-
-std::string format_section_items(const char* label, const std::vector<std::string>& items) {
-  std::string text;
-  for (const std::string& item : items)
-    text += format_section(text.empty() ? label : "", item + ".");
-  return text;
-}
 
 // Returns "1 slot (38) is" or "3 slots (1-3) are".
 std::string format_slot_subject(const repair::SlotSet& slots) {
@@ -121,16 +111,18 @@ std::string format_key_counts(const Evidence& evidence, const Finding& finding) 
   return fmt::format("{}", fmt::join(parts, ", "));
 }
 
-std::string format_finding(const Evidence& evidence, const Finding& finding) {
+std::string format_finding(const PlanReport& report) {
+  const Finding& finding = report.finding;
   std::string cause = finding.problem + ".";
   if (finding.status || finding.migration) {
     cause = fmt::format("Slot{} {}: {}", finding.slots.size() > 1 ? "s" : "",
                         repair::format_slot_list(finding.slots), cause);
   }
   std::string text = format_section(finding.warning ? "Warning:" : "Cause:", cause);
-  if (finding.status) text += format_section("Keys:", format_key_counts(evidence, finding));
+  if (finding.status) text += format_section("Keys:", format_key_counts(report.evidence, finding));
   text += format_section("At risk:", finding.data_at_risk);
-  return text + format_section("Next step:", finding.next_step);
+  return text + format_repair(report) + format_section("Next step:", finding.next_step) +
+         format_unsafe_actions(report);
 }
 
 // Returns how to obtain the missing facts; empty if none are missing.
@@ -197,23 +189,38 @@ Json finding_to_json(const Finding& finding) {
 
 }  // namespace
 
-std::string format_diagnosis(const Evidence& evidence, const Diagnosis& diagnosis) {
+std::string format_diagnosis(const Evidence& evidence, const Diagnosis& diagnosis,
+                             const repair::RepairPlans& plans, bool explain) {
   std::string text = format_impact(evidence, diagnosis);
-  for (const Finding& finding : diagnosis.findings)
-    text += "\n" + format_finding(evidence, finding);
+  const auto plans_slot = [](const repair::Repair& each) {
+    return each.has_plan() && each.is_per_slot();
+  };
+  if (std::ranges::any_of(plans.repairs, plans_slot)) {
+    text +=
+        "Check that no reshard, rebalance or fix is running: an active migration looks the same.\n";
+  }
+  for (std::size_t i = 0; i < diagnosis.findings.size(); ++i) {
+    text += "\n" + format_finding({evidence, diagnosis.topology, diagnosis.findings[i],
+                                   plans.repairs[i], explain});
+  }
   text += "\n" + format_section_items("Unknown:", diagnosis.list_unknown());
   text += format_section("Next step:", suggest_more_evidence(evidence, diagnosis));
   text += format_section("Evidence:", describe_evidence(evidence, diagnosis));
   return text +
          format_section("Not checked:",
-                        fmt::format("{}.", fmt::join(list_unchecked(evidence, diagnosis), ", ")));
+                        fmt::format("{}.", fmt::join(list_unchecked(evidence, diagnosis), ", "))) +
+         format_section_items("Assumptions:", plans.assumptions);
 }
 
-Json diagnosis_to_json(const Evidence& evidence, const Diagnosis& diagnosis) {
+Json diagnosis_to_json(const Evidence& evidence, const Diagnosis& diagnosis,
+                       const repair::RepairPlans& plans, bool explain) {
   const Status status = diagnosis.status();
   Json findings = Json::array(), warnings = Json::array();
-  for (const Finding& finding : diagnosis.findings) {
-    (finding.warning ? warnings : findings).push_back(finding_to_json(finding));
+  for (std::size_t i = 0; i < diagnosis.findings.size(); ++i) {
+    const Finding& finding = diagnosis.findings[i];
+    Json json = finding_to_json(finding);
+    add_repair_json({evidence, diagnosis.topology, finding, plans.repairs[i], explain}, json);
+    (finding.warning ? warnings : findings).push_back(std::move(json));
   }
   return {{"format", "slotlab-diagnosis/4"},
           {"status", status == Status::passed   ? "ok"
@@ -230,7 +237,8 @@ Json diagnosis_to_json(const Evidence& evidence, const Diagnosis& diagnosis) {
           {"unknown", diagnosis.list_unknown()},
           {"next_step", suggest_more_evidence(evidence, diagnosis)},
           {"versions", evidence.versions},
-          {"not_checked", list_unchecked(evidence, diagnosis)}};
+          {"not_checked", list_unchecked(evidence, diagnosis)},
+          {"assumptions", plans.assumptions}};
 }
 
 }  // namespace slotlab::cli

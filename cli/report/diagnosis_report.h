@@ -4,12 +4,15 @@
 #include <string>
 
 #include "cli/report/json_report.h"
-#include "models/repair/findings/diagnosis.h"
+#include "models/repair/plan/planner.h"
 
 namespace slotlab::cli {
 
-std::string format_diagnosis(const repair::Evidence& evidence, const repair::Diagnosis& diagnosis);
+// `explain`: include the checks of each step, and counterexamples.
+std::string format_diagnosis(const repair::Evidence& evidence, const repair::Diagnosis& diagnosis,
+                             const repair::RepairPlans& plans, bool explain);
 // docs/reference/json.md describes the object.
-Json diagnosis_to_json(const repair::Evidence& evidence, const repair::Diagnosis& diagnosis);
+Json diagnosis_to_json(const repair::Evidence& evidence, const repair::Diagnosis& diagnosis,
+                       const repair::RepairPlans& plans, bool explain);
 
 }  // namespace slotlab::cli

@@ -15,6 +15,7 @@ Interrupt::~Interrupt() = default;
 const std::atomic<bool>& Interrupt::flag() { return never_interrupted; }
 
 void add_conform(Program& /*program*/) {}
+void add_repair(Program& /*program*/) {}
 void add_diagnose(Program& /*program*/) {}
 void add_fuzz(Program& /*program*/) {}
 void add_list(Program& /*program*/) {}

@@ -7,6 +7,9 @@ slotlab_library(slotlab_repair COLD
     evidence/migration_jobs.cc
     evidence/node_queries.cc
     evidence/transport.cc
+    execute/executor.cc
+    execute/plan_runner.cc
+    execute/sessions.cc
     findings/checks.cc
     findings/completeness.cc
     findings/diagnosis.cc
@@ -24,5 +27,12 @@ slotlab_library(slotlab_repair COLD
     pasted/node_lines.cc
     pasted/parse_evidence.cc
     pasted/pasted_text.cc
+    plan/candidates.cc
+    plan/hazards.cc
+    plan/planner.cc
+    plan/slot_candidates.cc
+    plan/slot_scenario.cc
+    plan/steps.cc
+    plan/verification.cc
     routing.cc
   LINKS slotlab_backend slotlab_check)

@@ -1,5 +1,6 @@
 slotlab_library(slotlab_os COLD
   SOURCES
+    append_file.cc
     child_process.cc
     clock.cc
     descriptors.cc

@@ -27,14 +27,20 @@ function(live_finding name labels script)
   set_tests_properties(live_${name}_${release} PROPERTIES LABELS "slow;${labels}" RUN_SERIAL ON)
 endfunction()
 
-# Registers a suite of process_cluster_test for the current `server`. It runs in virtual time.
-function(simulated_test name suite labels)
+# Registers a suite of a test program for the current `server`. It runs in virtual time.
+function(simulated_test name program suite labels)
   if(SLOTLAB_SIMULATES_PROCESSES)
-    add_test(NAME ${name}_${release} COMMAND process_cluster_test --gtest_filter=${suite}.*)
+    add_test(NAME ${name}_${release} COMMAND ${program} --gtest_filter=${suite}.*)
     set_tests_properties(${name}_${release} PROPERTIES
       LABELS "slow;${labels}" ENVIRONMENT SLOTLAB_SERVER=${server})
   endif()
 endfunction()
+
+# The sample also runs in the main suite, with the server on PATH.
+if(SLOTLAB_SIMULATES_PROCESSES)
+  slotlab_test(repair_faults_test SOURCES repair_faults_test.cc LINKS slotlab_repair LABELS slow)
+  set_tests_properties(repair_faults_test PROPERTIES ENVIRONMENT "GTEST_FILTER=-AllFaults.*")
+endif()
 
 foreach(server IN LISTS servers)
   string(REGEX REPLACE "-server$" "-cli" tool ${server})
@@ -46,22 +52,15 @@ foreach(server IN LISTS servers)
   set(product ${CMAKE_MATCH_1})
   set(version ${CMAKE_MATCH_2})
   set(release ${product}-${version})
-  simulated_test(process_cluster Binaries live)
-  simulated_test(process_soak Soak "live;nightly")
+  simulated_test(process_cluster process_cluster_test Binaries live)
+  simulated_test(process_soak process_cluster_test Soak "live;nightly")
 
-  live_test(diagnose diagnose_test.py
-    -k "not unowned_slot and not other_databases and not atomic_migration")
   live_test(reshard reshard_test.py)
-  if(product STREQUAL "redis")  # Valkey assigns such a slot by itself
-    live_test(diagnose_unowned diagnose_test.py -k unowned_slot)
-  endif()
-  if(product STREQUAL "valkey" AND version VERSION_GREATER_EQUAL 9)
-    live_test(diagnose_databases diagnose_test.py -k other_databases)
-  endif()
-  if(version VERSION_GREATER_EQUAL 9
-     OR (product STREQUAL "redis" AND version VERSION_GREATER_EQUAL 8.4))
-    live_test(diagnose_atomic diagnose_test.py -k atomic_migration)
-  endif()
+  live_test(repair repair_test.py -k core)
+  live_test(repair_rest repair_test.py -k "not core")
+  set_property(TEST live_repair_rest_${release} APPEND PROPERTY LABELS nightly)
+  simulated_test(repair_faults repair_faults_test SampledFaults live)
+  simulated_test(repair_all_faults repair_faults_test AllFaults "live;nightly")
 
   # The findings of docs/findings.md. Each script repeats until the loss occurs, within a bound, and
   # its control must lose nothing. A finding that depends on a narrow race runs nightly.

@@ -104,17 +104,25 @@ class SocketTransport final : public Transport {
 
 class BackendSession final : public Session {
  public:
-  BackendSession(backend::Cluster& cluster, std::string node, std::uint32_t connection)
-      : cluster_(cluster), node_(std::move(node)), connection_(connection) {}
+  BackendSession(backend::Cluster& cluster, std::string node, std::uint32_t connection,
+                 BackendOptions options)
+      : cluster_(cluster), node_(std::move(node)), connection_(connection), options_(options) {}
   ~BackendSession() override { cluster_.disconnect(node_, connection_); }
 
-  // The backend has its own timeout.
-  std::vector<Reply> call_all(const std::vector<Args>& commands, sim::Duration) override {
+  std::vector<Reply> call_all(const std::vector<Args>& commands, sim::Duration grace) override {
     std::vector<Reply> replies;
+    std::vector<backend::CallId> calls;
     for (const Args& command : commands) {
-      std::optional<Reply> reply = cluster_.send(node_, command, connection_);
-      if (!reply) throw ConnectionError("no reply");
-      replies.push_back(*std::move(reply));
+      calls.push_back(cluster_.send_async(node_, command, connection_));
+      if (options_.pipelined && &command != &commands.back()) continue;
+      cluster_.advance(options_.timeout + grace,
+                       [&] { return cluster_.poll(calls.back()).complete; });
+      for (const backend::CallId call : calls) {
+        std::optional<Reply> reply = cluster_.poll(call).reply;
+        if (!reply) throw ConnectionError("no reply");
+        replies.push_back(*std::move(reply));
+      }
+      calls.clear();
     }
     return replies;
   }
@@ -123,17 +131,19 @@ class BackendSession final : public Session {
   backend::Cluster& cluster_;
   std::string node_;
   std::uint32_t connection_;
+  BackendOptions options_;
 };
 
 class BackendTransport final : public Transport {
  public:
-  BackendTransport(backend::Cluster& cluster, std::uint32_t first_connection)
-      : cluster_(cluster), next_connection_(first_connection) {}
+  BackendTransport(backend::Cluster& cluster, BackendOptions options)
+      : cluster_(cluster), next_connection_(options.first_connection), options_(options) {}
 
   std::unique_ptr<Session> connect(const Address& address) override {
     for (const backend::Endpoint& endpoint : cluster_.endpoints()) {
       if (endpoint.address() != address.text()) continue;
-      return std::make_unique<BackendSession>(cluster_, endpoint.name, next_connection_++);
+      return std::make_unique<BackendSession>(cluster_, endpoint.name, next_connection_++,
+                                              options_);
     }
     throw ConnectionError("no node has this address");
   }
@@ -143,6 +153,7 @@ class BackendTransport final : public Transport {
  private:
   backend::Cluster& cluster_;
   std::uint32_t next_connection_;
+  BackendOptions options_;
 };
 
 }  // namespace
@@ -156,8 +167,8 @@ std::unique_ptr<Transport> make_socket_transport(ConnectionOptions options) {
 }
 
 std::unique_ptr<Transport> make_backend_transport(backend::Cluster& cluster,
-                                                  std::uint32_t first_connection) {
-  return std::make_unique<BackendTransport>(cluster, first_connection);
+                                                  BackendOptions options) {
+  return std::make_unique<BackendTransport>(cluster, options);
 }
 
 }  // namespace slotlab::repair

@@ -66,9 +66,15 @@ struct ConnectionOptions {
 };
 
 std::unique_ptr<Transport> make_socket_transport(ConnectionOptions options);
-// Addresses are those of Cluster::endpoints(). Sessions use connection numbers from
-// `first_connection` upwards. REQUIRES: `cluster` outlives the transport.
+
+struct BackendOptions {
+  sim::Duration timeout = sim::seconds(5);  // for each reply, or for a whole pipeline
+  bool pipelined = false;                   // REQUIRES: the backend supports it
+  std::uint32_t first_connection = 1000;    // sessions use the connection numbers from here upwards
+};
+
+// Addresses are those of Cluster::endpoints(). REQUIRES: `cluster` outlives the transport.
 std::unique_ptr<Transport> make_backend_transport(backend::Cluster& cluster,
-                                                  std::uint32_t first_connection = 1000);
+                                                  BackendOptions options = {});
 
 }  // namespace slotlab::repair

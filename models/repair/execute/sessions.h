@@ -1,0 +1,55 @@
+// The connections of one round of a repair, and the detection of changes by others. Internal to
+// models/repair/execute.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+
+#include "models/repair/execute/executor.h"
+
+namespace slotlab::repair {
+
+// Thrown to end a round.
+struct RepairStop {
+  RepairOutcome outcome = RepairOutcome::failed;
+  std::string reason = {};
+  bool retry = false;  // the cause is likely to be temporary
+};
+
+// All functions throw RepairStop if a reply is missing. Connections are never reopened.
+class Sessions {
+ public:
+  Sessions(Transport& transport, const Topology& topology)
+      : transport_(transport), topology_(topology) {}
+
+  // Returns error replies too, made printable.
+  std::vector<protocol::Reply> call_all(const std::string& node,
+                                        const std::vector<protocol::Args>& commands,
+                                        sim::Duration grace = {});
+
+  // Throws RepairStop unless the master's own line of CLUSTER NODES is as diagnosed.
+  void require_unchanged(const Member& master);
+  void require_masters_unchanged();
+  // Throws RepairStop if, since the first call, a master has executed more MIGRATE or SETSLOT
+  // commands than were sent here. Servers before 7.0 count only MIGRATE separately.
+  void require_no_other_tool();
+
+ private:
+  struct Peer {
+    std::unique_ptr<Session> session;
+    std::optional<std::uint64_t> expected_calls;
+  };
+
+  std::string query(const std::string& node, const protocol::Args& args);
+
+  Transport& transport_;
+  const Topology& topology_;
+  std::map<std::string, Peer> peers_;
+};
+
+// Describes an error reply, and decides whether it is temporary.
+RepairStop make_error_stop(const std::string& node, const protocol::Args& args,
+                           const std::string& error);
+
+}  // namespace slotlab::repair

@@ -1,0 +1,305 @@
+// Conservative rules: each withholds or qualifies a plan if the evidence cannot exclude the risk.
+#include "models/repair/plan/hazards.h"
+
+#include <algorithm>
+
+#include "models/protocol/dialect.h"
+#include "models/repair/plan/steps.h"
+
+namespace slotlab::repair {
+namespace {
+
+using protocol::Rule;
+
+constexpr const char* kUseFrom = "Run slotlab diagnose --from HOST:PORT, which counts the keys.";
+constexpr const char* kRepairInOrder = "Run slotlab repair, which repairs the findings in order.";
+
+bool has_rule(const SlotContext& context, Rule rule) {
+  return protocol::find_dialect(context.evidence.dialect)->has(rule);
+}
+
+bool has_live_replica(const SlotContext& context, const std::string& master) {
+  return std::ranges::any_of(context.topology.list_replicas(context.topology.at(master)),
+                             [](const Member* replica) { return !replica->is_down(); });
+}
+
+// Returns the failed masters to which an open state or, for an unowned slot, a view refers.
+Names list_failed_peers(const SlotContext& context) {
+  Names peers;
+  for (const auto& [node, target] : context.status.migrating) peers.insert(target);
+  if (context.status.claimants.empty()) {
+    for (const auto& [viewer, owner] : context.status.views) peers.insert(owner);
+  }
+  std::erase_if(peers, [&](const std::string& name) {
+    const auto member = context.topology.members.find(name);
+    return member == context.topology.members.end() || !member->second.is_down() ||
+           member->second.line.replica;
+  });
+  return peers;
+}
+
+// Pasted output can lack the keys of a node that neither owns nor imports the slot.
+std::optional<Obstacle> find_unread_keys(const SlotContext& context, const Finding& finding) {
+  const SlotStatus& status = context.status;
+  Names nodes;
+  for (const auto& [node, target] : status.migrating) nodes.insert(target);
+  if (status.claimants.empty() && !status.released_early()) {
+    for (const auto& [name, member] : context.topology.members) {
+      if (!member.line.replica) nodes.insert(name);
+    }
+  }
+  // Without the total, a count of 0 proves nothing if the server hides such keys.
+  const bool hides =
+      context.evidence.dialect_guessed || has_rule(context, Rule::unowned_keys_hidden);
+  for (const std::string& node : nodes) {
+    if (status.claimants.contains(node) || status.importing.contains(node)) continue;
+    const auto is_counted = [&](protocol::Slot slot) {
+      return context.is_live_master(node) && context.topology.at(node).facts.keys.is_known(slot);
+    };
+    if (hides || !std::ranges::all_of(finding.slots, is_counted)) {
+      return Obstacle{"it is unknown whether " + node + " has keys of the slot", kUseFrom};
+    }
+  }
+  if (context.evidence.other_databases && !context.evidence.supports_databases()) {
+    return Obstacle{"there are keys outside database 0, but the server version is unknown",
+                    kUseFrom};
+  }
+  return std::nullopt;
+}
+
+std::optional<Obstacle> find_unusable_node(const SlotContext& context) {
+  for (const std::string& peer : list_failed_peers(context)) {
+    if (!has_live_replica(context, peer)) continue;
+    return Obstacle{peer + " has failed, and its replica may have keys of the slot",
+                    "Restart it, or promote the replica with CLUSTER FAILOVER TAKEOVER. Then run "
+                    "slotlab diagnose again."};
+  }
+  for (const Names* nodes : {&context.status.claimants, &context.status.holders}) {
+    for (const std::string& node : *nodes) {
+      if (!context.is_live_master(node)) return Obstacle{node + " is not a running master", ""};
+    }
+  }
+  return std::nullopt;
+}
+
+// Whether the node replies CLUSTERDOWN to the commands of a key migration.
+bool is_cluster_down(const SlotContext& context, const Diagnosis& diagnosis, const Member& member) {
+  if (context.evidence.live) return member.facts.cluster_down;
+  return member.unserved > 0 || !diagnosis.impact.refusing.empty();
+}
+
+std::optional<Obstacle> find_migrate_obstacle(const SlotContext& context,
+                                              const Diagnosis& diagnosis,
+                                              const oper::MigrateKeys& move) {
+  for (const std::string& node : {move.from.value, move.to.value}) {
+    const Member& member = context.topology.at(node);
+    if (!is_cluster_down(context, diagnosis, member)) continue;
+    return Obstacle{"MIGRATE fails while the cluster is down on " + node,
+                    "Repair the slots without an owner first, as slotlab repair does, or set "
+                    "cluster-require-full-coverage to no.",
+                    /*temporary=*/member.unserved == 0};
+  }
+  const Member& target = context.topology.at(move.to.value);
+  if (!target.facts.refuses_writes.empty()) {
+    return Obstacle{"MIGRATE fails because " + target.name + " " + target.facts.refuses_writes,
+                    "Make that node accept writes, then run slotlab repair."};
+  }
+  if (!target.peer_address.is_known()) return Obstacle{target.name + " has no address", ""};
+  return std::nullopt;
+}
+
+// Returns the migrations of the plan that may move keys.
+std::vector<oper::MigrateKeys> list_moves(const SlotContext& context, const Candidate& candidate) {
+  std::vector<oper::MigrateKeys> moves;
+  for (const oper::Step& step : candidate.plan) {
+    if (step.move && context.status.may_have_keys(step.to.value)) moves.push_back(*step.move);
+  }
+  return moves;
+}
+
+// Returns a master that can lose its last slot to the plan or to other migrations, or null.
+const Member* find_demoted(const SlotContext& context, const Finding& finding,
+                           const Candidate& candidate) {
+  for (const std::string& node : context.status.claimants) {
+    const Member& member = context.topology.at(node);
+    SlotSet kept = member.slots;
+    for (const protocol::Slot slot : finding.slots) kept.reset(slot);
+    for (const node::OpenSlot& open : member.line.migrating) kept.reset(open.slot);
+    if (node != candidate.owner && kept.none()) return &member;
+  }
+  return nullptr;
+}
+
+bool may_have_foreign_keys(const SlotContext& context, const Member& member) {
+  return !context.evidence.live || member.facts.uncounted != 0 || !member.line.importing.empty() ||
+         std::ranges::any_of(member.facts.keys.slots, [&](const auto& each) {
+           return each.second.count > 0 && !member.slots[each.first];
+         });
+}
+
+// Key sizes are not read. Allows for all of each source's memory, and as much for buffers.
+bool may_evict(const SlotContext& context, const Candidate& candidate) {
+  const auto& target = context.topology.at(candidate.owner).facts.memory;
+  if (!target || target->evicts_above == 0) return false;
+  std::uint64_t free = target->evicts_above - std::min(target->used, target->evicts_above);
+  for (const oper::MigrateKeys& move : list_moves(context, candidate)) {
+    const auto& source = context.topology.at(move.from.value).facts.memory;
+    if (!source || source->used > free / 2) return true;
+    free -= 2 * source->used;
+  }
+  return false;
+}
+
+// After CLUSTER FORGET, a master's slots look like slots that were never assigned or were deleted.
+// Only their number suggests the difference: at least a quarter of an average master's share.
+bool may_belong_to_forgotten_master(const SlotContext& context, const Finding& finding) {
+  const auto is_unassigned = [](const auto& view) { return view.second.empty(); };
+  return context.status.holders.empty() &&
+         std::ranges::all_of(context.status.views, is_unassigned) &&
+         4 * finding.slots.size() * (context.list_voters().size() + 1) >= protocol::kSlots;
+}
+
+// Whether a node may have copies that a client's DEL on another node did not remove.
+bool may_have_stale_keys(const SlotContext& context) {
+  const SlotStatus& status = context.status;
+  const auto target = status.migrating.find(*status.claimants.begin());
+  return std::ranges::any_of(context.list_involved(), [&](const std::string& node) {
+    return status.may_have_keys(node) && !status.claimants.contains(node) &&
+           (target == status.migrating.end() || target->second != node);
+  });
+}
+
+// Adds the effects of a failover that involve a pause or clients, which the check does not have.
+void add_failover_bugs(const SlotContext& context, const Candidate& candidate,
+                       std::vector<std::string>& risks) {
+  const bool replicates_setslot = has_rule(context, Rule::setslot_replicated_first);
+  const bool takes_slot = !context.status.claimants.contains(candidate.owner);
+  const bool bumps = std::ranges::any_of(
+      candidate.plan, [](const oper::Step& step) { return is_cluster_command(step, "BUMPEPOCH"); });
+  if ((bumps || (takes_slot && !replicates_setslot)) &&
+      has_live_replica(context, candidate.owner)) {
+    risks.push_back("server bug: if " + candidate.owner +
+                    " stalls and is failed over while a command to it is in flight, its epoch bump "
+                    "can undo the failover and lose the writes that the replica acknowledged");
+  }
+  for (const std::string& source : context.status.claimants) {
+    if (!takes_slot || replicates_setslot || !has_live_replica(context, source)) continue;
+    risks.push_back("server bug: the MIGRATING state is not replicated. If " + source +
+                    " fails over, clients miss the migrated keys and can create second copies "
+                    "until the next repair");
+  }
+}
+
+}  // namespace
+
+bool have_epochs_converged(const Topology& topology) {
+  const auto is_healthy = [&](const std::string& name) {
+    const auto member = topology.members.find(name);
+    return member != topology.members.end() && member->second.replied &&
+           member->second.flags.empty();
+  };
+  std::set<protocol::Epoch> epochs;
+  for (const auto& [name, member] : topology.members) {
+    if (!is_healthy(name)) continue;
+    if (member.slots.any() && !epochs.insert(member.line.epoch).second) return false;
+    for (const auto& [viewer, line] : member.seen_by) {
+      if (!is_healthy(viewer) || member.unknown_to.contains(viewer) ||
+          topology.at(viewer).unknown_to.contains(name))
+        continue;
+      if (line.replica != member.line.replica) return false;
+      if (!line.replica && line.epoch < member.line.epoch) return false;
+    }
+  }
+  return true;
+}
+
+std::optional<Obstacle> find_slot_obstacle(const SlotContext& context, const Diagnosis& diagnosis,
+                                           const Finding& finding) {
+  if (auto obstacle = find_unusable_node(context)) return obstacle;
+  if (!context.evidence.live) return find_unread_keys(context, finding);
+  if (!have_epochs_converged(context.topology)) {
+    return Obstacle{"the nodes do not agree on roles and config epochs yet",
+                    "Run slotlab repair, which waits for that.", /*temporary=*/true};
+  }
+  for (const Finding& other : diagnosis.findings) {
+    if (other.kind == FindingKind::incompatible_versions &&
+        std::ranges::count(other.slots, context.slot) > 0) {
+      return Obstacle{"the target cannot load the source's keys", other.next_step};
+    }
+    if (other.migration) return Obstacle{"an atomic slot migration is active", kRepairInOrder};
+    if (other.kind != FindingKind::hidden_keys) continue;
+    return Obstacle{"the hidden keys of " + other.keys.begin()->first + " may be in the slot",
+                    kRepairInOrder};
+  }
+  return std::nullopt;
+}
+
+std::optional<Obstacle> find_plan_obstacle(const SlotContext& context, const Diagnosis& diagnosis,
+                                           const Finding& finding, const Candidate& candidate) {
+  for (const oper::MigrateKeys& move : list_moves(context, candidate)) {
+    if (auto obstacle = find_migrate_obstacle(context, diagnosis, move)) return obstacle;
+  }
+  const Member* demoted = find_demoted(context, finding, candidate);
+  if (demoted == nullptr || !may_have_foreign_keys(context, *demoted)) return std::nullopt;
+  return Obstacle{
+      demoted->name +
+          " can lose its last slot and become a replica, which deletes any keys that "
+          "it has of other slots",
+      context.evidence.live
+          ? "First repair the slots that it imports or has orphaned keys of, as slotlab "
+            "repair does, or migrate another slot to it."
+          : kUseFrom};
+}
+
+std::string describe_discarded_data(const SlotContext& context, const Finding& finding,
+                                    const Candidate& candidate) {
+  const SlotStatus& status = context.status;
+  if (classify_slot_repair(status) == RepairKind::update_views) return "";
+  // Keys on a third node show that a replica of the failed master has been promoted.
+  const bool has_successor = std::ranges::any_of(status.holders, [&](const std::string& node) {
+    return !status.claimants.contains(node) && !status.migrating.contains(node);
+  });
+  if (const Names failed = list_failed_peers(context); !failed.empty() && !has_successor) {
+    return "any keys of these slots that only failed master " + *failed.begin() + " has";
+  }
+  if (may_belong_to_forgotten_master(context, finding)) {
+    return "the keys of the former owner, which may be a master that the cluster has forgotten";
+  }
+  if (!may_evict(context, candidate)) return "";
+  return "any keys that " + candidate.owner +
+         " evicts at maxmemory. To avoid that, raise the limit or set maxmemory-policy to "
+         "noeviction";
+}
+
+std::vector<std::string> list_known_risks(const SlotContext& context, const Finding& finding,
+                                          const Candidate& candidate) {
+  std::vector<std::string> risks;
+  if (classify_slot_repair(context.status) == RepairKind::close_slot &&
+      may_have_stale_keys(context)) {
+    risks.emplace_back(
+        "keys that clients have deleted reappear if an orphaned copy exists. Until an orphaned key "
+        "has moved, clients miss it and can create second copies");
+  }
+  if (const Member* demoted = find_demoted(context, finding, candidate)) {
+    risks.push_back(demoted->name + " can lose its last slot and become a replica");
+  }
+  add_failover_bugs(context, candidate, risks);
+  return risks;
+}
+
+bool fix_can_delete(const SlotContext& context, protocol::Slot slot) {
+  const SlotStatus& status = context.status;
+  const auto count = [&](const std::string& node) {
+    return context.topology.at(node).facts.keys.slots.at(slot).count;
+  };
+  for (const std::string& owner : status.claimants) {
+    for (const std::string& other : context.list_involved()) {
+      if (other == owner || !status.may_have_keys(owner) || !status.may_have_keys(other)) continue;
+      const bool known = status.holders.contains(owner) && status.holders.contains(other);
+      if (!known || count(other) >= count(owner)) return true;
+    }
+  }
+  return false;
+}
+
+}  // namespace slotlab::repair

@@ -1,0 +1,193 @@
+"""Replicas, failed nodes, and nodes that refuse commands."""
+
+import os
+import signal
+
+from .lab import case
+from .nodes import SLOTS, TAG, Node, find_port, raw, slot_of, until
+
+
+def wait_for_sync(master, replica):
+    until(lambda: replica("ROLE")[4] == master("ROLE")[1] > 0)
+
+
+@case("with-replicas", core=True)
+def with_replicas(lab):
+    nodes = lab.cluster(replicas=(0, 1, 2))
+    lab.entry = nodes[5].address
+    lab.half()
+    lab.repair()
+    assert "3 masters and 3 replicas" in lab.output and "failover" in lab.output
+    for master, replica in zip(nodes, nodes[3:]):
+        until(lambda: sorted(master("KEYS", "*")) == sorted(replica("KEYS", "*")))
+
+
+@case("source-failed-over", 0, True)
+@case("target-failed-over", 1, True)
+@case("bystander-failed-over", 2, True)
+@case("source-switched-over", 0, False)
+@case("target-switched-over", 1, False)
+def failed_over(lab, index, crashes):
+    nodes = lab.cluster(replicas=(index,))
+    lab.half(100)
+    lab.half(101)
+    wait_for_sync(nodes[index], nodes[3])
+    if crashes:
+        lab.fail(nodes[index])
+    else:
+        nodes[3]("CLUSTER", "FAILOVER")
+    until(lambda: all(node.owners()[index * 5462] == nodes[3].id for node in lab.live()))
+    lab.repair()
+
+
+@case("takeover-stale-replica", False)
+@case("takeover-stale-replica-reversed", True)
+def takeover(lab, reverse):
+    """A dead master has two replicas, one of which stopped replicating earlier."""
+    a, _, _, *replicas = lab.cluster("cluster-replica-no-failover yes", replicas=(0, 0))
+    stale, current = sorted(replicas, key=lambda node: node.id, reverse=reverse)
+    wait_for_sync(a, stale)
+    stale("CONFIG", "SET", "masterauth", "wrong")
+    stale("CLIENT", "KILL", "TYPE", "master")
+    lab.fill(100, 100)
+    wait_for_sync(a, current)
+    lab.fail(a)
+    lab.expect_no_change()
+    assert "--allow-data-loss" in lab.output
+    lab.repair("--allow-data-loss")
+    assert current.is_master()
+
+
+@case("takeover-without-quorum")
+def takeover_without_quorum(lab):
+    a, b, replica = lab.cluster("cluster-node-timeout 5000", masters=2, replicas=(0,))
+    wait_for_sync(a, replica)
+    a.kill()
+    lab.until_all_list(lambda text: "fail?" in text)
+    lab.entry = b.address
+    lab.expect_no_change()
+    lab.repair("--allow-data-loss")
+
+
+@case("dead-master-without-replica")
+def dead_master(lab):
+    nodes = lab.cluster(masters=4, owner=lambda slot: 3 if slot < 200 else slot * 3 // SLOTS)
+    lab.fill(50)
+    moved = lab.half()[:5]
+    lab.fail(nodes[3])
+    lab.expect_no_change()
+    for name in [name for name in lab.data if slot_of(name[1]) < 200 and name[1] not in moved]:
+        del lab.data[name]
+    lab.repair("--allow-data-loss")
+
+
+@case("dead-target-without-slots")
+def dead_target(lab):
+    """The moved keys are on its disk, so the slot must stay open until it returns."""
+    target = lab.cluster(masters=4, owner=lambda slot: slot * 3 // SLOTS)[3]
+    lab.half(target=target)
+    target("SAVE")
+    lab.fail(target)
+    lab.expect_no_change()
+    target.start()
+    lab.until_all_list(lambda text: "fail" not in text)
+    lab.repair()
+
+
+@case("forgotten-master")
+def forgotten_master(lab):
+    """Its slots look unassigned to the others, but must not get a second owner."""
+    a, forgotten, c = lab.cluster()
+    for node in a, c:
+        node.link.many([("CLUSTER", "FORGET", forgotten.id)])  # since 7.2, gossip may be faster
+    lab.expect_no_change()
+    lab.entry = forgotten.address
+    until(lambda: "disconnected" not in forgotten.text())
+    lab.repair()
+
+
+def assert_slot_is_reported(lab):
+    assert any(100 in finding["slots"] for finding in lab.diagnose()["findings"])
+
+
+@case("replica-loading")
+def replica_loading(lab):
+    _, _, c, replica = lab.cluster(replicas=(2,))
+    for i in range(200):
+        lab.put(TAG[15000] + raw(i), "SET", os.urandom(300000))
+    wait_for_sync(c, replica)
+    lab.half()
+    replica("SAVE")
+    replica.kill()
+    replica.start("--key-load-delay", "200000")
+    assert b"\nloading:1" in replica("INFO")
+    assert_slot_is_reported(lab)
+    lab.attempt()
+    replica.kill()
+    replica.start()
+    wait_for_sync(c, replica)
+    lab.repair()
+
+
+@case("bystander-hung")
+def bystander_hung(lab):
+    c = lab.cluster("cluster-node-timeout 120000")[2]
+    lab.half()
+    c.process.send_signal(signal.SIGSTOP)
+    assert_slot_is_reported(lab)
+    assert lab.attempt()["exit"] != 0
+    c.process.send_signal(signal.SIGCONT)
+    lab.repair()
+
+
+@case("noaddr")
+def noaddr(lab):
+    replica = lab.cluster(replicas=(2,))[3]
+    replica.kill()
+    Node(lab, port=replica.port)
+    lab.until_all_list(lambda text: "noaddr" in text)
+    lab.half()
+    lab.repair()
+
+
+@case("handshake")
+def handshake(lab):
+    lab.cluster()[0]("CLUSTER", "MEET", lab.host, find_port())
+    lab.half()
+    lab.repair()
+
+
+@case("target-out-of-memory", "maxmemory", "OOM", core=True)
+@case("target-lacks-replicas", "min-replicas-to-write", "NOREPLICAS")
+def target_refuses_writes(lab, setting, error):
+    """The first attempt fails at MIGRATE. The second knows the cause in advance."""
+    _, b, _ = lab.cluster()
+    lab.half(100)
+    lab.half(101)
+    assert lab.attempt_after(lambda: b("CONFIG", "SET", setting, 1))["exit"] == 1
+    assert error in lab.output
+    report = lab.expect_no_change()
+    assert report["commands"] == 0 and setting in report["diagnosis"]["findings"][0]["no_plan"]
+    b("CONFIG", "SET", setting, 0)
+    lab.repair()
+
+
+@case("target-would-evict")
+def target_would_evict(lab):
+    _, b, _ = lab.cluster("maxmemory-policy allkeys-lru")
+    lab.put(TAG[100] + b"large", "SET", b"x" * 30_000_000)
+    lab.half()
+    b("CONFIG", "SET", "maxmemory", "20mb")
+    assert "evicts" in lab.expect_no_change()["diagnosis"]["findings"][0]["discards"]
+    b("CONFIG", "SET", "maxmemory", "1gb")
+    lab.repair()
+
+
+@case("migrate-times-out")
+def migrate_times_out(lab):
+    _, b, _ = lab.cluster()
+    lab.half()
+    lab.flags = ["--migrate-timeout", "500ms"]
+    lab.attempt_after(lambda: b("CLIENT", "PAUSE", 4000, "WRITE"))
+    lab.flags = []
+    lab.repair()

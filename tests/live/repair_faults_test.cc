@@ -1,0 +1,374 @@
+// Runs repair_cluster() on server binaries under the scheduler, with a writer and one fault at one
+// of its commands, and then runs it again. SLOTLAB_SERVER selects the binary.
+//
+// Replicas are in sync when the fault occurs. Asynchronous replication therefore excuses only the
+// writes that the affected master acknowledges afterwards. Any other loss must have been announced
+// as a risk of the plan.
+#include <fmt/format.h>
+#include <gtest/gtest.h>
+
+#include <cstdlib>
+
+#include "models/backend/process/process_cluster.h"
+#include "models/repair/execute/executor.h"
+#include "models/scenario/load.h"
+#include "sim/base/text.h"
+#include "sim/os/pinned_workers.h"
+
+namespace slotlab::repair {
+namespace {
+
+using backend::ProcessCluster;
+using protocol::Args;
+using protocol::Reply;
+using sim::FaultKind;
+using sim::milliseconds;
+using sim::seconds;
+
+constexpr const char* kScenario = R"(
+title: Three shards
+cluster:
+  A: {slots: [0-5460]}
+  B: {slots: [5461-10922]}
+  C: {slots: [10923-16383]}
+  A1: {replica-of: A}
+  B1: {replica-of: B}
+  C1: {replica-of: C}
+check: {always: [slot-has-owner]}
+expect: {slot-has-owner: holds}
+)";
+constexpr const char* kSlot = "3300";  // of the hash tag {b}
+constexpr int kInitialKeys = 5;
+
+std::string make_key(int number) { return fmt::format("{{b}}{}", number); }
+
+enum class Breakage { half_moved, stranded, released_early };
+
+struct FaultCase {
+  FaultKind kind = FaultKind::abort;
+  std::string node = {};  // empty: the connection of the command
+  bool lasting = false;   // long enough for a failover; otherwise a node restarts at once
+  bool power_loss = false;
+  std::string name = {};
+};
+
+std::vector<FaultCase> list_faults() {
+  std::vector<FaultCase> faults = {{.kind = FaultKind::abort, .name = "abort"},
+                                   {.kind = FaultKind::drop_reply, .name = "lost reply"},
+                                   {.kind = FaultKind::reset, .name = "lost command"}};
+  for (const std::string node : {"A", "B", "C", "A1", "B1", "C1"}) {
+    faults.insert(faults.end(), {{FaultKind::crash, node, false, false, "restart of " + node},
+                                 {FaultKind::crash, node, false, true, "power loss of " + node},
+                                 {FaultKind::crash, node, true, false, "crash of " + node},
+                                 {FaultKind::pause, node, true, false, "pause of " + node},
+                                 {FaultKind::partition, node, true, false, "partition of " + node},
+                                 {FaultKind::delay, node, true, false, "delay of " + node},
+                                 {FaultKind::reset, node, false, false, "reset of " + node}});
+  }
+  return faults;
+}
+
+struct Write {
+  std::string key, token, node;
+  bool after_fault = false;
+};
+
+// Appends a unique token to a key with each write, and follows redirections.
+class Writer {
+ public:
+  explicit Writer(ProcessCluster& cluster) : cluster_(cluster) {}
+
+  // Also creates two new keys.
+  void write(bool after_fault) {
+    const std::string key = make_key(count_ % (kInitialKeys + 2));
+    const std::string token = fmt::format("<{}>", count_);
+    std::string node = count_++ % 2 == 0 ? "A" : "C";
+    bool asking = false;
+    for (int hop = 0; hop < 4 && (!asking || call(node, {"ASKING"})); ++hop) {
+      const std::optional<Reply> reply = call(node, {"APPEND", key, token});
+      if (reply && !reply->is_error()) acknowledged.push_back({key, token, node, after_fault});
+      asking = reply && reply->text.starts_with("ASK ");
+      if (!reply || (!asking && !reply->text.starts_with("MOVED "))) return;
+      for (const backend::Endpoint& endpoint : cluster_.endpoints()) {
+        if (reply->text.ends_with(endpoint.address())) node = endpoint.name;
+      }
+    }
+  }
+
+  std::vector<Write> acknowledged;
+
+ private:
+  std::optional<Reply> call(const std::string& node, const Args& args) {
+    const backend::CallId id = cluster_.send_async(node, args, 1);
+    if (!cluster_.advance(milliseconds(20), [&] { return cluster_.poll(id).complete; }))
+      cluster_.disconnect(node, 1);
+    return cluster_.poll(id).reply;
+  }
+
+  ProcessCluster& cluster_;
+  int count_ = 0;
+};
+
+// One repair with a fault, and the repair that follows it.
+class FaultRun final : public Transport, public RepairObserver {
+ public:
+  FaultRun(ProcessCluster& cluster, const Writer& writer, VerificationCache& cache,
+           bool starts_stranded)
+      : cluster_(cluster),
+        writer_(writer),
+        starts_stranded_(starts_stranded),
+        backend_(
+            make_backend_transport(cluster, {.timeout = milliseconds(500), .pipelined = true})) {
+    options_.probe.seeds = {{"127.0.0.1", 7003}, {"127.0.0.1", 7001}};
+    options_.plan = {.migrate = {.batch = 2, .timeout_ms = 400}, .cache = &cache};
+    options_.max_wait = seconds(3);
+    options_.max_retries = 1;
+  }
+
+  // Returns the number of commands between the start and the end of a plan.
+  int run_without_fault() {
+    EXPECT_EQ(repair_cluster(*this, options_, *this).outcome, RepairOutcome::verified);
+    classify_losses();
+    return commands_;
+  }
+
+  // Returns the worst loss.
+  std::string run(const FaultCase& fault, int position) {
+    fault_ = fault;
+    position_ = position;
+    try {
+      repair_cluster(*this, options_, *this);
+    } catch (const Aborted&) {
+    }
+    EXPECT_TRUE(injected_);
+    if (fault.lasting) {
+      while (cluster_.now() < injected_at_ + seconds(4)) wait(milliseconds(500));
+      inject(/*recovery=*/true);
+    }
+    if (!fault.node.empty()) {
+      for (int i = 0; i < 7; ++i) wait(milliseconds(500));
+    }
+    options_.max_wait = seconds(15);
+    const RepairResult result = repair_cluster(*this, options_, *this);
+    EXPECT_EQ(result.outcome, RepairOutcome::verified) << describe_result(result);
+    EXPECT_TRUE(cluster_.failures().empty());
+    return classify_losses();
+  }
+
+  std::unique_ptr<Session> connect(const Address& address) override {
+    return std::make_unique<FaultySession>(*this, address);
+  }
+  void wait(sim::Duration time) override {
+    write();
+    cluster_.advance(time);
+  }
+  bool confirm(const Assessment&) override { return true; }
+  void save(const LosingCopy& copy) override { saved_ += copy.payload; }
+  void on_plan_start(const Assessment& assessment) override {
+    executing_ = true;
+    if (!injected_)
+      risks_ += join_with_spaces(assessment.plans.repairs[*assessment.plans.next].risks);
+  }
+  void on_plan_end(std::size_t) override { executing_ = false; }
+
+ private:
+  struct Aborted {};
+
+  class FaultySession final : public Session {
+   public:
+    FaultySession(FaultRun& run, const Address& address)
+        : run_(run),
+          session_(run.backend_->connect(address)),
+          node_(run.cluster_.endpoints().at(address.port - 7001u).name),
+          predates_fault_(!run.injected_) {}
+
+    std::vector<Reply> call_all(const std::vector<Args>& commands, sim::Duration grace) override {
+      const bool hit = run_.before_command();
+      const FaultCase& fault = run_.fault_;
+      if (hit && fault.kind == FaultKind::abort) throw Aborted{};
+      if (hit && fault.kind == FaultKind::drop_reply) session_->call_all(commands, grace);
+      // Unlike a socket, a connection of the backend would be reopened.
+      const bool crashed = run_.injected_ && predates_fault_ && fault.kind == FaultKind::crash &&
+                           fault.node == node_;
+      if (crashed || (hit && fault.node.empty())) throw backend::ConnectionError("closed");
+      return session_->call_all(commands, grace);
+    }
+
+   private:
+    FaultRun& run_;
+    std::unique_ptr<Session> session_;
+    std::string node_;
+    bool predates_fault_;
+  };
+
+  static std::string describe_result(const RepairResult& result) {
+    std::string text = result.reason;
+    for (const Finding& finding : result.last.diagnosis.findings) text += "\n" + finding.problem;
+    for (const Repair& each : result.last.plans.repairs)
+      text += "\n" + each.no_plan_reason + each.discards;
+    return text;
+  }
+
+  void write() { writer_.write(injected_); }
+
+  // Returns true if the fault was injected now.
+  bool before_command() {
+    if (!executing_) return false;
+    write();
+    if (injected_ || commands_++ != position_) return false;
+    cluster_.advance(milliseconds(5));  // replication
+    injected_ = true;
+    injected_at_ = cluster_.now();
+    if (!fault_.node.empty()) inject(/*recovery=*/false);
+    if (fault_.kind == FaultKind::crash && !fault_.lasting) inject(/*recovery=*/true);
+    return true;
+  }
+
+  // A network fault affects the links to all other nodes.
+  void inject(bool recovery) {
+    sim::Fault fault{.kind = fault_.kind,
+                     .actor = fault_.node,
+                     .recovery = recovery,
+                     .power_loss = fault_.power_loss && !recovery};
+    if (fault.kind == FaultKind::crash || fault.kind == FaultKind::pause)
+      return cluster_.inject(fault);
+    if (fault.kind == FaultKind::delay) fault.delay = milliseconds(250);
+    for (const backend::Endpoint& peer : cluster_.endpoints()) {
+      fault.peer = peer.name;
+      if (peer.name != fault.actor) cluster_.inject(fault);
+    }
+  }
+
+  // Checks the final state, and returns the concatenated values.
+  std::string read_values() {
+    const properties::ClusterSnapshot snapshot = cluster_.snapshot();
+    for (const char* property : {"slot-has-owner", "views-agree"}) {
+      const auto result = properties::evaluate_property(property, snapshot);
+      EXPECT_EQ(result.verdict, sim::Verdict::holds) << result.explanation;
+    }
+    Args mget = {"MGET"};
+    for (int i = 0; i < kInitialKeys + 2; ++i) mget.push_back(make_key(i));
+    for (const backend::Endpoint& node : cluster_.endpoints()) {
+      const std::optional<Reply> reply = cluster_.send(node.name, mget);
+      if (reply && !reply->is_error()) return oper::flatten_reply(*reply);
+    }
+    ADD_FAILURE() << "no node serves the slot";
+    return "";
+  }
+
+  // Returns the announced risk that explains the loss, or "".
+  std::string find_announced_risk(bool saved) const {
+    const bool stalled = fault_.kind == FaultKind::pause || fault_.kind == FaultKind::partition;
+    const bool crashed = fault_.kind == FaultKind::crash;
+    const bool source = fault_.node == "A", target = fault_.node == "B";
+    const std::pair<const char*, bool> risks[] = {
+        {"can create second copies",
+         saved && (starts_stranded_ || (source && (stalled || crashed)))},
+        {"can undo the failover", target && stalled},
+        {"deletes the keys of slots that it neither owns nor imports",
+         target && (stalled || crashed)}};
+    for (const auto& [text, applies] : risks) {
+      if (applies && risks_.find(text) != risks_.npos) return text;
+    }
+    return "";
+  }
+
+  std::string classify_losses() {
+    const std::string values = read_values();
+    std::string outcome = "no loss";
+    for (const Write& write : writer_.acknowledged) {
+      if (values.find(write.token) != values.npos) continue;
+      if (write.after_fault && write.node == fault_.node && fault_.lasting &&
+          fault_.kind != FaultKind::delay) {
+        outcome = std::min<std::string>(outcome, "asynchronous replication");
+        continue;
+      }
+      const bool saved = saved_.find(write.token) != saved_.npos;
+      const std::string risk = find_announced_risk(saved);
+      if (risk.empty()) {
+        ADD_FAILURE() << "lost " << write.token << " of " << write.key << ", acknowledged by "
+                      << write.node << (write.after_fault ? " after the fault" : "")
+                      << (saved ? ", but saved" : "");
+        return "UNANNOUNCED LOSS";
+      }
+      outcome = std::min(outcome, (saved ? "announced, saved: " : "announced, lost: ") + risk);
+    }
+    return outcome;
+  }
+
+  ProcessCluster& cluster_;
+  Writer writer_;
+  bool starts_stranded_;
+  std::unique_ptr<Transport> backend_;
+  RepairOptions options_;
+  FaultCase fault_;
+  int position_ = -1, commands_ = 0;
+  bool executing_ = false, injected_ = false;
+  sim::Instant injected_at_;
+  std::string saved_, risks_;
+};
+
+// The slot moves from A to B. Unless all keys have moved, one is a duplicate.
+void break_slot(ProcessCluster& cluster, Breakage breakage) {
+  const auto send = [&](const char* node, const Args& args) {
+    ASSERT_EQ(cluster.send(node, args), Reply::ok());
+  };
+  send("B", {"CLUSTER", "SETSLOT", kSlot, "IMPORTING", cluster.initial_id("A")});
+  send("A", {"CLUSTER", "SETSLOT", kSlot, "MIGRATING", cluster.initial_id("B")});
+  for (int i = 0; i < (breakage == Breakage::released_early ? kInitialKeys : 2); ++i) {
+    send("A", {"MIGRATE", "127.0.0.1", "7002", make_key(i), "0", "1000"});
+  }
+  if (breakage == Breakage::released_early) {
+    return send("A", {"CLUSTER", "SETSLOT", kSlot, "NODE", cluster.initial_id("B")});
+  }
+  send("A", {"MIGRATE", "127.0.0.1", "7002", make_key(2), "0", "1000", "COPY"});
+  if (breakage != Breakage::stranded) return;
+  for (const char* node : {"A", "B"}) send(node, {"CLUSTER", "SETSLOT", kSlot, "STABLE"});
+}
+
+// Runs every `stride`th pair of command and fault.
+void sweep(Breakage breakage, int stride) {
+  const char* const server = std::getenv("SLOTLAB_SERVER");
+  ProcessCluster cluster(
+      scenario::load_text(kScenario, "shards.yaml"),
+      {.binaries = {{"", backend::identify_server(server ? server : "redis-server")}},
+       .config = {{"cluster-node-timeout", "1500"}, {"rdbcompression", "no"}}});
+  Writer writer(cluster);
+  for (int i = 0; i < kInitialKeys; ++i) writer.write(false);
+  ASSERT_EQ(std::ssize(writer.acknowledged), kInitialKeys);
+  break_slot(cluster, breakage);
+  cluster.advance(seconds(2));
+  const auto broken = cluster.save();
+  VerificationCache cache;
+  const auto start = [&] {
+    cluster.restore(*broken);
+    return FaultRun(cluster, writer, cache, breakage == Breakage::stranded);
+  };
+  const int commands = start().run_without_fault();
+  // Valkey assigns a released slot by itself.
+  ASSERT_TRUE(commands > 0 ||
+              (breakage == Breakage::released_early && cluster.binary("A").product == "valkey"));
+  std::map<std::string, int> outcomes;
+  int number = 0;
+  for (int position = 0; position < commands; ++position) {
+    for (const FaultCase& fault : list_faults()) {
+      if (number++ % stride != 0) continue;
+      SCOPED_TRACE(fmt::format("{} at command {} of {}", fault.name, position + 1, commands));
+      ++outcomes[start().run(fault, position)];
+    }
+  }
+  for (const auto& [outcome, runs] : outcomes) fmt::print("{:>6} runs: {}\n", runs, outcome);
+}
+
+void run_sweep(Breakage breakage, int stride) {
+  if (const char* const chosen = std::getenv("SLOTLAB_STRIDE")) stride = std::atoi(chosen);
+  os::run_pinned_workers(1, [&](unsigned) { sweep(breakage, stride); });
+}
+
+TEST(SampledFaults, HalfMoved) { run_sweep(Breakage::half_moved, 61); }
+TEST(AllFaults, HalfMoved) { run_sweep(Breakage::half_moved, 1); }
+TEST(AllFaults, Stranded) { run_sweep(Breakage::stranded, 1); }
+TEST(AllFaults, ReleasedEarly) { run_sweep(Breakage::released_early, 1); }
+
+}  // namespace
+}  // namespace slotlab::repair

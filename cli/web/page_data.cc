@@ -54,6 +54,9 @@ Json make_page_data(const CheckTarget& target, PageGraph& graph,
   const sim::SystemSpec& spec = target.system->spec();
   for (std::size_t i = 0; i < spec.actors.size(); ++i) {
     data["actors"].push_back({{"name", spec.names[i]}, {"kind", actor_kind(*spec.actors[i])}});
+    const scenario::NodeSpec* const node = target.scenario->node(spec.names[i]);
+    if (node != nullptr && node->replica_of)
+      data["actors"].back()["master"] = node->replica_of->value;
   }
   data["links"] = Json::array();
   for (const sim::LinkSpec& link : spec.links) {

@@ -313,3 +313,14 @@ def test_long_trace_renders_within_a_frame(browser, show, slotlab, tmp_path):
     assert milliseconds_per_key < 16
     browser.press(Keys.END)
     assert browser.text("#count") == "2000 / 2000"
+
+
+def test_six_nodes_show_the_failover_and_its_severity(browser, make_page):
+    browser.open(make_page("scenarios/demo/wrong-order.yaml", "--no-engine"))
+    browser.press(Keys.END)
+    browser.wait_for_text("#rows", "B1 promoted")
+    assert "Severity: permanent" in browser.text("#severity")
+    replicas = {node.get_attribute("id") for node in browser.find_all("#picture .replica")}
+    assert replicas == {"node-A1", "node-C1"}
+    table = browser.find("#local-views .scroll")
+    assert table.get_property("scrollWidth") == table.get_property("clientWidth")

@@ -13,6 +13,7 @@ import {
 import { page, nav, lastEvent, redraw, source, stateAt } from "./navigation.js";
 import { makeEventList } from "./enabled_events.js";
 import {
+  isReplica,
   nodeColour,
   nodes,
   ownerInView,
@@ -55,10 +56,22 @@ export function drawCluster(id, view, interactive = false) {
   return svg;
 }
 
+// Returns the order of the nodes on the ring. Replicas are next to their initial master, and those
+// of the first master come last, so that the first two masters stay adjacent.
+function orderNodes() {
+  const replicasOf = (name) =>
+    page.actors.filter(({ master }) => master === name).map((actor) => actor.name);
+  const [first, ...others] = page.actors
+    .filter(({ kind, master }) => kind === "node" && !master)
+    .map(({ name }) => name);
+  const shards = [first, ...others.flatMap((name) => [name, ...replicasOf(name)])];
+  return [...new Set([...shards, ...replicasOf(first), ...nodes])].filter((name) => name);
+}
+
 // Places the nodes on a ring, the first two at the top, and operators and clients above it.
 function computeLayout(width) {
   const count = nodes.length;
-  const height = count < 3 ? 250 : count > 6 ? 400 : 300;
+  const height = count < 3 ? 250 : count > 6 ? 400 : count > 4 ? 340 : 300;
   const r = Math.max(13, Math.min(27, (width / count) * 0.3));
   const ring = nodes.map((_, i) => -Math.PI / 2 + ((i - 0.5) * 2 * Math.PI) / count);
   const ys = ring.map(Math.sin);
@@ -67,7 +80,7 @@ function computeLayout(width) {
   const ySpan = Math.max(...ys) - Math.min(...ys);
   const xRadius = Math.min(width / 2 - r - 24, 230);
   const positions = new Map();
-  nodes.forEach((name, i) => {
+  orderNodes().forEach((name, i) => {
     positions.set(name, {
       x: width / 2 + xRadius * Math.cos(ring[i]),
       y: ySpan < 0.1 ? top + 35 : top + (ringHeight * (ys[i] - Math.min(...ys))) / ySpan,
@@ -114,6 +127,7 @@ function drawOwnerArrows(layout, view) {
   const shapes = [];
   for (const name of nodes) {
     const owner = ownerInView(view, name);
+    if (nodes.length > 4 && isReplica(view, name)) continue; // its label names the owner
     if (view.get(name).down || owner === name || !layout.positions.has(owner)) continue;
     shapes.push(
       drawArrow(
@@ -128,9 +142,9 @@ function drawOwnerArrows(layout, view) {
   return shapes;
 }
 
-// In a playground, a link can be selected to partition it. Omitted above five nodes for legibility.
+// In a playground, a link can be selected to partition it. Omitted above six nodes for legibility.
 function drawLinks(layout) {
-  if (!page.playground || nodes.length > 5) return [];
+  if (!page.playground || nodes.length > 6) return [];
   return nodes.flatMap((a, i) =>
     nodes.slice(i + 1).map((b) => {
       const line = connector(layout.positions.get(a), layout.positions.get(b), 0);
@@ -234,6 +248,7 @@ function drawNode(layout, view, name) {
     class: `node${actorView.status ? " unavailable" : ""}`,
     "aria-label": `${name}: ${formatOwner(view, name)}`,
   });
+  group.classList.toggle("replica", !actorView.status && isReplica(view, name));
   group.style.color = nodeColour(name);
   if (slotIsOpen && !actorView.down) {
     group.append(makeSvg("circle", { class: "open-slot", cx: x, cy: y, r: r + 5 }));
@@ -251,7 +266,7 @@ function drawNode(layout, view, name) {
 function drawOwnerLabel(layout, view, name) {
   const { x, y, r } = layout.positions.get(name);
   const text =
-    layout.width / nodes.length < 60 ? ownerInView(view, name) || "" : formatOwner(view, name);
+    layout.width / nodes.length < 50 ? ownerInView(view, name) || "" : formatOwner(view, name);
   const width = text.length * 6.6 + 14;
   const above = y <= layout.middle.y;
   const top = above ? y - r - 28 : y + r + 8;
@@ -294,7 +309,7 @@ function drawSlotTokens(layout, view) {
   if (owners.length === 0) {
     const { x, y } = layout.middle;
     const group = draw(x, y, "token unowned");
-    group.append(makeSvg("text", { x, y: y + 28 }, "no owner"));
+    group.append(makeSvg("text", { class: "outlined", x, y: y + 28 }, "no owner"));
     return [group];
   }
   return owners.map((name) => {

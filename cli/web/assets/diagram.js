@@ -13,7 +13,7 @@ import {
   drawArrowHead,
 } from "./dom.js";
 import { page, goTo, nav, onBranch, showNoOps, stateAt } from "./navigation.js";
-import { nodeColour, ownerInView, selection, getLocalViews } from "./state_view.js";
+import { isReplica, nodeColour, nodes, ownerInView, selection, getLocalViews } from "./state_view.js";
 
 const ROW_HEIGHT = 34;
 
@@ -104,6 +104,15 @@ export function makeCaption(event, narrow) {
   return content;
 }
 
+// Marks promotions and demotions, which the caption of a message does not reveal.
+function makeRoleChips({ from, to }) {
+  const [before, after] = [getLocalViews(from), getLocalViews(to)];
+  return nodes
+    .filter((name) => isReplica(before, name) !== isReplica(after, name))
+    .map((name) => `${name} ${isReplica(after, name) ? "demoted" : "promoted"}`)
+    .flatMap((text) => [makeElement("span", text, "chip"), " "]);
+}
+
 function makeRow(layout, row) {
   const { first, last, noOp } = nav.rows[row];
   const element = makeElement("div", undefined, noOp ? "row no-op" : "row");
@@ -119,7 +128,9 @@ function makeRow(layout, row) {
       makeElement("span", `${pluralize(last - first + 1, "event")}: no change`, "caption"),
     );
   } else {
-    element.append(makeCaption(nav.path[first - 1].event, layout.narrow));
+    const caption = makeCaption(nav.path[first - 1].event, layout.narrow);
+    caption.prepend(...makeRoleChips(nav.path[first - 1]));
+    element.append(caption);
     element.title = nav.path[first - 1].event.label;
   }
   element.addEventListener("click", () => goTo(last));

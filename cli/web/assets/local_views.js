@@ -6,6 +6,7 @@ import { page, nav, stateAt } from "./navigation.js";
 import { nodeColour, nodes, getLocalViews } from "./state_view.js";
 
 let expanded = false;
+const isDense = nodes.length > 4;
 
 // Returns the subjects of all facts, in the order in which the nodes list them.
 function collectSubjects(views) {
@@ -31,6 +32,8 @@ function isShown(subject, before, now) {
     .filter((name) => !now.get(name).down)
     .map((name) => now.get(name).values.get(subject))
     .filter((value) => value !== undefined);
+  // With many nodes, most facts differ somewhere, and the timeline lists the changes.
+  if (isDense) return ["role", "current epoch", "cluster state"].includes(subject);
   if (new Set(values).size > 1) return true;
   return nodes.some((name) => hasChanged(before.get(name), now.get(name), subject));
 }
@@ -51,7 +54,8 @@ export function showLocalViews() {
     const title = makeElement("th", `${name} `);
     title.scope = "col";
     title.style.color = nodeColour(name);
-    if (now.get(name).status) title.append(makeElement("span", now.get(name).status, "state"));
+    const { status, down } = now.get(name);
+    if (status) title.append(makeElement("span", down && isDense ? "down" : status, "state"));
     head.append(title);
   }
   const body = makeElement("tbody");
@@ -130,6 +134,7 @@ function showOtherActors(before, now) {
 }
 
 export function initLocalViews() {
+  byId("facts").classList.toggle("dense", isDense);
   byId("more").addEventListener("click", () => {
     expanded = !expanded;
     showLocalViews();

@@ -67,6 +67,10 @@ export function propertyStatus(property, value) {
   return { always: "false", sometimes: "unmet" }[property.modality] || "pending";
 }
 
+export function isReplica(view, name) {
+  return (view.get(name).values.get("role") ?? "master") !== "master";
+}
+
 function joinNames(names) {
   return names.length < 2
     ? names.join("")
@@ -75,7 +79,7 @@ function joinNames(names) {
 
 const CONSEQUENCES = {
   "slot-has-owner": "No node serves its keys.",
-  "one-owner": "Both nodes serve its keys, and neither gives up its claim.",
+  "one-owner": "Both nodes serve its keys until the epoch collision is resolved.",
 };
 
 // Summarizes the ownership of the selected slot as {tone, text, detail}. The optional
@@ -130,22 +134,33 @@ export function computeHeadline() {
     .filter(({ i }) => !truthValues[i] && violations[i] !== "");
   const invariants = violated.filter(({ modality }) => modality === "always");
   const worst = invariants.find(({ name }) => name === page.property) || invariants[0];
+  const ended = !onBranch() && nav.position === nav.path.length;
+  const { severity, outcome } = (ended && page.explanation) || {};
+  const severityText = severity ? `Severity: ${severity}.` : "";
   if (worst) {
     return {
       tone: "bad",
       text: `${capitalize(violations[worst.i])}.`,
-      detail: CONSEQUENCES[worst.name] || "",
+      detail: [CONSEQUENCES[worst.name], worst.name === page.property && severityText]
+        .filter((part) => part)
+        .join(" "),
     };
   }
-  const ended = !onBranch() && nav.position === nav.path.length;
   const livenessViolation = violated.find(
     ({ name }) => ended && page.explanation && name === page.property,
   );
   const owner = describeOwnership(getLocalViews(stateAt(nav.position)));
-  if (!livenessViolation) return owner;
+  if (!livenessViolation) {
+    if (!severity || severity === "transient") return owner;
+    return {
+      tone: "bad",
+      text: `The violation has ${severity} consequences.`,
+      detail: `Outcome: ${outcome}.`,
+    };
+  }
   const violation = capitalize(violations[livenessViolation.i]);
   if (livenessViolation.name !== "views-agree") {
-    return { tone: "bad", text: `${violation}.`, detail: "This is permanent." };
+    return { tone: "bad", text: `${violation}.`, detail: `This can persist forever. ${severityText}` };
   }
   return {
     tone: "bad",

@@ -106,8 +106,7 @@ void declare_crash_points_options(CLI::App& command, CrashPointsOptions& options
       .add_option("--delays", options.search.max_delays,
                   "Search only runs with at most K delays, as clusters with failover require")
       ->type_name("K")
-      ->transform(count_validator(0, sim::kMaxDelays))
-      ->excludes(orders);
+      ->transform(count_validator(0, sim::kMaxDelays));
   add_dialect(command, options.dialect);
   add_json(command, options.json);
   add_threads(command, options.search.threads);

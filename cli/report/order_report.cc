@@ -27,6 +27,11 @@ std::set<std::string> format_summaries(const std::set<properties::ClusterSummary
   return lines;
 }
 
+bool is_bounded_order(const OrderResult& order) {
+  return order.safety == OrderSafety::safe &&
+         std::ranges::count(order.verdicts, sim::Verdict::bounded) > 0;
+}
+
 std::string format_order_outcome(const CheckTarget& target, const OrderResult& order) {
   std::vector<std::string> verdicts;
   for (std::size_t i = 0; i < order.verdicts.size(); ++i) {
@@ -34,10 +39,11 @@ std::string format_order_outcome(const CheckTarget& target, const OrderResult& o
     if (property.modality == sim::Modality::sometimes) continue;
     verdicts.push_back(fmt::format("{} {}", property.name, verdict_name(order.verdicts[i])));
   }
-  const std::string safety[] = {green("SAFE"), red("UNSAFE"), yellow("INCONCLUSIVE"),
-                                yellow("BLOCKED")};
+  const std::string safety[] = {is_bounded_order(order) ? yellow("BOUNDED") : green("SAFE"),
+                                red("UNSAFE"), yellow("INCONCLUSIVE"), yellow("BLOCKED")};
   std::string text = fmt::format("{}: {}\n", safety[static_cast<std::size_t>(order.safety)],
                                  fmt::join(verdicts, ", "));
+  if (order.severity) text += wrap_text("  Severity:  ", severity_name(*order.severity));
   if (!order.blocked_reason.empty()) text += wrap_text("  Blocked:   ", order.blocked_reason);
   for (const std::string& fault : order.unreachable_faults) {
     text += wrap_text("  Fault:     ", fault + " (never injected)");
@@ -60,7 +66,10 @@ std::string format_order_conclusion(const OrderAnalysis& analysis) {
                        yellow("INCONCLUSIVE"), analysis.orders.size(), total);
   }
   const auto safe = std::ranges::count(analysis.orders, OrderSafety::safe, &OrderResult::safety);
-  std::string text = fmt::format("Safe: {} of {}\n", safe, total);
+  const std::string label =
+      analysis.max_delays ? "No violation with up to " + format_count(*analysis.max_delays, "delay")
+                          : "Safe";
+  std::string text = fmt::format("{}: {} of {}\n", label, safe, total);
   const auto blocked =
       std::ranges::count(analysis.orders, OrderSafety::blocked, &OrderResult::safety);
   if (blocked > 0) {
@@ -92,14 +101,17 @@ Json order_to_json(const CheckTarget& target, const OrderResult& order) {
   for (std::size_t i = 0; i < order.verdicts.size(); ++i) {
     verdicts[target.properties[i].name] = verdict_name(order.verdicts[i]);
   }
-  return {{"steps", order.steps},
-          {"safety", kSafetyNames[static_cast<std::size_t>(order.safety)]},
-          {"verdicts", verdicts},
-          {"blocked_reason", order.blocked_reason.empty() ? Json() : Json(order.blocked_reason)},
-          {"unreachable_faults", order.unreachable_faults},
-          {"end_states", format_summaries(order.end_states)},
-          {"end_states_with_faults", format_summaries(order.end_states_with_faults)},
-          {"states", order.states}};
+  return {
+      {"steps", order.steps},
+      {"safety",
+       is_bounded_order(order) ? "bounded" : kSafetyNames[static_cast<std::size_t>(order.safety)]},
+      {"severity", order.severity ? Json(severity_name(*order.severity)) : Json()},
+      {"verdicts", verdicts},
+      {"blocked_reason", order.blocked_reason.empty() ? Json() : Json(order.blocked_reason)},
+      {"unreachable_faults", order.unreachable_faults},
+      {"end_states", format_summaries(order.end_states)},
+      {"end_states_with_faults", format_summaries(order.end_states_with_faults)},
+      {"states", order.states}};
 }
 
 }  // namespace
@@ -127,6 +139,7 @@ std::string format_order_report(const CheckTarget& target, const OrderAnalysis& 
 
 Json order_analysis_to_json(const CheckTarget& target, const OrderAnalysis& analysis) {
   Json json = make_json_header(target, "slotlab-orders/2");
+  json["max_delays"] = analysis.max_delays ? Json(*analysis.max_delays) : Json();
   json["total_orders"] = analysis.order_count;
   json["complete"] = analysis.status == Status::passed;
   json["coverage_gap"] = analysis.coverage_gap.empty() ? Json() : Json(analysis.coverage_gap);

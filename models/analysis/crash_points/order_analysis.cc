@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <numeric>
 
+#include "models/analysis/check/check.h"
 #include "models/analysis/check/step_coverage.h"
 #include "models/analysis/crash_points/quiescent_states.h"
 #include "models/analysis/crash_points/tools.h"
@@ -111,6 +112,27 @@ std::set<properties::ClusterSummary> summarize_end_states(const sim::SystemSpace
   return summaries;
 }
 
+void check_with_delay_bound(CheckTarget target, const sim::ExploreOptions& limits,
+                            OrderResult& result) {
+  SearchOptions options;
+  options.allow_bounded = true;
+  options.max_states = limits.max_states;
+  options.max_depth = limits.max_depth;
+  options.budget = limits.budget;
+  const CheckResult check = check_target(target, options);
+  for (const sim::PropertyResult& property : check.search.properties) {
+    result.verdicts.push_back(property.verdict);
+    result.severity = std::max(result.severity, property.severity);
+  }
+  result.states = check.search.states;
+  result.complete = check.search.stopped_by == sim::StopCause::delays ||
+                    check.search.stopped_by == sim::StopCause::decided;
+  if (check.search.stopped_by != sim::StopCause::delays) return;
+  result.blocked_reason = describe_unreached_step(*target.scenario, [&](std::size_t i) {
+    return check.bounded->coverage.max_phase[sim::index(target.roles->operators[i])];
+  });
+}
+
 OrderResult check_order(const OrderTarget& target, const StepOrder& order,
                         const sim::ExploreOptions& options) {
   OrderResult result;
@@ -119,6 +141,10 @@ OrderResult check_order(const OrderTarget& target, const StepOrder& order,
   for (std::size_t i = 0; i < order.size(); ++i) {
     steps[i] = target.steps()[order[i]];
     result.steps.push_back(steps[i].label.value);
+  }
+  if (permuted.max_delays) {
+    check_with_delay_bound(make_target(permuted, target.dialect), options, result);
+    return result;
   }
   const scenario::CompiledScenario compiled =
       scenario::build(permuted, {.dialect = target.dialect});
@@ -186,8 +212,10 @@ OrderSafety classify_order(const scenario::Scenario& scenario, const OrderResult
     if (result.verdicts[i] == sim::Verdict::violated) return OrderSafety::unsafe;
     undecided = undecided || result.verdicts[i] == sim::Verdict::inconclusive;
   }
-  if (undecided) return OrderSafety::unknown;
-  return result.blocked_reason.empty() ? OrderSafety::safe : OrderSafety::blocked;
+  // check_target() makes the verdicts of a blocked order inconclusive.
+  const bool is_blocked = !result.blocked_reason.empty();
+  if (undecided && !(is_blocked && scenario.max_delays)) return OrderSafety::unknown;
+  return is_blocked ? OrderSafety::blocked : OrderSafety::safe;
 }
 
 // Records the constraint if it is necessary for safety.
@@ -202,7 +230,9 @@ void evaluate_constraint(const OrderConstraint& constraint, OrderAnalysis& analy
   if (!has_order(OrderSafety::safe, true) || has_order(OrderSafety::safe, false)) return;
   if (!has_order(OrderSafety::unsafe, false)) return;
   analysis.necessary.push_back(constraint);
-  if (!has_order(OrderSafety::unsafe, true)) analysis.sufficient.push_back(constraint);
+  if (!analysis.max_delays && !has_order(OrderSafety::unsafe, true)) {
+    analysis.sufficient.push_back(constraint);
+  }
 }
 
 }  // namespace
@@ -210,9 +240,11 @@ void evaluate_constraint(const OrderConstraint& constraint, OrderAnalysis& analy
 OrderAnalysis analyze_orders(const CheckTarget& target,
                              const std::vector<OrderConstraint>& constraints,
                              const SearchOptions& options, const AnalysisContext& context) {
-  const OrderTarget procedure = make_order_target(*target.scenario, target.dialect);
+  OrderTarget procedure = make_order_target(*target.scenario, target.dialect);
+  if (options.max_delays) procedure.scenario.max_delays = options.max_delays;
   const std::vector<StepOrder> orders = enumerate_orders(procedure, constraints);
   OrderAnalysis analysis;
+  analysis.max_delays = procedure.scenario.max_delays;
   analysis.order_count = orders.size();
   analysis.orders = check_orders(procedure, orders, options, context);
   const std::string gap = find_coverage_gap(analysis.orders);

@@ -19,12 +19,15 @@ struct OrderConstraint {
 };
 
 // An order is blocked if it violates no property, but has a step that no run completes.
+// Under a delay bound, `safe` means that there is no violation within that bound.
 enum class OrderSafety : std::uint8_t { safe, unsafe, unknown, blocked };
 
 struct OrderResult {
   std::vector<std::string> steps;  // Labels, in execution order.
   OrderSafety safety = OrderSafety::unknown;
   std::vector<sim::Verdict> verdicts;  // Indexed like Scenario::checks.
+  // Under a delay bound, the severity of the worst violation. There are no end states then.
+  std::optional<sim::Severity> severity;
   std::uint64_t states = 0;
   bool complete = false;  // If false, a limit stopped the search and there are no end states.
   std::set<properties::ClusterSummary> end_states;              // Reachable without faults.
@@ -34,10 +37,11 @@ struct OrderResult {
 };
 
 struct OrderAnalysis {
-  Status status = Status::inconclusive;  // Passed if every order was decided, even as unsafe.
-  std::string coverage_gap;              // Set if no order completes or reaches some fault.
-  std::size_t order_count = 0;           // The number of orders that satisfy the constraints.
-  std::vector<OrderResult> orders;       // Omits the orders that the budget cancelled.
+  Status status = Status::inconclusive;     // Passed if every order was decided, even as unsafe.
+  std::optional<std::uint32_t> max_delays;  // From the options or the scenario.
+  std::string coverage_gap;                 // Set if no order completes or reaches some fault.
+  std::size_t order_count = 0;              // The number of orders that satisfy the constraints.
+  std::vector<OrderResult> orders;          // Omits the orders that the budget cancelled.
   // The constraints that every safe order satisfies and some unsafe order does not. Empty if the
   // analysis is inconclusive or no order is safe.
   std::vector<OrderConstraint> necessary;

@@ -185,7 +185,8 @@ class Shrinker {
 
   // Tries to make each event adjacent to the previous event of the same actor by moving either one.
   bool move_events() {
-    if (options_.system == nullptr) return false;
+    // Grouping events by actor would add delays that the outcome does not need.
+    if (options_.system == nullptr || options_.accept) return false;
     bool improved = false;
     for (std::size_t i = 1; i < best_.actions.size(); ++i) {
       const std::uint32_t actor = executing_actor(best_.actions[i], *options_.system);

@@ -10,6 +10,7 @@
 #include "models/analysis/check/classifier.h"
 #include "models/analysis/check/event_clause.h"
 #include "models/analysis/check/needed_delays.h"
+#include "sim/drive/run.h"
 #include "sim/explain/shrink.h"
 
 namespace slotlab {
@@ -157,12 +158,15 @@ class RunDescriber {
   }
 
   // Returns the first milestone of the default schedule from before `fork` that the run has not
-  // reached at `decisive`, or "".
+  // reached at `decisive`, or "". If that event changes a node, only this node counts.
   std::string describe_preempted_event(std::size_t fork, std::size_t decisive) {
+    if (result_.severity == sim::Severity::transient && is_fault_or_recovery(decisive)) return {};
     const Classification safe =
         classifier_.evaluate(property_, make_prefix(stem_.actions, fork - 1));
+    const Milestone* const own =
+        is_fault_or_recovery(decisive) ? nullptr : find_milestone(decisive);
     for (const Milestone& milestone : safe.milestones) {
-      if (milestone.event < fork) continue;
+      if (milestone.event < fork || (own != nullptr && milestone.node != own->node)) continue;
       const auto same = std::ranges::find_if(result_.milestones, [&](const Milestone& other) {
         return other.event >= fork && other.event <= decisive && other.text == milestone.text;
       });
@@ -251,6 +255,26 @@ class RunDescriber {
   const std::vector<sim::EventLabel> labels_;  // Of result_.actions.
 };
 
+// Moves operator commands before the first fault, as long as they make no node send a message. The
+// fault then occurs at the step where it matters, and no delay is added.
+sim::Run postpone_fault(const CheckTarget& target, sim::Run run,
+                        const std::function<bool(const sim::Run&)>& keeps_outcome) {
+  const auto is_command = [&](sim::Action action) {
+    return action.kind() == sim::ActionKind::step &&
+           std::ranges::count(target.roles->operators, static_cast<sim::ActorId>(action.a())) > 0;
+  };
+  for (sim::Run next = run;; run = next) {
+    const auto fault = std::ranges::find(next.actions, sim::ActionKind::fault, &sim::Action::kind);
+    const auto command = std::find_if(fault, next.actions.end(), is_command);
+    if (command == next.actions.end()) return run;
+    std::rotate(fault, command, command + 1);
+    if (!fits_scenario(target, next) || !keeps_outcome(next)) return run;
+    sim::World world(target.system);
+    const auto steps = sim::execute_actions(world, {next.actions.begin(), fault + 1});
+    if (!steps.back().event.sent_on.empty()) return run;
+  }
+}
+
 // Returns a short run with the outcome of result.run.
 sim::Run shrink_violation(const CheckTarget& target, Classifier& classifier, std::size_t property,
                           const sim::PropertyResult& result, const sim::Budget& budget) {
@@ -272,8 +296,9 @@ sim::Run shrink_violation(const CheckTarget& target, Classifier& classifier, std
            fits_scenario(target, candidate);
   };
   const sim::SystemSpace space(target.system, {target.properties[property]});
-  return sim::shrink(space, run,
-                     {.system = target.system.get(), .budget = budget, .accept = keeps_outcome});
+  run = sim::shrink(space, run,
+                    {.system = target.system.get(), .budget = budget, .accept = keeps_outcome});
+  return shows_outcome ? postpone_fault(target, run, keeps_outcome) : run;
 }
 
 // Returns the activity to which a timer or packet of a node belongs, or "".

@@ -1,5 +1,5 @@
 # Lesson 2. Slot 12182 and its key have migrated from A to B, but C still maps the slot to A. A
-# client that starts at C is redirected to A and then to B.
+# client that starts at C is redirected to A and then to B. Gossip would correct C, so it is off.
 title: Two redirections
 description: Each node replies MOVED from its own slot map, so a stale map adds one hop.
 dialect: [redis-7.0, redis-3.0, redis-7.2, valkey-8.0]

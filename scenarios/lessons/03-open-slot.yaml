@@ -20,8 +20,6 @@ clients:
       map: {12182: A}
       program: [SET foo new]
 
-network: {suppress-heartbeats: [A, B]}
-
 check:
   always: [slot-has-owner, bounded-redirects]
   sometimes: [clients-terminate, client-error]

@@ -20,8 +20,6 @@ clients:
       map: {12182: A}
       program: ["GET {foo}1", "GET {foo}2", "SET {foo}3 new"]
 
-network: {suppress-heartbeats: [A, B]}
-
 check:
   always: [bounded-redirects, linearizable]
   sometimes: [client-error, clients-terminate]

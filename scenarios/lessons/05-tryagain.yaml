@@ -23,8 +23,6 @@ clients:
       map: {12182: A}
       program: ["MGET {foo}1 {foo}2"]
 
-network: {suppress-heartbeats: [A, B]}
-
 check:
   always: [linearizable]
   sometimes: [client-error, clients-terminate]

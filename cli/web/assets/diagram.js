@@ -13,7 +13,14 @@ import {
   drawArrowHead,
 } from "./dom.js";
 import { page, goTo, nav, onBranch, showNoOps, stateAt } from "./navigation.js";
-import { isReplica, nodeColour, nodes, ownerInView, selection, getLocalViews } from "./state_view.js";
+import {
+  isReplica,
+  nodeColour,
+  nodes,
+  ownerInView,
+  selection,
+  getLocalViews,
+} from "./state_view.js";
 
 const ROW_HEIGHT = 34;
 

@@ -160,7 +160,7 @@ export function computeHeadline() {
   }
   const violation = capitalize(violations[livenessViolation.i]);
   if (livenessViolation.name !== "views-agree") {
-    return { tone: "bad", text: `${violation}.`, detail: `This can persist forever. ${severityText}` };
+    return { tone: "bad", text: `${violation}.`, detail: severityText };
   }
   return {
     tone: "bad",

@@ -1,0 +1,147 @@
+"""The severity of violations, and the presentation of counterexamples."""
+
+import json
+import re
+from xml.etree import ElementTree
+
+import pytest
+
+from harness import ROOT
+
+DEMO = ROOT / "scenarios/demo"
+
+
+def edit_demo(name, *replacements):
+    text = (DEMO / f"{name}.yaml").read_text()
+    for old, new in replacements:
+        assert old in text
+        text = text.replace(old, new)
+    return text
+
+
+def check(slotlab, *args):
+    """Returns the report of the first property."""
+    return slotlab.json("check", *args)["properties"][0]
+
+
+def test_demo_shows_the_warning_of_the_manual(slotlab):
+    output = slotlab.output("check", DEMO / "wrong-order.yaml")
+    expected = [
+        r"Cause: +B crashes permanently after A releases slot 7 \(step 5\), but before B takes",
+        r"operator -> A +CLUSTER SETSLOT 7 NODE B",
+        r"B crashes permanently",
+        r"\(events \d+ to \d+: failure detection, gossip, election\)",
+        r"B1: role: master",
+        r"Outcome: +slot 7 has no owner \(permanent\)",
+        r"Delays: +none needed",
+    ]
+    assert re.search(".*".join(expected), output, re.DOTALL), output
+    assert "HEARTBEAT" not in output
+
+
+def test_same_property_is_transient_if_the_destination_survives(slotlab, write_file):
+    path = write_file(edit_demo("wrong-order", ("crash: B,", "crash: C1,")))
+    report = check(slotlab, path, "--delays", 0)
+    assert report["severity"] == "transient"
+    assert "B takes slot 7 (step 4)" in report["outcome"]
+    assert report["severity_search"] == "no worse violation found with 0 delays"
+
+
+@pytest.mark.parametrize("delays, severity", [(0, "transient"), (1, "permanent")])
+def test_search_continues_past_a_transient_violation(slotlab, delays, severity):
+    report = check(slotlab, DEMO / "unannounced-claim.yaml", "--delays", delays)
+    assert report["severity"] == severity
+
+
+def test_shortest_counterexample_does_not_hide_a_permanent_one(slotlab):
+    report = check(slotlab, ROOT / "scenarios/manual/wrong-order.yaml")
+    assert (report["severity"], report["depth"], len(report["trace"])) == ("permanent", 4, 5)
+
+
+# SOURCE: on Redis 7.0.15 to 8.8.0, this run loses all writes that B1 has acknowledged.
+def test_undone_failover_is_permanent_although_the_invariant_recovers(slotlab, tmp_path):
+    trace = tmp_path / "run.trace"
+    report = check(slotlab, DEMO / "undone-failover.yaml", "--trace", trace)
+    assert report["severity"] == "permanent"
+    assert "the failover from B to B1 is undone" in report["outcome"]
+    assert "step 4" in report["cause"]
+    assert report["delays"]
+    replayed = slotlab.json("show", trace, status=1)["properties"][0]
+    assert (replayed["severity"], replayed["holds_at_end"]) == ("permanent", True)
+
+
+def test_collision_is_transient_if_the_promoted_replica_wins(slotlab, write_file):
+    # Node IDs follow the order of declaration, and the smaller ID wins a collision.
+    replica = "  B1: {replica-of: B}\n"
+    text = edit_demo(
+        "undone-failover", (replica, ""), ("cluster:\n", "cluster:\n" + replica), ("pause", "crash")
+    )
+    report = check(slotlab, write_file(text), "--delays", 0)
+    assert "undone" not in report["outcome"]
+    assert report["severity"] == "transient"
+
+
+WRITE_AND_CRASH = """title: t
+cluster:
+  A: {slots: [12182, anchor], keys: {12182: [foo]}}
+  B: {slots: [anchor]}
+  C: {slots: [anchor]}
+  A1: {replica-of: A}
+clients:
+  sessions:
+    app: {program: [SET foo 1, GET foo], map: {12182: A}}
+faults: [{crash: A, restart: never}]
+max-delays: 1
+check: {always: [linearizable]}
+expect: {linearizable: violated}
+"""
+
+
+# SOURCE: Redis Cluster specification, "Write safety".
+def test_unreplicated_write_of_a_crashed_master_is_documented(slotlab, write_file):
+    report = check(slotlab, write_file(WRITE_AND_CRASH))
+    assert report["severity"] == "documented"
+    assert report["delays"] == ["replication from A to A1, until A crashes permanently"]
+
+
+def test_documented_loss_does_not_hide_a_loss_by_the_operator(slotlab, write_file):
+    operator = """operator:
+  steps:
+    - {step: 1, to: B, send: CLUSTER SETSLOT 12182 IMPORTING A}
+    - {step: 4, to: B, send: CLUSTER SETSLOT 12182 NODE B}
+"""
+    assert check(slotlab, write_file(WRITE_AND_CRASH + operator))["severity"] == "permanent"
+
+
+def test_ci_reports_have_the_severity(slotlab, write_file, tmp_path):
+    path = write_file(WRITE_AND_CRASH.replace(": violated", ": holds"))
+    junit, sarif = tmp_path / "junit.xml", tmp_path / "sarif.json"
+    slotlab.expect(1, "VIOLATED documented:", "check", path, "--junit", junit, "--sarif", sarif)
+    assert ElementTree.parse(junit).find(".//failure").get("type") == "documented"
+    (result,) = json.loads(sarif.read_text())["runs"][0]["results"]
+    assert result["properties"] == {"severity": "documented"}
+
+
+def test_crash_points_with_failover(slotlab):
+    report = slotlab.json("crash-points", DEMO / "right-order.yaml", "--process", "B")
+    assert report["max_delays"] == 0
+    rows = {(row["crash"], row["when"], row["step"]): row for row in report["rows"]}
+    assert [key for key, row in rows.items() if row["lost"]] == [("permanent", "before", "5")]
+    (end,) = rows["permanent", "after", "6"]["end_states"]
+    assert (end["before_repair"]["owners"][0]["owner"], end["severity"]) == ("B1", None)
+    undone = [end for end in rows["restart", "before", "4"]["end_states"] if end["failover_undone"]]
+    assert {end["severity"] for end in undone} == {"permanent"}
+
+
+def test_crash_points_does_not_pass_on_a_bound_of_its_own(slotlab, write_file):
+    args = ["crash-points", write_file(edit_demo("right-order", ("max-delays: 0", "")))]
+    slotlab.expect(3, "Pass --delays 0", *args, "--process", "operator")
+    slotlab.expect(0, "with up to 1 delay", *args, "--process", "operator", "--delays", 1)
+
+
+def test_step_orders_under_a_delay_bound_are_not_called_safe(slotlab):
+    args = ["--orders", "--keep", "1<2<3<4<6,3<5<6"]
+    report = slotlab.json("crash-points", DEMO / "right-order.yaml", *args)
+    results = [(order["safety"], order["severity"]) for order in report["orders"]]
+    assert results == [("bounded", None), ("unsafe", "permanent")]
+    assert (report["necessary"], report["sufficient"]) == ([{"before": "4", "after": "5"}], [])

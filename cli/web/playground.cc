@@ -114,7 +114,6 @@ Json Playground::find_counterexample(const std::vector<std::size_t>& run,
   std::vector<sim::Action> prefix;
   const CheckTarget target =
       show::make_continuation(original_, extended_, collect_events(run), prefix);
-  // The delay-bounded search can start only in the initial state.
   const show::SelectedRun found =
       run.empty() ? show::select_run(original_, std::nullopt, search, context)
                   : show::select_continuation(target, prefix, std::nullopt, search, context);

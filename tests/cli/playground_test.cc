@@ -132,6 +132,18 @@ TEST_F(PlaygroundTest, SendsExpandedStateOnlyOnce) {
   EXPECT_TRUE(send({{"op", "expand"}, {"state", next}}).at("states").empty());
 }
 
+TEST_F(PlaygroundTest, SearchesSixNodesFromTheMiddleOfARun) {
+  std::ifstream file(SLOTLAB_SOURCE_DIR "/scenarios/demo/wrong-order.yaml");
+  const std::string text(std::istreambuf_iterator<char>(file), {});
+  send({{"op", "open"}, {"text", text}});
+  std::vector<std::string> events = kOpenSlotEvents;
+  const Json found = send({{"op", "search"}, {"text", text}, {"run", replay(events).at("run")}});
+  ASSERT_FALSE(found.contains("error")) << found;
+  EXPECT_EQ(found.at("explanation").at("severity"), "permanent");
+  for (const Json& event : found.at("events")) events.push_back(event.get<std::string>());
+  EXPECT_EQ(replay(events).at("run").size(), events.size());
+}
+
 TEST_F(PlaygroundTest, ReplaysFaultsOfOtherRules) {
   EXPECT_EQ(replay({"crash/7 C", "partition B -> A", "heal B -> A"}).at("run").size(), 3U);
 }

@@ -8,6 +8,7 @@
 #include "models/analysis/check/classifier.h"
 #include "models/analysis/check/make_trace.h"
 #include "models/analysis/check/run_verdicts.h"
+#include "models/analysis/check/stages.h"
 #include "models/analysis/check/trace_replay.h"
 #include "models/analysis/check/verdict_text.h"
 #include "models/analysis/explain/explanation.h"
@@ -202,6 +203,37 @@ SelectedRun select_checked_run(const CheckTarget& target,
   return selected;
 }
 
+// Searches the delay-bounded levels from the end of `prefix`. The trace omits the prefix.
+SelectedRun select_bounded_continuation(const CheckTarget& target,
+                                        const std::vector<sim::Action>& prefix,
+                                        const std::optional<std::string>& property,
+                                        const SearchOptions& search) {
+  sim::BoundedModel model = make_bounded_model(target);
+  model.prefix = prefix;
+  std::erase_if(model.properties, [&](const sim::Property& each) {
+    return each.modality == sim::Modality::sometimes || property.value_or(each.name) != each.name;
+  });
+  const sim::BoundedResult result =
+      sim::search_bounded(model, {.max_delays = target.scenario->max_delays.value_or(1),
+                                  .max_states = search.max_states.value_or(kMaxSelectionStates),
+                                  .budget = search.budget});
+  const auto& results = result.search.properties;
+  if (results.empty()) return {.verdict = sim::Verdict::holds};
+  const auto worst = std::ranges::max_element(results, {}, [](const sim::PropertyResult& each) {
+    return std::pair(each.severity, each.verdict == sim::Verdict::inconclusive);
+  });
+  if (!worst->run) return {.verdict = worst->verdict, .inconclusive_reason = worst->explanation};
+  Timeline timeline = make_timeline(target.system, *worst->run);
+  const std::size_t skipped = std::min(prefix.size(), timeline.events.size());
+  timeline.events.erase(timeline.events.begin(),
+                        timeline.events.begin() + static_cast<std::ptrdiff_t>(skipped));
+  if (timeline.cycle_start) *timeline.cycle_start -= skipped;
+  return {.trace = make_trace(target, "bounded", timeline),
+          .origin = fmt::format("a counterexample for '{}'", worst->name),
+          .property = worst->name,
+          .verdict = sim::Verdict::violated};
+}
+
 SelectedRun select_exhaustively(const CheckTarget& target,
                                 const std::optional<std::string>& property, SearchOptions search,
                                 const AnalysisContext& context) {
@@ -249,7 +281,9 @@ SelectedRun select_exhaustively(const CheckTarget& target,
 SelectedRun select_continuation(const CheckTarget& target, const std::vector<sim::Action>& prefix,
                                 const std::optional<std::string>& property,
                                 const SearchOptions& search, const AnalysisContext& context) {
-  SelectedRun selected = select_exhaustively(target, property, search, context);
+  SelectedRun selected = needs_delay_bound(*target.scenario)
+                             ? select_bounded_continuation(target, prefix, property, search)
+                             : select_exhaustively(target, property, search, context);
   if (selected.verdict != sim::Verdict::violated) return selected;
   sim::Run run = resolve_trace_actions(*target.full_space(), selected.trace, target.name);
   run.actions.insert(run.actions.begin(), prefix.begin(), prefix.end());

@@ -43,7 +43,7 @@ struct SelectedRun {
 // `verdict` report which.
 SelectedRun select_run(const CheckTarget& target, const std::optional<std::string>& property,
                        const SearchOptions& search, const AnalysisContext& context = {});
-// Like select_run(), but only searches exhaustively, for the counterexample with the fewest faults.
+// Like select_run(), but runs a single search: exhaustive, or delay-bounded without shrinking.
 // `prefix` leads from the system's initial state to that of target.space; see make_continuation().
 SelectedRun select_continuation(const CheckTarget& target, const std::vector<sim::Action>& prefix,
                                 const std::optional<std::string>& property,

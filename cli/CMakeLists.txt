@@ -94,12 +94,15 @@ slotlab_library(slotlab_cli COLD
     commands/list.cc
     commands/route.cc
     commands/serve.cc
+    commands/server_check.cc
+    report/server_report.cc
     commands/show.cc
     commands/step.cc
     commands/crash_points.cc
     commands/test.cc
     ${page_sources}
   LINKS
+    slotlab_confirm
     slotlab_conformance slotlab_crash_points slotlab_explain slotlab_fuzz slotlab_repair
     slotlab_show slotlab_tool_test
     CLI11::CLI11 nlohmann_json::nlohmann_json fmt::fmt)

@@ -55,14 +55,14 @@ class Slotlab:
     def __init__(self, path):
         self.path = str(path)
 
-    def run(self, *args, cwd=ROOT, **options):
+    def run(self, *args, cwd=ROOT, timeout=600, **options):
         """Returns the completed process with its output as text."""
         return subprocess.run(
             [self.path, *map(str, args)],
             cwd=cwd,
             text=True,
             capture_output=True,
-            timeout=600,
+            timeout=timeout,
             check=False,
             **options,
         )
@@ -188,4 +188,13 @@ class Connection:
 def save_counterexample(slotlab, tmp_path, *args):
     path = tmp_path / "found.trace"
     slotlab.output("show", WRONG_ORDER, "--seed", "32", "--trace", path, *args, status=1)
+    return path
+
+
+def record_trace(slotlab, scenario, dialect, events):
+    """Saves a run beside `scenario`. `events` has keywords for each event, separated by ';'."""
+    path = scenario.with_suffix(".trace")
+    commands = [f"take {event.strip()}" for event in events.split(";") if event.strip()]
+    script = "; ".join([*commands, f"save {path}"])
+    slotlab.output("step", scenario, "--dialect", dialect, "--do", script)
     return path

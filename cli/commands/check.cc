@@ -8,6 +8,7 @@
 
 #include "cli/commands/command.h"
 #include "cli/commands/options.h"
+#include "cli/commands/server_check.h"
 #include "cli/interrupt.h"
 #include "cli/report/check_report.h"
 #include "cli/report/explanation_report.h"
@@ -38,6 +39,8 @@ struct CheckOptions {
   bool quiet = false;
   bool verbose = false;
   bool all_nodes = false;  // Disables the bystander reduction.
+  ServerCheckOptions server_options;
+  std::shared_ptr<const ServerCheck> server;  // Made from `server_options`; may be null.
 };
 
 // Returns a shell command that checks the same target.
@@ -119,6 +122,22 @@ std::optional<std::size_t> select_checked_property(const CheckOptions& options,
   return index;
 }
 
+// Returns an empty report without --server.
+ServerReport replay_counterexamples(const CheckOptions& options, const CheckTarget& target,
+                                    const CheckResult& result) {
+  if (!options.server) return {};
+  const Interrupt interrupt;
+  return options.server->replay_counterexamples(target, result);
+}
+
+ExitStatus replay_trace_and_report(const CheckOptions& options) {
+  const Interrupt interrupt;
+  const CaseReport report = options.server->replay_trace(options.paths.front());
+  write_out(options.json ? format_json(report.json)
+                         : report.details + (options.quiet ? "" : report.server->method));
+  return to_exit_status(report.status);
+}
+
 // `trace` is the run to explain, or null.
 ExitStatus check_and_report(const CheckOptions& options, CheckTarget target,
                             const sim::Trace* trace) {
@@ -143,17 +162,20 @@ ExitStatus check_and_report(const CheckOptions& options, CheckTarget target,
     write_err(fmt::format("slotlab: '{}' has no counterexample or witness\n", *options.property));
   }
   if (options.trace) save_reported_trace(*options.trace, target, result);
+  const ServerReport server = replay_counterexamples(options, target, result);
   if (options.json) {
     Json json = check_result_to_json(target, result);
+    if (options.server) json["server"] = server.json;
     if (options.explain) json["explanation"] = explanation_to_json(target, explanation);
     write_out(format_json(json));
   } else if (options.quiet) {
-    write_out(format_verdicts(target, result));
+    write_out(format_verdicts(target, result) + server.verdicts);
   } else {
-    const ReportParts parts = make_report_parts(options, target, result, explanation);
+    ReportParts parts = make_report_parts(options, target, result, explanation);
+    parts.server = server.verdicts + server.method;
     write_out(format_check_report(target, result, parts));
   }
-  return to_exit_status(result.status);
+  return server.problem.empty() ? to_exit_status(result.status) : ExitStatus::inconclusive;
 }
 
 ExitStatus check_orders_and_report(const CheckOptions& options, const CheckTarget& original) {
@@ -186,6 +208,7 @@ ExitStatus check_one(const CheckOptions& options) {
     require_writable("--checkpoint", *options.search.checkpoint);
   }
   const std::string& path = options.paths.front();
+  if (options.server && is_trace_file(path)) return replay_trace_and_report(options);
   if (options.explain && is_trace_file(path)) {
     if (options.dialect) {
       throw InputError("--dialect: a trace records its dialect; omit the option");
@@ -206,7 +229,7 @@ ExitStatus check_one(const CheckOptions& options) {
   return check_and_report(options, std::move(target), nullptr);
 }
 
-CaseReport run_suite_case(const SuiteCase& test_case, CheckOptions options) {
+CaseReport check_suite_scenario(const SuiteCase& test_case, CheckOptions options) {
   options.search.budget.stopwatch = {};  // The time limit applies per case.
   ProgressLine progress(!options.quiet);
   const AnalysisContext context = progress.make_context(test_case.file + ": ");
@@ -216,7 +239,24 @@ CaseReport run_suite_case(const SuiteCase& test_case, CheckOptions options) {
     explanation = explain::explain_result(*result.target, result.check,
                                           make_explain_options(options, nullptr), context);
   }
-  return make_case_report(test_case, result, explanation, options.explain);
+  CaseReport report = make_case_report(test_case, result, explanation, options.explain);
+  if (options.server && result.target) {
+    add_server_report(report, options.server->replay_counterexamples(*result.target, result.check));
+  }
+  return report;
+}
+
+CaseReport run_suite_case(const SuiteCase& test_case, const CheckOptions& options) {
+  try {
+    return options.server && is_trace_file(test_case.file)
+               ? options.server->replay_trace(test_case.file)
+               : check_suite_scenario(test_case, options);
+  } catch (const InputError& error) {
+    CaseResult result;
+    result.status = CaseStatus::bad_input;
+    result.error = error;
+    return make_case_report(test_case, result, {}, false);
+  }
 }
 
 // require_distinct_files() sees only the arguments, not the files in a directory.
@@ -272,7 +312,29 @@ ExitStatus check_all(const CheckOptions& options) {
   if (options.sarif) write_file("--sarif", *options.sarif, format_json(make_sarif_report(cases)));
   write_out(options.json ? format_json(suite_to_json(suite, reports))
                          : format_suite_totals(suite, reports));
+  // A known violation in one case must not hide that another one was not confirmed.
+  const bool has_unconfirmed = std::ranges::any_of(reports, [](const CaseReport& report) {
+    return report.server && !report.server->problem.empty();
+  });
+  if (has_unconfirmed && worst == CaseStatus::failed) worst = CaseStatus::inconclusive;
   return to_exit_status(worst);
+}
+
+void validate_server_options(const CheckOptions& options, bool is_single) {
+  if (options.server_options.stop_at && !is_single) {
+    throw InputError(
+        "--stop-at requires a single file and cannot be combined with --junit or --sarif");
+  }
+  if (std::ranges::any_of(options.paths, is_textbook)) {
+    throw InputError("--server: a textbook model cannot run on a server; omit the option");
+  }
+  const bool selects_run = options.dialect || options.property || options.trace ||
+                           options.explain || options.search.max_delays;
+  if (selects_run && std::ranges::any_of(options.paths, is_trace_file)) {
+    throw InputError(
+        "--server: a trace is replayed as recorded; omit --dialect, --delays, "
+        "--explain, --property and --trace");
+  }
 }
 
 ExitStatus run_check(const CheckOptions& given) {
@@ -281,6 +343,11 @@ ExitStatus run_check(const CheckOptions& given) {
   if (options.explain) options.search.kind = SearchKind::exact;  // Also for textbook models.
   const bool is_single = options.paths.size() == 1 && !options.junit && !options.sarif &&
                          !is_scenario_directory(options.paths.front());
+  if (options.server_options.path) {
+    validate_server_options(options, is_single);
+    options.server = make_server_check(options.server_options);
+    if (!options.dialect) options.dialect = options.server->dialect();
+  }
   return is_single ? check_one(options) : check_all(options);
 }
 
@@ -289,9 +356,10 @@ void declare(CLI::App& command, CheckOptions& options) {
       .add_option("PATH", options.paths,
                   "Scenario files, directories, built-in scenarios or textbook:NAME (example "
                   "models, some with published state counts; see "
-                  "slotlab list); with --explain, also a saved trace")
+                  "slotlab list); with --explain or --server, also a saved trace")
       ->required();
   add_dialect(command, options.dialect);
+  add_server_check(command, options.server_options);
   command
       .add_option("--delays", options.search.max_delays,
                   "Delay-bounded search: delay a link, timer or node at most K times per run; "
@@ -327,13 +395,15 @@ void declare(CLI::App& command, CheckOptions& options) {
 }  // namespace
 
 void add_check(Program& program) {
-  program.add({.name = "check",
-               .group = kAnalysisGroup,
-               .description = "Model-check scenarios over all interleavings",
-               .examples = "  slotlab check scenarios/manual/wrong-order.yaml\n"
-                           "  slotlab check scenarios/manual/wrong-order.yaml --explain\n"
-                           "  slotlab check scenarios/manual --junit results.xml"},
-              declare, run_check);
+  program.add(
+      {.name = "check",
+       .group = kAnalysisGroup,
+       .description = "Model-check scenarios over all interleavings",
+       .examples = "  slotlab check scenarios/manual/wrong-order.yaml\n"
+                   "  slotlab check scenarios/manual/wrong-order.yaml --explain\n"
+                   "  slotlab check scenarios/manual/wrong-order.yaml --server redis-server\n"
+                   "  slotlab check scenarios/manual --junit results.xml"},
+      declare, run_check);
 }
 
 }  // namespace slotlab::cli

@@ -146,6 +146,7 @@ std::string format_check_report(const CheckTarget& target, const CheckResult& re
                                 const ReportParts& parts) {
   const sim::ExploreResult& search = result.search;
   std::string text = target.title + "\n\n" + format_verdicts(target, result) + "\n";
+  if (!parts.server.empty()) text += parts.server + "\n";
   if (!parts.evidence.empty()) text += parts.evidence + "\n";
   if (!result.max_delays) {
     text += parts.verbose ? format_search_counts(search) : format_search_summary(target, search);

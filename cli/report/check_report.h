@@ -10,6 +10,7 @@ namespace slotlab::cli {
 
 struct ReportParts {
   std::string evidence;         // From format_evidence(); may be empty.
+  std::string server;           // The replays on a server binary; may be empty.
   std::string explain_command;  // Computes a missing explanation.
   std::string replay_command;   // Replays the reported trace.
   std::string retry_command;    // Repeats the search with a higher limit.

@@ -67,7 +67,36 @@ std::string indent_details(const std::string& text) {
   return indented;
 }
 
+const char* case_label(const CaseReport& report) {
+  const bool diverged = report.server && report.server->diverged > 0;
+  return diverged ? "DIVERGED" : case_status_label(report.status);
+}
+
+// Returns the total numbers of replays, or nullopt without --server.
+std::optional<ServerReport> count_replays(const std::vector<CaseReport>& reports) {
+  std::optional<ServerReport> total;
+  for (const CaseReport& report : reports) {
+    if (!report.server) continue;
+    if (!total) total.emplace();
+    total->confirmed += report.server->confirmed;
+    total->diverged += report.server->diverged;
+    total->inconclusive += report.server->inconclusive;
+  }
+  return total;
+}
+
 }  // namespace
+
+void add_server_report(CaseReport& report, ServerReport server) {
+  if (!server.problem.empty()) {
+    report.status = CaseStatus::inconclusive;
+    report.summary = server.problem;
+  }
+  report.details.insert(0, server.verdicts);
+  report.note += strip_colours(server.verdicts);
+  report.json["server"] = server.json;
+  report.server = std::move(server);
+}
 
 CaseReport make_case_report(const SuiteCase& test_case, const CaseResult& result,
                             const explain::ExplanationReport& explanation, bool explain_in_full) {
@@ -117,7 +146,7 @@ CaseReport make_case_report(const SuiteCase& test_case, const CaseResult& result
 }
 
 std::string format_case_report(const CaseReport& report, std::size_t file_columns) {
-  const std::string status = fmt::format("{:<12}", case_status_label(report.status));
+  const std::string status = fmt::format("{:<12}", case_label(report));
   if (report.status == CaseStatus::bad_input) return red(status) + "  " + report.summary + "\n";
   if (report.statistics.empty()) return "";  // Cases after an interrupt appear only in the totals.
   return fmt::format("{}  {:<{}}  {:<10}  {}\n{}",
@@ -140,6 +169,10 @@ std::string format_suite_totals(const Suite& suite, const std::vector<CaseReport
   if (const auto count = count_cases(reports, CaseStatus::bad_input)) {
     text += fmt::format(", {} bad input", count);
   }
+  if (const auto replays = count_replays(reports)) {
+    text += fmt::format("\nReplays on the server: {} confirmed, {} diverged, {} inconclusive",
+                        replays->confirmed, replays->diverged, replays->inconclusive);
+  }
   return text + "\n";
 }
 
@@ -151,13 +184,18 @@ Json suite_to_json(const Suite& suite, const std::vector<CaseReport>& reports) {
                     {"failed", count_cases(reports, CaseStatus::failed)},
                     {"inconclusive", count_cases(reports, CaseStatus::inconclusive)},
                     {"bad_input", count_cases(reports, CaseStatus::bad_input)}};
+  if (const auto replays = count_replays(reports)) {
+    json["replays"] = {{"confirmed", replays->confirmed},
+                       {"diverged", replays->diverged},
+                       {"inconclusive", replays->inconclusive}};
+  }
   json["not_checked"] = suite.omitted;
   json["cases"] = Json::array();
   for (const CaseReport& report : reports) {
     json["cases"].push_back(
         {{"file", report.test_case.file},
          {"dialect", report.test_case.dialect ? Json(*report.test_case.dialect) : Json()},
-         {"status", case_status_label(report.status)},
+         {"status", case_label(report)},
          {"error", report.status == CaseStatus::bad_input ? Json(report.summary) : Json()},
          {"check", report.json}});
   }

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "cli/report/server_report.h"
 #include "cli/report/test_reports.h"
 #include "models/analysis/check/suite.h"
 #include "models/analysis/explain/explanation.h"
@@ -22,11 +23,16 @@ struct CaseReport {
   std::uint32_t line = 0;  // Source line of the failure; 0 if unknown.
   Json json;               // The result of the check; null if no search ran.
   std::optional<sim::Severity> severity;  // Of the violation that fails the case, if any.
+
+  std::optional<ServerReport> server;  // Set by add_server_report().
 };
 
 // Includes all of `explanation` if `explain_in_full` is true, and otherwise only the cause.
 CaseReport make_case_report(const SuiteCase& test_case, const CaseResult& result,
                             const explain::ExplanationReport& explanation, bool explain_in_full);
+
+// Adds the replays on a server binary. The case becomes inconclusive unless all are confirmed.
+void add_server_report(CaseReport& report, ServerReport server);
 
 // Cases are printed as they finish, so the caller supplies the width of the file column.
 std::string format_case_report(const CaseReport& report, std::size_t file_columns);

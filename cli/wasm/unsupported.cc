@@ -1,6 +1,7 @@
 // Replaces the features that WebAssembly lacks: signal handling (the page terminates its worker
 // instead) and the commands that need sockets, subprocesses or a terminal.
 #include "cli/commands/command.h"
+#include "cli/commands/server_check.h"
 #include "cli/interrupt.h"
 
 namespace slotlab::cli {
@@ -13,6 +14,9 @@ std::atomic<bool> never_interrupted{false};
 Interrupt::Interrupt() = default;
 Interrupt::~Interrupt() = default;
 const std::atomic<bool>& Interrupt::flag() { return never_interrupted; }
+
+void add_server_check(CLI::App& /*command*/, ServerCheckOptions& /*options*/) {}
+std::shared_ptr<const ServerCheck> make_server_check(const ServerCheckOptions&) { return nullptr; }
 
 void add_conform(Program& /*program*/) {}
 void add_repair(Program& /*program*/) {}

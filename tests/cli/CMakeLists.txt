@@ -1,5 +1,6 @@
 # End-to-end tests that run the program as a subprocess.
 slotlab_pytest(assumptions_test LABELS sanitize)
+slotlab_pytest(check_server_test)
 slotlab_pytest(check_test LABELS sanitize)
 slotlab_pytest(checkpoint_test)
 slotlab_pytest(conform_test LABELS sanitize)

@@ -16,7 +16,7 @@ LAYERS = {
         "receive heartbeat_timers commands modules before_sleep local_view initial", "node"],
     "models/backend": ["cluster actor_driver reply_reader", "call_table server_inspection",
                        "simulated live process", "serve"],
-    "models/analysis": ["context", "check", "explain", "crash_points show",
+    "models/analysis": ["context", "check", "explain", "confirm crash_points show",
                         "fuzz tool_test conformance"],
     "cli": ["exit_status interrupt mpi_context", "report", "web", "commands", "program",
             "main wasm"],

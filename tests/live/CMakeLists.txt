@@ -62,6 +62,17 @@ foreach(server IN LISTS servers)
   simulated_test(repair_faults repair_faults_test SampledFaults live)
   simulated_test(repair_all_faults repair_faults_test AllFaults "live;nightly")
 
+  # Directed replay uses virtual time, so it tolerates load.
+  set(replay FILE replay_test.py ARGS --server=${server} -k)
+  slotlab_pytest(live_replay_${release} ${replay} "events or dialect" LABELS slow live)
+  if(version VERSION_GREATER_EQUAL 8.4)
+    slotlab_pytest(live_replay_atomic_${release} ${replay} atomic LABELS slow live)
+  endif()
+  if(release MATCHES "^(redis-7.0.15|redis-8.8.0|valkey-9.1.0)$")
+    slotlab_pytest(live_replay_all_${release} ${replay} all_scenarios LABELS slow live nightly)
+    set_tests_properties(live_replay_all_${release} PROPERTIES TIMEOUT 7200)
+  endif()
+
   # The findings of docs/findings.md. Each script repeats until the loss occurs, within a bound, and
   # its control must lose nothing. A finding that depends on a narrow race runs nightly.
   live_finding(fix_under_traffic live findings/fix_under_traffic.py --rounds 10)

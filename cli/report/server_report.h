@@ -1,0 +1,25 @@
+// The part of the report of `slotlab check` that --server adds.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "cli/report/json_report.h"
+#include "models/analysis/confirm/confirmation.h"
+
+namespace slotlab::cli {
+
+struct ServerReport {
+  std::size_t confirmed = 0, diverged = 0, inconclusive = 0;  // replays
+  std::string problem = {};   // One line about the first replay that was not confirmed.
+  std::string verdicts = {};  // The result of each replay, and what was not run on the binary.
+  std::string method = {};    // What a confirmation means, or what to do about a divergence.
+  Json json = {};
+};
+
+// `model_only` names the properties whose verdicts involved no replay.
+ServerReport make_server_report(const backend::ServerBinary& binary, const CheckTarget& target,
+                                const std::vector<confirm::Confirmation>& confirmations,
+                                const std::vector<std::string>& model_only);
+
+}  // namespace slotlab::cli

@@ -1,0 +1,247 @@
+#include "models/analysis/confirm/bus_proxy.h"
+
+#include <algorithm>
+#include <stdexcept>
+#include <utility>
+
+namespace slotlab::confirm {
+namespace {
+
+using protocol::PacketType;
+
+bool is_heartbeat(PacketType type) {
+  return type == PacketType::ping || type == PacketType::pong || type == PacketType::meet ||
+         type == PacketType::heartbeat;
+}
+
+// A merged heartbeat is a PONG, except that a master replies to MFSTART with a PING.
+bool has_wanted_type(const BusPacket& sent, const BusPacket& wanted) {
+  if (wanted.type != PacketType::heartbeat) return sent.type == wanted.type;
+  return sent.type == PacketType::pong || (sent.type == PacketType::ping && sent.fields.paused);
+}
+
+// Whether a server sends the activation's heartbeat to `peer` on a timer of its own, so that the
+// replay has to request it. It must send all other packets by itself.
+bool is_sent_by_timer(const Activation& activation, ActorId peer, const ModelRun& model) {
+  using node::StepKind;
+  const bool in_handshake = std::ranges::any_of(activation.after.config.nodes, [&](auto& entry) {
+    return entry.second.handshake && model.actor_of(entry.first) == peer;
+  });
+  return in_handshake || activation.kind == Activation::Kind::restart ||
+         activation.is_step(StepKind::heartbeat) || activation.is_step(StepKind::ping) ||
+         activation.is_step(StepKind::election_scheduled) ||
+         activation.is_step(StepKind::manual_failover_timeout);
+}
+
+}  // namespace
+
+std::vector<BusPacket> BusProxy::read_packets(Socket& socket) {
+  std::vector<BusPacket> packets;
+  try {
+    packets = take_bus_packets(servers_.receive(socket));
+  } catch (const std::out_of_range&) {
+    throw Divergence{socket.node, "bus packet", "well-formed", "malformed"};
+  }
+  for (BusPacket& packet : packets) {
+    packet.fields.master = servers_.to_model_ids(packet.fields.master);
+    packet.fields.subject = servers_.to_model_ids(packet.fields.subject);
+    for (const auto& [id, failing] : std::exchange(packet.gossip, {})) {
+      packet.gossip[servers_.to_model_ids(id)] = failing;
+    }
+  }
+  return packets;
+}
+
+void BusProxy::poll(ActorId node) {
+  const auto read = [&](Link& link, Socket& socket) {
+    for (BusPacket& packet : read_packets(socket)) {
+      if (packet.type == PacketType::meet) link.last_meet = packet.bytes;
+      link.unpaired.push_back(std::move(packet));
+    }
+  };
+  for (InterceptedConnection& connection : servers_.accept(Port::bus)) {
+    Link& link = links_[{connection.socket.node, connection.destination}];
+    read(link, link.outbound);
+    // A second link to one address belongs to a redundant handshake, which the model omits.
+    if (servers_.is_open(link.outbound)) continue;
+    servers_.close(link.outbound);
+    link.outbound = std::move(connection.socket);
+  }
+  for (const ActorId peer : model_.nodes()) {
+    Link& link = links_[{node, peer}];
+    read(link, link.outbound);
+    for (auto& [identity, socket] : link.inbound) read(link, socket);
+  }
+}
+
+void BusProxy::open_links(ActorId node, const node::NodeState& state) {
+  poll(node);
+  for (const auto& [id, record] : state.config.nodes) {
+    const ActorId peer = model_.actor_of(id);
+    if (peer == node || record.no_addr || servers_.is_open(links_[{node, peer}].outbound)) continue;
+    servers_.advance(node);
+    poll(node);
+  }
+}
+
+void BusProxy::reconnect(ActorId node, ActorId peer) {
+  poll(node);
+  servers_.close(links_[{node, peer}].outbound);
+  servers_.advance(node);
+  poll(node);
+}
+
+void BusProxy::send_inbound(ActorId node, protocol::NodeId sender, const std::string& bytes) {
+  Socket& socket = links_[{node, model_.actor_of(sender)}].inbound[sender];
+  if (!servers_.is_open(socket)) {
+    servers_.close(socket);
+    socket = servers_.connect(node, Port::bus);
+  }
+  servers_.send(socket, bytes);
+}
+
+void BusProxy::send_keepalives(ActorId node, const node::NodeState& state,
+                               protocol::NodeId except) {
+  for (const auto& [id, record] : state.config.nodes) {
+    if (id == state.config.me || id == except || record.handshake) continue;
+    const std::string sender = servers_.to_server_ids(model_.settings().directory[id].id);
+    send_inbound(node, id, make_keepalive_packet(sender, 0));
+  }
+}
+
+void BusProxy::set_initial_epochs(ActorId node) {
+  const node::DurableState& config = model_.state(node).config;
+  for (const auto& [id, record] : config.nodes) {
+    if (id == config.me || !record.replica) continue;
+    const std::string& sender = model_.settings().directory[id].id;
+    send_inbound(node, id, make_keepalive_packet(sender, record.config_epoch));
+  }
+}
+
+Divergence BusProxy::make_divergence(ActorId from, ActorId to, const BusPacket* wanted,
+                                     const BusPacket* sent) const {
+  const auto format = [&](const BusPacket* packet) {
+    return packet == nullptr ? "none" : format_bus_packet(*packet, model_.settings().directory);
+  };
+  return {from, "packet to " + model_.name(to), format(wanted), format(sent)};
+}
+
+BusPacket BusProxy::take_sent(ActorId from, ActorId to, const BusPacket& wanted) {
+  std::vector<BusPacket>& unpaired = links_[{from, to}].unpaired;
+  const BusPacket* similar = nullptr;
+  for (auto sent = unpaired.begin(); sent != unpaired.end(); ++sent) {
+    if (!has_wanted_type(*sent, wanted)) continue;
+    similar = &*sent;
+    if (sent->fields != wanted.fields) continue;
+    BusPacket packet = std::move(*sent);
+    unpaired.erase(sent);
+    return packet;
+  }
+  throw make_divergence(from, to, &wanted, similar);
+}
+
+// Returns a heartbeat with the server's current header. A probe takes no time, but yields a PONG,
+// which some versions send without extensions.
+BusPacket BusProxy::request_heartbeat(ActorId from, ActorId to, const BusPacket& wanted) {
+  if (wanted.type != PacketType::ping) {
+    Socket& probe = probes_[from];
+    if (!servers_.is_open(probe)) probe = servers_.connect(from, Port::bus);
+    servers_.send(probe, make_probe_packet());
+    const std::vector<BusPacket> replies = read_packets(probe);
+    if (replies.empty()) throw make_divergence(from, to, &wanted, nullptr);
+    if (replies.back().has_extensions || !wanted.has_extensions) return replies.back();
+  }
+  reconnect(from, to);
+  const std::vector<BusPacket>& unpaired = links_[{from, to}].unpaired;
+  if (unpaired.empty()) throw make_divergence(from, to, &wanted, nullptr);
+  return unpaired.back();
+}
+
+// Returns 0 if the two gossip sections have the same effect on the receiver, and otherwise a number
+// that grows with the difference.
+std::size_t BusProxy::measure_gossip_distance(ActorId from, ActorId to, const BusPacket& wanted,
+                                              const BusPacket& sent) {
+  const protocol::Directory& directory = model_.settings().directory;
+  const auto& known = model_.state(to).config.nodes;
+  const bool is_merged = model_.settings().heartbeats == node::Heartbeats::merged;
+  const std::size_t essential = directory.count();  // outweighs all other differences
+  std::set<std::string>& reported = links_[{from, to}].reported;
+  std::size_t distance = 0;
+  for (const protocol::Identity& identity : directory.identities) {
+    if (identity.actor == from || identity.actor == to) continue;
+    const bool is_wanted = wanted.gossip.contains(identity.id);
+    const bool is_sent = sent.gossip.contains(identity.id);
+    if (is_wanted && wanted.gossip.at(identity.id)) reported.insert(identity.id);
+    const auto record = known.find(directory.by_id(identity.id));
+    if (record == known.end() || record->second.handshake) {
+      if (is_sent != is_wanted) distance += essential;
+    } else if (reported.contains(identity.id)) {
+      // A merged heartbeat withdraws a failure report by omitting the node.
+      if (is_sent != (is_wanted || is_merged)) distance += essential;
+    } else if (is_merged && is_wanted && !is_sent) {
+      ++distance;  // matters if the receiver forgets the node before the delivery
+    }
+  }
+  return distance;
+}
+
+// A server gossips about a random sample of nodes, so this requests heartbeats with the same header
+// until the sample is equivalent to the model's.
+BusPacket BusProxy::pair_packet(const Activation& activation, ActorId to, const BusPacket& wanted) {
+  const ActorId from = activation.node;
+  if (!is_heartbeat(wanted.type) || is_blocked(activation.after))
+    return take_sent(from, to, wanted);
+  BusPacket best = is_sent_by_timer(activation, to, model_) ? request_heartbeat(from, to, wanted)
+                                                            : take_sent(from, to, wanted);
+  if (best.fields != wanted.fields) throw make_divergence(from, to, &wanted, &best);
+  std::size_t best_distance = measure_gossip_distance(from, to, wanted, best);
+  constexpr int kMaxSamples = 200;
+  for (int samples = 0; best_distance > 0 && samples < kMaxSamples; ++samples) {
+    BusPacket other = request_heartbeat(from, to, wanted);
+    if (other.fields != wanted.fields) break;
+    const std::size_t distance = measure_gossip_distance(from, to, wanted, other);
+    if (distance < best_distance) best = std::move(other);
+    best_distance = std::min(best_distance, distance);
+  }
+  return best;
+}
+
+std::size_t BusProxy::collect(const Activation& activation) {
+  poll(activation.node);
+  std::size_t count = 0;
+  for (const sim::Output& output : activation.outputs) {
+    const auto* packet = message_as<protocol::Packet>(output.message);
+    if (packet == nullptr || output.to == activation.node) continue;
+    in_flight_[{output.message, output.to}] =
+        pair_packet(activation, output.to, to_bus_packet(*packet, model_.settings()));
+    ++count;
+  }
+  for (const ActorId peer : model_.nodes()) {
+    for (const BusPacket& sent : std::exchange(links_[{activation.node, peer}].unpaired, {})) {
+      if (!is_heartbeat(sent.type)) throw make_divergence(activation.node, peer, nullptr, &sent);
+    }
+  }
+  return count;
+}
+
+void BusProxy::deliver(const Activation& activation, const protocol::Packet& packet) {
+  const node::NodeSettings& settings = model_.settings();
+  const protocol::NodeId sender = packet.header.sender;
+  // The model repeats MEET during a handshake, and then treats it as a heartbeat. A server sends it
+  // once.
+  const std::string& meet = links_[{activation.from, activation.node}].last_meet;
+  const bool is_repeated = settings.heartbeats == node::Heartbeats::merged &&
+                           activation.before.config.nodes.contains(sender);
+  if (packet.header.type == PacketType::meet && !is_repeated && !meet.empty()) {
+    return send_inbound(activation.node, sender, meet);
+  }
+  // Only a PONG on the receiver's own link completes a handshake or clears a failure flag.
+  const BusPacket& sent = in_flight_.at({activation.message, activation.node});
+  const bool is_reply = sent.type == PacketType::pong &&
+                        (settings.streams == 1 || activation.stream == protocol::kReplies);
+  const Socket& outbound = links_[{activation.node, activation.from}].outbound;
+  if (is_reply && servers_.is_open(outbound)) return servers_.send(outbound, sent.bytes);
+  send_inbound(activation.node, sender, sent.bytes);
+}
+
+}  // namespace slotlab::confirm

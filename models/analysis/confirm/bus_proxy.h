@@ -1,0 +1,63 @@
+// Carries cluster bus packets between the servers. Each packet that a model node sends is paired
+// with an equal one from its server, which is delivered unchanged when the model delivers its own.
+// The servers' other PINGs and PONGs are dropped; any other unpaired packet is a divergence.
+#pragma once
+
+#include <map>
+#include <set>
+#include <vector>
+
+#include "models/analysis/confirm/bus_packet.h"
+#include "models/analysis/confirm/server_group.h"
+
+namespace slotlab::confirm {
+
+class BusProxy {
+ public:
+  BusProxy(const ModelRun& model, ServerGroup& servers) : model_(model), servers_(servers) {}
+
+  // Pairs the packets of an activation that the server has executed, and returns their number.
+  // ERRORS: throws Divergence.
+  std::size_t collect(const Activation& activation);
+  // Delivers the counterpart of the packet that the model node receives.
+  void deliver(const Activation& activation, const protocol::Packet& packet);
+
+  // Lets the server connect to each node in `state` to which it has no link.
+  void open_links(ActorId node, const node::NodeState& state);
+  // Resets the server's link to `peer`. It reconnects and sends a PING.
+  void reconnect(ActorId node, ActorId peer);
+  // Restarts the server's node timeout for each peer in `state` other than `except`.
+  void send_keepalives(ActorId node, const node::NodeState& state,
+                       protocol::NodeId except = protocol::kNoNode);
+  // Gives the server the initial config epochs of replicas, which nodes.conf does not store.
+  void set_initial_epochs(ActorId node);
+
+ private:
+  // The traffic between one server and the proxy's stand-in for one of its peers.
+  struct Link {
+    Socket outbound;                             // opened by the server
+    std::map<protocol::NodeId, Socket> inbound;  // opened by the proxy, per identity of the peer
+    std::vector<BusPacket> unpaired;             // sent by the server, oldest first
+    std::string last_meet;
+    std::set<std::string> reported;  // the nodes that the server has ever gossiped as failing
+  };
+
+  void poll(ActorId node);
+  std::vector<BusPacket> read_packets(Socket& socket);
+  void send_inbound(ActorId node, protocol::NodeId sender, const std::string& bytes);
+  BusPacket pair_packet(const Activation& activation, ActorId to, const BusPacket& wanted);
+  BusPacket take_sent(ActorId from, ActorId to, const BusPacket& wanted);
+  BusPacket request_heartbeat(ActorId from, ActorId to, const BusPacket& wanted);
+  std::size_t measure_gossip_distance(ActorId from, ActorId to, const BusPacket& wanted,
+                                      const BusPacket& sent);
+  Divergence make_divergence(ActorId from, ActorId to, const BusPacket* wanted,
+                             const BusPacket* sent) const;
+
+  const ModelRun& model_;
+  ServerGroup& servers_;
+  std::map<std::pair<ActorId, ActorId>, Link> links_;  // by server and peer
+  std::map<ActorId, Socket> probes_;
+  std::map<MessageKey, BusPacket> in_flight_;
+};
+
+}  // namespace slotlab::confirm

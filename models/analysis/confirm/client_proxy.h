@@ -1,0 +1,48 @@
+// Sends the commands of the model's operators and clients to the servers. A server must reply in
+// the same event as its model node, and with an equivalent value.
+#pragma once
+
+#include <deque>
+#include <map>
+#include <tuple>
+
+#include "models/analysis/confirm/comparison.h"
+#include "models/backend/reply_reader.h"
+
+namespace slotlab::confirm {
+
+class ClientProxy {
+ public:
+  ClientProxy(const ModelRun& model, ServerGroup& servers, Comparator& comparator)
+      : model_(model), servers_(servers), comparator_(comparator) {}
+
+  // Queues the command that the model node receives.
+  void enqueue(const Activation& activation, const protocol::Command& command);
+  // Sends the queued commands, except those that wait for a MIGRATE to end. A server would read
+  // these in the order of its sockets, not in the order of their arrival.
+  void flush(const Activation& activation);
+  // Compares the replies of an activation, and returns their number. ERRORS: throws Divergence.
+  std::size_t collect(const Activation& activation);
+  // Discards the connections to a server that has crashed.
+  void disconnect(ActorId node);
+
+ private:
+  struct Session {
+    Socket socket;
+    backend::ReplyReader reader;
+    std::deque<Args> pending;  // commands without a reply, oldest first
+  };
+  struct NodeClients {
+    std::map<std::pair<ActorId, std::uint32_t>, Session> sessions;  // by caller and connection
+    std::deque<std::pair<Session*, Args>> queue;
+  };
+
+  void compare_next_reply(Session& session, const protocol::ReplyMessage* expected);
+
+  const ModelRun& model_;
+  ServerGroup& servers_;
+  Comparator& comparator_;
+  std::map<ActorId, NodeClients> clients_;
+};
+
+}  // namespace slotlab::confirm

@@ -1,0 +1,207 @@
+#include "models/analysis/confirm/replay.h"
+
+#include <algorithm>
+
+#include "models/analysis/confirm/client_proxy.h"
+#include "models/analysis/confirm/timer_driver.h"
+#include "models/protocol/replication.h"
+#include "sim/os/clock.h"
+
+namespace slotlab::confirm {
+namespace {
+
+// Partitions and pauses need no counterpart: a server only ever receives what its model node does.
+class Replayer {
+ public:
+  Replayer(const scenario::Scenario& scenario, const sim::System& system,
+           const backend::ServerBinary& binary, const ReplayOptions& options)
+      : options_(options), model_(system), servers_(scenario, model_, binary, options) {}
+
+  ReplayResult run(std::span<const sim::Action> actions) {
+    result_.run_length = actions.size();
+    try {
+      start_cluster();
+      for (const sim::Action action : actions) take(action);
+      complete_comparisons();
+      result_.status = ReplayStatus::confirmed;
+    } catch (const Divergence& found) {
+      result_.status = ReplayStatus::diverged;
+      result_.difference = {model_.name(found.node), found.field, found.model, found.server};
+      result_.log = servers_.log(found.node);
+    } catch (const UnsupportedEvent& unsupported) {
+      result_.reason = unsupported.reason;
+    } catch (const protocol::ProtocolError& error) {
+      result_.reason = std::string("a reply is not RESP2: ") + error.what();
+    } catch (const os::Interrupted&) {
+      result_.reason = "interrupted";
+    }
+    result_.uncompared_replies = comparator_.uncompared_replies();
+    return result_;
+  }
+
+ private:
+  void start_cluster() {
+    for (const ActorId node : model_.nodes()) {
+      servers_.start(node);
+      timers_.warm_up(node, model_.state(node));
+      bus_.set_initial_epochs(node);
+    }
+    for (const ActorId node : model_.nodes()) attach_replicas(node);
+    for (const ActorId node : model_.nodes()) compare(node, model_.state(node));
+  }
+
+  void attach_replicas(ActorId master) {
+    const protocol::NodeSet& replicas = model_.state(master).memory.attached;
+    if (replicas.empty()) return;
+    for (const protocol::NodeId replica : replicas) {
+      synchronize(model_.actor_of(replica), master, std::nullopt);
+    }
+    // Servers treat a replica at offset 0 as new. Depending on the version, one of these commands
+    // is replicated; neither changes anything.
+    servers_.query(master, {"SCRIPT", "FLUSH"});
+    servers_.query(master, {"FUNCTION", "FLUSH"});
+    for (const protocol::NodeId replica : replicas)
+      data_.flush_replication(model_.actor_of(replica));
+  }
+
+  // With `loading`, the model applies the keys at once, but the open slots and the acknowledgement
+  // in later events.
+  void synchronize(ActorId replica, ActorId master, const std::optional<node::OpenSlots>& loading) {
+    data_.request_snapshot(replica, master);
+    const bool has_open_slots = loading && !(loading->migrating_to.is_all(node::kNoNode) &&
+                                             loading->importing_from.is_all(node::kNoNode));
+    if (!has_open_slots) data_.load_snapshot(replica, master);
+    if (!loading) data_.acknowledge_snapshot(replica, master);
+  }
+
+  void take(sim::Action action) {
+    ++result_.event;
+    result_.label = model_.world().describe(action);
+    if (options_.stop_at == result_.event) {
+      options_.on_stop(result_.label, servers_.list_debug_targets());
+    }
+    for (const Activation& activation : model_.take(action)) execute(activation);
+    for (const ActorId node : model_.nodes()) {
+      if (data_.flush_replication(node)) compare(node, model_.state(node));
+    }
+  }
+
+  void execute(const Activation& activation) {
+    const ActorId node = activation.node;
+    if (activation.kind == Activation::Kind::crash) {
+      servers_.crash(node, activation.crash);
+      clients_.disconnect(node);
+      return;
+    }
+    if (activation.kind == Activation::Kind::restart) {
+      servers_.start(node);
+      timers_.warm_up(node, activation.after);
+    }
+    if (activation.before.memory.loading && !activation.after.memory.loading) {
+      data_.load_snapshot(node, model_.actor_of(activation.before.memory.replicating_from));
+    }
+    timers_.prepare(activation);
+    if (activation.kind == Activation::Kind::step) timers_.fire(activation);
+    if (activation.kind == Activation::Kind::receive) deliver(activation);
+    clients_.flush(activation);
+    timers_.finish(activation);
+    if (activation.before.config.me != activation.after.config.me) {
+      servers_.bind_id(model_.settings().directory[activation.after.config.me].id,
+                       servers_.execute(node, {"CLUSTER", "MYID"}).text);
+    }
+    result_.replies += clients_.collect(activation);
+    compare(node, activation.after);
+    result_.packets += bus_.collect(activation);
+    data_.collect(activation);
+  }
+
+  void deliver(const Activation& activation) {
+    const sim::MessagePtr& message = activation.message;
+    const node::VolatileState& after = activation.after.memory;
+    if (const auto* packet = message_as<protocol::Packet>(message)) {
+      bus_.deliver(activation, *packet);
+    } else if (activation.stream >= protocol::kReplication) {
+      data_.deliver(activation);
+    } else if (const auto* command = message_as<protocol::Command>(message)) {
+      clients_.enqueue(activation, *command);
+    } else if (message_as<protocol::SyncData>(message) != nullptr) {
+      synchronize(activation.node, activation.from, after.loading);
+    } else if (message_as<protocol::Disconnected>(message) != nullptr) {
+      if (activation.before.memory.migration == after.migration) return;
+      data_.reset_migrate(activation.node, activation.from);
+    } else if (message_as<protocol::SyncRequest>(message) == nullptr) {
+      throw UnsupportedEvent{"the message has no counterpart on a server"};
+    }
+  }
+
+  // The model takes several events for some changes of keys that a server makes at once.
+  bool has_keys_in_transition(ActorId node, const node::NodeState& state) const {
+    return data_.awaits_remainder(node) || !state.jobs.pending_trims.empty();
+  }
+
+  // What cannot be compared now is compared after a later event, or by complete_comparisons().
+  void compare(ActorId node, const node::NodeState& state, bool is_final = false) {
+    if (is_blocked(state)) {
+      if (is_final) throw UnsupportedEvent{model_.name(node) + " stays blocked in MIGRATE"};
+      return;
+    }
+    if (auto found = comparator_.compare_view(node, state)) throw *found;
+    if (auto found = comparator_.compare_cluster_state(node, state)) throw *found;
+    if (has_keys_in_transition(node, state) && !is_final) return;
+    if (auto found = comparator_.compare_keys(node, state)) throw *found;
+    ++result_.states;
+  }
+
+  // Whether the action brings a node closer to a state in which it can be compared.
+  bool enables_comparison(sim::Action action) const {
+    if (action.kind() == sim::ActionKind::recovery) {
+      return action.fault_kind() != sim::FaultKind::partition;
+    }
+    if (action.kind() == sim::ActionKind::deliver) {
+      const sim::LinkSpec& link = model_.world().system().spec().links[action.a()];
+      if (link.stream == protocol::kData) return is_blocked(model_.state(link.from));
+      return is_blocked(model_.state(link.to)) ||
+             (link.stream >= protocol::kReplication && data_.awaits_remainder(link.to));
+    }
+    const auto actor = static_cast<ActorId>(action.a());
+    if (action.kind() != sim::ActionKind::step || !model_.is_node(actor)) return false;
+    const node::StepKind step = node::step_kind(action.b());
+    return is_blocked(model_.state(actor)) || step == node::StepKind::trim_slots ||
+           step == node::StepKind::load_snapshot;
+  }
+
+  // Continues the run until every node that can run again has been compared in full. This ends,
+  // because it sends no command and injects no fault.
+  void complete_comparisons() {
+    while (true) {
+      const std::vector<sim::Action> enabled = model_.world().enabled_actions();
+      const auto next =
+          std::ranges::find_if(enabled, [&](sim::Action each) { return enables_comparison(each); });
+      if (next == enabled.end()) break;
+      take(*next);
+    }
+    for (const ActorId node : model_.nodes()) {
+      if (model_.is_alive(node)) compare(node, model_.state(node), /*is_final=*/true);
+    }
+  }
+
+  const ReplayOptions& options_;
+  ModelRun model_;
+  ServerGroup servers_;
+  Comparator comparator_{model_, servers_};
+  BusProxy bus_{model_, servers_};
+  DataProxy data_{model_, servers_};
+  ClientProxy clients_{model_, servers_, comparator_};
+  TimerDriver timers_{model_, servers_, bus_, data_, comparator_};
+  ReplayResult result_;
+};
+
+}  // namespace
+
+ReplayResult replay_on_servers(const scenario::Scenario& scenario, const sim::System& system,
+                               std::span<const sim::Action> actions,
+                               const backend::ServerBinary& binary, const ReplayOptions& options) {
+  return Replayer(scenario, system, binary, options).run(actions);
+}
+
+}  // namespace slotlab::confirm

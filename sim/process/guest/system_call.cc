@@ -76,8 +76,9 @@ long sys_rt_sigprocmask(int, const void*, std::uint64_t* previous) {
 }
 
 long sys_ioctl(File&, unsigned request) {
-  if (request != TCGETS && request != TIOCGWINSZ) terminate(GuestOutcome::escaped, SYS_ioctl);
-  return -ENOTTY;
+  constexpr unsigned kTcgets2 = 0x802c542a;  // its header conflicts with those of libc
+  if (request == TCGETS || request == kTcgets2 || request == TIOCGWINSZ) return -ENOTTY;
+  terminate(GuestOutcome::escaped, SYS_ioctl);
 }
 
 long sys_nanosleep(const timespec* time) { return sys_clock_nanosleep(CLOCK_MONOTONIC, 0, time); }
@@ -228,6 +229,7 @@ constexpr std::pair<std::size_t, Handler> kHandlerList[] = {
     // Optional features, for which callers have a fallback.
     {SYS_prctl, returns<-EINVAL>},
     {SYS_statfs, returns<-ENOSYS>},
+    {SYS_statx, returns<-ENOSYS>},
     {kClone3, returns<-ENOSYS>},
 };
 

@@ -5,6 +5,7 @@
 #include <sys/prctl.h>
 #include <sys/wait.h>
 
+#include <algorithm>
 #include <csignal>
 #include <thread>
 
@@ -203,6 +204,16 @@ TEST_F(Guests, CannotEscape) {
   const auto start_static = [&] { sim_.start(sim_.add_host(), {SLOTLAB_TEST_GUEST "_static"}); };
   EXPECT_PRED_FORMAT2(IsSubstring, "not dynamically linked", capture_error(start_static));
   EXPECT_PRED_FORMAT2(IsSubstring, "system call execve (59)", capture_error([&] { run("exec"); }));
+}
+
+TEST(Coordinator, CanBeInterruptedWhileAGuestComputes) {
+  std::atomic<bool> interrupt = false;
+  Simulation simulation({.hang_cpu_time = seconds(30), .interrupt = &interrupt});
+  const std::jthread interrupter([&] {
+    os::sleep_ms(100);
+    interrupt = true;
+  });
+  EXPECT_THROW(simulation.start(simulation.add_host(), make_guest("spin")), os::Interrupted);
 }
 
 // Leaves a program, its child, their copies in a snapshot, and a temporary directory.

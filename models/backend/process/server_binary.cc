@@ -54,6 +54,10 @@ const ServerBinary& find_binary(const ServerBinaries& binaries, const std::strin
 ServerBinary identify_server(const std::string& program) {
   const std::string path = os::find_executable(program);
   const std::string output = simulate_version_command(path);
+  if (output.starts_with("==")) {  // the prefix of a sanitizer's messages
+    throw InputError(printable(program) +
+                     ": its sanitizer cannot run in the simulation; rebuild it without SANITIZER");
+  }
   const ServerVersion version = parse_server_version(output, program);
   ServerBinary binary{.path = path,
                       .product = version.valkey ? "valkey" : "redis",

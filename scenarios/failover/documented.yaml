@@ -2,7 +2,7 @@
 # docs/howto/migrate-under-failover.md.
 title: The documented order
 description: One crash and an automatic failover can lose the keys of the slot.
-dialect: [redis-7.0, redis-7.2, redis-8, valkey-8.0, valkey-9]
+dialect: [redis-8]    # the nightly tests cover the other dialects
 
 cluster:    # anchor: a slot that never migrates
   A: {slots: [12182, anchor], keys: {12182: [foo]}}

@@ -19,7 +19,9 @@ def load(name, fault="crash: any"):
 
 
 def remove_steps(text, labels):
-    return re.sub(rf"    - {{step: ({labels})\b[^{{]*}}\n", "", text)
+    text, count = re.subn(rf"(?s)    - {{step: ({labels})\b.*?}}\n", "", text)
+    assert count > 0
+    return text
 
 
 def load_after_disabling(name):
@@ -64,13 +66,22 @@ def test_client_write(find_violations, dialect):
     assert not find_violations(text, dialect)
 
 
-def test_each_guard_is_needed(find_violations):
-    fault = "crash: B, after-step: enable B1, restart: never"
-    text = load_after_disabling("guarded").replace("crash: [A, B]", fault)
-    options = ("redis-8", "--delays", 1)
-    assert find_violations(text, *options) == {"slot-has-owner"}  # only until B1 is promoted
-    assert "no-key-loss" in find_violations(remove_steps(text, "write"), *options)
-    assert "views-agree" in find_violations(remove_steps(text, "poll"), *options)
+def test_destination_fails_after_the_procedure(find_violations):
+    text = load("guarded", "crash: B, after-step: wait, restart: never")
+    text = remove_steps(text, "disable|check|enable")
+    # The slot has no owner only until B1 is promoted.
+    assert find_violations(text, "redis-8", "--delays", 1) == {"slot-has-owner"}
+    assert "no-key-loss" in find_violations(remove_steps(text, "write"), "redis-8", "--delays", 1)
+    assert "views-agree" in find_violations(text, "redis-8", "--delays", 2)
+
+
+@pytest.mark.parametrize("dialect", DIALECTS)
+@pytest.mark.parametrize(
+    "name", ("documented", "role-check", "epoch-check", "wait", "copy-and-wait", "no-failover")
+)
+def test_weaker_precautions_fail(find_violations, name, dialect):
+    expected = {"one-owner"} if name == "copy-and-wait" else {"one-owner", "no-key-loss"}
+    assert find_violations(load(name), dialect) == expected
 
 
 def test_master_that_never_restarts_is_not_replaced(find_violations):

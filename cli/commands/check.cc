@@ -321,6 +321,11 @@ ExitStatus check_all(const CheckOptions& options) {
 }
 
 void validate_server_options(const CheckOptions& options, bool is_single) {
+  if (options.all_orders) {
+    throw InputError(
+        "--server cannot be combined with --all-orders; save the counterexample with --trace and "
+        "check that file with --server");
+  }
   if (options.server_options.stop_at && !is_single) {
     throw InputError(
         "--stop-at requires a single file and cannot be combined with --junit or --sarif");

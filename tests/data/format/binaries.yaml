@@ -5,7 +5,7 @@ cluster:
 servers:
   options: {hz: 100, save: ""}
 faults:
-  - {crash: A, restart-binary: default}
+  - {crash: A, restart-binary: old}
   - {delay: [[A], B], max-delay-ms: 200, symmetric: false}
   - {delay: any}
   - {reset: [[A], B]}

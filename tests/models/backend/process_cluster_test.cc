@@ -156,12 +156,12 @@ TEST(ServerOnlySettings, AreWrittenBackAndListedAsAssumptions) {
   const scenario::Scenario loaded = parse(R"(
 cluster: {A: {slots: [7], binary: old, options: {save: ""}}, B: {}, C: {}}
 servers: {options: {hz: 15}}
-faults: [{delay: [[A, B], C], max-delay-ms: 5}, {reset: [A, B]}, {crash: A, restart-binary: new}]
+faults: [{delay: [[A, B], C], max-delay-ms: 5}, {reset: [A, B]}, {crash: A, restart-binary: old}]
 )");
   EXPECT_TRUE(scenario::load_text(scenario::to_yaml(loaded), "copy.yaml") == loaded);
   EXPECT_EQ(scenario::build(loaded).system->spec().faults.size(), 1u);
   EXPECT_EQ(scenario::assumptions(loaded, "").back().text,
-            "ignored by the model: binary new, binary old, connection reset between A and B, "
+            "ignored by the model: binary old, connection reset between A and B, "
             "delay between A+B and C, option hz, option save");
 }
 

@@ -73,6 +73,10 @@ std::string format_bounded_search(const CheckResult& result) {
   if (!result.bounded) return "";
   std::string text = describe_bounded_search(*result.bounded);
   const sim::ExploreResult& search = result.search;
+  if (result.max_delays && search.stopped_by == sim::StopCause::decided) {
+    return wrap_text(fmt::format("{:<{}}", "Explored:", kIndent),
+                     format_count(search.states, "state") + ", until all properties were decided");
+  }
   if (result.max_delays && search.stopped_by != sim::StopCause::delays) {
     text +=
         fmt::format("; level {} stopped after {} ({})", result.bounded->level_states.size(),

@@ -210,8 +210,11 @@ std::string DamageMonitor::find_documented_stale_copy(const KeyStatus& key,
       return fmt::format("{} failed, and serves {} until it learns of the failover", name(node),
                          key.key);
     }
-    if (reads_replicas && !is_master(config) &&
-        config.owner[key.slot] == config.nodes.at(config.me).master) {
+    const auto is_ahead = [&](const NodeHistory& master) {
+      return master.state->config.me == config.nodes.at(config.me).master &&
+             key.acceptable.contains(find_value(master.state->keys[key.slot], key.key));
+    };
+    if (reads_replicas && std::ranges::any_of(nodes_, is_ahead)) {
       return fmt::format("the replica {} serves a stale copy of {}", name(node), key.key);
     }
   }

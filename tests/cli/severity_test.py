@@ -28,7 +28,7 @@ def test_demo_shows_the_warning_of_the_manual(slotlab):
     output = slotlab.output("check", DEMO / "wrong-order.yaml")
     expected = [
         r"Cause: +B crashes permanently after A releases slot 7 \(step 5\), but before B takes",
-        r"operator -> A +CLUSTER SETSLOT 7 NODE B",
+        r"operator -> A +CLUSTER SETSLOT 7 NODE B \(step 5\)",
         r"B crashes permanently",
         r"\(events \d+ to \d+: failure detection, gossip, election\)",
         r"B1: role: master",
@@ -111,6 +111,11 @@ def test_documented_loss_does_not_hide_a_loss_by_the_operator(slotlab, write_fil
     - {step: 4, to: B, send: CLUSTER SETSLOT 12182 NODE B}
 """
     assert check(slotlab, write_file(WRITE_AND_CRASH + operator))["severity"] == "permanent"
+
+
+def test_missing_key_on_an_up_to_date_replica_is_not_a_stale_read(slotlab):
+    path = ROOT / "scenarios/replicas/read-in-the-middle-of-a-move.yaml"
+    assert check(slotlab, path)["severity"] == "permanent"
 
 
 def test_ci_reports_have_the_severity(slotlab, write_file, tmp_path):

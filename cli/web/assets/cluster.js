@@ -307,7 +307,9 @@ function drawSlotTokens(layout, view) {
     return group;
   };
   if (owners.length === 0) {
-    const { x, y } = layout.middle;
+    // With more nodes, arrows cross the middle.
+    const x = layout.middle.x - (nodes.length > 4 ? layout.width * 0.12 : 0);
+    const { y } = layout.middle;
     const group = draw(x, y, "token unowned");
     group.append(makeSvg("text", { class: "outlined", x, y: y + 28 }, "no owner"));
     return [group];

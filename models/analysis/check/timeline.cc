@@ -10,7 +10,7 @@
 namespace slotlab {
 namespace {
 
-constexpr std::size_t kMaxLabelColumns = 52;  // Changes are printed below longer labels.
+constexpr std::size_t kMaxLabelColumns = 60;  // Changes are printed below longer labels.
 
 bool has_same_subject(const sim::Fact& fact, const sim::Fact& other) {
   return fact.actor == other.actor && fact.subject == other.subject;
@@ -147,6 +147,7 @@ std::string format_timeline(const Timeline& timeline) {
     left_cells.push_back(endpoints.empty() ? fmt::format("{:>3}  {}", i + 1, label.text())
                                            : fmt::format("{:>3}  {:<{}}  {}", i + 1, endpoints,
                                                          endpoint_columns, label.description));
+    if (!label.step.empty()) left_cells.back() += fmt::format(" (step {})", label.step);
     if (left_cells.back().size() <= kMaxLabelColumns) {
       left_columns = std::max(left_columns, left_cells.back().size());
     }

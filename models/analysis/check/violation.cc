@@ -101,6 +101,8 @@ class RunDescriber {
       while (decisive < result_.onset && !is_key_event(decisive)) ++decisive;
       summary.decisive_event = decisive;
       summary.cause = describe_cause(decisive, describe_preempted_event(fork, decisive));
+    } else if (!result_.recovery && result_.severity == sim::Severity::permanent) {
+      summary.cause += ", and no later event restores the property";
     }
     summary.delays = describe_delays(
         find_needed_delays(classifier_.continuation(), stem_.actions,
@@ -301,6 +303,16 @@ sim::Run shrink_violation(const CheckTarget& target, Classifier& classifier, std
   return shows_outcome ? postpone_fault(target, run, keeps_outcome) : run;
 }
 
+// A new role implies the changes in a node's election and replication state.
+void hide_role_details(TimelineEvent& event) {
+  if (std::ranges::count(event.gained, "role", &sim::Fact::subject) == 0) return;
+  for (std::vector<sim::Fact>* const facts : {&event.gained, &event.lost}) {
+    for (sim::Fact& fact : *facts) {
+      if (fact.subject == "election" || fact.subject == "replication") fact.routine = true;
+    }
+  }
+}
+
 // Returns the activity to which a timer or packet of a node belongs, or "".
 std::string find_routine_activity(const sim::EventId& id) {
   static const std::map<std::string, std::set<std::string>> kActivities = {
@@ -382,6 +394,7 @@ void mark_routine_events(const CheckTarget& target, std::size_t keep, Timeline& 
   };
   for (std::size_t i = 0; i < timeline.events.size(); ++i) {
     TimelineEvent& event = timeline.events[i];
+    hide_role_details(event);
     if (i + 1 == keep || !event.replies.empty() ||
         std::ranges::any_of(event.gained, is_significant) ||
         std::ranges::any_of(event.lost, is_significant)) {

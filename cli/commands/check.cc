@@ -216,12 +216,12 @@ ExitStatus check_one(const CheckOptions& options) {
     if (options.search.max_delays) {
       throw InputError("--delays: explaining a trace needs the exhaustive search; omit the option");
     }
-    // The trace may need more delays than its scenario's `max-delays`.
-    CheckOptions exhaustive = options;
-    exhaustive.search.allow_bounded = false;
     // The trace may involve any node, so none is pruned.
     const sim::Trace trace = read_trace_file(path);
-    return check_and_report(exhaustive, load_trace_target(trace, SearchKind::exact), &trace);
+    CheckTarget target = load_trace_target(trace, SearchKind::exact);
+    // The trace may need more delays than its scenario's `max-delays`.
+    if (target.scenario) target.scenario->max_delays.reset();
+    return check_and_report(options, std::move(target), &trace);
   }
   CheckTarget target = load_target(path, options.dialect, options.search.kind);
   if (options.all_orders) return check_orders_and_report(options, target);

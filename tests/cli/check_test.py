@@ -67,6 +67,11 @@ PROPERTY_KEYS = [
     "found_by",
     "depth",
     "explanation",
+    "severity",
+    "severity_search",
+    "outcome",
+    "cause",
+    "delays",
     "trace",
     "cycle_start",
 ]
@@ -162,8 +167,8 @@ def test_json_includes_counterexample(slotlab):
     assert report["as_expected"] is True
     invariant = next(p for p in report["properties"] if p["name"] == "slot-has-owner")
     assert invariant["verdict"] == "violated"
-    assert len(invariant["trace"]) == invariant["depth"]
-    assert "CLUSTER SETSLOT" in report["trace"][-1]
+    assert len(invariant["trace"]) == invariant["depth"] + 1  # the fault that makes it permanent
+    assert "CLUSTER SETSLOT" in report["trace"][-2]
 
 
 def test_quiet_prints_the_verdicts_and_assumptions(slotlab):
@@ -368,7 +373,7 @@ def test_failure_reports_cause_and_source_line(slotlab, tmp_path):
         in result.stdout
     )
     result = json.loads(sarif.read_text())["runs"][0]["results"][0]
-    assert "slot 7 has no owner (permanent), because" in result["message"]["text"]
+    assert "permanent: slot 7 has no owner (no recovery), because" in result["message"]["text"]
     line = result["locations"][0]["physicalLocation"]["region"]["startLine"]
     assert "step: 5" in text.splitlines()[line - 1]
 

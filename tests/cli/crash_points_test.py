@@ -17,8 +17,9 @@ def list_outcomes(rows):
     return outcomes
 
 
-def analyze(slotlab, file, process, crash_kind, repair):
-    rows = slotlab.json("crash-points", file, "--process", process, "--repair", repair)["rows"]
+def analyze(slotlab, file, process, crash_kind, repair, *options):
+    args = ("--process", process, "--repair", repair, *options)
+    rows = slotlab.json("crash-points", file, *args)["rows"]
     outcomes = list_outcomes(row for row in rows if row["crash"] == crash_kind)
     assert outcomes
     return outcomes
@@ -268,7 +269,7 @@ def test_duplicate_keys_need_replace(slotlab):
 @pytest.mark.parametrize("master, loses_key", (("A", False), ("B", True)))
 @pytest.mark.no_sanitize
 def test_takeover_restores_the_slot_and_the_replicated_keys(slotlab, master, loses_key):
-    outcomes = analyze(slotlab, WITH_REPLICAS, master, "permanent", "takeover")
+    outcomes = analyze(slotlab, WITH_REPLICAS, master, "permanent", "takeover", "--delays", 1)
     for crashed, repaired in outcomes:
         assert repaired["properties"]["slot-has-owner"] and repaired["properties"]["views-agree"]
         assert list_lost_keys(repaired) == list_lost_keys(crashed)

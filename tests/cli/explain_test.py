@@ -75,8 +75,11 @@ def test_suggests_another_step_order(slotlab):
 
 def test_trace_is_extended_until_the_violation_is_permanent(slotlab, tmp_path):
     path = tmp_path / "shortest.trace"
-    slotlab.output("check", WRONG_ORDER, "--trace", path)
+    # The unreduced search does not continue past the first violation.
+    args = ("--search", "full", "--max-depth", 4, "--trace", path)
+    slotlab.output("check", WRONG_ORDER, *args, status=3)
     report = slotlab.output("check", "--explain", path)
+    assert "permanent: slot 7 has no owner" in report
     assert "Extended:" in report
     assert "exactly when" in report
 

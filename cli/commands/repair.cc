@@ -52,7 +52,7 @@ class RepairConsole final : public repair::RepairObserver {
             .on_warning =
                 [this](const std::string& text) {
                   print("Warning: " + text + ".\n");
-                  if (!journal_.path().empty()) journal_.record("retry", {{"reason", text}});
+                  if (!journal_.path().empty()) journal_.record("warning", {{"reason", text}});
                 }};
   }
 

@@ -48,10 +48,10 @@ std::string describe_check(const oper::Step& step) {
 std::string describe_move(const oper::Step& step, const std::vector<std::string>& keys_from) {
   const bool keeps_source = step.move->duplicates == oper::OnDuplicate::keep_source;
   return fmt::format(
-      "Repeat{} until {} returns no <keys>. If a key exists on both nodes, save the copy on {} and "
-      "then {} it.",
+      "Repeat{} until {} returns no <keys>. If a key exists on both nodes, save and delete the "
+      "copy on {}.",
       step.each_database ? " in each database" : "", join_with_spaces(keys_from),
-      keeps_source ? step.move->to.value : step.to.value, keeps_source ? "replace" : "delete");
+      keeps_source ? step.move->to.value : step.to.value);
 }
 
 std::vector<ActionText> list_actions(const PlanReport& report, const oper::Plan& plan) {

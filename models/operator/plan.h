@@ -83,7 +83,7 @@ struct Command {
 // copy is read with PTTL and DUMP first, so that the driver of the operator can save it.
 enum class OnDuplicate : std::uint8_t {
   fail,         // BUSYKEY is an error
-  keep_source,  // migrate this key with REPLACE
+  keep_source,  // delete the target's copy, then migrate the key
   keep_target,  // delete the source's copy
 };
 

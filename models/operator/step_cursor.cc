@@ -13,33 +13,33 @@ using Result = StepCursor::Result;
 // SOURCE: Redis 7.0.15, migrateCommand in src/cluster.c.
 constexpr std::string_view kDuplicateError = "ERR Target instance replied with error: BUSYKEY";
 
-// Returns the commands that read the losing copy of the current key, and then replace or delete it.
+// Returns the commands that read and delete the losing copy of the current key. WATCH ensures that
+// only the copy that was read is deleted, however late the command arrives, and the second BUSYKEY
+// shows that this copy is still a duplicate. MIGRATE REPLACE has no such protection: a source that
+// executes it after a pause and a failover overwrites newer data.
 std::vector<Request> make_resolution(const Step& step, const StepCursor& cursor,
                                      const std::vector<std::string>& migrate_options = {}) {
-  MigrateKeys move = *step.move;
+  const MigrateKeys& move = *step.move;
   const bool keeps_source = move.duplicates == OnDuplicate::keep_source;
   const std::string& loser = keeps_source ? move.to.value : move.from.value;
+  const CommandArg key = key_arg(cursor.keys.back());
   std::vector<Request> requests;
-  const auto select = [&](std::uint32_t database) {
-    if (!keeps_source || !step.each_database) return;
-    requests.push_back({Purpose::prepare, loser, {"SELECT", std::to_string(database)}});
+  const auto add = [&](Purpose purpose, std::vector<CommandArg> args) {
+    requests.push_back({purpose, loser, std::move(args)});
   };
-  const auto access = [&](Purpose purpose, const char* command) {
-    requests.push_back({Purpose::prepare, loser, {"ASKING"}});
-    requests.push_back({purpose, loser, {command, key_arg(cursor.keys.back())}});
+  const auto add_asking = [&](Purpose purpose, std::vector<CommandArg> args) {
+    add(Purpose::prepare, {"ASKING"});
+    add(purpose, std::move(args));
   };
-  select(cursor.database());
-  access(Purpose::read_ttl, "PTTL");
-  access(Purpose::read_value, "DUMP");
-  if (cursor.database() != 0) select(0);
-  if (keeps_source) {
-    move.replace = true;
-    requests.push_back(
-        {Purpose::migrate, move.from.value,
-         make_migrate_args(move, {cursor.keys.back()}, migrate_options, cursor.database())});
-  } else {
-    access(Purpose::delete_copy, "DEL");
-  }
+  if (step.each_database) add(Purpose::prepare, {"SELECT", std::to_string(cursor.database())});
+  add_asking(Purpose::prepare, {"WATCH", key});
+  requests.push_back({Purpose::migrate, move.from.value,
+                      make_migrate_args(move, {key.text}, migrate_options, cursor.database())});
+  add_asking(Purpose::read_ttl, {"PTTL", key});
+  add_asking(Purpose::read_value, {"DUMP", key});
+  add_asking(Purpose::prepare, {"MULTI"});
+  add(Purpose::delete_copy, {"DEL", key});
+  add(Purpose::delete_copy, {"EXEC"});
   return requests;
 }
 
@@ -58,13 +58,15 @@ bool is_valid_reply(Purpose purpose, const Reply& reply) {
     case Purpose::read_value:
       return reply.type == Reply::Type::bulk || reply.type == Reply::Type::nil;
     case Purpose::read_ttl:
-    case Purpose::delete_copy:
       return reply.type == Reply::Type::integer;
+    case Purpose::delete_copy:  // after an aborted EXEC, the key is listed again
+      return reply == Reply::status("QUEUED") || reply.type == Reply::Type::nil ||
+             (reply.items.size() == 1 && reply.items.front().type == Reply::Type::integer);
   }
   return false;
 }
 
-// Database 0 is always visited, and last, so that the connection is left in its default state.
+// Database 0 is always visited, and last.
 Result read_databases(const std::string& keyspace, StepCursor& cursor) {
   cursor.databases = {0};
   for (const std::string_view line : split_whitespace(keyspace)) {
@@ -128,14 +130,14 @@ Request StepCursor::next_request(const Step& step,
 
 Result StepCursor::advance(const Step& step, const Reply& reply) {
   const Purpose purpose = next_purpose(step);
-  if (purpose == Purpose::migrate && resolving == 0 && step.move->duplicates != OnDuplicate::fail &&
+  if (purpose == Purpose::migrate && step.move->duplicates != OnDuplicate::fail &&
       reply.is_error() && reply.text.starts_with(kDuplicateError)) {
-    if (one_by_one || keys.size() == 1) resolving = 1;
+    if (one_by_one || keys.size() == 1) ++resolving;
     one_by_one = true;
     return Result::more;
   }
   if (!is_valid_reply(purpose, reply)) return Result::failed;
-  if (resolving > 0) {
+  if (resolving > 0 && purpose != Purpose::migrate) {
     return ++resolving > make_resolution(step, *this).size() ? finish_keys(*this) : Result::more;
   }
   switch (purpose) {

@@ -16,13 +16,13 @@ struct Request {
   enum class Purpose : std::uint8_t {
     command,         // Step::send
     list_databases,  // INFO keyspace
-    prepare,         // SELECT or ASKING
+    prepare,         // SELECT, ASKING, WATCH or MULTI
     list_keys,       // CLUSTER GETKEYSINSLOT
     migrate,         // MIGRATE
-    // The following apply to the losing copy of a duplicate key, in this order. args[1] is the key.
+    // The following apply to the losing copy of a duplicate key, in this order.
     read_ttl,     // PTTL
-    read_value,   // DUMP
-    delete_copy,  // DEL
+    read_value,   // DUMP; args[1] is the key
+    delete_copy,  // DEL, then EXEC
   };
   Purpose purpose = Purpose::command;
   std::string node;

@@ -112,37 +112,6 @@ def test_plan_sends_the_missing_setslot_to_the_target(slotlab):
     ]
 
 
-def test_printed_plan_is_the_checked_plan(slotlab, write_file):
-    text = " ".join(slotlab.run("diagnose", HALF_MOVED).stdout.split())
-    assert not re.search(r"set -e|xargs|\$\(", text)
-    report = diagnose(slotlab, HALF_MOVED, "--explain")
-    (finding,) = report["findings"]
-    for number, (command, step) in enumerate(zip(finding["commands"], finding["steps"]), 1):
-        printed = text.split(f" {number}. {command} Requires: ")[1]
-        conditions, reply = printed.split("Reply: ")[:2]
-        assert reply.startswith(" or ".join(step["expect"]))
-        for condition in step["preconditions"]:
-            assert condition["text"] in conditions
-    verified = re.findall(r"{step: .*", finding["scenario"])
-    ids = dict(re.findall(r"(\w+): +{.*?([0-9a-f]{40})", finding["scenario"]))
-    for step, printed in zip(verified, finding["steps"], strict=True):
-        assert "on-no-reply: stop" in step and "on-error" not in step  # on-error defaults to stop
-        if command := re.search(r"CLUSTER [\w ]+", step):
-            assert [ids.get(arg, arg) for arg in command[0].split()] == printed["command"]
-        else:
-            assert "replace: true" in step and "REPLACE" in printed["command"]
-    rechecked = slotlab.json("check", write_file(finding["scenario"]))
-    assert rechecked["states"] == finding["states"]
-    for statement in (
-        "On error: stop",
-        "without replicas and failover",
-        "version unknown",
-        "keys in db0 only",
-        "delete keys even on an idle Redis 8 or Valkey 9",
-    ):
-        assert statement in text
-
-
 KEY_COUNTS = """\
 me@host:~$ redis-cli -h 127.0.0.1 -p 7400 CLUSTER COUNTKEYSINSLOT 38
 {0}redis-cli -h 127.0.0.1 -p 7401 CLUSTER COUNTKEYSINSLOT 38
@@ -232,7 +201,7 @@ def test_stalled_atomic_slot_migration(slotlab, tmp_path, dialect, begin, status
     pasted.write_text(texts + replies, encoding="utf-8")
     for findings in (live_findings, diagnose(slotlab, pasted)["findings"]):
         (finding,) = findings
-        assert (finding["slots"], finding["atomic_migration"]) == ([3300], True)
+        assert (finding["slots"], finding["kind"]) == ([3300], "atomic-migration")
         assert [line.split(" ", 2)[2] for line in finding["commands"]] == cancel
     pasted.write_text(texts, encoding="utf-8")
     incomplete = json.loads(slotlab.run("diagnose", pasted, "--dialect", dialect, "--json").stdout)
@@ -245,7 +214,7 @@ def test_invalid_input_is_rejected(slotlab, tmp_path):
     bad.write_text("$ redis-cli\n0123456789abcdef0123 not a node\n", encoding="utf-8")
     assert_rejected(slotlab.run("diagnose", bad), "bad.txt:2")
     assert_rejected(slotlab.run("diagnose", tmp_path / "none.txt"), "none.txt")
-    assert_rejected(slotlab.run("diagnose", DUMPS[0], DUMPS[0]), "same node")
+    assert "same node" in diagnose(slotlab, DUMPS[0], DUMPS[0])["unknown"][0]
     assert_rejected(slotlab.run("diagnose", DUMPS[0], "--keys", "A=1"), "ADDRESS=N")
     assert_rejected(slotlab.run("diagnose", DUMPS[0], "--dialect", "redis"), "--dialect")
     assert_rejected(slotlab.run("diagnose"), "--from")

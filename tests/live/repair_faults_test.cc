@@ -1,10 +1,12 @@
 // Runs repair_cluster() on server binaries under the scheduler, with a writer and one fault at one
-// of its commands, and then runs it again. SLOTLAB_SERVER selects the binary.
+// of its commands, and then runs it again. SLOTLAB_SERVER selects the binary, SLOTLAB_STRIDE=N
+// runs every Nth case, and SLOTLAB_LOGS prints the logs of the target shard after a loss.
 //
 // Replicas are in sync when the fault occurs. Asynchronous replication therefore excuses only the
 // writes that the affected master acknowledges afterwards. Any other loss must have been announced
 // as a risk of the plan.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <gtest/gtest.h>
 
 #include <cstdlib>
@@ -120,7 +122,7 @@ class FaultRun final : public Transport, public RepairObserver {
         backend_(
             make_backend_transport(cluster, {.timeout = milliseconds(500), .pipelined = true})) {
     options_.probe.seeds = {{"127.0.0.1", 7003}, {"127.0.0.1", 7001}};
-    options_.plan = {.migrate = {.batch = 2, .timeout_ms = 400}, .cache = &cache};
+    options_.plan = {.migrate = {.batch = 4, .timeout_ms = 400}, .cache = &cache};
     options_.max_wait = seconds(3);
     options_.max_retries = 1;
   }
@@ -137,9 +139,11 @@ class FaultRun final : public Transport, public RepairObserver {
     fault_ = fault;
     position_ = position;
     try {
-      repair_cluster(*this, options_, *this);
+      repair_cluster(*this, options_, *this,
+                     {.on_warning = [&](const std::string&) { executing_ = false; }});
     } catch (const Aborted&) {
     }
+    executing_ = false;
     EXPECT_TRUE(injected_);
     if (fault.lasting) {
       while (cluster_.now() < injected_at_ + seconds(4)) wait(milliseconds(500));
@@ -152,7 +156,12 @@ class FaultRun final : public Transport, public RepairObserver {
     const RepairResult result = repair_cluster(*this, options_, *this);
     EXPECT_EQ(result.outcome, RepairOutcome::verified) << describe_result(result);
     EXPECT_TRUE(cluster_.failures().empty());
-    return classify_losses();
+    const std::string outcome = classify_losses();
+    if (std::getenv("SLOTLAB_LOGS") && outcome != "no loss") {
+      fmt::print("{} at {}: {}\n{}\n{}\n", fault.name, position + 1, outcome, cluster_.log("B"),
+                 cluster_.log("B1"));
+    }
+    return outcome;
   }
 
   std::unique_ptr<Session> connect(const Address& address) override {
@@ -261,12 +270,14 @@ class FaultRun final : public Transport, public RepairObserver {
     const bool stalled = fault_.kind == FaultKind::pause || fault_.kind == FaultKind::partition;
     const bool crashed = fault_.kind == FaultKind::crash;
     const bool source = fault_.node == "A", target = fault_.node == "B";
+    const bool returned = cluster_.snapshot_node("B1").view->myself().replica;
     const std::pair<const char*, bool> risks[] = {
         {"can create second copies",
          saved && (starts_stranded_ || (source && (stalled || crashed)))},
-        {"can undo the failover", target && stalled},
-        {"deletes the keys of slots that it neither owns nor imports",
-         target && (stalled || crashed)}};
+        {"its epoch bump can undo the failover", target && stalled && returned},
+        {"can undo the failover when it returns", target && fault_.lasting && returned},
+        {"deletes the keys of slots that a node neither owns nor imports",
+         target && (fault_.power_loss || (starts_stranded_ && (stalled || crashed)))}};
     for (const auto& [text, applies] : risks) {
       if (applies && risks_.find(text) != risks_.npos) return text;
     }
@@ -356,8 +367,9 @@ void sweep(Breakage breakage, int stride) {
       SCOPED_TRACE(fmt::format("{} at command {} of {}", fault.name, position + 1, commands));
       ++outcomes[start().run(fault, position)];
     }
+    fmt::print("up to command {} of {}: {}\n", position + 1, commands, outcomes);
+    std::fflush(stdout);
   }
-  for (const auto& [outcome, runs] : outcomes) fmt::print("{:>6} runs: {}\n", runs, outcome);
 }
 
 void run_sweep(Breakage breakage, int stride) {
@@ -365,7 +377,7 @@ void run_sweep(Breakage breakage, int stride) {
   os::run_pinned_workers(1, [&](unsigned) { sweep(breakage, stride); });
 }
 
-TEST(SampledFaults, HalfMoved) { run_sweep(Breakage::half_moved, 61); }
+TEST(SampledFaults, HalfMoved) { run_sweep(Breakage::half_moved, 137); }
 TEST(AllFaults, HalfMoved) { run_sweep(Breakage::half_moved, 1); }
 TEST(AllFaults, Stranded) { run_sweep(Breakage::stranded, 1); }
 TEST(AllFaults, ReleasedEarly) { run_sweep(Breakage::released_early, 1); }

@@ -86,20 +86,36 @@ std::string find_stale_view(const Topology& topology) {
   return "";
 }
 
-// By job id, the number of keys that the target of an active atomic migration has received.
-std::map<std::string, std::int64_t> measure_migrations(const Evidence& evidence) {
-  std::map<std::string, std::int64_t> received;
-  for (const ActiveMigration& migration : find_active_migrations(evidence.jobs)) {
-    std::int64_t& count = received[migration.job.id];
-    const auto target = evidence.nodes.find(migration.job.target);
-    if (target == evidence.nodes.end()) continue;
-    count = std::max<std::int64_t>(target->second.uncounted, 0);
-    for (const auto& [slot, keys] : target->second.keys.slots) {
-      for (const protocol::SlotRange& range : migration.job.slots) {
-        if (range.first <= slot && slot <= range.last)
-          count += static_cast<std::int64_t>(keys.count);
+// Valkey omits imported keys from INFO keyspace, and Redis from the counts of slots.
+std::uint64_t count_received_keys(const Topology& topology, const MigrationJob& job,
+                                  Sessions& sessions) {
+  const Member* source = topology.find_by_id(job.source);
+  const Member* target = topology.find_by_id(job.target);
+  if (source == nullptr || target == nullptr || !source->facts.databases) return 0;
+  auto count = static_cast<std::uint64_t>(std::max<std::int64_t>(target->facts.uncounted, 0));
+  for (const auto& [database, keys] : *source->facts.databases) {
+    std::vector<protocol::Args> commands = {{"SELECT", std::to_string(database)}};
+    for (const protocol::SlotRange& range : job.slots) {
+      for (int slot = range.first; slot <= range.last; ++slot) {
+        commands.push_back({"CLUSTER", "COUNTKEYSINSLOT", std::to_string(slot)});
       }
     }
+    for (const protocol::Reply& reply : sessions.call_all(target->name, commands)) {
+      if (reply.is_error()) throw make_error_stop(target->name, commands.back(), reply.text);
+      count += static_cast<std::uint64_t>(reply.number);
+    }
+  }
+  return count;
+}
+
+// By job id, the number of keys that the target of an active atomic migration has received.
+std::map<std::string, std::uint64_t> measure_migrations(const Evidence& evidence,
+                                                        Transport& transport) {
+  const Topology topology = merge_views(evidence);
+  Sessions sessions(transport, topology);
+  std::map<std::string, std::uint64_t> received;
+  for (const ActiveMigration& migration : find_active_migrations(evidence.jobs)) {
+    received[migration.job.id] = count_received_keys(topology, migration.job, sessions);
   }
   return received;
 }
@@ -183,7 +199,7 @@ class Executor {
   // Executes one plan or waits. Returns false if there is nothing more to do.
   bool run_round() {
     Sessions sessions(environment_.transport, topology());
-    if (last_.diagnosis.status() == Status::failed) sessions.require_no_other_tool();
+    if (last_.diagnosis.has_problems()) sessions.require_no_other_tool();
     PlanOptions plan_options = options_.plan;
     plan_options.next_only = !confirmed_.empty();
     if (plan_options.cache == nullptr) plan_options.cache = &cache_;
@@ -196,6 +212,7 @@ class Executor {
     if (completed_.contains(repair, to_slot_set(finding.slots))) return wait_for_gossip();
     if (!confirmed_.contains(repair, to_slot_set(finding.slots))) confirm();
     if (finding.migration && !have_migrations_stalled()) return wait_for_gossip();
+    sessions.disconnect();  // servers and proxies close connections that were idle at the prompt
     sessions.require_no_other_tool();
     sessions.require_masters_unchanged();
     execute(finding, repair, sessions);
@@ -212,7 +229,9 @@ class Executor {
   }
 
   void confirm() {
-    if (!environment_.observer.confirm(last_)) throw RepairStop{RepairOutcome::declined};
+    const bool accepted = environment_.observer.confirm(last_);
+    environment_.check_interrupt();
+    if (!accepted) throw RepairStop{RepairOutcome::declined};
     if (confirmed_.empty()) environment_.wait(kWatchTime);
     for (std::size_t i = 0; i < last_.plans.repairs.size(); ++i) {
       confirmed_.add(last_.plans.repairs[i], to_slot_set(last_.diagnosis.findings[i].slots));
@@ -222,13 +241,14 @@ class Executor {
   // A cancellation affects all migrations of a node, so none may have made progress. A migration
   // that restarts makes progress only by exceeding its earlier key count.
   bool have_migrations_stalled() {
-    constexpr sim::Duration kInterval = sim::seconds(1);
-    std::map<std::string, std::int64_t> most = measure_migrations(last_.evidence);
+    constexpr sim::Duration kInterval = sim::seconds(2);
+    auto most = measure_migrations(last_.evidence, environment_.transport);
     for (sim::Duration idle, total; idle < options_.stall_time; total = total + kInterval) {
       environment_.context.on_progress("watching the progress of the atomic slot migration");
       environment_.wait(kInterval);
       idle = idle + kInterval;
-      const auto received = measure_migrations(probe(ProbeScope::topology_and_data));
+      const auto received =
+          measure_migrations(probe(ProbeScope::topology_and_data), environment_.transport);
       if (received.size() != most.size()) return false;
       for (const auto& [id, count] : received) {
         if (!most.contains(id)) return false;

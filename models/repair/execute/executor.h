@@ -20,7 +20,7 @@ struct Assessment {
   RepairPlans plans = {};
 };
 
-// The copy of a duplicate key that is about to be replaced or deleted.
+// The copy of a duplicate key that is about to be deleted.
 struct LosingCopy {
   std::string node;
   std::uint32_t database = 0;

@@ -67,6 +67,7 @@ std::vector<std::int64_t> count_hidden_keys(const RepairEnvironment& environment
   for (std::size_t i = 0; i < commands.size(); ++i) {
     require(queued[i] == Reply::status("QUEUED"), commands[i], queued[i]);
   }
+  ++environment.result.commands;
   environment.observer.on_command(
       {Purpose::command,
        node,
@@ -78,6 +79,21 @@ std::vector<std::int64_t> count_hidden_keys(const RepairEnvironment& environment
   for (std::size_t i = 1; i < commands.size(); i += body.size())
     counts.push_back(results.items[i].number);
   return counts;
+}
+
+// Returns batches of the slots that the node neither owns nor imports. Those that it still lists as
+// MIGRATING come last: the transaction clears that state, which has an effect only on an owner.
+std::vector<std::vector<Slot>> list_foreign_slots(const Member& node) {
+  SlotSet foreign = ~node.slots, migrating;
+  for (const node::OpenSlot& open : node.line.importing) foreign.reset(open.slot);
+  for (const node::OpenSlot& open : node.line.migrating) migrating.set(open.slot);
+  std::vector<std::vector<Slot>> batches;
+  for (const Slot slot : list_slots(foreign & ~migrating)) {
+    if (batches.empty() || batches.back().size() == kSlotsPerTransaction) batches.emplace_back();
+    batches.back().push_back(slot);
+  }
+  if ((foreign & migrating).any()) batches.push_back(list_slots(foreign & migrating));
+  return batches;
 }
 
 }  // namespace
@@ -159,9 +175,26 @@ void PlanRunner::before_command(const oper::Operator& op, Backoff& polls) {
   if (starts_batch) before_batch(op);
 }
 
-// A long migration repeats the checks of views that precede it.
+// SETSLOT does not sync nodes.conf. A node that lost its open state in a power loss would hide or
+// delete the migrated keys. A refusal leaves that risk as it was, so it is not a reason to stop.
+void PlanRunner::sync_open_states(const oper::MigrateKeys& move) {
+  for (const std::string& node : {move.to.value, move.from.value}) {
+    if (!synced_.insert(node).second) continue;
+    const Reply reply =
+        sessions_.call_all(node, {{"CLUSTER", "SAVECONFIG"}}, kCommandGrace).front();
+    if (reply.is_error())
+      environment_.context.on_warning("CLUSTER SAVECONFIG on " + node + " failed: " + reply.text);
+  }
+}
+
+// A long migration repeats the checks of views that precede it. It does so for each batch if the
+// target can be failed over, because a replaced master loses the keys that it still accepts.
 void PlanRunner::before_batch(const oper::Operator& op) {
-  if (++batches_ % kBatchesPerViewCheck != 0) return;
+  const oper::MigrateKeys& move = *current_step(op).move;
+  sync_open_states(move);
+  if (last_key_list_.items.empty()) return;  // the checks have just run
+  const bool replicated = !topology_.list_replicas(topology_.at(move.to.value)).empty();
+  if (++batches_ % kBatchesPerViewCheck != 0 && !replicated) return;
   oper::Plan checks;
   for (std::size_t i = op.state().finished; i > 0 && is_check(op.plan()[i - 1]); --i) {
     if (is_cluster_command(op.plan()[i - 1], "NODES")) checks.push_back(op.plan()[i - 1]);
@@ -189,6 +222,8 @@ Reply PlanRunner::send(const oper::Operator& op, const Args& args) {
     environment_.observer.on_reply(
         printable(protocol::to_text(reply).substr(0, kMaxJournalledReplyBytes)));
   }
+  if (is_cluster_command(step, "SETSLOT") && (args[3] == "IMPORTING" || args[3] == "MIGRATING"))
+    synced_.erase(request.node);
   inspect_reply(op, request, reply);
   if (migrates) environment_.wait(environment_.options.batch_pause);
   return reply;
@@ -224,20 +259,17 @@ std::vector<Slot> locate_hidden_keys(const RepairEnvironment& environment, const
   for (const oper::Step& step : plan) {
     if (is_queued(step)) body.push_back(bind_plan(topology, plan).resolve(step.send->args));
   }
-  SlotSet closed = ~node.slots;
-  for (const auto* open_slots : {&node.line.migrating, &node.line.importing}) {
-    for (const node::OpenSlot& open : *open_slots) closed.reset(open.slot);
-  }
-  const std::vector<Slot> slots = list_slots(closed);
   std::vector<Slot> found;
-  for (std::size_t first = 0; first < slots.size(); first += kSlotsPerTransaction) {
+  std::int64_t missing = node.facts.uncounted;
+  for (const std::vector<Slot>& batch : list_foreign_slots(node)) {
+    if (missing <= 0) break;
     environment.check_interrupt();
     sessions.require_unchanged(node);
-    const auto batch =
-        std::span(slots).subspan(first, std::min(kSlotsPerTransaction, slots.size() - first));
     const auto counts = count_hidden_keys(environment, sessions, node.name, body, batch);
     for (std::size_t i = 0; i < batch.size(); ++i) {
-      if (counts[i] > 0) found.push_back(batch[i]);
+      if (counts[i] <= 0) continue;
+      found.push_back(batch[i]);
+      missing -= std::min(counts[i], missing);
     }
   }
   return found;

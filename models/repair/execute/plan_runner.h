@@ -1,5 +1,5 @@
 // Drives oper::Operator over real connections. The operator decides every command of a plan; the
-// runner only adds pauses, read-only queries and reasons to stop. Internal to
+// runner only adds pauses, queries, CLUSTER SAVECONFIG and reasons to stop. Internal to
 // models/repair/execute.
 #pragma once
 
@@ -46,6 +46,7 @@ class PlanRunner {
  private:
   void drive(oper::Plan plan);
   void before_command(const oper::Operator& op, Backoff& polls);
+  void sync_open_states(const oper::MigrateKeys& move);
   void before_batch(const oper::Operator& op);
   protocol::Reply send(const oper::Operator& op, const protocol::Args& args);
   void inspect_reply(const oper::Operator& op, const oper::Request& request,
@@ -56,6 +57,7 @@ class PlanRunner {
   Sessions& sessions_;
   oper::OperatorConfig config_;
   oper::ReportedEpochs epochs_;  // by node id
+  Names synced_;                 // nodes whose open slots are on disk
   std::string title_;
   std::uint64_t commands_ = 0, batches_ = 0, keys_ = 0;
   bool polled_ = false;            // the last command was a poll
@@ -65,7 +67,7 @@ class PlanRunner {
 };
 
 // Returns the slots in which `node` hides keys. Pipelines the transaction of make_locate_repair()
-// for the slots that the node neither owns nor has open. ERRORS: throws RepairStop.
+// for the slots that the node neither owns nor imports. ERRORS: throws RepairStop.
 std::vector<protocol::Slot> locate_hidden_keys(const RepairEnvironment& environment,
                                                const Topology& topology, Sessions& sessions,
                                                const oper::Plan& plan);

@@ -92,6 +92,10 @@ std::vector<Reply> Sessions::call_all(const std::string& node, const std::vector
                    .retry = true};
 }
 
+void Sessions::disconnect() {
+  for (auto& [name, peer] : peers_) peer.session.reset();
+}
+
 std::string Sessions::query(const std::string& node, const Args& args) {
   Reply reply = std::move(call_all(node, {args}).front());
   if (reply.type == Reply::Type::bulk) return std::move(reply.text);

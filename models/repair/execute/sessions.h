@@ -17,7 +17,7 @@ struct RepairStop {
   bool retry = false;  // the cause is likely to be temporary
 };
 
-// All functions throw RepairStop if a reply is missing. Connections are never reopened.
+// All functions throw RepairStop if a reply is missing. Only disconnect() reopens connections.
 class Sessions {
  public:
   Sessions(Transport& transport, const Topology& topology)
@@ -27,6 +27,8 @@ class Sessions {
   std::vector<protocol::Reply> call_all(const std::string& node,
                                         const std::vector<protocol::Args>& commands,
                                         sim::Duration grace = {});
+
+  void disconnect();
 
   // Throws RepairStop unless the master's own line of CLUSTER NODES is as diagnosed.
   void require_unchanged(const Member& master);

@@ -82,6 +82,19 @@ std::optional<Obstacle> find_unusable_node(const SlotContext& context) {
   return std::nullopt;
 }
 
+// On Valkey, an importing node takes a slot with a new epoch as soon as a heartbeat shows that its
+// source has released it. Returns such a node, or an empty string.
+std::string find_finalising_node(const SlotContext& context, const SlotStatus& status) {
+  for (const auto& [node, source] : status.importing) {
+    const auto view = status.views.find(node);
+    if (!status.claimants.empty() || view == status.views.end() || view->second != source) continue;
+    const auto dialect =
+        protocol::find_dialect(find_nearest_dialect(context.topology.at(node).facts.version));
+    if (context.is_live_master(source) && dialect->has(Rule::auto_finalise_import)) return node;
+  }
+  return "";
+}
+
 // Whether the node replies CLUSTERDOWN to the commands of a key migration.
 bool is_cluster_down(const SlotContext& context, const Diagnosis& diagnosis, const Member& member) {
   if (context.evidence.live) return member.facts.cluster_down;
@@ -169,25 +182,50 @@ bool may_have_stale_keys(const SlotContext& context) {
   });
 }
 
-// Adds the effects of a failover that involve a pause or clients, which the check does not have.
-void add_failover_bugs(const SlotContext& context, const Candidate& candidate,
-                       std::vector<std::string>& risks) {
-  const bool replicates_setslot = has_rule(context, Rule::setslot_replicated_first);
+// Adds the ways in which a former master can take its slots back. They need a pause, or a node that
+// is down at the start; the model check has neither.
+void add_undone_failovers(const SlotContext& context, const Candidate& candidate,
+                          std::vector<std::string>& risks) {
   const bool takes_slot = !context.status.claimants.contains(candidate.owner);
+  const bool replicated = has_live_replica(context, candidate.owner);
   const bool bumps = std::ranges::any_of(
       candidate.plan, [](const oper::Step& step) { return is_cluster_command(step, "BUMPEPOCH"); });
-  if ((bumps || (takes_slot && !replicates_setslot)) &&
-      has_live_replica(context, candidate.owner)) {
+  if (replicated && (bumps || (takes_slot && !has_rule(context, Rule::setslot_replicated_first)))) {
     risks.push_back("server bug: if " + candidate.owner +
                     " stalls and is failed over while a command to it is in flight, its epoch bump "
                     "can undo the failover and lose the writes that the replica acknowledged");
   }
-  for (const std::string& source : context.status.claimants) {
-    if (!takes_slot || replicates_setslot || !has_live_replica(context, source)) continue;
-    risks.push_back("server bug: the MIGRATING state is not replicated. If " + source +
-                    " fails over, clients miss the migrated keys and can create second copies "
-                    "until the next repair");
+  const bool failed_over = std::ranges::any_of(context.topology.members, [](const auto& each) {
+    return each.second.is_down() && !each.second.line.replica;
+  });
+  if (takes_slot && (replicated || failed_over) && has_rule(context, Rule::auto_finalise_import)) {
+    risks.emplace_back(
+        "server bug: a target that was failed over while it imported the slot can undo the "
+        "failover "
+        "when it returns after the migration, and lose all later data. Rejoin it as a new, empty "
+        "node");
   }
+}
+
+// Adds the effects of a node that forgets that the slot is open.
+void add_lost_open_states(const SlotContext& context, const Candidate& candidate,
+                          std::vector<std::string>& risks) {
+  const SlotStatus& status = context.status;
+  const bool replicated = std::ranges::any_of(
+      context.list_involved(), [&](const auto& node) { return has_live_replica(context, node); });
+  std::string effects;
+  if (!status.claimants.empty() && !status.claimants.contains(candidate.owner)) {
+    effects = ". Clients then miss migrated keys and can create second copies";
+  }
+  if (!has_rule(context, Rule::foreign_keys_mark_importing) &&
+      (!effects.empty() || !std::ranges::includes(status.claimants, status.holders))) {
+    effects += ". A restart deletes the keys of slots that a node neither owns nor imports";
+  }
+  if (effects.empty()) return;
+  const bool by_failover = replicated && !has_rule(context, Rule::setslot_replicated_first);
+  risks.push_back(std::string("server bug: a node forgets an open slot in ") +
+                  (by_failover ? "a failover or " : "") +
+                  "a power loss before its nodes.conf is synced" + effects);
 }
 
 }  // namespace
@@ -217,10 +255,6 @@ std::optional<Obstacle> find_slot_obstacle(const SlotContext& context, const Dia
                                            const Finding& finding) {
   if (auto obstacle = find_unusable_node(context)) return obstacle;
   if (!context.evidence.live) return find_unread_keys(context, finding);
-  if (!have_epochs_converged(context.topology)) {
-    return Obstacle{"the nodes do not agree on roles and config epochs yet",
-                    "Run slotlab repair, which waits for that.", /*temporary=*/true};
-  }
   for (const Finding& other : diagnosis.findings) {
     if (other.kind == FindingKind::incompatible_versions &&
         std::ranges::count(other.slots, context.slot) > 0) {
@@ -232,6 +266,16 @@ std::optional<Obstacle> find_slot_obstacle(const SlotContext& context, const Dia
                     kRepairInOrder};
   }
   return std::nullopt;
+}
+
+std::string describe_pending_change(const SlotContext& context, const Diagnosis& diagnosis) {
+  if (!context.evidence.live) return "";
+  for (const Finding& finding : diagnosis.findings) {
+    const std::string node = finding.status ? find_finalising_node(context, *finding.status) : "";
+    if (!node.empty()) return node + " is about to take a released slot by itself";
+  }
+  if (have_epochs_converged(context.topology)) return "";
+  return "the nodes do not agree on roles and config epochs yet";
 }
 
 std::optional<Obstacle> find_plan_obstacle(const SlotContext& context, const Diagnosis& diagnosis,
@@ -283,7 +327,8 @@ std::vector<std::string> list_known_risks(const SlotContext& context, const Find
   if (const Member* demoted = find_demoted(context, finding, candidate)) {
     risks.push_back(demoted->name + " can lose its last slot and become a replica");
   }
-  add_failover_bugs(context, candidate, risks);
+  add_undone_failovers(context, candidate, risks);
+  add_lost_open_states(context, candidate, risks);
   return risks;
 }
 

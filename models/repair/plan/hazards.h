@@ -19,6 +19,9 @@ bool have_epochs_converged(const Topology& topology);
 // Returns a reason for which no plan for the finding's slots would be safe.
 std::optional<Obstacle> find_slot_obstacle(const SlotContext& context, const Diagnosis& diagnosis,
                                            const Finding& finding);
+// Describes a change that gossip is about to make, and that no plan for a slot may overlap. Returns
+// an empty string if there is none.
+std::string describe_pending_change(const SlotContext& context, const Diagnosis& diagnosis);
 // Returns a reason for which this plan would fail or delete keys of other slots.
 std::optional<Obstacle> find_plan_obstacle(const SlotContext& context, const Diagnosis& diagnosis,
                                            const Finding& finding, const Candidate& candidate);

@@ -81,7 +81,7 @@ class FindingPlanner {
     } else if (repair_.kind == RepairKind::locate_keys) {
       plan_locating();
     } else if (!is_self_healing()) {
-      plan_slot();
+      plan_slot_or_wait();
     }
     repair_.waits = repair_.waits || finding_.self_healing;
     return states_;
@@ -142,6 +142,10 @@ class FindingPlanner {
       conclude(candidate, failed ? verify_replacement(context_, candidate, master.name, promotes)
                                  : verify_repair(context_, candidate));
     }
+    if (finding_.kind == FindingKind::unknown_node) {
+      repair_.risks.emplace_back(
+          "since Redis 7.2, gossip removes the node again within 60 seconds of a CLUSTER FORGET");
+    }
     if (!repair_.has_plan() || !finding_.discards_data || finding_.warning) return;
     repair_.discards = promotes ? "the writes that " + last.to.value + " has not received"
                        : failed ? "all keys of " + *finding_.nodes.begin()
@@ -184,22 +188,42 @@ class FindingPlanner {
       context_.slot = slots.front();
       context_.status = {.claimants = {owner}, .holders = {owner, node.name}};
       const Candidate candidate = make_locate_repair(node, owner, context_.slot);
-      return conclude(candidate, verify_repair(context_, candidate));
+      conclude(candidate, verify_repair(context_, candidate));
+      repair_.risks.emplace_back(
+          "a restart deletes the keys of slots that a node neither owns nor imports. Until the "
+          "keys "
+          "have moved, clients miss them and can create second copies");
+      return;
     }
   }
 
-  // Stale views that gossip will correct need no plan. Any other problem is planned afterwards.
+  // Stale views that gossip will correct need no plan.
   bool is_self_healing() {
     const SlotStatus& status = context_.status;
-    if (repair_.kind != RepairKind::update_views || status.is_open()) return false;
+    if (repair_.kind != RepairKind::update_views || status.is_open() ||
+        !std::ranges::includes(status.claimants, status.holders))
+      return false;
     VerificationResult result = verify_self_healing(context_);
     states_ += result.states;
     if (!result.passed()) return false;
     withhold({"gossip will correct the views if the nodes can reach each other",
               "Wait for one node timeout, then run slotlab diagnose again.", /*temporary=*/true});
-    finding_.self_healing = std::ranges::includes(status.claimants, status.holders);
+    finding_.self_healing = true;
     repair_.verification = {std::move(result)};
     return true;
+  }
+
+  // While gossip is changing the cluster, a plan is only a preview.
+  void plan_slot_or_wait() {
+    const std::string pending = describe_pending_change(context_, diagnosis_);
+    if (pending.empty() || !options_.next_only) plan_slot();
+    if (pending.empty()) return;
+    repair_.waits = true;
+    if (repair_.has_plan()) {
+      repair_.risks.push_back(pending + "; slotlab repair waits for that and plans again");
+    } else if (repair_.no_plan_reason.empty()) {
+      repair_.no_plan_reason = pending;
+    }
   }
 
   void plan_slot() {
@@ -328,7 +352,7 @@ RepairPlans plan_repairs(const Evidence& evidence, Diagnosis& diagnosis, const P
       disputed = {"the masters must first agree on slot " + std::to_string(finding.slots.front()),
                   ""};
     }
-    const bool permitted = repair.discards.empty() || options.allow_data_loss;
+    const bool permitted = !repair.waits && (repair.discards.empty() || options.allow_data_loss);
     if (!plans.next && repair.has_plan() && permitted && !finding.warning) plans.next = i;
     if (!obstacle && ((plans.next && options.next_only) || states > kMaxTotalStates)) {
       obstacle = {"it is planned once the other findings are repaired", ""};

@@ -27,7 +27,7 @@ struct Repair {
   std::string discards = {};            // the data that the plan gives up; requires consent
   std::vector<std::string> risks = {};  // remaining risks; they do not block the plan
   std::string no_plan_reason = {};
-  bool waits = false;  // there is no plan, but a later diagnosis is likely to differ
+  bool waits = false;  // a later diagnosis is likely to differ; a plan is only a preview
   std::vector<UnsafeAction> unsafe_actions = {};
 
   bool has_plan() const { return !chosen.plan.empty(); }

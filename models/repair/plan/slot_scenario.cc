@@ -190,8 +190,12 @@ class SlotScenarioBuilder {
     }
     if (status_.claimants.contains(member.name)) owner = member.name;
     if (owner != owner_ || owner.empty()) view.owners.push_back({slot_range(), owner});
-    add_open_slot(member, member.line.migrating, view.migrating);
-    add_open_slot(member, member.line.importing, view.importing);
+    // No plan can close a state that only a replica has; it has no effect until a promotion.
+    const std::string& master = member.line.replica ? member.master : member.name;
+    if (status_.migrating.contains(master))
+      add_open_slot(member, member.line.migrating, view.migrating);
+    if (status_.importing.contains(master))
+      add_open_slot(member, member.line.importing, view.importing);
     if (!(view == converged)) out.views.push_back(std::move(view));
   }
 

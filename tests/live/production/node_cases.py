@@ -2,6 +2,7 @@
 
 import os
 import signal
+import time
 
 from .lab import case
 from .nodes import SLOTS, TAG, Node, find_port, raw, slot_of, until
@@ -44,7 +45,9 @@ def failed_over(lab, index, crashes):
 @case("takeover-stale-replica-reversed", True)
 def takeover(lab, reverse):
     """A dead master has two replicas, one of which stopped replicating earlier."""
-    a, _, _, *replicas = lab.cluster("cluster-replica-no-failover yes", replicas=(0, 0))
+    # Without the barrier, the current replica can migrate to another master and drop its keys.
+    config = "cluster-replica-no-failover yes", "cluster-migration-barrier 2"
+    a, _, _, *replicas = lab.cluster(*config, replicas=(0, 0))
     stale, current = sorted(replicas, key=lambda node: node.id, reverse=reverse)
     wait_for_sync(a, stale)
     stale("CONFIG", "SET", "masterauth", "wrong")
@@ -102,7 +105,7 @@ def forgotten_master(lab):
         node.link.many([("CLUSTER", "FORGET", forgotten.id)])  # since 7.2, gossip may be faster
     lab.expect_no_change()
     lab.entry = forgotten.address
-    until(lambda: "disconnected" not in forgotten.text())
+    time.sleep(61)  # the other nodes' blacklists expire
     lab.repair()
 
 

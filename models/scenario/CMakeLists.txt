@@ -27,7 +27,9 @@ slotlab_library(slotlab_scenario COLD
     fault_syntax.cc
     load_faults.cc
     load_check.cc
+    load_script.cc
     load_views.cc
+    script.cc
     layout.cc
     build.cc
     write.cc

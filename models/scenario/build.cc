@@ -322,6 +322,11 @@ std::vector<sim::FaultRule> make_faults(const SystemLayout& layout) {
 }
 
 CompiledScenario build(const Scenario& scenario, const BuildOptions& options) {
+  if (scenario.script) {
+    throw InputError(
+        scenario.file, {},
+        "a 'script' runs only on server binaries; use slotlab fuzz FILE --server PATH");
+  }
   CompiledScenario compiled;
   compiled.dialect = options.dialect.empty() ? scenario.dialects.front().value : options.dialect;
   const LiveOptions* const live = options.live ? &*options.live : nullptr;

@@ -49,8 +49,11 @@ std::vector<CommandToken> tokenize_command(const Value& value, const std::string
 
 class CommandParser {
  public:
-  CommandParser(const Value& value, const std::vector<std::string>& nodes)
-      : value_(value), nodes_(nodes), tokens_(tokenize_command(value, value.text("a command"))) {
+  CommandParser(const Value& value, const std::vector<std::string>& nodes, bool allows_unknown)
+      : value_(value),
+        nodes_(nodes),
+        allows_unknown_(allows_unknown),
+        tokens_(tokenize_command(value, value.text("a command"))) {
     out_.command_text = {.value = value.text(), .at = value.at()};
     for (const CommandToken& token : tokens_) {
       out_.args.emplace_back(token.text);
@@ -150,7 +153,7 @@ class CommandParser {
       candidates.push_back(to_upper(name));
       if (candidates.back() == to_upper(tokens_[i].text)) return &spec;
     }
-    if (!tokens_[i].verbatim) fail_unknown(i, noun, candidates);
+    if (!tokens_[i].verbatim && !allows_unknown_) fail_unknown(i, noun, candidates);
     return nullptr;
   }
 
@@ -214,14 +217,16 @@ class CommandParser {
 
   const Value& value_;
   const std::vector<std::string>& nodes_;
+  bool allows_unknown_;
   std::vector<CommandToken> tokens_;
   oper::Command out_;
 };
 
 }  // namespace
 
-oper::Command parse_command(const Value& value, const std::vector<std::string>& nodes) {
-  return CommandParser(value, nodes).parse();
+oper::Command parse_command(const Value& value, const std::vector<std::string>& nodes,
+                            bool allows_unknown) {
+  return CommandParser(value, nodes, allows_unknown).parse();
 }
 
 Slot parse_slot(const Value& value, const std::string& token) {

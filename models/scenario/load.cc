@@ -5,6 +5,7 @@
 #include <tuple>
 
 #include "models/scenario/load_parts.h"
+#include "models/scenario/script.h"
 #include "models/scenario/tree.h"
 #include "sim/base/assert.h"
 #include "sim/bounded/summary.h"
@@ -13,10 +14,10 @@ namespace slotlab::scenario {
 
 namespace {
 
-const std::vector<std::string> kTopKeys = {"title",     "description", "dialect",       "rules",
-                                           "cluster",   "views",       "current-epoch", "operator",
-                                           "operators", "clients",     "faults",        "network",
-                                           "servers",   "max-delays",  "check",         "expect"};
+const std::vector<std::string> kTopKeys = {
+    "title",         "description", "dialect",   "rules",   "cluster", "views",
+    "current-epoch", "operator",    "operators", "clients", "faults",  "network",
+    "servers",       "max-delays",  "check",     "expect",  "script",  "skip-checks"};
 
 }  // namespace
 
@@ -46,6 +47,11 @@ Scenario load_text(std::string_view text, const std::string& name, SchemaNode* s
   scenario.faults = read_faults(top, scenario);
   if (const auto delays = top.find("max-delays")) {
     scenario.max_delays = static_cast<std::uint32_t>(delays->number(0, sim::kMaxDelays));
+  }
+  scenario.script = read_script(top, scenario);
+  if (scenario.script && !top.find("check") && !top.find("expect")) {
+    add_default_script_checks(scenario);
+    return scenario;
   }
   scenario.checks = read_checks(top);
   if (!top.find("expect")) {
@@ -119,7 +125,7 @@ bool Scenario::operator==(const Scenario& other) const {
   const auto fields = [](const Scenario& s) {
     return std::tie(s.title, s.description, s.dialects, s.rules, s.current_epoch, s.nodes, s.views,
                     s.operators, s.clients, s.faults, s.network, s.servers, s.max_delays, s.checks,
-                    s.expects);
+                    s.expects, script_steps(s), skipped_checks(s));
   };
   return fields(*this) == fields(other);
 }

@@ -6,6 +6,7 @@
 #include <set>
 
 #include "models/scenario/fault_syntax.h"
+#include "models/scenario/script.h"
 #include "sim/base/text.h"
 
 namespace slotlab::scenario {
@@ -51,6 +52,10 @@ std::vector<Sourced<std::string>> list_binary_names(const Scenario& scenario) {
   std::vector<Sourced<std::string>> names;
   for (const NodeSpec& node : scenario.nodes) names.push_back(node.binary);
   for (const FaultSpec& fault : scenario.faults) names.push_back(fault.restart_binary);
+  for (const ScriptStep& step : script_steps(scenario)) {
+    const auto* action = std::get_if<FaultAction>(&step.action);
+    if (action != nullptr) names.push_back({action->fault.binary});
+  }
   std::erase(names, Sourced<std::string>());
   return names;
 }

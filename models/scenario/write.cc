@@ -9,12 +9,10 @@
 #include <vector>
 
 #include "models/scenario/fault_syntax.h"
+#include "models/scenario/script.h"
 
 namespace slotlab::scenario {
 
-namespace {
-
-// Adds double quotes if YAML could interpret the text as anything but a string.
 std::string format_scalar(const std::string& text) {
   const bool is_plain = std::all_of(text.begin(), text.end(), [](char c) {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == ' ' ||
@@ -37,6 +35,8 @@ std::string format_scalar(const std::string& text) {
   }
   return out + "\"";
 }
+
+namespace {
 
 std::string format_name_list(std::span<const Sourced<std::string>> list) {
   std::vector<std::string> out;
@@ -435,6 +435,13 @@ std::string to_yaml(const Scenario& scenario) {
   if (!scenario.views.empty()) out += "views:\n";
   for (const ViewSpec& view : scenario.views) out += format_view(view);
   out += "\n" + format_operators(scenario) + format_clients(scenario.clients);
+  if (scenario.script) out += scenario.script->steps.empty() ? "script: []\n" : "script:\n";
+  for (const ScriptStep& step : script_steps(scenario)) {
+    out += fmt::format("  - {}\n", format_script_step(step));
+  }
+  if (!skipped_checks(scenario).empty()) {
+    out += fmt::format("skip-checks: [{}]\n", fmt::join(skipped_checks(scenario), ", "));
+  }
   if (!scenario.faults.empty()) out += "\nfaults:\n";
   for (const FaultSpec& fault : scenario.faults) {
     out += fmt::format("  - {}\n", format_fault_entry(fault));

@@ -11,4 +11,7 @@ namespace slotlab::scenario {
 // omitted, and comments are not preserved.
 std::string to_yaml(const Scenario& scenario);
 
+// Adds double quotes if YAML could interpret the text as anything but a string.
+std::string format_scalar(const std::string& text);
+
 }  // namespace slotlab::scenario

@@ -1,0 +1,205 @@
+// Reads 'script'.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "models/scenario/command_parser.h"
+#include "models/scenario/load_parts.h"
+#include "models/scenario/script.h"
+#include "sim/base/text.h"
+#include "sim/time/time_text.h"
+
+namespace slotlab::scenario {
+namespace {
+
+constexpr std::size_t kMaxScriptSteps = 1000;
+
+// The keys that each kind of step accepts. The first one identifies the kind.
+const std::vector<std::vector<std::string>> kScriptStepKeys = {
+    {"send", "after", "to", "assert", "within", "background", "on-error"},
+    {"sleep"},
+    {"migrate", "after", "to", "atomic", "last-step", "background", "on-error"},
+    {"cli", "after", "background", "on-error"},
+    {"workload", "after", "tags", "for", "background"},
+    {"crash", "after", "for", "power-loss", "background"},
+    {"restart", "after", "binary"},
+    {"pause", "after", "for", "background"},
+    {"resume", "after"},
+    {"partition", "after", "for", "symmetric", "background"},
+    {"heal", "after", "symmetric"},
+    {"delay", "after", "by", "for", "symmetric", "background"},
+    {"reset", "after", "background"}};
+
+sim::Duration read_script_duration(const Value& value) {
+  const char* const expected = "a duration of at most 3600s, such as 200us, 50ms or 12s";
+  const auto duration = sim::parse_duration(value.text(expected));
+  if (!duration || *duration > kMaxScriptDuration) value.expected(expected);
+  return *duration;
+}
+
+class ScriptStepReader {
+ public:
+  ScriptStepReader(const Value& value, const std::vector<std::string>& nodes)
+      : keys_(find_keys(value)), map_(value.map(keys_)), nodes_(nodes) {}
+
+  ScriptStep read() const {
+    const std::string& kind = keys_.front();
+    const Value value = map_.require(kind);
+    if (kind == "sleep") return {.after = read_script_duration(value)};
+    ScriptStep step;
+    if (kind == "send") {
+      step.action = read_send(value);
+    } else if (kind == "migrate") {
+      step.action = read_migrate(value);
+    } else if (kind == "cli") {
+      step.action = read_cli(value);
+    } else if (kind == "workload") {
+      step.action = read_workload(value);
+    } else {
+      step.action = read_fault(value);
+    }
+    if (const auto after = map_.find("after")) step.after = read_script_duration(*after);
+    if (const auto flag = map_.find("background")) step.background = flag->flag();
+    if (const auto policy = map_.find("on-error")) {
+      step.ignores_errors = policy->choice({"stop", "continue"}) == 1;
+    }
+    return step;
+  }
+
+ private:
+  static const std::vector<std::string>& find_keys(const Value& value) {
+    std::vector<std::string> kinds;
+    for (const std::vector<std::string>& keys : kScriptStepKeys) {
+      if (std::ranges::count(value.tree().keys, keys.front(), &Key::text) > 0) return keys;
+      kinds.push_back(keys.front());
+    }
+    value.expected("a map with one of the keys " + format_alternatives(kinds));
+  }
+
+  std::vector<std::string> read_nodes(const Value& value) const {
+    std::vector<std::string> names;
+    for (const Value& item : value.list_or_one("a node")) {
+      const std::string name = read_reference(item, nodes_, "node").value;
+      if (std::ranges::count(names, name) > 0) item.fail(quote_input(name) + " is given twice");
+      names.push_back(name);
+    }
+    if (names.empty()) value.expected("at least one node");
+    return names;
+  }
+
+  oper::Condition read_assertion(const Value& value) const {
+    const auto condition = oper::parse_condition(value.text("a condition"));
+    if (!condition) value.expected("a condition, such as 'is OK' or 'begins with TRYAGAIN'");
+    for (const std::string& node : condition->nodes) {
+      if (node.empty() || std::ranges::count(nodes_, node) > 0) continue;
+      value.fail(fmt::format("unknown node {}; expected {}", quote_input(node),
+                             format_alternatives(nodes_)));
+    }
+    return *condition;
+  }
+
+  SendAction read_send(const Value& value) const {
+    SendAction send{.nodes = read_nodes(map_.require("to")),
+                    .command = parse_command(value, nodes_, /*allows_unknown=*/true)};
+    if (const auto condition = map_.find("assert")) send.assertion = read_assertion(*condition);
+    if (const auto within = map_.find("within")) {
+      if (!send.assertion) within->fail("'within' requires 'assert'");
+      send.within = read_script_duration(*within);
+    }
+    return send;
+  }
+
+  MigrateAction read_migrate(const Value& value) const {
+    MigrateAction migrate{.slots = read_range(value, value.text("a slot or a range")),
+                          .to = read_reference(map_.require("to"), nodes_, "node").value};
+    if (const auto flag = map_.find("atomic")) migrate.atomic = flag->flag();
+    if (!migrate.atomic && migrate.slots.first != migrate.slots.last) {
+      value.fail("a range requires 'atomic: true'; otherwise use one step per slot, or 'cli'");
+    }
+    if (const auto last = map_.find("last-step")) {
+      if (migrate.atomic) last->fail("'last-step' does not apply to an atomic migration");
+      migrate.last_step = static_cast<std::uint8_t>(last->number(1, 6));
+    }
+    return migrate;
+  }
+
+  static CliAction read_cli(const Value& value) {
+    const char* const expected = "the arguments of redis-cli --cluster, such as 'fix A'";
+    const std::string text = value.text(expected);
+    const std::vector<std::string_view> args = split_whitespace(text);
+    if (args.empty()) value.expected(expected);
+    return {std::vector<std::string>(args.begin(), args.end())};
+  }
+
+  WorkloadAction read_workload(const Value& value) const {
+    WorkloadAction workload;
+    const std::vector<std::string> names(kDataTypeNames.begin(), kDataTypeNames.end());
+    for (const Value& type : value.list_or_one("a data type")) {
+      workload.types.push_back(static_cast<DataType>(type.choice(names)));
+    }
+    if (workload.types.empty()) value.expected("at least one data type");
+    for (const Value& tag : map_.require("tags").list_or_one("a hash tag")) {
+      if (tag.text().find('}') != std::string::npos) tag.expected("a hash tag without braces");
+      workload.tags.push_back(tag.text());
+    }
+    if (workload.tags.empty()) map_.require("tags").expected("at least one hash tag");
+    if (const auto duration = map_.find("for")) workload.duration = read_script_duration(*duration);
+    return workload;
+  }
+
+  sim::Fault identify_fault() const {
+    for (std::size_t i = 0;; ++i) {
+      const sim::Fault fault{.kind = static_cast<sim::FaultKind>(i / 2), .recovery = i % 2 == 1};
+      if (keys_.front() == script_fault_key(fault)) return fault;
+    }
+  }
+
+  FaultAction read_fault(const Value& value) const {
+    FaultAction action{.fault = identify_fault()};
+    sim::Fault& fault = action.fault;
+    const bool is_local =
+        fault.kind == sim::FaultKind::crash || fault.kind == sim::FaultKind::pause;
+    const std::vector<std::string> targets = read_nodes(value);
+    if (targets.size() > (is_local ? 1u : 2u)) {
+      value.expected(is_local ? "one node" : "one or two nodes");
+    }
+    fault.actor = targets.front();
+    if (targets.size() == 2) fault.peer = targets.back();
+    if (fault.kind == sim::FaultKind::delay) fault.delay = read_script_duration(map_.require("by"));
+    if (const auto flag = map_.find("symmetric")) fault.one_way = !flag->flag();
+    if (const auto flag = map_.find("power-loss")) fault.power_loss = flag->flag();
+    if (const auto binary = map_.find("binary")) fault.binary = binary->text("a binary's name");
+    if (const auto duration = map_.find("for")) action.duration = read_script_duration(*duration);
+    return action;
+  }
+
+  const std::vector<std::string>& keys_;
+  MapReader map_;
+  const std::vector<std::string>& nodes_;
+};
+
+}  // namespace
+
+std::shared_ptr<const Script> read_script(const MapReader& top, const Scenario& scenario) {
+  const auto value = top.find("script");
+  const auto skipped = top.find("skip-checks");
+  if (skipped && !value) skipped->fail("'skip-checks' requires a 'script', which may be empty");
+  if (!value) return nullptr;
+  const std::vector<std::string> nodes = scenario.node_names();
+  auto script = std::make_shared<Script>();
+  for (const Value& item : value->list("a script step")) {
+    if (script->steps.size() == kMaxScriptSteps) {
+      item.fail(fmt::format("more than {} steps", kMaxScriptSteps));
+    }
+    script->steps.push_back(ScriptStepReader(item, nodes).read());
+  }
+  if (!skipped) return script;
+  const std::vector<std::string> checks = {kTopologyRepliesAgree, kFailuresDetected,
+                                           kValidRedirections};
+  for (const Value& item : skipped->list("a check")) {
+    script->skipped_checks.push_back(checks[item.choice(checks)]);
+  }
+  return script;
+}
+
+}  // namespace slotlab::scenario

@@ -1,0 +1,120 @@
+#include "models/scenario/script.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "models/scenario/write.h"
+#include "sim/base/text.h"
+#include "sim/time/time_text.h"
+
+namespace slotlab::scenario {
+namespace {
+
+// Collects the entries of a step's flow map.
+struct StepWriter {
+  std::vector<std::string> entries;
+
+  void add(const std::string& key, const std::string& value) {
+    entries.push_back(key + ": " + format_scalar(value));
+  }
+  void add_list(const std::string& key, std::vector<std::string> values) {
+    if (values.size() == 1) return add(key, values.front());
+    for (std::string& value : values) value = format_scalar(value);
+    entries.push_back(fmt::format("{}: [{}]", key, fmt::join(values, ", ")));
+  }
+
+  void operator()(const SleepAction&) {}
+  void operator()(const SendAction& send) {
+    add_list("to", send.nodes);
+    add("send", send.command.command_text.value);
+    if (send.assertion) add("assert", oper::format_condition(*send.assertion));
+    if (send.within.us > 0) add("within", sim::to_text(send.within));
+  }
+  void operator()(const FaultAction& action) {
+    const sim::Fault& fault = action.fault;
+    std::vector<std::string> nodes = {fault.actor};
+    if (!fault.peer.empty()) nodes.push_back(fault.peer);
+    add_list(script_fault_key(fault), nodes);
+    if (fault.kind == sim::FaultKind::delay) add("by", sim::to_text(fault.delay));
+    if (fault.one_way) add("symmetric", "false");
+    if (fault.power_loss) add("power-loss", "true");
+    if (!fault.binary.empty()) add("binary", fault.binary);
+    if (action.duration) add("for", sim::to_text(*action.duration));
+  }
+  void operator()(const MigrateAction& migrate) {
+    const auto [first, last] = migrate.slots;
+    add("migrate", first == last ? std::to_string(first) : fmt::format("{}-{}", first, last));
+    add("to", migrate.to);
+    if (migrate.atomic) add("atomic", "true");
+    if (migrate.last_step != MigrateAction().last_step) {
+      add("last-step", std::to_string(migrate.last_step));
+    }
+  }
+  void operator()(const CliAction& cli) { add("cli", join_with_spaces(cli.args)); }
+  void operator()(const WorkloadAction& workload) {
+    std::vector<std::string> types;
+    for (const DataType type : workload.types) {
+      types.emplace_back(kDataTypeNames[static_cast<std::size_t>(type)]);
+    }
+    add_list("workload", types);
+    add_list("tags", workload.tags);
+    add("for", sim::to_text(workload.duration));
+  }
+};
+
+}  // namespace
+
+const std::vector<ScriptStep>& script_steps(const Scenario& scenario) {
+  static const std::vector<ScriptStep> kNone;
+  return scenario.script ? scenario.script->steps : kNone;
+}
+
+const std::vector<std::string>& skipped_checks(const Scenario& scenario) {
+  static const std::vector<std::string> kNone;
+  return scenario.script ? scenario.script->skipped_checks : kNone;
+}
+
+void add_default_script_checks(Scenario& scenario) {
+  const auto add = [&](const std::string& property, sim::Modality modality) {
+    scenario.checks.push_back({.property = {property}, .then = {}, .modality = modality});
+    scenario.expects.push_back({.check = {property}, .dialect = {}});
+  };
+  add("slot-has-owner", sim::Modality::always);
+  add("no-key-loss", sim::Modality::always);
+  add("views-agree", sim::Modality::eventually_always);
+}
+
+const char* script_fault_key(const sim::Fault& fault) {
+  switch (fault.kind) {
+    case sim::FaultKind::crash:
+      return fault.recovery ? "restart" : "crash";
+    case sim::FaultKind::pause:
+      return fault.recovery ? "resume" : "pause";
+    case sim::FaultKind::partition:
+      return fault.recovery ? "heal" : "partition";
+    case sim::FaultKind::delay:
+      return fault.recovery ? "end-delay" : "delay";
+    case sim::FaultKind::reset:
+      return "reset";
+    case sim::FaultKind::abort:
+      return "abort";
+    case sim::FaultKind::drop_reply:
+      break;
+  }
+  return "drop-reply";
+}
+
+std::string format_script_step(const ScriptStep& step) {
+  StepWriter writer;
+  if (std::holds_alternative<SleepAction>(step.action)) {
+    writer.add("sleep", sim::to_text(step.after));
+  } else if (step.after.us > 0) {
+    writer.add("after", sim::to_text(step.after));
+  }
+  std::visit(writer, step.action);
+  if (step.background) writer.add("background", "true");
+  if (step.ignores_errors) writer.add("on-error", "continue");
+  return fmt::format("{{{}}}", fmt::join(writer.entries, ", "));
+}
+
+}  // namespace slotlab::scenario

@@ -1,0 +1,95 @@
+// A script is a timed sequence of commands, faults and procedures for real server binaries. The
+// model cannot run it. See the `script` section of docs/reference/scenario-format.md.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "models/scenario/scenario.h"
+
+namespace slotlab::scenario {
+
+// The maximum of every duration in a script.
+inline constexpr sim::Duration kMaxScriptDuration = sim::seconds(3600);
+
+struct SleepAction {
+  bool operator==(const SleepAction&) const = default;
+};
+
+struct SendAction {
+  std::vector<std::string> nodes = {};  // receive the command at the same time; not empty
+  oper::Command command = {};
+  std::optional<oper::Condition> assertion = {};  // a reply that does not match is a violation ...
+  sim::Duration within = {};                      // ... unless a repetition matches in this time
+  bool operator==(const SendAction&) const = default;
+};
+
+// A network fault without a peer applies between its actor and every other node.
+struct FaultAction {
+  sim::Fault fault = {};
+  std::optional<sim::Duration> duration = {};  // the time until the recovery; unset: none follows
+  bool operator==(const FaultAction&) const = default;
+};
+
+// Migrates slots from their current owner.
+struct MigrateAction {
+  protocol::SlotRange slots = {};  // a single slot unless `atomic`
+  std::string to = {};             // if it is a replica at that time, its master
+  bool atomic = false;
+  std::uint8_t last_step = 6;  // the last step of the documented procedure to execute, 1..6
+  bool operator==(const MigrateAction&) const = default;
+};
+
+struct CliAction {
+  std::vector<std::string> args = {};  // follow `redis-cli --cluster`; not empty
+  bool operator==(const CliAction&) const = default;
+};
+
+enum class DataType : std::uint8_t { string, list, set, hash, zset, stream, expiry };
+inline constexpr std::array<const char*, 7> kDataTypeNames = {"string", "list",   "set",   "hash",
+                                                              "zset",   "stream", "expiry"};
+
+struct WorkloadAction {
+  std::vector<DataType> types = {};    // not empty
+  std::vector<std::string> tags = {};  // hash tags, which select the slots; not empty
+  sim::Duration duration = sim::seconds(1);
+  bool operator==(const WorkloadAction&) const = default;
+};
+
+struct ScriptStep {
+  std::variant<SleepAction, SendAction, FaultAction, MigrateAction, CliAction, WorkloadAction>
+      action = SleepAction{};
+  sim::Duration after = {};  // the wait before the action
+  bool background = false;   // the script continues at once, and ignores the outcome
+  bool ignores_errors = false;
+  bool operator==(const ScriptStep&) const = default;
+};
+
+// The checks of `fuzz --server` that a scenario can skip, because a release has an unrelated bug.
+inline constexpr const char* kTopologyRepliesAgree = "topology-replies-agree";
+inline constexpr const char* kFailuresDetected = "failures-detected";
+inline constexpr const char* kValidRedirections = "valid-redirections";
+
+struct Script {
+  std::vector<ScriptStep> steps = {};
+  std::vector<std::string> skipped_checks = {};
+};
+
+// Returns the steps of the scenario's script, or none.
+const std::vector<ScriptStep>& script_steps(const Scenario& scenario);
+const std::vector<std::string>& skipped_checks(const Scenario& scenario);
+
+// Adds the checks that apply to a scenario with a script and without a `check` section.
+void add_default_script_checks(Scenario& scenario);
+
+// Returns the key of a fault or recovery in a script, such as "crash" or "restart".
+const char* script_fault_key(const sim::Fault& fault);
+
+// Returns a step as a YAML flow map.
+std::string format_script_step(const ScriptStep& step);
+
+}  // namespace slotlab::scenario

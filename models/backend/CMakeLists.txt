@@ -25,6 +25,9 @@ slotlab_library(slotlab_backend COLD
     process/server_binary.cc
     process/server_setup.cc
     process/startup.cc
+    workload/event_loop.cc
+    workload/routing_client.cc
+    workload/workload.cc
   LINKS slotlab_os slotlab_process slotlab_scenario nlohmann_json::nlohmann_json)
 find_package(OpenSSL REQUIRED)
 target_link_libraries(slotlab_backend PRIVATE OpenSSL::SSL)

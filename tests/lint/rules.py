@@ -15,7 +15,7 @@ LAYERS = {
         "ownership serving persistence heartbeat replication", "failover migration",
         "receive heartbeat_timers commands modules before_sleep local_view initial", "node"],
     "models/backend": ["cluster actor_driver reply_reader", "call_table server_inspection",
-                       "simulated live process", "serve"],
+                       "simulated live process workload", "serve"],
     "models/analysis": ["context", "check", "explain", "confirm crash_points show",
                         "fuzz tool_test conformance"],
     "cli": ["exit_status interrupt mpi_context", "report", "web", "commands", "program",

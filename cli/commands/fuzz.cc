@@ -8,11 +8,13 @@
 
 #include "cli/commands/command.h"
 #include "cli/commands/options.h"
+#include "cli/commands/server_option.h"
 #include "cli/interrupt.h"
 #include "cli/mpi_context.h"
 #include "cli/report/fuzz_report.h"
 #include "cli/report/output.h"
 #include "cli/report/progress.h"
+#include "cli/report/server_fuzz_report.h"
 #include "cli/report/shell_quote.h"
 #include "models/analysis/check/scenario_files.h"
 #include "models/analysis/check/trace_replay.h"
@@ -34,6 +36,8 @@ struct FuzzOptions {
   std::vector<std::string> known;    // Scenario files and directories.
   std::optional<std::string> trace;  // Output file.
   std::optional<std::string> out;    // Output directory.
+  std::optional<std::string> junit;  // Output file.
+  std::vector<std::string> servers;  // If not empty, binaries run instead of the model.
   SearchOptions search;
   bool json = false;
 
@@ -152,7 +156,92 @@ std::string save_fuzz_finding(const FuzzOptions& options, const fuzz::Finding& f
   return path;
 }
 
+std::string get_baseline_path(const std::string& directory) { return directory + "/baseline.json"; }
+
+fuzz::server::CampaignOptions make_campaign_options(const FuzzOptions& options) {
+  fuzz::server::CampaignOptions campaign;
+  if (options.file && (is_textbook(*options.file) || is_trace_file(*options.file))) {
+    throw InputError(fmt::format("fuzz: --server requires a scenario file, but '{}' is a {}",
+                                 *options.file, is_textbook(*options.file) ? "model" : "trace"));
+  }
+  if (options.file) {
+    campaign.scenario = scenario::load_file(*options.file);
+  }
+  for (const std::string& path : options.known) {
+    std::error_code ignored;
+    const auto known = read_baseline(
+        std::filesystem::is_directory(path, ignored) ? get_baseline_path(path) : path);
+    campaign.known.insert(campaign.known.end(), known.begin(), known.end());
+  }
+  campaign.binaries = load_servers(options.servers);
+  campaign.seed = options.seed.value_or(campaign.seed);
+  const bool has_time_limit = options.search.budget.max_seconds > 0;
+  campaign.runs = options.runs.value_or(has_time_limit ? UINT64_MAX : campaign.runs);
+  if (options.fail_on) campaign.fail_on = *sim::parse_severity(*options.fail_on);
+  campaign.threads = options.search.threads;
+  campaign.budget = options.search.budget;
+  return campaign;
+}
+
+std::string format_server_command(const FuzzOptions& options,
+                                  const std::optional<std::string>& file, std::uint64_t seed) {
+  std::string text = "slotlab fuzz" + (file ? " " + shell_quote(*file) : "");
+  for (const std::string& server : options.servers) text += " --server " + shell_quote(server);
+  if (options.fail_on) text += " --fail-on " + *options.fail_on;
+  return fmt::format("{} --seed {} --runs 1", text, seed);
+}
+
+// Writes the scenario, the trace and the logs if --out requests them.
+FindingCommands save_server_finding(const FuzzOptions& options,
+                                    const fuzz::server::Finding& finding) {
+  if (!options.out) {
+    return {format_server_command(options, options.file, finding.occurrences.seed), ""};
+  }
+  const std::string stem = find_unused_stem(*options.out);
+  sim::Trace trace = finding.trace;
+  trace.scenario_path = stem + ".yaml";
+  const std::string reproduce = format_server_command(options, trace.scenario_path, *trace.seed);
+  trace.settings.emplace_back("reproduce", reproduce);
+  write_file("--out", trace.scenario_path, trace.scenario_text);
+  if (is_root_rank()) sim::write_trace(trace, stem + ".trace");
+  for (const auto& [name, log] : finding.logs) {
+    write_file("--out", fmt::format("{}.{}.log", stem, name), log);
+  }
+  return {reproduce, "slotlab show " + shell_quote(stem + ".trace")};
+}
+
+ExitStatus run_server_fuzz(const FuzzOptions& options) {
+  if (options.junit) require_writable("--junit", *options.junit);
+  const fuzz::server::CampaignOptions campaign = make_campaign_options(options);
+  std::vector<fuzz::server::Signature> baseline;
+  if (options.out) {
+    create_output_directory(*options.out);
+    const std::string path = get_baseline_path(*options.out);
+    if (std::filesystem::exists(path)) baseline = read_baseline(path);
+  }
+  baseline.insert(baseline.end(), campaign.known.begin(), campaign.known.end());
+  const fuzz::server::CampaignResult result = [&] {
+    const Interrupt interrupt;
+    return fuzz::server::fuzz_servers(campaign, ProgressLine(true).make_context());
+  }();
+  std::vector<FindingCommands> commands;
+  for (const fuzz::server::Finding& finding : result.findings) {
+    commands.push_back(save_server_finding(options, finding));
+    baseline.push_back(finding.signature);
+  }
+  if (options.out) write_file("--out", get_baseline_path(*options.out), format_baseline(baseline));
+  if (options.junit) write_file("--junit", *options.junit, format_campaign_junit(result, commands));
+  write_out(options.json ? format_json(campaign_to_json(options.file, result, commands))
+                         : format_campaign_report(result, commands));
+  return to_exit_status(result.status);
+}
+
 ExitStatus run_fuzz(const FuzzOptions& options) {
+  if (!options.servers.empty()) return run_server_fuzz(options);
+  if (options.file && (options.out || !options.known.empty())) {
+    throw InputError(fmt::format("fuzz: FILE excludes {} unless --server is given",
+                                 options.out ? "--out" : "--known"));
+  }
   if (options.trace) require_writable("--trace", *options.trace);
   const fuzz::FuzzResult result = compute_fuzz_result(options);
   std::vector<FindingCommands> commands;
@@ -174,7 +263,9 @@ ExitStatus run_fuzz(const FuzzOptions& options) {
 std::vector<CLI::Option*> declare_random_search_options(CLI::App& command, FuzzOptions& options) {
   const std::vector<CLI::Option*> flags = {
       command
-          .add_option("--runs", options.runs, "Runs per scenario (default: 10000; 64 without FILE)")
+          .add_option("--runs", options.runs,
+                      "Runs per scenario (default: 10000; 64 without FILE); with --server, in "
+                      "total (default: 1000, or until --max-time)")
           ->type_name("N")
           ->transform(count_validator(1, 1'000'000'000'000)),
       command.add_option("--seed", options.seed, "First seed (default: 1)")
@@ -201,14 +292,31 @@ void declare_generator_options(CLI::App& command, FuzzOptions& options) {
       ->transform(count_validator(1, 1'000'000'000));
   command
       .add_option("--known", options.known,
-                  "Scenario files or directories of known violations; matches are only counted")
+                  "Known violations, which are only counted: scenario files or directories; with "
+                  "--server, a baseline.json")
       ->type_name("PATH");
   command
-      .add_option("--out", options.out, "Write a scenario and a trace for each violation to DIR")
+      .add_option("--out", options.out,
+                  "Write a scenario and a trace for each violation to DIR; with --server, also the "
+                  "logs and baseline.json")
       ->type_name("DIR");
-  for (const char* const flag : {"--count", "--known", "--out"}) {
-    command.get_option(flag)->group("Generated scenarios (without FILE)")->excludes("FILE");
+  command.get_option("--count")->group("Generated scenarios (without FILE)")->excludes("FILE");
+  for (const char* const flag : {"--known", "--out"}) {
+    command.get_option(flag)->group("Violations (without FILE, or with --server)");
   }
+}
+
+void declare_server_options(CLI::App& command, FuzzOptions& options) {
+  CLI::Option* const server =
+      add_server(command, options.servers, "Run this server binary instead of the model")
+          ->group("Server binaries");
+  for (const char* flag : {"--goal", "--property", "--dialect", "--trace", "--steps", "--count"}) {
+    server->excludes(flag);
+  }
+  command.add_option("--junit", options.junit, "Write the results to FILE as JUnit XML")
+      ->type_name("FILE")
+      ->group("Server binaries")
+      ->needs(server);
 }
 
 void declare_fuzz_options(CLI::App& command, FuzzOptions& options) {
@@ -232,6 +340,7 @@ void declare_fuzz_options(CLI::App& command, FuzzOptions& options) {
   }
   const std::vector<CLI::Option*> random_flags = declare_random_search_options(command, options);
   declare_generator_options(command, options);
+  declare_server_options(command, options);
   add_threads(command, options.search.threads);
   add_limits(command, options.search);
   for (const char* const limit : {"--max-depth", "--max-states", "--max-memory"}) {
@@ -250,6 +359,7 @@ void add_fuzz(Program& program) {
        .examples = "  slotlab fuzz scenarios/manual/wrong-order.yaml\n"
                    "  slotlab fuzz scenarios/manual/wrong-order.yaml --goal 'A.owner(7) = B'\n"
                    "  slotlab fuzz --dialect redis-8 --count 10 --out violations\n"
+                   "  slotlab fuzz --server redis-server --runs 10 --out violations\n"
                    "  slotlab fuzz big.trace --trace small.trace"},
       declare_fuzz_options, run_fuzz);
 }

@@ -8,6 +8,7 @@
 #include "cli/report/json_report.h"
 #include "cli/report/output.h"
 #include "cli/report/progress.h"
+#include "cli/report/server_fuzz_report.h"
 #include "cli/report/verdicts.h"
 #include "cli/web/page_data.h"
 #include "models/analysis/check/trace_replay.h"
@@ -18,6 +19,7 @@
 #include "sim/base/quantities.h"
 #include "sim/export/annotated_run.h"
 #include "sim/time/time_text.h"
+#include "sim/trace/trace_keywords.h"
 
 namespace slotlab::cli {
 namespace {
@@ -162,6 +164,24 @@ ExitStatus show_session(const sim::Trace& trace, const ShowOptions& options) {
   return ExitStatus::success;
 }
 
+// Prints a run that `slotlab fuzz --server` has saved. It needs no binary, and replays nothing.
+ExitStatus show_server_run(const sim::Trace& trace, const ShowOptions& options) {
+  if ((options.format != "text" && options.format != "scenario") || options.trace ||
+      options.property) {
+    throw InputError(
+        fmt::format("show: {} is a run on server binaries, which supports only --format text, "
+                    "--format scenario, --json and --out",
+                    options.file));
+  }
+  if (options.format == "scenario") {
+    write_result(options.out, trace.scenario_text);
+  } else {
+    write_result(options.out, options.json ? format_json(server_trace_to_json(trace))
+                                           : format_server_trace(trace));
+  }
+  return ExitStatus::success;
+}
+
 ExitStatus run_show(const ShowOptions& options) {
   if (options.no_engine && options.format != "html") {
     throw InputError("show: --no-engine requires --format html");
@@ -177,6 +197,7 @@ ExitStatus run_show(const ShowOptions& options) {
     throw InputError("show: --dialect and --seed require a scenario file; a trace records its own");
   }
   if (saved && saved->driver == serve::kSessionDriver) return show_session(*saved, options);
+  if (saved && saved->driver == sim::kServerDriver) return show_server_run(*saved, options);
   const CheckTarget target = saved ? slotlab::load_trace_target(*saved, SearchKind::exact)
                                    : load_target(options.file, options.dialect, SearchKind::exact);
   if (!target.system && options.format != "dot" && (!saved || options.format != "text")) {

@@ -74,12 +74,6 @@ std::string format_fuzz_finding(const fuzz::Finding& finding, const FindingComma
   return text + "\n";
 }
 
-std::string format_early_stop(const fuzz::FuzzResult& result) {
-  if (!result.stopped_by) return "";
-  if (result.stopped_by == sim::StopCause::interrupt) return " (interrupted)";
-  return fmt::format(" (stopped by the limit on {})", sim::to_text(*result.stopped_by));
-}
-
 std::string format_found_verdict(const fuzz::FuzzResult& result) {
   const fuzz::Finding& finding = result.findings.front();
   if (finding.scenario) {
@@ -204,7 +198,8 @@ std::string format_fuzz_report(const fuzz::FuzzResult& result,
                                const std::vector<FindingCommands>& commands) {
   std::string text = result.title + (result.dialect.empty() ? "" : ", " + result.dialect) + "\n";
   if (result.goal) text += fmt::format("Goal: {}\n", *result.goal);
-  text += fmt::format("\n{}{}\n\n", format_fuzz_verdict(result), format_early_stop(result));
+  text +=
+      fmt::format("\n{}{}\n\n", format_fuzz_verdict(result), format_early_stop(result.stopped_by));
   std::string known;
   for (std::size_t i = 0; i < result.findings.size(); ++i) {
     const fuzz::Finding& finding = result.findings[i];
@@ -252,6 +247,12 @@ Json fuzz_result_to_json(const std::optional<std::string>& file, const fuzz::Fuz
     json["findings"].push_back(fuzz_finding_to_json(result.findings[i], commands[i]));
   }
   return json;
+}
+
+std::string format_early_stop(std::optional<sim::StopCause> cause) {
+  if (!cause) return "";
+  if (cause == sim::StopCause::interrupt) return " (interrupted)";
+  return fmt::format(" (stopped by the limit on {})", sim::to_text(*cause));
 }
 
 }  // namespace slotlab::cli

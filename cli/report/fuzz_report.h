@@ -24,4 +24,7 @@ std::string format_fuzz_report(const fuzz::FuzzResult& result,
 Json fuzz_result_to_json(const std::optional<std::string>& file, const fuzz::FuzzResult& result,
                          const std::vector<FindingCommands>& commands);
 
+// Returns a suffix for the verdict, such as " (interrupted)", or "" if there is no cause.
+std::string format_early_stop(std::optional<sim::StopCause> cause);
+
 }  // namespace slotlab::cli

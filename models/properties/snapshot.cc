@@ -37,7 +37,8 @@ NodesById index_nodes(const ClusterSnapshot& snapshot) {
   return nodes;
 }
 
-protocol::SlotClasses partition_slots(const NodesById& nodes) {
+protocol::SlotClasses partition_slots(const NodesById& nodes,
+                                      const std::vector<protocol::SlotRange>& slots) {
   std::vector<protocol::SlotRange> ranges;
   for (const auto& [id, node] : nodes) {
     if (node == nullptr) continue;
@@ -47,7 +48,7 @@ protocol::SlotClasses partition_slots(const NodesById& nodes) {
       for (const node::OpenSlot& open : line.importing) ranges.push_back({open.slot, open.slot});
     }
   }
-  return protocol::SlotClasses::partition(ranges);
+  return protocol::SlotClasses::partition(ranges, slots);
 }
 
 // Presents a snapshot as a system state with one model node per node ID.
@@ -57,8 +58,9 @@ protocol::SlotClasses partition_slots(const NodesById& nodes) {
 // restart, and claiming all slots. A violation therefore never depends on an unknown node.
 class SnapshotState final : public sim::SystemView {
  public:
-  SnapshotState(const NodesById& nodes, bool is_complete) {
-    roles_.slots = partition_slots(nodes);
+  SnapshotState(const NodesById& nodes, bool is_complete,
+                const std::vector<protocol::SlotRange>& slots) {
+    roles_.slots = partition_slots(nodes, slots);
     roles_.anchor_owner.assign(roles_.slots.count(), sim::kNoActor);
     sim::SystemSpec spec;
     for (const auto& [id, node] : nodes) {
@@ -106,15 +108,20 @@ class SnapshotState final : public sim::SystemView {
   void copy_view(const LocalView& view, node::DurableState& config) const {
     const auto assign = [&](protocol::SlotMap& map, protocol::SlotRange range,
                             const std::string& id) {
-      const std::size_t last = *roles_.slots.find_class(range.last);
-      for (std::size_t slot = *roles_.slots.find_class(range.first); slot <= last; ++slot) {
-        map.set(slot, roles_.directory.by_id(id));
+      for (protocol::Slot slot = range.first; slot <= range.last; ++slot) {
+        const auto slot_class = roles_.slots.find_class(slot);
+        if (!slot_class) continue;
+        map.set(*slot_class, roles_.directory.by_id(id));
+        slot = roles_.slots.range(*slot_class).last;
       }
     };
     for (const node::NodeLine& line : view.nodes) {
       config.nodes[roles_.directory.by_id(line.id)] = {.replica = line.replica,
                                                        .config_epoch = line.epoch};
       for (const protocol::SlotRange range : line.slots) assign(config.owner, range, line.id);
+    }
+    if (!view.myself().master_id.empty()) {
+      config.nodes[config.me].master = roles_.directory.by_id(view.myself().master_id);
     }
     for (const node::OpenSlot& open : view.myself().migrating) {
       assign(config.migrating_to, {open.slot, open.slot}, open.id);
@@ -156,8 +163,11 @@ protocol::Epoch LocalView::compute_config_epoch() const {
   return master != nullptr ? master->epoch : myself().epoch;
 }
 
-SnapshotResult evaluate_property(std::string_view property, const ClusterSnapshot& snapshot) {
-  SIM_ASSERT(std::ranges::count(kSnapshotProperties, property) == 1, std::string(property));
+SnapshotResult evaluate_property(std::string_view property, const ClusterSnapshot& snapshot,
+                                 const std::vector<protocol::SlotRange>& slots) {
+  SIM_ASSERT(
+      std::ranges::count(kSnapshotProperties, property) == 1 || property == "replicas-have-master",
+      std::string(property));
   const NodesById nodes = index_nodes(snapshot);
   if (nodes.empty() || nodes.size() > kMaxNodeIds) {
     return {.explanation =
@@ -169,7 +179,7 @@ SnapshotResult evaluate_property(std::string_view property, const ClusterSnapsho
   }
   const auto unknown = std::ranges::find_if(snapshot.nodes, is_unknown);
   const bool is_complete = unknown == snapshot.nodes.end();
-  const SnapshotState state(nodes, is_complete);
+  const SnapshotState state(nodes, is_complete, slots);
   const PropertyInfo& info = *find_property(property);
   if (!info.holds(state.roles(), state)) {
     return {.verdict = sim::Verdict::violated, .explanation = info.explain(state.roles(), state)};

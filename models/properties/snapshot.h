@@ -56,10 +56,12 @@ struct SnapshotResult {
   std::string explanation = {};  // the violation or the missing information
 };
 
-// Evaluates a property for all 16384 slots, with the predicate that the model checker uses. If the
+// Evaluates a property for the given slots, with the predicate that the model checker uses. If the
 // status or view of a node is unknown, the verdict is `violated` if the other nodes prove a
 // violation, and otherwise `inconclusive`.
-// REQUIRES: `property` is in kSnapshotProperties.
-SnapshotResult evaluate_property(std::string_view property, const ClusterSnapshot& snapshot);
+// REQUIRES: `property` is in kSnapshotProperties, or is replicas-have-master.
+SnapshotResult evaluate_property(std::string_view property, const ClusterSnapshot& snapshot,
+                                 const std::vector<protocol::SlotRange>& slots = {
+                                     {0, protocol::kSlots - 1}});
 
 }  // namespace slotlab::properties

@@ -23,6 +23,8 @@ inline constexpr std::string_view kFingerprintKey = "fingerprint";
 
 // The driver of a trace that records a session with external clients.
 inline constexpr const char* kSessionDriver = "served";
+// The driver of a trace that records a run on server binaries.
+inline constexpr const char* kServerDriver = "binaries";
 
 // Returns true if `name` matches [a-z][a-z0-9-]*.
 inline constexpr bool is_setting_name(std::string_view name) {

@@ -54,3 +54,7 @@ set_tests_properties(differential_test PROPERTIES RUN_SERIAL ON LABELS "slow;liv
 if(NOT CMAKE_BUILD_TYPE STREQUAL Release)
   slotlab_pytest(same_bytes_test LABELS slow sanitize)
 endif()
+
+if(SLOTLAB_SIMULATES_PROCESSES)
+  slotlab_pytest(fuzz_server_test LABELS slow)
+endif()

@@ -74,3 +74,12 @@ def test_ranks_share_generated_scenarios(slotlab, pytestconfig):
     assert report["findings"]
     for ranks in pytestconfig.getoption("ranks").split(","):
         assert run_ranks(slotlab, args, ranks) == (status, report)
+
+
+def test_ranks_share_runs_on_servers(slotlab, pytestconfig):
+    race = "scenarios/findings/two-reshards-at-once.yaml"
+    args = ["fuzz", race, "--json", "--server", "redis-server", "--seed", "31", "--runs", "200"]
+    status, report = run_ranks(slotlab, args)
+    assert report["findings"]
+    for ranks in pytestconfig.getoption("ranks").split(","):
+        assert run_ranks(slotlab, args, ranks) == (status, report)

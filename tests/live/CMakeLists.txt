@@ -78,3 +78,9 @@ foreach(server IN LISTS servers)
   live_finding(fix_under_traffic live findings/fix_under_traffic.py --rounds 10)
   live_finding(two_reshards_at_once "live;nightly" findings/two_reshards_at_once.py)
 endforeach()
+
+# Installs the releases that it needs.
+if(SLOTLAB_SIMULATES_PROCESSES)
+  slotlab_pytest(live_regressions FILE regressions_test.py LABELS slow live nightly)
+  set_tests_properties(live_regressions PROPERTIES TIMEOUT 3600)
+endif()

@@ -24,7 +24,8 @@ constexpr std::size_t kMaxListedEvents = 10;
 
 // Valid values of the `driver` header; see docs/reference/trace-format.md.
 const std::vector<std::string> kTraceDrivers = {
-    "exhaustive", "bounded", "timed", "random", "pct", "replay", sim::kSessionDriver};
+    "exhaustive", "bounded",           "timed",           "random", "pct",
+    "replay",     sim::kSessionDriver, sim::kServerDriver};
 
 constexpr std::size_t kFilePrefixBytes = 4096;
 
@@ -84,6 +85,9 @@ std::string locate_trace_event(const std::string& path, const sim::TraceEvent& e
 }
 
 CheckTarget load_trace_target(const sim::Trace& trace, SearchKind search) {
+  if (trace.driver == sim::kServerDriver) {
+    throw InputError("the model cannot replay a run on server binaries; use 'slotlab show'");
+  }
   if (trace.driver == sim::kSessionDriver) {
     throw InputError(
         "traces recorded by 'slotlab serve' are not supported here; "

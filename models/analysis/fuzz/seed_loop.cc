@@ -6,8 +6,8 @@
 
 #include <algorithm>
 
+#include "models/analysis/fuzz/batch.h"
 #include "sim/base/quantities.h"
-#include "sim/search/communicator.h"
 #include "sim/search/worker_pool.h"
 
 namespace slotlab::fuzz {
@@ -16,18 +16,6 @@ namespace {
 // Batches start at one seed per worker, because a frequent violation appears within the first few
 // seeds, and double up to this size.
 constexpr std::uint64_t kMaxSeedsPerWorker = 32;
-
-void exchange_batch(sim::Communicator& communicator, std::vector<SeedResults>& batch) {
-  sim::SendBuffer outgoing;
-  for (std::size_t i = communicator.rank(); i < batch.size(); i += communicator.size()) {
-    sim::put_object(outgoing, batch[i]);
-  }
-  const auto received = communicator.all_gather(outgoing);
-  std::vector<sim::BufferReader> readers(received.begin(), received.end());
-  for (std::size_t i = 0; i < batch.size(); ++i) {
-    sim::take_object(readers[i % communicator.size()], batch[i]);
-  }
-}
 
 }  // namespace
 
@@ -73,14 +61,12 @@ SeedResults run_seed_loop(const SeedLoopOptions& options,
   std::uint64_t done = 0;
   while (done < options.seed_count && !total.stopped_by) {
     const std::uint64_t batch_size = std::clamp(done, workers, workers * kMaxSeedsPerWorker);
-    std::vector<SeedResults> batch(std::min(batch_size, options.seed_count - done));
-    pool.run(batch.size(), [&](std::size_t i) {
-      if (ranks != nullptr && i % ranks->size() != ranks->rank()) return;
-      batch[i].stopped_by = options.budget.exhausted();
-      if (batch[i].stopped_by) return;
-      batch[i] = run_seed(options.first_seed + done + i);
+    const std::size_t count = std::min(batch_size, options.seed_count - done);
+    const auto batch = run_batch<SeedResults>(count, pool, ranks, [&](std::size_t i) {
+      SeedResults cancelled;
+      cancelled.stopped_by = options.budget.exhausted();
+      return cancelled.stopped_by ? cancelled : run_seed(options.first_seed + done + i);
     });
-    if (ranks != nullptr) exchange_batch(*ranks, batch);
     for (const SeedResults& results : batch) {
       total.add(results);
       if (options.stop_at_failure && !total.failures.empty()) return total;

@@ -1,0 +1,451 @@
+#include "models/analysis/fuzz/server/campaign.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "models/analysis/fuzz/batch.h"
+#include "models/analysis/fuzz/server/generator.h"
+#include "models/analysis/fuzz/server/reduction.h"
+#include "models/scenario/script.h"
+#include "models/scenario/server_options.h"
+#include "models/scenario/write.h"
+#include "sim/base/quantities.h"
+#include "sim/os/clock.h"
+#include "sim/os/pinned_workers.h"
+#include "sim/trace/trace_keywords.h"
+
+namespace slotlab::fuzz::server {
+namespace {
+
+constexpr std::uint64_t kMaxGroupsPerWorker = 4;  // per batch
+// Shrinking budgets in runs. Server failures are rarer than other violations, and cheaper to
+// repeat.
+constexpr std::uint64_t kServerFailureShrinkRuns = 160;
+constexpr std::uint64_t kViolationShrinkRuns = 80;
+// If a server failure remains larger than this, other runs with the same signature are shrunk too.
+constexpr std::size_t kTargetOperations = 6;
+constexpr std::size_t kMaxShrinkAttempts = 3;
+constexpr std::size_t kMaxUncheckedReasons = 20;
+
+// Runs each task on a thread that stays on one core, as simulations require.
+struct PinnedPool {
+  unsigned threads = 1;
+
+  void run(std::size_t count, const std::function<void(std::size_t)>& task) const {
+    std::atomic<std::size_t> next = 0;
+    os::run_pinned_workers(threads, [&](unsigned) {
+      for (std::size_t i = next++; i < count; i = next++) task(i);
+    });
+  }
+};
+
+// The result of a worker's task. Errors are values, so that all ranks stop together.
+template <class Value>
+struct TaskResult {
+  Value value = {};
+  std::optional<sim::StopCause> stopped_by = {};
+  std::string error = {};
+  auto members() { return std::tie(value, stopped_by, error); }
+};
+
+struct FailingRun {
+  std::uint64_t seed = 0;
+  Violation violation;
+  Signature signature;
+  auto members() { return std::tie(seed, violation, signature); }
+};
+
+struct RunSummary {
+  std::uint64_t seed = 0;
+  sim::Duration duration;
+  std::vector<FailingRun> failures;
+  std::vector<std::string> operations, unchecked, covered;
+  auto members() { return std::tie(seed, duration, failures, operations, unchecked, covered); }
+};
+
+struct ShrunkRun {
+  FailingRun original;
+  Reduction reduction;
+  Signature signature;
+  auto members() { return std::tie(original, reduction, signature); }
+};
+
+void count_occurrence(Occurrences& occurrences, std::uint64_t seed) {
+  if (occurrences.runs++ == 0) occurrences.seed = seed;
+}
+
+// Fails before the first run, because a restart that cannot be injected would only be skipped.
+void require_bound_binaries(const scenario::Scenario& scenario,
+                            const backend::ServerBinaries& binaries) {
+  for (const auto& name : scenario::list_binary_names(scenario)) {
+    try {
+      backend::find_binary(binaries, name.value);
+    } catch (const InputError& error) {
+      throw InputError(scenario.file, name.at, error.message());
+    }
+  }
+}
+
+std::vector<std::string> list_checks(const scenario::Scenario& scenario, bool is_generated) {
+  std::set<std::string> checks = {kNoServerCrash, kNoServerHang, kTopologyRepliesAgree,
+                                  kFailuresDetected, kValidRedirections};
+  for (const scenario::CheckSpec& check : scenario.checks) {
+    if (check.modality != sim::Modality::sometimes) checks.insert(check.name());
+  }
+  for (const scenario::ScriptStep& step : scenario::script_steps(scenario)) {
+    const auto* send = std::get_if<scenario::SendAction>(&step.action);
+    if (send != nullptr && send->assertion) checks.insert(kScriptAssertion);
+    if (is_generated || std::holds_alternative<scenario::WorkloadAction>(step.action)) {
+      checks.insert(kWorkloadValues);
+    }
+  }
+  for (const std::string& check : scenario::skipped_checks(scenario)) checks.erase(check);
+  return {checks.begin(), checks.end()};
+}
+
+std::vector<scenario::Assumption> list_assumptions(const CampaignOptions& options) {
+  const std::string sampled = options.fail_on == sim::Severity::transient
+                                  ? "every run"
+                                  : fmt::format("1 of {} runs", kSeedsPerGroup);
+  std::vector<scenario::Assumption> list = {
+      {"sampled-runs", "sampled runs (not exhaustive)"},
+      {"simulated-host", "simulated network and disk, no thread races, computing takes no time"},
+      {"sampled-states",
+       "properties evaluated in the final state, invariants also after each step of " + sampled}};
+  if (options.scenario) {
+    list.push_back({"model-settings-ignored",
+                    "'sometimes', 'expect' and the model's rules and bounds do not apply"});
+    for (const std::string& check : scenario::skipped_checks(*options.scenario)) {
+      list.push_back({"skipped-" + check, check + " skipped by the scenario"});
+    }
+  } else if (options.binaries.at("").cli_path.empty()) {
+    list.push_back({"no-cli", "no fix or del-node, because there is no CLI beside the server"});
+  }
+  return list;
+}
+
+class Campaign {
+ public:
+  Campaign(const CampaignOptions& options, const AnalysisContext& context)
+      : options_(options), context_(context), pool_{context.communicator ? 1 : options.threads} {}
+
+  CampaignResult run() {
+    describe();
+    search();
+    while (shrink_unexplained_failures()) merge_shrunk_runs();
+    collect_findings();
+    for (const std::string& goal : list_coverage_goals(make_scenario(options_.seed))) {
+      if (result_.runs == 0 || covered_.contains(goal)) continue;
+      result_.coverage_gap = "no run " + goal;
+      break;
+    }
+    if (!result_.findings.empty()) {
+      result_.status = Status::failed;
+      result_.coverage_gap.clear();
+    } else if (result_.runs > 0 && result_.coverage_gap.empty() && !is_interrupted()) {
+      result_.status = Status::passed;
+    }
+    return std::move(result_);
+  }
+
+ private:
+  struct FailureClass {
+    std::vector<FailingRun> examples;  // the first ones
+    std::uint64_t runs = 0;
+  };
+
+  bool is_interrupted() const { return result_.stopped_by == sim::StopCause::interrupt; }
+  scenario::Scenario make_scenario(std::uint64_t seed) const {
+    return options_.scenario ? *options_.scenario : generate_scenario(seed, options_.binaries);
+  }
+  RunRequest make_request(std::uint64_t seed) const {
+    return {.seed = seed, .samples_every_run = options_.fail_on == sim::Severity::transient};
+  }
+  const Signature* find_known(const Signature& signature) const {
+    const auto entry = std::ranges::find_if(
+        options_.known, [&](const Signature& known) { return known.covers(signature); });
+    return entry == options_.known.end() ? nullptr : &*entry;
+  }
+  bool is_new(const FailingRun& failure) const {
+    return failure.signature.severity >= options_.fail_on && !find_known(failure.signature);
+  }
+
+  void describe() {
+    result_.title = options_.scenario ? options_.scenario->title : "Random cluster operations";
+    for (const auto& [name, binary] : options_.binaries) {
+      result_.server += (name.empty() ? "" : ", " + name + " = ") + binary.description();
+    }
+    const scenario::Scenario scenario = make_scenario(options_.seed);
+    require_bound_binaries(scenario, options_.binaries);
+    result_.checks = list_checks(scenario, !options_.scenario);
+    result_.assumptions = list_assumptions(options_);
+  }
+
+  Signature make_signature(const Violation& violation, const RunOutcome& outcome) const {
+    Signature signature{violation.check, violation.severity, violation.detail, {}};
+    if (!violation.detail.empty() || violation.severity < options_.fail_on) return signature;
+    std::set<std::string> kinds;
+    for (const auto& [kind, count] : outcome.operations) {
+      const bool delays_messages =
+          kind == "partition" || kind == "pause" || kind == "delay" || kind == "reset";
+      kinds.insert(delays_messages ? "message-delay" : kind);
+    }
+    if (options_.scenario) kinds.insert("scenario '" + options_.scenario->title + "'");
+    signature.operations.assign(kinds.begin(), kinds.end());
+    return signature;
+  }
+
+  // A task that stops early keeps the value that it has produced so far.
+  template <class Value>
+  std::vector<TaskResult<Value>> run_tasks(std::size_t count,
+                                           const std::function<void(std::size_t, Value&)>& task) {
+    return run_batch<TaskResult<Value>>(count, pool_, context_.communicator, [&](std::size_t i) {
+      TaskResult<Value> result;
+      try {
+        task(i, result.value);
+      } catch (const os::Interrupted&) {
+        result.stopped_by = sim::StopCause::interrupt;
+      } catch (const sim::BudgetExceeded& exceeded) {
+        result.stopped_by = exceeded.reason;
+      } catch (const InputError& error) {
+        result.error = error.what();
+      }
+      return result;
+    });
+  }
+  template <class Value>
+  void check_completion(const TaskResult<Value>& task) {
+    if (!task.error.empty()) throw InputError(task.error);
+    if (task.stopped_by && !is_interrupted()) result_.stopped_by = task.stopped_by;
+  }
+
+  RunSummary run_seed(Runner& runner, std::uint64_t seed) const try {
+    const RunOutcome outcome = runner.run(make_scenario(seed), make_request(seed));
+    RunSummary summary;
+    summary.seed = seed;
+    summary.duration = outcome.duration;
+    for (const Violation& violation : outcome.violations) {
+      summary.failures.push_back({seed, violation, make_signature(violation, outcome)});
+    }
+    for (const auto& [kind, count] : outcome.operations) {
+      summary.operations.insert(summary.operations.end(), count, kind);
+    }
+    summary.unchecked.assign(outcome.unchecked.begin(), outcome.unchecked.end());
+    summary.covered.assign(outcome.covered.begin(), outcome.covered.end());
+    return summary;
+  } catch (const InputError& error) {
+    throw InputError(fmt::format("run with seed {}: {}", seed, error.what()));
+  }
+
+  void run_group(std::uint64_t group, std::vector<RunSummary>& runs) const {
+    options_.budget.check();
+    std::uint64_t seed = std::max(options_.seed, group * kSeedsPerGroup);
+    Runner runner(make_scenario(seed), options_.binaries, group, options_.budget.interrupt);
+    for (; seed / kSeedsPerGroup == group && seed - options_.seed < options_.runs; ++seed) {
+      options_.budget.check();
+      runs.push_back(run_seed(runner, seed));
+      const auto is_new_failure = [&](const FailingRun& failure) { return is_new(failure); };
+      if (options_.scenario && std::ranges::any_of(runs.back().failures, is_new_failure)) return;
+    }
+  }
+
+  void add_run(const RunSummary& run) {
+    ++result_.runs;
+    result_.virtual_time = result_.virtual_time + run.duration;
+    for (const std::string& kind : run.operations) ++result_.operations[kind];
+    for (const std::string& reason : run.unchecked) {
+      auto& reasons = result_.unchecked;
+      const bool fits = reasons.size() < kMaxUncheckedReasons || reasons.contains(reason);
+      count_occurrence(reasons[fits ? reason : "further checks"], run.seed);
+    }
+    covered_.insert(run.covered.begin(), run.covered.end());
+    for (const FailingRun& failure : run.failures) {
+      if (is_new(failure)) {
+        FailureClass& alike = failures_[failure.signature];
+        if (++alike.runs <= kMaxShrinkAttempts) alike.examples.push_back(failure);
+      } else if (const Signature* known = find_known(failure.signature)) {
+        count_occurrence(result_.known[*known], run.seed);
+      } else {
+        count_occurrence(result_.tolerated[failure.signature], run.seed);
+      }
+    }
+  }
+
+  void search() {
+    const std::uint64_t first = options_.seed / kSeedsPerGroup;
+    const std::uint64_t last_seed =
+        options_.seed + std::min(options_.runs - 1, UINT64_MAX - options_.seed);
+    const std::uint64_t groups = last_seed / kSeedsPerGroup - first + 1;
+    const std::uint64_t workers =
+        context_.communicator ? context_.communicator->size() : pool_.threads;
+    for (std::uint64_t done = 0; done < groups && !result_.stopped_by;) {
+      context_.on_progress(fmt::format("{}, {} before shrinking", format_count(result_.runs, "run"),
+                                       format_count(failures_.size(), "distinct failure")));
+      const std::uint64_t size =
+          std::min(std::clamp(done, workers, workers * kMaxGroupsPerWorker), groups - done);
+      const auto batch = run_tasks<std::vector<RunSummary>>(
+          size, [&](std::size_t i, auto& runs) { run_group(first + done + i, runs); });
+      for (const auto& task : batch) {
+        for (const RunSummary& run : task.value) add_run(run);
+        check_completion(task);
+        if (options_.scenario && !failures_.empty()) return;
+      }
+      done += size;
+    }
+  }
+
+  ShrunkRun shrink_run(const FailingRun& failure) const {
+    const scenario::Scenario scenario = make_scenario(failure.seed);
+    Runner runner(scenario, options_.binaries, failure.seed / kSeedsPerGroup,
+                  options_.budget.interrupt);
+    const bool is_server_failure = failure.violation.is_server_failure();
+    Signature signature = failure.signature;
+    RunRequest request = make_request(failure.seed);
+    const auto fails = [&](const scenario::Scenario& candidate, std::uint64_t seed) {
+      request.seed = seed;
+      const RunOutcome outcome = runner.run(candidate, request);
+      for (const Violation& violation : outcome.violations) {
+        const Signature reduced = make_signature(violation, outcome);
+        if (!reduced.covers(failure.signature)) continue;
+        signature = reduced;
+        if (is_server_failure) request.horizon = outcome.duration + sim::seconds(3);
+        return true;
+      }
+      return false;
+    };
+    const ReductionOptions limits{
+        .keeps_script = options_.scenario && !is_server_failure,
+        .max_runs = is_server_failure ? kServerFailureShrinkRuns : kViolationShrinkRuns};
+    request.is_provisional = !is_server_failure;
+    Reduction reduction = reduce_scenario(scenario, failure.seed, limits, fails);
+    if (std::exchange(request.is_provisional, false) &&
+        !fails(apply_reduction(scenario, reduction), reduction.seed)) {
+      signature = failure.signature;
+      reduction = reduce_scenario(scenario, failure.seed, limits, fails);
+    }
+    return {failure, reduction, signature};
+  }
+
+  void shrink(const FailingRun& first, ShrunkRun& best) const {
+    best = {first, make_identity_reduction(make_scenario(first.seed), first.seed), first.signature};
+    if (is_interrupted()) return;
+    for (const FailingRun& example : failures_.at(first.signature).examples) {
+      ShrunkRun shrunk = shrink_run(example);
+      const std::size_t size = shrunk.reduction.operations.size();
+      if (size <= best.reduction.operations.size()) best = std::move(shrunk);
+      if (size <= kTargetOperations || !first.violation.is_server_failure()) return;
+    }
+  }
+
+  // For each violation, shrinks the run with the fewest kinds of operation among those that no
+  // shrunk run explains. Returns false if there is none.
+  bool shrink_unexplained_failures() {
+    std::vector<const FailingRun*> round;
+    for (const auto& entry : failures_) {
+      const FailingRun& failure = entry.second.examples.front();
+      if (find_candidate(failure.signature) < candidates_.size()) continue;
+      if (round.empty() || !round.back()->violation.is_like(failure.violation)) {
+        round.push_back(&failure);
+      } else if (failure.signature.operations.size() < round.back()->signature.operations.size()) {
+        round.back() = &failure;
+      }
+    }
+    if (round.empty()) return false;
+    context_.on_progress(
+        fmt::format("shrinking, {} done", format_count(candidates_.size(), "failure")));
+    const auto batch = run_tasks<ShrunkRun>(
+        round.size(), [&](std::size_t i, ShrunkRun& shrunk) { shrink(*round[i], shrunk); });
+    for (const auto& task : batch) {
+      check_completion(task);
+      candidates_.push_back(task.value);
+    }
+    return true;
+  }
+
+  // Returns candidates_.size() if no candidate covers the signature.
+  std::size_t find_candidate(const Signature& signature) const {
+    const auto covers = [&](const ShrunkRun& each) { return each.signature.covers(signature); };
+    return static_cast<std::size_t>(std::ranges::find_if(candidates_, covers) -
+                                    candidates_.begin());
+  }
+
+  // Sorts the candidates, and removes those that a simpler one explains.
+  void merge_shrunk_runs() {
+    std::ranges::stable_sort(candidates_, {}, [](const ShrunkRun& each) {
+      return std::tuple(!each.original.violation.is_server_failure(), each.signature.check,
+                        each.signature.operations.size());
+    });
+    for (ShrunkRun& each : std::exchange(candidates_, {})) {
+      if (find_candidate(each.signature) == candidates_.size()) {
+        candidates_.push_back(std::move(each));
+      }
+    }
+  }
+
+  // Repeats the shrunk run on new servers, as the user will. An interrupt does not cancel this.
+  Finding record(const ShrunkRun& candidate) const {
+    const Reduction& reduction = candidate.reduction;
+    const Signature& signature = candidate.signature;
+    const scenario::Scenario original = make_scenario(candidate.original.seed);
+    Finding finding;
+    finding.signature = signature;
+    finding.occurrences.seed = candidate.original.seed;
+    finding.operations_before = make_identity_reduction(original, 0).operations.size();
+    finding.operations_after = reduction.operations.size();
+    finding.scenario = apply_reduction(original, reduction);
+    RunRequest request = make_request(reduction.seed);
+    request.records = true;
+    RunOutcome outcome =
+        Runner(original, options_.binaries, reduction.seed / kSeedsPerGroup, nullptr)
+            .run(finding.scenario, request);
+    const auto violation = std::ranges::find_if(outcome.violations, [&](const Violation& each) {
+      return each.is_like(candidate.original.violation);
+    });
+    finding.explanation = violation != outcome.violations.end()
+                              ? violation->explanation
+                              : candidate.original.violation.explanation +
+                                    " (this did not recur when the run was repeated)";
+    finding.logs = std::move(outcome.logs);
+    sim::Trace& trace = finding.trace;
+    trace.driver = sim::kServerDriver;
+    trace.seed = reduction.seed;
+    trace.property = signature.check;
+    trace.settings = {{"server", result_.server},
+                      {"severity", sim::severity_name(signature.severity)},
+                      {"outcome", finding.explanation}};
+    trace.events = std::move(outcome.events);
+    trace.scenario_text = scenario::to_yaml(finding.scenario);
+    return finding;
+  }
+
+  void collect_findings() {
+    result_.findings.resize(candidates_.size());
+    pool_.run(candidates_.size(),
+              [&](std::size_t i) { result_.findings[i] = record(candidates_[i]); });
+    for (const auto& [signature, failure] : failures_) {
+      result_.findings[find_candidate(signature)].occurrences.runs += failure.runs;
+    }
+  }
+
+  const CampaignOptions& options_;
+  const AnalysisContext& context_;
+  PinnedPool pool_;
+  CampaignResult result_;
+  std::set<std::string> covered_;
+  std::map<Signature, FailureClass> failures_;  // the new ones, by their signature before shrinking
+  std::vector<ShrunkRun> candidates_;
+};
+
+}  // namespace
+
+bool Signature::covers(const Signature& other) const {
+  return check == other.check && severity == other.severity && detail == other.detail &&
+         std::ranges::includes(other.operations, operations);
+}
+
+CampaignResult fuzz_servers(const CampaignOptions& options, const AnalysisContext& context) {
+  return Campaign(options, context).run();
+}
+
+}  // namespace slotlab::fuzz::server

@@ -1,0 +1,92 @@
+// Executes random runs of a scenario on server binaries. A scenario and a seed determine a run.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <tuple>
+#include <vector>
+
+#include "models/backend/process/process_cluster.h"
+#include "models/scenario/build.h"
+#include "models/scenario/script.h"
+#include "sim/property/severity.h"
+#include "sim/trace/trace.h"
+
+namespace slotlab::fuzz::server {
+
+// The checks that apply to every run, in addition to the scenario's properties.
+inline constexpr const char* kNoServerCrash = "no-server-crash";
+inline constexpr const char* kNoServerHang = "no-server-hang";
+using scenario::kFailuresDetected;
+using scenario::kTopologyRepliesAgree;
+using scenario::kValidRedirections;
+// The checks of script steps.
+inline constexpr const char* kScriptAssertion = "script-assertion";
+inline constexpr const char* kWorkloadValues = "workload-values";
+
+// Consecutive seeds form a group, whose runs branch from one snapshot of the started servers.
+inline constexpr std::uint64_t kSeedsPerGroup = 32;
+// Within a group, seeds that differ by a multiple of this have the same latency profile and start
+// time, and differ in the individual latencies.
+inline constexpr std::uint64_t kProfilesPerGroup = 8;
+
+struct Violation {
+  std::string check = {};  // a property, or one of the names above
+  // Identifies the defect regardless of the run, as the text of an assertion does. May be empty.
+  std::string detail = {};
+  std::string explanation = {};
+  sim::Severity severity = sim::Severity::permanent;
+
+  bool is_server_failure() const { return check == kNoServerCrash || check == kNoServerHang; }
+  bool is_like(const Violation& other) const {
+    return check == other.check && detail == other.detail && severity == other.severity;
+  }
+  auto members() { return std::tie(check, detail, explanation, severity); }
+};
+
+struct RunRequest {
+  std::uint64_t seed = 1;
+  // Evaluate invariants after each step of every run. Otherwise only one seed per group does.
+  bool samples_every_run = false;
+  bool records = false;                       // fill RunOutcome::events and logs
+  std::optional<sim::Duration> horizon = {};  // abandon the run after this time
+  // Wait only briefly for a violation to disappear. Such a result needs confirmation.
+  bool is_provisional = false;
+};
+
+struct RunOutcome {
+  std::vector<Violation> violations;  // no two are alike
+  std::set<std::string> unchecked;    // the checks without a result, each with the reason
+  std::set<std::string> covered;      // a subset of list_coverage_goals()
+  std::map<std::string, std::uint64_t> operations;  // the number started, by kind
+  sim::Duration duration;                           // virtual time
+  std::vector<sim::TraceEvent> events;
+  std::map<std::string, std::string> logs;  // by node
+};
+
+// Returns what some run must achieve for a search to pass, such as "completed the script".
+std::vector<std::string> list_coverage_goals(const scenario::Scenario& scenario);
+
+// The servers of one group of seeds. The threading rules and errors of ProcessCluster apply.
+class Runner {
+ public:
+  Runner(const scenario::Scenario& scenario, const backend::ServerBinaries& binaries,
+         std::uint64_t group, const std::atomic<bool>* interrupt);
+
+  // REQUIRES: the seed is in the group, and `scenario` differs from the constructor's at most in
+  // its script and faults.
+  RunOutcome run(const scenario::Scenario& scenario, const RunRequest& request);
+
+ private:
+  scenario::CompiledScenario compiled_;
+  backend::ProcessCluster cluster_;
+  bool may_idle_ = false;  // time can pass before a run without changing the initial state
+  std::map<std::string, std::string> replication_ids_;  // by node, at the start
+  std::shared_ptr<const backend::ProcessCluster::SavedState> start_;
+};
+
+}  // namespace slotlab::fuzz::server

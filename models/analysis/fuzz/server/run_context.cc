@@ -1,0 +1,185 @@
+#include "models/analysis/fuzz/server/run_context.h"
+
+#include <fmt/format.h>
+
+#include "models/analysis/fuzz/server/server_checks.h"
+#include "sim/base/printable.h"
+#include "sim/base/text.h"
+#include "sim/time/time_text.h"
+
+namespace slotlab::fuzz::server {
+namespace {
+
+constexpr sim::Duration kCommandTimeout = sim::seconds(70);  // exceeds that of MIGRATE
+constexpr std::size_t kMaxSummaryBytes = 120;
+
+bool is_network_fault(const sim::Fault& fault) {
+  return fault.kind != sim::FaultKind::crash && fault.kind != sim::FaultKind::pause;
+}
+
+// Returns true if `fault` is the recovery from `active`, or a crash that ends a pause.
+bool ends_fault(const sim::Fault& fault, const sim::Fault& active) {
+  const bool is_same = fault.actor == active.actor && fault.peer == active.peer;
+  const bool is_reverse = fault.actor == active.peer && fault.peer == active.actor;
+  if (fault.kind == sim::FaultKind::crash) return is_same;
+  return fault.recovery && fault.kind == active.kind && (is_same || (is_reverse && !fault.one_way));
+}
+
+std::string describe_injection(const sim::Fault& fault) {
+  std::string text = fmt::format("{} {}", scenario::script_fault_key(fault), fault.actor);
+  if (is_network_fault(fault)) {
+    text += (fault.one_way ? " -> " : " <-> ") + (fault.peer.empty() ? "all nodes" : fault.peer);
+  }
+  if (fault.recovery) return fault.binary.empty() ? text : text + " with binary " + fault.binary;
+  if (fault.kind == sim::FaultKind::delay) text += " by " + sim::to_text(fault.delay);
+  return fault.power_loss ? text + " (power loss)" : text;
+}
+
+}  // namespace
+
+RunContext::RunContext(const scenario::Scenario& run_scenario,
+                       const scenario::CompiledScenario& model, backend::ProcessCluster& servers,
+                       const RunRequest& run_request)
+    : scenario(run_scenario),
+      compiled(model),
+      cluster(servers),
+      request(run_request),
+      loop(servers),
+      start_(servers.now()) {
+  binding.nodes = compiled.roles->directory;
+}
+
+sim::Duration RunContext::node_timeout() const {
+  return sim::milliseconds(scenario.servers.node_timeout_ms);
+}
+
+sim::Random RunContext::make_random(std::string_view purpose) const {
+  return sim::Random(request.seed).stream(purpose);
+}
+
+bool RunContext::must_stop() const {
+  return !cluster.failures().empty() || (request.horizon && elapsed() > *request.horizon);
+}
+
+void RunContext::advance(sim::Duration time, const std::function<bool()>& until) {
+  loop.run(time, [&] { return must_stop() || (until && until()); });
+}
+
+void RunContext::call(const std::string& caller, const std::string& node,
+                      const protocol::Args& args, std::uint32_t connection,
+                      backend::ReplyHandler on_reply) {
+  if (request.records) {
+    record({sim::EventKind::command, caller, node, args},
+           fmt::format("{} -> {}: {}", caller, node, summarize(join_with_spaces(args))));
+  }
+  const auto on_result = [=, this](const std::optional<protocol::Reply>& reply) {
+    if (request.records) {
+      const std::string text = reply ? summarize(protocol::to_text(*reply)) : "no reply";
+      record({sim::EventKind::reply, caller, node, {text}},
+             fmt::format("{} <- {}: {}", caller, node, text));
+    }
+    if (!reply || !reply->is_error()) observe_command(node, args);
+    if (const auto violation = check_redirection(cluster, {node, args, reply})) report(*violation);
+    on_reply(reply);
+  };
+  loop.call(node, args, connection, kCommandTimeout, on_result);
+}
+
+void RunContext::observe_command(const std::string& node, const protocol::Args& args) {
+  if (equals_ignore_case(args[0], "SHUTDOWN")) was_disrupted = has_crashed_node = true;
+  if (args.size() < 2 || !equals_ignore_case(args[0], "CLUSTER")) return;
+  const std::string subcommand = to_upper(args[1]);
+  if (subcommand == "FORGET") has_forgotten_node = true;
+  if (subcommand == "FAILOVER" && args.size() > 2) was_disrupted = true;
+  if (subcommand != "RESET") return;
+  const auto id = cluster.query(node, {"CLUSTER", "MYID"});
+  if (!id || id->is_error() || id->text.empty()) return;
+  binding.nodes.identities[index(binding.nodes.by_name(node))].id = id->text;
+}
+
+bool RunContext::apply(const sim::Fault& fault) {
+  // Operators are not hosts of the simulation. Their partitions exist only in active_faults_.
+  const bool involves_operator =
+      !is_node(fault.actor) || !(fault.peer.empty() || is_node(fault.peer));
+  if (involves_operator && fault.kind != sim::FaultKind::partition) return false;
+  try {
+    if (!involves_operator) cluster.inject(fault);
+  } catch (const backend::FaultError&) {
+    return false;
+  }
+  std::erase_if(active_faults_, [&](const sim::Fault& each) { return ends_fault(fault, each); });
+  if (!fault.recovery && fault.kind != sim::FaultKind::reset) active_faults_.push_back(fault);
+  return true;
+}
+
+bool RunContext::inject(const sim::Fault& fault) {
+  const bool affects_all_peers = is_network_fault(fault) && fault.peer.empty();
+  bool applied = false;
+  sim::Fault single = fault;
+  for (const std::string& peer :
+       affects_all_peers ? scenario.node_names() : std::vector<std::string>{fault.peer}) {
+    single.peer = peer;
+    if (peer != fault.actor && apply(single)) applied = true;
+  }
+  if (!applied) return false;
+  was_disrupted = true;
+  if (fault.kind == sim::FaultKind::crash) has_crashed_node = true;
+  record({.kind = sim::EventKind::control,
+          .args = {scenario::script_fault_key(fault), fault.actor, fault.peer}},
+         describe_injection(fault));
+  on_fault();
+  return true;
+}
+
+void RunContext::recover(sim::Fault fault) {
+  if (fault.kind == sim::FaultKind::reset) return;
+  fault.recovery = true;
+  inject(fault);
+}
+
+bool RunContext::is_partitioned(const std::string& a, const std::string& b) const {
+  return std::ranges::any_of(active_faults_, [&](const sim::Fault& fault) {
+    return fault.kind == sim::FaultKind::partition &&
+           std::minmax(fault.actor, fault.peer) == std::minmax(a, b);
+  });
+}
+
+void RunContext::record(sim::EventId id, const std::string& label) {
+  if (request.records) outcome.events.push_back({cluster.now(), std::move(id), printable(label)});
+}
+
+bool RunContext::is_skipped(const std::string& check) const {
+  return std::ranges::count(scenario::skipped_checks(scenario), check) > 0;
+}
+
+void RunContext::report(Violation violation) {
+  if (is_skipped(violation.check)) return;
+  const auto is_alike = [&](const Violation& other) { return other.is_like(violation); };
+  if (std::ranges::any_of(outcome.violations, is_alike)) return;
+  violation.explanation = printable(binding.replace_ids_with_names(violation.explanation));
+  violation.detail = printable(violation.detail);
+  outcome.violations.push_back(std::move(violation));
+}
+
+std::string RunContext::summarize(const std::string& text) const {
+  std::string line = binding.replace_ids_with_names(text);
+  for (const backend::Endpoint& node : cluster.endpoints()) {
+    replace_all(line, node.address(), node.name);
+    replace_all(line, fmt::format("{} {}", node.ip, node.port), node.name);
+  }
+  replace_all(line, "\r", "");
+  replace_all(line, "\n", " ");
+  return printable(line.size() > kMaxSummaryBytes ? line.substr(0, kMaxSummaryBytes) + "..."
+                                                  : line);
+}
+
+std::string query_replication_id(backend::ProcessCluster& cluster, const std::string& node) {
+  const auto info = cluster.query(node, {"INFO", "replication"});
+  if (!info) return "";
+  for (const std::string_view line : split_whitespace(info->text)) {
+    if (line.starts_with("master_replid:")) return std::string(line);
+  }
+  return "";
+}
+
+}  // namespace slotlab::fuzz::server

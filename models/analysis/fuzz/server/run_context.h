@@ -1,0 +1,79 @@
+// The state that the participants of one run share. Private to this directory.
+#pragma once
+
+#include <functional>
+#include <list>
+#include <string>
+#include <vector>
+
+#include "models/analysis/fuzz/server/run.h"
+#include "models/analysis/fuzz/server/sampling.h"
+#include "models/backend/workload/workload.h"
+#include "models/operator/binding.h"
+
+namespace slotlab::fuzz::server {
+
+class RunContext {
+ public:
+  RunContext(const scenario::Scenario& run_scenario, const scenario::CompiledScenario& model,
+             backend::ProcessCluster& servers, const RunRequest& run_request);
+
+  sim::Duration elapsed() const { return cluster.now() - start_; }
+  sim::Duration node_timeout() const;
+  sim::Random make_random(std::string_view purpose) const;
+  bool is_node(const std::string& name) const { return scenario.node(name) != nullptr; }
+  bool is_up(const std::string& node) const { return cluster.status(node) == sim::Status::up; }
+
+  // Returns true if a server has failed or the horizon is reached.
+  bool must_stop() const;
+  // Runs the loop for `time`, until `until` holds, or until must_stop().
+  void advance(sim::Duration time, const std::function<bool()>& until = {});
+
+  // Sends a command, records it and checks its reply against the specification.
+  void call(const std::string& caller, const std::string& node, const protocol::Args& args,
+            std::uint32_t connection, backend::ReplyHandler on_reply);
+
+  // Injects a fault or a recovery. Returns false if it is impossible in the current state. A
+  // network fault without a peer applies to all peers.
+  bool inject(const sim::Fault& fault);
+  void recover(sim::Fault fault);
+  const std::vector<sim::Fault>& active_faults() const { return active_faults_; }
+  bool is_partitioned(const std::string& a, const std::string& b) const;  // in either direction
+
+  void record(sim::EventId id, const std::string& label);
+  bool is_skipped(const std::string& check) const;
+  void report(Violation violation);
+  // Replaces node IDs and addresses with names, and makes the text one short printable line.
+  std::string summarize(const std::string& text) const;
+
+  const scenario::Scenario& scenario;
+  const scenario::CompiledScenario& compiled;
+  backend::ProcessCluster& cluster;
+  const RunRequest request;
+  backend::EventLoop loop;
+  oper::Binding binding;
+  std::list<backend::Workload> workloads;
+  RunOutcome outcome;
+
+  std::function<void()> on_step;   // an operator's or client's command, or a script step, ended
+  std::function<void()> on_fault;  // reachability may have changed
+
+  // The history that decides how long to wait, and whether a loss is documented.
+  bool has_forgotten_node = false;
+  bool was_disrupted = false;  // by a fault or a forced failover
+  bool has_crashed_node = false;
+  std::map<std::string, std::string> initial_replication_ids;  // by node
+
+ private:
+  void observe_command(const std::string& node, const protocol::Args& args);
+  bool apply(const sim::Fault& fault);
+
+  sim::Instant start_;
+  std::vector<sim::Fault> active_faults_;
+};
+
+// Returns a node's master_replid, which changes with every restart or failover in its shard.
+// Returns "" if the node does not reply.
+std::string query_replication_id(backend::ProcessCluster& cluster, const std::string& node);
+
+}  // namespace slotlab::fuzz::server

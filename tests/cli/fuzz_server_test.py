@@ -1,0 +1,127 @@
+"""Tests of `slotlab fuzz --server`. DEBUG and ordinary commands provoke each kind of failure."""
+
+import json
+import shlex
+import xml.etree.ElementTree as xml
+
+import pytest
+
+CLUSTER = """title: t
+cluster:
+  A: {slots: [0-5460], keys: {3300: [b]}}
+  A1: {replica-of: A}
+  B: {slots: [5461-10922]}
+  C: {slots: [10923-16383]}
+servers: {node-timeout-ms: 1000}
+"""
+RACE = "scenarios/findings/two-reshards-at-once.yaml"
+WRITES = "{workload: %s, tags: f, for: 10ms}"
+
+
+@pytest.fixture
+def fuzz(slotlab, live_options):
+    def run(*args, status=0):
+        return slotlab.json("fuzz", *args, "--server", live_options.server, status=status)
+
+    return run
+
+
+@pytest.fixture
+def script(write_file):
+    def write(*steps, extra=""):
+        return write_file(CLUSTER + extra + "script:\n" + "".join(f"  - {s}\n" for s in steps))
+
+    return write
+
+
+def test_every_kind_of_step(fuzz, live_options):
+    path = "tests/data/format/script.yaml"
+    report = fuzz(path, "--server", f"next={live_options.server}", "--runs", 2)
+    assert report["unchecked"] == report["tolerated"] == []
+
+
+def test_race_is_saved_and_repeats(slotlab, fuzz, tmp_path):
+    out, junit = tmp_path / "out", tmp_path / "junit.xml"
+    (finding,) = fuzz(RACE, "--runs", 200, "--out", out, "--junit", junit, status=1)["findings"]
+    assert (finding["property"], finding["severity"]) == ("no-key-loss", "permanent")
+    (again,) = slotlab.json(*shlex.split(finding["reproduce"])[1:], status=1)["findings"]
+    assert again["events"] == finding["events"]
+    assert "CLUSTER SETSLOT" in slotlab.output("show", out / "violation-1.trace")
+    logs = [path.read_text() for path in out.glob("violation-1.*.log")]
+    assert len(logs) == 3 and all("Ready to accept" in log for log in logs)
+    assert len(xml.parse(junit).findall(".//failure")) == 1
+    known = fuzz(RACE, "--runs", finding["seed"], "--known", out / "baseline.json")["known"]
+    assert [entry["runs"] for entry in known] == [1]
+
+
+def test_crash_is_shrunk_and_not_hidden_by_another(fuzz, script, tmp_path):
+    steps = ["{migrate: 3300, to: B}", "{pause: C, for: 5ms}", "{to: B, send: DEBUG ASSERT}"]
+    (finding,) = fuzz(script(*steps), "--out", tmp_path, status=1)["findings"]
+    assert finding["property"] == "no-server-crash"
+    assert (finding["original"], finding["shrunk"]) == ({"operations": 3}, {"operations": 1})
+    fuzz(script("{to: B, send: DEBUG SEGFAULT}"), "--known", tmp_path, status=1)
+
+
+@pytest.mark.parametrize(
+    "steps, check, outcome",
+    [
+        (["{to: A, send: GET b, assert: is other}"], "script-assertion", "A replied"),
+        (["{to: A, send: CLUSTER SETSLOT 7 NODE B}"], "slot-has-owner", "slot 7 has no owner"),
+        ([WRITES % "list", '{to: A, send: "LPOP {f}list1"}'], "workload-values", "is lost"),
+        ([WRITES % "list", '{to: A, send: "RPUSH {f}list1 1"}'], "workload-values", "more often"),
+        ([WRITES % "set", '{to: A, send: "EXPIRE {f}set1 999"}'], "workload-values", "an expiry"),
+    ],
+)
+def test_checks_can_fail(fuzz, script, steps, check, outcome):
+    (finding,) = fuzz(script(*steps), "--runs", 1, status=1)["findings"]
+    assert finding["property"] == check
+    assert outcome in finding["outcome"]
+
+
+def test_unreplicated_writes_are_a_documented_loss(fuzz, script):
+    path = script("{after: 2s, partition: A}", WRITES % "hash", "{sleep: 6s}")
+    (tolerated,) = fuzz(path, "--runs", 1)["tolerated"]
+    assert (tolerated["property"], tolerated["severity"]) == ("workload-values", "documented")
+    fuzz(path, "--runs", 1, "--fail-on", "documented", status=1)
+
+
+def test_random_faults_are_injected(fuzz):
+    (finding,) = fuzz("scenarios/manual/wrong-order.yaml", status=1)["findings"]
+    assert {"abort", "crash"} & set(finding["operations"])
+
+
+def test_unknown_is_not_success(fuzz, script):
+    report = fuzz(script("{to: A, send: GTE b}"), "--runs", 1, status=3)
+    assert "step 1: A replied ERR unknown command" in report["unchecked"][0]["reason"]
+    check = "check: {always: [failover-possible]}\nexpect: {failover-possible: holds}\n"
+    report = fuzz(script("{sleep: 1ms}", extra=check), "--runs", 1, status=3)
+    assert "cannot be evaluated" in report["unchecked"][0]["reason"]
+
+
+def test_generated_runs_do_not_depend_on_threads(slotlab, live_options):
+    args = ["fuzz", "--server", live_options.server, "--seed", 30, "--runs", 4, "--json"]
+    one, two = (slotlab.run(*args, "--threads", threads).stdout for threads in (1, 2))
+    assert one == two
+    assert json.loads(one)["statistics"]["runs"] == 4
+
+
+@pytest.mark.parametrize(
+    "step, message",
+    [
+        ("{sleep: 5}", "expected a duration"),
+        ("{crash: Z}", "'Z'"),
+        ("{crash: A, pause: B}", "unknown key 'pause'"),
+        ("{to: A}", "one of the keys"),
+        ("{migrate: 1-5, to: B}", "requires 'atomic: true'"),
+        ("{to: A, send: PING, within: 1s}", "requires 'assert'"),
+        ("{restart: A, binary: new}", "add --server new=PATH"),
+    ],
+)
+def test_invalid_step(slotlab, live_options, script, step, message):
+    slotlab.expect_error(message, "fuzz", script(step), "--server", live_options.server)
+
+
+def test_invalid_use(slotlab, live_options, script):
+    path = script("{sleep: 1s}")
+    slotlab.expect_error("only on server binaries", "check", path)
+    slotlab.expect_error("baseline.json", "fuzz", "--server", live_options.server, "--known", path)

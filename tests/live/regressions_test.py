@@ -1,0 +1,56 @@
+"""`fuzz --server` fails on the release before a fix of redis/redis, and passes on one after it.
+
+Each pair was confirmed on ordinary servers, without Slotlab. `./dev servers` installs them.
+"""
+
+import functools
+import subprocess
+
+import pytest
+from harness import ROOT
+
+PAIRS = [
+    (12344, "7.0.12", "7.2.0", {"views-agree", "slot-has-owner"}, "3300"),
+    (11176, "7.0.4", "7.0.10", {"no-server-crash"}, "also_propagate"),
+    (10942, "7.0.0", "7.0.4", {"no-server-crash"}, "SEGV"),
+    (12604, "7.2.1", "7.2.2", {"no-server-crash"}, "nodes_for_slot"),
+    (13422, "7.2.5", "7.2.7", {"topology-replies-agree"}, "with no slots"),
+    (13422, "7.4.0", "7.4.7", {"topology-replies-agree"}, "with no slots"),
+    (12824, "7.2.4", "7.2.5", {"failures-detected"}, "A1 is down"),
+    (9526, "7.0.0", "7.0.4", {"valid-redirections"}, "TRYAGAIN"),
+]
+# The controls of docs/findings.md.
+HARMLESS = [
+    "one-reshard-after-the-other",
+    "same-source",
+    "same-destination",
+    "finished-by-hand",
+    "there-and-then-back",
+    "reshard-after-fix-and-a-pause",
+    "new-masters-by-rebalance",
+]
+
+
+@functools.cache
+def install(version):
+    return subprocess.check_output([ROOT / "dev", "servers", f"redis-{version}"], text=True).strip()
+
+
+@pytest.mark.parametrize("number, old, new, checks, symptom", PAIRS)
+def test_pair(slotlab, number, old, new, checks, symptom):
+    (path,) = (ROOT / "tests/live/regressions").glob(f"{number}-*.yaml")
+    args = ["fuzz", path, "--runs", 100]
+    if "binary: old" in path.read_text():
+        args += ["--server", "old=" + install("7.0.12")]
+    (finding,) = slotlab.json(*args, "--server", install(old), status=1)["findings"]
+    assert finding["property"] in checks
+    assert symptom in finding["outcome"]
+    assert slotlab.json(*args, "--server", install(new))["unchecked"] == []
+
+
+@pytest.mark.parametrize("name", HARMLESS)
+def test_no_false_alarm(slotlab, name):
+    path = f"scenarios/findings/{name}.yaml"
+    report = slotlab.json("fuzz", path, "--server", install("8.8.0"), "--runs", 1500)
+    assert report["statistics"]["runs"] == 1500
+    assert report["tolerated"] == []

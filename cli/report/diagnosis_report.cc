@@ -204,7 +204,7 @@ std::string format_diagnosis(const Evidence& evidence, const Diagnosis& diagnosi
                                    plans.repairs[i], explain});
   }
   text += "\n" + format_section_items("Unknown:", diagnosis.list_unknown());
-  text += format_section("Next step:", suggest_more_evidence(evidence, diagnosis));
+  text += format_section("To see more:", suggest_more_evidence(evidence, diagnosis));
   text += format_section("Evidence:", describe_evidence(evidence, diagnosis));
   return text +
          format_section("Not checked:",

@@ -20,6 +20,7 @@ slotlab_library(slotlab_repair COLD
     findings/slot_checks.cc
     findings/slot_status.cc
     findings/topology.cc
+    findings/versions.cc
     pasted/array_replies.cc
     pasted/check_output.cc
     pasted/command_replies.cc

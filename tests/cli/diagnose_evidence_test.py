@@ -15,32 +15,7 @@ import time
 
 import pytest
 
-from harness import ROOT
-
-FIELD = ROOT / "tests/data/dumps/field"
-A, B, C, R, X = (letter * 40 for letter in "abcde")
-LINES = {
-    A: "10.0.0.1:6379@16379 master - 0 0 1 connected 0-5460",
-    B: "10.0.0.2:6379@16379 master - 0 0 2 connected 5461-10922",
-    C: "10.0.0.3:6379@16379 master - 0 0 3 connected 10923-16383",
-    R: f"10.0.0.4:6379@16379 slave {A} 0 0 1 connected",
-}
-HALF = {A: f" [7->-{B}]", B: f" [7-<-{A}]"}
-
-
-def format_view(me, lines=LINES, open_slots=None):
-    own = lines[me].replace(" ", " myself,", 1) + (open_slots or {}).get(me, "")
-    return "".join(f"{id} {own if id == me else line}\n" for id, line in lines.items())
-
-
-def format_views(nodes=(A, B, C), lines=LINES, open_slots=None):
-    return "".join(
-        "$ redis-cli cluster nodes\n" + format_view(me, lines, open_slots) for me in nodes
-    )
-
-
-def edit_line(id, old, new):
-    return {**LINES, id: LINES[id].replace(old, new)}
+from views import HALF, LINES, A, B, C, R, X, edit_line, format_view, format_views
 
 
 def plan_commands(result):
@@ -59,30 +34,6 @@ def check(slotlab, text, status, expected, *options):
     assert result.returncode == status
     if status != 2:
         assert plan_commands(result) == []
-
-
-@pytest.mark.parametrize(
-    "name, status, expected",
-    [
-        ("all-addresses-changed", 1, "CLUSTER MEET with each new address"),
-        ("check-half-moved", 2, "no CLUSTER NODES output"),
-        ("dead-replica", 0, "192.0.2.15:6379 (replica of 192.0.2.12:6379) is flagged fail"),
-        ("importing-one-text", 1, "CLUSTER NODES is missing from 192.0.2.11:6379"),
-        ("info-only", 1, "the cluster is down"),
-        ("json-log", 2, "error"),
-        ("master-forgotten", 1, "192.0.2.11:6379 is unknown to"),
-        ("node-never-joined", 1, "is in no cluster"),
-        ("one-of-two-masters-dead", 1, "192.0.2.12:6379 owns 8,192 slots and is flagged fail?"),
-        ("pod-with-new-id", 1, "192.0.2.11:6379 is in no cluster"),
-        ("replica-not-promoted", 1, "its replicas (192.0.2.14:6379)"),
-        ("shards-dead-master", 2, "no CLUSTER NODES output"),
-        ("shell-characters-in-address", 2, "expected an IP address or a host name"),
-        ("stuck-handshake", 0, "handshake with 192.0.2.17:6379"),
-        ("tls-shard-id-mismatch", 3, "192.0.2.14:6379 has another shard id"),
-    ],
-)
-def test_field_reports(slotlab, name, status, expected):
-    check(slotlab, (FIELD / f"{name}.txt").read_text(), status, expected)
 
 
 def test_healthy_views(slotlab):
@@ -112,10 +63,10 @@ def test_no_success_without_complete_evidence(slotlab):
         (format_views() + "cluster_state:fail\n", 1, "is down"),
         (format_views() + '{"cluster_state": "fail"}\n', 1, "is down"),
         (format_views() + "(error) CLUSTERDOWN The cluster is down\n", 1, "is down"),
-        (format_views() + "cluster_slots_pfail:12\n", 3, "-:16"),
+        (format_views() + "cluster_slots_pfail:12\n", 1, "-:16"),
         (format_views() + "Could not connect to Redis at 10.0.0.1:6379\n", 3, "-:16"),
         (format_views() + "10.0.0.2:6379> cluster countkeysinslot 7\nNOPERM\n", 3, "-:16"),
-        (format_views() + f"> {A} {LINES[A]}\n".replace("master", "master,fail"), 3, "-:16"),
+        (format_views() + f"> {A} {LINES[A]}\n".replace("master", "master,fail"), 1, "-:16"),
         (format_views() + "vars currentEpoch 3 lastVoteEpoch 0\n", 3, "nodes.conf"),
     ]:
         check(slotlab, text, status, expected)
@@ -140,7 +91,7 @@ def test_active_migration_in_cluster_info(slotlab):
 def test_keys_on_a_master_without_slots(slotlab):
     text = format_views(LINES, edit_line(R, f"slave {A}", "master -"))
     info = "$ redis-cli -h 10.0.0.{} info keyspace\n# Keyspace\ndb0:keys=5\n"
-    check(slotlab, text + info.format(4), 3, "10.0.0.4:6379 owns no slot")
+    check(slotlab, text + info.format(4), 1, "5 orphaned keys on 10.0.0.4:6379")
     check(slotlab, text + info.format(1), 0, "OK")
 
 
@@ -214,17 +165,18 @@ def diagnose_slot(slotlab, open_slots, *counts):
     return json.loads(result.stdout)["findings"][0]
 
 
-def test_no_eviction_is_a_precondition(slotlab):
-    assert [
-        item["node"]
-        for item in diagnose_slot(slotlab, HALF)["preconditions"]
-        if item["check"] == "no-eviction"
-    ] == ["10.0.0.2:6379"]
+def test_unknown_eviction_policy_is_a_risk(slotlab):
+    assert "10.0.0.2:6379 may evict" in str(diagnose_slot(slotlab, HALF)["risks"])
+
+
+def test_plan_covers_all_databases(slotlab):
+    text = format_views(open_slots=HALF) + "valkey_version:9.1.0\n"
+    assert "in each database" in slotlab.run("diagnose", "-", input=text).stdout
 
 
 def test_orphaned_keys_may_have_been_deleted(slotlab):
-    assert "reappear" in diagnose_slot(slotlab, {B: HALF[B]}, 2, 2)["data_loss"]
-    assert "reappear" not in diagnose_slot(slotlab, HALF, 2, 2)["data_loss"]
+    assert "reappear" in str(diagnose_slot(slotlab, {B: HALF[B]}, 2, 2)["risks"])
+    assert "reappear" not in str(diagnose_slot(slotlab, HALF, 2, 2)["risks"])
 
 
 @pytest.mark.parametrize("counts, deletes", [((), True), ((1, 5), True), ((5, 1), False)])
@@ -245,9 +197,7 @@ def test_plans_that_depend_on_unread_facts_are_withheld(slotlab):
     half = format_views(open_slots=HALF)
     dead = {**LINES, X: "10.0.0.5:6379@16379 master,fail - 0 0 0 disconnected"}
     alone = {X: "10.0.0.5:6379@16379 master - 0 0 9 connected 0-16383"}
-    for text, expected, *options in [
-        (half, "databases other than 0", "--dialect", "valkey-9"),
-        (half + "valkey_version:9.1.0\n", "databases other than 0"),
+    for text, expected in [
         (half + "db2:keys=1,expires=0\n", "outside database 0"),
         (format_views((B, C), open_slots=HALF), "missing from 10.0.0.1"),
         (format_views(lines=edit_line(A, "0-5460", "9-5460")), "Compare with the replicas or a"),
@@ -255,11 +205,10 @@ def test_plans_that_depend_on_unread_facts_are_withheld(slotlab):
             format_views((B, C), {B: LINES[B], C: LINES[C], R: LINES[R].replace(A, "-")}),
             "master of replica 10.0.0.4:6379 is unknown",
         ),
-        (format_views((B, C, R), edit_line(A, "master", "master,fail")), "replication offsets"),
-        (format_views(lines=dead, open_slots={A: f" [7->-{X}]"}), "may hold keys"),
+        (format_views(lines=dead, open_slots={A: f" [7->-{X}]"}), "whether 10.0.0.5:6379 has"),
         (format_views() + format_views([X], alone), "different clusters"),
     ]:
-        check(slotlab, text, 1, expected, *options)
+        check(slotlab, text, 1, expected)
 
 
 def test_replaced_master_does_not_prevent_a_plan(slotlab):
@@ -279,7 +228,10 @@ def test_forgotten_master_is_met_at_its_bus_port(slotlab):
 
 @pytest.mark.parametrize("host", ("$(id>pwned)", "`id`", "a;b", "a'b", "-x", "a\x9b2J"))
 def test_addresses_are_validated(slotlab, host):
-    check(slotlab, format_views(open_slots=HALF).replace("10.0.0.2", host), 2, "-:3:1")
+    for open_slots, status in (HALF, 1), (None, 3):
+        text = format_views(open_slots=open_slots).replace("10.0.0.2", host)
+        check(slotlab, text, status, "-:3:1")
+        assert host not in slotlab.run("diagnose", "-", input=text).stdout
 
 
 @pytest.mark.parametrize(
@@ -499,13 +451,71 @@ def test_failed_query_withholds_the_plan_only_on_a_master(slotlab, nodes):
 def test_mixed_versions_are_an_assumption(slotlab, nodes):
     set_replies(nodes, open_slots=HALF)
     nodes[B].replies["INFO"] = bulk("redis_version:6.2.6\r\n")
-    assert "run redis-6.2.6 and redis-7.0.15" in probe(slotlab, nodes, 1).stdout
+    result = probe(slotlab, nodes, 1)
+    assert "rejects keys" in result.stdout and not plan_commands(result)
+    nodes[B].replies["INFO"] = bulk("redis_version:7.2.4\r\n")
+    assert "run redis-7.0.15 and redis-7.2.4" in probe(slotlab, nodes, 1).stdout
 
 
 def test_no_password_to_a_failed_node(slotlab, nodes):
     set_replies(nodes, edit_line(R, "slave", "slave,fail"))
     probe(slotlab, nodes, 0)
     assert nodes[R].received == set()
+    probe(slotlab, nodes, 0, "diagnose", "--query-failed")
+    assert "AUTH secret" in nodes[R].received
+
+
+def test_nodes_are_queried_in_parallel(slotlab, nodes):
+    def reply_together(reply):
+        barrier.wait(30)
+        yield reply
+
+    barrier = threading.Barrier(3)
+    for id in B, C, R:
+        nodes[id].replies["INFO"] = reply_together(nodes[id].replies["INFO"])
+    probe(slotlab, nodes, 0)
+
+
+def test_address_mapping(slotlab, nodes):
+    for node in nodes.values():
+        node.local, node.address = node.address, node.address.replace("0.0.1", "0.0.2")
+    set_replies(nodes)
+    maps = [f"--map={node.address}={node.local}" for node in nodes.values()]
+    probe(slotlab, nodes, 0, "diagnose", *maps)
+    assert "--map" in probe(slotlab, nodes, 3, "diagnose", maps[0]).stdout
+    assert "--map: expected" in probe(slotlab, nodes, 2, "diagnose", "--map=a:1").stderr
+    probe(slotlab, nodes, 2, "diagnose", "--from=redis://user:secret@127.0.0.1:1")
+
+
+def test_unreachable_seed_does_not_end_the_run(slotlab, nodes):
+    assert "4 views" in probe(slotlab, nodes, 3, "diagnose", "--from=[::1]:1").stdout
+
+
+def test_certificate_must_match_the_name(slotlab, nodes, tmp_path):
+    pem = tmp_path / "server.pem"
+    command = "openssl req -x509 -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256 -subj /CN=test"
+    command += " -addext subjectAltName=DNS:node.test -keyout -"
+    pem.write_bytes(subprocess.run(command.split(), check=True, capture_output=True).stdout)
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(pem)
+    for node in nodes.values():
+        node.socket = context.wrap_socket(node.socket, server_side=True)
+    tls = ["diagnose", "--tls", "--cacert", pem]
+    assert "not valid for 127.0.0.1" in probe(slotlab, nodes, 2, *tls).stderr
+    assert "not valid for other.test" in probe(slotlab, nodes, 2, *tls, "--sni=other.test").stderr
+    assert nodes[A].received == set()
+    probe(slotlab, nodes, 0, *tls, "--sni=node.test")
+    probe(slotlab, nodes, 0, *tls, "--no-verify-name")
+    set_replies(nodes, {id: line.replace(" ", ",node.test ", 1) for id, line in LINES.items()})
+    tls.append(f"--map=node.test:1={nodes[A].address}")
+    nodes[A].address = "node.test:1"
+    probe(slotlab, nodes, 0, *tls)
+
+
+@pytest.mark.parametrize("reply", ("$1\r\nabc\r\n", "$-2\r\n", "*-9\r\n"))
+def test_malformed_replies_are_rejected(slotlab, nodes, reply):
+    nodes[B].replies["CLUSTER NODES"] = reply
+    assert "malformed reply" in probe(slotlab, nodes, 3).stdout
 
 
 def test_failed_master_is_reported_as_unchecked(slotlab, nodes):

@@ -11,7 +11,7 @@ import pytest
 
 pytest.register_assert_rewrite("production")
 
-from production import connection_cases, node_cases, slot_cases  # noqa: E402, F401
+from production import connection_cases, diagnosis_cases, node_cases, slot_cases  # noqa: E402, F401
 from production.lab import CASES, Lab, identify  # noqa: E402
 
 CONCURRENT_CASES = 10

@@ -90,7 +90,9 @@ struct NodeFacts {
 struct KnownMessage {
   std::string source;  // FILE:LINE
   std::string problem, next_step;
-  bool about_slots = false;  // a finding about slots makes it redundant
+  // A finding about open or unserved slots makes a message on that topic redundant.
+  enum class Topic : std::uint8_t { other, open_slots, unserved_slots };
+  Topic topic = Topic::other;
 };
 
 // All strings except those in `jobs` and key names are safe to print.

@@ -6,6 +6,7 @@
 #include <tuple>
 
 #include "models/repair/execute/plan_runner.h"
+#include "models/repair/findings/checks.h"
 #include "models/repair/plan/hazards.h"
 #include "models/repair/plan/steps.h"
 #include "sim/base/input_error.h"
@@ -224,6 +225,8 @@ class Executor {
     const Status status = last_.diagnosis.status();
     if (status != Status::failed && !find_stale_view(topology()).empty()) return true;
     if (status == Status::passed) return false;
+    // A master that was reconnected keeps its fail flag for two node timeouts.
+    if (result_.commands > 0 && has_finding(last_.diagnosis, FindingKind::partition)) return true;
     return std::ranges::any_of(last_.plans.repairs, &Repair::waits) ||
            (result_.commands > 0 && backoff_.elapsed() < kGracePeriod);
   }

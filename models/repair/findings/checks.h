@@ -14,8 +14,10 @@ void check_completeness(const Evidence& evidence, Diagnosis& out);
 void check_failures(const Evidence& evidence, Diagnosis& out);
 // Nodes that have not joined or were forgotten, stale entries and handshakes.
 void check_membership(const Evidence& evidence, Diagnosis& out);
-// Failed replicas, wrong roles and incompatible versions.
+// Failed replicas and wrong roles.
 void check_replication(const Evidence& evidence, Diagnosis& out);
+// Incompatible data formats and cluster bus protocols.
+void check_versions(const Evidence& evidence, Diagnosis& out);
 // Open, unowned and disputed slots, orphaned keys and atomic slot migrations.
 // REQUIRES: the checks above have run.
 void check_slots(const Evidence& evidence, Diagnosis& out);

@@ -13,7 +13,8 @@ bool is_addressable(const Topology& topology, const oper::Plan& plan) {
     if (topology.at(step.to.value).has_lost_address()) return false;
     for (const oper::CommandArg& arg : step.send->args) {
       if (arg.kind != oper::CommandArg::Kind::node_address) continue;
-      if (!topology.at(arg.text).peer_address.is_numeric()) return false;
+      const Member& peer = topology.at(arg.text);
+      if (peer.has_lost_address() || !peer.peer_address.is_numeric()) return false;
     }
   }
   return true;
@@ -65,6 +66,7 @@ Diagnosis diagnose(const Evidence& evidence) {
     check_failures(evidence, out);
     check_membership(evidence, out);
     check_replication(evidence, out);
+    check_versions(evidence, out);
     check_slots(evidence, out);
   }
   check_reported_state(evidence, out);

@@ -13,7 +13,7 @@ namespace slotlab::repair {
 namespace {
 
 constexpr const char* kRestartMaster =
-    "Restart it with its nodes.conf and its data: a master that restarts empty also empties its "
+    "Restart the master with its nodes.conf and its data: one that restarts empty also empties its "
     "replicas.";
 
 std::string describe_candidate(const Member& replica) {
@@ -48,6 +48,7 @@ class FailureCheck {
     if (!moved_.empty()) report_changed_addresses();
     report_partition();
     report_outdated_own_addresses();
+    report_loopback_addresses();
     // If one node has moved, so may those that it cannot reach.
     if (!has_quorum() && !moved_.empty()) return;
     if (!has_quorum()) report_lost_quorum();
@@ -141,6 +142,28 @@ class FailureCheck {
                                   own.text()),
            .next_step = "Set its cluster-announce-ip to the address at which clients reach it."});
     }
+  }
+
+  void report_loopback_addresses() {
+    Names local;
+    bool has_remote = false;
+    for (const auto& [name, member] : topology_.members) {
+      for (const auto& [viewer, line] : member.seen_by) {
+        const Address address = get_address(line);
+        if (address.is_loopback()) local.insert(name);
+        has_remote = has_remote || (address.is_known() && !address.is_loopback());
+      }
+    }
+    if (local.empty() || !has_remote) return;
+    out_.findings.push_back(
+        {.kind = FindingKind::changed_addresses,
+         .warning = true,
+         .nodes = local,
+         .problem =
+             "Some nodes are listed with a loopback address, which other hosts cannot reach: " +
+             format_names(local),
+         .next_step =
+             "Set their cluster-announce-ip, and put the external address first in bind."});
   }
 
   void report_lost_quorum() {
@@ -240,6 +263,9 @@ class FailureCheck {
         (chosen->facts.count_keys() == 0u || chosen->facts.replication_offset.value_or(2) <= 1)) {
       finding.data_at_risk += fmt::format("; {} may have received none", chosen->name);
     }
+    if (!can_elect(master))
+      finding.data_at_risk +=
+          ". If the master still runs behind a partition, TAKEOVER creates a second owner";
     finding.next_step = fmt::format(
         "{}{} If it is permanently down, check with INFO replication and INFO keyspace that {} has "
         "the data, then send it CLUSTER FAILOVER {}.",
@@ -266,6 +292,7 @@ class FailureCheck {
         replicas.empty() ? "" : " or a replica");
     const Member* successor = select_successor();
     if (successor == nullptr || !master.flags.contains("fail")) return;
+    if (!std::ranges::all_of(topology_.list_replicas(master), &Member::is_retired)) return;
     add_forget(finding.commands, topology_, master);
     add_command(finding.commands, *successor, make_addslots(*successor, finding.slots));
     finding.discards_data = true;

@@ -1,4 +1,4 @@
-// Findings about roles, replicas and server versions.
+// Findings about roles and replicas.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -7,28 +7,6 @@
 
 namespace slotlab::repair {
 namespace {
-
-// Returns the version of the format of snapshots and MIGRATE payloads.
-// SOURCE: RDB_VERSION in src/rdb.h of Redis 4.0.14 and 5.0.0, and the files that Redis 7.0, 7.2,
-// 7.4, 8.6 and 8.8 and Valkey 9 write.
-int find_rdb_version(const std::string& version) {
-  const auto [product, release] = parse_release(version);
-  if (product == "valkey") return release >= 900 ? 80 : 11;
-  constexpr std::pair<int, int> kSince[] = {{808, 14}, {806, 13}, {704, 12},
-                                            {702, 11}, {700, 10}, {500, 9}};
-  for (const auto& [first_release, rdb] : kSince) {
-    if (release >= first_release) return rdb;
-  }
-  return 8;
-}
-
-// The formats of the two products diverged after version 11.
-bool can_load(const std::string& reader, const std::string& writer) {
-  if (reader.empty() || writer.empty()) return true;
-  const int written = find_rdb_version(writer);
-  return written <= find_rdb_version(reader) &&
-         (written <= 11 || parse_release(reader).first == parse_release(writer).first);
-}
 
 class ReplicationCheck {
  public:
@@ -40,10 +18,9 @@ class ReplicationCheck {
       if (member.outside) continue;
       check_listed_role(member);
       if (member.line.replica) check_replica(member);
-      check_migration_versions(member);
     }
     check_empty_masters();
-    check_mixed_versions();
+    check_unreachable_addresses();
   }
 
  private:
@@ -66,13 +43,6 @@ class ReplicationCheck {
            fmt::format("{} is a replica of {}, which has failed and owns no slot", replica.name,
                        master.name),
            "Send it CLUSTER REPLICATE with the id of a running master. That replaces its keys.");
-    } else if (!can_load(replica.facts.version, master.facts.version)) {
-      warn(FindingKind::incompatible_versions, replica,
-           fmt::format("Replica {} runs {} and may be unable to load snapshots of its master {}, "
-                       "which runs {}",
-                       replica.name, replica.facts.version, master.name, master.facts.version),
-           "Run the master's version on the replica. Do not fail over to it unless INFO "
-           "replication shows master_link_status:up.");
     } else if (replica.facts.master_link_down && !master.is_down()) {
       warn(FindingKind::failed_replica, replica,
            fmt::format("Replica {} is not connected to its master {}", replica.name, master.name),
@@ -101,7 +71,9 @@ class ReplicationCheck {
                              others == 0 ? "no other" : "another");
     }
     warn(FindingKind::failed_replica, replica, problem,
-         "Restart it, or replace it and send CLUSTER FORGET with its id to every node.");
+         replica.is_retired()
+             ? "Restart it, or replace it and send CLUSTER FORGET with its id to every node."
+             : "Check that it runs and that its cluster bus port is reachable.");
   }
 
   void report_unknown_master(const Member& replica) {
@@ -193,37 +165,26 @@ class ReplicationCheck {
                       "the id of one of these owners."});
   }
 
-  void check_migration_versions(const Member& source) {
-    std::map<std::string, SlotSet> by_target;
-    for (const node::OpenSlot& open : source.line.migrating) by_target[open.id].set(open.slot);
-    for (const auto& [id, slots] : by_target) {
-      const Member* target = topology_.find_by_id(id);
-      if (target == nullptr || can_load(target->facts.version, source.facts.version)) continue;
-      Finding& finding =
-          warn(FindingKind::incompatible_versions, *target,
-               fmt::format("{} runs {} and rejects keys that {}, which runs {}, sends with MIGRATE",
-                           target->name, target->facts.version, source.name, source.facts.version),
-               "Run the source's version on the target before you finish the migration.");
-      finding.warning = false;
-      finding.slots = list_slots(slots);
-      finding.data_at_risk = "none: a failed MIGRATE leaves the keys on the source";
+  // `--cluster check` omits the nodes that it cannot reach.
+  void check_unreachable_addresses() {
+    Names omitted = evidence_.unreachable;
+    SlotSet served;
+    for (const auto& [name, member] : topology_.members) {
+      omitted.erase(name);
+      if (member.replied) served |= member.slots;
     }
-  }
-
-  void check_mixed_versions() {
-    const Names& versions = evidence_.versions;
-    std::set<int> formats;
-    for (const std::string& version : versions) formats.insert(find_rdb_version(version));
-    if (formats.size() < 2 ||
-        std::ranges::count(out_.findings, FindingKind::incompatible_versions, &Finding::kind) > 0)
-      return;
+    if (omitted.empty() || !served.all()) return;
+    std::string problem = "Unreachable, but owning no slot: " + format_names(omitted);
+    if (const Names owners = list_unreplicated_owners(topology_); !owners.empty()) {
+      problem += ". Slot owners without a listed replica: " + format_names(owners);
+    }
     out_.findings.push_back(
-        {.kind = FindingKind::incompatible_versions,
+        {.kind = FindingKind::failed_replica,
          .warning = true,
-         .problem = fmt::format("The nodes run versions with different data formats: {}. "
-                                "Replication and MIGRATE to an older version can fail",
-                                format_names(versions)),
-         .next_step = "Finish the upgrade, replicas first, before you migrate slots."});
+         .problem = problem,
+         .next_step =
+             "Restart these nodes. If one has returned with a new id, join it with CLUSTER MEET "
+             "and CLUSTER REPLICATE, and send CLUSTER FORGET with the old id to every node."});
   }
 
   const Evidence& evidence_;

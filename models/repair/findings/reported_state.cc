@@ -51,6 +51,11 @@ Finding interpret_counters(const ClusterInfo& info, Impact& impact) {
                   .next_step =
                       "Add the CLUSTER NODES output of this node and of the masters: it shows "
                       "which nodes and slots are affected."};
+  if (unassigned == protocol::kSlots) {
+    finding.kind = FindingKind::no_slots;
+    finding.problem +=
+        ". The creation of the cluster did not finish, or its masters were reset or forgotten";
+  }
   // With all slots assigned and none failed, this is the remaining cause of cluster_state:fail.
   if (info.down && suspected > 0 && failed + unassigned == 0) {
     finding.kind = FindingKind::lost_quorum;
@@ -113,9 +118,10 @@ void check_reported_state(const Evidence& evidence, Diagnosis& out) {
              "Wait until INFO persistence shows loading:0, then run slotlab diagnose again."});
   }
   check_infos(evidence, out);
-  const bool has_slots = has_finding(out, FindingKind::slot_state) || out.impact.unserved.any();
+  using Topic = KnownMessage::Topic;
   for (const KnownMessage& message : evidence.messages) {
-    if (message.about_slots && has_slots) continue;
+    if (message.topic == Topic::open_slots && has_finding(out, FindingKind::slot_state)) continue;
+    if (message.topic == Topic::unserved_slots && out.impact.unserved.any()) continue;
     out.findings.push_back({.kind = FindingKind::log_message,
                             .problem = fmt::format("{} ({})", message.problem, message.source),
                             .next_step = message.next_step});

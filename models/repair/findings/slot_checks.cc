@@ -140,7 +140,7 @@ class SlotCheck {
     Names missing;
     for (const std::string& name : involved) {
       if (out_.missing.contains(name))
-        missing.insert((status.claimants.contains(name) ? "the owner " : "") + name);
+        missing.insert(name + (status.claimants.contains(name) ? " (the owner)" : ""));
     }
     if (evidence_.live || out_.missing.empty()) {
       return out_.blockers.empty()

@@ -55,6 +55,7 @@ struct NodeLines {
       return std::ranges::all_of(others,
                                  [](const NodeLine* line) { return has_failure_flag(*line); });
     }
+    if (own_view->table.nodes.size() == 1) return false;
     return std::ranges::all_of(own_view->table.nodes, [](const NodeLine& line) {
       return line.myself || line.handshake || has_failure_flag(line);
     });

@@ -21,6 +21,7 @@ bool is_array_index(std::string_view token) {
 // Appends the values of a line. Empty strings are dropped, and so is text before the first array
 // index or after the indexed value.
 void append_values(PastedLine& line, std::vector<ReplyValue>& values) {
+  if (line.text.starts_with("\",")) return;  // the remaining fields of a JSON log record
   auto tokens = split_at_any(line.text, " \t[]{},\"'");
   const auto index = std::ranges::find_if(tokens, is_array_index);
   const bool numbered = index != tokens.end();

@@ -118,6 +118,7 @@ class CheckOutputParser {
       from_start_ = true;
       return true;
     }
+    if (has_substring(line, "--cluster check")) from_start_ = true;
     if (is_ellipsis(line)) from_start_ = false;
     // Only the tool's own verdict shows that a gap in the slots is not due to an excerpt.
     if (has_substring(line, "Not all 16384 slots") && view_ != nullptr)

@@ -9,11 +9,14 @@
 namespace slotlab::repair {
 namespace {
 
+using Topic = KnownMessage::Topic;
+
 struct MessagePattern {
   const char* text;
   const char* problem;
   const char* next_step;
-  bool about_slots = false;
+  Topic topic = Topic::other;
+  const char* cleared_by = nullptr;  // a later message that ends the problem
 };
 
 constexpr const char* kCollectViews =
@@ -21,8 +24,21 @@ constexpr const char* kCollectViews =
 
 constexpr MessagePattern kMessagePatterns[] = {
     {"Nodes don't agree about configuration", "The nodes have different slot maps", kCollectViews},
-    {"Not all 16384 slots are covered", "Some slots have no reachable owner", kCollectViews, true},
-    {"The following slots are open", "Some slots are open", kCollectViews, true},
+    {"Not all 16384 slots are covered", "Some slots have no reachable owner", kCollectViews,
+     Topic::unserved_slots},
+    {"Cluster state changed: fail", "A node logged that the cluster is down", kCollectViews,
+     Topic::unserved_slots, "Cluster state changed: ok"},
+    {"claims to be slave of unknown node",
+     "The master of a replica is unreachable, and the replica was not promoted", kCollectViews,
+     Topic::unserved_slots},
+    {"Waiting for votes, but majority still not reached",
+     "A replica's election did not get the votes of a majority of the masters", kCollectViews,
+     Topic::unserved_slots, "Failover election won"},
+    {"Waiting for the cluster to join", "redis-cli waits for nodes that have not joined",
+     "Check that the nodes reach each other's cluster bus ports, and that they run compatible "
+     "versions. Then add their CLUSTER NODES output.",
+     Topic::other, "[OK] "},
+    {"The following slots are open", "Some slots are open", kCollectViews, Topic::open_slots},
     {"Can't handle RDB format version",
      "Incompatible versions: a node cannot load data that a newer or different server wrote",
      "Compare INFO server on the node and on its master. Run the master's version on it; during an "
@@ -32,21 +48,24 @@ constexpr MessagePattern kMessagePatterns[] = {
      "The keys are still on the source. Compare INFO server on both nodes, and upgrade the target "
      "before you continue the migration."},
     {"corrupted cluster config file", "A node cannot load its nodes.conf",
-     "Back up the file and run slotlab diagnose on it. If a newer version wrote it, start that "
-     "version. Do not delete the file on a master: the node would lose its id and its slots."},
+     "Back up the file and run slotlab diagnose on it: common causes are inconsistent shard ids "
+     "after an upgrade, and a downgrade. Do not delete the file on a master: the node would lose "
+     "its id and its slots."},
     {"for longer than allowed",
      "A replica does not start an election, because of cluster-replica-validity-factor",
      "Restart its master. If that is permanently down, check with INFO keyspace that the replica "
-     "has the data, then send it CLUSTER FAILOVER FORCE."},
+     "has the data, then send it CLUSTER FAILOVER FORCE.",
+     Topic::other, "Failover election won"},
     {"is not empty. Either the node already knows",
      "redis-cli refuses to add a node that has keys or already belongs to a cluster",
      "Add its CLUSTER NODES and INFO keyspace output. Do not reset it before you know whether it "
      "has the only copy of its keys."},
     {"BUSYKEY Target key name already exists",
-     "A key exists on both the source and the target of a migration", kCollectViews, true},
+     "A key exists on both the source and the target of a migration", kCollectViews,
+     Topic::open_slots},
     {"I have keys for slot", "A node started with orphaned keys, of a slot that another node owns",
      "Back up its data files, then run slotlab diagnose --from HOST:PORT, which counts the keys.",
-     true},
+     Topic::open_slots},
     {"This instance has cluster support disabled", "A server does not run in cluster mode",
      "Check the address. If it is meant to be a cluster node, start it with cluster-enabled yes."},
 };
@@ -65,19 +84,24 @@ std::optional<Address> parse_connect_error(std::string_view line) {
 }  // namespace
 
 void find_known_messages(PastedText& text) {
-  std::vector<KnownMessage>& messages = text.evidence.messages;
+  std::vector<KnownMessage> messages;
   for (PastedLine& line : text.lines) {
     if (const auto address = parse_connect_error(line.text)) {
       text.evidence.unreachable.insert(address->text());
     }
     for (const MessagePattern& pattern : kMessagePatterns) {
+      if (pattern.cleared_by != nullptr && has_substring(line.text, pattern.cleared_by)) {
+        std::erase_if(messages,
+                      [&](const KnownMessage& each) { return each.problem == pattern.problem; });
+      }
       if (!has_substring(line.text, pattern.text)) continue;
       line.recognized = true;
       if (std::ranges::count(messages, pattern.problem, &KnownMessage::problem) > 0) continue;
       messages.push_back({fmt::format("{}:{}", text.file, line.number), pattern.problem,
-                          pattern.next_step, pattern.about_slots});
+                          pattern.next_step, pattern.topic});
     }
   }
+  std::ranges::move(messages, std::back_inserter(text.evidence.messages));
 }
 
 }  // namespace slotlab::repair

@@ -3,6 +3,7 @@
 // server's syntax and given to node::parse_nodes_text().
 #include <algorithm>
 #include <span>
+#include <utility>
 
 #include "models/repair/pasted/pasted_text.h"
 #include "sim/base/text.h"
@@ -56,7 +57,11 @@ class NodeLineParser {
  private:
   void read(PastedLine& line) {
     const std::vector<std::string_view> tokens = split_whitespace(line.text);
-    if (tokens.empty()) return;
+    if (tokens.empty()) {
+      after_blank_ = true;
+      return;
+    }
+    const bool after_blank = std::exchange(after_blank_, false);
     const std::vector<std::size_t> starts = find_starts(tokens);
     if (is_continuation(tokens, !starts.empty())) {
       columns_.insert(columns_.end(), tokens.begin(), tokens.end());
@@ -64,6 +69,7 @@ class NodeLineParser {
       return;
     }
     finish_node();
+    if (after_blank) start_block();
     for (std::size_t i = 0; i < starts.size(); ++i) {
       finish_node();
       const std::size_t end = i + 1 < starts.size() ? starts[i + 1] : tokens.size();
@@ -75,7 +81,7 @@ class NodeLineParser {
     if (is_ellipsis(line.text)) {
       mark_omission();
     } else if (!line.recognized) {
-      interrupted_ = true;
+      start_block();
       after_omission_ = false;
       if (has_substring(to_lower(line.text), "cluster nodes")) view_ = nullptr;
     }
@@ -120,7 +126,7 @@ class NodeLineParser {
   }
 
   void mark_omission() {
-    if (view_ != nullptr && !interrupted_) view_->partial = true;
+    if (view_ != nullptr && block_size_ > 0) view_->partial = true;
     after_omission_ = true;
   }
 
@@ -178,17 +184,33 @@ class NodeLineParser {
     columns_.clear();
   }
 
-  // A repeated id starts a new view. So does unrelated text once the `myself` line has been read;
-  // before that, it may be just a warning.
-  void add_node(node::NodeLine line) {
-    if (view_ == nullptr || ids_.contains(line.id) ||
-        (has_self_ && (interrupted_ || line.myself))) {
-      view_ = &text_.start_view(View::Format::nodes, *first_line_);
-      ids_.clear();
-      has_self_ = false;
+  void start_block() { block_size_ = 0; }
+
+  // Moves the current block to a new view if the lines before it are a view of their own.
+  void start_next_view() {
+    std::vector<node::NodeLine> block;
+    if (view_ != nullptr && block_size_ > 0 && block_follows_self_) {
+      std::vector<node::NodeLine>& lines = view_->table.nodes;
+      block.assign(lines.end() - block_size_, lines.end());
+      lines.resize(lines.size() - block.size());
     }
-    view_->partial = view_->partial || after_omission_;
-    interrupted_ = after_omission_ = false;
+    view_ = &text_.start_view(View::Format::nodes, block.empty() ? *first_line_ : *block_start_);
+    ids_.clear();
+    for (const node::NodeLine& line : block) ids_.insert(line.id);
+    view_->table.nodes = std::move(block);
+    has_self_ = block_follows_self_ = false;
+  }
+
+  // Only a repeated id or a second `myself` line shows that a new view has started. Other text
+  // between node lines may be a comment or another log record.
+  void add_node(node::NodeLine line) {
+    while (view_ == nullptr || ids_.contains(line.id) || (has_self_ && line.myself))
+      start_next_view();
+    if (block_size_++ == 0) {
+      block_start_ = first_line_;
+      block_follows_self_ = has_self_;
+    }
+    if (std::exchange(after_omission_, false)) view_->partial = true;
     has_self_ = has_self_ || line.myself;
     ids_.insert(line.id);
     const std::uint64_t ping = read_number<std::uint64_t>(columns_[4]).value_or(0);
@@ -205,7 +227,11 @@ class NodeLineParser {
   PastedView* view_ = nullptr;             // the last view, if it can be continued
   std::set<std::string> ids_;              // in view_
   bool has_self_ = false;
-  bool interrupted_ = false;     // other text follows the last node line
+  // A block is a run of node lines without other text or blank lines.
+  std::ptrdiff_t block_size_ = 0;
+  PastedLine* block_start_ = nullptr;
+  bool block_follows_self_ = false;
+  bool after_blank_ = false;
   bool after_omission_ = false;  // an ellipsis or a malformed line precedes the next node line
 };
 

@@ -31,6 +31,12 @@ std::string make_viewer_key(const View& view) {
   return fmt::format("{} {}", static_cast<int>(view.format), view.reached_at.text());
 }
 
+// Whether the view is no evidence that its node still ran after others started to flag it.
+bool predates(const PastedView& view, std::uint64_t failure_time) {
+  if (view.format == View::Format::nodes_conf) return true;
+  return view.failing_since.empty() && view.latest_time > 0 && view.latest_time < failure_time;
+}
+
 // People paste the state before an incident along with the state after it.
 void add_current_views(std::vector<PastedView>& views, Evidence& evidence) {
   std::map<std::string, const PastedView*> latest;
@@ -41,13 +47,14 @@ void add_current_views(std::vector<PastedView>& views, Evidence& evidence) {
     if (chosen == nullptr || view.latest_time >= chosen->latest_time) chosen = &view;
   }
   for (const auto& [key, view] : latest) {
+    if (view->format != View::Format::nodes) continue;
     failing_since.insert(view->failing_since.begin(), view->failing_since.end());
   }
   std::vector<std::string> ignored;
   for (const PastedView& view : views) {
     const std::string key = make_viewer_key(view);
-    const bool before_failure = view.failing_since.empty() && view.table.nodes.size() > 1 &&
-                                view.latest_time > 0 && view.latest_time < failing_since[key];
+    const bool before_failure =
+        failing_since.contains(key) && predates(view, failing_since.at(key));
     if (latest.at(key) == &view && !before_failure) {
       evidence.views.push_back(view);
     } else {

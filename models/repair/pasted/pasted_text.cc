@@ -35,7 +35,8 @@ std::string remove_colours(std::string_view line) {
 
 // Whether escape sequences in the line belong to a log format rather than to a key name.
 bool has_embedded_reply(std::string_view line) {
-  for (const char* word : {"connected", "cluster_", "slots", "_version:", "(integer)"}) {
+  for (const char* word :
+       {"connected", "cluster_", "slots", "_version:", "(integer)", "\":\"", "\": \""}) {
     if (has_substring(line, word)) return true;
   }
   return false;
@@ -50,7 +51,8 @@ std::string decode_line(std::string_view line) {
       {"&gt;", ">"},  {"&lt;", "<"},     {"&quot;", "\""}, {"\u00a0", " "},
       {"\ufeff", ""}, {"\u2026", "..."}, {"\r", ""}};
   std::string text(line);
-  if (has_embedded_reply(line)) {
+  // A container runtime wraps JSON records in JSON again.
+  for (int level = 0; level < 2 && has_embedded_reply(line); ++level) {
     for (const auto& [from, to] : kEscapes) decode_sequence(text, from, to);
   }
   for (const auto& [from, to] : kCharacters) decode_sequence(text, from, to);

@@ -329,6 +329,11 @@ std::vector<std::string> list_known_risks(const SlotContext& context, const Find
   }
   add_undone_failovers(context, candidate, risks);
   add_lost_open_states(context, candidate, risks);
+  const auto move = std::ranges::find_if(
+      candidate.plan, [](const oper::Step& step) { return step.move.has_value(); });
+  if (move != candidate.plan.end() && !context.topology.at(move->move->to.value).facts.memory) {
+    risks.push_back(move->move->to.value + " may evict keys at maxmemory: its INFO was not read");
+  }
   return risks;
 }
 

@@ -70,7 +70,7 @@ std::string format_fault_bounds(const sim::ExploreResult& result) {
 }
 
 std::string format_bounded_search(const CheckResult& result) {
-  if (!result.bounded) return "";
+  if (!depends_on_bounded_search(result)) return "";
   std::string text = describe_bounded_search(*result.bounded);
   const sim::ExploreResult& search = result.search;
   if (result.max_delays && search.stopped_by == sim::StopCause::decided) {

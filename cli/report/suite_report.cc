@@ -116,7 +116,7 @@ CaseReport make_case_report(const SuiteCase& test_case, const CaseResult& result
   report.json = check_result_to_json(target, check);
   if (explain_in_full) report.json["explanation"] = explanation_to_json(target, explanation);
   const bool passed = result.status == CaseStatus::passed;
-  if (check.bounded) {
+  if (depends_on_bounded_search(check)) {
     report.note = "bounded: " + describe_bounded_search(*check.bounded);
     report.statistics += ", " + report.note;
     report.note += "\n";

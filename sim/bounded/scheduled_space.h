@@ -25,7 +25,9 @@ class ScheduledSpace final : public Space {
   void expand(State state, const Fingerprint& fingerprint, Successors& out) const override;
 
   PropertyBits check(State state) const override { return space_.check(strip(state)); }
-  std::size_t property_count() const override { return space_.property_count(); }
+  // Several edges of a state can have the same action, so a search could not replay a
+  // counterexample. The predicates are available only through check().
+  std::size_t property_count() const override { return 0; }
   const std::string& property_name(std::size_t p) const override { return space_.property_name(p); }
   Modality property_modality(std::size_t p) const override { return space_.property_modality(p); }
   std::string explain(std::size_t p, State state) const override {

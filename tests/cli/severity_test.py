@@ -51,6 +51,7 @@ def test_same_property_is_transient_if_the_destination_survives(slotlab, write_f
 def test_search_continues_past_a_transient_violation(slotlab, delays, severity):
     report = check(slotlab, DEMO / "unannounced-claim.yaml", "--delays", delays)
     assert report["severity"] == severity
+    assert all(delay.startswith("gossip from B to") for delay in report["delays"])
 
 
 def test_shortest_counterexample_does_not_hide_a_permanent_one(slotlab):

@@ -31,12 +31,14 @@ class DelayReducer {
   std::vector<Delay> reduce() {
     if (try_delays({})) return {};
     delay_everything();
+    if (!try_single_actor(&Delay::from)) try_single_actor(&Delay::to);
     // Removing one delay can make another unnecessary.
     for (std::size_t before = 0; before != delays_.size();) {
       before = delays_.size();
       for (std::size_t count = (before + 1) / 2; count > 0; count /= 2) remove_chunks(count);
     }
     for (std::size_t i = 0; i < delays_.size(); ++i) shorten(i);
+    remove_chunks(1);
     return delays_;
   }
 
@@ -51,6 +53,16 @@ class DelayReducer {
       delays_.push_back({Delay::Kind::timers, actor, actor, 0, actions_.size()});
     }
     std::ranges::stable_sort(delays_, {}, &Delay::to);
+  }
+
+  // One slow sender or receiver is the simplest explanation, which remove_chunks() can miss.
+  bool try_single_actor(sim::ActorId Delay::*end) {
+    for (std::size_t i = 0; i < space_.system().actor_count(); ++i) {
+      std::vector<Delay> fewer = delays_;
+      std::erase_if(fewer, [&](const Delay& delay) { return sim::index(delay.*end) != i; });
+      if (try_delays(fewer)) return true;
+    }
+    return false;
   }
 
   void remove_chunks(std::size_t count) {

@@ -89,6 +89,13 @@ std::string describe_severity_search(const CheckResult& result) {
   return fmt::format("no worse violation found {}", fmt::join(parts, " or "));
 }
 
+bool depends_on_bounded_search(const CheckResult& result) {
+  for (const sim::PropertyResult& property : result.search.properties) {
+    if (property.verdict == sim::Verdict::bounded) return true;
+  }
+  return result.bounded && !result.search.complete;
+}
+
 bool is_shortest_run(const sim::PropertyResult& property) {
   return property.found_by == sim::SearchStage::exhaustive &&
          (property.modality != sim::Modality::always ||

@@ -113,8 +113,11 @@ class GuidedWalks::Walk {
     // A new safety violation often comes with a liveness violation.
     if (options_.settles_every_walk || is_fresh_ || monitor.undecided() != undecided ||
         random_.below(kSettledWalkPeriod) == 0) {
-      if (unscheduled_sixteenths_ > 0) monitor.check_liveness(state_, path_, random_.bits());
+      const ScheduledState end = state_;
+      const std::vector<Action> path = path_;
       settle();
+      // This comes second because its lassos are long, and slow to shrink.
+      if (unscheduled_sixteenths_ > 0) monitor.check_liveness(end, path, random_.bits());
     }
     monitor.count_faults(state_);
     result_.events = path_.size();

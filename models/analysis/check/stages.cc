@@ -78,7 +78,11 @@ class StagedSearch {
     const bool is_deep = has_deep_failover(target_);
     explore(
         std::min(options_.max_states, is_deep ? kFirstStageStatesWithFailover : kFirstStageStates));
-    if (can_explore_more() && is_converging(search())) explore(options_.max_states);
+    // An explicit limit may be meant for an explanation, which needs the complete state graph.
+    if (can_explore_more() && is_converging(search()) && (!is_decided() || limits_.max_states)) {
+      for (const sim::PropertyResult& property : search().properties) announce(property);
+      explore(options_.max_states);
+    }
     if (search().complete || search().stopped_by == sim::StopCause::states) search_undecided();
     if (can_explore_more() && !is_decided()) explore(options_.max_states);
     if (!search().complete && is_decided()) search().stopped_by = sim::StopCause::decided;

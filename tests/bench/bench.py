@@ -15,6 +15,7 @@ import pathlib
 import re
 import resource
 import shutil
+import signal
 import subprocess
 import sys
 import tempfile
@@ -44,6 +45,7 @@ LEVEL_TARGETS = {(n, 0): 15 if n in (6, 8) else 1 for n in range(1, 9)}
 LEVEL_TARGETS |= {(n, 1): 25 for n in (1, 2, 3, 4, 5, 7)}
 MAX_LEVEL_BYTES = 2**30
 PLAIN_CHECK_TARGET = 60  # CPU seconds for a check without options
+FIRST_VIOLATIONS_TARGET = 10  # CPU seconds until it has announced the violations of level 0
 MAX_MISSED_VIOLATIONS = 2  # pairs of shipped scenario and property, with up to 2 delays
 
 
@@ -113,7 +115,26 @@ def measure_spin(directory, managers):
     return max(rates)
 
 
-def bench_ladder(program):
+def select_properties(report, verdict):
+    return {entry["name"] for entry in report["properties"] if entry["verdict"] == verdict}
+
+
+def check_until_announced(program, target, names):
+    """Runs a plain check, and interrupts it once it has announced violations of `names`."""
+    command = [program, "check", target, "--json", "--threads", "1"]
+    with tempfile.TemporaryFile() as output:
+        with subprocess.Popen(command, stdout=output, stderr=subprocess.PIPE, text=True) as process:
+            for line in process.stderr:
+                names = {name for name in names if f" of {name};" not in line}
+                if not names:
+                    process.send_signal(signal.SIGINT)
+                    break
+            process.communicate()
+        output.seek(0)
+        return json.load(output)
+
+
+def bench_ladder(program, long):
     """Measures the searches for clusters with failover. Returns the number of missed targets."""
     files = dict(enumerate(sorted((ROOT / "tests/data/ladder").glob("*.yaml")), start=1))
     results = []
@@ -128,30 +149,74 @@ def bench_ladder(program):
 
     print(f"\n{'automatic failover':<52} {'states':>12} {'cpu s':>7} {'target':>7} {'MB':>7}")
     for (number, delays), seconds in LEVEL_TARGETS.items():
-        report = check(program, files[number], "--delays", str(delays), statuses=(0, 3))
+        flags = ("--delays", str(delays), "--threads", "1")
+        report = check(program, files[number], *flags, statuses=(0, 3))
         is_complete = report["bounded"]["completed_delays"] == delays
         fits = report["peak_memory_bytes"] <= MAX_LEVEL_BYTES
         record(f"{files[number].stem} --delays {delays}", report, seconds, is_complete and fits)
+        violated = select_properties(report, "violated")
+        if delays == 0 and violated:
+            report = check_until_announced(program, files[number], violated)
+            is_found = violated <= select_properties(report, "violated")
+            is_reached = any("promoted" in name for name in select_properties(report, "holds"))
+            name = f"{files[number].stem}, first violations"
+            record(name, report, FIRST_VIOLATIONS_TARGET, is_found and is_reached)
+    before = os.times()
     report = check(program, files[5], "--threads", "1", statuses=(0, 3))
+    # The report's own figure does not include shrinking.
+    report["cpu_seconds"] = sum(os.times()[2:4]) - sum(before[2:4])
     record(files[5].stem, report, PLAIN_CHECK_TARGET, report["as_expected"])
     # Uses the whole budget. A bound that was not requested must not pass.
     report = check(program, files[1], "--threads", "1", statuses=(3,))
     record(files[1].stem, report, PLAIN_CHECK_TARGET, report["verdict"] == "bounded")
+    # Finding these ownerless slots is a stretch goal, but they must never be ruled out.
+    for number in (6, 7, 8) if long else ():
+        report = check(program, files[number], "--threads", "1", statuses=(0, 3))
+        verdict = report["properties"][0]["verdict"]
+        record(f"{files[number].stem}: {verdict}", report, float("inf"), verdict != "holds")
     return results.count(False)
 
 
-def bench_recall(program):
-    """Returns whether 2 delays find enough of the expected violations, and no others."""
-    suite = check(program, "scenarios", "--delays", "2", "--max-states", "1M", statuses=(0, 3))
-    verdicts = [
+def list_expected_violations(suite):
+    """Returns ((file, property), verdict) for each dialect in which a violation is expected."""
+    return [
         ((case["file"], entry["name"]), entry["verdict"])
         for case in suite["cases"]
         for entry in case["check"]["properties"]
         if entry["expected"] == "violated" and entry["modality"] != "sometimes"
     ]
+
+
+def count_missed(title, suite):
+    verdicts = list_expected_violations(suite)
     missed = {key for key, verdict in verdicts if verdict != "violated"}
-    print(f"\nshipped scenarios, --delays 2: {len(missed)} of {len(dict(verdicts))} missed")
-    return len(missed) <= MAX_MISSED_VIOLATIONS
+    print(f"\n{title}: {len(missed)} of {len(dict(verdicts))} expected violations missed")
+    for file, name in sorted(missed):
+        print(f"  {file}: {name}")
+    return len(missed)
+
+
+def bench_assumptions(program):
+    """Returns whether a plain check finds all violations that an assumption could hide."""
+    paths = ("tests/data/assumptions", "tests/data/failover")
+    return count_missed("hidden assumptions", check(program, *paths, statuses=(0, 1, 3))) == 0
+
+
+def bench_recall(program):
+    """Returns whether 2 delays find enough of the expected violations, and no others."""
+    # A scenario whose own bound is lower may have further violations, which gives status 1.
+    suite = check(program, "scenarios", "--delays", "2", "--max-states", "1M", statuses=(0, 1, 3))
+    refuted = {
+        case["file"]
+        for case in suite["cases"]
+        for entry in case["check"]["properties"]
+        if (entry["expected"], entry["verdict"]) in (("holds", "violated"), ("violated", "holds"))
+        and not re.search(r"^max-delays: [01]\b", (ROOT / case["file"]).read_text(), re.MULTILINE)
+    }
+    missed = count_missed("shipped scenarios, --delays 2", suite)
+    for file in sorted(refuted):
+        print(f"  {file}: unexpected verdict")
+    return missed <= MAX_MISSED_VIOLATIONS and not refuted
 
 
 def main():
@@ -194,7 +259,8 @@ def main():
         report = check(program, model, "--search", kind)
         print(f"--search {kind:<15} {report['states']:>12,} states")
 
-    mismatches += bench_ladder(program)
+    mismatches += bench_ladder(program, long)
+    mismatches += not bench_assumptions(program)
     mismatches += not bench_recall(program)
 
     if shutil.which("spin") is None:

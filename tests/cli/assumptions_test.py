@@ -136,25 +136,24 @@ def assert_inconclusive(slotlab, path, reason):
 
 
 def test_expired_last_election_is_not_a_counterexample(slotlab, write_file):
-    assert_inconclusive(slotlab, ELECTION, "more than 1 election")
-    assert_inconclusive(slotlab, DATA / "plain-failover.yaml", "more than 1 election")
+    message = "bounded no violation with up to 2 delays"
+    slotlab.expect(3, message, "check", DATA / "plain-failover.yaml")
+    slotlab.expect(0, message, "check", ELECTION, "--delays", 2)
     assert_inconclusive(
         slotlab,
         write_election(write_file, "eventually-always: [slot-has-owner]", "slot-has-owner", 0),
         "more than 0 elections",
     )
-    assert_inconclusive(
-        slotlab,
-        write_election(
-            write_file, "leads-to: [{crashed: slot-has-owner}]", "crashed leads to slot-has-owner"
-        ),
-        "more than 1 election",
+    path = write_election(
+        write_file, "leads-to: [{crashed: slot-has-owner}]", "crashed leads to slot-has-owner"
     )
+    slotlab.expect(3, "with no delay after 1 election", "check", path)
 
 
 def test_random_search_agrees(slotlab, write_file):
     path = write_election(write_file, "eventually-always: [slot-has-owner]", "slot-has-owner", 0)
-    slotlab.output("fuzz", path, "--runs", 30)
+    slotlab.expect(3, "but some runs need more than 0 elections", "fuzz", path, "--runs", 30)
+    slotlab.output("fuzz", ELECTION, "--runs", 30)
 
 
 def test_violation_that_further_elections_do_not_fix_is_reported(slotlab, write_file):

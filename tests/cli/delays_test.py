@@ -4,14 +4,14 @@ import pytest
 
 from harness import RIGHT_ORDER, ROOT, SMALL_MODEL, UNREACHABLE_FAULT, mask_json
 
-# With one delay, the only permitted election can expire. A real replica then tries again.
+# With one delay, an election can expire. The replica then tries again.
 FAILOVER = """title: t
 cluster:
   A: {slots: [7, anchor]}
   B: {slots: [anchor]}
   C: {slots: [anchor]}
   A1: {replica-of: A}
-servers: {failure-detection: true}
+servers: {max-elections: 1}
 faults: [{crash: A, restart: never}]
 check: {eventually-always: [slot-has-owner]}
 expect: {slot-has-owner: holds}
@@ -59,7 +59,7 @@ def test_counterexample_replays_and_is_not_called_shortest(slotlab, tmp_path, na
 def test_expired_election_is_not_a_violation(slotlab, write_file):
     message = (
         "slot-has-owner bounded no violation with up to 2 delays, "
-        "excluding runs that need more than 1 election (as expected)"
+        "with no delay after 1 election (as expected)"
     )
     output = slotlab.expect(0, message, "check", write_file(FAILOVER), "--delays", 2)
     assert "holds" not in output
@@ -69,10 +69,10 @@ def test_expired_election_is_not_a_violation(slotlab, write_file):
 @pytest.mark.parametrize("dialect", ["redis-8.8", "valkey-9.1"])
 def test_reports_state_the_limits_of_bounded_liveness(slotlab, write_file, tmp_path, dialect):
     args = ["check", write_file(FAILOVER + f"dialect: {dialect}\n"), "--delays"]
-    assert "excluding" not in slotlab.expect(0, "one fair continuation per run", *args, 0)
+    assert "no delay after" not in slotlab.expect(0, "sample of the fair continuations", *args, 0)
     junit = tmp_path / "results.xml"
-    slotlab.expect(0, "one fair continuation per run", *args, 1, "--junit", junit)
-    assert "excluding runs that need more than 1 election" in junit.read_text()
+    slotlab.expect(0, "sample of the fair continuations", *args, 1, "--junit", junit)
+    assert "with no delay after 1 election" in junit.read_text()
 
 
 def test_ambiguous_history_is_inconclusive(slotlab, write_file):
@@ -142,9 +142,36 @@ def test_plain_check_finds_a_deep_violation_at_any_thread_count(slotlab):
     assert '"stopped_by": "decided"' in one
 
 
-def test_small_scenarios_and_explicit_limits_use_only_the_exhaustive_search(slotlab):
+def test_a_proof_needs_no_further_stage(slotlab):
     assert slotlab.json("check", RIGHT_ORDER)["bounded"] is None
-    assert slotlab.json("check", find_ladder(2), "--max-states", 100, status=3)["bounded"] is None
+
+
+@pytest.mark.parametrize(
+    "limit", (("--max-states", "20k"), ("--max-time", "1h"), ("--max-memory", "8G"))
+)
+def test_stages_run_under_a_limit_and_announce_violations(slotlab, limit):
+    result = slotlab.run("check", "tests/data/failover/step-4-undoes-a-failover.yaml", *limit)
+    assert result.returncode == 0
+    assert "found a permanent violation of one-owner" in result.stderr
+
+
+def test_bound_reached_under_a_limit_does_not_pass(slotlab):
+    report = slotlab.json("check", find_ladder(2), "--max-states", 3000, status=3)
+    assert (report["verdict"], report["bounded"]["completed_delays"]) == ("bounded", 0)
+
+
+# SOURCE: the state count is that of a separate, sequential implementation of delay bounding.
+@pytest.mark.no_sanitize
+def test_level_on_several_stacks_is_complete_at_any_thread_count(slotlab):
+    args = ["check", find_ladder(8), "--delays", 0, "--json", "--threads"]
+    one, three = (mask_json(slotlab.output(*args, threads, status=3)) for threads in (1, 3))
+    assert one == three
+    assert '"states": 109687' in one
+
+
+def test_liveness_without_any_election_is_inconclusive(slotlab, write_file):
+    path = write_file(FAILOVER.replace("max-elections: 1", "max-elections: 0"))
+    slotlab.expect(3, "some runs need more than 0 elections", "check", path, "--delays", 1)
 
 
 def test_rejects_invalid_bounds(slotlab, write_file, tmp_path):

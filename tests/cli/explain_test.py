@@ -106,9 +106,9 @@ def test_property_option(slotlab):
 
 
 def test_incomplete_search_has_no_explanation(slotlab):
-    args = (WRONG_ORDER, "--max-states", 10)
+    args = ("scenarios/manual/right-order.yaml", "--max-states", 10)
     assert explain(slotlab, *args, status=3)["status"] == "inconclusive"
-    slotlab.expect(3, "No explanation was computed", "check", "--explain", *args)
+    slotlab.expect(3, "The analysis of all runs was skipped", "check", "--explain", *args)
     output = slotlab.expect(
         3, "depth limit reached", "check", "--explain", WRONG_ORDER, "--max-depth", 2
     )

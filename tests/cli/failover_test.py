@@ -135,6 +135,7 @@ def test_all_orders_passes_only_if_every_search_is_complete(slotlab):
     args = ("check", "scenarios/manual/right-order-without-faults.yaml", "--all-orders")
     slotlab.expect(0, "in 36 of 36 orders", *args)
     slotlab.expect(3, "bounded in 36 of 36 orders", *args, "--max-states", 10)
+    slotlab.expect(3, "inconclusive", *args, "--max-depth", 2)
 
 
 @pytest.mark.parametrize(

@@ -219,8 +219,9 @@ def test_uncompleted_step_is_inconclusive(slotlab, write_file):
 
 
 def test_uninjected_fault_is_inconclusive(slotlab, write_file):
-    # One random event completes no step, and the rest of a run injects no fault.
-    path = write_file(UNREACHABLE_FAULT.replace("MIGRATING", "IMPORTING"))
+    # The fault needs two steps first, and none is injected after the random events.
+    text = UNREACHABLE_FAULT.replace("MIGRATING", "IMPORTING")
+    path = write_file(text.replace("operator:", "operator:\n  fair: true"))
     report = slotlab.json("fuzz", path, "--steps", 1, "--runs", 30, status=3)
     assert report["coverage_gap"].startswith("no run injects the fault")
     assert slotlab.json("fuzz", path, "--runs", 30)["coverage_gap"] is None

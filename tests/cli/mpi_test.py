@@ -68,6 +68,13 @@ def test_ranks_match_a_single_process(slotlab, pytestconfig, path):
             assert run_ranks(slotlab, args, ranks) == expected
 
 
+def test_ranks_share_a_large_level(slotlab, pytestconfig):
+    args = ["check", "--json", "--delays", "0", str(next(ROOT.glob("tests/data/ladder/8-*")))]
+    expected = run_ranks(slotlab, args)
+    for ranks in pytestconfig.getoption("ranks").split(","):
+        assert run_ranks(slotlab, args, ranks) == expected
+
+
 def test_ranks_share_generated_scenarios(slotlab, pytestconfig):
     args = ["fuzz", "--json", "--count", "12", "--runs", "8"]
     status, report = run_ranks(slotlab, args)

@@ -1,6 +1,6 @@
 # Shard A counts twice towards the quorum, because the other nodes last saw A1 as a master with a
-# slot. C to F can still elect A2. Two representatives of C to F cannot, so a search of the pruned
-# cluster would report that no promotion is reachable.
+# slot. C to F can still elect A2. On redis-3.0, two representatives of C to F cannot, so a search
+# of the pruned cluster would report that no promotion is reachable.
 title: An election that needs all bystander masters
 dialect: [redis-3.0, redis-7.0, redis-7.2, redis-8, valkey-8.0, valkey-9]
 

@@ -1,6 +1,7 @@
 # one-owner: the destination is failed over, restarts and bumps its epoch to that of its successor
 # (0 delays). views-agree: the source is failed over after step 1, and the importing node is left
-# without an owner for the slot (0 delays). `holds` means that no counterexample is known.
+# without an owner for the slot (0 delays). `holds` means no violation with up to 1 delay: guided
+# walks also violate slot-has-owner, by an UPDATE from a replica that has missed the failover.
 title: Documented order, 3+3 nodes, one crash
 dialect: redis-7.2
 

@@ -39,9 +39,9 @@ struct SearchProgress {
   double seconds = 0;        // Elapsed wall time.
 };
 
-// When a limit or cancellation stops the search, all undecided properties are inconclusive. If no
-// limit is set, the exhaustive search stops after 10 million states, and a scenario that is too
-// large for it is also searched with delay bounding and random walks. Limits are polled, so a small
+// When a limit or cancellation stops the search, undecided properties are inconclusive or bounded.
+// If no limit is set, the exhaustive search stops after at most 10 million states. A scenario that
+// is too large is also searched with delay bounding and random walks. Limits are polled, so a small
 // search may finish despite them.
 struct CheckOptions {
   // Server version to model, such as "redis-7.0". Default: the first one that the scenario lists.

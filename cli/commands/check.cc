@@ -330,6 +330,11 @@ void validate_server_options(const CheckOptions& options, bool is_single) {
     throw InputError(
         "--stop-at requires a single file and cannot be combined with --junit or --sarif");
   }
+  if (options.all_orders) {
+    throw InputError(
+        "--server cannot be combined with --all-orders; save the counterexample with --trace and "
+        "replay that file");
+  }
   if (std::ranges::any_of(options.paths, is_textbook)) {
     throw InputError("--server: a textbook model cannot run on a server; omit the option");
   }

@@ -4,7 +4,6 @@
 
 #include <deque>
 #include <map>
-#include <tuple>
 
 #include "models/analysis/confirm/comparison.h"
 #include "models/backend/reply_reader.h"

@@ -275,7 +275,6 @@ class FaultRun final : public Transport, public RepairObserver {
         {"can create second copies",
          saved && (starts_stranded_ || (source && (stalled || crashed)))},
         {"its epoch bump can undo the failover", target && stalled && returned},
-        {"can undo the failover when it returns", target && fault_.lasting && returned},
         {"deletes the keys of slots that a node neither owns nor imports",
          target && (fault_.power_loss || (starts_stranded_ && (stalled || crashed)))}};
     for (const auto& [text, applies] : risks) {

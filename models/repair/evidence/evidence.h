@@ -71,6 +71,8 @@ struct NodeFacts {
   std::string version = {};  // "redis-7.0.15"
   bool cluster_down = false;
   bool loading = false;
+  // The ids of the nodes in its shard. Read only from a Valkey master that lists a failing master.
+  std::optional<std::set<std::string>> shard = {};
   std::string refuses_writes = {};  // the reason, if it does: "is above maxmemory"
   bool master_link_down = false;
   std::optional<std::uint64_t> replication_offset = {};  // replicas only

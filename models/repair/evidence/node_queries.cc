@@ -155,6 +155,22 @@ std::uint16_t infer_peer_port(Session& session, const node::NodeLine& self) {
   return 0;
 }
 
+// Returns the ids in the shard of `id`, or nullopt if CLUSTER SHARDS fails or does not list it.
+std::optional<std::set<std::string>> query_shard(Session& session, const std::string& id) {
+  const Reply shards = session.call({"CLUSTER", "SHARDS"});
+  for (const Reply& shard : shards.items) {
+    std::vector<std::string> values;
+    append_scalars(shard, values);
+    std::set<std::string> ids;
+    for (std::size_t i = 0; i + 2 < values.size(); ++i) {
+      // Unlike the id of the shard, that of a node is followed by its port.
+      if (values[i] == "id" && values[i + 2].ends_with("port")) ids.insert(values[i + 1]);
+    }
+    if (ids.contains(id)) return ids;
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 View query_view(Session& session, const Address& address) {
@@ -188,6 +204,12 @@ void query_status(Session& session, View& view, NodeFacts& facts) {
   }
   if (facts.version.empty()) throw ConnectionError("INFO: no server version in the reply");
   if (facts.loading) throw ConnectionError("it is loading its data set");
+  const bool lists_failing_master = std::ranges::any_of(view.table.nodes, [](const auto& line) {
+    return line.master && (line.fail || line.pfail || line.no_addr);
+  });
+  if (lists_failing_master && view.self()->master && facts.version.starts_with("valkey")) {
+    facts.shard = query_shard(session, view.self()->id);
+  }
 }
 
 std::uint16_t query_peer_port(Session& session, const node::NodeLine& self, bool session_uses_tls) {

@@ -11,7 +11,8 @@ namespace slotlab::repair {
 // ERRORS: also throws InputError for a malformed line.
 View query_view(Session& session, const Address& address);
 
-// Sends CLUSTER INFO and INFO. A node that is loading its data set is an error.
+// Sends CLUSTER INFO, INFO and, for NodeFacts::shard, CLUSTER SHARDS. A node that is loading its
+// data set is an error.
 void query_status(Session& session, View& view, NodeFacts& facts);
 
 // Returns the port at which other nodes reach this one, or 0 for the port in `self`. CLUSTER NODES

@@ -182,10 +182,25 @@ bool may_have_stale_keys(const SlotContext& context) {
   });
 }
 
-// Adds the ways in which a former master can take its slots back. They need a pause, or a node that
-// is down at the start; the model check has neither.
-void add_undone_failovers(const SlotContext& context, const Candidate& candidate,
-                          std::vector<std::string>& risks) {
+// Returns a failed master of the target's shard, or null. On Valkey it may still be importing the
+// slot. If it returns after the source has released the slot, it takes the slot with a new epoch,
+// which undoes the failover and rolls back the whole shard. Observed on Valkey 9.1.0.
+const Member* find_former_target(const SlotContext& context, const Candidate& candidate) {
+  const Names& claimants = context.status.claimants;
+  const NodeFacts& target = context.topology.at(candidate.owner).facts;
+  const bool finalises = target.version.empty() ? has_rule(context, Rule::auto_finalise_import)
+                                                : target.version.starts_with("valkey");
+  if (claimants.empty() || claimants.contains(candidate.owner) || !finalises) return nullptr;
+  for (const auto& [name, member] : context.topology.members) {
+    if (member.line.replica || !member.is_down() || member.slots.any()) continue;
+    if (!target.shard || target.shard->contains(member.line.id)) return &member;
+  }
+  return nullptr;
+}
+
+// This bug needs a pause, which the model check does not have.
+void add_undone_failover(const SlotContext& context, const Candidate& candidate,
+                         std::vector<std::string>& risks) {
   const bool takes_slot = !context.status.claimants.contains(candidate.owner);
   const bool replicated = has_live_replica(context, candidate.owner);
   const bool bumps = std::ranges::any_of(
@@ -194,16 +209,6 @@ void add_undone_failovers(const SlotContext& context, const Candidate& candidate
     risks.push_back("server bug: if " + candidate.owner +
                     " stalls and is failed over while a command to it is in flight, its epoch bump "
                     "can undo the failover and lose the writes that the replica acknowledged");
-  }
-  const bool failed_over = std::ranges::any_of(context.topology.members, [](const auto& each) {
-    return each.second.is_down() && !each.second.line.replica;
-  });
-  if (takes_slot && (replicated || failed_over) && has_rule(context, Rule::auto_finalise_import)) {
-    risks.emplace_back(
-        "server bug: a target that was failed over while it imported the slot can undo the "
-        "failover "
-        "when it returns after the migration, and lose all later data. Rejoin it as a new, empty "
-        "node");
   }
 }
 
@@ -309,6 +314,11 @@ std::string describe_discarded_data(const SlotContext& context, const Finding& f
   if (may_belong_to_forgotten_master(context, finding)) {
     return "the keys of the former owner, which may be a master that the cluster has forgotten";
   }
+  if (const Member* former = find_former_target(context, candidate)) {
+    return "all that " + candidate.owner + " has stored since its promotion, if " + former->name +
+           " ever restarts with its nodes.conf: a server bug then undoes the failover. To avoid "
+           "that, restart it before the repair";
+  }
   if (!may_evict(context, candidate)) return "";
   return "any keys that " + candidate.owner +
          " evicts at maxmemory. To avoid that, raise the limit or set maxmemory-policy to "
@@ -327,7 +337,7 @@ std::vector<std::string> list_known_risks(const SlotContext& context, const Find
   if (const Member* demoted = find_demoted(context, finding, candidate)) {
     risks.push_back(demoted->name + " can lose its last slot and become a replica");
   }
-  add_undone_failovers(context, candidate, risks);
+  add_undone_failover(context, candidate, risks);
   add_lost_open_states(context, candidate, risks);
   const auto move = std::ranges::find_if(
       candidate.plan, [](const oper::Step& step) { return step.move.has_value(); });

@@ -248,7 +248,9 @@ class FindingPlanner {
     PlanVerification result = verify_repair(context_, *best);
     for (const Candidate& other : std::span(candidates).subspan(1)) {
       if (result.fault_free.passed() && result.risk() == 0) break;
-      if (find_plan_obstacle(context_, diagnosis_, finding_, other)) continue;
+      if (find_plan_obstacle(context_, diagnosis_, finding_, other) ||
+          !describe_discarded_data(context_, finding_, other).empty())
+        continue;
       PlanVerification alternative = verify_repair(context_, other);
       if (alternative.fault_free.passed() &&
           (!result.fault_free.passed() || alternative.risk() < result.risk())) {

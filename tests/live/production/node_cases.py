@@ -38,6 +38,12 @@ def failed_over(lab, index, crashes):
     else:
         nodes[3]("CLUSTER", "FAILOVER")
     until(lambda: all(node.owners()[index * 5462] == nodes[3].id for node in lab.live()))
+    if crashes and index == 1 and lab.product == "valkey":
+        # The former target would undo the failover if it returned after the migration.
+        assert "server bug" in lab.expect_no_change()["diagnosis"]["findings"][0]["discards"]
+        nodes[1].start()
+        until(lambda: not nodes[1].is_master())
+        lab.until_all_list(lambda text: "fail" not in text)
     lab.repair()
 
 

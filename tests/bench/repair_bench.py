@@ -25,8 +25,8 @@ from production.lab import Lab  # noqa: E402
 
 REPEAT = 3
 MAX_RATIO = 2
-# Name -> slots, keys per slot, keys already moved.
-WORKLOADS = {"50,000 keys": ([100], 50005, 5), "300 open slots": (range(100, 400), 3, 1)}
+# Name -> slots, keys per slot, keys already moved. `fix` moves the smaller part.
+WORKLOADS = {"50,000 keys": ([100], 100001, 50000), "300 open slots": (range(100, 400), 3, 1)}
 
 
 def read_clocks(lab):

@@ -129,6 +129,7 @@ PlanRunner::PlanRunner(const RepairEnvironment& environment, const Topology& top
 void PlanRunner::run(oper::Plan plan, const std::string& title) {
   title_ = title;
   environment_.context.on_progress(title);
+  sync_slot_states(plan);
   drive(std::move(plan));
 }
 
@@ -175,10 +176,12 @@ void PlanRunner::before_command(const oper::Operator& op, Backoff& polls) {
   if (starts_batch) before_batch(op);
 }
 
-// SETSLOT does not sync nodes.conf. A node that lost its open state in a power loss would hide or
-// delete the migrated keys. A refusal leaves that risk as it was, so it is not a reason to stop.
-void PlanRunner::sync_open_states(const oper::MigrateKeys& move) {
-  for (const std::string& node : {move.to.value, move.from.value}) {
+// SETSLOT does not sync nodes.conf. After a power loss, a node would hide or delete migrated keys,
+// or claim a slot that it had released; on Redis 7.0.15 the new owner then deletes the slot's keys.
+// A refusal leaves that risk as it was, so it is not a reason to stop.
+void PlanRunner::sync_slot_states(const oper::Plan& plan) {
+  for (const oper::Step& step : plan) {
+    const std::string& node = step.to.value;
     if (!synced_.insert(node).second) continue;
     const Reply reply =
         sessions_.call_all(node, {{"CLUSTER", "SAVECONFIG"}}, kCommandGrace).front();
@@ -191,7 +194,7 @@ void PlanRunner::sync_open_states(const oper::MigrateKeys& move) {
 // target can be failed over, because a replaced master loses the keys that it still accepts.
 void PlanRunner::before_batch(const oper::Operator& op) {
   const oper::MigrateKeys& move = *current_step(op).move;
-  sync_open_states(move);
+  sync_slot_states(op.plan());
   if (last_key_list_.items.empty()) return;  // the checks have just run
   const bool replicated = !topology_.list_replicas(topology_.at(move.to.value)).empty();
   if (++batches_ % kBatchesPerViewCheck != 0 && !replicated) return;

@@ -46,7 +46,7 @@ class PlanRunner {
  private:
   void drive(oper::Plan plan);
   void before_command(const oper::Operator& op, Backoff& polls);
-  void sync_open_states(const oper::MigrateKeys& move);
+  void sync_slot_states(const oper::Plan& plan);
   void before_batch(const oper::Operator& op);
   protocol::Reply send(const oper::Operator& op, const protocol::Args& args);
   void inspect_reply(const oper::Operator& op, const oper::Request& request,

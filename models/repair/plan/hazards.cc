@@ -218,6 +218,11 @@ void add_lost_open_states(const SlotContext& context, const Candidate& candidate
   const SlotStatus& status = context.status;
   const bool replicated = std::ranges::any_of(
       context.list_involved(), [&](const auto& node) { return has_live_replica(context, node); });
+  if (status.claimants.empty() && status.released_early()) {
+    risks.emplace_back(
+        "server bug: a failover or power loss of the source undoes its release of the slot. "
+        "Clients then miss the migrated keys and can create second copies");
+  }
   std::string effects;
   if (!status.claimants.empty() && !status.claimants.contains(candidate.owner)) {
     effects = ". Clients then miss migrated keys and can create second copies";

@@ -108,6 +108,8 @@ CONTAINERS = {
     "double-spaced": lambda text: text.replace("\n", "\r\n\r\n"),
 }
 NODE_LINE_CONTAINERS = {
+    "markdown": lambda text: re.sub(r"[][]", r"\\\g<0>", text),
+    "carriage-returns": lambda text: text.replace("\n", "\r"),
     "joined": lambda text: text.replace("\n", " "),
     "interleaved": map_lines("{}\nanother log record".format),
     **{f"wrapped-{width}": wrap(width) for width in (72, 80, 100)},
@@ -190,6 +192,8 @@ def with_versions(master, replica):
 
 ISOLATED = re.sub(r" (master|slave) ", r" \1,fail? ", format_view(A))
 CYCLE = {**LINES, A: f"10.0.0.1:6379@16379 slave {R} 0 0 1 connected"}
+NO_WRITES = "10.0.0.1:6379> info replication\nmin_slaves_good_slaves:0\n"
+CHECK_WARNING = f"M: {A} 10.0.0.1:6379\nNode 10.0.0.1:6379 has slots in migrating state 7.\n"
 CHECK = f"""\
 Could not connect to Redis at 10.0.0.1:6379: Connection refused
 >>> Performing Cluster Check (using node 10.0.0.2:6379)
@@ -218,6 +222,11 @@ S: {R} 10.0.0.4:6379
         (with_versions("redis-7.0.15", "redis-6.2.6"), "ok", "incompatible-versions"),
         (with_versions("redis-7.4.7", "valkey-8.0.1"), "ok", "incompatible-versions"),
         (with_versions("redis-7.2.4", "valkey-8.0.1"), "ok", ""),
+        (format_views(open_slots={A: f" `[7->-{B}]`"}), "inconclusive", ""),
+        (format_views(LINES, open_slots={R: HALF[A]}), "ok", "wrong-role"),
+        (format_views() + "cluster_state:ok\ncluster_known_nodes:5\n", "inconclusive", ""),
+        (format_views() + NO_WRITES, "inconclusive", "cluster-state"),
+        (format_views() + CHECK_WARNING, "problem", "log-message"),
         (CHECK, "problem", "failed-master slot-state"),
         ("cluster_state:fail cluster_slots_assigned:0", "problem", "no-slots"),
         ("cluster_slots_assigned=0, cluster_known_nodes=1", "problem", "unjoined-node"),

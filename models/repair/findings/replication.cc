@@ -8,6 +8,10 @@
 namespace slotlab::repair {
 namespace {
 
+bool has_open_slots(const Member& member) {
+  return !member.line.importing.empty() || !member.line.migrating.empty();
+}
+
 class ReplicationCheck {
  public:
   ReplicationCheck(const Evidence& evidence, Diagnosis& out)
@@ -48,6 +52,12 @@ class ReplicationCheck {
            fmt::format("Replica {} is not connected to its master {}", replica.name, master.name),
            "If that persists, read its log: check masterauth, tls-replication and the master's "
            "client-output-buffer-limit.");
+    }
+    if (has_open_slots(replica) && master.replied && !has_open_slots(master)) {
+      warn(FindingKind::wrong_role, replica,
+           fmt::format("Replica {} lists open slots, but its master {} does not", replica.name,
+                       master.name),
+           "They take effect if the replica is promoted. Run slotlab repair after a failover.");
     }
     const std::string& shard = master.line.shard_id;
     if (!shard.empty() && !replica.line.shard_id.empty() && shard != replica.line.shard_id) {
@@ -149,7 +159,7 @@ class ReplicationCheck {
     Names empty;
     for (const auto& [name, member] : topology_.members) {
       if (member.line.master && !member.is_owner() && !member.outside && !member.is_down() &&
-          member.line.importing.empty() && member.line.migrating.empty()) {
+          !has_open_slots(member)) {
         empty.insert(name);
       }
     }

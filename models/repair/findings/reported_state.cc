@@ -101,11 +101,34 @@ void check_infos(const Evidence& evidence, Diagnosis& out) {
            "persists, collect CLUSTER INFO and CLUSTER NODES from that node at the same time."});
 }
 
+// A diagnosis sends no write, so this is an inference from INFO. It prevents an OK result.
+void check_writes(const Member& member, Diagnosis& out) {
+  if (!member.is_owner() || member.facts.refuses_writes.empty()) return;
+  out.anomalies.push_back("writes to the slots of " + member.name + " probably fail");
+  out.findings.push_back(
+      {.kind = FindingKind::cluster_state,
+       .warning = true,
+       .nodes = {member.name},
+       .problem = fmt::format("Master {} {}", member.name, member.facts.refuses_writes),
+       .next_step = "Make it accept writes: add memory or replicas, or change that setting."});
+}
+
+// A node that CLUSTER INFO counts but no view lists may import a slot or have keys.
+void check_node_count(const Evidence& evidence, Diagnosis& out) {
+  const std::size_t listed = out.topology.members.size() + out.topology.handshakes.size();
+  for (const ClusterInfo& info : evidence.infos) {
+    if (listed == 0 || get_field(info, "known_nodes", 0) <= listed) continue;
+    out.anomalies.push_back(info.source + ": CLUSTER INFO counts more nodes than the views list");
+    return;
+  }
+}
+
 }  // namespace
 
 void check_reported_state(const Evidence& evidence, Diagnosis& out) {
   for (const auto& [name, member] : out.topology.members) {
     if (member.facts.cluster_down) out.impact.refusing.insert(name);
+    check_writes(member, out);
     if (!member.facts.loading || !member.is_owner()) continue;
     out.impact.unserved |= member.slots;
     out.findings.push_back(
@@ -118,6 +141,7 @@ void check_reported_state(const Evidence& evidence, Diagnosis& out) {
              "Wait until INFO persistence shows loading:0, then run slotlab diagnose again."});
   }
   check_infos(evidence, out);
+  check_node_count(evidence, out);
   using Topic = KnownMessage::Topic;
   for (const KnownMessage& message : evidence.messages) {
     if (message.topic == Topic::open_slots && has_finding(out, FindingKind::slot_state)) continue;

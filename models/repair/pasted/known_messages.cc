@@ -39,6 +39,7 @@ constexpr MessagePattern kMessagePatterns[] = {
      "versions. Then add their CLUSTER NODES output.",
      Topic::other, "[OK] "},
     {"The following slots are open", "Some slots are open", kCollectViews, Topic::open_slots},
+    {" has slots in ", "Some slots are open", kCollectViews, Topic::open_slots},
     {"Can't handle RDB format version",
      "Incompatible versions: a node cannot load data that a newer or different server wrote",
      "Compare INFO server on the node and on its master. Run the master's version on it; during an "

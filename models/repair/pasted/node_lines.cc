@@ -40,8 +40,12 @@ std::string_view trim_last_column(std::string_view token) {
   return token.substr(0, token.find_first_of("\"'`]})\\"));
 }
 
+bool has_arrow(std::string_view token) {
+  return has_substring(token, "->-") || has_substring(token, "-<-");
+}
+
 bool is_slot_column(std::string_view token) {
-  if (token.starts_with('[')) return has_substring(token, "->-") || has_substring(token, "-<-");
+  if (token.starts_with('[')) return has_arrow(token);
   return consists_of(token, "0123456789-") && !token.starts_with('-');
 }
 
@@ -168,6 +172,10 @@ class NodeLineParser {
       }
       out.push_back(restore_slot_column(column));
       closed = column != columns_[i];
+    }
+    if (std::ranges::count_if(out, has_arrow) < std::ranges::count_if(columns_, has_arrow)) {
+      text_.add_error(*first_line_, "an open slot in this line is not understood");
+      mark_omission();
     }
     return join_with_spaces(out);
   }

@@ -44,12 +44,13 @@ bool has_embedded_reply(std::string_view line) {
 
 std::string decode_line(std::string_view line) {
   constexpr std::pair<std::string_view, std::string_view> kEscapes[] = {
-      {"\\\\", "\\"}, {"\\r", ""},      {"\\n", "\n"},    {"\\t", " "},
-      {"\\\"", "\""}, {"\\u003c", "<"}, {"\\u003e", ">"}, {"\\u001b", "\x1b"},
-      {"#015", ""},   {"#012", "\n"},   {"<br>", "\n"},   {"**", ""}};
+      {"\\\\", "\\"},   {"\\r", ""},      {"\\n", "\n"},       {"\\t", " "}, {"\\\"", "\""},
+      {"\\u003c", "<"}, {"\\u003e", ">"}, {"\\u001b", "\x1b"}, {"#015", ""}, {"#012", "\n"},
+      {"<br>", "\n"},   {"**", ""},       {"\\[", "["},        {"\\]", "]"}};
   constexpr std::pair<std::string_view, std::string_view> kCharacters[] = {
       {"&gt;", ">"},  {"&lt;", "<"},     {"&quot;", "\""}, {"\u00a0", " "},
-      {"\ufeff", ""}, {"\u2026", "..."}, {"\r", ""}};
+      {"\ufeff", ""}, {"\u2026", "..."}, {"\r", "\n"}};
+  while (line.ends_with('\r')) line.remove_suffix(1);
   std::string text(line);
   // A container runtime wraps JSON records in JSON again.
   for (int level = 0; level < 2 && has_embedded_reply(line); ++level) {

@@ -40,6 +40,7 @@ std::string catch_query_error(const std::function<void()>& queries) {
 const char* suggest_for_seed(const std::string& failure) {
   const auto has = [&](const char* code) { return failure.find(code) != failure.npos; };
   if (has("NOAUTH")) return "set REDISCLI_AUTH, or use --askpass";
+  if (has("without any password configured")) return "unset REDISCLI_AUTH";
   if (has("WRONGPASS")) return "check --user and the password";
   if (has("NOPERM")) return "grant the ACL rules in docs/reference/diagnose.md";
   return "check the address and the TLS options, or try another node";
@@ -144,7 +145,8 @@ class ClusterProbe {
     }
     if (!facts.version.empty()) {
       out_.versions.insert(facts.version);
-      if (out_.dialect.empty() && !probe.view->self()->replica) {
+      // With mixed versions, the plans must cover the databases of every master.
+      if ((out_.dialect.empty() || facts.uses_other_databases()) && !probe.view->self()->replica) {
         out_.dialect = find_nearest_dialect(facts.version);
       }
     }

@@ -175,15 +175,33 @@ class Executor {
     while (!have_epochs_converged(merge_views(probe(ProbeScope::topology))) && wait_for_gossip()) {
     }
     const Names before = list_member_ids();
+    const auto owners = list_running_owners();
     diagnose_cluster(probe(ProbeScope::topology_and_data));
     if (std::ranges::none_of(before,
                              [&](const auto& id) { return topology().names.contains(id); })) {
       throw RepairStop{RepairOutcome::drift, "another cluster replies at the given address"};
     }
+    // The slots of a forgotten master look unassigned, although it still has their keys.
+    for (const auto& [id, name] : owners) {
+      if (topology().names.contains(id)) continue;
+      throw RepairStop{RepairOutcome::drift,
+                       fmt::format("the cluster has forgotten the running master {0}. Wait 60 "
+                                   "seconds for CLUSTER FORGET to expire, then add --from {0}",
+                                   name)};
+    }
     const SlotSet opened = find_open_slots(topology()) & ~known_slots_;
     if (opened.none()) return;
     throw RepairStop{RepairOutcome::drift, "another tool or a restart has opened slot " +
                                                format_slot_list(list_slots(opened))};
+  }
+
+  // Names by node id.
+  std::map<std::string, std::string> list_running_owners() const {
+    std::map<std::string, std::string> owners;
+    for (const auto& [name, member] : topology().members) {
+      if (member.replied && member.is_owner()) owners[member.line.id] = name;
+    }
+    return owners;
   }
 
   Names list_member_ids() const {

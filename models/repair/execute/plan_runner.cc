@@ -47,6 +47,17 @@ RepairStop explain_refusal(const oper::Operator& op, const std::string& node, co
   return make_error_stop(node, args, "unexpected reply");
 }
 
+// MIGRATE pipelines SELECT and RESTORE, so a target that refuses the SELECT stores the keys in
+// another database. Observed on Valkey 9.1.0 with unequal cluster-databases.
+void require_database(Sessions& sessions, const std::string& target, std::uint32_t database) {
+  if (database == 0) return;
+  const Reply reply = sessions.call_all(target, {{"SELECT", std::to_string(database)}}).front();
+  if (reply == Reply::ok()) return;
+  throw RepairStop{.reason =
+                       fmt::format("{} refuses database {} (check cluster-databases): {}", target,
+                                   database, reply.is_error() ? reply.text : "unexpected reply")};
+}
+
 // Returns the node's key count of each slot. A slot that the server refuses to open counts as 0.
 std::vector<std::int64_t> count_hidden_keys(const RepairEnvironment& environment,
                                             Sessions& sessions, const std::string& node,
@@ -210,6 +221,7 @@ Reply PlanRunner::send(const oper::Operator& op, const Args& args) {
   const oper::Step& step = current_step(op);
   const oper::Request request = op.next_request();
   const bool migrates = request.purpose == Purpose::migrate;
+  if (migrates) require_database(sessions_, step.move->to.value, op.state().cursor.database());
   const bool changes = migrates || request.purpose == Purpose::delete_copy ||
                        (request.purpose == Purpose::command && !is_check(step));
   if (changes) {

@@ -26,8 +26,14 @@ void sanitize(std::string& error) {
   if (error.ends_with('.')) error.pop_back();
 }
 
-bool is_counted(const Args& args) {
-  return args.front() == "MIGRATE" || (args.front() == "CLUSTER" && args[1] == "SETSLOT");
+// The most that the command adds to the calls of MIGRATE and SETSLOT in INFO commandstats. Valkey
+// executes SETSLOT a second time after it has waited for the replicas. Observed on Valkey 9.1.0.
+std::uint64_t count_calls(const Topology& topology, const Member& member, const Args& args) {
+  if (args.front() == "MIGRATE") return 1;
+  if (args.front() != "CLUSTER" || args[1] != "SETSLOT") return 0;
+  const auto [product, release] = parse_release(member.facts.version);
+  if (release < 700) return 0;
+  return product == "valkey" && !topology.list_replicas(member).empty() ? 2 : 1;
 }
 
 // `stats` is the reply to INFO commandstats: "cmdstat_migrate:calls=3,usec=...".
@@ -74,10 +80,8 @@ std::vector<Reply> Sessions::call_all(const std::string& node, const std::vector
   // The probe has established that the node is at this address and may receive the password.
   if (!member.replied) throw RepairStop{.reason = node + " did not reply during the diagnosis"};
   if (!peer.session) peer.session = transport_.connect(member.address);
-  const bool counts_setslot = parse_release(member.facts.version).second >= 700;
   for (const Args& args : commands) {
-    if (peer.expected_calls && is_counted(args) && (counts_setslot || args.front() == "MIGRATE"))
-      ++*peer.expected_calls;
+    if (peer.expected_calls) *peer.expected_calls += count_calls(topology_, member, args);
   }
   std::vector<Reply> replies = peer.session->call_all(commands, grace);
   for (Reply& reply : replies) {

@@ -38,6 +38,18 @@ Names list_failed_peers(const SlotContext& context) {
   return peers;
 }
 
+// Whether a third node with keys of the slot can be a promoted replica of the failed master. Such a
+// node has a greater epoch and is in the same shard.
+bool has_successor(const SlotContext& context, const Member& failed) {
+  const SlotStatus& status = context.status;
+  return std::ranges::any_of(status.holders, [&](const std::string& node) {
+    const Member& holder = context.topology.at(node);
+    return !status.claimants.contains(node) && !status.migrating.contains(node) &&
+           holder.line.epoch > failed.line.epoch &&
+           (!holder.facts.shard || holder.facts.shard->contains(failed.line.id));
+  });
+}
+
 // Pasted output can lack the keys of a node that neither owns nor imports the slot.
 std::optional<Obstacle> find_unread_keys(const SlotContext& context, const Finding& finding) {
   const SlotStatus& status = context.status;
@@ -265,6 +277,11 @@ std::optional<Obstacle> find_slot_obstacle(const SlotContext& context, const Dia
                                            const Finding& finding) {
   if (auto obstacle = find_unusable_node(context)) return obstacle;
   if (!context.evidence.live) return find_unread_keys(context, finding);
+  if (context.evidence.other_databases && !context.evidence.supports_databases()) {
+    return Obstacle{"there are keys outside database 0, which a plan for " +
+                        context.evidence.dialect + " would not move",
+                    "Run the command again with --dialect valkey-9."};
+  }
   for (const Finding& other : diagnosis.findings) {
     if (other.kind == FindingKind::incompatible_versions &&
         std::ranges::count(other.slots, context.slot) > 0) {
@@ -309,12 +326,9 @@ std::string describe_discarded_data(const SlotContext& context, const Finding& f
                                     const Candidate& candidate) {
   const SlotStatus& status = context.status;
   if (classify_slot_repair(status) == RepairKind::update_views) return "";
-  // Keys on a third node show that a replica of the failed master has been promoted.
-  const bool has_successor = std::ranges::any_of(status.holders, [&](const std::string& node) {
-    return !status.claimants.contains(node) && !status.migrating.contains(node);
-  });
-  if (const Names failed = list_failed_peers(context); !failed.empty() && !has_successor) {
-    return "any keys of these slots that only failed master " + *failed.begin() + " has";
+  for (const std::string& failed : list_failed_peers(context)) {
+    if (has_successor(context, context.topology.at(failed))) continue;
+    return "any keys of these slots that only failed master " + failed + " has";
   }
   if (may_belong_to_forgotten_master(context, finding)) {
     return "the keys of the former owner, which may be a master that the cluster has forgotten";
@@ -338,6 +352,10 @@ std::vector<std::string> list_known_risks(const SlotContext& context, const Find
     risks.emplace_back(
         "keys that clients have deleted reappear if an orphaned copy exists. Until an orphaned key "
         "has moved, clients miss it and can create second copies");
+  }
+  if (context.status.claimants.empty() && context.status.may_have_duplicates) {
+    risks.push_back("if a key exists twice, the copy on " + candidate.owner +
+                    " wins and the other is saved. Without an owner, either may be the newer one");
   }
   if (const Member* demoted = find_demoted(context, finding, candidate)) {
     risks.push_back(demoted->name + " can lose its last slot and become a replica");

@@ -228,18 +228,25 @@ class PlanBuilder {
   oper::Plan plan_;
 };
 
-// Chooses the owner of an unowned slot. A source that still has keys comes first, because its copy
-// of a duplicate key is the one that clients have used. The last resort needs no new epoch.
+// Chooses the owner of an unowned slot. A source that still has keys comes first, then a holder
+// that is still listed as the owner: their copy of a duplicate key is the one that clients have
+// used. The last resort needs no new epoch.
 std::string choose_owner(const SlotContext& context) {
   const SlotStatus& status = context.status;
   std::vector<std::string> choices;
   for (const std::string& node : status.holders) {
     if (status.migrating.contains(node)) choices.push_back(node);
   }
+  const auto sources = std::ssize(choices);
   for (const auto& [node, source] : status.importing) {
     if (status.holders.contains(source)) choices.push_back(source);
   }
   choices.insert(choices.end(), status.holders.begin(), status.holders.end());
+  const auto is_unlisted = [&](const std::string& node) {
+    return std::ranges::none_of(status.views,
+                                [&](const auto& view) { return view.second == node; });
+  };
+  std::ranges::stable_sort(choices.begin() + sources, choices.end(), {}, is_unlisted);
   for (const auto& [node, source] : status.importing) choices.push_back(node);
   for (const auto& [viewer, listed] : status.views) choices.push_back(listed);
   for (const std::string& voter : context.list_voters()) choices.push_back(voter);

@@ -103,6 +103,41 @@ def dead_target(lab):
     lab.repair()
 
 
+@case("dead-target-and-orphans")
+def dead_target_and_orphans(lab):
+    """Keys on an unrelated master do not make it the target's successor."""
+    a, b, _, target = lab.cluster(masters=4, owner=lambda slot: slot * 3 // SLOTS)
+    keys = lab.half(target=target)
+    b.setslot(100, "IMPORTING", a)
+    lab.migrate(a, b, keys[-2:])
+    lab.fail(target)
+    lab.expect_no_change()
+
+
+@case("many-slots-with-replicas")
+def many_slots_with_replicas(lab):
+    """The repair must not take its own commands for those of another tool."""
+    lab.cluster(replicas=(1,))
+    for slot in range(100, 130):
+        lab.half(slot, count=2, moved=1)
+    lab.repair()
+
+
+@case("master-forgotten-during-repair")
+def master_forgotten_during_repair(lab):
+    """It has too few slots for their number to suggest a former owner."""
+    *others, small = lab.cluster(masters=4, owner=lambda slot: slot * 3 // SLOTS if slot else 3)
+    lab.fill(0)
+    others[0].setslot(100, "MIGRATING", others[1])
+
+    def forget():
+        for node in others:
+            node.link.many([("CLUSTER", "FORGET", small.id)])
+
+    assert "forgotten" in lab.attempt_after(forget)["reason"]
+    assert not any(node.owners()[0] for node in others)
+
+
 @case("forgotten-master")
 def forgotten_master(lab):
     """Its slots look unassigned to the others, but must not get a second owner."""

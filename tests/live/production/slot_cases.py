@@ -130,6 +130,42 @@ def multi_db(lab, stranded):
         assert scratch("GET", keys[0]) == b"15000"
 
 
+@case("multi-db-wrong-dialect", redis=NEVER, valkey=(9, 0))
+def multi_db_wrong_dialect(lab):
+    lab.cluster("cluster-databases 16")
+    lab.fill(100, db=1)
+    lab.half()
+    lab.expect_no_change("--dialect", "redis-7.0")
+    lab.repair()
+
+
+@case("multi-db-missing-on-target", redis=NEVER, valkey=(9, 0))
+def multi_db_missing_on_target(lab):
+    """MIGRATE would store the keys of database 3 in the target's database 0."""
+    _, b, _ = lab.cluster("cluster-databases 16")
+    b.kill()
+    b.start("--cluster-databases", "1")
+    until(lambda: not lab.find_topology_problem())
+    lab.fill(100, db=3)
+    lab.half()
+    assert "cluster-databases" in lab.expect_no_change()["reason"]
+
+
+@case("duplicate-key-without-owner")
+def duplicate_key_without_owner(lab):
+    """The former owner's copy wins, in both orders of the addresses."""
+    a, b, _ = lab.cluster()
+    for slot, owner, other in (100, a, b), (6000, b, a):
+        key = lab.half(slot, other)[-1]
+        lab.migrate(owner, other, [key], "COPY")
+        lab.put(key, "SET", "newer")
+        owner.setslot(slot, "STABLE")
+        other.setslot(slot, "STABLE")
+    a("CLUSTER", "DELSLOTS", 100)
+    b("CLUSTER", "DELSLOTS", 6000)
+    lab.repair()
+
+
 @case("last-slot", False)
 @case("last-slot-with-orphans", True)
 def last_slot(lab, has_orphans):

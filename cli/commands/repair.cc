@@ -63,8 +63,14 @@ class RepairConsole final : public repair::RepairObserver {
   }
 
   void print_assessment(const repair::Assessment& assessment) {
-    print(format_diagnosis(assessment.evidence, assessment.diagnosis, assessment.plans,
-                           arguments_.explain) +
+    // For a plan about slots or keys, the next step would be to run this command.
+    repair::Diagnosis diagnosis = assessment.diagnosis;
+    for (std::size_t i = 0; i < assessment.plans.repairs.size(); ++i) {
+      const repair::Repair& planned = assessment.plans.repairs[i];
+      if (planned.has_plan() && planned.kind != repair::RepairKind::node_commands)
+        diagnosis.findings[i].next_step.clear();
+    }
+    print(format_diagnosis(assessment.evidence, diagnosis, assessment.plans, arguments_.explain) +
           "\n");
   }
 

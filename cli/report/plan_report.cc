@@ -99,8 +99,9 @@ std::string describe_search(const VerificationResult& result) {
                               std::ranges::all_of(result.violations, [](const PlanViolation& each) {
                                 return each.severity == sim::Severity::transient;
                               });
-  return fmt::format("{}{} ({}, {})", verdict_name(result.verdict),
-                     only_transient ? ", but only transiently" : "", scope,
+  const char* meaning = only_transient ? ", but only transiently" : "";
+  if (result.verdict == sim::Verdict::bounded) meaning = ", no violation found";
+  return fmt::format("{}{} ({}, {})", verdict_name(result.verdict), meaning, scope,
                      format_count(result.states, "state"));
 }
 

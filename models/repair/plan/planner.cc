@@ -287,8 +287,8 @@ class FindingPlanner {
 
 std::vector<std::string> list_assumptions(const Evidence& evidence, const Topology& topology) {
   std::vector<std::string> assumptions = {
-      "the model has one slot with sample keys in database 0, the masters involved, others up to "
-      "three voters, and one synchronized replica of each that has any",
+      "the model has one slot with sample keys in database 0, the masters involved (plus "
+      "others, to make three), and one synchronized replica of each that has any",
       "no clients, pauses, partitions or MIGRATE timeouts; default server settings; keys survive a "
       "restart; bounded message queues"};
   const std::string& dialect = evidence.dialect;

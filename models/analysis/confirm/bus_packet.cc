@@ -27,6 +27,7 @@ constexpr WireField kSender{40, 40};
 constexpr WireField kClaimedSlots{80, 2048};
 constexpr WireField kMaster{2128, 40};
 constexpr WireField kExtensionCount{2214, 2};
+constexpr WireField kNodeFlags{2250, 2};
 constexpr WireField kMessageFlags{2253, 1};
 constexpr WireField kFailedNode{kHeaderSize, 40};
 constexpr WireField kUpdateEpoch{kHeaderSize, 8};
@@ -39,6 +40,7 @@ constexpr WireField kGossipFlags{98, 2};
 
 constexpr std::uint64_t kPausedFlag = 1, kForceAckFlag = 2, kExtensionsFlag = 4;
 constexpr std::uint64_t kPfailOrFailFlags = 4 | 8;
+constexpr std::uint64_t kCapabilityFlags = 0x1c00;
 constexpr std::uint64_t kPingCode = 0, kPublishCode = 4;
 constexpr std::pair<std::uint64_t, PacketType> kTypeCodes[] = {
     {kPingCode, PacketType::ping}, {1, PacketType::pong},         {2, PacketType::meet},
@@ -98,6 +100,7 @@ BusPacket read_packet(PacketType type, const std::string& bytes) {
   BusPacket packet{.type = type,
                    .fields = read_packet_fields(type, bytes),
                    .has_extensions = read_integer(bytes, kExtensionCount) > 0,
+                   .capabilities = read_integer(bytes, kNodeFlags) & kCapabilityFlags,
                    .bytes = bytes};
   for (std::size_t i = 0; i < read_integer(bytes, kGossipCount); ++i) {
     const std::string_view entry = read_field(bytes, {kHeaderSize + i * kGossipSize, kGossipSize});
@@ -181,10 +184,12 @@ std::string make_probe_packet() {
   return make_packet(kPingCode, "5107ab5107ab5107ab5107ab5107ab5107ab5107", 0);
 }
 
-std::string make_keepalive_packet(const std::string& sender_id, protocol::Epoch config_epoch) {
+std::string make_keepalive_packet(const std::string& sender_id, protocol::Epoch config_epoch,
+                                  std::uint64_t capabilities) {
   constexpr std::size_t kEmptyPublishSize = 8;  // the lengths of the channel and the message
   std::string bytes = make_packet(kPublishCode, sender_id, kEmptyPublishSize);
   write_integer(bytes, kConfigEpoch, config_epoch);
+  write_integer(bytes, kNodeFlags, capabilities);
   write_integer(bytes, kReplicationOffset, 1);  // 0 would mean that a replica has never synced
   return bytes;
 }

@@ -29,7 +29,8 @@ struct BusPacket {
   PacketFields fields = {};
   std::map<std::string, bool> gossip = {};  // by node ID: whether it is flagged PFAIL or FAIL
   bool has_extensions = false;
-  std::string bytes = {};  // empty for a packet of the model
+  std::uint64_t capabilities = 0;  // node flags that Valkey reads from every packet
+  std::string bytes = {};          // empty for a packet of the model
 };
 
 // Removes the complete packets from the start of `input`. Skips the types that the model lacks.
@@ -46,7 +47,8 @@ std::string make_probe_packet();
 
 // Returns an empty PUBLISH from `sender_id`. It counts as traffic from that node, and raises its
 // recorded config epoch to `config_epoch`, but carries no slots, role or gossip.
-std::string make_keepalive_packet(const std::string& sender_id, protocol::Epoch config_epoch);
+std::string make_keepalive_packet(const std::string& sender_id, protocol::Epoch config_epoch,
+                                  std::uint64_t capabilities);
 
 // Formats ascending ranges as in CLUSTER NODES, joining adjacent ones: "7 9-12".
 std::string format_slot_ranges(const std::vector<protocol::SlotRange>& ranges);

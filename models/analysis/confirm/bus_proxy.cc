@@ -43,6 +43,7 @@ std::vector<BusPacket> BusProxy::read_packets(Socket& socket) {
     throw Divergence{socket.node, "bus packet", "well-formed", "malformed"};
   }
   for (BusPacket& packet : packets) {
+    capabilities_ = packet.capabilities;
     packet.fields.master = servers_.to_model_ids(packet.fields.master);
     packet.fields.subject = servers_.to_model_ids(packet.fields.subject);
     for (const auto& [id, failing] : std::exchange(packet.gossip, {})) {
@@ -91,6 +92,22 @@ void BusProxy::reconnect(ActorId node, ActorId peer) {
   poll(node);
 }
 
+void BusProxy::close_inbound(ActorId node, protocol::NodeId peer) {
+  Link& link = links_[{node, model_.actor_of(peer)}];
+  servers_.close(link.inbound[peer]);
+  const std::string sender = servers_.to_server_ids(model_.settings().directory[peer].id);
+  servers_.send(link.outbound, make_keepalive_packet(sender, 0, capabilities_));
+}
+
+void BusProxy::forward_meet(protocol::NodeId sender, ActorId to) {
+  const ActorId from = model_.actor_of(sender);
+  std::string& meet = links_[{from, to}].last_meet;
+  meet.clear();
+  poll(from);
+  if (meet.empty()) throw Divergence{from, "packet to " + model_.name(to), "MEET", "none"};
+  send_inbound(to, sender, meet);
+}
+
 void BusProxy::send_inbound(ActorId node, protocol::NodeId sender, const std::string& bytes) {
   Socket& socket = links_[{node, model_.actor_of(sender)}].inbound[sender];
   if (!servers_.is_open(socket)) {
@@ -105,7 +122,7 @@ void BusProxy::send_keepalives(ActorId node, const node::NodeState& state,
   for (const auto& [id, record] : state.config.nodes) {
     if (id == state.config.me || id == except || record.handshake) continue;
     const std::string sender = servers_.to_server_ids(model_.settings().directory[id].id);
-    send_inbound(node, id, make_keepalive_packet(sender, 0));
+    send_inbound(node, id, make_keepalive_packet(sender, 0, capabilities_));
   }
 }
 
@@ -114,7 +131,7 @@ void BusProxy::set_initial_epochs(ActorId node) {
   for (const auto& [id, record] : config.nodes) {
     if (id == config.me || !record.replica) continue;
     const std::string& sender = model_.settings().directory[id].id;
-    send_inbound(node, id, make_keepalive_packet(sender, record.config_epoch));
+    send_inbound(node, id, make_keepalive_packet(sender, record.config_epoch, capabilities_));
   }
 }
 
@@ -151,6 +168,7 @@ BusPacket BusProxy::request_heartbeat(ActorId from, ActorId to, const BusPacket&
     if (replies.empty()) throw make_divergence(from, to, &wanted, nullptr);
     if (replies.back().has_extensions || !wanted.has_extensions) return replies.back();
   }
+  send_keepalives(from, model_.state(from));  // without an inbound link, Valkey reconnects slowly
   reconnect(from, to);
   const std::vector<BusPacket>& unpaired = links_[{from, to}].unpaired;
   if (unpaired.empty()) throw make_divergence(from, to, &wanted, nullptr);

@@ -26,6 +26,10 @@ class BusProxy {
   void open_links(ActorId node, const node::NodeState& state);
   // Resets the server's link to `peer`. It reconnects and sends a PING.
   void reconnect(ActorId node, ActorId peer);
+  // Closes the server's inbound link from `peer`, and restarts its node timeout for that peer.
+  void close_inbound(ActorId node, protocol::NodeId peer);
+  // Delivers the MEET that a server has sent since its last activation. ERRORS: throws Divergence.
+  void forward_meet(protocol::NodeId sender, ActorId to);
   // Restarts the server's node timeout for each peer in `state` other than `except`.
   void send_keepalives(ActorId node, const node::NodeState& state,
                        protocol::NodeId except = protocol::kNoNode);
@@ -58,6 +62,7 @@ class BusProxy {
   std::map<std::pair<ActorId, ActorId>, Link> links_;  // by server and peer
   std::map<ActorId, Socket> probes_;
   std::map<MessageKey, BusPacket> in_flight_;
+  std::uint64_t capabilities_ = 0;  // of the binary, as seen in its packets
 };
 
 }  // namespace slotlab::confirm

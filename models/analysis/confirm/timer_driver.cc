@@ -16,6 +16,7 @@ using node::StepKind;
 
 // Constants of the servers.
 constexpr sim::Duration kWritableDelay = sim::seconds(2);
+constexpr sim::Duration kMinHandshakeTimeout = sim::seconds(1);
 constexpr sim::Duration kMaxRejoinDelay = sim::seconds(5);
 constexpr sim::Duration kManualFailoverTimeout = sim::seconds(5);
 constexpr sim::Duration kReplicaMigrationDelay = sim::seconds(5);
@@ -89,8 +90,8 @@ void TimerDriver::warm_up(ActorId node, const node::NodeState& state) {
   hold_election(node, state, awaits_election(state));
   servers_.advance(node);
   servers_.advance(node, kWritableDelay);
-  bus_.send_keepalives(node, state);
   bus_.open_links(node, state);
+  bus_.send_keepalives(node, state);
 }
 
 void TimerDriver::prepare(const Activation& activation) {
@@ -157,6 +158,13 @@ void TimerDriver::start_election(const Activation& activation) {
   await_view(activation);
 }
 
+void TimerDriver::tick_with_short_timeout(ActorId node, const node::NodeState& state) {
+  if (state.memory.election.sent) hold_election(node, state, true);  // it must not restart
+  set_node_timeout(node, kSuspicionTimeout);
+  servers_.advance(node);
+  set_node_timeout(node, kNodeTimeout);
+}
+
 void TimerDriver::suspect(const Activation& activation) {
   const ActorId node = activation.node;
   const protocol::NodeId peer = node::step_node(activation.step);
@@ -164,11 +172,7 @@ void TimerDriver::suspect(const Activation& activation) {
   servers_.advance(node, kSuspicionTimeout);
   bus_.reconnect(node, model_.actor_of(peer));  // the server would close an old link
   bus_.send_keepalives(node, activation.before, peer);
-  // The short timeout must not restart an election.
-  if (activation.before.memory.election.sent) hold_election(node, activation.before, true);
-  set_node_timeout(node, kSuspicionTimeout);
-  servers_.advance(node);
-  set_node_timeout(node, kNodeTimeout);
+  tick_with_short_timeout(node, activation.before);
   servers_.advance(node);  // gossip includes a suspect from the next tick on
 }
 
@@ -198,11 +202,26 @@ void TimerDriver::expire_key(const Activation& activation) {
   servers_.execute(node, {"DEBUG", "SET-ACTIVE-EXPIRE", "0"});
 }
 
+// The model's step belongs to the receiver, but the timer to the sender: Valkey sends MEET to a
+// peer from which it has had no inbound link for the handshake timeout.
+void TimerDriver::repeat_meet(const Activation& activation) {
+  const protocol::NodeId sender_id = node::step_node(activation.step);
+  const protocol::NodeId receiver_id = activation.before.config.me;
+  const ActorId sender = model_.actor_of(sender_id);
+  const node::NodeState& state = model_.state(sender);
+  if (is_blocked(state)) throw UnsupportedEvent{"a node in MIGRATE cannot send MEET"};
+  bus_.close_inbound(sender, receiver_id);
+  servers_.advance(sender, kMinHandshakeTimeout);
+  bus_.close_inbound(sender, receiver_id);
+  bus_.send_keepalives(sender, state, receiver_id);
+  tick_with_short_timeout(sender, state);
+  bus_.forward_meet(sender_id, activation.node);
+  bus_.send_keepalives(sender, state);
+}
+
 void TimerDriver::fire_membership_timer(const Activation& activation) {
   const std::uint8_t timer = node::step_b(activation.step);
-  if (timer == node::kUnknownNode) {
-    throw UnsupportedEvent{"a MEET from a peer that lacks an inbound link is not supported"};
-  }
+  if (timer == node::kUnknownNode) return repeat_meet(activation);
   let_elapse(activation, timer == node::kBlacklist ? kBlacklistTtl : kNodeTimeout);
 }
 

@@ -39,6 +39,8 @@ class TimerDriver {
   void let_elapse(const Activation& activation, sim::Duration time);
   void await_view(const Activation& activation);
   void start_election(const Activation& activation);
+  void tick_with_short_timeout(ActorId node, const node::NodeState& state);
+  void repeat_meet(const Activation& activation);
   void suspect(const Activation& activation);
   void expire_report(const Activation& activation);
   void expire_key(const Activation& activation);

@@ -24,7 +24,9 @@ constexpr const char* kBaselineFormat = "slotlab-baseline/1";
 constexpr std::size_t kMaxReportedServerEvents = 60;
 
 std::string format_server_signature(const fuzz::server::Signature& signature) {
-  return printable(fmt::format("{}{}", signature.detail, fmt::join(signature.operations, " + ")));
+  const char* separator = signature.detail.empty() || signature.operations.empty() ? "" : "; ";
+  return printable(
+      fmt::format("{}{}{}", fmt::join(signature.operations, " + "), separator, signature.detail));
 }
 
 std::string format_occurrences(const fuzz::server::Occurrences& occurrences) {
@@ -54,7 +56,7 @@ std::string format_trigger(const fuzz::server::Finding& finding) {
   std::string text;
   std::size_t number = 0;
   for (scenario::ScriptStep step : scenario::script_steps(scenario)) {
-    step.background = false;
+    step.background = step.ignores_errors = false;
     text += fmt::format("{:>4}  {}\n", ++number, printable(scenario::format_script_step(step)));
   }
   return text;
@@ -227,12 +229,14 @@ std::string format_campaign_junit(const CampaignResult& result,
 }
 
 std::string format_server_trace(const sim::Trace& trace) {
-  return fmt::format("Recorded run on {}\n\n{}: {}\n\n{}\n{}Reproduce:  {}\n",
-                     find_trace_setting(trace, "server"), red("VIOLATED"),
-                     printable(trace.property), format_server_events(trace, SIZE_MAX),
-                     wrap_text("Severity:   ", find_trace_setting(trace, "severity") + ": " +
-                                                   find_trace_setting(trace, "outcome")),
-                     find_trace_setting(trace, "reproduce"));
+  return fmt::format(
+      "Recorded run on {}\n\n{}: {}\n\n{}\n{}Logs:       in the .log files beside this "
+      "trace\nReproduce:  {}\n",
+      find_trace_setting(trace, "server"), red("VIOLATED"), printable(trace.property),
+      format_server_events(trace, SIZE_MAX),
+      wrap_text("Severity:   ", find_trace_setting(trace, "severity") + ": " +
+                                    find_trace_setting(trace, "outcome")),
+      find_trace_setting(trace, "reproduce"));
 }
 
 Json server_trace_to_json(const sim::Trace& trace) {

@@ -116,7 +116,7 @@ std::string describe_replay_method(const ServerReport& report, const CheckTarget
         "Method:",
         fmt::format("the replay orders all messages, drops other heartbeats and fires each timer "
                     "on demand. It shows that the binary can take these steps, not how likely they "
-                    "are.{}",
+                    "are. Severities are from the model.{}",
                     has_cycle ? " A cycle is replayed once." : ""));
   }
   if (report.diverged > 0) {

@@ -98,6 +98,57 @@ def test_unknown_is_not_success(fuzz, script):
     assert "cannot be evaluated" in report["unchecked"][0]["reason"]
 
 
+@pytest.mark.parametrize(
+    "steps, gap",
+    [
+        (["{to: A, send: GTE b, background: true}"], "completed step 1"),
+        (["{to: A, send: CLUSTER NODSE, assert: lacks fail}"], "completed the script"),
+        (["{to: B, send: ACL SETUSER default -cluster|slots}"], "evaluated topology-replies-agree"),
+        ([WRITES % "list", '{to: A, send: "SET {f}list1 x"}'], "evaluated workload-values"),
+    ],
+)
+def test_step_or_check_that_never_works(fuzz, script, steps, gap):
+    assert fuzz(script(*steps), "--runs", 1, status=3)["coverage_gap"] == "no run " + gap
+
+
+def test_script_that_stops_in_some_runs(fuzz, script):
+    path = script("""{to: A, send: "EVAL assert(redis.call('time')[2]%2==0) 0"}""")
+    assert "did not reach the final state" in fuzz(path, "--runs", 12, status=3)["coverage_gap"]
+
+
+@pytest.mark.parametrize(
+    "steps, check",
+    [
+        (["{to: A, send: DEL b}", "{crash: C}"], "no-key-loss"),
+        (
+            [WRITES % "list", '{to: A, send: "LPOP {f}list1"}', "{after: 3s, crash: A}"],
+            "workload-values",
+        ),
+    ],
+)
+def test_unrelated_crash_does_not_excuse_a_loss(fuzz, script, steps, check):
+    path = script(*steps, extra="skip-checks: [topology-replies-agree]\n")
+    assert [each["property"] for each in fuzz(path, "--runs", 1, status=1)["findings"]] == [check]
+
+
+def test_partition_does_not_excuse_a_lost_slot(fuzz, script, tmp_path):
+    fault = "faults: [{partition: [A1, C], heals: never}]\n"
+    path = script("{to: A, send: CLUSTER SETSLOT 7 NODE B}", extra=fault)
+    fuzz(path, "--out", tmp_path, status=1)
+    assert fuzz(path, "--runs", 4, "--known", tmp_path)["tolerated"] == []
+
+
+def test_known_lost_slot_does_not_hide_a_lost_key(fuzz, script, tmp_path):
+    lose_slot = "{to: A, send: CLUSTER SETSLOT 7 NODE B}"
+    fuzz(script(lose_slot), "--out", tmp_path, status=1)
+    fuzz(script("{to: A, send: DEL b}", lose_slot), "--runs", 1, "--known", tmp_path, status=1)
+
+
+def test_final_state_waits_for_a_changed_node_timeout(fuzz, script):
+    path = script("{to: [A, B, C], send: CONFIG SET cluster-node-timeout 25000}", "{crash: A1}")
+    fuzz(path, "--runs", 1)
+
+
 def test_generated_runs_do_not_depend_on_threads(slotlab, live_options):
     args = ["fuzz", "--server", live_options.server, "--seed", 30, "--runs", 4, "--json"]
     one, two = (slotlab.run(*args, "--threads", threads).stdout for threads in (1, 2))

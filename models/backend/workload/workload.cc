@@ -138,7 +138,8 @@ void Workload::check_key(const std::string& key, const KeyHistory& history, Valu
   for (const auto& [element, node] : history.writes) {
     if (node.empty() || elements.contains(element)) continue;
     result.anomalies.push_back(
-        {fmt::format("{}: write {}, acknowledged by {}, is lost", key, element, node), node});
+        {fmt::format("{}: write {}, acknowledged by {}, is lost", key, element, node), node, key,
+         history.replicated.contains(element)});
   }
   for (const std::string& element : elements) {
     if (elements.count(element) <= history.writes.count(element)) continue;
@@ -149,6 +150,12 @@ void Workload::check_key(const std::string& key, const KeyHistory& history, Valu
   if (!elements.empty() && expires != (history.type == DataType::expiry)) {
     result.anomalies.push_back(
         {key + (expires ? " has gained an expiry" : " has lost its expiry")});
+  }
+}
+
+void Workload::mark_replicated() {
+  for (auto& [key, history] : keys_) {
+    for (const auto& [element, node] : history.writes) history.replicated.insert(element);
   }
 }
 

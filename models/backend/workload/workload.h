@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -16,8 +17,11 @@
 namespace slotlab::backend {
 
 struct ValueAnomaly {
-  std::string description;           // "{b}list1: write 12, acknowledged by A, is lost"
-  std::string acknowledged_by = {};  // the node, if this is a lost write
+  std::string description;  // "{b}list1: write 12, acknowledged by A, is lost"
+  // Only for a lost write:
+  std::string acknowledged_by = {};  // a node
+  std::string key = {};
+  bool was_replicated = false;  // see Workload::mark_replicated()
 };
 
 struct ValueCheck {
@@ -35,6 +39,8 @@ class Workload {
   // Sends about 40 commands, one at a time, spread over the duration. Then calls `on_done`.
   void start(std::function<void()> on_done);
   std::size_t acknowledged_writes() const { return acknowledged_writes_; }
+  // Notes that all replicas have received the writes that have been acknowledged so far.
+  void mark_replicated();
 
   // Reads all keys and their expiry times through the cluster.
   // REQUIRES: the workload is done, and the loop is not running.
@@ -45,6 +51,7 @@ class Workload {
     scenario::DataType type = scenario::DataType::string;
     // For each element that may have been written, the node that acknowledged it, or "".
     std::map<std::string, std::string> writes;
+    std::set<std::string> replicated;  // elements
   };
 
   void send_next_command();

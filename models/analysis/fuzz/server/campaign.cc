@@ -1,6 +1,7 @@
 #include "models/analysis/fuzz/server/campaign.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 
@@ -61,7 +62,10 @@ struct RunSummary {
   sim::Duration duration;
   std::vector<FailingRun> failures;
   std::vector<std::string> operations, unchecked, covered;
-  auto members() { return std::tie(seed, duration, failures, operations, unchecked, covered); }
+  bool has_verdict = false;
+  auto members() {
+    return std::tie(seed, duration, failures, operations, unchecked, covered, has_verdict);
+  }
 };
 
 struct ShrunkRun {
@@ -122,6 +126,11 @@ std::vector<scenario::Assumption> list_assumptions(const CampaignOptions& option
   } else if (options.binaries.at("").cli_path.empty()) {
     list.push_back({"no-cli", "no fix or del-node, because there is no CLI beside the server"});
   }
+  const auto is_coarse = [](const Signature& known) { return !known.operations.empty(); };
+  if (std::ranges::any_of(options.known, is_coarse)) {
+    list.push_back({"known-by-operations",
+                    "a known violation hides new ones of its check that include its operations"});
+  }
   return list;
 }
 
@@ -135,11 +144,7 @@ class Campaign {
     search();
     while (shrink_unexplained_failures()) merge_shrunk_runs();
     collect_findings();
-    for (const std::string& goal : list_coverage_goals(make_scenario(options_.seed))) {
-      if (result_.runs == 0 || covered_.contains(goal)) continue;
-      result_.coverage_gap = "no run " + goal;
-      break;
-    }
+    if (result_.runs > 0) result_.coverage_gap = find_coverage_gap();
     if (!result_.findings.empty()) {
       result_.status = Status::failed;
       result_.coverage_gap.clear();
@@ -171,6 +176,15 @@ class Campaign {
     return failure.signature.severity >= options_.fail_on && !find_known(failure.signature);
   }
 
+  std::string find_coverage_gap() const {
+    const bool is_generated = !options_.scenario;
+    for (const auto& goal : list_coverage_goals(make_scenario(options_.seed), is_generated)) {
+      if (!covered_.contains(goal)) return "no run " + goal;
+    }
+    if (is_generated || runs_without_verdict_ == 0) return "";
+    return format_count(runs_without_verdict_, "run") + " did not reach the final state";
+  }
+
   void describe() {
     result_.title = options_.scenario ? options_.scenario->title : "Random cluster operations";
     for (const auto& [name, binary] : options_.binaries) {
@@ -192,6 +206,9 @@ class Campaign {
       kinds.insert(delays_messages ? "message-delay" : kind);
     }
     if (options_.scenario) kinds.insert("scenario '" + options_.scenario->title + "'");
+    if (options_.scenario && !violation.other_checks.empty()) {
+      signature.detail = fmt::format("also violates {}", fmt::join(violation.other_checks, ", "));
+    }
     signature.operations.assign(kinds.begin(), kinds.end());
     return signature;
   }
@@ -221,7 +238,7 @@ class Campaign {
   }
 
   RunSummary run_seed(Runner& runner, std::uint64_t seed) const try {
-    const RunOutcome outcome = runner.run(make_scenario(seed), make_request(seed));
+    RunOutcome outcome = runner.run(make_scenario(seed), make_request(seed));
     RunSummary summary;
     summary.seed = seed;
     summary.duration = outcome.duration;
@@ -231,6 +248,8 @@ class Campaign {
     for (const auto& [kind, count] : outcome.operations) {
       summary.operations.insert(summary.operations.end(), count, kind);
     }
+    summary.has_verdict = outcome.has_final_state || !outcome.violations.empty();
+    if (options_.scenario) outcome.unchecked.merge(outcome.background_errors);
     summary.unchecked.assign(outcome.unchecked.begin(), outcome.unchecked.end());
     summary.covered.assign(outcome.covered.begin(), outcome.covered.end());
     return summary;
@@ -252,6 +271,7 @@ class Campaign {
 
   void add_run(const RunSummary& run) {
     ++result_.runs;
+    if (!run.has_verdict) ++runs_without_verdict_;
     result_.virtual_time = result_.virtual_time + run.duration;
     for (const std::string& kind : run.operations) ++result_.operations[kind];
     for (const std::string& reason : run.unchecked) {
@@ -433,6 +453,7 @@ class Campaign {
   PinnedPool pool_;
   CampaignResult result_;
   std::set<std::string> covered_;
+  std::uint64_t runs_without_verdict_ = 0;
   std::map<Signature, FailureClass> failures_;  // the new ones, by their signature before shrinking
   std::vector<ShrunkRun> candidates_;
 };

@@ -18,8 +18,8 @@ namespace slotlab::fuzz::server {
 struct Signature {
   std::string check;
   sim::Severity severity = sim::Severity::permanent;
-  std::string detail;                   // see Violation::detail
-  std::vector<std::string> operations;  // their kinds, sorted; empty if there is a detail
+  std::string detail;                   // Violation::detail, or else its other checks
+  std::vector<std::string> operations;  // their kinds, sorted; empty if the violation has a detail
 
   // Returns true if `other` is the same violation, with at least these kinds of operation.
   bool covers(const Signature& other) const;

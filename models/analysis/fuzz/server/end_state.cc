@@ -50,6 +50,7 @@ Observation observe(const properties::ClusterSnapshot& snapshot) {
 std::vector<Violation> run_server_checks(RunContext& context,
                                          const properties::ClusterSnapshot& snapshot) {
   std::vector<Violation> violations;
+  bool has_all_replies = true;
   const auto add = [&](const std::optional<Violation>& violation) {
     if (violation && !context.is_skipped(violation->check)) violations.push_back(*violation);
   };
@@ -60,12 +61,14 @@ std::vector<Violation> run_server_checks(RunContext& context,
       const auto reply = context.cluster.query(node.name, {"CLUSTER", subcommand});
       if (reply && !reply->is_error()) return reply;
       context.outcome.unchecked.insert("CLUSTER " + subcommand + ": the command failed");
+      has_all_replies = false;
       return std::optional<protocol::Reply>();
     };
     if (const auto slots = query("SLOTS")) add(check_slots_reply(node, *slots));
     if (context.cluster.binary(node.name).major < 7) continue;
     if (const auto shards = query("SHARDS")) add(check_shards_reply(node, *shards));
   }
+  if (has_all_replies) context.outcome.covered.insert(make_check_goal(kTopologyRepliesAgree));
   const auto is_crash = [](const sim::Fault& fault) { return fault.kind == sim::FaultKind::crash; };
   if (std::ranges::all_of(context.active_faults(), is_crash)) add(check_failure_flags(snapshot));
   return violations;

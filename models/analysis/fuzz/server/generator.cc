@@ -90,7 +90,11 @@ class ScriptGenerator {
     scenario::Script script;
     for (std::uint64_t left = random_.between(8, 40); left > 0; --left) {
       const sim::Duration wait = sample_wait(long_waits_in_8);
-      script.steps.push_back({(this->*sample(random_, makers))(), wait, /*background=*/true});
+      const Action action = (this->*sample(random_, makers))();
+      const bool ignores_errors = std::holds_alternative<scenario::SendAction>(action) ||
+                                  std::holds_alternative<scenario::MigrateAction>(action) ||
+                                  std::holds_alternative<scenario::CliAction>(action);
+      script.steps.push_back({action, wait, /*background=*/true, ignores_errors});
     }
     // Lose at most one node permanently, and only if the cluster should survive that.
     const Shard& shard = sample_shard();

@@ -135,8 +135,10 @@ ClusterSnapshot PropertyChecks::take_snapshot(bool is_final, bool with_keys) con
   return snapshot;
 }
 
-PropertyChecks::Result PropertyChecks::find_lost_key(const ClusterSnapshot& snapshot) const {
+PropertyChecks::Result PropertyChecks::find_lost_key(const ClusterSnapshot& snapshot,
+                                                     bool skips_documented) const {
   for (const auto& [slot_class, key] : roles_.initial_keys) {
+    if (skips_documented && is_data_loss_documented(snapshot, key)) continue;
     bool is_stored = false, is_known = true;
     for (const NodeSnapshot& node : snapshot.nodes) {
       if (node.status == sim::Status::permanently_down) continue;
@@ -167,7 +169,11 @@ PropertyChecks::Result PropertyChecks::evaluate_on_actors(const std::string& pro
 
 PropertyChecks::Result PropertyChecks::evaluate(const std::string& property,
                                                 const ClusterSnapshot& snapshot) const {
-  if (property == "no-key-loss") return find_lost_key(snapshot);
+  if (property == "no-key-loss") {
+    const Result worst = find_lost_key(snapshot, /*skips_documented=*/true);
+    if (worst.verdict != Verdict::holds) return worst;
+    return find_lost_key(snapshot, /*skips_documented=*/false);
+  }
   if (property == "no-orphaned-keys") return find_orphaned_key(snapshot);
   if (std::ranges::count(kActorProperties, property) > 0) return evaluate_on_actors(property);
   if (std::ranges::count(properties::kSnapshotProperties, property) > 0 ||
@@ -200,8 +206,9 @@ void PropertyChecks::sample_invariants() {
 
 bool PropertyChecks::holds_in(const ClusterSnapshot& snapshot) {
   return std::ranges::none_of(context_.scenario.checks, [&](const scenario::CheckSpec& check) {
-    if (check.name() == "no-key-loss" && is_data_loss_documented(snapshot)) return false;
-    return evaluate(check, snapshot).verdict == Verdict::violated;
+    if (evaluate(check, snapshot).verdict != Verdict::violated) return false;
+    return check.name() != "no-key-loss" ||
+           classify(check.name(), snapshot) == sim::Severity::permanent;
   });
 }
 
@@ -236,10 +243,14 @@ bool PropertyChecks::may_have_lost_writes(const std::string& node) const {
          query_replication_id(context_.cluster, node) != context_.initial_replication_ids.at(node);
 }
 
-bool PropertyChecks::is_data_loss_documented(const ClusterSnapshot& snapshot) const {
-  if (context_.has_crashed_node && !context_.scenario.servers.persist_keys) return true;
-  return std::ranges::any_of(
-      snapshot.nodes, [&](const NodeSnapshot& node) { return is_lost_master(node, snapshot); });
+bool PropertyChecks::is_data_loss_documented(const ClusterSnapshot& snapshot,
+                                             const std::optional<std::string>& key) const {
+  return std::ranges::any_of(context_.crashes, [&](const RunContext::Crash& crash) {
+    if (crash.keys && (key ? !crash.keys->contains(*key) : crash.keys->empty())) return false;
+    if (!context_.scenario.servers.persist_keys) return true;
+    const auto node = std::ranges::find(snapshot.nodes, crash.node, &NodeSnapshot::name);
+    return node != snapshot.nodes.end() && is_lost_master(*node, snapshot);
+  });
 }
 
 sim::Severity PropertyChecks::classify(const std::string& property,
@@ -247,7 +258,7 @@ sim::Severity PropertyChecks::classify(const std::string& property,
   if (property == "bounded-redirects") return sim::Severity::transient;
   bool is_documented = false;
   if (property == "no-key-loss") {
-    is_documented = is_data_loss_documented(snapshot);
+    is_documented = find_lost_key(snapshot, /*skips_documented=*/true).verdict == Verdict::holds;
   } else if (property == "no-lost-writes" || property == "linearizable") {
     const bool has_unsafe_write =
         std::ranges::any_of(actors_.written_nodes(),
@@ -255,36 +266,43 @@ sim::Severity PropertyChecks::classify(const std::string& property,
     is_documented =
         is_data_loss_documented(snapshot) || (has_unsafe_write && !has_lost_initial_value_);
   } else {
-    // The slots of a master without replicas are unavailable until it returns.
-    ClusterSnapshot restartable = snapshot;
-    for (NodeSnapshot& node : restartable.nodes) {
-      if (is_lost_master(node, snapshot)) node.status = sim::Status::down;
-    }
     const bool is_partitioned =
         std::ranges::count(context_.active_faults(), sim::FaultKind::partition, &sim::Fault::kind) >
         0;
-    is_documented = is_partitioned || evaluate(property, restartable).verdict == Verdict::holds;
+    // The slots of a master that cannot be replaced are unavailable until it returns.
+    ClusterSnapshot restartable = snapshot;
+    for (NodeSnapshot& node : restartable.nodes) {
+      if (node.status != sim::Status::permanently_down) continue;
+      if (is_partitioned || is_lost_master(node, snapshot)) node.status = sim::Status::down;
+    }
+    is_documented = (is_partitioned && property != "slot-has-owner") ||
+                    evaluate(property, restartable).verdict == Verdict::holds;
   }
   return is_documented ? sim::Severity::documented : sim::Severity::permanent;
 }
 
 void PropertyChecks::check_workloads(const ClusterSnapshot& snapshot) {
+  bool has_read_all = true;
   for (backend::Workload& workload : context_.workloads) {
     const backend::ValueCheck values = workload.check_values();
     if (values.unreadable_keys > 0) {
+      has_read_all = false;
       context_.outcome.unchecked.insert(fmt::format("{}: no node serves a key", kWorkloadValues));
     }
     for (const backend::ValueAnomaly& anomaly : values.anomalies) {
       const bool is_documented =
           !anomaly.acknowledged_by.empty() &&
-          (is_data_loss_documented(snapshot) || may_have_lost_writes(anomaly.acknowledged_by));
+          (is_data_loss_documented(snapshot, anomaly.key) ||
+           (!anomaly.was_replicated && may_have_lost_writes(anomaly.acknowledged_by)));
       violations_.push_back({kWorkloadValues, "", anomaly.description,
                              is_documented ? sim::Severity::documented : sim::Severity::permanent});
     }
   }
+  if (has_read_all) context_.outcome.covered.insert(make_check_goal(kWorkloadValues));
 }
 
 void PropertyChecks::report_end_state(const ClusterSnapshot& snapshot) {
+  context_.outcome.has_final_state = true;
   for (const scenario::CheckSpec& check : context_.scenario.checks) {
     if (check.modality == sim::Modality::sometimes) continue;
     const std::string name = check.name();
@@ -294,14 +312,20 @@ void PropertyChecks::report_end_state(const ClusterSnapshot& snapshot) {
       context_.outcome.unchecked.insert(name + ": " + result.explanation);
       continue;
     }
-    context_.outcome.covered.insert("evaluated " + name);
+    context_.outcome.covered.insert(make_check_goal(name));
     if (result.verdict != Verdict::violated) continue;
     const sim::Severity severity = classify(check.then.empty() ? name : check.then, snapshot);
     violations_.push_back({name, "", result.explanation, severity});
   }
   check_workloads(snapshot);
   if (violations_.empty()) return;
-  context_.report(*std::ranges::max_element(violations_, {}, &Violation::severity));
+  Violation worst = *std::ranges::max_element(violations_, {}, &Violation::severity);
+  for (const Violation& other : violations_) {
+    if (other.severity != worst.severity || other.check == worst.check) continue;
+    if (std::ranges::count(worst.other_checks, other.check) > 0) continue;
+    worst.other_checks.push_back(other.check);
+  }
+  context_.report(std::move(worst));
 }
 
 }  // namespace slotlab::fuzz::server

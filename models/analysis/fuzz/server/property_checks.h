@@ -32,12 +32,14 @@ class PropertyChecks {
   Result evaluate(const scenario::CheckSpec& check,
                   const properties::ClusterSnapshot& snapshot) const;
   Result evaluate_on_actors(const std::string& property) const;
-  Result find_lost_key(const properties::ClusterSnapshot& snapshot) const;
+  Result find_lost_key(const properties::ClusterSnapshot& snapshot, bool skips_documented) const;
   Result read_client_values();
   void check_workloads(const properties::ClusterSnapshot& snapshot);
 
   sim::Severity classify(const std::string& property, const properties::ClusterSnapshot& snapshot);
-  bool is_data_loss_documented(const properties::ClusterSnapshot& snapshot) const;
+  // Returns true if a crash has destroyed a copy of the key, or without one, of any key.
+  bool is_data_loss_documented(const properties::ClusterSnapshot& snapshot,
+                               const std::optional<std::string>& key = {}) const;
   bool may_have_lost_writes(const std::string& node) const;
 
   RunContext& context_;

@@ -119,14 +119,27 @@ class Execution {
 
 }  // namespace
 
-std::vector<std::string> list_coverage_goals(const scenario::Scenario& scenario) {
+std::string make_check_goal(const std::string& check) { return "evaluated " + check; }
+std::string make_step_goal(std::size_t index) {
+  return "completed step " + std::to_string(index + 1);
+}
+
+std::vector<std::string> list_coverage_goals(const scenario::Scenario& scenario,
+                                             bool is_generated) {
   std::vector<std::string> goals;
   if (scenario.script) goals.emplace_back(kScriptGoal);
   for (const auto& spec : scenario.operators) goals.push_back(make_operator_goal(spec.name.value));
   for (const auto& rule : list_fault_rules(scenario)) goals.push_back(make_fault_goal(rule));
   for (const scenario::CheckSpec& check : scenario.checks) {
-    if (check.modality != sim::Modality::sometimes) goals.push_back("evaluated " + check.name());
+    if (check.modality != sim::Modality::sometimes) goals.push_back(make_check_goal(check.name()));
   }
+  goals.push_back(make_check_goal(kTopologyRepliesAgree));
+  if (is_generated) return goals;
+  const std::vector<scenario::ScriptStep>& steps = scenario::script_steps(scenario);
+  for (std::size_t i = 0; i < steps.size(); ++i) {
+    if (!steps[i].ignores_errors) goals.push_back(make_step_goal(i));
+  }
+  goals.push_back(make_check_goal(kWorkloadValues));
   return goals;
 }
 

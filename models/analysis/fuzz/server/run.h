@@ -40,12 +40,13 @@ struct Violation {
   std::string detail = {};
   std::string explanation = {};
   sim::Severity severity = sim::Severity::permanent;
+  std::vector<std::string> other_checks = {};  // violated as severely, but not reported
 
   bool is_server_failure() const { return check == kNoServerCrash || check == kNoServerHang; }
   bool is_like(const Violation& other) const {
     return check == other.check && detail == other.detail && severity == other.severity;
   }
-  auto members() { return std::tie(check, detail, explanation, severity); }
+  auto members() { return std::tie(check, detail, explanation, severity, other_checks); }
 };
 
 struct RunRequest {
@@ -66,10 +67,15 @@ struct RunOutcome {
   sim::Duration duration;                           // virtual time
   std::vector<sim::TraceEvent> events;
   std::map<std::string, std::string> logs;  // by node
+  std::set<std::string> background_errors;  // of script steps
+  bool has_final_state = false;             // it was reached and checked
 };
 
 // Returns what some run must achieve for a search to pass, such as "completed the script".
-std::vector<std::string> list_coverage_goals(const scenario::Scenario& scenario);
+// The steps of a generated scenario need not succeed.
+std::vector<std::string> list_coverage_goals(const scenario::Scenario& scenario, bool is_generated);
+std::string make_check_goal(const std::string& check);
+std::string make_step_goal(std::size_t index);
 
 // The servers of one group of seeds. The threading rules and errors of ProcessCluster apply.
 class Runner {

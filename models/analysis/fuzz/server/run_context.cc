@@ -25,6 +25,20 @@ bool ends_fault(const sim::Fault& fault, const sim::Fault& active) {
   return fault.recovery && fault.kind == active.kind && (is_same || (is_reverse && !fault.one_way));
 }
 
+bool is_forced_failover(const protocol::Args& args) {
+  return args.size() > 2 && equals_ignore_case(args[0], "CLUSTER") &&
+         equals_ignore_case(args[1], "FAILOVER");
+}
+
+std::optional<std::set<std::string>> query_all_keys(backend::ProcessCluster& cluster,
+                                                    const std::string& node) {
+  const auto reply = cluster.query(node, {"KEYS", "*"});
+  if (!reply || reply->is_error()) return std::nullopt;
+  std::set<std::string> keys;
+  for (const protocol::Reply& key : reply->items) keys.insert(key.text);
+  return keys;
+}
+
 std::string describe_injection(const sim::Fault& fault) {
   std::string text = fmt::format("{} {}", scenario::script_fault_key(fault), fault.actor);
   if (is_network_fault(fault)) {
@@ -45,12 +59,36 @@ RunContext::RunContext(const scenario::Scenario& run_scenario,
       cluster(servers),
       request(run_request),
       loop(servers),
-      start_(servers.now()) {
+      start_(servers.now()),
+      node_timeout_(sim::milliseconds(scenario.servers.node_timeout_ms)),
+      syncs_every_write_(scenario.servers.persist_keys) {
   binding.nodes = compiled.roles->directory;
+  for (const auto& option : scenario.servers.options) {
+    observe_option(option.name.value, option.value);
+  }
+  for (const auto& node : scenario.nodes) {
+    for (const auto& option : node.options) observe_option(option.name.value, option.value);
+  }
 }
 
-sim::Duration RunContext::node_timeout() const {
-  return sim::milliseconds(scenario.servers.node_timeout_ms);
+void RunContext::observe_option(const std::string& name, const std::string& value) {
+  if (name == "cluster-node-timeout") {
+    const std::uint32_t ms = read_number<std::uint32_t>(value).value_or(0);
+    node_timeout_ = std::max(node_timeout_, sim::milliseconds(ms));
+  } else if ((name == "appendonly" && !equals_ignore_case(value, "yes")) ||
+             (name == "appendfsync" && !equals_ignore_case(value, "always"))) {
+    syncs_every_write_ = false;
+  }
+}
+
+// After a disruption, equal offsets prove nothing: the master may already have been replaced.
+void RunContext::mark_replicated_writes() {
+  if (was_disrupted || !syncs_every_write_ || workloads.empty()) return;
+  const properties::ClusterSnapshot snapshot = cluster.snapshot();
+  for (const properties::NodeSnapshot& node : snapshot.nodes) {
+    if (!node.view || (node.view->myself().replica && node.in_sync != true)) return;
+  }
+  for (backend::Workload& workload : workloads) workload.mark_replicated();
 }
 
 sim::Random RunContext::make_random(std::string_view purpose) const {
@@ -69,8 +107,10 @@ void RunContext::call(const std::string& caller, const std::string& node,
                       const protocol::Args& args, std::uint32_t connection,
                       backend::ReplyHandler on_reply) {
   if (request.records) {
+    protocol::Args shown = args;
+    std::ranges::replace(shown, std::string(), std::string("\"\""));
     record({sim::EventKind::command, caller, node, args},
-           fmt::format("{} -> {}: {}", caller, node, summarize(join_with_spaces(args))));
+           fmt::format("{} -> {}: {}", caller, node, summarize(join_with_spaces(shown))));
   }
   const auto on_result = [=, this](const std::optional<protocol::Reply>& reply) {
     if (request.records) {
@@ -82,15 +122,22 @@ void RunContext::call(const std::string& caller, const std::string& node,
     if (const auto violation = check_redirection(cluster, {node, args, reply})) report(*violation);
     on_reply(reply);
   };
+  if (is_forced_failover(args)) mark_replicated_writes();
   loop.call(node, args, connection, kCommandTimeout, on_result);
 }
 
 void RunContext::observe_command(const std::string& node, const protocol::Args& args) {
-  if (equals_ignore_case(args[0], "SHUTDOWN")) was_disrupted = has_crashed_node = true;
+  if (equals_ignore_case(args[0], "SHUTDOWN")) {
+    was_disrupted = true;
+    crashes.push_back({node});
+  }
+  if (args.size() > 3 && to_upper(args[0] + " " + args[1]) == "CONFIG SET") {
+    for (std::size_t i = 3; i < args.size(); i += 2) observe_option(to_lower(args[i - 1]), args[i]);
+  }
   if (args.size() < 2 || !equals_ignore_case(args[0], "CLUSTER")) return;
   const std::string subcommand = to_upper(args[1]);
   if (subcommand == "FORGET") has_forgotten_node = true;
-  if (subcommand == "FAILOVER" && args.size() > 2) was_disrupted = true;
+  if (is_forced_failover(args)) was_disrupted = true;
   if (subcommand != "RESET") return;
   const auto id = cluster.query(node, {"CLUSTER", "MYID"});
   if (!id || id->is_error() || id->text.empty()) return;
@@ -114,6 +161,10 @@ bool RunContext::apply(const sim::Fault& fault) {
 
 bool RunContext::inject(const sim::Fault& fault) {
   const bool affects_all_peers = is_network_fault(fault) && fault.peer.empty();
+  mark_replicated_writes();
+  const bool is_crash = fault.kind == sim::FaultKind::crash && !fault.recovery;
+  Crash crash{fault.actor};
+  if (is_crash && is_node(fault.actor)) crash.keys = query_all_keys(cluster, fault.actor);
   bool applied = false;
   sim::Fault single = fault;
   for (const std::string& peer :
@@ -123,7 +174,7 @@ bool RunContext::inject(const sim::Fault& fault) {
   }
   if (!applied) return false;
   was_disrupted = true;
-  if (fault.kind == sim::FaultKind::crash) has_crashed_node = true;
+  if (is_crash) crashes.push_back(std::move(crash));
   record({.kind = sim::EventKind::control,
           .args = {scenario::script_fault_key(fault), fault.actor, fault.peer}},
          describe_injection(fault));

@@ -19,7 +19,7 @@ class RunContext {
              backend::ProcessCluster& servers, const RunRequest& run_request);
 
   sim::Duration elapsed() const { return cluster.now() - start_; }
-  sim::Duration node_timeout() const;
+  sim::Duration node_timeout() const { return node_timeout_; }  // the longest on any node so far
   sim::Random make_random(std::string_view purpose) const;
   bool is_node(const std::string& name) const { return scenario.node(name) != nullptr; }
   bool is_up(const std::string& node) const { return cluster.status(node) == sim::Status::up; }
@@ -61,14 +61,22 @@ class RunContext {
   // The history that decides how long to wait, and whether a loss is documented.
   bool has_forgotten_node = false;
   bool was_disrupted = false;  // by a fault or a forced failover
-  bool has_crashed_node = false;
+  struct Crash {
+    std::string node;
+    std::optional<std::set<std::string>> keys = {};  // that it stored; nullopt if unknown
+  };
+  std::vector<Crash> crashes;
   std::map<std::string, std::string> initial_replication_ids;  // by node
 
  private:
   void observe_command(const std::string& node, const protocol::Args& args);
+  void observe_option(const std::string& name, const std::string& value);
+  void mark_replicated_writes();
   bool apply(const sim::Fault& fault);
 
   sim::Instant start_;
+  sim::Duration node_timeout_;
+  bool syncs_every_write_;
   std::vector<sim::Fault> active_faults_;
 };
 

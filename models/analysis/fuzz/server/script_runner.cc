@@ -67,6 +67,11 @@ void ScriptRunner::finish_part(Task& task, const std::string& error) {
   --active_steps_;
   context_.on_step();
   const scenario::ScriptStep& step = steps_[task.index];
+  if (task.error.empty()) {
+    context_.outcome.covered.insert(make_step_goal(task.index));
+  } else if (step.background && !step.ignores_errors) {
+    context_.outcome.background_errors.insert(task.name + ": " + context_.summarize(task.error));
+  }
   if (step.background) return;
   if (task.error.empty() || step.ignores_errors) return schedule_step(task.index + 1);
   error_ = fmt::format("the script stopped at {}: {}", task.name, context_.summarize(task.error));
@@ -114,7 +119,13 @@ void ScriptRunner::on_reply(Task& task, const scenario::SendAction& send, const 
   if (!send.assertion) return finish_part(task, result.status == Status::ok ? "" : outcome);
   oper::Condition condition = *send.assertion;
   condition.text = context_.binding.replace_ids_with_names(expand_placeholders(condition.text));
-  if (oper::matches(result, condition, epochs_)) return finish_part(task);
+  if (oper::matches(result, condition, epochs_)) {
+    // A misspelled or unsupported command would satisfy any negative condition.
+    using Test = oper::Condition::Test;
+    const bool is_negative = condition.test == Test::lacks || condition.test == Test::is_not;
+    const bool is_rejected = result.status == Status::error && result.text.starts_with("ERR ");
+    return finish_part(task, is_negative && is_rejected ? outcome : "");
+  }
   if (context_.cluster.now() < task.start + send.within) {
     context_.loop.schedule(kAssertionInterval,
                            [this, &task, &send, node] { send_to(task, send, node); });

@@ -18,14 +18,20 @@
 namespace slotlab::node {
 namespace {
 
-// Reports a closed connection to clients whose commands a crash interrupted, and to any node with a
-// MIGRATE to this node in progress.
+// Whether the connections between nodes, other than the cluster bus, carry anything in this run.
+bool uses_node_connections(const NodeSettings& settings) {
+  return settings.data_links || settings.uses_wait ||
+         settings.dialect.has(protocol::Rule::setslot_replicated_first);
+}
+
+// Reports a closed connection to clients whose commands a crash interrupted, to replicas, and to
+// any node with a MIGRATE to this node in progress.
 void notify_disconnected(Context& context) {
   const auto message = std::make_shared<const protocol::Disconnected>();
   for (const sim::ActorId caller : context.state.interrupted_clients)
     context.effects.reply(caller, message);
   context.state.interrupted_clients.clear();
-  if (!context.settings.data_links) return;
+  if (!uses_node_connections(context.settings)) return;
   for (const auto& [id, record] : context.config().nodes) {
     if (id != context.me()) context.effects.reply(context.actor_of(id), message);
   }

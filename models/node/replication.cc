@@ -133,6 +133,13 @@ void detach(Context& context, NodeId replica) {
   context.effects.note("a replica disconnected");
 }
 
+// A replica that is still alive must learn that its link is closed, or it would never reconnect.
+void drop_replica(Context& context, sim::StepCode code) {
+  const NodeId replica = step_node(code);
+  detach(context, replica);
+  context.effects.reply(context.actor_of(replica), std::make_shared<protocol::Disconnected>());
+}
+
 std::string format_detach_step(const NodeState&, const NodeSettings& settings, sim::StepCode code) {
   const std::string& name = settings.directory[step_node(code)].name;
   return step_b(code) == kProcessEnded ? fmt::format("detects that replica {} crashed", name)
@@ -303,9 +310,7 @@ std::span<const TimerHandler> replication_steps() {
   static constexpr TimerHandler kHandlers[] = {
       {StepKind::full_sync, enable_full_sync, request_full_sync, format_full_sync_step},
       {StepKind::load_snapshot, enable_loading, load, format_loading_step},
-      {StepKind::detached, enable_detach,
-       [](Context& context, sim::StepCode code) { detach(context, step_node(code)); },
-       format_detach_step}};
+      {StepKind::detached, enable_detach, drop_replica, format_detach_step}};
   return kHandlers;
 }
 

@@ -314,7 +314,10 @@ void on_target_reply(Context& context, Sender from, const protocol::ReplyMessage
   if (migration->keys.empty()) context.migrate_reply = finish_after_replies(context);
 }
 
-void on_target_disconnected(Context& context, Sender from, const protocol::Disconnected&) {
+// All connections to the sender are closed: that of a MIGRATE, and that of a replica to its master.
+void on_peer_disconnected(Context& context, Sender from, const protocol::Disconnected&) {
+  const NodeId master = context.memory().replicating_from;
+  if (master != kNoNode && context.actor_of(master) == from.actor) close_master_link(context);
   const std::optional<Migration>& migration = context.memory().migration;
   if (!migration || migration->target != from.actor || migration->phase != Phase::reading) return;
   context.migrate_reply = on_connection_reset(context);
@@ -376,7 +379,7 @@ std::span<const TimerHandler> migrate_steps() {
 
 std::vector<MessageHandler> migrate_messages() {
   return {make_message_handler<protocol::ReplyMessage, on_target_reply>(),
-          make_message_handler<protocol::Disconnected, on_target_disconnected>()};
+          make_message_handler<protocol::Disconnected, on_peer_disconnected>()};
 }
 
 }  // namespace slotlab::node

@@ -18,6 +18,12 @@ Action make_step_action(ActorId actor, StepCode code, ActionKind kind = ActionKi
   return Action::make(kind, static_cast<std::uint32_t>(actor), code);
 }
 
+bool changes_state(Stepper& stepper, const GlobalState& state, Action action) {
+  GlobalState next = state;
+  stepper.take(next, action);
+  return next.fingerprint != state.fingerprint;
+}
+
 // std::shuffle gives different results in different standard libraries.
 template <class T>
 void shuffle_portably(std::vector<T>& values, Random& random) {
@@ -100,7 +106,10 @@ DelayScheduler::DefaultAction DelayScheduler::find_default(const ScheduledState&
       const bool is_heartbeat = stepper_.is_heartbeat(state, server, step);
       if (is_heartbeat && !has_effect(state, step.send, step.message, 0)) continue;
       if (state.is_suspended({Suspension::Kind::timer, index(server), step.code})) continue;
-      best = {make_step_action(server, step.code), is_heartbeat, timer->delay_max.us};
+      const Action action = make_step_action(server, step.code);
+      // A call that the peer refuses would otherwise be retried forever, ahead of all gossip.
+      if (timer->guard == Guard::reachable && !changes_state(stepper_, state, action)) continue;
+      best = {action, is_heartbeat, timer->delay_max.us};
     }
   }
   return best;

@@ -152,6 +152,24 @@ sim::ActorId find_node_in_fail_state(const ActorRoles& roles, const sim::SystemV
   return it == roles.nodes.end() ? sim::kNoActor : *it;
 }
 
+// Follows MOVED and ASK from `id`. Without a cycle, a node gets the request at most twice: with and
+// without ASKING.
+bool redirects_forever(const ActorRoles& roles, const sim::SystemView& view, sim::ActorId id,
+                       SlotClass slot) {
+  bool is_asking = false;
+  for (std::size_t hops = 0; hops <= 2 * roles.nodes.size(); ++hops) {
+    if (!is_live(view, id)) return false;
+    const node::DurableState& config = node_state(view, id).config;
+    const bool is_owner = claims(config, slot);
+    if (!is_owner && is_asking && config.importing_from[slot] != protocol::kNoNode) return false;
+    const protocol::NodeId next = is_owner ? config.migrating_to[slot] : config.owner[slot];
+    if (next == protocol::kNoNode) return false;
+    is_asking = is_owner;
+    id = roles.directory[next].actor;
+  }
+  return true;
+}
+
 }  // namespace
 
 bool slot_has_owner(const ActorRoles& roles, const sim::SystemView& view) {
@@ -197,6 +215,14 @@ std::string explain_views_agree(const ActorRoles& roles, const sim::SystemView& 
       roles, [&](SlotClass each) { return !describe_disagreement(roles, view, each).empty(); });
   return slot ? format_slot_class(roles, *slot) + ": " + describe_disagreement(roles, view, *slot)
               : "";
+}
+
+std::string describe_redirection_loop(const ActorRoles& roles, const sim::SystemView& view) {
+  const auto slot = find_slot(roles, [&](SlotClass each) {
+    return std::ranges::any_of(
+        roles.nodes, [&](sim::ActorId id) { return redirects_forever(roles, view, id, each); });
+  });
+  return slot ? "the redirections for " + format_slot_class(roles, *slot) + " form a loop" : "";
 }
 
 bool no_open_slots(const ActorRoles& roles, const sim::SystemView& view) {

@@ -24,4 +24,8 @@ std::string explain_migration_peers_are_masters(const ActorRoles& roles,
 bool state_ok(const ActorRoles& roles, const sim::SystemView& view);
 std::string explain_state_ok(const ActorRoles& roles, const sim::SystemView& view);
 
+// Describes a slot for which live nodes redirect a request for a missing key in a cycle. Returns an
+// empty string if there is none.
+std::string describe_redirection_loop(const ActorRoles& roles, const sim::SystemView& view);
+
 }  // namespace slotlab::properties

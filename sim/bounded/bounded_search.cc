@@ -72,6 +72,7 @@ class BoundedSearch {
 
   void decide(std::size_t p, const std::string& approximation) {
     PropertyResult& property = result_.search.properties[p];
+    if (property.severity && !approximation.empty()) result_.gaps[p] = approximation;
     // An approximate predicate may wrongly be true, so only an invariant violation remains valid.
     if (property.run && (property.modality == Modality::always || approximation.empty())) return;
     if (!approximation.empty()) result_.gaps[p] = approximation;

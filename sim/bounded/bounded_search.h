@@ -73,7 +73,7 @@ struct BoundedResult {
   BoundedSummary summary;
   WalkStatistics walks;
   // By property: why its result is unreliable, or an empty string. If it has a run nevertheless,
-  // that run overflows a link.
+  // that run overflows a link or, if it has a severity, a worse one may have been missed.
   std::vector<std::string> gaps;
 };
 

@@ -13,6 +13,7 @@ namespace slotlab::sim {
 namespace {
 
 constexpr std::uint64_t kReplayWorkPerEvent = 4;
+constexpr const char* kOverflowGap = "a counterexample overflows a link";
 
 // A witness is a counterexample to the opposite invariant, which the shrinker can handle.
 Property make_refutable(Property property) {
@@ -77,6 +78,7 @@ ResultCollector::ResultCollector(const BoundedModel& model, const BoundedOptions
       gaps_(results_.size()),
       blocking_bounds_(results_.size()),
       overflows_(results_.size()),
+      worst_overflow_(results_.size(), Severity::transient),
       reported_seconds_(options.budget.stopwatch.seconds()) {
   for (std::size_t p = 0; p < results_.size(); ++p) {
     results_[p].name = model.properties[p].name;
@@ -90,6 +92,7 @@ void ResultCollector::merge(const TaskReport& report, SearchStage stage) {
   for (const CandidateRun& candidate : report.candidates) {
     if (!is_finished() && candidate.severity > worst_[candidate.property]) {
       examine(candidate, stage);
+      if (hides_worse_run(candidate.property)) gaps_[candidate.property] = kOverflowGap;
     }
   }
   for (std::size_t p = 0; p < results_.size(); ++p) {
@@ -103,6 +106,12 @@ void ResultCollector::merge(const TaskReport& report, SearchStage stage) {
     if (is_zero_budget(*model_.system, bound)) gaps_[p] = "some runs need more than " + bound;
   }
   if (report.stopped_by) throw BudgetExceeded{*report.stopped_by};
+}
+
+// Whether a run that would have decided the property was rejected because it overflows a link.
+bool ResultCollector::hides_worse_run(std::size_t property) const {
+  const Severity rejected = worst_overflow_[property];
+  return rejected > worst_[property] && rejected >= options_.stop_at.value_or(Severity::permanent);
 }
 
 bool ResultCollector::is_finished() const {
@@ -139,6 +148,7 @@ void ResultCollector::examine(const CandidateRun& candidate, SearchStage stage) 
   Run run = candidate.run;
   WorldReplay replay = replay_on_world(model_, refuted, run);
   work_ += kReplayWorkPerEvent * run.actions.size();
+  if (replay.overflows) worst_overflow_[p] = std::max(worst_overflow_[p], candidate.severity);
   if (replay.overflows && !std::has_single_bit(++overflows_[p])) return;
   if (model_.prefix.empty() &&
       (replay.overflows || is_witness || options_.shrinks_counterexamples)) {
@@ -156,7 +166,7 @@ void ResultCollector::examine(const CandidateRun& candidate, SearchStage stage) 
   result.run = std::move(run);
   result.explanation = std::move(*replay.explanation);
   result.found_by = stage;
-  gaps_[p] = replay.overflows ? "a counterexample overflows a link" : "";
+  gaps_[p] = replay.overflows ? kOverflowGap : "";
   if (replay.overflows) return;
   worst_[p] = candidate.severity;
   if (is_witness) return;

@@ -34,6 +34,7 @@ class ResultCollector {
 
  private:
   void examine(const CandidateRun& candidate, SearchStage stage);
+  bool hides_worse_run(std::size_t property) const;
   Run shrink_candidate(const Property& refuted, const CandidateRun& candidate) const;
 
   const BoundedModel& model_;
@@ -43,6 +44,7 @@ class ResultCollector {
   std::vector<std::string> gaps_;
   std::vector<std::string> blocking_bounds_;
   std::vector<std::uint64_t> overflows_;  // by property: candidates that overflowed a link
+  std::vector<Severity> worst_overflow_;  // by property: the worst of those candidates
   std::uint32_t satisfied_ = 0;
   std::uint64_t work_ = 0;
   double reported_seconds_;

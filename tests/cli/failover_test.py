@@ -149,3 +149,45 @@ def test_all_orders_passes_only_if_every_search_is_complete(slotlab):
 def test_all_orders_rejects_unsuitable_input(slotlab, args, message):
     result = slotlab.run("check", "--all-orders", *args)
     assert result.returncode == 2 and message in result.stderr
+
+
+ONE_SHARD = """title: t
+dialect: valkey-9
+cluster:
+  A: {slots: [12182, anchor], keys: {12182: [foo]}}
+  A1: {replica-of: A}
+"""
+
+
+# SOURCE: Redis 8.8.0 loses the key in this scenario under `fuzz --server`.
+def test_replica_copies_a_master_that_restarts_empty(slotlab, write_file):
+    text = ONE_SHARD + "faults: [{crash: A}]\nservers: {persist-keys: false}\n"
+    text += "check: {always: [no-key-loss]}\nexpect: {no-key-loss: violated}\n"
+    assert check(slotlab, write_file(text))["properties"][0]["severity"] == "documented"
+
+
+@pytest.mark.parametrize("fault", ["crash: A", "pause: A1"])
+def test_replica_reconnects_after_a_fault(slotlab, write_file, fault):
+    text = ONE_SHARD + f"faults: [{{{fault}}}]\n"
+    text += make_operator('to: A, send: INFO replication, until: "contains connected_slaves:1"')
+    text += "check: {eventually-always: [procedure-done]}\nexpect: {procedure-done: holds}\n"
+    assert check(slotlab, write_file(text))["verdict"] == "holds"
+
+
+def test_refused_sync_does_not_starve_gossip(slotlab, write_file):
+    # A2 misses the failover, and then requests a sync from A until gossip corrects it.
+    text = FOUR_NODES + "  A2: {replica-of: A}\nfaults: [{crash: A2}]\ndialect: redis-8\n"
+    text += make_operator("to: A1, send: CLUSTER FAILOVER")
+    text += "check: {always: [views-agree]}\nexpect: {views-agree: violated}\n"
+    report = check(slotlab, write_file(text), "--delays", 0)
+    assert report["properties"][0]["severity"] == "transient"
+
+
+def test_disabled_elections_are_not_hidden(slotlab, write_file):
+    text = FOUR_NODES + A_FAILS + "servers: {max-elections: 0}\n"
+    text += make_operator("to: B, send: CLUSTER SETSLOT 7 IMPORTING A")
+    path = write_file(text + "check: {always: [one-owner]}\nexpect: {one-owner: holds}\n")
+    assumptions = slotlab.json("fuzz", path, "--runs", 20)["assumptions"]
+    assert assumptions["election-bound"] == "at most 0 elections per run"
+    options = ["--process", "A", "--delays", 0, "--repair", "none"]
+    slotlab.expect(3, "need more elections", "crash-points", path, *options)

@@ -151,3 +151,51 @@ def test_step_orders_under_a_delay_bound_are_not_called_safe(slotlab):
     results = [(order["safety"], order["severity"]) for order in report["orders"]]
     assert results == [("bounded", None), ("unsafe", "permanent")]
     assert (report["necessary"], report["sufficient"]) == ([{"before": "4", "after": "5"}], [])
+
+
+MIGRATING_FIRST = """title: t
+cluster:
+  A: {slots: [12182, anchor]}
+  B: {slots: [anchor]}
+clients:
+  sessions:
+    app: {program: [SET foo 1], map: {12182: A}}
+check: {always: [bounded-redirects]}
+expect: {bounded-redirects: violated}
+operator:
+  steps:
+    - {step: 2, to: A, send: CLUSTER SETSLOT 12182 MIGRATING B}
+"""
+
+
+def test_redirection_loop_is_permanent_unless_it_ends(slotlab, write_file):
+    slotlab.expect(1, "form a loop", "fuzz", write_file(MIGRATING_FIRST), "--runs", 50)
+    text = MIGRATING_FIRST + "    - {step: 1, to: B, send: CLUSTER SETSLOT 12182 IMPORTING A}\n"
+    assert check(slotlab, write_file(text))["severity"] == "transient"
+
+
+def test_fuzz_folds_routine_events(slotlab):
+    slotlab.expect(1, "(events ", "fuzz", DEMO / "undone-failover.yaml")
+
+
+# The slot is lost only after MSET, which always overflows the replication link.
+OVERFLOW_AND_CRASH = """title: t
+cluster:
+  A: {slots: [7, 12182], keys: {12182: [foo]}}
+  B: {slots: [anchor]}
+  A1: {replica-of: A}
+operator:
+  steps:
+    - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
+    - {step: 5, to: A, send: CLUSTER SETSLOT 7 NODE B}
+    - {step: write, to: A, send: "MSET {foo}a 1 {foo}b 1 {foo}c 1 {foo}d 1"}
+    - {step: 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
+faults: [{crash: B, restart: never, between-steps: [write, 4]}]
+network: {max-messages-in-flight: 3}
+check: {always: [slot-has-owner]}
+expect: {slot-has-owner: violated}
+"""
+
+
+def test_transient_violation_does_not_hide_a_permanent_one_that_overflows(slotlab, write_file):
+    slotlab.expect(3, "overflows a link", "fuzz", write_file(OVERFLOW_AND_CRASH), "--runs", 300)

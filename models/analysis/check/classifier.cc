@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "models/analysis/check/continuation.h"
+#include "models/properties/ownership.h"
 #include "sim/base/assert.h"
 #include "sim/base/quantities.h"
 
@@ -109,7 +110,11 @@ std::optional<Damage> Classifier::select_damage(const sim::Property& property,
 void Classifier::decide(const sim::Property& property, const properties::DamageMonitor& monitor,
                         const sim::SystemView& end, Classification& result) const {
   const properties::Scope scope = find_scope(property);
-  const bool persists = !result.recovery && scope != properties::Scope::history;
+  // A record of too many redirections never recovers, so its cause decides whether it persists.
+  const bool is_history = scope == properties::Scope::history;
+  const std::string loop =
+      is_history ? properties::describe_redirection_loop(*target_.roles, end) : "";
+  const bool persists = is_history ? !loop.empty() : !result.recovery;
   const std::optional<Damage> damage = select_damage(property, monitor.list_damage(end));
   result.evidence = persists ? result.onset : result.first_violation;
   if (damage && (damage->severity() == sim::Severity::permanent || !persists ||
@@ -125,8 +130,8 @@ void Classifier::decide(const sim::Property& property, const properties::DamageM
     result.outcome = "the cluster recovers and nothing is lost";
     return;
   } else {
-    result.outcome = describe_lasting_violation(property, end);
-    if (scope == properties::Scope::cluster && !properties::is_connected(*target_.roles, end)) {
+    result.outcome = is_history ? loop : describe_lasting_violation(property, end);
+    if (scope != properties::Scope::data && !properties::is_connected(*target_.roles, end)) {
       result.severity = sim::Severity::documented;
       result.outcome += ", during a partition that never heals";
     }

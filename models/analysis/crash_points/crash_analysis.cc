@@ -311,7 +311,8 @@ CrashAnalysis analyze_crashes(const CheckTarget& target, const CrashOptions& opt
   pool.run(crashes.size(), [&](std::size_t i) {
     analysis.crashes[i] = analyze_crash(procedure, crashes[i], explore);
   });
-  const bool complete = std::ranges::all_of(analysis.crashes, &CrashResult::complete);
+  const bool complete = std::ranges::all_of(analysis.crashes, &CrashResult::complete) &&
+                        std::ranges::none_of(analysis.crashes, &CrashResult::has_blocked_states);
   if (complete && (!max_delays || analysis.is_bound_requested)) analysis.status = Status::passed;
   analysis.steps = procedure.steps();
   analysis.repair = options.repair;

@@ -9,6 +9,7 @@
 #include "models/analysis/check/make_trace.h"
 #include "models/analysis/check/step_coverage.h"
 #include "models/analysis/check/trace_replay.h"
+#include "models/analysis/check/violation.h"
 #include "models/analysis/fuzz/make_result.h"
 #include "sim/base/input_error.h"
 #include "sim/base/quantities.h"
@@ -84,6 +85,9 @@ Finding make_finding(const CheckTarget& target, const sim::Run& run, std::size_t
       target.system ? make_timeline(target.system, run) : make_timeline(*target.full_space(), run);
   finding.trace = make_trace(target, "replay", finding.timeline);
   finding.trace.property = finding.property;
+  if (finding.classification) {
+    mark_routine_events(target, finding.classification->onset, finding.timeline);
+  }
   return finding;
 }
 
@@ -104,6 +108,11 @@ FuzzResult fuzz_scenario(CheckTarget target, const std::optional<std::string>& g
   FuzzResult result = make_result(target);
   result.goal = goal;
   if (goal) set_reachability_goal(*goal, target);
+  if (scenario::has_failure_detection(*target.scenario)) {
+    const std::uint64_t elections = scenario::compute_max_elections(*target.scenario);
+    result.assumptions.push_back(
+        {"election-bound", "at most " + format_count(elections, "election") + " per run"});
+  }
   if (options.property) {
     const std::string name = target.space->property_name(*options.property);
     result.assumptions.push_back({"one-property", fmt::format("only {} is checked", name)});

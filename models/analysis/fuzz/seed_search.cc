@@ -68,9 +68,10 @@ SeedResults search_seeds(const CheckTarget& target, const RunOptions& options,
   SeedResults results = summarize_walks(target, walked);
   for (std::size_t i = 0; i < indices.size(); ++i) {
     const sim::PropertyResult& property = walked.search.properties[i];
-    if (!walked.gaps[i].empty()) {
-      results.approximation = walked.gaps[i];
-    } else if (property.severity && property.severity < options.fail_on) {
+    const bool has_gap = !walked.gaps[i].empty();
+    if (has_gap) results.approximation = walked.gaps[i];
+    if (has_gap && !property.severity) continue;
+    if (property.severity && property.severity < options.fail_on) {
       results.tolerated.push_back({property.name, *property.severity});
     } else if (property.run) {
       results.failures.push_back(

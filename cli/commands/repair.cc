@@ -7,6 +7,7 @@
 #include "cli/commands/command.h"
 #include "cli/commands/options.h"
 #include "cli/interrupt.h"
+#include "cli/report/colour.h"
 #include "cli/report/diagnosis_report.h"
 #include "cli/report/output.h"
 #include "cli/report/plan_report.h"

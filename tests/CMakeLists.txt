@@ -8,7 +8,7 @@ function(slotlab_test name)
   target_link_libraries(${name} PRIVATE slotlab_settings ${ARG_LINKS} rapidcheck GTest::gtest_main)
   target_compile_definitions(${name} PRIVATE SLOTLAB_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
   # Test code is template-heavy and not performance-critical. The libraries stay optimized.
-  target_compile_options(${name} PRIVATE $<$<CONFIG:Release>:-O0>)
+  target_compile_options(${name} PRIVATE $<$<CONFIG:Release,RelWithDebInfo>:-O0>)
   add_test(NAME ${name} COMMAND ${name})
   if(ARG_LABELS)
     set_tests_properties(${name} PROPERTIES LABELS "${ARG_LABELS}")

@@ -17,6 +17,9 @@ operator:
     - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A, on no answer: stop, retries: 2}
     - {step: 2, to: B, send: CLUSTER INFO, until: "contains cluster_state:ok", if: 1 succeeded}
     - {step: 3, move keys: 7, from: A, to: B, replace: on}
+    - {step: 4, move keys: 7, from: A, to: B, batch: 5, duplicates: keep-source}
+    - {step: 5, to: A, send: CLUSTER NODES, expect: [master A], ignore-errors: [LOADING]}
+    - {step: 6, to: A, send: DBSIZE, each-database: true, expect: is 0, ignore-errors: BUSY}
 clients:
   shared connection: on
   redirects at most: 3

@@ -32,7 +32,8 @@ TEST(Api, ExpectedViolationPassesAndHasACounterexample) {
   const PropertyReport& invariant = report.property("slot-has-owner");
   EXPECT_EQ(invariant.verdict, Verdict::violated);
   EXPECT_EQ(invariant.expected, Verdict::violated);
-  EXPECT_EQ(invariant.counterexample.value().events.size(), 4u);
+  // Four commands, and the fault that makes the violation permanent.
+  EXPECT_EQ(invariant.counterexample.value().events.size(), 5u);
   EXPECT_TRUE(report.property("views-agree").counterexample.value().cycle_start);
   EXPECT_TRUE(report.property("crashed").witness);
   EXPECT_FALSE(report.property("crashed").counterexample);

@@ -47,7 +47,8 @@ TEST(ReplicasTable, MatchesScenarioExpectations) {
     for (const std::string& property : find_code_spans(cells[1])) {
       documented.insert(file + " " + property);
       for (std::size_t i = 0; i < kColumns.size(); ++i) {
-        const char* expected = expectation_name(scenario.expected(property, kColumns[i]));
+        std::string expected = expectation_name(scenario.expected(property, kColumns[i]));
+        if (expected == "holds" && scenario.max_delays) expected = "bounded";
         EXPECT_NE(cells[2 + i].find(expected), std::string::npos) << line << "\n" << expected;
       }
     }

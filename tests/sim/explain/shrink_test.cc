@@ -18,14 +18,14 @@ namespace {
 
 // Returns the unshrunk counterexample of a few walks.
 std::optional<Run> find_by_walks(const scenario::CompiledScenario& compiled, std::size_t property,
-                                 std::uint64_t seed) {
+                                 std::uint64_t seed, std::uint64_t max_walks = 4) {
   const BoundedModel model{
       compiled.system, {compiled.properties[property]}, compiled.roles->nodes, [](const Actor&) {
         return std::string();
       }};
   const BoundedOptions options{.max_level_work = 0,
                                .max_total_work = UINT64_MAX,
-                               .max_walks = 4,
+                               .max_walks = max_walks,
                                .max_walk_events = 80,
                                .seed = seed,
                                .shrinks_counterexamples = false};
@@ -68,7 +68,7 @@ TEST(Shrink, PreservesLasso) {
   std::size_t lassos = 0;
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     constexpr std::size_t kViewsAgree = 1;
-    const auto found = find_by_walks(compiled, kViewsAgree, seed);
+    const auto found = find_by_walks(compiled, kViewsAgree, seed, 64);
     if (!found) continue;
     const sim::Run& run = *found;
     ++lassos;

@@ -61,6 +61,9 @@ std::string format_fuzz_finding(const fuzz::Finding& finding, const FindingComma
   if (const auto& found = finding.classification) {
     text += wrap_text("Severity:   ",
                       fmt::format("{}: {}", sim::severity_name(found->severity), found->outcome));
+    text += wrap_text("Cause:      ", finding.cause);
+    const std::string delays = fmt::format("{}", fmt::join(finding.delays, "; "));
+    text += wrap_text("Delays:     ", delays.empty() ? "none needed" : delays);
   }
   if (const auto& shrunk = finding.shrunk) {
     static constexpr const char* kMinimality[] = {"shrinking stopped early", "locally minimal",
@@ -177,6 +180,8 @@ Json fuzz_finding_to_json(const fuzz::Finding& finding, const FindingCommands& c
   const auto& classification = finding.classification;
   json["severity"] = classification ? Json(sim::severity_name(classification->severity)) : Json();
   json["outcome"] = classification ? Json(classification->outcome) : Json();
+  json["cause"] = classification ? Json(finding.cause) : Json();
+  json["delays"] = classification ? Json(finding.delays) : Json();
   json["seed"] = finding.seed ? Json(*finding.seed) : Json();
   json["reproduce"] = finding.seed ? Json(commands.reproduce) : Json();
   json["original"] = shrunk ? run_cost_to_json(shrunk->before) : Json();

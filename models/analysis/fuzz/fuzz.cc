@@ -87,6 +87,9 @@ Finding make_finding(const CheckTarget& target, const sim::Run& run, std::size_t
   finding.trace.property = finding.property;
   if (finding.classification) {
     mark_routine_events(target, finding.classification->onset, finding.timeline);
+    RunSummary summary = summarize_run(target, property, run);
+    finding.cause = std::move(summary.cause);
+    finding.delays = std::move(summary.delays);
   }
   return finding;
 }

@@ -20,6 +20,9 @@ namespace slotlab::fuzz {
 struct Finding {
   std::string property;                          // The violated property, or kGoal.
   std::optional<Classification> classification;  // Unset for a goal or a textbook model.
+  // As in ViolationSummary. Valid if there is a classification.
+  std::string cause;
+  std::vector<std::string> delays;
   Timeline timeline;
   sim::Trace trace;
   std::optional<std::uint64_t> seed;    // Set if a random search found the run.

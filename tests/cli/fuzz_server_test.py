@@ -131,11 +131,12 @@ def test_unrelated_crash_does_not_excuse_a_loss(fuzz, script, steps, check):
     assert [each["property"] for each in fuzz(path, "--runs", 1, status=1)["findings"]] == [check]
 
 
-def test_partition_does_not_excuse_a_lost_slot(fuzz, script, tmp_path):
+def test_partition_does_not_excuse_a_lost_slot(fuzz, script):
     fault = "faults: [{partition: [A1, C], heals: never}]\n"
     path = script("{to: A, send: CLUSTER SETSLOT 7 NODE B}", extra=fault)
-    fuzz(path, "--out", tmp_path, status=1)
-    assert fuzz(path, "--runs", 4, "--known", tmp_path)["tolerated"] == []
+    report = fuzz(path, "--runs", 1, status=1)
+    assert report["statistics"]["operations"]["partition"] == 1
+    assert [each["property"] for each in report["findings"]] == ["slot-has-owner"]
 
 
 def test_known_lost_slot_does_not_hide_a_lost_key(fuzz, script, tmp_path):

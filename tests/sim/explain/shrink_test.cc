@@ -65,19 +65,20 @@ TEST(Shrink, PreservesLasso) {
   const scenario::CompiledScenario compiled = scenario::build(
       scenario::load_file(std::string(SLOTLAB_SOURCE_DIR) + "/scenarios/manual/wrong-order.yaml"));
   const SystemSpace space(compiled.system, compiled.properties);
-  std::size_t lassos = 0;
+  std::size_t shortened = 0;
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     constexpr std::size_t kViewsAgree = 1;
     const auto found = find_by_walks(compiled, kViewsAgree, seed, 64);
     if (!found) continue;
     const sim::Run& run = *found;
-    ++lassos;
     const ShrinkOptions options{.property = kViewsAgree, .system = compiled.system.get()};
     const sim::Run smaller = shrink(space, run, options);
-    EXPECT_LT(smaller.actions.size(), run.actions.size());
+    // A walk can be minimal already.
+    EXPECT_LE(smaller.actions.size(), run.actions.size());
+    if (smaller.actions.size() < run.actions.size()) ++shortened;
     EXPECT_EQ(extract_counterexample(space, smaller, kViewsAgree), smaller);
   }
-  EXPECT_GT(lassos, 0u);
+  EXPECT_GE(shortened, 5u);
 }
 
 TEST(Shrink, RejectsLassoThatReachesTheGoalOnItsCycle) {

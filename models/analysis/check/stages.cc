@@ -68,6 +68,8 @@ bool has_deep_failover(const CheckTarget& target) {
          target.scenario->nodes.size() >= kMinNodes;
 }
 
+bool uses_checkpoint(const SearchOptions& options) { return options.checkpoint || options.resume; }
+
 class StagedSearch {
  public:
   StagedSearch(CheckTarget& target, const SearchOptions& limits, const sim::ExploreOptions& options,
@@ -75,6 +77,12 @@ class StagedSearch {
       : target_(target), limits_(limits), options_(options), context_(context) {}
 
   CheckResult run() {
+    // A checkpoint holds one exhaustive search, so the other stages wait until that is complete.
+    if (uses_checkpoint(limits_)) {
+      explore(options_.max_states);
+      if (search().complete) search_undecided();
+      return std::move(result_);
+    }
     const bool is_deep = has_deep_failover(target_);
     explore(
         std::min(options_.max_states, is_deep ? kFirstStageStatesWithFailover : kFirstStageStates));
@@ -237,11 +245,11 @@ void limit_by_states(std::uint64_t max_states, sim::BoundedOptions& options) {
 
 bool uses_stages(const CheckTarget& target, const SearchOptions& options) {
   return options.allow_bounded && target.scenario && target.search == SearchKind::exact &&
-         !options.checkpoint && !options.resume && !find_requested_delays(target, options);
+         !find_requested_delays(target, options);
 }
 
 std::uint64_t choose_default_max_states(const CheckTarget& target, const SearchOptions& options) {
-  if (uses_stages(target, options) && has_deep_failover(target))
+  if (uses_stages(target, options) && !uses_checkpoint(options) && has_deep_failover(target))
     return kLastStageStatesWithFailover;
   const sim::Budget& budget = options.budget;
   const bool has_limit = options.max_states || options.max_depth || options.checkpoint ||

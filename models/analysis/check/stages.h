@@ -14,7 +14,7 @@ sim::BoundedModel make_bounded_model(const CheckTarget& target);
 // Gives levels and walks about as much work as an exhaustive search of `max_states` states takes.
 void limit_by_states(std::uint64_t max_states, sim::BoundedOptions& options);
 
-// Whether a check combines the searches. Checkpoints, the unreduced search and a delay bound each
+// Whether a check combines the searches. The unreduced search and a delay bound each
 // select a single one. ERRORS: see find_requested_delays().
 bool uses_stages(const CheckTarget& target, const SearchOptions& options);
 

@@ -90,7 +90,8 @@ def test_explaining_a_trace_ignores_the_scenario_bound(slotlab, write_file, tmp_
     trace = tmp_path / "run.trace"
     slotlab.output("check", write_file(text + "max-delays: 0\n"), "--delays", 2, "--trace", trace)
     report = slotlab.json("check", trace, "--explain")
-    assert (report["complete"], report["bounded"]) == (True, None)
+    assert report["complete"]
+    assert report["bounded"]["requested_delays"] is None
     slotlab.expect_error("omit the option", "check", trace, "--explain", "--delays", 0)
 
 

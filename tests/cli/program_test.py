@@ -34,7 +34,7 @@ def test_version_is_that_of_the_cmake_project(slotlab):
 def test_help_lists_the_commands(slotlab):
     user, developer = slotlab.output("--help").split("For Slotlab developers:")
     pattern = re.compile(r"^  ([a-z][a-z-]+)  ", re.MULTILINE)
-    expected = "check fuzz crash-points show step list test serve diagnose route"
+    expected = "check fuzz crash-points show step list test serve diagnose repair route"
     assert pattern.findall(user) == expected.split()
     assert pattern.findall(developer) == ["conform"]
 
@@ -235,12 +235,17 @@ def test_builtin_scenarios(slotlab, tmp_path):
         ("show", RIGHT_ORDER),
         ("crash-points", RIGHT_ORDER, "--orders", "--keep", "1<2<3<4<5<6"),
         ("fuzz", RIGHT_ORDER, "--goal", "unowned"),
-        ("fuzz", "--count", 1, "--runs", 1, "--seed", 2),
     ),
 )
 def test_assumptions_are_printed(slotlab, args):
     slotlab.expect(0, "no automatic failover", *args)
     slotlab.expect(0, "no-failure-detection", *args, "--json")
+
+
+def test_assumptions_of_generated_scenarios_are_printed(slotlab):
+    args = ("fuzz", "--count", 1, "--runs", 1, "--seed", 2)
+    slotlab.expect(0, "FIFO links", *args)
+    slotlab.expect(0, '"missing-rules"', *args, "--json")
 
 
 @pytest.mark.parametrize(

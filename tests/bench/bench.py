@@ -166,12 +166,13 @@ def bench_ladder(program, long):
     # The report's own figure does not include shrinking.
     report["cpu_seconds"] = sum(os.times()[2:4]) - sum(before[2:4])
     record(files[5].stem, report, PLAIN_CHECK_TARGET, report["as_expected"])
-    # Uses the whole budget. A bound that was not requested must not pass.
-    report = check(program, files[1], "--threads", "1", statuses=(3,))
-    record(files[1].stem, report, PLAIN_CHECK_TARGET, report["verdict"] == "bounded")
+    # Uses the whole budget. The walks may find the violation that the file describes.
+    report = check(program, files[1], "--threads", "1", statuses=(1, 3))
+    is_bounded = "slot-has-owner" in select_properties(report, "bounded")
+    record(files[1].stem, report, PLAIN_CHECK_TARGET, is_bounded)
     # Finding these ownerless slots is a stretch goal, but they must never be ruled out.
     for number in (6, 7, 8) if long else ():
-        report = check(program, files[number], "--threads", "1", statuses=(0, 3))
+        report = check(program, files[number], "--threads", "1", statuses=(0, 1, 3))
         verdict = report["properties"][0]["verdict"]
         record(f"{files[number].stem}: {verdict}", report, float("inf"), verdict != "holds")
     return results.count(False)

@@ -1,4 +1,5 @@
-# No violation with up to 1 delay. `holds` means that no counterexample is known.
+# No violation with up to 1 delay. With more, one-owner is violated transiently: A1 counts late
+# votes for its first election in its second, and gets the same epoch as B.
 title: Documented order, 3+1 nodes, crash of the source
 dialect: redis-7.2
 

@@ -108,11 +108,6 @@ slotlab_library(slotlab_cli COLD
     slotlab_server_fuzz slotlab_show slotlab_tool_test
     CLI11::CLI11 nlohmann_json::nlohmann_json fmt::fmt)
 
-# Optimizing instrumented code takes far longer than the tests spend in this library.
-if(SLOTLAB_SANITIZE)
-  target_compile_options(slotlab_cli PRIVATE -O0)
-endif()
-
 # Only this file depends on MPI, so builds with and without it share all other cached objects.
 set_source_files_properties(mpi_context.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 if(SLOTLAB_MPI)

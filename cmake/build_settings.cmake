@@ -57,6 +57,10 @@ function(slotlab_library name)
   endif()
   # The warning options do not propagate to users of the installed package.
   target_link_libraries(${name} PUBLIC $<BUILD_INTERFACE:slotlab_settings> ${ARG_LINKS})
+  # Optimizing instrumented code takes far longer than the tests spend in the top layers.
+  if(SLOTLAB_SANITIZE AND directory MATCHES "^(cli|models/analysis|models/repair)")
+    target_compile_options(${name} PRIVATE -O0)
+  endif()
   if(ARG_COLD)
     target_compile_options(${name} PRIVATE $<$<CONFIG:Release>:-O1>)
   endif()

@@ -80,6 +80,11 @@ Verdict to_public(sim::Verdict verdict) {
   return verdict == sim::Verdict::violated ? Verdict::violated : Verdict::inconclusive;
 }
 
+Severity to_public(sim::Severity severity) {
+  if (severity == sim::Severity::transient) return Severity::transient;
+  return severity == sim::Severity::documented ? Severity::documented : Severity::permanent;
+}
+
 Report::Status to_public(Status status) {
   if (status == Status::passed) return Report::Status::passed;
   return status == Status::failed ? Report::Status::failed : Report::Status::inconclusive;
@@ -91,7 +96,7 @@ PropertyReport make_property_report(const CheckTarget& target, const CheckResult
   PropertyReport report;
   report.name = property.name;
   report.verdict = to_public(property.verdict);
-  report.severity = property.severity;
+  if (property.severity) report.severity = to_public(*property.severity);
   if (target.has_expectations) report.expected = to_public(target.expected[index]);
   report.summary = fmt::format("{}{} {}", verdict_label(property.modality, property.verdict),
                                report.verdict == Verdict::holds ? "" : ":",

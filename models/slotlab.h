@@ -20,8 +20,6 @@
 #include <string_view>
 #include <vector>
 
-#include "sim/property/severity.h"
-
 namespace slotlab {
 
 // Invalid input. For an error in a scenario, what() is "FILE:LINE:COLUMN: MESSAGE". A violated
@@ -69,7 +67,12 @@ enum class Verdict : std::uint8_t {
   bounded,       // No violation with up to Report::completed_delays delays. This is not a proof.
 };
 
-using sim::Severity;  // transient, documented or permanent
+// In ascending order. See docs/reference/severity.md.
+enum class Severity : std::uint8_t {
+  transient,   // The cluster recovers by itself, and nothing is lost.
+  documented,  // A loss that the server's documentation permits.
+  permanent,   // Any other damage that remains once the cluster is quiescent.
+};
 
 // A sequence of events that starts in the initial state.
 struct EventSequence {

@@ -32,6 +32,7 @@ TEST(Api, ExpectedViolationPassesAndHasACounterexample) {
   const PropertyReport& invariant = report.property("slot-has-owner");
   EXPECT_EQ(invariant.verdict, Verdict::violated);
   EXPECT_EQ(invariant.expected, Verdict::violated);
+  EXPECT_EQ(invariant.severity, Severity::permanent);
   // Four commands, and the fault that makes the violation permanent.
   EXPECT_EQ(invariant.counterexample.value().events.size(), 5u);
   EXPECT_TRUE(report.property("views-agree").counterexample.value().cycle_start);

@@ -122,6 +122,9 @@ def test_cluster_links_to_the_playground(browser, site):
 def test_quiz_gives_feedback(browser, site):
     browser.get(f"{site}/{find_lesson(8)}")
     browser.click(".quiz [value=violated]")
+    assert browser.text(".quiz .feedback").startswith("Correct: slot 7")
+    browser.get(f"{site}/{find_lesson(1)}")
+    browser.click(".quiz [value=violated]")
     assert browser.text(".quiz .feedback").startswith("Incorrect: it holds in all")
     browser.click(".quiz [value=holds]")
     assert browser.text(".quiz .feedback").startswith("Correct: it holds in all")

@@ -40,6 +40,8 @@ struct Subscription {
 // Per-connection state, stored only while it differs from that of a new connection.
 // SOURCE: Redis 7.0.15, client flags and multiState in src/server.h.
 struct Connection {
+  enum class Auth : std::uint8_t { not_required, pending, done };
+  Auth auth = Auth::not_required;
   bool asking = false;
   bool readonly = false;
   bool in_multi = false;
@@ -53,7 +55,7 @@ struct Connection {
   std::uint64_t write_offset = 0;  // the replication offset that WAIT waits for (woff)
   auto members() const {
     return std::tie(asking, readonly, in_multi, dirty_exec, dirty_cas, queue, watched, protocol,
-                    name, subscriptions, write_offset);
+                    name, subscriptions, write_offset, auth);
   }
   bool operator==(const Connection&) const = default;
 };
@@ -118,12 +120,13 @@ struct WaitingCommand {
   bool operator==(const WaitingCommand&) const = default;
 };
 
-// A key's expiry. The TTL does not count down. Instead a timer sets `expired`: after the TTL in the
-// timed driver, and at any point in the exhaustive search.
+// A key's expiry. The TTL counts down only on a served node. Elsewhere a timer sets `expired`:
+// after the TTL in the timed driver, and at any point in the exhaustive search.
 struct Expiry {
   std::uint64_t ttl_ms = 0;
-  bool expired = false;  // logically expired, not yet deleted
-  auto members() const { return std::tie(ttl_ms, expired); }
+  bool expired = false;           // logically expired, not yet deleted
+  std::uint64_t deadline_ms = 0;  // Unix time; 0 unless the node is served
+  auto members() const { return std::tie(ttl_ms, expired, deadline_ms); }
   bool operator==(const Expiry&) const = default;
 };
 

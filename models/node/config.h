@@ -28,6 +28,8 @@ enum class AtomicMigration : std::uint8_t {
   by_target,  // Redis 8
 };
 
+struct ServedSettings;  // served_settings.h
+
 struct NodeSettings {
   protocol::Dialect dialect;
   protocol::Directory directory;
@@ -56,6 +58,8 @@ struct NodeSettings {
   // The step budget charged when a MIGRATE to a reachable target times out. sim::kNoBudget disables
   // such timeouts.
   std::uint8_t migrate_timeout_budget = sim::kNoBudget;
+
+  std::shared_ptr<const ServedSettings> served = {};  // set only if real programs connect
 
   AtomicMigration migrations = AtomicMigration::none;
   bool keep_finished_jobs = false;  // set if the run queries the migration status

@@ -37,6 +37,7 @@ struct Context {
   bool in_exec = false;                     // the current command is part of a transaction
   bool reply_later = false;                 // set by a command that replies in a later event
   std::optional<Reply> migrate_reply = {};  // set when a MIGRATE ends in this event
+  Settings new_settings = {};               // set by CONFIG SET; they apply after the event
 
   DurableState& config() { return state.config; }
   VolatileState& memory() { return state.memory; }

@@ -76,18 +76,21 @@ struct CommandSpec {
     none,
     keys,
     slots,
-    ranges,     // slot ranges, two arguments each
-    nodes,      // node IDs
-    address,    // host and port
-    migrate,    // an address and keys, in MIGRATE syntax
-    setslot,    // a slot and an optional node ID
-    migration,  // slot ranges, and a node ID after each NODE keyword
+    ranges,        // slot ranges, two arguments each
+    nodes,         // node IDs
+    address,       // host and port
+    migrate,       // an address and keys, in MIGRATE syntax
+    setslot,       // a slot and an optional node ID
+    migration,     // slot ranges, and a node ID after each NODE keyword
+    counted_keys,  // a count at `first`, then that many keys; another key at `last`, unless it is 0
+    stream_keys,   // the first half of the arguments after the keyword STREAMS
   };
   std::string_view name = {};
   int arity = 0;  // argument count including the name; -N means at least N
   // Flag characters:
   //   w: write, r: readonly, a: asking, c: Pub/Sub, p: sharded Pub/Sub, m: not queued by MULTI,
-  //   s: allowed for RESP2 subscribers, o: has subcommands, ?: recognized but not modelled.
+  //   s: allowed for RESP2 subscribers, o: has subcommands, ?: recognized but not modelled, n:
+  //   allowed before AUTH.
   std::string_view flags = {};
   Reply (*run)(Context&, const Args&) = nullptr;
   ArgKind arg_kind = ArgKind::none;

@@ -17,6 +17,8 @@ namespace slotlab::protocol {
 struct Command final : sim::Message {
   std::vector<std::string> args;
   std::uint32_t connection = 0;  // identifies one of the caller's connections
+  // Sent by, or on behalf of, a program outside Slotlab. Only these need the password.
+  bool external = false;
   auto members() const { return std::tie(args, connection); }
   void encode(sim::Encoder& out) const override { sim::encode(out, members()); }
 };

@@ -26,7 +26,8 @@ struct Identity {
   std::string id = {};                 // 40 lower-case hexadecimal digits
   sim::ActorId actor = sim::kNoActor;  // the process that has this identity
   std::string ip = "127.0.0.1";
-  std::uint16_t port = 0;  // bus port is port + 10000
+  std::uint16_t port = 0;     // bus port is port + 10000
+  std::string hostname = {};  // announced host name, if any
 };
 
 class IdComparisons;

@@ -25,6 +25,7 @@ struct LiveOptions {
   std::vector<protocol::SlotRange> slots = {};
   // Additional named actors, numbered after all others.
   std::vector<std::pair<std::string, std::shared_ptr<const sim::Actor>>> extra_actors = {};
+  std::shared_ptr<const node::ServedSettings> served = {};
 };
 
 struct BuildOptions {

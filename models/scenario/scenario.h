@@ -51,7 +51,10 @@ struct NodeSpec {
   std::vector<Sourced<protocol::SlotRange>> slots;  // masters only
   bool anchor = false;                              // owns an extra slot that is never migrated
   std::vector<KeysInSlot> keys;
-  bool no_failover = false;  // cluster-replica-no-failover in the configuration file
+  bool no_failover = false;   // cluster-replica-no-failover in the configuration file
+  bool joined = true;         // false: a new master that knows no other node, and that none knows
+  std::string ip = {};        // an IPv4 loopback address; empty: 127.0.0.1
+  std::string hostname = {};  // cluster-announce-hostname
   // Overrides of position-dependent defaults, set by the bystander reduction. Not in the file
   // format.
   std::optional<protocol::Slot> anchor_slot;
@@ -173,6 +176,9 @@ struct ServerSpec {
   bool allow_replica_migration = true;
   bool persist_keys = true;
   bool reads_when_down = false;
+  // These two affect only the programs that connect through `serve` or `test`.
+  std::string password = {};              // requirepass; empty: none
+  bool prefer_hostnames = false;          // cluster-preferred-endpoint-type hostname
   std::uint32_t node_timeout_ms = 15000;  // 1..86400000
   // Lifetime of a CLUSTER FORGET entry, 1..86400000. Unset means unlimited.
   std::optional<std::uint32_t> blacklist_ttl_ms = 60000;

@@ -27,6 +27,8 @@ struct ClusterOptions {
   std::vector<std::uint16_t> ports = {};        // one per node; empty for default ports
   bool settle = true;               // run until the cluster is stable; otherwise start at time 0
   sim::StepObserver observer = {};  // optional; called for each event while time advances
+  // Set if real programs connect: the Unix time, in ms, at time 0. See node::ServedSettings.
+  std::optional<std::uint64_t> unix_time_ms = {};
 };
 
 // A reply, push message or connection failure delivered to an external client.

@@ -13,6 +13,7 @@
 #include "models/analysis/check/check.h"
 #include "models/properties/registry.h"
 #include "models/protocol/dialect.h"
+#include "models/protocol/rules.h"
 #include "models/scenario/builtin.h"
 #include "models/scenario/fault_syntax.h"
 #include "models/scenario/load.h"

@@ -9,6 +9,7 @@
 #include "models/node/heartbeat.h"
 #include "models/node/migration/reconcile.h"
 #include "models/node/persistence/persistence.h"
+#include "models/protocol/rules.h"
 #include "sim/base/assert.h"
 
 namespace slotlab::node {

@@ -5,6 +5,7 @@
 #include <memory>
 
 #include "models/node/ownership/slot_table.h"
+#include "models/protocol/rules.h"
 
 namespace slotlab::node {
 namespace {

@@ -5,6 +5,7 @@
 
 #include "models/node/failover/cluster_state.h"
 #include "models/node/persistence/persistence.h"
+#include "models/protocol/rules.h"
 #include "sim/base/assert.h"
 
 namespace slotlab::node {

@@ -13,6 +13,7 @@
 #include "models/node/modules.h"
 #include "models/node/persistence/persistence.h"
 #include "models/protocol/packet.h"
+#include "models/protocol/rules.h"
 #include "sim/base/assert.h"
 
 namespace slotlab::node {

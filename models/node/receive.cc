@@ -11,6 +11,7 @@
 #include "models/node/ownership/epochs.h"
 #include "models/node/ownership/slot_table.h"
 #include "models/node/ownership/update_slots.h"
+#include "models/protocol/rules.h"
 
 namespace slotlab::node {
 namespace {

@@ -10,6 +10,7 @@
 #include "models/node/replies.h"
 #include "models/node/serving/keyspace.h"
 #include "models/protocol/packet.h"
+#include "models/protocol/rules.h"
 #include "models/protocol/slot_migration.h"
 #include "sim/base/assert.h"
 

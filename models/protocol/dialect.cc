@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <initializer_list>
 
+#include "models/protocol/rules.h"
 #include "sim/base/assert.h"
 #include "sim/base/text.h"
 

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "models/protocol/dialect.h"
+#include "models/protocol/rules.h"
 
 namespace slotlab::protocol {
 namespace {

@@ -7,6 +7,7 @@
 
 #include "models/node/persistence/nodes_text.h"
 #include "models/protocol/key_slot.h"
+#include "models/protocol/rules.h"
 #include "models/scenario/aliases.h"
 #include "models/scenario/command_parser.h"
 #include "models/scenario/load.h"

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "models/protocol/dialect.h"
+#include "models/protocol/rules.h"
 
 namespace slotlab::generators {
 

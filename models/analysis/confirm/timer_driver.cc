@@ -7,6 +7,7 @@
 
 #include "models/node/failover/cluster_state.h"
 #include "models/node/failover/peer_state.h"
+#include "models/protocol/rules.h"
 #include "sim/base/text.h"
 
 namespace slotlab::confirm {

@@ -12,6 +12,7 @@
 #include "models/node/replication.h"
 #include "models/node/serving/keyspace.h"
 #include "models/protocol/packet.h"
+#include "models/protocol/rules.h"
 
 namespace slotlab::node {
 namespace {

@@ -15,6 +15,7 @@
 #include "models/node/persistence/nodes_text.h"
 #include "models/node/replication.h"
 #include "models/node/replies.h"
+#include "models/protocol/rules.h"
 
 namespace slotlab::node {
 

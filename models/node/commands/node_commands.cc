@@ -17,6 +17,7 @@
 #include "models/node/replies.h"
 #include "models/node/serving/keyspace.h"
 #include "models/node/step_codes.h"
+#include "models/protocol/rules.h"
 #include "sim/base/assert.h"
 
 namespace slotlab::node {

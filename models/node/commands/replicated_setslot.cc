@@ -11,6 +11,7 @@
 #include "models/node/ownership/setslot.h"
 #include "models/node/replication.h"
 #include "models/node/replies.h"
+#include "models/protocol/rules.h"
 
 namespace slotlab::node {
 namespace {

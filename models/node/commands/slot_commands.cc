@@ -10,6 +10,7 @@
 #include "models/node/replies.h"
 #include "models/node/serving/keyspace.h"
 #include "models/protocol/key_slot.h"
+#include "models/protocol/rules.h"
 
 namespace slotlab::node {
 

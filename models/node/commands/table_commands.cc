@@ -6,6 +6,7 @@
 #include "models/node/commands/command_table.h"
 #include "models/node/modules.h"
 #include "models/protocol/missing_commands.h"
+#include "models/protocol/rules.h"
 
 namespace slotlab::node {
 namespace {

@@ -7,6 +7,7 @@
 #include "models/node/heartbeat.h"
 #include "models/node/ownership/slot_table.h"
 #include "models/node/step_codes.h"
+#include "models/protocol/rules.h"
 
 namespace slotlab::node {
 

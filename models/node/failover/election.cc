@@ -11,6 +11,7 @@
 #include "models/node/persistence/persistence.h"
 #include "models/node/replication.h"
 #include "models/node/step_codes.h"
+#include "models/protocol/rules.h"
 
 namespace slotlab::node {
 

@@ -5,6 +5,7 @@
 #include "models/node/migration/reconcile.h"
 #include "models/node/replication.h"
 #include "models/node/step_codes.h"
+#include "models/protocol/rules.h"
 
 namespace slotlab::node {
 namespace {

@@ -14,6 +14,7 @@
 #include "models/node/failover/replica_migration.h"
 #include "models/node/ownership/slot_table.h"
 #include "models/node/replication.h"
+#include "models/protocol/rules.h"
 
 namespace slotlab::node {
 

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "models/protocol/rules.h"
 #include "sim/base/assert.h"
 
 namespace slotlab::node {

@@ -12,6 +12,7 @@
 #include "models/node/ownership/slot_table.h"
 #include "models/node/replication.h"
 #include "models/node/replies.h"
+#include "models/protocol/rules.h"
 #include "sim/base/text.h"
 
 namespace slotlab::node {

@@ -5,6 +5,7 @@
 #include <iterator>
 
 #include "models/node/replication.h"
+#include "models/protocol/rules.h"
 #include "sim/base/assert.h"
 
 namespace slotlab::node {

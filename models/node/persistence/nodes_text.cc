@@ -3,6 +3,8 @@
 
 #include <fmt/format.h>
 
+#include "models/protocol/rules.h"
+
 namespace slotlab::node {
 
 namespace {

@@ -6,6 +6,7 @@
 
 #include "models/node/ownership/slot_table.h"
 #include "models/node/serving/keyspace.h"
+#include "models/protocol/rules.h"
 #include "sim/base/assert.h"
 
 namespace slotlab::node {

@@ -5,6 +5,7 @@
 #include "models/node/replies.h"
 #include "models/node/serving/commands.h"
 #include "models/node/serving/keyspace.h"
+#include "models/protocol/rules.h"
 
 namespace slotlab::node {
 namespace {

@@ -10,6 +10,7 @@
 
 #include "models/node/replication.h"
 #include "models/protocol/key_slot.h"
+#include "models/protocol/rules.h"
 #include "sim/base/assert.h"
 
 namespace slotlab::node {

@@ -13,6 +13,7 @@
 #include "models/node/serving/keyspace.h"
 #include "models/node/step_codes.h"
 #include "models/protocol/packet.h"
+#include "models/protocol/rules.h"
 #include "sim/base/assert.h"
 #include "sim/base/quantities.h"
 

@@ -8,6 +8,7 @@
 #include "models/node/ownership/slot_table.h"
 #include "models/node/serving/keyspace.h"
 #include "models/protocol/key_slot.h"
+#include "models/protocol/rules.h"
 
 namespace slotlab::node {
 namespace {

@@ -5,6 +5,7 @@
 
 #include "models/protocol/dialect.h"
 #include "models/protocol/key_slot.h"
+#include "models/protocol/rules.h"
 #include "models/repair/evidence/info_text.h"
 #include "sim/base/text.h"
 

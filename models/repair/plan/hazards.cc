@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "models/protocol/dialect.h"
+#include "models/protocol/rules.h"
 #include "models/repair/plan/steps.h"
 
 namespace slotlab::repair {

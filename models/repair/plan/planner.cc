@@ -8,6 +8,7 @@
 #include <span>
 
 #include "models/protocol/dialect.h"
+#include "models/protocol/rules.h"
 #include "models/repair/plan/hazards.h"
 #include "models/repair/plan/steps.h"
 

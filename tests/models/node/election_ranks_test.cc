@@ -9,6 +9,7 @@
 #include "models/node/failover/election.h"
 #include "models/node/failover/manual.h"
 #include "models/node/failover/replica_migration.h"
+#include "models/protocol/rules.h"
 #include "tests/models/node/harness.h"
 
 namespace slotlab::node {

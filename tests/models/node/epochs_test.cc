@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "models/protocol/rules.h"
 #include "tests/models/node/test_node.h"
 
 namespace slotlab::node {

@@ -8,6 +8,7 @@
 
 #include "models/node/ownership/setslot.h"
 #include "models/node/step_codes.h"
+#include "models/protocol/rules.h"
 #include "sim/system/world.h"
 #include "tests/models/node/test_node.h"
 

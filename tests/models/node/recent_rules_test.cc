@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "models/protocol/rules.h"
 #include "tests/models/node/harness.h"
 
 namespace slotlab::node {

@@ -2,6 +2,7 @@
 // have config epochs 1, 2 and 3, and A owns slot 7.
 #include <gtest/gtest.h>
 
+#include "models/protocol/rules.h"
 #include "tests/models/node/test_node.h"
 
 namespace slotlab::node {

@@ -5,6 +5,8 @@
 
 #include <set>
 
+#include "models/protocol/rules.h"
+
 namespace slotlab::protocol {
 namespace {
 

@@ -10,6 +10,7 @@
 #include <string>
 
 #include "models/properties/goal.h"
+#include "models/protocol/rules.h"
 #include "models/scenario/build.h"
 #include "models/scenario/load.h"
 #include "models/scenario/tree.h"

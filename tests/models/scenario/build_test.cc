@@ -11,6 +11,7 @@
 
 #include "models/node/node.h"
 #include "models/operator/operator.h"
+#include "models/protocol/rules.h"
 #include "models/scenario/load.h"
 #include "models/scenario/tree.h"
 #include "models/scenario/write.h"

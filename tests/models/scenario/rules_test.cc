@@ -7,6 +7,7 @@
 #include <set>
 
 #include "models/protocol/dialect.h"
+#include "models/protocol/rules.h"
 #include "models/scenario/load.h"
 
 namespace slotlab::scenario {

@@ -164,10 +164,12 @@ struct VolatileState {
   // Both are empty unless NodeSettings::uses_wait is set.
   std::map<NodeId, std::uint64_t> acknowledged;  // replication offset by attached replica
   std::map<std::uint8_t, PendingWait> waits;     // by timer number
+  // Rule::import_outranks_source: the source of each imported slot, while it still claims the slot.
+  std::map<SlotClass, NodeId> recent_imports;
   auto members() const {
     return std::tie(peers, not_claiming, blacklist, state_ok, size, rejoin_delay, election, manual,
                     replicating_from, loading, attached, syncing, offset, pending, connections,
-                    migration, waiting, data_connection, acknowledged, waits);
+                    migration, waiting, data_connection, acknowledged, waits, recent_imports);
   }
   bool operator==(const VolatileState&) const = default;
 };

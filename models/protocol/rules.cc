@@ -143,6 +143,15 @@ constexpr std::array<RuleRow, kRuleCount> kRuleRows = {{
     {Rule::failover_moves_slots, "failover-moves-slots", kOwner,
      "When a demoted master announces its new master, the receiver reassigns the slots to "
      "that node immediately."},
+    {Rule::failover_moves_listed_slots, "failover-moves-listed-slots", kOwner,
+     "Proposed fix: a demoted master's header moves only the slots that it lists to the new "
+     "master."},
+    {Rule::import_outranks_source, "import-outranks-source", kOwner,
+     "Proposed fix: until the source of a completed import stops claiming the slot, the "
+     "destination bumps its epoch instead of releasing the slot to it."},
+    {Rule::election_outranks_bump, "election-outranks-bump", kOwner,
+     "Proposed fix: an election skips one epoch, and a bump without consensus takes the greatest "
+     "config epoch plus one."},
     {Rule::stale_role_ignored, "stale-role-ignored", kOther,
      "A header from a demoted master is discarded if it is older than the receiver's view "
      "of that node or of its new master."},

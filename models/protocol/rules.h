@@ -66,6 +66,9 @@ enum class Rule : std::uint8_t {
   slots_listed_in_order,           // CLUSTER SLOTS is sorted by slot and includes node ids
   longer_strings_embedded,         // embstr up to 44 bytes instead of 39
   failover_moves_slots,            // a demoted master's header moves its slots to the new master
+  failover_moves_listed_slots,     // proposed: it moves only the slots that the header lists
+  import_outranks_source,          // proposed: a late claim of an import's source causes a bump
+  election_outranks_bump,          // proposed: elections skip an epoch that a bump can take
   stale_role_ignored,              // a stale header from a demoted master is discarded
   epoch_change_broadcast,          // unilateral epoch bumps and demotions are broadcast
   votes_rate_limited,              // one vote for a master's slots within twice the node timeout

@@ -33,6 +33,7 @@ slotlab_library(slotlab_node
     # Packet processing and command dispatch
     receive.cc
     heartbeat_timers.cc
+    commands/client_pause.cc
     commands/command_table.cc
     commands/dispatch.cc
     commands/epoch_commands.cc

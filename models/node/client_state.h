@@ -6,6 +6,7 @@
 #include <compare>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <tuple>
@@ -103,14 +104,23 @@ struct Migration {
   bool operator==(const Migration&) const = default;
 };
 
-// A client that is blocked in WAIT.
+// A client that is blocked in WAIT, or on a key.
 struct PendingWait {
   Caller caller;
   std::uint64_t offset = 0;
-  std::uint64_t needed = 0;      // number of replicas
-  std::uint64_t timeout_ms = 0;  // 0: none
-  auto members() const { return std::tie(caller, offset, needed, timeout_ms); }
+  std::uint64_t needed = 0;                      // number of replicas
+  std::uint64_t timeout_ms = 0;                  // 0: none
+  std::optional<protocol::SlotClass> slot = {};  // set if it is blocked on a key
+  auto members() const { return std::tie(caller, offset, needed, timeout_ms, slot); }
   bool operator==(const PendingWait&) const = default;
+};
+
+// A pause that postpones the commands of clients until a timer ends it.
+struct ClientPause {
+  std::uint64_t length_ms = 0;
+  bool writes_only = true;
+  auto members() const { return std::tie(length_ms, writes_only); }
+  bool operator==(const ClientPause&) const = default;
 };
 
 struct WaitingCommand {

@@ -22,9 +22,8 @@ struct Todo {
   bool handle_failover = false;
   bool handle_manual_failover = false;
   // Atomic slot migration:
-  bool reconcile_jobs = false;          // slot ownership or the node's role changed
-  bool demoted = false;                 // the node changed from master to replica
-  bool left_shard = false;              // the node's new master is in another shard
+  bool reconcile_jobs = false;  // slot ownership or the node's role changed
+
   std::string cancel_jobs_reason = {};  // if not empty, all jobs are cancelled
 };
 

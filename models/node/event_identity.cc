@@ -65,6 +65,10 @@ EventArgs identify_step(const NodeState& state, const NodeSettings& settings, si
       return {"setslot-timeout", std::to_string(b + 1)};
     case StepKind::wait_timeout:
       return {"wait-timeout", std::to_string(b + 1)};
+    case StepKind::unpause:
+      return {"unpause"};
+    case StepKind::validity_timeout:
+      return {b == kProcessEnded ? "validity-timeout" : "validity-timeout-unresponsive"};
     case StepKind::detached:
       return with_node(b == kProcessEnded ? "replica-crashed" : "replica-timeout");
     case StepKind::key_expiry:
@@ -168,6 +172,11 @@ EventArgs identify(const protocol::Disconnected&, const NodeSettings&) { return 
 
 EventArgs identify(const protocol::SyncRequest& request, const NodeSettings& settings) {
   return {"sync-request", identify_node(settings, request.replica)};
+}
+
+EventArgs identify(const protocol::SyncContinue& reply, const NodeSettings& settings) {
+  return {"sync-continue", identify_node(settings, reply.master),
+          std::to_string(reply.commands.size())};
 }
 
 EventArgs identify(const protocol::SyncData& data, const NodeSettings& settings) {

@@ -28,6 +28,7 @@ EventArgs identify(const protocol::ReplyMessage& message, const NodeSettings& se
 EventArgs identify(const protocol::ConnectionClosed& closed, const NodeSettings& settings);
 EventArgs identify(const protocol::Disconnected& message, const NodeSettings& settings);
 EventArgs identify(const protocol::SyncRequest& request, const NodeSettings& settings);
+EventArgs identify(const protocol::SyncContinue& reply, const NodeSettings& settings);
 EventArgs identify(const protocol::SyncData& data, const NodeSettings& settings);
 EventArgs identify(const protocol::ReplicatedCommand& command, const NodeSettings& settings);
 EventArgs identify(const protocol::ReplicationAck& ack, const NodeSettings& settings);

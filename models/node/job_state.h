@@ -41,12 +41,13 @@ struct Job {
   bool retried = false;
   bool target_disconnected = false;  // source: the connection closed after the grant
   std::string last_error = {};       // recorded only with keep_finished_jobs
+  bool has_snapshot = false;         // likewise; Redis target: this attempt has loaded the snapshot
   protocol::NodeId peer() const { return is_import ? source : target; }
   // True if the job is connected or connecting to its peer.
   bool active() const { return phase >= JobPhase::handshake && phase <= JobPhase::granted; }
   auto members() const {
     return std::tie(id, is_import, source, target, slots, phase, attempt, retried,
-                    target_disconnected, last_error);
+                    target_disconnected, last_error, has_snapshot);
   }
   bool operator==(const Job&) const = default;
 };

@@ -8,6 +8,7 @@
 #include <cstring>
 #include <utility>
 
+#include "models/node/commands/client_pause.h"
 #include "models/node/commands/cluster_commands.h"
 #include "models/node/commands/command_table.h"
 #include "models/node/commands/dispatch.h"
@@ -40,6 +41,7 @@ constexpr Module kModules[] = {
     {.steps = replication_steps, .messages = replication_messages},
     {.steps = replicated_setslot_steps, .messages = replicated_setslot_messages},
     {.steps = wait_steps, .commands = wait_commands},
+    {.steps = client_pause_steps},
     {.messages = client_messages, .commands = connection_commands},
     {.steps = expiry_steps, .commands = key_commands},
     {.commands = string_commands},
@@ -128,7 +130,7 @@ void append_enabled_cache_key(const NodeState& state, const NodeSettings& settin
                          !memory.election.due && !memory.manual.running && !memory.migration &&
                          !memory.loading && memory.blacklist.empty() && state.expires.empty() &&
                          state.jobs.list.empty() && state.jobs.pending_trims.empty() &&
-                         memory.waits.empty();
+                         memory.waits.empty() && !memory.client_pause;
   if (!cacheable) return;
   // This runs after each event, on hundreds of records. The first eight bytes of a record contain
   // every field except the epoch, so copy them directly.
@@ -145,14 +147,15 @@ void append_enabled_cache_key(const NodeState& state, const NodeSettings& settin
   for (const auto& [first, node] : state.config.owner.runs()) owners[protocol::index(node)] = true;
   std::memcpy(next, owners.data(), sizeof owners);
   BitPacker bits(out);
-  bits.add(state.config.me).add(memory.replicating_from).end();
+  bits.add(state.config.me).add(memory.replicating_from).flag(memory.data_too_old).end();
   for (const auto& [id, peer] : memory.peers) {
     bits.add(id).flag(peer.fail_undo_elapsed).flag(peer.voted_recently);
     bits.flag(peer.migrate_target).flag(peer.no_link).end();
     for (const NodeId reporter : peer.fail_reports) bits.add(reporter).end();
   }
   for (const NodeId replica : memory.attached) bits.add(replica).end();
-  for (const PendingSetslot& pending : memory.pending) bits.flag(pending.times_out).end();
+  for (const PendingSetslot& pending : memory.pending)
+    out.push_back(pending.timeout_ms << 8 | pending.timer);
 }
 
 const TimerHandler& find_handler(sim::StepCode code) {

@@ -147,6 +147,40 @@ std::string format_detach_step(const NodeState&, const NodeSettings& settings, s
                                        : fmt::format("times out waiting for replica {}", name);
 }
 
+// Needs clocks: a search would let this timer, the longest of all, prevent every election.
+// SOURCE: Redis 7.0.15, data_age in clusterHandleSlaveFailover.
+void enable_validity_timeout(const NodeState& state, const NodeSettings& settings,
+                             EnabledSteps& out) {
+  if (!settings.timed_guards || settings.replica_validity_factor == 0) return;
+  const NodeId master = state.config.nodes.at(state.config.me).master;
+  if (master == kNoNode || state.memory.data_too_old) return;
+  constexpr sim::Duration kPingPeriod = sim::seconds(10);  // repl-ping-replica-period
+  const sim::Duration limit{kPingPeriod.us +
+                            settings.node_timeout.us * (settings.replica_validity_factor + 1u)};
+  const auto enable = [&](std::uint32_t cause, sim::Guard guard, sim::Duration delay) {
+    out.push_back({.code = make_step(StepKind::validity_timeout, master, cause),
+                   .guard = guard,
+                   .peer = settings.directory[master].actor,
+                   .delay_min = delay,
+                   .delay_max = delay});
+  };
+  enable(kProcessEnded, sim::Guard::dead, limit);
+  // The age starts again from zero when a silent link times out.
+  const sim::Duration timeout = settings.replication_timeout;
+  enable(kLinkTimeout, sim::Guard::unresponsive, timeout < limit ? timeout + limit : limit);
+}
+
+void expire_data(Context& context, sim::StepCode) {
+  close_master_link(context);
+  context.memory().data_too_old = true;
+}
+
+std::string format_validity_step(const NodeState&, const NodeSettings& settings,
+                                 sim::StepCode code) {
+  return fmt::format("has been disconnected from {} for too long to replace it",
+                     settings.directory[step_node(code)].name);
+}
+
 // Replies with a snapshot if this node is the requested master and is not blocked.
 void on_sync_request(Context& context, Sender from, const protocol::SyncRequest& request) {
   if (context.memory().migration) {
@@ -188,7 +222,9 @@ void on_sync_data(Context& context, Sender, const protocol::SyncData& data) {
   context.state.expires.clear();
   for (const auto& [key, ttl_ms] : data.ttl_ms) context.state.expires[key] = {.ttl_ms = ttl_ms};
   context.state.unlogged.clear();  // a full sync rewrites the AOF
-  std::erase_if(context.state.jobs.list, [](const Job& job) { return !is_finished(job.phase); });
+  const bool lists_own_jobs = context.settings.migrations == AtomicMigration::by_target;
+  std::erase_if(context.state.jobs.list,
+                [&](const Job& job) { return !lists_own_jobs || !is_finished(job.phase); });
   if (context.rule(Rule::setslot_replicated_first)) {
     context.memory().loading = {data.migrating_to, data.importing_from};
   }
@@ -311,6 +347,7 @@ std::span<const TimerHandler> replication_steps() {
   static constexpr TimerHandler kHandlers[] = {
       {StepKind::full_sync, enable_full_sync, request_full_sync, format_full_sync_step},
       {StepKind::load_snapshot, enable_loading, load, format_loading_step},
+      {StepKind::validity_timeout, enable_validity_timeout, expire_data, format_validity_step},
       {StepKind::detached, enable_detach, drop_replica, format_detach_step}};
   return kHandlers;
 }

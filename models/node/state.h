@@ -18,6 +18,7 @@
 
 #include "models/node/client_state.h"
 #include "models/node/job_state.h"
+#include "models/node/replication_state.h"
 #include "models/protocol/directory.h"
 #include "models/protocol/node_set.h"
 #include "models/protocol/slot_map.h"
@@ -111,12 +112,13 @@ struct PendingSetslot {
   std::vector<std::string> args;
   sim::ActorId caller = sim::kNoActor;
   std::uint32_t connection = 0;
-  bool times_out = true;     // false: TIMEOUT 0
-  std::uint64_t offset = 0;  // replication offset that the replicas must acknowledge
-  std::uint8_t needed = 0;   // number of acknowledgements required
+  std::uint64_t timeout_ms = 0;  // 0: none
+  std::uint8_t timer = 0;        // unique among the pending commands
+  std::uint64_t offset = 0;      // replication offset that the replicas must acknowledge
+  std::uint8_t needed = 0;       // number of acknowledgements required
   NodeSet acknowledged;
   auto members() const {
-    return std::tie(args, caller, connection, times_out, offset, needed, acknowledged);
+    return std::tie(args, caller, connection, timeout_ms, timer, offset, needed, acknowledged);
   }
   bool operator==(const PendingSetslot&) const = default;
 };
@@ -164,12 +166,21 @@ struct VolatileState {
   // Both are empty unless NodeSettings::uses_wait is set.
   std::map<NodeId, std::uint64_t> acknowledged;  // replication offset by attached replica
   std::map<std::uint8_t, PendingWait> waits;     // by timer number
+  History history;
+  // cluster-replica-validity-factor forbids an automatic election until the next sync.
+  bool data_too_old = false;
+  std::uint8_t master_connection = 0;                  // SyncRequest::connection; wraps around
+  std::map<NodeId, std::uint8_t> replica_connections;  // the same by attached replica, unless 0
+  std::optional<ClientPause> client_pause;
+  std::vector<protocol::StreamEntry> unapplied;  // received from the master during the pause
   // Rule::import_outranks_source: the source of each imported slot, while it still claims the slot.
   std::map<SlotClass, NodeId> recent_imports;
   auto members() const {
     return std::tie(peers, not_claiming, blacklist, state_ok, size, rejoin_delay, election, manual,
                     replicating_from, loading, attached, syncing, offset, pending, connections,
-                    migration, waiting, data_connection, acknowledged, waits, recent_imports);
+                    migration, waiting, data_connection, acknowledged, waits, history, data_too_old,
+                    master_connection, replica_connections, client_pause, unapplied,
+                    recent_imports);
   }
   bool operator==(const VolatileState&) const = default;
 };
@@ -187,9 +198,11 @@ struct NodeState {
   DurableState written;  // nodes.conf in the operating system's page cache
   // nodes.conf as of the last fsync. Equals `written` unless power loss faults are enabled.
   DurableState synced;
+  SavedSnapshot dump;                   // tracked only if a restart can load it
+  std::uint16_t histories_started = 0;  // keeps replication IDs unique across restarts
   auto members() const {
-    return std::tie(config, memory, keys, expires, unlogged, interrupted_clients, jobs, written,
-                    synced);
+    return std::tie(config, memory, keys, expires, unlogged, interrupted_clients, dump,
+                    histories_started, jobs, written, synced);
   }
   bool operator==(const NodeState&) const = default;
 };

@@ -15,14 +15,17 @@ enum class StepKind : std::uint8_t {
   heartbeat,  // a: peer, b: stream. A merged heartbeat
   ping,       // a: peer. The timer that sends the next PING
   // replication.cc
-  full_sync,      // a: master. The replica requests a snapshot
+  full_sync,      // a: master. The replica sends PSYNC, which may also yield a partial resync
   load_snapshot,  // the replica finishes loading the snapshot
   // commands/replicated_setslot.cc
-  setslot_timeout,  // b: index of the pending command
+  setslot_timeout,  // b: PendingSetslot::timer
   // commands/wait.cc
   wait_timeout,  // b: key in VolatileState::waits
+  // commands/client_pause.cc
+  unpause,
   // replication.cc
-  detached,  // a: replica, b: kLinkTimeout or kProcessEnded
+  detached,          // a: replica, b: kLinkTimeout or kProcessEnded
+  validity_timeout,  // a: master, b: likewise. The data becomes too old for an election
   // serving/keyspace.cc
   key_expiry,  // a: index in NodeState::expires, b: logical expiry or deletion
   // failover/steps.cc

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "sim/base/quantities.h"
 #include "sim/base/text.h"
 
 namespace slotlab::protocol {
@@ -23,7 +24,13 @@ std::string format_replicated_command(const ReplicatedCommand& command) {
 }  // namespace
 
 std::string to_text(const SyncRequest& request, const Directory& directory) {
-  return fmt::format("{} requests a full sync", directory[request.replica].name);
+  return fmt::format("{} requests a {}", directory[request.replica].name,
+                     request.history.is_set() ? "partial resync" : "full sync");
+}
+
+std::string to_text(const SyncContinue& reply, const Directory& directory) {
+  return fmt::format("partial resync from {} with {}", directory[reply.master].name,
+                     format_count(reply.commands.size(), "command"));
 }
 
 std::string to_text(const SyncData& data, const Directory& directory) {

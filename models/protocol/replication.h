@@ -15,24 +15,55 @@
 
 namespace slotlab::protocol {
 
-// A replica's request for a full sync, sent as a call. The reply is SyncData. There is no reply
-// unless the receiver is a master that knows the replica.
+// Identifies a replication history. A server generates 40 random digits; the model uses the node
+// that began the history and a sequence number.
+struct ReplicationId {
+  NodeId creator = kNoNode;
+  std::uint16_t number = 0;
+  bool is_set() const { return creator != kNoNode; }
+  auto members() const { return std::tie(creator, number); }
+  bool operator==(const ReplicationId&) const = default;
+};
+
+// A stored message of the replication stream: a ReplicatedCommand or a ReplicatedJob.
+struct StreamEntry {
+  sim::MessagePtr message;
+  auto members() const { return std::tuple(sim::encode_message(*message)); }
+  bool operator==(const StreamEntry& other) const { return members() == other.members(); }
+};
+
+// PSYNC, sent as a call. The reply is SyncData or SyncContinue. There is no reply unless the
+// receiver is a master.
 struct SyncRequest final : sim::Message {
   NodeId replica = kNoNode;
   NodeId master = kNoNode;
-  auto members() const { return std::tie(replica, master); }
+  ReplicationId history;  // unset: the replica needs a full sync
+  std::uint64_t offset = 0;
+  std::uint8_t connection = 0;  // distinguishes the replica's successive connections
+  auto members() const { return std::tie(replica, master, history, offset, connection); }
   void encode(sim::Encoder& out) const override { sim::encode(out, members()); }
 };
 
+// A partial resync: +CONTINUE and the commands that the replica has missed.
+struct SyncContinue final : sim::Message {
+  NodeId master = kNoNode;
+  ReplicationId history;
+  std::vector<StreamEntry> commands;
+  auto members() const { return std::tie(master, history, commands); }
+  void encode(sim::Encoder& out) const override { sim::encode(out, members()); }
+};
+
+// A full sync: +FULLRESYNC and the snapshot.
 struct SyncData final : sim::Message {
   NodeId master = kNoNode;
+  ReplicationId history;
   std::uint64_t offset = 0;
   std::vector<std::map<std::string, std::string>> keys;  // indexed by slot class
   std::map<std::string, std::uint64_t> ttl_ms;           // only keys with an expiry
   SlotMap migrating_to;  // Valkey 8.0: the snapshot includes the master's open slots
   SlotMap importing_from;
   auto members() const {
-    return std::tie(master, offset, keys, ttl_ms, migrating_to, importing_from);
+    return std::tie(master, history, offset, keys, ttl_ms, migrating_to, importing_from);
   }
   void encode(sim::Encoder& out) const override { sim::encode(out, members()); }
 };
@@ -62,12 +93,14 @@ struct ReplicationAck final : sim::Message {
 // The replica closes the connection because it no longer replicates this master.
 struct ReplicaDetach final : sim::Message {
   NodeId replica = kNoNode;
-  auto members() const { return std::tie(replica); }
+  std::uint8_t connection = 0;  // as in its SyncRequest
+  auto members() const { return std::tie(replica, connection); }
   void encode(sim::Encoder& out) const override { sim::encode(out, members()); }
 };
 
 // Each overload formats a message on one line.
 std::string to_text(const SyncRequest& request, const Directory& directory);
+std::string to_text(const SyncContinue& reply, const Directory& directory);
 std::string to_text(const SyncData& data, const Directory& directory);
 std::string to_text(const ReplicatedCommand& command, const Directory& directory);
 std::string to_text(const ReplicationAck& ack, const Directory& directory);

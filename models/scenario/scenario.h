@@ -176,6 +176,8 @@ struct ServerSpec {
   bool allow_replica_migration = true;
   bool persist_keys = true;
   bool reads_when_down = false;
+  bool partial_resync = true;  // false: as if the replication backlog had always overflowed
+  std::uint16_t replica_validity_factor = 10;  // 0..1000; 0: no limit
   // These two affect only the programs that connect through `serve` or `test`.
   std::string password = {};              // requirepass; empty: none
   bool prefer_hostnames = false;          // cluster-preferred-endpoint-type hostname

@@ -21,7 +21,7 @@ constexpr sim::Duration kMinHandshakeTimeout = sim::seconds(1);
 constexpr sim::Duration kMaxRejoinDelay = sim::seconds(5);
 constexpr sim::Duration kManualFailoverTimeout = sim::seconds(5);
 constexpr sim::Duration kReplicaMigrationDelay = sim::seconds(5);
-constexpr sim::Duration kDefaultSetslotTimeout = sim::seconds(2);
+
 constexpr sim::Duration kBlacklistTtl = sim::seconds(61);  // measured in whole seconds
 constexpr sim::Duration kElectionRetryTime{4 * kNodeTimeout.us};
 
@@ -55,9 +55,9 @@ std::optional<sim::Duration> find_packet_timeout(const Activation& activation) {
                                                                               : kLongestTimeout;
 }
 
-sim::Duration find_setslot_timeout(const Args& args) {
-  if (!equals_ignore_case(args[args.size() - 2], "TIMEOUT")) return kDefaultSetslotTimeout;
-  return sim::milliseconds(read_digits<std::uint32_t>(args.back()).value_or(0));
+sim::Duration find_setslot_timeout(const node::NodeState& state, std::uint8_t timer) {
+  return sim::milliseconds(
+      std::ranges::find(state.memory.pending, timer, &node::PendingSetslot::timer)->timeout_ms);
 }
 
 }  // namespace
@@ -275,11 +275,15 @@ void TimerDriver::fire(const Activation& activation) {
     case StepKind::membership_timeout:
       return fire_membership_timer(activation);
     case StepKind::setslot_timeout:
-      return let_elapse(activation,
-                        find_setslot_timeout(activation.before.memory.pending[argument].args));
+      return let_elapse(activation, find_setslot_timeout(activation.before, argument));
     case StepKind::wait_timeout:
       return let_elapse(activation,
                         sim::milliseconds(activation.before.memory.waits.at(argument).timeout_ms));
+    case StepKind::unpause:
+      return let_elapse(activation,
+                        sim::milliseconds(activation.before.memory.client_pause->length_ms));
+    case StepKind::validity_timeout:
+      throw UnsupportedEvent{"a replica's data does not age in a replay"};
     case StepKind::key_expiry:
       return expire_key(activation);
     case StepKind::migrate_refused:

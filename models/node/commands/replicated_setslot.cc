@@ -5,6 +5,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <bitset>
 #include <utility>
 
 #include "models/node/before_sleep.h"
@@ -15,8 +17,6 @@
 
 namespace slotlab::node {
 namespace {
-
-constexpr sim::Duration kSetslotTimeout = sim::milliseconds(2000);
 
 Caller make_caller(const PendingSetslot& pending) {
   return {.actor = pending.caller, .connection = pending.connection};
@@ -49,18 +49,23 @@ void on_acknowledged(Context& context, Sender, const protocol::ReplicationAck& a
 void enable_setslot_timeouts(const NodeState& state, const NodeSettings& settings,
                              EnabledSteps& out) {
   if (!settings.dialect.has(protocol::Rule::setslot_replicated_first)) return;
-  for (std::size_t i = 0; i < state.memory.pending.size(); ++i) {
-    if (!state.memory.pending[i].times_out) continue;
-    out.push_back({.code = make_step(StepKind::setslot_timeout, 0u, static_cast<std::uint32_t>(i)),
-                   .delay_min = kSetslotTimeout,
-                   .delay_max = kSetslotTimeout});
+  std::bitset<256> seen;  // further commands take turns with the last timer
+  for (const PendingSetslot& pending : state.memory.pending) {
+    if (seen[pending.timer]) continue;
+    seen.set(pending.timer);
+    if (pending.timeout_ms == 0) continue;
+    const sim::Duration timeout = sim::milliseconds(pending.timeout_ms);
+    out.push_back({.code = make_step(StepKind::setslot_timeout, 0u, pending.timer),
+                   .delay_min = timeout,
+                   .delay_max = timeout});
   }
 }
 
 void on_setslot_timeout(Context& context, sim::StepCode code) {
   auto& pending = context.memory().pending;
-  const PendingSetslot expired = pending.at(step_b(code));
-  pending.erase(pending.begin() + step_b(code));
+  const auto position = std::ranges::find(pending, step_b(code), &PendingSetslot::timer);
+  const PendingSetslot expired = *position;
+  pending.erase(position);
   context.effects.note("SETSLOT timed out: the replicas did not acknowledge it");
   send_reply(context, make_caller(expired),
              Reply::error("NOREPLICAS Not enough good replicas to write."));

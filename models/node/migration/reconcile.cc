@@ -69,11 +69,6 @@ void reconcile_task(Context& context, Job& job) {
   if (replica) cancel_job(context, job, "switching to replica");
 }
 
-// A full sync from a different replication history replaces the job list.
-bool is_discarded_by_resync(const Job& job, const Todo& todo) {
-  return todo.left_shard || (todo.demoted && job.peer() == kNoNode);
-}
-
 }  // namespace
 
 void reconcile_jobs(Context& context, const Todo& todo) {
@@ -93,8 +88,7 @@ void reconcile_jobs(Context& context, const Todo& todo) {
     }
   }
   std::erase_if(list, [&](const Job& job) {
-    const bool listed = context.settings.keep_finished_jobs &&
-                        (valkey ? !is_discarded_by_resync(job, todo) : job.peer() != kNoNode);
+    const bool listed = context.settings.keep_finished_jobs && (valkey || job.peer() != kNoNode);
     return is_finished(job.phase) && !listed;
   });
 }

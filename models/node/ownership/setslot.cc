@@ -28,8 +28,8 @@ enum class Action : std::uint8_t { migrating, importing, stable, node };
 struct Request {
   SlotClass slot = 0;
   Action action = Action::stable;
-  NodeId node = kNoNode;  // unused for STABLE
-  bool times_out = true;  // Valkey: false for TIMEOUT 0
+  NodeId node = kNoNode;            // unused for STABLE
+  std::uint64_t timeout_ms = 2000;  // Valkey: the wait for the replicas; 0: unlimited
 };
 
 // A request or an error reply.
@@ -80,7 +80,8 @@ std::optional<Reply> parse_timeout(const std::vector<std::string>& args, Request
   if (!ms) return Reply::error("ERR timeout is not an integer or out of range");
   if (*ms < 0) return Reply::error("ERR timeout is negative");
   if (*ms > kMaxMilliseconds) return Reply::error("ERR timeout is out of range");
-  request.times_out = *ms != 0;
+  constexpr std::int64_t kLongestWaitMs = 1'000'000'000'000;  // virtual time must not overflow
+  request.timeout_ms = static_cast<std::uint64_t>(std::min(*ms, kLongestWaitMs));
   return std::nullopt;
 }
 
@@ -244,9 +245,14 @@ bool replicate_first(Context& context, const std::vector<std::string>& args,
   PendingSetslot pending{.args = args,
                          .caller = context.caller.actor,
                          .connection = context.caller.connection,
-                         .times_out = request.times_out,
+                         .timeout_ms = request.timeout_ms,
                          .acknowledged = {}};
   pending.needed = static_cast<std::uint8_t>(online_replicas(context.state));
+  const auto& others = context.memory().pending;
+  while (pending.timer < UINT8_MAX &&
+         std::ranges::count(others, pending.timer, &PendingSetslot::timer) > 0) {
+    ++pending.timer;
+  }
   pending.offset = propagate_setslot(context, args);
   context.memory().pending.push_back(std::move(pending));
   context.reply_later = true;

@@ -136,8 +136,7 @@ void set_my_master(Context& context, SetMyMaster to) {
   }
   NodeRecord& mine = context.my_record();
   context.todo.broadcast |= !mine.replica && context.rule(Rule::epoch_change_broadcast);
-  context.todo.demoted |= !mine.replica;
-  context.todo.left_shard |= !same_shard(context, context.me(), to.master);
+
   context.schedule_job_reconciliation();
   const bool decided_by_caller = context.rule(Rule::same_shard_keeps_open_slots);
   if (decided_by_caller ? to.close_slots : !mine.replica) close_all_slots(context);

@@ -105,7 +105,7 @@ TEST(NewMaster, UpdatesShardAndResetsFailoverState) {
   a.config().importing_from[kSlot7] = B;
   a.run_handler(
       [](Context& context) { set_my_master(context, {.master = B, .close_slots = true}); });
-  EXPECT_TRUE(a.todo.broadcast && a.todo.demoted && a.todo.left_shard);
+  EXPECT_TRUE(a.todo.broadcast);
   EXPECT_EQ(a.myself().shard, B);
   EXPECT_EQ(a.state.memory.manual, ManualFailover{});
   EXPECT_EQ(a.state.memory.election, Election{});
@@ -113,7 +113,7 @@ TEST(NewMaster, UpdatesShardAndResetsFailoverState) {
   a.config().importing_from[kSlot7] = C;
   a.run_handler(
       [](Context& context) { set_my_master(context, {.master = B, .close_slots = false}); });
-  EXPECT_FALSE(a.todo.broadcast || a.todo.demoted || a.todo.left_shard);
+  EXPECT_FALSE(a.todo.broadcast);
   EXPECT_EQ(a.config().importing_from[kSlot7], C);
 }
 

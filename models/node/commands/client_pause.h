@@ -1,0 +1,10 @@
+// CLIENT PAUSE and CLIENT UNPAUSE.
+#pragma once
+
+#include "models/node/handlers.h"
+
+namespace slotlab::node {
+
+std::span<const TimerHandler> client_pause_steps();
+
+}  // namespace slotlab::node

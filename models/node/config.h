@@ -64,6 +64,9 @@ struct NodeSettings {
   bool partial_resync = true;  // false: there is no backlog, so every sync is a full sync
   std::uint16_t replica_validity_factor = 10;  // cluster-replica-validity-factor; 0: no limit
 
+  bool mixed_versions = false;  // some node has, or restarts with, a dialect of its own
+  std::shared_ptr<const NodeSettings> upgrade = {};  // replaces these settings at a restart
+
   AtomicMigration migrations = AtomicMigration::none;
   bool keep_finished_jobs = false;  // set if the run queries the migration status
   sim::Duration write_pause_timeout = sim::seconds(10);  // during slot handoff

@@ -157,6 +157,7 @@ struct VolatileState {
   std::optional<OpenSlots> loading;     // set while the master's snapshot is loading
   NodeSet attached;                     // connected replicas
   NodeSet syncing;                      // attached replicas that are still loading the snapshot
+  NodeSet without_setslot;              // attached replicas too old for a replicated SETSLOT
   std::uint64_t offset = 0;             // own replication offset, produced or processed
   std::vector<PendingSetslot> pending;  // in arrival order
   std::map<Caller, Connection> connections;  // non-default entries only
@@ -177,9 +178,9 @@ struct VolatileState {
   std::map<SlotClass, NodeId> recent_imports;
   auto members() const {
     return std::tie(peers, not_claiming, blacklist, state_ok, size, rejoin_delay, election, manual,
-                    replicating_from, loading, attached, syncing, offset, pending, connections,
-                    migration, waiting, data_connection, acknowledged, waits, history, data_too_old,
-                    master_connection, replica_connections, client_pause, unapplied,
+                    replicating_from, loading, attached, syncing, without_setslot, offset, pending,
+                    connections, migration, waiting, data_connection, acknowledged, waits, history,
+                    data_too_old, master_connection, replica_connections, client_pause, unapplied,
                     recent_imports);
   }
   bool operator==(const VolatileState&) const = default;

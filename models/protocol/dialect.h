@@ -57,6 +57,7 @@ struct Dialect {
   std::string name;
   Release release = kBaseline;
   RuleSet rules{};
+  std::uint8_t rdb_version = 0;  // of the DUMP payloads and snapshots that a server writes
   bool has(Rule rule) const { return rules[static_cast<std::size_t>(rule)]; }
   Dialect with(Rule rule, bool on) const;  // returns a copy named "...+rule" or "...-rule"
   // Returns true if the release is `ancestor` or derives from it. Intended for tables that record
@@ -68,7 +69,7 @@ struct Dialect {
 // Looks up a dialect such as "redis-7.0". Suffixes "+RULE" and "-RULE" enable and disable rules, as
 // in "redis-7.0-bump-on-import". A server version ("redis-6.2", "redis-7.2.11") gets all rule
 // differences that are known for it. Returns nullopt if the name is unknown or a suffix has no
-// effect.
+// effect. Of a name with bindings (mixed_versions.h), returns the default dialect.
 std::optional<Dialect> find_dialect(std::string_view name);
 bool is_same_dialect(std::string_view a, std::string_view b);  // compares canonical names
 // Returns a short clause if the model only approximates the named version, such as

@@ -2,8 +2,10 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "models/backend/cluster.h"
 
@@ -30,7 +32,13 @@ class CallTable {
     CallResult result = {};
     bool returned = false;
   };
+  // Keeps the cost of a pipeline linear in its length.
+  struct ConnectionIndex {
+    std::set<CallId> pending;
+    std::vector<CallId> returned;
+  };
   std::map<CallId, Call> calls_;
+  std::map<ConnectionKey, ConnectionIndex> connections_;
   CallId next_ = 1;
 };
 

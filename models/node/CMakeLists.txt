@@ -14,6 +14,7 @@ slotlab_library(slotlab_node
     persistence/persistence.cc
     # Keyspace and data commands
     serving/channels.cc
+    serving/config_commands.cc
     serving/dump.cc
     serving/key_commands.cc
     serving/keyspace.cc
@@ -22,6 +23,7 @@ slotlab_library(slotlab_node
     serving/server_commands.cc
     serving/session_commands.cc
     serving/string_commands.cc
+    serving/unmodelled_commands.cc
     # Failure detection and failover
     failover/cluster_state.cc
     failover/detection.cc

@@ -89,8 +89,8 @@ struct CommandSpec {
   int arity = 0;  // argument count including the name; -N means at least N
   // Flag characters:
   //   w: write, r: readonly, a: asking, c: Pub/Sub, p: sharded Pub/Sub, m: not queued by MULTI,
-  //   s: allowed for RESP2 subscribers, o: has subcommands, ?: recognized but not modelled, n:
-  //   allowed before AUTH.
+  //   s: allowed for RESP2 subscribers, o: has subcommands, ?: recognized but not modelled,
+  //   n: allowed before AUTH.
   std::string_view flags = {};
   Reply (*run)(Context&, const Args&) = nullptr;
   ArgKind arg_kind = ArgKind::none;

@@ -59,6 +59,8 @@ constexpr Module kModules[] = {
     {.commands = by_source_commands},
     {.commands = by_target_commands},
     {.commands = debug_commands},
+    {.commands = config_commands},
+    {.commands = unmodelled_commands},
 };
 
 // Packs node IDs and flags into 64-bit integers.
@@ -146,7 +148,11 @@ void append_enabled_cache_key(const NodeState& state, const NodeSettings& settin
   }
   for (const auto& [first, node] : state.config.owner.runs()) owners[protocol::index(node)] = true;
   std::memcpy(next, owners.data(), sizeof owners);
+  out.push_back(settings.node_timeout.us);  // CONFIG SET can change these
+  out.push_back(settings.replication_timeout.us);
+  out.push_back(settings.replica_validity_factor);
   BitPacker bits(out);
+  bits.flag(settings.allow_replica_migration);
   bits.add(state.config.me).add(memory.replicating_from).flag(memory.data_too_old).end();
   for (const auto& [id, peer] : memory.peers) {
     bits.add(id).flag(peer.fail_undo_elapsed).flag(peer.voted_recently);

@@ -12,6 +12,7 @@
 #include "models/node/migration/reconcile.h"
 #include "models/node/modules.h"
 #include "models/node/persistence/persistence.h"
+#include "models/node/served_settings.h"
 #include "models/protocol/packet.h"
 #include "models/protocol/rules.h"
 #include "sim/base/assert.h"
@@ -38,13 +39,18 @@ void notify_disconnected(Context& context) {
   }
 }
 
-void end_event(Context& context) {
-  resume_after_migrate(context);
-  before_sleep(context);
-  run_postponed_commands(context);
-}
-
 }  // namespace
+
+void Node::finish_event(Context& event) {
+  resume_after_migrate(event);
+  before_sleep(event);
+  run_postponed_commands(event);
+  if (!event.new_settings) return;
+  settings_ = event.new_settings;
+  Context reconfigured = context(event.effects);
+  reconfigured.todo.update_state = true;
+  before_sleep(reconfigured);
+}
 
 Node::Node(Settings settings, NodeState state)
     : settings_(std::move(settings)), state_(std::move(state)) {
@@ -74,21 +80,24 @@ void Node::append_enabled_cache_key(std::vector<std::uint64_t>& out) const {
 void Node::take(sim::StepCode code, sim::Effects& effects) {
   Context ctx = context(effects);
   find_handler(code).fire(ctx, code);
-  end_event(ctx);
+  finish_event(ctx);
 }
 
 void Node::receive(sim::ActorId from, std::uint8_t stream, const sim::Message& message,
                    sim::Effects& effects) {
   Context ctx = context(effects);
   find_handler(message).receive(ctx, {from, stream}, message);
-  end_event(ctx);
+  finish_event(ctx);
 }
 
 void Node::on_call_failed(sim::ActorId, const sim::Message&, sim::Effects& effects) {
   effects.note_routine("no reply; the full sync will be retried");
 }
 
-void Node::crash(sim::CrashKind kind) { discard_volatile_state(state_, *settings_, kind); }
+void Node::crash(sim::CrashKind kind) {
+  discard_volatile_state(state_, *settings_, kind);
+  if (Settings saved = settings_->served ? settings_->served->saved : nullptr) settings_ = saved;
+}
 
 void Node::restart(sim::Effects& effects) {
   Context ctx = context(effects);

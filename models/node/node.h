@@ -44,6 +44,7 @@ class Node final : public sim::Actor {
 
  private:
   Context context(sim::Effects& effects) { return {state_, *settings_, effects}; }
+  void finish_event(Context& event);  // runs the deferred work; invalidates `event`
 
   Settings settings_;
   NodeState state_;

@@ -196,7 +196,7 @@ void on_sync_request(Context& context, Sender from, const protocol::SyncRequest&
   data->master = context.me();
   data->offset = context.memory().offset;
   data->keys = context.state.keys;
-  for (const auto& [key, expiry] : context.state.expires) data->ttl_ms[key] = expiry.ttl_ms;
+  for (const auto& [key, expiry] : context.state.expires) data->ttl_ms[key] = get_ttl(context, key);
   if (context.rule(Rule::setslot_replicated_first)) {
     context.memory().syncing.insert(request.replica);
     data->migrating_to = context.config().migrating_to;
@@ -220,7 +220,8 @@ void on_sync_data(Context& context, Sender, const protocol::SyncData& data) {
   touch_all_watched(context);
   context.state.keys = data.keys;
   context.state.expires.clear();
-  for (const auto& [key, ttl_ms] : data.ttl_ms) context.state.expires[key] = {.ttl_ms = ttl_ms};
+  for (const auto& [key, ttl_ms] : data.ttl_ms)
+    context.state.expires[key] = make_expiry(context.settings, ttl_ms);
   context.state.unlogged.clear();  // a full sync rewrites the AOF
   const bool lists_own_jobs = context.settings.migrations == AtomicMigration::by_target;
   std::erase_if(context.state.jobs.list,

@@ -39,6 +39,10 @@ NodeId find_known_node(const NodeState& state, const NodeSettings& settings, std
   return node;
 }
 
+bool is_keyword(std::string_view arg, std::string_view keyword) {
+  return equals_ignore_case(arg.substr(0, arg.find('\0')), keyword);
+}
+
 bool has_any_keys(const NodeState& state) {
   return std::any_of(state.keys.begin(), state.keys.end(),
                      [](const Keys& keys) { return !keys.empty(); });
@@ -49,6 +53,11 @@ std::string format_dialect_text(const Context& context, protocol::ServerString t
   fmt::dynamic_format_arg_store<fmt::format_context> store;
   for (const std::string_view argument : arguments) store.push_back(argument);
   return fmt::vformat(context.settings.dialect.text(text), store);
+}
+
+Reply not_modelled(std::string_view feature) {
+  return err(fmt::format("{} is not modelled; run Slotlab with --server PATH to use a real server",
+                         feature));
 }
 
 }  // namespace slotlab::node

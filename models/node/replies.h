@@ -26,12 +26,18 @@ Reply err(std::string_view text);
 // Returns the server's arity error. `command` is the name in the command table.
 Reply wrong_number_of_arguments(std::string_view command);
 Reply not_an_integer();
+// Returns the error for a feature that only a real server has. It suggests --server.
+Reply not_modelled(std::string_view feature);
 Reply invalid_slot();
 Reply unknown_node(std::string_view id);
 
 // Returns the node with this ID in the local view, or kNoNode. A node in a handshake is not found,
 // because a server stores it under a random ID.
 NodeId find_known_node(const NodeState& state, const NodeSettings& settings, std::string_view id);
+
+// Compares an argument with a keyword as strcasecmp() does: up to the first NUL byte. valkey-cli
+// 9.1.0 depends on that.
+bool is_keyword(std::string_view arg, std::string_view keyword);
 
 bool has_any_keys(const NodeState& state);
 

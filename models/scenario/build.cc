@@ -333,6 +333,7 @@ CompiledScenario build(const Scenario& scenario, const BuildOptions& options) {
   const SystemLayout layout = make_layout(scenario, compiled.dialect, live);
   node::NodeSettings settings = make_node_settings(layout);
   settings.timed_guards = options.timed_guards || layout.is_live;
+  if (live != nullptr) settings.served = live->served;
   sim::SystemSpec spec;
   spec.step_budgets = make_budgets(scenario, settings);
   compiled.node_settings = std::make_shared<const node::NodeSettings>(std::move(settings));

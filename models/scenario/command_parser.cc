@@ -78,6 +78,8 @@ class CommandParser {
     using ArgKind = node::CommandSpec::ArgKind;
     switch (spec.arg_kind) {
       case ArgKind::none:
+      case ArgKind::counted_keys:  // no modelled command has these two kinds
+      case ArgKind::stream_keys:
         return;
       case ArgKind::setslot:
         return parse_setslot();

@@ -113,6 +113,8 @@ protocol::Directory make_directory(const Scenario& scenario, const LiveOptions* 
     identity.id = node.id ? node.id->value : unused_id(i + 1, used);
     identity.actor = sim::ActorId{static_cast<std::uint8_t>(i)};
     identity.port = node.port.value_or(static_cast<std::uint16_t>(kFirstPort + i));
+    if (!node.ip.empty()) identity.ip = node.ip;
+    identity.hostname = node.hostname;
     used.insert(identity.id);
     directory.identities.push_back(std::move(identity));
     directory.after_reset.push_back(protocol::kNoNode);

@@ -19,9 +19,8 @@ const std::vector<std::string> kTopKeys = {
     "current-epoch", "operator",    "operators", "clients", "faults",  "network",
     "servers",       "max-delays",  "check",     "expect",  "script",  "skip-checks"};
 
-}  // namespace
-
-Scenario load_text(std::string_view text, const std::string& name, SchemaNode* schema) {
+Scenario read_scenario(std::string_view text, const std::string& name, SchemaNode* schema,
+                       bool needs_checks) {
   const Tree tree = parse_tree(text, name);
   if (tree.kind == Tree::Kind::null) {
     throw InputError(name, {}, "empty file; a scenario begins with 'title: ...'");
@@ -40,6 +39,7 @@ Scenario load_text(std::string_view text, const std::string& name, SchemaNode* s
     scenario.current_epoch = {.value = epoch->number(0, UINT32_MAX), .at = epoch->at()};
   }
   scenario.views = read_views(top, scenario);
+  separate_unjoined_nodes(scenario);
   scenario.network = read_network(top, scenario);
   scenario.servers = read_servers(top, scenario);
   scenario.operators = read_operators(top, scenario);
@@ -49,7 +49,7 @@ Scenario load_text(std::string_view text, const std::string& name, SchemaNode* s
     scenario.max_delays = static_cast<std::uint32_t>(delays->number(0, sim::kMaxDelays));
   }
   scenario.script = read_script(top, scenario);
-  if (scenario.script && !top.find("check") && !top.find("expect")) {
+  if ((scenario.script || !needs_checks) && !top.find("check") && !top.find("expect")) {
     add_default_script_checks(scenario);
     return scenario;
   }
@@ -61,6 +61,16 @@ Scenario load_text(std::string_view text, const std::string& name, SchemaNode* s
   }
   scenario.expects = read_expects(top, scenario);
   return scenario;
+}
+
+}  // namespace
+
+Scenario load_text(std::string_view text, const std::string& name, SchemaNode* schema) {
+  return read_scenario(text, name, schema, /*needs_checks=*/true);
+}
+
+Scenario load_for_serving(std::string_view text, const std::string& name) {
+  return read_scenario(text, name, nullptr, /*needs_checks=*/false);
 }
 
 Scenario load_file(const std::string& path) { return load_text(read_file(path), path); }

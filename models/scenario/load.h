@@ -18,9 +18,17 @@ Scenario load_file(const std::string& path);
 // records the types that the loader requests.
 Scenario load_text(std::string_view text, const std::string& name, SchemaNode* schema = nullptr);
 
+// Like load_text(), but 'check' and 'expect' are optional, because `serve` and `test` ignore them.
+Scenario load_for_serving(std::string_view text, const std::string& name);
+
 // Checks that each replica follows a master and that slots and ids are unique. Public for callers
 // that read nodes from another file format.
 // ERRORS: throws InputError with a position in `file`.
 void check_nodes(const std::string& file, const std::vector<NodeSpec>& nodes);
+
+// Adds the views that NodeSpec::joined implies. Idempotent.
+// REQUIRES: every unjoined node has an epoch.
+// ERRORS: throws InputError if a replica or a view refers to a node that it cannot know.
+void separate_unjoined_nodes(Scenario& scenario);
 
 }  // namespace slotlab::scenario

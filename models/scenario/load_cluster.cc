@@ -109,11 +109,46 @@ std::string read_id(const Value& value) {
   return id;
 }
 
+// Only loopback addresses are accepted, because `serve` listens on them.
+std::string read_ip(const Value& value) {
+  const std::string expected = "a loopback address, such as 127.0.0.2";
+  const std::string ip = value.text(expected);
+  const auto parts = split(ip, '.');
+  const auto is_byte = [](std::string_view part) {
+    const auto number = read_number<std::uint16_t>(part);
+    return number && *number < 255;
+  };
+  if (parts.size() != 4 || parts[0] != "127" || !std::ranges::all_of(parts, is_byte)) {
+    value.expected(expected);
+  }
+  return ip;
+}
+
+// SOURCE: Redis 7.0.15, isValidAnnouncedHostname in src/config.c.
+std::string read_hostname(const Value& value) {
+  const std::string expected = "a host name: up to 255 letters, digits, '-' or '.'";
+  const std::string name = value.text(expected);
+  const std::size_t invalid =
+      to_lower(name).find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-.");
+  if (name.size() > 255 || invalid != std::string::npos) value.expected(expected);
+  return name;
+}
+
+std::string read_password(const Value& value) {
+  const std::string expected = "a password: printable ASCII without spaces, quotes or backslashes";
+  const std::string password = value.text(expected);
+  const auto is_valid = [](char c) {
+    return c > ' ' && c <= '~' && c != '"' && c != '\'' && c != '\\';
+  };
+  if (!std::ranges::all_of(password, is_valid)) value.expected(expected);
+  return password;
+}
+
 NodeSpec read_node(const Value& value, Sourced<std::string> name) {
   NodeSpec node;
   node.name = std::move(name);
-  const MapReader map =
-      value.map({"epoch", "slots", "replica-of", "keys", "id", "no-failover", "binary", "options"});
+  const MapReader map = value.map({"epoch", "slots", "replica-of", "keys", "id", "no-failover",
+                                   "joined", "ip", "hostname", "binary", "options"});
   if (const auto id = map.find("id")) node.id = {.value = read_id(*id), .at = id->at()};
   if (const auto master = map.find("replica-of")) {
     node.replica_of = {.value = master->text("the name of a master"), .at = master->at()};
@@ -124,6 +159,10 @@ NodeSpec read_node(const Value& value, Sourced<std::string> name) {
     node.epoch = {.value = epoch->number(0, UINT32_MAX), .at = epoch->at()};
   }
   if (const auto flag = map.find("no-failover")) node.no_failover = flag->flag();
+  if (const auto flag = map.find("joined")) node.joined = flag->flag();
+  if (!node.joined && !node.epoch) node.epoch = {.value = 0, .at = value.at()};
+  if (const auto ip = map.find("ip")) node.ip = read_ip(*ip);
+  if (const auto hostname = map.find("hostname")) node.hostname = read_hostname(*hostname);
   if (const auto slots = map.find("slots")) read_slots(*slots, node);
   if (const auto keys = map.find("keys")) read_keys(*keys, node);
   if (const auto binary = map.find("binary")) node.binary = read_binary_name(*binary);
@@ -349,15 +388,17 @@ ServerSpec read_servers(const MapReader& top, const Scenario& scenario) {
   ServerSpec servers;
   const auto value = top.find("servers");
   if (!value) return servers;
-  const MapReader map = value->map({"require-full-coverage", "allow-replica-migration",
-                                    "persist-keys", "allow-reads-when-down", "node-timeout-ms",
-                                    "blacklist-ttl-ms", "failure-detection", "max-false-suspicions",
-                                    "max-elections", "max-migrate-timeouts", "options"});
+  const MapReader map = value->map(
+      {"require-full-coverage", "allow-replica-migration", "persist-keys", "allow-reads-when-down",
+       "node-timeout-ms", "blacklist-ttl-ms", "failure-detection", "max-false-suspicions",
+       "max-elections", "max-migrate-timeouts", "password", "prefer-hostnames", "options"});
   const auto flag = [&](const char* key, auto& target) {
     if (const auto item = map.find(key)) target = item->flag();
   };
   flag("require-full-coverage", servers.require_full_coverage);
   flag("allow-replica-migration", servers.allow_replica_migration);
+  flag("prefer-hostnames", servers.prefer_hostnames);
+  if (const auto password = map.find("password")) servers.password = read_password(*password);
   flag("persist-keys", servers.persist_keys);
   flag("allow-reads-when-down", servers.reads_when_down);
   flag("failure-detection", servers.failure_detection);

@@ -6,10 +6,28 @@
 
 #include "models/scenario/aliases.h"
 #include "models/scenario/command_parser.h"
+#include "models/scenario/load.h"
 #include "models/scenario/load_parts.h"
 
 namespace slotlab::scenario {
 namespace {
+
+// Returns a key of the view, other than 'unknown', that lists the node; nullptr if there is none.
+const char* find_reference(const ViewSpec& view, const std::string& name) {
+  for (const auto& [node, epoch] : view.epochs) {
+    if (node == name) return "epochs";
+  }
+  for (const auto& [replica, master] : view.replicas) {
+    if (replica == name || master == name) return "replicas";
+  }
+  if (std::ranges::count(view.masters, name) > 0) return "masters";
+  if (std::ranges::count(view.suspects, name) > 0) return "suspects";
+  if (std::ranges::count(view.failed, name) > 0) return "failed";
+  constexpr auto kNode = &ViewSpec::SlotEntry::node;
+  if (std::ranges::count(view.owners, name, kNode) > 0) return "owners";
+  if (std::ranges::count(view.migrating, name, kNode) > 0) return "migrating";
+  return std::ranges::count(view.importing, name, kNode) > 0 ? "importing" : nullptr;
+}
 
 class ViewReader {
  public:
@@ -136,22 +154,12 @@ class ViewReader {
 
   // A node listed under 'unknown' must not appear elsewhere in the view.
   void check_unknown() const {
-    const auto reject = [&](const std::string& name, const char* key) {
-      if (!contains(view_.unknown, name)) return;
-      map_.require("unknown").fail(
-          fmt::format("{} is also listed under '{}'", quote_input(name), key));
-    };
-    for (const auto& [name, epoch] : view_.epochs) reject(name, "epochs");
-    for (const auto& [name, entry] : view_.replicas) {
-      reject(name, "replicas");
-      reject(entry, "replicas");
+    for (const std::string& name : view_.unknown) {
+      if (const char* key = find_reference(view_, name)) {
+        map_.require("unknown").fail(
+            fmt::format("{} is also listed under '{}'", quote_input(name), key));
+      }
     }
-    for (const std::string& name : view_.masters) reject(name, "masters");
-    for (const std::string& name : view_.suspects) reject(name, "suspects");
-    for (const std::string& name : view_.failed) reject(name, "failed");
-    for (const auto& entry : view_.owners) reject(entry.node, "owners");
-    for (const auto& entry : view_.migrating) reject(entry.node, "migrating");
-    for (const auto& entry : view_.importing) reject(entry.node, "importing");
     const NodeSpec& me = *scenario_.node(view_.node.value);
     if (me.replica_of && contains(view_.unknown, me.replica_of->value)) {
       map_.require("unknown").fail(quote_input(me.replica_of->value) + " is this node's master");
@@ -166,6 +174,25 @@ class ViewReader {
   const Scenario& scenario_;
   ViewSpec view_;
 };
+
+ViewSpec& find_or_add_view(Scenario& scenario, const NodeSpec& node) {
+  const auto view = std::ranges::find(scenario.views, node.name, &ViewSpec::node);
+  if (view != scenario.views.end()) return *view;
+  scenario.views.emplace_back().node = node.name;
+  return scenario.views.back();
+}
+
+// Returns the current epoch of the nodes that have joined.
+protocol::Epoch compute_cluster_epoch(const Scenario& scenario) {
+  protocol::Epoch epoch = scenario.current_epoch ? scenario.current_epoch->value : 0;
+  protocol::Epoch masters = 0;
+  for (const NodeSpec& node : scenario.nodes) {
+    if (node.replica_of) continue;
+    ++masters;
+    if (node.joined) epoch = std::max(epoch, node.epoch ? node.epoch->value : masters);
+  }
+  return epoch;
+}
 
 }  // namespace
 
@@ -183,6 +210,30 @@ std::vector<ViewSpec> read_views(const MapReader& top, const Scenario& scenario)
     views.push_back(ViewReader(map.item(i), {.value = key.text, .at = key.at}, scenario).read());
   }
   return views;
+}
+
+void separate_unjoined_nodes(Scenario& scenario) {
+  if (std::ranges::all_of(scenario.nodes, &NodeSpec::joined)) return;
+  const protocol::Epoch cluster_epoch = compute_cluster_epoch(scenario);
+  for (const NodeSpec& node : scenario.nodes) {
+    ViewSpec& view = find_or_add_view(scenario, node);
+    if (!view.current_epoch) view.current_epoch = node.joined ? cluster_epoch : node.epoch->value;
+    for (const NodeSpec& peer : scenario.nodes) {
+      if (&peer == &node || (node.joined && peer.joined)) continue;
+      const std::string& name = peer.name.value;
+      if (node.replica_of && node.replica_of->value == name) {
+        throw InputError(scenario.file, node.replica_of->at,
+                         "a node that has not joined cannot be or have a replica");
+      }
+      if (find_reference(view, name) != nullptr) {
+        throw InputError(
+            scenario.file, view.node.at,
+            fmt::format("this view cannot refer to {}: one of the two nodes has not joined",
+                        quote_input(name)));
+      }
+      if (std::ranges::count(view.unknown, name) == 0) view.unknown.push_back(name);
+    }
+  }
 }
 
 }  // namespace slotlab::scenario

@@ -67,6 +67,9 @@ std::string format_node(const NodeSpec& node) {
   if (node.id) pairs.push_back(fmt::format("id: \"{}\"", node.id->value));
   if (node.replica_of) pairs.push_back("replica-of: " + format_scalar(node.replica_of->value));
   if (node.no_failover) pairs.emplace_back("no-failover: true");
+  if (!node.joined) pairs.emplace_back("joined: false");
+  if (!node.ip.empty()) pairs.push_back("ip: " + node.ip);
+  if (!node.hostname.empty()) pairs.push_back("hostname: " + format_scalar(node.hostname));
   if (node.epoch) pairs.push_back(fmt::format("epoch: {}", node.epoch->value));
   std::vector<std::string> slots;
   for (const auto& range : node.slots) slots.push_back(format_yaml_range(range.value));
@@ -358,6 +361,8 @@ std::string format_servers(const ServerSpec& servers) {
       fmt::format("  allow-replica-migration: {}\n", format_bool(servers.allow_replica_migration));
   out += fmt::format("  persist-keys: {}\n", format_bool(servers.persist_keys));
   out += fmt::format("  allow-reads-when-down: {}\n", format_bool(servers.reads_when_down));
+  if (!servers.password.empty()) out += "  password: " + format_scalar(servers.password) + "\n";
+  if (servers.prefer_hostnames) out += "  prefer-hostnames: true\n";
   out += fmt::format("  node-timeout-ms: {}\n", servers.node_timeout_ms);
   if (servers.blacklist_ttl_ms != ServerSpec().blacklist_ttl_ms) {
     out += "  blacklist-ttl-ms: ";

@@ -11,7 +11,8 @@ LAYERS = {
     "models": ["protocol textbook", "node operator client", "properties", "scenario", "backend",
                "analysis", "repair", "slotlab"],
     "models/node": [
-        "client_state job_state state config context step_codes event_identity handlers replies",
+        "client_state job_state state config served_settings context step_codes event_identity "
+        "handlers replies",
         "ownership serving persistence heartbeat replication", "failover migration",
         "receive heartbeat_timers commands modules before_sleep local_view initial", "node"],
     "models/backend": ["cluster actor_driver reply_reader", "call_table server_inspection",

@@ -83,7 +83,7 @@ std::vector<Sourced<protocol::SlotRange>> parse_slots(const Value& value) {
 scenario::ViewSpec make_isolated_view(NodeSpec& node) {
   scenario::ViewSpec view;
   view.node = node.name;
-  view.current_epoch = node.epoch->value;
+  node.joined = false;
   for (auto& slots : node.slots) view.owners.push_back({std::move(slots), node.name.value});
   node.slots.clear();
   return view;
@@ -117,37 +117,6 @@ void parse_node(const Value& value, scenario::Scenario& cluster) {
   cluster.nodes.push_back(std::move(node));
 }
 
-// Removes isolated ("alone") nodes and their epochs from all other views, and vice versa.
-void separate_isolated_nodes(scenario::Scenario& cluster) {
-  std::vector<std::string> isolated;
-  for (const scenario::ViewSpec& view : cluster.views) isolated.push_back(view.node.value);
-  if (isolated.empty()) return;
-  const auto is_isolated = [&](const std::string& name) {
-    return std::find(isolated.begin(), isolated.end(), name) != isolated.end();
-  };
-  protocol::Epoch max_epoch = 0;
-  for (const NodeSpec& node : cluster.nodes) {
-    if (node.epoch && !is_isolated(node.name.value)) {
-      max_epoch = std::max(max_epoch, node.epoch->value);
-    }
-    if (node.replica_of && is_isolated(node.replica_of->value)) {
-      throw InputError(cluster.file, node.replica_of->at,
-                       "a node with 'alone' cannot have replicas");
-    }
-  }
-  for (scenario::ViewSpec& view : cluster.views) {
-    view.unknown = cluster.node_names();
-    std::erase(view.unknown, view.node.value);
-  }
-  for (const NodeSpec& node : cluster.nodes) {
-    if (is_isolated(node.name.value)) continue;
-    scenario::ViewSpec& view = cluster.views.emplace_back();
-    view.node = node.name;
-    view.current_epoch = max_epoch;
-    view.unknown = isolated;
-  }
-}
-
 void parse_nodes(const Value& value, scenario::Scenario& cluster) {
   for (const Value& node : value.list("a node")) parse_node(node, cluster);
   if (cluster.nodes.empty()) value.expected("at least one node");
@@ -155,7 +124,7 @@ void parse_nodes(const Value& value, scenario::Scenario& cluster) {
     value.fail(fmt::format("more than {} nodes", scenario::kMaxNodes));
   }
   scenario::check_nodes(cluster.file, cluster.nodes);
-  separate_isolated_nodes(cluster);
+  scenario::separate_unjoined_nodes(cluster);
 }
 
 void check_node(const Transcript& transcript, const Value& value, const std::string& name) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "models/node/served_settings.h"
 #include "models/operator/operator.h"
 #include "models/scenario/build.h"
 #include "sim/base/assert.h"
@@ -63,7 +64,8 @@ scenario::FaultSpec make_any_node_fault(sim::FaultKind kind) {
 
 scenario::CompiledScenario compile_cluster(scenario::Scenario scenario,
                                            const ClusterOptions& options,
-                                           std::shared_ptr<const sim::Actor> external_client) {
+                                           std::shared_ptr<const sim::Actor> external_client,
+                                           std::function<sim::Instant()> clock) {
   scenario.network = {.merged_heartbeats = false,
                       .streams = 2,
                       .max_messages_in_flight = kMaxMessagesInFlight,
@@ -76,8 +78,16 @@ scenario::CompiledScenario compile_cluster(scenario::Scenario scenario,
   for (std::size_t i = 0; i < options.ports.size(); ++i) scenario.nodes[i].port = options.ports[i];
   if (scenario.nodes.size() > 1)
     scenario.faults.push_back(make_any_node_fault(sim::FaultKind::partition));
-  const scenario::LiveOptions live{.slots = options.slots,
-                                   .extra_actors = {{"client", std::move(external_client)}}};
+  scenario::LiveOptions live{.slots = options.slots,
+                             .extra_actors = {{"client", std::move(external_client)}}};
+  if (options.unix_time_ms) {
+    live.served = std::make_shared<node::ServedSettings>(
+        node::ServedSettings{.clock = std::move(clock),
+                             .start_ms = *options.unix_time_ms,
+                             .seed = options.seed,
+                             .password = scenario.servers.password,
+                             .prefer_hostnames = scenario.servers.prefer_hostnames});
+  }
   return scenario::build(
       scenario,
       {.dialect = options.dialect, .min_pause = kNever, .max_pause = kNever, .live = live});
@@ -89,7 +99,8 @@ SimulatedCluster::SimulatedCluster(const scenario::Scenario& scenario,
                                    const ClusterOptions& options)
     : observer_(options.observer), events_(std::make_shared<std::vector<ClientEvent>>()) {
   scenario::CompiledScenario compiled =
-      compile_cluster(scenario, options, std::make_shared<const ExternalClient>(events_));
+      compile_cluster(scenario, options, std::make_shared<const ExternalClient>(events_),
+                      [this] { return driver_ ? driver_->now() : sim::Instant{}; });
   roles_ = compiled.roles;
   nodes_ = compiled.roles->nodes;
   operators_ = compiled.roles->operators;

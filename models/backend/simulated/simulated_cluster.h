@@ -45,6 +45,7 @@ class SimulatedCluster final : public Cluster {
   // Starts the cluster. The scenario's faults are ignored; the caller injects faults explicitly.
   // ERRORS: throws InputError for an unknown dialect.
   SimulatedCluster(const scenario::Scenario& scenario, const ClusterOptions& options);
+  SimulatedCluster(SimulatedCluster&&) = delete;  // the nodes refer to its clock
 
   const std::vector<Endpoint>& endpoints() const override { return endpoints_; }
   bool has_virtual_time() const override { return true; }

@@ -70,6 +70,28 @@ std::vector<std::string> extract_migrate_keys(const Args& args) {
   return {args[3]};
 }
 
+// An invalid count yields no keys. SOURCE: Redis 7.0.15, genericGetKeys in src/db.c.
+std::vector<std::string> extract_counted_keys(const CommandSpec& spec, const Args& args) {
+  const auto first = args.begin() + spec.first + 1;
+  const auto count = read_number<std::int32_t>(first[-1]);
+  if (!count || *count < 1 || *count > args.end() - first) return {};
+  std::vector<std::string> keys(first, first + *count);
+  if (spec.last != 0) keys.insert(keys.begin(), args.begin()[spec.last]);
+  return keys;
+}
+
+// SOURCE: Redis 7.0.15, xreadGetKeys in src/db.c.
+std::vector<std::string> extract_stream_keys(const Args& args) {
+  for (std::size_t i = 1; i < args.size(); ++i) {
+    if (equals_ignore_case(args[i], "STREAMS")) {
+      const auto first = args.begin() + static_cast<std::ptrdiff_t>(i) + 1;
+      return {first, first + (args.end() - first) / 2};
+    }
+    if (equals_ignore_case(args[i], "GROUP")) i += 2;
+  }
+  return {};
+}
+
 }  // namespace
 
 const CommandSpec* find_command(const Context& context, std::string_view name) {
@@ -98,6 +120,8 @@ Reply run_subcommand(Context& context, const Args& args) {
 
 std::vector<std::string> extract_keys(const CommandSpec& spec, const Args& args) {
   if (spec.arg_kind == ArgKind::migrate) return extract_migrate_keys(args);
+  if (spec.arg_kind == ArgKind::counted_keys) return extract_counted_keys(spec, args);
+  if (spec.arg_kind == ArgKind::stream_keys) return extract_stream_keys(args);
   std::vector<std::string> keys;
   if (spec.arg_kind != ArgKind::keys) return keys;
   const int count = static_cast<int>(args.size());
@@ -109,7 +133,8 @@ std::vector<std::string> extract_keys(const CommandSpec& spec, const Args& args)
 }
 
 bool may_have_keys(const CommandSpec& spec) {
-  return spec.arg_kind == ArgKind::keys || spec.arg_kind == ArgKind::migrate;
+  return spec.arg_kind == ArgKind::keys || spec.arg_kind == ArgKind::migrate ||
+         spec.arg_kind == ArgKind::counted_keys || spec.arg_kind == ArgKind::stream_keys;
 }
 
 RoutedRequest make_request(const CommandSpec& spec, const Args& args) {

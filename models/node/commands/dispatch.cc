@@ -10,6 +10,7 @@
 #include "models/node/commands/command_table.h"
 #include "models/node/failover/manual.h"
 #include "models/node/replication.h"
+#include "models/node/served_settings.h"
 #include "models/node/serving/keyspace.h"
 #include "models/protocol/packet.h"
 #include "models/protocol/rules.h"
@@ -208,6 +209,9 @@ Reply process(Context& context, const CommandSpec* spec, const Args& args, Conne
   if (auto rejection = check_command_args(context, spec, args)) {
     return reject_command(spec, connection, *std::move(rejection));
   }
+  if (connection.auth == Connection::Auth::pending && !spec->has('n')) {
+    return reject_command(spec, connection, Reply::error("NOAUTH Authentication required."));
+  }
   if (auto rejection = check_routing(context, *spec, args, connection)) {
     return redirect(*spec, connection, *std::move(rejection));
   }
@@ -279,8 +283,22 @@ void run(Context& context, const Caller& caller, const Args& args) {
   if (!context.reply_later) send_reply(context, caller, std::move(reply));
 }
 
+// A connection that was used while there was no password stays authenticated.
+void require_authentication(const NodeSettings& settings, Connection& connection) {
+  if (connection.auth == Connection::Auth::done) return;
+  connection.auth =
+      requires_password(settings) ? Connection::Auth::pending : Connection::Auth::done;
+}
+
 void on_command(Context& context, Sender from, const protocol::Command& command) {
-  run(context, {from.actor, command.connection, from.stream == protocol::kData}, command.args);
+  const Caller caller{from.actor, command.connection, from.stream == protocol::kData};
+  auto& connections = context.memory().connections;
+  if (command.external) {
+    require_authentication(context.settings, connections[caller]);
+  } else if (const auto shared = connections.find(caller); shared != connections.end()) {
+    shared->second.auth = Connection::Auth::not_required;  // MIGRATE reuses its connection
+  }
+  run(context, caller, command.args);
 }
 
 void on_connection_closed(Context& context, Sender from, const protocol::ConnectionClosed& end) {
@@ -339,6 +357,7 @@ std::vector<CommandSpec> connection_commands() {
   return {{"cluster", -2, "o", run_subcommand},
           {"client", -2, "o", run_subcommand},
           {"config", -2, "o", run_subcommand},
+          {"script", -2, "o", run_subcommand},
           with_args({"object", -2, "ro", run_subcommand}, CommandSpec::ArgKind::keys, 2, 2),
           {"asking", 1, "", asking},
           {"readonly", 1, "", set_readonly},
@@ -348,7 +367,7 @@ std::vector<CommandSpec> connection_commands() {
           {"discard", 1, "m", discard},
           many_keys({"watch", -2, "m", watch}),
           {"unwatch", 1, "", unwatch},
-          since(protocol::Release::redis_7_0, {"reset", 1, "ms", reset_connection})};
+          since(protocol::Release::redis_7_0, {"reset", 1, "msn", reset_connection})};
 }
 
 std::vector<MessageHandler> client_messages() {

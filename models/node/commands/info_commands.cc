@@ -2,19 +2,20 @@
 // SOURCE: Redis 7.0.15, clusterCommand, clusterReplyMultiBulkSlots, addNodeDetailsToShardReply and
 // genClusterInfoString in src/cluster.c.
 //
-// The model does not count packets, so INFO reports 0. A server omits a replica from SLOTS until it
-// has received its offset. The model does not, because its headers do not always carry offsets.
+// The model does not count packets, so INFO reports 0.
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <map>
 
 #include "models/node/commands/cluster_commands.h"
+#include "models/node/commands/command_table.h"
 #include "models/node/failover/peer_state.h"
 #include "models/node/ownership/slot_table.h"
 #include "models/node/persistence/nodes_text.h"
 #include "models/node/replication.h"
 #include "models/node/replies.h"
+#include "models/node/served_settings.h"
 #include "models/protocol/rules.h"
 
 namespace slotlab::node {
@@ -54,12 +55,41 @@ std::vector<NodeId> replicas(const Context& context, NodeId master) {
   return out;
 }
 
+std::int64_t reported_offset(const Context& context, NodeId node) {
+  const bool mine = node == context.state.config.me;
+  return static_cast<std::int64_t>(mine ? context.state.memory.offset
+                                        : peer_state(context.state, node).offset);
+}
+
+// Since 7.0, the release of CLUSTER SHARDS, a replica at offset 0 counts as loading. Without
+// writes, the master's first PING on the replication link ends that. Only served nodes know the
+// time. SOURCE: Redis 7.0.15, isReplicaAvailable in src/cluster.c.
+bool awaits_first_write(const Context& context, NodeId replica) {
+  constexpr std::uint64_t kReplicaPingPeriodMs = 10'000;
+  const auto& served = context.settings.served;
+  return served && served->elapsed_ms() < kReplicaPingPeriodMs &&
+         reported_offset(context, replica) == 0 &&
+         find_subcommand(context, {"cluster", "shards"}) != nullptr;
+}
+
+// Lists the node's address that is not the preferred one.
+Reply make_endpoint_metadata(const NodeSettings& settings, const protocol::Identity& identity) {
+  std::vector<Reply> items;
+  if (prefers_hostnames(settings)) {
+    items = {Reply::bulk("ip"), Reply::bulk(identity.ip)};
+  } else if (!identity.hostname.empty()) {
+    items = {Reply::bulk("hostname"), Reply::bulk(identity.hostname)};
+  }
+  return Reply::array(std::move(items)).as(Reply::WireType::map);
+}
+
 Reply slots_node_entry(const Context& context, NodeId node) {
   const protocol::Identity& identity = context.settings.directory[node];
-  std::vector<Reply> entry = {Reply::bulk(identity.ip), Reply::integer(identity.port)};
+  std::vector<Reply> entry = {Reply::bulk(preferred_endpoint(context.settings, node)),
+                              Reply::integer(identity.port)};
   if (context.rule(Rule::slots_listed_in_order)) {
     entry.push_back(Reply::bulk(identity.id));
-    entry.push_back(Reply::array({}).as(Reply::WireType::map));  // empty metadata
+    entry.push_back(make_endpoint_metadata(context.settings, identity));
   }
   return Reply::array(std::move(entry));
 }
@@ -68,22 +98,17 @@ Reply slots_range_entry(const Context& context, const OwnedRange& owned) {
   std::vector<Reply> entry = {Reply::integer(owned.range.first), Reply::integer(owned.range.last),
                               slots_node_entry(context, owned.owner)};
   for (const NodeId replica : replicas(context, owned.owner)) {
-    if (context.state.config.nodes.at(replica).fail) continue;
+    if (context.state.config.nodes.at(replica).fail || awaits_first_write(context, replica))
+      continue;
     entry.push_back(slots_node_entry(context, replica));
   }
   return Reply::array(std::move(entry));
 }
 
-std::int64_t reported_offset(const Context& context, NodeId node) {
-  const bool mine = node == context.state.config.me;
-  return static_cast<std::int64_t>(mine ? context.state.memory.offset
-                                        : peer_state(context.state, node).offset);
-}
-
 std::string_view health(const Context& context, NodeId node, const NodeRecord& record) {
   if (record.fail) return "fail";
   const bool syncing = node == context.state.config.me && needs_full_sync(context.state);
-  return syncing ? "loading" : "online";
+  return syncing || (record.replica && awaits_first_write(context, node)) ? "loading" : "online";
 }
 
 Reply shard_node(const Context& context, NodeId node) {
@@ -97,7 +122,8 @@ Reply shard_node(const Context& context, NodeId node) {
   add("id", Reply::bulk(identity.id));
   add("port", Reply::integer(identity.port));
   add("ip", Reply::bulk(identity.ip));
-  add("endpoint", Reply::bulk(identity.ip));
+  add("endpoint", Reply::bulk(preferred_endpoint(context.settings, node)));
+  if (!identity.hostname.empty()) add("hostname", Reply::bulk(identity.hostname));
   add("role", Reply::bulk(record.replica ? "replica" : "master"));
   add("replication-offset", Reply::integer(reported_offset(context, node)));
   add("health", Reply::bulk(std::string(health(context, node, record))));
@@ -222,18 +248,12 @@ Reply my_shard_id(Context& context, const Args&) {
   return Reply::bulk(context.settings.directory[shard == kNoNode ? context.me() : shard].id);
 }
 
-Reply not_modelled(Context&, const Args& args) {
-  return err(fmt::format("CLUSTER {} is not modelled", args[1]));
-}
-
 }  // namespace
 
 std::vector<CommandSpec> info_commands() {
   constexpr auto k70 = protocol::Release::redis_7_0;
   return {
-      since(k70, {"cluster|help", 2, "?", not_modelled}),
       {"cluster|info", 2, "", cluster_info},
-      since(k70, {"cluster|links", 2, "?", not_modelled}),
       {"cluster|myid", 2, "", my_id},
       since(protocol::Release::redis_7_2, {"cluster|myshardid", 2, "", my_shard_id}),
       {"cluster|nodes", 2, "", cluster_nodes},

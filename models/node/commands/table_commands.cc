@@ -31,7 +31,7 @@ Reply make_flags_reply(const CommandSpec& spec) {
   add(spec.has('r'), "readonly");
   add(spec.has('a'), "asking");
   add(spec.has('c'), "pubsub");
-  add(spec.arg_kind == ArgKind::migrate, "movablekeys");
+  add(may_have_keys(spec) && spec.arg_kind != ArgKind::keys, "movablekeys");
   return Reply::array(std::move(flags)).as(WireType::set);
 }
 
@@ -63,8 +63,9 @@ Reply key_specs(const CommandSpec& spec) {
   return Reply::array(std::move(entries)).as(WireType::set);
 }
 
-bool is_supported(const Context& context, const CommandSpec& spec) {
-  return !spec.has('?') && context.settings.dialect.descends_from(spec.since) &&
+// Unmodelled commands are listed too, so that a client routes them and gets the node's error.
+bool is_listed(const Context& context, const CommandSpec& spec) {
+  return context.settings.dialect.descends_from(spec.since) &&
          !protocol::lacks_command(context.settings.dialect, spec.name);
 }
 
@@ -78,7 +79,7 @@ Reply entry(const Context& context, const CommandSpec& spec) {
   std::vector<Reply> subcommands;
   const std::string prefix = std::string(spec.name) + "|";
   for (const CommandSpec& each : command_specs()) {
-    if (each.name.starts_with(prefix) && is_supported(context, each)) {
+    if (each.name.starts_with(prefix) && is_listed(context, each)) {
       subcommands.push_back(entry(context, each));
     }
   }
@@ -91,7 +92,7 @@ std::vector<Reply> all_entries(const Context& context) {
   std::vector<Reply> entries;
   for (const CommandSpec& spec : command_specs()) {
     const bool is_subcommand = spec.name.find('|') != std::string_view::npos;
-    if (!is_subcommand && is_supported(context, spec)) entries.push_back(entry(context, spec));
+    if (!is_subcommand && is_listed(context, spec)) entries.push_back(entry(context, spec));
   }
   return entries;
 }
@@ -110,7 +111,7 @@ Reply command_info(Context& context, const Args& args) {
   std::vector<Reply> entries;
   for (std::size_t i = 2; i < args.size(); ++i) {
     const CommandSpec* spec = find_command(context, args[i]);
-    entries.push_back(spec == nullptr || !is_supported(context, *spec)
+    entries.push_back(spec == nullptr || !is_listed(context, *spec)
                           ? Reply::nil().as(WireType::null_array)
                           : entry(context, *spec));
   }

@@ -29,7 +29,7 @@ struct ArgParser {
     return false;
   }
   bool has(std::string_view keyword) const {
-    return position < args.size() && equals_ignore_case(args[position], keyword);
+    return position < args.size() && is_keyword(args[position], keyword);
   }
   bool is_number() const {
     return position < args.size() && read_number<std::int64_t>(args[position]).has_value();
@@ -220,14 +220,14 @@ Reply establish(Context& context, const Args& args) {
 }
 
 Reply valkey_syncslots(Context& context, const Args& args) {
-  if (equals_ignore_case(args[2], "ESTABLISH")) return establish(context, args);
+  if (is_keyword(args[2], "ESTABLISH")) return establish(context, args);
   for (const char* arg :
        {"ACK", "SNAPSHOT-EOF", "REQUEST-PAUSE", "PAUSED", "REQUEST-FAILOVER", "FAILOVER-GRANTED"}) {
-    if (!equals_ignore_case(args[2], arg)) continue;
+    if (!is_keyword(args[2], arg)) continue;
     return err(
         fmt::format("CLUSTER SYNCSLOTS {} should only be used by slot migration clients", arg));
   }
-  return equals_ignore_case(args[2], "CAPA") ? Reply::ok() : err("syntax error");
+  return is_keyword(args[2], "CAPA") ? Reply::ok() : err("syntax error");
 }
 
 }  // namespace

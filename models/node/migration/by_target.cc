@@ -132,10 +132,10 @@ Reply task_reply(const Context& context, const Job& job) {
 // Runs STATUS or CANCEL with "ID id" or "ALL". If an ID was reused after a cancellation, selects
 // the newer task.
 Reply status_or_cancel(Context& context, const Args& args) {
-  const bool all = equals_ignore_case(args[3], "ALL");
-  if (!all && !equals_ignore_case(args[3], "ID")) return err("unknown argument");
+  const bool all = is_keyword(args[3], "ALL");
+  if (!all && !is_keyword(args[3], "ID")) return err("unknown argument");
   if (args.size() != (all ? 4u : 5u)) return migration_arity_error();
-  const bool cancels = equals_ignore_case(args[2], "CANCEL");
+  const bool cancels = is_keyword(args[2], "CANCEL");
   std::vector<Reply> tasks;
   for (Job& job : context.state.jobs.list) {
     if (job.phase == JobPhase::replicated) continue;
@@ -150,14 +150,14 @@ Reply status_or_cancel(Context& context, const Args& args) {
 }
 
 Reply migration(Context& context, const Args& args) {
-  if (equals_ignore_case(args[2], "IMPORT")) return import(context, args);
-  const bool known = equals_ignore_case(args[2], "STATUS") || equals_ignore_case(args[2], "CANCEL");
+  if (is_keyword(args[2], "IMPORT")) return import(context, args);
+  const bool known = is_keyword(args[2], "STATUS") || is_keyword(args[2], "CANCEL");
   return known ? status_or_cancel(context, args) : err("unknown argument");
 }
 
 // A real master sends TRIMSLOTS to its replicas. The model replicates one deletion per key.
 Reply trim_slots(Context& context, const Args& args) {
-  if (!equals_ignore_case(args[1], "RANGES")) return err("missing ranges argument");
+  if (!is_keyword(args[1], "RANGES")) return err("missing ranges argument");
   const auto count = read_number<std::int64_t>(args[2]);
   if (!count || *count < 1 || args.size() != 3 + 2 * static_cast<std::size_t>(*count)) {
     return err("invalid number of ranges");

@@ -5,6 +5,7 @@
 #include <iterator>
 
 #include "models/node/replication.h"
+#include "models/node/serving/commands.h"
 #include "models/protocol/rules.h"
 #include "sim/base/assert.h"
 
@@ -89,6 +90,7 @@ bool del_slot(Context& context, SlotClass slot) {
   SlotMap::Reference owner = context.config().owner[slot];
   if (owner == kNoNode) return false;
   owner = kNoNode;
+  remove_channels_in_slot(context, slot);
   if (context.rule(Rule::delslot_clears_not_claiming)) context.memory().not_claiming.remove(slot);
   return true;
 }

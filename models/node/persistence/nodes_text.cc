@@ -3,7 +3,11 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
+#include "models/node/served_settings.h"
 #include "models/protocol/rules.h"
+#include "sim/random/random.h"
 
 namespace slotlab::node {
 
@@ -25,9 +29,11 @@ std::string format_node_address(const NodeSettings& settings, NodeId node, const
   std::string text =
       fmt::format(fmt::runtime(settings.dialect.text(protocol::ServerString::node_address)), ip,
                   port, bus_port);
-  if (form == Form::file && has_shard_ids(settings)) {
+  const bool has_aux_fields = form == Form::file && has_shard_ids(settings);
+  if (has_aux_fields || !identity.hostname.empty()) text += "," + identity.hostname;
+  if (has_aux_fields) {
     const NodeId shard = record.shard == kNoNode ? node : record.shard;
-    text += fmt::format(",,tls-port=0,shard-id={}", settings.directory[shard].id);
+    text += fmt::format(",tls-port=0,shard-id={}", settings.directory[shard].id);
   }
   return text;
 }
@@ -113,6 +119,15 @@ std::string format_line(const DurableState& config, const NodeSettings& settings
       format_node_slots(config, settings, node), myself ? format_open_slots(config, settings) : "");
 }
 
+// A server lists the nodes in the order of a hash table with a random key, so the order differs
+// between nodes and between clusters. A served node imitates that.
+std::uint64_t compute_sort_key(const NodeSettings& settings, NodeId observer, NodeId node) {
+  if (!settings.served) return index(node);
+  std::uint64_t state = settings.served->seed;
+  state = sim::splitmix64(state) + (index(observer) << 8 | index(node));
+  return sim::splitmix64(state);
+}
+
 }  // namespace
 
 std::string format_node_line(const DurableState& config, const NodeSettings& settings,
@@ -121,10 +136,12 @@ std::string format_node_line(const DurableState& config, const NodeSettings& set
 }
 
 std::string format_nodes(const DurableState& config, const NodeSettings& settings) {
+  std::vector<NodeId> nodes;
+  for (const auto& [node, record] : config.nodes) nodes.push_back(node);
+  std::ranges::sort(nodes, {},
+                    [&](NodeId node) { return compute_sort_key(settings, config.me, node); });
   std::string text;
-  for (const auto& [node, record] : config.nodes) {
-    text += format_node_line(config, settings, node) + "\n";
-  }
+  for (const NodeId node : nodes) text += format_node_line(config, settings, node) + "\n";
   return text;
 }
 

@@ -52,22 +52,22 @@ void discard_volatile_jobs(Jobs& jobs, const NodeSettings& settings) {
   jobs.debug_flags = {};
 }
 
-void restore_key(NodeState& state, SlotClass slot, const std::string& key,
-                 const StoredValue& stored) {
+void restore_key(NodeState& state, const NodeSettings& settings, SlotClass slot,
+                 const std::string& key, const StoredValue& stored) {
   state.keys[slot][key] = stored.value;
-  if (stored.ttl_ms != 0) state.expires[key] = {.ttl_ms = stored.ttl_ms};
+  if (stored.ttl_ms != 0) state.expires[key] = make_expiry(settings, stored.ttl_ms);
 }
 
 // Restores keys whose deletion did not reach the AOF: those deleted by an unfinished MIGRATE or
 // with a lost slot.
-void restore_unlogged_keys(NodeState& state) {
+void restore_unlogged_keys(NodeState& state, const NodeSettings& settings) {
   if (state.memory.migration) {
     const Migration& migration = *state.memory.migration;
     for (const auto& [key, stored] : migration.deleted_keys)
-      restore_key(state, migration.slot, key, stored);
+      restore_key(state, settings, migration.slot, key, stored);
   }
   for (const auto& [key, deleted] : state.unlogged) {
-    restore_key(state, deleted.slot, key, deleted.stored);
+    restore_key(state, settings, deleted.slot, key, deleted.stored);
   }
   state.unlogged.clear();
 }
@@ -111,7 +111,7 @@ void discard_volatile_state(NodeState& state, const NodeSettings& settings, sim:
   state.synced = state.written;
   state.config = state.written;
   record_interrupted_clients(state);
-  if (settings.persist_keys) restore_unlogged_keys(state);
+  if (settings.persist_keys) restore_unlogged_keys(state, settings);
   state.memory = {};
   discard_volatile_jobs(state.jobs, settings);
   if (settings.dialect.has(Rule::first_eval_counts_zero_masters)) state.memory.size = 0;

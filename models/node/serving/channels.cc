@@ -10,6 +10,7 @@
 
 #include "models/node/replies.h"
 #include "models/node/serving/commands.h"
+#include "models/node/serving/keyspace.h"
 #include "models/protocol/packet.h"
 
 namespace slotlab::node {
@@ -166,6 +167,19 @@ std::vector<CommandSpec> channel_commands() {
 
 std::vector<MessageHandler> channel_messages() {
   return {make_message_handler<PublishMessage, on_published>()};
+}
+
+void remove_channels_in_slot(Context& context, SlotClass slot) {
+  for (auto& [caller, connection] : context.memory().connections) {
+    for (const Subscription& each : std::set(connection.subscriptions)) {
+      if (each.kind != Kind::sharded || find_key_class(context.settings, each.name) != slot)
+        continue;
+      connection.subscriptions.erase(each);
+      push(context, caller,
+           make_push({Reply::bulk("sunsubscribe"), Reply::bulk(each.name),
+                      Reply::integer(count_subscriptions(connection, Kind::sharded))}));
+    }
+  }
 }
 
 }  // namespace slotlab::node

@@ -13,7 +13,13 @@ std::vector<CommandSpec> key_commands();  // independent of the value type
 // Server-wide commands, and BLPOP, which the model can only redirect or reject.
 std::vector<CommandSpec> server_commands();
 std::vector<CommandSpec> session_commands();  // PING, AUTH, HELLO, CLIENT and similar
+std::vector<CommandSpec> config_commands();
+std::vector<CommandSpec> unmodelled_commands();  // routed, then rejected
 std::vector<CommandSpec> channel_commands();
 std::vector<MessageHandler> channel_messages();
+
+// Unsubscribes all clients from the slot's sharded channels, and notifies them.
+// SOURCE: Redis 7.0.15, removeChannelsInSlot in src/cluster.c.
+void remove_channels_in_slot(Context& context, SlotClass slot);
 
 }  // namespace slotlab::node

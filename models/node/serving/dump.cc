@@ -37,7 +37,7 @@ std::optional<Reply> read_options(const Context& context, const Args& args,
     } else if (only_replace) {
       return err("syntax error");
     } else if (arg == "absttl") {
-      return err("ABSTTL is not modelled: there is no clock");
+      return not_modelled("ABSTTL");
     } else if (arg == "idletime" && has_next && !frequency) {
       idle = true;
       if (auto rejection = check_number(args, ++i, true)) return rejection;

@@ -1,5 +1,4 @@
-// Commands on keys of any type. TTLs do not count down (see Expiry), so TTL returns the value that
-// was set.
+// Commands on keys of any type. See Expiry for the value that TTL returns.
 #include <fmt/format.h>
 
 #include "models/node/replies.h"

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "models/node/replication.h"
+#include "models/node/served_settings.h"
 #include "models/protocol/key_slot.h"
 #include "models/protocol/rules.h"
 #include "sim/base/assert.h"
@@ -27,23 +28,30 @@ bool keeps_unlogged(const Context& context) {
   return context.settings.persist_keys && context.settings.can_crash;
 }
 
-bool is_expired(const NodeState& state, const std::string& key) {
-  const auto at = state.expires.find(key);
-  return at != state.expires.end() && at->second.expired;
+// Returns 0 once the deadline of a served key has passed.
+std::uint64_t remaining_ms(const NodeSettings& settings, const Expiry& expiry) {
+  if (!settings.served) return expiry.ttl_ms;
+  return expiry.deadline_ms - std::min(expiry.deadline_ms, settings.served->unix_time_ms());
+}
+
+bool is_expired(const Context& context, const std::string& key) {
+  const auto at = context.state.expires.find(key);
+  return at != context.state.expires.end() &&
+         (at->second.expired || remaining_ms(context.settings, at->second) == 0);
 }
 
 // Only this many keys get an expiry timer, because the key's index is an 8-bit step argument.
 constexpr std::uint32_t kMaxVolatileKeys = 256;
 constexpr sim::Duration kExpireCycle = sim::milliseconds(100);
 
-void enable_key_expiry(const NodeState& state, const NodeSettings&, EnabledSteps& out) {
+void enable_key_expiry(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
   const bool master = !state.config.nodes.at(state.config.me).replica;
   std::uint32_t number = 0;
   for (const auto& [key, expiry] : state.expires) {
     if (number == kMaxVolatileKeys) return;
     const std::uint32_t a = number++;
     if (!expiry.expired) {
-      const sim::Duration ttl = sim::milliseconds(expiry.ttl_ms);
+      const sim::Duration ttl = sim::milliseconds(remaining_ms(settings, expiry));
       out.push_back({.code = make_step(StepKind::key_expiry, a, kKeyExpires),
                      .delay_min = ttl,
                      .delay_max = ttl});
@@ -66,7 +74,10 @@ void on_key_expiry(Context& context, sim::StepCode code) {
     remove_key(context, key);
     return;
   }
-  context.state.expires.at(key).expired = true;
+  Expiry& expiry = context.state.expires.at(key);
+  // The TTL may have been renewed since the timer started.
+  if (context.settings.served && remaining_ms(context.settings, expiry) > 0) return;
+  expiry.expired = true;
   touch_watched(context, key);
 }
 
@@ -84,7 +95,7 @@ std::optional<SlotClass> find_key_class(const NodeSettings& settings, std::strin
 
 bool key_exists(const Context& context, const std::string& key) {
   const auto slot = find_key_class(context.settings, key);
-  return slot && context.state.keys[*slot].contains(key) && !is_expired(context.state, key);
+  return slot && context.state.keys[*slot].contains(key) && !is_expired(context, key);
 }
 
 bool is_volatile(const Context& context, const std::string& key) {
@@ -93,11 +104,17 @@ bool is_volatile(const Context& context, const std::string& key) {
 
 std::uint64_t get_ttl(const Context& context, const std::string& key) {
   const auto at = context.state.expires.find(key);
-  return at == context.state.expires.end() ? 0 : at->second.ttl_ms;
+  if (at == context.state.expires.end()) return 0;
+  return std::max<std::uint64_t>(remaining_ms(context.settings, at->second), 1);
+}
+
+Expiry make_expiry(const NodeSettings& settings, std::uint64_t ttl_ms) {
+  return {.ttl_ms = ttl_ms,
+          .deadline_ms = settings.served ? settings.served->unix_time_ms() + ttl_ms : 0};
 }
 
 const std::string* read_key(Context& context, const std::string& key) {
-  if (is_expired(context.state, key)) {
+  if (is_expired(context, key)) {
     if (is_master(context)) remove_key(context, key);
     return nullptr;
   }
@@ -121,7 +138,7 @@ void store_key_in(Context& context, SlotClass slot, const std::string& key, Stor
   if (stored.ttl_ms == 0) {
     context.state.expires.erase(key);
   } else {
-    context.state.expires[key] = {.ttl_ms = stored.ttl_ms};
+    context.state.expires[key] = make_expiry(context.settings, stored.ttl_ms);
   }
   touch_watched(context, key);
 }

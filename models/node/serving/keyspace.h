@@ -20,6 +20,9 @@ bool key_exists(const Context& context, const std::string& key);
 bool is_volatile(const Context& context, const std::string& key);       // has an expiry
 std::uint64_t get_ttl(const Context& context, const std::string& key);  // 0: no expiry
 
+// Returns the expiry of a key that gets this TTL now.
+Expiry make_expiry(const NodeSettings& settings, std::uint64_t ttl_ms);
+
 // Returns the key's value, or nullptr if it is absent or expired. A master deletes an expired key.
 // SOURCE: Redis 7.0.15, expireIfNeeded in src/db.c.
 const std::string* read_key(Context& context, const std::string& key);

@@ -67,12 +67,16 @@ std::optional<Reply> read_options(const Context& context, const Args& args, Opti
   return std::nullopt;
 }
 
-sim::ActorId find_target_actor(const NodeSettings& settings, const std::string& ip,
+sim::ActorId find_target_actor(const NodeSettings& settings, const std::string& host,
                                const std::string& port) {
   const auto number = read_digits<std::uint16_t>(port);
   if (!number) return sim::kNoActor;
-  const NodeId node = settings.directory.by_address(ip, *number);
-  return node == kNoNode ? sim::kNoActor : settings.directory[node].actor;
+  const std::string ip = host == "localhost" ? "127.0.0.1" : host;
+  for (const protocol::Identity& node : settings.directory.identities) {
+    const bool has_host = node.ip == ip || (!host.empty() && node.hostname == host);
+    if (has_host && node.port == *number) return node.actor;
+  }
+  return sim::kNoActor;
 }
 
 // Returns the target's scenario name, or host:port from the arguments if it has none.
@@ -103,6 +107,9 @@ void send_to_target(Context& context, const Migration& migration, Args args) {
   auto message = std::make_shared<protocol::Command>();
   message->args = std::move(args);
   message->connection = context.memory().data_connection;
+  const auto caller = context.memory().connections.find(migration.caller);
+  message->external = caller != context.memory().connections.end() &&
+                      caller->second.auth != Connection::Auth::not_required;
   context.effects.send(migration.target, protocol::kData, std::move(message));
 }
 

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "models/node/ownership/slot_table.h"
+#include "models/node/served_settings.h"
 #include "models/node/serving/keyspace.h"
 #include "models/protocol/key_slot.h"
 #include "models/protocol/rules.h"
@@ -32,7 +33,8 @@ Reply cluster_down(std::string_view text) {
 
 Reply redirect(const Context& context, std::string_view code, protocol::Slot slot, NodeId to) {
   const protocol::Identity& target = context.settings.directory[to];
-  return Reply::error(fmt::format("{} {} {}:{}", code, slot, target.ip, target.port));
+  return Reply::error(fmt::format("{} {} {}:{}", code, slot,
+                                  preferred_endpoint(context.settings, to), target.port));
 }
 
 Reply try_again() {

@@ -27,11 +27,14 @@ Reply list_keys(Context& context, const Args& args) {
   return Reply::array(std::move(names));
 }
 
+// True if the arguments from `first` on are SYNC, ASYNC or absent.
+bool has_flush_mode(const Args& args, std::size_t first) {
+  if (args.size() != first + 1) return args.size() == first;
+  return equals_ignore_case(args[first], "SYNC") || equals_ignore_case(args[first], "ASYNC");
+}
+
 Reply flush(Context& context, const Args& args) {
-  const bool known =
-      args.size() == 1 || (args.size() == 2 && (equals_ignore_case(args[1], "SYNC") ||
-                                                equals_ignore_case(args[1], "ASYNC")));
-  if (!known) return err("syntax error");
+  if (!has_flush_mode(args, 1)) return err("syntax error");
   remove_all_keys(context);
   context.todo.cancel_jobs_reason = args[0];
   return Reply::ok();
@@ -95,8 +98,10 @@ std::string format_replication_info(const Context& context) {
   if (const protocol::Identity* master = find_my_master(context)) {
     return fmt::format(
         "role:slave\r\nmaster_host:{}\r\nmaster_port:{}\r\nmaster_link_status:{}\r\n"
-        "slave_repl_offset:{}\r\n",
-        master->ip, master->port, needs_full_sync(context.state) ? "down" : "up", memory.offset);
+        "master_sync_in_progress:{:d}\r\nslave_repl_offset:{}\r\nslave_priority:100\r\n"
+        "slave_read_only:1\r\nconnected_slaves:0\r\nmaster_repl_offset:{}\r\n",
+        master->ip, master->port, needs_full_sync(context.state) ? "down" : "up",
+        memory.loading.has_value(), memory.offset, memory.offset);
   }
   std::string text = fmt::format("role:master\r\nconnected_slaves:{}\r\n", memory.attached.size());
   std::size_t number = 0;
@@ -114,12 +119,24 @@ std::string format_keyspace_info(const Context& context) {
   return fmt::format("db0:keys={},expires={},avg_ttl=0\r\n", keys, context.state.expires.size());
 }
 
+std::string format_memory_info(const Context&) {
+  return "maxmemory:0\r\nmaxmemory_policy:noeviction\r\n";
+}
+
+std::string format_persistence_info(const Context& context) {
+  return fmt::format(
+      "loading:0\r\nrdb_bgsave_in_progress:0\r\nrdb_last_bgsave_status:ok\r\naof_enabled:{:d}\r\n"
+      "aof_rewrite_in_progress:0\r\naof_last_write_status:ok\r\n",
+      context.settings.persist_keys);
+}
+
 std::string format_server_info(const Context& context) {
+  const bool is_valkey = context.settings.dialect.descends_from(protocol::Release::valkey_8_0);
   return format_dialect_text(
              context, protocol::ServerString::versions,
              {format_dialect_text(context, protocol::ServerString::server_version)}) +
-         fmt::format("redis_mode:cluster\r\ntcp_port:{}\r\n",
-                     context.settings.directory[context.me()].port);
+         fmt::format("{}_mode:cluster\r\nos:Linux\r\narch_bits:64\r\ntcp_port:{}\r\n",
+                     is_valkey ? "server" : "redis", context.settings.directory[context.me()].port);
 }
 
 // An INFO section. Only those that tools and clients read are modelled.
@@ -129,7 +146,8 @@ struct Section {
 };
 constexpr Section kSections[] = {
     {"Server", format_server_info},
-    {"Persistence", [](const Context&) { return std::string("loading:0\r\n"); }},
+    {"Memory", format_memory_info},
+    {"Persistence", format_persistence_info},
     {"Replication", format_replication_info},
     {"Cluster", [](const Context&) { return std::string("cluster_enabled:1\r\n"); }},
     {"Keyspace", format_keyspace_info},
@@ -171,63 +189,9 @@ Reply role(Context& context, const Args&) {
       {Reply::bulk("master"), Reply::integer(offset), Reply::array(std::move(replicas))});
 }
 
-constexpr std::string_view kNoFailover = "cluster-replica-no-failover";
-constexpr std::string_view kNoFailoverAlias = "cluster-slave-no-failover";
-
-bool has_no_failover_option(const Context& context) {
-  return context.settings.dialect.descends_from(protocol::Release::redis_7_0);
-}
-
-// Other nodes learn the flag from the next heartbeat.
-// SOURCE: Redis 7.0.15, configSetCommand and clusterUpdateMyselfFlags.
-Reply config_set(Context& context, const Args& args) {
-  const std::string name = to_lower(args[2]);
-  if (args.size() != 4 || (name != kNoFailover && name != kNoFailoverAlias)) {
-    return err(fmt::format("CONFIG SET is not modelled, except for {}", kNoFailover));
-  }
-  if (!has_no_failover_option(context)) return err("Unsupported CONFIG parameter: " + args[2]);
-  const bool is_set = equals_ignore_case(args[3], "yes");
-  if (!is_set && !equals_ignore_case(args[3], "no")) {
-    return err(fmt::format(
-        "CONFIG SET failed (possibly related to argument '{}') - argument must be 'yes' or 'no'",
-        name));
-  }
-  if (context.my_record().no_failover != is_set) {
-    context.my_record().no_failover = is_set;
-    context.todo.save = context.todo.update_state = true;
-  }
-  return Reply::ok();
-}
-
-// Reports the scenario's settings and those that tools use to detect persistence.
-Reply config_get(Context& context, const Args& args) {
-  const NodeSettings& settings = context.settings;
-  const auto yes_or_no = [](bool on) { return std::string(on ? "yes" : "no"); };
-  std::vector<std::pair<std::string_view, std::string>> values = {
-      {"appendonly", yes_or_no(settings.persist_keys)},
-      {"cluster-enabled", "yes"},
-      {"cluster-node-timeout", std::to_string(settings.node_timeout.us / 1000)},
-      {"cluster-require-full-coverage", yes_or_no(settings.full_coverage)},
-      {"save", ""},
-  };
-  if (has_no_failover_option(context)) {
-    values.emplace_back(kNoFailover, yes_or_no(context.my_record().no_failover));
-  }
-  // valkey-cli 9.1.0 aborts a reshard without it (getDatabases in src/valkey-cli.c).
-  if (settings.dialect.descends_from(protocol::Release::valkey_9)) {
-    values.emplace_back("cluster-databases", "1");
-  }
-  std::vector<Reply> found;
-  for (const auto& [name, value] : values) {
-    const bool matches =
-        std::any_of(args.begin() + 2, args.end(), [&, known = name](const std::string& pattern) {
-          return fnmatch(to_lower(pattern).c_str(), known.data(), 0) == 0;
-        });
-    if (!matches) continue;
-    found.push_back(Reply::bulk(std::string(name)));
-    found.push_back(Reply::bulk(value));
-  }
-  return Reply::array(std::move(found)).as(Reply::WireType::map);
+// The script cache is always empty.
+Reply script_flush(Context&, const Args& args) {
+  return has_flush_mode(args, 2) ? Reply::ok() : err("SCRIPT FLUSH only support SYNC|ASYNC option");
 }
 
 Reply blocking_pop(Context& context, const Args& args) {
@@ -235,7 +199,7 @@ Reply blocking_pop(Context& context, const Args& args) {
     if (read_key(context, args[i]) == nullptr) continue;
     return Reply::error("WRONGTYPE Operation against a key holding the wrong kind of value");
   }
-  return err(fmt::format("{} would block, which is not modelled", args[0]));
+  return not_modelled("blocking in " + to_upper(args[0]));
 }
 
 }  // namespace
@@ -246,8 +210,7 @@ std::vector<CommandSpec> server_commands() {
           {"scan", -2, "r", scan},
           {"info", -1, "", info},
           {"role", 1, "", role},
-          {"config|get", -3, "", config_get},
-          {"config|set", -4, "", config_set},
+          {"script|flush", -2, "", script_flush},
           {"flushall", -1, "w", flush},
           {"flushdb", -1, "w", flush},
           many_keys({"blpop", -3, "w?", blocking_pop}, -2)};

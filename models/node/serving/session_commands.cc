@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "models/node/replies.h"
+#include "models/node/served_settings.h"
 #include "models/node/serving/commands.h"
 #include "models/protocol/rules.h"
 
@@ -34,13 +35,20 @@ Reply select(Context& context, const Args& args) {
                       : err(format_dialect_text(context, protocol::ServerString::other_database));
 }
 
-// Model nodes have only the default user, with no password.
-Reply authenticate(std::string_view user) {
-  if (user == "default") return Reply::ok();
-  return Reply::error("WRONGPASS invalid username-password pair or user is disabled.");
+// Model nodes have only the default user.
+Reply authenticate(Context& context, std::string_view user, std::string_view password) {
+  const bool is_protected = requires_password(context.settings);
+  if (user != "default" || (is_protected && password != context.settings.served->password)) {
+    return Reply::error("WRONGPASS invalid username-password pair or user is disabled.");
+  }
+  if (is_protected) current_session(context).auth = Connection::Auth::done;
+  return Reply::ok();
 }
 
 Reply auth(Context& context, const Args& args) {
+  if (args.size() == 2 && requires_password(context.settings)) {
+    return authenticate(context, "default", args[1]);
+  }
   if (!context.rule(protocol::Rule::extended_command_options)) {
     return args.size() == 2 ? err("Client sent AUTH, but no password is set")
                             : wrong_number_of_arguments(to_lower(args[0]));
@@ -51,7 +59,7 @@ Reply auth(Context& context, const Args& args) {
         "AUTH <password> called without any password configured for the default user. Are you sure "
         "your configuration is correct?");
   }
-  return authenticate(args[1]);
+  return authenticate(context, args[1], args[2]);
 }
 
 Reply set_name(Context& context, const std::string& name) {
@@ -78,8 +86,8 @@ Reply make_hello_reply(Context& context) {
 }
 
 Reply hello(Context& context, const Args& args) {
-  if (args.size() == 1) return make_hello_reply(context);
-  const auto version = read_number<std::int64_t>(args[1]);
+  std::optional<std::int64_t> version = current_session(context).protocol;
+  if (args.size() > 1) version = read_number<std::int64_t>(args[1]);
   if (!version) return err("Protocol version is not an integer or out of range");
   if (*version != 2 && *version != 3) {
     return Reply::error("NOPROTO unsupported protocol version");
@@ -87,13 +95,20 @@ Reply hello(Context& context, const Args& args) {
   for (std::size_t i = 2; i < args.size(); ++i) {
     const std::size_t remaining = args.size() - i - 1;
     if (equals_ignore_case(args[i], "AUTH") && remaining >= 2) {
-      if (Reply rejection = authenticate(args[i + 1]); rejection.is_error()) return rejection;
+      const Reply reply = authenticate(context, args[i + 1], args[i + 2]);
+      if (reply.is_error()) return reply;
       i += 2;
     } else if (equals_ignore_case(args[i], "SETNAME") && remaining >= 1) {
       if (Reply rejection = set_name(context, args[++i]); rejection.is_error()) return rejection;
     } else {
       return err(fmt::format("Syntax error in HELLO option '{}'", args[i]));
     }
+  }
+  if (current_session(context).auth == Connection::Auth::pending) {
+    return Reply::error(
+        "NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO "
+        "AUTH <user> <pass> option can be used to authenticate the client and select the RESP "
+        "protocol version at the same time");
   }
   current_session(context).protocol = static_cast<std::uint8_t>(*version);
   return make_hello_reply(context);
@@ -122,8 +137,8 @@ std::vector<CommandSpec> session_commands() {
   return {{"ping", -1, "s", ping},
           {"echo", 2, "", echo},
           {"select", 2, "", select},
-          {"auth", -2, "", auth},
-          since(k70, {"hello", -1, "", hello}),
+          {"auth", -2, "n", auth},
+          since(k70, {"hello", -1, "n", hello}),
           {"client|getname", 2, "", client_get_name},
           since(k70, {"client|id", 2, "", client_id}),
           since(protocol::Release::redis_7_2, {"client|setinfo", 4, "", client_set_info}),

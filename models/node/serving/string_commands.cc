@@ -4,6 +4,7 @@
 #include <limits>
 
 #include "models/node/replies.h"
+#include "models/node/served_settings.h"
 #include "models/node/serving/commands.h"
 #include "models/node/serving/keyspace.h"
 #include "models/protocol/rules.h"
@@ -23,28 +24,34 @@ Reply value_reply(const std::string* value) {
 
 struct SetOptions {
   bool nx = false, xx = false, keep_ttl = false, get = false;
-  std::optional<std::uint64_t> ttl_ms;
+  std::optional<std::uint64_t> ttl_ms;  // 0: the deadline has passed
 };
 
-// Parses the EX or PX value into options.ttl_ms, or returns an error reply.
-std::optional<Reply> read_ttl(const Context& context, const std::string& arg, bool seconds,
-                              SetOptions& options) {
+// Parses the value of `option` (ex, px, exat or pxat) into options.ttl_ms, or returns an error
+// reply.
+std::optional<Reply> read_ttl(const Context& context, std::string_view option,
+                              const std::string& arg, SetOptions& options) {
   const auto number = read_number<std::int64_t>(arg);
   if (!number) return not_an_integer();
-  const std::int64_t unit = seconds ? 1000 : 1;
+  const std::int64_t unit = option.starts_with("ex") ? 1000 : 1;
   if (*number <= 0 || *number > kMaxMilliseconds / unit) {
     return err(format_dialect_text(context, ServerString::invalid_expiry));
   }
   options.ttl_ms = static_cast<std::uint64_t>(*number * unit);
+  if (!option.ends_with("at")) return std::nullopt;
+  if (!context.settings.served) return not_modelled("an absolute expiry time");
+  *options.ttl_ms -= std::min(*options.ttl_ms, context.settings.served->unix_time_ms());
   return std::nullopt;
 }
 
 std::optional<Reply> read_options(const Context& context, const Args& args, SetOptions& options) {
   const bool legacy = !context.rule(Rule::extended_command_options);
   std::optional<std::size_t> ttl_at;
-  bool seconds = false;
+  std::string ttl_option;
   for (std::size_t i = 3; i < args.size(); ++i) {
     const std::string arg = to_lower(args[i]);
+    const bool sets_ttl =
+        arg == "ex" || arg == "px" || (!legacy && (arg == "exat" || arg == "pxat"));
     if (arg == "nx" && !options.xx) {
       options.nx = true;
     } else if (arg == "xx" && !options.nx) {
@@ -53,15 +60,15 @@ std::optional<Reply> read_options(const Context& context, const Args& args, SetO
       options.get = true;
     } else if (arg == "keepttl" && !legacy && !ttl_at) {
       options.keep_ttl = true;
-    } else if ((arg == "ex" || arg == "px") && i + 1 < args.size() && !options.keep_ttl &&
-               (!ttl_at || seconds == (arg == "ex"))) {
-      seconds = arg == "ex";
+    } else if (sets_ttl && i + 1 < args.size() && !options.keep_ttl &&
+               (!ttl_at || arg == ttl_option)) {
+      ttl_option = arg;
       ttl_at = ++i;
     } else {
       return err("syntax error");
     }
   }
-  return ttl_at ? read_ttl(context, args[*ttl_at], seconds, options) : std::nullopt;
+  return ttl_at ? read_ttl(context, ttl_option, args[*ttl_at], options) : std::nullopt;
 }
 
 // Stores the signed increment of INCR, DECR, INCRBY or DECRBY in `out`, or returns an error reply.
@@ -90,7 +97,11 @@ Reply set(Context& context, const Args& args) {
     return options.get ? old : Reply::nil();
   }
   const std::uint64_t kept = options.keep_ttl ? get_ttl(context, args[1]) : 0;
-  store_key(context, args[1], {.value = args[2], .ttl_ms = options.ttl_ms.value_or(kept)});
+  if (options.ttl_ms == 0U) {
+    remove_key(context, args[1]);
+  } else {
+    store_key(context, args[1], {.value = args[2], .ttl_ms = options.ttl_ms.value_or(kept)});
+  }
   return options.get ? old : Reply::ok();
 }
 

@@ -104,7 +104,8 @@ TEST(TranscriptParser, RejectsInvalidNodes) {
             "t.json:8:94: unknown node 'C'; expected 'A' or 'B'");
   std::string text = edit_small_transcript(master, "\"role\": \"replica\", \"of\": \"B\"");
   text.replace(text.find("\"epoch\": 2}"), 11, "\"alone\": true}");
-  EXPECT_EQ(get_parse_error(text), "t.json:8:94: a node with 'alone' cannot have replicas");
+  EXPECT_EQ(get_parse_error(text),
+            "t.json:8:94: a node that has not joined cannot be or have a replica");
   for (const char* epoch : {"-1", "1.5", "\"1\""}) {
     EXPECT_EQ(get_edit_error("\"epoch\": 1}", fmt::format("\"epoch\": {}}}", epoch)).substr(0, 48),
               "t.json:8:115: 'epoch': expected an integer from ");

@@ -191,6 +191,8 @@ TEST(ScenarioLoad, AcceptsEveryModelledCommand) {
     const std::string text =
         kMinimal + "operator:\n  steps: [{step: 1, to: A, send: '" + command + "'}]\n";
     if (spec.has('?')) {
+      // The loader checks only the subcommands of CLUSTER.
+      if (command != spec.name && !command.starts_with("cluster ")) continue;
       EXPECT_THROW(load_text(text, "unknown"), InputError) << command;
     } else {
       EXPECT_EQ(load_text(text, "known").operators[0].steps.size(), 1u) << command;

@@ -58,12 +58,17 @@ std::vector<std::string> query_keys(const ServerQuery& query, const std::string&
   return keys;
 }
 
+bool has_address(const node::NodeLine& line, const Endpoint& endpoint) {
+  return line.port == endpoint.port && line.ip == endpoint.ip;
+}
+
 std::optional<bool> query_in_sync(const ServerInspector& servers, const std::string& node,
                                   const properties::LocalView& view) {
   if (!view.myself().replica) return false;
   const node::NodeLine* const line = view.find_node(view.myself().master_id);
   if (line == nullptr) return std::nullopt;
-  const auto master = std::ranges::find(servers.endpoints, line->port, &Endpoint::port);
+  const auto master = std::ranges::find_if(
+      servers.endpoints, [&](const Endpoint& each) { return has_address(*line, each); });
   if (master == servers.endpoints.end()) return std::nullopt;
   try {
     // Read the master's offset first, so that a synchronized replica is never behind.
@@ -83,7 +88,7 @@ std::optional<bool> query_in_sync(const ServerInspector& servers, const std::str
 bool is_unavailable(const Cluster& cluster, const properties::ClusterSnapshot& state,
                     const node::NodeLine& line) {
   for (std::size_t i = 0; i < state.nodes.size(); ++i) {
-    if (cluster.endpoints()[i].port == line.port) return state.nodes[i].status != sim::Status::up;
+    if (has_address(line, cluster.endpoints()[i])) return state.nodes[i].status != sim::Status::up;
   }
   return false;
 }

@@ -158,7 +158,7 @@ bool RequestReader::read_multibulk_header() {
   const auto header = read_line("too big mbulk count string");
   if (!header) return false;
   const auto count = read_number<std::int64_t>(header->substr(1));
-  if (!count || *count > static_cast<std::int64_t>(kMaxRequestArgs)) {
+  if (!count || *count > static_cast<std::int64_t>(max_bytes_ / 16)) {
     throw ProtocolError("invalid multibulk length");
   }
   args_left_ = *count > 0 ? static_cast<std::size_t>(*count) : 0;
@@ -175,7 +175,7 @@ bool RequestReader::read_bulk() {
           fmt::format("expected '$', got '{}'", header->empty() ? ' ' : header->front()));
     }
     const auto size = read_number<std::int64_t>(header->substr(1));
-    if (!size || *size < 0 || *size > static_cast<std::int64_t>(kMaxRequestBytes - bytes_)) {
+    if (!size || *size < 0 || *size > static_cast<std::int64_t>(max_bytes_ - bytes_)) {
       throw ProtocolError("invalid bulk length");
     }
     bulk_length_ = static_cast<std::size_t>(*size);

@@ -23,11 +23,12 @@ class ProtocolError : public std::runtime_error {
 };
 
 inline constexpr std::size_t kMaxRequestBytes = std::size_t{16} << 20;  // per command
-inline constexpr std::size_t kMaxRequestArgs = std::size_t{1} << 20;    // per command
 
 // Incremental parser for multibulk and inline commands.
 class RequestReader {
  public:
+  // A command may have `max_bytes` in its arguments, and one argument for every 16 of them.
+  void set_limit(std::size_t max_bytes) { max_bytes_ = max_bytes; }
   void feed(std::string_view bytes);
   // Returns the next complete command, or nullopt if more input is needed.
   // ERRORS: throws ProtocolError, after which the reader must not be used.
@@ -42,6 +43,7 @@ class RequestReader {
   bool read_multibulk_header();  // returns false if more input is needed
   bool read_bulk();
 
+  std::size_t max_bytes_ = kMaxRequestBytes;
   std::string buffer_;
   std::size_t pos_ = 0;  // offset of the first unparsed byte
   Args args_;            // arguments of the current command parsed so far

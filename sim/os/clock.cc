@@ -11,6 +11,12 @@ std::uint64_t monotonic_us() {
       std::chrono::duration_cast<std::chrono::microseconds>(elapsed).count());
 }
 
+std::uint64_t unix_time_ms() {
+  const auto elapsed = std::chrono::system_clock::now().time_since_epoch();
+  return static_cast<std::uint64_t>(
+      std::chrono::duration_cast<std::chrono::milliseconds>(elapsed).count());
+}
+
 Milliseconds monotonic_ms() { return static_cast<Milliseconds>(monotonic_us() / 1000); }
 
 void sleep_ms(Milliseconds time) { std::this_thread::sleep_for(std::chrono::milliseconds(time)); }

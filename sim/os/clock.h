@@ -11,6 +11,7 @@ using Milliseconds = std::int64_t;
 
 Milliseconds monotonic_ms();   // milliseconds since an unspecified origin
 std::uint64_t monotonic_us();  // microseconds since the same origin
+std::uint64_t unix_time_ms();
 void sleep_ms(Milliseconds time);
 
 // Thrown when a wait is cancelled.

@@ -54,6 +54,7 @@ struct Machine {
   std::int64_t clock_offset = 0;  // microseconds
   std::uint64_t changes = 0;      // incremented whenever a blocked call might be able to continue
   Ref<DirectoryEntry> entries;
+  std::uint32_t ip = kLoopbackIp;
 };
 
 // An open file description.

@@ -38,26 +38,27 @@ Duration Network::sample_latency() {
 
 // Opening and closing.
 
-HostId Network::find_route(std::uint16_t port, HostId fallback) const {
-  const auto it = routes_.find(port);
+HostId Network::find_route(SocketAddress address, HostId fallback) const {
+  const auto it = routes_.find(address);
   return it == routes_.end() ? fallback : it->second;
 }
 
-Network::End& Network::create_connection(HostId from, HostId to, std::uint16_t port) {
+Network::End& Network::create_connection(HostId from, HostId to, SocketAddress address) {
   End& initiator = ends_[next_stream_];
   End& acceptor = ends_[reverse(next_stream_)];
   initiator.id = next_stream_++;
   acceptor.id = next_stream_++;
   initiator.from = acceptor.to = from;
   initiator.to = acceptor.from = to;
-  initiator.port = acceptor.port = port;
-  initiator.held = acceptor.held = held_ports_.contains(port);
+  initiator.port = acceptor.port = address.port;
+  acceptor.local_ip = address.ip;
+  initiator.held = acceptor.held = held_ports_.contains(address.port);
   initiator.has_owner = true;
   return initiator;
 }
 
-StreamId Network::connect(std::uint16_t port, bool immediate) {
-  End& end = create_connection(kExternalHost, find_route(port, kExternalHost), port);
+StreamId Network::connect(SocketAddress address, bool immediate) {
+  End& end = create_connection(kExternalHost, find_route(address, kExternalHost), address);
   end.immediate = opposite(end).immediate = immediate;
   end.local_port = kernel_->allocate_port();
   send(end, Segment::Type::syn);
@@ -66,11 +67,13 @@ StreamId Network::connect(std::uint16_t port, bool immediate) {
 
 void Network::connect_socket(HostId host, File& socket) {
   const bool is_loopback = socket.remote_ip >> 24 == kLoopbackIp >> 24;
-  const HostId destination = is_loopback ? find_route(socket.remote_port, host) : host;
-  End& end =
-      create_connection(host, intercepting_ ? kExternalHost : destination, socket.remote_port);
+  SocketAddress address{socket.remote_ip, socket.remote_port};
+  if (!routes_.contains(address)) address.ip = kSharedIp;
+  const HostId destination = is_loopback ? find_route(address, host) : host;
+  End& end = create_connection(host, intercepting_ ? kExternalHost : destination, address);
   end.socket = kernel_->ref(socket);
   end.unroutable = !is_loopback && !intercepting_;
+  end.local_ip = (*kernel_)[socket.machine].ip;
   end.remote_ip = socket.remote_ip;
   end.local_port = socket.local_port;
   socket.stream = end.id;
@@ -82,6 +85,16 @@ std::optional<AcceptedConnection> Network::accept() {
   const AcceptedConnection connection = accepted_.front();
   accepted_.pop_front();
   return connection;
+}
+
+std::string Network::read(StreamId connection) {
+  readable_.erase(connection);
+  return std::exchange(ends_.at(connection).input, {});
+}
+
+void Network::close(StreamId connection) {
+  release(ends_.at(connection), Segment::Type::fin);
+  readable_.erase(connection);
 }
 
 void Network::close_socket(File& socket) {
@@ -130,14 +143,14 @@ void Network::erase_if_unused(StreamId stream) {
 
 void Network::handle(HostId host, const Request& request, std::string payload) {
   File& socket = (*kernel_)[Ref<File>{request.object}];
+  const SocketAddress address{(*kernel_)[socket.machine].ip, socket.local_port};
   switch (request.type) {
     case Request::Type::listen:
-      if (listeners_.emplace(socket.local_port, kernel_->ref(socket)).first->second !=
-          kernel_->ref(socket)) {
+      if (listeners_.emplace(address, kernel_->ref(socket)).first->second != kernel_->ref(socket)) {
         throw SimulationError("two simulated sockets listen on port " +
                               std::to_string(socket.local_port));
       }
-      return route(socket.local_port, host);
+      return route(address, host);
     case Request::Type::connect:
       return connect_socket(host, socket);
     case Request::Type::send:
@@ -214,7 +227,7 @@ void Network::record(const End& sender, const Segment& segment) {
 
 bool Network::should_drop(const End& sender) {
   if (sender.immediate || sender.receiver_closed || is_from_initiator(sender.id)) return false;
-  return !dropped_replies_.extract({sender.port, sender.to}).empty();
+  return !dropped_replies_.extract({{sender.local_ip, sender.port}, sender.to}).empty();
 }
 
 void Network::deliver(StreamId stream) {
@@ -254,18 +267,19 @@ void Network::receive(End& end, const Segment& segment) {
   } else if (segment.type != Type::syn_ack) {
     end.input += segment.bytes;
     end.end_of_input |= segment.type == Type::fin;
+    readable_.insert(end.id);
     if (!end.immediate) ++external_events_;
   }
 }
 
 void Network::receive_syn(End& end) {
   End& initiator = opposite(end);
-  const auto listener = listeners_.find(end.port);
+  const auto listener = listeners_.find({end.local_ip, end.port});
   if (end.from == kExternalHost && end.to != kExternalHost) {
     accepted_.push_back({end.id, end.to, initiator.remote_ip, end.port});
     ++external_events_;
   } else if (listener == listeners_.end() || initiator.unroutable ||
-             routes_.at(end.port) != end.from) {
+             routes_.at(listener->first) != end.from) {
     end.sender_closed = initiator.receiver_closed = true;
     return send(end, Segment::Type::reset);
   } else {
@@ -274,6 +288,7 @@ void Network::receive_syn(End& end) {
     socket.state = File::State::connected;
     socket.stream = end.id;
     socket.local_port = end.port;
+    socket.remote_ip = initiator.local_ip;
     socket.remote_port = initiator.local_port;
     socket.peer = initiator.socket;
     end.socket = kernel_->ref(socket);
@@ -291,8 +306,9 @@ void Network::fail(End& end) {
   if (File* const socket = find_socket(end)) {
     socket->error = socket->state == File::State::connecting ? ECONNREFUSED : ECONNRESET;
     kernel_->notify(*socket);
-  } else if (end.has_owner && !end.immediate) {
-    ++external_events_;
+  } else if (end.has_owner) {
+    readable_.insert(end.id);
+    if (!end.immediate) ++external_events_;
   }
 }
 

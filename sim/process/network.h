@@ -19,6 +19,12 @@ namespace slotlab::sim::process {
 // Returns a hash of `bytes` that also depends on `digest`.
 std::uint64_t extend_digest(std::uint64_t digest, std::string_view bytes);
 
+struct SocketAddress {
+  IpAddress ip = kSharedIp;
+  std::uint16_t port = 0;
+  auto operator<=>(const SocketAddress&) const = default;
+};
+
 class Network {
  public:
   // The kernel must outlive the network and its copies.
@@ -26,7 +32,7 @@ class Network {
 
   void reseed(Random random, const LatencyProfile& latency);
   Duration sample_latency();
-  void route(std::uint16_t port, HostId host) { routes_[port] = host; }
+  void route(SocketAddress address, HostId host) { routes_[address] = host; }
   // A host without power neither sends nor receives.
   void set_powered(HostId host, bool powered);
   // Executes a request that concerns one of the host's sockets.
@@ -37,20 +43,21 @@ class Network {
   std::uint64_t digest() const { return digest_; }
   std::uint64_t delivery_count() const { return delivery_count_; }
 
-  StreamId connect(std::uint16_t port, bool immediate);
+  StreamId connect(SocketAddress address, bool immediate);
   bool is_immediate(StreamId connection) const { return ends_.at(connection).immediate; }
   void write(StreamId stream, std::string bytes);
-  std::string read(StreamId connection) { return std::exchange(ends_.at(connection).input, {}); }
+  std::string read(StreamId connection);
   bool is_open(StreamId connection) const { return !ends_.at(connection).end_of_input; }
-  void close(StreamId connection) { release(ends_.at(connection), Segment::Type::fin); }
+  void close(StreamId connection);
+  const std::set<StreamId>& readable() const { return readable_; }
   void set_intercepting(bool intercepting) { intercepting_ = intercepting; }
   std::optional<AcceptedConnection> accept();
   std::uint64_t external_events() const { return external_events_; }
 
   Link link(HostId from, HostId to) const;
   void set_link(HostId from, HostId to, Link link);
-  void drop_next_reply(std::uint16_t port, HostId client) {
-    dropped_replies_.emplace(port, client);
+  void drop_next_reply(SocketAddress listener, HostId client) {
+    dropped_replies_.emplace(listener, client);
   }
   void set_directed(bool directed);
   void hold(StreamId stream, bool held);
@@ -70,7 +77,7 @@ class Network {
     bool has_owner = false;  // a guest or the caller has yet to close this end
     bool immediate = false;
     bool unroutable = false;
-    std::uint32_t remote_ip = kLoopbackIp;
+    IpAddress local_ip = kSharedIp, remote_ip = kSharedIp;
     std::uint16_t local_port = 0;
     std::optional<QueueKey> queued;
     // The receiving state of the caller's end.
@@ -81,8 +88,8 @@ class Network {
   Instant now() const { return {static_cast<std::uint64_t>(kernel_->now)}; }
   End& opposite(const End& end) { return ends_.at(reverse(end.id)); }
   File* find_socket(const End& end) { return end.socket ? &(*kernel_)[end.socket] : nullptr; }
-  HostId find_route(std::uint16_t port, HostId fallback) const;
-  End& create_connection(HostId from, HostId to, std::uint16_t port);
+  HostId find_route(SocketAddress address, HostId fallback) const;
+  End& create_connection(HostId from, HostId to, SocketAddress address);
   void connect_socket(HostId host, File& socket);
   void close_socket(File& socket);
   void release(End& end, Segment::Type notice);
@@ -107,13 +114,14 @@ class Network {
   bool directed_ = false, intercepting_ = false;
   std::map<StreamId, End> ends_;
   std::map<QueueKey, StreamId> queue_;  // the oldest segment of each deliverable stream
-  std::map<std::uint16_t, HostId> routes_;
-  std::map<std::uint16_t, Ref<File>> listeners_;
+  std::map<SocketAddress, HostId> routes_;
+  std::map<SocketAddress, Ref<File>> listeners_;
   std::map<std::pair<HostId, HostId>, Link> links_;
   std::set<HostId> unpowered_;
   std::set<std::uint16_t> held_ports_;
-  std::multiset<std::pair<std::uint16_t, HostId>> dropped_replies_;
+  std::multiset<std::pair<SocketAddress, HostId>> dropped_replies_;
   std::deque<AcceptedConnection> accepted_;
+  std::set<StreamId> readable_;
   StreamId next_stream_ = 2;
   std::uint64_t next_serial_ = 0, digest_ = 0, delivery_count_ = 0, external_events_ = 0;
 };

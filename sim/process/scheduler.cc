@@ -39,7 +39,7 @@ Scheduler::Scheduler(const SimulationOptions& options)
       kernel_(pool_->kernel()),
       hang_cpu_time_(options.hang_cpu_time),
       state_{Network(kernel_)} {
-  kernel_.start_unix_seconds = kStartUnixSeconds;
+  kernel_.start_unix_seconds = options.start_unix_seconds;
   add_host();  // kExternalHost
 }
 
@@ -90,6 +90,15 @@ std::int64_t Scheduler::find_wake_time(const ScheduledProcess& process) {
   if (task.seen_changes != host.changes) return kernel_.now;
   if (task.wake_time == kNoDeadline) return kNoDeadline;
   return std::max(kernel_.now, task.wake_time - host.clock_offset);
+}
+
+std::optional<Instant> Scheduler::next_due() {
+  std::int64_t time = kNoDeadline;
+  if (const Stream* const stream = network().find_next())
+    time = static_cast<std::int64_t>(stream->in_flight.front().due.us);
+  for (const ScheduledProcess& process : processes_) time = std::min(time, find_wake_time(process));
+  if (time == kNoDeadline) return std::nullopt;
+  return Instant{static_cast<std::uint64_t>(std::max(time, kernel_.now))};
 }
 
 // At equal times, processes precede segments, and older processes precede newer ones.

@@ -52,6 +52,7 @@ class Scheduler {
   void start(HostId host, const Program& program);
   void crash(HostId host, CrashKind kind);
   int pid(HostId host) const;
+  std::optional<Instant> next_due();
 
   // Runs the next event. Returns false if there is none up to `deadline`.
   bool step(Instant deadline);

@@ -20,9 +20,10 @@ Simulation::Simulation(const SimulationOptions& options)
 
 Simulation::~Simulation() = default;
 
-HostId Simulation::add_host(const std::vector<std::uint16_t>& ports) {
+HostId Simulation::add_host(const std::vector<std::uint16_t>& ports, IpAddress ip) {
   const HostId host = scheduler_->add_host();
-  for (const std::uint16_t port : ports) scheduler_->network().route(port, host);
+  scheduler_->machine(host).ip = ip;
+  for (const std::uint16_t port : ports) scheduler_->network().route({ip, port}, host);
   return host;
 }
 
@@ -90,6 +91,8 @@ std::vector<std::string> Simulation::list_files(HostId host) const {
 
 Instant Simulation::now() const { return {static_cast<std::uint64_t>(scheduler_->kernel().now)}; }
 
+std::optional<Instant> Simulation::next_due() const { return scheduler_->next_due(); }
+
 bool Simulation::advance(Duration time, const std::function<bool()>& until) {
   const Instant deadline = now() + time;
   std::uint64_t events_at_instant = 0;
@@ -127,8 +130,8 @@ void Simulation::write(StreamId connection, std::string_view bytes) {
   if (scheduler_->network().is_immediate(connection)) scheduler_->flush(connection);
 }
 
-StreamId Simulation::connect(std::uint16_t port, bool immediate) {
-  return scheduler_->network().connect(port, immediate);
+StreamId Simulation::connect(std::uint16_t port, bool immediate, IpAddress ip) {
+  return scheduler_->network().connect({ip, port}, immediate);
 }
 
 std::string Simulation::read(StreamId connection) { return scheduler_->network().read(connection); }
@@ -138,6 +141,8 @@ bool Simulation::is_open(StreamId connection) const {
 }
 
 void Simulation::close(StreamId connection) { scheduler_->network().close(connection); }
+
+const std::set<StreamId>& Simulation::readable() const { return scheduler_->network().readable(); }
 
 void Simulation::set_intercepting(bool intercepting) {
   scheduler_->network().set_intercepting(intercepting);
@@ -155,8 +160,8 @@ void Simulation::set_link(HostId from, HostId to, Link link) {
   scheduler_->network().set_link(from, to, link);
 }
 
-void Simulation::drop_next_reply(std::uint16_t port, HostId client) {
-  scheduler_->network().drop_next_reply(port, client);
+void Simulation::drop_next_reply(std::uint16_t port, HostId client, IpAddress ip) {
+  scheduler_->network().drop_next_reply({ip, port}, client);
 }
 
 void Simulation::set_directed(bool directed) { scheduler_->network().set_directed(directed); }

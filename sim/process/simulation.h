@@ -16,6 +16,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -33,6 +34,7 @@ struct SimulationOptions {
   Duration hang_cpu_time = seconds(1);
   bool debuggable = false;  // lets any process of the same user attach a debugger
   const std::atomic<bool>* interrupt = nullptr;  // once set, runs throw os::Interrupted
+  std::int64_t start_unix_seconds = kStartUnixSeconds;
 };
 
 class Scheduler;
@@ -48,7 +50,7 @@ class Simulation {
   // Hosts and programs.
 
   // Connections to `ports` are routed to the new host even while nothing listens there.
-  HostId add_host(const std::vector<std::uint16_t>& ports = {});
+  HostId add_host(const std::vector<std::uint16_t>& ports = {}, IpAddress ip = kSharedIp);
   // Starts a program and runs it until it blocks. REQUIRES: the host is down.
   void start(HostId host, const Program& program);
   // Kills the host's processes. A power loss also reverts each file to its last fsync, and the host
@@ -65,7 +67,8 @@ class Simulation {
   // Returns the gdb command line that attaches to the host's program.
   std::vector<std::string> debugger_command(HostId host) const;
 
-  // Files. Paths are relative to the working directory of the host's programs.
+  // Files. Paths are relative to the working directory of the host's programs. They also see the
+  // file ".hosts" as /etc/hosts.
 
   void write_file(HostId host, const std::string& path, std::string_view contents);  // and syncs
   void remove_file(HostId host, const std::string& path);                            // if it exists
@@ -75,6 +78,7 @@ class Simulation {
   // Time.
 
   Instant now() const;
+  std::optional<Instant> next_due() const;  // of the next event; never before now()
   // Runs all events of the next `time`. Stops early and returns true once `until` holds, which is
   // evaluated first and after every event. It may use immediate connections.
   bool advance(Duration time, const std::function<bool()>& until = {});
@@ -91,11 +95,13 @@ class Simulation {
 
   // An `immediate` connection is for inspection. It has no latency and ignores network faults, and
   // write() runs the receiving host, and no other, until it blocks.
-  StreamId connect(std::uint16_t port, bool immediate = false);
+  StreamId connect(std::uint16_t port, bool immediate = false, IpAddress ip = kSharedIp);
   void write(StreamId connection, std::string_view bytes);
   std::string read(StreamId connection);    // removes and returns the bytes that have arrived
   bool is_open(StreamId connection) const;  // false once refused, reset or closed by the peer
   void close(StreamId connection);          // invalidates the ID
+  // Returns the connections on which data or a closure has arrived since their last read().
+  const std::set<StreamId>& readable() const;
   // While intercepting, the caller accepts every connection that a program opens, in place of its
   // destination. accept() returns them, oldest first, and never waits.
   void set_intercepting(bool intercepting);
@@ -109,7 +115,7 @@ class Simulation {
   void set_link(HostId from, HostId to, Link link);
   // Discards the next data that the listener on `port` sends to `client`, and resets that
   // connection.
-  void drop_next_reply(std::uint16_t port, HostId client);
+  void drop_next_reply(std::uint16_t port, HostId client, IpAddress ip = kSharedIp);
   // In directed mode, segments between hosts arrive only through deliver(). The caller's own
   // connections have no latency, so settle() completes a request without advancing any clock.
   void set_directed(bool directed);

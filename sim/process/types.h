@@ -18,12 +18,17 @@ struct SimulationError : InputError {
   using InputError::InputError;
 };
 
-// A simulated machine with its own clock and files. All hosts share the address 127.0.0.1 and are
-// distinguished by their ports. Connections to addresses outside 127.0.0.0/8 get no response.
+// An IPv4 address in host byte order.
+using IpAddress = std::uint32_t;
+inline constexpr IpAddress kSharedIp = 0x7f000001;  // 127.0.0.1
+
+// A simulated machine with its own clock and files. Hosts without an address of their own share
+// kSharedIp and are distinguished by their ports. Connections to addresses outside 127.0.0.0/8 get
+// no response.
 using HostId = std::uint32_t;
 inline constexpr HostId kExternalHost = 0;  // the caller's end of Simulation::connect()
 
-// The Unix time at which every simulation starts.
+// The Unix time at which a simulation starts by default.
 inline constexpr std::int64_t kStartUnixSeconds = 1'700'000'000;
 
 struct Program {

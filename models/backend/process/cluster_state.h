@@ -17,6 +17,7 @@ struct ProcessCluster::ClientConnection {
   sim::process::StreamId stream = 0;  // 0 until it is opened
   ReplyReader reader = {};
   std::size_t pending_replies = 0;
+  bool authenticating = false;  // the next reply is that to AUTH
 };
 
 // A node or a tool.
@@ -26,6 +27,7 @@ struct ProcessCluster::Member {
   std::string binary = {};
   std::size_t log_start = 0;  // the offset of the latest start in the host's output
   ClientConnection queries = {};
+  sim::process::IpAddress ip = sim::process::kSharedIp;
 };
 
 struct ProcessCluster::State {

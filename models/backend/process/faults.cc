@@ -131,7 +131,8 @@ void ProcessCluster::inject_network_fault(const sim::Fault& fault) {
   }
   if (fault.recovery) throw FaultError("this kind of fault has no recovery");
   if (fault.kind == sim::FaultKind::drop_reply) {
-    return simulation_.drop_next_reply(find_setup(fault.actor).endpoint.port, to);
+    return simulation_.drop_next_reply(find_setup(fault.actor).endpoint.port, to,
+                                       find_member(fault.actor).ip);
   }
   std::vector<sim::process::StreamId> streams;
   for (const auto* stream : simulation_.streams(from, to)) streams.push_back(stream->id);

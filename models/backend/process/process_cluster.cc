@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <csignal>
+#include <utility>
 
 #include "models/backend/process/cluster_state.h"
 #include "models/backend/server_inspection.h"
@@ -53,6 +54,17 @@ const std::string& ProcessCluster::log(const std::string& node) const {
   return simulation_.output(host(node));
 }
 
+sim::process::StreamId ProcessCluster::connect(const std::string& node, bool immediate) {
+  return simulation_.connect(find_setup(node).endpoint.port, immediate, find_member(node).ip);
+}
+
+void ProcessCluster::open_connection(const std::string& node, ClientConnection& connection,
+                                     bool immediate) {
+  connection.stream = connect(node, immediate);
+  connection.authenticating = !options_.password.empty();
+  if (connection.authenticating) write_command(connection, {"AUTH", options_.password});
+}
+
 void ProcessCluster::write_command(ClientConnection& connection, const protocol::Args& args) {
   std::string bytes;
   protocol::append_request(bytes, args);
@@ -68,7 +80,7 @@ std::optional<protocol::Reply> ProcessCluster::read_reply(const std::string& nod
     while (std::optional<protocol::Reply> reply = connection.reader.next()) {
       if (connection.pending_replies == 0) continue;
       --connection.pending_replies;
-      return reply;
+      if (!std::exchange(connection.authenticating, false)) return reply;
     }
   } catch (const protocol::ProtocolError& error) {
     throw sim::process::SimulationError(
@@ -93,7 +105,7 @@ void ProcessCluster::collect_replies() {
 // closed.
 CallId ProcessCluster::send_async(const std::string& node, protocol::Args args,
                                   std::uint32_t connection) {
-  const std::uint16_t port = find_setup(node).endpoint.port;
+  find_setup(node);  // rejects a tool
   collect_replies();
   const ConnectionKey key{node, connection};
   const auto it = state_->connections.find(key);
@@ -102,7 +114,7 @@ CallId ProcessCluster::send_async(const std::string& node, protocol::Args args,
     disconnect(node, connection);
   }
   ClientConnection& client = state_->connections[key];
-  if (client.stream == 0) client.stream = simulation_.connect(port);
+  if (client.stream == 0) open_connection(node, client, /*immediate=*/false);
   write_command(client, args);
   return state_->calls.add(key);
 }
@@ -140,9 +152,7 @@ std::optional<protocol::Reply> ProcessCluster::query(const std::string& node,
     }
   }
   if (connection.pending_replies > 0) return std::nullopt;
-  if (connection.stream == 0) {
-    connection.stream = simulation_.connect(find_setup(node).endpoint.port, /*immediate=*/true);
-  }
+  if (connection.stream == 0) open_connection(node, connection, /*immediate=*/true);
   write_command(connection, args);
   return read_reply(node, connection);
 }
@@ -158,7 +168,11 @@ properties::NodeSnapshot ProcessCluster::snapshot_node(
 }
 
 bool ProcessCluster::advance(sim::Duration time, const std::function<bool()>& until) {
-  return simulation_.advance(time, until);
+  if (!observer_) return simulation_.advance(time, until);
+  return simulation_.advance(time, [&] {
+    observer_();
+    return until && until();
+  });
 }
 
 bool ProcessCluster::wait_until_stable(sim::Duration limit) {

@@ -24,7 +24,8 @@ struct ProcessClusterOptions {
   sim::process::SimulationOptions simulation = {};
   // Trusted redis.conf settings for all nodes. They override those of the scenario.
   std::map<std::string, std::string> config = {};
-  bool directed = false;  // switch to directed mode at the end of the setup
+  bool directed = false;      // switch to directed mode at the end of the setup
+  std::string password = {};  // requirepass; send() and query() authenticate with it
 };
 
 // A server ended without an injected fault.
@@ -89,6 +90,11 @@ class ProcessCluster final : public Cluster {
   // command may be executed later.
   std::optional<protocol::Reply> query(const std::string& node, const protocol::Args& args);
 
+  // Opens a raw, unauthenticated connection to a node. See Simulation::connect().
+  sim::process::StreamId connect(const std::string& node, bool immediate);
+  // Sets a function that runs wherever the predicate of advance() does, with the same rights.
+  void set_observer(std::function<void()> observer) { observer_ = std::move(observer); }
+
   // Starts an empty master that knows no other node, and appends it to endpoints().
   // ERRORS: throws InputError if the name is in use or `binary` is not bound.
   Endpoint add_node(const std::string& name, const std::string& binary = {});
@@ -127,6 +133,7 @@ class ProcessCluster final : public Cluster {
   void start_new_node(const std::string& node);
   void finish_setup(bool holds_bus);
   void inject_network_fault(const sim::Fault& fault);
+  void open_connection(const std::string& node, ClientConnection& connection, bool immediate);
   void write_command(ClientConnection& connection, const protocol::Args& args);
   std::optional<protocol::Reply> read_reply(const std::string& node, ClientConnection& connection);
   void collect_replies();
@@ -134,6 +141,7 @@ class ProcessCluster final : public Cluster {
   ProcessClusterOptions options_;
   sim::process::Simulation simulation_;
   std::unique_ptr<State> state_;
+  std::function<void()> observer_;
 };
 
 }  // namespace slotlab::backend

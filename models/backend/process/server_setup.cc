@@ -36,6 +36,10 @@ ServerConfig make_server_config(const scenario::Scenario& scenario, const scenar
   if (!spec.allow_replica_migration) config["cluster-allow-replica-migration"] = "no";
   if (spec.reads_when_down) config["cluster-allow-reads-when-down"] = "yes";
   if (node.no_failover) config["cluster-replica-no-failover"] = "yes";
+  if (!node.hostname.empty()) config["cluster-announce-hostname"] = node.hostname;
+  // Protected mode admits only 127.0.0.1.
+  if (std::ranges::any_of(scenario.nodes, [](const auto& each) { return !each.ip.empty(); }))
+    config["protected-mode"] = "no";
   for (const auto* options : {&spec.options, &node.options}) {
     for (const scenario::ServerOption& option : *options) {
       scenario::check_server_option(scenario.file, option);

@@ -38,6 +38,14 @@ std::uint16_t get_bus_port(const Endpoint& node) {
   return static_cast<std::uint16_t>(node.port + kBusPortOffset);
 }
 
+// REQUIRES: `text` is a valid IPv4 address.
+sim::process::IpAddress parse_ip_address(const std::string& text) {
+  sim::process::IpAddress ip = 0;
+  for (const std::string_view part : split(text, '.'))
+    ip = ip << 8 | read_number<std::uint32_t>(part).value_or(0);
+  return ip;
+}
+
 bool has_unsynced_replica(ProcessCluster& cluster) {
   return std::ranges::any_of(cluster.endpoints(), [&](const Endpoint& node) {
     const auto info = cluster.query(node.name, {"INFO", "replication"});
@@ -70,6 +78,10 @@ ProcessCluster::ProcessCluster(const scenario::Scenario& scenario, ProcessCluste
     : options_(std::move(options)),
       simulation_(options_.simulation),
       state_(std::make_unique<State>()) {
+  if (!options_.password.empty()) {
+    options_.config["requirepass"] = options_.config["masterauth"] =
+        protocol::format_quoted({options_.password});
+  }
   state_->empty_setup = make_empty_server_setup(scenario, options_.config);
   for (ServerSetup& setup : make_server_setups(scenario, options_.binaries, options_.config)) {
     register_node(std::move(setup), scenario.nodes[endpoints().size()].binary.value);
@@ -112,10 +124,13 @@ void ProcessCluster::finish_setup(bool holds_bus) {
 
 void ProcessCluster::register_node(ServerSetup setup, const std::string& binary) {
   const Endpoint endpoint = setup.endpoint;
-  const sim::process::HostId added = simulation_.add_host({endpoint.port, get_bus_port(endpoint)});
+  const sim::process::IpAddress ip = parse_ip_address(endpoint.ip);
+  const sim::process::HostId added =
+      simulation_.add_host({endpoint.port, get_bus_port(endpoint)}, ip);
   for (const auto& [path, contents] : setup.files) simulation_.write_file(added, path, contents);
   state_->endpoints.push_back(endpoint);
   state_->members[endpoint.name] = {added, std::make_shared<ServerSetup>(std::move(setup)), binary};
+  find_member(endpoint.name).ip = ip;
 }
 
 void ProcessCluster::start_node(const std::string& node) {

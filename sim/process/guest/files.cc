@@ -31,6 +31,7 @@ string_view get_name(string_view path) {
 // Returns the path relative to the working directory, or nullopt if its parent does not exist.
 std::optional<string_view> resolve(string_view path) {
   if (path == kWorkingDirectory || path == ".") return "";
+  if (path == "/etc/hosts") return ".hosts";
   if (path.empty() || path.size() >= kMaxPathBytes) return std::nullopt;
   if (path.starts_with(kWorkingDirectory) && path[kWorkingDirectory.size()] == '/') {
     path.remove_prefix(kWorkingDirectory.size() + 1);

@@ -67,7 +67,7 @@ long sys_accept4(File& listener, void* address, socklen_t* size, int flags) {
 }
 
 long sys_getsockname(File& socket, void* address, socklen_t* size) {
-  return store_address(kLoopbackIp, socket.local_port, address, size);
+  return store_address(machine().ip, socket.local_port, address, size);
 }
 
 long sys_getpeername(File& socket, void* address, socklen_t* size) {

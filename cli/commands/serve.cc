@@ -6,6 +6,7 @@
 
 #include "cli/commands/command.h"
 #include "cli/commands/options.h"
+#include "cli/commands/server_option.h"
 #include "cli/report/output.h"
 #include "models/backend/serve/session.h"
 #include "models/backend/serve/socket_frontend.h"
@@ -27,6 +28,7 @@ struct ServeOptions {
   bool manual_clock = false;
   std::optional<std::string> dialect;
   std::optional<std::string> trace;
+  std::vector<std::string> servers;
 };
 
 std::string format_loopback_address(std::uint16_t port) {
@@ -45,12 +47,34 @@ std::string format_startup_info(const serve::SocketFrontend& frontend,
     nodes[specs[i].name.value] = node_address;
     if (!specs[i].replica_of) seeds.push_back(node_address);
   }
-  const serve::Json info = {{"format", "slotlab-serve/2"},
-                            {"seeds", seeds},
-                            {"nodes", std::move(nodes)},
-                            {"control", format_loopback_address(frontend.control_port())},
-                            {"dialect", options.dialect}};
+  serve::Json info = {{"format", "slotlab-serve/2"},
+                      {"seeds", seeds},
+                      {"nodes", std::move(nodes)},
+                      {"control", format_loopback_address(frontend.control_port())},
+                      {"dialect", options.dialect}};
+  if (!options.binaries.empty()) info["server"] = options.binaries.at("").description();
   return fmt::format("{}\n{}\n", fmt::join(seeds, ","), info.dump());
+}
+
+serve::ClusterServerOptions make_cluster_server_options(const ServeOptions& args,
+                                                        const std::string& text) {
+  serve::ClusterServerOptions options{
+      .scenario = serve::prepare_for_serving(scenario::load_text(text, args.file)),
+      .seed = args.seed,
+      .record = args.trace.has_value(),
+      .manual_clock = args.manual_clock,
+      .wall_clock = os::unix_time_ms,
+      .binaries = load_servers(args.servers)};
+  if (!options.binaries.empty()) {
+    options.dialect = options.binaries.at("").dialect;
+    return options;
+  }
+  options.dialect = args.dialect.value_or(options.scenario.dialects.front().value);
+  const auto ignored = scenario::list_server_only_settings(options.scenario);
+  if (ignored.empty()) return options;
+  throw InputError(
+      args.file, {},
+      "model nodes cannot apply " + ignored.front() + "; remove it, or use --server PATH");
 }
 
 ExitStatus serve(const ServeOptions& args) {
@@ -62,18 +86,12 @@ ExitStatus serve(const ServeOptions& args) {
   }
   if (args.trace) require_writable("--trace", *args.trace);
   const std::string text = scenario::read_file(args.file);
-  scenario::Scenario scenario = scenario::load_text(text, args.file);
-  serve::ClusterServerOptions options{
-      .scenario = {},
-      .dialect = args.dialect.value_or(scenario.dialects.front().value),
-      .seed = args.seed,
-      .record = args.trace.has_value(),
-      .manual_clock = args.manual_clock};
-  options.scenario = serve::prepare_for_serving(std::move(scenario));
-  if (const auto ignored = scenario::list_server_only_settings(options.scenario);
-      !ignored.empty()) {
-    throw InputError(args.file, {}, "model nodes cannot apply " + ignored.front() + "; remove it");
-  }
+  serve::ClusterServerOptions options = make_cluster_server_options(args, text);
+  bool server_failed = false;
+  options.on_failure = [&](const backend::ServerFailure& failure) {
+    server_failed = true;
+    write_err(fmt::format("slotlab: server {} failed: {}\n", failure.node, failure.summary));
+  };
   const bool is_stream = os::is_pipe_or_socket(STDIN_FILENO) || isatty(STDIN_FILENO) != 0;
   serve::SocketFrontend frontend(
       options, {.first_port = args.port,
@@ -92,6 +110,7 @@ ExitStatus serve(const ServeOptions& args) {
     problems += "slotlab: the trace is incomplete: recording stopped at 48 MiB\n";
   }
   write_err(problems);
+  if (server_failed) return ExitStatus::failure;
   return problems.empty() ? ExitStatus::success : ExitStatus::inconclusive;
 }
 
@@ -113,6 +132,8 @@ void declare(CLI::App& command, ServeOptions& options) {
       ->type_name("N")
       ->transform(count_validator(0));
   add_dialect(command, options.dialect);
+  add_server(command, options.servers, "Run this Redis or Valkey binary instead of model nodes")
+      ->excludes("--dialect");
   add_trace(command, options.trace);
 }
 
@@ -124,6 +145,7 @@ void add_serve(Program& program) {
        .group = kToolTestingGroup,
        .description = "Serve a simulated cluster to real clients and tools",
        .examples = "  slotlab serve scenarios/serve/six-nodes.yaml\n"
+                   "  slotlab serve scenarios/serve/six-nodes.yaml --server redis-server\n"
                    "  slotlab serve scenarios/serve/three-nodes.yaml --manual-clock --port 7000"},
       declare, serve);
 }

@@ -3,6 +3,7 @@
 
 #include "cli/commands/command.h"
 #include "cli/commands/options.h"
+#include "cli/commands/server_option.h"
 #include "cli/report/assumptions.h"
 #include "cli/report/itf.h"
 #include "cli/report/json_report.h"
@@ -33,6 +34,7 @@ struct ShowOptions {
   std::optional<std::string> dialect;
   std::optional<std::string> out;    // default: standard output
   std::optional<std::string> trace;  // file to save the trace to
+  std::vector<std::string> servers;
   SearchOptions search;
   bool json = false;
   bool no_engine = false;
@@ -147,7 +149,8 @@ ExitStatus show_session(const sim::Trace& trace, const ShowOptions& options) {
     throw InputError(fmt::format("show: {} is a serve session, which supports only --format text",
                                  options.file));
   }
-  if (const auto mismatch = serve::replay_session(trace, options.file)) {
+  if (const auto mismatch =
+          serve::replay_session(trace, options.file, load_servers(options.servers))) {
     throw InputError(
         fmt::format("{}: replay diverges at event {}\nrecorded  {}\nreplayed  {}",
                     mismatch->event < trace.events.size()
@@ -197,6 +200,9 @@ ExitStatus run_show(const ShowOptions& options) {
     throw InputError("show: --dialect and --seed require a scenario file; a trace records its own");
   }
   if (saved && saved->driver == serve::kSessionDriver) return show_session(*saved, options);
+  if (!options.servers.empty()) {
+    throw InputError("show: --server applies only to a session of 'serve --server'; omit it");
+  }
   if (saved && saved->driver == sim::kServerDriver) return show_server_run(*saved, options);
   const CheckTarget target = saved ? slotlab::load_trace_target(*saved, SearchKind::exact)
                                    : load_target(options.file, options.dialect, SearchKind::exact);
@@ -254,6 +260,7 @@ void declare(CLI::App& command, ShowOptions& options) {
                "Property to show and explain (default: the first violated one)");
   command.get_option("--property")->excludes(seed);
   add_dialect(command, options.dialect);
+  add_server(command, options.servers, "Server binary on which to replay a serve session");
   add_trace(command, options.trace);
   add_json(command, options.json);
   command.get_option("--json")->excludes(format_option);

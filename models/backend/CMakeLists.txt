@@ -9,11 +9,16 @@ slotlab_library(slotlab_backend COLD
     live/server_process.cc
     live/live_cluster.cc
     serve/actions.cc
+    serve/binary_backend.cc
     serve/cluster_server.cc
     serve/control.cc
     serve/control_syntax.cc
     serve/fault_injection.cc
+    serve/model_backend.cc
     serve/node_json.cc
+    serve/operator_group.cc
+    serve/ports.cc
+    serve/reply_splitter.cc
     serve/session.cc
     serve/socket_frontend.cc
     simulated/node_snapshot.cc

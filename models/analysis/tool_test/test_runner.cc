@@ -66,10 +66,8 @@ void check_exit(const serve::ProgramResult& end, TestRun& test_run) {
 TestRunner::TestRunner(ToolTestOptions options, std::shared_ptr<SharedCache> cache)
     : options_(std::move(options)), cache_(std::move(cache)) {
   serve::ClusterServerOptions server_options = make_server_options(options_);
-  server_options.on_event = [this](const backend::SimulatedCluster& cluster) {
-    // The first call occurs while the frontend is still being constructed.
-    monitor_.observe(cluster,
-                     frontend_ && !server().log().empty() ? server().log().back().number : 0);
+  server_options.on_event = [this] {
+    monitor_.observe(*server().model(), server().log().empty() ? 0 : server().log().back().number);
   };
   monitor_.reset(false);
   frontend_.emplace(std::move(server_options),
@@ -77,7 +75,7 @@ TestRunner::TestRunner(ToolTestOptions options, std::shared_ptr<SharedCache> cac
   args_ = options_.program;
   std::vector<std::string> seeds;
   for (std::size_t i = 0; i < server().node_count(); ++i) {
-    const node::Node& node = server().node(i);
+    const node::Node& node = server().model()->node(server().scenario().nodes[i].name.value);
     const protocol::Identity& identity = node.settings().directory[node.me()];
     const std::string address = fmt::format("{}:{}", identity.ip, identity.port);
     if (!server().scenario().nodes[i].replica_of) seeds.push_back(address);
@@ -137,13 +135,13 @@ std::vector<scenario::Assumption> TestRunner::assumptions() const {
 }
 
 sim::Predicate TestRunner::parse_goal() const {
-  return properties::parse_goal(*options_.goal, server().cluster().roles(),
+  return properties::parse_goal(*options_.goal, server().model()->roles(),
                                 server().scenario().node_names(), scenario::resolve_goal_word);
 }
 
 // Replaces ids and addresses with node names, so that the output does not depend on port numbers.
 std::string TestRunner::substitute_names(std::string text) const {
-  const node::Node& node = server().node(0);
+  const node::Node& node = server().model()->node(server().scenario().nodes[0].name.value);
   for (const protocol::Identity& identity : node.settings().directory.identities) {
     replace_all(text, identity.id, identity.name);
     replace_address(text,
@@ -156,7 +154,7 @@ std::string TestRunner::substitute_names(std::string text) const {
 }
 
 protocol::Args TestRunner::substitute_names(const protocol::Args& args) const {
-  const std::vector<backend::Endpoint>& nodes = server().cluster().endpoints();
+  const std::vector<backend::Endpoint>& nodes = server().model()->endpoints();
   protocol::Args out;
   for (std::size_t i = 0; i < args.size(); ++i) {
     const auto node = std::ranges::find_if(nodes, [&](const backend::Endpoint& endpoint) {
@@ -243,7 +241,7 @@ bool TestRunner::log_overflowed() const { return server().command_count() > serv
 
 // Checks that the first invocation of the fault-free run completed its task.
 void TestRunner::check_end_state(const std::string& initial_topology, TestOutcome& outcome) const {
-  const backend::SimulatedCluster& cluster = server().cluster();
+  const backend::SimulatedCluster& cluster = *server().model();
   TestRun now;
   monitor_.collect_violations(cluster, now);
   if (!now.outcome.open.empty())
@@ -284,7 +282,7 @@ void TestRunner::explore_gossip(TestOutcome& outcome) {
       outcome.search_skipped = true;
       return;
     }
-    const node::Node& node = server().node(i);
+    const node::Node& node = server().model()->node(server().scenario().nodes[i].name.value);
     dumps.push_back({server().scenario().nodes[i].name.value,
                      node::format_nodes_conf(node.state().config, node.settings())});
     key += substitute_names(dumps.back().text);
@@ -346,7 +344,7 @@ TestRun TestRunner::run_once(const std::vector<TestFault>& faults) {
     for (const serve::FaultTrigger& trigger : fault.triggers) server().add_trigger(trigger);
   }
   TestOutcome& outcome = test_run.outcome;
-  const std::string topology = encode_topology(server().cluster());
+  const std::string topology = encode_topology(*server().model());
   const serve::ProgramResult end = start_program(outcome);
   test_run.first_command_count = server().command_count();
   if (faults.empty()) {
@@ -359,7 +357,7 @@ TestRun TestRunner::run_once(const std::vector<TestFault>& faults) {
     if (faults.empty() && outcome.exited) check_end_state(topology, outcome);
     if (options_.rerun && outcome.failed.empty()) {
       for (const std::string& node : server().scenario().node_names()) {
-        if (server().cluster().status(node) != sim::Status::down) continue;
+        if (server().model()->status(node) != sim::Status::down) continue;
         server().inject({.kind = sim::FaultKind::crash, .actor = node, .recovery = true});
       }
       settle(outcome);
@@ -367,7 +365,7 @@ TestRun TestRunner::run_once(const std::vector<TestFault>& faults) {
       explore_gossip(outcome);
       settle(outcome);
     }
-    monitor_.collect_violations(server().cluster(), test_run);
+    monitor_.collect_violations(*server().model(), test_run);
   }
   for (const serve::UnfiredFault& fault : server().unfired_faults()) {
     if (fault.reached && options_.requested.empty()) {

@@ -12,21 +12,22 @@ namespace {
 
 constexpr sim::Duration kStepTimeout = sim::seconds(70);
 
-sim::ActorId find_operator(const ClusterServer& server, const std::string& name) {
-  for (const sim::ActorId id : server.cluster().operators()) {
-    if (name.empty() || server.cluster().world().system().name(id) == name) return id;
+std::size_t find_operator(const ClusterServer& server, const std::string& name) {
+  const std::vector<NamedOperator> operators = server.nodes().operators();
+  for (std::size_t i = 0; i < operators.size(); ++i) {
+    if (name.empty() || operators[i].name == name) return i;
   }
   throw InputError(name.empty() ? "the scenario has no operator"
                                 : fmt::format("unknown operator '{}'", name));
 }
 
 // Runs the operator's next step to completion, which may take several commands.
-void step_once(ClusterServer& server, sim::ActorId id) {
-  const oper::Operator& oper = get_operator(server, id);
+void step_once(ClusterServer& server, std::size_t position) {
+  const oper::Operator& oper = *server.nodes().operators()[position].actor;
   const std::uint16_t before = oper.state().finished;
   const sim::Instant deadline = server.now() + kStepTimeout;
   while (oper.is_running() && oper.state().finished == before) {
-    if (!oper.state().waiting && !server.cluster().step_operator(id)) {
+    if (!oper.state().waiting && !server.nodes().step_operator(position)) {
       throw InputError(fmt::format("step {} is not enabled in the current state",
                                    oper.plan()[before].label.value));
     }
@@ -59,8 +60,8 @@ struct ActionExecutor {
   }
 
   void operator()(const StepOperator& action) {
-    const sim::ActorId id = find_operator(server, action.name);
-    const oper::Operator& oper = get_operator(server, id);
+    const std::size_t position = find_operator(server, action.name);
+    const oper::Operator& oper = *server.nodes().operators()[position].actor;
     const auto is_finished = [&] {
       const auto& steps = oper.plan();
       return std::any_of(steps.begin(), steps.begin() + oper.state().finished,
@@ -68,7 +69,7 @@ struct ActionExecutor {
     };
     std::uint32_t remaining = action.count;
     while (oper.is_running() && (action.until.empty() ? remaining-- > 0 : !is_finished())) {
-      step_once(server, id);
+      step_once(server, position);
     }
     if (!action.until.empty() && !is_finished() && !oper.is_refused()) {
       throw InputError(fmt::format("the operator ended without reaching step '{}'", action.until));

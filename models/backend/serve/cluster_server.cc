@@ -20,17 +20,16 @@ constexpr std::size_t kMaxLoggedArgs = 32;
 constexpr std::size_t kMaxLoggedBytes = 256;                     // per argument and per reply
 constexpr std::size_t kMaxSessionBytes = std::size_t{48} << 20;  // traces are limited to 64 MiB
 
-std::vector<protocol::SlotRange> list_all_slots() {
-  std::vector<protocol::SlotRange> slots;
-  for (int slot = 0; slot < protocol::kSlots; ++slot) {
-    slots.push_back({static_cast<protocol::Slot>(slot), static_cast<protocol::Slot>(slot)});
-  }
-  return slots;
+// Returns true for a command that may block until another client writes.
+bool waits_for_clients(const std::string& command) {
+  constexpr std::string_view kCommands[] = {"BLPOP",  "BRPOP",     "BRPOPLPUSH", "BLMOVE",
+                                            "BLMPOP", "BZPOPMIN",  "BZPOPMAX",   "BZMPOP",
+                                            "XREAD",  "XREADGROUP"};
+  return std::ranges::count(kCommands, to_upper(command)) > 0;
 }
 
-std::string truncate_for_log(std::string text) {
-  if (text.size() > kMaxLoggedBytes) text = text.substr(0, kMaxLoggedBytes) + "...";
-  return text;
+std::string truncate_for_log(const std::string& text) {
+  return text.size() > kMaxLoggedBytes ? text.substr(0, kMaxLoggedBytes) + "..." : text;
 }
 
 Args truncate_for_log(const Args& args) {
@@ -54,10 +53,7 @@ scenario::Scenario prepare_for_serving(scenario::Scenario scenario) {
     if (!node.replica_of && (node.anchor || !node.slots.empty())) masters.push_back(&node);
     node.anchor = false;
   }
-  if (masters.empty()) {
-    throw InputError(fmt::format("{}: no master owns a slot; assign at least one", scenario.file));
-  }
-  for (std::size_t slot = 0; slot < referenced.size(); ++slot) {
+  for (std::size_t slot = 0; slot < referenced.size() && !masters.empty(); ++slot) {
     if (referenced[slot]) continue;
     std::size_t last = slot;
     const std::size_t master = slot * masters.size() / referenced.size();
@@ -79,34 +75,31 @@ scenario::Scenario prepare_for_serving(scenario::Scenario scenario) {
 
 ClusterServer::ClusterServer(ClusterServerOptions options, Transport& transport)
     : options_(std::move(options)), transport_(transport) {
+  nodes_ = options_.binaries.empty() ? make_model_backend(options_) : make_binary_backend(options_);
   start();
 }
 
 void ClusterServer::start() {
   manual_clock_ = options_.manual_clock;
-  backend::ClusterOptions options{.dialect = options_.dialect,
-                                  .seed = options_.seed,
-                                  .slots = options_.slots ? *options_.slots : list_all_slots(),
-                                  .ports = options_.ports,
-                                  .settle = false};
-  if (options_.on_event) {
-    options.observer = [this](const sim::World&, const sim::RunStep&) {
-      options_.on_event(*cluster_);
-    };
-  }
-  cluster_ = std::make_unique<backend::SimulatedCluster>(options_.scenario, options);
-  if (options_.on_event) options_.on_event(*cluster_);
+  std::optional<std::uint64_t> unix_time_ms;
+  if (options_.wall_clock) unix_time_ms = options_.wall_clock();
+  if (unix_time_ms && options_.record) start_times_.push_back(*unix_time_ms);
+  nodes_->reset(unix_time_ms);
+  cluster_ = &nodes_->cluster();
+  cluster_origin_ = cluster_->now();
 }
 
 std::string ClusterServer::name(std::size_t node) const {
   return options_.scenario.nodes[node].name.value;
 }
 
-const node::Node& ClusterServer::node(std::size_t node) const {
-  return backend::get_node(cluster_->world(), cluster_->nodes()[node]);
+backend::SimulatedCluster* ClusterServer::model() const {
+  return dynamic_cast<backend::SimulatedCluster*>(cluster_);
 }
 
-sim::Status ClusterServer::status(std::size_t node) const { return cluster_->status(name(node)); }
+backend::ProcessCluster* ClusterServer::processes() const {
+  return dynamic_cast<backend::ProcessCluster*>(cluster_);
+}
 
 bool ClusterServer::session_truncated() const { return session_bytes_ > kMaxSessionBytes; }
 
@@ -118,8 +111,8 @@ void ClusterServer::record_event(sim::EventId event) {
 }
 
 std::optional<sim::Instant> ClusterServer::next_due() const {
-  std::optional<sim::Instant> due = manual_clock_ ? std::nullopt : cluster_->next_due();
-  if (due) due = time_offset_ + (*due - sim::Instant{});
+  std::optional<sim::Instant> due = manual_clock_ ? std::nullopt : nodes_->next_due();
+  if (due) due = time_offset_ + (*due - cluster_origin_);
   if (!delayed_.empty() && (!due || delayed_.begin()->first < *due)) due = delayed_.begin()->first;
   return due;
 }
@@ -135,9 +128,9 @@ void ClusterServer::advance_to(sim::Instant time) {
     const sim::Instant stop = delayed_.empty() ? time : std::min(time, delayed_.begin()->first);
     if (before >= stop) return;
     if (!manual_clock_) {
-      cluster_->advance(stop - before, [this] { return cluster_->has_events(); });
+      cluster_->advance(stop - before, [this] { return nodes_->has_output(); });
     }
-    const bool is_idle = !cluster_->has_events() && now() == before;
+    const bool is_idle = !nodes_->has_output() && now() == before;
     deliver_events();
     if (is_idle) time_offset_ = time_offset_ + (stop - before);
   }
@@ -159,12 +152,13 @@ void ClusterServer::advance(sim::Duration time) {
 void ClusterServer::connect(ConnectionId id, std::size_t node) {
   clients_[id] = {.node = node};
   record_event({sim::EventKind::connect, std::to_string(id), name(node)});
+  nodes_->connect(id, node);
+  deliver_events();
 }
 
 bool ClusterServer::is_ready(ConnectionId id) const {
   const auto it = clients_.find(id);
-  return it != clients_.end() && !it->second.busy &&
-         cluster_->world().environment().status[it->second.node] == sim::Status::up;
+  return it != clients_.end() && !it->second.busy && status(it->second.node) == sim::Status::up;
 }
 
 void ClusterServer::disconnect(ConnectionId id) {
@@ -180,9 +174,7 @@ void ClusterServer::remove_client(ConnectionId id) {
   if (status(node) == sim::Status::paused) {
     pending_disconnects_.emplace_back(node, id);
   } else if (status(node) == sim::Status::up) {
-    auto closed = std::make_shared<protocol::ConnectionClosed>();
-    closed->connection = id;
-    cluster_->post(cluster_->nodes()[node], std::move(closed));
+    nodes_->disconnect(id, node);
     deliver_events();
   }
 }
@@ -218,6 +210,7 @@ void ClusterServer::submit(ConnectionId id, Args args) {
   if (log_.size() > kMaxLogEntries) log_.pop_front();
   if (!triggers_.empty() && !fire_triggers(id, client)) return;
   if (manual_clock_ && pace_.us > 0) apply_pace(client, args);
+  if (!clients_.contains(id)) return;  // the node has closed the connection meanwhile
   if (!faults_.empty() && !client.fault) client.fault = take_fault(client.node, args[0]);
   if (client.fault && client.fault->kind == CommandFault::Kind::reply) {
     const std::string bytes = std::exchange(client.fault, std::nullopt)->bytes;
@@ -243,85 +236,83 @@ void ClusterServer::apply_pace(const Client& client, const Args& args) {
 }
 
 void ClusterServer::execute(ConnectionId id, Client& client, Args args) {
-  if (equals_ignore_case(args[0], "QUIT")) {
-    log_reply(id, client, "+OK", false);
-    transport_.write(id, "+OK\r\n");
-    return close_connection(id, false);
-  }
-  if (equals_ignore_case(args[0], "SHUTDOWN")) return shut_down(id, client);
-  auto command = std::make_shared<protocol::Command>();
-  command->args = std::move(args);
-  command->connection = id;
-  client.awaiting_reply = true;
-  const std::uint64_t number = client.command_number;
-  cluster_->post(cluster_->nodes()[client.node], std::move(command));
-  if (options_.on_event) options_.on_event(*cluster_);
-  deliver_events();
-  if (manual_clock_) run_until_reply(id, number);
-}
-
-std::size_t ClusterServer::key_count() const {
-  std::size_t count = 0;
-  for (std::size_t i = 0; i < node_count(); ++i) {
-    for (const node::Keys& keys : node(i).state().keys) count += keys.size();
-  }
-  return count;
-}
-
-// Advances a manual clock until a blocking command, such as MIGRATE, completes.
-void ClusterServer::run_until_reply(ConnectionId id, std::uint64_t number) {
-  const sim::Instant deadline = now() + kCommandTimeout;
+  if (equals_ignore_case(args[0], "SHUTDOWN") && model() != nullptr) return shut_down(id, client);
   std::vector<ScheduledTrigger*> midway;
   for (ScheduledTrigger& entry : triggers_) {
-    if (entry.trigger.timing == FaultTrigger::Timing::midway && entry.trigger.command == number) {
+    if (entry.trigger.timing == FaultTrigger::Timing::midway &&
+        entry.trigger.command == client.command_number) {
       midway.push_back(&entry);
     }
   }
   const std::size_t keys = midway.empty() ? 0 : key_count();
+  const bool advances_clock = manual_clock_ && !waits_for_clients(args[0]);
+  client.awaiting_reply = true;
+  nodes_->submit(id, client.node, std::move(args));
+  if (options_.on_event) options_.on_event();
+  deliver_events();
+  if (advances_clock) run_until_reply(id, std::move(midway), keys);
+}
+
+std::size_t ClusterServer::key_count() const {
+  std::size_t count = 0;
+  for (std::size_t i = 0; i < node_count(); ++i) count += nodes_->count_keys(i);
+  return count;
+}
+
+// Advances a manual clock until a blocking command, such as MIGRATE, completes. Fires the `midway`
+// triggers once the cluster has more than `keys` keys.
+void ClusterServer::run_until_reply(ConnectionId id, std::vector<ScheduledTrigger*> midway,
+                                    std::size_t keys) {
+  const sim::Instant deadline = now() + kCommandTimeout;
   const auto is_midway = [&] { return !midway.empty() && key_count() > keys; };
   const auto is_pending = [&] {
     const auto it = clients_.find(id);
     return it != clients_.end() && it->second.awaiting_reply;
   };
   while (is_pending() && now() < deadline) {
-    cluster_->advance(deadline - now(), [&] { return cluster_->has_events() || is_midway(); });
+    cluster_->advance(deadline - now(), [&] { return nodes_->has_output() || is_midway(); });
     if (is_midway()) {
       for (ScheduledTrigger* entry : std::exchange(midway, {})) fire(*entry, id);
-    } else if (!cluster_->has_events()) {
+    } else if (!nodes_->has_output()) {
       return;
     }
     deliver_events();
   }
 }
 
-int ClusterServer::resp_version(ConnectionId id, const Client& client) const {
-  const auto& connections = node(client.node).state().memory.connections;
-  const auto it = connections.find({.actor = cluster_->external_client(), .connection = id});
-  return it == connections.end() ? 2 : it->second.protocol;
-}
-
 void ClusterServer::deliver_events() {
-  for (const backend::ClientEvent& event : cluster_->take_events()) {
-    const auto it = clients_.find(event.connection);
+  using Kind = NodeOutput::Kind;
+  while (nodes_->has_output()) {
+    NodeOutput output = nodes_->take_output();
+    if (output.kind == Kind::exit) transport_.set_port_state(output.node, PortState::refusing);
+    const auto it = clients_.find(output.connection);
     if (it == clients_.end()) continue;  // the client has disconnected
-    if (!event.reply) {
-      close_connection(event.connection, true);
-    } else if (event.solicited) {
-      send_reply(event.connection, it->second, *event.reply);
+    if (output.kind == Kind::reply) {
+      send_reply(it->second, std::move(output));
+    } else if (output.kind == Kind::push) {
+      send_push(it->second, output);
     } else {
-      std::string bytes;
-      protocol::append_reply(bytes, *event.reply, resp_version(event.connection, it->second));
-      transport_.write(event.connection, bytes);
-      record_reply(event.connection, it->second, protocol::to_text(*event.reply));
+      close_connection(output.connection, output.kind == Kind::reset);
     }
   }
 }
 
-void ClusterServer::send_reply(ConnectionId id, Client& client, const protocol::Reply& reply) {
-  std::string bytes;
-  protocol::append_reply(bytes, reply, resp_version(id, client));
+// A push does not overtake a delayed reply.
+void ClusterServer::send_push(const Client& client, const NodeOutput& push) {
+  record_reply(push.connection, client, push.summary);
+  for (auto& [due, delayed] : delayed_) {
+    if (delayed.client != push.connection) continue;
+    delayed.bytes += push.bytes;
+    return;
+  }
+  transport_.write(push.connection, push.bytes);
+}
+
+void ClusterServer::send_reply(Client& client, NodeOutput reply) {
+  const ConnectionId id = reply.connection;
+  std::string& bytes = reply.bytes;
   client.awaiting_reply = false;
-  log_reply(id, client, protocol::to_text(reply), false);
+  log_reply(id, client, std::move(reply.summary), false);
   const std::optional<CommandFault> fault = std::exchange(client.fault, std::nullopt);
   if (!fault) return finish_command(id, bytes);
   if (fault->kind == CommandFault::Kind::hang) return;  // the connection stays busy
@@ -340,7 +331,7 @@ void ClusterServer::log_reply(ConnectionId id, const Client& client, std::string
   record_reply(id, client, reply);
   if (log_.empty() || client.command_number < log_.front().number) return;
   LogEntry& entry = log_[client.command_number - log_.front().number];
-  entry.reply = truncate_for_log(std::move(reply));
+  entry.reply = truncate_for_log(reply);
   entry.injected = injected;
 }
 
@@ -377,10 +368,8 @@ void ClusterServer::close_connections(std::size_t node) {
 
 void ClusterServer::resume_clients(std::size_t node) {
   for (const auto& [paused_node, id] : std::exchange(pending_disconnects_, {})) {
-    auto closed = std::make_shared<protocol::ConnectionClosed>();
-    closed->connection = id;
     if (paused_node == node) {
-      cluster_->post(cluster_->nodes()[node], std::move(closed));
+      nodes_->disconnect(id, node);
     } else {
       pending_disconnects_.emplace_back(paused_node, id);
     }
@@ -419,6 +408,7 @@ void ClusterServer::reset() {
   blocked_.clear();
   log_.clear();
   start();
+  if (options_.on_event) options_.on_event();
 }
 
 }  // namespace slotlab::serve

@@ -1,8 +1,9 @@
-// Serves a simulated cluster to external clients. It uses neither sockets nor the real clock: the
-// caller supplies commands and the current time. A session is therefore a sequence of timestamped
-// inputs, and the same sequence produces the same replies.
+// Serves model nodes or server binaries to external clients. It uses neither sockets nor the real
+// clock: the caller supplies commands and the current time. A session is therefore a sequence of
+// timestamped inputs, and the same sequence produces the same replies.
 //
 // Each connection has at most one command in progress. Submit the next one when is_ready().
+// With binaries, the threading rules and errors of sim::process::Simulation apply.
 #pragma once
 
 #include <deque>
@@ -14,7 +15,9 @@
 #include <string>
 #include <vector>
 
+#include "models/backend/process/process_cluster.h"
 #include "models/backend/serve/actions.h"
+#include "models/backend/serve/node_backend.h"
 #include "models/backend/serve/transport.h"
 #include "models/backend/simulated/simulated_cluster.h"
 #include "models/protocol/resp.h"
@@ -35,13 +38,21 @@ struct ClusterServerOptions {
   // Slots that are modelled individually. The others are grouped, which is valid as long as no
   // command refers to them.
   std::optional<std::vector<protocol::SlotRange>> slots = {};  // nullopt: all slots
-  // Optional callback, invoked after every event. It is also invoked for the initial state.
-  std::function<void(const backend::SimulatedCluster&)> on_event = {};
+  // Optional. Invoked after reset(), after each client command, and after every event of a model
+  // node or change to the nodes.conf of a binary. It may take snapshots.
+  std::function<void()> on_event = {};
+  // Returns the Unix time in ms, for the nodes' clocks at the start and at each reset(). Without
+  // it, they start on a fixed date.
+  std::function<std::uint64_t()> wall_clock = {};
+
+  backend::ServerBinaries binaries = {};         // empty: model nodes
+  const std::atomic<bool>* interrupt = nullptr;  // see SimulationOptions::interrupt
+  std::function<void(const backend::ServerFailure&)> on_failure = {};  // optional
 };
 
-// Distributes the slots that the scenario does not mention evenly among the masters, since clients
-// expect full coverage. Removes the scenario's clients, faults, properties and expectations.
-// ERRORS: throws InputError if no master owns a slot.
+// Distributes the slots that the scenario does not mention evenly among the masters that own slots,
+// if any, since clients expect full coverage. Removes the scenario's clients, faults, properties
+// and expectations.
 scenario::Scenario prepare_for_serving(scenario::Scenario scenario);
 
 // An entry of the command log. Long arguments and argument lists are truncated.
@@ -70,7 +81,7 @@ class ClusterServer {
   void advance_to(sim::Instant time);
   void advance(sim::Duration time);  // advances the cluster even if the clock is manual
   bool settle(sim::Duration limit);  // runs until the cluster is stable; false on timeout
-  sim::Instant now() const { return time_offset_ + (cluster_->now() - sim::Instant{}); }
+  sim::Instant now() const { return time_offset_ + (cluster_->now() - cluster_origin_); }
   std::optional<sim::Instant> next_due() const;
   // With a manual clock, cluster time advances implicitly only to complete a pending command.
   void set_manual_clock(bool on) { manual_clock_ = on; }
@@ -99,11 +110,14 @@ class ClusterServer {
   }
   void reset();  // restores the initial state and disconnects all clients
 
-  std::size_t node_count() const { return cluster_->nodes().size(); }
-  const node::Node& node(std::size_t node) const;
-  sim::Status status(std::size_t node) const;
-  backend::SimulatedCluster& cluster() { return *cluster_; }
-  const backend::SimulatedCluster& cluster() const { return *cluster_; }
+  std::size_t node_count() const { return options_.scenario.nodes.size(); }
+  sim::Status status(std::size_t node) const { return nodes_->status(node); }
+  const std::string& initial_id(std::size_t node) const { return nodes_->initial_id(node); }
+  NodeBackend& nodes() const { return *nodes_; }
+  // These are valid until the next reset(). Of model() and processes(), one is null.
+  backend::Cluster& cluster() const { return *cluster_; }
+  backend::SimulatedCluster* model() const;
+  backend::ProcessCluster* processes() const;
   const std::deque<LogEntry>& log() const { return log_; }
   // Commands received since the last reset. log() keeps only the last 10,000.
   std::uint64_t command_count() const { return command_count_; }
@@ -115,6 +129,8 @@ class ClusterServer {
   void record_event(sim::EventId event);
   const std::vector<sim::TraceEvent>& session() const { return session_; }
   bool session_truncated() const;  // recording stops at 48 MiB
+  // The results of ClusterServerOptions::wall_clock, if recording is enabled.
+  const std::vector<std::uint64_t>& start_times() const { return start_times_; }
 
  private:
   struct Client {
@@ -148,22 +164,25 @@ class ClusterServer {
   bool fire_triggers(ConnectionId id, Client& client);
   std::optional<CommandFault> take_fault(std::size_t node, const std::string& command);
   void execute(ConnectionId id, Client& client, Args args);
-  void run_until_reply(ConnectionId id, std::uint64_t number);
+  void run_until_reply(ConnectionId id, std::vector<ScheduledTrigger*> midway, std::size_t keys);
   std::size_t key_count() const;  // summed over all nodes
   void deliver_events();
-  void send_reply(ConnectionId id, Client& client, const protocol::Reply& reply);
+  void send_reply(Client& client, NodeOutput reply);
+  void send_push(const Client& client, const NodeOutput& push);
   void finish_command(ConnectionId id, std::string_view bytes);
   void close_connection(ConnectionId id, bool abruptly);
   void close_connections(std::size_t node);
   void log_reply(ConnectionId id, const Client& client, std::string reply, bool injected);
   void record_reply(ConnectionId id, const Client& client, const std::string& reply);
-  int resp_version(ConnectionId id, const Client& client) const;
   std::string name(std::size_t node) const;
 
   ClusterServerOptions options_;
   Transport& transport_;
-  std::unique_ptr<backend::SimulatedCluster> cluster_;
-  sim::Instant time_offset_;  // session time that corresponds to cluster time 0
+  std::unique_ptr<NodeBackend> nodes_;
+  backend::Cluster* cluster_ = nullptr;
+  sim::Instant cluster_origin_;  // cluster time in the initial state
+  sim::Instant time_offset_;     // the corresponding session time
+  std::vector<std::uint64_t> start_times_;
   bool manual_clock_ = false;
   sim::Duration pace_, current_pace_;
   std::set<std::string> seen_commands_;  // detects polling for set_pace()

@@ -25,18 +25,14 @@ Json make_log_reply(const ClusterServer& server, const std::string& node) {
 }
 
 Json make_state_reply(const ClusterServer& server) {
-  Json nodes = Json::object(), operators = Json::object();
-  for (std::size_t i = 0; i < server.node_count(); ++i) {
-    nodes[server.scenario().nodes[i].name.value] = node_to_json(server, i);
-  }
-  for (const sim::ActorId id : server.cluster().operators()) {
-    operators[server.cluster().world().system().name(id)] =
-        operator_to_json(get_operator(server, id));
+  Json operators = Json::object();
+  for (const NamedOperator& each : server.nodes().operators()) {
+    operators[each.name] = operator_to_json(*each.actor);
   }
   return {{"ok", true},
           {"ms", static_cast<double>(server.now().us) / 1000},
           {"manual_clock", server.has_manual_clock()},
-          {"nodes", std::move(nodes)},
+          {"nodes", nodes_to_json(server)},
           {"operators", std::move(operators)}};
 }
 
@@ -88,6 +84,8 @@ void ControlHandler::execute(std::uint64_t request_id, const Args& args) {
   try {
     reply = std::visit(RequestExecutor{server_, request_id},
                        parse_control_request(args, server_.cluster().endpoints()));
+  } catch (const sim::process::SimulationError&) {
+    throw;  // the cluster is unusable
   } catch (const InputError& error) {
     reply = {{"error", error.what()}};
   }

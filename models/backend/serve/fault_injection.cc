@@ -11,7 +11,7 @@ void ClusterServer::inject(const sim::Fault& fault, PortState port_state) {
   const bool is_crash = fault.kind == sim::FaultKind::crash;
   // A restart resets the connections that the crash left hanging.
   if (is_crash && fault.recovery && status(node) == sim::Status::down) close_connections(node);
-  cluster_->inject(fault);
+  nodes_->inject(fault);
   if (fault.kind == sim::FaultKind::pause && fault.recovery) resume_clients(node);
   if (!is_crash) return;
   if (fault.recovery) port_state = PortState::open;
@@ -25,7 +25,8 @@ void ClusterServer::shut_down(ConnectionId id, Client& client) {
   try {
     inject({.kind = sim::FaultKind::crash, .actor = name(client.node)});
   } catch (const backend::FaultError& error) {
-    send_reply(id, client, protocol::Reply::error(fmt::format("ERR slotlab: {}", error.what())));
+    const std::string text = fmt::format("-ERR slotlab: {}", error.what());
+    send_reply(client, {.connection = id, .bytes = text + "\r\n", .summary = text});
   }
 }
 
@@ -59,6 +60,8 @@ void ClusterServer::fire(ScheduledTrigger& scheduled, ConnectionId id) {
     } else {
       apply_action(*this, trigger.action);
     }
+  } catch (const sim::process::SimulationError&) {
+    throw;
   } catch (const InputError& error) {
     scheduled.error = error.what();
   }

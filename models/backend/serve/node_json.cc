@@ -2,26 +2,48 @@
 
 #include <fmt/format.h>
 
-#include "models/node/ownership/slot_table.h"
-
 namespace slotlab::serve {
 namespace {
 
-Json open_slots_to_json(const node::Node& node, const protocol::SlotMap& peers) {
+using NamesById = std::map<std::string, std::string>;
+
+std::string find_node_name(const NamesById& names, const std::string& id) {
+  return names.contains(id) ? names.at(id) : id;
+}
+
+Json open_slots_to_json(const std::vector<node::OpenSlot>& slots, const NamesById& names) {
   Json out = Json::object();
-  for (std::size_t slot = 0; slot < peers.size(); ++slot) {
-    if (peers[slot] == protocol::kNoNode) continue;
-    const auto range = node.settings().slots.range(static_cast<protocol::SlotClass>(slot));
-    out[std::to_string(range.first)] = node.settings().directory[peers[slot]].name;
-  }
+  for (const node::OpenSlot& open : slots)
+    out[std::to_string(open.slot)] = find_node_name(names, open.id);
   return out;
 }
 
-}  // namespace
-
-const oper::Operator& get_operator(const ClusterServer& server, sim::ActorId id) {
-  return dynamic_cast<const oper::Operator&>(server.cluster().world().actor(id));
+Json owners_to_json(const properties::LocalView& view, const NamesById& names) {
+  std::map<std::string, std::string> owners;
+  for (const node::NodeLine& line : view.nodes) {
+    for (const protocol::SlotRange& range : line.slots) {
+      std::string& text = owners[find_node_name(names, line.id)];
+      text += fmt::format("{}{}", text.empty() ? "" : ",", range.first);
+      if (range.last != range.first) text += fmt::format("-{}", range.last);
+    }
+  }
+  return owners;
 }
+
+Json view_to_json(const properties::LocalView& view, const NamesById& names) {
+  const node::NodeLine& myself = view.myself();
+  return {
+      {"id", myself.id},
+      {"role", myself.replica ? "replica" : "master"},
+      {"master", myself.master_id.empty() ? Json() : Json(find_node_name(names, myself.master_id))},
+      {"epoch", myself.epoch},
+      {"cluster_state", view.state_ok ? "ok" : "fail"},
+      {"owners", owners_to_json(view, names)},
+      {"migrating", open_slots_to_json(myself.migrating, names)},
+      {"importing", open_slots_to_json(myself.importing, names)}};
+}
+
+}  // namespace
 
 Json operator_to_json(const oper::Operator& oper) {
   using Progress = oper::Progress;
@@ -37,32 +59,27 @@ Json operator_to_json(const oper::Operator& oper) {
   return out;
 }
 
-Json node_to_json(const ClusterServer& server, std::size_t node_index) {
-  const node::Node& node = server.node(node_index);
-  const node::DurableState& config = node.state().config;
-  const protocol::Directory& directory = node.settings().directory;
-  const node::NodeRecord& myself = config.nodes.at(config.me);
-  std::size_t keys = 0;
-  for (const node::Keys& slot_keys : node.state().keys) keys += slot_keys.size();
-  Json owners = Json::object();
-  for (const auto& [id, record] : config.nodes) {
-    const protocol::SlotSet slots = node.state().config.owner.slots_of(id);
-    if (!slots.empty()) {
-      owners[directory[id].name] = protocol::format_slots(node.settings().slots, slots);
-    }
+Json nodes_to_json(const ClusterServer& server) {
+  const std::vector<properties::NodeSnapshot> nodes = server.cluster().snapshot().nodes;
+  NamesById names;
+  for (std::size_t i = 0; i < nodes.size(); ++i) {
+    names[server.initial_id(i)] = nodes[i].name;
+    if (nodes[i].view) names[nodes[i].view->myself().id] = nodes[i].name;
   }
-  return {
-      {"address", fmt::format("{}:{}", directory[config.me].ip, directory[config.me].port)},
-      {"id", directory[config.me].id},
-      {"status", backend::format_status(server.status(node_index))},
-      {"role", myself.replica ? "replica" : "master"},
-      {"master", myself.master == protocol::kNoNode ? Json() : Json(directory[myself.master].name)},
-      {"epoch", myself.config_epoch},
-      {"cluster_state", node.state().memory.state_ok ? "ok" : "fail"},
-      {"owners", std::move(owners)},
-      {"migrating", open_slots_to_json(node, config.migrating_to)},
-      {"importing", open_slots_to_json(node, config.importing_from)},
-      {"keys", keys}};
+  Json out = Json::object();
+  for (std::size_t i = 0; i < nodes.size(); ++i) {
+    Json entry = {{"address", server.cluster().endpoints()[i].address()},
+                  {"status", backend::format_status(server.status(i))}};
+    if (nodes[i].view) {
+      entry.update(view_to_json(*nodes[i].view, names));
+      const bool is_known = server.model() != nullptr || server.status(i) == sim::Status::up;
+      entry["keys"] = is_known ? Json(server.nodes().count_keys(i)) : Json();
+    } else {
+      entry["error"] = nodes[i].error;
+    }
+    out[nodes[i].name] = std::move(entry);
+  }
+  return out;
 }
 
 }  // namespace slotlab::serve

@@ -6,10 +6,9 @@
 
 namespace slotlab::serve {
 
-// Returns the local view of a node, given its index in the scenario.
-Json node_to_json(const ClusterServer& server, std::size_t node_index);
+// Returns the local view of each node, by name.
+Json nodes_to_json(const ClusterServer& server);
 
-const oper::Operator& get_operator(const ClusterServer& server, sim::ActorId id);
 Json operator_to_json(const oper::Operator& oper);
 
 }  // namespace slotlab::serve

@@ -8,6 +8,7 @@
 #include "models/backend/serve/control.h"
 #include "models/scenario/load.h"
 #include "sim/base/input_error.h"
+#include "sim/base/printable.h"
 #include "sim/base/text.h"
 #include "sim/time/time_text.h"
 
@@ -17,6 +18,8 @@ namespace {
 constexpr const char* kPorts = "ports";
 constexpr const char* kDialect = "dialect";
 constexpr const char* kClock = "clock";
+constexpr const char* kStartTimes = "start-times";
+constexpr const char* kServers = "servers";
 
 // Discards all output. A replay compares the recorded session events instead.
 class NullTransport final : public Transport {
@@ -36,13 +39,44 @@ std::string find_setting(const sim::Trace& trace, const std::string& name,
   throw InputError(fmt::format("{}: expected the line 'setting {}: ...'", path, name));
 }
 
-ClusterServerOptions make_replay_options(const sim::Trace& trace, const std::string& path) {
+std::string describe_backend(const backend::ServerBinaries& binaries) {
+  std::vector<std::string> versions;
+  for (const auto& [name, binary] : binaries)
+    versions.push_back((name.empty() ? "" : name + "=") + binary.description());
+  return binaries.empty() ? "model nodes" : fmt::format("{}", fmt::join(versions, ", "));
+}
+
+// Returns a clock that repeats the recorded readings, or none if there are none.
+std::function<std::uint64_t()> make_recorded_clock(const sim::Trace& trace,
+                                                   const std::string& path) {
+  constexpr std::uint64_t kMinMs = 1'000'000, kMaxMs = 100'000'000'000'000;
+  const std::string text = find_setting(trace, kStartTimes, path);
+  std::vector<std::uint64_t> times;
+  for (const std::string_view token : split_whitespace(text)) {
+    times.push_back(read_number<std::uint64_t>(token).value_or(0));
+    if (times.back() < kMinMs || times.back() > kMaxMs)
+      throw InputError(fmt::format("{}: {}: expected Unix times in ms", path, kStartTimes));
+  }
+  if (times.empty()) return {};
+  return [times, next = std::size_t{0}]() mutable { return times[next++ % times.size()]; };
+}
+
+ClusterServerOptions make_replay_options(const sim::Trace& trace, const std::string& path,
+                                         const backend::ServerBinaries& binaries) {
+  const std::string recorded = find_setting(trace, kServers, path);
+  if (recorded != describe_backend(binaries)) {
+    throw InputError(fmt::format(
+        "{}: the session ran on {}, not on {}; use the same --server options as for 'serve'", path,
+        printable(recorded), describe_backend(binaries)));
+  }
   ClusterServerOptions options{
       .scenario = prepare_for_serving(scenario::load_text(trace.scenario_text, path)),
       .dialect = find_setting(trace, kDialect, path),
       .seed = trace.seed.value_or(1),
       .record = true,
-      .manual_clock = find_setting(trace, kClock, path) == "manual"};
+      .manual_clock = find_setting(trace, kClock, path) == "manual",
+      .wall_clock = make_recorded_clock(trace, path),
+      .binaries = binaries};
   const std::string ports = find_setting(trace, kPorts, path);
   for (const std::string_view token : split(ports, ' ')) {
     const auto port = read_number<std::uint16_t>(token);
@@ -103,14 +137,17 @@ sim::Trace make_session_trace(const ClusterServer& server, const std::string& te
   trace.seed = options.seed;
   trace.settings = {{kDialect, options.dialect},
                     {kClock, options.manual_clock ? "manual" : "auto"},
-                    {kPorts, fmt::format("{}", fmt::join(options.ports, " "))}};
+                    {kPorts, fmt::format("{}", fmt::join(options.ports, " "))},
+                    {kServers, describe_backend(options.binaries)},
+                    {kStartTimes, fmt::format("{}", fmt::join(server.start_times(), " "))}};
   trace.events = server.session();
   trace.scenario_text = text;
   return trace;
 }
 
-std::optional<Difference> replay_session(const sim::Trace& trace, const std::string& path) {
-  SessionReplayer replayer(make_replay_options(trace, path));
+std::optional<Difference> replay_session(const sim::Trace& trace, const std::string& path,
+                                         const backend::ServerBinaries& binaries) {
+  SessionReplayer replayer(make_replay_options(trace, path, binaries));
   for (const sim::TraceEvent& event : trace.events) {
     if (!event.at)
       throw InputError(fmt::format("{}: expected a timestamp on every session event", path));

@@ -23,7 +23,9 @@ struct Difference {
 };
 
 // Replays a session and compares its events with the trace. Returns nullopt if they are equal.
-// ERRORS: throws InputError, naming `path`, if settings or timestamps are missing.
-std::optional<Difference> replay_session(const sim::Trace& trace, const std::string& path);
+// ERRORS: throws InputError, naming `path`, if settings or timestamps are missing, or if
+// `binaries` are not the versions of the session.
+std::optional<Difference> replay_session(const sim::Trace& trace, const std::string& path,
+                                         const backend::ServerBinaries& binaries = {});
 
 }  // namespace slotlab::serve

@@ -15,8 +15,8 @@
 #include <map>
 #include <utility>
 
-#include "models/backend/live/server_process.h"
 #include "models/backend/serve/control.h"
+#include "models/backend/serve/ports.h"
 #include "models/backend/serve/program_output.h"
 #include "sim/base/input_error.h"
 #include "sim/os/child_process.h"
@@ -31,9 +31,8 @@ namespace asio = boost::asio;
 using asio::ip::tcp;
 using Error = boost::system::error_code;
 
-constexpr std::size_t kMaxInputBytes = std::size_t{256} << 10;   // buffered for a busy client
-constexpr std::size_t kOutputSoftLimit = std::size_t{1} << 20;   // above this, stop reading
-constexpr std::size_t kOutputHardLimit = std::size_t{32} << 20;  // above this, disconnect
+constexpr std::size_t kMaxInputBytes = std::size_t{256} << 10;     // buffered for a busy client
+constexpr std::size_t kMaxIdleOutputBytes = std::size_t{1} << 20;  // capacity of an empty buffer
 constexpr std::size_t kMaxControlLineBytes = std::size_t{1} << 20;
 constexpr std::uint64_t kNoTimer = UINT64_MAX;
 constexpr std::uint64_t kInputRequest = 0;  // request ID for FrontendOptions::input
@@ -54,12 +53,6 @@ struct Peer {
 };
 using PeerPtr = std::shared_ptr<Peer>;
 
-struct Port {
-  tcp::acceptor acceptor;
-  std::uint16_t number = 0;
-  PortState port_state = PortState::open;
-};
-
 std::string format_control_reply(const Json& json) {
   return json.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n";
 }
@@ -70,16 +63,13 @@ class SocketFrontend::Impl final : public Transport {
  public:
   Impl(ClusterServerOptions server, FrontendOptions options) : options_(std::move(options)) {
     os::raise_open_file_limit();
-    const std::size_t nodes = server.scenario.nodes.size();
-    for (std::size_t i = 0; i < nodes; ++i) {
-      const auto requested = static_cast<std::uint16_t>(options_.first_port + i);
-      ports_.push_back(listen(options_.first_port == 0 ? 0 : requested));
-      server.ports.push_back(ports_.back().number);
-    }
-    ports_.push_back(listen(options_.control_port));
+    limits_ = server.binaries.empty() ? kModelLimits : kBinaryLimits;
+    ports_ = listen_for_nodes(io_, server.scenario.nodes, options_.first_port);
+    for (const Port& port : ports_) server.ports.push_back(port.number);
+    ports_.push_back(listen_for_control(io_, options_.control_port));
+    real_origin_ = os::monotonic_us();  // the server reads the wall clock first
     server_ = std::make_unique<ClusterServer>(std::move(server), *this);
     control_ = std::make_unique<ControlHandler>(*server_, *this);
-    real_origin_ = os::monotonic_us();
     for (std::size_t i = 0; i < ports_.size(); ++i) accept(i);
   }
 
@@ -217,22 +207,6 @@ class SocketFrontend::Impl final : public Transport {
     if (!std::exchange(peer->queued, true)) work_queue_.push_back(peer);
   }
 
-  // Selects a free port if `requested` is 0.
-  Port listen(std::uint16_t requested) {
-    for (int tries = 0;; ++tries) {
-      const std::uint16_t number = requested != 0 ? requested : backend::find_free_ports(1).front();
-      tcp::acceptor acceptor(io_, tcp::v4());
-      acceptor.set_option(tcp::acceptor::reuse_address(true));
-      Error error;
-      acceptor.bind({asio::ip::address_v4::loopback(), number}, error);
-      if (!error) acceptor.listen(tcp::acceptor::max_listen_connections, error);
-      if (!error) return {.acceptor = std::move(acceptor), .number = number};
-      if (requested != 0 || tries == 20) {
-        throw InputError(fmt::format("port {}: {}", number, error.message()));
-      }
-    }
-  }
-
   void accept(std::size_t port_index) {
     if (ports_[port_index].port_state == PortState::refusing) return;
     ports_[port_index].acceptor.async_accept([this, port_index](Error error, tcp::socket socket) {
@@ -259,6 +233,7 @@ class SocketFrontend::Impl final : public Transport {
       read_control(last_control_, peer);
       return;
     }
+    peer->requests.set_limit(limits_.request);
     peer->id = ++last_client_;
     peers_[peer->id] = peer;
     server_->connect(peer->id, port_index);
@@ -309,7 +284,7 @@ class SocketFrontend::Impl final : public Transport {
   void read(const PeerPtr& peer) {
     if (peer->reading || peer->closing || !peer->socket.is_open()) return;
     // Apply backpressure if the client does not read its replies or runs ahead of a busy node.
-    if (peer->unwritten() > kOutputSoftLimit) return;
+    if (peer->unwritten() > limits_.soft_output) return;
     if (!server_->is_ready(peer->id) && peer->requests.pending_bytes() > kMaxInputBytes) return;
     peer->reading = true;
     peer->socket.async_wait(tcp::socket::wait_read, [this, peer](Error error) {
@@ -336,7 +311,7 @@ class SocketFrontend::Impl final : public Transport {
   // Submits the peer's complete commands in order.
   void submit_commands(const PeerPtr& peer) {
     try {
-      while (!peer->closing && peer->unwritten() <= kOutputSoftLimit &&
+      while (!peer->closing && peer->unwritten() <= limits_.soft_output &&
              server_->is_ready(peer->id)) {
         std::optional<Args> args = peer->requests.next();
         if (!args) break;
@@ -361,13 +336,13 @@ class SocketFrontend::Impl final : public Transport {
     if (peer->unwritten() == 0) {
       peer->out.clear();
       peer->written = 0;
-      if (peer->out.capacity() > kOutputSoftLimit) peer->out.shrink_to_fit();
+      if (peer->out.capacity() > kMaxIdleOutputBytes) peer->out.shrink_to_fit();
       if (peer->closing) return close_socket(peer, false);
       // The output has drained, so resume any input that backpressure suspended.
       if (peer->id != 0 && !peer->reading && server_->is_ready(peer->id)) enqueue(peer);
       return;
     }
-    if (peer->unwritten() > kOutputHardLimit) return disconnect(peer);
+    if (peer->unwritten() > limits_.hard_output) return disconnect(peer);
     peer->writing = true;
     peer->socket.async_wait(tcp::socket::wait_write, [this, peer](Error error) {
       peer->writing = false;
@@ -447,6 +422,7 @@ class SocketFrontend::Impl final : public Transport {
   }
 
   FrontendOptions options_;
+  BufferLimits limits_;
   asio::io_context io_{1};
   asio::steady_timer timer_{io_};
   asio::posix::stream_descriptor input_{io_};

@@ -63,5 +63,13 @@ struct SnapshotResult {
 SnapshotResult evaluate_property(std::string_view property, const ClusterSnapshot& snapshot,
                                  const std::vector<protocol::SlotRange>& slots = {
                                      {0, protocol::kSlots - 1}});
+// Returns one result per property. This is faster than separate calls.
+std::vector<SnapshotResult> evaluate_properties(const std::vector<std::string_view>& properties,
+                                                const ClusterSnapshot& snapshot,
+                                                const std::vector<protocol::SlotRange>& slots);
+
+// Returns true for a node that has left the cluster or has not joined it: it has no slots, and
+// either the owners of slots do not list it or it does not list them.
+bool is_outside_cluster(const NodeSnapshot& node, const ClusterSnapshot& snapshot);
 
 }  // namespace slotlab::properties

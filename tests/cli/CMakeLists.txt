@@ -58,4 +58,5 @@ endif()
 
 if(SLOTLAB_SIMULATES_PROCESSES)
   slotlab_pytest(fuzz_server_test LABELS slow)
+  slotlab_pytest(serve_commands_test LABELS sanitize)
 endif()

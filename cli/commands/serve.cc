@@ -4,6 +4,8 @@
 #include <fmt/ranges.h>
 #include <unistd.h>
 
+#include <algorithm>
+
 #include "cli/commands/command.h"
 #include "cli/commands/options.h"
 #include "cli/commands/server_option.h"
@@ -42,10 +44,11 @@ std::string format_startup_info(const serve::SocketFrontend& frontend,
   std::vector<std::string> seeds;
   serve::Json nodes = serve::Json::object();
   const auto& specs = options.scenario.nodes;
+  const bool has_members = std::ranges::any_of(specs, &scenario::NodeSpec::joined);
   for (std::size_t i = 0; i < specs.size(); ++i) {
     const std::string node_address = frontend.server().cluster().endpoints()[i].address();
     nodes[specs[i].name.value] = node_address;
-    if (!specs[i].replica_of) seeds.push_back(node_address);
+    if (!specs[i].replica_of && (specs[i].joined || !has_members)) seeds.push_back(node_address);
   }
   serve::Json info = {{"format", "slotlab-serve/2"},
                       {"seeds", seeds},
@@ -59,7 +62,7 @@ std::string format_startup_info(const serve::SocketFrontend& frontend,
 serve::ClusterServerOptions make_cluster_server_options(const ServeOptions& args,
                                                         const std::string& text) {
   serve::ClusterServerOptions options{
-      .scenario = serve::prepare_for_serving(scenario::load_text(text, args.file)),
+      .scenario = serve::prepare_for_serving(scenario::load_for_serving(text, args.file)),
       .seed = args.seed,
       .record = args.trace.has_value(),
       .manual_clock = args.manual_clock,
@@ -80,7 +83,7 @@ serve::ClusterServerOptions make_cluster_server_options(const ServeOptions& args
 ExitStatus serve(const ServeOptions& args) {
   if (args.bind != "127.0.0.1") {
     throw InputError(
-        fmt::format("--bind: '{}' is not supported because the ports have no authentication; "
+        fmt::format("--bind: '{}' is not supported because the control port has no authentication; "
                     "use 127.0.0.1",
                     args.bind));
   }

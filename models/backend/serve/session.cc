@@ -70,7 +70,7 @@ ClusterServerOptions make_replay_options(const sim::Trace& trace, const std::str
         printable(recorded), describe_backend(binaries)));
   }
   ClusterServerOptions options{
-      .scenario = prepare_for_serving(scenario::load_text(trace.scenario_text, path)),
+      .scenario = prepare_for_serving(scenario::load_for_serving(trace.scenario_text, path)),
       .dialect = find_setting(trace, kDialect, path),
       .seed = trace.seed.value_or(1),
       .record = true,

@@ -7,7 +7,9 @@
 #include <functional>
 #include <optional>
 
+#include "models/properties/snapshot.h"
 #include "models/properties/view.h"
+#include "models/protocol/key_slot.h"
 #include "sim/base/input_error.h"
 #include "sim/base/text.h"
 
@@ -86,8 +88,12 @@ struct Comparison {
 class Parser {
  public:
   Parser(std::string_view text, ActorRolesPtr roles, const std::vector<std::string>& names,
-         AliasResolver resolver)
-      : tokens_(tokenize(text)), roles_(std::move(roles)), names_(names), resolver_(resolver) {}
+         AliasResolver resolver, const ClusterSnapshot* snapshot)
+      : tokens_(tokenize(text)),
+        roles_(std::move(roles)),
+        names_(names),
+        resolver_(resolver),
+        snapshot_(snapshot) {}
 
   Predicate parse() {
     Predicate goal = parse_or();
@@ -143,19 +149,86 @@ class Parser {
     }
     const Token subject = consume();
     if (accept(".")) return parse_actor_test(subject);
+    if (subject.text == "owner") return parse_agreed_owner();
+    if (subject.text == "slots") return parse_slot_count();
+    if (subject.text == "joined") return parse_joined();
+    if (subject.text == "left") return parse_left();
     const PropertyInfo* entry = find_property(resolver_(subject.text));
     if (entry == nullptr) {
       fail_at(subject,
               "expected a condition such as 'A.owner(7) = B', or a property from "
               "slotlab list properties");
     }
+    if (snapshot_ != nullptr && std::ranges::count(kSnapshotProperties, entry->name) == 0) {
+      fail_at(subject, "expected a property of the nodes' views, such as 'views-agree'");
+    }
     return [roles = roles_, holds = entry->holds](const SystemView& v) { return holds(*roles, v); };
+  }
+
+  // The predicate is true if a node is live, and the view of every live node satisfies `test`.
+  Predicate make_cluster_test(std::function<bool(const node::DurableState&)> test) const {
+    return [roles = roles_, test](const SystemView& v) {
+      bool has_live_node = false;
+      for (const ActorId actor : roles->nodes) {
+        if (!is_live(v, actor)) continue;
+        if (!test(node_state(v, actor).config)) return false;
+        has_live_node = true;
+      }
+      return has_live_node;
+    };
+  }
+
+  Predicate parse_agreed_owner() {
+    return make_cluster_test(parse_slot_condition(&node::DurableState::owner));
+  }
+
+  Predicate parse_slot_count() {
+    const NodeId owner = parse_node_argument();
+    const Comparison expected = parse_comparison();
+    return make_cluster_test([=, roles = roles_](const node::DurableState& config) {
+      std::uint64_t count = 0;
+      for (protocol::SlotClass slot = 0; slot < roles->slots.count(); ++slot) {
+        const protocol::SlotRange range = roles->slots.range(slot);
+        if (config.owner[slot] == owner) count += range.last + 1U - range.first;
+      }
+      return expected.matches(count);
+    });
+  }
+
+  Predicate parse_joined() {
+    const NodeId id = parse_node_argument();
+    const bool is_member = std::ranges::count(roles_->nodes, roles_->directory[id].actor) > 0;
+    return make_cluster_test([=](const node::DurableState& config) {
+      const auto record = config.nodes.find(id);
+      return is_member && config.nodes.size() > 1 && record != config.nodes.end() &&
+             !record->second.handshake;
+    });
+  }
+
+  // A hard reset changes a node's ID. In a snapshot, any ID without a node may be its former one.
+  Predicate parse_left() {
+    const ActorId actor = roles_->directory[parse_node_argument()].actor;
+    std::vector<NodeId> ids;
+    for (const protocol::Identity& identity : roles_->directory.identities) {
+      const bool has_no_node =
+          snapshot_ != nullptr &&
+          std::ranges::count(snapshot_->nodes, identity.name, &NodeSnapshot::name) == 0;
+      if (identity.actor == actor || has_no_node)
+        ids.push_back(roles_->directory.by_id(identity.id));
+    }
+    return make_cluster_test([ids](const node::DurableState& config) {
+      return std::ranges::none_of(ids, [&](NodeId id) {
+        return id != config.me && config.nodes.find(id) != config.nodes.end();
+      });
+    });
   }
 
   Predicate parse_actor_test(const Token& subject) {
     const auto it = std::find(names_.begin(), names_.end(), subject.text);
     const ActorId actor{static_cast<std::uint8_t>(it - names_.begin())};
-    if (std::ranges::count(roles_->nodes, actor) > 0) return parse_node_test(actor);
+    const bool is_in_snapshot = snapshot_ != nullptr && it != names_.end();
+    if (is_in_snapshot || std::ranges::count(roles_->nodes, actor) > 0)
+      return parse_node_test(actor);
     if (std::ranges::count(roles_->operators, actor) > 0) return parse_operator_test(actor);
     fail_at(subject, "expected the name of a node or of an operator");
   }
@@ -205,6 +278,7 @@ class Parser {
         return record != records.end() && record->second.fail;
       };
     }
+    if (field.text == "key" && snapshot_ != nullptr) return parse_listed_key(actor);
     if (field.text == "key") {
       expect("(");
       const std::string key = consume().text;
@@ -224,20 +298,61 @@ class Parser {
             "cluster, failed or key");
   }
 
-  Predicate parse_slot_test(ActorId actor, protocol::SlotMap node::DurableState::*field) {
+  // A snapshot has the names of the keys in some slots, and no values.
+  Predicate parse_listed_key(ActorId actor) {
     expect("(");
-    const Token slot = consume();
-    const std::uint64_t number = parse_number(slot);
-    const auto known = number < protocol::kSlots
-                           ? roles_->slots.find_class(static_cast<protocol::Slot>(number))
-                           : std::nullopt;
-    if (!known) fail_at(slot, "expected a slot used in the scenario");
+    const Token key = consume();
+    expect(")");
+    const auto node =
+        std::ranges::find(snapshot_->nodes, names_[sim::index(actor)], &NodeSnapshot::name);
+    const auto keys = node->keys.find(protocol::key_slot(key.text));
+    const bool is_known = keys != node->keys.end();
+    if (!is_known && node->status == sim::Status::up)
+      fail_at(key, "expected a key of the scenario");
+    const bool is_stored = is_known && std::ranges::binary_search(keys->second, key.text);
+    return [is_stored](const SystemView&) { return is_stored; };
+  }
+
+  Predicate parse_slot_test(ActorId actor, protocol::SlotMap node::DurableState::*field) {
+    return [actor, test = parse_slot_condition(field)](const SystemView& v) {
+      return test(node_state(v, actor).config);
+    };
+  }
+
+  // Parses "7" or "0-99".
+  std::vector<protocol::SlotClass> parse_slot_classes() {
+    const Token token = consume();
+    const std::size_t dash = token.text.find('-', 1);
+    const std::uint64_t first = parse_number({token.text.substr(0, dash), token.position});
+    const std::uint64_t last = dash == std::string::npos
+                                   ? first
+                                   : parse_number({token.text.substr(dash + 1), token.position});
+    if (last < first) fail_at(token, "expected an ascending range of slots");
+    std::vector<protocol::SlotClass> classes;
+    for (std::uint64_t slot = first; slot <= last;) {
+      const auto known = slot < protocol::kSlots
+                             ? roles_->slots.find_class(static_cast<protocol::Slot>(slot))
+                             : std::nullopt;
+      if (!known) fail_at(token, "expected a slot used in the scenario");
+      classes.push_back(*known);
+      slot = roles_->slots.range(*known).last + 1U;
+    }
+    return classes;
+  }
+
+  // Parses "(SLOTS) = NODE" or "(SLOTS) != NODE", which must be true of every slot.
+  std::function<bool(const node::DurableState&)> parse_slot_condition(
+      protocol::SlotMap node::DurableState::*field) {
+    expect("(");
+    const std::vector<protocol::SlotClass> slots = parse_slot_classes();
     expect(")");
     const bool equal = !accept("!=");
     if (equal) expect("=");
     const NodeId expected = parse_node_value();
-    return [=, slot_class = *known](const SystemView& v) {
-      return ((node_state(v, actor).config.*field)[slot_class] == expected) == equal;
+    return [=](const node::DurableState& config) {
+      return std::ranges::all_of(slots, [&](protocol::SlotClass slot) {
+        return ((config.*field)[slot] == expected) == equal;
+      });
     };
   }
 
@@ -328,18 +443,20 @@ class Parser {
   ActorRolesPtr roles_;
   const std::vector<std::string>& names_;
   AliasResolver resolver_;
+  const ClusterSnapshot* snapshot_;  // may be null
 };
 
 }  // namespace
 
 Predicate parse_goal(std::string_view text, const ActorRolesPtr& roles,
-                     const std::vector<std::string>& names, AliasResolver resolver) {
+                     const std::vector<std::string>& names, AliasResolver resolver,
+                     const ClusterSnapshot* snapshot) {
   // The length limit bounds the recursion depth of the parser and of the predicate.
   if (text.size() > kMaxGoalBytes) {
     throw InputError(kGoal, position_at_offset(text, kMaxGoalBytes),
                      fmt::format("longer than {} bytes", kMaxGoalBytes));
   }
-  return Parser(text, roles, names, resolver).parse();
+  return Parser(text, roles, names, resolver, snapshot).parse();
 }
 
 }  // namespace slotlab::properties

@@ -10,6 +10,8 @@
 //   B.key(user:1), B.key(user:1) = 2              B stores the key, or the key with that value
 //   operator.state = aborted, operator.finished >= 4
 //   unowned, not views-agree                      any registered property
+//   owner(0-99) = B, slots(B) >= 4096             in the views of all live nodes
+//   joined(D), left(A1)                           all live nodes know D; no other knows A1
 //
 // `and` and the comma bind tighter than `or`; parentheses group. See docs/reference/fuzz.md for the
 // grammar.
@@ -23,13 +25,24 @@
 
 namespace slotlab::properties {
 
+struct ClusterSnapshot;
+struct SnapshotResult;
+
 // Returns the canonical spelling of a keyword or property name.
 using AliasResolver = std::string (*)(std::string_view);
 
 // Compiles a goal expression. `names` holds the actor names, indexed by ActorId.
 // `resolver` must not be null. It is not applied to actor names, keys or key values.
+// If the state is derived from `snapshot`, terms that it cannot decide are errors.
 // ERRORS: throws InputError with the column and the expected token.
 sim::Predicate parse_goal(std::string_view text, const ActorRolesPtr& roles,
-                          const std::vector<std::string>& names, AliasResolver resolver);
+                          const std::vector<std::string>& names, AliasResolver resolver,
+                          const ClusterSnapshot* snapshot = nullptr);
+
+// Evaluates a goal on a snapshot. Terms about all nodes ignore those outside the cluster. The
+// verdict is `inconclusive` if the state of a node is unknown.
+// ERRORS: as for parse_goal().
+SnapshotResult evaluate_goal(std::string_view text, const ClusterSnapshot& snapshot,
+                             AliasResolver resolver);
 
 }  // namespace slotlab::properties

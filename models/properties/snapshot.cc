@@ -6,6 +6,7 @@
 #include <memory>
 
 #include "models/node/node.h"
+#include "models/properties/goal.h"
 #include "models/properties/registry.h"
 #include "sim/base/assert.h"
 #include "sim/system/system.h"
@@ -116,13 +117,14 @@ class SnapshotState final : public sim::SystemView {
       }
     };
     for (const node::NodeLine& line : view.nodes) {
-      config.nodes[roles_.directory.by_id(line.id)] = {.replica = line.replica,
-                                                       .config_epoch = line.epoch};
+      node::NodeRecord& record = config.nodes[roles_.directory.by_id(line.id)];
+      record = {.replica = line.replica, .config_epoch = line.epoch};
+      record.fail = line.fail;
+      record.handshake = line.handshake;
+      if (!line.master_id.empty()) record.master = roles_.directory.by_id(line.master_id);
       for (const protocol::SlotRange range : line.slots) assign(config.owner, range, line.id);
     }
-    if (!view.myself().master_id.empty()) {
-      config.nodes[config.me].master = roles_.directory.by_id(view.myself().master_id);
-    }
+    config.current_epoch = view.current_epoch;
     for (const node::OpenSlot& open : view.myself().migrating) {
       assign(config.migrating_to, {open.slot, open.slot}, open.id);
     }
@@ -135,6 +137,29 @@ class SnapshotState final : public sim::SystemView {
   sim::Environment environment_;
   std::unique_ptr<sim::System> system_;
 };
+
+// Returns the reason why the snapshot cannot be presented as a SnapshotState, or "".
+std::string find_invalid_ids(const NodesById& nodes, const ClusterSnapshot& snapshot) {
+  if (nodes.empty() || nodes.size() > kMaxNodeIds) {
+    return fmt::format("expected 1 to {} node IDs, found {}", kMaxNodeIds, nodes.size());
+  }
+  for (const NodeSnapshot& node : snapshot.nodes) {
+    if (is_unknown(node) || !node.view || nodes.at(node.view->myself().id) == &node) continue;
+    return fmt::format("{} has the same ID as another node", node.name);
+  }
+  return "";
+}
+
+// Describes the first node whose state is unknown. Returns "" if there is none.
+std::string describe_unknown_node(const ClusterSnapshot& snapshot) {
+  const auto unknown = std::ranges::find_if(snapshot.nodes, is_unknown);
+  if (unknown == snapshot.nodes.end()) return "";
+  return fmt::format("the state of {} is unknown: {}", unknown->name, unknown->error);
+}
+
+bool lists_peer(const NodeSnapshot& node, const NodeSnapshot& peer) {
+  return node.view->find_node(peer.view->myself().id) != nullptr;
+}
 
 }  // namespace
 
@@ -165,28 +190,61 @@ protocol::Epoch LocalView::compute_config_epoch() const {
 
 SnapshotResult evaluate_property(std::string_view property, const ClusterSnapshot& snapshot,
                                  const std::vector<protocol::SlotRange>& slots) {
-  SIM_ASSERT(
-      std::ranges::count(kSnapshotProperties, property) == 1 || property == "replicas-have-master",
-      std::string(property));
+  return evaluate_properties({property}, snapshot, slots).front();
+}
+
+std::vector<SnapshotResult> evaluate_properties(const std::vector<std::string_view>& properties,
+                                                const ClusterSnapshot& snapshot,
+                                                const std::vector<protocol::SlotRange>& slots) {
   const NodesById nodes = index_nodes(snapshot);
-  if (nodes.empty() || nodes.size() > kMaxNodeIds) {
-    return {.explanation =
-                fmt::format("expected 1 to {} node IDs, found {}", kMaxNodeIds, nodes.size())};
+  if (const std::string error = find_invalid_ids(nodes, snapshot); !error.empty()) {
+    return std::vector(properties.size(), SnapshotResult{.explanation = error});
   }
-  for (const NodeSnapshot& node : snapshot.nodes) {
-    if (is_unknown(node) || !node.view || nodes.at(node.view->myself().id) == &node) continue;
-    return {.explanation = fmt::format("{} has the same ID as another node", node.name)};
+  const std::string unknown = describe_unknown_node(snapshot);
+  const SnapshotState state(nodes, unknown.empty(), slots);
+  std::vector<SnapshotResult> results;
+  for (const std::string_view property : properties) {
+    SIM_ASSERT(std::ranges::count(kSnapshotProperties, property) == 1 ||
+                   property == "replicas-have-master",
+               std::string(property));
+    const PropertyInfo& info = *find_property(property);
+    if (info.holds(state.roles(), state)) {
+      results.push_back(
+          {unknown.empty() ? sim::Verdict::holds : sim::Verdict::inconclusive, unknown});
+    } else {
+      results.push_back({sim::Verdict::violated, info.explain(state.roles(), state)});
+    }
   }
-  const auto unknown = std::ranges::find_if(snapshot.nodes, is_unknown);
-  const bool is_complete = unknown == snapshot.nodes.end();
-  const SnapshotState state(nodes, is_complete, slots);
-  const PropertyInfo& info = *find_property(property);
-  if (!info.holds(state.roles(), state)) {
-    return {.verdict = sim::Verdict::violated, .explanation = info.explain(state.roles(), state)};
+  return results;
+}
+
+SnapshotResult evaluate_goal(std::string_view text, const ClusterSnapshot& snapshot,
+                             AliasResolver resolver) {
+  const NodesById nodes = index_nodes(snapshot);
+  std::string error = describe_unknown_node(snapshot);
+  if (error.empty()) error = find_invalid_ids(nodes, snapshot);
+  if (!error.empty()) return {.explanation = error};
+  const SnapshotState state(nodes, /*is_complete=*/true, {{0, protocol::kSlots - 1}});
+  const auto members = std::make_shared<ActorRoles>(state.roles());
+  std::erase_if(members->nodes, [&](sim::ActorId actor) {
+    const NodeSnapshot* node = nodes.at(members->directory.identities[sim::index(actor)].id);
+    return node != nullptr && is_outside_cluster(*node, snapshot);
+  });
+  const sim::Predicate goal =
+      parse_goal(text, members, state.system().spec().names, resolver, &snapshot);
+  return {.verdict = goal(state) ? sim::Verdict::holds : sim::Verdict::violated};
+}
+
+bool is_outside_cluster(const NodeSnapshot& node, const ClusterSnapshot& snapshot) {
+  if (!node.view || !node.view->myself().slots.empty()) return false;
+  bool has_owner = false;
+  for (const NodeSnapshot& peer : snapshot.nodes) {
+    if (!peer.view) return false;
+    if (peer.view->myself().slots.empty()) continue;
+    if (lists_peer(node, peer) && lists_peer(peer, node)) return false;
+    has_owner = true;
   }
-  if (is_complete) return {.verdict = sim::Verdict::holds};
-  return {.explanation =
-              fmt::format("the state of {} is unknown: {}", unknown->name, unknown->error)};
+  return has_owner;
 }
 
 }  // namespace slotlab::properties

@@ -18,13 +18,14 @@ bool is_live(const sim::World& world, sim::ActorId actor) {
   return world.system().is_up(world.environment(), actor);
 }
 
-// Encodes the node's cluster configuration, cluster state and migration jobs.
-std::string encode_view(const Node& node) {
+// Returns the node's configuration, and its encoded cluster state and migration jobs. Encoding the
+// configuration would take time proportional to the number of slots.
+using ViewSignature = std::pair<node::DurableState, std::string>;
+ViewSignature make_signature(const Node& node) {
   sim::Encoder out;
-  sim::encode(out, node.state().config);
   sim::encode(out, node.state().memory.state_ok);
   sim::encode(out, node.state().jobs);
-  return out.str();
+  return {node.state().config, out.str()};
 }
 
 // Tracks the time of the last change to any node's view.
@@ -32,14 +33,15 @@ class ChangeTracker {
  public:
   ChangeTracker(const sim::World& world, const NodeActors& nodes, sim::Instant now)
       : now_(now), last_change_(now) {
-    for (const sim::ActorId actor : nodes) signatures_[actor] = encode_view(get_node(world, actor));
+    for (const sim::ActorId actor : nodes)
+      signatures_[actor] = make_signature(get_node(world, actor));
   }
   void observe(const sim::World& world, const sim::RunStep& step) {
     now_ = step.at;
     for (const sim::ActorId actor : step.event.touched) {
       const auto entry = signatures_.find(actor);
       if (entry == signatures_.end()) continue;
-      std::string current = encode_view(get_node(world, actor));
+      ViewSignature current = make_signature(get_node(world, actor));
       if (current == entry->second) continue;
       entry->second = std::move(current);
       last_change_ = now_;
@@ -49,7 +51,7 @@ class ChangeTracker {
   sim::Duration idle_time() const { return now_ - last_change_; }
 
  private:
-  std::map<sim::ActorId, std::string> signatures_;
+  std::map<sim::ActorId, ViewSignature> signatures_;
   sim::Instant now_, last_change_;
 };
 
